@@ -1,4 +1,4 @@
-# Linters that need type information. internal/tidy checks import rules, sizes and words.
+# Linters that need type information. internal/dev/tidy checks import rules, sizes and words.
 version: "2"
 run:
   # CI runs it at the lowest priority, beside the tests.
@@ -91,7 +91,7 @@ linters:
     staticcheck:
       checks:
         - all
-        - -ST1000 # package comments: internal/tidy is stricter
+        - -ST1000 # package comments: internal/dev/tidy is stricter
         - -ST1003 # names: revive's var-naming
         - -ST1005 # errors may start with the name of a Config field
         - -QF*    # style only
@@ -133,7 +133,7 @@ linters:
     generated: strict
     rules:
       # Commands and examples print to their user and exit.
-      - path: (^|/)(cmd/ringmaster|examples|internal/released/generate)/
+      - path: (^|/)(cmd/ringmaster|examples|internal/dev/released/generate)/
         linters: [forbidigo]
       # Tests may print, ignore cleanup errors and repeat arguments.
       - path: _test\.go
@@ -154,7 +154,7 @@ linters:
       - linters: [noctx]
         text: (net\.Listen|tls\.Conn\)\.Handshake) must not be called
       # The files that name the words to avoid.
-      - path: ^internal/tidy/(policy|source)_test\.go$
+      - path: ^internal/dev/tidy/(policy|source)_test\.go$
         linters: [misspell]
 formatters:
   enable: [gofumpt, gci]

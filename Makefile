@@ -77,7 +77,7 @@ nginx: ## call a node's API through nginx; NGINX=path selects the program
 	$(GO) test ./cluster/api -count=1 -v -run '^TestBehindNginx$$' -args -nginx=$(or $(NGINX),/usr/sbin/nginx)
 
 s3: ## test backups in SeaweedFS on loopback; needs weed, or micromamba to install it
-	weed=$$(.ci/weed) && $(GO) test ./internal/backupstore -count=1 -v -run '^TestSeaweedFS$$' -args -weed="$$weed"
+	weed=$$(.ci/weed) && $(GO) test ./internal/backups -count=1 -v -run '^TestSeaweedFS$$' -args -weed="$$weed"
 
 protoactor: ## compare the grain in examples/protoactor with its behavior
 	cd examples/protoactor && $(GO) test -mod=mod -count=1 .
@@ -93,7 +93,7 @@ profile: ## update the profile of 'make build', and check that the program still
 
 # The documentation's tests start first, because they take long and mostly wait.
 test: ## run the tests
-	$(GO) test ./internal/doctest ./...
+	$(GO) test ./internal/dev/doctest ./...
 
 # npm writes these files after an installation.
 SHOP_MODULES      := examples/shop/typescript/node_modules/.package-lock.json
@@ -115,11 +115,11 @@ chat: $(CHAT_MODULES) ## check the page of examples/chat, and use it in Chromium
 race: ## run the tests of RACE with the race detector, in short mode
 	$(GO) test -race -short -run . -skip '$(value SKIP)' -timeout 30m $(RACE)
 
-# The names of the tests that call slow.Test, and their packages. The simulations and the
+# The names of the tests that call testkit.Slow, and their packages. The simulations and the
 # documentation start first, because they take longest.
-SLOW_FILES    = $(shell grep -rl --include='*_test.go' --exclude-dir=node_modules 'slow\.Test[()]' .)
-SLOW_TESTS    = $(shell awk -F '[ ()]' '/^func / {name = $$2} /slow\.Test[()]/ {printf "%s%s", bar, name; bar = "|"}' $(SLOW_FILES))
-SLOW_PACKAGES = ./cluster/sim ./internal/doctest $(sort $(dir $(SLOW_FILES)))
+SLOW_FILES    = $(shell grep -rl --include='*_test.go' --exclude-dir=node_modules 'testkit\.Slow[()]' .)
+SLOW_TESTS    = $(shell awk -F '[ ()]' '/^func / {name = $$2} /testkit\.Slow[()]/ {printf "%s%s", bar, name; bar = "|"}' $(SLOW_FILES))
+SLOW_PACKAGES = ./cluster/sim ./internal/dev/doctest $(sort $(dir $(SLOW_FILES)))
 
 slow: ## run the tests that 'go test ./...' leaves out for time
 	SLOW=1 $(GO) test -count=1 -timeout 30m -vet=off -run '^($(SLOW_TESTS))$$' -skip '$(value SKIP)' $(SLOW_PACKAGES)
@@ -157,7 +157,7 @@ generate: $(TMP)/protoc-gen-go-$(PROTOBUF) ## generate Go code from the proto fi
 	$(BUF) generate --template examples/protoactor/buf.gen.yaml
 
 reference: ## generate the pages in docs/reference from the source
-	$(GO) test ./internal/doctest -count=1 -run '^TestReference' -update
+	$(GO) test ./internal/dev/doctest -count=1 -run '^TestReference' -update
 
 $(TMP)/protoc-gen-go-$(PROTOBUF):
 	GOBIN=$(TMP) $(GO) install google.golang.org/protobuf/cmd/protoc-gen-go@$(PROTOBUF)
@@ -180,12 +180,12 @@ breaking: ## check that messages of each RELEASE stay readable, including logs o
 	done
 
 released: ## record the exported API of all releases, which later ones must keep
-	@dir=$$(mktemp -d) && trap 'rm -rf "$$dir"' EXIT && $(GO) build -o "$$dir/generate" ./internal/released/generate && \
+	@dir=$$(mktemp -d) && trap 'rm -rf "$$dir"' EXIT && $(GO) build -o "$$dir/generate" ./internal/dev/released/generate && \
 	  for release in $(RELEASES); do \
 	    mkdir "$$dir/$$release" && git archive $$release | tar -x -C "$$dir/$$release" && \
 	    (cd "$$dir/$$release" && ../generate $$release "$$dir") || exit 1; \
 	  done && \
-	  find internal/released -maxdepth 1 -name '*.go' ! -name doc.go -delete && mv "$$dir"/*.go internal/released
+	  find internal/dev/released -maxdepth 1 -name '*.go' ! -name doc.go -delete && mv "$$dir"/*.go internal/dev/released
 
 cover: ## show test coverage
 	$(GO) test -short -run . -coverpkg=./... -coverprofile=$(TMP)/cover.out ./...
@@ -195,15 +195,15 @@ bench: ## run the benchmarks
 	$(GO) test -run '^$$' -bench . -benchmem ./...
 
 scalebench: build ## run the benchmarks BENCH of docs/scale.md on real processes, with the flags ARGS
-	$(GO) test ./internal/scalebench -run '^$$' -bench '(?i)$(or $(BENCH),.)' -benchtime 1x -timeout 3h -args -program=$(TMP)/ringmaster $(ARGS)
+	$(GO) test ./internal/dev/scalebench -run '^$$' -bench '(?i)$(or $(BENCH),.)' -benchtime 1x -timeout 3h -args -program=$(TMP)/ringmaster $(ARGS)
 
 writebench: build ## compare writes with etcd and Restate, with the flags ARGS; ARGS=-help lists them
-	cd internal/writebench/peers && $(GO) build -o $(TMP)/etcd go.etcd.io/etcd/server/v3 && $(GO) build -o $(TMP)/restate-counter .
-	cd internal/writebench && $(GO) build -mod=mod -o $(TMP)/writebench .
+	cd internal/dev/writebench/peers && $(GO) build -o $(TMP)/etcd go.etcd.io/etcd/server/v3 && $(GO) build -o $(TMP)/restate-counter .
+	cd internal/dev/writebench && $(GO) build -mod=mod -o $(TMP)/writebench .
 	@exec $(TMP)/writebench $(ARGS)
 
 peerbench: ## compare slow handlers with Proto.Actor's virtual actors, on three processes each
-	cd internal/peerbench && $(GO) run -mod=mod .
+	cd internal/dev/peerbench && $(GO) run -mod=mod .
 
 fuzz: ## run each fuzz target for FUZZTIME
 	@for target in $$(grep -rl --include='*_test.go' '^func Fuzz' . | xargs -n1 dirname | sort -u); do \
@@ -223,7 +223,7 @@ plants: ## check that simulations find planted defects; PLANTS=a,b selects some
 	$(call resumable,subtests,./cluster/sim -v -run '^TestPlantedDefects$$' -args -sim.plants=$(PLANTS))
 
 mistakes: ## check that simulations find mistakes planted in behaviors; MISTAKES=pattern selects some
-	cd internal/mistakes && $(GO) test -timeout 6h -run '^TestEverywhere$$' -mistakes='$(or $(MISTAKES),.)'
+	cd internal/dev/mistakes && $(GO) test -timeout 6h -run '^TestEverywhere$$' -mistakes='$(or $(MISTAKES),.)'
 
 reach: ## simulate until every known hazard and fault point is reached, for REACH at most
 	$(GO) test ./cluster/sim -count=1 -timeout 6h -v -run '^TestEverythingIsReached$$' -args -sim.long=$(REACH)

@@ -4,7 +4,7 @@ modules:
   - path: examples
   - path: actors/testdata
   - path: cluster/sim/testdata
-  - path: internal/mistakes/testdata
+  - path: internal/dev/mistakes/testdata
   - path: cmd/internal/rehearsal/testdata
 lint:
   use:

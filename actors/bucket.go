@@ -8,7 +8,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/ringmaster/ringmaster/internal/declared"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 )
 
 const (
@@ -42,7 +42,7 @@ func NewBucket[V proto.Message](name string) Bucket[V] {
 	if err := ValidateKind(name); err != nil {
 		panic(fmt.Sprintf("actors.NewBucket(%q): invalid name: use a-z, 0-9, _ and -, and start with a letter", name))
 	}
-	declared.AddBucket(name, zero)
+	protocol.DeclareBucket(name, zero)
 	return Bucket[V]{name: name}
 }
 

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ringmaster/ringmaster/internal/declared"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -30,7 +30,7 @@ func ExpireAfter(d time.Duration) Option {
 		if d < expiryMin || d > expiryMax {
 			programmerError(b.kind, "ExpireAfter(%v): the period is between a second and a hundred years", d)
 		}
-		b.expireAfter, b.expiryMethod = d, declared.ExpiryMethod(d)
+		b.expireAfter, b.expiryMethod = d, protocol.ExpiryMethod(d)
 	})
 }
 
@@ -47,7 +47,7 @@ func (b *Behavior) expiryDue(now time.Time) int64 {
 // A program without expiry removes the timer. Otherwise, the timer would miss that program's commands, and
 // delete the actor too early after the next release.
 func (a *Activation) postponeExpiry(e *Effects, now time.Time) {
-	b, timer := a.behavior, a.timers[declared.Expiry]
+	b, timer := a.behavior, a.timers[protocol.ExpiryTimer]
 	switch {
 	case b.expireAfter == 0:
 		if timer != nil {
@@ -61,18 +61,18 @@ func (a *Activation) postponeExpiry(e *Effects, now time.Time) {
 
 // adjustExpiry makes the timer follow the behavior's period, without counting as a command.
 func (a *Activation) adjustExpiry(e *Effects, now time.Time) {
-	b, timer := a.behavior, a.timers[declared.Expiry]
+	b, timer := a.behavior, a.timers[protocol.ExpiryTimer]
 	if timer == nil || b.expireAfter == 0 {
 		a.postponeExpiry(e, now)
 	} else if timer.GetMethod() != b.expiryMethod {
-		due := time.Unix(0, timer.GetDue()).Add(b.expireAfter - declared.ExpiryPeriod(timer))
+		due := time.Unix(0, timer.GetDue()).Add(b.expireAfter - protocol.ExpiryPeriod(timer))
 		a.setExpiry(e, &messages.Timer{Method: b.expiryMethod, Due: min(nanos(due), b.expiryDue(now))})
 	}
 }
 
 // expire handles the timer when it is due. It deletes the actor unless the period has grown or is gone.
 func (a *Activation) expire(timer *messages.Timer, now time.Time) (e Effects, err error) {
-	if period := a.behavior.expireAfter; period == 0 || period > declared.ExpiryPeriod(timer) {
+	if period := a.behavior.expireAfter; period == 0 || period > protocol.ExpiryPeriod(timer) {
 		a.adjustExpiry(&e, now)
 		return e, nil
 	}
@@ -84,6 +84,6 @@ func (a *Activation) expire(timer *messages.Timer, now time.Time) (e Effects, er
 
 // setExpiry sets the timer, or removes it if it is nil.
 func (a *Activation) setExpiry(e *Effects, timer *messages.Timer) {
-	e.Timers = append(e.Timers, a.changeTimers(map[string]*messages.Timer{declared.Expiry: timer})...)
+	e.Timers = append(e.Timers, a.changeTimers(map[string]*messages.Timer{protocol.ExpiryTimer: timer})...)
 	slices.SortFunc(e.Timers, func(x, y *messages.TimerChange) int { return strings.Compare(x.GetName(), y.GetName()) })
 }

@@ -9,7 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors/internal/library"
-	"github.com/ringmaster/ringmaster/internal/declared"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -203,7 +203,7 @@ func (a *Activation) Delete() Effects {
 func (a *Activation) reset(e *Effects, changed map[string]*messages.Timer) {
 	canceled := make(map[string]*messages.Timer, len(a.timers))
 	for name := range a.timers {
-		if !declared.Is(name) {
+		if !protocol.IsScheduleTimer(name) {
 			canceled[name] = nil
 		} else if next, fired := changed[name]; fired {
 			canceled[name] = next

@@ -11,7 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
-	"github.com/ringmaster/ringmaster/internal/declared"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -72,7 +72,7 @@ func compareSchedules(a, b *declaredSchedule) int {
 }
 
 func (s *declaredSchedule) check(b *Behavior) error {
-	const nameBytesMax = TimerNameBytesMax - len(declared.Prefix)
+	const nameBytesMax = TimerNameBytesMax - len(protocol.ScheduleTimerPrefix)
 	switch m, spec := b.byName[s.command.name], s.spec; {
 	case s.command.kind != b.kind:
 		return fmt.Errorf("the command belongs to another kind; declare the schedule in the behavior of %s", s.command.kind)
@@ -104,7 +104,7 @@ func (b *Behavior) Schedules(start time.Time) map[string][]*messages.TimerChange
 	byKey := map[string][]*messages.TimerChange{}
 	for _, s := range b.schedules {
 		byKey[s.key] = append(byKey[s.key], &messages.TimerChange{
-			Name: declared.Prefix + s.name, Timer: s.spec.timer(start, s.command.name, s.payload),
+			Name: protocol.ScheduleTimerPrefix + s.name, Timer: s.spec.timer(start, s.command.name, s.payload),
 		})
 	}
 	return byKey
@@ -114,7 +114,7 @@ func (b *Behavior) Schedules(start time.Time) map[string][]*messages.TimerChange
 // schedule would continue beside the new timer, or in spite of the cancellation.
 func (t *turn) refuseDeclared(what, name string) {
 	a := t.activation
-	if len(a.behavior.schedules) == 0 || a.timers[declared.Prefix+name] == nil {
+	if len(a.behavior.schedules) == 0 || a.timers[protocol.ScheduleTimerPrefix+name] == nil {
 		return
 	}
 	if _, found := slices.BinarySearchFunc(a.behavior.schedules, &declaredSchedule{key: a.id.Key, name: name}, compareSchedules); found {

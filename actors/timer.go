@@ -10,7 +10,7 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"github.com/ringmaster/ringmaster/internal/declared"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -93,7 +93,7 @@ func OnDowntime(p DowntimePolicy) SendOption {
 func (t *turn) Cancel(name string) bool {
 	t.check("Cancel")
 	t.refuseDeclared("Cancel", name)
-	set := t.hasTimer(name) && !declared.Is(name) && name != declared.Expiry
+	set := t.hasTimer(name) && !protocol.IsScheduleTimer(name) && name != protocol.ExpiryTimer
 	if set {
 		t.putTimer(name, nil)
 	}
@@ -191,7 +191,7 @@ func (t *turn) freeName() string {
 // timerCount is the number of the actor's timers after the turn.
 func (t *turn) timerCount() int {
 	n := len(t.activation.timers) + t.effects.moreTimers
-	if t.activation.timers[declared.Expiry] != nil {
+	if t.activation.timers[protocol.ExpiryTimer] != nil {
 		n--
 	}
 	if t.fired != nil && !repeats(t.activation.timers[t.fired.GetName()]) {
@@ -238,7 +238,7 @@ func (a *Activation) fire(in Input) (e Effects, run bool, err error) {
 	if in.Fired.GetGiveUp() || a.firing.skip {
 		return Effects{Timers: a.changeTimers(map[string]*messages.Timer{name: a.firing.next})}, false, nil
 	}
-	if name == declared.Expiry {
+	if name == protocol.ExpiryTimer {
 		e, err = a.expire(timer, in.Now)
 		return e, false, err
 	}

@@ -23,7 +23,7 @@ import (
 	"github.com/ringmaster/ringmaster/examples/bank/bankpb"
 	"github.com/ringmaster/ringmaster/examples/counter"
 	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -157,7 +157,7 @@ func fewer(n, want int) string {
 // TestAuditOfKilledCluster verifies every receipt after all nodes died at once: by the log
 // entries if the log is kept, otherwise by the remaining data.
 func TestAuditOfKilledCluster(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	for _, kept := range []int{0, 64 << 20} {
 		t.Run(fmt.Sprintf("%d MiB kept", kept>>20), func(t *testing.T) {
 			dirs, book := killedCluster(t, replica.Limits{LogBytes: 60_000, LogBytesMax: 120_000, FlushTicks: 2, KeptLogBytes: kept}, 3000)
@@ -229,7 +229,7 @@ func partitionRows(t *testing.T, s *storage.Store, partition uint64, sort byte, 
 // TestAuditFindsCorruption removes, duplicates and changes acknowledged writes on disk. The
 // audit must find each change.
 func TestAuditFindsCorruption(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	all, book := killedCluster(t, replica.Limits{FlushTicks: 2}, 600)
 	mine := book.all[0] // of a quiet actor
 	entry := func(s *storage.Store, index uint64) []byte {

@@ -11,12 +11,12 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/examples/register"
 	"github.com/ringmaster/ringmaster/examples/register/registerpb"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
 // A single node has no other copy of a damaged actor. Its backup names the actor or skips it, and has all others.
 func TestBackupOfNodeWithDamagedActor(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	must := func(err error) {
 		t.Helper()
 		if err != nil {

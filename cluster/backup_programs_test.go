@@ -12,14 +12,14 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/backup"
 	"github.com/ringmaster/ringmaster/examples/bank"
 	"github.com/ringmaster/ringmaster/examples/counter"
-	"github.com/ringmaster/ringmaster/internal/backupstore"
-	"github.com/ringmaster/ringmaster/internal/descriptors"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/backups"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
+	"github.com/ringmaster/ringmaster/internal/schema"
 )
 
 // TestBackupDescribesAllPrograms makes an encrypted backup in the middle of a rolling upgrade.
 func TestBackupDescribesAllPrograms(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	t.Parallel()
 	cfg := testConfig(t)
 	cfg.Behaviors = []*actors.Behavior{counter.Behavior()}
@@ -32,7 +32,7 @@ func TestBackupDescribesAllPrograms(t *testing.T) {
 		t.Fatal(err)
 	}
 	ready(t, l)
-	identity, recipient, err := backupstore.NewKey()
+	identity, recipient, err := backups.NewKey()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -50,7 +50,7 @@ func TestBackupDescribesAllPrograms(t *testing.T) {
 	defer r.Close()
 	var got []string
 	for _, d := range r.Manifest().GetPrograms() {
-		p, err := descriptors.Load(d)
+		p, err := schema.Load(d)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -23,7 +23,7 @@ import (
 	"github.com/ringmaster/ringmaster/examples/checks/checkspb"
 	"github.com/ringmaster/ringmaster/examples/counter"
 	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -197,7 +197,7 @@ func operatorOf(t *testing.T, l *Local) *Operator {
 // TestBackupUnderLoad makes backups while money and notes are in flight, one as a directory and
 // one as an archive, and restores them into clusters of other sizes.
 func TestBackupUnderLoad(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	l := startLocal(t, 3, vaultConfig(t))
 	v := &vault{t: t}
 	v.fill(l.Nodes()[0].Client())

@@ -9,9 +9,9 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/api"
-	"github.com/ringmaster/ringmaster/cluster/internal/clock"
+	"github.com/ringmaster/ringmaster/cluster/internal/members"
 	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
 // TestWrongClockReachesNoLog sets the clock of one of three nodes ahead. Turns in all partitions
@@ -29,7 +29,7 @@ func TestWrongClockReachesNoLog(t *testing.T) {
 	l := startLocal(t, 3, cfg)
 	wrong := l.Node("n1")
 	waitFor(t, "the clocks of the others to be known", func() bool {
-		return len(clock.Ahead(wrong.gossip.Members())) == 3
+		return len(members.ClockAhead(wrong.gossip.Members())) == 3
 	})
 	if status, answer := chaosRequest(t, wrong, http.MethodPost, `{"clock_offset_ms":600000}`); status != http.StatusOK {
 		t.Fatalf("%d %s", status, answer)
@@ -46,7 +46,7 @@ func TestWrongClockReachesNoLog(t *testing.T) {
 }
 
 func TestRestoreResetsTheTime(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	t.Parallel()
 	start := actors.NewCommand[*counterpb.AddRequest, *counterpb.Count]("clock", "Start")
 	tick := actors.NewCommand[*counterpb.AddRequest, *counterpb.Count]("clock", "Tick")

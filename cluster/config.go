@@ -21,8 +21,8 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/hostport"
 	"github.com/ringmaster/ringmaster/cluster/internal/faults"
 	"github.com/ringmaster/ringmaster/cluster/storage"
-	"github.com/ringmaster/ringmaster/internal/declared"
 	"github.com/ringmaster/ringmaster/internal/files"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 )
 
 // Defaults of Config.
@@ -419,7 +419,7 @@ func (c Config) check() error {
 	if c.TickInterval > time.Second {
 		return fmt.Errorf("TickInterval is %v; it must be at most 1s, because a failover takes about twenty ticks", c.TickInterval)
 	}
-	if err := declared.CheckSize(declared.List(c.Behaviors)); err != nil {
+	if err := protocol.CheckSchedulesSize(protocol.DeclaredSchedules(c.Behaviors)); err != nil {
 		return err
 	}
 	for _, origin := range c.AllowOrigins {

@@ -21,7 +21,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/client"
 	"github.com/ringmaster/ringmaster/cluster/client/wire"
 	"github.com/ringmaster/ringmaster/cluster/ticket"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -299,7 +299,7 @@ func (s *site) othersData() (data string) {
 
 // End users try every route of the table, and every request on a link.
 func TestEndUsersOnEveryRoute(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	s := startSite(t, 2, func(c *Config) { c.AllowChaos = true })
 	for _, key := range append([]string{hiddenKey}, othersKeys...) {
 		_, err := diaryWrite.Call(within(t, patience), s.Nodes()[0].Client(), key, wrapperspb.String(secretText), actors.Idempotent("first"))

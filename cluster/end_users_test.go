@@ -22,7 +22,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/client/wire"
 	"github.com/ringmaster/ringmaster/cluster/ticket"
 	"github.com/ringmaster/ringmaster/examples/shop"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -37,7 +37,7 @@ func submitCall(t *testing.T, c *client.Client, call *messages.Call) *messages.R
 }
 
 func TestAccessFileOverridesDebugTrustCallers(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	s := startSite(t, 1, func(c *Config) { c.AllowChaos, c.DebugTrustCallers = true, true })
 	call := &messages.Call{Kind: "diary", Key: "shared", Method: "Who", Query: true, Caller: "admin", Claims: &messages.CallerClaims{}}
 	if reply := submitCall(t, s.dial(s.login("alice", nil)), call); !bytes.Contains(reply.GetPayload(), []byte("{alice true")) {
@@ -46,7 +46,7 @@ func TestAccessFileOverridesDebugTrustCallers(t *testing.T) {
 }
 
 func TestHandlersSeeTheirCaller(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	s := startSite(t, 3, nil)
 	alice := s.login("alice", map[string]any{"org": "acme", "phone": "1"})
 	const want = "{alice true map[org:[acme]]}"
@@ -89,7 +89,7 @@ func TestAccessFileWithoutTLSNeedsLoopback(t *testing.T) {
 }
 
 func TestEndUsersGetOnlyWhatIsGranted(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	s := startSite(t, 1, nil)
 	for _, token := range []string{s.login("alice", nil), s.ticket("alice", "alice", 0)} {
 		s.expect(token, httpRequest("POST "+diaries+"alice/Write", `"`+secretText+`"`), http.StatusOK, "")
@@ -123,7 +123,7 @@ func TestEndUsersGetOnlyWhatIsGranted(t *testing.T) {
 }
 
 func TestEndUsersHaveTheirOwnRequestIDs(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	s := startSite(t, 1, nil)
 	alice, bob := s.login("alice", nil), s.ticket("bob", "shared", 0)
 	write := func(key string) siteRequest {
@@ -167,7 +167,7 @@ func TestEndUsersHaveTheirOwnRequestIDs(t *testing.T) {
 }
 
 func TestTicketsOverHTTP(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	s := startSite(t, 3, func(c *Config) { c.AllowOrigins = []string{"http://localhost:8080"} })
 	issue := func(fields string) siteRequest {
 		return httpRequest("POST /v1/tickets", `{"kind":"diary","key":"a/1","subject":"alice","methods":["Who"]`+fields+`}`)
@@ -207,7 +207,7 @@ func TestTicketsOverHTTP(t *testing.T) {
 
 // A node that lacks a kind forwards its requests, and the other node checks them.
 func TestForwardedEndUsers(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	s := startSite(t, 2, nil)
 	s.must(s.Stop(within(t, patience), "n1"))
 	s.nodes[0].cfg.Behaviors = []*actors.Behavior{shop.Cart(), shop.Product()}
@@ -241,7 +241,7 @@ func diaryStreams() []siteRequest {
 }
 
 func TestLimitsOfEndUsers(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	t.Run("streams", func(t *testing.T) {
 		s := startSite(t, 1, func(c *Config) { c.APILimits.UserStreams = 2 })
 		alice := s.login("alice", map[string]any{"groups": "members"})
@@ -289,7 +289,7 @@ func TestLimitsOfEndUsers(t *testing.T) {
 }
 
 func TestStreamsEndWithTheirCredentials(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	s := startSite(t, 1, func(c *Config) { c.APILimits.UserStreams = 100 })
 	issue := func(subject string, lifetime time.Duration) string {
 		text, err := ticket.Issue("admin", ticket.Ticket{
@@ -355,7 +355,7 @@ func (l *lockedLog) Write(p []byte) (int, error) {
 }
 
 func TestTicketsAreNeverRecorded(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	traces, log, dir := receiveTraces(t), &lockedLog{}, t.TempDir()
 	s := startSite(t, 2, func(c *Config) {
 		c.Dir, c.TraceEndpoint, c.TraceSample, c.TraceKeys = dir, traces.server.URL, 1, true

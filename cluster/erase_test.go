@@ -24,10 +24,10 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/backup"
 	"github.com/ringmaster/ringmaster/cluster/delivery"
-	"github.com/ringmaster/ringmaster/cluster/internal/remains"
 	"github.com/ringmaster/ringmaster/cluster/webhook"
-	"github.com/ringmaster/ringmaster/internal/erasures"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/remains"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -136,9 +136,9 @@ func (e *eraser) save(key, name string, bytes int) (*wrapperspb.StringValue, err
 	return reply, err
 }
 
-func (e *eraser) erase(key string) (r erasures.Receipt) {
+func (e *eraser) erase(key string) (r protocol.ErasureReceipt) {
 	e.t.Helper()
-	e.request(http.MethodPost, erasures.Path, fmt.Sprintf(`{"kind":"person","key":%q}`, key), http.StatusOK, &r)
+	e.request(http.MethodPost, protocol.ErasuresPath, fmt.Sprintf(`{"kind":"person","key":%q}`, key), http.StatusOK, &r)
 	return r
 }
 
@@ -147,9 +147,9 @@ func (e *eraser) awaitPending(want ...string) {
 	e.t.Helper()
 	waitFor(e.t, fmt.Sprint("erasures that wait for ", want), func() bool {
 		waitTick(e.t)
-		var s erasures.Status
+		var s protocol.ErasureStatus
 		var got []string
-		e.request(http.MethodGet, erasures.Path, "", http.StatusOK, &s)
+		e.request(http.MethodGet, protocol.ErasuresPath, "", http.StatusOK, &s)
 		for _, p := range s.Pending {
 			for _, n := range p.Nodes {
 				got = append(got, map[bool]string{true: "down "}[n.Down]+n.Name)
@@ -208,7 +208,7 @@ func (e *eraser) pendingSeconds(node *Node) string {
 }
 
 func TestErasureLeavesNoTrace(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	t.Parallel()
 	e, ctx := startEraser(t, 3, func(*Config) {}), t.Context()
 	client := e.Node("n1").Client()
@@ -321,7 +321,7 @@ func (e *eraser) checkFiles() {
 
 // The data is also in the log from before a split, and on a node that has given its replica away.
 func TestErasureFollowsSplitsAndMoves(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	t.Parallel()
 	e := startEraser(t, 1, func(cfg *Config) { cfg.Partitions, cfg.Replicas = 4, 1 })
 	var keys []string
@@ -363,8 +363,8 @@ func TestErasureRejectsBadRequests(t *testing.T) {
 		``: 400, `{"kind":"person"}`: 400, `{"kind":"person","key":"a","all":true}`: 400, `{"kind":"person","key":"a"}{}`: 400,
 		`{"kind":"ring","key":"table"}`: 400, `{"kind":"persno","key":"a"}`: 404,
 	} {
-		e.request(http.MethodPost, erasures.Path, body, want, nil)
+		e.request(http.MethodPost, protocol.ErasuresPath, body, want, nil)
 	}
-	e.request(http.MethodGet, erasures.Path+"?partition=3", "", http.StatusBadRequest, nil)
+	e.request(http.MethodGet, protocol.ErasuresPath+"?partition=3", "", http.StatusBadRequest, nil)
 	e.awaitPending()
 }

@@ -22,7 +22,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/storage"
 	"github.com/ringmaster/ringmaster/examples/register"
 	"github.com/ringmaster/ringmaster/examples/register/registerpb"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -154,7 +154,7 @@ func (b *bitFlips) readAll() {
 
 // Bits flip in any files of three nodes under load, and nobody intervenes. LONG=1 flips 100 of them.
 func TestFlippedBitsAreRepaired(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	const writers = 4
 	flips, keys := 15, 48
 	if os.Getenv("LONG") != "" {

@@ -24,7 +24,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/client/directory"
 	"github.com/ringmaster/ringmaster/cluster/storage"
 	"github.com/ringmaster/ringmaster/examples/users/userspb"
-	"github.com/ringmaster/ringmaster/internal/cputime"
+	"github.com/ringmaster/ringmaster/internal/machine"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -93,7 +93,7 @@ func BenchmarkIndexedWrites(b *testing.B) {
 	const callers, writes = 1024, 1024 * 5
 	x := startIndexBench(b, 3, b.TempDir())
 	round := func(kind string, visits int) float64 {
-		began, set := cputime.Used(), setProfile(kind)
+		began, set := machine.CPUTime(), setProfile(kind)
 		var running sync.WaitGroup
 		for caller := range callers {
 			c := x.Nodes()[caller%3].Client()
@@ -106,7 +106,7 @@ func BenchmarkIndexedWrites(b *testing.B) {
 			})
 		}
 		running.Wait()
-		return float64(cputime.Used()-began) / writes
+		return float64(machine.CPUTime()-began) / writes
 	}
 	kinds, spent := []string{"normal", "lookup"}, map[string]float64{}
 	round("normal", 0)
@@ -183,13 +183,13 @@ func BenchmarkIndexLookup(b *testing.B) {
 	b.Run(fmt.Sprintf("actors=%d", *indexedActors), func(b *testing.B) {
 		x.b = b
 		var millis []float64
-		used := cputime.Used()
+		used := machine.CPUTime()
 		for b.Loop() {
 			began := time.Now()
 			x.check(x.find(c, rng.IntN(*indexedActors)))
 			millis = append(millis, time.Since(began).Seconds()*1000)
 		}
-		b.ReportMetric((cputime.Used()-used).Seconds()*1000/float64(b.N), "cpu-ms/op")
+		b.ReportMetric((machine.CPUTime()-used).Seconds()*1000/float64(b.N), "cpu-ms/op")
 		slices.Sort(millis)
 		b.ReportMetric(millis[len(millis)/2], "p50-ms")
 		b.ReportMetric(millis[len(millis)*99/100], "p99-ms")

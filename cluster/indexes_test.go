@@ -21,7 +21,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/client"
 	"github.com/ringmaster/ringmaster/cluster/storage"
 	"github.com/ringmaster/ringmaster/examples/users/userspb"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -144,7 +144,7 @@ func (p *profiles) audit() (dirs, violations []string) {
 }
 
 func TestRollingUpgradesAddAndChangeAnIndex(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	p := startProfiles(t, 3)
 	p.change()
 	if err := p.lookup(); actors.CodeOf(err) != actors.CodeNotFound {
@@ -183,7 +183,7 @@ func TestIndexWaitsForFinalizedUpgrade(t *testing.T) {
 }
 
 func TestBackupAndAuditIncludeIndexes(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	t.Parallel()
 	p := startProfiles(t, 1, actors.Index("age"))
 	p.change()

@@ -11,13 +11,13 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica"
 	"github.com/ringmaster/ringmaster/examples/register"
 	"github.com/ringmaster/ringmaster/examples/register/registerpb"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
 // Large states are in value files. They must survive kills, reach a replica that needs a snapshot,
 // pass an audit, and be in a backup.
 func TestLargeStatesSurvive(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	const keys = 24
 	ctx, book := t.Context(), &receiptBook{}
 	cfg := testConfig(t)

@@ -10,7 +10,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/api"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
 // TestLevelNeverFalls downgrades a node before the upgrade is finalized. The node rejoins, and the
@@ -40,7 +40,7 @@ func TestLevelNeverFalls(t *testing.T) {
 // TestOldProgramDelaysMoves adds a node while another runs a program that cannot move replicas.
 // The new node serves calls, but receives replicas only after the last upgrade.
 func TestOldProgramDelaysMoves(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	t.Parallel()
 	old, newer := uint32(0), uint32(ring.FirstLevel)
 	first := movesConfig(t)
@@ -113,7 +113,7 @@ func TestNewClusterIsReadyAtItsLevel(t *testing.T) {
 // A cluster of any release keeps its level under the new program, can return to the old one,
 // and takes backups of level 4 only after its upgrade is finalized.
 func TestUpgradeToLevel4(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "level4")
 	if m, err := operatorOf(t, startLocal(t, 1, testConfig(t))).Backup(t.Context(), BackupConfig{Path: path}); err != nil || m.GetFormat() != 4 {

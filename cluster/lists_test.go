@@ -22,7 +22,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/examples/users/userspb"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -112,7 +112,7 @@ func comparePages(t *testing.T, world *actorstest.World, listers map[string]list
 }
 
 func TestAllClientsListAlike(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	t.Parallel()
 	declared := actors.Index("country", "age")
 	p, world, rng := startProfiles(t, 1, declared), actorstest.New(t, profile("profile", declared)), rand.New(rand.NewPCG(1, 1))
@@ -160,7 +160,7 @@ func TestAllClientsListAlike(t *testing.T) {
 }
 
 func TestListsMarkStatesOfOlderVersions(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	t.Parallel()
 	p := startProfiles(t, 1)
 	set := func(key string) {

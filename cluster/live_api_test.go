@@ -27,7 +27,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/client"
 	"github.com/ringmaster/ringmaster/examples/shop"
 	"github.com/ringmaster/ringmaster/examples/shop/shoppb"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
 // A sign shows its text. "hello" greets all callers but ann by name, and "closed" is a rejection.
@@ -130,7 +130,7 @@ func expectLive(t *testing.T, want string, streams ...func() string) {
 }
 
 func TestFollowersShareEvaluationsAndSkipValues(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	t.Parallel()
 	var evaluations atomic.Int64
 	cfg := testConfig(t)
@@ -171,7 +171,7 @@ func TestFollowersShareEvaluationsAndSkipValues(t *testing.T) {
 
 // The shared poll runs as ann, whose reply stays the same when the handler begins to read callers.
 func TestLiveRepliesStayWithTheirCallers(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	t.Parallel()
 	a, cfg := newAuthority(t), testConfig(t)
 	cfg.Behaviors = []*actors.Behavior{signBehavior(new(atomic.Int64))}
@@ -236,7 +236,7 @@ func followCart(ctx context.Context, addresses []string, tea int32) error {
 }
 
 func TestLiveQueriesAndWaitsSurviveFailovers(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	t.Parallel()
 	cfg := testConfig(t)
 	cfg.Behaviors = append(cfg.Behaviors, shop.Cart(), shop.Product())
@@ -304,7 +304,7 @@ func waitOverHTTP(ctx context.Context, web *http.Client, address, key string, va
 }
 
 func TestLiveQueryThroughANodeWithoutTheKind(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	t.Parallel()
 	cfg := testConfig(t)
 	l, ctx := startLocal(t, 3, cfg), within(t, 3*patience)

@@ -18,7 +18,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/client"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
 // A parcel's state is the number of its last finished shipment. Ship finishes it through another
@@ -184,7 +184,7 @@ func TestWaitUntilEnds(t *testing.T) {
 // The interceptor's deadlines shorten the polls. They don't end the live query, and each end of a
 // wait refreshes a reply that depends on the time.
 func TestLiveQueryOutlastsDeadlinesOfInterceptors(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	t.Parallel()
 	n := startNode(t, parcelConfig(t))
 	await(t, "the node to be ready", n.Ready())
@@ -224,7 +224,7 @@ func TestLiveQueryOutlastsDeadlinesOfInterceptors(t *testing.T) {
 // One client has more iterators than its link has room for calls. They follow one query, one actor
 // with a request each, an actor each, and a query that is slow enough for the workers.
 func TestTenThousandLiveQueries(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	const followers, slowFollowers = 10_000, 50
 	cfg := parcelConfig(t)
 	cfg.Partitions = 1
@@ -276,7 +276,7 @@ func TestTenThousandLiveQueries(t *testing.T) {
 // Each round runs a command and waits for its result, which arrives through another actor. Nodes are
 // killed and stopped in turn while the rounds continue.
 func TestNoWaitMissesItsEnd(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	const callers = 20
 	rounds, failovers := int64(10_000), int64(2)
 	if os.Getenv("LONG") != "" {

@@ -12,13 +12,13 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/ringmaster/ringmaster/internal/portblock"
+	"github.com/ringmaster/ringmaster/internal/machine"
 )
 
 // startLocal starts a cluster on reserved ports, which stay free while a node restarts.
 func startLocal(t *testing.T, n int, cfg Config) *Local {
 	t.Helper()
-	port, release, err := portblock.Claim(t.Context())
+	port, release, err := machine.ClaimPorts(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}

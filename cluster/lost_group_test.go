@@ -13,7 +13,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/examples/bank"
 	"github.com/ringmaster/ringmaster/examples/bank/bankpb"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
 // accountIn returns the key of an account in a partition.
@@ -71,7 +71,7 @@ func awaitBalance(t *testing.T, n *Node, key string, want int64) {
 // The rest is listed and backed up as partial. After a reset, and after a restore, sends flow in
 // both directions.
 func TestLostGroup(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	t.Parallel()
 	cfg := vaultConfig(t)
 	cfg.Partitions, cfg.Replicas, cfg.JoinStable = 8, 1, movesConfig(t).JoinStable

@@ -12,7 +12,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/client"
 	"github.com/ringmaster/ringmaster/examples/register"
 	"github.com/ringmaster/ringmaster/examples/register/registerpb"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
 func TestSmallBudgetIsRefused(t *testing.T) {
@@ -24,7 +24,7 @@ func TestSmallBudgetIsRefused(t *testing.T) {
 
 // Every limit is far below what the callers ask for at once, so each of them has to delay calls.
 func TestCallsSucceedWithLittleMemory(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	t.Parallel()
 	cfg := testConfig(t)
 	cfg.Behaviors, cfg.Memory = []*actors.Behavior{register.Behavior()}, 256<<20

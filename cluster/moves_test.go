@@ -13,7 +13,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/examples/counter"
 	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -189,7 +189,7 @@ func clientsOf(nodes []*Node) (list []*Client) {
 // TestThreeToFourToThree adds a node to a loaded cluster, which gets its share of replicas, and
 // decommissions it. No call fails.
 func TestThreeToFourToThree(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	cfg := movesConfig(t)
 	l := startLocal(t, 3, cfg)
 	work := startTraffic(t, clientsOf(l.Nodes())...)
@@ -231,7 +231,7 @@ func copiesOn(t *testing.T, n *Node) int {
 
 // TestDeadNodeIsReplaced kills one of four nodes. Its replicas are rebuilt on the others.
 func TestDeadNodeIsReplaced(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	l := startLocal(t, 4, movesConfig(t))
 	work := startTraffic(t, l.Node("n1").Client(), l.Node("n2").Client(), l.Node("n3").Client())
 	if err := l.Kill("n4"); err != nil {
@@ -244,7 +244,7 @@ func TestDeadNodeIsReplaced(t *testing.T) {
 // TestWipedNodeKeepsItsName restarts a node without its disk. It returns under its name and
 // address with a new ID, and receives the replicas of the old node.
 func TestWipedNodeKeepsItsName(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	cfg := movesConfig(t)
 	cfg.Dir, cfg.ReplaceAfter = t.TempDir(), time.Hour
 	l := startLocal(t, 3, cfg)

@@ -6,10 +6,10 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/gossip"
-	"github.com/ringmaster/ringmaster/cluster/internal/clock"
+	"github.com/ringmaster/ringmaster/cluster/internal/members"
 	"github.com/ringmaster/ringmaster/cluster/keyring"
 	"github.com/ringmaster/ringmaster/cluster/transport"
-	"github.com/ringmaster/ringmaster/internal/declared"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -30,7 +30,7 @@ func (p *parts) openLinks(o *opening) (err error) {
 	p.links, err = transport.Start(transport.Config{
 		System: o.system, NodeID: p.self.GetNodeId(), Name: p.self.GetName(), Boot: p.self.GetBoot(), Version: p.cfg.Version,
 		Level: p.self.GetLevel(), Behaviors: versions, ClusterID: p.store.ClusterID(), Listen: p.cfg.PeerListen,
-		Schedules: declared.List(p.cfg.Behaviors), CurrentTLS: p.trust.CurrentPeer, QueueBytes: p.memory.Plan.PeerQueue,
+		Schedules: protocol.DeclaredSchedules(p.cfg.Behaviors), CurrentTLS: p.trust.CurrentPeer, QueueBytes: p.memory.Plan.PeerQueue,
 		VerifyPeer: func(cert *x509.Certificate, nodeID, name string) error {
 			return p.trust.VerifyPeer(p.members, cert, nodeID, name)
 		},
@@ -46,7 +46,7 @@ func (p *parts) openLinks(o *opening) (err error) {
 }
 
 func (p *parts) openGossip(o *opening) (err error) {
-	o.clusterTime = clock.NewChecked(p.faults.Clock(), clock.Steady(), max(p.cfg.Expect, len(o.stored.GetMembers())))
+	o.clusterTime = members.NewCheckedClock(p.faults.Clock(), members.SteadyClock(), max(p.cfg.Expect, len(o.stored.GetMembers())))
 	p.gossip, err = gossip.Start(gossip.Config{
 		NodeID: p.self.GetNodeId(), Name: p.self.GetName(), Boot: p.self.GetBoot(), ClusterID: p.store.ClusterID,
 		Bind: p.cfg.GossipListen, Advertise: cmp.Or(p.cfg.GossipAdvertise, p.cfg.Advertise), Join: p.cfg.Join, Keys: p.cfg.GossipKeys,

@@ -1,6 +1,6 @@
 package cluster
 
-import "github.com/ringmaster/ringmaster/cluster/internal/record"
+import "github.com/ringmaster/ringmaster/cluster/internal/verify/record"
 
 // openRecord makes the node write the record of a chaos run, if Config.DebugRecord names one.
 func (p *parts) openRecord() (err error) {

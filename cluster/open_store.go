@@ -7,7 +7,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/node"
 	"github.com/ringmaster/ringmaster/actors/ring"
-	"github.com/ringmaster/ringmaster/cluster/internal/history"
+	"github.com/ringmaster/ringmaster/cluster/internal/events"
 	"github.com/ringmaster/ringmaster/cluster/internal/members"
 	"github.com/ringmaster/ringmaster/cluster/storage"
 	"github.com/ringmaster/ringmaster/messages"
@@ -41,7 +41,7 @@ func (p *parts) openStore(o *opening, disk storage.FS) (err error) {
 	}
 	p.identify(o.stored)
 	p.members = members.New(p.self.GetNodeId(), o.stored, p.logger)
-	p.history = history.Open(p.cfg.Dir, p.self, p.members.Table, p.logger)
+	p.history = events.OpenHistory(p.cfg.Dir, p.self, p.members.Table, p.logger)
 	return nil
 }
 

@@ -18,19 +18,16 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/delivery"
 	"github.com/ringmaster/ringmaster/cluster/gossip"
 	"github.com/ringmaster/ringmaster/cluster/internal/autobackup"
-	"github.com/ringmaster/ringmaster/cluster/internal/certwatch"
-	"github.com/ringmaster/ringmaster/cluster/internal/clock"
+	"github.com/ringmaster/ringmaster/cluster/internal/backend"
 	"github.com/ringmaster/ringmaster/cluster/internal/crashfile"
+	"github.com/ringmaster/ringmaster/cluster/internal/events"
 	"github.com/ringmaster/ringmaster/cluster/internal/faults"
-	"github.com/ringmaster/ringmaster/cluster/internal/history"
 	"github.com/ringmaster/ringmaster/cluster/internal/members"
 	"github.com/ringmaster/ringmaster/cluster/internal/metrics"
-	"github.com/ringmaster/ringmaster/cluster/internal/mount"
-	"github.com/ringmaster/ringmaster/cluster/internal/record"
 	"github.com/ringmaster/ringmaster/cluster/internal/runner"
 	"github.com/ringmaster/ringmaster/cluster/internal/status"
 	"github.com/ringmaster/ringmaster/cluster/internal/trust"
-	"github.com/ringmaster/ringmaster/cluster/internal/workers"
+	"github.com/ringmaster/ringmaster/cluster/internal/verify/record"
 	"github.com/ringmaster/ringmaster/cluster/keyring"
 	"github.com/ringmaster/ringmaster/cluster/overview"
 	"github.com/ringmaster/ringmaster/cluster/storage"
@@ -56,7 +53,7 @@ type parts struct {
 	store   *storage.Store
 	self    *messages.Member
 	members *members.Directory
-	history *history.Recorder
+	history *events.History
 	tracer  *tracing.Tracer // nil without a collector
 	audit   *access.AuditLog
 
@@ -65,7 +62,7 @@ type parts struct {
 	gossip  *gossip.Gossip
 	keyring *keyring.Node
 
-	workers      *workers.Pool
+	workers      *runner.Workers
 	crashFiles   *crashfile.Files
 	attempts     *metrics.Attempts
 	cancelTasks  context.CancelCauseFunc
@@ -73,13 +70,13 @@ type parts struct {
 	engine       *node.Node
 	delivery     *delivery.Service
 	backups      *autobackup.Service
-	certificates *certwatch.Watch
+	certificates *trust.CertificateWatch
 	status       *status.Reader
 	feed         *overview.Feed
 	runner       *runner.Runner
 
 	server  *api.Server
-	mounted *mount.Handler
+	mounted *backend.Mount
 	client  *client.Client
 
 	followingKeys, sharing, watchingCertificates *routine
@@ -92,7 +89,7 @@ type opening struct {
 	// stored is the table that the store has, or nil.
 	stored      *messages.Table
 	system      *actor.ActorSystem
-	clusterTime *clock.Checked
+	clusterTime *members.CheckedClock
 	// checked is closed when the node's data is known to be current.
 	checked chan struct{}
 	// others carries requests to the ports of other nodes. The server closes it.

@@ -15,7 +15,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/ring"
 	pb "github.com/ringmaster/ringmaster/examples/counter/counterpb"
 	"github.com/ringmaster/ringmaster/examples/users/userspb"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -46,7 +46,7 @@ func mustPut(t *testing.T, c actors.Client, actor string, step *messages.PutStep
 }
 
 func TestPutIsAnOrdinaryTurn(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	t.Parallel()
 	cfg := testConfig(t)
 	cfg.Dir, cfg.Behaviors = t.TempDir(), []*actors.Behavior{feed(), aged(2, &atomic.Int64{}), profile("profile", actors.Index("age")), reviewBehavior()}
@@ -133,7 +133,7 @@ func TestPutIsAnOrdinaryTurn(t *testing.T) {
 }
 
 func TestOnlyAdminsPut(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	s := startSite(t, 1, nil)
 	step := replacing(wrapperspb.String("rewritten"), 0)
 	for _, token := range []string{"backend", s.login("alice", nil), s.login("alice", map[string]any{"groups": []string{"members"}}), s.ticket("alice", "alice", 0)} {

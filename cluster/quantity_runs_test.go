@@ -13,7 +13,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/workflow"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
 
@@ -52,7 +52,7 @@ func (c *activeCount) awaitNone(t *testing.T) {
 // TestSleepingRuns compares a node whose runs sleep for a month with one that has as many plain
 // actors. The runs leave memory by themselves, and a restart loads none of them.
 func TestSleepingRuns(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	nap := workflow.New[*emptypb.Empty, *emptypb.Empty]("nap")
 	active := &activeCount{none: make(chan struct{}, 1)}
 	behaviors := append(papers(), workflow.Define(nap,
@@ -104,7 +104,7 @@ func TestSleepingRuns(t *testing.T) {
 }
 
 func TestJournalsCountTowardTheMemoryOfActors(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	const limit = 100 << 10
 	hoard := workflow.New[*emptypb.Empty, *emptypb.Empty]("hoard")
 	fetch := actors.NewTask[*emptypb.Empty, *wrapperspb.BytesValue]("hoard", "Fetch")

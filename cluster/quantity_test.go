@@ -15,7 +15,7 @@ import (
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -81,7 +81,7 @@ func papers() []*actors.Behavior {
 // actors. None of them needs a goroutine. Passivated actors need no memory, active ones no
 // more than docs/scale.md states.
 func TestQuantity(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	if testing.Short() {
 		t.Skip("writes many actors to disk")
 	}

@@ -15,7 +15,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/storage"
 	"github.com/ringmaster/ringmaster/examples/counter"
 	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -278,7 +278,7 @@ func TestRejectedNameIsNotKept(t *testing.T) {
 // TestCopiedDirectoryIsRejected starts a node on a copy of a running node's directory: with the same
 // name, with another one, and with a higher boot number. The original keeps running.
 func TestCopiedDirectoryIsRejected(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	t.Parallel()
 	first := testConfig(t)
 	first.Name = "ada"

@@ -10,13 +10,13 @@ import (
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
 // A release drops a kind that has an actor with a timer. The actor is reported, restored with
 // the release's own backup, listed and deleted.
 func TestRemovedKind(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	t.Parallel()
 	type number = *wrapperspb.Int64Value
 	take := actors.NewCommand[number, number]("parcel", "Take")

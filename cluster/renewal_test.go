@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/ringmaster/ringmaster/cluster/certs"
-	"github.com/ringmaster/ringmaster/cluster/internal/certwatch"
+	"github.com/ringmaster/ringmaster/cluster/internal/trust"
 	"github.com/ringmaster/ringmaster/cluster/renewal"
 )
 
@@ -99,5 +99,5 @@ func TestNodesGetNewCertificatesFromTheCA(t *testing.T) {
 }
 
 func renewalClient(n *Node) *renewal.Client {
-	return certwatch.RenewalClient(n.trust, n.self, n.members.Table)
+	return trust.RenewalClient(n.trust, n.self, n.members.Table)
 }

@@ -19,8 +19,8 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/sim"
 	"github.com/ringmaster/ringmaster/examples/counter"
 	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 	"github.com/ringmaster/ringmaster/internal/repartition"
-	"github.com/ringmaster/ringmaster/internal/slow"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -160,7 +160,7 @@ func changeWork(t *testing.T, l *Local, path, classes string) {
 
 // Each class is resumed while the other one is due. Once its work has run, the other would have.
 func TestPausedRestoreOfWorkflows(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	t.Parallel()
 	e := startChores(t, nil)
 	e.start("task")
@@ -210,7 +210,7 @@ func TestPausedRestoreOfWorkflows(t *testing.T) {
 }
 
 func TestSubscriptionsInOtherPartitions(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	t.Parallel()
 	start := func(partitions int) subscriber {
 		return startSubscriber(t, func(c *Config) { c.Partitions = partitions })

@@ -15,10 +15,9 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/api"
-	"github.com/ringmaster/ringmaster/internal/backupplan"
-	"github.com/ringmaster/ringmaster/internal/backupstore"
-	"github.com/ringmaster/ringmaster/internal/s3/s3test"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/backups"
+	"github.com/ringmaster/ringmaster/internal/dev/s3test"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
 // yearly leaves the time of backups to the test.
@@ -48,18 +47,18 @@ func (a backupAdmin) serve(method, path, body string) *httptest.ResponseRecorder
 	return w
 }
 
-func (a backupAdmin) must(method, path, body string) *backupplan.View {
+func (a backupAdmin) must(method, path, body string) *backups.View {
 	a.t.Helper()
-	w, v := a.serve(method, path, body), &backupplan.View{}
+	w, v := a.serve(method, path, body), &backups.View{}
 	if w.Code != http.StatusOK || json.Unmarshal(w.Body.Bytes(), v) != nil {
 		a.t.Fatalf("%s %s: %d %s", method, path, w.Code, w.Body)
 	}
 	return v
 }
 
-func (a backupAdmin) set(location, fields string) *backupplan.View {
+func (a backupAdmin) set(location, fields string) *backups.View {
 	a.t.Helper()
-	return a.must(http.MethodPost, backupplan.SchedulePath, fmt.Sprintf(`{"location":%q,%s}`, location, fields))
+	return a.must(http.MethodPost, backups.SchedulePath, fmt.Sprintf(`{"location":%q,%s}`, location, fields))
 }
 
 func (a backupAdmin) refuses(method, path, body string, status int, want string) {
@@ -70,11 +69,11 @@ func (a backupAdmin) refuses(method, path, body string, status int, want string)
 }
 
 // until waits for a view that meets a condition.
-func (a backupAdmin) until(what string, holds func(*backupplan.View) bool) (v *backupplan.View) {
+func (a backupAdmin) until(what string, holds func(*backups.View) bool) (v *backups.View) {
 	a.t.Helper()
 	(&vault{t: a.t}).until(what, func() string {
-		w := a.serve(http.MethodGet, backupplan.Path, "")
-		if v = (&backupplan.View{}); w.Code == http.StatusOK && json.Unmarshal(w.Body.Bytes(), v) == nil && holds(v) {
+		w := a.serve(http.MethodGet, backups.Path, "")
+		if v = (&backups.View{}); w.Code == http.StatusOK && json.Unmarshal(w.Body.Bytes(), v) == nil && holds(v) {
 			return ""
 		}
 		return w.Body.String()
@@ -83,27 +82,27 @@ func (a backupAdmin) until(what string, holds func(*backupplan.View) bool) (v *b
 }
 
 // good waits for the backup that a response has asked for.
-func (a backupAdmin) good(asked *backupplan.View) *backupplan.View {
+func (a backupAdmin) good(asked *backups.View) *backups.View {
 	a.t.Helper()
-	return a.until("a backup is good", func(v *backupplan.View) bool { return v.LastGood != nil && v.LastGood.Number >= asked.Wanted })
+	return a.until("a backup is good", func(v *backups.View) bool { return v.LastGood != nil && v.LastGood.Number >= asked.Wanted })
 }
 
-func (a backupAdmin) run() *backupplan.View {
+func (a backupAdmin) run() *backups.View {
 	a.t.Helper()
-	return a.must(http.MethodPost, backupplan.RunPath, "")
+	return a.must(http.MethodPost, backups.RunPath, "")
 }
 
 // stores waits until a location has exactly the given number of the schedule's backups, and others.
 func (a backupAdmin) stores(location string, count int, others ...string) {
 	a.t.Helper()
-	a.until(fmt.Sprintf("%s has %d backups and %q", location, count, others), func(v *backupplan.View) bool {
+	a.until(fmt.Sprintf("%s has %d backups and %q", location, count, others), func(v *backups.View) bool {
 		want := slices.Clone(others)
 		for _, b := range v.Backups {
 			want = append(want, b.Name)
 		}
-		entries, err := backupstore.List(a.t.Context(), location)
-		return err == nil && len(v.Backups) == count && len(entries) == len(want) && !slices.ContainsFunc(entries, func(e backupstore.Entry) bool {
-			return e.State != backupstore.Complete || !slices.Contains(want, e.Name)
+		entries, err := backups.List(a.t.Context(), location)
+		return err == nil && len(v.Backups) == count && len(entries) == len(want) && !slices.ContainsFunc(entries, func(e backups.Entry) bool {
+			return e.State != backups.Complete || !slices.Contains(want, e.Name)
 		})
 	})
 }
@@ -150,7 +149,7 @@ func backupStatus(t *testing.T, l *Local) (summary *api.BackupStatus, alerts []s
 // The writer dies in the middle of a backup, and the store is down for a while. The newest backup
 // is whole nevertheless, and nothing else of this cluster remains in the store.
 func TestScheduledBackupsSurviveFailures(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	store := s3test.Start(t)
 	location := store.Location("shop")
 	cfg := vaultConfig(t)
@@ -165,7 +164,7 @@ func TestScheduledBackupsSurviveFailures(t *testing.T) {
 
 	admin := backupAdmin{t, l.Nodes()[0]}
 	store.SetFault(s3test.Reject(http.StatusForbidden, "AccessDenied"))
-	admin.refuses(http.MethodPost, backupplan.SchedulePath, fmt.Sprintf(`{"location":%q,%s}`, location, yearly), http.StatusUnprocessableEntity, "n1, n2, n3 cannot write")
+	admin.refuses(http.MethodPost, backups.SchedulePath, fmt.Sprintf(`{"location":%q,%s}`, location, yearly), http.StatusUnprocessableEntity, "n1, n2, n3 cannot write")
 	store.SetFault(nil)
 	admin.good(admin.set(location, fmt.Sprintf(`%s,"keep":2,"recipients":[%q]`, yearly, s3test.Recipient)))
 
@@ -180,7 +179,7 @@ func TestScheduledBackupsSurviveFailures(t *testing.T) {
 	})
 	asked := admin.run()
 	await(t, "the upload", hanging)
-	writer := admin.until("the progress shows", func(v *backupplan.View) bool { return v.Running != nil && v.Running.Phase == "writing" }).Running.Node
+	writer := admin.until("the progress shows", func(v *backups.View) bool { return v.Running != nil && v.Running.Phase == "writing" }).Running.Node
 	admin.n = l.Nodes()[slices.IndexFunc(l.Nodes(), func(n *Node) bool { return n.Name() != writer })]
 	v.load(admin.n.Client(), 2)
 	defer v.end()
@@ -188,7 +187,7 @@ func TestScheduledBackupsSurviveFailures(t *testing.T) {
 		t.Fatal(err)
 	}
 	after := admin.good(asked)
-	if after.LastGood.Node == writer || !slices.ContainsFunc(after.Failures, func(f backupplan.Failure) bool { return strings.HasPrefix(f.Cause, "interrupted: "+writer) }) {
+	if after.LastGood.Node == writer || !slices.ContainsFunc(after.Failures, func(f backups.Failure) bool { return strings.HasPrefix(f.Cause, "interrupted: "+writer) }) {
 		t.Errorf("after the kill of %s: %+v", writer, after)
 	}
 	admin.stores(location, 2, "by-hand")
@@ -197,7 +196,7 @@ func TestScheduledBackupsSurviveFailures(t *testing.T) {
 	before := pauses(l)
 	for range 3 {
 		number := admin.run().Wanted
-		admin.until("the backup fails", func(v *backupplan.View) bool { return v.Failures[0].Number >= number })
+		admin.until("the backup fails", func(v *backups.View) bool { return v.Failures[0].Number >= number })
 	}
 	summary, alerts := backupStatus(t, l)
 	if got := pauses(l); got != before || before == 0 {
@@ -223,13 +222,13 @@ func TestScheduledBackupsSurviveFailures(t *testing.T) {
 		t.Fatal(err)
 	}
 	v.check(restored.Nodes()[0].Client())
-	if got := (backupAdmin{t, restored.Nodes()[0]}).must(http.MethodGet, backupplan.Path, ""); got.Schedule != nil {
+	if got := (backupAdmin{t, restored.Nodes()[0]}).must(http.MethodGet, backups.Path, ""); got.Schedule != nil {
 		t.Errorf("the restored cluster has the schedule %+v", got.Schedule)
 	}
 }
 
 func TestScheduledBackupsWithCertificatesAndRoles(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	t.Parallel()
 	dir := t.TempDir()
 	nodes, _ := startWithRoles(t, 2)
@@ -238,7 +237,7 @@ func TestScheduledBackupsWithCertificatesAndRoles(t *testing.T) {
 	if first.Schedule.Local {
 		t.Error("nodes on one machine do not share the directory")
 	}
-	admin.until("the interval causes a backup", func(v *backupplan.View) bool { return len(v.Backups) > 1 })
+	admin.until("the interval causes a backup", func(v *backups.View) bool { return len(v.Backups) > 1 })
 	admin.set(dir, yearly+`,"keep":2`)
 	last := admin.good(admin.run())
 	admin.stores(dir, 2)
@@ -248,16 +247,16 @@ func TestScheduledBackupsWithCertificatesAndRoles(t *testing.T) {
 		t.Fatal(err)
 	}
 	admin.set(dir, yearly+`,"keep":1`)
-	v := admin.until("the loss is noticed", func(v *backupplan.View) bool { return v.Backups[0].Unavailable != "" })
+	v := admin.until("the loss is noticed", func(v *backups.View) bool { return v.Backups[0].Unavailable != "" })
 	if v.LastGood == nil || v.LastGood.Name != last.Backups[1].Name {
 		t.Fatalf("the last good backup is %+v, want %s", v.LastGood, last.Backups[1].Name)
 	}
-	admin.must(http.MethodDelete, backupplan.SchedulePath, "")
+	admin.must(http.MethodDelete, backups.SchedulePath, "")
 	verified(t, v.LastGood.URL)
 }
 
 func TestBackupScheduleRejectsMistakes(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "file")
 	if err := os.WriteFile(file, nil, 0o600); err != nil {
@@ -269,18 +268,18 @@ func TestBackupScheduleRejectsMistakes(t *testing.T) {
 	await(t, "the node to be ready", admin.n.Ready())
 	set := func(location, fields string, status int, want string) {
 		t.Helper()
-		admin.refuses(http.MethodPost, backupplan.SchedulePath, fmt.Sprintf(`{"location":%q,%s}`, location, fields), status, want)
+		admin.refuses(http.MethodPost, backups.SchedulePath, fmt.Sprintf(`{"location":%q,%s}`, location, fields), status, want)
 	}
 	set("backups", yearly, http.StatusBadRequest, "must be absolute")
 	set(file, `"keep":3`, http.StatusBadRequest, "either an interval")
 	set(file, yearly+`,"recipients":["age1nonsense"]`, http.StatusBadRequest, "age")
 	set(file, yearly, http.StatusUnprocessableEntity, "n1 cannot write to")
-	admin.refuses(http.MethodPost, backupplan.RunPath, "", http.StatusNotFound, "no backup schedule")
-	admin.refuses(http.MethodDelete, backupplan.SchedulePath, "", http.StatusNotFound, "no backup schedule")
+	admin.refuses(http.MethodPost, backups.RunPath, "", http.StatusNotFound, "no backup schedule")
+	admin.refuses(http.MethodDelete, backups.SchedulePath, "", http.StatusNotFound, "no backup schedule")
 	if v := admin.set(file, yearly+`,"force":true`); len(v.Warnings) != 1 {
 		t.Errorf("the warnings are %q", v.Warnings)
 	}
-	admin.until("the failure has its cause", func(v *backupplan.View) bool {
+	admin.until("the failure has its cause", func(v *backups.View) bool {
 		return len(v.Failures) > 0 && strings.Contains(v.Failures[0].Cause, file)
 	})
 
@@ -288,7 +287,7 @@ func TestBackupScheduleRejectsMistakes(t *testing.T) {
 	admin.n = startNode(t, cfg)
 	await(t, "the older node to be ready", admin.n.Ready())
 	set(file, yearly, http.StatusUnprocessableEntity, "upgrade finalize")
-	if v := admin.must(http.MethodGet, backupplan.Path, ""); v.Schedule != nil {
+	if v := admin.must(http.MethodGet, backups.Path, ""); v.Schedule != nil {
 		t.Errorf("before level 3, the schedule is %+v", v.Schedule)
 	}
 }

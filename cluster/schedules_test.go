@@ -15,7 +15,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/api"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
 var (
@@ -97,7 +97,7 @@ func digestTimers(t *testing.T, l *Local) string {
 // A declared schedule runs once for each period through crashes, a restart of all nodes, a rolling
 // upgrade and its rollback, until a release removes it.
 func TestDeclaredSchedule(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	t.Parallel()
 	cfg := testConfig(t)
 	cfg.Dir, cfg.Behaviors = t.TempDir(), []*actors.Behavior{digestEvery(digestPeriod, "old")}
@@ -132,7 +132,7 @@ func TestDeclaredSchedule(t *testing.T) {
 // A declared schedule waits for the upgrade to be finalized. Then it takes the place of the timer
 // that a first call had set.
 func TestDeclaredScheduleSucceedsTimer(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	t.Parallel()
 	cfg := testConfig(t)
 	cfg.Dir, cfg.Behaviors, cfg.level = t.TempDir(), []*actors.Behavior{digest()}, new(uint32(ring.Level2))
@@ -158,7 +158,7 @@ func TestDeclaredScheduleSucceedsTimer(t *testing.T) {
 
 // A new cluster takes a backup as long as none of its schedules has run, and continues the backup's.
 func TestRestoreWithDeclaredSchedules(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	t.Parallel()
 	start := func(b *actors.Behavior, awaitRestore bool) *Local {
 		cfg := testConfig(t)

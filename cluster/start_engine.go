@@ -15,23 +15,21 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/client"
 	"github.com/ringmaster/ringmaster/cluster/delivery"
 	"github.com/ringmaster/ringmaster/cluster/internal/autobackup"
-	"github.com/ringmaster/ringmaster/cluster/internal/certwatch"
-	"github.com/ringmaster/ringmaster/cluster/internal/clock"
 	"github.com/ringmaster/ringmaster/cluster/internal/crashfile"
 	"github.com/ringmaster/ringmaster/cluster/internal/members"
 	"github.com/ringmaster/ringmaster/cluster/internal/metrics"
 	"github.com/ringmaster/ringmaster/cluster/internal/runner"
 	"github.com/ringmaster/ringmaster/cluster/internal/status"
-	"github.com/ringmaster/ringmaster/cluster/internal/workers"
-	"github.com/ringmaster/ringmaster/internal/bigstack"
+	"github.com/ringmaster/ringmaster/cluster/internal/trust"
 	"github.com/ringmaster/ringmaster/internal/crashes"
+	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
 // startEngine loads the replicas from the store, and starts the loop and the ticks. Everything that
 // the loop, the ticks and the events of links and gossip use must exist before those begin.
 func (p *parts) startEngine(o *opening) error {
 	l, awake := loop.New(), make(chan struct{}, 1)
-	p.workers = workers.New(p.cfg.Workers, p.cfg.loopOnly)
+	p.workers = runner.NewWorkers(p.cfg.Workers, p.cfg.loopOnly)
 	p.attempts = metrics.NewAttempts(p.cfg.Behaviors)
 	cfg, tasks := p.engineConfig(o, l, awake), &taskClient{}
 	cfg.TaskClient = tasks
@@ -51,7 +49,7 @@ func (p *parts) startEngine(o *opening) error {
 		Self: p.self, Engine: engine, Linked: p.members.Linked, Space: p.store.Space, Logger: p.logger,
 		Peers: api.Peers{Transport: p.trust.OneShotTransport(), Secure: p.trust.Secure()}, TLS: p.trust.CurrentAPI, Token: p.trust.Token,
 	})
-	p.certificates = certwatch.New(p.trust, p.self, p.members, p.gossip.Members, p.logger)
+	p.certificates = trust.NewCertificateWatch(p.trust, p.self, p.members, p.gossip.Members, p.logger)
 	p.status = status.New(status.Config{
 		Self: p.self, Started: p.started, Rebalance: p.cfg.Rebalance, ReplaceAfter: p.cfg.ReplaceAfter,
 		Engine: engine, Stats: &p.stats, Store: p.store, Gossip: p.gossip, Certificates: p.certificates, Workers: p.workers.Status,
@@ -66,7 +64,7 @@ func (p *parts) startEngine(o *opening) error {
 			p.feed.LinkChanged(nodeID, up)
 		},
 	})
-	clocks := clock.NewMonitor(o.clusterTime, p.gossip.Members, p.logger)
+	clocks := members.NewClockMonitor(o.clusterTime, p.gossip.Members, p.logger)
 	p.runner = runner.Start(runner.Config{
 		Loop: l, Tick: func() { p.tick(clocks) }, Interval: p.cfg.TickInterval,
 		TicksTogether: engine.TicksTogether, Awake: awake, Paused: p.faults.Paused(),
@@ -103,12 +101,12 @@ func (p *parts) engineConfig(o *opening, l *loop.Loop, awake chan<- struct{}) no
 		MemoryShare: p.memory.Share, Purge: p.store.Purge,
 		RejoinWait: p.cfg.RejoinWait, Checked: sync.OnceFunc(func() { close(o.checked) }),
 
-		Clock: p.faults.Clock(), Steady: clock.Steady(), ClusterTime: o.clusterTime.Now, TickInterval: p.cfg.TickInterval,
+		Clock: p.faults.Clock(), Steady: members.SteadyClock(), ClusterTime: o.clusterTime.Now, TickInterval: p.cfg.TickInterval,
 		After: func(d time.Duration, f func()) { time.AfterFunc(d, f) },
 
-		Workers: p.workers, Work: bigstack.Go,
+		Workers: p.workers, Work: sched.Go,
 		TaskTimeout: context.WithTimeoutCause, TasksMax: p.cfg.Works, TaskHandover: p.cfg.TaskHandover,
-		Background: bigstack.Go,
+		Background: sched.Go,
 		Awake: func() {
 			select {
 			case awake <- struct{}{}:
@@ -140,7 +138,7 @@ func (p *parts) engineConfig(o *opening, l *loop.Loop, awake chan<- struct{}) no
 }
 
 // tick advances the engine, and lets the other parts follow its route and table.
-func (p *parts) tick(clocks *clock.Monitor) {
+func (p *parts) tick(clocks *members.ClockMonitor) {
 	p.memory.Tick()
 	p.engine.Tick()
 	if p.members.Tick() {

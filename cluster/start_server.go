@@ -8,10 +8,8 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/dashboard"
 	"github.com/ringmaster/ringmaster/cluster/internal/backend"
-	"github.com/ringmaster/ringmaster/cluster/internal/enrollment"
 	"github.com/ringmaster/ringmaster/cluster/internal/faults"
 	"github.com/ringmaster/ringmaster/cluster/internal/metrics"
-	"github.com/ringmaster/ringmaster/cluster/internal/mount"
 	"github.com/ringmaster/ringmaster/cluster/internal/trust"
 	"github.com/ringmaster/ringmaster/cluster/timeline"
 )
@@ -48,7 +46,7 @@ func (p *parts) startServer(ctx context.Context, o *opening) error {
 	if err != nil {
 		return err
 	}
-	p.server, p.mounted = server, mount.New(server, cfg.TLS, p.cfg.Insecure)
+	p.server, p.mounted = server, backend.NewMount(server, cfg.TLS, p.cfg.Insecure)
 	if p.trust.Policy != nil {
 		share := trust.NewShare(p.trust, p.members.Others, p.logger)
 		share.CatchUp(context.WithoutCancel(ctx)) // a canceled start must not serve with old rules either
@@ -87,7 +85,7 @@ func (p *parts) measured() *metrics.Config {
 
 // routes are the routes of the API that other packages serve.
 func (p *parts) routes(o *opening) map[string]http.Handler {
-	all := enrollment.Routes(&enrollment.Config{
+	all := trust.EnrollmentRoutes(&trust.EnrollmentConfig{
 		Self: p.self, TLS: p.trust, Audit: p.audit, Members: p.members, Gossip: p.gossip, Keyring: p.keyring,
 		Status: p.status.Status, Logger: p.logger,
 	})

@@ -15,7 +15,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/testdata/statepb"
 	"github.com/ringmaster/ringmaster/cluster/client"
-	"github.com/ringmaster/ringmaster/internal/cputime"
+	"github.com/ringmaster/ringmaster/internal/machine"
 )
 
 func itemName(i int64) string { return fmt.Sprintf("item-%06d", i) }
@@ -113,10 +113,10 @@ func benchmarkStructuredStates(b *testing.B, add, change func(*statepb.Inventory
 	var took, used [2]time.Duration
 	for b.Loop() {
 		for i, entries := range sizes {
-			began, before := time.Now(), cputime.Used()
+			began, before := time.Now(), machine.CPUTime()
 			load(increment, entries, calls, func(n int64) int64 { return (n + n/keys) % entries })
 			took[i] += time.Since(began)
-			used[i] += cputime.Used() - before
+			used[i] += machine.CPUTime() - before
 		}
 	}
 	writes := float64(calls * b.N)

@@ -20,7 +20,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/webhook"
 	"github.com/ringmaster/ringmaster/examples/room"
 	"github.com/ringmaster/ringmaster/examples/room/roompb"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
 // inbox is an endpoint. It redirects the events of one room, which must count as a failure.
@@ -207,7 +207,7 @@ func TestFailingEventBlocksOnlyItsActor(t *testing.T) {
 }
 
 func TestRestoredSubscriptionContinues(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	t.Parallel()
 	in, s := newInbox(t), startSubscriber(t, nil)
 	s.create(in, http.StatusOK)

@@ -20,7 +20,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/examples/counter"
 	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
 // An errand runs the test's function as a task, and passes on how that or a send ended.
@@ -101,7 +101,7 @@ func TestTaskClientUnderAccessControl(t *testing.T) {
 
 // A task that finishes on a stopping node can still call actors.
 func TestTaskClientOnAStoppingNode(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	ended, started, moved, cfg := make(chan string, 1), make(chan struct{}, 2), make(chan struct{}), testConfig(t)
 	cfg.Behaviors = append(cfg.Behaviors, errand(ended, func(ctx context.Context) error {
 		started <- struct{}{}

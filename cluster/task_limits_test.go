@@ -11,7 +11,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/workflow"
 	"github.com/ringmaster/ringmaster/cluster/api"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
 type nesting = *wrapperspb.Int32Value
@@ -50,7 +50,7 @@ func TestTasksThatWaitForTasksFinish(t *testing.T) {
 }
 
 func TestStatusNamesStuckTasks(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	t.Parallel()
 	flow, task := workflow.New[nesting, nesting]("hang"), actors.NewTask[nesting, nesting]("hang", "Forever")
 	cfg := testConfig(t)

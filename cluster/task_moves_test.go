@@ -15,7 +15,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/ring"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -62,7 +62,7 @@ func awaitNotes(t *testing.T, n *Node, key, text string) (notes string) {
 // Tasks keep reporting while the cluster grows, which splits and moves its groups, and while their
 // first node is removed from it.
 func TestTasksFinishOnARemovedNode(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	const tasks, resultBytes = 24, 1 << 20
 	var reports sync.Map
 	finish, cfg := make(chan struct{}), movesConfig(t)
@@ -117,7 +117,7 @@ func TestTasksFinishOnARemovedNode(t *testing.T) {
 
 // A restored task keeps its ID, its attempts, its failures and its checkpoint.
 func TestRestoredTaskResumes(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	ids, cfg := make(chan string, 8), testConfig(t)
 	policy := actors.TaskPolicy{MaxAttempts: 2, Backoff: time.Millisecond}
 	cfg.Behaviors = []*actors.Behavior{renderBehavior(policy, func(ctx context.Context, _ renderText) (renderText, error) {

@@ -18,7 +18,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/workflow"
 	"github.com/ringmaster/ringmaster/cluster/client"
 	"github.com/ringmaster/ringmaster/cluster/tracing"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
 
@@ -142,7 +142,7 @@ func (r *traceReceiver) stepAbove(s *otlp.Span) *otlp.Span {
 // Each step is one span in the trace of the start, also if another node ends it in a turn that is
 // not traced.
 func TestTraceOfAWorkflow(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	traces := receiveTraces(t)
 	l, traced, tracer := startTrips(t, 3, traces)
 	untraced, id, in := l.Nodes()[0].Client(), keyMasteredBy(t, l.Nodes()[1], "trip"), wrapperspb.String(tripSecret)
@@ -224,7 +224,7 @@ func TestTraceOfAWorkflow(t *testing.T) {
 
 // A run that loops forever leaves its trace, and one whose start is not traced has no spans.
 func TestTraceOfAWorkflowEnds(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	traces := receiveTraces(t)
 	l, traced, tracer := startTrips(t, 1, traces)
 	untraced := l.Nodes()[0].Client()

@@ -13,7 +13,7 @@ import (
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -59,7 +59,7 @@ func aged(version uint64, alarm *atomic.Int64) *actors.Behavior {
 // with the older version never runs a handler on a newer state, although it has replicas and
 // takes part in elections.
 func TestMixedVersions(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	t.Parallel()
 	var alarm atomic.Int64
 	cfg := testConfig(t)

@@ -18,7 +18,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/ticket"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
 
@@ -87,7 +87,7 @@ func (s *site) openLater(token string, r siteRequest) <-chan string {
 }
 
 func TestWorkflowsOverHTTP(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	s := startSite(t, 1, nil)
 	for _, step := range []struct {
 		line, body string
@@ -188,7 +188,7 @@ func (s *site) listRuns(query string) string {
 }
 
 func TestPermissionsForRuns(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	s := startSite(t, 1, nil)
 	for name, grant := range map[string]access.Grant{
 		"viewer": {Roles: []string{"viewer"}}, "support": {Roles: []string{"viewer"}, ReadState: true}, "operator": {Roles: []string{"operator"}},
@@ -248,7 +248,7 @@ func TestPermissionsForRuns(t *testing.T) {
 
 // Waits outlast their first poll and the loss of a node, and reach a workflow through a node that lacks it.
 func TestWaitsForRunsInACluster(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	const runs = 6
 	s := startSite(t, 3, nil)
 	var waits []<-chan string

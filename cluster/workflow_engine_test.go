@@ -18,7 +18,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/actors/workflow"
 	"github.com/ringmaster/ringmaster/cluster/api"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
 
@@ -120,7 +120,7 @@ func (e *chores) failing(method, path string) string {
 // After a rollback to a program without the workflow, the task, the reply and the timer of its runs are
 // failing work. The runs continue when the workflow is back, also if an operator has discarded that work.
 func TestRunsOutliveAProgramWithoutTheirWorkflow(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	t.Parallel()
 	for _, discard := range []bool{false, true} {
 		t.Run(fmt.Sprint("discard=", discard), func(t *testing.T) {
@@ -172,7 +172,7 @@ func (e *chores) repair() {
 }
 
 func TestWorkflowsWaitForAFinalizedUpgrade(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	t.Parallel()
 	old := uint32(ring.Level2)
 	e := startChores(t, &old)
@@ -197,7 +197,7 @@ func TestWorkflowsWaitForAFinalizedUpgrade(t *testing.T) {
 }
 
 func TestRestoredRunsContinueWithTheirTaskIDs(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	t.Parallel()
 	e, path := startChores(t, nil), filepath.Join(t.TempDir(), "backup")
 	e.start("task")
@@ -230,7 +230,7 @@ func TestRestoredRunsContinueWithTheirTaskIDs(t *testing.T) {
 
 // Each round starts a task with the label of the one that has just ended, while retries replace them.
 func TestRoundsAndRetriesReuseALabel(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	t.Parallel()
 	const rounds = 200
 	cfg := testConfig(t)
@@ -257,7 +257,7 @@ func TestRoundsAndRetriesReuseALabel(t *testing.T) {
 
 // The engine aborts each turn that runs the function. A forced cancellation does not run it.
 func TestForceEndsARunWhoseFunctionHangs(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	t.Parallel()
 	cfg, release := testConfig(t), make(chan struct{})
 	defer close(release)

@@ -22,7 +22,7 @@ import (
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
 
@@ -71,7 +71,7 @@ func (c runClient) expect(ctx context.Context, method string, request proto.Mess
 }
 
 func TestWorkflowsOverGRPC(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	c, ctx := startRunClient(t), within(t, 2*patience)
 	if info := c.expect(ctx, "StartRun", c.start("a", "quick", time.Minute), "completed"); !proto.Equal(info.GetResult(), c.pack(wrapperspb.String("fine"))) {
 		t.Errorf("the result: %v", info)

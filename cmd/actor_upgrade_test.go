@@ -12,8 +12,8 @@ import (
 	"github.com/ringmaster/ringmaster/cluster"
 	"github.com/ringmaster/ringmaster/cmd"
 	"github.com/ringmaster/ringmaster/examples/users/userspb"
-	"github.com/ringmaster/ringmaster/internal/sleep"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
+	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
 var setAge = actors.NewCommand[*userspb.User, *userspb.User]("member", "SetAge")
@@ -38,7 +38,7 @@ func upgradeBelow(age int32) actors.Option {
 }
 
 func TestActorUpgrade(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	t.Parallel()
 	dir, o := t.TempDir(), &operator{t: t}
 	var l *cluster.Local
@@ -73,7 +73,7 @@ func TestActorUpgrade(t *testing.T) {
 			if _, out, said := o.interrupted("", strings.Fields(command)...); strings.Contains(out+said, want) {
 				return
 			}
-			if err := sleep.For(t.Context(), 20*time.Millisecond); err != nil {
+			if err := sched.Sleep(t.Context(), 20*time.Millisecond); err != nil {
 				t.Fatal(err)
 			}
 		}

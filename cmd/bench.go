@@ -11,10 +11,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/bench"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
-	"github.com/ringmaster/ringmaster/cmd/internal/flagvalue"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
-	"github.com/ringmaster/ringmaster/cmd/internal/receipts"
-	"github.com/ringmaster/ringmaster/cmd/internal/settings"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 )
 
@@ -71,8 +68,8 @@ does not verify the data.`,
 	f.StringVar(&b.workload, "workload", "register", "counter (add 1), register (write a value) or workflow (run --steps tasks)")
 	f.IntVar(&b.steps, "steps", 3, "number of steps of each run, with --workload workflow")
 	f.BoolVar(&b.http, "http", false, "use HTTP instead of the Go client, with --workload workflow")
-	settings.OnlyGiven(f, "steps")
-	settings.OnlyGiven(f, "http")
+	cli.OnlyGiven(f, "steps")
+	cli.OnlyGiven(f, "http")
 	f.StringVar(&b.kind, "actor", "", "actor kind to measure, instead of --workload")
 	f.StringVar(&b.method, "method", "", "command or query to call with --actor")
 	f.StringVar(&b.data, "data", "{}", "request for --method: JSON, @FILE, or '-' for standard input")
@@ -81,7 +78,7 @@ does not verify the data.`,
 	f.DurationVar(&b.load.Warmup, "warmup", time.Second, "warm-up time before the measurement")
 	f.IntVar(&b.load.Keys, "keys", 10_000, "number of actors to call")
 	f.StringVar(&b.receipts, "receipts", "", "write receipts of acknowledged commands to this file, for 'ringmaster audit'")
-	f.Var(flagvalue.Size(&b.valueBytes, 1), "value-bytes", "size of a register's value")
+	f.Var(cli.SizeFlag(&b.valueBytes, 1), "value-bytes", "size of a register's value")
 	_ = c.RegisterFlagCompletionFunc("workload", cobra.FixedCompletions([]string{"counter", "register", bench.Workflow}, cobra.ShellCompDirectiveNoFileComp))
 	return c
 }
@@ -136,7 +133,7 @@ func runBench(ctx context.Context, env *cli.Env, b *benchConfig) (err error) {
 	}
 	defer c.Close()
 	env.Say("%s: %s, %s, %v after %v of warm-up", load.Name, term.Quantity(b.load.Clients, "client"), term.Quantity(b.load.Keys, "key"), b.load.Duration, b.load.Warmup)
-	file, err := receipts.Create(b.receipts)
+	file, err := bench.CreateReceipts(b.receipts)
 	if err != nil {
 		return err
 	}

@@ -16,12 +16,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/ringmaster/ringmaster/cluster/chaos"
+	"github.com/ringmaster/ringmaster/cmd/internal/bench"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
-	"github.com/ringmaster/ringmaster/cmd/internal/flagvalue"
-	"github.com/ringmaster/ringmaster/cmd/internal/program"
-	"github.com/ringmaster/ringmaster/cmd/internal/receipts"
-	"github.com/ringmaster/ringmaster/cmd/internal/settings"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 	"github.com/ringmaster/ringmaster/internal/scenarios"
 )
@@ -73,8 +70,8 @@ The seed determines the faults. Exits with 8 if the data is wrong.`,
 	f.IntVar(&cfg.processes.Partitions, "partitions", 16, "number of partitions")
 	f.IntVar(&cfg.processes.Replicas, "replicas", 3, "replicas per partition")
 	f.StringVar(&cfg.processes.Dir, "data-dir", "", "directory for data and logs; default: a temporary one, kept after a failure")
-	f.Var(flagvalue.Addresses(&cfg.addrs, nil), "addr", "client addresses of a running cluster to test")
-	settings.OnlyGiven(f, "addr")
+	f.Var(cli.AddressesFlag(&cfg.addrs, nil), "addr", "client addresses of a running cluster to test")
+	cli.OnlyGiven(f, "addr")
 	f.DurationVar(&cfg.Duration, "duration", time.Minute, "duration of the faults")
 	f.Uint64Var(&cfg.Seed, "seed", 0, "seed for the faults; default: random")
 	f.StringSliceVar(&cfg.Workloads, "workload", nil, "workloads to run (see --list); default: all")
@@ -121,7 +118,7 @@ func runChaos(ctx context.Context, env *cli.Env, cfg *chaosConfig) (err error) {
 	if cfg.Seed == 0 {
 		cfg.Seed = 1 + rand.Uint64N(1_000_000) // short enough to type
 	}
-	file, err := receipts.Create(cfg.receipts)
+	file, err := bench.CreateReceipts(cfg.receipts)
 	if err != nil {
 		return err
 	}
@@ -233,9 +230,9 @@ func chaosTarget(ctx context.Context, env *cli.Env, cfg *chaosConfig) (end func(
 
 // command returns the command that repeats the run.
 func (cfg *chaosConfig) command() string {
-	parts := []string{program.Default + " chaos", fmt.Sprintf("--seed %d --duration %v --clients %d --thinking %v --actors %d", cfg.Seed, cfg.Duration, cfg.Clients, cfg.Thinking, cfg.Actors)}
+	parts := []string{term.DefaultProgram + " chaos", fmt.Sprintf("--seed %d --duration %v --clients %d --thinking %v --actors %d", cfg.Seed, cfg.Duration, cfg.Clients, cfg.Thinking, cfg.Actors)}
 	if len(cfg.addrs) > 0 {
-		parts = append(parts, "--addr "+program.Quote(strings.Join(cfg.addrs, ",")))
+		parts = append(parts, "--addr "+term.Quote(strings.Join(cfg.addrs, ",")))
 	} else {
 		parts = append(parts, fmt.Sprintf("--nodes %d --partitions %d --replicas %d", cfg.processes.Nodes, cfg.processes.Partitions, cfg.processes.Replicas))
 	}
@@ -252,7 +249,7 @@ func (cfg *chaosConfig) command() string {
 		parts = append(parts, "--workload "+strings.Join(cfg.Workloads, ","))
 	}
 	for _, hint := range cfg.Hints {
-		parts = append(parts, "--hint "+program.Quote(hint))
+		parts = append(parts, "--hint "+term.Quote(hint))
 	}
 	if len(cfg.Faults) > 0 {
 		parts = append(parts, "--fault "+strings.Join(cfg.Faults, ","))

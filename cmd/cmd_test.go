@@ -23,8 +23,8 @@ import (
 	"github.com/ringmaster/ringmaster/examples/register"
 	"github.com/ringmaster/ringmaster/examples/room"
 	"github.com/ringmaster/ringmaster/examples/steps"
-	"github.com/ringmaster/ringmaster/internal/portblock"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
+	"github.com/ringmaster/ringmaster/internal/machine"
 )
 
 func TestMain(m *testing.M) {
@@ -51,7 +51,7 @@ func TestMain(m *testing.M) {
 func TestScripts(t *testing.T) { runScripts(t, false) }
 
 func TestScriptsThatTakeLong(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	runScripts(t, true)
 }
 
@@ -70,7 +70,7 @@ func runScripts(t *testing.T, long bool) {
 		}),
 		UpdateScripts: os.Getenv("UPDATE_SCRIPTS") != "",
 		Setup: func(e *testscript.Env) error {
-			port, release, err := portblock.Claim(t.Context())
+			port, release, err := machine.ClaimPorts(t.Context())
 			if err != nil {
 				return err
 			}

@@ -8,7 +8,6 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/noderun"
-	"github.com/ringmaster/ringmaster/cmd/internal/settings"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 )
 
@@ -32,7 +31,7 @@ type invocation struct {
 	command *cobra.Command
 	// node has the flags of the node command.
 	node *noderun.Settings
-	view *settings.View
+	view *cli.SettingsView
 }
 
 // inspect parses a command line and sets its flags from the environment and the
@@ -58,7 +57,7 @@ func (a *app) inspect(args []string) (*invocation, error) {
 	if err != nil {
 		return nil, exit.With(exit.Usage, err)
 	}
-	return &invocation{c, other.node, settings.Show(c, other.configFile, from)}, nil
+	return &invocation{c, other.node, cli.ShowSettings(c, other.configFile, from)}, nil
 }
 
 func (a *app) configShowCommand() *cobra.Command {
@@ -94,7 +93,7 @@ command is 'node'. Secrets are hidden.`,
 	return c
 }
 
-func configText(p *term.Page, v *settings.View) {
+func configText(p *term.Page, v *cli.SettingsView) {
 	var rows [][]string
 	for _, s := range v.Settings {
 		value := s.Value
@@ -133,7 +132,7 @@ func (a *app) configExampleCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			_, err = a.Out.Write([]byte(a.Pasteable(settings.Example(i.command, asTOML))))
+			_, err = a.Out.Write([]byte(a.Pasteable(cli.ExampleFile(i.command, asTOML))))
 			return err
 		},
 		ValidArgsFunction: a.completeCommand,
@@ -154,7 +153,7 @@ func (a *app) configCheckCommand() *cobra.Command {
 			if err := out.Check(); err != nil {
 				return err
 			}
-			v, err := settings.Check(args[0], func() (*cobra.Command, func() error) {
+			v, err := cli.CheckSettings(args[0], func() (*cobra.Command, func() error) {
 				other := a.fresh()
 				return other.tree, other.node.Validate
 			})
@@ -178,9 +177,9 @@ func (a *app) configCheckCommand() *cobra.Command {
 	return c
 }
 
-func checkedText(p *term.Page, v *settings.CheckedFile) {
+func checkedText(p *term.Page, v *cli.CheckedFile) {
 	for i := range v.Problems {
-		p.Linef("%s", settings.ProblemLine(v.File, &v.Problems[i]))
+		p.Linef("%s", cli.ProblemLine(v.File, &v.Problems[i]))
 	}
 	if len(v.Problems) == 0 {
 		p.Linef("%s: %s, no problems", v.File, term.Quantity(v.Settings, "setting"))

@@ -14,12 +14,12 @@ import (
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"github.com/ringmaster/ringmaster/cluster/chaos"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
 // A single node finds the call and the activation that crash it, names them, and serves the rest.
 func TestCrashingCallsAreHeld(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	s := newShop(t, 3*time.Minute)
 	s.start("ringmaster-crashing", chaos.ProcessConfig{Nodes: 1})
 	node, fix := s.Nodes()[0], filepath.Join(s.dir, "fix")

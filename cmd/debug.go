@@ -6,10 +6,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/ringmaster/ringmaster/cmd/internal/bundle"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
+	"github.com/ringmaster/ringmaster/cmd/internal/doctor"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
-	"github.com/ringmaster/ringmaster/cmd/internal/flagvalue"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 )
@@ -27,7 +26,7 @@ func (a *app) debugCommand() *cobra.Command {
 }
 
 func (a *app) bundleCommand() *cobra.Command {
-	var b bundle.Config
+	var b doctor.BundleConfig
 	var r nodeapi.Remote
 	var out cli.Output
 	c := &cobra.Command{
@@ -57,7 +56,7 @@ states are left out. If nodes are down, the bundle lists what is missing.`,
 			if b.SettingsErr = err; err == nil {
 				b.Settings, b.DebugAddr = i.view, cmp.Or(b.DebugAddr, i.node.DebugListen)
 			}
-			v, err := bundle.Write(c.Context(), name, b)
+			v, err := doctor.WriteBundle(c.Context(), name, b)
 			if err != nil {
 				return err
 			}
@@ -66,14 +65,14 @@ states are left out. If nodes are down, the bundle lists what is missing.`,
 	}
 	cli.RemoteFlags(c, &r, cli.ViewTimeout, "time limit for each answer of a node")
 	f := c.Flags()
-	f.Var(flagvalue.Listen(&b.DebugAddr), "debug-addr", "--debug-listen address of a node on this machine, for profiles; default: from --config")
+	f.Var(cli.ListenFlag(&b.DebugAddr), "debug-addr", "--debug-listen address of a node on this machine, for profiles; default: from --config")
 	f.DurationVar(&b.Profile, "profile", 3*time.Second, "duration of the CPU profile; 0: none")
 	f.StringVar(&b.LogFile, "log-file", "", "log of a node, to include its newest lines")
 	out.AddFlags(c)
 	return c
 }
 
-func bundleText(p *term.Page, v *bundle.Summary) {
+func bundleText(p *term.Page, v *doctor.BundleSummary) {
 	p.Linef("%s  %s, %s", v.File, term.Size(uint64(v.Bytes)), term.Quantity(len(v.Files), "file"))
 	for _, m := range v.Missing {
 		p.Wrapped("  missing: ", "    ", m)

@@ -16,10 +16,8 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
-	"github.com/ringmaster/ringmaster/cmd/internal/flagvalue"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/noderun"
-	"github.com/ringmaster/ringmaster/cmd/internal/settings"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 )
 
@@ -64,7 +62,7 @@ free block is used. Ctrl-C stops the cluster.`,
 	}
 	f := c.Flags()
 	d.listen = cluster.DefaultListen
-	f.Var(flagvalue.Listen(&d.listen), "listen", "address of the first node; the ports of the others follow in steps of 10")
+	f.Var(cli.ListenFlag(&d.listen), "listen", "address of the first node; the ports of the others follow in steps of 10")
 	f.IntVar(&d.nodes, "nodes", 3, "number of nodes")
 	f.IntVar(&d.partitions, "partitions", cluster.DefaultPartitions, "number of partitions; fixed once the cluster exists")
 	f.IntVar(&d.replicas, "replicas", cluster.DefaultReplicas, "replicas per partition; fixed once the cluster exists")
@@ -72,7 +70,7 @@ free block is used. Ctrl-C stops the cluster.`,
 	allowOriginFlag(f, &d.allowOrigins)
 	f.BoolVar(&d.allowChaos, "allow-chaos", false, "let clients inject faults: stop, pause, isolate and slow down nodes")
 	f.StringVar(&d.accessFile, "access-file", "", "file with tokens and roles; default: every client may do everything")
-	settings.OnlyGiven(f, "access-file") // its variable is meant for real nodes
+	cli.OnlyGiven(f, "access-file") // its variable is meant for real nodes
 	userLimitFlags(f, &d.limits)
 	traceFlags(f, &d.traces, 1)
 	logFlags(c, &d.log, "error")
@@ -195,7 +193,7 @@ func (a *app) writeTries(b *strings.Builder, base string) {
 	}
 	addr := ""
 	// RINGMASTER_ADDR may name another cluster.
-	if other, _ := a.Getenv(settings.Variable("addr")); base != nodeapi.FriendlyAddr(cluster.DefaultListen) || other != "" {
+	if other, _ := a.Getenv(cli.Variable("addr")); base != nodeapi.FriendlyAddr(cluster.DefaultListen) || other != "" {
 		addr = " --addr " + base
 	}
 	fmt.Fprintf(b, "  Try, in another terminal:\n")

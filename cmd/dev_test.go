@@ -11,8 +11,8 @@ import (
 
 	"github.com/ringmaster/ringmaster/cmd"
 	"github.com/ringmaster/ringmaster/examples/counter"
-	"github.com/ringmaster/ringmaster/internal/portblock"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
+	"github.com/ringmaster/ringmaster/internal/machine"
 )
 
 // devRun runs 'dev' until it is ready or exits, and returns its output.
@@ -40,7 +40,7 @@ func devRun(t *testing.T, args ...string) (code int, out, errs string) {
 // them. A UDP port simulates the other one: the check for free ports misses it, and the
 // start fails.
 func TestDevRetriesOnOtherPorts(t *testing.T) {
-	first, release, err := portblock.Claim(t.Context())
+	first, release, err := machine.ClaimPorts(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -58,7 +58,7 @@ func TestDevRetriesOnOtherPorts(t *testing.T) {
 }
 
 func TestDevStartsAllNodesOfADirectory(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	dir := t.TempDir()
 	start := func(args ...string) (int, string, string) {
 		return devRun(t, append([]string{"--listen", "127.0.0.1:0", "--data-dir", dir}, args...)...)

@@ -11,13 +11,13 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster"
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/gossip"
 	"github.com/ringmaster/ringmaster/cluster/storage"
-	"github.com/ringmaster/ringmaster/cmd/internal/backupflag"
+	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 // Exit codes. After a second signal, the code is 128 plus the signal number.
@@ -71,9 +71,9 @@ func (a *app) report(ctx context.Context, ran *cobra.Command, err error) int {
 
 // storageErrorIDs maps the kinds of storage.Error to error IDs.
 var storageErrorIDs = map[storage.Kind]string{
-	storage.Failed: api.ErrorIDDisk, storage.InUse: api.ErrorIDDirectoryInUse, storage.Unreadable: api.ErrorIDDirectoryAccess,
-	storage.NotOurs: api.ErrorIDForeignDirectory, storage.Corrupt: api.ErrorIDCorruptData, storage.TooNew: api.ErrorIDNewerData,
-	storage.DiskFull: api.ErrorIDDiskFull,
+	storage.Failed: apitypes.ErrorIDDisk, storage.InUse: apitypes.ErrorIDDirectoryInUse, storage.Unreadable: apitypes.ErrorIDDirectoryAccess,
+	storage.NotOurs: apitypes.ErrorIDForeignDirectory, storage.Corrupt: apitypes.ErrorIDCorruptData, storage.TooNew: apitypes.ErrorIDNewerData,
+	storage.DiskFull: apitypes.ErrorIDDiskFull,
 }
 
 // knownErrorIDs maps exported errors to error IDs.
@@ -81,43 +81,43 @@ var knownErrorIDs = []struct {
 	err error
 	id  string
 }{
-	{gossip.ErrNameTaken, api.ErrorIDNameTaken},
-	{gossip.ErrNodeIDTaken, api.ErrorIDDuplicateIdentity},
-	{gossip.ErrKeyMismatch, api.ErrorIDGossipKey},
-	{gossip.ErrOtherCluster, api.ErrorIDOtherCluster},
-	{gossip.ErrListen, api.ErrorIDAddressInUse},
-	{syscall.EADDRINUSE, api.ErrorIDAddressInUse},
-	{syscall.EADDRNOTAVAIL, api.ErrorIDAddressInUse},
-	{gossip.ErrConfig, api.ErrorIDConfig},
-	{cluster.ErrConfig, api.ErrorIDConfig},
+	{gossip.ErrNameTaken, apitypes.ErrorIDNameTaken},
+	{gossip.ErrNodeIDTaken, apitypes.ErrorIDDuplicateIdentity},
+	{gossip.ErrKeyMismatch, apitypes.ErrorIDGossipKey},
+	{gossip.ErrOtherCluster, apitypes.ErrorIDOtherCluster},
+	{gossip.ErrListen, apitypes.ErrorIDAddressInUse},
+	{syscall.EADDRINUSE, apitypes.ErrorIDAddressInUse},
+	{syscall.EADDRNOTAVAIL, apitypes.ErrorIDAddressInUse},
+	{gossip.ErrConfig, apitypes.ErrorIDConfig},
+	{cluster.ErrConfig, apitypes.ErrorIDConfig},
 }
 
 // exitErrorIDs maps exit codes to error IDs, for all other errors.
 var exitErrorIDs = map[int]string{
-	exit.Failed: api.ErrorIDOther, exit.Usage: api.ErrorIDUsage, exit.Unreachable: api.ErrorIDUnreachable,
-	exit.Unavailable: api.ErrorIDUnavailable, exit.NotFound: api.ErrorIDNameNotFound, exit.Deadline: api.ErrorIDTimeout,
-	exit.Forbidden: api.ErrorIDForbidden, exit.Check: api.ErrorIDCheckFailed, exit.Incomplete: api.ErrorIDCheckFailed,
+	exit.Failed: apitypes.ErrorIDOther, exit.Usage: apitypes.ErrorIDUsage, exit.Unreachable: apitypes.ErrorIDUnreachable,
+	exit.Unavailable: apitypes.ErrorIDUnavailable, exit.NotFound: apitypes.ErrorIDNameNotFound, exit.Deadline: apitypes.ErrorIDTimeout,
+	exit.Forbidden: apitypes.ErrorIDForbidden, exit.Check: apitypes.ErrorIDCheckFailed, exit.Incomplete: apitypes.ErrorIDCheckFailed,
 }
 
 // errorIDOf returns the ID of an error; code is its exit code.
 func errorIDOf(err error, code int) string {
 	if p, ok := errors.AsType[*nodeapi.ProblemError](err); ok {
-		if p.Explain == api.ErrorIDIndexNotReady || p.Explain == api.ErrorIDReplyMissing || p.Explain == api.ErrorIDDiskNearlyFull {
+		if p.Explain == apitypes.ErrorIDIndexNotReady || p.Explain == apitypes.ErrorIDReplyMissing || p.Explain == apitypes.ErrorIDDiskNearlyFull {
 			return p.Explain
 		}
-		return api.ErrorID(p.Code, len(p.Missing) > 0)
+		return apitypes.ErrorID(p.Code, len(p.Missing) > 0)
 	}
 	if errors.Is(err, actors.ErrDiskFull) {
-		return api.ErrorIDDiskNearlyFull
+		return apitypes.ErrorIDDiskNearlyFull
 	}
 	if e, ok := errors.AsType[*actors.Error](err); ok {
-		return api.ErrorID(actors.CodeName(e.Code), len(e.Missing) > 0)
+		return apitypes.ErrorID(actors.CodeName(e.Code), len(e.Missing) > 0)
 	}
 	if e, ok := errors.AsType[*storage.Error](err); ok {
 		return storageErrorIDs[e.Kind]
 	}
-	if backupflag.Explains(err) {
-		return api.ErrorIDOther // the entries for its exit code are about nodes
+	if cli.ExplainsBackupErrors(err) {
+		return apitypes.ErrorIDOther // the entries for its exit code are about nodes
 	}
 	for _, known := range knownErrorIDs {
 		if errors.Is(err, known.err) {

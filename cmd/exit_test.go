@@ -13,13 +13,12 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/client"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
-	"github.com/ringmaster/ringmaster/cmd/internal/program"
-	"github.com/ringmaster/ringmaster/cmd/internal/settings"
+	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -54,7 +53,7 @@ func TestExitCodes(t *testing.T) {
 		}
 	}
 	problem := func(status int, code string) error {
-		return &nodeapi.ProblemError{Problem: api.Problem{Code: code}, Status: status}
+		return &nodeapi.ProblemError{Problem: apitypes.Problem{Code: code}, Status: status}
 	}
 	for _, test := range []struct {
 		err  error
@@ -67,9 +66,9 @@ func TestExitCodes(t *testing.T) {
 		{context.DeadlineExceeded, ExitDeadline},
 		{problem(http.StatusForbidden, "forbidden"), ExitForbidden},
 		{problem(http.StatusUnauthorized, "unauthorized"), ExitForbidden},
-		{problem(http.StatusRequestEntityTooLarge, api.CodeTooLarge), ExitUsage},
-		{problem(http.StatusServiceUnavailable, api.CodeNotReady), ExitUnavailable},
-		{problem(http.StatusInternalServerError, api.CodeInternal), ExitFailed},
+		{problem(http.StatusRequestEntityTooLarge, apitypes.CodeTooLarge), ExitUsage},
+		{problem(http.StatusServiceUnavailable, apitypes.CodeNotReady), ExitUnavailable},
+		{problem(http.StatusInternalServerError, apitypes.CodeInternal), ExitFailed},
 	} {
 		if got := exit.Code(test.err); got != test.want {
 			t.Errorf("%v: exit code %d, want %d", test.err, got, test.want)
@@ -84,7 +83,7 @@ func TestExitCodes(t *testing.T) {
 
 // Every command has help with an example, and every flag an environment variable.
 func TestEveryCommandIsExplained(t *testing.T) {
-	root := testApp(program.Default).tree
+	root := testApp(term.DefaultProgram).tree
 	cli.EveryCommand(root, func(c *cobra.Command) {
 		if strings.HasPrefix(c.CommandPath(), "ringmaster help") || strings.HasPrefix(c.CommandPath(), "ringmaster completion") {
 			return
@@ -98,7 +97,7 @@ func TestEveryCommandIsExplained(t *testing.T) {
 			}
 		}
 		c.LocalFlags().VisitAll(func(f *pflag.Flag) {
-			if named := strings.Contains(f.Usage, settings.Variable(f.Name)); named == settings.IsOnlyGiven(f) {
+			if named := strings.Contains(f.Usage, cli.Variable(f.Name)); named == cli.IsOnlyGiven(f) {
 				t.Errorf("%s: help names the variable of --%s: %v, want %v", c.CommandPath(), f.Name, named, !named)
 			}
 		})

@@ -8,10 +8,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 func explainCommand(env *cli.Env) *cobra.Command {
@@ -24,7 +24,7 @@ func explainCommand(env *cli.Env) *cobra.Command {
 		Args:    cli.Between(0, 1, "at most one error ID"),
 		RunE: func(_ *cobra.Command, args []string) error {
 			if len(args) == 0 {
-				return env.Print(&out, api.ErrorCatalog(), errorsText, errorIDs)
+				return env.Print(&out, apitypes.ErrorCatalog(), errorsText, errorIDs)
 			}
 			t, err := findError(args[0])
 			if err != nil {
@@ -37,7 +37,7 @@ func explainCommand(env *cli.Env) *cobra.Command {
 				return nil, cobra.ShellCompDirectiveNoFileComp
 			}
 			var words []string
-			for _, t := range api.ErrorCatalog() {
+			for _, t := range apitypes.ErrorCatalog() {
 				words = append(words, t.ID+"\t"+t.Title)
 			}
 			return words, cobra.ShellCompDirectiveNoFileComp
@@ -49,17 +49,17 @@ func explainCommand(env *cli.Env) *cobra.Command {
 
 func errorIDs() []string {
 	var ids []string
-	for _, t := range api.ErrorCatalog() {
+	for _, t := range apitypes.ErrorCatalog() {
 		ids = append(ids, t.ID)
 	}
 	return ids
 }
 
 // findError accepts RM-0204, rm-204 and 204.
-func findError(text string) (api.ErrorInfo, error) {
+func findError(text string) (apitypes.ErrorInfo, error) {
 	number := strings.TrimLeft(strings.TrimPrefix(strings.ToUpper(text), "RM-"), "0")
-	all := api.ErrorCatalog()
-	at := slices.IndexFunc(all, func(t api.ErrorInfo) bool {
+	all := apitypes.ErrorCatalog()
+	at := slices.IndexFunc(all, func(t apitypes.ErrorInfo) bool {
 		return number != "" && strings.TrimLeft(strings.TrimPrefix(t.ID, "RM-"), "0") == number
 	})
 	if at >= 0 {
@@ -69,18 +69,18 @@ func findError(text string) (api.ErrorInfo, error) {
 	if near := actors.Nearest(strings.ToUpper(text), errorIDs()); near != "" {
 		hint = fmt.Sprintf(". Did you mean %s?", near)
 	}
-	return api.ErrorInfo{}, exit.Errorf(exit.NotFound, "unknown error ID %q%s\n  list all: ringmaster explain", text, hint)
+	return apitypes.ErrorInfo{}, exit.Errorf(exit.NotFound, "unknown error ID %q%s\n  list all: ringmaster explain", text, hint)
 }
 
 func errorsText(p *term.Page) {
 	var rows [][]string
-	for _, t := range api.ErrorCatalog() {
+	for _, t := range apitypes.ErrorCatalog() {
 		rows = append(rows, []string{t.ID, t.Title})
 	}
 	p.Table([]string{"ID", "ERROR"}, rows)
 }
 
-func explanation(p *term.Page, t api.ErrorInfo) {
+func explanation(p *term.Page, t apitypes.ErrorInfo) {
 	p.Linef("%s: %s", t.ID, t.Title)
 	p.Linef("")
 	p.Wrapped("", "", t.Cause)

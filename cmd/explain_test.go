@@ -10,10 +10,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/storage"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
-	"github.com/ringmaster/ringmaster/cmd/internal/program"
+	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -40,13 +40,13 @@ func TestEveryErrorIsExplained(t *testing.T) {
 		see(number, errorIDOf(&actors.Error{Code: messages.Code(number)}, ExitFailed))
 	}
 	see("missing", errorIDOf(&actors.Error{Code: messages.Code_CODE_UNAVAILABLE, Missing: []string{"n2"}}, ExitUnavailable))
-	see("index", errorIDOf(&nodeapi.ProblemError{Problem: api.Problem{Explain: api.ErrorIDIndexNotReady}}, ExitUnavailable))
-	see("reply", errorIDOf(&nodeapi.ProblemError{Problem: api.Problem{Explain: api.ErrorIDReplyMissing}}, ExitDeadline))
+	see("index", errorIDOf(&nodeapi.ProblemError{Problem: apitypes.Problem{Explain: apitypes.ErrorIDIndexNotReady}}, ExitUnavailable))
+	see("reply", errorIDOf(&nodeapi.ProblemError{Problem: apitypes.Problem{Explain: apitypes.ErrorIDReplyMissing}}, ExitDeadline))
 	see("space", errorIDOf(actors.ErrDiskFull, ExitFailed))
-	for _, code := range []string{api.CodeMethodNotAllowed, api.CodeTooLarge, api.CodeNotReady, api.CodeInternal, api.CodeForbidden, api.CodeConditionNotMet, api.CodeRunFailed} {
-		see(code, errorIDOf(&nodeapi.ProblemError{Problem: api.Problem{Code: code}}, ExitFailed))
+	for _, code := range []string{apitypes.CodeMethodNotAllowed, apitypes.CodeTooLarge, apitypes.CodeNotReady, apitypes.CodeInternal, apitypes.CodeForbidden, apitypes.CodeConditionNotMet, apitypes.CodeRunFailed} {
+		see(code, errorIDOf(&nodeapi.ProblemError{Problem: apitypes.Problem{Code: code}}, ExitFailed))
 	}
-	for _, e := range api.ErrorCatalog() {
+	for _, e := range apitypes.ErrorCatalog() {
 		if !seen[e.ID] {
 			t.Errorf("no error leads to %s, %s", e.ID, e.Title)
 		}
@@ -55,7 +55,7 @@ func TestEveryErrorIsExplained(t *testing.T) {
 
 func TestErrorIDNotations(t *testing.T) {
 	for _, text := range []string{"RM-0204", "rm-0204", "0204", "204", "RM-204"} {
-		if got, err := findError(text); err != nil || got.ID != api.ErrorIDNoMajority {
+		if got, err := findError(text); err != nil || got.ID != apitypes.ErrorIDNoMajority {
 			t.Errorf("%s: %s, %v", text, got.ID, err)
 		}
 	}
@@ -68,8 +68,8 @@ func TestErrorIDNotations(t *testing.T) {
 
 // Commands in explanations must exist.
 func TestExplanationsNameRealCommands(t *testing.T) {
-	root := testApp(program.Default).tree
-	for _, e := range api.ErrorCatalog() {
+	root := testApp(term.DefaultProgram).tree
+	for _, e := range apitypes.ErrorCatalog() {
 		for _, step := range e.Next {
 			_, line, found := strings.Cut(step, "ringmaster ")
 			if !found {

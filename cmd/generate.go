@@ -7,15 +7,14 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
-	"github.com/ringmaster/ringmaster/cmd/internal/codegen"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
-	"github.com/ringmaster/ringmaster/cmd/internal/prototree"
+	"github.com/ringmaster/ringmaster/cmd/internal/project"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 )
 
 // generateConfig holds the flags of generate.
 type generateConfig struct {
-	prototree.Config
+	project.TreeConfig
 	check bool
 }
 
@@ -46,7 +45,7 @@ It rejects changes after which stored data would be misread.`,
 }
 
 func runGenerate(ctx context.Context, env *cli.Env, g *generateConfig, args []string) error {
-	update, err := codegen.Plan(ctx, g.Config, args)
+	update, err := project.Plan(ctx, g.TreeConfig, args)
 	if err != nil {
 		return err
 	}

@@ -5,14 +5,14 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
-	"github.com/ringmaster/ringmaster/cmd/internal/program"
+	"github.com/ringmaster/ringmaster/cmd/internal/term"
 	"github.com/ringmaster/ringmaster/examples/counter"
 )
 
 // testApp returns an app without environment variables.
 func testApp(name string) *app {
 	return newApp(cli.Env{
-		Program: program.Program{Executable: name}, Behaviors: []*actors.Behavior{counter.Behavior()},
+		Program: term.Program{Executable: name}, Behaviors: []*actors.Behavior{counter.Behavior()},
 		Getenv: func(string) (string, bool) { return "", false },
 	})
 }

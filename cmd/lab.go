@@ -16,7 +16,6 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/labs"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
-	"github.com/ringmaster/ringmaster/cmd/internal/flagvalue"
 )
 
 // labConfig holds the flags of lab.
@@ -51,7 +50,7 @@ The same seed always gives the same run. docs/labs has the lessons:` + list.Stri
 	f.Uint64Var(&l.seed, "seed", 1, "seed of the simulation")
 	f.BoolVar(&l.print, "print", false, "print the story and exit, without the dashboard")
 	l.listen = cluster.DefaultListen
-	f.Var(flagvalue.Listen(&l.listen), "listen", "loopback address for the dashboard; if its port is taken, another one is used")
+	f.Var(cli.ListenFlag(&l.listen), "listen", "loopback address for the dashboard; if its port is taken, another one is used")
 	return c
 }
 

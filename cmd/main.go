@@ -11,9 +11,8 @@ import (
 	"github.com/ringmaster/ringmaster/actors/scenario"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
-	"github.com/ringmaster/ringmaster/cmd/internal/gctune"
-	"github.com/ringmaster/ringmaster/cmd/internal/program"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/memory"
 )
 
 // Program is an application with its tests. The commands sim, chaos and rehearse run the scenarios.
@@ -34,7 +33,7 @@ func Main(behaviors ...*actors.Behavior) { Program{Behaviors: behaviors}.Main() 
 // Main is the function [Main] for a program with scenarios.
 func (p Program) Main() {
 	ctx, stop := context.WithCancelCause(context.Background())
-	ctx = gctune.Start(ctx)
+	ctx = memory.TuneGC(ctx)
 	signals := make(chan os.Signal, 2)
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
 	go func() {
@@ -80,10 +79,10 @@ func Run(ctx context.Context, args []string, streams Streams, behaviors ...*acto
 
 // Run is the function [Run] for a program with scenarios.
 func (p Program) Run(ctx context.Context, args []string, streams Streams) int {
-	if program.AnswerProbe(args) {
+	if term.AnswerProbe(args) {
 		return ExitOK
 	}
-	self := program.Find(os.Args, args)
+	self := term.FindProgram(os.Args, args)
 	args, answered := self.Complete(args, streams.Out)
 	if answered {
 		return ExitOK

@@ -9,9 +9,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/ringmaster/ringmaster/cmd/internal/checkout"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
+	"github.com/ringmaster/ringmaster/cmd/internal/project"
 	"github.com/ringmaster/ringmaster/cmd/scaffold"
 )
 
@@ -46,7 +46,7 @@ func newProject(ctx context.Context, env *cli.Env, p *scaffold.Project, source s
 	if err := p.Check(); err != nil {
 		return exit.With(exit.Usage, err)
 	}
-	library, err := checkout.Find(source, env.Version, newVersionView().Commit)
+	library, err := project.FindCheckout(source, env.Version, newVersionView().Commit)
 	if err != nil {
 		return exit.With(exit.Usage, err)
 	}

@@ -9,13 +9,13 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/cmd"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
 // A new project builds, passes vet and its tests, also the simulation, without network
 // access.
 func TestNewProjectPasses(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	if testing.Short() {
 		t.Skip("builds a program and simulates clusters")
 	}

@@ -11,10 +11,9 @@ import (
 	"github.com/ringmaster/ringmaster/cluster"
 	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
-	"github.com/ringmaster/ringmaster/cmd/internal/flagvalue"
 	"github.com/ringmaster/ringmaster/cmd/internal/noderun"
 	"github.com/ringmaster/ringmaster/cmd/internal/operatecmd"
-	"github.com/ringmaster/ringmaster/cmd/internal/settings"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 func (a *app) nodeCommand() *cobra.Command {
@@ -40,7 +39,7 @@ changed. The commands below manage the nodes of a running cluster.`,
 			a.warnOfVariables(c)
 			n.Given = c.Flags().Changed
 			if a.configFile != "" {
-				started := settings.Values(c.Flags())
+				started := cli.SettingValues(c.Flags())
 				n.OnReload("configuration file", func(context.Context, *cluster.Node) (string, error) { return a.reloadSettings(&n, started) })
 			}
 			a.completeNode(&n)
@@ -51,13 +50,13 @@ changed. The commands below manage the nodes of a running cluster.`,
 	f.StringVar(&n.Name, "name", "", "node name, unique in the cluster; kept in the data directory")
 	f.StringVar(&n.Dir, "data-dir", "", "directory for identity and data; one process at a time")
 	f.BoolVar(&n.InMemory, "in-memory", false, "keep data in memory only, instead of --data-dir")
-	f.Var(flagvalue.Addresses(&n.Join, nil), "join", "gossip addresses of nodes")
+	f.Var(cli.AddressesFlag(&n.Join, nil), "join", "gossip addresses of nodes")
 	f.StringVar(&n.JoinToken, "join-token", "", "token from 'ringmaster join-token', which provides certificates, keys and nodes to join")
 	f.IntVar(&n.Expect, "expect", 0, "nodes required to form a new cluster; default: 1 without --join")
 	n.Listen = cluster.DefaultListen
-	f.Var(flagvalue.Listen(&n.Listen), "listen", "address for clients")
-	f.Var(flagvalue.Listen(&n.PeerListen), "peer-listen", "address for other nodes; default: port 7421 on the host of --listen")
-	f.Var(flagvalue.Listen(&n.GossipListen), "gossip-listen", "address for gossip, TCP and UDP; default: port 7422 on the host of --listen")
+	f.Var(cli.ListenFlag(&n.Listen), "listen", "address for clients")
+	f.Var(cli.ListenFlag(&n.PeerListen), "peer-listen", "address for other nodes; default: port 7421 on the host of --listen")
+	f.Var(cli.ListenFlag(&n.GossipListen), "gossip-listen", "address for gossip, TCP and UDP; default: port 7422 on the host of --listen")
 	f.StringVar(&n.Advertise, "advertise", "", "host or IP to advertise to nodes and clients")
 	f.StringVar(&n.GossipAdvertise, "gossip-advertise", "", "host or IP to advertise for gossip; default: --advertise")
 	allowOriginFlag(f, &n.AllowOrigins)
@@ -77,7 +76,7 @@ changed. The commands below manage the nodes of a running cluster.`,
 	f.DurationVar(&n.DrainTimeout, "drain-timeout", cluster.DefaultDrainTimeout, "time limit for transferring masterships on shutdown")
 	f.DurationVar(&n.TaskHandover, "task-handover", cluster.DefaultTaskHandover, "how long running tasks may finish on this node during a shutdown, or after their actor moved; 0: interrupt them")
 	f.DurationVar(&n.StopWait, "stop-wait", 0, "how long a shutdown waits for missing nodes, if partitions would lose their majority")
-	f.Var(flagvalue.Size(&n.KeepLog, 1<<20), "keep-log", "old log to keep per group, such as 1GB, so that 'ringmaster audit' can verify older receipts; default unit: MiB")
+	f.Var(cli.SizeFlag(&n.KeepLog, 1<<20), "keep-log", "old log to keep per group, such as 1GB, so that 'ringmaster audit' can verify older receipts; default unit: MiB")
 	f.DurationVar(&n.DiskCheckInterval, "disk-check-interval", cluster.DefaultDiskCheckInterval, "longest time in which the node reads all its data to find damage")
 	f.IntVar(&n.LiveQueries, "live-queries", 0, "maximum open live queries and waits of clients; 0: 50000, or less to fit --memory and 3/4 of the limit of open files")
 	limitFlags(f, &n)
@@ -88,9 +87,9 @@ changed. The commands below manage the nodes of a running cluster.`,
 	f.StringVar(&n.ChaosTasks, "chaos-tasks", "", "file that names the chaos run that runs this node's tasks")
 	_ = f.MarkHidden("chaos-tasks")
 	f.DurationVar(&n.DebugClockOffset, "debug-clock-offset", 0, "clock offset, for tests")
-	flagvalue.MayBeNegative(f, "debug-clock-offset")
+	cli.MayBeNegative(f, "debug-clock-offset")
 	f.Int64Var(&n.DebugClockDrift, "debug-clock-drift", 0, "clock drift in parts per million, for tests")
-	f.Var(flagvalue.Listen(&n.DebugListen), "debug-listen", "loopback address for Go profiles at /debug/pprof")
+	f.Var(cli.ListenFlag(&n.DebugListen), "debug-listen", "loopback address for Go profiles at /debug/pprof")
 	traceFlags(f, &n.Config, cluster.DefaultTraceSample)
 	logFlags(c, &n.Log, "info")
 	c.AddCommand(operatecmd.Members(a.Env)...)
@@ -109,18 +108,18 @@ func userLimitFlags(f *pflag.FlagSet, limits *api.Limits) {
 // ringFlags adds the flags that matter to the ring owner and to a returning node.
 func ringFlags(c *cobra.Command, n *noderun.Settings) {
 	f := c.Flags()
-	f.StringVar(&n.Rebalance, "rebalance", api.RebalanceAuto, "auto: move replicas automatically; manual: wait for 'rebalance apply'; same value on all nodes")
+	f.StringVar(&n.Rebalance, "rebalance", apitypes.RebalanceAuto, "auto: move replicas automatically; manual: wait for 'rebalance apply'; same value on all nodes")
 	f.DurationVar(&n.ReplaceAfter, "replace-after", cluster.DefaultReplaceAfter, "downtime before a node's replicas are rebuilt elsewhere; same value on all nodes")
 	f.DurationVar(&n.JoinStable, "join-stable", cluster.DefaultJoinStable, "uninterrupted uptime before a node receives replicas; same value on all nodes")
-	f.Var(flagvalue.Rate(&n.MoveRate), "move-rate", "data that this node sends to new replicas per second; 0: 32MiB; default unit: MiB")
+	f.Var(cli.RateFlag(&n.MoveRate), "move-rate", "data that this node sends to new replicas per second; 0: 32MiB; default unit: MiB")
 	f.IntVar(&n.MovesMax, "moves-max", cluster.DefaultMovesMax, "maximum concurrent moves of groups, cluster-wide; same value on all nodes")
 	n.SplitSize = cluster.DefaultSplitBytes >> 20
-	f.Var(flagvalue.Size(&n.SplitSize, 1<<20), "split-size", "size above which groups of partitions split, such as 4GiB; default unit: MiB; same value on all nodes")
+	f.Var(cli.SizeFlag(&n.SplitSize, 1<<20), "split-size", "size above which groups of partitions split, such as 4GiB; default unit: MiB; same value on all nodes")
 	f.DurationVar(&n.FinalizeAfter, "finalize-after", cluster.DefaultFinalizeAfter, "time on a newer version before the upgrade finalizes automatically; negative: only by 'upgrade finalize'; same value on all nodes")
-	flagvalue.MayBeNegative(f, "finalize-after")
+	cli.MayBeNegative(f, "finalize-after")
 	f.BoolVar(&n.AwaitRestore, "await-restore", false, "start no declared schedule until a backup was restored; same value on all nodes")
 	f.DurationVar(&n.RejoinWait, "rejoin-wait", cluster.DefaultRejoinWait, "how long a starting node waits for peers to confirm its data is current")
-	_ = c.RegisterFlagCompletionFunc("rebalance", cobra.FixedCompletions([]string{api.RebalanceAuto, api.RebalanceManual}, cobra.ShellCompDirectiveNoFileComp))
+	_ = c.RegisterFlagCompletionFunc("rebalance", cobra.FixedCompletions([]string{apitypes.RebalanceAuto, apitypes.RebalanceManual}, cobra.ShellCompDirectiveNoFileComp))
 }
 
 // logFlags adds the flags for a server's log. level is the default.
@@ -163,7 +162,7 @@ func (a *app) reloadSettings(n *noderun.Settings, started map[string]string) (ch
 		return "", err
 	}
 	var restart []string
-	for name, value := range settings.Values(i.command.Flags()) {
+	for name, value := range cli.SettingValues(i.command.Flags()) {
 		if value != started[name] && name != "log-level" {
 			restart = append(restart, name)
 		}

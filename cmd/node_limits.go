@@ -5,15 +5,15 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/ringmaster/ringmaster/cmd/internal/flagvalue"
+	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/noderun"
 )
 
 // limitFlags adds the memory budget, and the limits that clients and handlers run into.
 func limitFlags(f *pflag.FlagSet, n *noderun.Settings) {
 	clients, replicas := &n.APILimits, &n.ReplicaLimits
-	f.Var(flagvalue.Size(&n.Memory, 1), "memory", "memory budget, such as 512MiB or 4GiB; 0: 4/5 of the cgroup's limit, or else half of the machine's memory")
-	f.Var(flagvalue.Size(&clients.BodyBytes, 1), "request-size-max", "maximum size of a request, up to 15MiB; 0: 1MiB")
+	f.Var(cli.SizeFlag(&n.Memory, 1), "memory", "memory budget, such as 512MiB or 4GiB; 0: 4/5 of the cgroup's limit, or else half of the machine's memory")
+	f.Var(cli.SizeFlag(&clients.BodyBytes, 1), "request-size-max", "maximum size of a request, up to 15MiB; 0: 1MiB")
 	f.IntVar(&replicas.Activations, "active-actors-max", 4096, "maximum active actors per partition, within --memory")
 	f.DurationVar(&replicas.IdleAfter, "idle-after", 10*time.Minute, "how long an idle actor stays in memory, unless its behavior decides")
 	f.IntVar(&replicas.QueuedRequests, "queued-requests-max", 8192, "maximum pending requests per partition")

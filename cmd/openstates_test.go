@@ -13,10 +13,10 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster"
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cmd"
 	"github.com/ringmaster/ringmaster/examples/counter"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
 // operator runs commands on a cluster and interrupts some of them.
@@ -82,10 +82,10 @@ func (o *operator) run(args ...string) string {
 }
 
 // open waits until status shows exactly states of these kinds, and returns them.
-func (o *operator) open(kinds ...string) []api.OpenState {
+func (o *operator) open(kinds ...string) []apitypes.OpenState {
 	o.t.Helper()
 	var seen struct {
-		OpenStates []api.OpenState `json:"open_states"`
+		OpenStates []apitypes.OpenState `json:"open_states"`
 	}
 	ctx, cancel := context.WithTimeout(o.t.Context(), time.Minute)
 	defer cancel()
@@ -108,7 +108,7 @@ func (o *operator) open(kinds ...string) []api.OpenState {
 }
 
 // end runs the command that status suggests to end a state.
-func (o *operator) end(s api.OpenState, which int) {
+func (o *operator) end(s apitypes.OpenState, which int) {
 	o.t.Helper()
 	if s.Since.IsZero() {
 		o.t.Errorf("status does not say since when: %+v", s)
@@ -123,13 +123,13 @@ func (o *operator) end(s api.OpenState, which int) {
 // For every state that a command leaves behind, even an interrupted one, status shows the
 // command that ends it.
 func TestEveryStateHasAnEnd(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	o, l := beginCluster(t, 3)
 	o.run("call", "counter/alice", "Add", `{"delta":5}`)
 	backup := filepath.Join(t.TempDir(), "monday.tar")
 	o.run("backup", "create", backup)
 
-	for decision, kind := range map[string]string{"drain": api.OpenDrained, "decommission": api.OpenLeaving} {
+	for decision, kind := range map[string]string{"drain": apitypes.OpenDrained, "decommission": apitypes.OpenLeaving} {
 		for _, node := range []string{"n1", "n2", "n3"} { // all of them, though somebody has to stay
 			o.run("node", decision, node)
 		}
@@ -146,7 +146,7 @@ func TestEveryStateHasAnEnd(t *testing.T) {
 		if code, _, said := empty.interrupted(closed, "restore", backup); code == 0 || !strings.Contains(said, "restore --abort") {
 			t.Fatalf("an interrupted restore ends with %d: %s", code, said)
 		}
-		s := empty.open(api.OpenRestore)[0]
+		s := empty.open(apitypes.OpenRestore)[0]
 		if which == 0 {
 			empty.end(s, slices.Index(s.EndedBy, "ringmaster restore --abort"))
 		} else {
@@ -163,7 +163,7 @@ func TestEveryStateHasAnEnd(t *testing.T) {
 	}
 	o.addrs = l.Node("n1").Addr()
 	o.recover("from the replica on")
-	o.open(api.OpenRecovery)
+	o.open(apitypes.OpenRecovery)
 	o.recover("")
 	o.open()
 	if out := o.run("call", "counter/alice", "Get"); !strings.Contains(out, `"5"`) {

@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"sync"
 
-	"github.com/ringmaster/ringmaster/internal/sleep"
+	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
 // cardLimit is the largest charge that cards accepts.
@@ -51,12 +51,12 @@ func (c *cards) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		<-r.Context().Done()
 	case n < 26:
 		c.count("effects after the timeout")
-		_ = sleep.For(context.WithoutCancel(r.Context()), 3*cardTimeout)
+		_ = sched.Sleep(context.WithoutCancel(r.Context()), 3*cardTimeout)
 		c.apply(r)
 	case n < 36:
 		c.count("slow answers")
 		status := c.apply(r)
-		_ = sleep.For(r.Context(), cardTimeout/2)
+		_ = sched.Sleep(r.Context(), cardTimeout/2)
 		w.WriteHeader(status)
 	default:
 		c.count("prompt answers")

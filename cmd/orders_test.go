@@ -24,7 +24,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/chaos"
 	"github.com/ringmaster/ringmaster/examples/checkout"
 	pb "github.com/ringmaster/ringmaster/examples/checkout/checkoutpb"
-	"github.com/ringmaster/ringmaster/internal/sleep"
+	"github.com/ringmaster/ringmaster/internal/sched"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
 
@@ -193,7 +193,7 @@ func (s *store) try(o *order, call func(context.Context) (*runpb.Info, error)) *
 		if err == nil || rejection.GetCode() == "ended" {
 			return info
 		}
-		if rejection != nil || sleep.For(s.ctx, 50*time.Millisecond) != nil {
+		if rejection != nil || sched.Sleep(s.ctx, 50*time.Millisecond) != nil {
 			s.t.Errorf("order %s: %v", o.id, err)
 			return nil
 		}
@@ -206,7 +206,7 @@ func (s *store) place(o *order) {
 		s.pack(o)
 	}
 	if rand.IntN(20) == 0 {
-		_ = sleep.For(s.ctx, rand.N(50*time.Millisecond)) // to hit different steps
+		_ = sched.Sleep(s.ctx, rand.N(50*time.Millisecond)) // to hit different steps
 		s.cancel(o, false)
 	}
 }
@@ -245,7 +245,7 @@ func (s *store) await(o *order, holds func(*runpb.Info) bool) *runpb.Info {
 		if info == nil || holds(info) {
 			return info
 		}
-		if sleep.For(s.ctx, 100*time.Millisecond) != nil {
+		if sched.Sleep(s.ctx, 100*time.Millisecond) != nil {
 			s.t.Errorf("order %s is stuck: %v", o.id, info)
 			return info
 		}

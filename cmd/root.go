@@ -12,16 +12,13 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/actorcmd"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
-	"github.com/ringmaster/ringmaster/cmd/internal/flagvalue"
 	"github.com/ringmaster/ringmaster/cmd/internal/importcmd"
 	"github.com/ringmaster/ringmaster/cmd/internal/inspectcmd"
 	"github.com/ringmaster/ringmaster/cmd/internal/noderun"
 	"github.com/ringmaster/ringmaster/cmd/internal/operatecmd"
-	"github.com/ringmaster/ringmaster/cmd/internal/program"
-	"github.com/ringmaster/ringmaster/cmd/internal/rehearsecmd"
-	"github.com/ringmaster/ringmaster/cmd/internal/schedulecmd"
+	"github.com/ringmaster/ringmaster/cmd/internal/rehearsal"
 	"github.com/ringmaster/ringmaster/cmd/internal/securitycmd"
-	"github.com/ringmaster/ringmaster/cmd/internal/settings"
+	"github.com/ringmaster/ringmaster/cmd/internal/term"
 	"github.com/ringmaster/ringmaster/cmd/internal/workflowcmd"
 )
 
@@ -29,7 +26,7 @@ import (
 type app struct {
 	*cli.Env
 	tree  *cobra.Command
-	hints program.Hints
+	hints term.Hints
 	// args is the command line.
 	args []string
 	// started is set once the command line is valid.
@@ -39,14 +36,14 @@ type app struct {
 	// node has the flags of the node command.
 	node *noderun.Settings
 	// sources are those of this command's flags.
-	sources settings.Sources
+	sources cli.SettingSources
 }
 
 // newApp builds the commands for an environment.
 func newApp(env cli.Env) *app {
 	a := &app{Env: &env}
 	a.tree = a.root()
-	a.hints = program.Hints{Name: a.Program.Name(), Root: a.tree}
+	a.hints = term.Hints{Name: a.Program.Name(), Root: a.tree}
 	a.Rewrite = a.hints.Rewrite
 	cli.EveryCommand(a.tree, func(c *cobra.Command) {
 		c.Long, c.Example = a.Pasteable(c.Long), a.Pasteable(c.Example)
@@ -115,23 +112,23 @@ Start with 'ringmaster dev', a local cluster in one process.`,
 		a.doctorCommand(), a.debugCommand())
 	add(groupUse, actorcmd.Call(env), actorcmd.Outcome(env), workflowcmd.Workflow(env), importcmd.Import(env), benchCommand(env))
 	backup := operatecmd.Backup(env)
-	backup.AddCommand(schedulecmd.Command(env))
+	backup.AddCommand(operatecmd.BackupSchedule(env))
 	add(groupOperate, a.configCommand(), operatecmd.Rebalance(env), backup, operatecmd.Restore(env),
 		operatecmd.Pause(env), operatecmd.Resume(env),
 		operatecmd.Export(env), operatecmd.Recover(env), operatecmd.Upgrade(env), actorcmd.Subscription(env),
 		securitycmd.Certs(env), securitycmd.Keyring(env), securitycmd.Access(env), securitycmd.JoinToken(env))
-	add(groupVerify, simCommand(env), chaosCommand(env), rehearsecmd.Command(env), auditCommand(env))
+	add(groupVerify, simCommand(env), chaosCommand(env), rehearsal.Command(env), auditCommand(env))
 	add(groupDevelop, newProjectCommand(env), generateCommand(env), labCommand(env))
 	root.AddCommand(versionCommand(env), explainCommand(env))
 	root.SetFlagErrorFunc(flagError)
 	root.SetHelpTemplate(root.HelpTemplate() + "{{if not .HasParent}}\n" + exitCodes + "\n{{end}}")
 	root.SetUsageTemplate(usageTemplate)
 	// The commands that cobra adds afterwards name no variables in their help.
-	cli.EveryCommand(root, settings.DescribeVariables)
+	cli.EveryCommand(root, cli.DescribeVariables)
 	root.InitDefaultHelpCmd()
 	strictHelp(root)
 	a.Program.AddCompletion(root)
-	cli.EveryCommand(root, flagvalue.MakeLenient)
+	cli.EveryCommand(root, cli.MakeLenient)
 	return root
 }
 
@@ -176,16 +173,16 @@ func (a *app) prepare(c *cobra.Command, _ []string) error {
 }
 
 // configure applies the environment and then the configuration file, which a variable may name.
-func (a *app) configure(c *cobra.Command) (settings.Sources, error) {
-	from, err := settings.FromEnvironment(c.Flags(), a.Getenv)
+func (a *app) configure(c *cobra.Command) (cli.SettingSources, error) {
+	from, err := cli.FromEnvironment(c.Flags(), a.Getenv)
 	if a.configFile != "" {
-		err = errors.Join(err, settings.FromFile(c, a.configFile, from))
+		err = errors.Join(err, cli.FromFile(c, a.configFile, from))
 	}
 	return from, err
 }
 
 func (a *app) warnOfVariables(c *cobra.Command) {
-	for _, warning := range settings.MisspelledVariables(c) {
+	for _, warning := range cli.MisspelledVariables(c) {
 		a.Say("warning: %s", warning)
 	}
 }

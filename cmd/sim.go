@@ -12,7 +12,6 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/sim"
-	"github.com/ringmaster/ringmaster/cmd/internal/backupflag"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/simdriver"
@@ -29,7 +28,7 @@ type simConfig struct {
 	shrink     int
 	only       string
 	report     string
-	from       backupflag.Source
+	from       cli.BackupSource
 	out        cli.Output
 	listPlants bool
 	listFaults bool
@@ -178,7 +177,7 @@ func simCheck(ctx context.Context, env *cli.Env, cfg *simConfig) error {
 		cfg.Backup, cfg.Identities, cfg.IdentityFiles = found.Location, found.Identities, cfg.from.IdentityFiles
 	}
 	if err := cfg.CheckBackup(ctx, env.Behaviors); err != nil {
-		return backupflag.Explain(err)
+		return cli.ExplainBackupError(err)
 	}
 	if s := cfg.Sample; s != nil {
 		env.Say("the sample has %s of %s actors", term.Thousands(int64(s.Actors)), term.Thousands(int64(s.Of)))

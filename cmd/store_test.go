@@ -8,7 +8,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"github.com/ringmaster/ringmaster/internal/s3/s3test"
+	"github.com/ringmaster/ringmaster/internal/dev/s3test"
 )
 
 // storeCommand returns the script command that runs an S3-compatible store:

@@ -23,11 +23,11 @@ import (
 	"google.golang.org/protobuf/types/known/emptypb"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/chaos"
 	"github.com/ringmaster/ringmaster/cluster/client"
-	"github.com/ringmaster/ringmaster/internal/sleep"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
+	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
 // paymentBatch is the number of tasks that run during a restart.
@@ -160,7 +160,7 @@ func (s *shop) must(err error) {
 func (s *shop) wait(what string, holds func() bool) {
 	s.t.Helper()
 	for !holds() {
-		if sleep.For(s.ctx, 20*time.Millisecond) != nil {
+		if sched.Sleep(s.ctx, 20*time.Millisecond) != nil {
 			s.t.Fatalf("timed out waiting for %s", what)
 		}
 	}
@@ -186,9 +186,9 @@ func (s *shop) pay(count int) {
 }
 
 // tasks returns the list of the first node that answers.
-func (s *shop) tasks(query url.Values) (view api.TasksView) {
+func (s *shop) tasks(query url.Values) (view apitypes.TasksView) {
 	for _, address := range s.Addresses() {
-		request, err := http.NewRequestWithContext(s.ctx, http.MethodGet, "http://"+address+api.TasksPath+"?"+query.Encode(), http.NoBody)
+		request, err := http.NewRequestWithContext(s.ctx, http.MethodGet, "http://"+address+apitypes.TasksPath+"?"+query.Encode(), http.NoBody)
 		s.must(err)
 		if response, err := http.DefaultClient.Do(request); err == nil {
 			defer response.Body.Close()
@@ -255,7 +255,7 @@ func (s *shop) rollingRestart() {
 		}
 		pid := s.terminate(node)
 		if _, _, open := s.provider.count(pid); s.provider.takes == 0 {
-			if view := s.tasks(url.Values{"node": {node}, "state": {api.TaskFinishing}}); view.Total != uint64(open) {
+			if view := s.tasks(url.Values{"node": {node}, "state": {apitypes.TaskFinishing}}); view.Total != uint64(open) {
 				s.t.Errorf("%s runs %d tasks, and lists %d as finishing", node, open, view.Total)
 			}
 		}
@@ -297,13 +297,13 @@ func (s *shop) crashes() {
 }
 
 func TestRollingRestartStartsNoTaskTwice(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	t.Parallel()
 	startShop(t, 3, 0).rollingRestart()
 }
 
 func TestResultsOfTasksTakeEffectOnceAfterKills(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	t.Parallel()
 	startShop(t, 3, 0).crashes()
 }
@@ -323,13 +323,13 @@ func TestRestartsWithTasksOf20Seconds(t *testing.T) {
 
 // The command must not call a node removable while it runs tasks, and their results must arrive.
 func TestDecommissionWaitsForTasks(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	t.Parallel()
 	s := startShop(t, 4, 0)
 	s.pay(40)
 	// The list comes from n1, which would know its own tasks in any case.
 	all := s.tasks(nil).Tasks
-	node := all[max(slices.IndexFunc(all, func(t api.TaskView) bool { return t.Node != "n1" }), 0)].Node
+	node := all[max(slices.IndexFunc(all, func(t apitypes.TaskView) bool { return t.Node != "n1" }), 0)].Node
 	progress, err := os.Create(filepath.Join(s.dir, "progress"))
 	s.must(err)
 	defer progress.Close()
@@ -356,7 +356,7 @@ func TestDecommissionWaitsForTasks(t *testing.T) {
 }
 
 func TestSingleNodeCommitsItsTasksBeforeItStops(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	t.Parallel()
 	s := startShop(t, 1, 0)
 	s.pay(3)
@@ -370,7 +370,7 @@ func TestSingleNodeCommitsItsTasksBeforeItStops(t *testing.T) {
 
 // A second signal and the end of --task-handover interrupt the tasks, which then run again.
 func TestStopWithoutWaitingForTasks(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	t.Parallel()
 	for _, limit := range []string{"1h", "200ms", "0"} {
 		t.Run(limit, func(t *testing.T) {

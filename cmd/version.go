@@ -12,7 +12,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
-	"github.com/ringmaster/ringmaster/cmd/internal/program"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 )
 
@@ -48,13 +47,13 @@ func newVersionView() versionView {
 	}
 	own := strings.TrimSuffix(reflect.TypeFor[app]().PkgPath(), "/cmd")
 	if info.Main.Path != own && info.Main.Path != "" {
-		v.Program, v.ProgramVersion = info.Path, program.SourceCommit(info, info.Main.Path)
+		v.Program, v.ProgramVersion = info.Path, term.SourceCommit(info, info.Main.Path)
 	}
 	if v.Commit == "" {
-		v.Commit = program.SourceCommit(info, own)
+		v.Commit = term.SourceCommit(info, own)
 	}
 	if hash := strings.TrimSpace(archived); v.Commit == "" && !strings.HasPrefix(hash, "$") {
-		v.Commit = program.ShortHash(hash)
+		v.Commit = term.ShortHash(hash)
 	}
 	return v
 }

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/internal/claims"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 )
 
 // As returns a client of the World whose handlers see a caller. A World has no access rules, so
@@ -31,5 +31,5 @@ func inputOf(ctx context.Context, m *actors.Method, payload []byte) (in actors.I
 	if caller.EndUser {
 		user = caller.Name
 	}
-	return actors.Input{Method: m, Payload: payload, Caller: caller.Name, Claims: claims.Encode(caller.EndUser, caller.Claims)}, user
+	return actors.Input{Method: m, Payload: payload, Caller: caller.Name, Claims: protocol.EncodeClaims(caller.EndUser, caller.Claims)}, user
 }

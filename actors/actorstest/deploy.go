@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/internal/declared"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -52,12 +52,12 @@ func (w *World) install(caller string, behaviors []*actors.Behavior) {
 func (a *actorRecord) declare(schedules []*messages.TimerChange) {
 	var changes []*messages.TimerChange
 	for _, old := range a.stored.Timers {
-		if !declared.Is(old.GetName()) {
+		if !protocol.IsScheduleTimer(old.GetName()) {
 			continue
 		}
 		changes = append(changes, &messages.TimerChange{Name: old.GetName()})
 		for _, next := range schedules {
-			if next.GetName() == old.GetName() && declared.SameTimes(old.GetTimer(), next.GetTimer()) {
+			if next.GetName() == old.GetName() && protocol.SameTimes(old.GetTimer(), next.GetTimer()) {
 				next.Timer.Due = old.GetTimer().GetDue()
 			}
 		}

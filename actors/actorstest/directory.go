@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/internal/declared"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -53,7 +53,7 @@ func (w *World) DeleteActor(_ context.Context, id actors.ActorID) error {
 	if w.running != nil {
 		return actors.FromReply(refusal(messages.Code_CODE_INVALID, "%s cannot be deleted by the handler of another actor, %s; use tx.Delete in a handler of its own", id, w.running.id))
 	}
-	schedules := slices.DeleteFunc(slices.Clone(s.stored.Timers), func(c *messages.TimerChange) bool { return !declared.Is(c.GetName()) })
+	schedules := slices.DeleteFunc(slices.Clone(s.stored.Timers), func(c *messages.TimerChange) bool { return !protocol.IsScheduleTimer(c.GetName()) })
 	s.stored, s.version, s.shelf, s.live = actors.Stored{Timers: schedules}, 0, memoryBuckets{}, nil
 	return nil
 }

@@ -18,7 +18,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/actorstest"
 	"github.com/ringmaster/ringmaster/actors/workflow"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
 
@@ -113,7 +113,7 @@ func checkoutWith(mistake string) func(r *workflow.Run, price Cents) (Text, erro
 }
 
 func TestExploreFindsMistakes(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	run := func(t *testing.T, mistake, pattern string) string {
 		cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.v", "-test.run", pattern)
 		cmd.Env = append(os.Environ(), mistakeVariable+"="+mistake)

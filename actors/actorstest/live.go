@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/internal/follow"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -20,10 +20,10 @@ func (w *World) awaitChange(ctx context.Context, inv actors.Invocation) ([]byte,
 	}
 	for cursor := inv.Live; ; cursor.Index++ {
 		reply := w.invoke(ctx, inv)
-		if !follow.IsValue(reply) {
+		if !protocol.IsLiveValue(reply) {
 			return nil, &actors.Error{Code: reply.GetCode(), Message: reply.GetMessage(), Err: ctx.Err()}
 		}
-		if digest := follow.Digest(reply); !bytes.Equal(digest, cursor.Digest) {
+		if digest := protocol.LiveDigest(reply); !bytes.Equal(digest, cursor.Digest) {
 			cursor.Digest = digest
 			return reply.GetPayload(), actors.FromReply(reply)
 		}
@@ -76,7 +76,7 @@ func (w *World) step() bool {
 // set if the passing of time is enough.
 func (w *World) passTime(refresh bool) bool {
 	due, ok := w.nextDue()
-	if limit := w.now.Add(follow.WaitMax); refresh && (!ok || limit.Before(due)) {
+	if limit := w.now.Add(protocol.LiveWaitMax); refresh && (!ok || limit.Before(due)) {
 		due, ok = limit, true
 	}
 	if ok {

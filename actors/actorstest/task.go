@@ -9,7 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/internal/taskid"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -41,7 +41,7 @@ type Task struct {
 
 // info describes the task and its newest attempt to handlers.
 func (t *Task) info() *actors.TaskInfo {
-	return &actors.TaskInfo{ID: cmp.Or(t.row.GetUid(), taskid.New("actorstest", 0, t.ID, 0)), Actor: t.Actor, Name: t.Name, Label: t.Label, Attempt: t.Attempts}
+	return &actors.TaskInfo{ID: cmp.Or(t.row.GetUid(), protocol.NewTaskID("actorstest", 0, t.ID, 0)), Actor: t.Actor, Name: t.Name, Label: t.Label, Attempt: t.Attempts}
 }
 
 // Decode reads the request.

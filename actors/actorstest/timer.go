@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/internal/declared"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -30,12 +30,12 @@ func (w *World) Timers(id actors.ActorID) []Timer {
 	if s == nil {
 		return nil
 	}
-	own := slices.DeleteFunc(slices.Clone(s.stored.Timers), declared.IsExpiry)
+	own := slices.DeleteFunc(slices.Clone(s.stored.Timers), protocol.IsExpiry)
 	timers := make([]Timer, len(own))
 	for i, c := range own {
 		t := c.GetTimer()
 		timers[i] = Timer{Name: c.GetName(), Due: time.Unix(0, t.GetDue()).UTC(), Method: t.GetMethod(), Every: time.Duration(t.GetEvery()), Cron: t.GetCron(), Zone: t.GetZone()}
-		if name, ok := strings.CutPrefix(c.GetName(), declared.Prefix); ok {
+		if name, ok := strings.CutPrefix(c.GetName(), protocol.ScheduleTimerPrefix); ok {
 			timers[i].Name = name
 		} else if strings.HasPrefix(name, "~") {
 			timers[i].Name = ""
@@ -121,7 +121,7 @@ func (w *World) fire(s *actorRecord, c *messages.TimerChange) {
 	for failures := 0; ; failures++ {
 		fired.GiveUp = failures >= failuresMax
 		_, m, reply := w.method(s.id, c.GetTimer().GetMethod())
-		if reply == nil || fired.GetGiveUp() || declared.IsExpiry(c) {
+		if reply == nil || fired.GetGiveUp() || protocol.IsExpiry(c) {
 			reply = w.run(s, actors.Input{Method: m, Payload: c.GetTimer().GetPayload(), Fired: fired})
 		}
 		if isDurable(reply) {

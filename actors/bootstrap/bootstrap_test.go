@@ -9,7 +9,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -299,7 +299,7 @@ func TestInvalidPlansAreRefused(t *testing.T) {
 // Messages are lost, repeated and delayed, nodes crash, and gossip is incomplete. There
 // is never more than one cluster, and one in the end.
 func TestRandomSchedules(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	seeds := uint64(3000)
 	if testing.Short() {
 		seeds = 300

@@ -8,7 +8,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/fault"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
-	"github.com/ringmaster/ringmaster/actors/internal/group"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -20,7 +20,7 @@ type coordinator struct {
 	generations *uint64
 
 	ctx     actor.Context
-	group   group.ID
+	group   protocol.GroupID
 	replica *actor.PID
 	calls   map[string]*actor.PID
 	// redirect is the Request.Redirect of every request that goes to the replica.
@@ -70,7 +70,7 @@ func Producer(cfg Config) actor.Producer {
 			cfg:         cfg,
 			generations: generations,
 			calls:       make(map[string]*actor.PID),
-			group:       group.ID(cfg.Partition),
+			group:       protocol.GroupID(cfg.Partition),
 			replica:     actor.NewPID(cfg.Self, ReplicaName(cfg.Partition)),
 			route:       newRoute(cfg.Self),
 			inFlight:    newInFlight(cfg.Self),
@@ -251,7 +251,7 @@ func (c *coordinator) findReplica() {
 	if c.cfg.GroupOf == nil {
 		return
 	}
-	if g := group.ID(c.cfg.GroupOf(c.cfg.Partition)); g != c.group {
+	if g := protocol.GroupID(c.cfg.GroupOf(c.cfg.Partition)); g != c.group {
 		c.group, c.replica, c.watching = g, actor.NewPID(c.cfg.Self, ReplicaName(g.First())), false
 	}
 }

@@ -6,7 +6,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/fault"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
-	"github.com/ringmaster/ringmaster/internal/follow"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 )
 
 // onTick advances the time: it expires deadlines and ends back-offs.
@@ -103,7 +103,7 @@ func replyTimeout(r *call.Request) int64 {
 
 // waitOf is how long a watch or the poll of a live query may wait for a change.
 func waitOf(r *call.Request) time.Duration {
-	return time.Duration(r.Call.GetQuestion().GetWatch().GetWaitMs())*time.Millisecond + follow.Wait(r.Call)
+	return time.Duration(r.Call.GetQuestion().GetWatch().GetWaitMs())*time.Millisecond + protocol.LiveWait(r.Call)
 }
 
 // resendOverdue sends overdue requests again. They keep their numbers, so a duplicate has no

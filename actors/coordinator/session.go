@@ -4,16 +4,16 @@ import (
 	"encoding/binary"
 
 	"github.com/ringmaster/ringmaster/actors/internal/call"
-	"github.com/ringmaster/ringmaster/internal/window"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// session numbers the requests that arrive without a number; see package window.
+// session numbers the requests that arrive without a number; see [protocol.Window].
 type session struct {
 	// id is shared by all request IDs, and never changed.
 	id         []byte
 	generation uint64
-	window     window.Window[*call.Request]
+	window     protocol.Window[*call.Request]
 }
 
 // sessionID derives the ID of a generation from the client ID by addition, so the

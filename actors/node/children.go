@@ -8,10 +8,10 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"github.com/ringmaster/ringmaster/actors/internal/call"
-	"github.com/ringmaster/ringmaster/actors/internal/group"
 	"github.com/ringmaster/ringmaster/actors/loop"
 	"github.com/ringmaster/ringmaster/actors/replica"
 	"github.com/ringmaster/ringmaster/actors/supervisor"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 )
 
 // children spawns and finds the actors that the root supervises.
@@ -42,9 +42,9 @@ func (c *children) hasChild(name string) bool {
 	return slices.ContainsFunc(c.Statuses(), func(s supervisor.Status) bool { return s.Name == name })
 }
 
-func replicaName(g group.ID) string { return replica.Name(g.First()) }
+func replicaName(g protocol.GroupID) string { return replica.Name(g.First()) }
 
-func (c *children) toReplica(ctx actor.Context, g group.ID, m any) {
+func (c *children) toReplica(ctx actor.Context, g protocol.GroupID, m any) {
 	if pid, ok := c.PID(replicaName(g)); ok {
 		ctx.Send(pid, m)
 	}

@@ -4,9 +4,9 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"github.com/ringmaster/ringmaster/actors/internal/call"
-	"github.com/ringmaster/ringmaster/actors/internal/group"
 	"github.com/ringmaster/ringmaster/actors/replica"
 	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -15,7 +15,7 @@ func lastPartition(row *messages.ReplicaRow) uint64 {
 }
 
 // othersOf counts the partitions of a group besides its first.
-func othersOf(table *messages.Table, g group.ID) uint32 {
+func othersOf(table *messages.Table, g protocol.GroupID) uint32 {
 	return uint32(len(ring.Group(table, g.First())) - 1)
 }
 
@@ -23,7 +23,7 @@ func othersOf(table *messages.Table, g group.ID) uint32 {
 func (r *root) onResized(ctx actor.Context, m *replica.Resized) {
 	r.local.add(m.Row)
 	for _, row := range m.Created {
-		g := group.Of(row)
+		g := protocol.GroupOf(row)
 		r.cfg.Logger.Info("replica split off", "group", g.First(), "last_partition", lastPartition(row), "replica", row.GetReplicaId())
 		r.local.add(row)
 		r.runReplica(ctx, g)

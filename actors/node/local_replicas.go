@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/ringmaster/ringmaster/actors/internal/group"
 	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -20,32 +20,32 @@ import (
 // Both are one synced write. The node may crash before, between or after the steps: it
 // compares its rows with the table, and continues.
 type localReplicas struct {
-	groups []group.ID // groups with a replica here, sorted
+	groups []protocol.GroupID // groups with a replica here, sorted
 	// rows has the replicas on disk, by group.
-	rows map[group.ID]*messages.ReplicaRow
+	rows map[protocol.GroupID]*messages.ReplicaRow
 	// creating has the replicas that are being created, and removing the IDs of those that are
 	// being removed.
-	creating map[group.ID]*messages.ReplicaRow
-	removing map[group.ID]uint64
+	creating map[protocol.GroupID]*messages.ReplicaRow
+	removing map[protocol.GroupID]uint64
 	// removedIDs has the highest ID of removed replicas, by group. It caches the store's
 	// tombstones.
-	removedIDs map[group.ID]uint64
+	removedIDs map[protocol.GroupID]uint64
 	// failures has the reason for each replica that is no longer restarted.
-	failures map[group.ID]string
+	failures map[protocol.GroupID]string
 	// recoveries are those in progress, by group.
-	recoveries map[group.ID]*recovery
+	recoveries map[protocol.GroupID]*recovery
 }
 
 func newLocalReplicas() *localReplicas {
 	return &localReplicas{
-		rows: map[group.ID]*messages.ReplicaRow{}, creating: map[group.ID]*messages.ReplicaRow{}, removing: map[group.ID]uint64{}, removedIDs: map[group.ID]uint64{},
-		failures: map[group.ID]string{}, recoveries: map[group.ID]*recovery{},
+		rows: map[protocol.GroupID]*messages.ReplicaRow{}, creating: map[protocol.GroupID]*messages.ReplicaRow{}, removing: map[protocol.GroupID]uint64{}, removedIDs: map[protocol.GroupID]uint64{},
+		failures: map[protocol.GroupID]string{}, recoveries: map[protocol.GroupID]*recovery{},
 	}
 }
 
 // add adds a replica to those of this node.
 func (l *localReplicas) add(row *messages.ReplicaRow) {
-	g := group.Of(row)
+	g := protocol.GroupOf(row)
 	l.rows[g] = row
 	if at, found := slices.BinarySearch(l.groups, g); !found {
 		l.groups = slices.Insert(l.groups, at, g)
@@ -54,7 +54,7 @@ func (l *localReplicas) add(row *messages.ReplicaRow) {
 
 // remove drops a replica whose rows are deleted.
 func (l *localReplicas) remove(row *messages.ReplicaRow) {
-	g := group.Of(row)
+	g := protocol.GroupOf(row)
 	l.removedIDs[g] = max(l.removedIDs[g], row.GetReplicaId())
 	delete(l.removing, g)
 	delete(l.rows, g)
@@ -72,8 +72,8 @@ func (l *localReplicas) changing() bool {
 // groupOf returns the group whose replica on this node has a partition. During a split, that
 // may differ from the table. Without such a replica, it returns the group that would start at
 // the partition.
-func (l *localReplicas) groupOf(partition uint64) group.ID {
-	own := group.ID(partition)
+func (l *localReplicas) groupOf(partition uint64) protocol.GroupID {
+	own := protocol.GroupID(partition)
 	at, found := slices.BinarySearch(l.groups, own)
 	if !found && at > 0 && lastPartition(l.rows[l.groups[at-1]]) >= partition {
 		return l.groups[at-1]
@@ -83,12 +83,12 @@ func (l *localReplicas) groupOf(partition uint64) group.ID {
 
 // overlaps reports whether a replica here, or one that is being created, has a partition of a
 // group in the table.
-func (l *localReplicas) overlaps(table *messages.Table, g group.ID) bool {
+func (l *localReplicas) overlaps(table *messages.Table, g protocol.GroupID) bool {
 	if l.rows[g] != nil {
 		return true
 	}
 	last := g.Partition(othersOf(table, g))
-	for _, all := range []map[group.ID]*messages.ReplicaRow{l.rows, l.creating} {
+	for _, all := range []map[protocol.GroupID]*messages.ReplicaRow{l.rows, l.creating} {
 		for other, row := range all {
 			if other.First() <= last && g.First() <= lastPartition(row) {
 				return true
@@ -103,7 +103,7 @@ func (l *localReplicas) overlaps(table *messages.Table, g group.ID) bool {
 func (l *localReplicas) missingReports(v *view) []*messages.ReplicaReport {
 	var list []*messages.ReplicaReport
 	for _, a := range ring.Groups(v.table) {
-		g, wanted := group.Of(a), v.assignedID(a)
+		g, wanted := protocol.GroupOf(a), v.assignedID(a)
 		switch {
 		case wanted == 0 || l.rows[g].GetReplicaId() >= wanted:
 		case l.rows[g] != nil:

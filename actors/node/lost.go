@@ -4,15 +4,15 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/ringmaster/ringmaster/actors/internal/group"
 	"github.com/ringmaster/ringmaster/actors/replica"
 	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
 // createEmpty creates the first replica of a lost group, on an operator's request.
 func (r *root) createEmpty(m *recoverRequest) {
-	g, id := group.Of(m.ask), m.ask.GetReplicaId()
+	g, id := protocol.GroupOf(m.ask), m.ask.GetReplicaId()
 	switch {
 	case m.ask.GetClusterId() != r.clusterID:
 		m.reply(fmt.Errorf("this node belongs to cluster %s, not to %s", r.clusterID, m.ask.GetClusterId()))

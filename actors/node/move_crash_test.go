@@ -8,7 +8,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/ring"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -16,7 +16,7 @@ import (
 // lost or completed: first the destination, then the source. In the end every replica is
 // where the table lists it, once.
 func TestCrashesDuringMove(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	for _, victim := range []string{"N4", "N1"} {
 		for moment := range 24 {
 			for _, keep := range []bool{false, true} {

@@ -10,7 +10,6 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
-	"github.com/ringmaster/ringmaster/actors/internal/group"
 	"github.com/ringmaster/ringmaster/actors/internal/purge"
 	"github.com/ringmaster/ringmaster/actors/replica"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
@@ -18,6 +17,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/actors/ringowner"
 	"github.com/ringmaster/ringmaster/actors/subscription"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -185,7 +185,7 @@ func FormWrite(plan *messages.BootstrapPlan, nodeID string) ([]rows.Op, error) {
 			continue
 		}
 		id, _ := ring.ReplicaOn(table, p, nodeID)
-		row := &messages.ReplicaRow{Partition: p, ReplicaId: id, Peers: ring.ReplicasOf(table, p), Others: othersOf(table, group.ID(p))}
+		row := &messages.ReplicaRow{Partition: p, ReplicaId: id, Peers: ring.ReplicasOf(table, p), Others: othersOf(table, protocol.GroupID(p))}
 		var system []*messages.Row
 		if p == ring.SystemPartition {
 			system = append(system, rows.ActorStateRow(ring.SystemKind, ring.TableKey, state))

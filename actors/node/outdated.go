@@ -3,8 +3,8 @@ package node
 import (
 	"fmt"
 
-	"github.com/ringmaster/ringmaster/actors/internal/group"
 	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -73,7 +73,7 @@ func (r *root) checkEntry(table *messages.Table) {
 
 // onLostEntries handles a replica whose log lacks entries that it had confirmed to its master.
 // It returns true if the node stops.
-func (r *root) onLostEntries(g group.ID, master string, last, known uint64) bool {
+func (r *root) onLostEntries(g protocol.GroupID, master string, last, known uint64) bool {
 	if checkDisabled(r.cfg.Faults) {
 		return false
 	}

@@ -5,8 +5,8 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"github.com/ringmaster/ringmaster/actors/internal/group"
 	"github.com/ringmaster/ringmaster/actors/replica"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -33,7 +33,7 @@ type (
 		report   *messages.CopyReport
 	}
 	recovered struct {
-		group group.ID
+		group protocol.GroupID
 		row   *messages.ReplicaRow
 		err   error
 	}
@@ -92,7 +92,7 @@ func (r *root) onRecover(ctx actor.Context, m *recoverRequest) {
 		r.createEmpty(m)
 		return
 	}
-	g := group.Of(m.ask)
+	g := protocol.GroupOf(m.ask)
 	row := r.local.rows[g]
 	var problem error
 	switch {
@@ -129,7 +129,7 @@ func (r *root) onRecover(ctx actor.Context, m *recoverRequest) {
 
 // onRecoverable ends the replica's actor, unless its group has a master.
 func (r *root) onRecoverable(ctx actor.Context, m *recoverable) {
-	g := group.Of(m.recovery.ask)
+	g := protocol.GroupOf(m.recovery.ask)
 	if r.local.recoveries[g] != m.recovery || m.recovery.ended {
 		return
 	}
@@ -152,7 +152,7 @@ func (r *root) onRecoverable(ctx actor.Context, m *recoverable) {
 }
 
 // rewrite replaces the configuration of the replica's group after its actor has ended.
-func (r *root) rewrite(g group.ID) {
+func (r *root) rewrite(g protocol.GroupID) {
 	rec := r.local.recoveries[g]
 	rec.ended = true
 	r.cfg.Logger.Warn("recovering the group from this replica only; writes that only other replicas had are lost",
@@ -172,7 +172,7 @@ func (r *root) onRecovered(ctx actor.Context, m *recovered) {
 	r.endRecovery(m.group, m.err)
 }
 
-func (r *root) endRecovery(g group.ID, err error) {
+func (r *root) endRecovery(g protocol.GroupID, err error) {
 	if rec := r.local.recoveries[g]; rec != nil {
 		delete(r.local.recoveries, g)
 		rec.reply(err)

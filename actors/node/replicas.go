@@ -9,9 +9,9 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/fault"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
-	"github.com/ringmaster/ringmaster/actors/internal/group"
 	"github.com/ringmaster/ringmaster/actors/replica"
 	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -52,7 +52,7 @@ func (r *root) createMissingReplicas() {
 		return
 	}
 	for _, a := range ring.Groups(r.table) {
-		g, wanted := group.Of(a), r.assignedID(a)
+		g, wanted := protocol.GroupOf(a), r.assignedID(a)
 		if wanted == 0 || r.local.overlaps(r.table, g) {
 			continue
 		}
@@ -63,7 +63,7 @@ func (r *root) createMissingReplicas() {
 }
 
 // highestRemovedID returns the highest ID of a group's replicas that were removed from here.
-func (r *root) highestRemovedID(g group.ID) (uint64, bool) {
+func (r *root) highestRemovedID(g protocol.GroupID) (uint64, bool) {
 	if id, known := r.local.removedIDs[g]; known {
 		return id, true
 	}
@@ -78,7 +78,7 @@ func (r *root) highestRemovedID(g group.ID) (uint64, bool) {
 
 // createReplica writes an empty replica, which then waits for its master.
 func (r *root) createReplica(a *messages.Assignment, id uint64) {
-	g := group.Of(a)
+	g := protocol.GroupOf(a)
 	row := &messages.ReplicaRow{Partition: g.First(), ReplicaId: id, Peers: addresses(a), Others: othersOf(r.table, g)}
 	r.local.creating[g] = row
 	r.purges.Creating(g.First(), lastPartition(row))
@@ -95,7 +95,7 @@ func (r *root) createReplica(a *messages.Assignment, id uint64) {
 }
 
 func (r *root) onCreated(ctx actor.Context, m *replicaCreated) {
-	g := group.Of(m.row)
+	g := protocol.GroupOf(m.row)
 	delete(r.local.creating, g)
 	fault.Here(r.cfg.Faults, "node.copyMade")
 	r.cfg.Logger.Info("replica created", "group", g.First(), "replica", m.row.GetReplicaId())
@@ -105,14 +105,14 @@ func (r *root) onCreated(ctx actor.Context, m *replicaCreated) {
 }
 
 // runReplica spawns a replica and sends it the current state of the cluster.
-func (r *root) runReplica(ctx actor.Context, g group.ID) {
+func (r *root) runReplica(ctx actor.Context, g protocol.GroupID) {
 	if r.spawn(ctx, replicaName(g), r.host.Props(r.local.rows[g])) != nil {
 		r.updateReplica(ctx, g)
 	}
 }
 
 // updateReplica sends a new replica the current state of the cluster.
-func (r *root) updateReplica(ctx actor.Context, g group.ID) {
+func (r *root) updateReplica(ctx actor.Context, g protocol.GroupID) {
 	if r.table != nil {
 		r.toReplica(ctx, g, &call.TableChanged{Table: r.table})
 	}

@@ -4,15 +4,15 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"github.com/ringmaster/ringmaster/actors/fault"
-	"github.com/ringmaster/ringmaster/actors/internal/group"
 	"github.com/ringmaster/ringmaster/actors/replica"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 )
 
 // onRemovable removes a replica whose group continues without it: first its actor, then
 // its rows. If the table lists it again, that decision is newer than the group's answer:
 // the master will add the replica again.
 func (r *root) onRemovable(ctx actor.Context, m *replica.Removable) {
-	g, id := group.ID(m.Partition), m.ReplicaID
+	g, id := protocol.GroupID(m.Partition), m.ReplicaID
 	if r.isListed(g, id) {
 		fault.Reached(r.cfg.Faults, "a replica was listed again just before its removal")
 	}
@@ -36,7 +36,7 @@ func (r *root) continueRemoval(name string) {
 }
 
 // removeRows removes the rows of a replica whose actor has ended.
-func (r *root) removeRows(g group.ID) {
+func (r *root) removeRows(g protocol.GroupID) {
 	row := r.local.rows[g]
 	fault.Here(r.cfg.Faults, "node.buryCopy")
 	if err := r.host.Remove(row, func() { r.gateway.send(&replicaRemoved{row}) }); err != nil {
@@ -45,7 +45,7 @@ func (r *root) removeRows(g group.ID) {
 }
 
 func (r *root) onRemoved(ctx actor.Context, m *replicaRemoved) {
-	r.forgetMasters(ctx, r.local.rows[group.Of(m.row)])
+	r.forgetMasters(ctx, r.local.rows[protocol.GroupOf(m.row)])
 	r.local.remove(m.row)
 	r.createMissingReplicas()
 }

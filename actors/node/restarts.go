@@ -8,10 +8,10 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/coordinator"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
-	"github.com/ringmaster/ringmaster/actors/internal/group"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/actors/ringowner"
 	"github.com/ringmaster/ringmaster/actors/supervisor"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 )
 
 // decideRestart implements supervisor.Decider.
@@ -54,8 +54,8 @@ func (r *root) updateRestarted(ctx actor.Context) {
 			switch who {
 			case coordinator.Name(uint64(p)):
 				r.coordinators.update(ctx, pid, uint64(p))
-			case replicaName(group.ID(p)):
-				r.updateReplica(ctx, group.ID(p))
+			case replicaName(protocol.GroupID(p)):
+				r.updateReplica(ctx, protocol.GroupID(p))
 			case ringowner.Name:
 				if p == ring.SystemPartition {
 					ctx.Send(pid, &call.MasterChanged{Node: m.node, Term: m.term})

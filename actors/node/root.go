@@ -13,12 +13,12 @@ import (
 	"github.com/ringmaster/ringmaster/actors/coordinator"
 	"github.com/ringmaster/ringmaster/actors/fault"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
-	"github.com/ringmaster/ringmaster/actors/internal/group"
 	"github.com/ringmaster/ringmaster/actors/internal/purge"
 	"github.com/ringmaster/ringmaster/actors/replica"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/ringowner"
 	"github.com/ringmaster/ringmaster/actors/supervisor"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -114,7 +114,7 @@ func newRoot(cfg Config, gateway *gateway, behaviors map[string]*actors.Behavior
 		SchedulesOf: cfg.SchedulesOf, AwaitRestore: cfg.AwaitRestore, Crashes: cfg.Crashes,
 		Mark: r.mark, Heard: r.records.onFrame, Tick: func() uint64 { return r.clock.number },
 		Forgot: func(g uint64, master string, last, known uint64) bool {
-			return r.onLostEntries(group.ID(g), master, last, known)
+			return r.onLostEntries(protocol.GroupID(g), master, last, known)
 		},
 	})
 	r.purges = purge.New(&purgedNode{Host: r.host, local: local, gateway: gateway, purge: cfg.Purge}, v.nodeID, cfg.Clock, cfg.Steady)
@@ -151,7 +151,7 @@ func (r *root) Receive(ctx actor.Context) {
 	case *messages.NodeReport:
 		r.relayReport(ctx, m)
 	case *messages.TransferMastership:
-		r.toReplica(ctx, group.Of(m), m)
+		r.toReplica(ctx, protocol.GroupOf(m), m)
 	case *replica.Removable:
 		r.onRemovable(ctx, m)
 	case *replica.Resized:

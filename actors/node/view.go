@@ -6,9 +6,9 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/ringmaster/ringmaster/actors/internal/group"
 	"github.com/ringmaster/ringmaster/actors/replica"
 	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -113,7 +113,7 @@ func (v *view) reaches(p uint64) bool {
 
 // transferable reports whether another node could take a group's mastership: it has a replica, it
 // is not shutting down, and a majority is reachable to elect it.
-func (v *view) transferable(g group.ID) bool {
+func (v *view) transferable(g protocol.GroupID) bool {
 	a := ring.AssignmentOf(v.table, g.First())
 	reached := 0
 	for _, listed := range a.GetReplicas() {
@@ -176,6 +176,6 @@ func (v *view) assignedID(a *messages.Assignment) (id uint64) {
 }
 
 // isListed reports whether the table lists a replica of this node.
-func (v *view) isListed(g group.ID, id uint64) bool {
+func (v *view) isListed(g protocol.GroupID, id uint64) bool {
 	return replica.Wanted(ring.AssignmentOf(v.table, g.First()), id)
 }

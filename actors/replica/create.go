@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ringmaster/ringmaster/actors/replica/internal/raftlog"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/consensus"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -25,7 +25,7 @@ func Create(row *messages.ReplicaRow, state []*messages.Row) *rows.Write {
 		voters = append(voters, peer.GetReplicaId())
 	}
 	applied := &messages.AppliedRow{Index: originIndex, Term: originTerm, Voters: voters, Others: make([][]byte, row.GetOthers())}
-	w := &rows.Write{Sync: true, Ops: raftlog.Creation(row, originTerm, applied)}
+	w := &rows.Write{Sync: true, Ops: consensus.Creation(row, originTerm, applied)}
 	for _, r := range state {
 		w.Ops = append(w.Ops, rows.Op{Kind: rows.Put, Key: rows.Key(rows.Space(0, p), r.GetKey()), Value: r.GetValue()})
 	}
@@ -37,7 +37,7 @@ func Create(row *messages.ReplicaRow, state []*messages.Row) *rows.Write {
 // adds it. row.Peers are the addresses of the group's replicas in the table. A replica with an ID
 // up to the store's Tombstone must not be created.
 func CreateLearner(row *messages.ReplicaRow) *rows.Write {
-	return &rows.Write{Sync: true, Ops: raftlog.Creation(row, 0, &messages.AppliedRow{Others: make([][]byte, row.GetOthers())})}
+	return &rows.Write{Sync: true, Ops: consensus.Creation(row, 0, &messages.AppliedRow{Others: make([][]byte, row.GetOthers())})}
 }
 
 // CreateEmpty returns the write that creates the only voter of a group that lost all its
@@ -57,5 +57,5 @@ func CreateEmpty(row *messages.ReplicaRow, m *messages.EmptyGroup, epoch uint64)
 		other.Index, other.Term = 0, 0 // those of the group apply
 		applied.Others = append(applied.Others, rows.PutMessage(nil, other).Value)
 	}
-	return &rows.Write{Sync: true, Ops: raftlog.Creation(row, applied.GetTerm(), applied)}
+	return &rows.Write{Sync: true, Ops: consensus.Creation(row, applied.GetTerm(), applied)}
 }

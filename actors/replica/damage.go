@@ -6,8 +6,8 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/ringmaster/ringmaster/actors/internal/group"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -89,7 +89,7 @@ func (h *Host) DeleteUnusedDamage(stored []*messages.ReplicaRow) {
 	from, end := rows.ReplicatedSpan()
 	used := []span{{end, end}}
 	for _, row := range stored {
-		r := h.replicas[group.Of(row)]
+		r := h.replicas[protocol.GroupOf(row)]
 		if r == nil || r.state.Splitting() || r.state.Count() != int(row.GetOthers())+1 {
 			return // it is unknown which rows are in use
 		}

@@ -9,13 +9,13 @@ import (
 	pb "go.etcd.io/raft/v3/raftpb"
 
 	"github.com/ringmaster/ringmaster/actors/internal/call"
-	"github.com/ringmaster/ringmaster/actors/internal/group"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/consensus"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/master"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/pass"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/tasks"
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -30,10 +30,10 @@ type Host struct {
 	masters *master.Host
 	// present are the replicas whose actors run, and replicas those of them that are loaded. waiting
 	// are those that first wait for the writes of their predecessors.
-	present, replicas map[group.ID]*Replica
+	present, replicas map[protocol.GroupID]*Replica
 	waiting           []*Replica
 	// ended has the applied rows of the replicas that ended, which the store may not show yet.
-	ended map[group.ID]*messages.AppliedRow
+	ended map[protocol.GroupID]*messages.AppliedRow
 }
 
 // NewHost returns the host of a node's replicas; the node then spawns Inbox under
@@ -42,7 +42,7 @@ func NewHost(cfg Config) *Host {
 	node := shared.NewNode(cfg)
 	h := &Host{
 		node: node, members: consensus.NewHost(node),
-		present: map[group.ID]*Replica{}, replicas: map[group.ID]*Replica{}, ended: map[group.ID]*messages.AppliedRow{},
+		present: map[protocol.GroupID]*Replica{}, replicas: map[protocol.GroupID]*Replica{}, ended: map[protocol.GroupID]*messages.AppliedRow{},
 	}
 	h.masters = master.NewHost(node)
 	return h
@@ -75,28 +75,28 @@ func (h *Host) receive(ctx actor.Context) {
 			h.waiting = nil
 		}
 	case *messages.SnapshotChunk:
-		if r := h.replicas[group.ID(m.GetPartition())]; r != nil && m.GetToReplica() == r.env.ID {
+		if r := h.replicas[protocol.GroupID(m.GetPartition())]; r != nil && m.GetToReplica() == r.env.ID {
 			r.member.Learn(m.GetFromReplica(), ctx.Sender().GetAddress())
 			r.env.Post(m)
 		}
 	case *messages.SnapshotAck:
-		h.toReplica(group.ID(m.GetPartition()), m)
+		h.toReplica(protocol.GroupID(m.GetPartition()), m)
 	case *messages.RepairRequest:
 		h.supply(ctx.Sender().GetAddress(), m)
 	case *messages.RepairResponse:
-		if r := h.present[group.ID(m.GetGroup())]; r != nil {
+		if r := h.present[protocol.GroupID(m.GetGroup())]; r != nil {
 			r.env.Post(m)
 		}
 	case *messages.ReplicaCheck:
-		h.toReplica(group.ID(m.GetPartition()), m)
+		h.toReplica(protocol.GroupID(m.GetPartition()), m)
 	case *messages.ReplicaGone:
-		if g := group.ID(m.GetPartition()); h.present[g] != nil {
+		if g := protocol.GroupID(m.GetPartition()); h.present[g] != nil {
 			h.toReplica(g, m)
 		} else { // no actor runs, so the node itself has asked
 			h.node.ToParent(&Removable{Partition: m.GetPartition(), ReplicaID: m.GetReplicaId()})
 		}
 	case *messages.AttemptStatus:
-		h.toReplica(group.ID(m.GetGroup()), m)
+		h.toReplica(protocol.GroupID(m.GetGroup()), m)
 	case *actor.Stopping:
 		h.masters.Tasks.Stop()
 	default:
@@ -113,14 +113,14 @@ func (h *Host) receiveFrame(from *actor.PID, frame *messages.RaftBatch) {
 	if heard := h.node.Cfg.Heard; heard != nil && from != nil && heard(node, frame) {
 		return
 	}
-	h.members.Network.Receive(node, frame, func(g group.ID, m *pb.Message) {
+	h.members.Network.Receive(node, frame, func(g protocol.GroupID, m *pb.Message) {
 		if r := h.replicas[g]; r != nil {
 			r.member.Deliver(node, m)
 		}
 	})
 }
 
-func (h *Host) toReplica(g group.ID, m any) {
+func (h *Host) toReplica(g protocol.GroupID, m any) {
 	if r := h.replicas[g]; r != nil {
 		r.env.Post(m)
 	}

@@ -6,11 +6,11 @@ import (
 	pb "go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/ringmaster/ringmaster/actors/internal/group"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/consensus"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/pass"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -60,12 +60,12 @@ func (h *Host) Submit(w *rows.Write) {
 // when that is durable. Remove must be called on the loop.
 func (h *Host) Remove(row *messages.ReplicaRow, done func()) error {
 	p := row.GetPartition()
-	shared.Invariant(h.present[group.ID(p)] == nil, "group %d: cannot remove a running replica", p)
+	shared.Invariant(h.present[protocol.GroupID(p)] == nil, "group %d: cannot remove a running replica", p)
 	before, err := Tombstone(h.node.Cfg.Store, p)
 	if err != nil {
 		return err
 	}
-	applied := h.ended[group.ID(p)]
+	applied := h.ended[protocol.GroupID(p)]
 	if applied == nil {
 		applied = &messages.AppliedRow{}
 		if err := rows.ReadMeta(h.node.Cfg.Store, p, rows.MetaApplied, applied); err != nil {
@@ -85,7 +85,7 @@ func (h *Host) Remove(row *messages.ReplicaRow, done func()) error {
 	if h.node.Planted("no-tombstone") {
 		w.Ops = w.Ops[:len(w.Ops)-1]
 	}
-	delete(h.ended, group.ID(p))
+	delete(h.ended, protocol.GroupID(p))
 	h.node.At("replica.beforeRemove")
 	h.Submit(w)
 	h.node.At("replica.afterRemove")

@@ -9,21 +9,21 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
-	"github.com/ringmaster/ringmaster/internal/follow"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
 // pollOf returns the next poll of the counter x.
-func pollOf(at *follow.Cursor, wait time.Duration) *messages.Call {
+func pollOf(at *protocol.LiveCursor, wait time.Duration) *messages.Call {
 	c := &messages.Call{Kind: "counter", Key: "x", Method: "Get", Query: true}
 	at.Prepare(c, wait)
 	return c
 }
 
 // park reads the counter x, and leaves a poll that waits for its next value.
-func (g *testGroup) park(wait time.Duration) (*follow.Cursor, func() *messages.Reply) {
+func (g *testGroup) park(wait time.Duration) (*protocol.LiveCursor, func() *messages.Reply) {
 	g.t.Helper()
-	at := &follow.Cursor{}
+	at := &protocol.LiveCursor{}
 	at.Advance(g.do(pollOf(at, 0)))
 	reply := g.try(pollOf(at, wait))
 	if g.ticks(2); reply() != nil {
@@ -41,7 +41,7 @@ func (g *testGroup) answerOf(reply func() *messages.Reply) *messages.Reply {
 func TestPollIsAnsweredByACommit(t *testing.T) {
 	g := newGroup(t, 3, 3, Limits{})
 	g.add("x")
-	at, reply := g.park(follow.WaitMax)
+	at, reply := g.park(protocol.LiveWaitMax)
 	if g.add("y"); reply() != nil || g.master().master().Pending() > 0 {
 		t.Fatalf("got %v and %d pending requests after a change of another actor", reply(), g.master().master().Pending())
 	}
@@ -99,7 +99,7 @@ func TestPollsLeaveAFormerMaster(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			g := newGroupOf(t, 2, 3, 3, Limits{})
 			g.add("x")
-			_, reply := g.park(follow.WaitMax)
+			_, reply := g.park(protocol.LiveWaitMax)
 			depose(g)
 			if g.ticks(60); reply().GetCode() != messages.Code_CODE_NOT_MASTER {
 				t.Errorf("got %v, want a redirect", reply())
@@ -109,10 +109,10 @@ func TestPollsLeaveAFormerMaster(t *testing.T) {
 	// Until it notices, it neither confirms its value nor hands it to a caller that is ahead.
 	g := newGroup(t, 3, 3, Limits{})
 	g.add("x")
-	at, _ := g.park(follow.WaitMax)
+	at, _ := g.park(protocol.LiveWaitMax)
 	isolate(g, false)
-	ahead := &follow.Cursor{Digest: []byte("newer"), Index: at.Index + 5}
-	for _, reply := range []func() *messages.Reply{g.try(pollOf(at, time.Millisecond)), g.try(pollOf(ahead, follow.WaitMax))} {
+	ahead := &protocol.LiveCursor{Digest: []byte("newer"), Index: at.Index + 5}
+	for _, reply := range []func() *messages.Reply{g.try(pollOf(at, time.Millisecond)), g.try(pollOf(ahead, protocol.LiveWaitMax))} {
 		if got := g.answerOf(reply); got.GetCode() != messages.Code_CODE_NOT_MASTER {
 			t.Errorf("got %v, want a redirect", got)
 		}
@@ -139,7 +139,7 @@ func TestFollowedActorsShareARound(t *testing.T) {
 	for i := range followed {
 		key := fmt.Sprint(i)
 		add(key)
-		replies = append(replies, send(key, pollOf(&follow.Cursor{}, 0)))
+		replies = append(replies, send(key, pollOf(&protocol.LiveCursor{}, 0)))
 		node.loop.Drain(nil)
 		add(key)
 		node.loop.Drain(nil)
@@ -163,7 +163,7 @@ func TestPollsPassAFullPartition(t *testing.T) {
 	g.add("x")
 	get := func() *messages.Call { return &messages.Call{Kind: "counter", Key: "x", Method: "Get", Query: true} }
 	g.try(get())
-	refused, poll := g.try(get()), g.try(pollOf(&follow.Cursor{}, 0))
+	refused, poll := g.try(get()), g.try(pollOf(&protocol.LiveCursor{}, 0))
 	if g.answerOf(refused).GetCode() != messages.Code_CODE_OVERLOADED || g.answerOf(poll).GetCode() != messages.Code_CODE_OK {
 		t.Errorf("the query got %v, the poll %v; want a refusal and a value", refused(), poll())
 	}
@@ -173,8 +173,8 @@ func TestPollsOverTheLimitAreRefused(t *testing.T) {
 	for _, limits := range []Limits{{LivePolls: 1}, {LiveBytes: 1000}} {
 		g := newGroup(t, 3, 3, limits)
 		g.add("x")
-		at, first := g.park(follow.WaitMax)
-		if got := g.answerOf(g.try(pollOf(at, follow.WaitMax))); got.GetCode() != messages.Code_CODE_OVERLOADED {
+		at, first := g.park(protocol.LiveWaitMax)
+		if got := g.answerOf(g.try(pollOf(at, protocol.LiveWaitMax))); got.GetCode() != messages.Code_CODE_OVERLOADED {
 			t.Errorf("got %v, want a refusal", got)
 		}
 		g.add("x")

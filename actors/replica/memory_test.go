@@ -4,7 +4,7 @@ import (
 	"strconv"
 	"testing"
 
-	"github.com/ringmaster/ringmaster/actors/internal/group"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -16,7 +16,7 @@ func TestActiveActorsShareTheNodesMemory(t *testing.T) {
 	g.change(func(*messages.Assignment) { g.table.Assignments[2].Shared = false })
 	replicas := g.nodes["A"].host.replicas
 	g.until("both groups serve", func() bool { return len(replicas) == 2 && serves(replicas[1]) && serves(replicas[2]) })
-	for _, id := range []group.ID{1, 2} {
+	for _, id := range []protocol.GroupID{1, 2} {
 		for i := range uint64(2 * fit) {
 			reply := request(replicas[id], command(t, strconv.FormatUint(i, 10), "Add", 1, 100+i))
 			g.ticks(1)

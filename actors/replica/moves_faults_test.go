@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/ringmaster/ringmaster/actors/replica/internal/raftlog"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/consensus"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -32,7 +32,7 @@ var moves = []struct {
 
 // TestMovesWithDeaths kills each node at each point of a move, and starts it again.
 func TestMovesWithDeaths(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	const occurrences = 2
 	for _, m := range moves {
 		t.Run(m.name, func(t *testing.T) {
@@ -183,7 +183,7 @@ func TestNewerTermOutside(t *testing.T) {
 		g.kill("C")
 		g.move(to...)
 		g.arrived()
-		g.nodes["C"].disk.Edit(raftlog.PutHardState(groupPartition, g.master().env.Term+1, 3, 0))
+		g.nodes["C"].disk.Edit(consensus.PutHardState(groupPartition, g.master().env.Term+1, 3, 0))
 		g.start("C")
 		g.arrived()
 		g.add("k")

@@ -8,9 +8,9 @@ import (
 	pb "go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/ringmaster/ringmaster/actors/internal/group"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/consensus"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/pass"
-	"github.com/ringmaster/ringmaster/actors/replica/internal/raftlog"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -55,7 +55,7 @@ func TestChangeIsNotForgotten(t *testing.T) {
 
 func hasEntries(t *testing.T, frames []byte) (has bool) {
 	t.Helper()
-	if err := pass.DecodeMessages(frames, func(_ group.ID, m *pb.Message) { has = has || len(m.GetEntries()) > 0 }); err != nil {
+	if err := pass.DecodeMessages(frames, func(_ protocol.GroupID, m *pb.Message) { has = has || len(m.GetEntries()) > 0 }); err != nil {
 		t.Fatal(err)
 	}
 	return has
@@ -63,7 +63,7 @@ func hasEntries(t *testing.T, frames []byte) (has bool) {
 
 // endsChange reports whether a node's disk holds the end of a change of the voters.
 func (g *testGroup) endsChange(node string) (found bool) {
-	err := raftlog.EachEntry(g.nodes[node].disk, groupPartition, 0, func(e *pb.Entry) error {
+	err := consensus.EachEntry(g.nodes[node].disk, groupPartition, 0, func(e *pb.Entry) error {
 		cc := &pb.ConfChangeV2{}
 		found = found || e.GetType() == pb.EntryConfChangeV2 && proto.Unmarshal(e.GetData(), cc) == nil && cc.LeaveJoint()
 		return nil
@@ -142,7 +142,7 @@ func (g *testGroup) editFrame(message any, keep func(*pb.Message) bool) {
 		return
 	}
 	var kept []byte
-	if err := pass.DecodeMessages(batch.GetFrames(), func(partition group.ID, m *pb.Message) {
+	if err := pass.DecodeMessages(batch.GetFrames(), func(partition protocol.GroupID, m *pb.Message) {
 		if keep(m) {
 			kept = pass.AppendMessage(kept, partition, m)
 		}

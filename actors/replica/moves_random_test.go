@@ -8,7 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
 // drawn is where random moves come from.
@@ -30,7 +30,7 @@ func (d seeded) number(_ string, least, most int) int { return least + d.IntN(mo
 // master in a term, what was acknowledged is there once, and at rest the group is
 // where the table wants it and nobody else has a row of it.
 func TestRandomMoves(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	rapid.Check(t, func(rt *rapid.T) { randomMoves(rt, rapidly{rt}, "") })
 }
 
@@ -157,7 +157,7 @@ func failsWith(defect string, seed uint64) string {
 
 // TestMovesCatchDefects plants each defect: random moves must find it.
 func TestMovesCatchDefects(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	for _, defect := range []string{"single-step-change", "promote-early", "remove-unasked", "conf-not-in-batch"} {
 		t.Run(defect, func(t *testing.T) {
 			for seed := range uint64(300) {

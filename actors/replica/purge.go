@@ -1,7 +1,7 @@
 package replica
 
 import (
-	"github.com/ringmaster/ringmaster/actors/internal/group"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -20,6 +20,6 @@ func (h *Host) EachErasure(visit func(partition uint64, e *messages.Erasures)) {
 // PurgeLog deletes the entries of a group that may have erased data of a partition. False means that
 // the replica cannot do so yet.
 func (h *Host) PurgeLog(first, partition uint64) bool {
-	r := h.replicas[group.ID(first)]
+	r := h.replicas[protocol.GroupID(first)]
 	return r != nil && r.member.PurgeLog(partition)
 }

@@ -6,12 +6,11 @@ import (
 
 	pb "go.etcd.io/raft/v3/raftpb"
 
-	"github.com/ringmaster/ringmaster/actors/internal/group"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/consensus"
-	"github.com/ringmaster/ringmaster/actors/replica/internal/raftlog"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -31,7 +30,7 @@ import (
 // CopyInStore reports the progress of a replica whose actor does not run.
 func CopyInStore(s rows.Store, row *messages.ReplicaRow, node, failure string) (*messages.CopyReport, error) {
 	p := row.GetPartition()
-	meta, err := raftlog.ReadMeta(s, group.ID(p))
+	meta, err := consensus.ReadMeta(s, protocol.GroupID(p))
 	if err != nil {
 		return nil, err
 	}
@@ -52,9 +51,9 @@ func CopyInStore(s rows.Store, row *messages.ReplicaRow, node, failure string) (
 	for _, id := range applied.GetVotersOutgoing() {
 		c.Outgoing = append(c.Outgoing, &messages.ReplicaAddress{ReplicaId: id, NodeId: nodes[id]})
 	}
-	err = raftlog.EachEntry(s, group.ID(p), truncated.GetIndex()+1, func(e *pb.Entry) error {
+	err = consensus.EachEntry(s, protocol.GroupID(p), truncated.GetIndex()+1, func(e *pb.Entry) error {
 		c.LastIndex, c.LastTerm = e.GetIndex(), e.GetTerm()
-		c.LastTime = max(c.LastTime, raftlog.EffectsTime(e))
+		c.LastTime = max(c.LastTime, consensus.EffectsTime(e))
 		return nil
 	})
 	return c, err
@@ -65,7 +64,7 @@ func CopyInStore(s rows.Store, row *messages.ReplicaRow, node, failure string) (
 // called on the loop.
 func (h *Host) Recover(row *messages.ReplicaRow, m *messages.RecoverCopy, done func(*messages.ReplicaRow, error)) {
 	p := row.GetPartition()
-	shared.Invariant(h.present[group.ID(p)] == nil, "group %d: cannot recover a running replica", p)
+	shared.Invariant(h.present[protocol.GroupID(p)] == nil, "group %d: cannot recover a running replica", p)
 	// Its actor's last writes come before this one.
 	h.Submit(&rows.Write{Sync: true, Done: func(error) {
 		alone, w, err := h.recovery(row, m)
@@ -83,18 +82,18 @@ func (h *Host) Recover(row *messages.ReplicaRow, m *messages.RecoverCopy, done f
 // recovery is the write that makes a replica the only voter.
 func (h *Host) recovery(row *messages.ReplicaRow, m *messages.RecoverCopy) (*messages.ReplicaRow, *rows.Write, error) {
 	p, id := row.GetPartition(), row.GetReplicaId()
-	meta, err := raftlog.ReadMeta(h.node.Cfg.Store, group.ID(p))
+	meta, err := consensus.ReadMeta(h.node.Cfg.Store, protocol.GroupID(p))
 	if err != nil {
 		return nil, nil, err
 	}
 	applied, truncated, hs := meta.Applied, meta.Truncated, meta.Hard
 	w := &rows.Write{Sync: true}
 	lastIndex, lastTerm := truncated.GetIndex(), truncated.GetTerm()
-	err = raftlog.EachEntry(h.node.Cfg.Store, group.ID(p), truncated.GetIndex()+1, func(e *pb.Entry) error {
+	err = consensus.EachEntry(h.node.Cfg.Store, protocol.GroupID(p), truncated.GetIndex()+1, func(e *pb.Entry) error {
 		lastIndex, lastTerm = e.GetIndex(), e.GetTerm()
 		if e.GetType() != pb.EntryNormal && e.GetIndex() > applied.GetIndex() {
 			void := &pb.Entry{Index: new(e.GetIndex()), Term: new(e.GetTerm()), Type: pb.EntryNormal.Enum()}
-			w.Ops = append(w.Ops, raftlog.PutEntry(group.ID(p), void))
+			w.Ops = append(w.Ops, consensus.PutEntry(protocol.GroupID(p), void))
 		}
 		return nil
 	})
@@ -109,7 +108,7 @@ func (h *Host) recovery(row *messages.ReplicaRow, m *messages.RecoverCopy) (*mes
 	}
 	self := []*messages.ReplicaAddress{{ReplicaId: id, NodeId: h.node.Cfg.NodeID}}
 	alone := &messages.ReplicaRow{Partition: p, ReplicaId: id, Peers: self}
-	raftlog.WithConfState(applied, &pb.ConfState{Voters: []uint64{id}})
+	consensus.WithConfState(applied, &pb.ConfState{Voters: []uint64{id}})
 	applied.Peers, applied.TableEpoch = self, max(applied.GetTableEpoch(), m.GetEpoch())
 	from, to := rows.GroupSpan(rows.NextGeneration(applied.GetGeneration()), p, rows.Count(applied))
 	term := max(hs.GetTerm()+1, m.GetTerm())
@@ -121,10 +120,10 @@ func (h *Host) recovery(row *messages.ReplicaRow, m *messages.RecoverCopy) (*mes
 		// Nodes may remember terms of groups whose split this replica has missed.
 		term += consensus.SplitTerms * uint64(max(0, rows.Count(applied)-len(ring.Group(h.node.Cfg.Table(), p))))
 	}
-	delete(h.ended, group.ID(p))
+	delete(h.ended, protocol.GroupID(p))
 	w.Ops = append(w.Ops,
 		rows.PutMessage(rows.MetaKey(p, rows.MetaReplica), alone),
-		raftlog.PutHardState(group.ID(p), term, 0, meta.Commit()),
+		consensus.PutHardState(protocol.GroupID(p), term, 0, meta.Commit()),
 		rows.PutMessage(rows.MetaKey(p, rows.MetaApplied), applied),
 		// An incoming snapshot is not continued.
 		rows.Op{Kind: rows.Delete, Key: rows.MetaKey(p, rows.MetaIncoming)},

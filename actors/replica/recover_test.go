@@ -9,7 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/actors/replica/internal/raftlog"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/consensus"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/replica/rows/memstore"
 	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
@@ -30,7 +30,7 @@ func TestRecoveryMakesACopyAlone(t *testing.T) {
 		t.Fatal(err)
 	}
 	entry := func(index, term uint64, kind pb.EntryType, data []byte) rows.Op {
-		return raftlog.PutEntry(3, &pb.Entry{Term: &term, Index: &index, Type: &kind, Data: data})
+		return consensus.PutEntry(3, &pb.Entry{Term: &term, Index: &index, Type: &kind, Data: data})
 	}
 	applied := &messages.AppliedRow{
 		Index: 12, Term: 2, Voters: []uint64{7, 10}, VotersOutgoing: []uint64{7, 8, 9}, TableEpoch: 5,
@@ -39,7 +39,7 @@ func TestRecoveryMakesACopyAlone(t *testing.T) {
 	disk.Submit(&rows.Write{Ops: []rows.Op{
 		entry(11, 2, pb.EntryNormal, effects), entry(12, 2, pb.EntryConfChangeV2, []byte{}),
 		entry(13, 2, pb.EntryNormal, effects), entry(14, 3, pb.EntryConfChangeV2, []byte{}),
-		rows.PutMessage(rows.MetaKey(3, rows.MetaApplied), applied), raftlog.PutHardState(3, 6, 8, 12),
+		rows.PutMessage(rows.MetaKey(3, rows.MetaApplied), applied), consensus.PutHardState(3, 6, 8, 12),
 	}})
 	disk.Sync()
 	h := NewHost(Config{Store: disk, NodeID: "A"})
@@ -70,7 +70,7 @@ func TestRecoveryMakesACopyAlone(t *testing.T) {
 		t.Errorf("the copy is %v", c)
 	}
 	var kinds []pb.EntryType
-	if err := raftlog.EachEntry(disk, 3, 11, func(e *pb.Entry) error { kinds = append(kinds, e.GetType()); return nil }); err != nil {
+	if err := consensus.EachEntry(disk, 3, 11, func(e *pb.Entry) error { kinds = append(kinds, e.GetType()); return nil }); err != nil {
 		t.Fatal(err)
 	}
 	if want := []pb.EntryType{pb.EntryNormal, pb.EntryConfChangeV2, pb.EntryNormal, pb.EntryNormal}; !slices.Equal(kinds, want) {

@@ -6,9 +6,9 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/ringmaster/ringmaster/actors/internal/group"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -23,7 +23,7 @@ const (
 // that cannot start still supplies its copy.
 func (h *Host) supply(node string, ask *messages.RepairRequest) {
 	response := &messages.RepairResponse{Group: ask.GetGroup(), Id: ask.GetId()}
-	if r := h.replicas[group.ID(ask.GetGroup())]; r != nil {
+	if r := h.replicas[protocol.GroupID(ask.GetGroup())]; r != nil {
 		response.HasMaster = r.member.HasMaster()
 		if r.state.Stored < ask.GetMinIndex() {
 			r.env.Post(&Flush{}) // for the next request

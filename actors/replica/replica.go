@@ -6,14 +6,13 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"github.com/ringmaster/ringmaster/actors/internal/call"
-	"github.com/ringmaster/ringmaster/actors/internal/group"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/consensus"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/master"
-	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/query"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -43,7 +42,7 @@ func (h *Host) Props(row *messages.ReplicaRow) *actor.Props {
 }
 
 func newReplica(h *Host, row *messages.ReplicaRow) *Replica {
-	env := shared.NewEnv(h.node, group.ID(row.GetPartition()), row.GetReplicaId())
+	env := shared.NewEnv(h.node, protocol.GroupID(row.GetPartition()), row.GetReplicaId())
 	state := apply.New(env, &h.members.Buffers)
 	member := consensus.New(env, state, h.members, row.GetPeers())
 	return &Replica{host: h, env: env, state: state, member: member, reader: query.New(env, state, member, &h.masters.Turns)}
@@ -200,7 +199,7 @@ func (r *Replica) tryLoad() {
 		return
 	}
 	r.entry, r.env.Repairs = nil, nil
-	err := r.member.Load(r.reader, func(blocked *mode.Mode) consensus.Master {
+	err := r.member.Load(r.reader, func(blocked *shared.Mode) consensus.Master {
 		return master.New(r.env, r.state, r.member, blocked, r.reader, r.host.masters)
 	})
 	if d, damaged := rows.AsDamage(err); damaged && d.Overlaps(rows.LogSpan(r.env.Group.First())) {

@@ -12,9 +12,9 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors/internal/call"
-	"github.com/ringmaster/ringmaster/actors/internal/group"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -272,7 +272,7 @@ func (g *testGroup) note(format string, args ...any) {
 
 // observeScenario logs the events that tell the story of a group.
 func (g *testGroup) observeScenario(n *groupNode, e Event) {
-	if n.host.present[group.ID(e.Partition)] == nil {
+	if n.host.present[protocol.GroupID(e.Partition)] == nil {
 		return // the first partition of a group stands for all
 	}
 	of := ""

@@ -11,11 +11,11 @@ import (
 	pb "go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/ringmaster/ringmaster/actors/internal/group"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
-	"github.com/ringmaster/ringmaster/actors/replica/internal/raftlog"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/consensus"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -46,7 +46,7 @@ type ShelvedEntry struct {
 // would not start it.
 func ReadShelved(s rows.Store, row *messages.ReplicaRow) (*Shelved, error) {
 	p := row.GetPartition()
-	meta, err := raftlog.ReadMeta(s, group.ID(p))
+	meta, err := consensus.ReadMeta(s, protocol.GroupID(p))
 	if err != nil {
 		return nil, err
 	}
@@ -57,7 +57,7 @@ func ReadShelved(s rows.Store, row *messages.ReplicaRow) (*Shelved, error) {
 		LastTerm: truncated.GetTerm(), store: s,
 	}
 	next := uint64(0)
-	err = raftlog.EachEntry(s, group.ID(p), 0, func(e *pb.Entry) error {
+	err = consensus.EachEntry(s, protocol.GroupID(p), 0, func(e *pb.Entry) error {
 		if next == 0 {
 			c.First = min(e.GetIndex(), c.First)
 		}
@@ -84,7 +84,7 @@ func ReadShelved(s rows.Store, row *messages.ReplicaRow) (*Shelved, error) {
 
 // Entries visits the existing entries from one index to another.
 func (c *Shelved) Entries(from, to uint64, visit func(*ShelvedEntry) error) error {
-	err := raftlog.EachEntry(c.store, group.ID(c.Partition), from, func(e *pb.Entry) error {
+	err := consensus.EachEntry(c.store, protocol.GroupID(c.Partition), from, func(e *pb.Entry) error {
 		if e.GetIndex() > to {
 			return rows.ErrStop
 		}
@@ -173,7 +173,7 @@ func (c *Shelved) advance(entries []*ShelvedEntry, count int) (over *shelvedChan
 	}()
 	base := proto.CloneOf(c.Applied)
 	base.Others = base.GetOthers()[:count-1]
-	env := shared.NewEnv(shared.NewNode(Config{Store: c.store}), group.ID(c.Partition), c.ReplicaID)
+	env := shared.NewEnv(shared.NewNode(Config{Store: c.store}), protocol.GroupID(c.Partition), c.ReplicaID)
 	next, ops := apply.Replay(env, base, func(yield func(uint64, *messages.Entry) bool) {
 		for _, e := range entries {
 			if e.Effects != nil && !yield(e.Index, e.Effects) {

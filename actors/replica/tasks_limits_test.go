@@ -18,7 +18,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/internal/attempt"
-	"github.com/ringmaster/ringmaster/internal/paused"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -244,7 +244,9 @@ func TestTaskWithoutAGoodCopyStopsNoOther(t *testing.T) {
 func TestBacklogOfTasksStartsInSteps(t *testing.T) {
 	const count = 600
 	o := oneNode(t, 0, actors.TaskPolicy{})
-	o.change(func(*messages.Assignment) { o.table.PausedWork = &messages.PausedWork{Classes: []string{paused.Tasks}} })
+	o.change(func(*messages.Assignment) {
+		o.table.PausedWork = &messages.PausedWork{Classes: []string{protocol.PauseTasks}}
+	})
 	o.startMany("Charge", count, 0)
 	o.do(orderCall("m", "Mail"))
 	first, mailAt, started := 0, 0, 0

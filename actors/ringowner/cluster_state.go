@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ringmaster/ringmaster/actors/internal/group"
 	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -174,7 +174,7 @@ func (c *clusterState) failureOf(a *messages.Assignment, r *messages.ReplicaAddr
 		return ""
 	}
 	for _, rep := range c.reports[r.GetNodeId()].GetReplicas() {
-		if group.Of(rep) == group.Of(a) && rep.GetReplicaId() == r.GetReplicaId() {
+		if protocol.GroupOf(rep) == protocol.GroupOf(a) && rep.GetReplicaId() == r.GetReplicaId() {
 			return rep.GetFailure()
 		}
 	}
@@ -204,8 +204,8 @@ func (m master) has(voters []*messages.ReplicaAddress) bool {
 
 // masters returns each group's master by the reports. If several replicas claim it,
 // the newest term wins.
-func (c *clusterState) masters() map[group.ID]master {
-	found := map[group.ID]master{}
+func (c *clusterState) masters() map[protocol.GroupID]master {
+	found := map[protocol.GroupID]master{}
 	for _, m := range c.table.GetMembers() {
 		report := c.reports[m.GetNodeId()]
 		if report == nil {
@@ -213,8 +213,8 @@ func (c *clusterState) masters() map[group.ID]master {
 		}
 		for _, r := range report.GetReplicas() {
 			claims := r.GetMaster() != 0 && r.GetMaster() == r.GetReplicaId()
-			if claims && r.GetTerm() >= found[group.Of(r)].GetTerm() {
-				found[group.Of(r)] = master{m.GetNodeId(), r}
+			if claims && r.GetTerm() >= found[protocol.GroupOf(r)].GetTerm() {
+				found[protocol.GroupOf(r)] = master{m.GetNodeId(), r}
 			}
 		}
 	}

@@ -11,7 +11,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/ring"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -473,7 +473,7 @@ func TestMastersFollowTheLoad(t *testing.T) {
 // others, replicas fail, owners change. In the end every partition has its replicas,
 // evenly distributed.
 func TestRandomChanges(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	seeds := 60
 	if testing.Short() {
 		seeds = 10

@@ -3,7 +3,7 @@ package ringowner
 import (
 	"time"
 
-	"github.com/ringmaster/ringmaster/actors/internal/group"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -41,7 +41,7 @@ type contact struct {
 
 // failure is a replica that its supervisor stopped restarting.
 type failure struct {
-	group   group.ID
+	group   protocol.GroupID
 	replica uint64
 }
 
@@ -63,7 +63,7 @@ func (d *detector) recordReport(id string, m *messages.NodeReport) {
 	c.reportedAt, c.boot = max(d.now, 1), m.GetMember().GetBoot()
 	d.justReported = append(d.justReported, c)
 	for _, r := range m.GetReplicas() {
-		f := failure{group.Of(r), r.GetReplicaId()}
+		f := failure{protocol.GroupOf(r), r.GetReplicaId()}
 		if _, known := c.failed[f]; r.GetFailure() != "" && !known {
 			c.failed[f] = d.now
 		}

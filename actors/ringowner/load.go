@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"math"
 
-	"github.com/ringmaster/ringmaster/actors/internal/group"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -14,8 +14,8 @@ type loads struct {
 	cluster *clusterState
 	planner *planner
 	// rate has the recent turns and queries per second of each group.
-	rate map[group.ID]float64
-	seen map[group.ID]count
+	rate map[protocol.GroupID]float64
+	seen map[protocol.GroupID]count
 	// exchanged is when masterships were last exchanged because of load.
 	exchanged int64
 }
@@ -35,7 +35,7 @@ func (l *loads) update(r *messages.ReplicaReport) {
 	if r.GetMaster() == 0 || r.GetMaster() != r.GetReplicaId() {
 		return
 	}
-	g, c := group.Of(r), count{r.GetTerm(), r.GetTurns() + r.GetReads(), l.now}
+	g, c := protocol.GroupOf(r), count{r.GetTerm(), r.GetTurns() + r.GetReads(), l.now}
 	before, known := l.seen[g]
 	l.seen[g] = c
 	if !known || before.term != c.term || c.done < before.done || c.at <= before.at {
@@ -74,10 +74,10 @@ func (l *loads) exchangeMasters() *command {
 		}
 		id := a.GetReplicas()[0].GetNodeId()
 		if !l.cluster.reporting(id) {
-			id = masters[group.Of(a)].node
+			id = masters[protocol.GroupOf(a)].node
 		}
 		if _, counts := node[id]; counts {
-			node[id] += l.rate[group.Of(a)]
+			node[id] += l.rate[protocol.GroupOf(a)]
 		}
 	}
 	high, low := l.extremes(node)
@@ -139,7 +139,7 @@ func (l *loads) bestExchange(node map[string]float64, high, low string) (give, t
 			if q.GetReplicas()[0].GetNodeId() != low || !holds(q, high) {
 				continue
 			}
-			shift := l.rate[group.Of(p)] - l.rate[group.Of(q)]
+			shift := l.rate[protocol.GroupOf(p)] - l.rate[protocol.GroupOf(q)]
 			if t := max(node[high]-shift, node[low]+shift); t < top {
 				give, take, top = p, q, t
 			}

@@ -6,7 +6,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"github.com/ringmaster/ringmaster/actors/internal/group"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -16,7 +16,7 @@ type masterships struct {
 	*env
 	cluster *clusterState
 	// transfers has each group whose transfer is in progress or failed.
-	transfers map[group.ID]*masterTransfer
+	transfers map[protocol.GroupID]*masterTransfer
 	// inProgress counts the transfers in progress.
 	inProgress int
 }
@@ -36,7 +36,7 @@ type masterTransfer struct {
 // settle ends the transfers that a node's report shows as done.
 func (ms *masterships) settle(m *messages.NodeReport) {
 	for _, r := range m.GetReplicas() {
-		tr := ms.transfers[group.Of(r)]
+		tr := ms.transfers[protocol.GroupOf(r)]
 		if tr == nil || r.GetMaster() != r.GetReplicaId() || r.GetReplicaId() != tr.replica {
 			continue
 		}
@@ -44,7 +44,7 @@ func (ms *masterships) settle(m *messages.NodeReport) {
 			ms.inProgress--
 			ms.observe(Event{Kind: TransferDone, Partition: r.GetPartition(), Node: tr.to})
 		}
-		delete(ms.transfers, group.Of(r))
+		delete(ms.transfers, protocol.GroupOf(r))
 	}
 }
 
@@ -78,7 +78,7 @@ func (ms *masterships) balance(ctx actor.Context) {
 	masters, wanted := ms.cluster.masters(), ms.wantedMasters()
 	started := 0
 	for i := range ms.cluster.groups {
-		g := group.Of(ms.cluster.groups[(i+1)%len(ms.cluster.groups)])
+		g := protocol.GroupOf(ms.cluster.groups[(i+1)%len(ms.cluster.groups)])
 		if ms.inProgress >= ms.cfg.Limits.TransfersMax || started >= ms.cfg.Limits.TransfersMax {
 			return
 		}
@@ -91,7 +91,7 @@ func (ms *masterships) balance(ctx actor.Context) {
 
 // isDue reports whether a mastership should be transferred now: the current master
 // reports that the wanted one has caught up.
-func (ms *masterships) isDue(g group.ID, present master, wanted *messages.ReplicaAddress) bool {
+func (ms *masterships) isDue(g protocol.GroupID, present master, wanted *messages.ReplicaAddress) bool {
 	if len(ms.cluster.table.GetAssignments()[g].GetTarget()) > 0 {
 		return false // the move transfers the mastership itself if necessary
 	}
@@ -108,7 +108,7 @@ func (ms *masterships) isDue(g group.ID, present master, wanted *messages.Replic
 }
 
 // transfer asks the current master of a group to transfer its mastership.
-func (ms *masterships) transfer(ctx actor.Context, g group.ID, present master, wanted *messages.ReplicaAddress) {
+func (ms *masterships) transfer(ctx actor.Context, g protocol.GroupID, present master, wanted *messages.ReplicaAddress) {
 	tr := ms.transfers[g]
 	if tr == nil || tr.replica != wanted.GetReplicaId() {
 		tr = &masterTransfer{to: wanted.GetNodeId(), replica: wanted.GetReplicaId()}
@@ -125,19 +125,19 @@ func (ms *masterships) transfer(ctx actor.Context, g group.ID, present master, w
 // wantedMasters returns the replica of each group that should be master. This is the one that the
 // table prefers. If its node is away or may not have masterships, it is the replica on the node
 // with the fewest.
-func (ms *masterships) wantedMasters() map[group.ID]*messages.ReplicaAddress {
-	all := make(map[group.ID]*messages.ReplicaAddress, len(ms.cluster.groups))
+func (ms *masterships) wantedMasters() map[protocol.GroupID]*messages.ReplicaAddress {
+	all := make(map[protocol.GroupID]*messages.ReplicaAddress, len(ms.cluster.groups))
 	masters := map[string]int{}
 	available := func(id string) bool { return mayMaster(ms.cluster.memberState(id)) && !ms.cluster.away(id) }
 	for _, a := range ms.cluster.groups {
-		g := group.Of(a)
+		g := protocol.GroupOf(a)
 		if rs := a.GetReplicas(); len(rs) > 0 && available(rs[0].GetNodeId()) {
 			all[g] = rs[0]
 			masters[rs[0].GetNodeId()]++
 		}
 	}
 	for _, a := range ms.cluster.groups {
-		g := group.Of(a)
+		g := protocol.GroupOf(a)
 		if all[g] != nil {
 			continue
 		}

@@ -8,8 +8,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors/fault"
-	"github.com/ringmaster/ringmaster/actors/internal/group"
 	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -180,7 +180,7 @@ func (ms *membership) isUnused(id string) bool {
 		if slices.Contains(lost, a.GetPartition()) {
 			continue
 		}
-		m := masters[group.Of(a)]
+		m := masters[protocol.GroupOf(a)]
 		if !ms.cluster.reporting(m.node) || m.GetTableEpoch() < ms.cluster.table.GetEpoch() {
 			return false
 		}

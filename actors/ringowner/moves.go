@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors/fault"
-	"github.com/ringmaster/ringmaster/actors/internal/group"
 	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -16,7 +16,7 @@ type mover struct {
 	*env
 	cluster      *clusterState
 	planner      *planner
-	knownTargets map[group.ID]knownTarget
+	knownTargets map[protocol.GroupID]knownTarget
 }
 
 // settleMoves ends the moves whose groups reached their targets, by the report of the
@@ -24,7 +24,7 @@ type mover struct {
 func (mv *mover) settleMoves() *command {
 	masters, request := mv.cluster.masters(), &messages.SettleRequest{}
 	for _, a := range mv.cluster.groups {
-		if len(a.GetTarget()) > 0 && mv.arrived(a, masters[group.Of(a)]) {
+		if len(a.GetTarget()) > 0 && mv.arrived(a, masters[protocol.GroupOf(a)]) {
 			request.Assignments = append(request.Assignments, &messages.Assignment{Partition: a.GetPartition(), Replicas: a.GetTarget()})
 		}
 	}
@@ -54,10 +54,10 @@ type knownTarget struct {
 }
 
 func (mv *mover) targetSince(a *messages.Assignment) uint64 {
-	known, ok := mv.knownTargets[group.Of(a)]
+	known, ok := mv.knownTargets[protocol.GroupOf(a)]
 	if !ok || !sameReplicas(known.target, a.GetTarget()) {
 		known = knownTarget{a.GetTarget(), mv.cluster.table.GetEpoch()}
-		mv.knownTargets[group.Of(a)] = known
+		mv.knownTargets[protocol.GroupOf(a)] = known
 	}
 	return known.epoch
 }
@@ -69,7 +69,7 @@ func (mv *mover) cancelMoves() *command {
 	masters := mv.cluster.masters()
 	request := &messages.MoveRequest{Epoch: mv.cluster.table.GetEpoch(), NextReplicaId: mv.cluster.table.GetNextReplicaId()}
 	for _, a := range mv.cluster.groups {
-		if reason := mv.cancelReason(a, masters[group.Of(a)]); reason != "" {
+		if reason := mv.cancelReason(a, masters[protocol.GroupOf(a)]); reason != "" {
 			request.Assignments = append(request.Assignments, &messages.Assignment{Partition: a.GetPartition(), Replicas: a.GetReplicas(), Reason: reason})
 		}
 	}

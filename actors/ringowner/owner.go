@@ -7,8 +7,8 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/fault"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
-	"github.com/ringmaster/ringmaster/actors/internal/group"
 	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -58,9 +58,9 @@ func newParts(e *env, client *tableClient) *parts {
 	return &parts{
 		client: client, cluster: c, planner: p,
 		membership:  &membership{env: e, cluster: c, attempts: map[string]attempt{}, rejections: map[string]string{}},
-		mover:       &mover{env: e, cluster: c, planner: p, knownTargets: map[group.ID]knownTarget{}},
-		loads:       &loads{env: e, cluster: c, planner: p, rate: map[group.ID]float64{}, seen: map[group.ID]count{}},
-		masterships: &masterships{env: e, cluster: c, transfers: map[group.ID]*masterTransfer{}},
+		mover:       &mover{env: e, cluster: c, planner: p, knownTargets: map[protocol.GroupID]knownTarget{}},
+		loads:       &loads{env: e, cluster: c, planner: p, rate: map[protocol.GroupID]float64{}, seen: map[protocol.GroupID]count{}},
+		masterships: &masterships{env: e, cluster: c, transfers: map[protocol.GroupID]*masterTransfer{}},
 		upgrade:     &upgrade{env: e, cluster: c},
 	}
 }

@@ -3,9 +3,9 @@ package ringowner
 import (
 	"fmt"
 
-	"github.com/ringmaster/ringmaster/actors/internal/group"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/internal/english"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 )
 
 // sizes decides when groups split because they are too large, by their masters' reports.
@@ -93,7 +93,7 @@ func (s *sizes) measure() (partitions []int, total uint64) {
 	}
 	masters := s.cluster.masters()
 	for _, a := range s.cluster.groups[1:] {
-		m, count := masters[group.Of(a)], len(ring.Group(table, a.GetPartition()))
+		m, count := masters[protocol.GroupOf(a)], len(ring.Group(table, a.GetPartition()))
 		if m.ReplicaReport == nil || a.GetSplitting() || int(m.GetOthers())+1 != count {
 			s.bytes = 0 // a report from before a split counts the partitions of other groups too
 			return nil, 0

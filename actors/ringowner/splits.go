@@ -3,8 +3,8 @@ package ringowner
 import (
 	"slices"
 
-	"github.com/ringmaster/ringmaster/actors/internal/group"
 	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -34,7 +34,7 @@ func (c *clusterState) splitObstacle() string {
 	}
 	masters := c.masters()
 	for _, a := range c.groups {
-		m := masters[group.Of(a)]
+		m := masters[protocol.GroupOf(a)]
 		switch {
 		case changing(a):
 			continue
@@ -57,7 +57,7 @@ func (c *clusterState) splitObstacle() string {
 func (mv *mover) settleSplits() *command {
 	masters := mv.cluster.masters()
 	incomplete := slices.DeleteFunc(slices.Clone(mv.cluster.groups), func(a *messages.Assignment) bool {
-		m := masters[group.Of(a)]
+		m := masters[protocol.GroupOf(a)]
 		return !a.GetSplitting() || m.GetEstablished() && int(m.GetOthers())+1 == len(ring.Group(mv.cluster.table, a.GetPartition()))
 	})
 	request := &messages.SplitRequest{Epoch: mv.cluster.table.GetEpoch()}

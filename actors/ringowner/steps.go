@@ -7,8 +7,8 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
-	"github.com/ringmaster/ringmaster/actors/internal/group"
 	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -28,7 +28,7 @@ func sorted(nodes []string) []string {
 
 // step is one change towards the goal.
 type step struct {
-	group  group.ID
+	group  protocol.GroupID
 	nodes  []string
 	reason string
 	// urgency orders the steps, the most urgent first. repair is set if a replica is lost
@@ -89,7 +89,7 @@ func (p *planner) dueSteps() []step {
 	for _, a := range p.cluster.groups {
 		plan := approved[a.GetPartition()]
 		if plan == nil || len(a.GetTarget()) > 0 || a.GetSplitting() ||
-			slices.ContainsFunc(all, func(s step) bool { return s.group == group.Of(a) }) {
+			slices.ContainsFunc(all, func(s step) bool { return s.group == protocol.GroupOf(a) }) {
 			continue
 		}
 		if s, ok := p.stepTowards(a, nodesOf(plan.GetTarget())); ok {
@@ -104,7 +104,7 @@ func (p *planner) dueSteps() []step {
 // table until there is a place for its successor.
 func (p *planner) stepTowards(a *messages.Assignment, nodes []string) (step, bool) {
 	now := nodesOf(a.GetReplicas())
-	s := step{group: group.Of(a), nodes: nodes, urgency: urgentBalance, reason: "balances the replicas"}
+	s := step{group: protocol.GroupOf(a), nodes: nodes, urgency: urgentBalance, reason: "balances the replicas"}
 	if slices.Equal(now, nodes) || len(nodes) < len(now) && len(nodes) < int(p.cluster.table.GetReplicationFactor()) {
 		return s, false
 	}
@@ -178,7 +178,7 @@ func (p *planner) replaceFailed(a *messages.Assignment) (step, bool) {
 		if why == "" || len(a.GetReplicas()) == 1 {
 			continue // the only replica cannot be rebuilt from itself
 		}
-		s := step{group: group.Of(a), nodes: nodesOf(a.GetReplicas()), urgency: urgentFailed, repair: true, renew: map[string]bool{}}
+		s := step{group: protocol.GroupOf(a), nodes: nodesOf(a.GetReplicas()), urgency: urgentFailed, repair: true, renew: map[string]bool{}}
 		to := p.spareNode(a)
 		if to == "" {
 			to = r.GetNodeId()

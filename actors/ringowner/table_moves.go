@@ -8,8 +8,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/actors/internal/group"
 	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -30,7 +30,7 @@ const (
 )
 
 // emit emits a ring event, about a group if g is not nil. Its epoch is that of the changed table.
-func emit(tx *actors.Tx[*messages.Table], kind, node string, g *group.ID, format string, args ...any) {
+func emit(tx *actors.Tx[*messages.Table], kind, node string, g *protocol.GroupID, format string, args ...any) {
 	e := &messages.RingEvent{
 		Kind: kind, Time: tx.Now().UnixNano(), Epoch: tx.State.GetEpoch() + 1, Node: node,
 		Text: strings.TrimSpace(fmt.Sprintf(format, args...)),
@@ -79,7 +79,7 @@ func move(tx *actors.Tx[*messages.Table], m *messages.MoveRequest) (*messages.Ri
 }
 
 func emitMove(tx *actors.Tx[*messages.Table], old, next *messages.Assignment, reason string) {
-	g, what := group.Of(next), ring.Describe(tx.State, next.GetPartition())
+	g, what := protocol.GroupOf(next), ring.Describe(tx.State, next.GetPartition())
 	names := func(list []*messages.ReplicaAddress) string {
 		var all []string
 		for _, r := range list {
@@ -166,7 +166,7 @@ func settle(tx *actors.Tx[*messages.Table], m *messages.SettleRequest) (*message
 		}
 		took := tx.Now().UnixNano() - now.GetSince()
 		assign(table, &messages.Assignment{Partition: p, Replicas: now.GetTarget()})
-		emit(tx, PartitionThere, "", new(group.Of(now)), "%s finished moving after %.1f s", ring.Describe(table, p), float64(took)/1e9)
+		emit(tx, PartitionThere, "", new(protocol.GroupOf(now)), "%s finished moving after %.1f s", ring.Describe(table, p), float64(took)/1e9)
 		changed = true
 	}
 	if !changed {

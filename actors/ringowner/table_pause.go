@@ -5,7 +5,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/ring"
-	"github.com/ringmaster/ringmaster/internal/paused"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -24,7 +24,7 @@ func pauseWork(tx *actors.Tx[*messages.Table], m *messages.PauseWorkRequest) (*m
 	if err := checkFormed(table); err != nil {
 		return nil, err
 	}
-	if err := paused.Check(m.GetClasses()); err != nil {
+	if err := protocol.CheckPauseClasses(m.GetClasses()); err != nil {
 		return nil, actors.Reject(RejectInvalid, "%v", err)
 	}
 	if err := checkCanPause(table); err != nil && !m.GetResume() {
@@ -42,15 +42,15 @@ func checkCanPause(table *messages.Table) error {
 	if ring.Allows(table, ring.Level3) || table.GetUpgrade().GetFromStart() && ring.Finalized(table) >= ring.Level3 {
 		return nil
 	}
-	return actors.Reject(RejectLevel, "%s", paused.NeedsUpgrade(max(table.GetLevel(), ring.FirstLevel)))
+	return actors.Reject(RejectLevel, "%s", protocol.PauseNeedsUpgrade(max(table.GetLevel(), ring.FirstLevel)))
 }
 
 // setPaused pauses or resumes classes, and reports whether that changed the table.
 func setPaused(tx *actors.Tx[*messages.Table], classes []string, pause bool) bool {
 	table := tx.State
 	var changed, after []string
-	for _, class := range paused.Classes() {
-		is := paused.Is(table, class)
+	for _, class := range protocol.PauseClasses() {
+		is := protocol.IsPaused(table, class)
 		if is != pause && slices.Contains(classes, class) {
 			changed, is = append(changed, class), pause
 		}
@@ -69,9 +69,9 @@ func setPaused(tx *actors.Tx[*messages.Table], classes []string, pause bool) boo
 		table.PausedWork.Classes = after
 	}
 	if pause {
-		emit(tx, workPaused, "", nil, "%s are paused", paused.List(changed))
+		emit(tx, workPaused, "", nil, "%s are paused", protocol.ListPauseClasses(changed))
 	} else {
-		emit(tx, workResumed, "", nil, "%s are resumed", paused.List(changed))
+		emit(tx, workResumed, "", nil, "%s are resumed", protocol.ListPauseClasses(changed))
 	}
 	return true
 }
@@ -79,7 +79,7 @@ func setPaused(tx *actors.Tx[*messages.Table], classes []string, pause bool) boo
 // pauseForRestore pauses all work if a restore asks for that, and reports whether the table changed.
 func pauseForRestore(tx *actors.Tx[*messages.Table], m *messages.RestoreRequest) bool {
 	first := tx.State.GetPausedWork() == nil
-	if !m.GetPaused() || !setPaused(tx, paused.Classes(), true) {
+	if !m.GetPaused() || !setPaused(tx, protocol.PauseClasses(), true) {
 		return false
 	}
 	if first {

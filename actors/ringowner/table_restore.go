@@ -3,7 +3,7 @@ package ringowner
 import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/ring"
-	"github.com/ringmaster/ringmaster/internal/paused"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -71,7 +71,7 @@ func abortRestore(tx *actors.Tx[*messages.Table], m *messages.RestoreRequest) (*
 	case m.GetDone():
 		table.Restoring, table.RestoredBackup, table.RestoreAborted = 0, "", false
 		if table.GetPausedWork().GetByRestore() {
-			setPaused(tx, paused.Classes(), false)
+			setPaused(tx, protocol.PauseClasses(), false)
 		}
 		return advance(table), nil
 	case table.GetRestoreAborted():

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/ringmaster/ringmaster/actors/internal/group"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -30,11 +30,11 @@ func moveCost(m master) int {
 	return min(moveWhole, 1+int(min(m.GetBytes(), moveBytes)*moveWhole/moveBytes))
 }
 
-func newTraffic(groups []*messages.Assignment, masters map[group.ID]master) *traffic {
+func newTraffic(groups []*messages.Assignment, masters map[protocol.GroupID]master) *traffic {
 	t := &traffic{nodes: map[string]int{}, sending: map[string]int{}}
 	for _, a := range groups {
 		if len(a.GetTarget()) > 0 {
-			m := masters[group.Of(a)]
+			m := masters[protocol.GroupOf(a)]
 			t.count(nodesOf(a.GetReplicas()), nodesOf(a.GetTarget()), moveCost(m))
 			if moveCost(m) == moveWhole {
 				t.sending[m.node]++
@@ -46,8 +46,8 @@ func newTraffic(groups []*messages.Assignment, masters map[group.ID]master) *tra
 
 // spread orders equally urgent steps so that large moves alternate between senders. The rate
 // limit for moves applies per sender, and neighboring groups usually have the same master.
-func (t *traffic) spread(steps []step, masters map[group.ID]master) []step {
-	queued, ahead := map[string]int{}, map[group.ID]int{}
+func (t *traffic) spread(steps []step, masters map[protocol.GroupID]master) []step {
+	queued, ahead := map[string]int{}, map[protocol.GroupID]int{}
 	for _, s := range steps {
 		if m := masters[s.group]; !s.reorder && moveCost(m) == moveWhole {
 			ahead[s.group] = t.sending[m.node] + queued[m.node]

@@ -6,8 +6,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/ringmaster/ringmaster/actors/internal/group"
 	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -32,7 +32,7 @@ func (o *owner) view(m *messages.OwnerAsk) *messages.OwnerView {
 	masters := o.cluster.masters()
 	for _, a := range o.cluster.groups {
 		if len(a.GetTarget()) > 0 {
-			addMove(o.cluster.table, v, o.mover.viewMove(a, masters[group.Of(a)]))
+			addMove(o.cluster.table, v, o.mover.viewMove(a, masters[protocol.GroupOf(a)]))
 		}
 	}
 	steps := o.planner.dueSteps()
@@ -93,7 +93,7 @@ func (mv *mover) viewMove(a *messages.Assignment, m master) *messages.OwnerMove 
 	return move
 }
 
-func viewMembers(c *clusterState, v *messages.OwnerView, masters map[group.ID]master) {
+func viewMembers(c *clusterState, v *messages.OwnerView, masters map[protocol.GroupID]master) {
 	mastered := map[string]uint32{}
 	for _, m := range masters {
 		mastered[m.node] += 1 + m.GetOthers()

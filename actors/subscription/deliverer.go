@@ -11,7 +11,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/fault"
 	"github.com/ringmaster/ringmaster/actors/ring"
-	"github.com/ringmaster/ringmaster/internal/paused"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -89,7 +89,7 @@ func (d *Deliverer) Cursors(visit func(*messages.SubscriptionCursor)) {
 // allPaused reports whether an operator has paused all subscriptions.
 func (d *Deliverer) allPaused() bool {
 	env, ok := d.env.(tableSource)
-	return ok && paused.Is(env.Table(), paused.Subscriptions)
+	return ok && protocol.IsPaused(env.Table(), protocol.PauseSubscriptions)
 }
 
 // worker runs the rounds of one cursor, until it is deleted or has another master.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/workflow"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
 // large exceeds the limit by the four bytes of its field's tag and length, and largest just fits.
@@ -109,7 +109,7 @@ func TestBacklogOfLargeSignalsTakesSeveralTurns(t *testing.T) {
 }
 
 func TestSignalsOfAFanOutAreLimited(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	f := backlog(t, 70)
 	f.wantParked("too_large", "63", "with this signal, the journal would have more than 16777216 bytes")
 	if info, queued := f.info(), f.timeline().GetQueuedCount(); info.GetWaiting()[0].GetName() != fmt.Sprint(70-queued) {
@@ -119,7 +119,7 @@ func TestSignalsOfAFanOutAreLimited(t *testing.T) {
 
 // The starts and the cancellations are more than one turn may send.
 func TestManyChildrenAreStartedAndCanceledAtOnce(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	const children = 501
 	for want, after := range map[string]func(r *workflow.Run, all []*workflow.Future[Text]) error{
 		endFailed: func(*workflow.Run, []*workflow.Future[Text]) error { return errors.New("no") },

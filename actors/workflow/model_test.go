@@ -12,7 +12,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/actorstest"
 	"github.com/ringmaster/ringmaster/actors/workflow"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
 
@@ -249,7 +249,7 @@ func (w *driver) expectAction(a action) (ended, succeeded bool) {
 func TestRandomWorkflowsMatchTheModel(t *testing.T) { runSeeds(t, 0, 100) }
 
 func TestMoreRandomWorkflowsMatchTheModel(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	runSeeds(t, 100, 700)
 }
 

@@ -15,7 +15,7 @@ import (
 
 	"github.com/coreos/go-oidc/v3/oidc"
 
-	"github.com/ringmaster/ringmaster/internal/claims"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 )
 
 // issuer verifies the tokens of an OpenID Connect provider by the rules of one file.
@@ -167,7 +167,7 @@ func selectClaims(all map[string]any, names []string) (map[string][]string, erro
 		}
 		selected[name] = values
 	}
-	return selected, claims.Check(selected)
+	return selected, protocol.CheckClaims(selected)
 }
 
 // textOf returns a claim that is a text, number or boolean; otherwise "".

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/internal/claims"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/internal/routes"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -111,7 +111,7 @@ func (i *Identity) LacksActor(p Permission, id actors.ActorID, method string) st
 
 // checkUserName returns an error if the name or subject of an end user is invalid or revoked.
 func (r *ruleSet) checkUserName(name string) error {
-	if err := claims.CheckSubject(name); err != nil {
+	if err := protocol.CheckSubject(name); err != nil {
 		return fmt.Errorf("the name or subject of the user %w", err)
 	}
 	if r.revokedUsers[name] {

@@ -5,24 +5,23 @@ import (
 
 	"github.com/ringmaster/ringmaster/cluster/api/internal/admin"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/headers"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/views"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 // Headers of calls and their responses.
 const (
-	HeaderIdempotencyKey = headers.IdempotencyKey
-	HeaderRequestTimeout = headers.RequestTimeout
-	HeaderNode           = headers.Node
-	HeaderPartition      = headers.Partition
-	HeaderTerm           = headers.Term
-	HeaderIndex          = headers.Index
-	HeaderReplayed       = headers.Replayed
-	HeaderCommitted      = headers.Committed
-	HeaderRead           = headers.Read
-	HeaderLag            = headers.Lag
-	HeaderVersion        = headers.Version
-	HeaderExplain        = headers.Explain
+	HeaderIdempotencyKey = apitypes.HeaderIdempotencyKey
+	HeaderRequestTimeout = apitypes.HeaderRequestTimeout
+	HeaderNode           = apitypes.HeaderNode
+	HeaderPartition      = apitypes.HeaderPartition
+	HeaderTerm           = apitypes.HeaderTerm
+	HeaderIndex          = apitypes.HeaderIndex
+	HeaderReplayed       = apitypes.HeaderReplayed
+	HeaderCommitted      = apitypes.HeaderCommitted
+	HeaderRead           = apitypes.HeaderRead
+	HeaderLag            = apitypes.HeaderLag
+	HeaderVersion        = apitypes.HeaderVersion
+	HeaderExplain        = apitypes.HeaderExplain
 )
 
 // Operations are a node's parts of backups, restores and recoveries, which package operator
@@ -34,15 +33,15 @@ type BackupView = admin.BackupView
 
 // Paths of backups, restores and recoveries.
 const (
-	BackupHoldPath    = views.BackupHoldPath
-	BackupReleasePath = views.BackupReleasePath
-	BackupRowsPath    = views.BackupRowsPath
-	RestorePath       = views.RestorePath
-	RestoreChunkPath  = views.RestoreChunkPath
-	RestoreStatePath  = views.RestoreStatePath
-	RecoverCopiesPath = views.RecoverCopiesPath
-	RecoverCopyPath   = views.RecoverCopyPath
-	RecoverPath       = views.RecoverPath
+	BackupHoldPath    = apitypes.BackupHoldPath
+	BackupReleasePath = apitypes.BackupReleasePath
+	BackupRowsPath    = apitypes.BackupRowsPath
+	RestorePath       = apitypes.RestorePath
+	RestoreChunkPath  = apitypes.RestoreChunkPath
+	RestoreStatePath  = apitypes.RestoreStatePath
+	RecoverCopiesPath = apitypes.RecoverCopiesPath
+	RecoverCopyPath   = apitypes.RecoverCopyPath
+	RecoverPath       = apitypes.RecoverPath
 )
 
 // NodeFaults injects faults into any node of a cluster whose nodes allow it.
@@ -56,44 +55,44 @@ const DashboardNodePath = admin.DashboardNodePath
 
 // ParseDuration parses a duration in Go's format, and also accepts spaces and days, as in
 // "1d 12h". A number without a unit and a negative duration are errors.
-func ParseDuration(text string) (time.Duration, error) { return views.ParseDuration(text) }
+func ParseDuration(text string) (time.Duration, error) { return apitypes.ParseDuration(text) }
 
 // TasksPath lists the tasks that have not ended.
-const TasksPath = views.TasksPath
+const TasksPath = apitypes.TasksPath
 
 // FailingPath lists failing timers, sends and tasks.
-const FailingPath = views.FailingPath
+const FailingPath = apitypes.FailingPath
 
 // AccessFilePath merges the access file of another node into that of this node, and returns the
 // result unless it is the same.
-const AccessFilePath = views.AccessFilePath
+const AccessFilePath = apitypes.AccessFilePath
 
 // IndexesPath lists the indexes of all kinds, or of the one in the parameter kind.
-const IndexesPath = views.IndexesPath
+const IndexesPath = apitypes.IndexesPath
 
 // MastershipsPath is the path of a MastershipsView.
-const MastershipsPath = views.MastershipsPath
+const MastershipsPath = apitypes.MastershipsPath
 
 // Headers of gRPC and Connect errors, for clients that cannot decode the error's detail.
 const (
-	HeaderCode      = headers.Code
-	HeaderRejection = headers.Rejection
+	HeaderCode      = apitypes.HeaderCode
+	HeaderRejection = apitypes.HeaderRejection
 )
 
 // HeaderOutcome with the value "resolve" asks a service for the outcome of a command instead of
 // running it.
-const HeaderOutcome = headers.Outcome
+const HeaderOutcome = apitypes.HeaderOutcome
 
 // HeaderLastEventID is the position that a client of server-sent events resumes from.
-const HeaderLastEventID = headers.LastEventID
+const HeaderLastEventID = apitypes.HeaderLastEventID
 
 // TimelinePath is the path of a TimelineView.
-const TimelinePath = views.TimelinePath
+const TimelinePath = apitypes.TimelinePath
 
 // POST PauseWorkPath and POST ResumeWorkPath pause and resume timers, tasks and subscriptions.
 const (
-	PauseWorkPath  = views.PauseWorkPath
-	ResumeWorkPath = views.ResumeWorkPath
+	PauseWorkPath  = apitypes.PauseWorkPath
+	ResumeWorkPath = apitypes.ResumeWorkPath
 )
 
 // Tracer records traced calls.
@@ -101,6 +100,6 @@ type Tracer = dispatch.Tracer
 
 // GET UpgradePath returns the progress of an upgrade; POST FinalizePath ends the upgrade.
 const (
-	UpgradePath  = views.UpgradePath
-	FinalizePath = views.FinalizePath
+	UpgradePath  = apitypes.UpgradePath
+	FinalizePath = apitypes.FinalizePath
 )

@@ -14,7 +14,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/api"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 	"github.com/ringmaster/ringmaster/messages"
 	"github.com/ringmaster/ringmaster/messages/batchpb"
 )
@@ -287,7 +287,7 @@ func TestStreamFollowsPermissions(t *testing.T) {
 }
 
 func TestStreamEndsWithItsTicket(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	t.Parallel()
 	g := startGuarded(t, func(c *api.Config) { c.Limits.UserStreams = 1 })
 	s := g.callStream("Authorization", "Bearer "+g.aliceTicket(t, 3*time.Second))
@@ -299,7 +299,7 @@ func TestStreamEndsWithItsTicket(t *testing.T) {
 }
 
 func TestStreamAnswersForAStuckEngine(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	t.Parallel()
 	n := start(t)
 	held, s := n.holdSlow(), n.callStream()

@@ -15,26 +15,26 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/api"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/views"
 	"github.com/ringmaster/ringmaster/cluster/ticket"
 	"github.com/ringmaster/ringmaster/examples/register/registerpb"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/messages"
 	"github.com/ringmaster/ringmaster/messages/batchpb"
 )
 
 const batchService = "/ringmaster.batch.BatchService/"
 
-func (n *node) batch(calls []string, headers ...string) views.BatchView {
+func (n *node) batch(calls []string, headers ...string) apitypes.BatchView {
 	n.t.Helper()
 	got := n.do(http.MethodPost, "/v1/batch", `{"calls":[`+strings.Join(calls, ",")+`]}`, headers...)
-	var view views.BatchView
+	var view apitypes.BatchView
 	if err := json.Unmarshal([]byte(got.body), &view); err != nil || got.status != http.StatusOK || len(view.Results) != len(calls) {
 		n.t.Fatalf("got %+v, %v", got, err)
 	}
 	return view
 }
 
-func statuses(v views.BatchView) (list []int) {
+func statuses(v apitypes.BatchView) (list []int) {
 	for _, r := range v.Results {
 		list = append(list, r.Status)
 	}

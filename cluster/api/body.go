@@ -10,8 +10,7 @@ import (
 
 	"connectrpc.com/connect"
 
-	"github.com/ringmaster/ringmaster/cluster/api/internal/parse"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 )
 
 // timedBody is a request body with a time limit. Without it, senders that stop in the
@@ -32,7 +31,7 @@ type arriving interface{ Arrived() bool }
 // withBodyTimeout limits how long the body of a request may take, even if no handler reads it: the
 // server reuses the connection only after the body's end. It returns a copy of the request,
 // because net/http depends on the type of the original body.
-func withBodyTimeout(w http.ResponseWriter, r *http.Request, limits *Limits, e routing.Endpoint) *http.Request {
+func withBodyTimeout(w http.ResponseWriter, r *http.Request, limits *Limits, e httpio.Endpoint) *http.Request {
 	if r.Body == nil || r.Body == http.NoBody {
 		return r
 	}
@@ -68,7 +67,7 @@ func (b *timedBody) Read(p []byte) (int, error) {
 		// The server continues to read, to notice when the client disconnects.
 		_ = b.control.SetReadDeadline(time.Time{})
 	case errors.Is(err, os.ErrDeadlineExceeded):
-		err = fmt.Errorf("%w after %v while waiting for the rest", parse.ErrTimeout, b.timeout)
+		err = fmt.Errorf("%w after %v while waiting for the rest", httpio.ErrBodyTimeout, b.timeout)
 		if b.rpc {
 			err = connect.NewError(connect.CodeInvalidArgument, err)
 		}

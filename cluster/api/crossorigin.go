@@ -10,9 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ringmaster/ringmaster/cluster/api/internal/headers"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 // Any web page in a browser can send requests to this machine, and nodes on loopback have no
@@ -109,14 +108,14 @@ func ParseOrigin(text string) (string, error) {
 // requests of other pages. It reports whether the request was answered.
 func (c *crossOrigin) serve(w http.ResponseWriter, r *http.Request) (answered bool) {
 	h := w.Header()
-	h.Add("Vary", headers.Origin)
-	origin := r.Header.Get(headers.Origin)
+	h.Add("Vary", apitypes.HeaderOrigin)
+	origin := r.Header.Get(apitypes.HeaderOrigin)
 	preflight := r.Method == http.MethodOptions && origin != "" && r.Header.Get(headerRequestMethod) != ""
 	member := c.ofMember(r, origin)
 	if !member && !slices.Contains(c.allowed, origin) {
 		why := c.refuses(r, preflight || changes(r))
 		if why != "" {
-			respond.Forbidden(r, why).Write(w)
+			httpio.Forbidden(r, why).Write(w)
 		}
 		return why != ""
 	}
@@ -173,7 +172,7 @@ func (c *crossOrigin) ofMember(r *http.Request, origin string) bool {
 func changes(r *http.Request) bool {
 	switch r.Method {
 	case http.MethodGet, http.MethodHead, http.MethodOptions:
-		return routing.OpensStream(r) || r.URL.Path == BackupRowsPath
+		return httpio.OpensStream(r) || r.URL.Path == BackupRowsPath
 	}
 	return true
 }
@@ -182,8 +181,8 @@ func changes(r *http.Request) bool {
 // read is harmless unless the page uses DNS rebinding: otherwise the browser hides the
 // response from it.
 func (c *crossOrigin) refuses(r *http.Request, changes bool) string {
-	origin := r.Header.Get(headers.Origin)
-	switch r.Header.Get(headers.FetchSite) {
+	origin := r.Header.Get(apitypes.HeaderOrigin)
+	switch r.Header.Get(apitypes.HeaderFetchSite) {
 	case "":
 	case "same-origin", "none":
 		return "" // browsers do not send it to rebound names: those lack https and are not localhost
@@ -249,7 +248,7 @@ func hostName(address string) string {
 // Accept-Language; other programs seldom do.
 func fromBrowser(r *http.Request) bool {
 	_, hasLanguage := r.Header["Accept-Language"]
-	return hasLanguage || r.Header.Get(headers.Origin) != ""
+	return hasLanguage || r.Header.Get(apitypes.HeaderOrigin) != ""
 }
 
 // overLoopback reports whether a request came over a loopback address.
@@ -263,7 +262,7 @@ func SameOriginOnly(next http.Handler) http.Handler {
 	none := &crossOrigin{}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if none.refuses(r, true) != "" || none.refuses(r, false) != "" {
-			respond.Forbidden(r, "cross-origin request rejected").Write(w)
+			httpio.Forbidden(r, "cross-origin request rejected").Write(w)
 			return
 		}
 		next.ServeHTTP(w, r)

@@ -25,7 +25,7 @@
 //
 // The types of responses are aliases. To read about their fields, run
 //
-//	go doc github.com/ringmaster/ringmaster/cluster/api/internal/views Status
+//	go doc github.com/ringmaster/ringmaster/internal/apitypes Status
 //
 // # Actors
 //

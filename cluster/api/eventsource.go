@@ -7,7 +7,7 @@ import (
 	"net/http"
 	"strconv"
 
-	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/streams"
 )
 
@@ -26,7 +26,7 @@ type eventSourceWriter struct {
 
 // fromEventSource reports whether a request opens a stream, and accepts nothing else.
 func fromEventSource(r *http.Request) bool {
-	return r.Method == http.MethodGet && routing.OpensStream(r) && r.Header.Get("Accept") == "text/event-stream"
+	return r.Method == http.MethodGet && httpio.OpensStream(r) && r.Header.Get("Accept") == "text/event-stream"
 }
 
 // Unwrap is for http.ResponseController.

@@ -4,7 +4,7 @@ import (
 	"net/http"
 
 	"github.com/ringmaster/ringmaster/cluster/access"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/internal/routes"
 )
 
@@ -14,10 +14,10 @@ func Routes(s *Server) []string {
 	names := []string{
 		access.RouteKnown, access.RouteForward, access.RouteReadyVerbose, access.RouteDebug,
 		access.RouteLinkCall, access.RouteLinkList, access.RouteLinkRead, access.RouteLinkWatch, access.RouteLinkOutcome,
-		routing.List, routing.Find, routing.ListStates, routing.Read, routing.Delete, routing.WatchKind, routing.Watch, routing.History, routing.Call,
-		routing.Live, routing.Outcome, routing.Service, routing.DecisionPreview, routing.Fault, routing.FaultPreview,
-		routing.ListRuns, routing.StartRun, routing.GetRun, routing.GetTimeline, routing.FollowRun, routing.SignalRun, routing.CancelRun,
-		routing.RetryRun, routes.InspectRun, routes.OperatorCancelRun, routes.OperatorRetryRun,
+		httpio.RouteList, httpio.RouteFind, httpio.RouteListStates, httpio.RouteRead, httpio.RouteDelete, httpio.RouteWatchKind, httpio.RouteWatch, httpio.RouteHistory, httpio.RouteCall,
+		httpio.RouteLive, httpio.RouteOutcome, httpio.RouteService, httpio.RouteDecisionPreview, httpio.RouteFault, httpio.RouteFaultPreview,
+		httpio.RouteListRuns, httpio.RouteStartRun, httpio.RouteGetRun, httpio.RouteGetTimeline, httpio.RouteFollowRun, httpio.RouteSignalRun, httpio.RouteCancelRun,
+		httpio.RouteRetryRun, routes.InspectRun, routes.OperatorCancelRun, routes.OperatorRetryRun,
 	}
 	for path, e := range s.router.endpoints {
 		for _, method := range e.Methods {

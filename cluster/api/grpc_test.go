@@ -35,7 +35,7 @@ func (n *node) stockClient() *grpc.ClientConn {
 	return c
 }
 
-// Package unary serves uncompressed calls, and connect serves compressed ones.
+// httpio.UnaryHandler serves uncompressed calls, and connect serves compressed ones.
 func TestStockGRPCClient(t *testing.T) {
 	for name, option := range map[string]grpc.CallOption{"uncompressed": grpc.EmptyCallOption{}, "gzip": grpc.UseCompressor(gzip.Name)} {
 		t.Run(name, func(t *testing.T) {

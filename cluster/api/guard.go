@@ -12,10 +12,9 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/headers"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/cluster/client/wire"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -25,14 +24,14 @@ type guard struct {
 	log                *access.AuditLog
 	requireCertificate bool
 	// endpoints show which paths are RPCs, whose clients need errors in their own protocol.
-	endpoints routing.Endpoints
+	endpoints httpio.Endpoints
 	rpcErrors *connect.ErrorWriter
 }
 
 // serve answers a request if its client has the permissions that the route needs; see
 // [access.RuleOf]. It records administrative actions and rejections in the audit log. If the node has
 // access rules, admitted learns the client before the handler runs.
-func (g *guard) serve(w http.ResponseWriter, r *http.Request, m routing.Match, admitted func(*access.Identity)) {
+func (g *guard) serve(w http.ResponseWriter, r *http.Request, m httpio.Match, admitted func(*access.Identity)) {
 	rule, _ := access.RuleOf(m.Route)
 	on := m.Target
 	switch {
@@ -74,7 +73,7 @@ func (g *guard) serve(w http.ResponseWriter, r *http.Request, m routing.Match, a
 			}
 		}
 		g.reject(r, c, m.Route, on, "lacks "+lacks)
-		g.deny(w, r, respond.Forbidden(r, fmt.Sprintf("%.80s needs %s", c.Name, lacks)))
+		g.deny(w, r, httpio.Forbidden(r, fmt.Sprintf("%.80s needs %s", c.Name, lacks)))
 		return
 	}
 	if p := g.callers.Limits.Take(c.Identity, auth.Requests, 1); p != nil {
@@ -90,8 +89,8 @@ func (g *guard) serve(w http.ResponseWriter, r *http.Request, m routing.Match, a
 
 // admits reports whether a request may reach its handler. RPCs and batches name their actor, or
 // its key, in their message, so their handlers check the rest; see [auth.Callers.Permit].
-func (g *guard) admits(r *http.Request, i *access.Identity, rule access.Rule, on routing.Target) bool {
-	rpc := g.endpoints[r.URL.Path].RPC || rule.Route == http.MethodPost+" "+routing.BatchPath
+func (g *guard) admits(r *http.Request, i *access.Identity, rule access.Rule, on httpio.Target) bool {
+	rpc := g.endpoints[r.URL.Path].RPC || rule.Route == http.MethodPost+" "+httpio.BatchPath
 	if !i.EndUser() {
 		return i.Allows(rule.Needs, on.Kind, on.Method) || rpc && on.Kind == "" && i.Has(rule.Needs)
 	}
@@ -107,7 +106,7 @@ func (g *guard) admits(r *http.Request, i *access.Identity, rule access.Rule, on
 
 // recorded serves a request. If it is an administrative action, the audit log gets its result.
 func (g *guard) recorded(
-	w http.ResponseWriter, r *http.Request, identity, action string, on routing.Target, h http.Handler,
+	w http.ResponseWriter, r *http.Request, identity, action string, on httpio.Target, h http.Handler,
 ) {
 	if action == "" {
 		h.ServeHTTP(w, r)
@@ -132,7 +131,7 @@ func (g *guard) audit(r *http.Request, identity, action, target, result, cause s
 // authenticate returns the client of a request. The error is for the operator.
 func (g *guard) authenticate(r *http.Request) (*auth.Caller, error) {
 	c := &auth.Caller{Identity: access.Nobody(), Credentials: access.CredentialsOf(r)}
-	c.Credentials.Forwarded = r.Header.Get(headers.Forwarded) != ""
+	c.Credentials.Forwarded = r.Header.Get(apitypes.HeaderForwarded) != ""
 	identity, err := g.callers.Policy.Authenticate(r.Context(), c.Credentials)
 	if err == nil {
 		c.Identity = identity
@@ -150,7 +149,7 @@ func (g *guard) seesDetails(r *http.Request) bool {
 }
 
 // describeTarget returns the target for the audit log: its name, or the parameters of the request.
-func describeTarget(t routing.Target, r *http.Request) string {
+func describeTarget(t httpio.Target, r *http.Request) string {
 	if t.Name != "" {
 		return t.Name
 	}
@@ -160,7 +159,7 @@ func describeTarget(t routing.Target, r *http.Request) string {
 	return r.URL.RawQuery
 }
 
-func (g *guard) reject(r *http.Request, c *auth.Caller, route string, on routing.Target, cause string) {
+func (g *guard) reject(r *http.Request, c *auth.Caller, route string, on httpio.Target, cause string) {
 	if route == access.RouteKnown || route == access.RouteForward {
 		route = r.Method + " " + r.URL.Path
 	}
@@ -173,15 +172,15 @@ func (g *guard) reject(r *http.Request, c *auth.Caller, route string, on routing
 
 // unauthenticated is the problem of every client without valid credentials. The cause is in
 // the node's log: an anonymous client must not learn which names and tokens exist.
-func unauthenticated() *respond.Problem {
-	return respond.NewProblem(http.StatusUnauthorized, CodeUnauthenticated,
+func unauthenticated() *httpio.Problem {
+	return httpio.NewProblem(http.StatusUnauthorized, CodeUnauthenticated,
 		"this cluster needs a valid client certificate or token; the node's log has the cause of a rejection")
 }
 
 // issuerUnavailable is the problem of a token that cannot be checked now. A client must not
 // discard it, as it would after status 401.
-func issuerUnavailable() *respond.Problem {
-	p := respond.Unavailable("this node cannot fetch the keys of the token's issuer; nothing was changed, retry")
+func issuerUnavailable() *httpio.Problem {
+	p := httpio.Unavailable("this node cannot fetch the keys of the token's issuer; nothing was changed, retry")
 	p.RetryAfterMillis = 5000
 	return p
 }
@@ -197,7 +196,7 @@ func (g *guard) rejectsAnonymous(w http.ResponseWriter, r *http.Request) bool {
 		return false
 	}
 	switch routeOf(r) {
-	case "GET /healthz", "GET " + routing.ReadyPath, "POST " + routing.HealthCheckPath, "POST " + routing.HealthWatchPath:
+	case "GET /healthz", "GET " + httpio.ReadyPath, "POST " + httpio.HealthCheckPath, "POST " + httpio.HealthWatchPath:
 		if r.URL.RawPath == "" {
 			return false
 		}
@@ -224,7 +223,7 @@ func challenge(r *http.Request, status int) string {
 }
 
 // deny sends the problem in the protocol of the request.
-func (g *guard) deny(w http.ResponseWriter, r *http.Request, p *respond.Problem) {
+func (g *guard) deny(w http.ResponseWriter, r *http.Request, p *httpio.Problem) {
 	if header := challenge(r, p.Status); header != "" {
 		w.Header().Set("WWW-Authenticate", header)
 	}
@@ -242,7 +241,7 @@ func (g *guard) deny(w http.ResponseWriter, r *http.Request, p *respond.Problem)
 		code = messages.Code_CODE_OVERLOADED
 	}
 	reply := &messages.Reply{Code: code, Message: p.Message, RetryAfterMs: uint32(p.RetryAfterMillis)}
-	_ = g.rpcErrors.Write(w, r, respond.RPCError(reply)) // fails only if the client is gone
+	_ = g.rpcErrors.Write(w, r, httpio.RPCError(reply)) // fails only if the client is gone
 }
 
 // recordedStatus remembers the status of a response.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/api"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/cluster/delivery"
 	"github.com/ringmaster/ringmaster/cluster/enroll"
 	"github.com/ringmaster/ringmaster/cluster/internal/autobackup"
@@ -42,7 +42,7 @@ func TestEveryRouteHasARule(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, verb := range unknown.Known {
-		served = append(served, routing.Decision(verb))
+		served = append(served, httpio.RouteDecision(verb))
 	}
 	for _, route := range served {
 		if _, ok := access.RuleOf(route); !ok {

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/ringmaster/ringmaster/cluster/api"
-	"github.com/ringmaster/ringmaster/cluster/internal/gate"
+	"github.com/ringmaster/ringmaster/internal/sched"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -32,7 +32,7 @@ func TestLinksShareTheBudgetOfWatches(t *testing.T) {
 	}
 	first, second := n.link(), n.link()
 	answer := read(first, size)
-	read(second, gate.SmallReadBytes)()
+	read(second, sched.SmallReadBytes)()
 	answer()
 	first.receive(1)
 	// The node has finished writing the events once it has answered a later call.

@@ -7,18 +7,17 @@ import (
 	"strings"
 
 	"github.com/ringmaster/ringmaster/cluster/access"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/admission"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/h2"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
 // admittingEngine is an engine whose calls wait for memory.
 type admittingEngine struct {
 	dispatch.Engine
-	queue *admission.Queue
+	queue *dispatch.AdmissionQueue
 }
 
 // Submit implements dispatch.Engine.
@@ -29,9 +28,9 @@ func (e admittingEngine) Submit(c *messages.Call, done func(*messages.Reply)) {
 // newUserLimits returns the limits of each end user.
 func newUserLimits(l *Limits) *auth.UserLimits {
 	return auth.NewUserLimits(l.UserRate, l.UserStreams, auth.Shares{
-		auth.CallBytes:   l.CallBytes / admission.UserShare,
-		auth.BatchBytes:  l.BatchBytes / admission.UserShare,
-		auth.UnreadBytes: 2 * l.CallBytes / admission.UserShare * admission.UnreadShare,
+		auth.CallBytes:   l.CallBytes / dispatch.UserShare,
+		auth.BatchBytes:  l.BatchBytes / dispatch.UserShare,
+		auth.UnreadBytes: 2 * l.CallBytes / dispatch.UserShare * dispatch.UnreadShare,
 	})
 }
 
@@ -40,7 +39,7 @@ func newUserLimits(l *Limits) *auth.UserLimits {
 type reservedBody struct {
 	*timedBody
 	ctx     context.Context
-	uploads *admission.Uploads
+	uploads *dispatch.Uploads
 	// client is set once the guard has admitted the request.
 	client *access.Identity
 	// size is the declared size, or negative without one. limit is the most that handlers read.
@@ -50,14 +49,14 @@ type reservedBody struct {
 	prefix [5]byte
 	grpc   bool
 	// upload is nil before the reservation.
-	upload *admission.Upload
+	upload *dispatch.Upload
 }
 
 // reserveBody makes a request from withBodyTimeout wait for memory if its body may be large. It returns
 // nil otherwise. Requests to other HTTP/2 servers never wait: they share a window, which they would fill.
-func reserveBody(r *http.Request, uploads *admission.Uploads, limits *Limits, e routing.Endpoint) *reservedBody {
+func reserveBody(r *http.Request, uploads *dispatch.Uploads, limits *Limits, e httpio.Endpoint) *reservedBody {
 	body, ok := r.Body.(*timedBody)
-	if !ok || e.Streams || r.ContentLength >= 0 && r.ContentLength <= admission.SmallBody {
+	if !ok || e.Streams || r.ContentLength >= 0 && r.ContentLength <= dispatch.SmallBody {
 		return nil
 	}
 	if _, own := body.ReadCloser.(arriving); r.ProtoMajor != 1 && !own {

@@ -10,9 +10,9 @@ import (
 	"testing"
 	"testing/iotest"
 
-	"github.com/ringmaster/ringmaster/cluster/api/internal/admission"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/h2"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 )
 
 // arrivingBody is a body of package h2 that is not complete yet.
@@ -36,7 +36,7 @@ func TestLargeBodiesWaitForMemory(t *testing.T) {
 		{name: "another HTTP/2 server", length: size, foreign: true, read: size},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			uploads, limits := admission.NewUploads(limit), &Limits{BodyBytes: limit}
+			uploads, limits := dispatch.NewUploads(limit), &Limits{BodyBytes: limit}
 			// The request has ended, so a wait for memory fails.
 			ctx, cancel := context.WithCancel(t.Context())
 			cancel()
@@ -47,7 +47,7 @@ func TestLargeBodiesWaitForMemory(t *testing.T) {
 			if !test.foreign {
 				r.Body = arrivingBody{r.Body}
 			}
-			endpoint := routing.Endpoint{Streams: test.streams}
+			endpoint := httpio.Endpoint{Streams: test.streams}
 			r = withBodyTimeout(httptest.NewRecorder(), r, limits, endpoint)
 			body := reserveBody(r, uploads, limits, endpoint)
 			n, err := io.Copy(io.Discard, r.Body)

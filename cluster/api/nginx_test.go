@@ -22,7 +22,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/examples/register/registerpb"
-	"github.com/ringmaster/ringmaster/internal/sleep"
+	"github.com/ringmaster/ringmaster/internal/sched"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -86,7 +86,7 @@ func startNginx(t *testing.T, node string) string {
 			conn.Close()
 			return dir
 		}
-		if sleep.For(running, 10*time.Millisecond) != nil {
+		if sched.Sleep(running, 10*time.Millisecond) != nil {
 			t.Fatal("nginx has ended")
 		}
 	}

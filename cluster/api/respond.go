@@ -12,9 +12,7 @@ import (
 	"strings"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/parse"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 )
 
 // routeBodyMax limits the bodies that ReadJSON reads.
@@ -34,14 +32,14 @@ func (e *RouteError) Error() string { return e.Message }
 // *RouteError nor an *actors.Error are internal.
 func Respond(w http.ResponseWriter, value any, err error) {
 	if err == nil {
-		respond.JSON(w, http.StatusOK, value)
+		httpio.WriteJSON(w, http.StatusOK, value)
 		return
 	}
-	p := respond.NewProblem(http.StatusInternalServerError, CodeInternal, err.Error())
+	p := httpio.NewProblem(http.StatusInternalServerError, CodeInternal, err.Error())
 	if e, ok := errors.AsType[*RouteError](err); ok {
 		p.Code, p.Status = e.Code, e.Status
 	} else if e, ok := errors.AsType[*actors.Error](err); ok {
-		p.Code, p.Status = actors.CodeName(e.Code), respond.StatusOf(e.Code)
+		p.Code, p.Status = actors.CodeName(e.Code), httpio.StatusOf(e.Code)
 	}
 	p.Write(w)
 }
@@ -57,7 +55,7 @@ func ReadJSON(w http.ResponseWriter, r *http.Request, into any) error {
 
 // ParseJSON reads a body that has arrived; see ReadJSON.
 func ParseJSON(body []byte, into any) error {
-	text, p := parse.JSONText(body)
+	text, p := httpio.DecodeJSONText(body)
 	if p != nil {
 		return &RouteError{p.Status, p.Code, p.Message}
 	}
@@ -71,7 +69,7 @@ func ParseJSON(body []byte, into any) error {
 }
 
 // configEndpoints returns the endpoints of Config.Routes.
-func configEndpoints(routes map[string]http.Handler) routing.Endpoints {
+func configEndpoints(routes map[string]http.Handler) httpio.Endpoints {
 	handlers := map[string]map[string]http.Handler{}
 	for route, h := range routes {
 		method, path, _ := strings.Cut(route, " ")
@@ -80,9 +78,9 @@ func configEndpoints(routes map[string]http.Handler) routing.Endpoints {
 		}
 		handlers[path][method] = h
 	}
-	endpoints := routing.Endpoints{}
+	endpoints := httpio.Endpoints{}
 	for path, byMethod := range handlers {
-		endpoints[path] = routing.Endpoint{
+		endpoints[path] = httpio.Endpoint{
 			Methods: slices.Sorted(maps.Keys(byMethod)),
 			Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { byMethod[r.Method].ServeHTTP(w, r) }),
 		}

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/cluster/access"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/admission"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/streams"
 )
 
@@ -24,7 +24,7 @@ const (
 
 // responseLimits limit the responses that clients don't read.
 type responseLimits struct {
-	pool    *admission.Responses
+	pool    *dispatch.Responses
 	users   *auth.UserLimits
 	timeout time.Duration
 }
@@ -71,7 +71,7 @@ func (w *limitedWriter) Write(p []byte) (int, error) {
 	if w.aborted {
 		return 0, os.ErrDeadlineExceeded
 	}
-	if len(p) > smallWrite && !routing.OpensStream(w.request) {
+	if len(p) > smallWrite && !httpio.OpensStream(w.request) {
 		return w.writeLarge(p)
 	}
 	if w.written += len(p); w.written > bufferedBytes && w.request.ProtoMajor == 1 && w.ownPort() {

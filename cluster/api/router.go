@@ -13,8 +13,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/admin"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/calls"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/workflows"
 	"github.com/ringmaster/ringmaster/cluster/api/service"
 )
@@ -22,7 +21,7 @@ import (
 // router finds the route and the handler of a request. Paths match exactly: a ServeMux would
 // redirect, and answer errors in plain text.
 type router struct {
-	endpoints routing.Endpoints
+	endpoints httpio.Endpoints
 	// paths are the sorted paths of endpoints, for suggestions.
 	paths []string
 	// These serve the paths with variable parts.
@@ -36,37 +35,37 @@ type router struct {
 }
 
 // match has no effects, because the client is not authenticated yet.
-func (rt *router) match(r *http.Request) routing.Match {
+func (rt *router) match(r *http.Request) httpio.Match {
 	path := r.URL.EscapedPath()
-	if rest, ok := cutPath(path, routing.ActorsPath); ok {
+	if rest, ok := cutPath(path, httpio.ActorsPath); ok {
 		return rt.actors.Match(r, rest)
 	}
-	if rest, ok := strings.CutPrefix(path, routing.WorkflowsPath); ok {
+	if rest, ok := strings.CutPrefix(path, httpio.WorkflowsPath); ok {
 		return rt.workflows.Match(r, rest)
 	}
-	if rest, ok := cutPath(path, routing.OutcomePath); ok {
+	if rest, ok := cutPath(path, httpio.OutcomePath); ok {
 		return rt.outcomes.Match(r, rest)
 	}
-	if rest, ok := strings.CutPrefix(path, routing.MembersPath); ok {
+	if rest, ok := strings.CutPrefix(path, httpio.MembersPath); ok {
 		return rt.members.Match(r, rest)
 	}
-	if rest, ok := strings.CutPrefix(path, routing.ChaosNodesPath+"/"); ok {
+	if rest, ok := strings.CutPrefix(path, httpio.ChaosNodesPath+"/"); ok {
 		return rt.chaos.Match(r, rest)
 	}
 	e, ok := rt.endpoints[r.URL.Path]
 	if !ok {
-		return routing.To(access.RouteKnown, routing.Target{}, rt.serveUnknownPath)
+		return httpio.MatchTo(access.RouteKnown, httpio.Target{}, rt.serveUnknownPath)
 	}
 	if e.Service != nil {
 		service.DefaultToJSON(r.Header)
 	}
 	if p := checkRequest(r, e); p != nil {
-		return routing.Reject(p)
+		return httpio.MatchRejected(p)
 	}
 	if e.Service != nil {
-		return routing.Match{Route: routing.Service, Target: *e.Service, Handler: e.Handler}
+		return httpio.Match{Route: httpio.RouteService, Target: *e.Service, Handler: e.Handler}
 	}
-	return routing.Match{Route: routeOf(r), Handler: e.Handler}
+	return httpio.Match{Route: routeOf(r), Handler: e.Handler}
 }
 
 // cutPath returns the rest of a path after a prefix, whose last slash is optional.
@@ -80,7 +79,7 @@ func cutPath(path, prefix string) (rest string, ok bool) {
 // routeOf is the route of a request to an endpoint, as in the table of package access.
 func routeOf(r *http.Request) string {
 	switch {
-	case r.URL.Path == routing.ReadyPath && r.URL.Query().Has("verbose"):
+	case r.URL.Path == httpio.ReadyPath && r.URL.Query().Has("verbose"):
 		return access.RouteReadyVerbose
 	case r.Method == http.MethodHead:
 		return http.MethodGet + " " + r.URL.Path
@@ -89,9 +88,9 @@ func routeOf(r *http.Request) string {
 }
 
 // checkRequest returns the problem of a request that an endpoint does not accept, or nil.
-func checkRequest(r *http.Request, e routing.Endpoint) *respond.Problem {
+func checkRequest(r *http.Request, e httpio.Endpoint) *httpio.Problem {
 	if !slices.Contains(e.Methods, r.Method) {
-		return respond.NotAllowed(r.Method, r.URL.Path, strings.Join(e.Methods, ", "))
+		return httpio.NotAllowed(r.Method, r.URL.Path, strings.Join(e.Methods, ", "))
 	}
 	if !e.RPC {
 		return nil
@@ -105,9 +104,9 @@ func checkRequest(r *http.Request, e routing.Endpoint) *respond.Problem {
 		kind == "application/json" || kind == "application/proto") {
 		return nil
 	}
-	return respond.NewProblem(http.StatusUnsupportedMediaType, "invalid", fmt.Sprintf(
+	return httpio.NewProblem(http.StatusUnsupportedMediaType, "invalid", fmt.Sprintf(
 		"%s takes Content-Type application/json, application/proto or application/grpc, not %.40q; for plain JSON use %s",
-		r.URL.Path, r.Header.Get("Content-Type"), routing.Call))
+		r.URL.Path, r.Header.Get("Content-Type"), httpio.RouteCall))
 }
 
 // serveUnknownPath answers gRPC clients in their protocol, because they discard other bodies.
@@ -117,8 +116,8 @@ func (rt *router) serveUnknownPath(w http.ResponseWriter, r *http.Request) {
 		hint = fmt.Sprintf(". Did you mean %s?", near)
 	}
 	if !strings.HasPrefix(r.Header.Get("Content-Type"), "application/grpc") {
-		message := fmt.Sprintf("there is nothing at %.200q; call an actor with %s%s", r.URL.Path, routing.Call, hint)
-		respond.NotFound(&respond.UnknownName{Message: message, Near: near, Known: rt.paths}).Write(w)
+		message := fmt.Sprintf("there is nothing at %.200q; call an actor with %s%s", r.URL.Path, httpio.RouteCall, hint)
+		httpio.NotFound(&httpio.UnknownName{Message: message, Near: near, Known: rt.paths}).Write(w)
 		return
 	}
 	e := connect.NewError(connect.CodeUnimplemented, fmt.Errorf("this node's program has no method %.200q%s", r.URL.Path, hint))

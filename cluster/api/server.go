@@ -14,13 +14,11 @@ import (
 
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/admin"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/admission"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/h2"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/hub"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/links"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/streams"
 )
 
@@ -36,7 +34,7 @@ type Server struct {
 	origins   *crossOrigin
 	router    *router
 	guard     *guard
-	uploads   *admission.Uploads
+	uploads   *dispatch.Uploads
 	responses responseLimits
 
 	kinds  *dispatch.Kinds
@@ -73,9 +71,9 @@ func New(cfg Config) (*Server, error) {
 		endWatches()
 		return nil, err
 	}
-	endpoints, rpcErrors := routing.Endpoints{}, connect.NewErrorWriter()
+	endpoints, rpcErrors := httpio.Endpoints{}, connect.NewErrorWriter()
 	s := &Server{
-		cfg: cfg, origins: origins, kinds: p.kinds, endWatches: endWatches, uploads: admission.NewUploads(cfg.Limits.CallBytes),
+		cfg: cfg, origins: origins, kinds: p.kinds, endWatches: endWatches, uploads: dispatch.NewUploads(cfg.Limits.CallBytes),
 		hub: p.hub, pusher: streams.NewPusher(cfg.Limits.WriteTimeout, cfg.Limits.Heartbeat),
 		responses: responseLimits{pool: &p.admitted.Responses, users: p.callers.Limits, timeout: cfg.Limits.WriteTimeout},
 		router:    &router{endpoints: endpoints, rpcErrors: rpcErrors},
@@ -217,7 +215,7 @@ func (s *Server) recovered(w http.ResponseWriter, r *http.Request) {
 		panic(cause) // net/http's own way to end a connection
 	}
 	s.cfg.Logger.Error("request handler panicked", "path", r.URL.Path, "cause", cause, "stack", string(debug.Stack()))
-	respond.NewProblem(http.StatusInternalServerError, CodeInternal,
+	httpio.NewProblem(http.StatusInternalServerError, CodeInternal,
 		"this node failed while it handled the request, which may have run. This is a bug in Ringmaster; the node's log has the details").Write(w)
 }
 
@@ -225,7 +223,7 @@ func (s *Server) recovered(w http.ResponseWriter, r *http.Request) {
 // [access.RuleOf].
 func (s *Server) Guarded(route string, h http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		s.guard.serve(w, r, routing.Match{Route: route, Target: routing.Target{Name: r.URL.Path}, Handler: h}, func(*access.Identity) {})
+		s.guard.serve(w, r, httpio.Match{Route: route, Target: httpio.Target{Name: r.URL.Path}, Handler: h}, func(*access.Identity) {})
 	})
 }
 

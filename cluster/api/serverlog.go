@@ -6,7 +6,7 @@ import (
 	"net"
 	"strings"
 
-	"github.com/ringmaster/ringmaster/internal/loglimit"
+	"github.com/ringmaster/ringmaster/cluster/internal/loglimit"
 )
 
 // serverLog receives the messages of net/http. Rejected certificates are warnings, because

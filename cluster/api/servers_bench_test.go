@@ -17,8 +17,8 @@ import (
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"github.com/ringmaster/ringmaster/cluster/api/internal/h2"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/unary"
-	"github.com/ringmaster/ringmaster/internal/cputime"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
+	"github.com/ringmaster/ringmaster/internal/machine"
 )
 
 const echoMethod = "/bench.Service/Echo"
@@ -45,7 +45,7 @@ func BenchmarkGRPCServers(b *testing.B) {
 func callEcho(b *testing.B, addr string) {
 	var callers sync.WaitGroup
 	var started atomic.Int64
-	request, before := wrapperspb.Bytes(make([]byte, 64)), cputime.Used()
+	request, before := wrapperspb.Bytes(make([]byte, 64)), machine.CPUTime()
 	for range 8 {
 		conn, err := grpc.NewClient(addr, grpc.WithTransportCredentials(insecure.NewCredentials()))
 		if err != nil {
@@ -64,7 +64,7 @@ func callEcho(b *testing.B, addr string) {
 		}
 	}
 	callers.Wait()
-	b.ReportMetric(float64((cputime.Used()-before).Microseconds())/float64(b.N), "cpu-µs/op")
+	b.ReportMetric(float64((machine.CPUTime()-before).Microseconds())/float64(b.N), "cpu-µs/op")
 }
 
 func echoWithConnect() http.Handler {
@@ -88,7 +88,7 @@ func echoWithH2(l net.Listener) (stop func()) {
 		}
 		return proto.Marshal(&v)
 	}
-	s := &http.Server{Handler: unary.Handler(echo, echoWithConnect(), unary.Options{MaxBytes: 1 << 20}), ReadHeaderTimeout: time.Minute}
+	s := &http.Server{Handler: httpio.UnaryHandler(echo, echoWithConnect(), httpio.UnaryOptions{MaxBytes: 1 << 20}), ReadHeaderTimeout: time.Minute}
 	conns := h2.Install(s, h2.Config{
 		Logger: slog.New(slog.DiscardHandler), HeaderBytes: 64 << 10,
 		PrefaceTimeout: time.Minute, IdleTimeout: time.Minute, WriteTimeout: time.Minute, GoAwayTimeout: time.Minute,

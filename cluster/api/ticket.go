@@ -5,7 +5,7 @@ import (
 	"net/url"
 	"strings"
 
-	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/cluster/internal/tickets"
 )
 
@@ -15,7 +15,7 @@ const ticketParameter = "ticket"
 // withTicketInHeader moves the parameter ticket to the header Authorization. It runs before all
 // other code, so no log, error, redirect or forwarded URL can contain a ticket. The request is
 // usable even with a problem.
-func withTicketInHeader(r *http.Request) (*http.Request, *respond.Problem) {
+func withTicketInHeader(r *http.Request) (*http.Request, *httpio.Problem) {
 	if r.URL.RawQuery == "" {
 		return r, nil
 	}
@@ -42,10 +42,10 @@ func withTicketInHeader(r *http.Request) (*http.Request, *respond.Problem) {
 		if r.Method != http.MethodGet && len(found) == 1 {
 			return r, nil // calls ignore unknown parameters, and an application may have its own tickets
 		}
-		return r, respond.Invalid("the parameter ticket is not a ticket; send other tokens in the header Authorization, because proxies log URLs")
+		return r, httpio.Invalid("the parameter ticket is not a ticket; send other tokens in the header Authorization, because proxies log URLs")
 	}
 	if len(found) > 1 || r.Header["Authorization"] != nil {
-		return r, respond.Invalid("the request has a ticket and further credentials; send only one")
+		return r, httpio.Invalid("the request has a ticket and further credentials; send only one")
 	}
 	r.Header.Set("Authorization", "Bearer "+ticket)
 	return r, nil

@@ -16,18 +16,14 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"github.com/ringmaster/ringmaster/cluster/api/internal/admin"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/admission"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/batch"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/calls"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/hub"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/links"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/parse"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/streams"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/unary"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/workflows"
 	"github.com/ringmaster/ringmaster/cluster/client/directory"
 	"github.com/ringmaster/ringmaster/cluster/client/wire"
@@ -38,13 +34,13 @@ const rpcOverheadBytes = 16 << 10
 
 // parts are what the handlers share. They exist only while New connects the handlers.
 type parts struct {
-	names      *respond.Names
+	names      *httpio.Names
 	callers    auth.Callers
-	timeouts   parse.Timeouts
+	timeouts   httpio.Timeouts
 	metrics    *dispatch.Metrics
 	kinds      *dispatch.Kinds
 	dispatcher *dispatch.Dispatcher
-	admitted   *admission.Queue
+	admitted   *dispatch.AdmissionQueue
 	questions  *dispatch.Questions
 	reader     *directory.Reader
 	watches    *streams.Watches
@@ -57,9 +53,9 @@ type parts struct {
 // newParts creates the shared parts and registers their metrics. Watches end with life.
 func newParts(life context.Context, cfg *Config) (*parts, error) {
 	p := &parts{
-		names:    respond.NewNames(cfg.Engine.Route),
+		names:    httpio.NewNames(cfg.Engine.Route),
 		callers:  auth.Callers{Policy: cfg.Access, Limits: newUserLimits(&cfg.Limits)},
-		timeouts: parse.Timeouts{Default: cfg.Limits.CallTimeout, Max: cfg.Limits.CallTimeoutMax},
+		timeouts: httpio.Timeouts{Default: cfg.Limits.CallTimeout, Max: cfg.Limits.CallTimeoutMax},
 		metrics:  dispatch.NewMetrics(),
 		batches:  batch.NewMetrics(),
 		openLinks: prometheus.NewGauge(prometheus.GaugeOpts{
@@ -72,7 +68,7 @@ func newParts(life context.Context, cfg *Config) (*parts, error) {
 		Name: "ringmaster_watches",
 		Help: "Open event streams over HTTP and gRPC.",
 	})
-	p.admitted = admission.NewQueue(cfg.Engine.Submit, func() int { return int(float64(cfg.Limits.CallBytes) * cfg.MemoryShare()) })
+	p.admitted = dispatch.NewAdmissionQueue(cfg.Engine.Submit, func() int { return int(float64(cfg.Limits.CallBytes) * cfg.MemoryShare()) })
 	live := hub.NewMetrics()
 	collectors := slices.Concat(p.metrics.Collectors(), live.Collectors(), p.batches.Collectors(), p.admitted.Collectors())
 	for _, c := range append(collectors, p.callers.Limits.Collector(), p.openLinks, openWatches) {
@@ -127,11 +123,11 @@ func (s *Server) wire(life context.Context, p *parts) {
 	status := s.wireAdmin(p)
 	s.wireLinks(p)
 	s.add(admin.HealthEndpoints(life, status, services, p.rpcOptions), reflectionEndpoints(services, p.rpcOptions))
-	s.add(routing.Endpoints{
-		"/": routing.Get(func(w http.ResponseWriter, _ *http.Request) {
-			respond.JSON(w, http.StatusOK, index{"ringmaster", p.names.Self(), routing.Call, p.kinds.Names(), s.router.paths})
+	s.add(httpio.Endpoints{
+		"/": httpio.Get(func(w http.ResponseWriter, _ *http.Request) {
+			httpio.WriteJSON(w, http.StatusOK, index{"ringmaster", p.names.Self(), httpio.RouteCall, p.kinds.Names(), s.router.paths})
 		}),
-		"/metrics": routing.Get(promhttp.HandlerFor(s.cfg.Registry, promhttp.HandlerOpts{EnableOpenMetrics: true}).ServeHTTP),
+		"/metrics": httpio.Get(promhttp.HandlerFor(s.cfg.Registry, promhttp.HandlerOpts{EnableOpenMetrics: true}).ServeHTTP),
 	})
 	s.add(configEndpoints(s.cfg.Routes))
 	s.router.paths = slices.Sorted(maps.Keys(s.router.endpoints))
@@ -146,7 +142,7 @@ type index struct {
 	Paths []string `json:"paths"`
 }
 
-func (s *Server) add(sets ...routing.Endpoints) {
+func (s *Server) add(sets ...httpio.Endpoints) {
 	for _, endpoints := range sets {
 		maps.Copy(s.router.endpoints, endpoints)
 	}
@@ -179,7 +175,7 @@ func (s *Server) wireCalls(life context.Context, p *parts) []string {
 	actorService := &calls.ActorService{
 		Kinds: p.kinds, Dispatcher: p.dispatcher, Reader: p.reader, Watches: p.watches, Callers: p.callers,
 		Names: p.names, Parser: parser, Outcomes: outcomes, Followers: followers, Heartbeat: cfg.Limits.Heartbeat,
-		Unary: unary.Options{MaxBytes: cfg.Limits.BodyBytes + rpcOverheadBytes, Recovered: recovered},
+		Unary: httpio.UnaryOptions{MaxBytes: cfg.Limits.BodyBytes + rpcOverheadBytes, Recovered: recovered},
 	}
 	services := &calls.Services{
 		Kinds: p.kinds, Dispatcher: p.dispatcher, Names: p.names, Parser: parser, Outcomes: outcomes,
@@ -238,7 +234,7 @@ func (s *Server) wireAdmin(p *parts) *admin.Status {
 	s.router.members = &admin.Members{Engine: cfg.Engine, Status: status, Names: p.names, Timeout: callTimeout}
 	s.router.chaos = &admin.Chaos{Local: cfg.Chaos, NodeFaults: cfg.NodeFaults, Table: cfg.Engine.Table, Names: p.names}
 	purger, _ := cfg.Engine.(admin.Purger)
-	for _, subject := range []interface{ Endpoints() routing.Endpoints }{
+	for _, subject := range []interface{ Endpoints() httpio.Endpoints }{
 		status, s.access, s.events, s.router.chaos,
 		&admin.Tickets{Callers: p.callers, Kinds: p.kinds},
 		&admin.Rebalance{Engine: cfg.Engine, Events: s.events, Status: status, Names: p.names, Timeout: callTimeout},
@@ -280,15 +276,15 @@ func (s *Server) wireLinks(p *parts) {
 			FrameBytes: limits.LinkFrameBytes, Unread: limits.LinkUnread, Idle: limits.LinkIdle,
 		},
 	})
-	s.add(routing.Endpoints{wire.LinkPath: routing.GetOnly(s.links.ServeHTTP)})
+	s.add(httpio.Endpoints{wire.LinkPath: httpio.GetOnly(s.links.ServeHTTP)})
 }
 
 // reflectionEndpoints returns both versions of gRPC's reflection service. Its clients send many
 // requests in one stream.
-func reflectionEndpoints(services []string, options []connect.HandlerOption) routing.Endpoints {
-	endpoints := routing.Endpoints{}
+func reflectionEndpoints(services []string, options []connect.HandlerOption) httpio.Endpoints {
+	endpoints := httpio.Endpoints{}
 	add := func(path string, h http.Handler) {
-		e := routing.RPC(h)
+		e := httpio.RPC(h)
 		e.Streams = true
 		endpoints[path+"ServerReflectionInfo"] = e
 	}

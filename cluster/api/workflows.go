@@ -1,15 +1,15 @@
 package api
 
-import "github.com/ringmaster/ringmaster/cluster/api/internal/views"
+import "github.com/ringmaster/ringmaster/internal/apitypes"
 
 // WorkflowsView is the response of GET /v1/workflows.
-type WorkflowsView = views.WorkflowsView
+type WorkflowsView = apitypes.WorkflowsView
 
 // WorkflowView describes a workflow.
-type WorkflowView = views.WorkflowView
+type WorkflowView = apitypes.WorkflowView
 
 // SignalView describes a signal of a workflow.
-type SignalView = views.SignalView
+type SignalView = apitypes.SignalView
 
 // RunsView is the response of GET /v1/workflows/{kind}.
-type RunsView = views.RunsView
+type RunsView = apitypes.RunsView

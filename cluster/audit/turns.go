@@ -8,7 +8,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica"
-	"github.com/ringmaster/ringmaster/internal/declared"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -68,7 +68,7 @@ func (g *group) readTurns() error {
 		}
 		for _, t := range e.Effects.GetTurns() {
 			g.report.Turns++
-			if t.GetKind() != actors.SystemKind && t.GetMethod() != "" && t.GetMethod() != declared.Method && !t.GetFenced() {
+			if t.GetKind() != actors.SystemKind && t.GetMethod() != "" && t.GetMethod() != protocol.ScheduleMethod && !t.GetFenced() {
 				g.report.Coverage.Method(t.GetKind() + "." + t.GetMethod()).Answer(t.GetRejection())
 			}
 			g.request(t, e)

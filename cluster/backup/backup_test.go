@@ -18,7 +18,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/ring"
-	"github.com/ringmaster/ringmaster/internal/backupstore"
+	"github.com/ringmaster/ringmaster/internal/backups"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -310,7 +310,7 @@ func TestHostileBackups(t *testing.T) {
 		edit(path)
 		return path
 	}
-	rows := backupstore.FileName(1)
+	rows := backups.FileName(1)
 	link := func(h *tar.Header) { h.Typeflag, h.Linkname, h.Size = tar.TypeSymlink, "/etc/passwd", 0 }
 	for what, path := range map[string]string{
 		"an absolute name": archive(func(h *tar.Header) { h.Name = "/" + h.Name }),

@@ -25,7 +25,7 @@ package backup
 
 import (
 	"github.com/ringmaster/ringmaster/actors/ring"
-	"github.com/ringmaster/ringmaster/internal/backupstore"
+	"github.com/ringmaster/ringmaster/internal/backups"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -53,7 +53,7 @@ func formatOf(m *messages.BackupManifest) uint32 {
 	return 1
 }
 
-const manifestName = backupstore.ManifestName
+const manifestName = backups.ManifestName
 
 // chunkBytesMax is the largest chunk that a node accepts in a restore.
 const chunkBytesMax = 64 << 20

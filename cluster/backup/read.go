@@ -13,7 +13,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
-	"github.com/ringmaster/ringmaster/internal/backupstore"
+	"github.com/ringmaster/ringmaster/internal/backups"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -21,7 +21,7 @@ import (
 type Reader struct {
 	location string
 	manifest *messages.BackupManifest
-	files    *backupstore.Files
+	files    *backups.Files
 }
 
 // Open is like [OpenFrom], for a backup that is not encrypted.
@@ -34,7 +34,7 @@ func Open(path string) (*Reader, error) { return OpenFrom(context.Background(), 
 // address and the credentials of a store come from the variables and files that AWS's tools use. ctx
 // also limits the later reads from a store.
 func OpenFrom(ctx context.Context, location string, identities ...string) (*Reader, error) {
-	files, err := backupstore.Open(ctx, location, identities)
+	files, err := backups.Open(ctx, location, identities)
 	if err != nil {
 		return nil, err
 	}
@@ -62,21 +62,21 @@ func (r *Reader) checkManifest() error {
 		return fmt.Errorf("format %d is newer than this program, which reads formats up to %d; use a newer program", m.GetFormat(), Format)
 	}
 	n := m.GetTable().GetPartitionCount()
-	if m.GetFormat() == 0 || m.GetId() == "" || n == 0 || n > backupstore.PartitionsMax {
+	if m.GetFormat() == 0 || m.GetId() == "" || n == 0 || n > backups.PartitionsMax {
 		return fmt.Errorf("invalid %s: format %d, id %q, %d partitions", manifestName, m.GetFormat(), m.GetId(), n)
 	}
 	if len(m.GetFiles()) != int(n)+1 || r.files.Partitions() != int(n)+1 {
 		return fmt.Errorf("%d partition files found, but %s lists %d for %d partitions", r.files.Partitions(), manifestName, len(m.GetFiles()), n+1)
 	}
 	for p, f := range m.GetFiles() {
-		name := backupstore.FileName(uint64(p))
+		name := backups.FileName(uint64(p))
 		switch size, found := r.files.Size(name); {
 		case f.GetPartition() != uint64(p) || f.GetName() != name || !found:
 			return fmt.Errorf("the file of partition %d is missing or has another name in %s", p, manifestName)
 		case !r.files.Encrypted() && uint64(size) != f.GetBytes():
 			return fmt.Errorf("%s has %d bytes, but %s lists %d", name, size, manifestName, f.GetBytes())
 		case !r.files.Sums.Has(name, f.GetSha256()):
-			return fmt.Errorf("%s and %s have different checksums for %s", manifestName, backupstore.SumsName, name)
+			return fmt.Errorf("%s and %s have different checksums for %s", manifestName, backups.SumsName, name)
 		}
 	}
 	return nil
@@ -150,7 +150,7 @@ func (r *Reader) RawChunks(partition uint64, visit func(raw []byte, c *messages.
 
 // fileError tells damage from a failure to read.
 func fileError(f *messages.BackupFile, err error) error {
-	if cause := backupstore.ReadFailure(err); cause != nil {
+	if cause := backups.ReadFailure(err); cause != nil {
 		return cause
 	}
 	return fmt.Errorf("%s is damaged: %w", f.GetName(), err)

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/ringmaster/ringmaster/internal/dev/s3test"
 	"github.com/ringmaster/ringmaster/internal/s3"
-	"github.com/ringmaster/ringmaster/internal/s3/s3test"
 )
 
 func verify(r *Reader, err error) error {

@@ -11,14 +11,14 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
-	"github.com/ringmaster/ringmaster/internal/backupstore"
+	"github.com/ringmaster/ringmaster/internal/backups"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
 // Writer writes a backup. Several goroutines may write partitions, each a different one; the
 // other methods are for one goroutine. It ends with a successful Finish, or with Abort.
 type Writer struct {
-	draft *backupstore.Draft
+	draft *backups.Draft
 }
 
 // Create is like [CreateAt], without encryption.
@@ -28,7 +28,7 @@ func Create(path string) (*Writer, error) { return CreateAt(context.Background()
 // the path ends with .tar, else a directory. With recipients, which are public keys of age, the backup
 // is encrypted for each of them. ctx limits all requests to a store, except those of Abort.
 func CreateAt(ctx context.Context, location string, recipients ...string) (*Writer, error) {
-	draft, err := backupstore.Create(ctx, location, recipients)
+	draft, err := backups.Create(ctx, location, recipients)
 	if err != nil {
 		return nil, err
 	}
@@ -44,7 +44,7 @@ func (w *Writer) Abort() error { return w.draft.Abort() }
 // PartitionWriter writes the file of one partition. For a store, it holds 5 MiB in memory; more
 // once the file exceeds 9 GiB.
 type PartitionWriter struct {
-	file  *backupstore.File
+	file  *backups.File
 	hash  hash.Hash
 	check rows.BackupCheck
 	out   *messages.BackupFile
@@ -54,7 +54,7 @@ type PartitionWriter struct {
 
 // Partition creates the file of a partition. It replaces that of an earlier attempt.
 func (w *Writer) Partition(partition uint64) (*PartitionWriter, error) {
-	name := backupstore.FileName(partition)
+	name := backups.FileName(partition)
 	file, err := w.draft.File(name)
 	if err != nil {
 		return nil, fmt.Errorf("create the file of partition %d: %w", partition, err)

@@ -15,9 +15,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringmaster/ringmaster/internal/backupplan"
-	"github.com/ringmaster/ringmaster/internal/backupstore"
-	"github.com/ringmaster/ringmaster/internal/s3/s3test"
+	"github.com/ringmaster/ringmaster/internal/backups"
+	"github.com/ringmaster/ringmaster/internal/dev/s3test"
 )
 
 const (
@@ -64,9 +63,9 @@ func backupDisaster(t *testing.T, program string) {
 		c.outage(store, fault, payments)
 	}
 	c.wait("only complete backups to remain", func() bool {
-		entries, err := backupstore.List(c.ctx, location)
-		return err == nil && len(entries) == 3 && len(store.Uploads()) == 0 && !slices.ContainsFunc(entries, func(e backupstore.Entry) bool {
-			return e.State != backupstore.Complete || e.Name == killed.Name || e.Name == frozen.Name
+		entries, err := backups.List(c.ctx, location)
+		return err == nil && len(entries) == 3 && len(store.Uploads()) == 0 && !slices.ContainsFunc(entries, func(e backups.Entry) bool {
+			return e.State != backups.Complete || e.Name == killed.Name || e.Name == frozen.Name
 		})
 	})
 
@@ -77,9 +76,9 @@ func backupDisaster(t *testing.T, program string) {
 	}
 	c.do(os.RemoveAll(c.p.cfg.Dir))
 	store.SetFault(nil)
-	entries, err := backupstore.List(c.ctx, location)
+	entries, err := backups.List(c.ctx, location)
 	c.do(err)
-	newest := entries[slices.IndexFunc(entries, func(e backupstore.Entry) bool { return e.State == backupstore.Complete })]
+	newest := entries[slices.IndexFunc(entries, func(e backups.Entry) bool { return e.State == backups.Complete })]
 
 	restored, key, objects := startBackingUp(t, program, program), filepath.Join(t.TempDir(), "key"), store.Keys()
 	c.do(os.WriteFile(key, []byte(s3test.Identity+"\n"), 0o600))
@@ -103,12 +102,12 @@ func backupToOwnDisks(t *testing.T, program string) {
 		t.Errorf("set does not warn:\n%s", out)
 	}
 	first := c.goodAfter(0)
-	onDisk := func(b *backupplan.Backup) bool {
+	onDisk := func(b *backups.Backup) bool {
 		_, err := os.Stat(filepath.Join(c.p.cfg.Dir, b.Node, "backups", b.Name))
 		return err == nil
 	}
 	c.do(c.p.Kill(first.Node))
-	c.until("the backup to be unavailable", func(v *backupplan.View) bool {
+	c.until("the backup to be unavailable", func(v *backups.View) bool {
 		return v.LastGood == nil && strings.Contains(v.Backups[0].Unavailable, "down")
 	})
 	if out := c.command("status"); !strings.Contains(out, "last good backup: none") {
@@ -116,11 +115,11 @@ func backupToOwnDisks(t *testing.T, program string) {
 	}
 	c.command("backup", "schedule", "run", "--no-wait")
 	second := c.goodAfter(first.Number)
-	c.until("the first backup to expire", func(v *backupplan.View) bool { return len(v.Backups) == 1 })
+	c.until("the first backup to expire", func(v *backups.View) bool { return len(v.Backups) == 1 })
 	c.do(c.p.Start(c.ctx, first.Node))
 	c.wait("its node to delete it", func() bool { return !onDisk(first) })
 	c.whole("the cluster after the kill")
-	c.until("the second backup to count", func(v *backupplan.View) bool { return v.LastGood != nil && v.LastGood.Name == second.Name })
+	c.until("the second backup to count", func(v *backups.View) bool { return v.LastGood != nil && v.LastGood.Name == second.Name })
 	if !onDisk(second) {
 		t.Errorf("%s lacks %s", second.Node, second.Name)
 	}
@@ -162,11 +161,11 @@ func (c *backingUp) command(args ...string) string {
 }
 
 // view returns the view of the first node that answers, or nil.
-func (c *backingUp) view() *backupplan.View {
+func (c *backingUp) view() *backups.View {
 	for _, address := range c.p.Addresses() {
 		ctx, cancel := context.WithTimeout(c.ctx, 3*time.Second)
-		v := &backupplan.View{}
-		err := ask(ctx, http.MethodGet, "http://"+address+backupplan.Path, nil, v)
+		v := &backups.View{}
+		err := ask(ctx, http.MethodGet, "http://"+address+backups.Path, nil, v)
 		if cancel(); err == nil {
 			return v
 		}
@@ -174,20 +173,20 @@ func (c *backingUp) view() *backupplan.View {
 	return nil
 }
 
-func (c *backingUp) until(what string, holds func(*backupplan.View) bool) (v *backupplan.View) {
+func (c *backingUp) until(what string, holds func(*backups.View) bool) (v *backups.View) {
 	c.t.Helper()
 	c.wait(what, func() bool { v = c.view(); return v != nil && holds(v) })
 	return v
 }
 
-func (c *backingUp) goodAfter(attempt uint64) *backupplan.Backup {
+func (c *backingUp) goodAfter(attempt uint64) *backups.Backup {
 	c.t.Helper()
-	return c.until("a good backup", func(v *backupplan.View) bool { return v.LastGood != nil && v.LastGood.Number > attempt }).LastGood
+	return c.until("a good backup", func(v *backups.View) bool { return v.LastGood != nil && v.LastGood.Number > attempt }).LastGood
 }
 
 // catchWriter holds up the next upload of a file, and returns its attempt. After release, the store
 // takes the file.
-func (c *backingUp) catchWriter(store *s3test.Server, file string) (attempt *backupplan.Progress, release func()) {
+func (c *backingUp) catchWriter(store *s3test.Server, file string) (attempt *backups.Progress, release func()) {
 	c.t.Helper()
 	var caught atomic.Pointer[string]
 	released := make(chan struct{})
@@ -199,7 +198,7 @@ func (c *backingUp) catchWriter(store *s3test.Server, file string) (attempt *bac
 		}
 		return false
 	})
-	return c.until("an upload of "+file, func(v *backupplan.View) bool {
+	return c.until("an upload of "+file, func(v *backups.View) bool {
 		return caught.Load() != nil && v.Running != nil && strings.Contains(*caught.Load(), v.Running.Name+"/")
 	}).Running, release
 }
@@ -207,10 +206,10 @@ func (c *backingUp) catchWriter(store *s3test.Server, file string) (attempt *bac
 // outage injects a fault into the store until a backup has failed. Payments must go on.
 func (c *backingUp) outage(store *s3test.Server, fault s3test.Fault, p *payments) {
 	c.t.Helper()
-	last := c.until("backups to work", func(v *backupplan.View) bool { return v.FailuresInARow == 0 }).LastGood
+	last := c.until("backups to work", func(v *backups.View) bool { return v.FailuresInARow == 0 }).LastGood
 	store.SetFault(fault)
 	before, began := p.count.Load(), time.Now()
-	v := c.until("a backup to fail", func(v *backupplan.View) bool { return v.FailuresInARow > 0 && v.Failures[0].Number > last.Number })
+	v := c.until("a backup to fail", func(v *backups.View) bool { return v.FailuresInARow > 0 && v.Failures[0].Number > last.Number })
 	c.wait("payments during the outage", func() bool { return p.count.Load() > before+100 })
 	c.t.Logf("%d payments in an outage of %.0f s", p.count.Load()-before, time.Since(began).Seconds())
 	if out := c.command("status"); !strings.Contains(out, "last good backup: ") || !strings.Contains(out, "failed") {

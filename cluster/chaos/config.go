@@ -8,7 +8,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/scenario"
-	"github.com/ringmaster/ringmaster/cluster/internal/explore"
+	"github.com/ringmaster/ringmaster/cluster/internal/verify/explore"
 )
 
 // Config configures a run. Target, Behaviors and Duration are required; zero values of

@@ -8,8 +8,8 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
-	"github.com/ringmaster/ringmaster/cluster/internal/explore"
-	"github.com/ringmaster/ringmaster/internal/follow"
+	"github.com/ringmaster/ringmaster/cluster/internal/verify/explore"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 )
 
 // followers follow some of the generated queries as live queries. The record checks each update.
@@ -110,7 +110,7 @@ func (f *followers) catchUp(q *followed) {
 	same := func(a, b *consistency.Op) bool {
 		return a != nil && b != nil && bytes.Equal(a.Reply, b.Reply) && a.Rejection.GetCode() == b.Rejection.GetCode()
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), max(f.bench.cfg.Patience, 2*follow.WaitMax))
+	ctx, cancel := context.WithTimeout(context.Background(), max(f.bench.cfg.Patience, 2*protocol.LiveWaitMax))
 	defer cancel()
 	for range catchUpRounds {
 		final := f.ask(ctx, q, nil)

@@ -9,7 +9,7 @@ import (
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/cluster/internal/explore"
+	"github.com/ringmaster/ringmaster/cluster/internal/verify/explore"
 )
 
 // scriptedAnswers is a client that answers plain and live queries from two lists. A call fails once

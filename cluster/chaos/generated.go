@@ -11,8 +11,8 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
 	"github.com/ringmaster/ringmaster/cluster/coverage"
-	"github.com/ringmaster/ringmaster/cluster/internal/committed"
-	"github.com/ringmaster/ringmaster/cluster/internal/explore"
+	"github.com/ringmaster/ringmaster/cluster/internal/verify/committed"
+	"github.com/ringmaster/ringmaster/cluster/internal/verify/explore"
 	"github.com/ringmaster/ringmaster/messages"
 )
 

@@ -6,13 +6,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
 // Memory does not grow with the number of calls. The simulated cluster of the test keeps
 // the actors' states, up to 80 bytes per call; a history would need 400 bytes or more.
 func TestMemoryDoesNotGrow(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	const part, perCallMost = 4000, 150
 	for _, name := range possibleWorkloads(Config{Target: nowhere{}, Behaviors: behaviors()}) {
 		t.Run(name, func(t *testing.T) {

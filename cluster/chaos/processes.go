@@ -17,8 +17,8 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/cluster"
-	"github.com/ringmaster/ringmaster/internal/portblock"
-	"github.com/ringmaster/ringmaster/internal/taskrelay"
+	"github.com/ringmaster/ringmaster/internal/machine"
+	"github.com/ringmaster/ringmaster/internal/scenarios"
 )
 
 // ProcessConfig configures a cluster of processes.
@@ -52,7 +52,7 @@ type ProcessConfig struct {
 type Processes struct {
 	cfg ProcessConfig
 	// tasks accepts the attempts of tasks, and served names the part of a run that has handled them.
-	tasks  *taskrelay.Host
+	tasks  *scenarios.RelayHost
 	served string
 	// hadData is set if the cluster did not start empty.
 	hadData bool
@@ -126,11 +126,11 @@ func (p *Processes) freePort(ctx context.Context) (string, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.nextPort == p.endPort {
-		first, release, err := portblock.Claim(ctx)
+		first, release, err := machine.ClaimPorts(ctx)
 		if err != nil {
 			return "", err
 		}
-		p.nextPort, p.endPort, p.releases = first, first+portblock.Count, append(p.releases, release)
+		p.nextPort, p.endPort, p.releases = first, first+machine.PortsPerBlock, append(p.releases, release)
 	}
 	p.nextPort++
 	return net.JoinHostPort("127.0.0.1", strconv.Itoa(p.nextPort-1)), nil

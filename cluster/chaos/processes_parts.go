@@ -12,7 +12,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster"
-	"github.com/ringmaster/ringmaster/internal/taskrelay"
+	"github.com/ringmaster/ringmaster/internal/scenarios"
 )
 
 // tasksFile tells the nodes where to forward their tasks.
@@ -40,7 +40,7 @@ func (p *Processes) create(ctx context.Context) (err error) {
 		if p.cfg.Namespaces != nil {
 			ip = routerAddress
 		}
-		if p.tasks, err = taskrelay.Listen(ctx, ip, filepath.Join(p.cfg.Dir, tasksFile)); err != nil {
+		if p.tasks, err = scenarios.ListenForTasks(ctx, ip, filepath.Join(p.cfg.Dir, tasksFile)); err != nil {
 			return fmt.Errorf("listen for the tasks of the nodes: %w", err)
 		}
 	}

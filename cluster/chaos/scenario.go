@@ -8,7 +8,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/chaos/internal/driver"
-	"github.com/ringmaster/ringmaster/cluster/internal/sequence"
+	"github.com/ringmaster/ringmaster/cluster/internal/verify/causes"
 )
 
 // Failure is an error of a scenario: of an invariant, a workload, the setup or a fake.
@@ -93,7 +93,7 @@ func (r *run) reportScenario() {
 	failures, noVerdict := r.driver.Outcome(r.rec.coverage)
 	r.rec.mu.Unlock()
 	if noVerdict != "" {
-		r.noVerdict = sequence.Wrap(noVerdict)
+		r.noVerdict = causes.Wrap(noVerdict)
 	}
 	for _, f := range failures {
 		failure := Failure{Scenario: r.cfg.name(), Rule: f.Rule, Error: f.Error, Actors: []string{}}
@@ -101,9 +101,9 @@ func (r *run) reportScenario() {
 			failure.Actors = append(failure.Actors, id.String())
 		}
 		r.failures = append(r.failures, failure)
-		lines := []string{sequence.Wrap(fmt.Sprintf("%s of scenario %s failed: %s", f.Rule, failure.Scenario, strings.ReplaceAll(f.Error, "\n", "\n    ")))}
+		lines := []string{causes.Wrap(fmt.Sprintf("%s of scenario %s failed: %s", f.Rule, failure.Scenario, strings.ReplaceAll(f.Error, "\n", "\n    ")))}
 		if len(f.Actors) > 0 {
-			lines = append(lines, sequence.Wrap("actors: "+strings.Join(failure.Actors, ", ")))
+			lines = append(lines, causes.Wrap("actors: "+strings.Join(failure.Actors, ", ")))
 			lines = append(lines, r.turnsOf(f.Actors[:min(len(f.Actors), actorsShown)], turnLinesMax)...)
 		}
 		r.verifier.violate("%s", strings.Join(lines, "\n    "))

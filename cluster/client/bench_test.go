@@ -8,6 +8,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/examples/counter"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -19,10 +20,12 @@ type echoEngine struct {
 	kinds []*actors.Behavior
 }
 
-func (e *echoEngine) Route() *messages.Route                      { return e.route }
-func (e *echoEngine) Table() *messages.Table                      { return nil }
-func (e *echoEngine) Status(context.Context) (*api.Status, error) { return &api.Status{}, nil }
-func (e *echoEngine) Kinds() []*actors.Behavior                   { return e.kinds }
+func (e *echoEngine) Route() *messages.Route { return e.route }
+func (e *echoEngine) Table() *messages.Table { return nil }
+func (e *echoEngine) Status(context.Context) (*apitypes.Status, error) {
+	return &apitypes.Status{}, nil
+}
+func (e *echoEngine) Kinds() []*actors.Behavior { return e.kinds }
 func (e *echoEngine) Submit(c *messages.Call, done func(*messages.Reply)) {
 	done(&messages.Reply{Id: c.GetId(), Code: messages.Code_CODE_OK, Payload: c.GetPayload(), MasterNode: "a", Partition: 3, Term: 4, Index: 1000})
 }

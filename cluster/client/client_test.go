@@ -16,7 +16,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/examples/counter"
 	pb "github.com/ringmaster/ringmaster/examples/counter/counterpb"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -227,7 +227,7 @@ func TestClientAnnouncesAlternatives(t *testing.T) {
 
 // A master that cannot serve gets no more attempts than the other nodes.
 func TestClientSpreadsRetries(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	w := newFakeCluster(t, 3)
 	c := w.dial()
 	awaitThat(t, "links", func() bool {

@@ -13,6 +13,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/examples/counter"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -152,10 +153,10 @@ func (n *fakeNode) restart() {
 
 func (n *fakeNode) on(answer func(c *messages.Call) *messages.Reply) { n.intercept.Store(&answer) }
 
-func (n *fakeNode) Route() *messages.Route                      { return n.route.Load() }
-func (n *fakeNode) Table() *messages.Table                      { return nil }
-func (n *fakeNode) Status(context.Context) (*api.Status, error) { return &api.Status{}, nil }
-func (n *fakeNode) Kinds() []*actors.Behavior                   { return []*actors.Behavior{counter.Behavior()} }
+func (n *fakeNode) Route() *messages.Route                           { return n.route.Load() }
+func (n *fakeNode) Table() *messages.Table                           { return nil }
+func (n *fakeNode) Status(context.Context) (*apitypes.Status, error) { return &apitypes.Status{}, nil }
+func (n *fakeNode) Kinds() []*actors.Behavior                        { return []*actors.Behavior{counter.Behavior()} }
 
 func (n *fakeNode) Submit(c *messages.Call, done func(*messages.Reply)) {
 	n.received.Add(1)

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/internal/follow"
-	"github.com/ringmaster/ringmaster/internal/sleep"
+	"github.com/ringmaster/ringmaster/internal/protocol"
+	"github.com/ringmaster/ringmaster/internal/sched"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -16,9 +16,9 @@ const noDeadline = 100 * 365 * 24 * time.Hour
 // awaitChange polls a query until its reply differs from the cursor's, and moves the cursor there.
 func (c *Client) awaitChange(ctx context.Context, query *messages.Call, cursor *actors.LiveCursor) ([]byte, error) {
 	for {
-		at := follow.Resume(cursor.Digest, cursor.Index)
+		at := protocol.ResumeLive(cursor.Digest, cursor.Index)
 		if at.Ignored {
-			if err := sleep.For(ctx, follow.Pause); err != nil {
+			if err := sched.Sleep(ctx, protocol.LivePause); err != nil {
 				return nil, waitEnded(ctx.Err(), nil)
 			}
 		}
@@ -29,7 +29,7 @@ func (c *Client) awaitChange(ctx context.Context, query *messages.Call, cursor *
 		}
 		at.Prepare(call, pollWait(ctx))
 		reply, err := c.run(ctx, call)
-		if !follow.IsValue(reply) {
+		if !protocol.IsLiveValue(reply) {
 			return nil, err
 		}
 		changed := at.Advance(reply)
@@ -43,9 +43,9 @@ func (c *Client) awaitChange(ctx context.Context, query *messages.Call, cursor *
 // of a wait confirms the master and refreshes a reply that depends on the time.
 func pollWait(ctx context.Context) time.Duration {
 	if deadline, ok := ctx.Deadline(); ok {
-		return max(min(time.Until(deadline), 2*follow.WaitMax)*3/4, time.Millisecond)
+		return max(min(time.Until(deadline), 2*protocol.LiveWaitMax)*3/4, time.Millisecond)
 	}
-	return follow.WaitMax
+	return protocol.LiveWaitMax
 }
 
 // waitsForChange reports whether a call is a poll whose caller has a reply already. Such a call has no

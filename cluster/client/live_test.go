@@ -12,7 +12,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/examples/counter"
 	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
-	"github.com/ringmaster/ringmaster/internal/follow"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -34,7 +34,7 @@ func countReply(value int64) *messages.Reply {
 }
 
 func withDigest(r *messages.Reply) *messages.Reply {
-	r.Digest = follow.Digest(r)
+	r.Digest = protocol.LiveDigest(r)
 	return r
 }
 
@@ -56,7 +56,7 @@ func TestLiveQueryPausesForOlderNodes(t *testing.T) {
 	for _, callsPerValue := range []int64{1, 4} {
 		synctest.Test(t, func(t *testing.T) {
 			n := &scriptedNode{answer: func(n int64, _ *messages.Call) *messages.Reply { return countReply(1 + (n-1)/callsPerValue) }}
-			seen, err := waitForever(t, n, 8*follow.Pause-time.Millisecond)
+			seen, err := waitForever(t, n, 8*protocol.LivePause-time.Millisecond)
 			if n.calls.Load() != 8 || int64(len(seen)) != 8/callsPerValue || !errors.Is(err, context.Canceled) {
 				t.Errorf("%d calls gave %v, %v; want 8 calls and each value once", n.calls.Load(), seen, err)
 			}

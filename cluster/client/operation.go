@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/internal/follow"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -104,7 +104,7 @@ func (c *Client) dispatch(op *operation) {
 	}
 	timeout := time.Duration(op.deadline - now)
 	if op.call.GetQuestion().GetWatch() == nil { // a watch is a long poll
-		timeout = min(timeout, follow.Wait(op.call)+attemptTimeout)
+		timeout = min(timeout, protocol.LiveWait(op.call)+attemptTimeout)
 	}
 	op.call.TimeoutMs = uint32(max(timeout.Milliseconds(), 1))
 	op.call.Elsewhere = !c.opts.failFast && c.hasAlternative(p)

@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 
 	"github.com/ringmaster/ringmaster/cluster/client/wire"
-	"github.com/ringmaster/ringmaster/internal/window"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -15,11 +15,11 @@ import (
 // get a new session.
 const sessionSpanMax = 4096
 
-// session numbers the commands of one client on one partition; see package window.
+// session numbers the commands of one client on one partition; see [protocol.Window].
 type session struct {
 	// id is shared by all request IDs of the session, and never changed.
 	id     []byte
-	window window.Window[*operation]
+	window protocol.Window[*operation]
 	// known means that the partition has stored a reply under this session. Until then
 	// the mark stays at 1: a higher one would mean a session that the partition forgot.
 	known atomic.Bool
@@ -77,6 +77,6 @@ func newSession() *session {
 	return &session{id: id}
 }
 
-// Answered implements window.Request. The low-water mark passes a command only after its caller
+// Answered implements protocol.WindowRequest. The low-water mark passes a command only after its caller
 // has the final result.
 func (op *operation) Answered() bool { return op.settled.Load() }

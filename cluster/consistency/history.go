@@ -12,7 +12,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/internal/fielddiff"
+	"github.com/ringmaster/ringmaster/internal/schema"
 	"github.com/ringmaster/ringmaster/messages"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
@@ -240,12 +240,12 @@ const bytesShown = 80
 func MessageText(t protoreflect.MessageType, encoded []byte) string {
 	m := t.New().Interface()
 	if err := proto.Unmarshal(encoded, m); err != nil {
-		return fielddiff.Clip(fmt.Sprintf("%x", encoded), bytesShown)
+		return schema.Clip(fmt.Sprintf("%x", encoded), bytesShown)
 	}
 	if info, ok := m.(*runpb.Info); ok { // the reply of most methods of a run; its times would fill the line
 		m = &runpb.Info{Status: info.GetStatus(), Result: info.GetResult(), Failure: info.GetFailure()}
 	}
-	text := fielddiff.Text(m)
+	text := schema.Text(m)
 	if inner, ok := strings.CutPrefix(text, "{"); ok {
 		return strings.TrimSuffix(inner, "}")
 	}

@@ -13,7 +13,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/internal/declared"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -168,7 +168,7 @@ func (s *ActorState) bucketsText() string {
 func (s *ActorState) Apply(t *messages.Turn) bool {
 	change := t.GetState()
 	if change.GetDeleted() {
-		*s = ActorState{Timers: slices.DeleteFunc(slices.Clone(s.Timers), func(c *messages.TimerChange) bool { return !declared.Is(c.GetName()) })}
+		*s = ActorState{Timers: slices.DeleteFunc(slices.Clone(s.Timers), func(c *messages.TimerChange) bool { return !protocol.IsScheduleTimer(c.GetName()) })}
 		s.changeTimers(t.GetTimers())
 		return true
 	}
@@ -204,7 +204,7 @@ func (s *ActorState) writeBuckets(writes []*messages.BucketWrite) {
 func (s *ActorState) changeTimers(changes []*messages.TimerChange) {
 	s.Timers = slices.Clone(s.Timers)
 	for _, c := range changes {
-		if declared.IsExpiry(c) {
+		if protocol.IsExpiry(c) {
 			continue
 		}
 		i, found := slices.BinarySearchFunc(s.Timers, c.GetName(), func(t *messages.TimerChange, name string) int {
@@ -268,7 +268,7 @@ func (s *ActorState) Run(b *actors.Behavior, actor actors.ActorID, op *Op) (resu
 
 // apply applies the effects of a handler. It reports whether there were any.
 func (s *ActorState) apply(e actors.Effects) bool {
-	e.Timers = slices.DeleteFunc(slices.Clone(e.Timers), declared.IsExpiry)
+	e.Timers = slices.DeleteFunc(slices.Clone(e.Timers), protocol.IsExpiry)
 	switch {
 	case e.Deleted:
 		*s = ActorState{}
@@ -292,7 +292,7 @@ const timerDue = 1
 func withoutTimes(changes []*messages.TimerChange) []*messages.TimerChange {
 	var list []*messages.TimerChange
 	for _, c := range changes {
-		if declared.Is(c.GetName()) {
+		if protocol.IsScheduleTimer(c.GetName()) {
 			continue
 		}
 		without := proto.CloneOf(c)
@@ -320,7 +320,7 @@ func (op *Op) Input() actors.Input {
 // timers returns the timers that the operation finds in a state. A declared schedule is always set.
 func (op *Op) timers(s *ActorState) []*messages.TimerChange {
 	name := op.Cause.GetFired().GetName()
-	if !declared.Is(name) {
+	if !protocol.IsScheduleTimer(name) {
 		return s.Timers
 	}
 	timer := &messages.Timer{Due: timerDue, Every: 1, Method: op.Method.Name, Payload: op.Payload}

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/ringmaster/ringmaster/internal/fielddiff"
+	"github.com/ringmaster/ringmaster/internal/schema"
 )
 
 // Warning describes a likely mistake; see docs/guides/warnings.md.
@@ -132,7 +132,7 @@ func (r *Report) warningLines() (lines []string) {
 	}
 	for _, name := range sorted(r.Methods) {
 		if m := r.Methods[name]; m.Error != "" {
-			add(name+" failed: "+printable(fielddiff.Clip(m.Error, errorMax)), Warning{Actor: m.ErrorActor, Fix: "Fix the handler, or return actors.Reject if the request is at fault."})
+			add(name+" failed: "+printable(schema.Clip(m.Error, errorMax)), Warning{Actor: m.ErrorActor, Fix: "Fix the handler, or return actors.Reject if the request is at fault."})
 		}
 	}
 	return lines

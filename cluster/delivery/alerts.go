@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/ringmaster/ringmaster/actors/subscription"
-	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -15,8 +15,8 @@ const alertAttempts = 7
 
 // Alerts returns the subscriptions that need an operator, in the partitions that this node masters.
 // The messages have no counts, so that those of all nodes are shown as one.
-func (s *Service) Alerts() []api.Alert {
-	var alerts []api.Alert
+func (s *Service) Alerts() []apitypes.Alert {
+	var alerts []apitypes.Alert
 	s.run(func() {
 		s.deliverer.Cursors(func(c *messages.SubscriptionCursor) {
 			if a, ok := alertOf(s.definition(c.GetSubscription()), c); ok && !slices.Contains(alerts, a) {
@@ -24,27 +24,27 @@ func (s *Service) Alerts() []api.Alert {
 			}
 		})
 	})
-	slices.SortFunc(alerts, func(a, b api.Alert) int { return cmp.Compare(a.Message, b.Message) })
+	slices.SortFunc(alerts, func(a, b apitypes.Alert) int { return cmp.Compare(a.Message, b.Message) })
 	return alerts
 }
 
-func alertOf(d Definition, c *messages.SubscriptionCursor) (a api.Alert, ok bool) {
+func alertOf(d Definition, c *messages.SubscriptionCursor) (a apitypes.Alert, ok bool) {
 	show := fmt.Sprintf("see the errors with 'ringmaster subscription show %s'; fix the endpoint, or skip the failing events", d.Name)
 	resume := "ringmaster subscription resume " + d.Name
 	switch {
 	case d.Gone:
-		a = api.Alert{
+		a = apitypes.Alert{
 			Name: "subscription_gone", Message: "is paused because its endpoint answered 410 Gone; its unread events can expire",
 			Fix: fmt.Sprintf("fix the endpoint or set another --url with 'ringmaster subscription update %s', then run '%s'; or delete the subscription", d.Name, resume),
 		}
 	case d.AllPaused:
 		return a, false // the status has the pause as an open state
 	case d.Paused:
-		a = api.Alert{Name: "subscription_paused", Message: "is paused; its unread events can expire", Fix: "run '" + resume + "', or delete the subscription"}
+		a = apitypes.Alert{Name: "subscription_paused", Message: "is paused; its unread events can expire", Fix: "run '" + resume + "', or delete the subscription"}
 	case subscription.Full(c):
-		a = api.Alert{Name: "subscription_stalled", Message: "is stalled: its endpoint fails or is too slow, and its unread events can expire", Fix: show}
+		a = apitypes.Alert{Name: "subscription_stalled", Message: "is stalled: its endpoint fails or is too slow, and its unread events can expire", Fix: show}
 	case slices.ContainsFunc(c.GetQueues(), func(q *messages.EventQueue) bool { return q.GetAttempts() >= alertAttempts }):
-		a = api.Alert{Name: "subscription_failing", Message: "has events that keep failing and block their actors' later events", Fix: show}
+		a = apitypes.Alert{Name: "subscription_failing", Message: "has events that keep failing and block their actors' later events", Fix: show}
 	default:
 		return a, false
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/subscription"
 	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/webhook"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -46,7 +47,7 @@ func newTransport() *http.Transport {
 func post(ctx context.Context, transport http.RoundTripper, to *messages.Subscription, e *messages.OutboundEvent) error {
 	ctx, cancel := context.WithTimeout(ctx, postTimeout)
 	defer cancel()
-	body, err := api.JSONText(cloudEvent(e))
+	body, err := apitypes.JSONText(cloudEvent(e))
 	if err != nil {
 		return err
 	}

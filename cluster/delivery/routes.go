@@ -19,6 +19,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/client/directory"
 	"github.com/ringmaster/ringmaster/cluster/webhook"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -101,7 +102,7 @@ func checkLevel(table *messages.Table) error {
 	case ring.Allows(table, ring.Level2):
 		return nil
 	case finalizing(table):
-		return &api.RouteError{Status: http.StatusServiceUnavailable, Code: api.CodeNotReady, Message: "the nodes are preparing their stores for subscriptions; retry when all are up, or see 'ringmaster upgrade status'"}
+		return &api.RouteError{Status: http.StatusServiceUnavailable, Code: apitypes.CodeNotReady, Message: "the nodes are preparing their stores for subscriptions; retry when all are up, or see 'ringmaster upgrade status'"}
 	}
 	return rejected("subscriptions need a finalized upgrade: once every node runs the new version, run 'ringmaster upgrade finalize'")
 }

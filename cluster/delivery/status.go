@@ -13,7 +13,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/actors/subscription"
 	"github.com/ringmaster/ringmaster/cluster/api"
-	"github.com/ringmaster/ringmaster/internal/paused"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -25,7 +25,7 @@ func (s *Service) definition(m *messages.Subscription) Definition {
 	if hasQuery {
 		address += "?..."
 	}
-	own, all := m.GetClusterId() != s.engine.Route().GetClusterId(), paused.Is(s.engine.Table(), paused.Subscriptions)
+	own, all := m.GetClusterId() != s.engine.Route().GetClusterId(), protocol.IsPaused(s.engine.Table(), protocol.PauseSubscriptions)
 	return Definition{Name: m.GetName(), Kind: m.GetKind(), URL: address, Paused: own || all, Gone: own && m.GetGone(), AllPaused: all}
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/certs"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 // CreateRequest is the body of POST TokensPath.
@@ -135,7 +136,7 @@ func (s *Server) serveCreate(_ *http.Request, body []byte) (any, error) {
 	ttl := time.Duration(m.TTLMillis) * time.Millisecond
 	switch {
 	case ttl <= 0 || ttl > ttlMax:
-		return nil, failure(http.StatusBadRequest, "invalid", "the time to live is %v; it must be positive and at most %v", ttl, api.FormatDuration(ttlMax))
+		return nil, failure(http.StatusBadRequest, "invalid", "the time to live is %v; it must be positive and at most %v", ttl, apitypes.FormatDuration(ttlMax))
 	case m.Uses < 1 || m.Uses > usesMax:
 		return nil, failure(http.StatusBadRequest, "invalid", "the number of uses is %d; it must be between 1 and %d", m.Uses, usesMax)
 	case !s.Open:

@@ -19,6 +19,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/certs"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/files"
 )
 
@@ -207,7 +208,7 @@ func exchange(ctx context.Context, t *Token, method string, body []byte, trust *
 	if resp.StatusCode == http.StatusOK {
 		return json.Unmarshal(text, into)
 	}
-	var p api.Problem
+	var p apitypes.Problem
 	if err := json.Unmarshal(text, &p); err != nil {
 		return fmt.Errorf("%s answered with status %d; is it a node of the cluster?", t.Address, resp.StatusCode)
 	}

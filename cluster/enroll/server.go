@@ -23,6 +23,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/certs"
 	"github.com/ringmaster/ringmaster/cluster/gossip"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 // Paths of the API. JoinPath is open: GET returns the CA's certificate, and POST needs a token.
@@ -182,7 +183,7 @@ func (s *Server) join(r *http.Request, m *joinRequest) (*joinResponse, error) {
 	})
 	if rejected, is := errors.AsType[*rejection](err); is {
 		record(access.ResultRejected, rejected.error)
-		return nil, failure(http.StatusForbidden, api.CodeForbidden,
+		return nil, failure(http.StatusForbidden, apitypes.CodeForbidden,
 			"the join token was rejected: it is unknown, expired, revoked or used up. Create another one with 'ringmaster join-token'")
 	}
 	if err != nil {
@@ -212,7 +213,7 @@ func (s *Server) admit(authority *certs.Authority, r *http.Request, m *joinReque
 	}
 	if block, _ := pem.Decode(certificate); block != nil {
 		if cert, err := x509.ParseCertificate(block.Bytes); err == nil && s.revoked(cert) {
-			return nil, failure(http.StatusForbidden, api.CodeForbidden,
+			return nil, failure(http.StatusForbidden, apitypes.CodeForbidden,
 				"the name %s or one of its hosts is revoked in the access file; choose another --name, or remove the entry that 'ringmaster access list' shows", name)
 		}
 	}

@@ -14,7 +14,7 @@ import (
 
 	"github.com/hashicorp/memberlist"
 
-	"github.com/ringmaster/ringmaster/internal/loglimit"
+	"github.com/ringmaster/ringmaster/cluster/internal/loglimit"
 )
 
 // Gossip is this node's participation in gossip. Its methods may be called from any

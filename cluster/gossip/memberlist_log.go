@@ -6,7 +6,7 @@ import (
 	"log/slog"
 	"strings"
 
-	"github.com/ringmaster/ringmaster/internal/loglimit"
+	"github.com/ringmaster/ringmaster/cluster/internal/loglimit"
 )
 
 // memberlistLog converts memberlist's log lines. Its errors become warnings, everything

@@ -10,7 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
 var scaleNodes = flag.String("scale.nodes", "10,50", "TestScale: the sizes of the clusters that gossip")
@@ -39,7 +39,7 @@ type figures struct {
 // TestScale measures gossip in clusters of growing size, in virtual time, with the real
 // memberlist on an in-memory network, and verifies how the figures grow.
 func TestScale(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	if testing.Short() {
 		t.Skip("thousands of nodes' worth of goroutines")
 	}

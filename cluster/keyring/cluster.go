@@ -13,8 +13,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/gossip"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 // askTimeout limits one request to another member.
@@ -219,7 +219,7 @@ func readMember(resp *http.Response) (m Member, err error) {
 	case resp.StatusCode == http.StatusNotFound:
 		return m, errors.New("its version cannot change gossip keys; upgrade it")
 	case resp.StatusCode != http.StatusOK:
-		var p api.Problem
+		var p apitypes.Problem
 		if err := json.Unmarshal(text, &p); err != nil {
 			return m, fmt.Errorf("it answered with status %d", resp.StatusCode)
 		}

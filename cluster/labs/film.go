@@ -5,10 +5,10 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors/ring"
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/operator"
 	"github.com/ringmaster/ringmaster/cluster/overview"
 	"github.com/ringmaster/ringmaster/cluster/sim"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -76,17 +76,17 @@ func (s *stage) snapshot() overview.Snapshot {
 	for _, a := range t.GetAssignments() {
 		p.Partitions = append(p.Partitions, s.partitionSnapshot(t, a, status))
 	}
-	status.Word = api.Healthy
+	status.Word = apitypes.Healthy
 	switch {
 	case status.WithMaster == 0:
-		status.Word = api.Unavailable
+		status.Word = apitypes.Unavailable
 	case status.NodesUp < status.Nodes || status.WithMaster < status.PartitionCount || status.FullyReplicated < status.PartitionCount:
-		status.Word = api.Degraded
+		status.Word = apitypes.Degraded
 	}
 	p.Health = &overview.Health{
-		Verdict: api.Verdict{Word: status.Word, Reasons: []string{}, Fixes: []string{}}, Headline: status.Headline(),
+		Verdict: apitypes.Verdict{Word: status.Word, Reasons: []string{}, Fixes: []string{}}, Headline: status.Headline(),
 		NodesUp: status.NodesUp, Nodes: status.Nodes, WithMaster: status.WithMaster, FullyCopied: status.FullyReplicated,
-		OpenStates: []api.OpenState{},
+		OpenStates: []apitypes.OpenState{},
 	}
 	return p
 }
@@ -105,12 +105,12 @@ func (s *stage) partitionSnapshot(t *messages.Table, a *messages.Assignment, sta
 	up := 0
 	for _, r := range a.GetReplicas() {
 		node := s.w.NodeIndex(r.GetNodeId())
-		replica := overview.Replica{Node: ring.NameOf(t, r.GetNodeId()), Role: api.RoleSlave, Up: node >= 0 && s.w.Running(node)}
+		replica := overview.Replica{Node: ring.NameOf(t, r.GetNodeId()), Role: apitypes.RoleSlave, Up: node >= 0 && s.w.Running(node)}
 		if replica.Up {
 			up++
 		}
 		if node == master && master >= 0 {
-			replica.Role, p.Master = api.RoleMaster, replica.Node
+			replica.Role, p.Master = apitypes.RoleMaster, replica.Node
 		}
 		p.Replicas = append(p.Replicas, replica)
 	}

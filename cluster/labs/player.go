@@ -8,8 +8,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/overview"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 // Player replays a recording to the dashboard. It is an [http.Handler]. Its methods may be
@@ -176,7 +176,7 @@ func (p *Player) watch(w http.ResponseWriter, r *http.Request) {
 	out := http.NewResponseController(w)
 	for last := ""; ; {
 		at, paused := p.position()
-		text, err := api.JSONText(p.view(at, paused))
+		text, err := apitypes.JSONText(p.view(at, paused))
 		if err != nil {
 			return
 		}

@@ -7,13 +7,13 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/english"
 )
 
 // alerts merges the alerts of all nodes with those of the partitions. Those that fail calls come
 // first.
-func (c *ClusterStatus) alerts(views map[string]*api.Status) []api.Alert {
+func (c *ClusterStatus) alerts(views map[string]*apitypes.Status) []apitypes.Alert {
 	alerts := c.blockedAlerts()
 	if c.health != nil && c.health.Backlog != nil {
 		alerts = slices.Concat(alerts, backlogAlerts(c.health.Backlog), refusedKindAlerts(c.health.Backlog, views), timeAlerts(c.health.Backlog))
@@ -24,24 +24,24 @@ func (c *ClusterStatus) alerts(views map[string]*api.Status) []api.Alert {
 	}
 	alerts = append(alerts, c.damageAlerts(views)...)
 	rank := map[bool]int{true: 0, false: 1}
-	slices.SortStableFunc(alerts, func(a, b api.Alert) int {
+	slices.SortStableFunc(alerts, func(a, b apitypes.Alert) int {
 		return cmp.Or(cmp.Compare(rank[a.FailsCalls], rank[b.FailsCalls]), cmp.Compare(a.Name, b.Name), cmp.Compare(a.Message, b.Message))
 	})
-	return slices.CompactFunc(alerts, func(a, b api.Alert) bool { return a.Message == b.Message })
+	return slices.CompactFunc(alerts, func(a, b apitypes.Alert) bool { return a.Message == b.Message })
 }
 
 // applyAlerts lowers the verdict for the alerts that fail calls or degrade the cluster.
 func (c *ClusterStatus) applyAlerts() {
 	serves := func(p Partition) bool { return p.ID != 0 && p.Master != "" && p.Blocked == "" }
-	if c.Word != api.Forming && c.WithMaster > 0 && !slices.ContainsFunc(c.Partitions, serves) {
-		c.Word = api.Unavailable
+	if c.Word != apitypes.Forming && c.WithMaster > 0 && !slices.ContainsFunc(c.Partitions, serves) {
+		c.Word = apitypes.Unavailable
 	}
 	for _, a := range c.Alerts {
 		if !a.FailsCalls && !a.Degrades {
 			continue
 		}
-		if c.Word == api.Healthy {
-			c.Word = api.Degraded
+		if c.Word == apitypes.Healthy {
+			c.Word = apitypes.Degraded
 		}
 		c.Reasons = append(c.Reasons, a.Message)
 		if a.Fix != "" && !slices.Contains(c.Fixes, a.Fix) {
@@ -52,7 +52,7 @@ func (c *ClusterStatus) applyAlerts() {
 
 // blockedAlerts has an alert for each master and reason for which partitions do not serve. A
 // restore blocks all of them, and has one alert.
-func (c *ClusterStatus) blockedAlerts() []api.Alert {
+func (c *ClusterStatus) blockedAlerts() []apitypes.Alert {
 	type cause struct{ master, why string }
 	counts := map[cause]int{}
 	for i := range c.Partitions {
@@ -60,15 +60,15 @@ func (c *ClusterStatus) blockedAlerts() []api.Alert {
 			counts[cause{p.Master, p.Blocked}]++
 		}
 	}
-	if i := slices.IndexFunc(c.OpenStates, func(s api.OpenState) bool { return s.Kind == api.OpenRestore }); i >= 0 && len(counts) > 0 {
-		return []api.Alert{{
+	if i := slices.IndexFunc(c.OpenStates, func(s apitypes.OpenState) bool { return s.Kind == apitypes.OpenRestore }); i >= 0 && len(counts) > 0 {
+		return []apitypes.Alert{{
 			Name: "partitions_blocked", FailsCalls: true, Message: "partitions can't serve calls: a restore is not complete",
 			Fix: "wait for it; if it was interrupted, run '" + strings.Join(c.OpenStates[i].EndedBy, "' or '") + "'",
 		}}
 	}
-	var alerts []api.Alert
+	var alerts []apitypes.Alert
 	for k, n := range counts {
-		alerts = append(alerts, api.Alert{
+		alerts = append(alerts, apitypes.Alert{
 			Name: "partitions_blocked", FailsCalls: true, Message: fmt.Sprintf("%s on %s can't serve calls: %s", english.Count(n, "partition"), k.master, k.why),
 			Fix: "see 'ringmaster partitions' and the log of " + k.master,
 		})
@@ -77,10 +77,10 @@ func (c *ClusterStatus) blockedAlerts() []api.Alert {
 }
 
 // backlogAlerts describes the work and the actors that need an operator.
-func backlogAlerts(b *api.Backlog) []api.Alert {
-	var alerts []api.Alert
+func backlogAlerts(b *apitypes.Backlog) []apitypes.Alert {
+	var alerts []apitypes.Alert
 	for _, n := range b.Newer {
-		alerts = append(alerts, api.Alert{
+		alerts = append(alerts, apitypes.Alert{
 			Name: "newer_actors", FailsCalls: true,
 			Message: fmt.Sprintf("kind %s: version %d wrote %s, but nodes run version %d; calls to them fail, and their timers, sends and tasks wait",
 				n.Kind, n.WrittenVersion, english.Count(n.Count, "actor"), n.RunningVersion),
@@ -94,20 +94,20 @@ func backlogAlerts(b *api.Backlog) []api.Alert {
 		}
 	}
 	if len(failing) > 0 {
-		alerts = append(alerts, api.Alert{
+		alerts = append(alerts, apitypes.Alert{
 			Name: "failing_work", Message: fmt.Sprintf("failing work: %s (%s)", strings.Join(failing, ", "), strings.Join(b.FailingKinds, ", ")),
 			Fix: "list, retry or discard it: ringmaster failing",
 		})
 	}
 	const fix = "look for failing work ('ringmaster failing'), slow handlers and missing masters"
 	if b.OverdueTimers > 0 {
-		alerts = append(alerts, api.Alert{
+		alerts = append(alerts, apitypes.Alert{
 			Name: "overdue_timers", Fix: fix,
 			Message: fmt.Sprintf("%s overdue by more than 30 s (%s)", english.Count(b.OverdueTimers, "timer"), strings.Join(b.OverdueKinds, ", ")),
 		})
 	}
 	if b.StalledSends > 0 {
-		alerts = append(alerts, api.Alert{
+		alerts = append(alerts, apitypes.Alert{
 			Name: "stalled_sends", Fix: fix,
 			Message: fmt.Sprintf("%s stalled for more than 30 s (to %s)", english.Count(b.StalledSends, "send"), strings.Join(b.StalledKinds, ", ")),
 		})

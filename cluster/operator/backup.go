@@ -12,10 +12,10 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/backup"
-	"github.com/ringmaster/ringmaster/internal/backupstore"
-	"github.com/ringmaster/ringmaster/internal/sleep"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/backups"
+	"github.com/ringmaster/ringmaster/internal/sched"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -96,18 +96,18 @@ func (o *Operator) backup(ctx context.Context, cfg BackupConfig, w *backup.Write
 		if err == nil {
 			return m, o.finish(ctx, cfg, w, m)
 		}
-		if unwritable, is := errors.AsType[*backupstore.WriteError](err); is {
+		if unwritable, is := errors.AsType[*backups.WriteError](err); is {
 			// Another attempt would pause the masters again and fail again.
 			return nil, fmt.Errorf("the backup failed: %w", unwritable)
 		}
-		if e, ok := errors.AsType[*NodeError](err); ok && (e.Problem.Code == api.CodeForbidden || e.Problem.Code == api.CodeUnauthenticated) {
+		if e, ok := errors.AsType[*NodeError](err); ok && (e.Problem.Code == apitypes.CodeForbidden || e.Problem.Code == apitypes.CodeUnauthenticated) {
 			return nil, err
 		}
 		if attempt >= cfg.Attempts || ctx.Err() != nil {
 			return nil, fmt.Errorf("the backup failed after %d attempts: %w", attempt, err)
 		}
 		o.Say("attempt %d failed: %v; retrying", attempt, err)
-		if err := sleep.For(ctx, min(time.Duration(attempt)*200*time.Millisecond, 2*time.Second)); err != nil {
+		if err := sched.Sleep(ctx, min(time.Duration(attempt)*200*time.Millisecond, 2*time.Second)); err != nil {
 			return nil, err
 		}
 	}
@@ -121,7 +121,7 @@ type snapshot struct {
 	// exported is the only kind that is read; empty: all are.
 	exported string
 	// kinds are those of the cluster's program.
-	kinds []api.KindView
+	kinds []apitypes.KindView
 	// programs describe the programs of all nodes.
 	programs []*messages.ProgramDescription
 	// masters has the partitions by the address of their master.
@@ -141,7 +141,7 @@ func (o *Operator) backupOnce(ctx context.Context, cfg BackupConfig, w *backup.W
 	if err != nil {
 		return nil, err
 	}
-	kinds, err := get[api.KindsView](ctx, o, t.address, "/v1/kinds")
+	kinds, err := get[apitypes.KindsView](ctx, o, t.address, "/v1/kinds")
 	if err != nil {
 		return nil, err
 	}
@@ -173,7 +173,7 @@ func (o *Operator) take(ctx context.Context, cfg BackupConfig, s *snapshot) erro
 	for _, partitions := range s.masters {
 		wanted += len(partitions)
 	}
-	path := api.BackupHoldPath
+	path := apitypes.BackupHoldPath
 	if s.exported != "" {
 		path += "?" + url.Values{"kind": {s.exported}}.Encode()
 	}
@@ -195,7 +195,7 @@ func (o *Operator) take(ctx context.Context, cfg BackupConfig, s *snapshot) erro
 	defer cancel()
 	released, releaseErr := o.eachMaster(releasing, func() {}, s, func(ctx context.Context, address string, partitions []uint64) (*messages.BackupHeld, error) {
 		response := &messages.BackupHeld{}
-		return response, o.call(ctx, http.MethodPost, address, api.BackupReleasePath, &messages.BackupRelease{Id: s.id, Partitions: partitions}, response)
+		return response, o.call(ctx, http.MethodPost, address, apitypes.BackupReleasePath, &messages.BackupRelease{Id: s.id, Partitions: partitions}, response)
 	})
 	s.paused = time.Since(begin)
 	switch {
@@ -251,6 +251,6 @@ func (o *Operator) discard(s *snapshot) {
 	defer cancel()
 	// A node that cannot be reached deletes it a little later by itself.
 	_, _ = o.eachMaster(ctx, func() {}, s, func(ctx context.Context, address string, _ []uint64) (*messages.BackupHeld, error) {
-		return &messages.BackupHeld{}, o.call(ctx, http.MethodPost, address, api.BackupReleasePath, &messages.BackupRelease{Id: s.id, Discard: true}, &messages.BackupHeld{})
+		return &messages.BackupHeld{}, o.call(ctx, http.MethodPost, address, apitypes.BackupReleasePath, &messages.BackupRelease{Id: s.id, Discard: true}, &messages.BackupHeld{})
 	})
 }

@@ -11,8 +11,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/ringmaster/ringmaster/cluster/api"
-	"github.com/ringmaster/ringmaster/internal/descriptors"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/schema"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -22,8 +22,8 @@ const describeTimeout = 5 * time.Second
 // programs asks the nodes that are up for their programs, and returns each different answer once.
 // A backup is complete without them, so a failure only becomes the problem of an entry.
 func (o *Operator) programs(ctx context.Context, t *topology) (distinct []*messages.ProgramDescription) {
-	members := slices.DeleteFunc(slices.Clone(t.status.Members), func(m api.MemberStatus) bool { return !m.Self && !m.Linked && m.State != "alive" })
-	slices.SortFunc(members, func(a, b api.MemberStatus) int { return strings.Compare(a.Name, b.Name) })
+	members := slices.DeleteFunc(slices.Clone(t.status.Members), func(m apitypes.MemberStatus) bool { return !m.Self && !m.Linked && m.State != "alive" })
+	slices.SortFunc(members, func(a, b apitypes.MemberStatus) int { return strings.Compare(a.Name, b.Name) })
 	answers := make([]*messages.ProgramDescription, len(members))
 	var wait sync.WaitGroup
 	for i, m := range members {
@@ -48,7 +48,7 @@ func (o *Operator) programOf(ctx context.Context, address string) *messages.Prog
 	ctx, cancel := context.WithTimeout(ctx, describeTimeout)
 	defer cancel()
 	program := &messages.ProgramDescription{}
-	err := o.call(ctx, http.MethodGet, address, descriptors.ProgramPath, nil, program)
+	err := o.call(ctx, http.MethodGet, address, schema.ProgramPath, nil, program)
 	if e, ok := errors.AsType[*NodeError](err); ok && e.Problem.Code == "not_found" {
 		return &messages.ProgramDescription{Problem: "that release of Ringmaster does not describe its program"}
 	}

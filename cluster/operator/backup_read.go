@@ -19,9 +19,9 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/ring"
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/backup"
-	"github.com/ringmaster/ringmaster/internal/sleep"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/sched"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -129,7 +129,7 @@ func (r *partitionReader) read(ctx context.Context) error {
 	if r.skipsDamaged {
 		query.Set("skip_damaged", "true")
 	}
-	body, err := r.o.open(ctx, http.MethodGet, r.address, api.BackupRowsPath+"?"+query.Encode(), nil)
+	body, err := r.o.open(ctx, http.MethodGet, r.address, apitypes.BackupRowsPath+"?"+query.Encode(), nil)
 	if err != nil {
 		return fmt.Errorf("read partition %d: %w", r.partition, err)
 	}
@@ -222,5 +222,5 @@ func (l *rateLimiter) wait(ctx context.Context, bytes int) error {
 	if d < time.Millisecond {
 		return ctx.Err()
 	}
-	return sleep.For(ctx, d)
+	return sched.Sleep(ctx, d)
 }

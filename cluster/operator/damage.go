@@ -5,12 +5,12 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/english"
 )
 
 // damageOf returns the damage of a member: as it has reported itself, or else as the ring owner knows it.
-func (c *ClusterStatus) damageOf(nodeID string, views map[string]*api.Status) *api.Damage {
+func (c *ClusterStatus) damageOf(nodeID string, views map[string]*apitypes.Status) *apitypes.Damage {
 	if v := views[nodeID]; v != nil {
 		return v.Damage
 	}
@@ -21,7 +21,7 @@ func (c *ClusterStatus) damageOf(nodeID string, views map[string]*api.Status) *a
 }
 
 // damageAlerts has an alert for each member with damaged data.
-func (c *ClusterStatus) damageAlerts(views map[string]*api.Status) (alerts []api.Alert) {
+func (c *ClusterStatus) damageAlerts(views map[string]*apitypes.Status) (alerts []apitypes.Alert) {
 	for i := range c.Members {
 		if d := c.damageOf(c.Members[i].NodeID, views); d != nil {
 			alerts = append(alerts, damageAlert(c.Members[i].Name, d))
@@ -31,7 +31,7 @@ func (c *ClusterStatus) damageAlerts(views map[string]*api.Status) (alerts []api
 }
 
 // damageAlert describes the damage of a node. Each fix must be safe to follow on all nodes at once.
-func damageAlert(node string, d *api.Damage) api.Alert {
+func damageAlert(node string, d *apitypes.Damage) apitypes.Alert {
 	state, fix := "it is being repaired from other replicas", "wait for the repair, and keep all data directories; test the disk of "+node
 	switch {
 	case d.Lost > 0:
@@ -49,14 +49,14 @@ func damageAlert(node string, d *api.Damage) api.Alert {
 	if d.Count > len(d.Examples) {
 		examples += ", ..."
 	}
-	return api.Alert{
+	return apitypes.Alert{
 		Name: "damaged_data", Degrades: true, FailsCalls: d.Lost > 0, Fix: fix,
 		Message: fmt.Sprintf("%s has damaged data in %s (%s): %s", node, english.Count(d.Count, "place"), examples, state),
 	}
 }
 
 // countDamage lowers the failure tolerance by the replicas with damage, which the ring owner may not know yet.
-func (c *ClusterStatus) countDamage(views map[string]*api.Status) {
+func (c *ClusterStatus) countDamage(views map[string]*apitypes.Status) {
 	damaged := map[uint64][]string{}
 	for i := range c.Members {
 		if d := c.damageOf(c.Members[i].NodeID, views); d != nil {

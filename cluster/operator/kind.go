@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/backup"
-	"github.com/ringmaster/ringmaster/internal/sleep"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/sched"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -41,11 +41,11 @@ func (o *Operator) ReadKind(ctx context.Context, kind string, cfg BackupConfig, 
 			return at, own.error
 		}
 		e, _ := errors.AsType[*NodeError](err)
-		if err == nil || attempt >= cfg.Attempts || ctx.Err() != nil || e != nil && (e.Problem.Code == api.CodeForbidden || e.Problem.Code == api.CodeUnauthenticated) {
+		if err == nil || attempt >= cfg.Attempts || ctx.Err() != nil || e != nil && (e.Problem.Code == apitypes.CodeForbidden || e.Problem.Code == apitypes.CodeUnauthenticated) {
 			return at, err
 		}
 		o.Say("attempt %d failed: %v; retrying", attempt, err)
-		if err := sleep.For(ctx, min(time.Duration(attempt)*200*time.Millisecond, 2*time.Second)); err != nil {
+		if err := sched.Sleep(ctx, min(time.Duration(attempt)*200*time.Millisecond, 2*time.Second)); err != nil {
 			return at, err
 		}
 	}
@@ -81,7 +81,7 @@ func (o *Operator) readKindOfNodes(ctx context.Context, kind string, s *snapshot
 		wait.Go(func() {
 			for _, p := range partitions {
 				query := url.Values{"id": {s.id}, "partition": {strconv.FormatUint(p, 10)}, "kind": {kind}}
-				if err := o.readChunks(ctx, address, api.BackupRowsPath+"?"+query.Encode(), p, limit, to); err != nil {
+				if err := o.readChunks(ctx, address, apitypes.BackupRowsPath+"?"+query.Encode(), p, limit, to); err != nil {
 					stop(fmt.Errorf("read partition %d from %s: %w", p, address, err))
 					return
 				}

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 // Missing is a number of partitions that lack replicas for the same reason.
@@ -87,7 +87,7 @@ func (c *ClusterStatus) whyMissing(nodes []string, failure string) (why, then st
 	}
 	var parts, thens []string
 	for _, name := range nodes {
-		at := slices.IndexFunc(c.Members, func(m api.MemberStatus) bool { return m.Name == name })
+		at := slices.IndexFunc(c.Members, func(m apitypes.MemberStatus) bool { return m.Name == name })
 		if at < 0 {
 			parts = append(parts, name+" is no longer a member")
 			continue
@@ -102,13 +102,13 @@ func (c *ClusterStatus) whyMissing(nodes []string, failure string) (why, then st
 }
 
 // whyDown returns why a member's replicas are missing, and what happens to them next.
-func (c *ClusterStatus) whyDown(m *api.MemberStatus) (why, then string) {
-	ago := func(t time.Time) string { return api.FormatDuration(time.Since(t)) }
+func (c *ClusterStatus) whyDown(m *apitypes.MemberStatus) (why, then string) {
+	ago := func(t time.Time) string { return apitypes.FormatDuration(time.Since(t)) }
 	h := c.healthOf(m.NodeID)
 	switch {
 	case h != nil && h.Replaced:
 		return m.Name + " lost its disk", "its replicas are being rebuilt on other nodes"
-	case m.Standing == api.StandingDead:
+	case m.Standing == apitypes.StandingDead:
 		return m.Name + " was declared dead " + ago(m.StandingSince) + " ago", "its replicas are being rebuilt on other nodes"
 	case m.State == "alive":
 		return m.Name + " is catching up", ""

@@ -16,7 +16,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/cluster/access"
-	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 // Operator makes backups, restores them and recovers partitions, through the nodes' ports
@@ -64,7 +64,7 @@ func (o *Operator) addresses() []string {
 	return slices.Concat(o.Addrs, o.learned.list)
 }
 
-func (o *Operator) learn(members []api.MemberStatus) {
+func (o *Operator) learn(members []apitypes.MemberStatus) {
 	o.learned.mu.Lock()
 	defer o.learned.mu.Unlock()
 	for _, m := range members {
@@ -85,7 +85,7 @@ const (
 type NodeError struct {
 	// Address is the host:port of the node.
 	Address string
-	Problem api.Problem
+	Problem apitypes.Problem
 }
 
 func (e *NodeError) Error() string {

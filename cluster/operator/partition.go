@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 // Partition is a partition as all nodes see it together.
@@ -28,11 +28,11 @@ type Partition struct {
 	Bytes       uint64  `json:"bytes"`
 	CallsPerSec float64 `json:"calls_per_s"`
 	// Target are the nodes that the replicas move to; empty: they stay.
-	Target     []string         `json:"target,omitempty"`
-	MoveReason string           `json:"move_reason,omitempty"`
-	MoveSince  time.Time        `json:"move_since,omitzero"`
-	Step       string           `json:"step,omitempty"`
-	Copying    []api.CopyStatus `json:"copying,omitempty"`
+	Target     []string              `json:"target,omitempty"`
+	MoveReason string                `json:"move_reason,omitempty"`
+	MoveSince  time.Time             `json:"move_since,omitzero"`
+	Step       string                `json:"step,omitempty"`
+	Copying    []apitypes.CopyStatus `json:"copying,omitempty"`
 	// Voters are the nodes whose replicas count for the majority.
 	Voters []string `json:"-"`
 }
@@ -66,7 +66,7 @@ const (
 const behindMin = 1000
 
 // mergePartition combines what the nodes report about a partition.
-func mergePartition(seen *api.PartitionStatus, views map[string]*api.Status, up map[string]bool) Partition {
+func mergePartition(seen *apitypes.PartitionStatus, views map[string]*apitypes.Status, up map[string]bool) Partition {
 	p := Partition{
 		ID: seen.ID, Group: seen.Group, Term: seen.Term, Replicas: []Replica{}, Target: seen.Target, MoveReason: seen.MoveReason, MoveSince: seen.MoveSince,
 		Voters: seen.Replicas,
@@ -90,7 +90,7 @@ func mergePartition(seen *api.PartitionStatus, views map[string]*api.Status, up 
 }
 
 // add adds a replica with what its own node reports about it.
-func (p *Partition) add(r Replica, view *api.Status, up bool) {
+func (p *Partition) add(r Replica, view *apitypes.Status, up bool) {
 	r.Up = up
 	own := partitionOf(view, p.ID)
 	if own == nil {
@@ -98,8 +98,8 @@ func (p *Partition) add(r Replica, view *api.Status, up bool) {
 		return
 	}
 	r.Role, r.Commit, r.Failure = own.Role, own.Commit, own.Failure
-	r.Up = own.Role != api.RoleStopped && own.Role != api.RoleNone
-	if own.Role == api.RoleMaster && own.Term >= p.Term {
+	r.Up = own.Role != apitypes.RoleStopped && own.Role != apitypes.RoleNone
+	if own.Role == apitypes.RoleMaster && own.Term >= p.Term {
 		p.Master, p.Term, p.Blocked = r.Node, own.Term, cmp.Or(own.Blocked, own.Outdated)
 		p.CallsPerSec, p.Copying, p.Step = own.CallsPerSec, own.Copying, stepOf(own)
 		if len(own.Voters) > 0 {
@@ -112,7 +112,7 @@ func (p *Partition) add(r Replica, view *api.Status, up bool) {
 }
 
 // stepOf is the current step of a move, as the master reports it.
-func stepOf(own *api.PartitionStatus) string {
+func stepOf(own *apitypes.PartitionStatus) string {
 	switch {
 	case len(own.Target) == 0:
 		return ""
@@ -164,14 +164,14 @@ func (p *Partition) setState() {
 
 // partitionOf finds a partition in a node's view; nil: it is not there. The list is in the order
 // of the IDs. A node's list of its own partitions has gaps.
-func partitionOf(s *api.Status, id uint64) *api.PartitionStatus {
+func partitionOf(s *apitypes.Status, id uint64) *apitypes.PartitionStatus {
 	if s == nil {
 		return nil
 	}
 	if id < uint64(len(s.Partitions)) && s.Partitions[id].ID == id {
 		return &s.Partitions[id]
 	}
-	at, found := slices.BinarySearchFunc(s.Partitions, id, func(p api.PartitionStatus, id uint64) int { return cmp.Compare(p.ID, id) })
+	at, found := slices.BinarySearchFunc(s.Partitions, id, func(p apitypes.PartitionStatus, id uint64) int { return cmp.Compare(p.ID, id) })
 	if !found {
 		return nil
 	}

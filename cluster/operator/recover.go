@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors/ring"
-	"github.com/ringmaster/ringmaster/cluster/api"
-	"github.com/ringmaster/ringmaster/internal/sleep"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/sched"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -74,7 +74,7 @@ func (o *Operator) recoverReplica(ctx context.Context, p *RecoverPlan, r *Partit
 		m.Term = max(m.GetTerm(), c.GetTerm()+1)
 	}
 	response := &messages.RecoverDone{}
-	if err := o.call(ctx, http.MethodPost, p.addresses[best.GetNodeId()], api.RecoverCopyPath, m, response); err != nil {
+	if err := o.call(ctx, http.MethodPost, p.addresses[best.GetNodeId()], apitypes.RecoverCopyPath, m, response); err != nil {
 		return err
 	}
 	if response.GetProblem() != "" {
@@ -94,11 +94,11 @@ func (o *Operator) updateTable(ctx context.Context, p *RecoverPlan, m *messages.
 	defer cancel()
 	addresses := slices.Sorted(maps.Values(p.addresses))
 	for attempt := 0; ; attempt++ {
-		err := o.call(ctx, http.MethodPost, addresses[attempt%len(addresses)], api.RecoverPath, m, &messages.RingChange{})
+		err := o.call(ctx, http.MethodPost, addresses[attempt%len(addresses)], apitypes.RecoverPath, m, &messages.RingChange{})
 		if err == nil || rejected(err) {
 			return err
 		}
-		if sleep.For(ctx, 300*time.Millisecond) != nil {
+		if sched.Sleep(ctx, 300*time.Millisecond) != nil {
 			return fmt.Errorf("the replicas are recovered, but the ring table was not updated: %w; make a new plan and continue", err)
 		}
 	}

@@ -13,8 +13,8 @@ import (
 	"sync"
 
 	"github.com/ringmaster/ringmaster/actors/ring"
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/hostport"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -125,7 +125,7 @@ func (o *Operator) replicas(ctx context.Context) (map[string]*messages.CopyRepor
 			asked[address] = true
 			wait.Go(func() {
 				r := &messages.CopyReports{}
-				err := o.call(ctx, http.MethodGet, address, api.RecoverCopiesPath, nil, r)
+				err := o.call(ctx, http.MethodGet, address, apitypes.RecoverCopiesPath, nil, r)
 				mu.Lock()
 				defer mu.Unlock()
 				if err != nil {

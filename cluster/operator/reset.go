@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors/ring"
-	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -115,7 +115,7 @@ func (o *Operator) createEmpty(ctx context.Context, p *RecoverPlan, first, id ui
 			continue
 		}
 		response := &messages.RecoverDone{}
-		if err := o.call(ctx, http.MethodPost, p.addresses[node], api.RecoverCopyPath, m, response); err != nil {
+		if err := o.call(ctx, http.MethodPost, p.addresses[node], apitypes.RecoverCopyPath, m, response); err != nil {
 			return nil, err // it may exist now, so no other node is tried
 		}
 		name := ring.NameOf(p.Table, node)

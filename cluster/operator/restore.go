@@ -10,9 +10,9 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/ring"
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/backup"
-	"github.com/ringmaster/ringmaster/internal/paused"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/internal/repartition"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -164,7 +164,7 @@ func (r *restore) checkEmpty(ctx context.Context) error {
 		return err
 	}
 	if r.out.Paused = table.GetPausedWork().GetClasses(); r.cfg.Paused {
-		r.out.Paused = paused.Classes()
+		r.out.Paused = protocol.PauseClasses()
 	}
 	closed := table.GetRestoring() != 0
 	switch other := table.GetRestoredBackup() != r.id(); {
@@ -195,7 +195,7 @@ func (r *restore) checkEmpty(ctx context.Context) error {
 func (r *restore) checkKinds(ctx context.Context, m *messages.BackupManifest) error {
 	var errs []error
 	for _, address := range r.o.Addrs {
-		view, err := get[api.KindsView](ctx, r.o, address, "/v1/kinds")
+		view, err := get[apitypes.KindsView](ctx, r.o, address, "/v1/kinds")
 		if err != nil {
 			errs = append(errs, err)
 			continue

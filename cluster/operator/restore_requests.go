@@ -9,10 +9,10 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/backup"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/repartition"
-	"github.com/ringmaster/ringmaster/internal/sleep"
+	"github.com/ringmaster/ringmaster/internal/sched"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -48,14 +48,14 @@ func (r *restore) updateTable(ctx context.Context, m *messages.RestoreRequest, c
 	deadline := time.Now().Add(r.cfg.Patience)
 	for attempt := 0; ; attempt++ {
 		addresses := r.o.addresses()
-		err := r.o.call(ctx, http.MethodPost, addresses[attempt%len(addresses)], api.RestorePath, m, change)
+		err := r.o.call(ctx, http.MethodPost, addresses[attempt%len(addresses)], apitypes.RestorePath, m, change)
 		if err == nil || rejected(err) {
 			return err
 		}
 		if time.Now().After(deadline) || ctx.Err() != nil {
 			return fmt.Errorf("cannot record the restore in the ring table: %w", err)
 		}
-		if err := sleep.For(ctx, 200*time.Millisecond); err != nil {
+		if err := sched.Sleep(ctx, 200*time.Millisecond); err != nil {
 			return err
 		}
 	}
@@ -73,7 +73,7 @@ func (r *restore) awaitService(ctx context.Context, count int) error {
 		if time.Now().After(deadline) {
 			return fmt.Errorf("the backup is restored, but partition %d does not serve yet: %w", p, cmp.Or(err, errors.New(cmp.Or(state.GetShut(), "it has no master"))))
 		}
-		if err := sleep.For(ctx, 50*time.Millisecond); err != nil {
+		if err := sched.Sleep(ctx, 50*time.Millisecond); err != nil {
 			return err
 		}
 		if err := r.updateTopology(ctx); err != nil && ctx.Err() != nil {
@@ -131,7 +131,7 @@ func (r *restore) send(ctx context.Context, p uint64, step *messages.RestoreStep
 		if time.Now().After(deadline) {
 			return nil, fmt.Errorf("no progress for %v: %w", r.cfg.Patience, err)
 		}
-		if err := sleep.For(ctx, 50*time.Millisecond); err != nil {
+		if err := sched.Sleep(ctx, 50*time.Millisecond); err != nil {
 			return nil, err
 		}
 		if err := r.updateTopology(ctx); err != nil && ctx.Err() != nil {
@@ -165,9 +165,9 @@ func (r *restore) sendOnce(ctx context.Context, p uint64, step *messages.Restore
 	response := &messages.RestoreAnswer{}
 	var err error
 	if step == nil {
-		err = r.o.call(ctx, http.MethodPost, address, api.RestoreStatePath, &messages.RestoreAsk{Partitions: []uint64{p}}, response)
+		err = r.o.call(ctx, http.MethodPost, address, apitypes.RestoreStatePath, &messages.RestoreAsk{Partitions: []uint64{p}}, response)
 	} else {
-		err = r.o.call(ctx, http.MethodPost, address, api.RestoreChunkPath, &messages.RestoreChunk{Step: step}, response)
+		err = r.o.call(ctx, http.MethodPost, address, apitypes.RestoreChunkPath, &messages.RestoreChunk{Step: step}, response)
 	}
 	switch {
 	case err != nil:

@@ -6,13 +6,13 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/english"
 )
 
 // ClusterStatus is a cluster as its nodes see it together.
 type ClusterStatus struct {
-	api.Verdict
+	apitypes.Verdict
 
 	Epoch uint64 `json:"epoch"`
 	// NodesUp counts the members that answered or that another node has a link to.
@@ -31,14 +31,14 @@ type ClusterStatus struct {
 	WorksOpen    uint64 `json:"works_open"`
 	// Handlers are the methods with the slowest handlers, of all nodes; Workers is the sum
 	// of the nodes' workers.
-	Handlers []api.HandlerStatus `json:"handlers,omitempty"`
-	Workers  api.WorkersStatus   `json:"workers"`
+	Handlers []apitypes.HandlerStatus `json:"handlers,omitempty"`
+	Workers  apitypes.WorkersStatus   `json:"workers"`
 	// Tasks is the sum of the nodes' tasks.
-	Tasks api.TaskStates `json:"tasks"`
+	Tasks apitypes.TaskStates `json:"tasks"`
 	// Troubled are the actors whose handlers panicked or timed out recently.
-	Troubled   []api.FailingActor `json:"troubled,omitempty"`
-	Members    []api.MemberStatus `json:"members"`
-	Partitions []Partition        `json:"partitions"`
+	Troubled   []apitypes.FailingActor `json:"troubled,omitempty"`
+	Members    []apitypes.MemberStatus `json:"members"`
+	Partitions []Partition             `json:"partitions"`
 
 	// RingOwner is the name of the master of partition 0. Rebalance and
 	// ReplaceAfterMillis are settings of that node, or of the node that was asked.
@@ -58,16 +58,16 @@ type ClusterStatus struct {
 	MovesProposed int    `json:"moves_proposed"`
 	Waits         string `json:"waits,omitempty"`
 	// Joining are the nodes that wait to be registered or for their first replicas.
-	Joining []api.JoiningNode `json:"joining,omitempty"`
+	Joining []apitypes.JoiningNode `json:"joining,omitempty"`
 	// Problems are requests of operators that the members make impossible.
 	Problems []string `json:"problems"`
 	// Alerts are the conditions that need an operator, from all nodes.
-	Alerts []api.Alert `json:"alerts,omitempty"`
+	Alerts []apitypes.Alert `json:"alerts,omitempty"`
 	// Backup is nil without a backup schedule, and if the ring owner did not answer.
-	Backup *api.BackupStatus `json:"backup,omitempty"`
+	Backup *apitypes.BackupStatus `json:"backup,omitempty"`
 	// Hot are the partitions that get far more calls than the others.
-	Hot    []HotPartition     `json:"hot"`
-	Former []api.FormerStatus `json:"former"`
+	Hot    []HotPartition          `json:"hot"`
+	Former []apitypes.FormerStatus `json:"former"`
 	// Unserved names the nodes that lack kinds of actors that other nodes serve.
 	Unserved []string `json:"unserved_kinds,omitempty"`
 	// CertificateWarnings name the certificates that expire soon.
@@ -75,13 +75,13 @@ type ClusterStatus struct {
 	// AccessProblems say what to do about the access to nodes, such as a cluster without roles.
 	AccessProblems []string `json:"access_problems,omitempty"`
 	// StillRun are former members that run and may be stopped.
-	StillRun []string            `json:"still_run"`
-	Approved *api.ApprovedStatus `json:"approved,omitempty"`
+	StillRun []string                 `json:"still_run"`
+	Approved *apitypes.ApprovedStatus `json:"approved,omitempty"`
 	// OpenStates are the states in which commands left the cluster, each with the
 	// commands that end it.
-	OpenStates []api.OpenState `json:"open_states"`
+	OpenStates []apitypes.OpenState `json:"open_states"`
 
-	health *api.HealthStatus
+	health *apitypes.HealthStatus
 	// unverified: more nodes might be lost than CanLose, but the ring owner has not
 	// confirmed it.
 	unverified bool
@@ -104,14 +104,14 @@ func (c *ClusterStatus) Headline() string {
 }
 
 // Judge returns the verdict on the cluster that one node can give from its own status.
-func Judge(s *api.Status) *api.Verdict {
-	return &Merge(s, map[string]*api.Status{s.NodeID: s}).Verdict
+func Judge(s *apitypes.Status) *apitypes.Verdict {
+	return &Merge(s, map[string]*apitypes.Status{s.NodeID: s}).Verdict
 }
 
 // Merge combines what the nodes of a cluster report; views has them by node ID, and first
 // is the node that was asked first. Nodes may be missing: what the others and the ring
 // owner report about them counts then.
-func Merge(first *api.Status, views map[string]*api.Status) *ClusterStatus {
+func Merge(first *apitypes.Status, views map[string]*apitypes.Status) *ClusterStatus {
 	newest := first
 	for _, v := range views {
 		if v.Epoch > newest.Epoch {
@@ -120,14 +120,14 @@ func Merge(first *api.Status, views map[string]*api.Status) *ClusterStatus {
 	}
 	c := &ClusterStatus{
 		Epoch: newest.Epoch, PartitionCount: newest.PartitionCount, ReplicationFactor: newest.ReplicationFactor,
-		Verdict: api.Verdict{Reasons: []string{}, Fixes: []string{}},
+		Verdict: apitypes.Verdict{Reasons: []string{}, Fixes: []string{}},
 		Level:   newest.Level, Rebalance: newest.Rebalance, ReplaceAfterMillis: newest.ReplaceAfterMillis,
 		Missing: []Missing{}, Problems: []string{}, Hot: []HotPartition{}, StillRun: []string{}, Former: newest.Former, Approved: newest.Approved,
 		OpenStates: openStates(newest, views), Joining: newest.Joining,
 	}
 	c.health = newestHealth(views)
 	up := c.mergeMembers(first, newest, views)
-	byName := map[string]*api.Status{}
+	byName := map[string]*apitypes.Status{}
 	for _, v := range views {
 		byName[v.Name] = v
 	}
@@ -154,10 +154,10 @@ func Merge(first *api.Status, views map[string]*api.Status) *ClusterStatus {
 }
 
 // mergeMembers lists the members, and returns which of them are up, by name.
-func (c *ClusterStatus) mergeMembers(first, newest *api.Status, views map[string]*api.Status) map[string]bool {
+func (c *ClusterStatus) mergeMembers(first, newest *apitypes.Status, views map[string]*apitypes.Status) map[string]bool {
 	up := map[string]bool{}
 	for _, m := range first.Members {
-		gone := slices.ContainsFunc(newest.Former, func(f api.FormerStatus) bool { return f.NodeID == m.NodeID })
+		gone := slices.ContainsFunc(newest.Former, func(f apitypes.FormerStatus) bool { return f.NodeID == m.NodeID })
 		if gone && m.State == "alive" {
 			c.StillRun = append(c.StillRun, m.Name)
 		}
@@ -170,12 +170,12 @@ func (c *ClusterStatus) mergeMembers(first, newest *api.Status, views map[string
 		}
 		c.Members = append(c.Members, m)
 	}
-	slices.SortFunc(c.Members, func(a, b api.MemberStatus) int { return cmp.Compare(a.Name, b.Name) })
+	slices.SortFunc(c.Members, func(a, b apitypes.MemberStatus) int { return cmp.Compare(a.Name, b.Name) })
 	return up
 }
 
 // addMasters adds what a node reports about the partitions that it masters.
-func (c *ClusterStatus) addMasters(v *api.Status) {
+func (c *ClusterStatus) addMasters(v *apitypes.Status) {
 	c.addHandlers(v)
 	c.Tasks.Add(v.Tasks)
 	for _, s := range v.Certificates {
@@ -196,12 +196,12 @@ func (c *ClusterStatus) addMasters(v *api.Status) {
 }
 
 // addHandlers adds the handler times of a node.
-func (c *ClusterStatus) addHandlers(v *api.Status) {
+func (c *ClusterStatus) addHandlers(v *apitypes.Status) {
 	c.Workers.Busy += v.Workers.Busy
 	c.Workers.Waiting += v.Workers.Waiting
 	c.Workers.WaitMillis = max(c.Workers.WaitMillis, v.Workers.WaitMillis)
 	for _, h := range v.Handlers {
-		i := slices.IndexFunc(c.Handlers, func(o api.HandlerStatus) bool { return o.Kind == h.Kind && o.Method == h.Method })
+		i := slices.IndexFunc(c.Handlers, func(o apitypes.HandlerStatus) bool { return o.Kind == h.Kind && o.Method == h.Method })
 		if i < 0 {
 			c.Handlers = append(c.Handlers, h)
 			continue
@@ -210,14 +210,14 @@ func (c *ClusterStatus) addHandlers(v *api.Status) {
 		o.MeanMillis = (o.MeanMillis*float64(o.Turns) + h.MeanMillis*float64(h.Turns)) / float64(o.Turns+h.Turns)
 		o.Turns += h.Turns
 	}
-	slices.SortFunc(c.Handlers, func(a, b api.HandlerStatus) int { return cmp.Compare(b.MeanMillis, a.MeanMillis) })
+	slices.SortFunc(c.Handlers, func(a, b apitypes.HandlerStatus) int { return cmp.Compare(b.MeanMillis, a.MeanMillis) })
 }
 
 // openStates are the states in which commands left the cluster. The newest table has all
 // but recoveries, which each node knows of its own partitions.
-func openStates(newest *api.Status, views map[string]*api.Status) []api.OpenState {
-	states := slices.DeleteFunc(slices.Clone(newest.OpenStates), func(s api.OpenState) bool { return s.Kind == api.OpenRecovery })
-	var recovered []api.PartitionStatus
+func openStates(newest *apitypes.Status, views map[string]*apitypes.Status) []apitypes.OpenState {
+	states := slices.DeleteFunc(slices.Clone(newest.OpenStates), func(s apitypes.OpenState) bool { return s.Kind == apitypes.OpenRecovery })
+	var recovered []apitypes.PartitionStatus
 	for _, id := range slices.Sorted(maps.Keys(views)) {
 		for i := range views[id].Partitions {
 			if views[id].Partitions[i].Recovered {
@@ -225,7 +225,7 @@ func openStates(newest *api.Status, views map[string]*api.Status) []api.OpenStat
 			}
 		}
 	}
-	return append(states, api.OpenStates(nil, recovered)...)
+	return append(states, apitypes.OpenStates(nil, recovered)...)
 }
 
 // HotPartition is a partition that gets far more calls than the others.

@@ -4,23 +4,23 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 // nodeStatus is what n1, one of three nodes, reports about two partitions and the system
 // partition. All replicas are on all nodes.
-func nodeStatus(change func(*api.Status)) *api.Status {
+func nodeStatus(change func(*apitypes.Status)) *apitypes.Status {
 	names := []string{"n1", "n2", "n3"}
-	s := &api.Status{
+	s := &apitypes.Status{
 		Name: "n1", NodeID: "id-n1", Epoch: 3, PartitionCount: 2, ReplicationFactor: 3,
-		Health: &api.HealthStatus{Epoch: 3, CanLose: 1},
+		Health: &apitypes.HealthStatus{Epoch: 3, CanLose: 1},
 	}
 	for id, name := range names {
-		s.Members = append(s.Members, api.MemberStatus{Name: name, NodeID: "id-" + name, State: "alive", Linked: true, APIAddress: name + ":7420"})
-		s.Health.Members = append(s.Health.Members, api.MemberHealth{Name: name, NodeID: "id-" + name})
-		s.Partitions = append(s.Partitions, api.PartitionStatus{ID: uint64(id), Term: 5, Role: api.RoleSlave, Master: name, Replicas: names})
+		s.Members = append(s.Members, apitypes.MemberStatus{Name: name, NodeID: "id-" + name, State: "alive", Linked: true, APIAddress: name + ":7420"})
+		s.Health.Members = append(s.Health.Members, apitypes.MemberHealth{Name: name, NodeID: "id-" + name})
+		s.Partitions = append(s.Partitions, apitypes.PartitionStatus{ID: uint64(id), Term: 5, Role: apitypes.RoleSlave, Master: name, Replicas: names})
 	}
-	s.Partitions[0].Role = api.RoleMaster
+	s.Partitions[0].Role = apitypes.RoleMaster
 	if change != nil {
 		change(s)
 	}
@@ -30,7 +30,7 @@ func nodeStatus(change func(*api.Status)) *api.Status {
 // TestJudge checks the verdict that a node gives on its own, for /v1/status, /readyz and
 // metrics.
 func TestJudge(t *testing.T) {
-	fail := func(s *api.Status, name string, at int) {
+	fail := func(s *apitypes.Status, name string, at int) {
 		s.Members[at].State, s.Members[at].Linked, s.Health.Members[at].Silent = "failed", false, true
 		for id := range s.Partitions {
 			if s.Partitions[id].Master == name {
@@ -39,34 +39,34 @@ func TestJudge(t *testing.T) {
 		}
 	}
 	for name, test := range map[string]struct {
-		change    func(*api.Status)
+		change    func(*apitypes.Status)
 		word      string
 		canLose   int
 		tolerance string
 		reason    string
 		fix       string
 	}{
-		"healthy": {nil, api.Healthy, 1, "any 1 node", "", ""},
-		"a replica lags": {func(s *api.Status) {
+		"healthy": {nil, apitypes.Healthy, 1, "any 1 node", "", ""},
+		"a replica lags": {func(s *apitypes.Status) {
 			s.Health.CanLose = 0
-			s.Health.Partitions = []api.PartitionHealth{{ID: 1, Master: "n2", Current: 2, Wanted: 3, Lacking: []string{"n3"}}}
-		}, api.Degraded, 0, "none", "1 partition has 2 of 3 replicas: n3 is catching up", ""},
-		"a node failed": {func(s *api.Status) {
+			s.Health.Partitions = []apitypes.PartitionHealth{{ID: 1, Master: "n2", Current: 2, Wanted: 3, Lacking: []string{"n3"}}}
+		}, apitypes.Degraded, 0, "none", "1 partition has 2 of 3 replicas: n3 is catching up", ""},
+		"a node failed": {func(s *apitypes.Status) {
 			fail(s, "n3", 2)
 			s.Partitions[2].Master = "n1"
-		}, api.Degraded, 0, "none", "n3 (n3:7420) is failed", "restart n3"},
-		"two nodes failed": {func(s *api.Status) {
+		}, apitypes.Degraded, 0, "none", "n3 (n3:7420) is failed", "restart n3"},
+		"two nodes failed": {func(s *apitypes.Status) {
 			fail(s, "n2", 1)
 			fail(s, "n3", 2)
-		}, api.Unavailable, -1, "none", "2 of 2 partitions have no master", "restart n2 and n3"},
+		}, apitypes.Unavailable, -1, "none", "2 of 2 partitions have no master", "restart n2 and n3"},
 		"the system partition has no master": {
-			func(s *api.Status) { s.Partitions[0].Role, s.Partitions[0].Master = api.RoleSlave, "" },
-			api.Degraded, 1, "any 1 node", "the system partition has no master", "",
+			func(s *apitypes.Status) { s.Partitions[0].Role, s.Partitions[0].Master = apitypes.RoleSlave, "" },
+			apitypes.Degraded, 1, "any 1 node", "the system partition has no master", "",
 		},
-		"the ring owner is new": {func(s *api.Status) { s.Health = nil }, api.Healthy, 0, "unknown", "", ""},
-		"no cluster yet": {func(s *api.Status) {
-			*s = api.Status{Name: "n1", NodeID: "id-n1", Reasons: []string{"it waits for 2 more nodes"}}
-		}, api.Forming, -1, "none", "it waits for 2 more nodes", ""},
+		"the ring owner is new": {func(s *apitypes.Status) { s.Health = nil }, apitypes.Healthy, 0, "unknown", "", ""},
+		"no cluster yet": {func(s *apitypes.Status) {
+			*s = apitypes.Status{Name: "n1", NodeID: "id-n1", Reasons: []string{"it waits for 2 more nodes"}}
+		}, apitypes.Forming, -1, "none", "it waits for 2 more nodes", ""},
 	} {
 		v := Judge(nodeStatus(test.change))
 		if v.Word != test.word || v.CanLose != test.canLose || !strings.HasPrefix(v.FailureTolerance, test.tolerance) ||

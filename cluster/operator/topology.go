@@ -8,14 +8,14 @@ import (
 	"slices"
 
 	"github.com/ringmaster/ringmaster/actors/ring"
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/hostport"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
 // topology is what one node knows about the nodes and the masters of a cluster.
 type topology struct {
-	status *api.Status
+	status *apitypes.Status
 	// address is that of the node.
 	address string
 	// addresses and names are those of the nodes, by node ID.
@@ -39,7 +39,7 @@ func (o *Operator) topology(ctx context.Context, first int) (*topology, error) {
 }
 
 func (o *Operator) topologyOf(ctx context.Context, address string) (*topology, error) {
-	status, err := get[api.Status](ctx, o, address, "/v1/status")
+	status, err := get[apitypes.Status](ctx, o, address, "/v1/status")
 	if err != nil {
 		return nil, err
 	}
@@ -90,7 +90,7 @@ func (o *Operator) table(ctx context.Context) (*messages.Table, error) {
 	var errs []error
 	for _, address := range o.addresses() {
 		r := &messages.CopyReports{}
-		if err := o.call(ctx, http.MethodGet, address, api.RecoverCopiesPath, nil, r); err != nil {
+		if err := o.call(ctx, http.MethodGet, address, apitypes.RecoverCopiesPath, nil, r); err != nil {
 			errs = append(errs, err)
 		} else if r.GetTable().GetEpoch() > newest.GetEpoch() {
 			newest = r.GetTable()

@@ -7,13 +7,13 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 // setVerdict counts partitions and sets the verdict.
-func (c *ClusterStatus) setVerdict(first *api.Status) {
+func (c *ClusterStatus) setVerdict(first *apitypes.Status) {
 	if c.Epoch == 0 {
-		c.Word, c.CanLose, c.Reasons = api.Forming, -1, append(c.Reasons, first.Reasons...)
+		c.Word, c.CanLose, c.Reasons = apitypes.Forming, -1, append(c.Reasons, first.Reasons...)
 		c.FailureTolerance = c.toleranceText()
 		return
 	}
@@ -25,9 +25,9 @@ func (c *ClusterStatus) setVerdict(first *api.Status) {
 	cuts := c.Cuts()
 	switch {
 	case lost > 0:
-		c.Word = api.Unavailable
+		c.Word = apitypes.Unavailable
 		if c.WithMaster > 0 {
-			c.Word = api.Degraded
+			c.Word = apitypes.Degraded
 		}
 		reason := "the system partition has no master: members and the placement of replicas cannot change"
 		if without := c.PartitionCount - c.WithMaster; without > 0 {
@@ -35,9 +35,9 @@ func (c *ClusterStatus) setVerdict(first *api.Status) {
 		}
 		c.Reasons = append(c.Reasons, reason)
 	case c.NodesUp < c.Nodes || short || len(cuts) > 0:
-		c.Word = api.Degraded
+		c.Word = apitypes.Degraded
 	default:
-		c.Word = api.Healthy
+		c.Word = apitypes.Healthy
 	}
 	for _, m := range c.Members {
 		if m.State != "alive" {
@@ -107,8 +107,8 @@ func (c *ClusterStatus) toleranceText() string {
 }
 
 // newestHealth is the newest report of the ring owner that a node has; nil: none has one.
-func newestHealth(views map[string]*api.Status) *api.HealthStatus {
-	var newest *api.HealthStatus
+func newestHealth(views map[string]*apitypes.Status) *apitypes.HealthStatus {
+	var newest *apitypes.HealthStatus
 	for _, id := range slices.Sorted(maps.Keys(views)) {
 		if h := views[id].Health; h != nil && (newest == nil || h.Epoch > newest.Epoch) {
 			newest = h
@@ -118,11 +118,11 @@ func newestHealth(views map[string]*api.Status) *api.HealthStatus {
 }
 
 // healthOf is what the ring owner reports about a member; nil: nothing.
-func (c *ClusterStatus) healthOf(nodeID string) *api.MemberHealth {
+func (c *ClusterStatus) healthOf(nodeID string) *apitypes.MemberHealth {
 	if c.health == nil {
 		return nil
 	}
-	at := slices.IndexFunc(c.health.Members, func(m api.MemberHealth) bool { return m.NodeID == nodeID })
+	at := slices.IndexFunc(c.health.Members, func(m apitypes.MemberHealth) bool { return m.NodeID == nodeID })
 	if at < 0 {
 		return nil
 	}
@@ -132,7 +132,7 @@ func (c *ClusterStatus) healthOf(nodeID string) *api.MemberHealth {
 // memberState returns whether a member is up, and its state, corrected where gossip is
 // wrong: gossip and the links between nodes fail independently. A node that answers an
 // operator is of no use to the cluster while the other nodes cannot reach it.
-func (c *ClusterStatus) memberState(m *api.MemberStatus, views map[string]*api.Status) (state string, up bool) {
+func (c *ClusterStatus) memberState(m *apitypes.MemberStatus, views map[string]*apitypes.Status) (state string, up bool) {
 	h, answered := c.healthOf(m.NodeID), views[m.NodeID] != nil
 	runs := answered || m.State == "alive"
 	switch {
@@ -154,20 +154,20 @@ func (c *ClusterStatus) memberState(m *api.MemberStatus, views map[string]*api.S
 
 // isolated reports whether most other members have no link to a member that reports: one
 // direction may still work.
-func (c *ClusterStatus) isolated(h *api.MemberHealth) bool {
+func (c *ClusterStatus) isolated(h *apitypes.MemberHealth) bool {
 	return h != nil && 2*len(h.Unreachable) > len(c.health.Members)-1
 }
 
 // linked reports whether another node has a link to a member. If no other node answered,
 // the member's own report counts.
-func linked(m *api.MemberStatus, views map[string]*api.Status) bool {
+func linked(m *apitypes.MemberStatus, views map[string]*apitypes.Status) bool {
 	others := 0
 	for _, v := range views {
 		if v.NodeID == m.NodeID {
 			continue
 		}
 		others++
-		if slices.ContainsFunc(v.Members, func(o api.MemberStatus) bool { return o.NodeID == m.NodeID && o.Linked }) {
+		if slices.ContainsFunc(v.Members, func(o apitypes.MemberStatus) bool { return o.NodeID == m.NodeID && o.Linked }) {
 			return true
 		}
 	}
@@ -190,7 +190,7 @@ func (c *ClusterStatus) applyHealth() {
 				r.Up = false
 			}
 		}
-		if h.Master == p.Master && h.Master != "" && !slices.ContainsFunc(p.Replicas, func(r Replica) bool { return r.Role == api.RoleMaster }) {
+		if h.Master == p.Master && h.Master != "" && !slices.ContainsFunc(p.Replicas, func(r Replica) bool { return r.Role == apitypes.RoleMaster }) {
 			p.Blocked = h.Blocked // its master did not answer itself
 		}
 		p.setState()
@@ -223,7 +223,7 @@ func (c *ClusterStatus) Cuts() []string {
 
 // unserved names the nodes that lack kinds of actors that other nodes serve. Calls fail if
 // such a node receives them or masters the actor's partition.
-func unserved(views map[string]*api.Status) []string {
+func unserved(views map[string]*apitypes.Status) []string {
 	served := map[string]bool{}
 	for _, v := range views {
 		for _, kind := range v.Kinds {

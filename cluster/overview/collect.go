@@ -9,6 +9,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/operator"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 const (
@@ -48,7 +49,7 @@ type member struct {
 	mu sync.Mutex
 	// report is the newest one, reported when its request began. failed: the last request
 	// failed.
-	report   *api.NodeReport
+	report   *apitypes.NodeReport
 	reported time.Time
 	failed   bool
 }
@@ -71,7 +72,7 @@ func (c *collector) collect(ctx context.Context, now time.Time, broken map[strin
 	c.waited = time.Since(began)
 
 	reports := c.reports(own)
-	views := map[string]*api.Status{own.NodeID: own}
+	views := map[string]*apitypes.Status{own.NodeID: own}
 	for id, r := range reports {
 		r.Status.Epoch = min(r.Status.Epoch, own.Epoch) // only this node's view has all partitions
 		views[id] = r.Status
@@ -104,7 +105,7 @@ func roundOf(members int) time.Duration {
 }
 
 // ask requests the reports of the other members, and waits a moment for them.
-func (c *collector) ask(own *api.Status, now time.Time) {
+func (c *collector) ask(own *apitypes.Status, now time.Time) {
 	every := roundOf(len(own.Members))
 	urgent := false
 	known := map[string]bool{}
@@ -171,7 +172,7 @@ func (c *collector) askOne(mem *member, address string, now time.Time, done chan
 	defer close(done)
 	ctx, cancel := context.WithTimeout(c.life, askTimeout)
 	defer cancel()
-	report := &api.NodeReport{}
+	report := &apitypes.NodeReport{}
 	err := c.cfg.Others.Get(ctx, address, api.DashboardNodePath, report)
 	mem.mu.Lock()
 	defer mem.mu.Unlock()
@@ -181,8 +182,8 @@ func (c *collector) askOne(mem *member, address string, now time.Time, done chan
 }
 
 // reports returns the newest reports of the members that answer.
-func (c *collector) reports(own *api.Status) map[string]*api.NodeReport {
-	found := map[string]*api.NodeReport{}
+func (c *collector) reports(own *apitypes.Status) map[string]*apitypes.NodeReport {
+	found := map[string]*apitypes.NodeReport{}
 	for id, mem := range c.members {
 		mem.mu.Lock()
 		if !mem.failed && mem.report != nil && id != own.NodeID && mem.report.Status.NodeID == id {
@@ -195,7 +196,7 @@ func (c *collector) reports(own *api.Status) map[string]*api.NodeReport {
 
 // markSilent corrects the ring owner's report, which is some seconds old: a node that does
 // not answer, and that no other node has a link to, is down.
-func (c *collector) markSilent(own *api.Status, reports map[string]*api.NodeReport) {
+func (c *collector) markSilent(own *apitypes.Status, reports map[string]*apitypes.NodeReport) {
 	if own.Health == nil {
 		return
 	}
@@ -205,10 +206,10 @@ func (c *collector) markSilent(own *api.Status, reports map[string]*api.NodeRepo
 		if mem == nil || mem.unlinked.IsZero() || reports[h.NodeID] != nil {
 			continue
 		}
-		h.Silent = !slices.ContainsFunc(own.Members, func(m api.MemberStatus) bool {
+		h.Silent = !slices.ContainsFunc(own.Members, func(m apitypes.MemberStatus) bool {
 			r := reports[m.NodeID]
 			return r != nil && !c.members[m.NodeID].reportedBefore(mem.unlinked) &&
-				slices.ContainsFunc(r.Status.Members, func(o api.MemberStatus) bool { return o.NodeID == h.NodeID && o.Linked })
+				slices.ContainsFunc(r.Status.Members, func(o apitypes.MemberStatus) bool { return o.NodeID == h.NodeID && o.Linked })
 		})
 	}
 }
@@ -219,7 +220,7 @@ func (mem *member) reportedBefore(t time.Time) bool {
 	return mem.reported.Before(t)
 }
 
-func (c *collector) membersOf(merged *operator.ClusterStatus, reports map[string]*api.NodeReport) []Member {
+func (c *collector) membersOf(merged *operator.ClusterStatus, reports map[string]*apitypes.NodeReport) []Member {
 	masters := map[string]int{}
 	for i := range merged.Partitions {
 		masters[merged.Partitions[i].Master]++
@@ -242,7 +243,7 @@ func (c *collector) membersOf(merged *operator.ClusterStatus, reports map[string
 }
 
 // failingOf lists the actors whose handlers failed recently.
-func failingOf(views map[string]*api.Status) []Failing {
+func failingOf(views map[string]*apitypes.Status) []Failing {
 	list := []Failing{}
 	for _, v := range views {
 		for i := range v.Partitions {

@@ -3,14 +3,14 @@ package overview
 import (
 	"time"
 
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/operator"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 // tracker measures how long the partitions of a lost node have no master.
 type tracker struct {
 	// changes returns the changes of masters that this node saw; nil: they are unknown.
-	changes func() []api.MastershipChange
+	changes func() []apitypes.MastershipChange
 	// masters has the last known master of each partition.
 	masters map[uint64]mastership
 	newest  *Failover

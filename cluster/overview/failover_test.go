@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/operator"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 func TestFailoverTimes(t *testing.T) {
@@ -21,16 +21,16 @@ func TestFailoverTimes(t *testing.T) {
 		{"all masters change in one step", 740, 750, 750, 700, 50},
 		{"the link breaks last", 2000, 400, 750, 350, 400},
 	} {
-		changes := []api.MastershipChange{{Time: at(-9000), Partition: 1, To: "n2"}, {Time: at(-9000), Partition: 2, To: "n2"}}
-		f := tracker{changes: func() []api.MastershipChange { return changes }}
+		changes := []apitypes.MastershipChange{{Time: at(-9000), Partition: 1, To: "n2"}, {Time: at(-9000), Partition: 2, To: "n2"}}
+		f := tracker{changes: func() []apitypes.MastershipChange { return changes }}
 		status := &operator.ClusterStatus{}
-		status.Members = []api.MemberStatus{{Name: "n1", NodeID: "1", State: "alive"}, {Name: "n2", NodeID: "2", State: "alive"}}
+		status.Members = []apitypes.MemberStatus{{Name: "n1", NodeID: "1", State: "alive"}, {Name: "n2", NodeID: "2", State: "alive"}}
 		status.Partitions = []operator.Partition{{ID: 1, Master: "n2"}, {ID: 2, Master: "n2"}}
 		if got := f.follow(status, at(0), nil); got != nil {
 			t.Fatalf("%s: failover %+v while all nodes are alive", test.name, got)
 		}
-		changes = append(changes, api.MastershipChange{Time: at(test.first), Partition: 1, From: "n2", To: "n1"},
-			api.MastershipChange{Time: at(test.last), Partition: 2, From: "n2", To: "n1"})
+		changes = append(changes, apitypes.MastershipChange{Time: at(test.first), Partition: 1, From: "n2", To: "n1"},
+			apitypes.MastershipChange{Time: at(test.last), Partition: 2, From: "n2", To: "n1"})
 		status.Partitions[0].Master, status.Partitions[1].Master, status.Members[1].State = "n1", "n1", "failed"
 		got := f.follow(status, at(2100), map[string]time.Time{"2": at(test.broken)})
 		if got == nil || !got.Done || got.Recovered != 2 || !got.Started.Equal(at(test.started)) || got.DurationMillis != int64(test.duration) {
@@ -45,8 +45,8 @@ func TestFailoverTimes(t *testing.T) {
 
 func TestFailoverThatNobodyWatched(t *testing.T) {
 	at := time.UnixMilli
-	f := tracker{changes: func() []api.MastershipChange {
-		return []api.MastershipChange{
+	f := tracker{changes: func() []apitypes.MastershipChange {
+		return []apitypes.MastershipChange{
 			{Time: at(200), Partition: 1, From: "n2"},
 			{Time: at(300), Partition: 2, From: "n2", To: "n3"},
 			{Time: at(700), Partition: 1, To: "n1"},

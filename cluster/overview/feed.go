@@ -13,25 +13,26 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 // Config configures a Feed.
 type Config struct {
 	// Status returns this node's own view of the cluster.
-	Status func(ctx context.Context) (*api.Status, error)
+	Status func(ctx context.Context) (*apitypes.Status, error)
 	// Usage returns the fsync times and the memory of this node.
-	Usage func() (fsync api.Histogram, memoryBytes uint64)
+	Usage func() (fsync apitypes.Histogram, memoryBytes uint64)
 	// Calls returns the calls of clients at this node.
-	Calls func() []api.CallStats
+	Calls func() []apitypes.CallStats
 	// Tasks returns the attempts of tasks that ended at this node; it may be nil.
-	Tasks func() []api.CallStats
+	Tasks func() []apitypes.CallStats
 	// Masterships returns the changes of masters that this node saw, oldest first. Nil: the
 	// times of failovers are those of the updates.
-	Masterships func() []api.MastershipChange
+	Masterships func() []apitypes.MastershipChange
 	// Events calls emit for all ring events after a position until the context ends.
-	Events func(ctx context.Context, from string, emit func(e api.RingEventView, more bool)) error
+	Events func(ctx context.Context, from string, emit func(e apitypes.RingEventView, more bool)) error
 	// Timeline returns the other events of the history. Revision changes when this node records one.
-	Timeline func(ctx context.Context, q api.TimelineQuery) (events []api.TimelineEvent, missing []string)
+	Timeline func(ctx context.Context, q apitypes.TimelineQuery) (events []apitypes.TimelineEvent, missing []string)
 	Revision func() uint64
 	// LastLoss returns the node that this one lost its link to last.
 	LastLoss func() (node string, at time.Time)
@@ -90,7 +91,7 @@ type Feed struct {
 	encoded []byte
 	loads   loads
 	// ringEvents are the newest ones, oldest first. history includes them.
-	ringEvents []api.TimelineEvent
+	ringEvents []apitypes.TimelineEvent
 	history    *History
 }
 
@@ -319,7 +320,7 @@ func Message(stream string, before, next *Snapshot) []byte {
 	if before != nil {
 		event, data = "delta", before.deltaTo(next)
 	}
-	text, err := api.JSONText(data)
+	text, err := apitypes.JSONText(data)
 	if err != nil {
 		panic(fmt.Sprintf("the dashboard's data has no JSON form: %v", err))
 	}
@@ -344,7 +345,7 @@ func (f *Feed) Health(ctx context.Context) *Health {
 }
 
 // Report implements [api.Dashboard].
-func (f *Feed) Report(ctx context.Context) (*api.NodeReport, error) {
+func (f *Feed) Report(ctx context.Context) (*apitypes.NodeReport, error) {
 	status, err := f.cfg.Status(ctx)
 	if err != nil {
 		return nil, err
@@ -352,8 +353,8 @@ func (f *Feed) Report(ctx context.Context) (*api.NodeReport, error) {
 	return f.cfg.report(ownPart(status)), nil
 }
 
-func (cfg *Config) report(status *api.Status) *api.NodeReport {
-	r := &api.NodeReport{Status: status, Calls: cfg.Calls(), Revision: cfg.Revision()}
+func (cfg *Config) report(status *apitypes.Status) *apitypes.NodeReport {
+	r := &apitypes.NodeReport{Status: status, Calls: cfg.Calls(), Revision: cfg.Revision()}
 	if r.Fsync, r.MemoryBytes = cfg.Usage(); cfg.Tasks != nil {
 		r.Tasks = cfg.Tasks()
 	}
@@ -361,13 +362,13 @@ func (cfg *Config) report(status *api.Status) *api.NodeReport {
 }
 
 // ownPart reduces a node's status to what other nodes do not know.
-func ownPart(s *api.Status) *api.Status {
+func ownPart(s *apitypes.Status) *apitypes.Status {
 	own := *s
 	own.Health, own.Cluster, own.Former, own.Approved, own.OpenStates = nil, nil, nil, nil, nil
-	own.Partitions = slices.DeleteFunc(slices.Clone(s.Partitions), func(p api.PartitionStatus) bool { return p.Role == api.RoleNone })
+	own.Partitions = slices.DeleteFunc(slices.Clone(s.Partitions), func(p apitypes.PartitionStatus) bool { return p.Role == apitypes.RoleNone })
 	own.Members = nil
 	for i := range s.Members {
-		own.Members = append(own.Members, api.MemberStatus{Name: s.Members[i].Name, NodeID: s.Members[i].NodeID, Linked: s.Members[i].Linked})
+		own.Members = append(own.Members, apitypes.MemberStatus{Name: s.Members[i].Name, NodeID: s.Members[i].NodeID, Linked: s.Members[i].Linked})
 	}
 	return &own
 }

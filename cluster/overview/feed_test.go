@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 // world is a cluster as its nodes report it.
@@ -39,58 +40,58 @@ func newWorld(nodes, partitions int) *world {
 func name(i int) string { return fmt.Sprintf("n%d", i+1) }
 
 // status is the view of one node.
-func (w *world) status(self string) *api.Status {
+func (w *world) status(self string) *apitypes.Status {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	s := &api.Status{
+	s := &apitypes.Status{
 		Name: self, NodeID: self, ClusterID: "c", Epoch: 7, PartitionCount: w.partitions, ReplicationFactor: 3, Ready: true,
-		Started: time.Unix(1000, 0), Health: &api.HealthStatus{Epoch: 7, CanLose: 1},
+		Started: time.Unix(1000, 0), Health: &apitypes.HealthStatus{Epoch: 7, CanLose: 1},
 	}
 	for i := range w.nodes {
 		n := name(i)
-		s.Members = append(s.Members, api.MemberStatus{Name: n, NodeID: n, State: "alive", Linked: !w.down[n], Self: n == self, APIAddress: n + ":7420"})
-		s.Health.Members = append(s.Health.Members, api.MemberHealth{Name: n, NodeID: n})
+		s.Members = append(s.Members, apitypes.MemberStatus{Name: n, NodeID: n, State: "alive", Linked: !w.down[n], Self: n == self, APIAddress: n + ":7420"})
+		s.Health.Members = append(s.Health.Members, apitypes.MemberHealth{Name: n, NodeID: n})
 	}
 	for p, master := range w.masters {
-		status := api.PartitionStatus{ID: uint64(p), Role: api.RoleNone, Term: 2, Master: master, MasterID: master}
+		status := apitypes.PartitionStatus{ID: uint64(p), Role: apitypes.RoleNone, Term: 2, Master: master, MasterID: master}
 		for r := range 3 {
 			n := name((p + r) % w.nodes)
 			status.Replicas = append(status.Replicas, n)
 			if n == self {
-				status.Role = api.RoleSlave
+				status.Role = apitypes.RoleSlave
 			}
 		}
 		if master == self {
-			status.Role, status.Voters = api.RoleMaster, status.Replicas
+			status.Role, status.Voters = apitypes.RoleMaster, status.Replicas
 		}
 		s.Partitions = append(s.Partitions, status)
 	}
 	return s
 }
 
-func (w *world) callStats(node string) []api.CallStats {
+func (w *world) callStats(node string) []apitypes.CallStats {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	n := w.calls[node]
-	return []api.CallStats{{
+	return []apitypes.CallStats{{
 		Kind: "counter", Method: "Add", Results: map[string]uint64{"ok": n, "failed": n / 10},
-		Seconds: api.Histogram{Bounds: []float64{0.001, 0.002}, Counts: []uint64{n / 2, n}, Count: n, Sum: float64(n) / 1000},
+		Seconds: apitypes.Histogram{Bounds: []float64{0.001, 0.002}, Counts: []uint64{n / 2, n}, Count: n, Sum: float64(n) / 1000},
 	}}
 }
 
-func (w *world) feedOf(node string, events func(ctx context.Context, from string, emit func(api.RingEventView, bool)) error) *Feed {
+func (w *world) feedOf(node string, events func(ctx context.Context, from string, emit func(apitypes.RingEventView, bool)) error) *Feed {
 	if events == nil {
-		events = func(ctx context.Context, _ string, _ func(api.RingEventView, bool)) error {
+		events = func(ctx context.Context, _ string, _ func(apitypes.RingEventView, bool)) error {
 			<-ctx.Done()
 			return ctx.Err()
 		}
 	}
 	return New(Config{
-		Status: func(context.Context) (*api.Status, error) { return w.status(node), nil },
-		Usage:  func() (api.Histogram, uint64) { return api.Histogram{}, 1 << 20 },
-		Calls:  func() []api.CallStats { return w.callStats(node) },
+		Status: func(context.Context) (*apitypes.Status, error) { return w.status(node), nil },
+		Usage:  func() (apitypes.Histogram, uint64) { return apitypes.Histogram{}, 1 << 20 },
+		Calls:  func() []apitypes.CallStats { return w.callStats(node) },
 		Events: events, Others: api.Peers{Transport: w}, Logger: slog.New(slog.DiscardHandler),
-		Timeline: func(context.Context, api.TimelineQuery) ([]api.TimelineEvent, []string) { return nil, nil },
+		Timeline: func(context.Context, apitypes.TimelineQuery) ([]apitypes.TimelineEvent, []string) { return nil, nil },
 		Revision: func() uint64 { return 0 },
 		LastLoss: func() (string, time.Time) { return "", time.Time{} },
 	})
@@ -152,7 +153,7 @@ func TestStreamReportsALostNode(t *testing.T) {
 		messages, stop := f.Watch("")
 		defer stop()
 		var p Snapshot
-		if event, _ := next(t, messages, &p); event != "snapshot" || p.Health.Word != api.Healthy || len(p.Members) != 4 || len(p.Partitions) != 9 {
+		if event, _ := next(t, messages, &p); event != "snapshot" || p.Health.Word != apitypes.Healthy || len(p.Members) != 4 || len(p.Partitions) != 9 {
 			t.Fatalf("first message: %s with %+v", event, p)
 		}
 		time.Sleep(3 * time.Second)
@@ -164,8 +165,8 @@ func TestStreamReportsALostNode(t *testing.T) {
 		began := time.Now()
 		for next(t, messages, &p); p.Health == nil; next(t, messages, &p) {
 		}
-		if took := time.Since(began); p.Health.Word != api.Degraded || p.Health.NodesUp != 3 || took > time.Second {
-			t.Errorf("after %v the verdict is %s with %d nodes up, want %s and 3 within a second", took, p.Health.Word, p.Health.NodesUp, api.Degraded)
+		if took := time.Since(began); p.Health.Word != apitypes.Degraded || p.Health.NodesUp != 3 || took > time.Second {
+			t.Errorf("after %v the verdict is %s with %d nodes up, want %s and 3 within a second", took, p.Health.Word, p.Health.NodesUp, apitypes.Degraded)
 		}
 		if p.Failover == nil || p.Failover.Node != "n2" || p.Failover.Partitions != 2 || !p.Failover.Done {
 			t.Errorf("failover: %+v, want 2 partitions of n2, done", p.Failover)
@@ -275,10 +276,10 @@ func TestFeedRestsWithoutViewers(t *testing.T) {
 
 func TestRingEventsFollow(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		news := make(chan api.RingEventView)
-		f := newWorld(3, 8).feedOf("n1", func(ctx context.Context, _ string, emit func(api.RingEventView, bool)) error {
+		news := make(chan apitypes.RingEventView)
+		f := newWorld(3, 8).feedOf("n1", func(ctx context.Context, _ string, emit func(apitypes.RingEventView, bool)) error {
 			for i := range eventsMax + 10 {
-				emit(api.RingEventView{Time: time.Unix(int64(i), 0), Text: fmt.Sprint(i)}, i < eventsMax+9)
+				emit(apitypes.RingEventView{Time: time.Unix(int64(i), 0), Text: fmt.Sprint(i)}, i < eventsMax+9)
 			}
 			for {
 				select {
@@ -294,7 +295,7 @@ func TestRingEventsFollow(t *testing.T) {
 		defer stop()
 		var p Snapshot
 		next(t, messages, &p)
-		news <- api.RingEventView{Time: time.Now(), Text: "new"}
+		news <- apitypes.RingEventView{Time: time.Now(), Text: "new"}
 		for p.History == nil || len(p.History.Events) == 0 || p.History.Events[0].Text != "new" {
 			next(t, messages, &p)
 		}
@@ -309,7 +310,7 @@ func BenchmarkUpdate(b *testing.B) {
 	w := newWorld(50, 1024)
 	f := w.feedOf("n1", nil)
 	defer f.Close()
-	reports := map[string]*api.NodeReport{}
+	reports := map[string]*apitypes.NodeReport{}
 	for i := 1; i < w.nodes; i++ {
 		reports[name(i)], _ = w.feedOf(name(i), nil).Report(b.Context())
 	}

@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 // History has the newest events of GET /v1/history, without administrative actions: all viewers
@@ -13,12 +13,12 @@ type History struct {
 	// Revision changes with the history, including its administrative actions.
 	Revision uint64 `json:"revision"`
 	// Events are newest first.
-	Events []api.TimelineEvent `json:"events"`
+	Events []apitypes.TimelineEvent `json:"events"`
 }
 
 // followRingEvents keeps the newest ring events.
 func (f *Feed) followRingEvents(ctx context.Context) {
-	err := f.cfg.Events(ctx, "", func(e api.RingEventView, more bool) {
+	err := f.cfg.Events(ctx, "", func(e apitypes.RingEventView, more bool) {
 		f.mu.Lock()
 		defer f.mu.Unlock()
 		f.ringEvents = append(f.ringEvents[max(0, len(f.ringEvents)+1-eventsMax):], e.InTimeline())
@@ -35,10 +35,10 @@ func (f *Feed) followRingEvents(ctx context.Context) {
 // it happens at most once per round of reports.
 func (f *Feed) followHistory(ctx context.Context) {
 	for {
-		events, _ := f.cfg.Timeline(ctx, api.TimelineQuery{}) // the verdict names the members that are missing
+		events, _ := f.cfg.Timeline(ctx, apitypes.TimelineQuery{}) // the verdict names the members that are missing
 		f.mu.Lock()
-		events = api.NewestFirst(slices.Concat(events, f.ringEvents), eventsMax)
-		f.history = &History{Revision: f.seq, Events: append([]api.TimelineEvent{}, events...)}
+		events = apitypes.NewestFirst(slices.Concat(events, f.ringEvents), eventsMax)
+		f.history = &History{Revision: f.seq, Events: append([]apitypes.TimelineEvent{}, events...)}
 		wait := period
 		if f.current != nil {
 			wait = roundOf(len(f.current.Members))

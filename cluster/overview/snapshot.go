@@ -3,8 +3,8 @@ package overview
 import (
 	"time"
 
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/operator"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 // Snapshot is the state of a cluster, the data of the event "snapshot". In the event "delta"
@@ -48,19 +48,19 @@ type Cluster struct {
 
 // Health is the verdict on the cluster, as 'ringmaster status' shows it.
 type Health struct {
-	api.Verdict
+	apitypes.Verdict
 
 	// Headline sums up the members and partitions.
-	Headline     string          `json:"headline"`
-	NodesUp      int             `json:"nodes_up"`
-	Nodes        int             `json:"nodes"`
-	WithMaster   int             `json:"with_master"`
-	FullyCopied  int             `json:"fully_copied"`
-	MovesRunning int             `json:"moves_running"`
-	OpenStates   []api.OpenState `json:"open_states"`
-	Alerts       []api.Alert     `json:"alerts,omitempty"`
+	Headline     string               `json:"headline"`
+	NodesUp      int                  `json:"nodes_up"`
+	Nodes        int                  `json:"nodes"`
+	WithMaster   int                  `json:"with_master"`
+	FullyCopied  int                  `json:"fully_copied"`
+	MovesRunning int                  `json:"moves_running"`
+	OpenStates   []apitypes.OpenState `json:"open_states"`
+	Alerts       []apitypes.Alert     `json:"alerts,omitempty"`
 	// Backup is nil without a backup schedule, and if the ring owner did not answer.
-	Backup *api.BackupStatus `json:"backup,omitempty"`
+	Backup *apitypes.BackupStatus `json:"backup,omitempty"`
 }
 
 // Member is a member of the cluster.
@@ -157,7 +157,7 @@ type Method struct {
 
 // Failing is an actor whose handlers failed recently, with the node of its master.
 type Failing struct {
-	api.FailingActor
+	apitypes.FailingActor
 
 	Node string `json:"node"`
 }
@@ -177,7 +177,7 @@ type Failover struct {
 	Done           bool  `json:"done"`
 }
 
-func clusterOf(status *api.Status, c *operator.ClusterStatus, chaos bool) *Cluster {
+func clusterOf(status *apitypes.Status, c *operator.ClusterStatus, chaos bool) *Cluster {
 	return &Cluster{
 		Node: status.Name, NodeID: status.NodeID, ClusterID: status.ClusterID, Version: status.Version, Chaos: chaos,
 		Epoch: c.Epoch, PartitionCount: c.PartitionCount, ReplicationFactor: c.ReplicationFactor, RingOwner: c.RingOwner,
@@ -215,9 +215,9 @@ func partitionsOf(c *operator.ClusterStatus) (list []Partition, rates []float64)
 func roleOf(p *operator.Partition, r *operator.Replica) string {
 	switch {
 	case r.Node == p.Master:
-		return api.RoleMaster
-	case r.Role == api.RoleMaster, r.Role == "candidate":
-		return api.RoleSlave
+		return apitypes.RoleMaster
+	case r.Role == apitypes.RoleMaster, r.Role == "candidate":
+		return apitypes.RoleSlave
 	}
 	return r.Role
 }
@@ -226,7 +226,7 @@ func roleOf(p *operator.Partition, r *operator.Replica) string {
 // owner lacks the reports of some masters, and the tolerance of a healthy cluster drops for a
 // moment; since is when that began.
 func settled(before, next *Health, since *time.Time, now time.Time) *Health {
-	if before == nil || before.Word != api.Healthy || next.Word != api.Healthy || next.CanLose >= before.CanLose {
+	if before == nil || before.Word != apitypes.Healthy || next.Word != apitypes.Healthy || next.CanLose >= before.CanLose {
 		*since = time.Time{}
 		return next
 	}

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/operator"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 // traffic derives rates and latencies from the nodes' counters.
@@ -22,13 +22,13 @@ type traffic struct {
 
 // nodeTraffic is what a node ran between its last two reports.
 type nodeTraffic struct {
-	report *api.NodeReport
+	report *apitypes.NodeReport
 	at     time.Time
 	// calls are the differences by method, over some seconds.
 	calls   map[methodName]callRate
 	seconds float64
 	waiting int64
-	fsync   api.Histogram
+	fsync   apitypes.Histogram
 }
 
 // methodName identifies a row of the methods; see Method.Source.
@@ -36,7 +36,7 @@ type methodName struct{ kind, method, source string }
 
 type callRate struct {
 	ok, rejected, retryable, failed uint64
-	seconds                         api.Histogram
+	seconds                         apitypes.Histogram
 }
 
 func (c *callRate) add(result string, count uint64) {
@@ -55,15 +55,15 @@ func (c *callRate) add(result string, count uint64) {
 func (c *callRate) total() uint64 { return c.ok + c.rejected + c.retryable + c.failed }
 
 // statsOf returns the figures of a node's methods and tasks.
-func statsOf(r *api.NodeReport) map[methodName]*api.CallStats {
-	all := map[methodName]*api.CallStats{}
-	for source, list := range map[string][]api.CallStats{"": r.Calls, sourceTask: r.Tasks} {
+func statsOf(r *apitypes.NodeReport) map[methodName]*apitypes.CallStats {
+	all := map[methodName]*apitypes.CallStats{}
+	for source, list := range map[string][]apitypes.CallStats{"": r.Calls, sourceTask: r.Tasks} {
 		for i := range list {
 			all[methodName{list[i].Kind, list[i].Method, source}] = &list[i]
 		}
 	}
 	for _, h := range r.Status.Handlers {
-		all[methodName{h.Kind, h.Method, sourceCluster}] = &api.CallStats{Results: map[string]uint64{resultOK: uint64(h.Turns)}}
+		all[methodName{h.Kind, h.Method, sourceCluster}] = &apitypes.CallStats{Results: map[string]uint64{resultOK: uint64(h.Turns)}}
 	}
 	return all
 }
@@ -80,7 +80,7 @@ const (
 )
 
 // add takes the newest reports, by node ID.
-func (t *traffic) add(reports map[string]*api.NodeReport, now time.Time) {
+func (t *traffic) add(reports map[string]*apitypes.NodeReport, now time.Time) {
 	maps.DeleteFunc(t.nodes, func(id string, _ *nodeTraffic) bool { return reports[id] == nil })
 	for id, r := range reports {
 		n := t.nodes[id]
@@ -97,15 +97,15 @@ func (t *traffic) add(reports map[string]*api.NodeReport, now time.Time) {
 }
 
 // compare computes what happened at a node since its previous report.
-func (t *traffic) compare(n *nodeTraffic, r *api.NodeReport, seconds float64) {
-	var before map[methodName]*api.CallStats
+func (t *traffic) compare(n *nodeTraffic, r *apitypes.NodeReport, seconds float64) {
+	var before map[methodName]*apitypes.CallStats
 	if n.report.Status.Started.Equal(r.Status.Started) { // else it was restarted, and counts from 0
 		before = statsOf(n.report)
 	}
 	n.calls, n.seconds, n.waiting = map[methodName]callRate{}, seconds, 0
 	for name, c := range statsOf(r) {
 		n.waiting += c.InFlight
-		old := cmp.Or(before[name], &api.CallStats{})
+		old := cmp.Or(before[name], &apitypes.CallStats{})
 		rate := callRate{seconds: minus(c.Seconds, old.Seconds)}
 		for result, count := range c.Results {
 			rate.add(result, count-min(count, old.Results[result]))
@@ -126,7 +126,7 @@ func (t *traffic) compare(n *nodeTraffic, r *api.NodeReport, seconds float64) {
 // load returns the load of the whole cluster.
 func (t *traffic) load(now time.Time) *Load {
 	l := &Load{Time: now.UTC().Truncate(time.Millisecond), OK: t.ok, Failed: t.failed}
-	var all api.Histogram
+	var all apitypes.Histogram
 	for _, n := range t.nodes {
 		l.Waiting += n.waiting
 		for name, c := range n.calls {
@@ -161,7 +161,7 @@ func (t *traffic) methods(merged *operator.ClusterStatus, now time.Time) []Metho
 	}
 	t.listedAt = now
 	found := map[methodName]*Method{}
-	seconds := map[methodName]api.Histogram{}
+	seconds := map[methodName]apitypes.Histogram{}
 	for _, n := range t.nodes {
 		for name, c := range statsOf(n.report) {
 			m := found[name]
@@ -197,7 +197,7 @@ func (t *traffic) methods(merged *operator.ClusterStatus, now time.Time) []Metho
 }
 
 // add counts the calls at one node. rate has those of its last seconds.
-func (m *Method) add(c *api.CallStats, rate callRate, seconds float64) {
+func (m *Method) add(c *apitypes.CallStats, rate callRate, seconds float64) {
 	var all callRate
 	for result, count := range c.Results {
 		if all.add(result, count); result != resultOK && result != attemptOK {
@@ -228,11 +228,11 @@ func (m *Method) rank() int {
 }
 
 // minus returns the values that a histogram gained since an earlier state.
-func minus(now, before api.Histogram) api.Histogram {
+func minus(now, before apitypes.Histogram) apitypes.Histogram {
 	if len(before.Counts) != len(now.Counts) || before.Count > now.Count {
 		return now
 	}
-	out := api.Histogram{Bounds: now.Bounds, Counts: slices.Clone(now.Counts), Count: now.Count - before.Count, Sum: now.Sum - before.Sum}
+	out := apitypes.Histogram{Bounds: now.Bounds, Counts: slices.Clone(now.Counts), Count: now.Count - before.Count, Sum: now.Sum - before.Sum}
 	for i := range out.Counts {
 		out.Counts[i] -= min(before.Counts[i], out.Counts[i])
 	}
@@ -240,14 +240,14 @@ func minus(now, before api.Histogram) api.Histogram {
 }
 
 // plus adds two histograms with the same bounds.
-func plus(a, b api.Histogram) api.Histogram {
+func plus(a, b apitypes.Histogram) apitypes.Histogram {
 	if len(a.Counts) != len(b.Counts) {
 		if len(a.Counts) == 0 {
 			return b
 		}
 		return a
 	}
-	out := api.Histogram{Bounds: a.Bounds, Counts: slices.Clone(a.Counts), Count: a.Count + b.Count, Sum: a.Sum + b.Sum}
+	out := apitypes.Histogram{Bounds: a.Bounds, Counts: slices.Clone(a.Counts), Count: a.Count + b.Count, Sum: a.Sum + b.Sum}
 	for i := range out.Counts {
 		out.Counts[i] += b.Counts[i]
 	}
@@ -255,7 +255,7 @@ func plus(a, b api.Histogram) api.Histogram {
 }
 
 // quantile estimates a quantile: it assumes that values are spread evenly within a bucket.
-func quantile(h api.Histogram, q float64) float64 {
+func quantile(h apitypes.Histogram, q float64) float64 {
 	if h.Count == 0 || len(h.Bounds) == 0 {
 		return 0
 	}

@@ -6,26 +6,26 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/operator"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 func TestMethodsIncludeWhatOnlyTheClusterRuns(t *testing.T) {
 	tr, now := traffic{nodes: map[string]*nodeTraffic{}}, time.Unix(1000, 0)
-	var handlers []api.HandlerStatus
+	var handlers []apitypes.HandlerStatus
 	for n := range uint64(2) {
-		handlers = []api.HandlerStatus{
+		handlers = []apitypes.HandlerStatus{
 			{Kind: "order", Method: "Place", Turns: int64(n * 7)}, {Kind: "order", Method: "Charged", Turns: int64(n * 5)},
 		}
 		now = now.Add(time.Second)
-		tr.add(map[string]*api.NodeReport{"n1": {
-			Status: &api.Status{Handlers: handlers},
-			Calls: []api.CallStats{{
-				Kind: "order", Method: "Place", Seconds: api.Histogram{Count: n * 11},
+		tr.add(map[string]*apitypes.NodeReport{"n1": {
+			Status: &apitypes.Status{Handlers: handlers},
+			Calls: []apitypes.CallStats{{
+				Kind: "order", Method: "Place", Seconds: apitypes.Histogram{Count: n * 11},
 				Results: map[string]uint64{"ok": n * 7, "overloaded": n * 2, "not_master": n, "failed": n},
 			}},
-			Tasks: []api.CallStats{{
-				Kind: "order", Method: "Place", Seconds: api.Histogram{Count: n * 9}, Results: map[string]uint64{"succeeded": n * 5, "failed": n * 4},
+			Tasks: []apitypes.CallStats{{
+				Kind: "order", Method: "Place", Seconds: apitypes.Histogram{Count: n * 9}, Results: map[string]uint64{"succeeded": n * 5, "failed": n * 4},
 			}},
 		}}, now)
 	}

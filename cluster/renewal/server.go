@@ -12,6 +12,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/certs"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 // Path is the route of the API. GET returns the CAs in use, and POST renews the certificate with
@@ -78,7 +79,7 @@ func (s *Server) renew(w http.ResponseWriter, r *http.Request) (*renewResponse, 
 	}
 	old := s.member(r.TLS)
 	if old == nil {
-		return nil, &api.RouteError{Status: http.StatusForbidden, Code: api.CodeForbidden, Message: "only members of the cluster can renew their certificate"}
+		return nil, &api.RouteError{Status: http.StatusForbidden, Code: apitypes.CodeForbidden, Message: "only members of the cluster can renew their certificate"}
 	}
 	var m renewRequest
 	if err := api.ReadJSON(w, r, &m); err != nil {

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/internal/fielddiff"
+	"github.com/ringmaster/ringmaster/internal/schema"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -93,6 +93,6 @@ func (f *finalChecks) readOne(c *Client, kind string, want map[string]*messages.
 			id, version, err, want[id.Key].GetVersion())
 	case version == now.GetVersion() && (string(state.GetState()) != string(now.GetState()) || len(state.GetTimers()) != f.committed.Timers(id)):
 		f.journal.Violate("an actor's state can be read", "%s: version %d has %d timers, and %d in the log; its state differs from the log's in: %v", id, version,
-			len(state.GetTimers()), f.committed.Timers(id), fielddiff.CompareEncoded(f.cfg.behavior(kind).State(), now.GetState(), state.GetState()))
+			len(state.GetTimers()), f.committed.Timers(id), schema.DiffEncoded(f.cfg.behavior(kind).State(), now.GetState(), state.GetState()))
 	}
 }

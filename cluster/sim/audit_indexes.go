@@ -14,7 +14,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/index"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/deploy"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/random"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/virtual"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -33,7 +33,7 @@ func startLookups(w *World) {
 		w.Go(func(c *Client) {
 			for c.Running() {
 				c.checkLookup(uint64(1+c.rng.IntN(w.cfg.Partitions)), b, indexes[c.rng.IntN(len(indexes))])
-				c.Sleep(random.Between(c.rng, 0, 200*time.Millisecond))
+				c.Sleep(virtual.Between(c.rng, 0, 200*time.Millisecond))
 			}
 		})
 		w.AtEnd(func(c *Client) {

@@ -8,7 +8,6 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/machine"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/random"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/ringaudit"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/virtual"
 	"github.com/ringmaster/ringmaster/messages"
@@ -79,7 +78,7 @@ func startChurn(w *World) {
 	w.fleet.Ring.Moving = true
 	w.scheduler.Spawn(func(p *virtual.Process) {
 		s := &churn{w: w, rng: w.fleet.Random.Moves, c: w.clients.add(p)}
-		s.every = random.Between(s.rng, 3*time.Second, 15*time.Second)
+		s.every = virtual.Between(s.rng, 3*time.Second, 15*time.Second)
 		for _, action := range churnActions() {
 			if s.rng.IntN(3) > 0 {
 				s.actions = append(s.actions, action)
@@ -112,7 +111,7 @@ func (c *churn) addCrashPoint() {
 		a.Step, a.Nth = steps[c.rng.IntN(len(steps))], c.rng.IntN(3)
 	}
 	if c.rng.IntN(2) == 0 {
-		a.After = random.Between(c.rng, 0, 300*time.Millisecond)
+		a.After = virtual.Between(c.rng, 0, 300*time.Millisecond)
 	}
 	c.w.AddCrashPoint(a)
 }

@@ -15,7 +15,6 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/random"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/virtual"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -228,17 +227,17 @@ func (c *Client) try(op *consistency.Op, call *messages.Call, partition uint64) 
 	target := c.choose(partition)
 	for c.env.scheduler.Now() < deadline {
 		op.Attempts++
-		call.TimeoutMs = uint32(random.Between(c.rng, 200, 2000))
+		call.TimeoutMs = uint32(virtual.Between(c.rng, 200, 2000))
 		if c.home >= 0 {
-			call.TimeoutMs = uint32(random.Between(c.rng, 2000, 12000))
+			call.TimeoutMs = uint32(virtual.Between(c.rng, 2000, 12000))
 		}
 		call.TimeoutMs += call.GetQuestion().GetWatch().GetWaitMs() + call.GetFollow().GetWaitMs()
 		c.send(target)
 		noteRequest(op, call.GetRequest())
-		if (c.style != plain || query) && random.Chance(c.rng, c.hedge) {
+		if (c.style != plain || query) && virtual.Chance(c.rng, c.hedge) {
 			c.send(c.rng.IntN(len(c.env.fleet.Hosts)))
 		}
-		wait := time.Duration(call.TimeoutMs)*time.Millisecond + random.Between(c.rng, 0, 300*time.Millisecond)
+		wait := time.Duration(call.TimeoutMs)*time.Millisecond + virtual.Between(c.rng, 0, 300*time.Millisecond)
 		reply := c.settle(wait, query, &doubt)
 		if reply != nil {
 			return reply
@@ -248,7 +247,7 @@ func (c *Client) try(op *consistency.Op, call *messages.Call, partition uint64) 
 			break
 		}
 		target = c.choose(partition)
-		c.p.Sleep(random.Between(c.rng, time.Millisecond, 30*time.Millisecond))
+		c.p.Sleep(virtual.Between(c.rng, time.Millisecond, 30*time.Millisecond))
 	}
 	if doubt || len(c.inFlight) > 0 {
 		return &messages.Reply{Code: messages.Code_CODE_OUTCOME_UNKNOWN, Message: "the client's time limit expired"}
@@ -350,7 +349,7 @@ func (c *Client) send(node int) {
 	}
 	c.inFlight = append(c.inFlight, attempt{id: id, node: node})
 	r := env.fleet.Random.Network
-	if random.Chance(r, env.fleet.Network.Conditions.Loss/4) {
+	if virtual.Chance(r, env.fleet.Network.Conditions.Loss/4) {
 		return
 	}
 	boot := h.Boot
@@ -385,7 +384,7 @@ func (c *Client) answer(id uint64, reply *messages.Reply) {
 		env.journal.Violate("message to a client", "%v", err)
 		return
 	}
-	if random.Chance(env.fleet.Random.Network, env.fleet.Network.Conditions.Loss/4) {
+	if virtual.Chance(env.fleet.Random.Network, env.fleet.Network.Conditions.Loss/4) {
 		return
 	}
 	env.scheduler.Schedule(virtual.Event{
@@ -413,9 +412,9 @@ func (c *Client) answer(id uint64, reply *messages.Reply) {
 // seconds.
 func (c *Client) delay() int64 {
 	r, air := c.env.fleet.Random.Network, c.env.fleet.Network.Conditions
-	d := random.Between(r, int64(air.DelayMin), int64(air.DelayMax))
-	if air.Reorder > 0 && random.Chance(r, 0.005) {
-		d += random.Between(r, int64(100*time.Millisecond), int64(4*time.Second))
+	d := virtual.Between(r, int64(air.DelayMin), int64(air.DelayMax))
+	if air.Reorder > 0 && virtual.Chance(r, 0.005) {
+		d += virtual.Between(r, int64(100*time.Millisecond), int64(4*time.Second))
 	}
 	return d
 }
@@ -427,9 +426,9 @@ func (c *Client) connectionLost(node int, silent bool) {
 		return
 	}
 	r := c.env.fleet.Random.Network
-	wait := random.Between(r, int64(c.env.fleet.Network.Conditions.DelayMin), int64(c.env.fleet.Network.Conditions.DelayMax))
+	wait := virtual.Between(r, int64(c.env.fleet.Network.Conditions.DelayMin), int64(c.env.fleet.Network.Conditions.DelayMax))
 	if silent {
-		wait = random.Between(r, int64(500*time.Millisecond), int64(1500*time.Millisecond))
+		wait = virtual.Between(r, int64(500*time.Millisecond), int64(1500*time.Millisecond))
 	}
 	attempts := slices.Clone(c.inFlight)
 	c.env.scheduler.Schedule(virtual.Event{At: c.env.scheduler.Now() + wait, Kind: virtual.KindReply, Node: -1, Run: func() { c.disconnect(node, attempts) }})

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/internal/claims"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -12,7 +12,7 @@ import (
 // simulation has no access rules, so it may call every actor. The client's own calls have the zero
 // Caller.
 func (c *Client) As(caller actors.Caller) actors.Client {
-	return callerClient{c, identity{caller.Name, claims.Encode(caller.EndUser, caller.Claims)}}
+	return callerClient{c, identity{caller.Name, protocol.EncodeClaims(caller.EndUser, caller.Claims)}}
 }
 
 // identity is a caller as calls carry it.

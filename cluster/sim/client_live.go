@@ -8,9 +8,8 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/answers"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/random"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/virtual"
-	"github.com/ringmaster/ringmaster/internal/follow"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -35,13 +34,13 @@ func (c *Client) awaitChange(ctx context.Context, m *actors.Method, inv actors.I
 		if last && !first {
 			wait, op.Attempts = 0, 1 // the follower must end with the newest value
 		}
-		at := follow.Resume(cursor.Digest, cursor.Index)
+		at := protocol.ResumeLive(cursor.Digest, cursor.Index)
 		call := &messages.Call{Kind: m.Kind, Key: inv.Actor.Key, Method: m.Name, Payload: inv.Payload, Query: true, Elsewhere: c.index%2 == 0}
 		at.Prepare(call, wait)
 		p := &answers.Poll{Client: c.index, Method: m, Call: call, Called: env.scheduler.Now()}
 		p.Reply = c.try(op, call, env.cfg.partitionOf(inv.Actor))
 		switch {
-		case follow.IsValue(p.Reply):
+		case protocol.IsLiveValue(p.Reply):
 			p.Returned = env.scheduler.Now()
 			env.audit.AddPoll(p)
 			changed := at.Advance(p.Reply)
@@ -73,9 +72,9 @@ func (c *Client) finishing() bool { return c.env.draining && c.p != c.env.direct
 // that can end is checked between polls, so it needs them too.
 func (c *Client) pollWait(ctx context.Context) time.Duration {
 	if ctx.Done() == nil && c.rng.IntN(2) == 0 {
-		return follow.WaitMax
+		return protocol.LiveWaitMax
 	}
-	return random.Between(c.rng, time.Millisecond, 2*time.Second)
+	return virtual.Between(c.rng, time.Millisecond, 2*time.Second)
 }
 
 // startFollowers starts the clients of Config.followers. They are added late, because the index of a
@@ -88,7 +87,7 @@ func startFollowers(w *World) {
 			c.generated = true
 			for c.Running() {
 				c.followRecent()
-				c.Sleep(random.Between(c.rng, time.Millisecond, 300*time.Millisecond))
+				c.Sleep(virtual.Between(c.rng, time.Millisecond, 300*time.Millisecond))
 			}
 		})
 	}
@@ -105,14 +104,14 @@ func (c *Client) followRecent() {
 	}
 	op := ops[c.rng.IntN(len(ops))]
 	ctx, cancel := context.WithCancel(c.Context())
-	c.env.scheduler.After(random.Between(c.rng, time.Second, 15*time.Second), cancel)
+	c.env.scheduler.After(virtual.Between(c.rng, time.Second, 15*time.Second), cancel)
 	inv := actors.Invocation{Actor: op.Actor, Method: op.Method.Name, Payload: op.Payload, Query: true, Live: &actors.LiveCursor{}}
 	for ctx.Err() == nil {
 		if _, err := c.Invoke(ctx, inv); err != nil && actors.CodeOf(err) != actors.CodeRejected {
 			return
 		}
 		if c.rng.IntN(8) == 0 {
-			c.Sleep(random.Between(c.rng, 0, 2*time.Second))
+			c.Sleep(virtual.Between(c.rng, 0, 2*time.Second))
 		}
 	}
 }

@@ -5,11 +5,10 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"github.com/ringmaster/ringmaster/cluster/internal/explore"
+	"github.com/ringmaster/ringmaster/cluster/internal/verify/explore"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/answers"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/journal"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/machine"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/random"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/script"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/virtual"
 )
 
@@ -28,7 +27,7 @@ type clientEnv struct {
 	keys         map[string]*actorPool
 	restoredKeys map[string][]string
 	// script has the requests of the workload so far.
-	script []script.Step
+	script []journal.ScriptStep
 	// explorer generates the requests of Explore, and has seen so many committed turns.
 	explorer *explore.Explorer
 	explored int
@@ -67,7 +66,7 @@ func (pool *clientPool) add(p *virtual.Process) *Client {
 		rng: rand.New(rand.NewPCG(env.fleet.Random.Workload.Uint64(), env.fleet.Random.Workload.Uint64())),
 	}
 	if c.choices = c.rng; env.cfg.stableChoices || env.cfg.script != nil {
-		c.choices = random.Stream(env.cfg.Seed, fmt.Sprint("choices ", env.cfg.Shuffle, c.index))
+		c.choices = virtual.Stream(env.cfg.Seed, fmt.Sprint("choices ", env.cfg.Shuffle, c.index))
 	}
 	c.session = &session{rng: c.rng, numbers: map[uint64]*numbers{}}
 	if c.index%3 == 2 {
@@ -89,7 +88,7 @@ func (pool *clientPool) add(p *virtual.Process) *Client {
 	}
 	c.patience = env.cfg.Deadline
 	if c.index%3 == 1 {
-		c.patience = min(c.patience, random.Between(c.rng, 200*time.Millisecond, 3*time.Second))
+		c.patience = min(c.patience, virtual.Between(c.rng, 200*time.Millisecond, 3*time.Second))
 	}
 	c.asks = c.rng.IntN(2) == 0
 	pool.all = append(pool.all, c)

@@ -9,10 +9,10 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica"
 	"github.com/ringmaster/ringmaster/actors/ringowner"
 	"github.com/ringmaster/ringmaster/actors/scenario"
-	"github.com/ringmaster/ringmaster/cluster/internal/explore"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/disk"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/random"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/script"
+	"github.com/ringmaster/ringmaster/cluster/internal/verify/explore"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/journal"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/machine"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/virtual"
 	"github.com/ringmaster/ringmaster/internal/scenarios"
 )
 
@@ -126,7 +126,7 @@ type Config struct {
 	failFast bool
 	// hints and script are the parsed Hints and Requests. Without a script, clients are free.
 	hints  explore.Hints
-	script []script.Step
+	script []journal.ScriptStep
 	// unscripted are the flags of the failing run that the script was taken from.
 	unscripted string
 	// stableChoices keeps retries from drawing on Client.Rand, so that a client makes the same
@@ -153,7 +153,7 @@ func (c *Config) parse() (err error) {
 	}
 	c.hints, err = explore.ParseHints(c.Behaviors, c.Hints)
 	if err == nil && c.script == nil && c.Requests != "" {
-		c.script, err = script.Read(c.Requests, c.bothReleases())
+		c.script, err = journal.ReadScript(c.Requests, c.bothReleases())
 	}
 	return err
 }
@@ -176,7 +176,7 @@ func (c Config) withDefaults() Config {
 	set(&c.OpsMax, 400)
 	set(&c.Deadline, 30*time.Second)
 	if c.Faults.Swarm && c.Limits == (replica.Limits{}) && c.CoordinatorLimits == (coordinator.Limits{}) {
-		c.Limits, c.CoordinatorLimits = random.Limits(random.Stream(c.Seed, "limits"))
+		c.Limits, c.CoordinatorLimits = virtual.RandomLimits(virtual.Stream(c.Seed, "limits"))
 	}
 	set(&c.OwnerLimits.JoinStable, time.Second)
 	set(&c.OwnerLimits.JoinStableMax, 5*time.Second)
@@ -191,7 +191,7 @@ func (c Config) withDefaults() Config {
 	}
 	if c.Engine == nil {
 		c.Engine = func(node int) (Engine, error) {
-			e, err := disk.InMemory(node)
+			e, err := machine.InMemory(node)
 			return ownEngine{e}, err
 		}
 	}

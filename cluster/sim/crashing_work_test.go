@@ -10,9 +10,9 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/launch"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/random"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/virtual"
 	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -100,7 +100,7 @@ func (r *crashRun) run() {
 	}
 	r.Sleep(time.Second)
 	r.nodes.Kill(r.fleet.Hosts[c.rng.IntN(r.Nodes())])
-	r.Sleep(random.Between(c.rng, time.Second, 20*time.Second))
+	r.Sleep(virtual.Between(c.rng, time.Second, 20*time.Second))
 
 	stored := r.site != "Call" && r.site != "Query"
 	if stored {
@@ -197,7 +197,7 @@ func (r *crashRun) eventually(what string, done func() bool) bool {
 
 // Each site crashes with a report or without one. More seeds add the other way, and other numbers of nodes.
 func TestCrashingWorkIsHeld(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	for _, seed := range seeds(t, 24) {
 		t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) {
 			cfg, body := stageCrashingWork(seed)

@@ -6,8 +6,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
-	"github.com/ringmaster/ringmaster/cluster/internal/causes"
-	"github.com/ringmaster/ringmaster/cluster/internal/sequence"
+	"github.com/ringmaster/ringmaster/cluster/internal/verify/causes"
 )
 
 // uses records that the client's check looks at an actor.
@@ -88,7 +87,7 @@ func (r *Result) involved() []actors.ActorID {
 func (r *Result) Involved() []string {
 	var names []string
 	for _, id := range r.involved() {
-		names = append(names, sequence.Printable(id.String()))
+		names = append(names, causes.Printable(id.String()))
 	}
 	return names
 }

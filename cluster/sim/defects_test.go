@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
 // proving returns a run of a seed that reveals a defect.
@@ -43,7 +43,7 @@ const plantSeeds = 200
 // The checks must detect each defect of the engine. 'make plants' tries all of them; 'make slow'
 // those in everyRun.
 func TestPlantedDefects(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	if testing.Short() {
 		t.Skip("runs up to 200 seeds for each defect")
 	}

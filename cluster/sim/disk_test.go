@@ -8,9 +8,8 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/disk"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/machine"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/random"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/virtual"
 )
 
 // idle is a program that does nothing.
@@ -22,7 +21,7 @@ func (idle) PeerEvent(string, bool) {}
 func launchIdle(*World, *machine.Host, *machine.Life) (machine.Program, error) { return idle{}, nil }
 
 // contents returns all rows of a disk.
-func contents(t *testing.T, d *disk.Disk) map[string]string {
+func contents(t *testing.T, d *machine.Disk) map[string]string {
 	t.Helper()
 	rows := map[string]string{}
 	err := d.Engine().Scan([]byte("k"), []byte("l"), func(key, value []byte) error {
@@ -48,7 +47,7 @@ func testPrefix(t *testing.T, cfg Config) {
 	w := newWorld(cfg.withDefaults(), launchIdle)
 	h := w.fleet.Hosts[0]
 	h.Start()
-	r := random.Stream(cfg.Seed, "test")
+	r := virtual.Stream(cfg.Seed, "test")
 	before := contents(t, h.Disk)
 	for range 3 {
 		before = diskLife(t, w, h, r.IntN(60), before)
@@ -62,7 +61,7 @@ func testPrefix(t *testing.T, cfg Config) {
 // diskLife makes n writes, crashes, and returns what the disk then holds.
 func diskLife(t *testing.T, w *World, h *machine.Host, n int, before map[string]string) map[string]string {
 	t.Helper()
-	r := random.Stream(w.cfg.Seed+uint64(n), "life")
+	r := virtual.Stream(w.cfg.Seed+uint64(n), "life")
 	s := h.Life.Store
 	states := []map[string]string{before}
 	acknowledged := 0

@@ -2,7 +2,7 @@ package sim
 
 import (
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/disk"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/machine"
 )
 
 // Engine stores the rows of a simulated disk: by default in memory, or a real store on a
@@ -23,31 +23,31 @@ type Engine interface {
 	Close() error
 }
 
-// An Engine and a disk.Engine differ only in the result of Crash. Config shows the default engine
+// An Engine and a machine.DiskEngine differ only in the result of Crash. Config shows the default engine
 // to users as an ownEngine, and disks use any Engine as a diskEngine.
 type (
-	ownEngine  struct{ disk.Engine }
+	ownEngine  struct{ machine.DiskEngine }
 	diskEngine struct{ Engine }
 )
 
 // valueEngine is a diskEngine whose Engine has value files.
 type valueEngine struct {
 	diskEngine
-	disk.ValueFiles
+	machine.ValueFiles
 }
 
 func (e ownEngine) Crash(lose int) (Engine, error) {
-	after, err := e.Engine.Crash(lose)
+	after, err := e.DiskEngine.Crash(lose)
 	return ownEngine{after}, err
 }
 
-func (e diskEngine) Crash(lose int) (disk.Engine, error) { return forDisk(e.Engine.Crash(lose)) }
+func (e diskEngine) Crash(lose int) (machine.DiskEngine, error) { return forDisk(e.Engine.Crash(lose)) }
 
-func forDisk(e Engine, err error) (disk.Engine, error) {
+func forDisk(e Engine, err error) (machine.DiskEngine, error) {
 	if err != nil {
 		return nil, err
 	}
-	if files, ok := e.(disk.ValueFiles); ok {
+	if files, ok := e.(machine.ValueFiles); ok {
 		return valueEngine{diskEngine{e}, files}, nil
 	}
 	return diskEngine{e}, nil

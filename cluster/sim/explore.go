@@ -6,9 +6,9 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/coverage"
-	"github.com/ringmaster/ringmaster/cluster/internal/committed"
-	"github.com/ringmaster/ringmaster/cluster/internal/explore"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/script"
+	"github.com/ringmaster/ringmaster/cluster/internal/verify/committed"
+	"github.com/ringmaster/ringmaster/cluster/internal/verify/explore"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/journal"
 )
 
 // Explore is the default workload. It generates requests from what the run has revealed: keys of
@@ -42,12 +42,12 @@ func Explore(c *Client) {
 		if !ok {
 			return
 		}
-		if reply, err := c.perform(script.Step{Kind: r.Actor.Kind, Key: r.Actor.Key, Method: r.Method.Name, Payload: r.Payload}); err == nil {
+		if reply, err := c.perform(journal.ScriptStep{Kind: r.Actor.Kind, Key: r.Actor.Key, Method: r.Method.Name, Payload: r.Payload}); err == nil {
 			explorer.Replied(r, reply)
 		}
 		if env.fleet.Random.Requests.IntN(jumpOneIn) == 0 && c.Running() {
 			if waits := env.timerWaits(true); len(waits) > 0 {
-				_, _ = c.perform(script.Step{Jump: waits[env.fleet.Random.Requests.IntN(len(waits))]})
+				_, _ = c.perform(journal.ScriptStep{Jump: waits[env.fleet.Random.Requests.IntN(len(waits))]})
 			}
 		}
 		c.Think()
@@ -87,7 +87,7 @@ func (env *clientEnv) startExplorer() {
 }
 
 // perform records a generated step and carries it out.
-func (c *Client) perform(s script.Step) ([]byte, error) {
+func (c *Client) perform(s journal.ScriptStep) ([]byte, error) {
 	s.At, s.Client = c.env.scheduler.Elapsed(), c.index
 	c.env.script = append(c.env.script, s)
 	if s.Jump > 0 {
@@ -118,7 +118,7 @@ func (c *Client) admit(actor actors.ActorID, method string) error {
 	}
 	c.requests++
 	if env.cfg.script != nil {
-		i := slices.IndexFunc(env.cfg.script, func(s script.Step) bool { return s.Client == c.index && s.Number >= c.requests })
+		i := slices.IndexFunc(env.cfg.script, func(s journal.ScriptStep) bool { return s.Client == c.index && s.Number >= c.requests })
 		if i < 0 {
 			c.Sleep(time.Second) // the client may loop without a pause
 		}
@@ -127,6 +127,6 @@ func (c *Client) admit(actor actors.ActorID, method string) error {
 		}
 		c.Sleep(env.cfg.script[i].At - env.scheduler.Elapsed())
 	}
-	env.script = append(env.script, script.Step{At: env.scheduler.Elapsed(), Client: c.index, Number: c.requests, Kind: actor.Kind, Key: actor.Key, Method: method})
+	env.script = append(env.script, journal.ScriptStep{At: env.scheduler.Elapsed(), Client: c.index, Number: c.requests, Kind: actor.Kind, Key: actor.Key, Method: method})
 	return nil
 }

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"time"
 
-	"github.com/ringmaster/ringmaster/cluster/internal/warnings"
+	"github.com/ringmaster/ringmaster/cluster/internal/verify/warnings"
 	"github.com/ringmaster/ringmaster/messages"
 )
 

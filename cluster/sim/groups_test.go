@@ -12,7 +12,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/sim/testdata/trialpb"
 	"github.com/ringmaster/ringmaster/examples/counter"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -24,7 +24,7 @@ func growing(cfg Config) Config {
 
 // Sends, timers, tasks, events, buckets and indexes survive splits under random faults.
 func TestGrowingGroups(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	all := trials()
 	for _, seed := range seeds(t, 2*len(all)) {
 		tr := all[int(seed)%len(all)]
@@ -130,7 +130,7 @@ func TestSplitPausesBriefly(t *testing.T) {
 // A node crashes at each step of a split. The seed selects which occurrence, and so whether it
 // is a master or a slave.
 func TestCrashAtEachSplitStep(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	steps := []string{"owner: split_started", "split: drain", "split: propose", "split: apply", "split: write", "owner: split_settled"}
 	for _, seed := range seeds(t, 6) {
 		for _, step := range steps {

@@ -3,12 +3,12 @@ package sim
 import (
 	"testing"
 
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
 // The stages of the live queries' defects pass without them, and reach the states that they aim at.
 func TestLiveQueryStages(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	for state, stage := range map[string]func(uint64) (Config, func(*World)){
 		"a poll was ahead of its master":   stageLiveFromThePast,
 		"a node had too many live queries": stageLiveBursts,

@@ -12,7 +12,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/journal"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
 type number = *wrapperspb.Int64Value
@@ -70,7 +70,7 @@ func TestHandlerBugsAreFound(t *testing.T) {
 // A defect that shows after any crash is shrunk to a run with one fault. The report has its
 // timeline, a picture and the flags that repeat it.
 func TestFailuresAreShrunk(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	cfg := Config{Seed: 1, Behaviors: both(), Faults: Swarm(), Duration: 40 * time.Second, Plant: []string{"no-dedup"}}
 	if r := Run(cfg, nil); r.OK() {
 		t.Fatalf("the defect was not detected: %v", r)

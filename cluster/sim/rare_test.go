@@ -8,9 +8,9 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/machine"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/random"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/ringaudit"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/virtual"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -40,7 +40,7 @@ const rareSeeds = 20
 
 // Each run reaches its states with some seed, without violating a guarantee.
 func TestRareStates(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	for _, r := range rare {
 		t.Run(r.reaches[0], func(t *testing.T) {
 			missing, least := slices.Clone(r.reaches), len(seeds(t, 4))
@@ -175,7 +175,7 @@ func stageTransfers(seed uint64) (Config, func(w *World)) {
 		w.fleet.Network.Conditions.Replay = 0.05
 		for n := 0; !w.met("the target of a mastership transfer became unreachable", "a frame of an earlier process was dropped"); n++ {
 			w.Retire(n % 3)
-			w.Sleep(random.Between(r, 0, 3*time.Millisecond))
+			w.Sleep(virtual.Between(r, 0, 3*time.Millisecond))
 			w.Crash((n + 1) % 3)
 			w.Sleep(time.Second)
 			for i := range w.Nodes() {
@@ -199,11 +199,11 @@ func stageLateSnapshots(seed uint64) (Config, func(w *World)) {
 		r := w.Client().Rand()
 		for n := 0; !w.met("a received snapshot was not needed", "a snapshot arrived while rows were written"); n++ {
 			slave := n % 3
-			w.Slow(slave, 1, float64(random.Between(r, 100, 2000)))
-			w.Sleep(random.Between(r, 100*time.Millisecond, time.Second))
+			w.Slow(slave, 1, float64(virtual.Between(r, 100, 2000)))
+			w.Sleep(virtual.Between(r, 100*time.Millisecond, time.Second))
 			w.Isolate(slave)
 			w.Sleep(2 * time.Second)
-			late := random.Between(r, 0, 400*time.Millisecond)
+			late := virtual.Between(r, 0, 400*time.Millisecond)
 			for from := range w.Nodes() {
 				w.SlowLink(from, slave, late)
 			}

@@ -10,8 +10,8 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
-	"github.com/ringmaster/ringmaster/cluster/internal/sequence"
-	"github.com/ringmaster/ringmaster/internal/fielddiff"
+	"github.com/ringmaster/ringmaster/cluster/internal/verify/causes"
+	"github.com/ringmaster/ringmaster/internal/schema"
 )
 
 // report is the content of faults.json.
@@ -46,7 +46,7 @@ func (r *Result) Write(dir string) (string, error) {
 	}
 	if picture := r.Picture(); picture != "" {
 		var page strings.Builder
-		if err := sequence.Draw(&page, r.Violations[0], r.ChangedBy(), r.events()); err != nil {
+		if err := causes.Draw(&page, r.Violations[0], r.ChangedBy(), r.events()); err != nil {
 			return "", fmt.Errorf("draw the timeline: %w", err)
 		}
 		files[picture] = page.String()
@@ -108,7 +108,7 @@ func verdictText(v consistency.Verdict, ops []*consistency.Op) string {
 const nameMax = 120
 
 func pictureName(actor actors.ActorID) string {
-	return strings.Map(fileRune, fielddiff.Clip(actor.String(), nameMax))
+	return strings.Map(fileRune, schema.Clip(actor.String(), nameMax))
 }
 
 // fileRune replaces characters that are not safe in a file name.

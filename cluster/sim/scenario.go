@@ -11,7 +11,6 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/scenario"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/journal"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/random"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/virtual"
 	"github.com/ringmaster/ringmaster/internal/runlist"
 	"github.com/ringmaster/ringmaster/internal/scenarios"
@@ -47,7 +46,7 @@ func (w *World) startScenario() (err error) {
 	if w.cfg.Scenario == nil {
 		return nil
 	}
-	env := scenario.Env{Rand: random.Stream(w.cfg.Seed, fmt.Sprint("fakes ", w.cfg.Shuffle)), Sleep: Sleep}
+	env := scenario.Env{Rand: virtual.Stream(w.cfg.Seed, fmt.Sprint("fakes ", w.cfg.Shuffle)), Sleep: Sleep}
 	if b := w.cfg.Backup; b != nil { // a backup's keys are older than its ID
 		env.Prefix, env.Restored = fmt.Sprintf("sim%06x-", xxhash.Sum64String(fmt.Sprint(b.Manifest().GetId()))>>40), true
 	}

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/random"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/script"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/journal"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/virtual"
 )
 
 const (
@@ -31,8 +31,8 @@ func (s *scenarioRun) jump() {
 			return
 		}
 		if waits := s.waits(true); len(waits) > 0 {
-			if d := waits[r.IntN(len(waits))] - random.Between(r, 0, jumpLead); d > 0 {
-				_, _ = c.perform(script.Step{Jump: d}) // a jump has no error
+			if d := waits[r.IntN(len(waits))] - virtual.Between(r, 0, jumpLead); d > 0 {
+				_, _ = c.perform(journal.ScriptStep{Jump: d}) // a jump has no error
 			}
 		}
 	}

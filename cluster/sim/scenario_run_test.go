@@ -15,7 +15,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/scenario"
 	"github.com/ringmaster/ringmaster/actors/workflow"
 	"github.com/ringmaster/ringmaster/cluster/sim"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
 type bookingValue = *wrapperspb.Int64Value
@@ -215,7 +215,7 @@ func TestScenarioKeepsRuns(t *testing.T) {
 }
 
 func TestScenarioFailuresShrink(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	cfg := scenarioConfig(t, func(scenario.Env) scenario.Run {
 		paid := map[int64]int{} // a run that shared this would fail without any request
 		return scenario.Run{

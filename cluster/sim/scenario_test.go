@@ -12,7 +12,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/launch"
 	"github.com/ringmaster/ringmaster/examples/counter"
 	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -121,7 +121,7 @@ func failover(t *testing.T, seed uint64, end func(w *World, node int)) []time.Du
 // Every node restarts gracefully under load, one after the other. No operation fails, and
 // no actor is unavailable for long.
 func TestRollingRestart(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	for _, seed := range seeds(t, 5) {
 		r := scripted(t, seed, func(w *World) {
 			for i := range w.Nodes() {
@@ -171,7 +171,7 @@ func TestMajorityLost(t *testing.T) {
 // All nodes lose power under load, three times. Every counter keeps its acknowledged
 // additions.
 func TestPowerLossOfAll(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	for _, seed := range seeds(t, 5) {
 		var finals map[actors.ActorID]int64
 		r := scripted(t, seed, func(w *World) {
@@ -198,7 +198,7 @@ func TestPowerLossOfAll(t *testing.T) {
 // A master is disconnected from the other nodes, but not from clients. It must not answer
 // from its old state after another master has written.
 func TestIsolatedMaster(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	two := 0
 	for _, seed := range seeds(t, 10) {
 		cfg := testFlags.Apply(Config{Seed: seed, Behaviors: both()})

@@ -3,7 +3,7 @@ package sim
 import (
 	"slices"
 
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/script"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/journal"
 )
 
 // fewerRequests repeats the failing run from a script of its requests, and omits as many as
@@ -17,7 +17,7 @@ func (s *shrinker) fewerRequests() {
 }
 
 func (s *shrinker) reduceScript() {
-	own := slices.ContainsFunc(s.best.script, func(step script.Step) bool { return step.Number > 0 })
+	own := slices.ContainsFunc(s.best.script, func(step journal.ScriptStep) bool { return step.Number > 0 })
 	if own && !s.cfg.stableChoices {
 		stable := s.cfg
 		if stable.stableChoices = true; !s.fails(stable) {
@@ -25,24 +25,24 @@ func (s *shrinker) reduceScript() {
 		}
 	}
 	steps, culprit, involved := s.best.script, s.best.culprit, s.best.involved()
-	fails := func(steps []script.Step) bool {
+	fails := func(steps []journal.ScriptStep) bool {
 		c := s.cfg
 		c.script = steps
 		return s.failsOnce(c)
 	}
-	if fails([]script.Step{}) {
+	if fails([]journal.ScriptStep{}) {
 		if own { // the test's own checks don't tolerate refused requests
 			s.cfg.script = nil
 		}
 		return
 	}
-	for _, unneeded := range []func(script.Step) bool{
-		func(step script.Step) bool { return step.At > culprit.At },
-		func(step script.Step) bool { return step.Jump == 0 && !slices.Contains(involved, step.Actor()) },
+	for _, unneeded := range []func(journal.ScriptStep) bool{
+		func(step journal.ScriptStep) bool { return step.At > culprit.At },
+		func(step journal.ScriptStep) bool { return step.Jump == 0 && !slices.Contains(involved, step.Actor()) },
 	} {
 		if rest := slices.DeleteFunc(slices.Clone(steps), unneeded); len(rest) > 0 && len(rest) < len(steps) && fails(rest) {
 			steps = rest
 		}
 	}
-	script.Reduce(steps, fails)
+	journal.ReduceScript(steps, fails)
 }

@@ -11,11 +11,9 @@ import (
 	"github.com/ringmaster/ringmaster/actors/node"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
 	"github.com/ringmaster/ringmaster/cluster/coverage"
-	"github.com/ringmaster/ringmaster/cluster/internal/committed"
+	"github.com/ringmaster/ringmaster/cluster/internal/verify/committed"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/journal"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/machine"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/random"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/script"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/virtual"
 )
 
@@ -65,7 +63,7 @@ type Result struct {
 	lines    []journal.Line
 	log      *committed.Log
 	culprit  *journal.Culprit
-	script   []script.Step
+	script   []journal.ScriptStep
 	clients  []*Client
 	cfg      Config
 }
@@ -125,14 +123,14 @@ func run(cfg Config, body func(w *World), program launcher) *Result {
 	if w.rollout != nil && !w.rollout.Compare() {
 		return w.result()
 	}
-	release := random.ReplaceEntropy(w.fleet.Random.Entropy)
+	release := virtual.ReplaceEntropy(w.fleet.Random.Entropy)
 	defer release()
 	apart := 200 * time.Millisecond
 	if cfg.Expect < cfg.Nodes {
 		apart, w.fleet.Ring.Moving = time.Second, true
 	}
 	for _, h := range w.fleet.Hosts {
-		w.scheduler.After(random.Between(w.fleet.Random.Clocks, 0, apart), h.Start)
+		w.scheduler.After(virtual.Between(w.fleet.Random.Clocks, 0, apart), h.Start)
 	}
 	watchHealth(w.fleet, w.settler)
 	if body == nil {

@@ -10,12 +10,12 @@ import (
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/actors/ringowner"
 	"github.com/ringmaster/ringmaster/examples/counter"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
 // Groups split as their data grows, again and again, under random faults and moves.
 func TestSplitsBySizeUnderFaults(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	all := trials()
 	for _, seed := range seeds(t, 2) {
 		tr := all[int(seed)%len(all)]
@@ -32,7 +32,7 @@ func TestSplitsBySizeUnderFaults(t *testing.T) {
 
 // The rows of a growing cluster split its groups, but only as far as necessary.
 func TestSplitsFollowTheData(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	cfg := Config{
 		Behaviors: []*actors.Behavior{counter.Behavior()}, Partitions: 48,
 		Limits:      replica.Limits{LogBytes: 400, LogBytesMax: 400},

@@ -7,10 +7,9 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors/replica"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/disk"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/machine"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/ringaudit"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
 // snapshotWorld configures a run in which a slave that was briefly away needs a snapshot of
@@ -97,7 +96,7 @@ func crashAmidSnapshots(w *World, c *Client) {
 }
 
 // strayRows counts the rows on a disk that no replica will ever read.
-func strayRows(t *testing.T, e disk.Engine) int {
+func strayRows(t *testing.T, e machine.DiskEngine) int {
 	t.Helper()
 	stray, err := ringaudit.ForeignRows(e)
 	if err != nil {
@@ -109,7 +108,7 @@ func strayRows(t *testing.T, e disk.Engine) int {
 // With this defect a snapshot has no stored replies, so its receiver would run a retry
 // again.
 func TestSnapshotWithoutSessionsIsCaught(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	cfg, script := stageSessions(1)
 	if r := Test(t, cfg, script); r.Probes["replica: "+replica.EventSnapshot] == 0 {
 		t.Fatal("no snapshot was installed; the test proves nothing")

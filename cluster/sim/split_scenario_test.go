@@ -11,7 +11,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/ringaudit"
 	"github.com/ringmaster/ringmaster/examples/counter"
 	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -65,7 +65,7 @@ func splits() []split {
 // Five nodes are split in every way under load, with three and with five replicas of each
 // partition.
 func TestSplits(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	for _, s := range splits() {
 		for _, replicas := range []int{3, 5} {
 			t.Run(fmt.Sprintf("%s with %d replicas", s.name, replicas), func(t *testing.T) {
@@ -188,7 +188,7 @@ func converge(t *testing.T, w *World, c *Client, seed uint64) time.Duration {
 // Only the link between the ring owner and one other node is cut. All other nodes hear
 // both, so the node is not declared dead and keeps its replicas.
 func TestOneNodeIsCutOffFromRingOwner(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	for _, seed := range seeds(t, 3) {
 		scripted(t, seed, func(w *World) {
 			owner := slices.IndexFunc(w.fleet.Hosts, func(h *machine.Host) bool { return h.Masters[0] })

@@ -6,7 +6,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/machine"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/random"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/virtual"
 	"github.com/ringmaster/ringmaster/examples/counter"
 	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
 )
@@ -174,7 +174,7 @@ func stageElections(seed uint64) (Config, func(w *World)) {
 			for votes, began := w.fleet.Ring.Votes(), w.Now(); w.fleet.Ring.Votes() == votes && w.Now()-began < 3*time.Second; {
 				w.Sleep(200 * time.Microsecond)
 			}
-			w.Sleep(random.Between(w.fleet.Random.Faults, 0, time.Millisecond))
+			w.Sleep(virtual.Between(w.fleet.Random.Faults, 0, time.Millisecond))
 		}
 	}
 }

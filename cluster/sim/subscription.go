@@ -8,8 +8,8 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/actors/subscription"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/endpoint"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/random"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/launch"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/virtual"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -18,9 +18,9 @@ import (
 // pauses and resumes the subscription, and skips and resends events. Every committed event must
 // arrive, with one ID and in its actor's order, unless it expired and a gap event reports that.
 func (w *World) Subscribe(name, kind string) {
-	e := subscriber{endpoint.New(endpoint.Config{
+	e := subscriber{launch.NewEndpoint(launch.EndpointConfig{
 		Name: name, Kind: kind, Scheduler: w.scheduler, Journal: w.journal, Log: w.committed,
-		Rand: random.Stream(w.cfg.Seed+w.cfg.Shuffle, "endpoint "+name), Partitions: w.cfg.Partitions, Limits: w.cfg.Limits,
+		Rand: virtual.Stream(w.cfg.Seed+w.cfg.Shuffle, "endpoint "+name), Partitions: w.cfg.Partitions, Limits: w.cfg.Limits,
 	})}
 	w.nodes.Endpoints[name] = e.Endpoint
 	w.Go(func(c *Client) {
@@ -29,14 +29,14 @@ func (w *World) Subscribe(name, kind string) {
 		}
 		for c.Running() {
 			e.operate(c)
-			c.Sleep(random.Between(e.Rand, 0, 4*time.Second))
+			c.Sleep(virtual.Between(e.Rand, 0, 4*time.Second))
 		}
 	})
 	w.AtEnd(e.finish)
 }
 
 // subscriber is the operator of a subscription.
-type subscriber struct{ *endpoint.Endpoint }
+type subscriber struct{ *launch.Endpoint }
 
 // command calls the catalog or a cursor. It is not part of the history.
 func (e subscriber) command(c *Client, key, method string, request proto.Message) *messages.Reply {
@@ -72,7 +72,7 @@ func (e subscriber) operate(c *Client) {
 	switch action := e.Rand.IntN(6); {
 	case action == 0:
 		e.allow(c, "")
-		c.Sleep(random.Between(e.Rand, 0, 5*time.Second))
+		c.Sleep(virtual.Between(e.Rand, 0, 5*time.Second))
 		e.allow(c, c.env.fleet.ClusterID())
 	case id == "":
 	case action < 3:

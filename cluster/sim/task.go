@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/cluster/internal/pretend"
+	"github.com/ringmaster/ringmaster/cluster/internal/verify/explore"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/launch"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/virtual"
 	"github.com/ringmaster/ringmaster/internal/runlist"
@@ -42,14 +42,14 @@ func PretendWorks(behaviors ...*actors.Behavior) {
 }
 
 func pretendTask(ctx context.Context, w *actors.WorkMethod, payload []byte, isStep bool) ([]byte, error) {
-	var known pretend.Known
+	var known explore.KnownTask
 	task := actors.RunningTask(ctx)
 	if c, ok := task.Client.(*taskClient); ok {
 		log := c.pool.env.committed
 		log.Coverage.MadeUp[scenarios.TaskName(w.Kind, w.Name)]++
-		known = pretend.Known{Step: isStep, Retry: log.EarlierTasks(task.ID), Progress: log.ProgressCommand(task.ID)}
+		known = explore.KnownTask{Step: isStep, Retry: log.EarlierTasks(task.ID), Progress: log.ProgressCommand(task.ID)}
 	}
-	return pretend.Run(ctx, w, payload, known)
+	return explore.PretendTask(ctx, w, payload, known)
 }
 
 // taskClient is the client of the tasks in one life of a node. Each attempt calls through a [Client] of

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/cluster/internal/committed"
+	"github.com/ringmaster/ringmaster/cluster/internal/verify/committed"
 	"github.com/ringmaster/ringmaster/cluster/sim/testdata/trialpb"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
 // stageHandover restarts all nodes one by one, and then adds one, which splits the groups and moves
@@ -48,7 +48,7 @@ func stageHandover(seed uint64) (Config, func(w *World)) {
 }
 
 func TestTasksFinishAcrossPlannedTransfers(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	probes := map[string]int{}
 	for _, seed := range seeds(t, 3) {
 		cfg, body := stageHandover(seed)
@@ -102,7 +102,7 @@ func stageQueuedCancel(seed uint64) (Config, func(w *World)) {
 }
 
 func TestRacesOfTasks(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	for _, seed := range seeds(t, 2) {
 		cfg, body := stageDistantAttempt(seed)
 		Test(t, cfg, body)
@@ -198,7 +198,7 @@ func TestRetryFollowsTheClock(t *testing.T) {
 // What 'ringmaster sim' does: pretended tasks reach the commands for progress and failure, and a retry
 // in an hour is no violation.
 func TestExplorePretendedAttempts(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	b := patient(nil)
 	PretendWorks(b)
 	for _, seed := range seeds(t, 3) {

@@ -10,9 +10,9 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
-	"github.com/ringmaster/ringmaster/cluster/internal/sequence"
+	"github.com/ringmaster/ringmaster/cluster/internal/verify/causes"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/journal"
-	"github.com/ringmaster/ringmaster/internal/fielddiff"
+	"github.com/ringmaster/ringmaster/internal/schema"
 )
 
 // Limits of a timeline: its calls, the faults and calls that an excerpt prefers to minor turns, and the
@@ -27,15 +27,15 @@ const (
 // Timeline lists the events that led to the first violation, in the order of virtual time: faults,
 // node restarts, the masters of the affected partition, and the calls, turns and task attempts of the
 // actors involved. Each turn has the fields that it changed, its sends, timers and tasks.
-func (r *Result) Timeline() []string { return sequence.Text(r.events()) }
+func (r *Result) Timeline() []string { return causes.Text(r.events()) }
 
 // Excerpt is [Result.Timeline] in at most a number of lines. It leaves out the least relevant events,
 // and keeps the turns that changed the actors of the violation, however old they are.
-func (r *Result) Excerpt(lines int) []string { return sequence.Excerpt(r.events(), lines) }
+func (r *Result) Excerpt(lines int) []string { return causes.Excerpt(r.events(), lines) }
 
-func (r *Result) events() []*sequence.Event {
+func (r *Result) events() []*causes.Event {
 	suspects, partition, until := r.suspects(), journal.Everybody, time.Duration(math.MaxInt64)
-	var events []*sequence.Event
+	var events []*causes.Event
 	if r.culprit != nil {
 		until = r.culprit.At
 	}
@@ -49,16 +49,16 @@ func (r *Result) events() []*sequence.Event {
 	events = append(events, r.clusterEvents(partition, until, firstMain(events))...)
 	if r.culprit != nil {
 		text, _, _ := strings.Cut(journal.ViolationPrefix+" "+r.violated[0]+": "+r.culprit.Text, "\n")
-		events = append(events, &sequence.Event{At: until, Text: fielddiff.Clip(text, textShown), Violation: true, Rank: sequence.Essential})
+		events = append(events, &causes.Event{At: until, Text: schema.Clip(text, textShown), Violation: true, Rank: causes.Essential})
 	}
-	return sequence.InOrder(events)
+	return causes.InOrder(events)
 }
 
 // firstMain returns when a suspect first changed.
-func firstMain(events []*sequence.Event) time.Duration {
+func firstMain(events []*causes.Event) time.Duration {
 	first := time.Duration(math.MaxInt64)
 	for _, e := range events {
-		if e.Rank >= sequence.Main {
+		if e.Rank >= causes.Main {
 			first = min(first, e.At)
 		}
 	}
@@ -67,19 +67,19 @@ func firstMain(events []*sequence.Event) time.Duration {
 
 // clusterEvents returns the lines of the log about all nodes and about one partition. Jumps of the clocks
 // after since explain why timers fired.
-func (r *Result) clusterEvents(partition uint64, until, since time.Duration) (events []*sequence.Event) {
+func (r *Result) clusterEvents(partition uint64, until, since time.Duration) (events []*causes.Event) {
 	// Many faults are a sign of a run that was not shrunk, in which most of them explain nothing.
-	rank := sequence.Context
+	rank := causes.Context
 	if len(r.faultNames()) <= faultsRanked {
-		rank = sequence.Related
+		rank = causes.Related
 	}
 	for _, l := range r.lines {
 		if l.At <= until && (l.Partition == journal.Everybody || l.Partition == partition) && !strings.HasPrefix(l.Text, journal.ViolationPrefix) {
-			e := &sequence.Event{At: l.At, Text: l.Text}
+			e := &causes.Event{At: l.At, Text: l.Text}
 			if strings.HasPrefix(l.Text, "fault ") || strings.Contains(l.Text, " crashes: ") {
 				e.Rank = rank
 			} else if strings.HasPrefix(l.Text, journal.JumpPrefix) && l.At >= since {
-				e.Rank = sequence.Main
+				e.Rank = causes.Main
 			}
 			events = append(events, e)
 		}
@@ -88,34 +88,34 @@ func (r *Result) clusterEvents(partition uint64, until, since time.Duration) (ev
 }
 
 // calls returns the most relevant requests to the actors involved, up to the violation.
-func (r *Result) calls(suspects, involved []actors.ActorID) (events []*sequence.Event) {
+func (r *Result) calls(suspects, involved []actors.ActorID) (events []*causes.Event) {
 	var odd []*consistency.Op
 	if len(r.verdicts) > 0 {
 		_, odd = r.verdicts[0].Stuck(r.historyOf(r.verdicts[0].Actor))
 	}
 	// A check or step is about the turns, which repeat most of the calls. Other violations may be about answers.
-	aboutAnswers, counts := r.culprit.Check == nil && r.culprit.Step == nil, map[sequence.Rank]int{}
+	aboutAnswers, counts := r.culprit.Check == nil && r.culprit.Step == nil, map[causes.Rank]int{}
 	for _, op := range slices.Backward(r.History.Ops()) {
 		unexplained, suspect := len(odd) > 0 && op == odd[0], slices.Contains(suspects, op.Actor)
 		if !unexplained && r.isReadOfCheck(op) || op.CallTime > int64(r.culprit.At) || !slices.Contains(involved, op.Actor) {
 			continue
 		}
-		rank := sequence.Context
+		rank := causes.Context
 		switch {
 		case unexplained:
-			rank = sequence.Essential
+			rank = causes.Essential
 		case !suspect && !slices.Contains(r.scripted(), op.Actor):
 			continue
 		case !suspect:
-		case counts[sequence.Main] < callsRanked && (aboutAnswers || op.Failed || r.isOfFailedStep(op)):
-			rank = sequence.Main
+		case counts[causes.Main] < callsRanked && (aboutAnswers || op.Failed || r.isOfFailedStep(op)):
+			rank = causes.Main
 		case aboutAnswers:
-			rank = sequence.Minor
+			rank = causes.Minor
 		}
 		if counts[rank]++; counts[rank] > callsShown {
 			continue
 		}
-		e := &sequence.Event{At: time.Duration(op.CallTime), Actor: op.Actor.String(), Text: operationText(op), Call: true, Violation: unexplained, Rank: rank}
+		e := &causes.Event{At: time.Duration(op.CallTime), Actor: op.Actor.String(), Text: operationText(op), Call: true, Violation: unexplained, Rank: rank}
 		if unexplained {
 			e.Text += "   <- no valid order explains this"
 		}

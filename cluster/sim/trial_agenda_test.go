@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/random"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/virtual"
 	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
 )
 
@@ -50,7 +50,7 @@ func agendasTrial() trial {
 }
 
 func filling(c *Client) {
-	for ; c.Running(); c.Sleep(random.Between(c.rng, 0, time.Second)) {
+	for ; c.Running(); c.Sleep(virtual.Between(c.rng, 0, time.Second)) {
 		// The history records the outcome.
 		_, _ = agendaFill.Call(c.Context(), c, c.Pick("agenda", 12).Key, &counterpb.AddRequest{Delta: 1 + c.rng.Int64N(10)})
 	}

@@ -8,7 +8,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/examples/counter"
 	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
 var (
@@ -102,7 +102,7 @@ func TestBacklogOnStarvedNodes(t *testing.T) {
 // On a starved node the steady clock runs ahead of the wall clock, so every read of a partition's time shows in
 // the trace. The defect makes the passes long.
 func TestBacklogRepeats(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	cfg, body := stageBacklog(4)
 	cfg.Plant, cfg.failFast = []string{"backlog-unthrottled"}, true
 	first := Run(cfg, body)

@@ -7,11 +7,11 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/cluster/internal/committed"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/random"
+	"github.com/ringmaster/ringmaster/cluster/internal/verify/committed"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/virtual"
 	"github.com/ringmaster/ringmaster/cluster/sim/testdata/trialpb"
-	"github.com/ringmaster/ringmaster/internal/declared"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 )
 
 var (
@@ -68,7 +68,7 @@ func declaredTrial() trial {
 func (w *World) switchingRoutines(c *Client) {
 	for release := uint32(2); !w.faults.Over(); release = 3 - release {
 		for _, node := range c.rng.Perm(len(w.fleet.Hosts)) {
-			if c.Sleep(random.Between(c.rng, time.Second, 5*time.Second)); !w.faults.Over() && w.Running(node) {
+			if c.Sleep(virtual.Between(c.rng, time.Second, 5*time.Second)); !w.faults.Over() && w.Running(node) {
 				w.deploy(routines(release))
 				w.Crash(node)
 				w.Start(node)
@@ -88,7 +88,7 @@ func touching(c *Client) {
 // each, or 0 for a removal.
 func (w *World) declarations(id actors.ActorID) (periods []time.Duration) {
 	for _, turn := range w.committed.Turns()[id] {
-		if turn.Message.GetMethod() == declared.Method {
+		if turn.Message.GetMethod() == protocol.ScheduleMethod {
 			periods = append(periods, time.Duration(turn.Message.GetTimers()[0].GetTimer().GetEvery()))
 		}
 	}
@@ -98,7 +98,7 @@ func (w *World) declarations(id actors.ActorID) (periods []time.Duration) {
 // A release that adds, changes or removes a schedule takes effect once, when the last node of the
 // earlier one is gone, however often the mastership moves before.
 func TestDeclaredScheduleInRollingUpgrade(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	id := actors.ActorID{Kind: "routine", Key: "a0"}
 	every := func(period time.Duration) []*actors.Behavior {
 		return []*actors.Behavior{alarm(), routine(actors.Schedule(routineRun, id.Key, &trialpb.SetRequest{}, actors.Every(period)))}
@@ -156,7 +156,7 @@ func TestDeclaredScheduleInRollingUpgrade(t *testing.T) {
 
 // Declared schedules continue in the groups that a split creates.
 func TestDeclaredSchedulesInSplit(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	cfg, split := stageCalmSplit(1)
 	var schedules []actors.Option
 	for i := range 12 {
@@ -176,7 +176,7 @@ func TestDeclaredSchedulesInSplit(t *testing.T) {
 
 // The generated requests and the checks of a simulation need no help with declared schedules.
 func TestDeclaredSchedulesWithGeneratedRequests(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	r := Test(t, Config{Seed: 1, Behaviors: routines(1), Duration: 15 * time.Second}, nil)
 	if r.Probes[committed.ProbePeriodic] == 0 {
 		t.Error("no schedule ran")

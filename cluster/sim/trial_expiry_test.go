@@ -5,19 +5,19 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/random"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/virtual"
 	"github.com/ringmaster/ringmaster/cluster/sim/testdata/trialpb"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
 // The checks of a simulation accept actors that vanish between two commands.
 func TestExpiryUnderFaults(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	expiring := []*actors.Behavior{routine(actors.ExpireAfter(2 * time.Second))}
 	cfg := Config{Seed: 1, Behaviors: expiring, Faults: Swarm(), Duration: 30 * time.Second}
 	Test(t, cfg, func(w *World) {
 		w.Go(func(c *Client) {
-			for ; c.Running(); c.Sleep(random.Between(c.rng, 0, 2*time.Second)) {
+			for ; c.Running(); c.Sleep(virtual.Between(c.rng, 0, 2*time.Second)) {
 				_, _ = routineTouch.Call(c.Context(), c, c.Pick("routine", 2).Key, &trialpb.SetRequest{}) // the history has the result
 			}
 		})

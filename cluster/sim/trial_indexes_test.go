@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/random"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/virtual"
 	"github.com/ringmaster/ringmaster/examples/users/userspb"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -43,7 +43,7 @@ func indexTrial() trial {
 func (w *World) redeploying(c *Client) {
 	w.nodes.Limits.ScanRows, w.nodes.Limits.UnusedIndexTicks = 8+c.rng.IntN(40), uint64(20+c.rng.IntN(200))
 	w.deploy(profiles(0))
-	for c.Sleep(5 * time.Second); w.scheduler.Now() < int64(w.cfg.Duration); c.Sleep(random.Between(c.rng, time.Second, 6*time.Second)) {
+	for c.Sleep(5 * time.Second); w.scheduler.Now() < int64(w.cfg.Duration); c.Sleep(virtual.Between(c.rng, time.Second, 6*time.Second)) {
 		w.deploy(profiles(min(c.rng.IntN(6), 3)))
 		if node := c.rng.IntN(len(w.fleet.Hosts)); w.Running(node) {
 			w.Crash(node)

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/random"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/virtual"
 	"github.com/ringmaster/ringmaster/cluster/sim/testdata/trialpb"
 )
 
@@ -111,7 +111,7 @@ func working(c *Client) {
 func listening(watchers []*Watcher) func(c *Client) {
 	return func(c *Client) {
 		for c.Running() {
-			wait := random.Between(c.rng, 0, 2*time.Second)
+			wait := virtual.Between(c.rng, 0, 2*time.Second)
 			watchers[c.rng.IntN(len(watchers))].Next(c, wait)
 		}
 	}

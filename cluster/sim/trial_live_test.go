@@ -9,7 +9,7 @@ import (
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/random"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/virtual"
 )
 
 type stamp = *wrapperspb.Int64Value
@@ -97,7 +97,7 @@ func posting(c *Client) {
 				_, _ = []actors.Query[*emptypb.Empty, stamp]{boardNewest, boardMinute}[c.rng.IntN(2)].Call(c.Context(), c, key, nil)
 			}
 		}
-		c.Sleep(random.Between(c.rng, 0, 600*time.Millisecond))
+		c.Sleep(virtual.Between(c.rng, 0, 600*time.Millisecond))
 	}
 }
 

@@ -5,7 +5,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/launch"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/random"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/virtual"
 	"github.com/ringmaster/ringmaster/examples/counter"
 	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
 )
@@ -63,7 +63,7 @@ func (w *World) burdening(c *Client) {
 	if !w.faults.Over() {
 		w.SlowHandlers("clerk", clerkTurn)
 	}
-	for ; c.Running(); c.Sleep(random.Between(c.rng, 0, 500*time.Millisecond)) {
+	for ; c.Running(); c.Sleep(virtual.Between(c.rng, 0, 500*time.Millisecond)) {
 		// The history records the outcomes.
 		key, burst := c.Pick("clerk", 6).Key, &counterpb.AddRequest{Delta: clerkBurst}
 		switch n := c.rng.IntN(30); {

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/random"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/virtual"
 	"github.com/ringmaster/ringmaster/cluster/sim/testdata/trialpb"
 )
 
@@ -36,7 +36,7 @@ func rollbacksTrial() trial {
 
 func (w *World) switchingVersions(c *Client) {
 	w.deploy(release(1))
-	for c.Sleep(5 * time.Second); !w.faults.Over(); c.Sleep(random.Between(c.rng, time.Second, 6*time.Second)) {
+	for c.Sleep(5 * time.Second); !w.faults.Over(); c.Sleep(virtual.Between(c.rng, time.Second, 6*time.Second)) {
 		w.deploy(release(1 + c.rng.Uint64N(2)))
 		if node := c.rng.IntN(len(w.fleet.Hosts)); w.Running(node) {
 			w.Crash(node)

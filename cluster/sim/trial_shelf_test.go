@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/random"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/virtual"
 	"github.com/ringmaster/ringmaster/cluster/sim/testdata/trialpb"
 )
 
@@ -102,7 +102,7 @@ func shelving(c *Client) {
 		case 6, 7:
 			_, _ = shelfRange.Call(c.Context(), c, id.Key, &trialpb.RangeRequest{Low: low, Backward: c.rng.IntN(2) == 0, Limit: uint32(c.rng.IntN(4))})
 		default:
-			lag := random.Between(c.rng, 10*time.Millisecond, 3*time.Second)
+			lag := virtual.Between(c.rng, 10*time.Millisecond, 3*time.Second)
 			_, _ = shelfRange.Call(c.Context(), c, id.Key, &trialpb.RangeRequest{}, actors.MaxLag(lag))
 		}
 		c.Think()

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/endpoint"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/launch"
 )
 
 // subscribed is a run with two subscriptions: one to speakers, and one to a kind without events,
@@ -33,7 +33,7 @@ func TestSubscriptions(t *testing.T) {
 			addUp(probes, Test(t, cfg, body).Probes)
 		})
 	}
-	for _, state := range []string{endpoint.ProbeDuplicate, endpoint.ProbeGap, endpoint.ProbeResent} {
+	for _, state := range []string{launch.ProbeDuplicate, launch.ProbeGap, launch.ProbeResent} {
 		t.Logf("%s: %d times", state, probes[state])
 		if probes[state] == 0 && len(list) >= 20 {
 			t.Errorf("no seed reached the state %q", state)

@@ -11,10 +11,10 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/cluster/internal/committed"
+	"github.com/ringmaster/ringmaster/cluster/internal/verify/committed"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/launch"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/random"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/virtual"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
 // trial is a test suite: behaviors that check themselves, their clients, and additional
@@ -82,7 +82,7 @@ func trials() []trial {
 func (tr trial) config(seed uint64) Config {
 	cfg := swarm(seed)
 	cfg.Behaviors, cfg.Duration, cfg.OpsMax = tr.behaviors(), time.Minute, 120
-	cfg.Limits, cfg.CoordinatorLimits = random.Limits(random.Stream(cfg.Seed, "limits"))
+	cfg.Limits, cfg.CoordinatorLimits = virtual.RandomLimits(virtual.Stream(cfg.Seed, "limits"))
 	if tr.engine != nil {
 		cfg.Engine = tr.engine
 	}
@@ -137,7 +137,7 @@ func (w *World) watchSpeakers() []*Watcher {
 
 // Runs every suite with one seed. 'make long' and 'make sim' run more.
 func TestTrials(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	for _, tr := range trials() {
 		t.Run(tr.name, func(t *testing.T) {
 			probes, crashed, list, ran, replayed := map[string]int{}, "", seeds(t, 8), 0, 0

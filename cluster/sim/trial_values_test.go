@@ -13,7 +13,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/machine"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/random"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/virtual"
 )
 
 // A vault has a state and a bucket entry that are large enough for value files. Fill replaces both, and
@@ -80,7 +80,7 @@ func valuesTrial() trial {
 }
 
 func usingVaults(c *Client) {
-	for ; c.Running(); c.Sleep(random.Between(c.rng, 0, 400*time.Millisecond)) {
+	for ; c.Running(); c.Sleep(virtual.Between(c.rng, 0, 400*time.Millisecond)) {
 		// The history records the outcomes.
 		key, n := c.Pick("vault", vaults).Key, wrapperspb.UInt32(c.rng.Uint32())
 		switch c.rng.IntN(4) {
@@ -98,7 +98,7 @@ func usingVaults(c *Client) {
 // background work of all stores.
 func (w *World) damaging(c *Client) {
 	victim, flipped := w.fleet.Hosts[0], false
-	for ; c.Running(); c.Sleep(random.Between(c.rng, 100*time.Millisecond, 2*time.Second)) {
+	for ; c.Running(); c.Sleep(virtual.Between(c.rng, 100*time.Millisecond, 2*time.Second)) {
 		h := w.fleet.Hosts[c.rng.IntN(len(w.fleet.Hosts))]
 		if h.Running() {
 			w.maintain(h)

@@ -10,7 +10,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/workflow"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/random"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/virtual"
 	"github.com/ringmaster/ringmaster/cluster/sim/testdata/trialpb"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
@@ -99,7 +99,7 @@ func runLeg(r *workflow.Run, in number) (number, error) {
 func tripWorkAttempt(ctx context.Context, _ number) (number, error) {
 	c := actors.RunningTask(ctx).Client.(*taskClient)
 	rng := c.pool.env.fleet.Random.Tasks
-	if err := Sleep(ctx, random.Between(rng, 0, 500*time.Millisecond)); err != nil {
+	if err := Sleep(ctx, virtual.Between(rng, 0, 500*time.Millisecond)); err != nil {
 		return nil, err
 	}
 	if rng.IntN(4) == 0 {
@@ -154,7 +154,7 @@ func traveling(c *Client) {
 		id, in := fmt.Sprint("t", c.Index(), ".", n), wrapperspb.Int64(c.rng.Int64N(tripPlans+4)-4)
 		_, _ = trip.Start(ctx, c, id, in)
 		for range c.rng.IntN(6) {
-			c.Sleep(random.Between(c.rng, 0, 1500*time.Millisecond))
+			c.Sleep(virtual.Between(c.rng, 0, 1500*time.Millisecond))
 			switch c.rng.IntN(10) {
 			case 0:
 				_, _ = trip.Start(ctx, c, id, in)
@@ -241,7 +241,7 @@ func (w *World) switchingTrips(c *Client) {
 		trips(1, soundTrip), trips(1, soundTrip), trips(2, soundTrip), trips(1, tripCode{payment: "charge"}), trips(1, tripCode{payment: "pay", panics: true}),
 	}
 	w.deploy(releases[0])
-	for c.Sleep(5 * time.Second); !w.faults.Over(); c.Sleep(random.Between(c.rng, time.Second, 6*time.Second)) {
+	for c.Sleep(5 * time.Second); !w.faults.Over(); c.Sleep(virtual.Between(c.rng, time.Second, 6*time.Second)) {
 		w.deploy(releases[c.rng.IntN(len(releases))])
 		if node := c.rng.IntN(len(w.fleet.Hosts)); w.Running(node) {
 			w.Crash(node)

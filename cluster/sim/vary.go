@@ -3,14 +3,14 @@ package sim
 import (
 	"slices"
 
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/random"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/virtual"
 )
 
 // Vary draws from the seed what a Config leaves open: the number of nodes and partitions,
 // whether these share logs, and for one seed in four,
 // that nodes join and leave.
 func Vary(cfg Config) Config {
-	r := random.Stream(cfg.Seed, "vary")
+	r := virtual.Stream(cfg.Seed, "vary")
 	nodes, partitions, moves := 3+r.IntN(3), []int{2, 4, 8}[r.IntN(3)], r.IntN(4) == 0
 	needs := func(n Need) bool {
 		return slices.ContainsFunc(defects, func(d Defect) bool { return d.Needs == n && slices.Contains(cfg.Plant, d.Name) })

@@ -6,8 +6,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/ringmaster/ringmaster/cluster/internal/committed"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/random"
+	"github.com/ringmaster/ringmaster/cluster/internal/verify/committed"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/virtual"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -38,7 +38,7 @@ func (wa *Watcher) Next(c *Client, wait time.Duration) bool {
 	q := &messages.WatchEvents{Kind: wa.kind, Key: wa.key, After: wa.after, Limit: uint32(c.rng.IntN(4)), WaitMs: uint32(wait.Milliseconds())}
 	call := &messages.Call{Partition: wa.partition, Question: &messages.Question{Question: &messages.Question_Watch{Watch: q}}}
 	if c.rng.IntN(3) == 0 {
-		call.MaxLagMs = uint32(random.Between(c.rng, 50, 2000))
+		call.MaxLagMs = uint32(virtual.Between(c.rng, 50, 2000))
 	}
 	reply := c.ask(call)
 	list := &messages.EventList{}

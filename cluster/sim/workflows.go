@@ -6,8 +6,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/cluster/internal/warnings"
-	"github.com/ringmaster/ringmaster/cluster/internal/workflows"
+	"github.com/ringmaster/ringmaster/cluster/internal/verify/warnings"
+	"github.com/ringmaster/ringmaster/cluster/internal/verify/workflows"
 )
 
 // stopRounds limits how often the end of a simulation stops runs that keep the cluster busy.

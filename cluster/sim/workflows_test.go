@@ -13,7 +13,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/workflow"
 	"github.com/ringmaster/ringmaster/cluster/sim"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
 
@@ -40,7 +40,7 @@ func startLoan(w *sim.World) {
 
 // Only a large amount needs a review and an approval, and the function decides that after its first step.
 func TestGeneratedRunsReachDeepSteps(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	echo := func(_ *actors.Tx[integer], m integer) (integer, error) { return m, nil }
 	cfg := tiny(
 		loanOf(func(r *workflow.Run, amount integer) (integer, error) {
@@ -81,7 +81,7 @@ func TestGeneratedRunsReachDeepSteps(t *testing.T) {
 
 // Each turn of a run reads its journal, so a few wide runs would take most of a simulation's time.
 func TestGeneratedFanOutsAreMostlySmall(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	cfg := tiny(loanOf(func(r *workflow.Run, n integer) (integer, error) {
 		if n.GetValue() > 200 {
 			return nil, actors.Reject("too_wide", "the limit is 200")
@@ -102,7 +102,7 @@ func TestGeneratedFanOutsAreMostlySmall(t *testing.T) {
 }
 
 func TestRunsThatNeverCompleteAreIncomplete(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	r := mustPass(t, tiny(loanOf(func(*workflow.Run, integer) (integer, error) { return nil, actors.Reject("no", "never") }, workflow.Accept(approve))), nil)
 	for _, want := range []string{"completion of loan never happened", "signal loan.Approve never happened", "task loan.Score never happened"} {
 		if !slices.Contains(r.Coverage.Missing(), want) {
@@ -112,7 +112,7 @@ func TestRunsThatNeverCompleteAreIncomplete(t *testing.T) {
 }
 
 func TestWorkflowBugsAreFound(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	calls := 0
 	for name, test := range map[string]struct {
 		second func(r *workflow.Run, m integer)
@@ -171,7 +171,7 @@ func TestWorkflowBugsAreFound(t *testing.T) {
 }
 
 func TestEndlessRunsAreCanceled(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	cfg := tiny(loanOf(func(r *workflow.Run, m integer) (integer, error) {
 		_, _ = workflow.Task(r, "poll", score, m).Get()
 		return loan.Continue(r, m)
@@ -181,7 +181,7 @@ func TestEndlessRunsAreCanceled(t *testing.T) {
 }
 
 func TestRunsOfSchedulesAndBehaviorsAreChecked(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	apply, decided := actors.NewCommand[integer, integer]("clerk", "Apply"), actors.NewInternalCommand[*runpb.Info, integer]("clerk", "Decided")
 	cfg := tiny(
 		loanOf(func(r *workflow.Run, m integer) (integer, error) { return workflow.Task(r, "score", score, m).Get() },

@@ -7,15 +7,13 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
-	"github.com/ringmaster/ringmaster/cluster/internal/committed"
-	"github.com/ringmaster/ringmaster/cluster/internal/rules"
+	"github.com/ringmaster/ringmaster/cluster/internal/verify/committed"
+	"github.com/ringmaster/ringmaster/cluster/internal/verify/record"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/deploy"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/disk"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/faults"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/journal"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/launch"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/machine"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/random"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/ringaudit"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/virtual"
 )
@@ -58,7 +56,7 @@ func launchNode(w *World, h *machine.Host, l *machine.Life) (machine.Program, er
 
 // newWorld creates and connects the parts of a run. All machines are down.
 func newWorld(cfg Config, start launcher) *World {
-	streams := random.NewStreams(cfg.Seed, cfg.Shuffle)
+	streams := virtual.NewStreams(cfg.Seed, cfg.Shuffle)
 	scheduler := virtual.NewScheduler(streams.Schedule, cfg.Trace)
 	w := &World{core: &core{cfg: cfg, scheduler: scheduler, journal: journal.New(scheduler.Elapsed, cfg.Trace), history: &consistency.History{}}}
 	epoch := machine.StartOfTime
@@ -72,7 +70,7 @@ func newWorld(cfg Config, start launcher) *World {
 	w.fleet = machine.NewFleet(machine.Config{
 		Scheduler: scheduler, Journal: w.journal, Random: &streams, Ring: audit,
 		Logger: cfg.Logger, Epoch: epoch, Tick: cfg.Tick, Plant: cfg.Plant, SizedDisks: cfg.OwnerLimits.SplitBytes > 0,
-		Engine: func(node int) (disk.Engine, error) { return forDisk(cfg.Engine(node)) },
+		Engine: func(node int) (machine.DiskEngine, error) { return forDisk(cfg.Engine(node)) },
 		Launch: func(h *machine.Host, l *machine.Life) (machine.Program, error) { return start(w, h, l) },
 	})
 	for range cfg.Nodes {
@@ -133,9 +131,9 @@ func (w *World) executed(b *actors.Behavior, x *actors.Execution) {
 	m := x.Input.Method
 	if _, crashed := x.Panic.(runtime.Error); crashed && w.clients.env.findsMistakes() {
 		w.committed.Mistake("handlers have no runtime errors", x.Actor, m.Name, w.scheduler.Now(), "%s{%s} of %s panics at %s: %v",
-			m.Name, consistency.MessageText(m.Request, x.Input.Payload), x.Actor, rules.PanicSite(), x.Panic)
+			m.Name, consistency.MessageText(m.Request, x.Input.Payload), x.Actor, record.PanicSite(), x.Panic)
 	}
-	if rules.ChangedByQuery(x) {
+	if record.ChangedByQuery(x) {
 		w.committed.Mistake("queries change nothing", x.Actor, m.Name, w.scheduler.Now(), "%s of %s changes the state; make it a command, or change a copy", m.Name, x.Actor)
 	}
 	if !m.Query {

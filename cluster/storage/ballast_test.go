@@ -9,7 +9,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
 // largeDisk is a file system in memory that records the space allocated for ballastFile.
@@ -83,7 +83,7 @@ func TestBallastCountsOnlyAllocatedSpace(t *testing.T) {
 }
 
 func TestBallastFollowsTheLog(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	synctest.Test(t, func(t *testing.T) {
 		disk := &largeDisk{FS: Memory()}
 		s := open(t, Config{FS: disk, MemTableBytes: 64 << 20})

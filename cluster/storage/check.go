@@ -13,7 +13,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/ringmaster/ringmaster/cluster/storage/internal/valuelog"
-	"github.com/ringmaster/ringmaster/internal/sleep"
+	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
 const (
@@ -229,7 +229,7 @@ func (c *checker) wait(ctx context.Context, d time.Duration) error {
 			return ctx.Err()
 		case <-e.damage.wake:
 			// The pause gathers the findings of a scan into one write.
-			if err := cmp.Or(e.checking(ctx, e.checkSuspects), sleep.For(ctx, purgePoll)); err != nil {
+			if err := cmp.Or(e.checking(ctx, e.checkSuspects), sched.Sleep(ctx, purgePoll)); err != nil {
 				return err
 			}
 		}

@@ -13,7 +13,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
-	"github.com/ringmaster/ringmaster/internal/sleep"
+	"github.com/ringmaster/ringmaster/internal/sched"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -127,7 +127,7 @@ func TestSlowSyncOfAValueFileIsReported(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		hang := errorfs.InjectorFunc(func(op errorfs.Op) error {
 			if op.Kind == errorfs.OpFileSyncData && strings.HasSuffix(op.Path, ".val") {
-				return sleep.For(t.Context(), 2*slowAfter)
+				return sched.Sleep(t.Context(), 2*slowAfter)
 			}
 			return nil
 		})

@@ -13,7 +13,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
-	"github.com/ringmaster/ringmaster/internal/sleep"
+	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
 // Purge removes what the finished writes have deleted or overwritten in a scope from all files of the
@@ -41,7 +41,7 @@ func (s *Store) Purge(scope rows.Scope, done func()) {
 			}
 			if p.ctx.Err() == nil && e.Err() == nil {
 				e.cfg.Logger.Error("cannot remove erased data from the files; trying again", "error", err)
-				_ = sleep.For(p.ctx, purgeRetry)
+				_ = sched.Sleep(p.ctx, purgeRetry)
 			}
 		}
 	})
@@ -116,7 +116,7 @@ func (p *purge) run(ctx context.Context) (err error) {
 
 // rest pauses for as long as the work since the last pause took.
 func (p *purge) rest(ctx context.Context) error {
-	err := sleep.For(ctx, max(time.Since(p.rested), purgePoll))
+	err := sched.Sleep(ctx, max(time.Since(p.rested), purgePoll))
 	p.rested = time.Now()
 	return cmp.Or(err, p.engine.Err())
 }

@@ -14,8 +14,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
-	"github.com/ringmaster/ringmaster/cluster/internal/remains"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/remains"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
 const secret = "alice@example.com"
@@ -45,7 +45,7 @@ func secretIn(t *testing.T, disk *Disk, keepPercent int) string {
 }
 
 func TestPurgeLeavesNoTrace(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	key, kept := rowOf(2, 7, secret), rowOf(2, 7, "bob")
 	large := append(noise(1, 40<<10), secret...)
 	toBottom := func(t *testing.T, s *Store) {
@@ -185,7 +185,7 @@ func TestCloseEndsAPurge(t *testing.T) {
 
 // The power fails at random operations on the disk, while purges run beside writes.
 func TestPowerLossDuringPurgesKeepsWrites(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	seeds := uint64(1)
 	if os.Getenv("LONG") != "" {
 		seeds = 40

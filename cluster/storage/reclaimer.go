@@ -10,7 +10,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
-	"github.com/ringmaster/ringmaster/internal/sleep"
+	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
 const (
@@ -48,7 +48,7 @@ type reclaimer struct {
 func (r *reclaimer) run(ctx context.Context) {
 	r.roundAt = time.Now()
 	// The pause is at least as long as the round, which leaves the disk to others half of the time.
-	for sleep.For(ctx, max(roundInterval, time.Since(r.roundAt))) == nil {
+	for sched.Sleep(ctx, max(roundInterval, time.Since(r.roundAt))) == nil {
 		if r.round(ctx) != nil && r.engine.Err() != nil {
 			return
 		}

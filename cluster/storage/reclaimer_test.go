@@ -10,7 +10,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
 // fileBytes returns the number and the size of the store's files with a suffix.
@@ -50,7 +50,7 @@ func fill(t *testing.T, s *Store) {
 }
 
 func TestDeletedRowsReturnTheirSpace(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	const left = 1000
 	var points []rows.Op
 	for i := left; i < smallRows; i++ {
@@ -123,7 +123,7 @@ func TestLightLoadCausesNoRewrites(t *testing.T) {
 }
 
 func TestLogsAreReusedAndReleased(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	synctest.Test(t, func(t *testing.T) {
 		s := open(t, Config{FS: Memory(), MemTableBytes: 12 << 20})
 		for range 4 {

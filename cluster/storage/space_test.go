@@ -14,7 +14,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
-	"github.com/ringmaster/ringmaster/internal/sleep"
+	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
 const smallDiskBytes = 16 << 20
@@ -55,7 +55,7 @@ func (d *smallDisk) GetDiskUsage(string) (vfs.DiskUsage, error) {
 
 // pass lets virtual time pass.
 func pass(t *testing.T, d time.Duration) {
-	if err := sleep.For(t.Context(), d); err != nil {
+	if err := sched.Sleep(t.Context(), d); err != nil {
 		t.Fatal(err)
 	}
 	synctest.Wait()

@@ -11,7 +11,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
-	"github.com/ringmaster/ringmaster/internal/sleep"
+	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
 // The space is measured before writes at fillRate bytes a second could reach the reserve,
@@ -182,7 +182,7 @@ func (w *spaceWatch) reclaimWhileFull(ctx context.Context) {
 		start := time.Now()
 		w.engine.values.collector.Hurry()
 		_ = w.reclaim(ctx) // a failure of the disk has ended the store
-		if sleep.For(ctx, max(reclaimPause, time.Since(start))) != nil {
+		if sched.Sleep(ctx, max(reclaimPause, time.Since(start))) != nil {
 			return
 		}
 	}

@@ -8,7 +8,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"github.com/ringmaster/ringmaster/internal/netyield"
+	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
 // tunedFS makes writes to logs and tables cheaper.
@@ -55,7 +55,7 @@ const (
 type bufferedTable struct {
 	vfs.File
 	buffer  *bufio.Writer
-	yielder netyield.Yielder
+	yielder sched.Yielder
 	// sliceBegan is when the last yield returned.
 	sliceBegan time.Time
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
 
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
 // replicaHistory writes as a replica does: log entries, rows that repeat parts of recent entries,
@@ -85,7 +85,7 @@ func (h *replicaHistory) prefix(scan func(from, to []byte, visit func(k, v []byt
 func TestPowerLossKeepsLargeValues(t *testing.T) { testPowerLosses(t, 0, 2) }
 
 func TestManyPowerLossesKeepLargeValues(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	seeds := uint64(4)
 	switch {
 	case os.Getenv("LONG") != "":

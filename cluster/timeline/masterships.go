@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 // burstGap ends a series of changes of masters. The ring owner transfers some every second.
@@ -17,12 +17,12 @@ const burstGap = 2500 * time.Millisecond
 type burst struct {
 	began, last time.Time
 	// changes has, by partition, the masters before and after the series.
-	changes map[uint64]api.MastershipChange
+	changes map[uint64]apitypes.MastershipChange
 }
 
 // successions returns the changes with their previous masters. The loss of a master and a
 // prompt election become one change.
-func successions(changes []api.MastershipChange) (list []api.MastershipChange) {
+func successions(changes []apitypes.MastershipChange) (list []apitypes.MastershipChange) {
 	newest := map[uint64]int{}
 	for _, c := range changes {
 		if c.From == "" {
@@ -43,8 +43,8 @@ func successions(changes []api.MastershipChange) (list []api.MastershipChange) {
 
 // mastershipEvents returns one event for each series of changes that match the query. Each
 // event of a node begins a new series.
-func mastershipEvents(changes []api.MastershipChange, ofNodes []api.TimelineEvent, q api.TimelineQuery) []api.TimelineEvent {
-	causes := slices.SortedFunc(slices.Values(ofNodes), func(a, b api.TimelineEvent) int { return a.Time.Compare(b.Time) })
+func mastershipEvents(changes []apitypes.MastershipChange, ofNodes []apitypes.TimelineEvent, q apitypes.TimelineQuery) []apitypes.TimelineEvent {
+	causes := slices.SortedFunc(slices.Values(ofNodes), func(a, b apitypes.TimelineEvent) int { return a.Time.Compare(b.Time) })
 	var bursts []*burst
 	var b *burst
 	for _, c := range successions(changes) {
@@ -52,7 +52,7 @@ func mastershipEvents(changes []api.MastershipChange, ofNodes []api.TimelineEven
 			b, causes = nil, causes[1:]
 		}
 		if b == nil || c.Time.Sub(b.last) > burstGap || b.undoneBy(c) {
-			b = &burst{began: c.Time, changes: map[uint64]api.MastershipChange{}}
+			b = &burst{began: c.Time, changes: map[uint64]apitypes.MastershipChange{}}
 			bursts = append(bursts, b)
 		}
 		if earlier, ok := b.changes[c.Partition]; ok {
@@ -60,9 +60,9 @@ func mastershipEvents(changes []api.MastershipChange, ofNodes []api.TimelineEven
 		}
 		b.last, b.changes[c.Partition] = c.Time, c
 	}
-	var events []api.TimelineEvent
+	var events []apitypes.TimelineEvent
 	for _, b := range bursts {
-		maps.DeleteFunc(b.changes, func(p uint64, c api.MastershipChange) bool {
+		maps.DeleteFunc(b.changes, func(p uint64, c apitypes.MastershipChange) bool {
 			return q.Partition != nil && p != *q.Partition || q.Node != "" && c.From != q.Node && c.To != q.Node
 		})
 		if len(b.changes) > 0 {
@@ -73,14 +73,14 @@ func mastershipEvents(changes []api.MastershipChange, ofNodes []api.TimelineEven
 }
 
 // undoneBy reports whether a change returns a mastership that moved in this series.
-func (b *burst) undoneBy(c api.MastershipChange) bool {
+func (b *burst) undoneBy(c apitypes.MastershipChange) bool {
 	earlier, ok := b.changes[c.Partition]
 	return ok && c.To == earlier.From && c.From != earlier.From
 }
 
 // event describes the series. node is the one that the reader asked for, if any.
-func (b *burst) event(node string) api.TimelineEvent {
-	e := api.TimelineEvent{Time: b.began, Type: "master-changed", Level: api.LevelInfo, Node: node}
+func (b *burst) event(node string) apitypes.TimelineEvent {
+	e := apitypes.TimelineEvent{Time: b.began, Type: "master-changed", Level: apitypes.LevelInfo, Node: node}
 	var from, to, lost, same []string
 	for p, c := range b.changes {
 		if len(b.changes) == 1 {
@@ -114,7 +114,7 @@ func (b *burst) event(node string) api.TimelineEvent {
 		parts = append(parts, fmt.Sprintf("%s regained %s", enumerate(same), subject(len(same))))
 	}
 	if len(lost) > 0 {
-		e.Level, parts = api.LevelError, append(parts, fmt.Sprintf("%s lost %s without a successor", enumerate(lost), subject(len(lost))))
+		e.Level, parts = apitypes.LevelError, append(parts, fmt.Sprintf("%s lost %s without a successor", enumerate(lost), subject(len(lost))))
 	}
 	for _, names := range [][]string{slices.Concat(from, lost, same), to} {
 		if e.Node == "" && len(slices.Compact(names)) == 1 {

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 // slack is how far apart in time nodes may observe the same change.
@@ -35,7 +35,7 @@ type sighting struct {
 
 // nodeEvents merges the observations of all nodes into one event for each stop, failure, return
 // and restart.
-func nodeEvents(reports []*Report) []api.TimelineEvent {
+func nodeEvents(reports []*Report) []apitypes.TimelineEvent {
 	var all []sighting
 	for _, r := range reports {
 		for _, o := range r.Observations {
@@ -46,7 +46,7 @@ func nodeEvents(reports []*Report) []api.TimelineEvent {
 		return cmp.Or(a.Time.Compare(b.Time), cmp.Compare(a.observer, b.observer))
 	})
 	outages := outagesOf(all)
-	var events []api.TimelineEvent
+	var events []apitypes.TimelineEvent
 	for _, o := range outages {
 		if !slices.ContainsFunc(outages, o.mirrors) {
 			events = append(events, o.events()...)
@@ -112,15 +112,15 @@ func (o *outage) mirrors(other *outage) bool {
 	return o.began.After(other.began.Add(-slack)) && (other.ended.IsZero() || o.began.Before(end))
 }
 
-func (o *outage) events() (events []api.TimelineEvent) {
+func (o *outage) events() (events []apitypes.TimelineEvent) {
 	add := func(at time.Time, kind, level, text string) {
-		events = append(events, api.TimelineEvent{Time: at, Type: kind, Level: level, Node: o.node, Text: o.node + " " + text})
+		events = append(events, apitypes.TimelineEvent{Time: at, Type: kind, Level: level, Node: o.node, Text: o.node + " " + text})
 	}
 	switch {
 	case o.graceful:
-		add(o.began, "node-stopped", api.LevelWarning, "was shut down")
+		add(o.began, "node-stopped", apitypes.LevelWarning, "was shut down")
 	case !o.began.IsZero():
-		add(o.began, "node-failed", api.LevelError, "failed or was cut off: "+enumerate(o.observers)+" cannot reach it")
+		add(o.began, "node-failed", apitypes.LevelError, "failed or was cut off: "+enumerate(o.observers)+" cannot reach it")
 	}
 	after := ""
 	if !o.began.IsZero() {
@@ -128,9 +128,9 @@ func (o *outage) events() (events []api.TimelineEvent) {
 	}
 	switch {
 	case o.restart != nil:
-		add(o.ended, "node-restarted", api.LevelOK, fmt.Sprintf("restarted%s (version %s)", after, cmp.Or(o.restart.Version, "unknown")))
+		add(o.ended, "node-restarted", apitypes.LevelOK, fmt.Sprintf("restarted%s (version %s)", after, cmp.Or(o.restart.Version, "unknown")))
 	case !o.ended.IsZero():
-		add(o.ended, "node-returned", api.LevelOK, "is reachable again"+after)
+		add(o.ended, "node-returned", apitypes.LevelOK, "is reachable again"+after)
 	}
 	return events
 }

@@ -18,10 +18,11 @@ import (
 
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 // reportPath is where a node serves its Report to the others.
-const reportPath = api.TimelinePath + "/node"
+const reportPath = apitypes.TimelinePath + "/node"
 
 // askTimeout limits the wait for another node.
 const askTimeout = time.Second
@@ -45,7 +46,7 @@ func Routes(own func() *Report) map[string]http.Handler {
 type Reader struct {
 	// Own and Masterships return the records of this node.
 	Own         func() *Report
-	Masterships func() []api.MastershipChange
+	Masterships func() []apitypes.MastershipChange
 	// Others returns the API addresses of the other members, by name.
 	Others func() map[string]string
 	// Get requests JSON from another member.
@@ -53,15 +54,15 @@ type Reader struct {
 }
 
 // Events returns the events in no particular order, and the members that did not answer.
-func (r *Reader) Events(ctx context.Context, q api.TimelineQuery) (events []api.TimelineEvent, missing []string) {
+func (r *Reader) Events(ctx context.Context, q apitypes.TimelineQuery) (events []apitypes.TimelineEvent, missing []string) {
 	own, others := r.Own(), r.Others()
 	reports, missing := r.ask(ctx, others)
 	reports = append(reports, own)
 
 	// Nodes keep changes of masters in memory, so the one that runs longest knows most.
-	view := api.MastershipsView{}
+	view := apitypes.MastershipsView{}
 	oldest := slices.MinFunc(reports, func(a, b *Report) int { return a.Started.Compare(b.Started) })
-	if oldest == own || r.get(ctx, others[oldest.Node], api.MastershipsPath, &view) != nil {
+	if oldest == own || r.get(ctx, others[oldest.Node], apitypes.MastershipsPath, &view) != nil {
 		view.Changes = r.Masterships()
 	}
 	events = nodeEvents(reports)
@@ -109,12 +110,12 @@ func (r *Reader) get(ctx context.Context, address, path string, into any) error 
 	return r.Get(ctx, address, path, into)
 }
 
-func actionEvent(a *access.Entry) api.TimelineEvent {
+func actionEvent(a *access.Entry) apitypes.TimelineEvent {
 	host, _, _ := net.SplitHostPort(a.Address) // without a port, the address is the host
 	who := cmp.Or(a.Identity, "a client at "+cmp.Or(host, a.Address))
-	e := api.TimelineEvent{Time: a.Time, Type: "admin", Level: api.LevelInfo, Text: strings.TrimSpace(who + " requested: " + a.Action + " " + a.Target)}
+	e := apitypes.TimelineEvent{Time: a.Time, Type: "admin", Level: apitypes.LevelInfo, Text: strings.TrimSpace(who + " requested: " + a.Action + " " + a.Target)}
 	if a.Result != access.ResultOK {
-		e.Level = api.LevelWarning
+		e.Level = apitypes.LevelWarning
 		e.Text += " (" + strings.TrimSuffix(a.Result+": "+a.Cause, ": ") + ")"
 	}
 	return e

@@ -11,10 +11,10 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
-func texts(events []api.TimelineEvent) (list []string) {
+func texts(events []apitypes.TimelineEvent) (list []string) {
 	for _, e := range events {
 		list = append(list, e.Text)
 	}
@@ -64,10 +64,10 @@ func TestNodeEvents(t *testing.T) {
 }
 
 func TestMastershipEvents(t *testing.T) {
-	at := func(second int64, partition uint64, from, to string) api.MastershipChange {
-		return api.MastershipChange{Time: time.Unix(second, 0), Partition: partition, From: from, To: to}
+	at := func(second int64, partition uint64, from, to string) apitypes.MastershipChange {
+		return apitypes.MastershipChange{Time: time.Unix(second, 0), Partition: partition, From: from, To: to}
 	}
-	changes := []api.MastershipChange{
+	changes := []apitypes.MastershipChange{
 		at(0, 1, "", "n3"), at(0, 2, "", "n3"),
 		at(10, 1, "n3", ""), at(10, 2, "n3", "n2"), at(11, 1, "", "n1"),
 		at(12, 1, "n1", ""), at(12, 1, "", "n3"),
@@ -75,7 +75,7 @@ func TestMastershipEvents(t *testing.T) {
 	}
 	const lost, regained = "n2 lost the mastership of partition 2 without a successor", "n2 regained the mastership of partition 2"
 	const returned = "the mastership of partition 1 moved from n1 to n3"
-	for query, want := range map[api.TimelineQuery][]string{
+	for query, want := range map[apitypes.TimelineQuery][]string{
 		{}:                          {"2 masterships moved from n3 to n1 and n2", returned, lost, regained},
 		{Node: "n1"}:                {"the mastership of partition 1 moved from n3 to n1", returned},
 		{Partition: new(uint64(2))}: {"the mastership of partition 2 moved from n3 to n2", lost, regained},

@@ -8,7 +8,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/ringmaster/ringmaster/internal/cputime"
+	"github.com/ringmaster/ringmaster/internal/machine"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -65,7 +65,7 @@ func flood(b *testing.B, m proto.Message, sender bool, change ...func(*Config)) 
 	b.SetBytes(size)
 	b.ReportAllocs()
 	b.ResetTimer()
-	before := cputime.Used()
+	before := machine.CPUTime()
 	for i := range b.N {
 		// At most 16 MiB in flight, because real senders wait for answers, too.
 		for i%64 == 0 && (int64(i)-received.Load())*size > 16<<20 {
@@ -74,7 +74,7 @@ func flood(b *testing.B, m proto.Message, sender bool, change ...func(*Config)) 
 		send()
 	}
 	until(b, "all have arrived", func() bool { return received.Load() == int64(b.N)+1 })
-	b.ReportMetric(float64(cputime.Used()-before)/float64(b.N), "cpu-ns/op")
+	b.ReportMetric(float64(machine.CPUTime()-before)/float64(b.N), "cpu-ns/op")
 }
 
 func smallCall() *messages.Call {

@@ -6,7 +6,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/ringmaster/ringmaster/internal/splice"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 )
 
 // Reason is why a message was dropped before it was sent.
@@ -75,7 +75,7 @@ const logPause = 10 * time.Second
 
 // logUnsendable logs a message that can never be sent, because its sender receives no
 // error.
-func (p *peer) logUnsendable(r Reason, target string, m proto.Message, frames *splice.Buffer) {
+func (p *peer) logUnsendable(r Reason, target string, m proto.Message, frames *protocol.SpliceBuffer) {
 	if !r.permanent() {
 		return
 	}

@@ -6,7 +6,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"github.com/ringmaster/ringmaster/internal/splice"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -16,14 +16,14 @@ func TestSplicedFramesArriveWhole(t *testing.T) {
 	process, _ := one.system.ProcessRegistry.Get(actor.NewPID("two", "inbox"))
 	// One entry has the capacity of a pooled chunk, and must not become one.
 	sizes := []int{1, 40 << 10, chunkSize, 1 << 20, 5}
-	var frames splice.Buffer
+	var frames protocol.SpliceBuffer
 	var want [][]byte
 	for i, size := range sizes {
 		frames.Own = append(frames.Own, 'a', byte(i))
 		frames.Share(bytes.Repeat([]byte{byte(i)}, size))
 		frames.Own = append(frames.Own, 'z')
 		want = append(want, frames.Join())
-		process.(splice.Sender).SendFrames("inbox", "raft", &messages.RaftBatch{Synced: uint64(i), DiskFull: true}, &frames)
+		process.(protocol.SpliceSender).SendFrames("inbox", "raft", &messages.RaftBatch{Synced: uint64(i), DiskFull: true}, &frames)
 		clear(frames.Own)
 		frames.Reset()
 		one.send("two", "inbox", &messages.Reply{Id: uint64(i)})
@@ -43,7 +43,7 @@ func TestSplicedFramesArriveWhole(t *testing.T) {
 func TestSharedBytesCountForTheLimits(t *testing.T) {
 	q := queue{types: mustTypes(t), pool: &chunkPool{}, bytesMax: 3 << 20, frameMax: 2 << 20, wake: make(chan struct{}, 1)}
 	push := func(size int) Reason {
-		var frames splice.Buffer
+		var frames protocol.SpliceBuffer
 		frames.Share(make([]byte, size))
 		return q.push("raft", "", &messages.RaftBatch{}, &frames)
 	}

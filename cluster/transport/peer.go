@@ -9,7 +9,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/ringmaster/ringmaster/internal/splice"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -49,8 +49,8 @@ type peer struct {
 }
 
 var (
-	_ actor.Process = (*peer)(nil)
-	_ splice.Sender = (*peer)(nil)
+	_ actor.Process         = (*peer)(nil)
+	_ protocol.SpliceSender = (*peer)(nil)
 )
 
 // SendUserMessage implements actor.Process: it sends a message to an actor on this peer.
@@ -72,12 +72,12 @@ func (p *peer) SendUserMessage(pid *actor.PID, message any) {
 	p.send(pid.GetId(), sender, m, nil)
 }
 
-// SendFrames implements splice.Sender.
-func (p *peer) SendFrames(target, sender string, m *messages.RaftBatch, frames *splice.Buffer) {
+// SendFrames implements protocol.SpliceSender.
+func (p *peer) SendFrames(target, sender string, m *messages.RaftBatch, frames *protocol.SpliceBuffer) {
 	p.send(target, sender, m, frames)
 }
 
-func (p *peer) send(target, sender string, m proto.Message, frames *splice.Buffer) {
+func (p *peer) send(target, sender string, m proto.Message, frames *protocol.SpliceBuffer) {
 	kind := p.t.config.Lane(m)
 	l := p.lane(kind)
 	if l == nil {

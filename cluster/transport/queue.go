@@ -7,7 +7,7 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/ringmaster/ringmaster/internal/splice"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 )
 
 // chunkSize is the size of a queue's chunks: large enough that a write usually needs only one.
@@ -17,16 +17,16 @@ const chunkSize = 256 << 10
 // chunkPool reuses chunks among the queues of a transport.
 type chunkPool struct{ pool sync.Pool }
 
-func (p *chunkPool) get(size int) *splice.Buffer {
+func (p *chunkPool) get(size int) *protocol.SpliceBuffer {
 	if size <= chunkSize {
-		if c, ok := p.pool.Get().(*splice.Buffer); ok {
+		if c, ok := p.pool.Get().(*protocol.SpliceBuffer); ok {
 			return c
 		}
 	}
-	return &splice.Buffer{Own: make([]byte, 0, max(size, chunkSize))}
+	return &protocol.SpliceBuffer{Own: make([]byte, 0, max(size, chunkSize))}
 }
 
-func (p *chunkPool) put(chunks []*splice.Buffer) {
+func (p *chunkPool) put(chunks []*protocol.SpliceBuffer) {
 	for _, c := range chunks {
 		if cap(c.Own) == chunkSize {
 			c.Reset()
@@ -47,7 +47,7 @@ type queue struct {
 
 	mu     sync.Mutex
 	enc    encoder
-	chunks []*splice.Buffer
+	chunks []*protocol.SpliceBuffer
 	count  int
 	// bytes counts queued messages, and those that were taken but not returned yet.
 	bytes int
@@ -57,7 +57,7 @@ type queue struct {
 
 // batch is what a writer took from a queue.
 type batch struct {
-	chunks []*splice.Buffer
+	chunks []*protocol.SpliceBuffer
 	count  int
 	bytes  int
 }
@@ -78,7 +78,7 @@ const fieldFrames = 1
 // push encodes a message into the queue. A non-zero reason means that it was dropped. frames is nil,
 // or the Frames of a RaftBatch that has none; the queue refers to its shared parts until they are
 // written, and counts them.
-func (q *queue) push(target, sender string, m proto.Message, frames *splice.Buffer) Reason {
+func (q *queue) push(target, sender string, m proto.Message, frames *protocol.SpliceBuffer) Reason {
 	number := q.types.number(m)
 	if number == 0 {
 		return DropType
@@ -128,7 +128,7 @@ func (q *queue) push(target, sender string, m proto.Message, frames *splice.Buff
 const recordOverhead = 4*binary.MaxVarintLen64 + 8
 
 // room returns a chunk with space for size more bytes.
-func (q *queue) room(size int) *splice.Buffer {
+func (q *queue) room(size int) *protocol.SpliceBuffer {
 	n := len(q.chunks)
 	if n == 0 || cap(q.chunks[n-1].Own)-len(q.chunks[n-1].Own) < size {
 		q.chunks = append(q.chunks, q.pool.get(size))
@@ -139,7 +139,7 @@ func (q *queue) room(size int) *splice.Buffer {
 
 // appendEnvelope appends a record to a chunk with enough space. It fails, and appends nothing, for
 // messages that protobuf cannot encode, or that changed since their size was computed.
-func appendEnvelope(chunk *splice.Buffer, header []byte, m proto.Message, frames *splice.Buffer, size int) bool {
+func appendEnvelope(chunk *protocol.SpliceBuffer, header []byte, m proto.Message, frames *protocol.SpliceBuffer, size int) bool {
 	b := binary.AppendUvarint(chunk.Own, uint64(1+len(header)+size))
 	b = append(append(b, kindEnvelope), header...)
 	end := len(b) + size

@@ -12,7 +12,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"github.com/ringmaster/ringmaster/internal/loglimit"
+	"github.com/ringmaster/ringmaster/cluster/internal/loglimit"
 )
 
 // Transport has a node's links. Its methods may be called from any goroutine, but Close

@@ -8,7 +8,7 @@ import (
 	"google.golang.org/protobuf/compiler/protogen"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
-	"github.com/ringmaster/ringmaster/internal/protochange"
+	"github.com/ringmaster/ringmaster/internal/schema"
 )
 
 // goNames maps generated Go names to their declarations, so that a collision is reported in
@@ -71,7 +71,7 @@ func checkCollisions(files []File) error {
 			return fmt.Errorf("%s and %s would get the same Go file, %s; rename one of them, or give it another go_package", other, f.Source, f.Name)
 		}
 		paths[strings.ToLower(f.Name)] = f.Source
-		for _, name := range protochange.Parse(f.Content).Names {
+		for _, name := range schema.ParseCode(f.Content).Names {
 			id := [2]string{path.Dir(f.Name), name}
 			switch other := names[id]; other {
 			case "":

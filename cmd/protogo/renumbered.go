@@ -1,12 +1,12 @@
 package protogo
 
-import "github.com/ringmaster/ringmaster/internal/protochange"
+import "github.com/ringmaster/ringmaster/internal/schema"
 
 // Renumbered compares two versions of generated code, and describes the fields and enum values
 // whose numbers differ. Stored messages have only the numbers, so they would be misread.
 func Renumbered(before, after []byte) []string {
-	file := func(text []byte) map[string]*protochange.Code {
-		return map[string]*protochange.Code{"": protochange.Parse(text)}
+	file := func(text []byte) map[string]*schema.Code {
+		return map[string]*schema.Code{"": schema.ParseCode(text)}
 	}
-	return protochange.Compare(file(before), file(after)).Renumbered
+	return schema.CompareCode(file(before), file(after)).Renumbered
 }

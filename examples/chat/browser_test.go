@@ -18,8 +18,8 @@ import (
 
 	"github.com/ringmaster/ringmaster/examples/chat/model"
 	"github.com/ringmaster/ringmaster/examples/chat/web"
-	"github.com/ringmaster/ringmaster/internal/portblock"
-	"github.com/ringmaster/ringmaster/internal/sleep"
+	"github.com/ringmaster/ringmaster/internal/machine"
+	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
 var (
@@ -144,7 +144,7 @@ type nodes struct {
 }
 
 func newNodes(t *testing.T, origin, mockURL string) *nodes {
-	first, release, err := portblock.Claim(t.Context())
+	first, release, err := machine.ClaimPorts(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -197,7 +197,7 @@ func (n *nodes) kill(i int) {
 
 func (n *nodes) awaitReady(ctx context.Context) {
 	for _, url := range n.urls {
-		for sleep.For(ctx, 50*time.Millisecond) == nil {
+		for sched.Sleep(ctx, 50*time.Millisecond) == nil {
 			if r, err := http.Get(url + "/readyz"); err == nil && r.Body.Close() == nil && r.StatusCode == http.StatusOK {
 				break
 			}

@@ -11,12 +11,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
 // Without a command, the program starts everything: a user signs in, asks, and gets the mock's words.
 func TestDemo(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	demo := program(t.Context(), "--listen", "127.0.0.1:0")
 	demo.Stderr = t.Output()
 	out, _ := demo.StdoutPipe()

@@ -7,13 +7,13 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/sim"
 	"github.com/ringmaster/ringmaster/examples/checkout"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
 // The scenario runs while nodes crash, links break and clocks jump. Unlike sim.TestScenario, this
 // test also looks at the result of each run.
 func TestEveryOrderEnds(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	sim.EachSeed(t, 1, func(t *testing.T, cfg sim.Config) {
 		cfg.Behaviors = []*actors.Behavior{checkout.Behavior(checkout.UpTo(0)), checkout.Inventory()}
 		cfg.Scenario, cfg.Duration = &checkout.Orders, 30*time.Second

@@ -1,4 +1,5 @@
-// Package machine reads facts about the machine that a node runs on. It changes nothing.
+// Package machine reads facts about the machine that a node runs on. It also reserves ports for tests and chaos
+// runs.
 package machine
 
 import (

@@ -1,5 +1,5 @@
-// Package memory divides a node's memory budget among its parts, and shrinks them while the Go heap is
-// too full. It only reads from the runtime; package gctune sets the garbage collector's limits.
+// Package memory divides a node's memory budget among its parts, and shrinks them while the Go heap is too full.
+// It also sets the garbage collector's limits.
 package memory
 
 import (

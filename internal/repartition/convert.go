@@ -8,7 +8,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/ring"
-	"github.com/ringmaster/ringmaster/internal/taskid"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -225,7 +225,7 @@ func (c *conversion) task(_ *messages.Row, p *rows.Parsed) error {
 		return err
 	}
 	w, _ := p.Value.(*messages.Work)
-	w.Uid = taskid.Of(c.survey.Manifest().GetClusterId(), c.old, w)
+	w.Uid = protocol.TaskIDOf(c.survey.Manifest().GetClusterId(), c.old, w)
 	t.applied.LastWork++
 	w.Id = t.applied.GetLastWork()
 	return t.put(rows.WorkKey(0, w.GetId()), w)

@@ -15,7 +15,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/index"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/ring"
-	"github.com/ringmaster/ringmaster/internal/taskid"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -50,7 +50,7 @@ func TestRowsFollowTheirActors(t *testing.T) {
 				w.Uid = "stored " + id.Key
 			}
 			m.put(p, rows.WorkKey(0, w.GetId()), w)
-			ids[id.Key] = taskid.Of("old", p, w)
+			ids[id.Key] = protocol.TaskIDOf("old", p, w)
 		}
 		out, _ := m.convert(t, to)
 		if m.reads != int(from) {
@@ -70,7 +70,7 @@ func TestRowsFollowTheirActors(t *testing.T) {
 		}
 		got := map[string]string{}
 		out.each("work", func(p uint64, _ *messages.Row, row *rows.Parsed) {
-			got[row.Key] = taskid.Of("new", p, row.Value.(*messages.Work))
+			got[row.Key] = protocol.TaskIDOf("new", p, row.Value.(*messages.Work))
 			if kinds := out.applied[p].GetKinds(); len(kinds) != 1 || kinds[0].GetVersion() != 2 {
 				t.Errorf("partition %d has the versions %v", p, kinds)
 			}

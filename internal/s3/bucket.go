@@ -23,7 +23,7 @@ import (
 	"github.com/minio/minio-go/v7/pkg/credentials"
 	"github.com/minio/minio-go/v7/pkg/s3utils"
 
-	"github.com/ringmaster/ringmaster/internal/sleep"
+	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
 const (
@@ -135,7 +135,7 @@ func (b *Bucket) retry(ctx context.Context, what string, request func() error) e
 		if !e.transient || attempt == most || time.Now().Add(pause).After(deadline) {
 			return e
 		}
-		if err := sleep.For(ctx, pause); err != nil {
+		if err := sched.Sleep(ctx, pause); err != nil {
 			return err
 		}
 	}

@@ -17,7 +17,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringmaster/ringmaster/internal/s3/s3test"
+	"github.com/ringmaster/ringmaster/internal/dev/s3test"
 )
 
 func openBucket(t *testing.T, name string, stall time.Duration) *Bucket {

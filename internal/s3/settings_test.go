@@ -17,7 +17,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/ringmaster/ringmaster/internal/s3/s3test"
+	"github.com/ringmaster/ringmaster/internal/dev/s3test"
 )
 
 // useProfile leaves the endpoint and the keys to a config file.

@@ -1,5 +1,5 @@
-// Package scenarios validates, selects and starts scenarios, in the same way for simulations and
-// chaos runs.
+// Package scenarios validates, selects and starts scenarios, in the same way for simulations and chaos runs. A
+// [RelayHost] runs the tasks of real nodes in the process that has the fakes.
 package scenarios
 
 import (

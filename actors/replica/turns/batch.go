@@ -8,7 +8,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/internal/erasures"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -58,7 +58,7 @@ func (r *Request) Name() string {
 	case r.Fired != nil:
 		return "timer " + r.Fired.GetName()
 	case r.Erase:
-		return erasures.Method
+		return protocol.EraseMethod
 	}
 	return "delete"
 }

@@ -12,7 +12,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/cluster/internal/gate"
+	"github.com/ringmaster/ringmaster/internal/sched"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -24,7 +24,7 @@ type backlog struct {
 }
 
 func (b *backlog) reader(budget int) *Reader {
-	return &Reader{Ask: b.ask, Partitions: func() uint32 { return b.partitions }, Budget: gate.NewBudget(budget)}
+	return &Reader{Ask: b.ask, Partitions: func() uint32 { return b.partitions }, Budget: sched.NewBudget(budget)}
 }
 
 func (b *backlog) ask(ctx context.Context, c *messages.Call) *messages.Reply {
@@ -57,7 +57,7 @@ func TestSlowWatchesStayWithinBudget(t *testing.T) {
 				all.Go(func() { b.readAll(t, r, resume) })
 			}
 			synctest.Wait()
-			if got, most := b.sent.Load(), int64(budget+watches*max(2*gate.SmallReadBytes, size)); got > most {
+			if got, most := b.sent.Load(), int64(budget+watches*max(2*sched.SmallReadBytes, size)); got > most {
 				t.Errorf("events of %d bytes: the watches hold %d bytes, want at most %d", size, got, most)
 			}
 			b.readAll(t, r, nil) // the stalled ones do not block it

@@ -12,7 +12,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/ring"
-	"github.com/ringmaster/ringmaster/cluster/internal/gate"
+	"github.com/ringmaster/ringmaster/internal/sched"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -27,7 +27,7 @@ type Reader struct {
 	// Partitions returns the number of partitions; 0 while it is unknown.
 	Partitions func() uint32
 	// Budget limits the memory of all watches together; nil: only that of each is limited.
-	Budget *gate.Budget
+	Budget *sched.Budget
 }
 
 // Freshness limits how old the state of an answer may be. With the zero value, the answer

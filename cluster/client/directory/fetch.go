@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/cluster/internal/gate"
+	"github.com/ringmaster/ringmaster/internal/sched"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -64,7 +64,7 @@ type fetcher struct {
 // fetch sends the first request to each partition. The caller ends the context, then calls close.
 func (f *feed) fetch(ctx context.Context) *fetcher {
 	x := &fetcher{feed: f, answers: make(chan answer, len(f.offsets))}
-	probes := gate.New(probesMax)
+	probes := sched.NewGate(probesMax)
 	for slot, from := range f.offsets {
 		s := step{slot: slot, from: from}
 		if f.request.From == actors.FromNow || f.request.From == "" {
@@ -106,7 +106,7 @@ func (f *fetcher) send(ctx context.Context, s step, watch *messages.WatchEvents,
 }
 
 func (f *fetcher) poll(ctx context.Context, s step) {
-	share := min(pollBytes/len(f.offsets), gate.SmallReadBytes)
+	share := min(pollBytes/len(f.offsets), sched.SmallReadBytes)
 	f.send(ctx, s, &messages.WatchEvents{MaxBytes: uint32(share), Strict: true, WaitMs: uint32(f.request.Wait.Milliseconds())}, func() {})
 }
 
@@ -118,7 +118,7 @@ func (f *fetcher) advance(ctx context.Context, last step, list *messages.EventLi
 		f.poll(ctx, s)
 		return
 	}
-	if s.size = gate.SmallReadBytes; last.size > 0 {
+	if s.size = sched.SmallReadBytes; last.size > 0 {
 		s.size = largeRead
 	}
 	f.waiting = append(f.waiting, s)
@@ -140,7 +140,7 @@ func (f *fetcher) startReads(ctx context.Context) {
 		}
 		if f.reader.Budget.Reserve(s.size) {
 			s.reserved = s.size
-		} else if s.size = max(gate.SmallReadBytes, s.next); f.reads > 0 && f.held+s.size > 2*gate.SmallReadBytes {
+		} else if s.size = max(sched.SmallReadBytes, s.next); f.reads > 0 && f.held+s.size > 2*sched.SmallReadBytes {
 			return
 		}
 		f.waiting = f.waiting[1:]

@@ -13,7 +13,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -52,7 +52,7 @@ func (s *statePartitions) reader() *Reader {
 }
 
 func TestPagesEndAtTheirLimitOrTheirBytes(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	rapid.Check(t, func(t *rapid.T) {
 		s := &statePartitions{keys: make([][]string, rapid.SampledFrom([]int{1, 3, 16}).Draw(t, "partitions")), sizes: map[string]int{}}
 		q := actors.ListQuery{States: true, Descending: rapid.Bool().Draw(t, "descending"), Limit: rapid.IntRange(1, 15).Draw(t, "limit")}

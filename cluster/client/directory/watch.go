@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/internal/sleep"
+	"github.com/ringmaster/ringmaster/internal/sched"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -66,7 +66,7 @@ func (r *Reader) Watch(ctx context.Context, w WatchRequest, emit func(*WatchItem
 	}
 	f, err := r.open(ctx, w)
 	for pause := pauseMin; w.Patient && err != nil && temporary(err); pause = min(2*pause, pauseMax) {
-		if sleep.For(ctx, jitter(pause)) != nil {
+		if sched.Sleep(ctx, jitter(pause)) != nil {
 			return ctx.Err()
 		}
 		f, err = r.open(ctx, w)

@@ -6,7 +6,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/ringmaster/ringmaster/internal/eachfield"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -34,10 +34,10 @@ func FuzzCodec(f *testing.F) {
 		f.Add(b)
 		return b
 	}
-	for _, c := range eachfield.Set(sampleCall(3)) {
+	for _, c := range testkit.SetEachField(sampleCall(3)) {
 		add(c)
 	}
-	for _, r := range eachfield.Set(sampleReply(3)) {
+	for _, r := range testkit.SetEachField(sampleReply(3)) {
 		add(r)
 	}
 	// Around these sizes, the length of a message needs another byte.

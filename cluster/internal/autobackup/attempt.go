@@ -7,9 +7,8 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/cluster/operator"
-	"github.com/ringmaster/ringmaster/internal/backupplan"
-	"github.com/ringmaster/ringmaster/internal/backupstore"
-	"github.com/ringmaster/ringmaster/internal/sleep"
+	"github.com/ringmaster/ringmaster/internal/backups"
+	"github.com/ringmaster/ringmaster/internal/sched"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -26,15 +25,15 @@ const (
 
 // stateSource is the writer as an attempt sees it.
 type stateSource interface {
-	state() *backupplan.State
+	state() *backups.ScheduleState
 	refresh(ctx context.Context) error
 	reload(ctx context.Context) error
 }
 
 // attempt writes one backup.
 type attempt struct {
-	backupplan.Attempt
-	schedule backupplan.Schedule
+	backups.Attempt
+	schedule backups.Schedule
 	cfg      *Config
 	files    *files
 
@@ -45,13 +44,13 @@ type attempt struct {
 }
 
 // run returns when the backup is complete and verified, or at the latest when its time is up.
-func (a *attempt) run(ctx context.Context, source stateSource) (backupplan.Result, error) {
+func (a *attempt) run(ctx context.Context, source stateSource) (backups.Result, error) {
 	begin, limit := time.Now(), a.schedule.TimeLimit()
 	ctx, cancelLimit := context.WithTimeoutCause(ctx, limit, fmt.Errorf("it took longer than %v; raise --time-limit or --rate", limit))
 	defer cancelLimit()
 	a.advance(phaseChecking, 0)
 	if err := a.files.checkSpace(ctx, a.Location); err != nil {
-		return backupplan.Result{}, err
+		return backups.Result{}, err
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	var watching sync.WaitGroup
@@ -60,9 +59,9 @@ func (a *attempt) run(ctx context.Context, source stateSource) (backupplan.Resul
 	watching.Go(func() { cancel(a.watch(ctx, source)) })
 	m, err := detach(ctx, a.files, func() (*messages.BackupManifest, error) { return a.write(ctx, source) })
 	if err != nil {
-		return backupplan.Result{}, err
+		return backups.Result{}, err
 	}
-	r := backupplan.Result{
+	r := backups.Result{
 		ID: m.GetId(), Time: time.Unix(0, m.GetTime()).UTC(), TookMillis: time.Since(begin).Milliseconds(),
 		Encrypted: len(a.schedule.Recipients) > 0, Partial: len(m.GetLost()) > 0,
 	}
@@ -77,7 +76,7 @@ func (a *attempt) write(ctx context.Context, source stateSource) (*messages.Back
 	o := operator.New(operator.Operator{Addrs: []string{self.GetApiAddress()}, TLS: a.cfg.TLS().Clone(), Token: a.cfg.Token, Program: self.GetVersion()})
 	defer o.Close()
 	return o.Backup(ctx, operator.BackupConfig{
-		Path: backupstore.Join(a.Location, a.Name), Recipients: a.schedule.Recipients, Rate: a.schedule.Rate, Verify: true,
+		Path: backups.Join(a.Location, a.Name), Recipients: a.schedule.Recipients, Rate: a.schedule.Rate, Verify: true,
 		// Retries are the schedule's, which backs off.
 		Attempts: 1,
 		Progress: func(bytes int, verifying bool) {
@@ -92,7 +91,7 @@ func (a *attempt) write(ctx context.Context, source stateSource) (*messages.Back
 				return fmt.Errorf("cannot confirm that this node is still the writer: %w", err)
 			}
 			if !source.state().Runs(a.Attempt) {
-				return backupplan.ErrSuperseded
+				return backups.ErrSuperseded
 			}
 			return nil
 		},
@@ -102,7 +101,7 @@ func (a *attempt) write(ctx context.Context, source stateSource) (*messages.Back
 // watch returns when the attempt must end, with the reason.
 func (a *attempt) watch(ctx context.Context, source stateSource) error {
 	for {
-		if err := sleep.For(ctx, checkInterval); err != nil {
+		if err := sched.Sleep(ctx, checkInterval); err != nil {
 			return err
 		}
 		_ = source.refresh(ctx) // the check before the manifest is the one that must succeed
@@ -111,7 +110,7 @@ func (a *attempt) watch(ctx context.Context, source stateSource) error {
 		a.mu.Unlock()
 		switch {
 		case !source.state().Runs(a.Attempt):
-			return backupplan.ErrSuperseded
+			return backups.ErrSuperseded
 		case stalled:
 			return fmt.Errorf("no progress for %v while %s; check %s", stallLimit, phase, a.Location)
 		}

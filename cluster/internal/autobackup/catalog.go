@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/internal/backupplan"
+	"github.com/ringmaster/ringmaster/internal/backups"
 	"github.com/ringmaster/ringmaster/internal/ringstore"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -21,7 +21,7 @@ const (
 
 // version is the state as it was committed once.
 type version struct {
-	*backupplan.State
+	*backups.ScheduleState
 	revision uint64
 }
 
@@ -31,11 +31,11 @@ type catalog struct{ engine Engine }
 // load returns the newest state.
 func (c catalog) load(ctx context.Context) (version, error) {
 	d, err := ringstore.Get(ctx, c, documentName)
-	v := version{&backupplan.State{}, d.Revision}
+	v := version{&backups.ScheduleState{}, d.Revision}
 	if err != nil || d.Revision == 0 {
 		return v, err
 	}
-	if err := json.Unmarshal(d.Data, v.State); err != nil {
+	if err := json.Unmarshal(d.Data, v.ScheduleState); err != nil {
 		return v, fmt.Errorf("the stored backup schedule is invalid: %w", err)
 	}
 	return v, nil
@@ -43,16 +43,16 @@ func (c catalog) load(ctx context.Context) (version, error) {
 
 // update applies a change to the newest state and commits it, unless the change fails. It calls
 // change again if another node was faster.
-func (c catalog) update(ctx context.Context, change func(*backupplan.State) error) (version, error) {
+func (c catalog) update(ctx context.Context, change func(*backups.ScheduleState) error) (version, error) {
 	for {
 		v, err := c.load(ctx)
 		if err == nil {
-			err = change(v.State)
+			err = change(v.ScheduleState)
 		}
 		if err != nil {
 			return v, err
 		}
-		data, err := json.Marshal(v.State)
+		data, err := json.Marshal(v.ScheduleState)
 		if err != nil {
 			return v, err
 		}

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/ringmaster/ringmaster/internal/backupstore"
+	"github.com/ringmaster/ringmaster/internal/backups"
 )
 
 // markerPrefix begins the name of the file that shows whether nodes share a directory.
@@ -43,7 +43,7 @@ func (s *Service) checkAll(ctx context.Context, location string) findings {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout+callTimeout)
 	defer cancel()
 	request := checkRequest{Location: location}
-	if !backupstore.IsRemote(location) {
+	if !backups.IsRemote(location) {
 		var remove func()
 		request.Marker, remove = s.files.mark(ctx, location)
 		defer remove()

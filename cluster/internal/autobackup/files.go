@@ -10,8 +10,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/cluster/storage"
-	"github.com/ringmaster/ringmaster/internal/backupplan"
-	"github.com/ringmaster/ringmaster/internal/backupstore"
+	"github.com/ringmaster/ringmaster/internal/backups"
 	"github.com/ringmaster/ringmaster/internal/machine"
 )
 
@@ -75,18 +74,18 @@ func (f *files) probe(ctx context.Context, location string) error {
 	return f.checkSpace(ctx, location)
 }
 
-// probeName matches the random name that backupstore.Probe uses. A quote follows it in the command
+// probeName matches the random name that backups.Probe uses. A quote follows it in the command
 // that deletes a leftover.
 var probeName = regexp.MustCompile(`probe-[0-9]+(\.partial-[0-9]+)?'?`)
 
 // tryLocation lists a location, and writes, reads and deletes a file there.
 func tryLocation(ctx context.Context, location string) error {
-	entries, itself, err := backupstore.Survey(ctx, location)
-	if err == nil && itself && entries[0].State != backupstore.Incomplete {
+	entries, itself, err := backups.Survey(ctx, location)
+	if err == nil && itself && entries[0].State != backups.Incomplete {
 		return errors.New("it is a backup itself; name the directory or prefix above it")
 	}
 	if err == nil {
-		err = backupstore.Probe(ctx, location)
+		err = backups.Probe(ctx, location)
 	}
 	if err != nil { // without the random name, nodes with the same problem are reported together
 		return errors.New(probeName.ReplaceAllStringFunc(err.Error(), func(name string) string {
@@ -102,7 +101,7 @@ func tryLocation(ctx context.Context, location string) error {
 // checkSpace returns an error if backups would take the last room on the disk with the node's data.
 func (f *files) checkSpace(ctx context.Context, location string) error {
 	data := f.space()
-	if !data.Low || backupstore.IsRemote(location) {
+	if !data.Low || backups.IsRemote(location) {
 		return nil
 	}
 	// Equal sizes identify the file system, also across bind mounts and volumes of containers.
@@ -120,12 +119,12 @@ type sweepReport struct {
 	Listed bool              `json:"listed"`
 	Found  map[string]string `json:"found"`
 	// Deleted is the garbage that is gone from where its writer put it.
-	Deleted []backupplan.Place `json:"deleted"`
-	Error   string             `json:"error"`
+	Deleted []backups.Place `json:"deleted"`
+	Error   string          `json:"error"`
 }
 
 // sweep deletes the garbage of a state, and lists the schedule's location.
-func (f *files) sweep(ctx context.Context, s *backupplan.State) *sweepReport {
+func (f *files) sweep(ctx context.Context, s *backups.ScheduleState) *sweepReport {
 	// The goroutine gets a moment to report how far it came.
 	ctx, cancel := context.WithTimeoutCause(ctx, sweepTimeout+time.Second, errors.New("the location does not answer"))
 	defer cancel()
@@ -140,15 +139,15 @@ func (f *files) sweep(ctx context.Context, s *backupplan.State) *sweepReport {
 	return r
 }
 
-func (f *files) sweepNow(ctx context.Context, s *backupplan.State) *sweepReport {
+func (f *files) sweepNow(ctx context.Context, s *backups.ScheduleState) *sweepReport {
 	r := &sweepReport{Found: map[string]string{}}
-	garbage := map[string][]backupplan.Place{}
+	garbage := map[string][]backups.Place{}
 	for _, g := range s.Garbage {
 		garbage[g.Location] = append(garbage[g.Location], g.Place)
 	}
 	if s.Schedule != nil {
 		current := s.Schedule.Location
-		entries, err := backupstore.List(ctx, current)
+		entries, err := backups.List(ctx, current)
 		if err == nil {
 			r.noteFound(entries)
 			err = f.deleteAll(ctx, garbage[current], entries, r)
@@ -160,7 +159,7 @@ func (f *files) sweepNow(ctx context.Context, s *backupplan.State) *sweepReport 
 	}
 	// A former location may be gone for good, so it gets one try.
 	for location, places := range garbage {
-		if entries, err := backupstore.List(ctx, location); err == nil {
+		if entries, err := backups.List(ctx, location); err == nil {
 			_ = f.deleteAll(ctx, places, entries, &sweepReport{})
 		}
 		for _, p := range places {
@@ -172,11 +171,11 @@ func (f *files) sweepNow(ctx context.Context, s *backupplan.State) *sweepReport 
 	return r
 }
 
-func (r *sweepReport) noteFound(entries []backupstore.Entry) {
+func (r *sweepReport) noteFound(entries []backups.Entry) {
 	r.Listed = true
 	for _, e := range entries {
 		switch e.State {
-		case backupstore.Complete, backupstore.Partial:
+		case backups.Complete, backups.Partial:
 			r.Found[e.Name] = ""
 		default:
 			r.Found[e.Name] = strings.TrimSuffix(fmt.Sprintf("it is %s: %s", e.State, e.Problem), ": ")
@@ -186,12 +185,12 @@ func (r *sweepReport) noteFound(entries []backupstore.Entry) {
 
 // deleteAll deletes garbage in one location, which has the given entries. It returns the first
 // error, and goes on after it: a store may protect single backups.
-func (f *files) deleteAll(ctx context.Context, garbage []backupplan.Place, entries []backupstore.Entry, r *sweepReport) (first error) {
+func (f *files) deleteAll(ctx context.Context, garbage []backups.Place, entries []backups.Entry, r *sweepReport) (first error) {
 	for _, p := range garbage {
-		seen := slices.ContainsFunc(entries, func(e backupstore.Entry) bool {
+		seen := slices.ContainsFunc(entries, func(e backups.Entry) bool {
 			return e.Name == p.Name || strings.HasPrefix(e.Name, p.Name+".partial-")
 		})
-		switch err := backupstore.Delete(ctx, backupstore.Join(p.Location, p.Name)); {
+		switch err := backups.Delete(ctx, backups.Join(p.Location, p.Name)); {
 		case err == nil && (seen || f.reaches(p)):
 			r.Deleted = append(r.Deleted, p)
 		case err != nil && first == nil:
@@ -202,6 +201,6 @@ func (f *files) deleteAll(ctx context.Context, garbage []backupplan.Place, entri
 }
 
 // reaches reports whether this node surely sees the files of a place, if there are any.
-func (f *files) reaches(p backupplan.Place) bool {
-	return p.Node == f.node || backupstore.IsRemote(p.Location)
+func (f *files) reaches(p backups.Place) bool {
+	return p.Node == f.node || backups.IsRemote(p.Location)
 }

@@ -8,9 +8,9 @@ import (
 	"testing"
 
 	"github.com/ringmaster/ringmaster/cluster/storage"
-	"github.com/ringmaster/ringmaster/internal/backupstore"
+	"github.com/ringmaster/ringmaster/internal/backups"
+	"github.com/ringmaster/ringmaster/internal/dev/s3test"
 	"github.com/ringmaster/ringmaster/internal/machine"
-	"github.com/ringmaster/ringmaster/internal/s3/s3test"
 )
 
 func TestBackupsLeaveTheLastSpaceToTheData(t *testing.T) {
@@ -66,7 +66,7 @@ func TestAdviceNamesTheLeftoverOfAProbe(t *testing.T) {
 		return r.Method == http.MethodDelete && s3test.Reject(403, "AccessDenied")(w, r)
 	})
 	problem := tryLocation(t.Context(), s.Location("shop"))
-	left, err := backupstore.List(t.Context(), s.Location("shop"))
+	left, err := backups.List(t.Context(), s.Location("shop"))
 	if err != nil || len(left) != 1 || problem == nil || !strings.Contains(problem.Error(), "backup delete "+left[0].Location+"'") {
 		t.Errorf("the probe says %v, and the store has %v, %v", problem, left, err)
 	}

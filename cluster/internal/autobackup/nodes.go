@@ -9,14 +9,14 @@ import (
 	"io"
 	"net/http"
 
-	"github.com/ringmaster/ringmaster/cluster/api"
-	"github.com/ringmaster/ringmaster/internal/backupplan"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/backups"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
 // The paths that nodes request from each other.
 const (
-	ownViewPath = backupplan.Path + "/node"
+	ownViewPath = backups.Path + "/node"
 	checkPath   = ownViewPath + "/check"
 	sweepPath   = ownViewPath + "/sweep"
 )
@@ -58,7 +58,7 @@ func (n nodes) ask(ctx context.Context, m *messages.Member, method, path string,
 	if response.StatusCode == http.StatusOK {
 		return decoder.Decode(into)
 	}
-	var problem api.Problem
+	var problem apitypes.Problem
 	if decoder.Decode(&problem) != nil || problem.Message == "" {
 		return fmt.Errorf("its API at %s answers %s", m.GetApiAddress(), response.Status)
 	}

@@ -5,8 +5,8 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/ringmaster/ringmaster/cluster/api"
-	"github.com/ringmaster/ringmaster/internal/backupplan"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/backups"
 )
 
 // alertFailures is the number of failures in a row that causes an alert. A failover causes one or
@@ -16,7 +16,7 @@ const alertFailures = 3
 const showFix = "see 'ringmaster backup schedule show'; fix the cause, then run 'ringmaster backup schedule run'"
 
 // scheduled returns the view of the ring owner with a schedule, and nil otherwise.
-func (s *Service) scheduled() *backupplan.View {
+func (s *Service) scheduled() *backups.View {
 	if w := s.ownWriter(); w != nil {
 		if v := w.view(); v != nil && v.Schedule != nil {
 			return v
@@ -27,28 +27,28 @@ func (s *Service) scheduled() *backupplan.View {
 
 // Status sums up the backups and lists what needs an operator. Only the ring owner of a cluster
 // with a schedule reports anything.
-func (s *Service) Status() (*api.BackupStatus, []api.Alert) {
+func (s *Service) Status() (*apitypes.BackupStatus, []apitypes.Alert) {
 	v := s.scheduled()
 	if v == nil {
 		return nil, nil
 	}
-	status := &api.BackupStatus{AgeMillis: v.AgeMillis, NextRun: v.NextRun, Running: v.Running != nil, FailuresInARow: v.FailuresInARow}
+	status := &apitypes.BackupStatus{AgeMillis: v.AgeMillis, NextRun: v.NextRun, Running: v.Running != nil, FailuresInARow: v.FailuresInARow}
 	if v.LastGood != nil {
 		status.LastGood = v.LastGood.Time
 	}
 	if v.FailuresInARow > 0 {
 		status.LastFailure = v.Failures[0].Node + ": " + v.Failures[0].Cause
 	}
-	var alerts []api.Alert
+	var alerts []apitypes.Alert
 	if v.Overdue {
-		alerts = append(alerts, api.Alert{Name: "backup_overdue", Message: overdueMessage(v), Fix: showFix})
+		alerts = append(alerts, apitypes.Alert{Name: "backup_overdue", Message: overdueMessage(v), Fix: showFix})
 	}
 	if v.FailuresInARow >= alertFailures {
-		alerts = append(alerts, api.Alert{
+		alerts = append(alerts, apitypes.Alert{
 			Name: "backup_failing", Message: fmt.Sprintf("the last %d backups failed; on %s", v.FailuresInARow, status.LastFailure), Fix: showFix,
 		})
 	} else if v.PruneError != "" && v.FailuresInARow == 0 {
-		alerts = append(alerts, api.Alert{
+		alerts = append(alerts, apitypes.Alert{
 			Name: "backup_prune_failing", Message: "old backups cannot be listed or deleted: " + v.PruneError,
 			Fix: "let the nodes list and delete in the location; they retry every minute",
 		})
@@ -56,7 +56,7 @@ func (s *Service) Status() (*api.BackupStatus, []api.Alert) {
 	return status, alerts
 }
 
-func overdueMessage(v *backupplan.View) string {
+func overdueMessage(v *backups.View) string {
 	message := "there is no good backup"
 	if v.LastGood != nil {
 		message = "a backup is overdue: the last good one is from " + v.LastGood.Time.Format("2006-01-02 15:04 MST")
@@ -74,7 +74,7 @@ func overdueMessage(v *backupplan.View) string {
 // gauge is a metric of the view.
 type gauge struct {
 	desc  *prometheus.Desc
-	value func(*backupplan.View) float64
+	value func(*backups.View) float64
 }
 
 func desc(name, help string) *prometheus.Desc {
@@ -84,27 +84,27 @@ func desc(name, help string) *prometheus.Desc {
 var gauges = []gauge{
 	{
 		desc("backup_age_seconds", "Age of the last good scheduled backup; without one, the time since its location was set."),
-		func(v *backupplan.View) float64 { return float64(v.AgeMillis) / 1000 },
+		func(v *backups.View) float64 { return float64(v.AgeMillis) / 1000 },
 	},
 	{
 		desc("backup_overdue", "1 if a scheduled run should have replaced the last good backup by now."),
-		func(v *backupplan.View) float64 { return oneIf(v.Overdue) },
+		func(v *backups.View) float64 { return oneIf(v.Overdue) },
 	},
 	{
 		desc("backup_consecutive_failures", "Failed attempts since the last scheduled backup."),
-		func(v *backupplan.View) float64 { return float64(v.FailuresInARow) },
+		func(v *backups.View) float64 { return float64(v.FailuresInARow) },
 	},
 	{
 		desc("backup_prune_failing", "1 if old backups cannot be listed or deleted."),
-		func(v *backupplan.View) float64 { return oneIf(v.PruneError != "") },
+		func(v *backups.View) float64 { return oneIf(v.PruneError != "") },
 	},
 	{
 		desc("backup_size_bytes", "Size of the last good scheduled backup; 0 without one."),
-		func(v *backupplan.View) float64 { return float64(lastResult(v).Bytes) },
+		func(v *backups.View) float64 { return float64(lastResult(v).Bytes) },
 	},
 	{
 		desc("backup_duration_seconds", "Time to write and verify the last good scheduled backup; 0 without one."),
-		func(v *backupplan.View) float64 { return float64(lastResult(v).TookMillis) / 1000 },
+		func(v *backups.View) float64 { return float64(lastResult(v).TookMillis) / 1000 },
 	},
 }
 
@@ -115,9 +115,9 @@ func oneIf(b bool) float64 {
 	return 0
 }
 
-func lastResult(v *backupplan.View) backupplan.Result {
+func lastResult(v *backups.View) backups.Result {
 	if v.LastGood == nil {
-		return backupplan.Result{}
+		return backups.Result{}
 	}
 	return v.LastGood.Result
 }

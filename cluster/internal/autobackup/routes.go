@@ -12,9 +12,9 @@ import (
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/client/directory"
-	"github.com/ringmaster/ringmaster/internal/backupplan"
-	"github.com/ringmaster/ringmaster/internal/backupstore"
-	"github.com/ringmaster/ringmaster/internal/sleep"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/backups"
+	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
 const (
@@ -32,20 +32,20 @@ type request struct {
 // Routes returns the routes for api.Config.
 func (s *Service) Routes() map[string]http.Handler {
 	return map[string]http.Handler{
-		"GET " + backupplan.Path:            handler(s.show),
-		"POST " + backupplan.SchedulePath:   handler(s.set),
-		"DELETE " + backupplan.SchedulePath: handler(s.delete),
-		"POST " + backupplan.RunPath:        handler(s.runNow),
-		"GET " + ownViewPath:                handler(s.showOwn),
-		"POST " + checkPath:                 handler(s.checkOwn),
-		"POST " + sweepPath:                 handler(s.sweepOwn),
+		"GET " + backups.Path:            handler(s.show),
+		"POST " + backups.SchedulePath:   handler(s.set),
+		"DELETE " + backups.SchedulePath: handler(s.delete),
+		"POST " + backups.RunPath:        handler(s.runNow),
+		"GET " + ownViewPath:             handler(s.showOwn),
+		"POST " + checkPath:              handler(s.checkOwn),
+		"POST " + sweepPath:              handler(s.sweepOwn),
 	}
 }
 
 func handler[T any](serve func(context.Context, request) (T, error)) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		value, err := serve(r.Context(), request{func(into any) error { return api.ReadJSON(w, r, into) }})
-		if errors.Is(err, backupplan.ErrNoSchedule) {
+		if errors.Is(err, backups.ErrNoSchedule) {
 			err = &api.RouteError{Status: http.StatusNotFound, Code: "not_found", Message: err.Error()}
 		}
 		api.Respond(w, value, err)
@@ -66,26 +66,26 @@ func (s *Service) load(ctx context.Context) (version, error) {
 	case table == nil:
 		return version{}, directory.NoCluster()
 	case !ring.Allows(table, ring.Level3):
-		return version{State: &backupplan.State{}}, nil
+		return version{ScheduleState: &backups.ScheduleState{}}, nil
 	}
 	return catalog{s.cfg.Engine}.load(ctx)
 }
 
 // show asks the ring owner, which knows the progress. That also tells it about a change.
-func (s *Service) show(ctx context.Context, r request) (*backupplan.View, error) {
+func (s *Service) show(ctx context.Context, r request) (*backups.View, error) {
 	table := s.cfg.Engine.Table()
 	owner := ring.MemberByID(table, ownerOf(s.cfg.Engine.Route()))
 	if owner != nil && owner.GetNodeId() != s.cfg.Self.GetNodeId() && ring.Allows(table, ring.Level3) {
 		asking, cancel := context.WithTimeout(ctx, ownerTimeout)
 		defer cancel()
-		if v := (&backupplan.View{}); s.nodes.ask(asking, owner, http.MethodGet, ownViewPath, nil, v) == nil {
+		if v := (&backups.View{}); s.nodes.ask(asking, owner, http.MethodGet, ownViewPath, nil, v) == nil {
 			return v, nil
 		}
 	}
 	return s.showOwn(ctx, r)
 }
 
-func (s *Service) showOwn(ctx context.Context, _ request) (*backupplan.View, error) {
+func (s *Service) showOwn(ctx context.Context, _ request) (*backups.View, error) {
 	v, err := s.load(ctx)
 	if err != nil {
 		return nil, err
@@ -94,25 +94,25 @@ func (s *Service) showOwn(ctx context.Context, _ request) (*backupplan.View, err
 		w.learn(v)
 		return w.view(), nil
 	}
-	return v.View(time.Now().UTC(), backupstore.Join), nil
+	return v.View(time.Now().UTC(), backups.Join), nil
 }
 
 // change commits a change and returns the view after it.
-func (s *Service) change(ctx context.Context, change func(*backupplan.State) error) (*backupplan.View, error) {
+func (s *Service) change(ctx context.Context, change func(*backups.ScheduleState) error) (*backups.View, error) {
 	committed, err := catalog{s.cfg.Engine}.update(ctx, change)
 	if err != nil {
 		return nil, err
 	}
 	v, err := s.show(ctx, request{})
 	if err != nil { // the change is committed nevertheless
-		v = committed.View(time.Now().UTC(), backupstore.Join)
+		v = committed.View(time.Now().UTC(), backups.Join)
 	}
 	v.Wanted = committed.Wanted
 	return v, nil
 }
 
-func (s *Service) set(ctx context.Context, r request) (*backupplan.View, error) {
-	var m backupplan.SetRequest
+func (s *Service) set(ctx context.Context, r request) (*backups.View, error) {
+	var m backups.SetRequest
 	if err := r.decode(&m); err != nil {
 		return nil, err
 	}
@@ -120,7 +120,7 @@ func (s *Service) set(ctx context.Context, r request) (*backupplan.View, error) 
 	if m.Location, err = cleanLocation(m.Location); err != nil {
 		return nil, invalid(err)
 	}
-	if err := errors.Join(m.Complete(time.Now()), backupstore.CheckRecipients(m.Recipients)); err != nil {
+	if err := errors.Join(m.Complete(time.Now()), backups.CheckRecipients(m.Recipients)); err != nil {
 		return nil, invalid(err)
 	}
 	if err := s.awaitLevel(ctx); err != nil {
@@ -131,7 +131,7 @@ func (s *Service) set(ctx context.Context, r request) (*backupplan.View, error) 
 		return nil, rejected(strings.Join(found.problems, "; ") + ". The schedule is unchanged; fix that, or set it with --force")
 	}
 	m.Local = found.local
-	v, err := s.change(ctx, func(s *backupplan.State) error {
+	v, err := s.change(ctx, func(s *backups.ScheduleState) error {
 		s.Set(m.Schedule, time.Now().UTC())
 		return nil
 	})
@@ -150,10 +150,10 @@ func cleanLocation(location string) (string, error) {
 	if location = strings.TrimSpace(location); location == "" {
 		return "", errors.New("a schedule needs a location: a directory, or s3://bucket/prefix")
 	}
-	switch err := backupstore.Check(location); {
+	switch err := backups.Check(location); {
 	case err != nil:
 		return "", err
-	case backupstore.IsRemote(location):
+	case backups.IsRemote(location):
 		return strings.TrimRight(location, "/"), nil
 	case !filepath.IsAbs(location):
 		return "", fmt.Errorf("the directory %.200q is on the nodes, so its path must be absolute", location)
@@ -175,33 +175,33 @@ func (s *Service) awaitLevel(ctx context.Context) error {
 		case ring.Finalized(table) < ring.Level3:
 			return rejected("scheduled backups need feature level 3: once every node runs the new version, run 'ringmaster upgrade finalize'")
 		}
-		if sleep.For(ctx, 20*time.Millisecond) != nil {
+		if sched.Sleep(ctx, 20*time.Millisecond) != nil {
 			return &api.RouteError{
-				Status: http.StatusServiceUnavailable, Code: api.CodeNotReady,
+				Status: http.StatusServiceUnavailable, Code: apitypes.CodeNotReady,
 				Message: "the nodes are preparing their stores for feature level 3; retry when all are up, or see 'ringmaster upgrade status'",
 			}
 		}
 	}
 }
 
-func (s *Service) delete(ctx context.Context, _ request) (*backupplan.View, error) {
-	return s.changeSchedule(ctx, func(s *backupplan.State) error {
+func (s *Service) delete(ctx context.Context, _ request) (*backups.View, error) {
+	return s.changeSchedule(ctx, func(s *backups.ScheduleState) error {
 		if s.Schedule == nil {
-			return backupplan.ErrNoSchedule
+			return backups.ErrNoSchedule
 		}
 		s.Delete()
 		return nil
 	})
 }
 
-func (s *Service) runNow(ctx context.Context, _ request) (*backupplan.View, error) {
-	return s.changeSchedule(ctx, (*backupplan.State).Request)
+func (s *Service) runNow(ctx context.Context, _ request) (*backups.View, error) {
+	return s.changeSchedule(ctx, (*backups.ScheduleState).Request)
 }
 
 // changeSchedule is change for a schedule that must exist.
-func (s *Service) changeSchedule(ctx context.Context, change func(*backupplan.State) error) (*backupplan.View, error) {
+func (s *Service) changeSchedule(ctx context.Context, change func(*backups.ScheduleState) error) (*backups.View, error) {
 	if table := s.cfg.Engine.Table(); table != nil && !ring.Allows(table, ring.Level3) {
-		return nil, backupplan.ErrNoSchedule
+		return nil, backups.ErrNoSchedule
 	}
 	return s.change(ctx, change)
 }
@@ -224,5 +224,5 @@ func (s *Service) sweepOwn(ctx context.Context, _ request) (*sweepReport, error)
 	if err != nil {
 		return nil, err
 	}
-	return s.files.sweep(ctx, v.State), nil
+	return s.files.sweep(ctx, v.ScheduleState), nil
 }

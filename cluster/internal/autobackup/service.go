@@ -1,5 +1,5 @@
 // Package autobackup runs a cluster's backup schedule on a node, and has its routes, alerts and
-// metrics. Package backupplan makes the decisions.
+// metrics. Package backups makes the decisions.
 //
 // The ring owner's node is the writer. It reaches the nodes through their API, as 'ringmaster
 // backup create' does. An attempt has these steps:

@@ -8,8 +8,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors/ring"
-	"github.com/ringmaster/ringmaster/internal/backupplan"
-	"github.com/ringmaster/ringmaster/internal/backupstore"
+	"github.com/ringmaster/ringmaster/internal/backups"
 )
 
 // sweepInputs are the facts whose change makes a sweep due.
@@ -22,12 +21,12 @@ type sweepInputs struct {
 	up string
 }
 
-func (w *writer) sweepInputs(s *backupplan.State) sweepInputs {
+func (w *writer) sweepInputs(s *backups.ScheduleState) sweepInputs {
 	if s.Schedule == nil {
 		return sweepInputs{}
 	}
 	in := sweepInputs{location: s.Schedule.Location, keep: s.Schedule.Keep, maxAge: s.Schedule.MaxAge()}
-	if !backupstore.IsRemote(in.location) {
+	if !backups.IsRemote(in.location) {
 		for _, m := range w.cfg.Engine.Table().GetMembers() {
 			if w.nodes.up(m) {
 				in.up += m.GetName() + " "
@@ -42,7 +41,7 @@ func (w *writer) sweepInputs(s *backupplan.State) sweepInputs {
 func (w *writer) sweep(ctx context.Context) error {
 	s := w.state()
 	inputs, inventory, pruned := w.sweepInputs(s), w.inventory(ctx, s), false
-	err := w.update(ctx, func(s *backupplan.State) error {
+	err := w.update(ctx, func(s *backups.ScheduleState) error {
 		pruned = s.Reconcile(inventory)
 		return nil
 	})
@@ -60,9 +59,9 @@ func (w *writer) sweep(ctx context.Context) error {
 }
 
 // inventory sweeps on this node. For files that it cannot see in a directory, it asks their writer.
-func (w *writer) inventory(ctx context.Context, s *backupplan.State) backupplan.Inventory {
+func (w *writer) inventory(ctx context.Context, s *backups.ScheduleState) backups.Inventory {
 	own := w.files.sweep(ctx, s)
-	inv := backupplan.Inventory{Unavailable: map[backupplan.Place]string{}, Deleted: map[backupplan.Place]bool{}, Error: own.Error}
+	inv := backups.Inventory{Unavailable: map[backups.Place]string{}, Deleted: map[backups.Place]bool{}, Error: own.Error}
 	others := &sweepers{nodes: w.nodes, reports: map[string]*sweepReport{}}
 	for _, g := range s.Garbage {
 		switch {

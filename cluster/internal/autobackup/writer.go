@@ -7,9 +7,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ringmaster/ringmaster/internal/backupplan"
-	"github.com/ringmaster/ringmaster/internal/backupstore"
-	"github.com/ringmaster/ringmaster/internal/sleep"
+	"github.com/ringmaster/ringmaster/internal/backups"
+	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
 const (
@@ -81,7 +80,7 @@ func (w *writer) step(ctx context.Context) error {
 	switch s := w.state(); {
 	case s.Running != nil:
 		w.nextSweep = time.Time{}
-		return w.update(ctx, func(s *backupplan.State) error {
+		return w.update(ctx, func(s *backups.ScheduleState) error {
 			s.TakeOver(time.Now().UTC())
 			return nil
 		})
@@ -98,7 +97,7 @@ func (w *writer) step(ctx context.Context) error {
 // refresh reads the state if that is due.
 func (w *writer) refresh(ctx context.Context) error {
 	w.mu.Lock()
-	fresh := w.known.State != nil && time.Since(w.loaded) < reloadInterval
+	fresh := w.known.ScheduleState != nil && time.Since(w.loaded) < reloadInterval
 	w.mu.Unlock()
 	if fresh {
 		return nil
@@ -119,10 +118,10 @@ func (w *writer) learn(v version) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.loaded = time.Now()
-	if w.known.State != nil && v.revision <= w.known.revision {
+	if w.known.ScheduleState != nil && v.revision <= w.known.revision {
 		return
 	}
-	if w.known.State == nil || time.Since(w.origin) < v.Elapsed {
+	if w.known.ScheduleState == nil || time.Since(w.origin) < v.Elapsed {
 		w.origin = time.Now().Add(-v.Elapsed)
 	}
 	w.known = v
@@ -134,20 +133,20 @@ func (w *writer) learn(v version) {
 
 // state returns the newest known state with the elapsed time of now; nil before the first load.
 // The caller must not change what it refers to.
-func (w *writer) state() *backupplan.State {
+func (w *writer) state() *backups.ScheduleState {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.known.State == nil {
+	if w.known.ScheduleState == nil {
 		return nil
 	}
-	s := *w.known.State
+	s := *w.known.ScheduleState
 	s.Elapsed = time.Since(w.origin)
 	return &s
 }
 
 // update commits a change, together with the elapsed time.
-func (w *writer) update(ctx context.Context, change func(*backupplan.State) error) error {
-	v, err := w.catalog.update(ctx, func(s *backupplan.State) error {
+func (w *writer) update(ctx context.Context, change func(*backups.ScheduleState) error) error {
+	v, err := w.catalog.update(ctx, func(s *backups.ScheduleState) error {
 		s.Elapsed = max(s.Elapsed, w.state().Elapsed)
 		return change(s)
 	})
@@ -164,7 +163,7 @@ func (w *writer) update(ctx context.Context, change func(*backupplan.State) erro
 // backUp makes one attempt and commits its outcome.
 func (w *writer) backUp(ctx context.Context) error {
 	a := &attempt{cfg: w.cfg, files: w.files, phase: phaseChecking}
-	err := w.update(ctx, func(s *backupplan.State) error {
+	err := w.update(ctx, func(s *backups.ScheduleState) error {
 		if !s.Due(time.Now()) {
 			return errNotDue
 		}
@@ -182,21 +181,21 @@ func (w *writer) backUp(ctx context.Context) error {
 	}
 	// A backup that is complete must not be lost to a short outage of the system partition.
 	for {
-		err := w.update(ctx, func(s *backupplan.State) error {
+		err := w.update(ctx, func(s *backups.ScheduleState) error {
 			if failure != nil {
 				return s.Fail(a.Attempt, failure.Error(), time.Now().UTC())
 			}
 			return s.Succeed(a.Attempt, result)
 		})
-		if err == nil || errors.Is(err, backupplan.ErrSuperseded) || sleep.For(ctx, checkInterval) != nil {
+		if err == nil || errors.Is(err, backups.ErrSuperseded) || sched.Sleep(ctx, checkInterval) != nil {
 			w.logOutcome(a, result, cmp.Or(failure, err))
 			return err
 		}
 	}
 }
 
-func (w *writer) logOutcome(a *attempt, r backupplan.Result, err error) {
-	at := backupstore.Join(a.Location, a.Name)
+func (w *writer) logOutcome(a *attempt, r backups.Result, err error) {
+	at := backups.Join(a.Location, a.Name)
 	if err != nil {
 		w.cfg.Logger.Warn("scheduled backup failed", "backup", at, "error", err)
 		return
@@ -211,12 +210,12 @@ func (w *writer) setRunning(a *attempt) {
 }
 
 // view describes the newest known state; nil before the first load.
-func (w *writer) view() *backupplan.View {
+func (w *writer) view() *backups.View {
 	s := w.state()
 	if s == nil {
 		return nil
 	}
-	v := s.View(time.Now().UTC(), backupstore.Join)
+	v := s.View(time.Now().UTC(), backups.Join)
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if a := w.running; a != nil && s.Runs(a.Attempt) {

@@ -1,4 +1,5 @@
-// Package backend implements the interfaces through which the API reaches a node.
+// Package backend implements the interfaces through which the API reaches a node. A [Mount] serves that API on a
+// program's own HTTP server.
 //
 // The engine answers through callbacks on its loop, which must not block. Methods here that take a
 // context wait for such an answer until the context ends. The engine may still carry out a request
@@ -10,8 +11,8 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/node"
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/internal/status"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -43,7 +44,7 @@ type Node struct {
 }
 
 // Status implements api.Engine.
-func (n *Node) Status(ctx context.Context) (*api.Status, error) { return n.Reader.Status(ctx) }
+func (n *Node) Status(ctx context.Context) (*apitypes.Status, error) { return n.Reader.Status(ctx) }
 
 // Purges returns how far each node has removed erased data from its files, by node ID.
 func (n *Node) Purges() map[string]*messages.Purges { return n.Engine.Purges() }

@@ -11,7 +11,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/node"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/actors/ringowner"
-	"github.com/ringmaster/ringmaster/internal/sleep"
+	"github.com/ringmaster/ringmaster/internal/sched"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -40,7 +40,7 @@ func (r Ring) Owner(ctx context.Context, plan bool) (*messages.OwnerView, error)
 		if err := r.failure(); err != nil {
 			return nil, &actors.Error{Code: messages.Code_CODE_UNAVAILABLE, Message: "the engine of this node stopped; ask another node", Err: err}
 		}
-		if answer, err := r.askOwner(ctx, plan); err == nil || sleep.For(ctx, ownerPoll) != nil {
+		if answer, err := r.askOwner(ctx, plan); err == nil || sched.Sleep(ctx, ownerPoll) != nil {
 			return answer, err
 		}
 	}

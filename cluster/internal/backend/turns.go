@@ -13,7 +13,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
-	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -23,12 +23,12 @@ const historyBytesMax = 32 << 20
 
 // Turns reads an actor's turns from the log on this node, the newest first. It needs the
 // engine only for the index of the newest committed entry.
-func (o *Operations) Turns(ctx context.Context, partition uint64, id actors.ActorID, before uint64, limit int) (*api.TurnPage, error) {
+func (o *Operations) Turns(ctx context.Context, partition uint64, id actors.ActorID, before uint64, limit int) (*apitypes.TurnPage, error) {
 	now, err := o.Status.Status(ctx)
 	if err != nil {
 		return nil, err
 	}
-	if partition >= uint64(len(now.Partitions)) || now.Partitions[partition].Role == api.RoleNone {
+	if partition >= uint64(len(now.Partitions)) || now.Partitions[partition].Role == apitypes.RoleNone {
 		return nil, &actors.Error{
 			Code: messages.Code_CODE_UNAVAILABLE, Partition: partition,
 			Message: fmt.Sprintf("this node has no log of partition %d; retry", partition),
@@ -38,7 +38,7 @@ func (o *Operations) Turns(ctx context.Context, partition uint64, id actors.Acto
 	if before > 0 {
 		end = min(end, before)
 	}
-	h := historyReader{id: id, limit: limit, page: &api.TurnPage{}}
+	h := historyReader{id: id, limit: limit, page: &apitypes.TurnPage{}}
 	spans, err := logsOf(o.Store, partition, end)
 	for _, s := range slices.Backward(spans) {
 		if err == nil {
@@ -107,7 +107,7 @@ type historyReader struct {
 	id    actors.ActorID
 	limit int
 	bytes int
-	page  *api.TurnPage
+	page  *apitypes.TurnPage
 }
 
 func (h *historyReader) visit(ctx context.Context) func(key, value []byte) error {
@@ -132,7 +132,7 @@ func (h *historyReader) visit(ctx context.Context) func(key, value []byte) error
 				if t.GetErasure() != nil {
 					return rows.ErrStop // the log has the earlier turns only until the next purge
 				}
-				h.page.Turns = append(h.page.Turns, api.LoggedTurn{Turn: t, Index: index, Term: e.GetTerm(), Time: time.Unix(0, e.GetTime()).UTC()})
+				h.page.Turns = append(h.page.Turns, apitypes.LoggedTurn{Turn: t, Index: index, Term: e.GetTerm(), Time: time.Unix(0, e.GetTime()).UTC()})
 			}
 		}
 		return nil

@@ -1,4 +1,5 @@
-// Package events finds changes of masters and replicas, and queues them for a program's listener.
+// Package events finds changes of masters and replicas, and queues them for a program's listener. A [History]
+// stores them.
 //
 // A [Watcher] sees only the states that it is shown, so it misses one that lasts less than a tick.
 // A [Queue] keeps the order of events and never blocks the node: it drops events instead, and

@@ -16,7 +16,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/ring"
-	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -53,9 +53,9 @@ const (
 var errStoppedByFault = errors.New("stopped by an injected fault")
 
 // Faults implements api.NodeFaults.
-func (c *Cluster) Faults(ctx context.Context) []api.NodeFault {
+func (c *Cluster) Faults(ctx context.Context) []apitypes.NodeFault {
 	members := c.Table().GetMembers()
-	list := make([]api.NodeFault, len(members))
+	list := make([]apitypes.NodeFault, len(members))
 	var asked sync.WaitGroup
 	for i, m := range members {
 		asked.Go(func() {
@@ -65,12 +65,12 @@ func (c *Cluster) Faults(ctx context.Context) []api.NodeFault {
 			case err == nil:
 				list[i].Fault = now.nodeFault()
 			case c.Local != nil && !c.Local.Running(m.GetName()):
-				list[i].Fault = api.FaultStop
+				list[i].Fault = apitypes.FaultStop
 			}
 		})
 	}
 	asked.Wait()
-	slices.SortFunc(list, func(a, b api.NodeFault) int { return cmp.Compare(a.Node, b.Node) })
+	slices.SortFunc(list, func(a, b apitypes.NodeFault) int { return cmp.Compare(a.Node, b.Node) })
 	return list
 }
 
@@ -78,16 +78,16 @@ func (c *Cluster) Faults(ctx context.Context) []api.NodeFault {
 func (c *Cluster) Inject(ctx context.Context, name, fault string, duration, delay time.Duration, authorization string) error {
 	table := c.Table()
 	member := ring.MemberByName(table, name)
-	if fault == api.FaultStop {
+	if fault == apitypes.FaultStop {
 		return c.stop(ctx, member, authorization)
 	}
-	if fault == api.FaultHeal {
+	if fault == apitypes.FaultHeal {
 		if err := c.restart(ctx, name); err != nil {
 			return err
 		}
 	}
 	// The others drop what they send to an isolated node. A node that is down drops nothing.
-	if fault == api.FaultIsolate || fault == api.FaultHeal {
+	if fault == apitypes.FaultIsolate || fault == apitypes.FaultHeal {
 		for _, m := range table.GetMembers() {
 			if m.GetNodeId() == member.GetNodeId() {
 				continue
@@ -95,21 +95,21 @@ func (c *Cluster) Inject(ctx context.Context, name, fault string, duration, dela
 			_ = c.change(ctx, m, authorization, func(s *Set) bool {
 				before := len(s.Links)
 				s.Links = slices.DeleteFunc(s.Links, func(l Link) bool { return l.To == name })
-				if fault == api.FaultIsolate {
+				if fault == apitypes.FaultIsolate {
 					s.Links, s.ForMs = append(s.Links, Link{To: name, Drop: true}), duration.Milliseconds()
 				}
-				return len(s.Links) != before || fault == api.FaultIsolate
+				return len(s.Links) != before || fault == apitypes.FaultIsolate
 			})
 		}
 	}
 	return c.change(ctx, member, authorization, func(s *Set) bool {
 		*s = Set{ForMs: duration.Milliseconds()}
 		switch fault {
-		case api.FaultPause:
+		case apitypes.FaultPause:
 			s.Paused = true
-		case api.FaultIsolate:
+		case apitypes.FaultIsolate:
 			s.Links = []Link{{To: "*", Drop: true}}
-		case api.FaultSlow:
+		case apitypes.FaultSlow:
 			s.Links = []Link{{To: "*", DelayMs: delay.Milliseconds()}}
 		default:
 			s.ForMs = 0
@@ -126,7 +126,7 @@ func (c *Cluster) stop(ctx context.Context, member *messages.Member, authorizati
 	case member.GetNodeId() == c.NodeID:
 		time.AfterFunc(stopDelay, func() { c.Fail(errStoppedByFault) })
 	default:
-		path := chaosPath + "/nodes/" + url.PathEscape(member.GetName()) + "/" + api.FaultStop
+		path := chaosPath + "/nodes/" + url.PathEscape(member.GetName()) + "/" + apitypes.FaultStop
 		return c.ask(ctx, http.MethodPost, member, path, authorization, nil, nil)
 	}
 	return nil
@@ -194,7 +194,7 @@ func (c *Cluster) ask(ctx context.Context, method string, m *messages.Member, pa
 		return err
 	}
 	if response.StatusCode != http.StatusOK {
-		p := api.Problem{}
+		p := apitypes.Problem{}
 		if json.Unmarshal(text, &p) != nil || p.Message == "" {
 			p.Message = response.Status
 		}

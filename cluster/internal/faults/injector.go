@@ -12,7 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/ringmaster/ringmaster/cluster/internal/clock"
+	"github.com/ringmaster/ringmaster/cluster/internal/members"
 	"github.com/ringmaster/ringmaster/cluster/storage"
 	"github.com/ringmaster/ringmaster/cluster/transport"
 )
@@ -32,7 +32,7 @@ type Injector struct {
 	allow bool
 	now   func() int64
 	disk  *storage.FaultyDisk
-	clock *clock.Skewed
+	clock *members.SkewedClock
 	pause pauseGate
 	links atomic.Pointer[[]Link]
 
@@ -47,12 +47,12 @@ type Injector struct {
 
 // New returns an injector without injected faults.
 func New(cfg Config) *Injector {
-	f := &Injector{allow: cfg.Allow, now: clock.Wall}
+	f := &Injector{allow: cfg.Allow, now: members.WallClock}
 	if cfg.ClockOffset != 0 || cfg.ClockDrift != 0 {
-		f.now = clock.NewSkewed(f.now, cfg.ClockOffset, cfg.ClockDrift).Now
+		f.now = members.NewSkewedClock(f.now, cfg.ClockOffset, cfg.ClockDrift).Now
 	}
 	if cfg.Allow {
-		f.clock = clock.NewSkewed(f.now, 0, 0)
+		f.clock = members.NewSkewedClock(f.now, 0, 0)
 		f.now = f.clock.Now
 	}
 	return f

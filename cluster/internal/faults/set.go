@@ -9,7 +9,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 // Set is the body of /v1/chaos: all faults of one node. Clients know it as cluster.InjectedFaults,
@@ -82,11 +82,11 @@ func (s *Set) nodeFault() string {
 	at := slices.IndexFunc(s.Links, func(l Link) bool { return l.To == "*" })
 	switch {
 	case s.Paused:
-		return api.FaultPause
+		return apitypes.FaultPause
 	case at >= 0 && s.Links[at].Drop:
-		return api.FaultIsolate
+		return apitypes.FaultIsolate
 	case at >= 0 && s.Links[at].DelayMs > 0:
-		return api.FaultSlow
+		return apitypes.FaultSlow
 	}
 	return ""
 }

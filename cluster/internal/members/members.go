@@ -1,5 +1,5 @@
-// Package members keeps a node's links, gossip and engine informed of each other's view of the
-// cluster.
+// Package members keeps a node's links, gossip and engine informed of each other's view of the cluster. It also
+// has the node's clocks, and compares them with those of the other members.
 //
 // The ring's table alone decides who is a member. Gossip adds newer addresses and hints about
 // failures. A node keeps links to all members of the table and to all nodes that gossip sees alive.

@@ -3,7 +3,7 @@ package metrics
 import (
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 // Metrics of what needs an operator. They come from the ring owner, so all nodes have the same values;
@@ -33,8 +33,8 @@ func describeBacklog(ch chan<- *prometheus.Desc) {
 	}
 }
 
-func collectBacklog(ch chan<- prometheus.Metric, h *api.HealthStatus) {
-	var b api.Backlog
+func collectBacklog(ch chan<- prometheus.Metric, h *apitypes.HealthStatus) {
+	var b apitypes.Backlog
 	if h.Backlog != nil {
 		b = *h.Backlog
 	}

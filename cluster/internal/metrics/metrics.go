@@ -13,11 +13,10 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/node"
 	"github.com/ringmaster/ringmaster/cluster/gossip"
-	"github.com/ringmaster/ringmaster/cluster/internal/certwatch"
-	"github.com/ringmaster/ringmaster/cluster/internal/history"
+	"github.com/ringmaster/ringmaster/cluster/internal/events"
+	"github.com/ringmaster/ringmaster/cluster/internal/runner"
 	"github.com/ringmaster/ringmaster/cluster/internal/status"
 	"github.com/ringmaster/ringmaster/cluster/internal/trust"
-	"github.com/ringmaster/ringmaster/cluster/internal/workers"
 	"github.com/ringmaster/ringmaster/cluster/storage"
 	"github.com/ringmaster/ringmaster/cluster/transport"
 	"github.com/ringmaster/ringmaster/messages"
@@ -30,13 +29,13 @@ type Config struct {
 	Links        *transport.Transport
 	Gossip       *gossip.Gossip
 	Engine       *node.Node
-	Workers      *workers.Pool
+	Workers      *runner.Workers
 	Attempts     *Attempts
 	Stats        *status.Stats
 	Status       *status.Reader
-	Masterships  *history.Masterships
+	Masterships  *events.Masterships
 	TLS          *trust.TLS
-	Certificates *certwatch.Watch
+	Certificates *trust.CertificateWatch
 	Behaviors    []*actors.Behavior
 	Directory    actors.Directory
 }

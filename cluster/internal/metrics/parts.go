@@ -8,7 +8,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/ringmaster/ringmaster/cluster/gossip"
-	"github.com/ringmaster/ringmaster/cluster/internal/clock"
+	"github.com/ringmaster/ringmaster/cluster/internal/members"
 	"github.com/ringmaster/ringmaster/cluster/transport"
 )
 
@@ -122,7 +122,7 @@ func (c *partsCollector) collectGossip(ch chan<- prometheus.Metric) {
 		ch <- gaugeOf(c.members, float64(count[state]), state.String())
 	}
 	ch <- gaugeOf(c.health, float64(c.cfg.Gossip.Health()))
-	ch <- gaugeOf(c.clock, clock.Ahead(known)[c.cfg.Self.GetNodeId()].Seconds())
+	ch <- gaugeOf(c.clock, members.ClockAhead(known)[c.cfg.Self.GetNodeId()].Seconds())
 }
 
 func (c *partsCollector) collectLinks(ch chan<- prometheus.Metric) {

@@ -8,9 +8,9 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/internal/status"
-	"github.com/ringmaster/ringmaster/internal/paused"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 )
 
 // ringCollector exports the state of the ring: figures of the table, which are the same on
@@ -78,9 +78,9 @@ func (c *ringCollector) Collect(ch chan<- prometheus.Metric) {
 	table := c.cfg.Engine.Table()
 	ch <- gaugeOf(c.epoch, float64(table.GetEpoch()))
 	ch <- gaugeOf(c.level, float64(table.GetLevel()))
-	for _, class := range paused.Classes() {
+	for _, class := range protocol.PauseClasses() {
 		value := 0.0
-		if paused.Is(table, class) {
+		if protocol.IsPaused(table, class) {
 			value = 1
 		}
 		ch <- gaugeOf(c.paused, value, class)
@@ -92,9 +92,9 @@ func (c *ringCollector) Collect(ch chan<- prometheus.Metric) {
 		}
 	}
 	ch <- gaugeOf(c.moves, float64(moves))
-	count := map[string]int{api.StandingDrained: 0, api.StandingLeaving: 0, api.StandingDead: 0, api.StandingQuarantined: 0}
+	count := map[string]int{apitypes.StandingDrained: 0, apitypes.StandingLeaving: 0, apitypes.StandingDead: 0, apitypes.StandingQuarantined: 0}
 	for _, s := range table.GetStandings() {
-		if name := api.StandingName(s.GetState()); name != "" {
+		if name := apitypes.StandingName(s.GetState()); name != "" {
 			count[name]++
 		}
 	}
@@ -146,19 +146,19 @@ func (c *ringCollector) collectReplicas(ch chan<- prometheus.Metric) {
 	}
 	ch <- gaugeOf(c.lost, float64(len(s.LostPartitions)))
 	ch <- gaugeOf(c.leftover, float64(len(s.LeftoverKinds)))
-	collectBacklog(ch, cmp.Or(s.Health, &api.HealthStatus{}))
+	collectBacklog(ch, cmp.Or(s.Health, &apitypes.HealthStatus{}))
 	ch <- gaugeOf(c.missing, float64(s.MissingReplicas))
-	roles := map[string]int{api.RoleMaster: 0, api.RoleSlave: 0, api.RoleLearner: 0, api.RoleStopped: 0}
+	roles := map[string]int{apitypes.RoleMaster: 0, apitypes.RoleSlave: 0, apitypes.RoleLearner: 0, apitypes.RoleStopped: 0}
 	lacking, activations, failing, sends, tasks := 0, uint64(0), 0, uint64(0), uint64(0)
 	for i := range s.Partitions {
 		p := &s.Partitions[i]
-		if p.Role == api.RoleNone {
+		if p.Role == apitypes.RoleNone {
 			continue
 		}
 		roles[p.Role]++
 		activations, failing = activations+p.LiveActors, failing+len(p.Troubled)
 		sends, tasks = sends+p.SendsWaiting, tasks+p.WorksOpen
-		if p.Role == api.RoleMaster && (short[p.ID] || reached(p, up) < s.ReplicationFactor) {
+		if p.Role == apitypes.RoleMaster && (short[p.ID] || reached(p, up) < s.ReplicationFactor) {
 			lacking++
 		}
 	}
@@ -173,7 +173,7 @@ func (c *ringCollector) collectReplicas(ch chan<- prometheus.Metric) {
 }
 
 // reached counts the replicas of a partition whose nodes are connected.
-func reached(p *api.PartitionStatus, up map[string]bool) int {
+func reached(p *apitypes.PartitionStatus, up map[string]bool) int {
 	voters := p.Voters
 	if len(voters) == 0 {
 		voters = p.Replicas

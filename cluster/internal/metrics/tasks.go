@@ -10,14 +10,14 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/node"
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/internal/status"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 // Attempts measures the attempts of tasks on a node. It is safe for concurrent use.
 type Attempts struct {
 	// declared are the tasks of the program, with counts of 0.
-	declared  []api.TaskCount
+	declared  []apitypes.TaskCount
 	outcomes  *prometheus.CounterVec
 	durations *prometheus.HistogramVec
 }
@@ -39,7 +39,7 @@ func NewAttempts(behaviors []*actors.Behavior) *Attempts {
 	}
 	for _, b := range behaviors {
 		for _, task := range b.Works() {
-			a.declared = append(a.declared, api.TaskCount{Kind: b.Kind(), Name: task.Name})
+			a.declared = append(a.declared, apitypes.TaskCount{Kind: b.Kind(), Name: task.Name})
 			a.durations.WithLabelValues(b.Kind(), task.Name)
 			for _, outcome := range outcomes {
 				a.outcomes.WithLabelValues(b.Kind(), task.Name, outcome)
@@ -56,10 +56,10 @@ func (a *Attempts) Ended(kind, task, outcome string, took time.Duration) {
 }
 
 // Stats returns the attempts of each task that has had any.
-func (a *Attempts) Stats() []api.CallStats {
-	var list []api.CallStats
+func (a *Attempts) Stats() []apitypes.CallStats {
+	var list []apitypes.CallStats
 	for _, task := range a.declared {
-		c := api.CallStats{Kind: task.Kind, Method: task.Name, Results: map[string]uint64{}}
+		c := apitypes.CallStats{Kind: task.Kind, Method: task.Name, Results: map[string]uint64{}}
 		var times dto.Metric
 		m, ok := a.durations.WithLabelValues(task.Kind, task.Name).(prometheus.Metric)
 		if !ok || m.Write(&times) != nil || times.GetHistogram().GetSampleCount() == 0 {
@@ -107,18 +107,18 @@ func (c *tasksCollector) Collect(ch chan<- prometheus.Metric) {
 	c.attempts.durations.Collect(ch)
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
-	view, err := c.status.Tasks(ctx, api.TaskQuery{})
+	view, err := c.status.Tasks(ctx, apitypes.TaskQuery{})
 	if err != nil {
 		return // a gap is more accurate than 0
 	}
-	counts := map[[2]string]api.TaskStates{}
+	counts := map[[2]string]apitypes.TaskStates{}
 	for _, count := range slices.Concat(c.attempts.declared, view.Counts) {
 		counts[[2]string{count.Kind, count.Name}] = count.TaskStates
 	}
 	for name, s := range counts {
 		for state, n := range map[string]uint64{
-			api.TaskRunning: s.Running, api.TaskWaiting: s.Waiting, api.TaskRetrying: s.Retrying, api.TaskFinishing: s.Finishing,
-			api.TaskStuck: s.Stuck,
+			apitypes.TaskRunning: s.Running, apitypes.TaskWaiting: s.Waiting, apitypes.TaskRetrying: s.Retrying, apitypes.TaskFinishing: s.Finishing,
+			apitypes.TaskStuck: s.Stuck,
 		} {
 			ch <- gaugeOf(c.open, float64(n), name[0], name[1], state)
 		}

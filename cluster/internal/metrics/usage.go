@@ -3,14 +3,14 @@ package metrics
 import (
 	"runtime/metrics"
 
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/storage"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 // Usage returns the fsync times of a store and the memory of the process, for the dashboard.
-func Usage(store *storage.Store) (fsync api.Histogram, memoryBytes uint64) {
+func Usage(store *storage.Store) (fsync apitypes.Histogram, memoryBytes uint64) {
 	sync := store.Metrics().SyncSeconds
 	sample := []metrics.Sample{{Name: "/memory/classes/total:bytes"}, {Name: "/memory/classes/heap/released:bytes"}}
 	metrics.Read(sample)
-	return api.Histogram{Bounds: sync.Bounds, Counts: sync.Counts, Count: sync.Count, Sum: sync.Sum}, sample[0].Value.Uint64() - sample[1].Value.Uint64()
+	return apitypes.Histogram{Bounds: sync.Bounds, Counts: sync.Counts, Count: sync.Count, Sum: sync.Sum}, sample[0].Value.Uint64() - sample[1].Value.Uint64()
 }

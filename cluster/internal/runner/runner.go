@@ -1,4 +1,5 @@
-// Package runner gives a node's loop a goroutine and a clock. The engine has neither of its own.
+// Package runner gives a node's loop a goroutine and a clock. The engine has neither of its own. [Workers] run
+// slow handlers outside the loop.
 //
 // At most one goroutine owns the loop at a time. Handlers run on it, so one that blocks would stop
 // every actor of the node. If the same handler still runs at the next tick, a new goroutine takes

@@ -12,14 +12,14 @@ import (
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/actors/ringowner"
 	"github.com/ringmaster/ringmaster/actors/supervisor"
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/gossip"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
 // StoppedActors names the engine actors that calls need and that only a restart of the
 // node brings back. Replicas are left out: the ring owner counts and replaces them.
-func StoppedActors(failed []api.SupervisedStatus) []string {
+func StoppedActors(failed []apitypes.SupervisedStatus) []string {
 	var stopped []string
 	for _, s := range failed {
 		needed := strings.HasPrefix(s.Name, "coordinator/") || s.Name == coordinator.CallsName || s.Name == replica.InboxName || s.Name == ringowner.Name
@@ -30,12 +30,12 @@ func StoppedActors(failed []api.SupervisedStatus) []string {
 	return stopped
 }
 
-func engineAlerts(name string, failed []api.SupervisedStatus) []api.Alert {
+func engineAlerts(name string, failed []apitypes.SupervisedStatus) []apitypes.Alert {
 	stopped := StoppedActors(failed)
 	if len(stopped) == 0 {
 		return nil
 	}
-	return []api.Alert{{
+	return []apitypes.Alert{{
 		Name: "engine_actor_stopped", FailsCalls: true,
 		Message: fmt.Sprintf("%s stopped %s after repeated failures, so some calls fail", name, strings.Join(stopped, ", ")),
 		Fix:     fmt.Sprintf("see the cause in the log of %s, then restart it", name),
@@ -43,11 +43,11 @@ func engineAlerts(name string, failed []api.SupervisedStatus) []api.Alert {
 }
 
 // lostAlerts reports the partitions that have no replica left.
-func lostAlerts(lost []uint64) []api.Alert {
+func lostAlerts(lost []uint64) []apitypes.Alert {
 	if len(lost) == 0 {
 		return nil
 	}
-	return []api.Alert{{
+	return []apitypes.Alert{{
 		Name: "partitions_lost", FailsCalls: true,
 		Message: fmt.Sprintf("no replica is left of %s: calls to their actors fail, and backups lack them", ring.Ranges(lost)),
 		Fix:     "restore a complete backup into a new cluster, or let them start empty; see 'ringmaster recover plan'",
@@ -66,10 +66,10 @@ func (r *Reader) leftoverKinds(s *node.Status) []string {
 }
 
 // leftoverAlerts reports actors whose kind was removed from the program.
-func leftoverAlerts(kinds []string) []api.Alert {
-	var alerts []api.Alert
+func leftoverAlerts(kinds []string) []apitypes.Alert {
+	var alerts []apitypes.Alert
 	for _, kind := range kinds {
-		alerts = append(alerts, api.Alert{
+		alerts = append(alerts, apitypes.Alert{
 			Name:    "kind_not_served",
 			Message: fmt.Sprintf("actors of kind %s are stored, but no running node serves the kind", kind),
 			Fix:     fmt.Sprintf("run a program that has the kind, or list them with 'ringmaster actors %s' and delete each with 'ringmaster actor delete %[1]s/KEY --yes'", kind),
@@ -82,13 +82,13 @@ func leftoverAlerts(kinds []string) []api.Alert {
 const joinTimeout = 10 * time.Second
 
 // refusedAlerts reports the nodes that gossip sees, but that are not members and have no link.
-func refusedAlerts(seen []gossip.Member, linked []string, table *messages.Table, now time.Time) []api.Alert {
-	var alerts []api.Alert
+func refusedAlerts(seen []gossip.Member, linked []string, table *messages.Table, now time.Time) []apitypes.Alert {
+	var alerts []apitypes.Alert
 	for _, m := range seen {
 		if table.GetEpoch() == 0 || m.Self || m.State != gossip.Alive || ring.MemberByID(table, m.NodeID) != nil || ring.IsFormer(table, m.NodeID) || slices.Contains(linked, m.NodeID) {
 			continue
 		}
-		alert := api.Alert{Name: "node_not_admitted"}
+		alert := apitypes.Alert{Name: "node_not_admitted"}
 		switch needed := ring.LevelNeeded(table); {
 		case m.Level < needed:
 			alert.Message = fmt.Sprintf("%s (%s) cannot join: its version %s has feature level %d, and the cluster needs %d", m.Name, m.APIAddress, m.Version, m.Level, needed)
@@ -106,19 +106,19 @@ func refusedAlerts(seen []gossip.Member, linked []string, table *messages.Table,
 
 // diskAlerts reports the node's own disk, and the full disks that make its masters reject
 // writes. One full disk of three fails no call.
-func (r *Reader) diskAlerts(blocking []string) []api.Alert {
-	const fix = "free space or enlarge the disk; see 'ringmaster explain " + api.ErrorIDDiskNearlyFull + "'"
-	var alerts []api.Alert
+func (r *Reader) diskAlerts(blocking []string) []apitypes.Alert {
+	const fix = "free space or enlarge the disk; see 'ringmaster explain " + apitypes.ErrorIDDiskNearlyFull + "'"
+	var alerts []apitypes.Alert
 	switch s := r.cfg.Store.Space(); {
 	case s.Full:
-		alerts = append(alerts, api.Alert{Name: "disk_full", Fix: fix, Message: fmt.Sprintf(
+		alerts = append(alerts, apitypes.Alert{Name: "disk_full", Fix: fix, Message: fmt.Sprintf(
 			"the disk of %s is nearly full: %d MiB are free, and the node takes no more data until %d MiB are", r.cfg.Self.GetName(), s.Free>>20, s.Reserve>>20)})
 	case s.Low:
-		alerts = append(alerts, api.Alert{Name: "disk_low", Fix: fix, Message: fmt.Sprintf(
+		alerts = append(alerts, apitypes.Alert{Name: "disk_low", Fix: fix, Message: fmt.Sprintf(
 			"the disk of %s is low on space: %d MiB are free, and the node takes no more data below %d MiB", r.cfg.Self.GetName(), s.Free>>20, s.Reserve>>20)})
 	}
 	if len(blocking) > 0 {
-		alerts = append(alerts, api.Alert{
+		alerts = append(alerts, apitypes.Alert{
 			Name: "writes_rejected", Fix: fix, FailsCalls: true,
 			Message: "commands are rejected because the disk is nearly full on " + strings.Join(blocking, ", ") + "; queries and deletions work",
 		})

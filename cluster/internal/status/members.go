@@ -9,14 +9,14 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/node"
 	"github.com/ringmaster/ringmaster/actors/ring"
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/gossip"
-	"github.com/ringmaster/ringmaster/cluster/internal/clock"
+	"github.com/ringmaster/ringmaster/cluster/internal/members"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
 // memberList combines the members of the table with those that gossip sees.
-func (r *Reader) memberList(s *node.Status, table *messages.Table, partitions []api.PartitionStatus) []api.MemberStatus {
+func (r *Reader) memberList(s *node.Status, table *messages.Table, partitions []apitypes.PartitionStatus) []apitypes.MemberStatus {
 	masters := map[string]int{}
 	for _, p := range partitions {
 		masters[p.MasterID]++
@@ -25,13 +25,13 @@ func (r *Reader) memberList(s *node.Status, table *messages.Table, partitions []
 	for _, id := range s.Reachable {
 		linked[id] = true
 	}
-	var list []api.MemberStatus
+	var list []apitypes.MemberStatus
 	seen := map[string]bool{}
 	known := r.cfg.Gossip.Members()
-	clocks := clock.Ahead(known)
+	clocks := members.ClockAhead(known)
 	for _, m := range known {
 		seen[m.NodeID] = true
-		list = append(list, api.MemberStatus{
+		list = append(list, apitypes.MemberStatus{
 			Name: m.Name, NodeID: m.NodeID, Zone: m.Zone, State: m.State.String(), Since: m.Since, Self: m.Self,
 			RTTMillis: float64(m.RTT.Microseconds()) / 1000, Version: m.Version, Boot: m.Boot,
 			APIAddress: m.APIAddress, PeerAddress: m.PeerAddress, GossipAddress: m.GossipAddress,
@@ -42,7 +42,7 @@ func (r *Reader) memberList(s *node.Status, table *messages.Table, partitions []
 		if seen[m.GetNodeId()] {
 			continue
 		}
-		list = append(list, api.MemberStatus{
+		list = append(list, apitypes.MemberStatus{
 			Name: m.GetName(), NodeID: m.GetNodeId(), Zone: m.GetZone(), State: "unknown", Version: m.GetVersion(), Boot: m.GetBoot(),
 			APIAddress: m.GetApiAddress(), PeerAddress: m.GetPeerAddress(), GossipAddress: m.GetGossipAddress(),
 		})
@@ -55,19 +55,19 @@ func (r *Reader) memberList(s *node.Status, table *messages.Table, partitions []
 	}
 	// Gossip remembers former members for a while, and nodes that never belonged to the
 	// cluster. A refused node has no link, and does not affect the cluster's health.
-	list = slices.DeleteFunc(list, func(m api.MemberStatus) bool {
+	list = slices.DeleteFunc(list, func(m apitypes.MemberStatus) bool {
 		foreign := table.GetEpoch() > 0 && ring.MemberByID(table, m.NodeID) == nil
-		alive, former := m.State == gossip.Alive.String(), m.Standing == api.StandingFormer
+		alive, former := m.State == gossip.Alive.String(), m.Standing == apitypes.StandingFormer
 		return former && !alive || foreign && !former && (!alive || !m.Linked)
 	})
-	slices.SortFunc(list, func(a, b api.MemberStatus) int {
+	slices.SortFunc(list, func(a, b apitypes.MemberStatus) int {
 		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.NodeID, b.NodeID))
 	})
 	return list
 }
 
 // addTableEntry adds what the table has about a member.
-func addTableEntry(m *api.MemberStatus, table *messages.Table) {
+func addTableEntry(m *apitypes.MemberStatus, table *messages.Table) {
 	entry := ring.MemberByID(table, m.NodeID)
 	m.Weight, m.Level = max(entry.GetWeight(), 1), entry.GetLevel()
 	if entry != nil {
@@ -75,12 +75,12 @@ func addTableEntry(m *api.MemberStatus, table *messages.Table) {
 	}
 	for _, s := range table.GetStandings() {
 		if s.GetNodeId() == m.NodeID {
-			m.Standing, m.StandingSince, m.StandingReason = api.StandingName(s.GetState()), timeOf(s.GetSince()), s.GetReason()
+			m.Standing, m.StandingSince, m.StandingReason = apitypes.StandingName(s.GetState()), timeOf(s.GetSince()), s.GetReason()
 		}
 	}
 	for _, f := range table.GetFormer() {
 		if f.GetNodeId() == m.NodeID {
-			m.Standing, m.StandingSince, m.StandingReason = api.StandingFormer, timeOf(f.GetSince()), f.GetReason()
+			m.Standing, m.StandingSince, m.StandingReason = apitypes.StandingFormer, timeOf(f.GetSince()), f.GetReason()
 		}
 	}
 	on := func(list []*messages.ReplicaAddress) bool {

@@ -7,27 +7,27 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/node"
 	"github.com/ringmaster/ringmaster/actors/ring"
-	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
 // partitions returns what the node knows about each partition, in the order of their IDs.
-func (r *Reader) partitions(s *node.Status, table *messages.Table) []api.PartitionStatus {
+func (r *Reader) partitions(s *node.Status, table *messages.Table) []apitypes.PartitionStatus {
 	masters := r.cfg.Engine.Route().GetMasters()
 	reports := map[uint64]*messages.ReplicaReport{}
 	for _, report := range s.Replicas {
 		reports[report.GetPartition()] = report
 	}
-	list := make([]api.PartitionStatus, 0, len(masters))
+	list := make([]apitypes.PartitionStatus, 0, len(masters))
 	for i, master := range masters {
 		id := uint64(i)
-		p := api.PartitionStatus{ID: id, Group: ring.GroupOf(table, id), Role: api.RoleNone, Master: ring.NameOf(table, master), MasterID: master}
+		p := apitypes.PartitionStatus{ID: id, Group: ring.GroupOf(table, id), Role: apitypes.RoleNone, Master: ring.NameOf(table, master), MasterID: master}
 		if i < len(s.Terms) {
 			p.Term = s.Terms[i]
 		}
-		p.Replicas = api.NamesOf(table, ring.ReplicasOf(table, id))
+		p.Replicas = apitypes.NamesOf(table, ring.ReplicasOf(table, id))
 		if a := ring.AssignmentOf(table, id); len(a.GetTarget()) > 0 {
-			p.Target, p.MoveReason, p.MoveSince = api.NamesOf(table, a.GetTarget()), a.GetReason(), timeOf(a.GetSince())
+			p.Target, p.MoveReason, p.MoveSince = apitypes.NamesOf(table, a.GetTarget()), a.GetReason(), timeOf(a.GetSince())
 		}
 		if report := reports[id]; report != nil {
 			r.addReport(&p, report, table)
@@ -38,15 +38,15 @@ func (r *Reader) partitions(s *node.Status, table *messages.Table) []api.Partiti
 }
 
 // addReport adds what the replica on this node reports.
-func (r *Reader) addReport(p *api.PartitionStatus, report *messages.ReplicaReport, table *messages.Table) {
+func (r *Reader) addReport(p *apitypes.PartitionStatus, report *messages.ReplicaReport, table *messages.Table) {
 	p.Role, p.Term, p.Failure = report.GetRole(), max(p.Term, report.GetTerm()), report.GetFailure()
 	p.Commit, p.Applied, p.Outdated = report.GetCommit(), report.GetApplied(), report.GetOutdated()
 	p.LiveActors, p.SendsWaiting, p.WorksOpen = report.GetLiveActors(), report.GetSendsWaiting(), report.GetWorksOpen()
 	p.Troubled, p.Bytes = r.failing(report.GetTroubled()), report.GetBytes()
 	if p.Failure != "" {
-		p.Role = api.RoleStopped
+		p.Role = apitypes.RoleStopped
 	}
-	if p.Role != api.RoleMaster {
+	if p.Role != apitypes.RoleMaster {
 		return
 	}
 	p.Recovered, p.Blocked = report.GetRecovered(), report.GetBlocked()
@@ -67,13 +67,13 @@ func (r *Reader) addReport(p *api.PartitionStatus, report *messages.ReplicaRepor
 		return out
 	}
 	p.Voters, p.Outgoing, p.Learners = names(report.GetVoters()), names(report.GetOutgoing()), names(report.GetLearners())
-	p.Copying = api.CopyingOf(report.GetCopies(), nodes)
+	p.Copying = apitypes.CopyingOf(report.GetCopies(), nodes)
 }
 
-func (r *Reader) failing(list []*messages.TroubledActor) []api.FailingActor {
-	var out []api.FailingActor
+func (r *Reader) failing(list []*messages.TroubledActor) []apitypes.FailingActor {
+	var out []apitypes.FailingActor
 	for _, t := range list {
-		out = append(out, api.FailingActor{
+		out = append(out, apitypes.FailingActor{
 			Actor: t.GetKind() + "/" + t.GetKey(), Panics: t.GetPanics(), Overstays: t.GetOverstays(), Quarantined: t.GetQuarantined(),
 			Reason: t.GetReason(), AgoMillis: t.GetAgoMs(), RestsMillis: t.GetRestsMs(),
 			Stack: r.cfg.Stats.stackOf(actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}),

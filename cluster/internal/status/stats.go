@@ -10,7 +10,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/ringowner"
 	"github.com/ringmaster/ringmaster/actors/supervisor"
-	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -19,7 +19,7 @@ import (
 type Stats struct {
 	mu sync.Mutex
 	// supervised are the actors that failed, by name.
-	supervised map[string]*api.SupervisedStatus
+	supervised map[string]*apitypes.SupervisedStatus
 	// stacks has the stacks of recent panics.
 	stacks map[actors.ActorID]string
 	// ownerActions counts the actions of the ring owner on this node, by kind.
@@ -66,9 +66,9 @@ func (s *Stats) Supervised(e supervisor.Event) {
 			return
 		}
 		if s.supervised == nil {
-			s.supervised = map[string]*api.SupervisedStatus{}
+			s.supervised = map[string]*apitypes.SupervisedStatus{}
 		}
-		child = &api.SupervisedStatus{Name: e.Who}
+		child = &apitypes.SupervisedStatus{Name: e.Who}
 		s.supervised[e.Who] = child
 	}
 	child.State = e.Kind.String()
@@ -90,14 +90,14 @@ func (s *Stats) OwnerActed(e ringowner.Event) {
 }
 
 // Failures lists the actors that failed, by name.
-func (s *Stats) Failures() []api.SupervisedStatus {
+func (s *Stats) Failures() []apitypes.SupervisedStatus {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	out := make([]api.SupervisedStatus, 0, len(s.supervised))
+	out := make([]apitypes.SupervisedStatus, 0, len(s.supervised))
 	for _, child := range s.supervised {
 		out = append(out, *child)
 	}
-	slices.SortFunc(out, func(a, b api.SupervisedStatus) int { return strings.Compare(a.Name, b.Name) })
+	slices.SortFunc(out, func(a, b apitypes.SupervisedStatus) int { return strings.Compare(a.Name, b.Name) })
 	return out
 }
 
@@ -121,7 +121,7 @@ func (s *Stats) sample(reports []*messages.ReplicaReport, now time.Time) {
 	s.sampled = now
 	loads := make(map[uint64]load, len(reports))
 	for _, r := range reports {
-		if r.GetRole() != api.RoleMaster {
+		if r.GetRole() != apitypes.RoleMaster {
 			continue
 		}
 		l := load{term: r.GetTerm(), calls: r.GetTurns() + r.GetReads()}

@@ -7,7 +7,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/ringmaster/ringmaster/actors/supervisor"
-	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -23,7 +23,7 @@ func TestStatsOfFailedActors(t *testing.T) {
 	} {
 		s.Supervised(e)
 	}
-	want := []api.SupervisedStatus{
+	want := []apitypes.SupervisedStatus{
 		{Name: "replica/7", Restarts: 1, State: "gave up", Reason: "again", At: at.Add(time.Second)},
 		{Name: "ringowner", State: "failed", Reason: "once", At: at},
 	}

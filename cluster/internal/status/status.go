@@ -15,10 +15,10 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/node"
 	"github.com/ringmaster/ringmaster/actors/ring"
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/gossip"
 	"github.com/ringmaster/ringmaster/cluster/operator"
 	"github.com/ringmaster/ringmaster/cluster/storage"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/memory"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -36,21 +36,21 @@ type Config struct {
 	Store        *storage.Store
 	Gossip       *gossip.Gossip
 	Certificates Certificates
-	Workers      func() api.WorkersStatus
+	Workers      func() apitypes.WorkersStatus
 	Memory       *memory.Governor
 	// NodesWith returns the members that serve a kind.
 	NodesWith      func(kind string) []string
-	DeliveryAlerts func() []api.Alert
+	DeliveryAlerts func() []apitypes.Alert
 	// Backups sums up the scheduled backups, if this node writes them.
-	Backups func() (*api.BackupStatus, []api.Alert)
+	Backups func() (*apitypes.BackupStatus, []apitypes.Alert)
 	// Failure returns the error that stopped the node, or nil.
 	Failure func() error
 }
 
 // Certificates describes a node's certificates and their problems.
 type Certificates interface {
-	Status(now time.Time) []api.CertificateStatus
-	Alerts(now time.Time) []api.Alert
+	Status(now time.Time) []apitypes.CertificateStatus
+	Alerts(now time.Time) []apitypes.Alert
 }
 
 // A Reader reads the status of one node. It is safe for concurrent use, except for Tick.
@@ -88,7 +88,7 @@ func (r *Reader) Tick(now time.Time) {
 
 // Status returns the node's status. It waits for the engine until the context ends, and briefly for
 // transfers of masterships.
-func (r *Reader) Status(ctx context.Context) (*api.Status, error) {
+func (r *Reader) Status(ctx context.Context) (*apitypes.Status, error) {
 	if r.cfg.Failure() != nil { // the engine no longer answers
 		return r.combine(&node.Status{}), nil
 	}
@@ -96,12 +96,12 @@ func (r *Reader) Status(ctx context.Context) (*api.Status, error) {
 }
 
 // now returns the status at this moment.
-func (r *Reader) now(ctx context.Context) (*api.Status, error) {
+func (r *Reader) now(ctx context.Context) (*apitypes.Status, error) {
 	s, err := r.OfEngine(ctx)
 	if err != nil {
 		return nil, err
 	}
-	tasks, err := r.tasksOfEngine(ctx, api.TaskQuery{})
+	tasks, err := r.tasksOfEngine(ctx, apitypes.TaskQuery{})
 	if err != nil {
 		return nil, err
 	}
@@ -128,26 +128,26 @@ func (r *Reader) OfEngine(ctx context.Context) (*node.Status, error) {
 }
 
 // combine adds the other parts of the node to the engine's status.
-func (r *Reader) combine(s *node.Status) *api.Status {
+func (r *Reader) combine(s *node.Status) *apitypes.Status {
 	table := r.cfg.Engine.Table()
-	status := &api.Status{
+	status := &apitypes.Status{
 		Name: r.cfg.Self.GetName(), NodeID: r.cfg.Self.GetNodeId(), Version: r.cfg.Self.GetVersion(), Started: r.cfg.Started,
 		ClusterID: s.ClusterID, Draining: s.Draining, Waiting: s.Waiting,
 		Epoch: table.GetEpoch(), PartitionCount: int(table.GetPartitionCount()), ReplicationFactor: int(table.GetReplicationFactor()),
 		Level: table.GetLevel(), Rebalance: r.cfg.Rebalance, ReplaceAfterMillis: r.cfg.ReplaceAfter.Milliseconds(),
-		Coordinators: s.Coordinators, Supervised: r.cfg.Stats.Failures(), Former: []api.FormerStatus{}, Approved: api.ApprovedOf(table),
-		Handlers: r.handlers(), Workers: r.cfg.Workers(), MissingReplicas: s.Missing, Lacks: s.Lacks, Health: api.HealthOf(s.Health, table),
+		Coordinators: s.Coordinators, Supervised: r.cfg.Stats.Failures(), Former: []apitypes.FormerStatus{}, Approved: apitypes.ApprovedOf(table),
+		Handlers: r.handlers(), Workers: r.cfg.Workers(), MissingReplicas: s.Missing, Lacks: s.Lacks, Health: apitypes.HealthOf(s.Health, table),
 	}
 	if status.Lacks == "" && r.awaitsLevel(s, table) {
 		status.Lacks = "the nodes are preparing their stores"
 	}
 	for _, f := range table.GetFormer() {
-		status.Former = append(status.Former, api.FormerStatus{Name: f.GetName(), NodeID: f.GetNodeId(), Since: timeOf(f.GetSince()), Reason: f.GetReason()})
+		status.Former = append(status.Former, apitypes.FormerStatus{Name: f.GetName(), NodeID: f.GetNodeId(), Since: timeOf(f.GetSince()), Reason: f.GetReason()})
 	}
 	status.Certificates = r.cfg.Certificates.Status(time.Now())
 	status.Alerts = append(status.Alerts, r.cfg.Certificates.Alerts(time.Now())...)
 	status.Alerts = append(status.Alerts, r.diskAlerts(s.BlockingDisks)...)
-	status.Memory, status.Damage = r.Memory(), api.DamageOf(s.Damage)
+	status.Memory, status.Damage = r.Memory(), apitypes.DamageOf(s.Damage)
 	status.Alerts = append(status.Alerts, memoryAlerts(r.cfg.Self.GetName(), status.Memory, r.cfg.Memory.Exhausted())...)
 	status.Alerts = append(status.Alerts, engineAlerts(r.cfg.Self.GetName(), status.Supervised)...)
 	status.JoinProblems = joinProblems(r.cfg.Gossip.Members(), r.cfg.Gossip.Problems())
@@ -155,12 +155,12 @@ func (r *Reader) combine(s *node.Status) *api.Status {
 		status.Failure = err.Error()
 	}
 	status.Partitions = r.partitions(s, table)
-	status.OpenStates = api.OpenStates(table, status.Partitions)
+	status.OpenStates = apitypes.OpenStates(table, status.Partitions)
 	status.Alerts = append(status.Alerts, r.cfg.DeliveryAlerts()...)
 	backup, backupAlerts := r.cfg.Backups()
 	status.Backup, status.Alerts = backup, append(status.Alerts, backupAlerts...)
 	status.Members = r.memberList(s, table, status.Partitions)
-	status.Joining = api.JoiningOf(s.Health.GetJoining(), status.Members, table, time.Now())
+	status.Joining = apitypes.JoiningOf(s.Health.GetJoining(), status.Members, table, time.Now())
 	status.LostPartitions, status.LeftoverKinds = ring.Lost(table), r.leftoverKinds(s)
 	status.Alerts = slices.Concat(status.Alerts, lostAlerts(status.LostPartitions), leftoverAlerts(status.LeftoverKinds),
 		refusedAlerts(r.cfg.Gossip.Members(), s.Reachable, table, time.Now()))
@@ -183,14 +183,14 @@ func (r *Reader) awaitsLevel(s *node.Status, table *messages.Table) bool {
 }
 
 // handlers returns the measured times of this node's methods, the slowest first.
-func (r *Reader) handlers() []api.HandlerStatus {
-	var list []api.HandlerStatus
+func (r *Reader) handlers() []apitypes.HandlerStatus {
+	var list []apitypes.HandlerStatus
 	r.cfg.Engine.HandlerTimes(func(kind, method string, turns int64, total time.Duration) {
 		if !actors.ReservedKind(kind) {
-			list = append(list, api.HandlerStatus{Kind: kind, Method: method, Turns: turns, MeanMillis: total.Seconds() * 1000 / float64(turns)})
+			list = append(list, apitypes.HandlerStatus{Kind: kind, Method: method, Turns: turns, MeanMillis: total.Seconds() * 1000 / float64(turns)})
 		}
 	})
-	slices.SortFunc(list, func(a, b api.HandlerStatus) int {
+	slices.SortFunc(list, func(a, b apitypes.HandlerStatus) int {
 		return cmp.Or(cmp.Compare(b.MeanMillis, a.MeanMillis), cmp.Compare(a.Kind+"/"+a.Method, b.Kind+"/"+b.Method))
 	})
 	return list

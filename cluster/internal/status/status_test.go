@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors/ring"
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/gossip"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -34,10 +34,10 @@ func TestStatusWaitsOnlyForTransfers(t *testing.T) {
 					}
 					return after
 				}
-				got, err := afterTransfers(t.Context(), route, func(context.Context) (*api.Status, error) {
-					return &api.Status{
-						Members:    []api.MemberStatus{{Name: "n1", Self: true}, {Name: "n2", Linked: true}, {Name: "n3", Linked: test.linked}},
-						Partitions: []api.PartitionStatus{{Master: route().GetMasters()[0], Replicas: []string{"n1", "n2", "n3"}}},
+				got, err := afterTransfers(t.Context(), route, func(context.Context) (*apitypes.Status, error) {
+					return &apitypes.Status{
+						Members:    []apitypes.MemberStatus{{Name: "n1", Self: true}, {Name: "n2", Linked: true}, {Name: "n3", Linked: test.linked}},
+						Partitions: []apitypes.PartitionStatus{{Master: route().GetMasters()[0], Replicas: []string{"n1", "n2", "n3"}}},
 					}, nil
 				})
 				if waited := time.Since(begin); err != nil || got.Partitions[0].Master != test.master || waited != test.waited {
@@ -100,12 +100,12 @@ func TestStopBlockers(t *testing.T) {
 		{"not its partition", "b c d", "b", "", ""},
 		{"a single node", "a", "", "", ""},
 	} {
-		s := &api.Status{
-			Name: "a", Partitions: []api.PartitionStatus{{Replicas: strings.Fields(test.replicas)}},
-			Health: &api.HealthStatus{Partitions: []api.PartitionHealth{{Master: "a", Lacking: strings.Fields(test.behind)}}},
+		s := &apitypes.Status{
+			Name: "a", Partitions: []apitypes.PartitionStatus{{Replicas: strings.Fields(test.replicas)}},
+			Health: &apitypes.HealthStatus{Partitions: []apitypes.PartitionHealth{{Master: "a", Lacking: strings.Fields(test.behind)}}},
 		}
 		for name := range strings.FieldsSeq("a b c d e") {
-			s.Members = append(s.Members, api.MemberStatus{Name: name, Linked: !strings.Contains(test.down, name)})
+			s.Members = append(s.Members, apitypes.MemberStatus{Name: name, Linked: !strings.Contains(test.down, name)})
 		}
 		if got := strings.Join(StopBlockers(s), " "); got != test.want {
 			t.Errorf("%s: got %q, want %q", test.about, got, test.want)

@@ -3,12 +3,12 @@ package status
 import (
 	"slices"
 
-	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 // StopBlockers returns the names of the members without which a partition would lose its majority
 // if the node of this status stopped.
-func StopBlockers(s *api.Status) []string {
+func StopBlockers(s *apitypes.Status) []string {
 	absent := make(map[string]bool)
 	for i := range s.Members {
 		absent[s.Members[i].Name] = !s.Members[i].Linked

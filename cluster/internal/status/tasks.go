@@ -5,12 +5,12 @@ import (
 	"fmt"
 
 	"github.com/ringmaster/ringmaster/actors/node"
-	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/english"
 )
 
 // Tasks returns the node's tasks that match a query. It waits for the engine until the context ends.
-func (r *Reader) Tasks(ctx context.Context, q api.TaskQuery) (*api.TasksView, error) {
+func (r *Reader) Tasks(ctx context.Context, q apitypes.TaskQuery) (*apitypes.TasksView, error) {
 	tasks, err := r.tasksOfEngine(ctx, q)
 	if err != nil {
 		return nil, err
@@ -18,7 +18,7 @@ func (r *Reader) Tasks(ctx context.Context, q api.TaskQuery) (*api.TasksView, er
 	return tasksView(tasks, r.cfg.Self.GetName()), nil
 }
 
-func (r *Reader) tasksOfEngine(ctx context.Context, q api.TaskQuery) (*node.Tasks, error) {
+func (r *Reader) tasksOfEngine(ctx context.Context, q apitypes.TaskQuery) (*node.Tasks, error) {
 	got := make(chan *node.Tasks, 1)
 	r.cfg.Engine.Tasks(node.TaskQuery(q), func(t *node.Tasks) { got <- t })
 	select {
@@ -29,15 +29,15 @@ func (r *Reader) tasksOfEngine(ctx context.Context, q api.TaskQuery) (*node.Task
 	}
 }
 
-func tasksView(tasks *node.Tasks, name string) *api.TasksView {
-	view := &api.TasksView{Tasks: []api.TaskView{}, Counts: []api.TaskCount{}}
+func tasksView(tasks *node.Tasks, name string) *apitypes.TasksView {
+	view := &apitypes.TasksView{Tasks: []apitypes.TaskView{}, Counts: []apitypes.TaskCount{}}
 	for _, c := range tasks.Counts {
 		states := statesOf(c)
-		view.Counts, view.Total = append(view.Counts, api.TaskCount{Kind: c.Kind, Name: c.Name, TaskStates: states}), view.Total+states.Total()
+		view.Counts, view.Total = append(view.Counts, apitypes.TaskCount{Kind: c.Kind, Name: c.Name, TaskStates: states}), view.Total+states.Total()
 	}
 	for i := range tasks.List {
 		t := &tasks.List[i]
-		view.Tasks = append(view.Tasks, api.TaskView{
+		view.Tasks = append(view.Tasks, apitypes.TaskView{
 			ID: t.ID, Actor: t.Actor.Kind + "/" + t.Actor.Key, Name: t.Name, Label: t.Label, State: t.State, Node: name,
 			Attempt: uint32(t.Attempt), Failures: uint32(t.Failures), Since: t.Since.UTC(), RetryAt: t.RetryAt.UTC(),
 			LastError: t.LastError.GetMessage(),
@@ -46,19 +46,19 @@ func tasksView(tasks *node.Tasks, name string) *api.TasksView {
 	return view
 }
 
-func statesOf(c node.TaskCount) api.TaskStates {
-	return api.TaskStates{
+func statesOf(c node.TaskCount) apitypes.TaskStates {
+	return apitypes.TaskStates{
 		Running: uint64(c.Running), Waiting: uint64(c.Waiting), Retrying: uint64(c.Retrying), Finishing: uint64(c.Finishing),
 		Stuck: uint64(c.Stuck),
 	}
 }
 
 // taskAlerts names the tasks of a node that make no progress.
-func taskAlerts(tasks *node.Tasks, name string) []api.Alert {
-	var alerts []api.Alert
+func taskAlerts(tasks *node.Tasks, name string) []apitypes.Alert {
+	var alerts []apitypes.Alert
 	for _, c := range tasks.Counts {
 		if c.Stuck > 0 {
-			alerts = append(alerts, api.Alert{
+			alerts = append(alerts, apitypes.Alert{
 				Name: "stuck_tasks",
 				Message: fmt.Sprintf("task %s.%s has %s on %s: the function has not returned after its context ended",
 					c.Kind, c.Name, english.Count(c.Stuck, "stuck attempt"), name),
@@ -67,7 +67,7 @@ func taskAlerts(tasks *node.Tasks, name string) []api.Alert {
 		}
 	}
 	for _, s := range tasks.Stalled {
-		alerts = append(alerts, api.Alert{
+		alerts = append(alerts, apitypes.Alert{
 			Name:    "stalled_tasks",
 			Message: fmt.Sprintf("tasks %s.%s wait on %s, and none has started for more than 30 s: %s", s.Kind, s.Name, name, s.Reason),
 			Fix:     "see 'ringmaster tasks' and 'ringmaster failing'; give the task a Timeout, or raise the limit",

@@ -23,7 +23,7 @@ import (
 	"github.com/go-jose/go-jose/v4/jwt"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/internal/claims"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 )
 
 const (
@@ -83,10 +83,10 @@ func (t *Ticket) Check() error {
 			return fmt.Errorf("the ticket's method %.80q is not the name of a method", m)
 		}
 	}
-	if err := claims.CheckSubject(t.Subject); err != nil {
+	if err := protocol.CheckSubject(t.Subject); err != nil {
 		return fmt.Errorf("the ticket's subject %w", err)
 	}
-	if err := claims.Check(t.Claims); err != nil {
+	if err := protocol.CheckClaims(t.Claims); err != nil {
 		return fmt.Errorf("the ticket's %w", err)
 	}
 	return nil

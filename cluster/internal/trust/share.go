@@ -15,8 +15,8 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/cluster/access"
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/transport"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -166,7 +166,7 @@ func (s *Share) post(ctx context.Context, to *messages.Member, text []byte) ([]b
 	if s.tls.Secure() {
 		scheme = "https://"
 	}
-	request, err := http.NewRequestWithContext(ctx, http.MethodPost, scheme+to.GetApiAddress()+api.AccessFilePath, bytes.NewReader(text))
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost, scheme+to.GetApiAddress()+apitypes.AccessFilePath, bytes.NewReader(text))
 	if err != nil {
 		return nil, err
 	}

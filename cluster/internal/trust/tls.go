@@ -1,4 +1,5 @@
-// Package trust decides which nodes a node believes, and keeps their access rules the same.
+// Package trust decides which nodes a node believes, and keeps their access rules the same. It also renews the
+// node's certificate, and serves the routes by which nodes get their secrets.
 //
 // A certificate authenticates one node: the one whose ID or name it was issued for. Certificates
 // and rules can change while the node runs, so every new connection uses the current ones. A

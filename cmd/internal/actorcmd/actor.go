@@ -13,12 +13,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
-	"github.com/ringmaster/ringmaster/cmd/internal/program"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 // Actor returns the command 'actor'.
@@ -49,13 +48,13 @@ func inspectCommand(env *cli.Env) *cobra.Command {
 				return err
 			}
 			return v.Run(c.Context(), env, func(ctx context.Context, c *nodeapi.Client) (*cli.Result, error) {
-				actor, err := nodeapi.Ask[api.ActorView](ctx, c, http.MethodGet, nodeapi.ActorPath(kind, key), v.Headers(maxLag))
+				actor, err := nodeapi.Ask[apitypes.ActorView](ctx, c, http.MethodGet, nodeapi.ActorPath(kind, key), v.Headers(maxLag))
 				if err != nil {
 					return nil, err
 				}
 				shown := &inspected{ActorView: actor}
 				// Earlier releases cannot list tasks, and the state is useful without them.
-				if tasks, err := nodeapi.Ask[api.TasksView](ctx, c, http.MethodGet, api.TasksPath+"?"+url.Values{"kind": {kind}, "key": {key}}.Encode(), nil); err == nil && tasks.Total > 0 {
+				if tasks, err := nodeapi.Ask[apitypes.TasksView](ctx, c, http.MethodGet, apitypes.TasksPath+"?"+url.Values{"kind": {kind}, "key": {key}}.Encode(), nil); err == nil && tasks.Total > 0 {
 					shown.Tasks = &tasks
 				}
 				return &cli.Result{Value: shown, Text: shown.text, Names: func() []string { return []string{args[0]} }}, nil
@@ -70,8 +69,8 @@ func inspectCommand(env *cli.Env) *cobra.Command {
 
 // inspected is an actor with its tasks.
 type inspected struct {
-	api.ActorView
-	Tasks *api.TasksView `json:"tasks,omitempty"`
+	apitypes.ActorView
+	Tasks *apitypes.TasksView `json:"tasks,omitempty"`
 }
 
 func (a *inspected) text(p *term.Page) {
@@ -81,7 +80,7 @@ func (a *inspected) text(p *term.Page) {
 	}
 }
 
-func actorText(p *term.Page, actor *api.ActorView) {
+func actorText(p *term.Page, actor *apitypes.ActorView) {
 	p.Linef("%s/%s  version %d, behavior version %d, partition %d, state %s", actor.Kind, actor.Key, actor.Version,
 		actor.BehaviorVersion, actor.Partition, term.Size(uint64(actor.StateBytes)))
 	if actor.Note != "" {
@@ -167,14 +166,14 @@ stays in the files of the nodes for some time; 'actor erase' removes it.`,
 			}
 			defer nodes.Close()
 			_, _, err = nodes.Command(c.Context(), http.MethodDelete, nodeapi.ActorPath(kind, key), "", map[string]string{
-				api.HeaderIdempotencyKey: idempotencyKey, api.HeaderRequestTimeout: r.Timeout.String(),
+				apitypes.HeaderIdempotencyKey: idempotencyKey, apitypes.HeaderRequestTimeout: r.Timeout.String(),
 			})
 			if exit.Code(err) == exit.Deadline {
-				return exit.Errorf(exit.Deadline, "%w\n  it is safe to repeat it with --idempotency-key %s", err, program.Quote(idempotencyKey))
+				return exit.Errorf(exit.Deadline, "%w\n  it is safe to repeat it with --idempotency-key %s", err, term.Quote(idempotencyKey))
 			} else if err != nil {
 				return err
 			}
-			gone := api.DeleteView{Kind: kind, Key: key, Deleted: true}
+			gone := apitypes.DeleteView{Kind: kind, Key: key, Deleted: true}
 			return env.Print(&out, gone, func(p *term.Page) { p.Linef("deleted %s", args[0]) }, func() []string { return []string{args[0]} })
 		},
 		ValidArgsFunction: env.CompleteActor,

@@ -15,14 +15,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/client/directory"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
-	"github.com/ringmaster/ringmaster/cmd/internal/program"
-	"github.com/ringmaster/ringmaster/cmd/internal/settings"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 // Actors returns the command 'actors'.
@@ -79,7 +77,7 @@ conditions with "and". The index then decides the order.
 				}
 				query.Set("after", after)
 				query.Set("limit", strconv.Itoa(limit))
-				list, err := nodeapi.Ask[api.ListView](ctx, c, http.MethodGet, "/v1/actors/"+url.PathEscape(args[0])+"?"+query.Encode(), v.Headers(maxLag))
+				list, err := nodeapi.Ask[apitypes.ListView](ctx, c, http.MethodGet, "/v1/actors/"+url.PathEscape(args[0])+"?"+query.Encode(), v.Headers(maxLag))
 				if err != nil {
 					return nil, withListHint(err, args[0], query)
 				}
@@ -96,8 +94,8 @@ conditions with "and". The index then decides the order.
 	c.Flags().IntVar(&limit, "limit", 100, "maximum number of actors to list")
 	c.Flags().BoolVar(&descending, "descending", false, "reverse the order")
 	c.Flags().BoolVar(&states, "states", false, "show the actors' states")
-	settings.OnlyGiven(c.Flags(), "descending")
-	settings.OnlyGiven(c.Flags(), "states")
+	cli.OnlyGiven(c.Flags(), "descending")
+	cli.OnlyGiven(c.Flags(), "states")
 	c.Flags().BoolVar(&partial, "partial", false, "leave out partitions that lost all replicas, instead of failing")
 	c.Flags().BoolVar(&count, "count", false, "print only the number of actors")
 	c.Flags().DurationVar(&maxLag, "max-lag", 0, "accept stale reads up to this age from any replica")
@@ -122,7 +120,7 @@ func withListHint(err error, kind string, query url.Values) error {
 	return withKindHint(err, kind)
 }
 
-func listNames(list *api.ListView) []string {
+func listNames(list *apitypes.ListView) []string {
 	var names []string
 	for _, l := range list.Actors {
 		names = append(names, list.Kind+"/"+l.Key)
@@ -130,7 +128,7 @@ func listNames(list *api.ListView) []string {
 	return names
 }
 
-func listText(p *term.Page, list *api.ListView) {
+func listText(p *term.Page, list *apitypes.ListView) {
 	if len(list.Actors) == 0 {
 		p.Linef("no matching actors of kind %s", list.Kind)
 		return
@@ -166,13 +164,13 @@ func listText(p *term.Page, list *api.ListView) {
 		p.Data(term.Quantity(outdated, "state") + " of an older behavior version, shown without upgrade")
 	}
 	if list.Next != "" {
-		p.Linef("more actors: --after %s", program.Quote(list.Next))
+		p.Linef("more actors: --after %s", term.Quote(list.Next))
 	}
 }
 
-func askCount(ctx context.Context, c *nodeapi.Client, kind string, query url.Values, headers map[string]string) (api.CountView, error) {
+func askCount(ctx context.Context, c *nodeapi.Client, kind string, query url.Values, headers map[string]string) (apitypes.CountView, error) {
 	query.Set("count", "true")
-	return nodeapi.Ask[api.CountView](ctx, c, http.MethodGet, "/v1/actors/"+url.PathEscape(kind)+"?"+query.Encode(), headers)
+	return nodeapi.Ask[apitypes.CountView](ctx, c, http.MethodGet, "/v1/actors/"+url.PathEscape(kind)+"?"+query.Encode(), headers)
 }
 
 func countActors(ctx context.Context, env *cli.Env, c *nodeapi.Client, kind string, query url.Values, headers map[string]string) (*cli.Result, error) {
@@ -186,7 +184,7 @@ func countActors(ctx context.Context, env *cli.Env, c *nodeapi.Client, kind stri
 }
 
 func countKinds(ctx context.Context, env *cli.Env, c *nodeapi.Client, query url.Values, headers map[string]string) (*cli.Result, error) {
-	kinds, err := nodeapi.Get[api.KindsView](ctx, c, "/v1/kinds")
+	kinds, err := nodeapi.Get[apitypes.KindsView](ctx, c, "/v1/kinds")
 	if err != nil {
 		return nil, err
 	}
@@ -201,9 +199,9 @@ func countKinds(ctx context.Context, env *cli.Env, c *nodeapi.Client, query url.
 		}
 	}
 	for _, kind := range slices.Sorted(maps.Keys(leftover)) {
-		kinds.Kinds = append(kinds.Kinds, api.KindView{Kind: kind})
+		kinds.Kinds = append(kinds.Kinds, apitypes.KindView{Kind: kind})
 	}
-	counts := []api.CountView{}
+	counts := []apitypes.CountView{}
 	var names []string
 	var rows [][]string
 	for _, k := range kinds.Kinds {

@@ -13,12 +13,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
-	"github.com/ringmaster/ringmaster/cmd/internal/program"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 // Call returns the command 'call'.
@@ -80,11 +79,11 @@ down, both continue at the next address of --addr.`,
 			}
 			defer nodes.Close()
 			headers := map[string]string{
-				api.HeaderIdempotencyKey: idempotencyKey,
-				api.HeaderRequestTimeout: r.Timeout.String(),
+				apitypes.HeaderIdempotencyKey: idempotencyKey,
+				apitypes.HeaderRequestTimeout: r.Timeout.String(),
 			}
 			if maxLag > 0 {
-				headers[api.HeaderRead] = cli.StaleRead(maxLag)
+				headers[apitypes.HeaderRead] = cli.StaleRead(maxLag)
 			}
 			header, reply, err := nodes.Command(c.Context(), http.MethodPost, path, body, headers)
 			if err != nil {
@@ -117,13 +116,13 @@ func actorOf(text string) (kind, key string, err error) {
 
 // receiptText describes the node and log entry of a reply.
 func receiptText(header http.Header) string {
-	node := cmp.Or(header.Get(api.HeaderNode), "a replica without a master")
-	text := fmt.Sprintf("answered by %s: partition %s, term %s, index %s", node, header.Get(api.HeaderPartition),
-		header.Get(api.HeaderTerm), header.Get(api.HeaderIndex))
-	if version := header.Get(api.HeaderVersion); version != "" {
+	node := cmp.Or(header.Get(apitypes.HeaderNode), "a replica without a master")
+	text := fmt.Sprintf("answered by %s: partition %s, term %s, index %s", node, header.Get(apitypes.HeaderPartition),
+		header.Get(apitypes.HeaderTerm), header.Get(apitypes.HeaderIndex))
+	if version := header.Get(apitypes.HeaderVersion); version != "" {
 		text += ", version " + version
 	}
-	lag := header.Get(api.HeaderLag)
+	lag := header.Get(apitypes.HeaderLag)
 	if d, err := time.ParseDuration(lag); err == nil && d > time.Second {
 		lag = d.Round(100 * time.Millisecond).String()
 	}
@@ -154,7 +153,7 @@ func withOutcomeHint(env *cli.Env, err error, kind string, args []string, idempo
 	if p != nil && p.Committed {
 		advice = "do not repeat it; confirm its outcome"
 	}
-	return exit.With(exit.Deadline, fmt.Errorf("%w\n  %s: ringmaster outcome %s %s --idempotency-key %s", err, advice, program.Quote(args[0]), program.Quote(args[1]), program.Quote(idempotencyKey)))
+	return exit.With(exit.Deadline, fmt.Errorf("%w\n  %s: ringmaster outcome %s %s --idempotency-key %s", err, advice, term.Quote(args[0]), term.Quote(args[1]), term.Quote(idempotencyKey)))
 }
 
 // printReply prints a reply on one line unless another format is set.
@@ -180,7 +179,7 @@ func withKindHint(err error, kind string) error {
 	}
 	hint := "ringmaster kinds"
 	if p.Code == "invalid" {
-		hint += " describe " + program.Quote(kind)
+		hint += " describe " + term.Quote(kind)
 	}
 	return exit.With(p.CommandExitCode(), fmt.Errorf("%w\n  see: %s", err, hint))
 }
@@ -226,8 +225,8 @@ hour ago, pass its age with --age.`,
 				query.Set("age", age.String())
 			}
 			path := "/v1/outcome/" + strings.TrimPrefix(nodeapi.ActorPath(kind, key), "/v1/actors/") + "?" + query.Encode()
-			outcome, err := nodeapi.Ask[api.OutcomeView](c.Context(), nodes, http.MethodPost, path, map[string]string{
-				api.HeaderIdempotencyKey: idempotencyKey, api.HeaderRequestTimeout: r.Timeout.String(),
+			outcome, err := nodeapi.Ask[apitypes.OutcomeView](c.Context(), nodes, http.MethodPost, path, map[string]string{
+				apitypes.HeaderIdempotencyKey: idempotencyKey, apitypes.HeaderRequestTimeout: r.Timeout.String(),
 			})
 			if err != nil {
 				return withKindHint(err, kind)
@@ -243,7 +242,7 @@ hour ago, pass its age with --age.`,
 	return c
 }
 
-func outcomeText(p *term.Page, o *api.OutcomeView) {
+func outcomeText(p *term.Page, o *apitypes.OutcomeView) {
 	text := o.State
 	switch {
 	case o.Rejection != nil:

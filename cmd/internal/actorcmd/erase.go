@@ -16,14 +16,14 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/english"
-	"github.com/ringmaster/ringmaster/internal/erasures"
-	"github.com/ringmaster/ringmaster/internal/sleep"
+	"github.com/ringmaster/ringmaster/internal/protocol"
+	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
 // erasureCommand has what 'actor erase' and 'erasures' share.
@@ -54,8 +54,8 @@ func (ec *erasureCommand) connect() (*nodeapi.Client, error) {
 
 // erased is the result of 'actor erase'.
 type erased struct {
-	erasures.Request
-	erasures.Receipt
+	protocol.ErasureRequest
+	protocol.ErasureReceipt
 	// Complete is set if the command saw that no node's files have the data.
 	Complete bool `json:"complete"`
 }
@@ -81,7 +81,7 @@ docs/operating/erase.md.`,
 			if !yes {
 				return exit.Errorf(exit.Usage, "this permanently erases %s with all its data; confirm with --yes", args[0])
 			}
-			return ec.erase(c.Context(), erasures.Request{Kind: kind, Key: key}, !noWait)
+			return ec.erase(c.Context(), protocol.ErasureRequest{Kind: kind, Key: key}, !noWait)
 		},
 		ValidArgsFunction: env.CompleteActor,
 	}
@@ -91,7 +91,7 @@ docs/operating/erase.md.`,
 	return c
 }
 
-func (ec *erasureCommand) erase(ctx context.Context, actor erasures.Request, wait bool) error {
+func (ec *erasureCommand) erase(ctx context.Context, actor protocol.ErasureRequest, wait bool) error {
 	if !utf8.ValidString(actor.Key) { // JSON would turn it into another key
 		return exit.Errorf(exit.Usage, "the key %q is not valid UTF-8", actor.Key)
 	}
@@ -101,16 +101,16 @@ func (ec *erasureCommand) erase(ctx context.Context, actor erasures.Request, wai
 	}
 	defer nodes.Close()
 	body, _ := json.Marshal(actor) // strings always encode
-	_, response, err := nodes.Command(ctx, http.MethodPost, erasures.Path, string(body), map[string]string{
-		"Content-Type": "application/json", api.HeaderRequestTimeout: ec.remote.Timeout.String(),
+	_, response, err := nodes.Command(ctx, http.MethodPost, protocol.ErasuresPath, string(body), map[string]string{
+		"Content-Type": "application/json", apitypes.HeaderRequestTimeout: ec.remote.Timeout.String(),
 	})
 	if exit.Code(err) == exit.Deadline {
 		return exit.Errorf(exit.Deadline, "%w\n  repeat the command: it erases whatever the actor has by then", err)
 	} else if err != nil {
 		return err
 	}
-	result, name := erased{Request: actor}, actor.Kind+"/"+actor.Key
-	if err := json.Unmarshal(response, &result.Receipt); err != nil {
+	result, name := erased{ErasureRequest: actor}, actor.Kind+"/"+actor.Key
+	if err := json.Unmarshal(response, &result.ErasureReceipt); err != nil {
 		return fmt.Errorf("this version of ringmaster cannot read the response: %w", err)
 	}
 	if ec.partition = result.Partition; !result.Existed {
@@ -189,12 +189,12 @@ func (ec *erasureCommand) show(ctx context.Context, wait bool) error {
 	return exit.Errorf(exit.Check, "waiting for %s", awaited(&s))
 }
 
-func (ec *erasureCommand) status(ctx context.Context, nodes *nodeapi.Client) (erasures.Status, error) {
-	path := erasures.Path
+func (ec *erasureCommand) status(ctx context.Context, nodes *nodeapi.Client) (protocol.ErasureStatus, error) {
+	path := protocol.ErasuresPath
 	if ec.partition != 0 {
 		path += fmt.Sprintf("?partition=%d", ec.partition)
 	}
-	return nodeapi.Ask[erasures.Status](ctx, nodes, http.MethodGet, path, map[string]string{api.HeaderRequestTimeout: ec.remote.Timeout.String()})
+	return nodeapi.Ask[protocol.ErasureStatus](ctx, nodes, http.MethodGet, path, map[string]string{apitypes.HeaderRequestTimeout: ec.remote.Timeout.String()})
 }
 
 // erasurePoll is the interval at which a command asks whether erasures are complete.
@@ -204,13 +204,13 @@ var errErasureTimeout = errors.New("--wait-timeout")
 
 // await polls until the erasures so far are complete, and prints what it waits for. It outlasts restarts
 // of the node that it asks.
-func (ec *erasureCommand) await(ctx context.Context, nodes *nodeapi.Client) (erasures.Status, error) {
+func (ec *erasureCommand) await(ctx context.Context, nodes *nodeapi.Client) (protocol.ErasureStatus, error) {
 	if ec.timeLimit > 0 {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeoutCause(ctx, ec.timeLimit, errErasureTimeout)
 		defer cancel()
 	}
-	var wait erasures.Wait
+	var wait protocol.ErasureWait
 	for reported := "an answer"; ; {
 		s, err := ec.status(ctx, nodes)
 		now := reported
@@ -229,7 +229,7 @@ func (ec *erasureCommand) await(ctx context.Context, nodes *nodeapi.Client) (era
 		if now != reported {
 			ec.env.Say("waiting for %s", now)
 		}
-		if reported = now; sleep.For(ctx, erasurePoll) == nil {
+		if reported = now; sched.Sleep(ctx, erasurePoll) == nil {
 			continue
 		}
 		code, why := exit.Failed, "interrupted"
@@ -241,7 +241,7 @@ func (ec *erasureCommand) await(ctx context.Context, nodes *nodeapi.Client) (era
 }
 
 // awaited names what keeps erasures from being complete.
-func awaited(s *erasures.Status) string {
+func awaited(s *protocol.ErasureStatus) string {
 	nodes, sends := map[string]bool{}, false
 	for _, p := range s.Pending {
 		sends = sends || !p.SendsSince.IsZero()
@@ -259,14 +259,14 @@ func awaited(s *erasures.Status) string {
 	return strings.Join(list, ", ")
 }
 
-func nodeText(n erasures.Node) string {
+func nodeText(n protocol.ErasureNode) string {
 	if n.Down {
 		return n.Name + " (down)"
 	}
 	return n.Name
 }
 
-func erasuresText(p *term.Page, s *erasures.Status) {
+func erasuresText(p *term.Page, s *protocol.ErasureStatus) {
 	switch {
 	case s.Complete && s.Newest.IsZero():
 		p.Linef("no actor has been erased")

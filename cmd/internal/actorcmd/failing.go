@@ -11,11 +11,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 // Failing returns the command 'failing'.
@@ -34,7 +34,7 @@ Also lists the work that is held because it crashes nodes.`,
 			query := actorQuery(args)
 			query.Set("limit", strconv.Itoa(limit))
 			return v.Run(c.Context(), env, func(ctx context.Context, c *nodeapi.Client) (*cli.Result, error) {
-				list, err := nodeapi.Ask[api.FailingView](ctx, c, http.MethodGet, api.FailingPath+"?"+query.Encode(), v.Headers(0))
+				list, err := nodeapi.Ask[apitypes.FailingView](ctx, c, http.MethodGet, apitypes.FailingPath+"?"+query.Encode(), v.Headers(0))
 				return showFailing(&list, false), err
 			})
 		},
@@ -84,7 +84,7 @@ func failingActionCommand(env *cli.Env, action, short, long string) *cobra.Comma
 				query.Set("all", "true")
 			}
 			return v.Run(c.Context(), env, func(ctx context.Context, c *nodeapi.Client) (*cli.Result, error) {
-				list, err := nodeapi.Ask[api.FailingView](ctx, c, http.MethodPost, api.FailingPath+"/"+action+"?"+query.Encode(), v.Headers(0))
+				list, err := nodeapi.Ask[apitypes.FailingView](ctx, c, http.MethodPost, apitypes.FailingPath+"/"+action+"?"+query.Encode(), v.Headers(0))
 				return showFailing(&list, true), err
 			})
 		},
@@ -100,7 +100,7 @@ func failingActionCommand(env *cli.Env, action, short, long string) *cobra.Comma
 }
 
 // showFailing shows a list, and the results of a retry or discard if it acted.
-func showFailing(list *api.FailingView, acted bool) *cli.Result {
+func showFailing(list *apitypes.FailingView, acted bool) *cli.Result {
 	var ids []string
 	var rows [][]string
 	for i := range list.Work {
@@ -128,7 +128,7 @@ func showFailing(list *api.FailingView, acted bool) *cli.Result {
 }
 
 // failingError returns why a result is incomplete or unsuccessful, or nil.
-func failingError(list *api.FailingView) error {
+func failingError(list *apitypes.FailingView) error {
 	switch {
 	case len(list.Unanswered) > 0:
 		return exit.Errorf(exit.Unavailable, "the result leaves out %s: %s", term.Quantity(len(list.Unanswered), "partition"), list.Problem)

@@ -11,10 +11,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 func historyCommand(env *cli.Env) *cobra.Command {
@@ -40,7 +40,7 @@ and failed calls leave no entry in the log.`,
 				query.Set("before", strconv.FormatUint(before, 10))
 			}
 			return v.Run(c.Context(), env, func(ctx context.Context, c *nodeapi.Client) (*cli.Result, error) {
-				h, err := nodeapi.Ask[api.HistoryView](ctx, c, http.MethodGet, nodeapi.ActorPath(kind, key)+"/history?"+query.Encode(), nil)
+				h, err := nodeapi.Ask[apitypes.HistoryView](ctx, c, http.MethodGet, nodeapi.ActorPath(kind, key)+"/history?"+query.Encode(), nil)
 				if err != nil {
 					return nil, withKindHint(err, kind)
 				}
@@ -55,7 +55,7 @@ and failed calls leave no entry in the log.`,
 	return c
 }
 
-func historyNames(h *api.HistoryView) []string {
+func historyNames(h *apitypes.HistoryView) []string {
 	var names []string
 	for i := range h.Turns {
 		names = append(names, cmp.Or(h.Turns[i].Method, h.Turns[i].Cause))
@@ -63,7 +63,7 @@ func historyNames(h *api.HistoryView) []string {
 	return names
 }
 
-func historyText(p *term.Page, h *api.HistoryView) {
+func historyText(p *term.Page, h *apitypes.HistoryView) {
 	if len(h.Turns) == 0 {
 		p.Linef("no turns of %s in the log", h.Actor)
 	} else {
@@ -85,7 +85,7 @@ func historyText(p *term.Page, h *api.HistoryView) {
 	}
 }
 
-func turnRow(p *term.Page, t *api.TurnView) []string {
+func turnRow(p *term.Page, t *apitypes.TurnView) []string {
 	by := cmp.Or(t.Caller, t.From)
 	if t.Timer != "" {
 		by = "timer " + t.Timer

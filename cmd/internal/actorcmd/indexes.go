@@ -10,10 +10,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 // Indexes returns the command 'indexes'.
@@ -28,7 +28,7 @@ actors.Index. 'ringmaster actors KIND --where' uses those that are ready.`,
 		Args:    cli.Between(0, 1, "no arguments, or one kind"),
 		RunE: func(c *cobra.Command, args []string) error {
 			return v.Run(c.Context(), env, func(ctx context.Context, c *nodeapi.Client) (*cli.Result, error) {
-				list, err := nodeapi.Ask[api.IndexesView](ctx, c, http.MethodGet, api.IndexesPath+"?"+url.Values{"kind": args}.Encode(), v.Headers(0))
+				list, err := nodeapi.Ask[apitypes.IndexesView](ctx, c, http.MethodGet, apitypes.IndexesPath+"?"+url.Values{"kind": args}.Encode(), v.Headers(0))
 				if err != nil {
 					return nil, err
 				}
@@ -49,7 +49,7 @@ func valueCell(value string) string {
 	return value
 }
 
-func showIndexes(list api.IndexesView) *cli.Result {
+func showIndexes(list apitypes.IndexesView) *cli.Result {
 	var names []string
 	var rows [][]string
 	for _, x := range list.Indexes {

@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 func TestIndexedValuesStayText(t *testing.T) {
@@ -18,8 +18,8 @@ func TestIndexedValuesStayText(t *testing.T) {
 
 func TestListedStatesStayText(t *testing.T) {
 	var p term.Page
-	listText(&p, &api.ListView{Actors: []api.ListedView{
-		{Key: "a", ListedState: &api.ListedState{State: []byte("{\"note\":\"\u009b31m\"}"), Outdated: true}},
+	listText(&p, &apitypes.ListView{Actors: []apitypes.ListedView{
+		{Key: "a", ListedState: &apitypes.ListedState{State: []byte("{\"note\":\"\u009b31m\"}"), Outdated: true}},
 	}})
 	if got := p.String(); strings.Contains(got, "\u009b") || !strings.Contains(got, `{"note":`) || !strings.Contains(got, "1 state of an older") {
 		t.Errorf("got %q", got)

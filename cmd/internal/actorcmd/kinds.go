@@ -10,11 +10,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 // Kinds returns the command 'kinds'.
@@ -22,7 +22,7 @@ func Kinds(env *cli.Env) *cobra.Command {
 	var v cli.View
 	list := func(c *cobra.Command, only string) error {
 		return v.Run(c.Context(), env, func(ctx context.Context, c *nodeapi.Client) (*cli.Result, error) {
-			k, err := nodeapi.Get[api.KindsView](ctx, c, "/v1/kinds")
+			k, err := nodeapi.Get[apitypes.KindsView](ctx, c, "/v1/kinds")
 			if err != nil {
 				return nil, err
 			}
@@ -51,7 +51,7 @@ func Kinds(env *cli.Env) *cobra.Command {
 }
 
 // showKinds lists all kinds, or describes one.
-func showKinds(k *api.KindsView, only string) (*cli.Result, error) {
+func showKinds(k *apitypes.KindsView, only string) (*cli.Result, error) {
 	if only == "" {
 		return &cli.Result{Value: k, Text: func(p *term.Page) { kindsText(p, k.Kinds) }, Names: func() []string { return kindNames(k) }}, nil
 	}
@@ -62,14 +62,14 @@ func showKinds(k *api.KindsView, only string) (*cli.Result, error) {
 	return &cli.Result{Value: kind, Text: func(p *term.Page) { describeText(p, kind) }, Names: func() []string { return []string{only} }}, nil
 }
 
-func kindNames(k *api.KindsView) (names []string) {
+func kindNames(k *apitypes.KindsView) (names []string) {
 	for _, kind := range k.Kinds {
 		names = append(names, kind.Kind)
 	}
 	return names
 }
 
-func findKind(k *api.KindsView, name string) (*api.KindView, error) {
+func findKind(k *apitypes.KindsView, name string) (*apitypes.KindView, error) {
 	names := kindNames(k)
 	if i := slices.Index(names, name); i >= 0 {
 		return &k.Kinds[i], nil
@@ -81,7 +81,7 @@ func findKind(k *api.KindsView, name string) (*api.KindView, error) {
 	return nil, exit.Errorf(exit.NotFound, "%s", text)
 }
 
-func kindsText(p *term.Page, kinds []api.KindView) {
+func kindsText(p *term.Page, kinds []apitypes.KindView) {
 	var rows [][]string
 	for _, k := range kinds {
 		var methods []string
@@ -95,7 +95,7 @@ func kindsText(p *term.Page, kinds []api.KindView) {
 	p.Table([]string{"KIND", "VERSION", "METHODS"}, rows)
 }
 
-func describeText(p *term.Page, k *api.KindView) {
+func describeText(p *term.Page, k *apitypes.KindView) {
 	p.Linef("%s, version %d", k.Kind, k.Version)
 	p.Linef("  state  %s", k.State)
 	if len(k.Tasks) > 0 {

@@ -11,12 +11,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
-	"github.com/ringmaster/ringmaster/cmd/internal/settings"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 // liveURLBytesMax keeps the parameters of a live query within a node's default limit of headers.
@@ -41,8 +40,8 @@ func (l *liveCall) addFlags(c *cobra.Command) {
 	c.Flags().BoolVar(&l.all, "live", false, "print the reply of a query again whenever it changes")
 	c.Flags().StringVar(&l.until, "until", "", "wait for a query's reply to meet a filter, such as 'value >= 3'")
 	// RINGMASTER_UNTIL is a time for 'events', and must not turn every call into a wait.
-	settings.OnlyGiven(c.Flags(), "live")
-	settings.OnlyGiven(c.Flags(), "until")
+	cli.OnlyGiven(c.Flags(), "live")
+	cli.OnlyGiven(c.Flags(), "until")
 }
 
 // wanted reports whether the flags ask for a live query.
@@ -84,8 +83,8 @@ func (l *liveCall) run(c *cobra.Command, r nodeapi.Remote, path, request string)
 	case c.Context().Err() != nil:
 		return context.Cause(ctx) // a script must not take an interrupted wait for a success
 	}
-	return &nodeapi.ProblemError{Problem: api.Problem{
-		Code: api.CodeConditionNotMet, Explain: api.ErrorIDConditionNotMet,
+	return &nodeapi.ProblemError{Problem: apitypes.Problem{
+		Code: apitypes.CodeConditionNotMet, Explain: apitypes.ErrorIDConditionNotMet,
 		Message: fmt.Sprintf("no reply met %q within %v (--timeout); last reply: %.1000s", l.until, limit, cmp.Or(l.last, "none")),
 	}}
 }
@@ -93,14 +92,14 @@ func (l *liveCall) run(c *cobra.Command, r nodeapi.Remote, path, request string)
 // handle takes one event of the stream.
 func (l *liveCall) handle(name, _, data string) error {
 	switch name {
-	case api.EventRejected:
-		var p api.Problem
+	case apitypes.EventRejected:
+		var p apitypes.Problem
 		if l.failure = json.Unmarshal([]byte(data), &p); p.Rejection != nil {
 			l.last = fmt.Sprintf("rejected with %q: %q", p.Rejection.Code, p.Rejection.Message)
 			l.env.Say("%s; waiting for a change", l.last)
 		}
-	case "", api.EventDone:
-		if l.last, l.met = data, name == api.EventDone; l.all {
+	case "", apitypes.EventDone:
+		if l.last, l.met = data, name == apitypes.EventDone; l.all {
 			l.failure = l.print(data)
 		} else if l.met {
 			l.failure = printReply(l.env, l.out, []byte(data))

@@ -8,14 +8,13 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/delivery"
 	"github.com/ringmaster/ringmaster/cluster/webhook"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
-	"github.com/ringmaster/ringmaster/cmd/internal/settings"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/files"
 )
 
@@ -94,7 +93,7 @@ func subscriptionUpdateCommand(env *cli.Env) *cobra.Command {
 	})
 	endpointFlags(c, &m.URL, &secretFile)
 	c.Flags().BoolVar(&m.NewSecret, "new-secret", false, "generate a new secret and print it")
-	settings.OnlyGiven(c.Flags(), "new-secret")
+	cli.OnlyGiven(c.Flags(), "new-secret")
 	c.MarkFlagsMutuallyExclusive("new-secret", "secret-file")
 	return c
 }
@@ -102,8 +101,8 @@ func subscriptionUpdateCommand(env *cli.Env) *cobra.Command {
 func endpointFlags(c *cobra.Command, address, secretFile *string) {
 	c.Flags().StringVar(address, "url", "", "endpoint that receives the events")
 	c.Flags().StringVar(secretFile, "secret-file", "", "file with the signing secret: 24 to 64 bytes in base64")
-	settings.OnlyGiven(c.Flags(), "url")
-	settings.OnlyGiven(c.Flags(), "secret-file")
+	cli.OnlyGiven(c.Flags(), "url")
+	cli.OnlyGiven(c.Flags(), "secret-file")
 }
 
 func subscriptionDeleteCommand(env *cli.Env) *cobra.Command {
@@ -129,7 +128,7 @@ func changesSubscription(env *cli.Env, done string, body func() (any, error), c 
 		if body != nil {
 			m, err := body()
 			if err == nil {
-				text, err = api.JSONText(m)
+				text, err = apitypes.JSONText(m)
 			}
 			if err != nil {
 				return err

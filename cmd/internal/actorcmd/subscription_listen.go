@@ -10,12 +10,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/webhook"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
-	"github.com/ringmaster/ringmaster/cmd/internal/flagvalue"
-	"github.com/ringmaster/ringmaster/cmd/internal/settings"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 func subscriptionListenCommand(env *cli.Env) *cobra.Command {
@@ -36,8 +34,8 @@ func subscriptionListenCommand(env *cli.Env) *cobra.Command {
 			return printDeliveries(c.Context(), env, address, secret)
 		},
 	}
-	c.Flags().Var(flagvalue.Listen(&address), "listen", "address of the endpoint")
-	settings.OnlyGiven(c.Flags(), "listen") // the variable has the address of a node
+	c.Flags().Var(cli.ListenFlag(&address), "listen", "address of the endpoint")
+	cli.OnlyGiven(c.Flags(), "listen") // the variable has the address of a node
 	c.Flags().StringVar(&secretFile, "secret-file", "", "file with the subscription's secret")
 	return c
 }
@@ -60,7 +58,7 @@ func printDeliveries(ctx context.Context, env *cli.Env, address string, secret w
 			w.WriteHeader(http.StatusUnauthorized)
 			return
 		}
-		line, err := api.JSONText(e)
+		line, err := apitypes.JSONText(e)
 		if err == nil {
 			_, err = fmt.Fprintf(env.Out, "%s\n", line)
 		}

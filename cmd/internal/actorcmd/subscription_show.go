@@ -9,11 +9,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/delivery"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 func subscriptionListCommand(env *cli.Env) *cobra.Command {
@@ -102,7 +102,7 @@ func undeliveredText(p *term.Page, s *delivery.Status) {
 		case s.Paused:
 			next = "paused"
 		case wait > 0:
-			next = "in " + api.FormatDuration(wait)
+			next = "in " + apitypes.FormatDuration(wait)
 		}
 		rows = append(rows, []string{e.ID, e.Key, e.Type, strconv.Itoa(int(e.Attempts)), next, withoutControls(e.Error)})
 	}

@@ -9,11 +9,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 // Tasks returns the command 'tasks'.
@@ -38,7 +38,7 @@ its context ended. Exits with 4 if a node does not answer.`,
 				}
 			}
 			return v.Run(c.Context(), env, func(ctx context.Context, c *nodeapi.Client) (*cli.Result, error) {
-				list, err := nodeapi.Ask[api.TasksView](ctx, c, http.MethodGet, api.TasksPath+"?"+query.Encode(), nil)
+				list, err := nodeapi.Ask[apitypes.TasksView](ctx, c, http.MethodGet, apitypes.TasksPath+"?"+query.Encode(), nil)
 				return showTasks(&list, len(query) > 1), err
 			})
 		},
@@ -50,13 +50,13 @@ its context ended. Exits with 4 if a node does not answer.`,
 	f.String("state", "", "show only tasks in this state: running, waiting, retrying, finishing or stuck")
 	f.String("node", "", "show only the tasks of this node")
 	f.IntVar(&limit, "limit", 100, "maximum number of rows, oldest first; 0: only count")
-	states := []string{api.TaskRunning, api.TaskWaiting, api.TaskRetrying, api.TaskFinishing, api.TaskStuck}
+	states := []string{apitypes.TaskRunning, apitypes.TaskWaiting, apitypes.TaskRetrying, apitypes.TaskFinishing, apitypes.TaskStuck}
 	_ = c.RegisterFlagCompletionFunc("state", cobra.FixedCompletions(states, cobra.ShellCompDirectiveNoFileComp))
 	_ = c.RegisterFlagCompletionFunc("node", cli.CompleteMember(&v.Remote))
 	return c
 }
 
-func showTasks(list *api.TasksView, filtered bool) *cli.Result {
+func showTasks(list *apitypes.TasksView, filtered bool) *cli.Result {
 	result := &cli.Result{Value: list}
 	if len(list.Unanswered) > 0 {
 		result.Err = exit.Errorf(exit.Unavailable, "the list leaves out the tasks of %s; %s", strings.Join(list.Unanswered, ", "), list.Problem)
@@ -82,7 +82,7 @@ func showTasks(list *api.TasksView, filtered bool) *cli.Result {
 	return result
 }
 
-func taskCountsText(p *term.Page, counts []api.TaskCount) {
+func taskCountsText(p *term.Page, counts []apitypes.TaskCount) {
 	var rows [][]string
 	for _, c := range counts {
 		row := []string{c.Kind, c.Name}
@@ -98,7 +98,7 @@ func taskCountsText(p *term.Page, counts []api.TaskCount) {
 const errorRunesMax = 100
 
 // tasksText prints the tasks of a list after an empty line, with or without their actors.
-func tasksText(p *term.Page, list *api.TasksView, actors bool) {
+func tasksText(p *term.Page, list *apitypes.TasksView, actors bool) {
 	if len(list.Tasks) == 0 {
 		return
 	}

@@ -15,11 +15,11 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -105,7 +105,7 @@ command again.`,
 	return c
 }
 
-func upgradeWarning(kind *api.KindView) string {
+func upgradeWarning(kind *apitypes.KindView) string {
 	warning := fmt.Sprintf("this stores every %s with version %d, which older versions of the behavior can't serve", kind.Kind, kind.Version)
 	if kind.ExpireAfter == "" {
 		return warning
@@ -118,7 +118,7 @@ func upgradeWarning(kind *api.KindView) string {
 }
 
 // deployedKind returns a kind on which all nodes that answer agree.
-func deployedKind(ctx context.Context, r *nodeapi.Remote, name string) (*api.KindView, error) {
+func deployedKind(ctx context.Context, r *nodeapi.Remote, name string) (*apitypes.KindView, error) {
 	nodes, err := r.NewClient()
 	if err != nil {
 		return nil, err
@@ -126,7 +126,7 @@ func deployedKind(ctx context.Context, r *nodeapi.Remote, name string) (*api.Kin
 	defer nodes.Close()
 	ctx, cancel := context.WithTimeout(ctx, r.Timeout)
 	defer cancel()
-	first, err := nodeapi.Get[api.KindsView](ctx, nodes, "/v1/kinds")
+	first, err := nodeapi.Get[apitypes.KindsView](ctx, nodes, "/v1/kinds")
 	if err != nil {
 		return nil, err
 	}
@@ -134,12 +134,12 @@ func deployedKind(ctx context.Context, r *nodeapi.Remote, name string) (*api.Kin
 	if err != nil {
 		return nil, err
 	}
-	status, err := nodeapi.Get[api.Status](ctx, nodes, "/v1/status")
+	status, err := nodeapi.Get[apitypes.Status](ctx, nodes, "/v1/status")
 	if err != nil {
 		return nil, err
 	}
 	for _, m := range status.Members {
-		var other api.KindsView
+		var other apitypes.KindsView
 		if m.State != "alive" || m.APIAddress == "" || !kindsOf(ctx, nodes, m.APIAddress, &other) {
 			continue // each master checks its version too
 		}
@@ -151,7 +151,7 @@ func deployedKind(ctx context.Context, r *nodeapi.Remote, name string) (*api.Kin
 }
 
 // kindsOf reports whether a node has answered with its kinds.
-func kindsOf(ctx context.Context, nodes *nodeapi.Client, addr string, kinds *api.KindsView) bool {
+func kindsOf(ctx context.Context, nodes *nodeapi.Client, addr string, kinds *apitypes.KindsView) bool {
 	ctx, cancel := context.WithTimeout(ctx, nodeapi.PeerTimeout)
 	defer cancel()
 	_, body, err := nodes.Request(ctx, http.MethodGet, addr, "/v1/kinds", "", nil)

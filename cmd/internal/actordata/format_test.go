@@ -15,7 +15,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/testdata/statepb"
 	"github.com/ringmaster/ringmaster/examples/room"
 	"github.com/ringmaster/ringmaster/examples/room/roompb"
-	"github.com/ringmaster/ringmaster/internal/descriptors"
+	"github.com/ringmaster/ringmaster/internal/schema"
 )
 
 func must[T any](value T, err error) T {
@@ -29,7 +29,7 @@ func must[T any](value T, err error) T {
 func bothTypes[S proto.Message]() (own, foreign *Types) {
 	set := actors.NewCommand[*emptypb.Empty, *emptypb.Empty]("thing", "Set")
 	b := actors.Define("thing", actors.On(set, func(*actors.Tx[S], *emptypb.Empty) (*emptypb.Empty, error) { return nil, nil }))
-	return must(TypesOf(b)), must(newTypes(must(descriptors.Of(b)), nil))
+	return must(TypesOf(b)), must(newTypes(must(schema.OfKind(b)), nil))
 }
 
 var awkwardTexts = []string{

@@ -12,7 +12,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
-	"github.com/ringmaster/ringmaster/internal/fielddiff"
+	"github.com/ringmaster/ringmaster/internal/schema"
 )
 
 // text is a message as an export has it.
@@ -95,11 +95,11 @@ func encode(m proto.Message) ([]byte, error) {
 }
 
 // StateChanges returns the differences between two states; nil if one of them does not decode.
-func (t *Types) StateChanges(before, after []byte) fielddiff.Changes {
+func (t *Types) StateChanges(before, after []byte) schema.Differences {
 	a, _ := t.readable(t.State, before)
 	b, _ := t.readable(t.State, after)
 	if a == nil || b == nil {
 		return nil
 	}
-	return fielddiff.CompareWith(t.dynamic, a, b)
+	return schema.DiffWith(t.dynamic, a, b)
 }

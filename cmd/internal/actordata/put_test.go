@@ -16,7 +16,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/examples/room"
 	"github.com/ringmaster/ringmaster/examples/room/roompb"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -105,7 +105,7 @@ func lobby(posts uint64, entries map[string]string) Actor {
 }
 
 func TestPutMakesBucketsEqual(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	r, o := rand.New(rand.NewPCG(1, 2)), newActor()
 	// The sizes reach the limits of the client's steps and of the engine's turns.
 	for i, size := range []struct{ count, bytes int }{{0, 0}, {5, 0}, {6, 1}, {5000, 1}, {3, 1}, {30, 200_000}, {4, 1}, {9, 700_000}, {0, 0}} {

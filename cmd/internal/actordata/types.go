@@ -16,10 +16,10 @@ import (
 	"google.golang.org/protobuf/types/dynamicpb"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
-	"github.com/ringmaster/ringmaster/internal/descriptors"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/schema"
 )
 
 // Types has the message types of one kind. It is safe for concurrent use.
@@ -30,7 +30,7 @@ type Types struct {
 	// State is the type of the state.
 	State protoreflect.MessageType
 
-	described *descriptors.Kind
+	described *schema.Kind
 	dynamic   *dynamicpb.Types
 	// generated is set if this program has code for the same types, which is faster.
 	generated bool
@@ -45,7 +45,7 @@ type Resolver interface {
 // FetchTypes asks a cluster for the types of a kind. own is this program's behavior of the kind, or
 // nil. It stands in for the answer of a node that is too old to have one.
 func FetchTypes(ctx context.Context, nodes *nodeapi.Client, kind string, own *actors.Behavior) (*Types, error) {
-	described, err := nodeapi.Get[descriptors.Kind](ctx, nodes, descriptors.Path+"?"+url.Values{"kind": {kind}}.Encode())
+	described, err := nodeapi.Get[schema.Kind](ctx, nodes, schema.KindPath+"?"+url.Values{"kind": {kind}}.Encode())
 	if err == nil {
 		return newTypes(&described, own)
 	}
@@ -53,9 +53,9 @@ func FetchTypes(ctx context.Context, nodes *nodeapi.Client, kind string, own *ac
 		return nil, err
 	}
 	// A node that serves the kind lacks the route.
-	served, listErr := nodeapi.Get[api.KindsView](ctx, nodes, "/v1/kinds")
+	served, listErr := nodeapi.Get[apitypes.KindsView](ctx, nodes, "/v1/kinds")
 	switch {
-	case listErr != nil || !slices.ContainsFunc(served.Kinds, func(k api.KindView) bool { return k.Kind == kind }):
+	case listErr != nil || !slices.ContainsFunc(served.Kinds, func(k apitypes.KindView) bool { return k.Kind == kind }):
 		return nil, err
 	case own == nil:
 		return nil, exit.Errorf(exit.Failed, "this program lacks the types of %s, and the node is too old to provide them; run this command with the cluster's program", kind)
@@ -65,14 +65,14 @@ func FetchTypes(ctx context.Context, nodes *nodeapi.Client, kind string, own *ac
 
 // TypesOf returns the types of one of this program's behaviors.
 func TypesOf(b *actors.Behavior) (*Types, error) {
-	described, err := descriptors.Of(b)
+	described, err := schema.OfKind(b)
 	if err != nil {
 		return nil, err
 	}
 	return newTypes(described, b)
 }
 
-func newTypes(described *descriptors.Kind, own *actors.Behavior) (*Types, error) {
+func newTypes(described *schema.Kind, own *actors.Behavior) (*Types, error) {
 	set := &descriptorpb.FileDescriptorSet{}
 	if err := proto.Unmarshal(described.Files, set); err != nil {
 		return nil, fmt.Errorf("invalid descriptors of %s: %w", described.Kind, err)
@@ -83,7 +83,7 @@ func newTypes(described *descriptors.Kind, own *actors.Behavior) (*Types, error)
 	}
 	t := &Types{Kind: described.Kind, Version: described.Version, described: described, dynamic: dynamicpb.NewTypes(files)}
 	if own != nil {
-		mine, err := descriptors.Of(own)
+		mine, err := schema.OfKind(own)
 		t.generated = err == nil && bytes.Equal(mine.Files, described.Files)
 	}
 	var ok bool

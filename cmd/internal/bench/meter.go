@@ -9,8 +9,8 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/internal/cputime"
-	"github.com/ringmaster/ringmaster/internal/sleep"
+	"github.com/ringmaster/ringmaster/internal/machine"
+	"github.com/ringmaster/ringmaster/internal/sched"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -76,12 +76,12 @@ func (m *meter) record(s *shard, start, now int64, reply *messages.Reply) {
 
 // measure lets the running clients warm up, measures them, and stops them.
 func (m *meter) measure(ctx context.Context, cfg Config) *Report {
-	_ = sleep.For(ctx, cfg.Warmup) // an interrupted run still reports
-	cpu, begin := cputime.Used(), m.now()
+	_ = sched.Sleep(ctx, cfg.Warmup) // an interrupted run still reports
+	cpu, begin := machine.CPUTime(), m.now()
 	m.from.Store(begin)
-	_ = sleep.For(ctx, cfg.Duration) // an interrupted run still reports
+	_ = sched.Sleep(ctx, cfg.Duration) // an interrupted run still reports
 	m.stopping.Store(true)
-	took, used := time.Duration(m.now()-begin), cputime.Used()-cpu
+	took, used := time.Duration(m.now()-begin), machine.CPUTime()-cpu
 	m.pending.Wait()
 
 	all := newHistogram()

@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/ringmaster/ringmaster/internal/sleep"
+	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
 func TestMeasureWorkflowVerifiesResults(t *testing.T) {
@@ -19,7 +19,7 @@ func TestMeasureWorkflowVerifiesResults(t *testing.T) {
 			if _, used := ids.LoadOrStore(id, true); used {
 				t.Errorf("the ID %s is used twice", id)
 			}
-			_ = sleep.For(ctx, 10*time.Millisecond) // virtual time
+			_ = sched.Sleep(ctx, 10*time.Millisecond) // virtual time
 			switch {
 			case strings.HasSuffix(id, "-1"):
 				return steps - 2, nil

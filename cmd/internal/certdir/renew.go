@@ -7,7 +7,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/cluster/certs"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
-	"github.com/ringmaster/ringmaster/cmd/internal/program"
+	"github.com/ringmaster/ringmaster/cmd/internal/term"
 )
 
 // Pair is a certificate in the directory or below.
@@ -105,5 +105,5 @@ func (d *Dir) Flag() string {
 	if d.Path == "certs" {
 		return ""
 	}
-	return " --certs-dir " + program.Quote(d.Path)
+	return " --certs-dir " + term.Quote(d.Path)
 }

@@ -5,8 +5,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 // CompleteKinds completes the first argument with a kind of this program.
@@ -52,7 +52,7 @@ func CompleteMember(r *nodeapi.Remote) cobra.CompletionFunc {
 			return nil, cobra.ShellCompDirectiveNoFileComp
 		}
 		defer nodes.Close()
-		m, err := nodeapi.Get[api.MembersView](c.Context(), nodes, "/v1/members")
+		m, err := nodeapi.Get[apitypes.MembersView](c.Context(), nodes, "/v1/members")
 		if err != nil {
 			return nil, cobra.ShellCompDirectiveNoFileComp
 		}
@@ -61,10 +61,10 @@ func CompleteMember(r *nodeapi.Remote) cobra.CompletionFunc {
 }
 
 // MemberNames returns the names of the current members.
-func MemberNames(v *api.MembersView) []string {
+func MemberNames(v *apitypes.MembersView) []string {
 	var names []string
 	for _, m := range v.Members {
-		if m.Standing != api.StandingFormer {
+		if m.Standing != apitypes.StandingFormer {
 			names = append(names, m.Name)
 		}
 	}

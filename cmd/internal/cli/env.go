@@ -3,7 +3,6 @@ package cli
 import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/scenario"
-	"github.com/ringmaster/ringmaster/cmd/internal/program"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 )
 
@@ -15,7 +14,7 @@ type Env struct {
 	// Scenarios are the tests that this program has registered.
 	Scenarios []scenario.Scenario
 	// Program is how the user started this program.
-	Program program.Program
+	Program term.Program
 	// Version is the version of Ringmaster.
 	Version string
 	// Getenv looks up an environment variable.

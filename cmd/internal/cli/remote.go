@@ -6,14 +6,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/ringmaster/ringmaster/cluster"
-	"github.com/ringmaster/ringmaster/cmd/internal/flagvalue"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 )
 
 // RemoteFlags adds the flags by which a command connects to a cluster. what describes --timeout.
 func RemoteFlags(c *cobra.Command, r *nodeapi.Remote, timeout time.Duration, what string) {
 	r.Addrs = []string{cluster.DefaultListen}
-	c.Flags().Var(flagvalue.Addresses(&r.Addrs, &r.HTTPS), "addr", "node addresses, tried in order")
+	c.Flags().Var(AddressesFlag(&r.Addrs, &r.HTTPS), "addr", "node addresses, tried in order")
 	c.Flags().StringVar(&r.CertsDir, "certs-dir", "", "directory with ca.crt, client.crt and client.key, for TLS")
 	c.Flags().StringVar(&r.TokenFile, "token-file", "", "file with an access token; the variable RINGMASTER_TOKEN can have the token itself")
 	c.Flags().DurationVar(&r.Timeout, "timeout", timeout, what)

@@ -7,10 +7,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 // View is a command that prints information about a cluster, once or continuously.
@@ -34,9 +34,9 @@ func (v *View) AddFlagsWithTimeout(c *cobra.Command, timeout time.Duration) {
 
 // Headers returns the request headers of a view.
 func (v *View) Headers(maxLag time.Duration) map[string]string {
-	h := map[string]string{api.HeaderRequestTimeout: v.Remote.Timeout.String()}
+	h := map[string]string{apitypes.HeaderRequestTimeout: v.Remote.Timeout.String()}
 	if maxLag > 0 {
-		h[api.HeaderRead] = StaleRead(maxLag)
+		h[apitypes.HeaderRead] = StaleRead(maxLag)
 	}
 	return h
 }

@@ -11,11 +11,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/keyring"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
-	"github.com/ringmaster/ringmaster/cmd/internal/runs"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 // FailingActorsCheck is the name of the check whose details name actors.
@@ -28,10 +27,10 @@ var clusterChecks = []check{
 	{"failure tolerance", (*doctor).checkTolerance},
 	{"members answer", (*doctor).checkAnswers},
 	{"peer ports", func(d *doctor, ctx context.Context) Finding {
-		return d.checkPorts(ctx, "peer port", func(m *api.MemberStatus) string { return m.PeerAddress })
+		return d.checkPorts(ctx, "peer port", func(m *apitypes.MemberStatus) string { return m.PeerAddress })
 	}},
 	{"gossip ports", func(d *doctor, ctx context.Context) Finding {
-		return d.checkPorts(ctx, "gossip port", func(m *api.MemberStatus) string { return m.GossipAddress })
+		return d.checkPorts(ctx, "gossip port", func(m *apitypes.MemberStatus) string { return m.GossipAddress })
 	}},
 	{"links", (*doctor).checkLinks},
 	{"joining nodes", (*doctor).checkJoining},
@@ -52,9 +51,9 @@ var clusterChecks = []check{
 func (d *doctor) checkHealth(context.Context) Finding {
 	o := d.Status
 	switch text, fix := strings.Join(o.Reasons, "; "), strings.Join(o.Fixes, "; "); o.Word {
-	case api.Healthy:
+	case apitypes.Healthy:
 		return passed("%s", o.Word)
-	case api.Degraded:
+	case apitypes.Degraded:
 		return warning(cmp.Or(fix, "see 'ringmaster status'"), "%s: %s", o.Word, text)
 	default:
 		return failure(cmp.Or(fix, "see 'ringmaster status'"), "%s: %s", o.Word, text)
@@ -70,7 +69,7 @@ func (d *doctor) checkAlerts(ctx context.Context) Finding {
 		}
 		findings = append(findings, level(a.Fix, "%s", a.Message))
 	}
-	for _, a := range (runs.Reader{Nodes: d.Client}).Alerts(ctx) {
+	for _, a := range (nodeapi.RunReader{Nodes: d.Client}).Alerts(ctx) {
 		findings = append(findings, warning(a.Fix, "%s", a.Message))
 	}
 	if len(findings) > 0 {
@@ -93,7 +92,7 @@ func (d *doctor) checkTolerance(context.Context) Finding {
 }
 
 func (d *doctor) checkAnswers(ctx context.Context) Finding {
-	silent := map[string]*api.MemberStatus{}
+	silent := map[string]*apitypes.MemberStatus{}
 	for _, m := range d.Members() {
 		if d.Views[m.NodeID] == nil && m.APIAddress != "" {
 			silent[m.APIAddress] = m
@@ -116,7 +115,7 @@ func (d *doctor) checkAnswers(ctx context.Context) Finding {
 }
 
 // checkPorts connects to one port of each member.
-func (d *doctor) checkPorts(ctx context.Context, port string, of func(*api.MemberStatus) string) Finding {
+func (d *doctor) checkPorts(ctx context.Context, port string, of func(*apitypes.MemberStatus) string) Finding {
 	var addresses []string
 	var findings []Finding
 	for _, m := range d.Members() {
@@ -193,15 +192,15 @@ func (d *doctor) checkClocks(context.Context) Finding {
 	if len(findings) > 0 {
 		return worst(findings)
 	}
-	return passed("within %v of each other", api.ClockTolerance)
+	return passed("within %v of each other", apitypes.ClockTolerance)
 }
 
 func (d *doctor) checkVersions(context.Context) Finding {
-	return d.same("upgrade the remaining nodes; see 'ringmaster upgrade'", "version", func(s *api.Status) string { return s.Version })
+	return d.same("upgrade the remaining nodes; see 'ringmaster upgrade'", "version", func(s *apitypes.Status) string { return s.Version })
 }
 
 // same is a warning if the nodes that answered have different values.
-func (d *doctor) same(fix, what string, of func(*api.Status) string) Finding {
+func (d *doctor) same(fix, what string, of func(*apitypes.Status) string) Finding {
 	names := map[string][]string{}
 	for _, s := range d.ByName() {
 		names[of(s)] = append(names[of(s)], s.Name)
@@ -226,8 +225,8 @@ func (d *doctor) checkKinds(context.Context) Finding {
 func (d *doctor) checkEqualSettings(context.Context) Finding {
 	const fix = "use the same value on all nodes: the ring owner's applies, and any node can become it"
 	return worst([]Finding{
-		d.same(fix, "--rebalance", func(s *api.Status) string { return s.Rebalance }),
-		d.same(fix, "--replace-after", func(s *api.Status) string {
+		d.same(fix, "--rebalance", func(s *apitypes.Status) string { return s.Rebalance }),
+		d.same(fix, "--replace-after", func(s *apitypes.Status) string {
 			return term.ShortDuration((time.Duration(s.ReplaceAfterMillis) * time.Millisecond).String())
 		}),
 	})
@@ -262,7 +261,7 @@ func (d *doctor) checkAccess(context.Context) Finding {
 	if len(findings) > 0 {
 		return worst(findings)
 	}
-	return d.same("use the same --access-file on all nodes", "access", func(s *api.Status) string { return s.Access })
+	return d.same("use the same --access-file on all nodes", "access", func(s *apitypes.Status) string { return s.Access })
 }
 
 // checkGossipKeys compares the IDs of the members' keys.
@@ -354,7 +353,7 @@ func (d *doctor) checkEngine(context.Context) Finding {
 	if len(findings) > 0 {
 		return worst(findings)
 	}
-	return passed("no part failed within %s", api.FormatDuration(recentFailure))
+	return passed("no part failed within %s", apitypes.FormatDuration(recentFailure))
 }
 
 func (d *doctor) checkActors(context.Context) Finding {

@@ -1,6 +1,6 @@
-// Package doctor checks this machine, the settings of its node, and a running cluster. A check
-// changes nothing, and connects only to the given addresses and to those that members advertise.
-// Each problem comes with a fix.
+// Package doctor checks this machine, the settings of its node, and a running cluster. A check changes nothing,
+// and connects only to the given addresses and to those that members advertise. Each problem comes with a fix.
+// [WriteBundle] collects the results for a bug report.
 package doctor
 
 import (

@@ -16,12 +16,11 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/cluster/access"
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/certs"
 	"github.com/ringmaster/ringmaster/cmd/internal/certdir"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
-	"github.com/ringmaster/ringmaster/cmd/internal/program"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/machine"
 )
 
@@ -129,7 +128,7 @@ func (d *doctor) checkDirectory(context.Context) Finding {
 		return passed("%s is used by %s (process %d)", dir, holder.Name, holder.ID)
 	}
 	if runtime.GOOS != "windows" && info.Mode().Perm()&0o007 != 0 {
-		return warning("chmod 700 "+program.Quote(dir), "every user of this machine can read %s", dir)
+		return warning("chmod 700 "+term.Quote(dir), "every user of this machine can read %s", dir)
 	}
 	return passed("%s is writable", dir)
 }
@@ -241,7 +240,7 @@ func expiryFinding(what string, cert *x509.Certificate) Finding {
 	case time.Until(cert.NotBefore) > 0:
 		return failure("correct this machine's clock, or create a new certificate", "%s is valid only from %s", what, cert.NotBefore.Format(time.RFC3339))
 	case time.Now().After(certs.WarningTime(cert)):
-		return warning("renew it", "%s expires in %s, on %s", what, api.FormatDuration(left), day)
+		return warning("renew it", "%s expires in %s, on %s", what, apitypes.FormatDuration(left), day)
 	}
 	return passed("%s is valid until %s", what, day)
 }
@@ -273,7 +272,7 @@ func (d *doctor) checkSecretFiles(context.Context) Finding {
 		if err != nil {
 			findings = append(findings, failure("correct the path or the permissions", "%v", err))
 		} else if info.Mode().Perm()&0o007 != 0 {
-			findings = append(findings, warning("chmod 600 "+program.Quote(file), "every user of this machine can read %s", file))
+			findings = append(findings, warning("chmod 600 "+term.Quote(file), "every user of this machine can read %s", file))
 		}
 	}
 	if len(findings) > 0 {
@@ -303,13 +302,13 @@ func (d *doctor) checkTokens(context.Context) Finding {
 		case left < 0:
 			findings = append(findings, warning("create a new token, or remove it from the file", "token %s expired on %s", t.Name, t.Expires.Format(time.DateOnly)))
 		case left < tokenExpirySoon:
-			findings = append(findings, warning("create a new token", "token %s expires in %s", t.Name, api.FormatDuration(left)))
+			findings = append(findings, warning("create a new token", "token %s expires in %s", t.Name, apitypes.FormatDuration(left)))
 		}
 	}
 	if len(findings) > 0 {
 		return worst(findings)
 	}
-	return passed("%s, none expires within %s", term.Quantity(len(f.Tokens), "token"), api.FormatDuration(tokenExpirySoon))
+	return passed("%s, none expires within %s", term.Quantity(len(f.Tokens), "token"), apitypes.FormatDuration(tokenExpirySoon))
 }
 
 // checkAdvertised checks the address at which others reach the node.

@@ -8,8 +8,8 @@ import (
 	"fmt"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/client"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -71,14 +71,14 @@ func Code(err error) int {
 // OfReply returns the exit code for the code of a call.
 func OfReply(code string) int {
 	switch code {
-	case actors.CodeName(messages.Code_CODE_INVALID), api.CodeTooLarge, api.CodeMethodNotAllowed:
+	case actors.CodeName(messages.Code_CODE_INVALID), apitypes.CodeTooLarge, apitypes.CodeMethodNotAllowed:
 		return Usage
 	case actors.CodeName(messages.Code_CODE_UNAVAILABLE), actors.CodeName(messages.Code_CODE_NOT_MASTER),
-		actors.CodeName(messages.Code_CODE_OVERLOADED), api.CodeNotReady:
+		actors.CodeName(messages.Code_CODE_OVERLOADED), apitypes.CodeNotReady:
 		return Unavailable
 	case actors.CodeName(messages.Code_CODE_NOT_FOUND):
 		return NotFound
-	case actors.CodeName(messages.Code_CODE_OUTCOME_UNKNOWN), api.CodeConditionNotMet:
+	case actors.CodeName(messages.Code_CODE_OUTCOME_UNKNOWN), apitypes.CodeConditionNotMet:
 		return Deadline
 	case actors.CodeName(messages.Code_CODE_FORBIDDEN), actors.CodeName(messages.Code_CODE_UNAUTHENTICATED):
 		return Forbidden

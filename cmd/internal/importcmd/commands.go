@@ -13,14 +13,13 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cmd/internal/actordata"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/importer"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/rowfile"
-	"github.com/ringmaster/ringmaster/cmd/internal/rowmap"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/messages/actorpb"
 )
 
@@ -28,7 +27,7 @@ import (
 type commands struct {
 	kind, method string
 	file         *rowfile.Reader
-	mapper       *rowmap.Mapper
+	mapper       *rowfile.Mapper
 	// past means that the first row was read.
 	past bool
 	// nullWord means that the file writes NULL for no value.
@@ -53,7 +52,7 @@ func (j *job) openCommands(ctx context.Context, reading rowfile.Options) (*sourc
 	cfg.Request, cfg.Resolver, cfg.Key = request, types.Resolver(), cmp.Or(cfg.Key, keyField(request.Descriptor()), "key")
 	cfg.Nulls, cfg.Legacy = reading.Nulls, reading.Legacy
 	c := &commands{kind: o.kind, method: o.method}
-	if c.mapper, err = rowmap.New(cfg); err != nil {
+	if c.mapper, err = rowfile.NewMapper(cfg); err != nil {
 		return nil, exit.With(exit.Usage, err)
 	}
 	reading.IsColumn = c.mapper.IsColumn
@@ -110,8 +109,8 @@ func keyField(request protoreflect.MessageDescriptor) string {
 // noCommand names the commands of a kind.
 func noCommand(ctx context.Context, nodes *nodeapi.Client, kind, method string) error {
 	text := fmt.Sprintf("%s has no command %q", kind, method)
-	served, _ := nodeapi.Get[api.KindsView](ctx, nodes, "/v1/kinds") // without it, the error has no list
-	if i := slices.IndexFunc(served.Kinds, func(k api.KindView) bool { return k.Kind == kind }); i >= 0 {
+	served, _ := nodeapi.Get[apitypes.KindsView](ctx, nodes, "/v1/kinds") // without it, the error has no list
+	if i := slices.IndexFunc(served.Kinds, func(k apitypes.KindView) bool { return k.Kind == kind }); i >= 0 {
 		var names []string
 		for _, m := range served.Kinds[i].Methods {
 			if !m.Query && !m.Internal {
@@ -144,15 +143,15 @@ func (c *commands) next() (importer.Row, error) {
 	default:
 		row.Actor.Key, row.Payload, err = c.mapper.Cells(read.Cells)
 	}
-	if _, unclear := errors.AsType[*rowmap.AmbiguityError](err); unclear { // beyond the sample of a stream
+	if _, unclear := errors.AsType[*rowfile.AmbiguityError](err); unclear { // beyond the sample of a stream
 		return row, fmt.Errorf("line %d: %w", read.Line, err)
 	}
 	// JSON has no header. If its first row does not fit, the others probably don't either.
-	if _, misfit := errors.AsType[*rowmap.ColumnError](err); misfit && !c.past {
+	if _, misfit := errors.AsType[*rowfile.ColumnError](err); misfit && !c.past {
 		if actordata.IsLine(read.JSON) {
 			return row, errors.New("the file is an export; import it without KIND and METHOD")
 		}
-		return row, fmt.Errorf("line %d does not fit %s.%s:\n  %w\n  %s", read.Line, c.kind, c.method, err, rowmap.Advice)
+		return row, fmt.Errorf("line %d does not fit %s.%s:\n  %w\n  %s", read.Line, c.kind, c.method, err, rowfile.Advice)
 	}
 	if c.past = true; err != nil {
 		row.Problem = err.Error()

@@ -14,10 +14,8 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/importer"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
-	"github.com/ringmaster/ringmaster/cmd/internal/program"
 	"github.com/ringmaster/ringmaster/cmd/internal/rowfile"
-	"github.com/ringmaster/ringmaster/cmd/internal/rowmap"
-	"github.com/ringmaster/ringmaster/cmd/internal/settings"
+	"github.com/ringmaster/ringmaster/cmd/internal/term"
 )
 
 // concurrencyMax keeps the rows in flight within the queues of a node.
@@ -30,7 +28,7 @@ type options struct {
 	// kind and method are empty if they are not given.
 	file, kind, method string
 
-	mapping                    rowmap.Config
+	mapping                    rowfile.MapperConfig
 	reading                    rowfile.Options
 	maps, dates                []string
 	encoding, quoting, columns string
@@ -123,7 +121,7 @@ func (o *options) addFlags(f *pflag.FlagSet) {
 	f.StringVar(&o.journal, "journal", "", "directory for the journal and the bad rows; default: next to the file")
 	f.IntVar(&o.concurrency, "concurrency", 1024, "number of rows in flight")
 	// These describe one file, so a variable must not carry them to the next.
-	f.VisitAll(func(flag *pflag.Flag) { settings.OnlyGiven(f, flag.Name) })
+	f.VisitAll(func(flag *pflag.Flag) { cli.OnlyGiven(f, flag.Name) })
 }
 
 func (o *options) parse(flags *pflag.FlagSet, args []string) (err error) {
@@ -166,7 +164,7 @@ func (o *options) parse(flags *pflag.FlagSet, args []string) (err error) {
 		words = append(words, "--replace")
 	}
 	for _, word := range words {
-		o.repeat += " " + program.Quote(word)
+		o.repeat += " " + term.Quote(word)
 	}
 	if o.zone != "" {
 		if o.mapping.Zone, err = time.LoadLocation(o.zone); err != nil {

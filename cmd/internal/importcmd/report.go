@@ -13,8 +13,6 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/importer"
-	"github.com/ringmaster/ringmaster/cmd/internal/importer/journal"
-	"github.com/ringmaster/ringmaster/cmd/internal/program"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 	"github.com/ringmaster/ringmaster/internal/english"
 )
@@ -51,7 +49,7 @@ type reporter struct {
 	in    *input
 	began time.Time
 	// before is the progress of earlier runs.
-	before  journal.Progress
+	before  importer.Progress
 	badRows []importer.Finding
 
 	mu     sync.Mutex
@@ -87,14 +85,14 @@ func (r *reporter) close() {
 	r.closed = true
 }
 
-func (r *reporter) begin(j *journal.Journal) {
+func (r *reporter) begin(j *importer.Journal) {
 	r.before = j.State.Progress
 	if r.before.Seen > 0 && r.before.Finished.IsZero() {
 		r.note("continuing an interrupted import after " + quantity(rowsOf(&r.before), "row"))
 	}
 }
 
-func (r *reporter) progress(p *journal.Progress) {
+func (r *reporter) progress(p *importer.Progress) {
 	rows := rowsOf(p)
 	text := fmt.Sprintf("%s, %s bad, %s rows/s", quantity(rows, "row"), term.Thousands(p.Bad),
 		term.Thousands(int64(float64(rows-rowsOf(&r.before))/time.Since(r.began).Seconds())))
@@ -123,7 +121,7 @@ func describe(f importer.Finding) string {
 	return fmt.Sprintf("line %d (%s/%s)", f.Line, f.Kind, term.Shortened(f.Key, 80))
 }
 
-func rowsOf(p *journal.Progress) int64 {
+func rowsOf(p *importer.Progress) int64 {
 	rows := p.Bad
 	for _, n := range p.Counts {
 		rows += n
@@ -140,7 +138,7 @@ func quantity(n int64, noun string) string {
 
 // end prints the summary, and returns the error of the command. err is that of the import, and flags
 // are those that an import of the bad rows needs in addition.
-func (r *reporter) end(j *journal.Journal, flags []string, unknown []importer.Finding, err error) error {
+func (r *reporter) end(j *importer.Journal, flags []string, unknown []importer.Finding, err error) error {
 	r.close()
 	p := &j.State.Progress
 	switch {
@@ -168,10 +166,10 @@ func (r *reporter) end(j *journal.Journal, flags []string, unknown []importer.Fi
 		return exit.Errorf(exit.Failed, "%s has %s", r.in.name, quantity(s.Bad, "bad row"))
 	}
 	return exit.Errorf(exit.Failed, "%s not imported\n  fix %s, then run: ringmaster import %s%s",
-		quantity(s.Bad, "bad row"), s.BadFile, program.Quote(s.BadFile), strings.Join(append([]string{r.o.repeat}, flags...), " "))
+		quantity(s.Bad, "bad row"), s.BadFile, term.Quote(s.BadFile), strings.Join(append([]string{r.o.repeat}, flags...), " "))
 }
 
-func (r *reporter) summarize(j *journal.Journal, finished bool, unknown []importer.Finding) *summary {
+func (r *reporter) summarize(j *importer.Journal, finished bool, unknown []importer.Finding) *summary {
 	p := &j.State.Progress
 	s := &summary{
 		DryRun: r.o.dryRun, Finished: finished, Rows: rowsOf(p), Earlier: rowsOf(&r.before), Counts: map[string]int64{}, Bad: p.Bad,
@@ -229,7 +227,7 @@ func (r *reporter) text(p *term.Page, s *summary) {
 }
 
 // changed explains why the rows cannot be imported with their journal.
-func (r *reporter) changed(j *journal.Journal) error {
+func (r *reporter) changed(j *importer.Journal) error {
 	p := &j.State.Progress
 	text := fmt.Sprintf("%s, as these flags read it, differs from the rows that were imported before; nothing was sent\n", r.in.name)
 	switch {

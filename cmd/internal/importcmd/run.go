@@ -12,7 +12,6 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/importer"
-	"github.com/ringmaster/ringmaster/cmd/internal/importer/journal"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/rowfile"
 	"github.com/ringmaster/ringmaster/internal/files"
@@ -56,7 +55,7 @@ type job struct {
 	report *reporter
 	// cluster and journal are nil until they are needed.
 	cluster *client.Client
-	journal *journal.Journal
+	journal *importer.Journal
 }
 
 func (j *job) close() {
@@ -105,7 +104,7 @@ func (j *job) hasLegacyJournal(ctx context.Context) bool {
 	}
 	id, _ := j.cluster.Cluster()
 	for _, target := range j.o.targets() {
-		if state, err := journal.Read(j.in.journalDir(), target, id); err == nil && continues(&state, j.o.again) {
+		if state, err := importer.ReadJournal(j.in.journalDir(), target, id); err == nil && continues(&state, j.o.again) {
 			return state.Rules == 0
 		}
 	}
@@ -141,7 +140,7 @@ func (j *job) open(ctx context.Context, legacy bool) (*source, error) {
 // begin opens the journal.
 func (j *job) begin(ctx context.Context, target string) (err error) {
 	if j.o.dryRun {
-		j.journal = journal.Discard()
+		j.journal = importer.DiscardJournal()
 	} else if err = j.dial(ctx); err == nil {
 		id, _ := j.cluster.Cluster()
 		j.journal, err = openJournal(j.in.journalDir(), target, id, j.o.again)
@@ -170,14 +169,14 @@ func (j *job) send(ctx context.Context, src *source) (unknown []importer.Finding
 }
 
 // continues reports whether a run builds on a journal, rather than starting over.
-func continues(s *journal.State, again bool) bool {
+func continues(s *importer.JournalState, again bool) bool {
 	return s.HasEffects() && (!again || s.Finished.IsZero())
 }
 
 // openJournal decides whether an import continues or starts over. again never discards the journal
 // of an unfinished import, so the command line that was interrupted can be repeated as it is.
-func openJournal(dir, target, clusterID string, again bool) (*journal.Journal, error) {
-	j, err := journal.Open(dir, target, clusterID)
+func openJournal(dir, target, clusterID string, again bool) (*importer.Journal, error) {
+	j, err := importer.OpenJournal(dir, target, clusterID)
 	if errors.Is(err, files.ErrLocked) {
 		return nil, exit.Errorf(exit.Usage, "another import is using the journal in %s; wait for it, or give an import of other rows its own --journal", dir)
 	} else if _, ofFile := errors.AsType[*fs.PathError](err); ofFile {

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/cluster/client/wire"
-	"github.com/ringmaster/ringmaster/cmd/internal/importer/journal"
 )
 
 // A claim tells imports with other journals that these rows are taken: an import on another machine,
@@ -18,7 +17,7 @@ import (
 // the other one is fenced. Of two imports that start together, at least one sees the other.
 type claim struct {
 	cluster   Cluster
-	session   *journal.Session
+	session   *JournalSession
 	partition uint64
 	owner     uint32
 }
@@ -27,7 +26,7 @@ func newClaim(c Cluster, name string, firstRows uint64, owner uint32) *claim {
 	sum := sha256.Sum256(fmt.Appendf(nil, "import %q %d", name, firstRows))
 	_, partitions := c.Cluster()
 	return &claim{
-		cluster: c, session: &journal.Session{ID: sum[:wire.SessionBytes]}, owner: owner,
+		cluster: c, session: &JournalSession{ID: sum[:wire.SessionBytes]}, owner: owner,
 		partition: 1 + uint64(binary.BigEndian.Uint32(sum[wire.SessionBytes:])%partitions),
 	}
 }
@@ -38,7 +37,7 @@ func (c *claim) take() error {
 	if err := c.checkOthers(); err != nil {
 		return err
 	}
-	for _, r := range askOutcomes(c.cluster, c.bits(c.owner), func(journal.Request) time.Duration { return 0 }) {
+	for _, r := range askOutcomes(c.cluster, c.bits(c.owner), func(JournalRequest) time.Duration { return 0 }) {
 		if r.fate != fenced {
 			return r.err
 		}
@@ -47,7 +46,7 @@ func (c *claim) take() error {
 }
 
 func (c *claim) checkOthers() error {
-	for _, r := range askOutcomes(c.cluster, c.bits(^c.owner), func(journal.Request) time.Duration { return neverFence }) {
+	for _, r := range askOutcomes(c.cluster, c.bits(^c.owner), func(JournalRequest) time.Duration { return neverFence }) {
 		switch r.fate {
 		case forgotten:
 		case unknown:
@@ -66,13 +65,13 @@ func (c *claim) renew(now time.Time) {
 	}
 }
 
-func (c *claim) bits(number uint32) (requests []journal.Request) {
+func (c *claim) bits(number uint32) (requests []JournalRequest) {
 	for bit := range uint32(32) {
 		requests = append(requests, c.request(uint64(1+2*bit+number>>bit&1)))
 	}
 	return requests
 }
 
-func (c *claim) request(sequence uint64) journal.Request {
-	return journal.Request{Session: c.session, Partition: c.partition, Sequence: sequence, LowWater: 1}
+func (c *claim) request(sequence uint64) JournalRequest {
+	return JournalRequest{Session: c.session, Partition: c.partition, Sequence: sequence, LowWater: 1}
 }

@@ -21,7 +21,6 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/cmd/internal/importer/journal"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -74,7 +73,7 @@ const (
 // Config describes an import.
 type Config struct {
 	Cluster Cluster
-	Journal *journal.Journal
+	Journal *Journal
 	// Next returns the next row or io.EOF. It runs on a goroutine of its own, which Run does not wait for.
 	Next func() (Row, error)
 	// Name distinguishes imports that start with the same rows.
@@ -91,7 +90,7 @@ type Config struct {
 	BadFile   func() string
 	// OnBad gets the bad rows in the order of the file. OnProgress gets the state several times a second.
 	OnBad      func(Finding)
-	OnProgress func(*journal.Progress)
+	OnProgress func(*Progress)
 	// Now is the wall clock.
 	Now func() time.Time
 }

@@ -20,9 +20,8 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster"
 	"github.com/ringmaster/ringmaster/cluster/client"
-	"github.com/ringmaster/ringmaster/cmd/internal/importer/journal"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 	"github.com/ringmaster/ringmaster/internal/files"
-	"github.com/ringmaster/ringmaster/internal/slow"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -70,7 +69,7 @@ type job struct {
 	client      *client.Client
 	prefix, dir string
 	texts       []string
-	state       journal.State
+	state       JournalState
 }
 
 const jobKeys = 7
@@ -90,13 +89,13 @@ func newJob(t *testing.T, c *client.Client, rows int) *job {
 func (j *job) key(row int) string { return fmt.Sprint(j.prefix, row*row/3%jobKeys) }
 
 func (j *job) run(ctx context.Context, change func(*Config)) ([]Finding, error) {
-	opened, err := journal.Open(j.dir, "log.Append", "c")
+	opened, err := OpenJournal(j.dir, "log.Append", "c")
 	must(j.t, err)
 	defer opened.Close()
 	i, texts := -1, j.texts
 	cfg := Config{
 		Cluster: j.client, Journal: opened, Concurrency: 4, InDoubt: Stop, Now: time.Now, BadFile: func() string { return "bad" },
-		OnBad: func(Finding) {}, OnProgress: func(*journal.Progress) {},
+		OnBad: func(Finding) {}, OnProgress: func(*Progress) {},
 		Next: func() (Row, error) {
 			if i++; i == len(texts) {
 				return Row{}, io.EOF
@@ -194,7 +193,7 @@ func (j *job) deliver(call *messages.Call) {
 }
 
 func TestInterruptions(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	c := startLogs(t)
 	for name, test := range map[string]func(*testing.T, *job){
 		"crashes": testCrashes, "cancels": testCancels, "lost replies": testLostReplies, "steps": testSteps,
@@ -322,9 +321,9 @@ func testChanges(t *testing.T, j *job) {
 }
 
 func testOthers(t *testing.T, j *job) {
-	opened, err := journal.Open(j.dir, "log.Append", "c")
+	opened, err := OpenJournal(j.dir, "log.Append", "c")
 	must(t, err)
-	if _, err := journal.Open(j.dir, "log.Append", "other"); !errors.Is(err, files.ErrLocked) {
+	if _, err := OpenJournal(j.dir, "log.Append", "other"); !errors.Is(err, files.ErrLocked) {
 		t.Errorf("a second import got %v, want ErrLocked", err)
 	}
 	opened.Close()
@@ -332,7 +331,7 @@ func testOthers(t *testing.T, j *job) {
 	if _, err := newJob(t, j.client, len(j.texts)).run(t.Context(), nil); !errors.Is(err, ErrClaimed) {
 		t.Errorf("an import with another journal got %v, want ErrClaimed", err)
 	}
-	opened, err = journal.Open(j.dir, "log.Append", "other")
+	opened, err = OpenJournal(j.dir, "log.Append", "other")
 	must(t, err)
 	if other, err := opened.OtherCluster(); other == "" || err != nil {
 		t.Errorf("the journal of the first cluster was not found: %v", err)
@@ -342,7 +341,7 @@ func testOthers(t *testing.T, j *job) {
 	path := filepath.Join(j.dir, "log.Append@c.journal")
 	intact, _ := os.ReadFile(path)
 	must(t, os.WriteFile(path, []byte(strings.Replace(string(intact), "\n", "\nx", 1)), 0o600))
-	if _, err := journal.Open(j.dir, "log.Append", "c"); err == nil {
+	if _, err := OpenJournal(j.dir, "log.Append", "c"); err == nil {
 		t.Error("a damaged journal was accepted")
 	}
 	must(t, os.WriteFile(path, intact, 0o600))

@@ -3,19 +3,17 @@ package importer
 import (
 	"maps"
 	"time"
-
-	"github.com/ringmaster/ringmaster/cmd/internal/importer/journal"
 )
 
 // A ledger collects the changes for the journal's next record.
 type ledger struct {
-	to *journal.Journal
-	journal.Record
+	to *Journal
+	JournalRecord
 	// dirty means that the record has changes.
 	dirty bool
 }
 
-func newLedger(j *journal.Journal) *ledger {
+func newLedger(j *Journal) *ledger {
 	l := &ledger{to: j}
 	l.Progress = j.State.Progress
 	l.Progress.Counts = map[string]int64{}
@@ -52,10 +50,10 @@ func (l *ledger) commit() error {
 	if !l.dirty {
 		return nil
 	}
-	if err := l.to.Commit(&l.Record); err != nil {
+	if err := l.to.Commit(&l.JournalRecord); err != nil {
 		return &JournalError{err}
 	}
-	l.Record = journal.Record{Progress: l.Progress, Applied: l.Applied[:0]}
+	l.JournalRecord = JournalRecord{Progress: l.Progress, Applied: l.Applied[:0]}
 	l.dirty = false
 	return nil
 }

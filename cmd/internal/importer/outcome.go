@@ -10,7 +10,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/cmd/internal/importer/journal"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -70,7 +69,7 @@ func resultOf(reply *messages.Reply) result {
 const neverFence = time.Duration(math.MaxInt64)
 
 // ageOf returns how long ago a request was sent, at most.
-func ageOf(request journal.Request, now time.Time) time.Duration {
+func ageOf(request JournalRequest, now time.Time) time.Duration {
 	// The monotonic clock stands still while a machine sleeps.
 	if age := now.Round(0).Sub(request.Session.Time); age >= 0 {
 		return age
@@ -79,7 +78,7 @@ func ageOf(request journal.Request, now time.Time) time.Duration {
 }
 
 // askOutcome resolves a request. It fences one that has not run, unless it is too old to be sure.
-func askOutcome(c Cluster, request journal.Request, age time.Duration, done func(result)) {
+func askOutcome(c Cluster, request JournalRequest, age time.Duration, done func(result)) {
 	id := &messages.RequestID{Client: request.Session.ID, Sequence: request.Sequence, LowWater: request.LowWater}
 	ask := &messages.Question_Outcome{Outcome: &messages.AskOutcome{Request: id, AgeMs: uint64(age.Milliseconds())}}
 	c.Go(&messages.Call{Partition: request.Partition, Query: true, Question: &messages.Question{Question: ask}}, func(reply *messages.Reply) {
@@ -104,7 +103,7 @@ func askOutcome(c Cluster, request journal.Request, age time.Duration, done func
 }
 
 // askOutcomes resolves requests concurrently. The results have the order of the requests.
-func askOutcomes(c Cluster, requests []journal.Request, age func(journal.Request) time.Duration) []result {
+func askOutcomes(c Cluster, requests []JournalRequest, age func(JournalRequest) time.Duration) []result {
 	results := make([]result, len(requests))
 	var asked sync.WaitGroup
 	asked.Add(len(requests))

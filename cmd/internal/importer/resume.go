@@ -7,8 +7,6 @@ import (
 	"maps"
 	"slices"
 	"time"
-
-	"github.com/ringmaster/ringmaster/cmd/internal/importer/journal"
 )
 
 // skippedReason is the reason for a row in doubt that the user has skipped.
@@ -62,7 +60,7 @@ func (r *run) resolve() (started map[int64][]byte, doubts []int64, err error) {
 	started = map[int64][]byte{}
 	requests := slices.Collect(maps.Values(r.cfg.Journal.State.Sent))
 	now := r.cfg.Now()
-	for i, result := range askOutcomes(r.cfg.Cluster, requests, func(q journal.Request) time.Duration { return ageOf(q, now) }) {
+	for i, result := range askOutcomes(r.cfg.Cluster, requests, func(q JournalRequest) time.Duration { return ageOf(q, now) }) {
 		switch row := requests[i].Row; {
 		case result.fate == unknown:
 			err = result.err

@@ -8,8 +8,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/client/wire"
-	"github.com/ringmaster/ringmaster/cmd/internal/importer/journal"
-	"github.com/ringmaster/ringmaster/internal/window"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -20,13 +19,13 @@ const sessionLife = 5 * time.Minute
 type attempt struct {
 	task *task
 	// request is empty if the row was started before.
-	request journal.Request
+	request JournalRequest
 	result  result
 	// recorded means that the next commit has a final result.
 	recorded bool
 }
 
-// Answered implements window.Request. A mark that passes the attempt is sent only after that commit.
+// Answered implements protocol.WindowRequest. A mark that passes the attempt is sent only after that commit.
 func (a *attempt) Answered() bool { return a.recorded }
 
 // A sender numbers attempts, sends them and collects their results.
@@ -36,7 +35,7 @@ type sender struct {
 	// session numbers the commands since began, with a window for each partition.
 	session []byte
 	began   time.Time
-	windows []window.Window[*attempt]
+	windows []protocol.Window[*attempt]
 	// arrived signals that ended is not empty.
 	arrived chan struct{}
 
@@ -50,19 +49,19 @@ func (s *sender) rotate(now time.Time) bool {
 		return false
 	}
 	_, partitions := s.cluster.Cluster()
-	s.session, s.began, s.windows = make([]byte, wire.SessionBytes), now, make([]window.Window[*attempt], partitions+1)
+	s.session, s.began, s.windows = make([]byte, wire.SessionBytes), now, make([]protocol.Window[*attempt], partitions+1)
 	_, _ = rand.Read(s.session) // it never fails: see crypto/rand
 	return true
 }
 
 // number gives the commands among some attempts their request IDs.
-func (s *sender) number(attempts []attempt, now time.Time) journal.Batch {
-	batch := journal.Batch{Session: journal.Session{ID: s.session, Time: now}, Requests: make([]journal.Request, 0, len(attempts))}
+func (s *sender) number(attempts []attempt, now time.Time) JournalBatch {
+	batch := JournalBatch{Session: JournalSession{ID: s.session, Time: now}, Requests: make([]JournalRequest, 0, len(attempts))}
 	session := batch.Session
 	for i := range attempts {
 		if a := &attempts[i]; !a.task.started {
 			partition := ring.Partition(a.task.Actor.Kind, a.task.Actor.Key, uint32(len(s.windows)-1))
-			a.request = journal.Request{Row: a.task.index, Partition: partition, Session: &session}
+			a.request = JournalRequest{Row: a.task.index, Partition: partition, Session: &session}
 			a.request.Sequence, a.request.LowWater = s.windows[partition].Add(a)
 			batch.Requests = append(batch.Requests, a.request)
 		}

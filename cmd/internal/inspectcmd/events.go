@@ -10,11 +10,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 // eventsConfig holds the flags of events.
@@ -130,14 +130,14 @@ func showEvents(ctx context.Context, env *cli.Env, e *eventsConfig) error {
 }
 
 // past reads the stored events and keeps the newest.
-func (e *eventsConfig) past(ctx context.Context, c *nodeapi.Client) (*api.RingEventsView, error) {
-	all := &api.RingEventsView{Events: []api.RingEventView{}}
+func (e *eventsConfig) past(ctx context.Context, c *nodeapi.Client) (*apitypes.RingEventsView, error) {
+	all := &apitypes.RingEventsView{Events: []apitypes.RingEventView{}}
 	for from := e.from; ; from = all.Next {
 		q := e.query()
 		if from != "" {
 			q.Set("from", from)
 		}
-		page, err := nodeapi.Get[api.RingEventsView](ctx, c, "/v1/events?"+q.Encode())
+		page, err := nodeapi.Get[apitypes.RingEventsView](ctx, c, "/v1/events?"+q.Encode())
 		if err != nil {
 			return nil, err
 		}
@@ -154,7 +154,7 @@ func (e *eventsConfig) past(ctx context.Context, c *nodeapi.Client) (*api.RingEv
 
 // ringLine decodes an event of the ring owner.
 func ringLine(_, data string) (*line, error) {
-	v := &api.RingEventView{}
+	v := &apitypes.RingEventView{}
 	if err := json.Unmarshal([]byte(data), v); err != nil {
 		return nil, err
 	}
@@ -164,7 +164,7 @@ func ringLine(_, data string) (*line, error) {
 // typeWidth is the width of the longest event type.
 const typeWidth = len("master-preferred")
 
-func ringEventText(p *term.Page, v *api.RingEventView) {
+func ringEventText(p *term.Page, v *apitypes.RingEventView) {
 	shade := term.Color("")
 	switch {
 	case strings.HasPrefix(v.Type, "standing"), strings.HasSuffix(v.Type, "called-off"), strings.HasPrefix(v.Type, "replica-"):

@@ -7,10 +7,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 // Members returns the command 'members'.
@@ -23,7 +23,7 @@ func Members(env *cli.Env) *cobra.Command {
 		Args:    cli.NoArguments,
 		RunE: func(c *cobra.Command, _ []string) error {
 			return v.Run(c.Context(), env, func(ctx context.Context, c *nodeapi.Client) (*cli.Result, error) {
-				m, err := nodeapi.Get[api.MembersView](ctx, c, "/v1/members")
+				m, err := nodeapi.Get[apitypes.MembersView](ctx, c, "/v1/members")
 				if err != nil {
 					return nil, err
 				}
@@ -39,7 +39,7 @@ func Members(env *cli.Env) *cobra.Command {
 	return c
 }
 
-func membersText(p *term.Page, v *api.MembersView) {
+func membersText(p *term.Page, v *apitypes.MembersView) {
 	head := []string{"NODE", "ADDRESS", "ZONE", "STATE", "SINCE", "RTT", "MASTERS", "REPLICAS", "VERSION"}
 	if p.Wide {
 		head = append(head, "WEIGHT", "LEVEL", "LINK", "PEER", "GOSSIP", "BOOT", "ID", "REASON")
@@ -75,7 +75,7 @@ func membersText(p *term.Page, v *api.MembersView) {
 }
 
 // replicasText is a member's number of replicas, and how many are being added and removed.
-func replicasText(m *api.MemberStatus) string {
+func replicasText(m *apitypes.MemberStatus) string {
 	text := strconv.Itoa(m.Copies)
 	if m.Arriving > 0 {
 		text += fmt.Sprintf(" +%d", m.Arriving)

@@ -5,31 +5,31 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/operator"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 // threeNodes returns the status of three healthy nodes with two partitions.
-func threeNodes() map[string]*api.Status {
-	views := map[string]*api.Status{}
+func threeNodes() map[string]*apitypes.Status {
+	views := map[string]*apitypes.Status{}
 	for _, name := range []string{"n1", "n2", "n3"} {
-		s := &api.Status{Name: name, NodeID: "id-" + name, Epoch: 3, PartitionCount: 2, ReplicationFactor: 3, Ready: true}
+		s := &apitypes.Status{Name: name, NodeID: "id-" + name, Epoch: 3, PartitionCount: 2, ReplicationFactor: 3, Ready: true}
 		for _, other := range []string{"n1", "n2", "n3"} {
-			s.Members = append(s.Members, api.MemberStatus{Name: other, NodeID: "id-" + other, State: "alive", Linked: true, APIAddress: other + ":7420"})
+			s.Members = append(s.Members, apitypes.MemberStatus{Name: other, NodeID: "id-" + other, State: "alive", Linked: true, APIAddress: other + ":7420"})
 		}
 		for id, master := range []string{"n1", "n2", "n3"} {
-			role := api.RoleSlave
+			role := apitypes.RoleSlave
 			if master == name {
-				role = api.RoleMaster
+				role = apitypes.RoleMaster
 			}
-			s.Partitions = append(s.Partitions, api.PartitionStatus{
+			s.Partitions = append(s.Partitions, apitypes.PartitionStatus{
 				ID: uint64(id), Term: 5, Role: role, Master: master, Commit: 100, Applied: 90, Replicas: []string{"n1", "n2", "n3"},
 			})
 		}
-		s.Health = &api.HealthStatus{Epoch: 3, CanLose: 1}
+		s.Health = &apitypes.HealthStatus{Epoch: 3, CanLose: 1}
 		for _, m := range s.Members {
-			s.Health.Members = append(s.Health.Members, api.MemberHealth{Name: m.Name, NodeID: m.NodeID})
+			s.Health.Members = append(s.Health.Members, apitypes.MemberHealth{Name: m.Name, NodeID: m.NodeID})
 		}
 		views[s.NodeID] = s
 	}
@@ -37,7 +37,7 @@ func threeNodes() map[string]*api.Status {
 }
 
 // without returns the status of the remaining nodes after some were killed.
-func without(names ...string) map[string]*api.Status {
+func without(names ...string) map[string]*apitypes.Status {
 	views := threeNodes()
 	for _, gone := range names {
 		delete(views, "id-"+gone)
@@ -55,7 +55,7 @@ func without(names ...string) map[string]*api.Status {
 	return views
 }
 
-func look(views map[string]*api.Status) *overview {
+func look(views map[string]*apitypes.Status) *overview {
 	for _, name := range []string{"n1", "n2", "n3"} {
 		if first := views["id-"+name]; first != nil {
 			return merge(first, views)
@@ -65,13 +65,13 @@ func look(views map[string]*api.Status) *overview {
 }
 
 func TestVerdict(t *testing.T) {
-	elect := func(views map[string]*api.Status, partition int, master string) map[string]*api.Status {
+	elect := func(views map[string]*apitypes.Status, partition int, master string) map[string]*apitypes.Status {
 		for _, v := range views {
 			p := &v.Partitions[partition]
 			p.Term++
-			p.Master, p.Role = master, api.RoleSlave
+			p.Master, p.Role = master, apitypes.RoleSlave
 			if v.Name == master {
-				p.Role = api.RoleMaster
+				p.Role = apitypes.RoleMaster
 			}
 		}
 		return views
@@ -88,15 +88,15 @@ func TestVerdict(t *testing.T) {
 	behind := threeNodes()
 	behind["id-n1"].Partitions[1].Commit = 5000
 	behind["id-n2"].Partitions[1].Commit = 5000
-	forming := map[string]*api.Status{"id-n1": {Name: "n1", NodeID: "id-n1", Reasons: []string{"it waits for 2 more nodes"}}}
+	forming := map[string]*apitypes.Status{"id-n1": {Name: "n1", NodeID: "id-n1", Reasons: []string{"it waits for 2 more nodes"}}}
 	stopped := threeNodes()
-	stopped["id-n3"].Partitions[1].Role = api.RoleStopped
+	stopped["id-n3"].Partitions[1].Role = apitypes.RoleStopped
 
 	failing := threeNodes()
-	failing["id-n1"].Partitions[1].Troubled = []api.FailingActor{{Actor: "bank/a", Reason: "Add panicked: no", Panics: 4, Quarantined: 1, AgoMillis: 2000}}
+	failing["id-n1"].Partitions[1].Troubled = []apitypes.FailingActor{{Actor: "bank/a", Reason: "Add panicked: no", Panics: 4, Quarantined: 1, AgoMillis: 2000}}
 
 	for name, test := range map[string]struct {
-		views       map[string]*api.Status
+		views       map[string]*apitypes.Status
 		verdict     string
 		up          int
 		withMaster  int
@@ -137,7 +137,7 @@ func TestVerdict(t *testing.T) {
 }
 
 // withHealth returns three nodes with a changed health report.
-func withHealth(change func(v *api.Status, h *api.HealthStatus)) map[string]*api.Status {
+func withHealth(change func(v *apitypes.Status, h *apitypes.HealthStatus)) map[string]*apitypes.Status {
 	views := threeNodes()
 	for _, v := range views {
 		change(v, v.Health)
@@ -147,40 +147,40 @@ func withHealth(change func(v *api.Status, h *api.HealthStatus)) map[string]*api
 
 // The health report of the ring owner overrides what nodes report about themselves.
 func TestHealthReportOverridesNodes(t *testing.T) {
-	cut := withHealth(func(v *api.Status, h *api.HealthStatus) {
+	cut := withHealth(func(v *apitypes.Status, h *apitypes.HealthStatus) {
 		h.Members[1].Silent, h.CanLose = true, 0
 		for id := range 3 {
-			h.Partitions = append(h.Partitions, api.PartitionHealth{ID: uint64(id), Master: "n1", Current: 2, Wanted: 3, Lacking: []string{"n2"}})
+			h.Partitions = append(h.Partitions, apitypes.PartitionHealth{ID: uint64(id), Master: "n1", Current: 2, Wanted: 3, Lacking: []string{"n2"}})
 		}
 		v.Members[1].Linked = v.Name == "n2"
 	})
-	oneLink := withHealth(func(_ *api.Status, h *api.HealthStatus) {
+	oneLink := withHealth(func(_ *apitypes.Status, h *apitypes.HealthStatus) {
 		h.CanLose, h.Members[1].Unreachable, h.Members[2].Unreachable = 0, []string{"n3"}, []string{"n2"}
 	})
-	oneWay := withHealth(func(_ *api.Status, h *api.HealthStatus) {
+	oneWay := withHealth(func(_ *apitypes.Status, h *apitypes.HealthStatus) {
 		h.CanLose, h.Members[0].Unreachable, h.Members[1].Unreachable, h.Members[2].Unreachable = 0, []string{"n2"}, []string{"n1", "n3"}, []string{"n2"}
 	})
-	gossip := withHealth(func(v *api.Status, _ *api.HealthStatus) { v.Members[1].State = "failed" })
-	system := withHealth(func(_ *api.Status, h *api.HealthStatus) {
+	gossip := withHealth(func(v *apitypes.Status, _ *apitypes.HealthStatus) { v.Members[1].State = "failed" })
+	system := withHealth(func(_ *apitypes.Status, h *apitypes.HealthStatus) {
 		h.CanLose = 0
-		h.Partitions = []api.PartitionHealth{{ID: 0, Master: "n1", Current: 2, Wanted: 3, Lacking: []string{"n3"}}}
+		h.Partitions = []apitypes.PartitionHealth{{ID: 0, Master: "n1", Current: 2, Wanted: 3, Lacking: []string{"n3"}}}
 	})
-	replaced := withHealth(func(v *api.Status, h *api.HealthStatus) {
-		v.Members = append(v.Members, api.MemberStatus{Name: "n3-abcdef", NodeID: "old", State: "unknown", Standing: api.StandingDead})
-		h.Members = append(h.Members, api.MemberHealth{Name: "n3-abcdef", NodeID: "old", Silent: true, Replaced: true})
+	replaced := withHealth(func(v *apitypes.Status, h *apitypes.HealthStatus) {
+		v.Members = append(v.Members, apitypes.MemberStatus{Name: "n3-abcdef", NodeID: "old", State: "unknown", Standing: apitypes.StandingDead})
+		h.Members = append(h.Members, apitypes.MemberHealth{Name: "n3-abcdef", NodeID: "old", Silent: true, Replaced: true})
 		for i := range v.Partitions {
 			v.Partitions[i].Replicas = []string{"n1", "n2", "n3-abcdef"}
 		}
 		h.CanLose = 0
 	})
-	kinds := withHealth(func(v *api.Status, _ *api.HealthStatus) {
+	kinds := withHealth(func(v *apitypes.Status, _ *apitypes.HealthStatus) {
 		if v.Kinds = []string{"cart"}; v.Name == "n3" {
 			v.Kinds = []string{"cart", "coupon"}
 		}
 	})
-	unjudged := withHealth(func(v *api.Status, _ *api.HealthStatus) { v.Health = nil })
+	unjudged := withHealth(func(v *apitypes.Status, _ *apitypes.HealthStatus) { v.Health = nil })
 	for name, test := range map[string]struct {
-		views      map[string]*api.Status
+		views      map[string]*apitypes.Status
 		verdict    string
 		says, hush []string
 	}{
@@ -216,11 +216,11 @@ func TestHealthReportOverridesNodes(t *testing.T) {
 
 // withoutN3 returns a cluster of four nodes in which n3 is down, with a change of the
 // nodes' status.
-func withoutN3(change func(*api.Status)) *overview {
+func withoutN3(change func(*apitypes.Status)) *overview {
 	views := without("n3")
 	for _, v := range views {
 		v.ReplaceAfterMillis = 300_000
-		v.Members = append(v.Members, api.MemberStatus{Name: "n4", NodeID: "id-n4", State: "alive", Linked: true, APIAddress: "n4:7420"})
+		v.Members = append(v.Members, apitypes.MemberStatus{Name: "n4", NodeID: "id-n4", State: "alive", Linked: true, APIAddress: "n4:7420"})
 		for i := range v.Members {
 			if v.Members[i].Name == "n3" {
 				v.Members[i].Since = time.Now().Add(-40 * time.Second)
@@ -240,8 +240,8 @@ func TestStatusExplainsMissingReplicas(t *testing.T) {
 		o.text(p)
 		return p.String()
 	}
-	standing := func(name, standing, reason string) func(*api.Status) {
-		return func(v *api.Status) {
+	standing := func(name, standing, reason string) func(*apitypes.Status) {
+		return func(v *apitypes.Status) {
 			for i := range v.Members {
 				if m := &v.Members[i]; m.Name == name {
 					m.Standing, m.StandingReason, m.StandingSince = standing, reason, time.Now().Add(-2*time.Minute)
@@ -250,23 +250,23 @@ func TestStatusExplainsMissingReplicas(t *testing.T) {
 			}
 		}
 	}
-	target := func(v *api.Status) {
+	target := func(v *apitypes.Status) {
 		p := &v.Partitions[1]
 		p.Target, p.MoveReason = []string{"n1", "n2", "n4"}, "n3 is dead"
-		if p.Role == api.RoleMaster {
+		if p.Role == apitypes.RoleMaster {
 			p.Voters = []string{"n1", "n2", "n3"}
-			p.Copying = []api.CopyStatus{{Node: "n4", Match: 1, Last: 2, Step: "catching up"}}
+			p.Copying = []apitypes.CopyStatus{{Node: "n4", Match: 1, Last: 2, Step: "catching up"}}
 		}
 	}
-	former := func(v *api.Status) {
-		v.Former = []api.FormerStatus{{Name: "n3", NodeID: "id-n3"}, {Name: "n7", NodeID: "id-n7"}}
-		v.Members = append(v.Members, api.MemberStatus{Name: "n7", NodeID: "id-n7", State: "alive", Standing: api.StandingFormer})
+	former := func(v *apitypes.Status) {
+		v.Former = []apitypes.FormerStatus{{Name: "n3", NodeID: "id-n3"}, {Name: "n7", NodeID: "id-n7"}}
+		v.Members = append(v.Members, apitypes.MemberStatus{Name: "n7", NodeID: "id-n7", State: "alive", Standing: apitypes.StandingFormer})
 		for i := range v.Partitions {
 			v.Partitions[i].Replicas = []string{"n1", "n2", "n4"}
 		}
 		v.Partitions[2].Master = "n1"
 	}
-	hot := func(v *api.Status) {
+	hot := func(v *apitypes.Status) {
 		if v.Name == "n2" {
 			v.Partitions[1].CallsPerSec = 0.1
 		}
@@ -277,18 +277,18 @@ func TestStatusExplainsMissingReplicas(t *testing.T) {
 		says    []string
 	}{
 		"a node is gone": {withoutN3(nil), "DEGRADED", []string{"2 partitions have 2 of 3 replicas: n3 has been down for 40s", "rebuild on other nodes starts in 4m20s"}},
-		"there is no other": {look(func() map[string]*api.Status {
+		"there is no other": {look(func() map[string]*apitypes.Status {
 			views := without("n3")
 			for _, v := range views {
 				v.ReplaceAfterMillis = 300_000
 			}
 			return views
 		}()), "DEGRADED", []string{"no spare node: restart it or add a node"}},
-		"it is dead":       {withoutN3(standing("n3", api.StandingDead, "no report for 5m0s")), "DEGRADED", []string{"n3 was declared dead 2m ago", "its replicas are being rebuilt on other nodes", "dead for 2m, 31 replicas left: no report for 5m0s"}},
+		"it is dead":       {withoutN3(standing("n3", apitypes.StandingDead, "no report for 5m0s")), "DEGRADED", []string{"n3 was declared dead 2m ago", "its replicas are being rebuilt on other nodes", "dead for 2m, 31 replicas left: no report for 5m0s"}},
 		"its copies move":  {withoutN3(target), "DEGRADED", []string{"1 move running"}},
 		"it is no member":  {withoutN3(former), "HEALTHY", []string{"3 of 3 nodes, all 2 partitions", "n7 is no longer a member; you can stop it", "failure tolerance: any 1 node"}},
-		"one leaves":       {withoutN3(standing("n2", api.StandingLeaving, "requested by an operator")), "DEGRADED", []string{"n2  n2:7420  alive, decommissioning for 2m, 31 replicas left: requested by an operator"}},
-		"one is drained":   {withoutN3(standing("n2", api.StandingDrained, "new disk")), "DEGRADED", []string{"drained for 2m, 1 mastership left: new disk"}},
+		"one leaves":       {withoutN3(standing("n2", apitypes.StandingLeaving, "requested by an operator")), "DEGRADED", []string{"n2  n2:7420  alive, decommissioning for 2m, 31 replicas left: requested by an operator"}},
+		"one is drained":   {withoutN3(standing("n2", apitypes.StandingDrained, "new disk")), "DEGRADED", []string{"drained for 2m, 1 mastership left: new disk"}},
 		"a little traffic": {withoutN3(hot), "DEGRADED", []string{"2 partitions have 2 of 3"}},
 	} {
 		text := show(test.o)

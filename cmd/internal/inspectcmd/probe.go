@@ -11,10 +11,8 @@ import (
 	"github.com/ringmaster/ringmaster/cluster"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
-	"github.com/ringmaster/ringmaster/cmd/internal/flagvalue"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
-	"github.com/ringmaster/ringmaster/cmd/internal/settings"
-	"github.com/ringmaster/ringmaster/internal/sleep"
+	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
 // probeConfig holds the flags of probe.
@@ -59,7 +57,7 @@ addresses, all nodes must succeed.`,
 			return runProbe(c.Context(), env, &p, args[0], path)
 		},
 	}
-	c.Flags().Var(flagvalue.Addresses(&p.addrs, nil), "addr", "node addresses; default: this machine, with the port of --listen")
+	c.Flags().Var(cli.AddressesFlag(&p.addrs, nil), "addr", "node addresses; default: this machine, with the port of --listen")
 	c.Flags().DurationVar(&p.timeout, "timeout", probeTimeout, "time limit of one attempt")
 	c.Flags().DurationVar(&p.wait, "wait", 0, "how long to repeat a failing probe")
 	return c
@@ -67,9 +65,9 @@ addresses, all nodes must succeed.`,
 
 // useListenAddress selects the node whose environment the command shares, as in a container.
 func (p *probeConfig) useListenAddress(getenv func(string) (string, bool)) {
-	text, set := getenv(settings.Variable("listen"))
+	text, set := getenv(cli.Variable("listen"))
 	var listen string
-	if !set || flagvalue.Listen(&listen).Set(text) != nil {
+	if !set || cli.ListenFlag(&listen).Set(text) != nil {
 		return
 	}
 	host, port, err := net.SplitHostPort(listen)
@@ -90,7 +88,7 @@ func runProbe(ctx context.Context, env *cli.Env, p *probeConfig, name, path stri
 			fmt.Fprintln(env.Out, name)
 			return nil
 		}
-		if ctx.Err() != nil || time.Since(began) >= p.wait || sleep.For(ctx, probeInterval) != nil {
+		if ctx.Err() != nil || time.Since(began) >= p.wait || sched.Sleep(ctx, probeInterval) != nil {
 			return err
 		}
 	}

@@ -10,12 +10,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/operator"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 // Ring returns the command 'ring'.
@@ -31,7 +31,7 @@ the number of masterships planned for a node. -o wide lists every partition.`,
 		Args:    cli.NoArguments,
 		RunE: func(c *cobra.Command, _ []string) error {
 			return v.Run(c.Context(), env, func(ctx context.Context, c *nodeapi.Client) (*cli.Result, error) {
-				r, err := nodeapi.Get[api.RingView](ctx, c, "/v1/ring")
+				r, err := nodeapi.Get[apitypes.RingView](ctx, c, "/v1/ring")
 				if err != nil {
 					return nil, err
 				}
@@ -49,7 +49,7 @@ the number of masterships planned for a node. -o wide lists every partition.`,
 	return c
 }
 
-func ringText(p *term.Page, r *api.RingView) {
+func ringText(p *term.Page, r *apitypes.RingView) {
 	partitions, replicas := 0, 0
 	for _, part := range r.Partitions {
 		if part.ID != 0 {

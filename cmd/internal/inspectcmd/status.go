@@ -10,13 +10,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/operator"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
-	"github.com/ringmaster/ringmaster/cmd/internal/runs"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 // Status returns the command 'status'.
@@ -40,7 +39,7 @@ refuses actors that its program can't serve.`,
 				o := &overview{merged}
 				o.askOwner(ctx, c)
 				if o.unavailable() == nil { // finding runs needs every partition
-					for _, a := range (runs.Reader{Nodes: c}).Alerts(ctx) {
+					for _, a := range (nodeapi.RunReader{Nodes: c}).Alerts(ctx) {
 						o.Alerts = append(o.Alerts, a.WithExample())
 					}
 				}
@@ -75,19 +74,19 @@ func (o *overview) unavailable() error {
 		return errors.New("commands are rejected because disks are nearly full")
 	}
 	// Only the system partition can still be blocked, and calls to actors don't need it.
-	if i := slices.IndexFunc(o.Alerts, func(a api.Alert) bool { return a.FailsCalls && a.Name != "partitions_blocked" }); i >= 0 {
+	if i := slices.IndexFunc(o.Alerts, func(a apitypes.Alert) bool { return a.FailsCalls && a.Name != "partitions_blocked" }); i >= 0 {
 		return errors.New("some calls fail: " + o.Alerts[i].Message)
 	}
 	return nil
 }
 
 func (o *overview) hasAlert(name string) bool {
-	return slices.ContainsFunc(o.Alerts, func(a api.Alert) bool { return a.Name == name })
+	return slices.ContainsFunc(o.Alerts, func(a apitypes.Alert) bool { return a.Name == name })
 }
 
 // text prints the status.
 func (o *overview) text(p *term.Page) {
-	shade := map[string]term.Color{api.Healthy: term.Green, api.Degraded: term.Yellow}[o.Word]
+	shade := map[string]term.Color{apitypes.Healthy: term.Green, apitypes.Degraded: term.Yellow}[o.Word]
 	if shade == "" {
 		shade = term.Red
 	}
@@ -114,7 +113,7 @@ func (o *overview) text(p *term.Page) {
 	}
 	o.backupText(p)
 	for _, fix := range o.Fixes {
-		if !slices.ContainsFunc(o.Alerts, func(a api.Alert) bool { return a.Fix == fix }) {
+		if !slices.ContainsFunc(o.Alerts, func(a apitypes.Alert) bool { return a.Fix == fix }) {
 			p.Linef("  fix: %s", fix)
 		}
 	}
@@ -148,10 +147,10 @@ func (o *overview) backupText(p *term.Page) {
 	}
 	last, next := "none", "the next one is running"
 	if !b.LastGood.IsZero() {
-		last = api.FormatDuration(time.Duration(b.AgeMillis)*time.Millisecond) + " ago"
+		last = apitypes.FormatDuration(time.Duration(b.AgeMillis)*time.Millisecond) + " ago"
 	}
 	if !b.Running {
-		next = "the next one starts in " + api.FormatDuration(time.Until(b.NextRun))
+		next = "the next one starts in " + apitypes.FormatDuration(time.Until(b.NextRun))
 	}
 	p.Linef("  last good backup: %s; %s", last, next)
 	if b.LastFailure != "" && !o.hasAlert("backup_failing") {
@@ -204,10 +203,10 @@ const ownerTimeout = time.Second
 func (o *overview) askOwner(ctx context.Context, c *nodeapi.Client) {
 	ctx, cancel := context.WithTimeout(ctx, ownerTimeout)
 	defer cancel()
-	if u, err := nodeapi.Get[api.UpgradeView](ctx, c, api.UpgradePath); err == nil && u.State != api.UpgradeNone {
+	if u, err := nodeapi.Get[apitypes.UpgradeView](ctx, c, apitypes.UpgradePath); err == nil && u.State != apitypes.UpgradeNone {
 		o.Upgrade = u.Message
 	}
-	r, err := nodeapi.Get[api.RebalanceView](ctx, c, "/v1/rebalance")
+	r, err := nodeapi.Get[apitypes.RebalanceView](ctx, c, "/v1/rebalance")
 	if err != nil {
 		return
 	}
@@ -223,10 +222,10 @@ func (o *overview) askOwner(ctx context.Context, c *nodeapi.Client) {
 	if o.MovesToCome > 0 {
 		o.Waits = r.Waits // only pending moves can be blocked
 	}
-	if r.Mode != api.RebalanceManual || r.Approved != nil {
+	if r.Mode != apitypes.RebalanceManual || r.Approved != nil {
 		return
 	}
-	if plan, err := nodeapi.Get[api.PlanView](ctx, c, "/v1/rebalance/plan"); err == nil {
+	if plan, err := nodeapi.Get[apitypes.PlanView](ctx, c, "/v1/rebalance/plan"); err == nil {
 		o.MovesProposed = plan.Moving
 	}
 }
@@ -259,20 +258,20 @@ func (o *overview) membersText(p *term.Page) {
 // stateWord returns the word for a member state. The API calls a node that is being
 // decommissioned "leaving".
 func stateWord(state string) string {
-	if state == api.StandingLeaving {
+	if state == apitypes.StandingLeaving {
 		return "decommissioning"
 	}
 	return state
 }
 
 // left returns what still has to move away from a member.
-func (o *overview) left(m *api.MemberStatus) string {
+func (o *overview) left(m *apitypes.MemberStatus) string {
 	switch m.Standing {
-	case api.StandingDrained:
+	case apitypes.StandingDrained:
 		if m.Masters > 0 {
 			return fmt.Sprintf(", %s left", term.Quantity(m.Masters, "mastership"))
 		}
-	case api.StandingLeaving, api.StandingDead:
+	case apitypes.StandingLeaving, apitypes.StandingDead:
 		return fmt.Sprintf(", %s left", term.Quantity(m.Copies, "replica"))
 	}
 	return ""
@@ -297,7 +296,7 @@ func (o *overview) movesText(p *term.Page) {
 		warn("moves blocked: " + o.Waits)
 	}
 	// Alerts name the stalled ones.
-	for _, line := range api.DescribeJoining(slices.DeleteFunc(slices.Clone(o.Joining), func(n api.JoiningNode) bool { return n.Stalled })) {
+	for _, line := range apitypes.DescribeJoining(slices.DeleteFunc(slices.Clone(o.Joining), func(n apitypes.JoiningNode) bool { return n.Stalled })) {
 		p.Wrapped("  ", "    ", line)
 	}
 	for _, problem := range o.Problems {
@@ -314,7 +313,7 @@ func (o *overview) movesText(p *term.Page) {
 // overview shows the status of a cluster.
 type overview struct{ *operator.ClusterStatus }
 
-func merge(first *api.Status, views map[string]*api.Status) *overview {
+func merge(first *apitypes.Status, views map[string]*apitypes.Status) *overview {
 	return &overview{operator.Merge(first, views)}
 }
 
@@ -329,7 +328,7 @@ func (o *overview) clocksText(p *term.Page) {
 
 // nodeStateEnds says what the commands do that end a state of a node.
 var nodeStateEnds = map[string]string{
-	api.OpenDrained: "end the drain of ", api.OpenLeaving: "keep ", api.OpenQuarantined: "end the quarantine of ",
+	apitypes.OpenDrained: "end the drain of ", apitypes.OpenLeaving: "keep ", apitypes.OpenQuarantined: "end the quarantine of ",
 }
 
 // openStatesText lists the states that persist until a command ends them, with that

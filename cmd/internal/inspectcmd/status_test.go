@@ -9,28 +9,28 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 func TestStatusFailsIfAPartitionCannotServe(t *testing.T) {
 	for name, test := range map[string]struct {
-		change func(views map[string]*api.Status)
+		change func(views map[string]*apitypes.Status)
 		want   string
 	}{
-		"healthy":                  {func(map[string]*api.Status) {}, ""},
-		"blocked system partition": {func(v map[string]*api.Status) { v["id-n1"].Partitions[0].Blocked = "slow" }, ""},
-		"blocked master":           {func(v map[string]*api.Status) { v["id-n2"].Partitions[1].Blocked = "slow" }, "1 partition can't serve calls"},
-		"all masters blocked": {func(v map[string]*api.Status) {
+		"healthy":                  {func(map[string]*apitypes.Status) {}, ""},
+		"blocked system partition": {func(v map[string]*apitypes.Status) { v["id-n1"].Partitions[0].Blocked = "slow" }, ""},
+		"blocked master":           {func(v map[string]*apitypes.Status) { v["id-n2"].Partitions[1].Blocked = "slow" }, "1 partition can't serve calls"},
+		"all masters blocked": {func(v map[string]*apitypes.Status) {
 			v["id-n2"].Partitions[1].Blocked, v["id-n3"].Partitions[2].Outdated = "slow", "old"
 		}, "2 partitions can't serve calls"},
-		"full disks": {func(v map[string]*api.Status) {
-			v["id-n2"].Alerts = []api.Alert{{Name: "writes_rejected", FailsCalls: true}}
+		"full disks": {func(v map[string]*apitypes.Status) {
+			v["id-n2"].Alerts = []apitypes.Alert{{Name: "writes_rejected", FailsCalls: true}}
 		}, "commands are rejected because disks are nearly full"},
-		"different programs": {func(v map[string]*api.Status) {
-			v["id-n2"].Alerts = []api.Alert{{Name: "kind_refused", Message: "why", FailsCalls: true}}
+		"different programs": {func(v map[string]*apitypes.Status) {
+			v["id-n2"].Alerts = []apitypes.Alert{{Name: "kind_refused", Message: "why", FailsCalls: true}}
 		}, "some calls fail: why"},
-		"one full disk": {func(v map[string]*api.Status) { v["id-n2"].Alerts = []api.Alert{{Name: "disk_full"}} }, ""},
+		"one full disk": {func(v map[string]*apitypes.Status) { v["id-n2"].Alerts = []apitypes.Alert{{Name: "disk_full"}} }, ""},
 	} {
 		views := threeNodes()
 		test.change(views)
@@ -66,7 +66,7 @@ func TestStatusAsksAgainAfterWaiting(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer c.Close()
-	if o, err := c.Status(t.Context()); err != nil || o.Word != api.Unavailable {
-		t.Errorf("got %+v, %v; want %s", o, err, api.Unavailable)
+	if o, err := c.Status(t.Context()); err != nil || o.Word != apitypes.Unavailable {
+		t.Errorf("got %+v, %v; want %s", o, err, apitypes.Unavailable)
 	}
 }

@@ -10,11 +10,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 // treeNode is an actor of the supervision tree, or a group of them.
@@ -64,7 +64,7 @@ actors. Healthy replicas are only counted; --node or -o wide lists them.`,
 	return c
 }
 
-func showTree(first *api.Status, views map[string]*api.Status, only string) (*cli.Result, error) {
+func showTree(first *apitypes.Status, views map[string]*apitypes.Status, only string) (*cli.Result, error) {
 	o := merge(first, views)
 	root := &treeNode{Name: "ring owner", State: o.RingOwner, Note: fmt.Sprintf("epoch %d, %s, %s each, rebalance %s, level %d",
 		o.Epoch, term.Quantity(o.PartitionCount, "partition"), term.Quantity(o.ReplicationFactor, "replica"), o.Rebalance, o.Level)}
@@ -95,12 +95,12 @@ func showTree(first *api.Status, views map[string]*api.Status, only string) (*cl
 }
 
 // nodeTree returns a node with its children; view is nil if it did not answer.
-func nodeTree(m *api.MemberStatus, view *api.Status) *treeNode {
+func nodeTree(m *apitypes.MemberStatus, view *apitypes.Status) *treeNode {
 	n := &treeNode{Name: m.Name, State: m.State}
 	switch m.Standing {
-	case api.StandingQuarantined:
+	case apitypes.StandingQuarantined:
 		n.Directive = "quarantine"
-	case api.StandingDead:
+	case apitypes.StandingDead:
 		n.Directive = "restart elsewhere"
 	case "":
 	default:
@@ -116,13 +116,13 @@ func nodeTree(m *api.MemberStatus, view *api.Status) *treeNode {
 		return n
 	}
 	n.Note += fmt.Sprintf(", coordinators %d", view.Coordinators)
-	failed := map[string]*api.SupervisedStatus{}
+	failed := map[string]*apitypes.SupervisedStatus{}
 	for i := range view.Supervised {
 		failed[view.Supervised[i].Name] = &view.Supervised[i]
 	}
 	for i := range view.Partitions {
 		p := &view.Partitions[i]
-		if p.Role == api.RoleNone {
+		if p.Role == apitypes.RoleNone {
 			continue
 		}
 		name := fmt.Sprintf("replica/%d", p.ID)
@@ -141,9 +141,9 @@ func nodeTree(m *api.MemberStatus, view *api.Status) *treeNode {
 }
 
 // replicaTree returns a replica with its failing actors.
-func replicaTree(name string, p *api.PartitionStatus, s *api.SupervisedStatus) *treeNode {
+func replicaTree(name string, p *apitypes.PartitionStatus, s *apitypes.SupervisedStatus) *treeNode {
 	n := &treeNode{Name: name, State: p.Role, Reason: p.Failure}
-	if p.Role == api.RoleStopped {
+	if p.Role == apitypes.RoleStopped {
 		n.Directive = "restart elsewhere"
 	}
 	if s != nil {
@@ -154,7 +154,7 @@ func replicaTree(name string, p *api.PartitionStatus, s *api.SupervisedStatus) *
 		n.Note = p.Outdated
 	case p.Blocked != "":
 		n.Note = p.Blocked
-	case p.Role == api.RoleMaster && len(p.Target) > 0:
+	case p.Role == apitypes.RoleMaster && len(p.Target) > 0:
 		n.Note = "moving to " + strings.Join(p.Target, " ")
 	}
 	for i := range p.Troubled {
@@ -171,12 +171,12 @@ func replicaTree(name string, p *api.PartitionStatus, s *api.SupervisedStatus) *
 		}
 		n.Children = append(n.Children, child)
 	}
-	n.healthy = s == nil && len(n.Children) == 0 && n.Reason == "" && n.Note == "" && (p.Role == api.RoleMaster || p.Role == api.RoleSlave)
+	n.healthy = s == nil && len(n.Children) == 0 && n.Reason == "" && n.Note == "" && (p.Role == apitypes.RoleMaster || p.Role == apitypes.RoleSlave)
 	return n
 }
 
 // supervised adds the decision of the supervisor.
-func (n *treeNode) supervised(s *api.SupervisedStatus) {
+func (n *treeNode) supervised(s *apitypes.SupervisedStatus) {
 	n.Restarts, n.At = s.Restarts, s.At
 	if n.Reason == "" {
 		n.Reason = s.Reason
@@ -250,7 +250,7 @@ func (n *treeNode) summary() []*treeNode {
 		list = append(list, child)
 	}
 	if healthy > 0 {
-		list = append(list, &treeNode{Name: term.Quantity(healthy, "replica"), State: "healthy", Note: fmt.Sprintf("masters %d, slaves %d", count[api.RoleMaster], count[api.RoleSlave])})
+		list = append(list, &treeNode{Name: term.Quantity(healthy, "replica"), State: "healthy", Note: fmt.Sprintf("masters %d, slaves %d", count[apitypes.RoleMaster], count[apitypes.RoleSlave])})
 	}
 	if masterless > 0 {
 		list = append(list, &treeNode{Name: term.Quantity(masterless, "replica"), State: "without a master"})

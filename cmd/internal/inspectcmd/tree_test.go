@@ -5,23 +5,23 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 func TestTreeShowsFailures(t *testing.T) {
 	views := threeNodes()
 	n2 := views["id-n2"]
 	at := time.Now().Add(-3 * time.Minute)
-	n2.Supervised = []api.SupervisedStatus{
+	n2.Supervised = []apitypes.SupervisedStatus{
 		{Name: "replica/1", Restarts: 2, State: "restarted", Reason: "invariant: applied beyond commit", At: at},
 		{Name: "replica/2", Restarts: 5, State: "gave up", Reason: "rows cannot be read", At: at},
 		{Name: "ringowner", Restarts: 1, State: "restarted", Reason: "nil map", At: at},
 	}
-	n2.Partitions[2].Role, n2.Partitions[2].Failure = api.RoleStopped, "rows cannot be read"
-	n2.Partitions[1].Troubled = []api.FailingActor{{Actor: "bank/a", Reason: "Add panicked: no", Panics: 4, Quarantined: 1, AgoMillis: 2000, RestsMillis: 3000}}
+	n2.Partitions[2].Role, n2.Partitions[2].Failure = apitypes.RoleStopped, "rows cannot be read"
+	n2.Partitions[1].Troubled = []apitypes.FailingActor{{Actor: "bank/a", Reason: "Add panicked: no", Panics: 4, Quarantined: 1, AgoMillis: 2000, RestsMillis: 3000}}
 	first := views["id-n1"]
-	first.Members[2].Standing, first.Members[2].StandingReason, first.Members[2].StandingSince = api.StandingQuarantined, "3 of its replicas failed within 10m", at
+	first.Members[2].Standing, first.Members[2].StandingReason, first.Members[2].StandingSince = apitypes.StandingQuarantined, "3 of its replicas failed within 10m", at
 	show := func(only string, says ...string) {
 		t.Helper()
 		s, err := showTree(first, views, only)

@@ -10,17 +10,17 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 type watched struct {
 	// Position is the --from value that continues after this event.
 	Position string `json:"position"`
-	api.EventView
+	apitypes.EventView
 	// Gap is set if this entry reports that older events have been deleted.
 	Gap bool `json:"gap,omitempty"`
 }
@@ -98,7 +98,7 @@ func (w *watcher) print(name, position, data string) error {
 	var l *line
 	var err error
 	switch name {
-	case api.EventGap:
+	case apitypes.EventGap:
 		l, err = gapLine(position, data)
 	default:
 		l, err = w.read(position, data)
@@ -106,7 +106,7 @@ func (w *watcher) print(name, position, data string) error {
 	if err != nil {
 		return fmt.Errorf("this version of ringmaster cannot read the event: %w", err)
 	}
-	if err := w.write(l); err != nil || name == api.EventGap {
+	if err := w.write(l); err != nil || name == apitypes.EventGap {
 		return err
 	}
 	if w.seen++; w.seen == w.limit {
@@ -117,7 +117,7 @@ func (w *watcher) print(name, position, data string) error {
 
 // gapLine decodes the notice that older events have been deleted.
 func gapLine(position, data string) (*line, error) {
-	var gap api.GapView
+	var gap apitypes.GapView
 	if err := json.Unmarshal([]byte(data), &gap); err != nil {
 		return nil, err
 	}

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 // Command is [Client.First] for a request with an idempotency key. If a node got the request and
@@ -21,7 +21,7 @@ func (c *Client) Command(ctx context.Context, method, path, body string, headers
 		if strings.Contains(err.Error(), "malformed HTTP") || c.Remote.certificateAdvice(err) != "" {
 			return // no node has read the request
 		}
-		lost = &ProblemError{Status: http.StatusGatewayTimeout, Problem: api.Problem{
+		lost = &ProblemError{Status: http.StatusGatewayTimeout, Problem: apitypes.Problem{
 			Code:    actors.CodeName(actors.CodeOutcomeUnknown),
 			Message: fmt.Sprintf("the connection to %s broke after the request was sent, so it may have run", addr),
 		}}

@@ -14,14 +14,14 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/certs"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 // ProblemError is an error response of a node.
 type ProblemError struct {
-	api.Problem
+	apitypes.Problem
 	// Status is the HTTP status.
 	Status int
 }
@@ -46,7 +46,7 @@ func (e *ProblemError) CommandExitCode() int {
 func problemOf(addr string, resp *http.Response, text []byte) *ProblemError {
 	e := &ProblemError{Status: resp.StatusCode}
 	if err := json.Unmarshal(text, &e.Problem); err != nil || e.Code == "" {
-		e.Code, e.Message = api.CodeInternal, fmt.Sprintf("%s answered %s and is not a ringmaster node", addr, resp.Status)
+		e.Code, e.Message = apitypes.CodeInternal, fmt.Sprintf("%s answered %s and is not a ringmaster node", addr, resp.Status)
 		if bytes.Contains(text, []byte("to an HTTPS server")) { // as net/http says it
 			e.Message = addr + " requires TLS; add --certs-dir DIR with ca.crt, client.crt and client.key"
 		}

@@ -6,17 +6,17 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/operator"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 // Snapshot is what the nodes reported.
 type Snapshot struct {
 	Client *Client
 	// First is the status of the node that answered first.
-	First *api.Status
+	First *apitypes.Status
 	// Views has the status of each node that answered, by ID, and Status merges them.
-	Views  map[string]*api.Status
+	Views  map[string]*apitypes.Status
 	Status *operator.ClusterStatus
 	// Err is why no node answered. First, Views and Status are nil then.
 	Err error
@@ -35,10 +35,10 @@ func TakeSnapshot(ctx context.Context, r Remote) *Snapshot {
 }
 
 // Members returns the members that should run.
-func (s *Snapshot) Members() []*api.MemberStatus {
-	var members []*api.MemberStatus
+func (s *Snapshot) Members() []*apitypes.MemberStatus {
+	var members []*apitypes.MemberStatus
 	for i := range s.Status.Members {
-		if m := &s.Status.Members[i]; m.State != "left" && m.Standing != api.StandingFormer {
+		if m := &s.Status.Members[i]; m.State != "left" && m.Standing != apitypes.StandingFormer {
 			members = append(members, m)
 		}
 	}
@@ -46,6 +46,6 @@ func (s *Snapshot) Members() []*api.MemberStatus {
 }
 
 // ByName returns the views of all nodes that answered.
-func (s *Snapshot) ByName() []*api.Status {
-	return slices.SortedFunc(maps.Values(s.Views), func(a, b *api.Status) int { return cmp.Compare(a.Name, b.Name) })
+func (s *Snapshot) ByName() []*apitypes.Status {
+	return slices.SortedFunc(maps.Values(s.Views), func(a, b *apitypes.Status) int { return cmp.Compare(a.Name, b.Name) })
 }

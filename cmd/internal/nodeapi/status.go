@@ -9,8 +9,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/operator"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 // PeerTimeout limits the request to each node when all are asked concurrently.
@@ -26,8 +26,8 @@ func (c *Client) Status(ctx context.Context) (*operator.ClusterStatus, error) {
 }
 
 // NodeViews returns the status of one node, and of all members that it knows by node ID.
-func (c *Client) NodeViews(ctx context.Context) (*api.Status, map[string]*api.Status, error) {
-	first, err := Get[api.Status](ctx, c, "/v1/status")
+func (c *Client) NodeViews(ctx context.Context) (*apitypes.Status, map[string]*apitypes.Status, error) {
+	first, err := Get[apitypes.Status](ctx, c, "/v1/status")
 	if err != nil {
 		return nil, nil, err
 	}
@@ -45,7 +45,7 @@ func (c *Client) NodeViews(ctx context.Context) (*api.Status, map[string]*api.St
 		maps.Copy(views, c.askAll(ctx, addrs))
 		ctx, cancel := context.WithTimeout(ctx, PeerTimeout)
 		defer cancel()
-		if again, err := Get[api.Status](ctx, c, "/v1/status"); err == nil && again.NodeID == first.NodeID {
+		if again, err := Get[apitypes.Status](ctx, c, "/v1/status"); err == nil && again.NodeID == first.NodeID {
 			first = again
 		}
 	}
@@ -54,8 +54,8 @@ func (c *Client) NodeViews(ctx context.Context) (*api.Status, map[string]*api.St
 }
 
 // askAll returns the status of the nodes that answer. Both maps have node IDs as keys.
-func (c *Client) askAll(ctx context.Context, addrs map[string]string) map[string]*api.Status {
-	views := map[string]*api.Status{}
+func (c *Client) askAll(ctx context.Context, addrs map[string]string) map[string]*apitypes.Status {
+	views := map[string]*apitypes.Status{}
 	var mu sync.Mutex
 	var asked sync.WaitGroup
 	for id, addr := range addrs {
@@ -72,14 +72,14 @@ func (c *Client) askAll(ctx context.Context, addrs map[string]string) map[string
 }
 
 // StatusOf returns the status of one node, or nil if it does not answer.
-func (c *Client) StatusOf(ctx context.Context, addr string) *api.Status {
+func (c *Client) StatusOf(ctx context.Context, addr string) *apitypes.Status {
 	ctx, cancel := context.WithTimeout(ctx, min(PeerTimeout, c.Remote.Timeout))
 	defer cancel()
 	_, text, err := c.Request(ctx, http.MethodGet, addr, "/v1/status", "", nil)
 	if err != nil {
 		return nil
 	}
-	var view api.Status
+	var view apitypes.Status
 	if json.Unmarshal(text, &view) != nil {
 		return nil
 	}
@@ -88,7 +88,7 @@ func (c *Client) StatusOf(ctx context.Context, addr string) *api.Status {
 
 // AddMembers adds the addresses of the other members, so that --wait survives the loss of the
 // given node. It leaves out the member that is leaving.
-func (c *Client) AddMembers(status *api.Status, leaving string) {
+func (c *Client) AddMembers(status *apitypes.Status, leaving string) {
 	for _, m := range status.Members {
 		if m.Name != leaving && m.State == "alive" && m.APIAddress != "" && !slices.Contains(c.Remote.Addrs, m.APIAddress) {
 			c.Remote.Addrs = append(c.Remote.Addrs, m.APIAddress)

@@ -14,9 +14,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
-	"github.com/ringmaster/ringmaster/internal/sleep"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
 const (
@@ -76,7 +76,7 @@ func (s *Stream) Run(ctx context.Context) error {
 		if s.failed == 1 { // once for each interruption
 			s.Say("%s: %v; resuming at the next node", addr, err)
 		}
-		if sleep.For(ctx, watchPause) != nil {
+		if sched.Sleep(ctx, watchPause) != nil {
 			return nil
 		}
 	}
@@ -149,7 +149,7 @@ func (s *Stream) open(ctx context.Context, addr string) (io.ReadCloser, error) {
 	if s.Live {
 		req.Header.Set("Last-Event-ID", s.From)
 		// The node's own timeout error has the details, so it must come first.
-		req.Header.Set(api.HeaderRequestTimeout, (s.Client.Remote.Timeout * 9 / 10).String())
+		req.Header.Set(apitypes.HeaderRequestTimeout, (s.Client.Remote.Timeout * 9 / 10).String())
 	}
 	resp, err := s.Client.http.Do(req)
 	if err != nil {
@@ -173,7 +173,7 @@ func (s *Stream) open(ctx context.Context, addr string) (io.ReadCloser, error) {
 
 // dispatch passes an event on, unless it is the error with which a node closes the stream.
 func (s *Stream) dispatch(name, data string) error {
-	if name != api.EventProblem {
+	if name != apitypes.EventProblem {
 		return s.Handle(name, s.From, data)
 	}
 	p := &ProblemError{Status: http.StatusBadRequest}

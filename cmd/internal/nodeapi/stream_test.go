@@ -9,11 +9,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
 func TestLiveStreamContinuesAtTheNextNode(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	serve := func(status int, lastID, body string) string {
 		node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if got := r.Header.Get("Last-Event-ID"); got != lastID || r.URL.Query().Has("from") {
@@ -51,7 +51,7 @@ func TestLiveStreamContinuesAtTheNextNode(t *testing.T) {
 }
 
 func TestStreamPrefersANodesErrorToALostConnection(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	up := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.WriteHeader(http.StatusServiceUnavailable)
 		io.WriteString(w, `{"code":"unavailable","message":"no majority"}`)

@@ -18,6 +18,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 // joinedDir is the directory in --data-dir for what a node receives with a join token.
@@ -125,7 +126,7 @@ func (s *Settings) listenFrom(address string) {
 // joinError adds the exit code to an error of a join.
 func joinError(err error) error {
 	if e, ok := errors.AsType[*api.RouteError](err); ok {
-		return &nodeapi.ProblemError{Problem: api.Problem{Code: e.Code, Message: e.Message}, Status: e.Status}
+		return &nodeapi.ProblemError{Problem: apitypes.Problem{Code: e.Code, Message: e.Message}, Status: e.Status}
 	}
 	code := exit.Usage
 	if connection, ok := errors.AsType[*net.OpError](err); ok && connection.Op == "dial" {

@@ -12,10 +12,8 @@ import (
 	"github.com/ringmaster/ringmaster/cluster"
 	"github.com/ringmaster/ringmaster/cluster/gossip"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
-	"github.com/ringmaster/ringmaster/cmd/internal/gctune"
-	"github.com/ringmaster/ringmaster/cmd/internal/hugepages"
-	"github.com/ringmaster/ringmaster/cmd/internal/systemd"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/memory"
 )
 
 // Run runs a node until the context ends.
@@ -32,11 +30,11 @@ func Run(ctx context.Context, t *term.Terminal, cfg *Settings) error {
 			return err
 		}
 	}
-	gctune.Enforce(ctx, cfg.MemoryPlan())
-	hugepages.Advise()
+	memory.EnforceBudget(ctx, cfg.MemoryPlan())
+	memory.UseHugePages()
 	hangup, ignoreHangups := hangups()
 	defer ignoreHangups()
-	service := systemd.New(cfg.Logger)
+	service := newSystemdService(cfg.Logger)
 	started := time.Now()
 	n, err := startNode(ctx, cfg.Config)
 	if err != nil {

@@ -15,7 +15,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/certdir"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/internal/files"
-	"github.com/ringmaster/ringmaster/internal/taskrelay"
+	"github.com/ringmaster/ringmaster/internal/scenarios"
 )
 
 // Settings configure a node. The fields besides Config have the values of the flags of 'node'.
@@ -95,7 +95,7 @@ func (s *Settings) Complete(log io.Writer) (err error) {
 	}
 	s.completeLimits()
 	if s.DebugTrustCallers = s.ChaosTasks != ""; s.DebugTrustCallers {
-		if err := taskrelay.Forward(s.ChaosTasks, s.Behaviors); err != nil {
+		if err := scenarios.ForwardTasks(s.ChaosTasks, s.Behaviors); err != nil {
 			return exit.Errorf(exit.Usage, "--chaos-tasks: %w", err)
 		}
 	}

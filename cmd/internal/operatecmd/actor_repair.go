@@ -10,7 +10,6 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cmd/internal/actordata"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
-	"github.com/ringmaster/ringmaster/cmd/internal/kindcopy"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 )
 
@@ -59,7 +58,7 @@ type repaired struct {
 
 // run handles several actors at a time, and prints them in the order of their keys. After an error
 // that is not an actor's own, it only waits for those in flight.
-func (p *repair) run(ctx context.Context, data *kindcopy.Copy) (err error) {
+func (p *repair) run(ctx context.Context, data *actordata.KindCopy) (err error) {
 	defer p.progress.Clear()
 	var running []chan repaired
 	size := 0
@@ -85,14 +84,14 @@ func (p *repair) run(ctx context.Context, data *kindcopy.Copy) (err error) {
 }
 
 // allActors merges the backup's actors with those that only the cluster has, which have nil Buckets.
-func (p *repair) allActors(ctx context.Context, data *kindcopy.Copy) iter.Seq2[kindcopy.Actor, error] {
-	return func(yield func(kindcopy.Actor, error) bool) {
+func (p *repair) allActors(ctx context.Context, data *actordata.KindCopy) iter.Seq2[actordata.CopiedActor, error] {
+	return func(yield func(actordata.CopiedActor, error) bool) {
 		next, stop := iter.Pull2(data.Actors())
 		defer stop()
 		saved, savedErr, more := next()
 		for listed, err := range actors.List(ctx, p.cluster, p.id.Kind, p.id.Key) {
 			if err != nil {
-				yield(kindcopy.Actor{}, err)
+				yield(actordata.CopiedActor{}, err)
 				return
 			}
 			key, found := listed.GetKey(), false
@@ -104,7 +103,7 @@ func (p *repair) allActors(ctx context.Context, data *kindcopy.Copy) iter.Seq2[k
 					return
 				}
 			}
-			if !found && !yield(kindcopy.Actor{Actor: actordata.Actor{Kind: p.id.Kind, Key: key}}, nil) {
+			if !found && !yield(actordata.CopiedActor{Actor: actordata.Actor{Kind: p.id.Kind, Key: key}}, nil) {
 				return
 			}
 		}
@@ -114,7 +113,7 @@ func (p *repair) allActors(ctx context.Context, data *kindcopy.Copy) iter.Seq2[k
 	}
 }
 
-func (p *repair) one(ctx context.Context, a kindcopy.Actor) repaired {
+func (p *repair) one(ctx context.Context, a actordata.CopiedActor) repaired {
 	r, id := repaired{key: a.Key, bytes: len(a.State)}, actors.ActorID{Kind: a.Kind, Key: a.Key}
 	if a.Buckets == nil {
 		if r.action, r.detail = kept, "not in the backup"; p.deleteNew {

@@ -11,15 +11,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cmd/internal/actordata"
-	"github.com/ringmaster/ringmaster/cmd/internal/backupflag"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
-	"github.com/ringmaster/ringmaster/cmd/internal/kindcopy"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
-	"github.com/ringmaster/ringmaster/cmd/internal/settings"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -27,7 +24,7 @@ import (
 type actorRestore struct {
 	env    *cli.Env
 	remote nodeapi.Remote
-	source backupflag.Source
+	source cli.BackupSource
 	// id has no key for a whole kind.
 	id                     actors.ActorID
 	from                   string
@@ -76,7 +73,7 @@ the command again.`,
 	f.BoolVar(&r.deleteNew, "delete-new", false, "delete the actors that the backup lacks")
 	f.BoolVar(&r.partial, "partial", false, "accept a backup that lacks lost partitions or damaged actors")
 	for _, name := range []string{"from", "yes", "delete-new", "partial"} {
-		settings.OnlyGiven(f, name)
+		cli.OnlyGiven(f, name)
 	}
 	c.MarkFlagsMutuallyExclusive("delete-new", "partial") // the actors of lost partitions would look new
 	return c
@@ -104,7 +101,7 @@ func (r *actorRestore) run(ctx context.Context) error {
 	if err := actordata.CheckPut(ctx, cluster, r.id.Kind); err != nil {
 		return err
 	}
-	data, err := kindcopy.New(r.id.Kind, r.id.Key, "")
+	data, err := actordata.NewKindCopy(r.id.Kind, r.id.Key, "")
 	if err != nil {
 		return err
 	}
@@ -137,7 +134,7 @@ func (r *actorRestore) checkCluster(ctx context.Context, m *messages.BackupManif
 	if err != nil {
 		return nil, err
 	}
-	status, err := nodeapi.Get[api.Status](ctx, nodes, "/v1/status")
+	status, err := nodeapi.Get[apitypes.Status](ctx, nodes, "/v1/status")
 	if err == nil && status.ClusterID != m.GetClusterId() {
 		fmt.Fprintf(r.env.Err, "warning: the backup is of another cluster, %s; this one is %s\n", term.Printable(m.GetClusterId()), status.ClusterID)
 	}
@@ -145,7 +142,7 @@ func (r *actorRestore) checkCluster(ctx context.Context, m *messages.BackupManif
 }
 
 // advise says what is left to do, and returns the command's error.
-func (r *actorRestore) advise(p *repair, source kindcopy.Totals) error {
+func (r *actorRestore) advise(p *repair, source actordata.CopyTotals) error {
 	if work := workText(source); work != "" {
 		r.env.Say("not restored from the backup: %s", work)
 	}

@@ -13,12 +13,9 @@ import (
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/backup"
 	"github.com/ringmaster/ringmaster/cluster/operator"
-	"github.com/ringmaster/ringmaster/cmd/internal/backupflag"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
-	"github.com/ringmaster/ringmaster/cmd/internal/flagvalue"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
-	"github.com/ringmaster/ringmaster/cmd/internal/settings"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -49,7 +46,7 @@ location with many backups takes the newest complete one.`,
 func backupCreateCommand(env *cli.Env) *cobra.Command {
 	var r nodeapi.Remote
 	var cfg operator.BackupConfig
-	var to backupflag.Recipients
+	var to cli.RecipientsFlag
 	var out cli.Output
 	rate := operator.DefaultBackupRate
 	c := &cobra.Command{
@@ -78,13 +75,13 @@ that leaves out damaged actors with --skip-damaged.`,
 	}
 	cli.RemoteFlags(c, &r, time.Hour, "time limit")
 	f := c.Flags()
-	f.Var(flagvalue.Rate(&rate), "rate", "read rate per second over all nodes; default unit: MiB; 0: no limit")
+	f.Var(cli.RateFlag(&rate), "rate", "read rate per second over all nodes; default unit: MiB; 0: no limit")
 	f.DurationVar(&cfg.HoldMax, "hold", operator.DefaultBackupHold, "maximum pause of the masters")
 	f.IntVar(&cfg.Attempts, "attempts", operator.DefaultBackupAttempts, "maximum number of attempts")
 	f.BoolVar(&cfg.Verify, "verify", false, "read the backup back and verify it before it becomes complete")
 	f.BoolVar(&cfg.SkipDamaged, "skip-damaged", false, "leave out and list the damaged actors that no replica can repair")
-	settings.OnlyGiven(f, "verify")
-	settings.OnlyGiven(f, "skip-damaged")
+	cli.OnlyGiven(f, "verify")
+	cli.OnlyGiven(f, "skip-damaged")
 	to.AddFlags(c)
 	out.AddFlags(c)
 	return c
@@ -114,11 +111,11 @@ func operate[T any](ctx context.Context, env *cli.Env, r *nodeapi.Remote, do fun
 	if e, is := errors.AsType[*operator.NodeError](err); is {
 		err = exit.With(exit.OfReply(e.Problem.Code), err)
 	}
-	return result, backupflag.Explain(err)
+	return result, cli.ExplainBackupError(err)
 }
 
 func backupCreate(ctx context.Context, env *cli.Env, r *nodeapi.Remote, cfg operator.BackupConfig, out *cli.Output) error {
-	if err := cmp.Or(out.Check(), backupflag.Check(cfg.Path)); err != nil {
+	if err := cmp.Or(out.Check(), cli.CheckBackupLocation(cfg.Path)); err != nil {
 		return err
 	}
 	begin := time.Now()
@@ -234,7 +231,7 @@ func (v *backupView) text(p *term.Page) {
 
 func backupInspectCommand(env *cli.Env) *cobra.Command {
 	var out cli.Output
-	var from backupflag.Source
+	var from cli.BackupSource
 	c := &cobra.Command{
 		Use:     "inspect LOCATION",
 		Short:   "Show the contents of a backup",
@@ -270,7 +267,7 @@ func failedCheck(err error) error {
 }
 
 func backupVerifyCommand(env *cli.Env) *cobra.Command {
-	var from backupflag.Source
+	var from cli.BackupSource
 	var out cli.Output
 	c := &cobra.Command{
 		Use:   "verify LOCATION",
@@ -304,7 +301,7 @@ type verifyView struct {
 func backupVerify(env *cli.Env, r *backup.Reader, out *cli.Output) error {
 	report, err := backup.Verify(r)
 	if err != nil {
-		return failedCheck(backupflag.Explain(err))
+		return failedCheck(cli.ExplainBackupError(err))
 	}
 	v := &verifyView{r.Location(), r.Manifest().GetId(), report}
 	if err := env.Print(out, v, v.text, func() []string { return []string{v.ID} }); err != nil {

@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
-	"github.com/ringmaster/ringmaster/internal/backupstore"
+	"github.com/ringmaster/ringmaster/internal/backups"
 )
 
 func backupKeygenCommand(env *cli.Env) *cobra.Command {
@@ -25,7 +25,7 @@ restore the backups.`,
 		Example: "  ringmaster backup keygen backup.key",
 		Args:    cli.Between(1, 1, "one file"),
 		RunE: func(_ *cobra.Command, args []string) error {
-			identity, recipient, err := backupstore.NewKey()
+			identity, recipient, err := backups.NewKey()
 			if err != nil {
 				return err
 			}

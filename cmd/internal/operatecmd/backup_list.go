@@ -7,18 +7,16 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/ringmaster/ringmaster/cmd/internal/backupflag"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
-	"github.com/ringmaster/ringmaster/cmd/internal/settings"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
-	"github.com/ringmaster/ringmaster/internal/backupstore"
+	"github.com/ringmaster/ringmaster/internal/backups"
 )
 
 // backupListView has the backups of a location, the newest first.
 type backupListView struct {
-	Location string              `json:"location"`
-	Backups  []backupstore.Entry `json:"backups"`
+	Location string          `json:"location"`
+	Backups  []backups.Entry `json:"backups"`
 }
 
 func backupListCommand(env *cli.Env) *cobra.Command {
@@ -36,14 +34,14 @@ neither a cluster nor a key, and reads no rows. A backup is
 		Example: "  ringmaster backup list /mnt/backups\n  ringmaster backup list s3://backups/shop -o json",
 		Args:    cli.Between(1, 1, "one location"),
 		RunE: func(c *cobra.Command, args []string) error {
-			if err := cmp.Or(out.Check(), backupflag.Check(args[0])); err != nil {
+			if err := cmp.Or(out.Check(), cli.CheckBackupLocation(args[0])); err != nil {
 				return err
 			}
-			entries, err := backupstore.List(c.Context(), args[0])
+			entries, err := backups.List(c.Context(), args[0])
 			if err != nil {
-				return backupflag.Explain(err)
+				return cli.ExplainBackupError(err)
 			}
-			v := &backupListView{args[0], append([]backupstore.Entry{}, entries...)}
+			v := &backupListView{args[0], append([]backups.Entry{}, entries...)}
 			return env.Print(&out, v, v.text, v.locations)
 		},
 	}
@@ -96,19 +94,19 @@ backup can be deleted without --yes.`,
 		Example: "  ringmaster backup delete s3://backups/shop/monday --yes",
 		Args:    cli.Between(1, 1, "one backup"),
 		RunE: func(c *cobra.Command, args []string) error {
-			return backupflag.Explain(backupDelete(c.Context(), env, args[0], yes))
+			return cli.ExplainBackupError(backupDelete(c.Context(), env, args[0], yes))
 		},
 	}
 	c.Flags().BoolVar(&yes, "yes", false, "confirm")
-	settings.OnlyGiven(c.Flags(), "yes")
+	cli.OnlyGiven(c.Flags(), "yes")
 	return c
 }
 
 func backupDelete(ctx context.Context, env *cli.Env, location string, yes bool) error {
-	if err := backupflag.Check(location); err != nil {
+	if err := cli.CheckBackupLocation(location); err != nil {
 		return err
 	}
-	entries, itself, err := backupstore.Survey(ctx, location)
+	entries, itself, err := backups.Survey(ctx, location)
 	switch {
 	case err != nil:
 		return err
@@ -116,10 +114,10 @@ func backupDelete(ctx context.Context, env *cli.Env, location string, yes bool) 
 		return exit.Errorf(exit.NotFound, "there is no backup %s", location)
 	case !itself:
 		return exit.Errorf(exit.Usage, "%s has %s; name one, as 'ringmaster backup list %[1]s -o name' does", location, term.Quantity(len(entries), "backup"))
-	case entries[0].State != backupstore.Incomplete && !yes:
+	case entries[0].State != backups.Incomplete && !yes:
 		return exit.Errorf(exit.Usage, "this permanently deletes the %s backup %s of %s; confirm with --yes", entries[0].State, location, entries[0].Time.Format(time.RFC3339))
 	}
-	if err := backupstore.Delete(ctx, location); err != nil {
+	if err := backups.Delete(ctx, location); err != nil {
 		return err
 	}
 	p := env.Page()

@@ -17,13 +17,9 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/operator"
 	"github.com/ringmaster/ringmaster/cmd/internal/actordata"
-	"github.com/ringmaster/ringmaster/cmd/internal/backupflag"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
-	"github.com/ringmaster/ringmaster/cmd/internal/flagvalue"
-	"github.com/ringmaster/ringmaster/cmd/internal/kindcopy"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
-	"github.com/ringmaster/ringmaster/cmd/internal/settings"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 	"github.com/ringmaster/ringmaster/internal/files"
 )
@@ -32,7 +28,7 @@ import (
 type export struct {
 	env    *cli.Env
 	remote nodeapi.Remote
-	source backupflag.Source
+	source cli.BackupSource
 	// file is empty for standard output, and backup for a running cluster.
 	kind, file, format, backup string
 	partial, force             bool
@@ -76,9 +72,9 @@ of them. Timers, tasks and undelivered sends are not exported.`,
 	f.StringVar(&e.format, "format", "", "jsonl or csv; default: by the name of FILE, else jsonl")
 	f.BoolVar(&e.force, "force", false, "replace FILE if it exists")
 	f.BoolVar(&e.partial, "partial", false, "export even if partitions are lost, or the backup lacks damaged actors")
-	f.Var(flagvalue.Rate(&e.rate), "rate", "read rate per second over all nodes; default unit: MiB; 0: no limit")
+	f.Var(cli.RateFlag(&e.rate), "rate", "read rate per second over all nodes; default unit: MiB; 0: no limit")
 	for _, name := range []string{"backup", "format", "force", "partial"} {
-		settings.OnlyGiven(f, name)
+		cli.OnlyGiven(f, name)
 	}
 	return c
 }
@@ -115,7 +111,7 @@ func (e *export) run(ctx context.Context) error {
 	if e.file != "" {
 		dir = filepath.Dir(e.file) // the default directory may be in memory
 	}
-	data, err := kindcopy.New(e.kind, "", dir)
+	data, err := actordata.NewKindCopy(e.kind, "", dir)
 	if err != nil {
 		return err
 	}
@@ -158,7 +154,7 @@ func (e *export) run(ctx context.Context) error {
 }
 
 // report says what the export has, and what it lacks.
-func (e *export) report(w *exportWriter, source kindcopy.Totals, at string) {
+func (e *export) report(w *exportWriter, source actordata.CopyTotals, at string) {
 	e.env.Say("exported %s of %s as of %s", totalsText(w.actors, w.entries), e.kind, at)
 	if source.Entries > w.entries {
 		e.env.Say("warning: CSV omits %s; JSON Lines has them", entriesText(source.Entries))
@@ -189,7 +185,7 @@ func (e *export) fetchTypes(ctx context.Context) (*actordata.Types, error) {
 }
 
 // readBackup needs a cluster only if this program lacks the kind.
-func (e *export) readBackup(ctx context.Context, data *kindcopy.Copy) (types *actordata.Types, at string, err error) {
+func (e *export) readBackup(ctx context.Context, data *actordata.KindCopy) (types *actordata.Types, at string, err error) {
 	from, err := e.source.Open(ctx, e.env, e.backup)
 	if err != nil {
 		return nil, "", err
@@ -211,7 +207,7 @@ func (e *export) readBackup(ctx context.Context, data *kindcopy.Copy) (types *ac
 	return types, backupTimeText(m), copyBackup(ctx, e.env, from, data, actors.ActorID{Kind: e.kind})
 }
 
-func (e *export) readCluster(ctx context.Context, data *kindcopy.Copy) (*actordata.Types, string, error) {
+func (e *export) readCluster(ctx context.Context, data *actordata.KindCopy) (*actordata.Types, string, error) {
 	types, err := e.fetchTypes(ctx)
 	if own := e.env.Behavior(e.kind); own != nil && exit.Code(err) == exit.NotFound {
 		e.env.Say("warning: the cluster does not serve %s; using this program's types", e.kind)
@@ -233,7 +229,7 @@ func (e *export) readCluster(ctx context.Context, data *kindcopy.Copy) (*actorda
 
 // clusterCopy implements [operator.KindReader].
 type clusterCopy struct {
-	*kindcopy.Copy
+	*actordata.KindCopy
 	checkLost func(lost []uint64) error
 }
 

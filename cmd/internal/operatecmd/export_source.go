@@ -10,10 +10,9 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/backup"
-	"github.com/ringmaster/ringmaster/cmd/internal/backupflag"
+	"github.com/ringmaster/ringmaster/cmd/internal/actordata"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
-	"github.com/ringmaster/ringmaster/cmd/internal/kindcopy"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 	"github.com/ringmaster/ringmaster/internal/english"
 	"github.com/ringmaster/ringmaster/messages"
@@ -76,7 +75,7 @@ func checkSkipped(env *cli.Env, m *messages.BackupManifest, id actors.ActorID, p
 }
 
 // copyBackup reads the partitions of a backup that can have the actors of a copy.
-func copyBackup(ctx context.Context, env *cli.Env, from backup.Source, to *kindcopy.Copy, id actors.ActorID) error {
+func copyBackup(ctx context.Context, env *cli.Env, from backup.Source, to *actordata.KindCopy, id actors.ActorID) error {
 	count := from.Manifest().GetTable().GetPartitionCount()
 	first, last := uint64(1), uint64(count)
 	if id.Key != "" {
@@ -84,12 +83,12 @@ func copyBackup(ctx context.Context, env *cli.Env, from backup.Source, to *kindc
 		last = first
 	}
 	defer showReading(env, to).Clear()
-	return backupflag.Explain(to.AddBackup(ctx, from, first, last))
+	return cli.ExplainBackupError(to.AddBackup(ctx, from, first, last))
 }
 
-func showReading(env *cli.Env, data *kindcopy.Copy) *term.Progress {
+func showReading(env *cli.Env, data *actordata.KindCopy) *term.Progress {
 	progress := env.Progress()
-	data.Progress = func(t kindcopy.Totals) { progress.Update("read " + totalsText(t.Actors, t.Entries)) }
+	data.Progress = func(t actordata.CopyTotals) { progress.Update("read " + totalsText(t.Actors, t.Entries)) }
 	return progress
 }
 
@@ -108,7 +107,7 @@ func entriesText(n int) string {
 }
 
 // workText lists the unfinished work of the actors; "" if there is none.
-func workText(t kindcopy.Totals) string {
+func workText(t actordata.CopyTotals) string {
 	var list []string
 	for i, n := range []int{t.Timers, t.Tasks, t.Sends} {
 		if n > 0 {

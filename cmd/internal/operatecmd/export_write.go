@@ -7,7 +7,6 @@ import (
 	"io"
 
 	"github.com/ringmaster/ringmaster/cmd/internal/actordata"
-	"github.com/ringmaster/ringmaster/cmd/internal/kindcopy"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 )
 
@@ -24,9 +23,9 @@ type exportWriter struct {
 // byteOrderMark makes spreadsheets read a file as UTF-8.
 const byteOrderMark = "\ufeff"
 
-func (w *exportWriter) write(ctx context.Context, out io.Writer, format string, data *kindcopy.Copy) error {
+func (w *exportWriter) write(ctx context.Context, out io.Writer, format string, data *actordata.KindCopy) error {
 	if format != "csv" {
-		return w.each(ctx, data, func(a kindcopy.Actor) error { return w.writeLines(ctx, out, a) })
+		return w.each(ctx, data, func(a actordata.CopiedActor) error { return w.writeLines(ctx, out, a) })
 	}
 	header, rows := w.types.CSVHeader(), csv.NewWriter(out)
 	table, err := w.types.CSV(header)
@@ -40,7 +39,7 @@ func (w *exportWriter) write(ctx context.Context, out io.Writer, format string, 
 	if err := rows.Write(header); err != nil {
 		return err
 	}
-	err = w.each(ctx, data, func(a kindcopy.Actor) error {
+	err = w.each(ctx, data, func(a actordata.CopiedActor) error {
 		row, binary := table.Row(a.Actor)
 		if binary {
 			w.binary++
@@ -53,7 +52,7 @@ func (w *exportWriter) write(ctx context.Context, out io.Writer, format string, 
 	return rows.Error()
 }
 
-func (w *exportWriter) each(ctx context.Context, data *kindcopy.Copy, write func(kindcopy.Actor) error) error {
+func (w *exportWriter) each(ctx context.Context, data *actordata.KindCopy, write func(actordata.CopiedActor) error) error {
 	for a, err := range data.Actors() {
 		if err != nil {
 			return err
@@ -79,7 +78,7 @@ func (w *exportWriter) each(ctx context.Context, data *kindcopy.Copy, write func
 	return nil
 }
 
-func (w *exportWriter) writeLines(ctx context.Context, out io.Writer, a kindcopy.Actor) error {
+func (w *exportWriter) writeLines(ctx context.Context, out io.Writer, a actordata.CopiedActor) error {
 	put := func(line []byte, binary bool) error {
 		if w.line = line; binary {
 			w.binary++

@@ -11,12 +11,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
-	"github.com/ringmaster/ringmaster/cmd/internal/program"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 // memberCommand is a command that changes the state of a member.
@@ -90,7 +89,7 @@ func newMemberCommand(env *cli.Env, name, short, long, example string) *cobra.Co
 
 // memberResult is the response to a decision, with the result of --wait.
 type memberResult struct {
-	api.StandView
+	apitypes.StandView
 	// Done is set if --wait saw the change complete, after WaitedS seconds.
 	Done    bool    `json:"done,omitempty"`
 	WaitedS float64 `json:"waited_s,omitempty"`
@@ -112,7 +111,7 @@ func (mc *memberCommand) run(ctx context.Context, node string) error {
 	if mc.reason != "" {
 		path += "?" + url.Values{"reason": {mc.reason}}.Encode()
 	}
-	view, err := nodeapi.Ask[api.StandView](ctx, c, http.MethodPost, path, nil)
+	view, err := nodeapi.Ask[apitypes.StandView](ctx, c, http.MethodPost, path, nil)
 	if err != nil {
 		return err
 	}
@@ -132,13 +131,13 @@ func (mc *memberCommand) run(ctx context.Context, node string) error {
 // done describes the completed change and the next step.
 func (mc *memberCommand) done(r *memberResult) string {
 	if mc.decision == "drain" {
-		return fmt.Sprintf("%s has no masterships after %.1f s; you can restart it. End the drain with 'ringmaster node undrain %s'", r.Member, r.WaitedS, program.Quote(r.Member))
+		return fmt.Sprintf("%s has no masterships after %.1f s; you can restart it. End the drain with 'ringmaster node undrain %s'", r.Member, r.WaitedS, term.Quote(r.Member))
 	}
 	return fmt.Sprintf("%s was removed after %.1f s; you can stop it and delete its data", r.Member, r.WaitedS)
 }
 
 // await polls until the change is complete and prints its progress.
-func (mc *memberCommand) await(ctx context.Context, c *nodeapi.Client, view *api.StandView) error {
+func (mc *memberCommand) await(ctx context.Context, c *nodeapi.Client, view *apitypes.StandView) error {
 	if mc.timeLimit > 0 {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeoutCause(ctx, mc.timeLimit, errWaitTimeout)
@@ -183,16 +182,18 @@ var (
 
 // progress returns the progress of the change. A node whose table is older than the
 // decision cannot report it yet.
-func (mc *memberCommand) progress(ctx context.Context, c *nodeapi.Client, view *api.StandView) (text string, done bool, err error) {
+func (mc *memberCommand) progress(ctx context.Context, c *nodeapi.Client, view *apitypes.StandView) (text string, done bool, err error) {
 	member := view.Member
-	status, err := nodeapi.Get[api.Status](ctx, c, "/v1/status")
+	status, err := nodeapi.Get[apitypes.Status](ctx, c, "/v1/status")
 	if err != nil || status.Epoch < view.Epoch {
 		return "", false, err
 	}
 	c.AddMembers(&status, member)
 	// Former nodes may have had the same name. Old versions return no ID.
 	is := func(name, id string) bool { return id == view.NodeID || view.NodeID == "" && name == member }
-	at := slices.IndexFunc(status.Members, func(m api.MemberStatus) bool { return is(m.Name, m.NodeID) && m.Standing != api.StandingFormer })
+	at := slices.IndexFunc(status.Members, func(m apitypes.MemberStatus) bool {
+		return is(m.Name, m.NodeID) && m.Standing != apitypes.StandingFormer
+	})
 	if at < 0 {
 		counted := mc.decision == "decommission" && status.Health != nil && view.NodeID != "" && !slices.Contains(status.Health.Removable, view.NodeID)
 		if counted {
@@ -214,7 +215,7 @@ func (mc *memberCommand) progress(ctx context.Context, c *nodeapi.Client, view *
 	if m.Leaving > 0 {
 		text += fmt.Sprintf(", %d moving", m.Leaving)
 	}
-	if r, err := nodeapi.Get[api.RebalanceView](ctx, c, "/v1/rebalance"); err == nil && m.Leaving == 0 {
+	if r, err := nodeapi.Get[apitypes.RebalanceView](ctx, c, "/v1/rebalance"); err == nil && m.Leaving == 0 {
 		switch {
 		case r.Waits != "":
 			text += ": " + r.Waits
@@ -227,7 +228,7 @@ func (mc *memberCommand) progress(ctx context.Context, c *nodeapi.Client, view *
 
 // tasksProgress asks the member itself for the tasks that still run on it. One that does not
 // answer runs none that could finish.
-func (mc *memberCommand) tasksProgress(ctx context.Context, c *nodeapi.Client, view *api.StandView) (text string, done bool) {
+func (mc *memberCommand) tasksProgress(ctx context.Context, c *nodeapi.Client, view *apitypes.StandView) (text string, done bool) {
 	if mc.address == "" {
 		return "", true
 	}

@@ -9,18 +9,18 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
-	"github.com/ringmaster/ringmaster/internal/paused"
-	"github.com/ringmaster/ringmaster/internal/sleep"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/protocol"
+	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
 // Pause returns the command 'pause'.
 func Pause(env *cli.Env) *cobra.Command {
-	return changesWork(env, api.PauseWorkPath, &cobra.Command{
+	return changesWork(env, apitypes.PauseWorkPath, &cobra.Command{
 		Use:   "pause [timers|tasks|subscriptions]...",
 		Short: "Pause the timers, tasks and subscriptions of the cluster",
 		Long: `Keeps timers from firing, tasks from starting and subscriptions from posting,
@@ -34,7 +34,7 @@ Exits with 4 if a node has not confirmed the pause.`,
 
 // Resume returns the command 'resume'.
 func Resume(env *cli.Env) *cobra.Command {
-	return changesWork(env, api.ResumeWorkPath, &cobra.Command{
+	return changesWork(env, apitypes.ResumeWorkPath, &cobra.Command{
 		Use:   "resume [timers|tasks|subscriptions]...",
 		Short: "Resume paused timers, tasks and subscriptions",
 		Long: `Ends a pause that 'ringmaster pause' or 'ringmaster restore --paused' began.
@@ -53,9 +53,9 @@ Exits with 4 if a node has not confirmed the change.`,
 func changesWork(env *cli.Env, path string, c *cobra.Command) *cobra.Command {
 	var r nodeapi.Remote
 	var out cli.Output
-	c.ValidArgs = paused.Classes()
+	c.ValidArgs = protocol.PauseClasses()
 	c.Args = func(_ *cobra.Command, args []string) error {
-		if err := paused.Check(args); err != nil {
+		if err := protocol.CheckPauseClasses(args); err != nil {
 			return exit.With(exit.Usage, err)
 		}
 		return nil
@@ -73,7 +73,7 @@ func changesWork(env *cli.Env, path string, c *cobra.Command) *cobra.Command {
 		if len(args) > 0 {
 			query = "?work=" + strings.Join(args, ",")
 		}
-		view, err := nodeapi.Ask[api.PausedWork](c.Context(), client, http.MethodPost, path+query, nil)
+		view, err := nodeapi.Ask[apitypes.PausedWork](c.Context(), client, http.MethodPost, path+query, nil)
 		if err != nil {
 			return err
 		}
@@ -99,7 +99,7 @@ func awaitEpoch(ctx context.Context, client *nodeapi.Client, epoch uint64, timeo
 		answers := false
 		for i := range first.Members {
 			m := &first.Members[i]
-			if v := views[m.NodeID]; m.State != "left" && m.Standing != api.StandingFormer && (v == nil || v.Epoch < epoch) {
+			if v := views[m.NodeID]; m.State != "left" && m.Standing != apitypes.StandingFormer && (v == nil || v.Epoch < epoch) {
 				behind, answers = append(behind, m.Name), answers || v != nil
 			}
 		}
@@ -109,7 +109,7 @@ func awaitEpoch(ctx context.Context, client *nodeapi.Client, epoch uint64, timeo
 		if !answers || time.Now().After(deadline) {
 			return exit.Errorf(exit.Unavailable, "the change is stored, but %s did not confirm it; a node follows it once it reaches the others", strings.Join(behind, ", "))
 		}
-		if err := sleep.For(ctx, 100*time.Millisecond); err != nil {
+		if err := sched.Sleep(ctx, 100*time.Millisecond); err != nil {
 			return err
 		}
 	}
@@ -117,11 +117,11 @@ func awaitEpoch(ctx context.Context, client *nodeapi.Client, epoch uint64, timeo
 
 // pausedText says which classes of work are paused.
 func pausedText(p *term.Page, classes []string) {
-	running := slices.DeleteFunc(paused.Classes(), func(class string) bool { return slices.Contains(classes, class) })
+	running := slices.DeleteFunc(protocol.PauseClasses(), func(class string) bool { return slices.Contains(classes, class) })
 	if len(running) > 0 {
-		p.Linef("%s are not paused", paused.List(running))
+		p.Linef("%s are not paused", protocol.ListPauseClasses(running))
 	}
 	if len(classes) > 0 {
-		p.Linef("%s are paused until 'ringmaster resume'", paused.List(classes))
+		p.Linef("%s are paused until 'ringmaster resume'", protocol.ListPauseClasses(classes))
 	}
 }

@@ -12,10 +12,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 // Rebalance returns the command 'rebalance'.
@@ -38,7 +38,7 @@ Replicas of a dead node are rebuilt on other nodes in both modes.`,
 
 // plan is a plan of the ring owner with the size of the replicas.
 type plan struct {
-	api.PlanView
+	apitypes.PlanView
 	// Bytes estimates how much data would be copied, Sizes has the size of each partition.
 	Bytes uint64            `json:"bytes"`
 	Sizes map[uint64]uint64 `json:"sizes"`
@@ -74,7 +74,7 @@ lists each partition.`,
 
 // fetchPlan returns the current plan with the partition sizes of all nodes.
 func fetchPlan(ctx context.Context, c *nodeapi.Client) (*plan, error) {
-	view, err := nodeapi.Get[api.PlanView](ctx, c, "/v1/rebalance/plan")
+	view, err := nodeapi.Get[apitypes.PlanView](ctx, c, "/v1/rebalance/plan")
 	if err != nil {
 		return nil, err
 	}
@@ -107,7 +107,7 @@ func (p *plan) text(out *term.Page) {
 		return
 	}
 	moving, system := p.Moving, ""
-	if slices.ContainsFunc(p.Moves, func(m api.MoveView) bool { return m.Partition == 0 }) {
+	if slices.ContainsFunc(p.Moves, func(m apitypes.MoveView) bool { return m.Partition == 0 }) {
 		moving, system = moving-1, ", and the system partition"
 	}
 	out.Linef("%d of %s would move (%.1f %%)%s: %s, %s", moving, term.Quantity(p.Partitions, "partition"),
@@ -126,7 +126,7 @@ func (p *plan) text(out *term.Page) {
 	p.problems(out)
 	out.Linef("")
 	switch {
-	case p.Mode == api.RebalanceAuto:
+	case p.Mode == apitypes.RebalanceAuto:
 		out.Linef("moves start automatically; nothing to apply")
 	default:
 		out.Linef("apply with:  ringmaster rebalance apply %s", p.ID)
@@ -138,7 +138,7 @@ func (p *plan) problems(out *term.Page) {
 	for _, problem := range p.Problems {
 		out.Linef("%s", out.Paint(term.Yellow, "problem: "+problem))
 	}
-	if p.Waits != "" && (p.Moving == 0 || p.Mode == api.RebalanceAuto) {
+	if p.Waits != "" && (p.Moving == 0 || p.Mode == apitypes.RebalanceAuto) {
 		out.Linef("%s", out.Paint(term.Yellow, "moves blocked: "+p.Waits))
 	}
 }
@@ -189,7 +189,7 @@ func (p *plan) routes(out *term.Page) {
 }
 
 // moveText describes which nodes lose and get a replica.
-func moveText(m *api.MoveView) string {
+func moveText(m *apitypes.MoveView) string {
 	from, to := strings.Join(m.Removed, " "), strings.Join(m.Added, " ")
 	switch {
 	case from == "" && to == "":
@@ -235,7 +235,7 @@ changed since, the plan is rejected: review the new one.`,
 		Example: "  ringmaster rebalance apply \"$(ringmaster rebalance plan -o name)\"",
 		Args:    cli.Between(1, 1, "a plan ID"),
 		RunE: func(c *cobra.Command, args []string) error {
-			v, err := post[api.ApplyView](c.Context(), &r, &out, "/v1/rebalance/apply?"+url.Values{"plan": {args[0]}}.Encode())
+			v, err := post[apitypes.ApplyView](c.Context(), &r, &out, "/v1/rebalance/apply?"+url.Values{"plan": {args[0]}}.Encode())
 			if err != nil {
 				return err
 			}
@@ -277,7 +277,7 @@ func cancelCommand(env *cli.Env) *cobra.Command {
 		Example: "  ringmaster rebalance cancel",
 		Args:    cli.NoArguments,
 		RunE: func(c *cobra.Command, _ []string) error {
-			v, err := post[api.CancelView](c.Context(), &r, &out, "/v1/rebalance/cancel")
+			v, err := post[apitypes.CancelView](c.Context(), &r, &out, "/v1/rebalance/cancel")
 			if err != nil {
 				return err
 			}
@@ -307,7 +307,7 @@ its running time. -o wide adds the old and new nodes and the reason.`,
 		Args:    cli.NoArguments,
 		RunE: func(c *cobra.Command, _ []string) error {
 			return v.Run(c.Context(), env, func(ctx context.Context, c *nodeapi.Client) (*cli.Result, error) {
-				r, err := nodeapi.Get[api.RebalanceView](ctx, c, "/v1/rebalance")
+				r, err := nodeapi.Get[apitypes.RebalanceView](ctx, c, "/v1/rebalance")
 				if err != nil {
 					return nil, err
 				}
@@ -325,7 +325,7 @@ its running time. -o wide adds the old and new nodes and the reason.`,
 	return c
 }
 
-func rebalanceText(p *term.Page, r *api.RebalanceView) {
+func rebalanceText(p *term.Page, r *apitypes.RebalanceView) {
 	running, waiting := 0, 0
 	for i := range r.Moves {
 		if r.Moves[i].Since.IsZero() {
@@ -344,7 +344,7 @@ func rebalanceText(p *term.Page, r *api.RebalanceView) {
 	for _, problem := range r.Problems {
 		p.Linef("  %s", p.Paint(term.Yellow, "problem: "+problem))
 	}
-	for _, line := range api.DescribeJoining(r.Joining) {
+	for _, line := range apitypes.DescribeJoining(r.Joining) {
 		p.Wrapped("  ", "    ", line)
 	}
 	for i := range r.Members {
@@ -380,7 +380,7 @@ func rebalanceText(p *term.Page, r *api.RebalanceView) {
 }
 
 // memberProblem returns why a member gets no replicas now; empty: it does.
-func memberProblem(m *api.OwnerMemberView) string {
+func memberProblem(m *apitypes.OwnerMemberView) string {
 	var parts []string
 	if m.Standing != "" {
 		parts = append(parts, "is "+m.Standing)

@@ -14,7 +14,6 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
-	"github.com/ringmaster/ringmaster/cmd/internal/program"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 )
 
@@ -203,7 +202,7 @@ func (v *recoverView) text(p *term.Page, r *nodeapi.Remote) {
 		p.Linef("every partition has a majority; nothing to recover")
 		return
 	}
-	addrs := program.Quote(strings.Join(r.Addrs, ","))
+	addrs := term.Quote(strings.Join(r.Addrs, ","))
 	if v.ConfirmReset != "" && len(v.Obstacles) == 0 {
 		p.Linef("No replica is left of %s. Only an earlier backup has their actors;", ring.Ranges(v.withoutReplica()))
 		p.Linef("you can restore it into a new cluster. To continue here without these actors:")
@@ -247,7 +246,7 @@ func (v *recoverView) text(p *term.Page, r *nodeapi.Remote) {
 	if len(v.Obstacles) == 0 {
 		p.Linef("")
 		p.Linef("To recover without the missing nodes:")
-		p.Linef("  ringmaster recover apply --addr %s --confirm %s", addrs, program.Quote(v.Confirm))
+		p.Linef("  ringmaster recover apply --addr %s --confirm %s", addrs, term.Quote(v.Confirm))
 	}
 }
 

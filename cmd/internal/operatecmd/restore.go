@@ -9,10 +9,8 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/operator"
-	"github.com/ringmaster/ringmaster/cmd/internal/backupflag"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
-	"github.com/ringmaster/ringmaster/cmd/internal/settings"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 )
 
@@ -20,7 +18,7 @@ import (
 func Restore(env *cli.Env) *cobra.Command {
 	var r nodeapi.Remote
 	var cfg operator.RestoreConfig
-	var from backupflag.Source
+	var from cli.BackupSource
 	var abort bool
 	c := &cobra.Command{
 		Use:   "restore LOCATION",
@@ -67,10 +65,10 @@ restored data and reopen the cluster.`,
 	f.StringSliceVar(&cfg.WithoutKinds, "without-kind", nil, "restore the actors of this `kind` even though the nodes do not serve it")
 	f.BoolVar(&cfg.Paused, "paused", false, "pause timers, tasks and subscriptions until 'ringmaster resume'")
 	f.BoolVar(&cfg.ResetTime, "reset-time", false, "set the time of actors back to the date of the backup, if it is ahead")
-	settings.OnlyGiven(f, "reset-time")
-	settings.OnlyGiven(f, "paused")
-	settings.OnlyGiven(f, "abort")
-	settings.OnlyGiven(f, "partial")
+	cli.OnlyGiven(f, "reset-time")
+	cli.OnlyGiven(f, "paused")
+	cli.OnlyGiven(f, "abort")
+	cli.OnlyGiven(f, "partial")
 	c.MarkFlagsMutuallyExclusive("abort", "dry-run")
 	f.IntVar(&cfg.Parallel, "parallel", operator.DefaultRestoreParallel, "number of partitions to restore concurrently")
 	f.DurationVar(&cfg.Patience, "patience", operator.DefaultRestorePatience, "time limit for a partition without progress")

@@ -4,11 +4,11 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/operator"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/english"
-	"github.com/ringmaster/ringmaster/internal/paused"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 )
 
 // repartitionedText says what a restore into another number of partitions carries over, and what it can't.
@@ -40,7 +40,7 @@ func repartitionedText(p *term.Page, r *operator.Repartitioned) {
 
 // restoredTimeText says what happens to a time of actors that is ahead.
 func restoredTimeText(p *term.Page, done *operator.Restored, reset bool) {
-	lead := api.FormatDuration(done.TimeAhead)
+	lead := apitypes.FormatDuration(done.TimeAhead)
 	switch {
 	case reset && done.TimeAhead < time.Second:
 		p.Linef("the time of actors is not ahead of the backup's date")
@@ -59,11 +59,11 @@ func restoredWorkText(p *term.Page, done *operator.Restored, dryRun bool) {
 	for _, work := range []struct {
 		class, noun string
 		count       uint64
-	}{{paused.Timers, "timer", done.Timers}, {paused.Tasks, "task", done.Tasks}, {paused.Subscriptions, "subscription", done.Subscriptions}} {
+	}{{protocol.PauseTimers, "timer", done.Timers}, {protocol.PauseTasks, "task", done.Tasks}, {protocol.PauseSubscriptions, "subscription", done.Subscriptions}} {
 		switch text := english.Count(work.count, work.noun); {
 		case slices.Contains(done.Paused, work.class):
 			held = append(held, text)
-		case work.class != paused.Subscriptions:
+		case work.class != protocol.PauseSubscriptions:
 			running = append(running, text)
 		}
 	}
@@ -72,12 +72,12 @@ func restoredWorkText(p *term.Page, done *operator.Restored, dryRun bool) {
 	case done.Timers+done.Tasks == 0:
 		p.Linef("the backup has no timers or tasks")
 	case dryRun:
-		p.Linef("%s will run; to keep them from it, pass --paused", paused.List(running))
+		p.Linef("%s will run; to keep them from it, pass --paused", protocol.ListPauseClasses(running))
 	default:
-		p.Linef("%s will run; to stop them, run 'ringmaster pause'", paused.List(running))
+		p.Linef("%s will run; to stop them, run 'ringmaster pause'", protocol.ListPauseClasses(running))
 	}
 	if len(held) > 0 {
-		p.Linef("paused until 'ringmaster resume': %s, and all new ones", paused.List(held))
+		p.Linef("paused until 'ringmaster resume': %s, and all new ones", protocol.ListPauseClasses(held))
 	}
 	if done.Subscriptions > 0 {
 		p.Linef("restored subscriptions start paused (%d); see 'ringmaster subscription list'", done.Subscriptions)

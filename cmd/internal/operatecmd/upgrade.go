@@ -7,11 +7,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 // Upgrade returns the command 'upgrade'.
@@ -83,26 +83,26 @@ func runUpgrade(ctx context.Context, env *cli.Env, r *nodeapi.Remote, out *cli.O
 		return err
 	}
 	defer c.Close()
-	method, path := http.MethodGet, api.UpgradePath
+	method, path := http.MethodGet, apitypes.UpgradePath
 	if finalize {
-		method, path = http.MethodPost, api.FinalizePath
+		method, path = http.MethodPost, apitypes.FinalizePath
 	}
-	view, err := nodeapi.Ask[api.UpgradeView](ctx, c, method, path, nil)
+	view, err := nodeapi.Ask[apitypes.UpgradeView](ctx, c, method, path, nil)
 	if err != nil {
 		return err
 	}
-	if finalize && view.State == api.UpgradeMixed { // nodes of earlier releases answer with a success
+	if finalize && view.State == apitypes.UpgradeMixed { // nodes of earlier releases answer with a success
 		return exit.Errorf(exit.Failed, "%s", view.Message)
 	}
 	return env.Print(out, view, func(p *term.Page) { upgradeText(p, &view) }, func() []string { return []string{view.State} })
 }
 
-func upgradeText(p *term.Page, view *api.UpgradeView) {
+func upgradeText(p *term.Page, view *apitypes.UpgradeView) {
 	p.Wrapped("", "", view.Message)
-	if view.State == api.UpgradeOpen && view.WaitedMillis > 0 {
-		p.Linef("all members have run it for %s", api.FormatDuration(time.Duration(view.WaitedMillis)*time.Millisecond))
+	if view.State == apitypes.UpgradeOpen && view.WaitedMillis > 0 {
+		p.Linef("all members have run it for %s", apitypes.FormatDuration(time.Duration(view.WaitedMillis)*time.Millisecond))
 	}
-	if view.State != api.UpgradeMixed {
+	if view.State != apitypes.UpgradeMixed {
 		return
 	}
 	var rows [][]string

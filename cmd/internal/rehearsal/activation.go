@@ -9,7 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/internal/declared"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -48,7 +48,7 @@ func (r *Rehearsal) checkActivation(a *Actor) {
 // the program.
 func (a *Actor) hasData() bool {
 	return a.Row != nil || !a.Buckets.Empty() || len(a.Tasks) > 0 ||
-		slices.ContainsFunc(a.Timers, func(t *messages.TimerChange) bool { return !declared.Is(t.GetName()) })
+		slices.ContainsFunc(a.Timers, func(t *messages.TimerChange) bool { return !protocol.IsScheduleTimer(t.GetName()) })
 }
 
 func (a *Actor) version() uint64 { return max(a.Row.GetBehaviorVersion(), 1) }
@@ -139,7 +139,7 @@ func (a *Actor) checkLimits() {
 		}, fmt.Sprintf("%d bytes", size))
 	}
 	timers := len(a.Timers)
-	if slices.ContainsFunc(a.Timers, declared.IsExpiry) {
+	if slices.ContainsFunc(a.Timers, protocol.IsExpiry) {
 		timers--
 	}
 	if limit := a.Behavior.MaxTimers(); timers > limit {

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
-	"github.com/ringmaster/ringmaster/cmd/internal/spill"
 )
 
 // Buckets reads the buckets of one actor. It implements actors.Buckets. An error of a read also ends
@@ -13,7 +12,7 @@ import (
 type Buckets struct {
 	// prefix starts the keys of the entries. It is nil if there are none.
 	prefix []byte
-	reader *spill.Reader
+	reader *spillReader
 	fail   func(error)
 }
 

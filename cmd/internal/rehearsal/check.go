@@ -50,7 +50,7 @@ type Actor struct {
 	Partition uint64
 	// Row has the stored state and its version. It is nil if the actor has only buckets, timers or tasks.
 	Row *messages.ActorRow
-	// Timers include those of declared schedules and of the expiry; see package declared.
+	// Timers include those of declared schedules and of the expiry; see package protocol.
 	Timers  []*messages.TimerChange
 	Tasks   []*messages.Work
 	Buckets Buckets

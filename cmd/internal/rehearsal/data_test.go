@@ -18,7 +18,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/actors/subscription"
-	"github.com/ringmaster/ringmaster/internal/paused"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -245,7 +245,7 @@ func TestWorkThatFailsAlready(t *testing.T) {
 		"note already task/lease/Bill 1", "note already timer/lease/Lost 1", "note already timer/lease/Renew 1")
 
 	// Paused timers are overdue without failing.
-	f.manifest.Table.PausedWork, f.manifest.Lost = &messages.PausedWork{Classes: []string{paused.Timers}}, []uint64{2}
+	f.manifest.Table.PausedWork, f.manifest.Lost = &messages.PausedWork{Classes: []string{protocol.PauseTimers}}, []uint64{2}
 	wantData(t, f.rehearse(leaseProgram(nil)...), "breaks kind/coupon 1", "breaks version/depot/v4 1",
 		"breaks task/lease/Mail 1", "breaks timer/lease/Gone 1", "breaks timer/lease/Lost 1",
 		"note backup/partial 0", "note backup/paused 0", "note already task/lease/Bill 1")

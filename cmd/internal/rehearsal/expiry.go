@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ringmaster/ringmaster/internal/declared"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -15,7 +15,7 @@ func (r *Rehearsal) checkExpiry(a *Actor) {
 		return
 	}
 	var timer *messages.Timer
-	if i := slices.IndexFunc(a.Timers, declared.IsExpiry); i >= 0 {
+	if i := slices.IndexFunc(a.Timers, protocol.IsExpiry); i >= 0 {
 		timer = a.Timers[i].GetTimer()
 	}
 	period := a.Behavior.ExpireAfter()
@@ -23,7 +23,7 @@ func (r *Rehearsal) checkExpiry(a *Actor) {
 		return
 	}
 	p := Problem{Check: "expiry", Severity: Note}
-	switch before := declared.ExpiryPeriod(timer); {
+	switch before := protocol.ExpiryPeriod(timer); {
 	case period == 0:
 		p.Subject, p.Text = "removed", "The program has no ExpireAfter, so these actors no longer expire."
 		a.Report(p, "")
@@ -41,7 +41,7 @@ func (r *Rehearsal) checkExpiry(a *Actor) {
 		p.Text = fmt.Sprintf("ExpireAfter shrinks to %s. That applies to these actors from their next command or from 'ringmaster actor upgrade'.", periodText(period))
 	}
 	a.Report(p, "")
-	if next := a.nextTimer(); next != nil && !declared.Is(next.GetName()) && next.GetTimer().GetDue() > r.Now.Add(period).UnixNano() {
+	if next := a.nextTimer(); next != nil && !protocol.IsScheduleTimer(next.GetName()) && next.GetTimer().GetDue() > r.Now.Add(period).UnixNano() {
 		a.Report(Problem{
 			Check: "expiry", Subject: next.GetTimer().GetMethod(), Severity: Breaks,
 			Text:   fmt.Sprintf("With an ExpireAfter of %s, these actors can be deleted before their timer for %s is due.", periodText(period), next.GetTimer().GetMethod()),
@@ -53,7 +53,7 @@ func (r *Rehearsal) checkExpiry(a *Actor) {
 // nextTimer returns the timer that runs a command first, or nil.
 func (a *Actor) nextTimer() (next *messages.TimerChange) {
 	for _, c := range a.Timers {
-		if !declared.IsExpiry(c) && (next == nil || c.GetTimer().GetDue() < next.GetTimer().GetDue()) {
+		if !protocol.IsExpiry(c) && (next == nil || c.GetTimer().GetDue() < next.GetTimer().GetDue()) {
 			next = c
 		}
 	}

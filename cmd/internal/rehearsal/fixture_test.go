@@ -14,7 +14,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/backup"
-	"github.com/ringmaster/ringmaster/internal/descriptors"
+	"github.com/ringmaster/ringmaster/internal/schema"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -44,7 +44,7 @@ func newFixture(t testing.TB, partitions uint32, behaviors ...*actors.Behavior) 
 		f.manifest.Served = append(f.manifest.Served, &messages.KindVersion{Kind: b.Kind(), Version: b.Version()})
 	}
 	f.manifest.Kinds = f.manifest.GetServed()
-	program, err := descriptors.Describe(behaviors)
+	program, err := schema.Describe(behaviors)
 	f.check(err)
 	f.manifest.Programs = append(f.manifest.Programs, program)
 	return f

@@ -4,7 +4,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/cmd/internal/rehearsal/replay"
 	"github.com/ringmaster/ringmaster/messages"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
@@ -18,7 +17,7 @@ func notification(kind, command string) storedCall {
 }
 
 // checkWatchers checks the commands that a run calls when it ends. run may be nil.
-func (r *Rehearsal) checkWatchers(a *Actor, run *replay.Run) {
+func (r *Rehearsal) checkWatchers(a *Actor, run *storedRun) {
 	if run == nil {
 		return
 	}

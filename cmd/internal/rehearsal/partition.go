@@ -11,7 +11,6 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
-	"github.com/ringmaster/ringmaster/cmd/internal/spill"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -28,13 +27,13 @@ const (
 type partition struct {
 	scan   *scan
 	number uint64
-	table  *spill.Table
+	table  *spillTable
 	// sealed is set once the table is complete.
 	sealed bool
 	// The rows in the table that no actor has taken yet.
 	buckets, timers ownedRows
 	tasks           []taskRow
-	taskReader      *spill.Reader
+	taskReader      *spillReader
 	indexes         map[string][]*messages.IndexRow
 
 	open      []*Actor
@@ -51,7 +50,7 @@ type taskRow struct {
 }
 
 func (s *scan) readPartition(ctx context.Context, number uint64) error {
-	p := &partition{scan: s, number: number, table: spill.New(spillBytes), indexes: map[string][]*messages.IndexRow{}}
+	p := &partition{scan: s, number: number, table: newSpillTable(spillBytes), indexes: map[string][]*messages.IndexRow{}}
 	defer p.table.Close()
 	err := s.source.Chunks(number, func(c *messages.BackupChunk) error {
 		for _, row := range c.GetRows() {
@@ -216,14 +215,14 @@ const afterAllOwners = "\xff"
 
 // ownedRows steps through the actors that have rows of one type.
 type ownedRows struct {
-	reader  *spill.Reader
+	reader  *spillReader
 	rowType byte
 	// owner is the current actor, or afterAllOwners.
 	owner string
 }
 
 // start goes to the first actor with rows of the same type as a key.
-func (o *ownedRows) start(table *spill.Table, key []byte) error {
+func (o *ownedRows) start(table *spillTable, key []byte) error {
 	o.reader, o.rowType = table.Reader(), rows.RelativeKey(key)[0]
 	return o.next()
 }

@@ -1,4 +1,5 @@
-// Package rehearsal checks a program against the data in a backup, before the program is deployed.
+// Package rehearsal has the command rehearse, which checks a program against the data in a backup, before the
+// program is deployed.
 //
 // [Run] reads the backup once, and shows each actor and each undelivered send to a list of [Check]s.
 // The checks report [Problem]s, which the [Report] groups and counts.
@@ -21,7 +22,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/backup"
-	"github.com/ringmaster/ringmaster/internal/paused"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -106,7 +107,7 @@ func (r *Rehearsal) noteGaps(report *Report) {
 	if classes := r.Manifest.GetTable().GetPausedWork().GetClasses(); len(classes) > 0 {
 		report.Add(Finding{Problem: Problem{
 			Check: "backup", Subject: "paused", Severity: Note,
-			Text: fmt.Sprintf("The cluster had paused its %s. They were checked as if they had resumed.", paused.List(classes)),
+			Text: fmt.Sprintf("The cluster had paused its %s. They were checked as if they had resumed.", protocol.ListPauseClasses(classes)),
 		}})
 	}
 }

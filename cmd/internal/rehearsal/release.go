@@ -6,32 +6,31 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/ringmaster/ringmaster/cmd/internal/rehearsal/replay"
-	"github.com/ringmaster/ringmaster/cmd/internal/rehearsal/rollback"
-	"github.com/ringmaster/ringmaster/internal/descriptors"
+	"github.com/ringmaster/ringmaster/cmd/internal/compat"
 	"github.com/ringmaster/ringmaster/internal/english"
 	"github.com/ringmaster/ringmaster/internal/runlist"
+	"github.com/ringmaster/ringmaster/internal/schema"
 )
 
 // Release is the part of a [Report] that compares the program with the one that wrote the backup.
 type Release struct {
-	Fields    FieldCoverage    `json:"fields"`
-	Workflows RunCounts        `json:"workflows"`
-	Rollback  rollback.Verdict `json:"rollback"`
+	Fields    FieldCoverage          `json:"fields"`
+	Workflows RunCounts              `json:"workflows"`
+	Rollback  compat.RollbackVerdict `json:"rollback"`
 }
 
 // programs are the new program and those of the backup's cluster.
 type programs struct {
-	now *descriptors.Program
-	old []*descriptors.Program
+	now *schema.Program
+	old []*schema.Program
 	// undescribed says for each further old program why it is unknown.
 	undescribed []string
 }
 
 func (r *Rehearsal) programs() (p programs, err error) {
-	now, err := descriptors.Describe(slices.Collect(maps.Values(r.Behaviors)))
+	now, err := schema.Describe(slices.Collect(maps.Values(r.Behaviors)))
 	if err == nil {
-		p.now, err = descriptors.Load(now)
+		p.now, err = schema.Load(now)
 	}
 	if len(r.Manifest.GetPrograms()) == 0 {
 		p.undescribed = []string{"an earlier release of Ringmaster made the backup"}
@@ -39,7 +38,7 @@ func (r *Rehearsal) programs() (p programs, err error) {
 	for _, d := range r.Manifest.GetPrograms() {
 		const nodesShown = 3
 		problem := d.GetProblem()
-		if old, err := descriptors.Load(d); err != nil {
+		if old, err := schema.Load(d); err != nil {
 			problem = err.Error()
 		} else if problem == "" {
 			p.old = append(p.old, old)
@@ -64,7 +63,7 @@ func (r *Rehearsal) releaseChecks() []Check {
 			if a.Behavior == nil {
 				return
 			}
-			var run *replay.Run
+			var run *storedRun
 			if runlist.IsWorkflow(a.Behavior) {
 				run = runs.read(a)
 			}
@@ -79,7 +78,7 @@ func (r *Rehearsal) releaseChecks() []Check {
 			runs.finish(report)
 			r.noteRemovals(programs, report)
 			back.in.Changed = runs.changed()
-			report.Rollback = rollback.Decide(back.in)
+			report.Rollback = compat.DecideRollback(back.in)
 		},
 	}}
 }
@@ -87,16 +86,16 @@ func (r *Rehearsal) releaseChecks() []Check {
 // rollbackCheck collects what the verdict on a rollback needs from the actors.
 type rollbackCheck struct {
 	mu sync.Mutex
-	in rollback.Input
+	in compat.RollbackInput
 }
 
 func newRollbackCheck(r *Rehearsal, p programs) *rollbackCheck {
-	return &rollbackCheck{in: rollback.Input{
+	return &rollbackCheck{in: compat.RollbackInput{
 		Old: p.old, Complete: len(p.undescribed) == 0, Manifest: r.Manifest, New: p.now, Upgrades: map[string]int{}, RunVersions: map[string]uint32{},
 	}}
 }
 
-func (c *rollbackCheck) actor(a *Actor, run *replay.Run) {
+func (c *rollbackCheck) actor(a *Actor, run *storedRun) {
 	upgrades := a.Row != nil && max(a.Row.GetBehaviorVersion(), 1) < a.Behavior.Version()
 	if !upgrades && run == nil {
 		return

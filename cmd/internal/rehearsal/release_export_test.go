@@ -1,21 +1,20 @@
 package rehearsal
 
 import (
-	"github.com/ringmaster/ringmaster/cmd/internal/rehearsal/replay"
-	"github.com/ringmaster/ringmaster/internal/descriptors"
 	"github.com/ringmaster/ringmaster/internal/runlist"
+	"github.com/ringmaster/ringmaster/internal/schema"
 )
 
 // FieldCheckOf returns the check of fields for a program that exists only as a description, so that
 // a test needs no generated code for each release. old is nil for a backup without a description.
-func FieldCheckOf(old, now *descriptors.Program) Check {
-	p := programs{now: now, old: []*descriptors.Program{old}}
+func FieldCheckOf(old, now *schema.Program) Check {
+	p := programs{now: now, old: []*schema.Program{old}}
 	if old == nil {
 		p.old, p.undescribed = nil, []string{"a test"}
 	}
 	c := newFieldCheck(p)
 	return Check{Send: c.send, Event: c.event, Finish: c.finish, Actor: func(a *Actor) {
-		var run *replay.Run
+		var run *storedRun
 		if runlist.IsWorkflow(a.Behavior) {
 			run = new(runCheck).read(a)
 		}

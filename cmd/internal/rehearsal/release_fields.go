@@ -5,8 +5,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/ringmaster/ringmaster/cmd/internal/rehearsal/fields"
-	"github.com/ringmaster/ringmaster/cmd/internal/rehearsal/replay"
+	"github.com/ringmaster/ringmaster/cmd/internal/compat"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -24,10 +23,10 @@ type FieldCoverage struct {
 // the changes affect.
 type fieldCheck struct {
 	programs programs
-	checkers []*fields.Checker
+	checkers []*compat.Checker
 
 	mu       sync.Mutex
-	affected map[fields.Key]*affected
+	affected map[compat.Key]*affected
 }
 
 // affected has the actors that a change affects. Owners have it in their own data, and parties in a
@@ -39,18 +38,18 @@ type affected struct {
 }
 
 func newFieldCheck(p programs) *fieldCheck {
-	c := &fieldCheck{programs: p, affected: map[fields.Key]*affected{}}
+	c := &fieldCheck{programs: p, affected: map[compat.Key]*affected{}}
 	for _, old := range p.old {
-		c.checkers = append(c.checkers, fields.New(old, p.now))
+		c.checkers = append(c.checkers, compat.NewChecker(old, p.now))
 	}
 	if len(p.undescribed) > 0 {
-		c.checkers = append(c.checkers, fields.New(nil, p.now))
+		c.checkers = append(c.checkers, compat.NewChecker(nil, p.now))
 	}
 	return c
 }
 
-func (c *fieldCheck) actor(a *Actor, run *replay.Run) {
-	data := fields.Actor{Kind: a.ID.Kind, Row: a.Row, Timers: a.Timers, Tasks: a.Tasks}
+func (c *fieldCheck) actor(a *Actor, run *storedRun) {
+	data := compat.Actor{Kind: a.ID.Kind, Row: a.Row, Timers: a.Timers, Tasks: a.Tasks}
 	if run != nil {
 		data.Run, data.Steps, data.Signals = run.State, run.Steps, run.Signals
 	} else if !a.Buckets.Empty() {
@@ -75,7 +74,7 @@ func (c *fieldCheck) event(e *messages.EventRow) {
 	}
 }
 
-func (c *fieldCheck) record(hits []fields.Hit, key string, owner bool) {
+func (c *fieldCheck) record(hits []compat.Hit, key string, owner bool) {
 	if len(hits) == 0 {
 		return
 	}

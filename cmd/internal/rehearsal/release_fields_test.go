@@ -11,18 +11,17 @@ import (
 	"google.golang.org/protobuf/types/descriptorpb"
 
 	"github.com/ringmaster/ringmaster/cluster/backup"
+	"github.com/ringmaster/ringmaster/cmd/internal/compat"
 	"github.com/ringmaster/ringmaster/cmd/internal/rehearsal"
-	"github.com/ringmaster/ringmaster/cmd/internal/rehearsal/rollback"
 	pb "github.com/ringmaster/ringmaster/cmd/internal/rehearsal/testdata/hotelpb"
 	"github.com/ringmaster/ringmaster/cmd/protogo"
-	"github.com/ringmaster/ringmaster/internal/descriptors"
-	"github.com/ringmaster/ringmaster/internal/protochange"
+	"github.com/ringmaster/ringmaster/internal/schema"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
 // describeEdited returns the program of a backup after edits of hotel.proto, given as pairs of old and
 // new text. The edits also apply to the names of messages and buckets in the description.
-func describeEdited(t *testing.T, m *messages.BackupManifest, edits ...string) *descriptors.Program {
+func describeEdited(t *testing.T, m *messages.BackupManifest, edits ...string) *schema.Program {
 	t.Helper()
 	source, err := os.ReadFile("testdata/hotel.proto")
 	if err != nil {
@@ -49,13 +48,13 @@ func describeEdited(t *testing.T, m *messages.BackupManifest, edits ...string) *
 	}
 	for i, f := range set.GetFile() {
 		if f.GetName() == "hotel.proto" {
-			set.File[i] = protodesc.ToFileDescriptorProto(protochange.Parse(code[0].Content).Proto)
+			set.File[i] = protodesc.ToFileDescriptorProto(schema.ParseCode(code[0].Content).Proto)
 		}
 	}
 	if d.Files, err = proto.Marshal(set); err != nil {
 		t.Fatal(err)
 	}
-	p, err := descriptors.Load(d)
+	p, err := schema.Load(d)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -71,9 +70,9 @@ type fieldCase struct {
 	want     []string
 }
 
-func (c fieldCase) programs(t *testing.T, from backup.Source) (old, now *descriptors.Program) {
+func (c fieldCase) programs(t *testing.T, from backup.Source) (old, now *schema.Program) {
 	t.Helper()
-	old, err := descriptors.Load(proto.CloneOf(from.Manifest().GetPrograms()[0]))
+	old, err := schema.Load(proto.CloneOf(from.Manifest().GetPrograms()[0]))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -196,7 +195,7 @@ func testFieldRollback(t *testing.T, from backup.Source) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			old, now := test.programs(t, from)
-			verdict := rollback.Decide(rollback.Input{Old: []*descriptors.Program{old}, Complete: true, New: now})
+			verdict := compat.DecideRollback(compat.RollbackInput{Old: []*schema.Program{old}, Complete: true, New: now})
 			wantLines(t, rollbackLines(&rehearsal.Report{Release: rehearsal.Release{Rollback: verdict}}), test.want)
 		})
 	}

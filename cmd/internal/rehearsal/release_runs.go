@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"sync"
-
-	"github.com/ringmaster/ringmaster/cmd/internal/rehearsal/replay"
 )
 
 // RunCounts counts the open runs of the program's workflows.
@@ -22,7 +20,7 @@ type RunCounts struct {
 
 // runCheck replays the open runs, and groups their problems by step.
 type runCheck struct {
-	program replay.Program
+	program replayProgram
 
 	mu     sync.Mutex
 	counts RunCounts
@@ -31,16 +29,16 @@ type runCheck struct {
 
 type runGroupKey struct {
 	kind  string
-	cause replay.Cause
+	cause replayCause
 }
 
 type runGroup struct {
 	finding
-	steps replay.Pattern
+	steps replayPattern
 }
 
 func newRunCheck(r *Rehearsal) *runCheck {
-	return &runCheck{groups: map[runGroupKey]*runGroup{}, program: replay.Program{
+	return &runCheck{groups: map[runGroupKey]*runGroup{}, program: replayProgram{
 		Behaviors: r.Behaviors, Now: r.Now, LackedTask: r.deployed.lacksTask,
 		LackedCommand: func(kind, name string) bool { return r.deployed.lacksMethod(kind, name, true) },
 	}}
@@ -55,8 +53,8 @@ var (
 )
 
 // read returns the run that an actor is, or nil.
-func (c *runCheck) read(a *Actor) *replay.Run {
-	run, err := replay.Read(a.ID, a.Stored(), a.Buckets)
+func (c *runCheck) read(a *Actor) *storedRun {
+	run, err := readRun(a.ID, a.Stored(), a.Buckets)
 	if err == nil {
 		return run
 	}
@@ -66,7 +64,7 @@ func (c *runCheck) read(a *Actor) *replay.Run {
 	return nil
 }
 
-func (c *runCheck) replay(a *Actor, run *replay.Run) {
+func (c *runCheck) replay(a *Actor, run *storedRun) {
 	if run == nil || !run.Open() {
 		return
 	}
@@ -76,7 +74,7 @@ func (c *runCheck) replay(a *Actor, run *replay.Run) {
 	if a.Activation == nil {
 		return
 	}
-	var parked *replay.Problem
+	var parked *replayProblem
 	var err error
 	if panicked := a.Limit(replayHangs, func() { parked, err = c.program.Replay(run) }); panicked != nil {
 		err = fmt.Errorf("panic: %v", panicked)
@@ -104,12 +102,12 @@ func (c *runCheck) replay(a *Actor, run *replay.Run) {
 }
 
 // record counts a run once in the group of each problem. The caller holds the lock.
-func (c *runCheck) record(a *Actor, problems []*replay.Problem) {
+func (c *runCheck) record(a *Actor, problems []*replayProblem) {
 	var counted []*runGroup
 	for _, p := range problems {
 		key := runGroupKey{a.ID.Kind, p.Group()}
 		if c.groups[key] == nil && len(c.groups) >= findingsMax {
-			key.cause = p.Cause // the names seem to start with data
+			key.cause = p.replayCause // the names seem to start with data
 		}
 		if c.groups[key] == nil {
 			c.groups[key] = &runGroup{}

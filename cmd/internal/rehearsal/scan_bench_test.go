@@ -20,7 +20,7 @@ import (
 	"github.com/ringmaster/ringmaster/examples/room/roompb"
 	"github.com/ringmaster/ringmaster/examples/shop"
 	"github.com/ringmaster/ringmaster/examples/shop/shoppb"
-	"github.com/ringmaster/ringmaster/internal/backupstore"
+	"github.com/ringmaster/ringmaster/internal/backups"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -38,7 +38,7 @@ func BenchmarkScan(b *testing.B) {
 	if _, err := os.Stat(location); err != nil {
 		f := newFixture(b, uint32(envNumber(b, "PARTITIONS", 1)), program...)
 		fillShop(f, envNumber(b, "ACTORS", 10_000), program)
-		identity, recipient, err := backupstore.NewKey()
+		identity, recipient, err := backups.NewKey()
 		f.check(err)
 		f.check(os.MkdirAll(dir, 0o700))
 		f.check(os.WriteFile(keyFile, []byte(identity), 0o600))

@@ -9,7 +9,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/ring"
-	"github.com/ringmaster/ringmaster/internal/declared"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -30,12 +30,12 @@ func (r *Rehearsal) scheduleCheck() Check {
 		}
 	}
 	problem := func(n name, text string) Problem {
-		return Problem{Check: "schedule", Kind: n.actor.Kind, Subject: strings.TrimPrefix(n.timer, declared.Prefix), Severity: Note, Text: text}
+		return Problem{Check: "schedule", Kind: n.actor.Kind, Subject: strings.TrimPrefix(n.timer, protocol.ScheduleTimerPrefix), Severity: Note, Text: text}
 	}
 	return Check{
 		Actor: func(a *Actor) {
 			for _, c := range a.Timers {
-				if !declared.Is(c.GetName()) {
+				if !protocol.IsScheduleTimer(c.GetName()) {
 					continue
 				}
 				n := name{a.ID, c.GetName()}
@@ -45,7 +45,7 @@ func (r *Rehearsal) scheduleCheck() Check {
 				mu.Unlock()
 				if next == nil {
 					a.Report(problem(n, "The program does not declare this schedule, so it ends."), scheduleText(c.GetTimer()))
-				} else if declared.Digest(next) != declared.Digest(c.GetTimer()) {
+				} else if protocol.ScheduleDigest(next) != protocol.ScheduleDigest(c.GetTimer()) {
 					a.Report(problem(n, "The schedule changes."), scheduleChange(c.GetTimer(), next))
 				}
 			}

@@ -9,10 +9,9 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/internal/declared"
 	"github.com/ringmaster/ringmaster/internal/english"
-	"github.com/ringmaster/ringmaster/internal/paused"
-	"github.com/ringmaster/ringmaster/internal/protochange"
+	"github.com/ringmaster/ringmaster/internal/protocol"
+	"github.com/ringmaster/ringmaster/internal/schema"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -85,9 +84,9 @@ func reads(request, sent protoreflect.MessageDescriptor) bool {
 	if request.FullName() == sent.FullName() || request.Fields().Len() == 0 {
 		return true
 	}
-	changes, kept := protochange.Fields(sent, request)
-	return len(kept) > 0 && !slices.ContainsFunc(changes, func(c protochange.FieldChange) bool {
-		return c.Type != protochange.Removed || c.New != nil
+	changes, kept := schema.CompareFields(sent, request)
+	return len(kept) > 0 && !slices.ContainsFunc(changes, func(c schema.FieldChange) bool {
+		return c.Type != schema.Removed || c.New != nil
 	})
 }
 
@@ -106,13 +105,13 @@ func (r *Rehearsal) checkTimers(a *Actor) {
 		return
 	}
 	for _, c := range a.Timers {
-		if declared.Is(c.GetName()) || declared.IsExpiry(c) {
+		if protocol.IsScheduleTimer(c.GetName()) || protocol.IsExpiry(c) {
 			continue
 		}
 		r.tally.of(a.ID.Kind).timers.Add(1)
 		timer := c.GetTimer()
 		detail := func() string { return fmt.Sprintf("timer %q, due %s", c.GetName(), timeText(timer.GetDue())) }
-		overdue := timer.GetDue() < r.Now.Add(-overdueAfter).UnixNano() && !paused.Is(r.Manifest.GetTable(), paused.Timers)
+		overdue := timer.GetDue() < r.Now.Add(-overdueAfter).UnixNano() && !protocol.IsPaused(r.Manifest.GetTable(), protocol.PauseTimers)
 		r.checkCall(storedCall{check: "timer", kind: a.ID.Kind, method: timer.GetMethod(), user: "stored timers call", payload: timer.GetPayload()}, func(p Problem, err error) {
 			// Without a description of the deployed program, the delay is the only sign that it fails too.
 			a.Report(p.existingIf(overdue && !r.deployed.describes()), withError(detail(), err))

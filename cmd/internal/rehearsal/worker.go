@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/cmd/internal/spill"
 )
 
 const (
@@ -26,7 +25,7 @@ const (
 type batch struct {
 	actors []*Actor
 	// rows has their buckets.
-	rows *spill.Table
+	rows *spillTable
 	// done is closed when all are checked.
 	done chan struct{}
 }

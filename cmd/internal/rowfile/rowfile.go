@@ -1,5 +1,5 @@
-// Package rowfile reads the rows of CSV and JSON files as people save them, in constant memory, and
-// writes bad rows so that they can be fixed and read again.
+// Package rowfile reads the rows of CSV and JSON files as people save them, in constant memory, and writes bad
+// rows so that they can be fixed and read again. A [Mapper] turns the rows into requests.
 //
 // It detects compression, line ends, delimiter and header from the start of a file. Encoding and
 // quoting depend on all lines, so [Survey] reads the file once before [Open] does. A row that cannot

@@ -12,7 +12,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/certdir"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
-	"github.com/ringmaster/ringmaster/cmd/internal/program"
+	"github.com/ringmaster/ringmaster/cmd/internal/term"
 )
 
 // certsFlags adds the flags that the commands for certificates share.
@@ -81,9 +81,9 @@ func certsInit(env *cli.Env, d *certdir.Dir, name string, hosts []string) error 
 	}
 	listen, reach := listenFlag(hosts, certdir.MachineHosts())
 	p.Linef("\nStart the first node:\n")
-	p.Linef("  ringmaster node --certs-dir %s --data-dir ringmaster-data%s", program.Quote(d.Path), listen)
+	p.Linef("  ringmaster node --certs-dir %s --data-dir ringmaster-data%s", term.Quote(d.Path), listen)
 	p.Linef("\nThen, in another terminal:\n")
-	p.Linef("  ringmaster status --certs-dir %s%s", program.Quote(d.Path), reach)
+	p.Linef("  ringmaster status --certs-dir %s%s", term.Quote(d.Path), reach)
 	return env.Write(p)
 }
 
@@ -100,7 +100,7 @@ func listenFlag(hosts, local []string) (listen, reach string) {
 		address := net.JoinHostPort(hosts[0], "7420")
 		return " --listen " + address, " --addr " + address
 	}
-	return " --listen :7420 --advertise " + program.Quote(hosts[0]), ""
+	return " --listen :7420 --advertise " + term.Quote(hosts[0]), ""
 }
 
 func certsNodeCommand(env *cli.Env) *cobra.Command {
@@ -131,10 +131,10 @@ func certsNode(env *cli.Env, d *certdir.Dir, name string, hosts []string) error 
 		at := func(offset int) string { return net.JoinHostPort(hosts[0], strconv.Itoa(port+offset)) }
 		p.Linef("Created %s with the files for %s, a node on this machine. Start it:\n", dir, name)
 		p.Linef("  ringmaster node --certs-dir %s --data-dir %s --listen %s --peer-listen %s --gossip-listen %s --join %s",
-			program.Quote(dir), "ringmaster-data-"+name, at(0), at(1), at(2), d.GossipAddress(true))
+			term.Quote(dir), "ringmaster-data-"+name, at(0), at(1), at(2), d.GossipAddress(true))
 	} else {
 		p.Linef("Created %s with the files for %s. Copy the directory to its machine:\n", dir, name)
-		p.Linef("  scp -r %s %s:certs", program.Quote(dir), hosts[0])
+		p.Linef("  scp -r %s %s:certs", term.Quote(dir), hosts[0])
 		p.Linef("\nStart the node there:\n")
 		p.Linef("  ringmaster node --certs-dir certs --data-dir ringmaster-data --listen :7420 --advertise %s --join %s", hosts[0], d.GossipAddress(false))
 	}
@@ -181,6 +181,6 @@ func certsClient(env *cli.Env, d *certdir.Dir, name string, roles []string) erro
 	if slices.Equal(roles, []string{"caller"}) {
 		command = "kinds" // callers may not read the status
 	}
-	p.Linef("  ringmaster %s --certs-dir %s", command, program.Quote(dir))
+	p.Linef("  ringmaster %s --certs-dir %s", command, term.Quote(dir))
 	return env.Write(p)
 }

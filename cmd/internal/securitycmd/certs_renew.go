@@ -11,15 +11,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/ringmaster/ringmaster/cluster"
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/certs"
 	"github.com/ringmaster/ringmaster/cmd/internal/certdir"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
-	"github.com/ringmaster/ringmaster/cmd/internal/flagvalue"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
-	"github.com/ringmaster/ringmaster/cmd/internal/program"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 // certsRenewal holds the flags of 'certs renew'.
@@ -54,7 +52,7 @@ the old CA.`,
 	f := c.Flags()
 	f.BoolVar(&d.ca, "ca", false, "also replace the CA")
 	f.BoolVar(&d.finish, "finish-ca", false, "remove the previous CA, after all nodes and clients have new certificates")
-	f.Var(flagvalue.Addresses(&d.addrs, nil), "addr", "node addresses; --finish-ca checks the certificates in use")
+	f.Var(cli.AddressesFlag(&d.addrs, nil), "addr", "node addresses; --finish-ca checks the certificates in use")
 	f.BoolVar(&d.force, "force", false, "with --finish-ca: do not check the running nodes")
 	c.MarkFlagsMutuallyExclusive("ca", "finish-ca")
 	return c
@@ -77,11 +75,11 @@ func certsRenew(env *cli.Env, d *certsRenewal) error {
 func renewalSteps(p *term.Page, d *certdir.Dir, pairs []certdir.Pair, rotating bool) {
 	copies := slices.DeleteFunc(slices.Clone(pairs), func(pair certdir.Pair) bool { return pair.Dir == d.Path })
 	p.Linef("Running nodes use the new files within seconds. Nodes that joined with a token")
-	p.Linef("renew their certificates from the node that uses %s.", program.Quote(d.Path))
+	p.Linef("renew their certificates from the node that uses %s.", term.Quote(d.Path))
 	if len(copies) > 0 {
 		p.Linef("Copy these directories to their machines again:")
 		for _, pair := range copies {
-			p.Linef("  %s", program.Quote(pair.Dir))
+			p.Linef("  %s", term.Quote(pair.Dir))
 		}
 	}
 	if rotating {
@@ -152,7 +150,7 @@ func checkNodes(ctx context.Context, env *cli.Env, d *certsRenewal, issuer strin
 }
 
 // usesOther names a node whose certificate is of another issuer, or returns "".
-func usesOther(views map[string]*api.Status, issuer string) string {
+func usesOther(views map[string]*apitypes.Status, issuer string) string {
 	for _, id := range slices.Sorted(maps.Keys(views)) {
 		for _, used := range views[id].Certificates {
 			if used.Certificate == "node" && used.Issuer != issuer {

@@ -9,12 +9,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/enroll"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
-	"github.com/ringmaster/ringmaster/cmd/internal/program"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 // JoinToken returns the command 'join-token'.
@@ -61,7 +60,7 @@ func createJoinToken(ctx context.Context, env *cli.Env, r *nodeapi.Remote, out *
 		return err
 	}
 	defer c.Close()
-	body, err := api.JSONText(m)
+	body, err := apitypes.JSONText(m)
 	if err != nil {
 		return err
 	}
@@ -69,12 +68,12 @@ func createJoinToken(ctx context.Context, env *cli.Env, r *nodeapi.Remote, out *
 	if err != nil {
 		return err
 	}
-	result := &joinTokenResult{view, fmt.Sprintf("%s node --data-dir ringmaster-%s --join-token %s", env.Program.Name(), view.ID, program.Quote(view.Token))}
+	result := &joinTokenResult{view, fmt.Sprintf("%s node --data-dir ringmaster-%s --join-token %s", env.Program.Name(), view.ID, term.Quote(view.Token))}
 	where := "another machine"
 	if token, err := enroll.ParseToken(view.Token); err == nil && nodeapi.IsLoopback(token.Address) {
 		where = "this machine (the node listens on loopback only)"
 	}
-	env.Say("Paste this on %s within %s. It admits %s:", where, api.FormatDuration(time.Until(view.Expires).Round(time.Second)), term.Quantity(view.Uses, "node"))
+	env.Say("Paste this on %s within %s. It admits %s:", where, apitypes.FormatDuration(time.Until(view.Expires).Round(time.Second)), term.Quantity(view.Uses, "node"))
 	return env.Print(out, result, func(p *term.Page) { p.Data(result.Command) }, func() []string { return []string{result.ID} })
 }
 
@@ -144,7 +143,7 @@ func revokeJoinToken(ctx context.Context, env *cli.Env, r *nodeapi.Remote, out *
 		return err
 	}
 	defer c.Close()
-	body, err := api.JSONText(&enroll.RevokeRequest{ID: id})
+	body, err := apitypes.JSONText(&enroll.RevokeRequest{ID: id})
 	if err != nil {
 		return err
 	}

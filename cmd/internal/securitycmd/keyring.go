@@ -9,13 +9,13 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/gossip"
 	"github.com/ringmaster/ringmaster/cluster/keyring"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/files"
 )
 
@@ -122,7 +122,7 @@ func (k *keyringChange) run(ctx context.Context, in io.Reader, key string) error
 		return err
 	}
 	defer c.Close()
-	body, err := api.JSONText(&keyring.Request{Key: strings.TrimSpace(key), Force: k.force})
+	body, err := apitypes.JSONText(&keyring.Request{Key: strings.TrimSpace(key), Force: k.force})
 	if err != nil {
 		return err
 	}

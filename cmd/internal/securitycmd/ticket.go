@@ -9,10 +9,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 // ticketRequest is the body of POST /v1/tickets.
@@ -79,7 +79,7 @@ func issueTicket(ctx context.Context, env *cli.Env, r *nodeapi.Remote, t *ticket
 		return err
 	}
 	defer c.Close()
-	body, err := api.JSONText(t)
+	body, err := apitypes.JSONText(t)
 	if err != nil {
 		return err
 	}

@@ -13,8 +13,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/sim"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
-	"github.com/ringmaster/ringmaster/cmd/internal/program"
-	"github.com/ringmaster/ringmaster/cmd/internal/sample"
+	"github.com/ringmaster/ringmaster/cmd/internal/term"
 )
 
 // Defaults of a job, which the command that repeats a run leaves out.
@@ -47,8 +46,8 @@ type Job struct {
 	// Scenario names a scenario. With scenarios.Generated or no name, the run has generated requests.
 	Scenario string `json:"scenario,omitempty"`
 	// Sample replaces the backup, if set. SampleSize is for the command that repeats a run.
-	Sample     *sample.Sample `json:"sample,omitempty"`
-	SampleSize int            `json:"-"`
+	Sample     *Sample `json:"sample,omitempty"`
+	SampleSize int     `json:"-"`
 	// Identities decrypt the backup. Workers get them through a pipe, so the files may be pipes too.
 	Identities []string `json:"identities,omitempty"`
 	// IdentityFiles are for the command that repeats a run.
@@ -139,7 +138,7 @@ func (j *Job) CheckBackup(ctx context.Context, behaviors []*actors.Behavior) err
 	}
 	defer r.Close()
 	if j.SampleSize > 0 {
-		j.Sample, err = sample.Take(ctx, r, j.Config(&cli.Env{Behaviors: behaviors}, nil).Behaviors, j.SampleSize)
+		j.Sample, err = TakeSample(ctx, r, j.Config(&cli.Env{Behaviors: behaviors}, nil).Behaviors, j.SampleSize)
 		return err
 	}
 	report, err := backup.Verify(r)
@@ -166,7 +165,7 @@ func (j *Job) command(repeat string) string {
 	flags := strings.Fields(strings.ReplaceAll(" "+repeat, " -sim.", " --"))
 	add := func(name, value string) {
 		if !slices.ContainsFunc(flags, func(f string) bool { return strings.HasPrefix(f, "--"+name+"=") }) {
-			flags = append(flags, "--"+name+"="+program.Quote(value))
+			flags = append(flags, "--"+name+"="+term.Quote(value))
 		}
 	}
 	if j.Scenario != "" {
@@ -206,10 +205,10 @@ func (j *Job) command(repeat string) string {
 		add("allow-overflow", "true")
 	}
 	for _, hint := range j.Hints {
-		flags = append(flags, "--hint="+program.Quote(hint))
+		flags = append(flags, "--hint="+term.Quote(hint))
 	}
 	if scripted {
 		flags = append(flags, "--requests="+requests)
 	}
-	return program.Default + " sim " + strings.Join(flags, " ")
+	return term.DefaultProgram + " sim " + strings.Join(flags, " ")
 }

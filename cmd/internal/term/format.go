@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/english"
 )
 
@@ -47,7 +47,7 @@ func Ago(t time.Time) string {
 	if t.IsZero() {
 		return "-"
 	}
-	return api.FormatDuration(time.Since(t))
+	return apitypes.FormatDuration(time.Since(t))
 }
 
 // Millis formats milliseconds, rounded up to seconds.
@@ -69,7 +69,7 @@ func ShortDuration(text string) string {
 }
 
 // FailingActor describes a failing actor.
-func FailingActor(t *api.FailingActor) string {
+func FailingActor(t *apitypes.FailingActor) string {
 	text := fmt.Sprintf("%s  %s (%s ago", t.Actor, t.Reason, time.Duration(t.AgoMillis*uint64(time.Millisecond)).Round(time.Second))
 	if n := t.Panics + t.Overstays; n > 1 {
 		text += fmt.Sprintf(", %d times in 10 minutes", n)

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 func TestTablesAlign(t *testing.T) {
@@ -40,7 +40,7 @@ func TestDurations(t *testing.T) {
 	for d, want := range map[time.Duration]string{
 		-time.Second: "0s", 3 * time.Second: "3s", 90 * time.Second: "1m", 3 * time.Hour: "3h", 72 * time.Hour: "3d",
 	} {
-		if got := api.FormatDuration(d); got != want {
+		if got := apitypes.FormatDuration(d); got != want {
 			t.Errorf("%v: %s, want %s", d, got, want)
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"io"
 	"os"
 
-	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 // Terminal has the streams of a command and the settings that affect its output.
@@ -82,7 +82,7 @@ func IsTerminal(w any) bool {
 func (t *Terminal) Render(format string, value any, text func(*Page), names func() []string) ([]byte, error) {
 	switch format {
 	case "json":
-		line, err := api.JSONText(value)
+		line, err := apitypes.JSONText(value)
 		if err != nil {
 			return nil, err
 		}
@@ -90,10 +90,10 @@ func (t *Terminal) Render(format string, value any, text func(*Page), names func
 		err = json.Indent(&out, append(line, '\n'), "", "  ")
 		return out.Bytes(), err
 	case "jsonl":
-		out, err := api.JSONText(value)
+		out, err := apitypes.JSONText(value)
 		return append(out, '\n'), err
 	case "yaml":
-		out, err := api.JSONText(value)
+		out, err := apitypes.JSONText(value)
 		if err != nil {
 			return nil, err
 		}

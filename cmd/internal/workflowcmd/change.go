@@ -13,17 +13,16 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/ringmaster/ringmaster/actors/workflow"
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
-	"github.com/ringmaster/ringmaster/cmd/internal/runs"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 // change is a command for a run.
 type change struct {
-	run runs.Ref
+	run nodeapi.RunRef
 	// path follows that of the run.
 	path, body string
 	// key makes the command take effect once, although several nodes may get it. The default is random.
@@ -32,9 +31,9 @@ type change struct {
 	ifUnknown string
 }
 
-func (ch *change) send(ctx context.Context, nodes *nodeapi.Client) (*runs.Info, error) {
+func (ch *change) send(ctx context.Context, nodes *nodeapi.Client) (*nodeapi.RunInfo, error) {
 	_, reply, err := nodes.Command(ctx, http.MethodPost, ch.run.Path()+ch.path, ch.body, map[string]string{
-		api.HeaderIdempotencyKey: cmp.Or(ch.key, rand.Text()), api.HeaderRequestTimeout: nodes.Remote.Timeout.String(),
+		apitypes.HeaderIdempotencyKey: cmp.Or(ch.key, rand.Text()), apitypes.HeaderRequestTimeout: nodes.Remote.Timeout.String(),
 	})
 	if exit.Code(err) == exit.Deadline {
 		return nil, fmt.Errorf("%w\n  %s", err, ch.ifUnknown)
@@ -42,7 +41,7 @@ func (ch *change) send(ctx context.Context, nodes *nodeapi.Client) (*runs.Info, 
 	if err != nil {
 		return nil, err
 	}
-	info := &runs.Info{}
+	info := &nodeapi.RunInfo{}
 	return info, json.Unmarshal(reply, info)
 }
 
@@ -52,7 +51,7 @@ func (ch *change) show(ctx context.Context, nodes *nodeapi.Client, prefix string
 	return showChanged(ch.run, info, prefix), err
 }
 
-func showChanged(run runs.Ref, info *runs.Info, prefix string) *cli.Result {
+func showChanged(run nodeapi.RunRef, info *nodeapi.RunInfo, prefix string) *cli.Result {
 	return &cli.Result{
 		Value: info, Names: func() []string { return []string{run.String()} },
 		Text: func(p *term.Page) { p.Data(prefix + headline(run, info)) },
@@ -83,7 +82,7 @@ With --wait, it continues as 'ringmaster workflow wait'.`,
   ringmaster workflow start checkout/1001 @order.json --wait --timeout 1m`,
 		Args: cli.Between(1, 2, "KIND/ID [JSON|@FILE|-]"),
 		RunE: func(c *cobra.Command, args []string) error {
-			run, err := runs.ParseRef(args[0])
+			run, err := nodeapi.ParseRunRef(args[0])
 			if err = errors.Join(err, v.Out.Check()); err != nil {
 				return err
 			}
@@ -97,8 +96,8 @@ With --wait, it continues as 'ringmaster workflow wait'.`,
 			}
 			defer nodes.Close()
 			info, err := ch.send(c.Context(), nodes)
-			if p, ok := errors.AsType[*nodeapi.ProblemError](err); ok && p.Code == api.CodeRunFailed {
-				info = &runs.Info{}
+			if p, ok := errors.AsType[*nodeapi.ProblemError](err); ok && p.Code == apitypes.CodeRunFailed {
+				info = &nodeapi.RunInfo{}
 				err = json.Unmarshal(p.Run, info)
 			}
 			switch {
@@ -132,16 +131,16 @@ step receives it. Each command sends a new signal, unless it repeats an
 		Example: `  ringmaster workflow signal approval/laptop Decide '{"approved":true}'`,
 		Args:    cli.Between(2, 3, "KIND/ID SIGNAL [JSON|@FILE|-]"),
 		RunE: func(c *cobra.Command, args []string) error {
-			return onRun(c, env, &v, args[0], func(ctx context.Context, r runs.Reader, run runs.Ref) (_ *cli.Result, err error) {
+			return onRun(c, env, &v, args[0], func(ctx context.Context, r nodeapi.RunReader, run nodeapi.RunRef) (_ *cli.Result, err error) {
 				ch := &change{run: run, path: "/signal/" + url.PathEscape(args[1]), key: cmp.Or(key, rand.Text())}
-				ch.ifUnknown = "to send it at most once, repeat the command with --idempotency-key " + runs.Argument(ch.key)
+				ch.ifUnknown = "to send it at most once, repeat the command with --idempotency-key " + nodeapi.RunArgument(ch.key)
 				if ch.body, err = requestOf(env, args[2:]); err != nil {
 					return nil, err
 				}
 				return ch.show(ctx, r.Nodes, "sent "+args[1]+"; ")
 			})
 		},
-		ValidArgsFunction: complete(&v.Remote, newestRuns(runs.StatusOpen), signals),
+		ValidArgsFunction: complete(&v.Remote, newestRuns(nodeapi.StatusOpen), signals),
 	}
 	addRequestFlags(c, &v, "request timeout")
 	c.Flags().StringVar(&key, "idempotency-key", "", "idempotency key for safe retries; default: random")
@@ -165,7 +164,7 @@ will not return.`,
   ringmaster workflow cancel checkout/1002 --force --yes`,
 		Args: cli.Between(1, 1, oneRun),
 		RunE: func(c *cobra.Command, args []string) error {
-			return onRun(c, env, &v, args[0], func(ctx context.Context, r runs.Reader, run runs.Ref) (*cli.Result, error) {
+			return onRun(c, env, &v, args[0], func(ctx context.Context, r nodeapi.RunReader, run nodeapi.RunRef) (*cli.Result, error) {
 				if force && !yes {
 					return nil, exit.Errorf(exit.Usage, "--force runs only the compensations in the journal, so a step may stay in effect; check '%s', and confirm with --yes", run.Command("steps"))
 				}
@@ -184,7 +183,7 @@ will not return.`,
 				return showChanged(run, info, ""), err
 			})
 		},
-		ValidArgsFunction: complete(&v.Remote, newestRuns(runs.StatusOpen)),
+		ValidArgsFunction: complete(&v.Remote, newestRuns(nodeapi.StatusOpen)),
 	}
 	addRequestFlags(c, &v, "request timeout")
 	c.Flags().StringVar(&reason, "reason", "", "why, for the run's status")

@@ -7,7 +7,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
-	"github.com/ringmaster/ringmaster/cmd/internal/runs"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 )
 
@@ -15,7 +14,7 @@ import (
 const completionsMax = 100
 
 // A completer returns the words for one argument or flag. Those that end in a slash are incomplete.
-type completer func(ctx context.Context, r runs.Reader, args []string, typed string) []string
+type completer func(ctx context.Context, r nodeapi.RunReader, args []string, typed string) []string
 
 // complete has a completer for each argument, which gets its words from the cluster.
 func complete(remote *nodeapi.Remote, completers ...completer) cobra.CompletionFunc {
@@ -25,7 +24,7 @@ func complete(remote *nodeapi.Remote, completers ...completer) cobra.CompletionF
 			return nil, cobra.ShellCompDirectiveNoFileComp
 		}
 		defer nodes.Close()
-		words := completers[len(args)](c.Context(), runs.Reader{Nodes: nodes}, args, typed)
+		words := completers[len(args)](c.Context(), nodeapi.RunReader{Nodes: nodes}, args, typed)
 		if len(words) > 0 && strings.HasSuffix(words[0], "/") {
 			return words, cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveNoSpace
 		}
@@ -35,7 +34,7 @@ func complete(remote *nodeapi.Remote, completers ...completer) cobra.CompletionF
 
 // kinds completes the names of workflows, with a suffix.
 func kinds(suffix string) completer {
-	return func(ctx context.Context, r runs.Reader, _ []string, _ string) (words []string) {
+	return func(ctx context.Context, r nodeapi.RunReader, _ []string, _ string) (words []string) {
 		view, _ := r.Workflows(ctx) // completion shows no errors
 		for i := range view.Workflows {
 			words = append(words, view.Workflows[i].Kind+suffix)
@@ -46,12 +45,12 @@ func kinds(suffix string) completer {
 
 // newestRuns completes KIND/ and then the ID of a run in one of the statuses, or in any.
 func newestRuns(statuses ...string) completer {
-	return func(ctx context.Context, r runs.Reader, args []string, typed string) (words []string) {
+	return func(ctx context.Context, r nodeapi.RunReader, args []string, typed string) (words []string) {
 		kind, _, found := strings.Cut(typed, "/")
 		if !found {
 			return kinds("/")(ctx, r, args, typed)
 		}
-		page, _ := r.List(ctx, runs.Query{Kind: kind, Statuses: statuses, Limit: completionsMax})
+		page, _ := r.List(ctx, nodeapi.RunQuery{Kind: kind, Statuses: statuses, Limit: completionsMax})
 		for _, info := range page.Runs {
 			if term.Printable(info.ID) == info.ID {
 				words = append(words, kind+"/"+info.ID)
@@ -62,7 +61,7 @@ func newestRuns(statuses ...string) completer {
 }
 
 // signals completes the signals of the run in the first argument.
-func signals(ctx context.Context, r runs.Reader, args []string, _ string) []string {
+func signals(ctx context.Context, r nodeapi.RunReader, args []string, _ string) []string {
 	kind, _, _ := strings.Cut(args[0], "/")
 	view, _ := r.Workflows(ctx)
 	for i := range view.Workflows {

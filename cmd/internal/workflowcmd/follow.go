@@ -11,12 +11,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/ringmaster/ringmaster/actors/workflow"
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
-	"github.com/ringmaster/ringmaster/cmd/internal/runs"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 const waitTimeoutUsage = "request timeout; if set, also the limit of the wait"
@@ -33,7 +32,7 @@ wait continues at the next address of --addr.`,
 		Example: "  ringmaster workflow wait checkout/1001 --timeout 1m",
 		Args:    cli.Between(1, 1, oneRun),
 		RunE: func(c *cobra.Command, args []string) error {
-			run, err := runs.ParseRef(args[0])
+			run, err := nodeapi.ParseRunRef(args[0])
 			if err = errors.Join(err, v.Out.Check()); err != nil {
 				return err
 			}
@@ -47,24 +46,24 @@ wait continues at the next address of --addr.`,
 
 // follow passes each status of a run to changed, until the run or the context ends. It returns the last
 // one, or nil.
-func follow(ctx context.Context, env *cli.Env, remote nodeapi.Remote, run runs.Ref, changed func(*runs.Info) error) (*runs.Info, error) {
+func follow(ctx context.Context, env *cli.Env, remote nodeapi.Remote, run nodeapi.RunRef, changed func(*nodeapi.RunInfo) error) (*nodeapi.RunInfo, error) {
 	nodes, err := remote.NewClient()
 	if err != nil {
 		return nil, err
 	}
 	defer nodes.Close()
-	var last *runs.Info
+	var last *nodeapi.RunInfo
 	var failure error
 	stream := &nodeapi.Stream{Client: nodes, Path: run.Path() + "/live", Live: true, Say: env.Say}
 	stream.Handle = func(name, _, data string) error {
 		switch name {
-		case api.EventRejected:
+		case apitypes.EventRejected:
 			p := &nodeapi.ProblemError{}
 			if failure = json.Unmarshal([]byte(data), &p.Problem); failure == nil {
 				failure = p
 			}
-		case "", api.EventDone:
-			last = &runs.Info{}
+		case "", apitypes.EventDone:
+			last = &nodeapi.RunInfo{}
 			if failure = json.Unmarshal([]byte(data), last); failure == nil {
 				failure = changed(last)
 			}
@@ -80,7 +79,7 @@ func follow(ctx context.Context, env *cli.Env, remote nodeapi.Remote, run runs.R
 
 // followRun prints each change of a run.
 func followRun(ctx context.Context, env *cli.Env, v *cli.View, arg string) error {
-	run, err := runs.ParseRef(arg)
+	run, err := nodeapi.ParseRunRef(arg)
 	if err = errors.Join(err, v.Out.Check()); err != nil {
 		return err
 	}
@@ -88,7 +87,7 @@ func followRun(ctx context.Context, env *cli.Env, v *cli.View, arg string) error
 	if format == "json" {
 		format = "jsonl"
 	}
-	_, err = follow(ctx, env, v.Remote, run, func(info *runs.Info) error {
+	_, err = follow(ctx, env, v.Remote, run, func(info *nodeapi.RunInfo) error {
 		text, err := env.Render(format, info, func(p *term.Page) { changeText(p, info) }, func() []string { return []string{info.Status} })
 		if err != nil || string(text) == printed {
 			return err
@@ -106,7 +105,7 @@ func followRun(ctx context.Context, env *cli.Env, v *cli.View, arg string) error
 	return err
 }
 
-func changeText(p *term.Page, info *runs.Info) {
+func changeText(p *term.Page, info *nodeapi.RunInfo) {
 	detail := summary(info)
 	if info.Status == workflow.StatusCompleted {
 		detail = detailCell(p, messageText(info.Result))
@@ -117,7 +116,7 @@ func changeText(p *term.Page, info *runs.Info) {
 }
 
 // waitFor waits for the end of a run and prints its result. It says why a run is stuck.
-func waitFor(c *cobra.Command, env *cli.Env, v *cli.View, run runs.Ref) error {
+func waitFor(c *cobra.Command, env *cli.Env, v *cli.View, run nodeapi.RunRef) error {
 	ctx, remote := c.Context(), v.Remote
 	if c.Flags().Changed("timeout") {
 		var cancel context.CancelFunc
@@ -126,7 +125,7 @@ func waitFor(c *cobra.Command, env *cli.Env, v *cli.View, run runs.Ref) error {
 		remote.Timeout = min(remote.Timeout, cli.CallTimeout) // one silent node must not use up a long wait
 	}
 	said := ""
-	info, err := follow(ctx, env, remote, run, func(info *runs.Info) error {
+	info, err := follow(ctx, env, remote, run, func(info *nodeapi.RunInfo) error {
 		if text := summary(info); text != said && (info.Parked != nil || info.FailingCompensation() != nil) {
 			said = text
 			env.Say("%s\n  still waiting; see: %s", headline(run, info), run.Command("status"))
@@ -147,7 +146,7 @@ func waitFor(c *cobra.Command, env *cli.Env, v *cli.View, run runs.Ref) error {
 }
 
 // headline describes a run in one sentence.
-func headline(run runs.Ref, info *runs.Info) string {
+func headline(run nodeapi.RunRef, info *nodeapi.RunInfo) string {
 	verb := "is " + info.Status
 	switch info.Status {
 	case workflow.StatusCompleted, workflow.StatusFailed:
@@ -168,10 +167,10 @@ func headline(run runs.Ref, info *runs.Info) string {
 }
 
 // printEnd prints the result of a run that has ended, or returns its failure.
-func printEnd(env *cli.Env, out *cli.Output, run runs.Ref, info *runs.Info) error {
+func printEnd(env *cli.Env, out *cli.Output, run nodeapi.RunRef, info *nodeapi.RunInfo) error {
 	if info.Status != workflow.StatusCompleted {
-		return &nodeapi.ProblemError{Problem: api.Problem{
-			Code: api.CodeRunFailed, Message: fmt.Sprintf("%s\n  see: %s", headline(run, info), run.Command("steps")),
+		return &nodeapi.ProblemError{Problem: apitypes.Problem{
+			Code: apitypes.CodeRunFailed, Message: fmt.Sprintf("%s\n  see: %s", headline(run, info), run.Command("steps")),
 		}}
 	}
 	format := *out

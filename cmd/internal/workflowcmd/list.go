@@ -11,13 +11,11 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/workflow"
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
-	"github.com/ringmaster/ringmaster/cmd/internal/flagvalue"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
-	"github.com/ringmaster/ringmaster/cmd/internal/runs"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 var (
@@ -26,7 +24,7 @@ var (
 		workflow.StatusCompleted, workflow.StatusFailed, workflow.StatusCanceled, workflow.StatusTimedOut,
 	}
 	// statusWords are the values of --status.
-	statusWords = slices.Concat([]string{runs.StatusOpen}, allStatuses)
+	statusWords = slices.Concat([]string{nodeapi.StatusOpen}, allStatuses)
 )
 
 // listTimeout is the default of --timeout for commands that list runs. A page needs every partition, and a
@@ -64,12 +62,12 @@ Times without a zone are local.`,
 					return nil, err
 				}
 				if len(args) == 0 {
-					return listWorkflows(ctx, runs.Reader{Nodes: nodes}, q)
+					return listWorkflows(ctx, nodeapi.RunReader{Nodes: nodes}, q)
 				}
 				if q.Kind, err = kindOf(args[0]); err != nil {
 					return nil, err
 				}
-				page, err := runs.Reader{Nodes: nodes}.List(ctx, q)
+				page, err := nodeapi.RunReader{Nodes: nodes}.List(ctx, q)
 				if err == nil && page.Next != "" && v.Out.Format == "name" {
 					env.Say("%s", moreRuns)
 				}
@@ -100,8 +98,8 @@ func kindOf(arg string) (string, error) {
 	return kind, nil
 }
 
-func (f *listFlags) query(now time.Time) (runs.Query, error) {
-	q := runs.Query{After: f.after, Limit: f.limit}
+func (f *listFlags) query(now time.Time) (nodeapi.RunQuery, error) {
+	q := nodeapi.RunQuery{After: f.after, Limit: f.limit}
 	if f.limit < 0 {
 		return q, exit.Errorf(exit.Usage, "--limit %d must not be negative; 0 means all", f.limit)
 	}
@@ -132,14 +130,14 @@ func timeFlag(name, text string, now time.Time) (time.Time, error) {
 	if text == "" {
 		return time.Time{}, nil
 	}
-	t, err := flagvalue.Time(text, now)
+	t, err := cli.TimeFlag(text, now)
 	if err != nil {
 		return t, exit.Errorf(exit.Usage, "--%s %q is not a time; %w", name, text, err)
 	}
 	return t, nil
 }
 
-func listWorkflows(ctx context.Context, r runs.Reader, q runs.Query) (*cli.Result, error) {
+func listWorkflows(ctx context.Context, r nodeapi.RunReader, q nodeapi.RunQuery) (*cli.Result, error) {
 	if len(q.Statuses) > 0 || !q.Since.IsZero() || !q.Before.IsZero() || q.After != "" {
 		return nil, exit.Errorf(exit.Usage, "--status, --since, --before and --after select runs of one workflow; add its name, which 'ringmaster workflow list' shows")
 	}
@@ -155,7 +153,7 @@ func listWorkflows(ctx context.Context, r runs.Reader, q runs.Query) (*cli.Resul
 	return result, err
 }
 
-func workflowsText(p *term.Page, view *api.WorkflowsView) {
+func workflowsText(p *term.Page, view *apitypes.WorkflowsView) {
 	if len(view.Workflows) == 0 {
 		p.Linef("%s has no workflows; a program declares one with workflow.Define", view.Node)
 		return
@@ -188,7 +186,7 @@ func workflowsText(p *term.Page, view *api.WorkflowsView) {
 	p.Table(head, rows)
 }
 
-func signalNames(w *api.WorkflowView) (names []string) {
+func signalNames(w *apitypes.WorkflowView) (names []string) {
 	for _, s := range w.Signals {
 		names = append(names, s.Name)
 	}
@@ -197,11 +195,11 @@ func signalNames(w *api.WorkflowView) (names []string) {
 
 const moreRuns = "more runs match; --limit 0 lists all"
 
-func showRuns(page *runs.Page, filtered bool) *cli.Result {
+func showRuns(page *nodeapi.RunPage, filtered bool) *cli.Result {
 	result := &cli.Result{Value: page}
 	result.Names = func() (names []string) {
 		for _, info := range page.Runs {
-			names = append(names, runs.Ref{Kind: page.Kind, ID: info.ID}.String())
+			names = append(names, nodeapi.RunRef{Kind: page.Kind, ID: info.ID}.String())
 		}
 		return names
 	}
@@ -218,7 +216,7 @@ func showRuns(page *runs.Page, filtered bool) *cli.Result {
 			if !info.EndTime.IsZero() {
 				took = duration(info.EndTime.Sub(info.StartTime))
 			}
-			name := runs.Ref{Kind: page.Kind, ID: info.ID}.String()
+			name := nodeapi.RunRef{Kind: page.Kind, ID: info.ID}.String()
 			rows = append(rows, []string{name, painted(p, info.Status), version, started, took, detailCell(p, summary(info))})
 		}
 		switch {

@@ -16,7 +16,6 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
-	"github.com/ringmaster/ringmaster/cmd/internal/runs"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 )
 
@@ -52,19 +51,19 @@ cancellation, it may also name a call whose reply will not come.`,
 				return exit.Errorf(exit.Usage, "--parked takes the name of a workflow, and neither --step nor --skip")
 			case parked:
 				return v.Run(c.Context(), env, func(ctx context.Context, nodes *nodeapi.Client) (*cli.Result, error) {
-					return retryParked(ctx, runs.Reader{Nodes: nodes}, kind)
+					return retryParked(ctx, nodeapi.RunReader{Nodes: nodes}, kind)
 				})
 			case err == nil:
 				return exit.Errorf(exit.Usage, "%q is not a run; use KIND/ID, or add --parked to retry all parked runs", args[0])
 			}
-			return onRun(c, env, &v, args[0], func(ctx context.Context, r runs.Reader, run runs.Ref) (*cli.Result, error) {
+			return onRun(c, env, &v, args[0], func(ctx context.Context, r nodeapi.RunReader, run nodeapi.RunRef) (*cli.Result, error) {
 				if err := m.check(ctx, r, run, yes); err != nil {
 					return nil, err
 				}
 				return m.show(ctx, r.Nodes, run)
 			})
 		},
-		ValidArgsFunction: complete(&v.Remote, newestRuns(runs.StatusOpen)),
+		ValidArgsFunction: complete(&v.Remote, newestRuns(nodeapi.StatusOpen)),
 	}
 	cli.RemoteFlags(c, &v.Remote, listTimeout, "timeout of each request")
 	v.Out.AddFlags(c)
@@ -79,7 +78,7 @@ cancellation, it may also name a call whose reply will not come.`,
 
 // check compares the flags with the run's steps. A skip needs its step's name, or repeating the command
 // would also skip the next compensation.
-func (m *retryRequest) check(ctx context.Context, r runs.Reader, run runs.Ref, confirmed bool) error {
+func (m *retryRequest) check(ctx context.Context, r nodeapi.RunReader, run nodeapi.RunRef, confirmed bool) error {
 	if *m == (retryRequest{}) {
 		return nil
 	}
@@ -103,16 +102,16 @@ func (m *retryRequest) check(ctx context.Context, r runs.Reader, run runs.Ref, c
 	if !m.Skip {
 		return nil
 	}
-	if slices.ContainsFunc(t.Steps, func(s *runs.Step) bool {
+	if slices.ContainsFunc(t.Steps, func(s *nodeapi.RunStep) bool {
 		return s.Name == m.Step && s.Type == "call" && s.Status == stepOpen && s.Compensates == ""
 	}) {
 		if confirmed {
 			return nil
 		}
 		return exit.Errorf(exit.Usage, "call %q may take effect, and skipping it leaves out its compensation\n  confirm with: %s --skip --step %s --yes",
-			m.Step, run.Command("retry"), runs.Argument(m.Step))
+			m.Step, run.Command("retry"), nodeapi.RunArgument(m.Step))
 	}
-	i := slices.IndexFunc(t.Steps, func(s *runs.Step) bool { return s.Compensates != "" && s.Status == stepOpen })
+	i := slices.IndexFunc(t.Steps, func(s *nodeapi.RunStep) bool { return s.Compensates != "" && s.Status == stepOpen })
 	switch {
 	case i < 0:
 		return fmt.Errorf("%s has no open compensation\n  see: %s", run, run.Command("steps"))
@@ -120,12 +119,12 @@ func (m *retryRequest) check(ctx context.Context, r runs.Reader, run runs.Ref, c
 		return fmt.Errorf("the open compensation of %s is %q, not %q\n  see: %s", run, names[i], m.Step, run.Command("steps"))
 	case m.Step == "" || !confirmed:
 		return exit.Errorf(exit.Usage, "skipping %q leaves step %q in effect\n  confirm with: %s --skip --step %s --yes",
-			names[i], t.Steps[i].Compensates, run.Command("retry"), runs.Argument(names[i]))
+			names[i], t.Steps[i].Compensates, run.Command("retry"), nodeapi.RunArgument(names[i]))
 	}
 	return nil
 }
 
-func (m *retryRequest) send(ctx context.Context, nodes *nodeapi.Client, run runs.Ref) (*runs.Info, error) {
+func (m *retryRequest) send(ctx context.Context, nodes *nodeapi.Client, run nodeapi.RunRef) (*nodeapi.RunInfo, error) {
 	body, err := json.Marshal(m)
 	if err != nil {
 		return nil, err
@@ -133,7 +132,7 @@ func (m *retryRequest) send(ctx context.Context, nodes *nodeapi.Client, run runs
 	return (&change{run: run, path: "/retry", body: string(body), ifUnknown: safeToRepeat}).send(ctx, nodes)
 }
 
-func (m *retryRequest) show(ctx context.Context, nodes *nodeapi.Client, run runs.Ref) (*cli.Result, error) {
+func (m *retryRequest) show(ctx context.Context, nodes *nodeapi.Client, run nodeapi.RunRef) (*cli.Result, error) {
 	info, err := m.send(ctx, nodes, run)
 	if err != nil {
 		return nil, err
@@ -161,9 +160,9 @@ type retried struct {
 	Parked []string `json:"parked"`
 }
 
-func retryParked(ctx context.Context, r runs.Reader, kind string) (*cli.Result, error) {
+func retryParked(ctx context.Context, r nodeapi.RunReader, kind string) (*cli.Result, error) {
 	done := &retried{Parked: []string{}}
-	err := r.Each(ctx, runs.Query{Kind: kind, Statuses: []string{workflow.StatusParked}}, func(page *runs.Page) error {
+	err := r.Each(ctx, nodeapi.RunQuery{Kind: kind, Statuses: []string{workflow.StatusParked}}, func(page *nodeapi.RunPage) error {
 		for batch := range slices.Chunk(page.Runs, retriesMax) {
 			if err := done.retry(ctx, r.Nodes, kind, batch); err != nil {
 				return err
@@ -179,7 +178,7 @@ func retryParked(ctx context.Context, r runs.Reader, kind string) (*cli.Result, 
 	}
 	names := func() (names []string) {
 		for _, id := range done.Parked {
-			names = append(names, runs.Ref{Kind: kind, ID: id}.String())
+			names = append(names, nodeapi.RunRef{Kind: kind, ID: id}.String())
 		}
 		return names
 	}
@@ -189,11 +188,13 @@ func retryParked(ctx context.Context, r runs.Reader, kind string) (*cli.Result, 
 }
 
 // retry retries runs concurrently and counts them. It returns the first error.
-func (done *retried) retry(ctx context.Context, nodes *nodeapi.Client, kind string, batch []*runs.Info) error {
-	infos, errs := make([]*runs.Info, len(batch)), make([]error, len(batch))
+func (done *retried) retry(ctx context.Context, nodes *nodeapi.Client, kind string, batch []*nodeapi.RunInfo) error {
+	infos, errs := make([]*nodeapi.RunInfo, len(batch)), make([]error, len(batch))
 	var sent sync.WaitGroup
 	for i, listed := range batch {
-		sent.Go(func() { infos[i], errs[i] = new(retryRequest).send(ctx, nodes, runs.Ref{Kind: kind, ID: listed.ID}) })
+		sent.Go(func() {
+			infos[i], errs[i] = new(retryRequest).send(ctx, nodes, nodeapi.RunRef{Kind: kind, ID: listed.ID})
+		})
 	}
 	sent.Wait()
 	var first error

@@ -11,7 +11,6 @@ import (
 
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
-	"github.com/ringmaster/ringmaster/cmd/internal/runs"
 )
 
 // A run's own timer competes with the command, so real nodes can't show these cases reliably.
@@ -35,7 +34,7 @@ func TestRetryOfParkedRunsCountsEachOutcome(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer nodes.Close()
-	got, err := retryParked(t.Context(), runs.Reader{Nodes: nodes}, "k")
+	got, err := retryParked(t.Context(), nodeapi.RunReader{Nodes: nodes}, "k")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -54,7 +53,7 @@ func TestSkipOfACallNeedsConfirmation(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer nodes.Close()
-	m, reader, run := &retryRequest{Step: "ship", Skip: true}, runs.Reader{Nodes: nodes}, runs.Ref{Kind: "k", ID: "a"}
+	m, reader, run := &retryRequest{Step: "ship", Skip: true}, nodeapi.RunReader{Nodes: nodes}, nodeapi.RunRef{Kind: "k", ID: "a"}
 	if err := m.check(t.Context(), reader, run, false); exit.Code(err) != exit.Usage || !strings.HasSuffix(err.Error(), "--skip --step ship --yes") {
 		t.Errorf("without --yes: %v", err)
 	}

@@ -9,10 +9,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/ringmaster/ringmaster/actors/workflow"
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
-	"github.com/ringmaster/ringmaster/cmd/internal/runs"
+	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 func statusCommand(env *cli.Env) *cobra.Command {
@@ -33,7 +33,7 @@ down, the command continues at the next address of --addr.`,
 			if follow {
 				return followRun(c.Context(), env, &v, args[0])
 			}
-			return onRun(c, env, &v, args[0], func(ctx context.Context, r runs.Reader, run runs.Ref) (*cli.Result, error) {
+			return onRun(c, env, &v, args[0], func(ctx context.Context, r nodeapi.RunReader, run nodeapi.RunRef) (*cli.Result, error) {
 				info, err := r.Status(ctx, run)
 				if err != nil {
 					return nil, err
@@ -50,11 +50,11 @@ down, the command continues at the next address of --addr.`,
 }
 
 // tasks are the open tasks of a run.
-type tasks []api.TaskView
+type tasks []apitypes.TaskView
 
 // of returns the task of a step, or nil.
-func (t tasks) of(s *runs.Step) *api.TaskView {
-	current := func(task api.TaskView) bool { return task.ID == s.ID && task.State != api.TaskStuck }
+func (t tasks) of(s *nodeapi.RunStep) *apitypes.TaskView {
+	current := func(task apitypes.TaskView) bool { return task.ID == s.ID && task.State != apitypes.TaskStuck }
 	if i := slices.IndexFunc(t, current); i >= 0 && s.Status == stepOpen {
 		return &t[i]
 	}
@@ -68,8 +68,8 @@ const (
 )
 
 // openTasks returns the tasks of open steps. They only add details, so an error is a warning.
-func openTasks(ctx context.Context, env *cli.Env, r runs.Reader, run runs.Ref, steps []*runs.Step) tasks {
-	if !slices.ContainsFunc(steps, func(s *runs.Step) bool { return s.Type == "task" && s.Status == stepOpen }) {
+func openTasks(ctx context.Context, env *cli.Env, r nodeapi.RunReader, run nodeapi.RunRef, steps []*nodeapi.RunStep) tasks {
+	if !slices.ContainsFunc(steps, func(s *nodeapi.RunStep) bool { return s.Type == "task" && s.Status == stepOpen }) {
 		return tasks{}
 	}
 	view, err := r.Tasks(ctx, run)
@@ -85,8 +85,8 @@ func openTasks(ctx context.Context, env *cli.Env, r runs.Reader, run runs.Ref, s
 
 // status prints the status of a run.
 type status struct {
-	run   runs.Ref
-	info  *runs.Info
+	run   nodeapi.RunRef
+	info  *nodeapi.RunInfo
 	tasks tasks
 }
 
@@ -158,6 +158,6 @@ func (s *status) outcomeText(p *term.Page) {
 		p.Linef("")
 		p.Linef("the compensation is retried until it succeeds")
 		p.Linef("to try now: %s", s.run.Command("retry"))
-		p.Linef("to give it up: %s --skip --step %s", s.run.Command("retry"), runs.Argument(step.Name))
+		p.Linef("to give it up: %s --skip --step %s", s.run.Command("retry"), nodeapi.RunArgument(step.Name))
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
-	"github.com/ringmaster/ringmaster/cmd/internal/runs"
+	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 )
 
@@ -24,12 +24,12 @@ the first step. -o wide adds times, IDs and requests, and shortens nothing.`,
 		Example: "  ringmaster workflow steps checkout/1001\n  ringmaster workflow steps checkout/1001 -w",
 		Args:    cli.Between(1, 1, oneRun),
 		RunE: func(c *cobra.Command, args []string) error {
-			return onRun(c, env, &v, args[0], func(ctx context.Context, r runs.Reader, run runs.Ref) (*cli.Result, error) {
+			return onRun(c, env, &v, args[0], func(ctx context.Context, r nodeapi.RunReader, run nodeapi.RunRef) (*cli.Result, error) {
 				journal, err := r.Timeline(ctx, run)
 				if err != nil {
 					return nil, err
 				}
-				t := &timeline{Timeline: journal, Tasks: openTasks(ctx, env, r, run, journal.Steps), run: run}
+				t := &timeline{RunTimeline: journal, Tasks: openTasks(ctx, env, r, run, journal.Steps), run: run}
 				return &cli.Result{Value: t, Text: t.text, Names: t.names}, nil
 			})
 		},
@@ -41,9 +41,9 @@ the first step. -o wide adds times, IDs and requests, and shortens nothing.`,
 
 // timeline prints the steps of a run.
 type timeline struct {
-	*runs.Timeline
+	*nodeapi.RunTimeline
 	Tasks tasks `json:"tasks"`
-	run   runs.Ref
+	run   nodeapi.RunRef
 }
 
 func (t *timeline) names() (names []string) {
@@ -87,7 +87,7 @@ func (t *timeline) text(p *term.Page) {
 	}
 }
 
-func (t *timeline) row(p *term.Page, s *runs.Step) []string {
+func (t *timeline) row(p *term.Page, s *nodeapi.RunStep) []string {
 	task := t.Tasks.of(s)
 	start, took, count, detail := "+"+duration(s.StartTime.Sub(t.Steps[0].StartTime)), "", "", messageText(s.Result)
 	if p.Wide {

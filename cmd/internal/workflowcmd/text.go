@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors/workflow"
-	"github.com/ringmaster/ringmaster/cluster/api"
-	"github.com/ringmaster/ringmaster/cmd/internal/runs"
+	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 const (
@@ -48,9 +48,9 @@ func duration(d time.Duration) string {
 	case d < 10*time.Second:
 		return fmt.Sprintf("%.1fs", d.Seconds())
 	case d < time.Hour:
-		return api.FormatDuration(d.Round(time.Second))
+		return apitypes.FormatDuration(d.Round(time.Second))
 	}
-	return api.FormatDuration(d.Round(time.Hour))
+	return apitypes.FormatDuration(d.Round(time.Hour))
 }
 
 // until says how far away a time is.
@@ -62,7 +62,7 @@ func until(t time.Time) string {
 }
 
 // summary describes a run in one line: why it is parked or failed, or what it waits for.
-func summary(info *runs.Info) string {
+func summary(info *nodeapi.RunInfo) string {
 	switch step := info.FailingCompensation(); {
 	case info.Parked != nil:
 		return info.Parked.Place() + ": " + term.Printable(info.Parked.Reason)
@@ -83,7 +83,7 @@ func summary(info *runs.Info) string {
 	return ""
 }
 
-func failureText(f *runs.Failure) string {
+func failureText(f *nodeapi.RunFailure) string {
 	switch {
 	case f.Step == "":
 		return f.String()
@@ -94,7 +94,7 @@ func failureText(f *runs.Failure) string {
 }
 
 // action says what a step does: "task Charge" or "call stock/tea Reserve".
-func action(s *runs.Step) string {
+func action(s *nodeapi.RunStep) string {
 	text := s.Type
 	if s.Kind != "" {
 		text += " " + s.Kind + "/" + s.Key
@@ -106,7 +106,7 @@ func action(s *runs.Step) string {
 }
 
 // progress describes an open step. The run does not know the attempts of its task, which may be nil.
-func progress(s *runs.Step, task *api.TaskView) string {
+func progress(s *nodeapi.RunStep, task *apitypes.TaskView) string {
 	var parts []string
 	lastError := ""
 	if s.Failure != nil {
@@ -132,22 +132,22 @@ func progress(s *runs.Step, task *api.TaskView) string {
 	return strings.Join(parts, "; ")
 }
 
-func taskState(t *api.TaskView) string {
+func taskState(t *apitypes.TaskView) string {
 	switch t.State {
-	case api.TaskRetrying:
+	case apitypes.TaskRetrying:
 		return "next attempt " + until(t.RetryAt)
-	case api.TaskWaiting:
+	case apitypes.TaskWaiting:
 		return "waits to start on " + t.Node
 	}
 	return fmt.Sprintf("running on %s for %s", t.Node, term.Ago(t.Since))
 }
 
 // attempts counts the attempts of a step that have started.
-func attempts(s *runs.Step, task *api.TaskView) uint32 {
+func attempts(s *nodeapi.RunStep, task *apitypes.TaskView) uint32 {
 	if task == nil {
 		return s.Attempts
 	}
 	return s.Attempts + task.Attempt
 }
 
-func messageText(m runs.Message) string { return term.Printable(string(m.Plain())) }
+func messageText(m nodeapi.RunMessage) string { return term.Printable(string(m.Plain())) }

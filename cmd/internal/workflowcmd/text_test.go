@@ -6,7 +6,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/workflow"
-	"github.com/ringmaster/ringmaster/cmd/internal/runs"
+	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 )
 
 func TestWrappedFailureNamesItsStepOnce(t *testing.T) {
@@ -15,7 +15,7 @@ func TestWrappedFailureNamesItsStepOnce(t *testing.T) {
 		actors.FailureError: `pay: step "charge": no money`,
 	} {
 		wrapped := fmt.Errorf("pay: %w", &workflow.Error{Step: "charge", Code: code, Message: "no money"})
-		if got := failureText(&runs.Failure{Code: code, Step: "charge", Message: wrapped.Error()}); got != want {
+		if got := failureText(&nodeapi.RunFailure{Code: code, Step: "charge", Message: wrapped.Error()}); got != want {
 			t.Errorf("got %s, want %s", got, want)
 		}
 	}

@@ -13,7 +13,6 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
-	"github.com/ringmaster/ringmaster/cmd/internal/runs"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 )
 
@@ -42,7 +41,7 @@ listed and no node starts runs with it.`,
 				return err
 			}
 			return v.Run(c.Context(), env, func(ctx context.Context, nodes *nodeapi.Client) (*cli.Result, error) {
-				uses, err := countVersions(ctx, runs.Reader{Nodes: nodes}, kind)
+				uses, err := countVersions(ctx, nodeapi.RunReader{Nodes: nodes}, kind)
 				return showVersions(kind, uses), err
 			})
 		},
@@ -53,9 +52,9 @@ listed and no node starts runs with it.`,
 	return c
 }
 
-func countVersions(ctx context.Context, r runs.Reader, kind string) ([]versionUse, error) {
+func countVersions(ctx context.Context, r nodeapi.RunReader, kind string) ([]versionUse, error) {
 	found := map[uint32]versionUse{}
-	err := r.Each(ctx, runs.Query{Kind: kind, Statuses: []string{runs.StatusOpen}}, func(page *runs.Page) error {
+	err := r.Each(ctx, nodeapi.RunQuery{Kind: kind, Statuses: []string{nodeapi.StatusOpen}}, func(page *nodeapi.RunPage) error {
 		for _, info := range page.Runs {
 			if info.Redacted() {
 				return exit.Errorf(exit.Forbidden, "reading the versions of runs needs the permission read_state for %s", kind)
@@ -82,7 +81,7 @@ func showVersions(kind string, uses []versionUse) *cli.Result {
 	for _, u := range uses {
 		names = append(names, fmt.Sprint(u.Version))
 		rows = append(rows, []string{
-			fmt.Sprint(u.Version), fmt.Sprint(u.Open), fmt.Sprint(u.Parked), runs.Ref{Kind: kind, ID: u.Oldest}.String(), term.Ago(u.OldestStart) + " ago",
+			fmt.Sprint(u.Version), fmt.Sprint(u.Open), fmt.Sprint(u.Parked), nodeapi.RunRef{Kind: kind, ID: u.Oldest}.String(), term.Ago(u.OldestStart) + " ago",
 		})
 	}
 	return &cli.Result{Value: map[string]any{"kind": kind, "versions": uses}, Names: func() []string { return names }, Text: func(p *term.Page) {

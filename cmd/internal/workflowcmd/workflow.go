@@ -12,8 +12,6 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
-	"github.com/ringmaster/ringmaster/cmd/internal/runs"
-	"github.com/ringmaster/ringmaster/cmd/internal/settings"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 )
 
@@ -49,18 +47,18 @@ func addRequestFlags(c *cobra.Command, v *cli.View, timeout string) {
 // set for another command.
 func onlyGiven(c *cobra.Command, flags ...string) {
 	for _, name := range flags {
-		settings.OnlyGiven(c.Flags(), name)
+		cli.OnlyGiven(c.Flags(), name)
 	}
 }
 
 // onRun prints the result of a request about the run that arg names.
-func onRun(c *cobra.Command, env *cli.Env, v *cli.View, arg string, do func(context.Context, runs.Reader, runs.Ref) (*cli.Result, error)) error {
-	run, err := runs.ParseRef(arg)
+func onRun(c *cobra.Command, env *cli.Env, v *cli.View, arg string, do func(context.Context, nodeapi.RunReader, nodeapi.RunRef) (*cli.Result, error)) error {
+	run, err := nodeapi.ParseRunRef(arg)
 	if err != nil {
 		return err
 	}
 	return v.Run(c.Context(), env, func(ctx context.Context, nodes *nodeapi.Client) (*cli.Result, error) {
-		result, err := do(ctx, runs.Reader{Nodes: nodes}, run)
+		result, err := do(ctx, nodeapi.RunReader{Nodes: nodes}, run)
 		return result, explained(err, run)
 	})
 }
@@ -74,13 +72,13 @@ func rejection(err error) string {
 }
 
 // explained adds the next step to the error of a request about a run.
-func explained(err error, run runs.Ref) error {
+func explained(err error, run nodeapi.RunRef) error {
 	p, ok := errors.AsType[*nodeapi.ProblemError](err)
 	if !ok || p.Rejection == nil {
 		return err
 	}
 	if p.Rejection.Code == workflow.CodeNoRun {
-		return exit.Errorf(exit.NotFound, "there is no run %s: it never started, or was deleted after its retention time\n  see: ringmaster workflow list %s", run, runs.Argument(run.Kind))
+		return exit.Errorf(exit.NotFound, "there is no run %s: it never started, or was deleted after its retention time\n  see: ringmaster workflow list %s", run, nodeapi.RunArgument(run.Kind))
 	}
 	p.Rejection.Message = term.Printable(p.Rejection.Message)
 	return fmt.Errorf("%w\n  see: %s", p, run.Command("status"))

@@ -13,7 +13,7 @@ import (
 	"golang.org/x/tools/go/packages"
 
 	"github.com/ringmaster/ringmaster/cmd/ringvet/analyzer"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
 // The samples are packages of this module, so that they use the current API.
@@ -29,7 +29,7 @@ func root(t *testing.T) string {
 }
 
 func TestSamples(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	// One call loads the samples' dependencies once. Files with suggested edits have a .golden file.
 	analysistest.RunWithSuggestedFixes(t, root(t), analyzer.Analyzer, samples+"bad", samples+"good", samples+"purse", samples+"allowed", samples+"helpers",
 		samples+"workflows/...")

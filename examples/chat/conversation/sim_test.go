@@ -12,13 +12,13 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/sim"
 	pb "github.com/ringmaster/ringmaster/examples/chat/chatpb"
 	"github.com/ringmaster/ringmaster/examples/chat/conversation"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
 // Users ask, stop and try again while nodes crash, links break and the model fails. Each question
 // gets exactly one complete answer, and no follower ever sees a word twice or misses one.
 func TestEachQuestionGetsOneAnswer(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	sim.EachSeed(t, 3, func(t *testing.T, cfg sim.Config) {
 		cfg.Behaviors = conversation.Behaviors(unreliableModel)
 		answered := 0

@@ -11,7 +11,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/sim"
 	"github.com/ringmaster/ringmaster/examples/rides/hailing"
 	pb "github.com/ringmaster/ringmaster/examples/rides/ridespb"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
 func TestOutcomesOfARide(t *testing.T) {
@@ -54,7 +54,7 @@ func TestOutcomesOfARide(t *testing.T) {
 }
 
 func TestRushHour(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	sim.EachSeed(t, 1, func(t *testing.T, cfg sim.Config) {
 		cfg.Behaviors, cfg.Scenario, cfg.Duration = hailing.Behaviors(hailing.AcceptAll), &hailing.RushHour, 5*time.Second
 		sim.Test(t, cfg, nil)

@@ -11,7 +11,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
-	"github.com/ringmaster/ringmaster/internal/declared"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -87,7 +87,7 @@ func (c *changes) turn(t *messages.Turn, time int64, index uint64) {
 func (c *changes) state(id actors.ActorID, t *messages.Turn) {
 	change := t.GetState()
 	if change == nil {
-		if t.GetMethod() == declared.Method { // masterships must stay with nodes that have the kind
+		if t.GetMethod() == protocol.ScheduleMethod { // masterships must stay with nodes that have the kind
 			c.group.kinds[id.Kind] = max(c.group.kinds[id.Kind], 1)
 		}
 		return

@@ -1,5 +1,5 @@
-// Package apply turns committed log entries into rows, and reads the committed state. It neither
-// imports raft nor runs behaviors.
+// Package apply turns committed log entries into rows, and reads the committed state. A [Clock] gives new entries
+// their time. It neither imports raft nor runs behaviors.
 //
 // # Guarantees
 //

@@ -11,7 +11,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
-	"github.com/ringmaster/ringmaster/internal/declared"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -96,7 +96,7 @@ func (pt *Partition) Timers(id actors.ActorID) ([]*messages.TimerChange, error) 
 	}
 	pt.unwritten.eachTurn(id, func(t *messages.Turn, _ uint64) {
 		if t.GetState().GetDeleted() {
-			maps.DeleteFunc(timers, func(name string, _ *messages.TimerChange) bool { return !declared.Is(name) })
+			maps.DeleteFunc(timers, func(name string, _ *messages.TimerChange) bool { return !protocol.IsScheduleTimer(name) })
 		}
 		for _, change := range t.GetTimers() {
 			timers[change.GetName()] = change
@@ -208,7 +208,7 @@ func (pt *Partition) DescribeContent() (what string, err error) {
 			return err
 		}
 		switch {
-		case (p.Sort == "timer" || p.Sort == "due") && declared.Is(p.Name):
+		case (p.Sort == "timer" || p.Sort == "due") && protocol.IsScheduleTimer(p.Name):
 			return nil
 		case p.Sort == "session":
 			what = "answers to earlier requests"
@@ -224,7 +224,7 @@ func (pt *Partition) DescribeContent() (what string, err error) {
 	}
 	pt.unwritten.EachWaiting(func(e *messages.Entry, _ uint64) {
 		for _, t := range e.GetTurns() {
-			if t.GetOffset() == pt.Offset && t.GetMethod() != declared.Method {
+			if t.GetOffset() == pt.Offset && t.GetMethod() != protocol.ScheduleMethod {
 				what = fmt.Sprintf("the actor %s/%s", t.GetKind(), t.GetKey())
 			}
 		}

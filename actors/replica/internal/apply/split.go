@@ -3,8 +3,8 @@ package apply
 import (
 	"slices"
 
-	"github.com/ringmaster/ringmaster/actors/internal/group"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -19,7 +19,7 @@ type Split struct {
 
 // NewGroup is a group that a split creates.
 type NewGroup struct {
-	ID      group.ID
+	ID      protocol.GroupID
 	Applied *messages.AppliedRow
 }
 
@@ -59,7 +59,7 @@ func (s *State) Divide() (created []NewGroup) {
 		offset := s.env.Group.Offset(start)
 		applied := rows.Standalone(whole, s.partitions[offset].Base)
 		applied.Others, whole.Others, s.partitions = whole.GetOthers()[offset:], whole.GetOthers()[:offset-1], s.partitions[:offset]
-		created = append(created, NewGroup{group.ID(start), applied})
+		created = append(created, NewGroup{protocol.GroupID(start), applied})
 	}
 	return created
 }

@@ -1,6 +1,6 @@
-// Package consensus makes a replica a member of its group's raft: elections, replication, snapshots,
-// changes of the members, transfers of the mastership, and splits. It is the only package that touches
-// raft's RawNode. It leaves the effects in entries to package apply.
+// Package consensus makes a replica a member of its group's raft: elections, replication, snapshots, changes of
+// the members, transfers of the mastership, and splits. A [Log] stores the entries. It is the only package that
+// touches raft's RawNode. It leaves the effects in entries to package apply.
 //
 // # Guarantees
 //

@@ -1,78 +1,177 @@
 package consensus
 
 import (
-	"go.etcd.io/raft/v3"
+	"errors"
+	"fmt"
+	"math"
 
-	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
+	"go.etcd.io/raft/v3"
+	pb "go.etcd.io/raft/v3/raftpb"
+
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/messages"
 )
 
-// Propose appends an entry and returns its index. The caller must call Advance before and after.
-// The log keeps a copy of data.
-func (mb *Member) Propose(data []byte) (index uint64, err error) {
-	if mb.env.Fails("replica.refuseProposal") {
-		return 0, raft.ErrProposalDropped
-	}
-	if err := mb.raft.Propose(data); err != nil {
-		return 0, err
-	}
-	index, mb.raft.proposed = mb.raft.log.Last+1, data
-	l := mb.raft.leading
-	if l.proposals.add(mb.env.Tick); l.progress.witness == 0 && mb.state.Applied >= l.changeAt {
-		l.progress.witness = index
-	}
-	return index, nil
+// This file stores the log of one replica, as raft's Storage. The newest entries are in memory,
+// so raft reads them without waiting for the disk. Older ones stay in the store for a while, for
+// slaves that lag.
+//
+// A change takes effect in memory at once, and returns the operations that the caller must write.
+// Only entries whose rows are written are ever cut off, so log and rows together are complete after
+// any crash.
+
+// Log is the log of one replica.
+type Log struct {
+	// Last is the newest entry that was handed to the store.
+	Last uint64
+	// Bytes is the size of the entries in memory. Limits.LogBytes limits it.
+	Bytes int
+	// Kept is what was cut off and remains in the store.
+	Kept []*messages.KeptLog
+
+	env  *shared.Env
+	tail *raft.MemoryStorage
+	// floor is the entry after which the store has all entries.
+	floor entryID
+	// term and vote are what the store holds, or soon will.
+	term, vote uint64
+	// written describes a snapshot taken now: the rows that are written.
+	written *pb.SnapshotMetadata
 }
 
-// LastIndex is the newest entry of the log. It is exact right after Advance.
-func (mb *Member) LastIndex() uint64 { return mb.raft.log.Last }
-
-// ReadIndex asks what is committed. The answer goes to the Reader or the Master, unless it is lost.
-func (mb *Member) ReadIndex(context []byte) {
-	mb.raft.onceSettled(func() { mb.raft.ReadIndex(context) })
+// LoadLog reads a log. It returns the entries in memory too.
+func LoadLog(env *shared.Env, meta Meta) (*Log, []*pb.Entry, error) {
+	truncated, conf := meta.Truncated, ConfStateOf(meta.Applied)
+	l := &Log{
+		Last: truncated.GetIndex(), Kept: truncated.GetKept(),
+		env: env, tail: raft.NewMemoryStorage(), term: meta.Hard.GetTerm(), vote: meta.Hard.GetVote(),
+	}
+	l.RowsWritten(meta.Applied)
+	err := l.tail.ApplySnapshot(&pb.Snapshot{
+		Metadata: &pb.SnapshotMetadata{Index: &truncated.Index, Term: &truncated.Term, ConfState: conf},
+	})
+	if err != nil {
+		return nil, nil, fmt.Errorf("group %d: %w", env.Group, err)
+	}
+	var entries []*pb.Entry
+	err = EachEntry(env.Cfg.Store, env.Group, l.Last+1, func(e *pb.Entry) error {
+		if e.GetIndex() != l.Last+1 {
+			return rows.Corrupt("log",
+				rows.LogKey(env.Group.First(), e.GetIndex()), fmt.Errorf("entry %d follows entry %d", e.GetIndex(), l.Last))
+		}
+		entries, l.Last = append(entries, e), e.GetIndex()
+		return nil
+	})
+	if err != nil {
+		return nil, nil, err
+	}
+	l.remember(entries)
+	return l, entries, l.findFloor(entryID{truncated.GetIndex(), truncated.GetTerm()})
 }
 
-// RowsLoaded reports whether the store has the rows of the newest snapshot.
-func (mb *Member) RowsLoaded() bool { return mb.host.Disk.IsDone(mb.loadedAt) }
-
-// Announce reports the master to the node.
-func (mb *Member) Announce() { mb.raft.announce() }
-
-// HasMaster reports whether a master is known.
-func (mb *Member) HasMaster() bool { return mb.raft.lead != 0 }
-
-// MasterNode is the node of the newest known master, or empty.
-func (mb *Member) MasterNode() string { return mb.NodeOf(mb.raft.lead) }
-
-// NodeOf is the node of a replica; empty if it is unknown.
-func (mb *Member) NodeOf(replica uint64) string { return mb.roster.peers.node[replica] }
-
-// HasSuccessor reports whether a replica on a suitable node could take over.
-func (mb *Member) HasSuccessor(suits func(node string) bool) bool {
-	return mb.transfers.successor(suits) != 0
+// findFloor finds the start of a log that was loaded. The oldest readable kept entry is not served,
+// because the term of the one before it is unknown.
+func (l *Log) findFloor(truncated entryID) error {
+	l.floor = truncated
+	if len(l.Kept) == 0 {
+		return nil
+	}
+	from, to := rows.LogSpan(l.env.Group.First())
+	err := rows.ScanAround(l.env.Cfg.Store.Scan, from, to, false, func(key, value []byte) error {
+		e, err := decodeEntry(rows.LogIndex(key), value)
+		if err != nil {
+			return rows.Corrupt("log entry", key, err)
+		}
+		if e.GetIndex() < truncated.index {
+			l.floor = entryID{e.GetIndex(), e.GetTerm()}
+		}
+		return rows.ErrStop
+	}, rows.Skip)
+	if errors.Is(err, rows.ErrStop) {
+		return nil
+	}
+	return err
 }
 
-// TransferForKind starts a transfer to a node that suits one of the kinds, and returns that node
-// and kind. It returns empty strings if there is no such node, or if it tried a moment ago.
-func (mb *Member) TransferForKind(kinds []string, suits func(node, kind string) bool) (node, kind string) {
-	return mb.transfers.startForKind(kinds, suits)
+// StartAt sets the commit index that raft starts with.
+func (l *Log) StartAt(commit uint64) error {
+	return l.tail.SetHardState(&pb.HardState{Term: new(l.term), Vote: new(l.vote), Commit: &commit})
 }
 
-// Transfer starts a transfer for balance, unless a snapshot is in progress: the next master would
-// restart it, and may lack the entries after it. The ring owner asks again later.
-func (mb *Member) Transfer(to uint64) {
-	if !mb.sender.busy() {
-		mb.transfers.start(to)
+// Vote records a term and a vote, and reports whether they differ from the stored ones.
+func (l *Log) Vote(term, vote uint64) (changed bool) {
+	changed = term != l.term || vote != l.vote
+	l.term, l.vote = term, vote
+	return changed
+}
+
+// HardState returns the operation that writes the term and the vote, with a commit index.
+func (l *Log) HardState(commit uint64) rows.Op {
+	return PutHardState(l.env.Group, l.term, l.vote, commit)
+}
+
+// Append adds entries, which replace those with the same or later indexes.
+func (l *Log) Append(ops []rows.Op, entries []*pb.Entry) []rows.Op {
+	g, last := l.env.Group, entries[len(entries)-1].GetIndex()
+	if last < l.Last {
+		l.env.Reached("entries of a dead term were removed")
+		// Entries of an earlier term remain after the new ones. Remove them, or a restart
+		// would load them.
+		ops = append(ops, rows.Op{
+			Kind: rows.DeleteRange, Key: rows.LogKey(g.First(), last+1), Value: rows.LogKey(g.First(), l.Last+1),
+		})
+	}
+	for _, e := range entries {
+		ops = append(ops, spliceEntry(g, e))
+	}
+	l.remember(entries)
+	l.Last = last
+	return ops
+}
+
+func (l *Log) remember(entries []*pb.Entry) {
+	for _, e := range entries {
+		l.Bytes += entrySize(e)
+	}
+	if err := l.tail.Append(entries); err != nil {
+		shared.Invariant(false, "append to the tail of the log: %v", err)
 	}
 }
 
-// SetLeaving makes a master transfer its mastership, and any replica stand for election after all
-// others. False cancels that.
-func (mb *Member) SetLeaving(leaving bool) {
-	mb.transfers.leaving = leaving
-	if l := mb.raft.leading; l != nil {
-		l.mode.Set(mode.Leaving, leaving)
-	}
-	if leaving {
-		mb.transfers.start(0)
+// RowsWritten records that the store has the rows of an applied row.
+func (l *Log) RowsWritten(applied *messages.AppliedRow) {
+	l.written = &pb.SnapshotMetadata{
+		Index: new(applied.GetIndex()), Term: new(applied.GetTerm()), ConfState: ConfStateOf(applied),
 	}
 }
+
+// Install replaces all entries with a snapshot. The caller deletes them from the store, in the write
+// that makes the snapshot's rows live.
+func (l *Log) Install(s *pb.Snapshot) {
+	meta := s.GetMetadata()
+	err := l.tail.ApplySnapshot(s)
+	shared.Invariant(err == nil, "snapshot at %d: %v", meta.GetIndex(), err)
+	l.measure()
+	l.Last, l.Kept, l.floor, l.written = meta.GetIndex(), nil, entryID{meta.GetIndex(), meta.GetTerm()}, meta
+}
+
+// timeSearch limits the newest entries that NewestTime searches.
+const timeSearch = 256
+
+// NewestTime is the time of the newest entry with effects that is in memory; 0 if there is none.
+func (l *Log) NewestTime() (newest int64) {
+	first, err := l.tail.FirstIndex()
+	if err != nil || l.Last < first {
+		return 0
+	}
+	entries, _ := l.tail.Entries(max(first, l.Last-min(l.Last, timeSearch)), l.Last+1, math.MaxInt64)
+	for _, e := range entries {
+		newest = max(newest, EffectsTime(e))
+	}
+	return newest
+}
+
+// entrySize is the memory that an entry takes: its data and raft's message.
+func entrySize(e *pb.Entry) int { return apply.EntrySize(e.GetData()) }

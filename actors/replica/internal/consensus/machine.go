@@ -8,8 +8,6 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
-	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
-	"github.com/ringmaster/ringmaster/actors/replica/internal/raftlog"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 )
 
@@ -20,7 +18,7 @@ type machine struct {
 	env    *shared.Env
 	state  *apply.State
 	roster *roster
-	log    *raftlog.Log
+	log    *Log
 	// advance is Member.Advance. log.Last is exact only right after it.
 	advance func()
 
@@ -40,7 +38,7 @@ type machine struct {
 type leadership struct {
 	term   uint64
 	master Master
-	mode   *mode.Mode
+	mode   *shared.Mode
 	// changeAt is the newest split or change of the configuration that was proposed here: until
 	// it is applied there is no other one. commitBefore is what was committed a tick ago.
 	changeAt, commitBefore uint64
@@ -50,7 +48,7 @@ type leadership struct {
 	// slave.
 	moveAt               uint64
 	moveTries, kindTries int
-	// drainUntil is the tick that ends mode.Draining.
+	// drainUntil is the tick that ends shared.BlockDraining.
 	drainUntil uint64
 	// spareUntil is the tick from which a purge no longer waits for slaves; 0: none lagged at the last one.
 	spareUntil uint64
@@ -79,7 +77,7 @@ const (
 	applyBytes = 4 << 20
 )
 
-func (ma *machine) start(log *raftlog.Log) (err error) {
+func (ma *machine) start(log *Log) (err error) {
 	limits := &ma.env.Cfg.Limits
 	ma.log = log
 	ma.RawNode, err = raft.NewRawNode(&raft.Config{
@@ -141,7 +139,7 @@ func (ma *machine) settled() {
 func (ma *machine) announce() {
 	m := &call.MasterChanged{Partition: ma.env.Group.First(), Others: ma.state.Count() - 1, Term: ma.env.Term}
 	if ma.role == raft.StateLeader {
-		if ma.leading != nil && !ma.leading.mode.Is(mode.Loading) {
+		if ma.leading != nil && !ma.leading.mode.Is(shared.BlockLoading) {
 			m.Node = ma.env.Cfg.NodeID
 		}
 	} else if ma.lead != 0 {

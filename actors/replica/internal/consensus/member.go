@@ -9,9 +9,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
-	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/pass"
-	"github.com/ringmaster/ringmaster/actors/replica/internal/raftlog"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -76,7 +74,7 @@ type Member struct {
 	host  *Host
 	// reader and newMaster are set by Load.
 	reader    Reader
-	newMaster func(*mode.Mode) Master
+	newMaster func(*shared.Mode) Master
 
 	roster    roster
 	raft      machine
@@ -119,17 +117,17 @@ func New(env *shared.Env, state *apply.State, host *Host, peers []*messages.Repl
 
 // Load restores the member and the state from the store. newMaster is called at each election
 // that this replica wins.
-func (mb *Member) Load(reader Reader, newMaster func(*mode.Mode) Master) error {
+func (mb *Member) Load(reader Reader, newMaster func(*shared.Mode) Master) error {
 	mb.reader, mb.newMaster = reader, newMaster
 	if tick := mb.env.Cfg.Tick; tick != nil {
 		mb.env.Tick, mb.election.tickedTime = tick(), mb.env.Cfg.Steady()
 	}
-	meta, err := raftlog.ReadMeta(mb.env.Cfg.Store, mb.env.Group)
+	meta, err := ReadMeta(mb.env.Cfg.Store, mb.env.Group)
 	if err != nil {
 		return err
 	}
-	mb.roster.configureFrom(meta.Applied, raftlog.ConfStateOf(meta.Applied))
-	log, entries, err := raftlog.LoadAround(mb.env, meta)
+	mb.roster.configureFrom(meta.Applied, ConfStateOf(meta.Applied))
+	log, entries, err := loadLogAround(mb.env, meta)
 	if err != nil {
 		return err
 	}

@@ -8,7 +8,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
-	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -52,7 +51,7 @@ const caughtUpTicks = 2
 // allowed reports whether the configuration may be changed now.
 func (mv *moves) allowed() bool {
 	l := mv.raft.leading
-	return l != nil && l.mode.Allows(mode.Reconfigure) && mv.state.Applied >= l.changeAt
+	return l != nil && l.mode.Allows(shared.ActivityReconfigure) && mv.state.Applied >= l.changeAt
 }
 
 // ticked takes the next step of the group, if there is one.

@@ -4,7 +4,6 @@ import (
 	"go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"
 
-	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/messages"
@@ -85,8 +84,8 @@ func (mb *Member) roleChanged(soft *raft.SoftState, hard *pb.HardState) {
 // beginTerm starts the master of the current term.
 func (mb *Member) beginTerm() {
 	mb.env.At("replica.elected")
-	l := &leadership{term: mb.env.Term, mode: mode.New(mb.roster.reachesMajority)}
-	l.mode.Set(mode.Leaving, mb.transfers.leaving)
+	l := &leadership{term: mb.env.Term, mode: shared.NewMode(mb.roster.reachesMajority)}
+	l.mode.Set(shared.BlockLeaving, mb.transfers.leaving)
 	l.master = mb.newMaster(l.mode)
 	mb.raft.leading, mb.election.standAt = l, 0
 }

@@ -5,7 +5,6 @@ import (
 
 	"go.etcd.io/raft/v3/tracker"
 
-	"github.com/ringmaster/ringmaster/actors/replica/internal/raftlog"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -33,7 +32,7 @@ func (mb *Member) Report(figures bool) *messages.ReplicaReport {
 func (mb *Member) Planned() int { return mb.roster.placement.partitions }
 
 // Log returns the member's log, for reading.
-func (mb *Member) Log() *raftlog.Log { return mb.raft.log }
+func (mb *Member) Log() *Log { return mb.raft.log }
 
 // size estimates the bytes that the replica takes in the store.
 func (mb *Member) size() uint64 {

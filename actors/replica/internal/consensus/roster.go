@@ -8,7 +8,6 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
-	"github.com/ringmaster/ringmaster/actors/replica/internal/raftlog"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/messages"
@@ -187,7 +186,7 @@ func majorityOf(half []uint64, holds func(id uint64) bool) bool {
 // withConfiguration puts the applied configuration and the addresses of its members into an
 // applied row.
 func (ro *roster) withConfiguration(a *messages.AppliedRow) {
-	raftlog.WithConfState(a, ro.conf.state)
+	WithConfState(a, ro.conf.state)
 	a.Peers = nil
 	for _, id := range members(ro.conf.state) {
 		if node := ro.peers.node[id]; node != "" {

@@ -4,7 +4,6 @@ import (
 	pb "go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/ringmaster/ringmaster/actors/replica/internal/raftlog"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/messages"
@@ -76,7 +75,7 @@ func (mb *Member) install(ops []rows.Op, s *pb.Snapshot) []rows.Op {
 	rowsFrom, rowsTo := mb.state.Span(mb.state.Base.GetGeneration())
 	first := mb.env.Group.First()
 	logFrom, logTo := rows.LogSpan(first)
-	base := raftlog.WithConfState(proto.CloneOf(in.applied), meta.GetConfState())
+	base := WithConfState(proto.CloneOf(in.applied), meta.GetConfState())
 	base.Generation = mb.state.Staging()
 	ops = append(ops,
 		rows.Op{Kind: rows.DeleteRange, Key: rowsFrom, Value: rowsTo},

@@ -9,7 +9,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
-	"github.com/ringmaster/ringmaster/actors/replica/internal/raftlog"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/messages"
@@ -106,14 +105,14 @@ func (sn *snapshotSender) start(m *pb.Message) (needsRows bool) {
 		sn.raft.ReportSnapshot(m.GetTo(), raft.SnapshotFailure)
 		return false
 	}
-	if !slices.Contains(members(raftlog.ConfStateOf(applied)), m.GetTo()) {
+	if !slices.Contains(members(ConfStateOf(applied)), m.GetTo()) {
 		// An entry that is not in the rows yet added it, so it would not accept them.
 		sn.env.CloseView(view)
 		sn.raft.ReportSnapshot(m.GetTo(), raft.SnapshotFailure)
 		return true
 	}
 	m.Snapshot = &pb.Snapshot{Metadata: &pb.SnapshotMetadata{
-		Index: new(applied.GetIndex()), Term: new(applied.GetTerm()), ConfState: raftlog.ConfStateOf(applied),
+		Index: new(applied.GetIndex()), Term: new(applied.GetTerm()), ConfState: ConfStateOf(applied),
 	}}
 	from, _ := rows.SpaceSpan(rows.Space(applied.GetGeneration(), sn.env.Group.First()))
 	sn.attempts++

@@ -7,14 +7,12 @@ import (
 	pb "go.etcd.io/raft/v3/raftpb"
 
 	"github.com/ringmaster/ringmaster/actors/internal/call"
-	"github.com/ringmaster/ringmaster/actors/internal/group"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
-	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/pass"
-	"github.com/ringmaster/ringmaster/actors/replica/internal/raftlog"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -54,11 +52,11 @@ func (mb *Member) AdvanceSplit() {
 	switch {
 	case l == nil:
 		return
-	case !mb.roster.splitDue() || !l.mode.Allows(mode.Split) || mb.state.Applied < l.changeAt:
-		l.mode.Set(mode.Draining, false)
+	case !mb.roster.splitDue() || !l.mode.Allows(shared.ActivitySplit) || mb.state.Applied < l.changeAt:
+		l.mode.Set(shared.BlockDraining, false)
 		return
-	case !l.mode.Is(mode.Draining):
-		l.mode.Set(mode.Draining, true)
+	case !l.mode.Is(shared.BlockDraining):
+		l.mode.Set(shared.BlockDraining, true)
 		l.drainUntil = mb.env.Tick + mb.env.Cfg.Limits.TransferTicks
 		mb.env.Observe(shared.EventSplit, mb.raft.log.Last, "", "drain")
 	}
@@ -78,7 +76,7 @@ func (mb *Member) AdvanceSplit() {
 			starts = append(starts, pt.Number)
 		}
 	}
-	l.mode.Set(mode.Draining, false)
+	l.mode.Set(shared.BlockDraining, false)
 	if index, ok := l.master.ProposeSplit(starts); ok {
 		l.changeAt = index
 		mb.env.Observe(shared.EventSplit, index, "", "propose")
@@ -107,7 +105,7 @@ func (mb *Member) divide() (ops []rows.Op, done *Resized) {
 			g.Applied.Time = mb.reader.Now()
 		}
 		row := mb.replicaRow(g.ID, g.Applied)
-		ops, done.Created = append(ops, raftlog.Creation(row, term, g.Applied)...), append(done.Created, row)
+		ops, done.Created = append(ops, Creation(row, term, g.Applied)...), append(done.Created, row)
 	}
 	done.Row = mb.replicaRow(mb.env.Group, mb.state.Base)
 	own := []rows.Op{rows.PutMessage(rows.MetaKey(mb.env.Group.First(), rows.MetaReplica), done.Row)}
@@ -120,7 +118,7 @@ func (mb *Member) divide() (ops []rows.Op, done *Resized) {
 }
 
 // replicaRow describes a replica with this one's ID.
-func (mb *Member) replicaRow(g group.ID, a *messages.AppliedRow) *messages.ReplicaRow {
+func (mb *Member) replicaRow(g protocol.GroupID, a *messages.AppliedRow) *messages.ReplicaRow {
 	return &messages.ReplicaRow{
 		Partition: g.First(), ReplicaId: mb.env.ID, Peers: a.GetPeers(), Others: uint32(len(a.GetOthers())),
 	}

@@ -7,7 +7,6 @@ import (
 	"go.etcd.io/raft/v3/tracker"
 
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
-	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 )
 
@@ -58,7 +57,7 @@ func (tr *transfers) start(to uint64) {
 		return
 	}
 	tr.current = &transfer{to: to, began: tr.env.Tick}
-	tr.raft.leading.mode.Set(mode.Transferring, true)
+	tr.raft.leading.mode.Set(shared.BlockTransferring, true)
 }
 
 // canTakeOver reports whether another replica answers, has space, and runs on a node that stays.
@@ -126,7 +125,7 @@ func (tr *transfers) abort() {
 		tr.raft.TransferLeader(tr.env.ID)
 	}
 	tr.current = nil
-	tr.raft.leading.mode.Set(mode.Transferring, false)
+	tr.raft.leading.mode.Set(shared.BlockTransferring, false)
 	tr.raft.announce()
 }
 

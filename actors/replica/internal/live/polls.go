@@ -8,7 +8,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
-	"github.com/ringmaster/ringmaster/internal/follow"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -93,7 +93,7 @@ func (ps *Polls) Add(req *call.Request) {
 		})
 		return
 	}
-	q, wait := ps.queryOf(req), follow.Wait(c)
+	q, wait := ps.queryOf(req), protocol.LiveWait(c)
 	p := poll{req: req, until: ps.env.Cfg.Steady() + int64(wait), after: c.GetMinIndex(), ended: wait == 0}
 	ahead := p.after > ps.state.Applied
 	ps.env.ReachedIf(ahead, "a poll was ahead of its master")
@@ -257,7 +257,7 @@ func (ps *Polls) release(p *poll) {
 
 func (ps *Polls) send(req *call.Request, reply *messages.Reply) {
 	reply.Partition, reply.Term = ps.env.PartitionOf(req), ps.env.Term
-	if follow.IsValue(reply) {
+	if protocol.IsLiveValue(reply) {
 		reply.MasterNode = ps.env.Cfg.NodeID
 	}
 	req.Answer(reply)

@@ -4,7 +4,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors/internal/call"
-	"github.com/ringmaster/ringmaster/internal/follow"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -101,10 +101,10 @@ func (ps *Polls) finish(q *query, r round, reply *messages.Reply) {
 		ps.env.Wake()
 	}
 	switch {
-	case !follow.IsValue(reply):
+	case !protocol.IsLiveValue(reply):
 		ps.fail(q, reply)
 	case r.evaluate:
-		q.digest, q.index, q.evaluated = follow.Digest(reply), reply.GetIndex(), ps.env.Tick
+		q.digest, q.index, q.evaluated = protocol.LiveDigest(reply), reply.GetIndex(), ps.env.Tick
 		q.byTime, q.byCaller = reply.GetDependsOnTime(), reply.GetDependsOnCaller()
 		q.untilTimers = ps.holdsUntilTimers(q, reply)
 		ps.env.ReachedIf(!q.current(), "an actor changed while its live query ran")

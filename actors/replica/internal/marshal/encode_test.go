@@ -17,7 +17,7 @@ import (
 	"google.golang.org/protobuf/types/known/structpb"
 
 	"github.com/ringmaster/ringmaster/actors/testdata/statepb"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -41,7 +41,7 @@ func check(t *testing.T, m proto.Message, previous []byte) []byte {
 
 // Each step changes a message and encodes it with the previous encoding, or with an unrelated one.
 func TestRandomChanges(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	types := []proto.Message{
 		&statepb.Kinds{}, &statepb.Kinds{}, &statepb.Kinds{}, &statepb.Proto2{}, &statepb.Edition{},
 		&statepb.Opaque{}, &statepb.Inventory{}, &structpb.Struct{}, &messages.Table{},

@@ -6,7 +6,6 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/live"
-	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/query"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/ring"
@@ -35,7 +34,7 @@ func (m *Master) serves(req *call.Request) bool {
 	if m.reader.Reject(req) {
 		return false
 	}
-	if !m.mode.Allows(mode.Serve) {
+	if !m.mode.Allows(shared.ActivityServe) {
 		m.noteBlocked()
 		m.reader.WithoutMaster(req)
 		return false
@@ -46,11 +45,11 @@ func (m *Master) serves(req *call.Request) bool {
 // noteBlocked records why the master rejects a request.
 func (m *Master) noteBlocked() {
 	switch {
-	case m.mode.Is(mode.Loading):
+	case m.mode.Is(shared.BlockLoading):
 		m.env.Reached("a request reached a master that was not ready")
-	case m.mode.Is(mode.Transferring):
+	case m.mode.Is(shared.BlockTransferring):
 		m.env.Reached("a request reached a master during a mastership transfer")
-	case m.mode.Is(mode.Resetting):
+	case m.mode.Is(shared.BlockResetting):
 		m.env.Reached("a request arrived during the recovery from a refused proposal")
 	default:
 		m.env.Reached("a request reached a master without a majority")

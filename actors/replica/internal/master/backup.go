@@ -7,7 +7,6 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
-	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/messages"
@@ -36,12 +35,12 @@ type backups struct {
 	env    *shared.Env
 	state  *apply.State
 	log    Log
-	mode   *mode.Mode
+	mode   *shared.Mode
 	ledger *ledger
 	reads  *reads
 	// handle takes a message that has waited for the end of a pause.
 	handle func(message any)
-	// pause is set exactly while mode.Paused holds.
+	// pause is set exactly while shared.BlockPaused holds.
 	pause *backupPause
 }
 
@@ -88,11 +87,11 @@ func (m *Master) Hold(
 ) (problem string) {
 	bs, pt, limits := &m.backups, m.state.PartitionAt(partition), &m.env.Cfg.Limits
 	switch {
-	case m.mode.Is(mode.Loading) || pt == nil:
+	case m.mode.Is(shared.BlockLoading) || pt == nil:
 		return NotMaster
 	case bs.pause != nil && (bs.pause.id != id || bs.pause.find(id, partition) >= 0):
 		return fmt.Sprintf("it is already paused, for the attempt %s", bs.pause.id)
-	case !m.mode.Allows(mode.Backup):
+	case !m.mode.Allows(shared.ActivityBackup):
 		return "its master cannot pause now"
 	}
 	ticks := uint64(limits.HoldTicks)
@@ -101,7 +100,7 @@ func (m *Master) Hold(
 	}
 	if bs.pause == nil {
 		bs.pause = &backupPause{id: id, until: m.env.Tick + ticks}
-		m.mode.Set(mode.Paused, true)
+		m.mode.Set(shared.BlockPaused, true)
 	}
 	bs.pause.holds = append(bs.pause.holds, &hold{pt: pt, reply: reply})
 	m.env.At("replica.hold")
@@ -257,7 +256,7 @@ func (bs *backups) endPause(problem string) {
 		return
 	}
 	bs.pause = nil
-	bs.mode.Set(mode.Paused, false)
+	bs.mode.Set(shared.BlockPaused, false)
 	for _, h := range p.holds {
 		if h.answered {
 			continue

@@ -1,17 +1,16 @@
 package master
 
 import (
-	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
 // Propose proposes the waiting effects, as far as Limits.RoundsInFlight allows.
 func (m *Master) Propose() {
-	if !m.mode.Allows(mode.Propose) {
+	if !m.mode.Allows(shared.ActivityPropose) {
 		return
 	}
-	if m.mode.Allows(mode.Record) {
+	if m.mode.Allows(shared.ActivityRecord) {
 		m.dedup.tryOutcomes()
 	}
 	p := m.pipeline
@@ -42,7 +41,7 @@ func (m *Master) openIsDue() bool {
 	switch {
 	case m.pipeline.full():
 		return false
-	case m.mode.Is(mode.Paused):
+	case m.mode.Is(shared.BlockPaused):
 		return n > 0 // no other requests arrive
 	case n == 0:
 		return m.outbox.Overdue()
@@ -56,7 +55,7 @@ func (m *Master) Gathering() bool { return m.pipeline.open.round.Collected > 0 }
 // advance lets the log catch up, and reports whether this is still the master.
 func (m *Master) advance() bool {
 	m.log.Advance()
-	return !m.mode.Is(mode.Ended)
+	return !m.mode.Is(shared.BlockEnded)
 }
 
 // proposeBatch proposes one entry, right after advance. After a refusal, nothing that was computed
@@ -121,8 +120,8 @@ func (m *Master) Proposed(index, term uint64) *messages.Entry {
 
 // Committed releases what waited for the entries up to an index. term is that of the last one.
 func (m *Master) Committed(index, term uint64) {
-	if m.mode.Is(mode.Loading) {
-		if term == m.ledger.term && m.mode.Allows(mode.Load) {
+	if m.mode.Is(shared.BlockLoading) {
+		if term == m.ledger.term && m.mode.Allows(shared.ActivityLoad) {
 			m.load()
 		}
 		return
@@ -183,7 +182,7 @@ func (m *Master) Confirmed(context []byte, index uint64) { m.reads.confirm(conte
 
 // RowsWritten forgets what the store has now, which is everything up to an entry.
 func (m *Master) RowsWritten(index uint64) {
-	if m.mode.Is(mode.Flushing) {
+	if m.mode.Is(shared.BlockFlushing) {
 		m.load()
 		m.env.Wake()
 	}

@@ -6,7 +6,6 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -105,12 +104,12 @@ func TestRestoredMasterLoadsOnceAfterAReset(t *testing.T) {
 	f := newFixture(t, shared.Limits{})
 	f.call(command("x", "Pass", 1, 1))
 	f.flush()
-	f.mode.Set(mode.Restoring, true)
+	f.mode.Set(shared.BlockRestoring, true)
 	f.resetUntil(f.state.Applied + 1)
 	f.ticks(1)
 	f.log.entries = append(f.log.entries, nil)
-	if f.passes(); f.outbox.Count() != 1 || !f.mode.Allows(mode.Serve) {
-		t.Errorf("%d sends are pending, want 1; the master serves: %v", f.outbox.Count(), f.mode.Allows(mode.Serve))
+	if f.passes(); f.outbox.Count() != 1 || !f.mode.Allows(shared.ActivityServe) {
+		t.Errorf("%d sends are pending, want 1; the master serves: %v", f.outbox.Count(), f.mode.Allows(shared.ActivityServe))
 	}
 }
 
@@ -133,7 +132,7 @@ func TestRefusedProposalWaitsForEarlierOnes(t *testing.T) {
 }
 
 func TestBlockedMasterCommitsWhatItHasTaken(t *testing.T) {
-	for _, reason := range []mode.Reason{mode.Draining, mode.Transferring} {
+	for _, reason := range []shared.BlockReason{shared.BlockDraining, shared.BlockTransferring} {
 		f := newFixture(t, shared.Limits{})
 		taken := f.send(command("x", "Add", 1, 1))
 		f.mode.Set(reason, true)

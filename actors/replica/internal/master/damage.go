@@ -8,7 +8,6 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/index"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
-	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
@@ -33,13 +32,13 @@ func (m *Master) checkReadable(pt *apply.Partition) error {
 // may need to learn what is committed.
 func (m *Master) awaitRepair() {
 	m.reset()
-	m.mode.Set(mode.Loading, true)
+	m.mode.Set(shared.BlockLoading, true)
 	m.reloadAt = m.env.Tick + reloadTicks
 }
 
 // reload continues after awaitRepair.
 func (m *Master) reload() {
-	if m.reloadAt != 0 && m.env.Tick >= m.reloadAt && m.mode.Allows(mode.Load) {
+	if m.reloadAt != 0 && m.env.Tick >= m.reloadAt && m.mode.Allows(shared.ActivityLoad) {
 		m.load()
 		m.env.Wake()
 	}

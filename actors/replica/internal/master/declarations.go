@@ -8,31 +8,28 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
-	"github.com/ringmaster/ringmaster/actors/replica/internal/clock"
-	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
-	"github.com/ringmaster/ringmaster/actors/replica/internal/schedules"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/timers"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
-	"github.com/ringmaster/ringmaster/internal/declared"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// declarations records the changes that package schedules plans for the timers of declared schedules.
+// declarations records the changes that a timers.ScheduleWatcher plans for the timers of declared schedules.
 type declarations struct {
 	env      *shared.Env
 	state    *apply.State
-	mode     *mode.Mode
-	clock    *clock.Clock
+	mode     *shared.Mode
+	clock    *apply.Clock
 	ledger   *ledger
 	kinds    *kinds
 	pipeline *pipeline
 	active   *activations
 	sets     *timers.Sets
 	recorder *recorder
-	watcher  *schedules.Watcher
+	watcher  *timers.ScheduleWatcher
 
-	census *schedules.Census
+	census *timers.ScheduleCensus
 	// actors are those of this group that have or need such timers.
 	actors map[actors.ActorID]*scheduledActor
 }
@@ -42,7 +39,7 @@ type scheduledActor struct {
 	id actors.ActorID
 	pt *apply.Partition
 	// planned is the census that its timers follow.
-	planned *schedules.Census
+	planned *timers.ScheduleCensus
 	// waiting is why a schedule can't start, and warnAt the tick at which to log that, or 0.
 	waiting string
 	warnAt  uint64
@@ -91,7 +88,7 @@ func (ds *declarations) track(pt *apply.Partition, id actors.ActorID) *scheduled
 // update records the changes that an actor's timers need. Its activation has a copy of them, so a
 // batch that runs must end first, and the next one activates the actor again.
 func (ds *declarations) update(s *scheduledActor) {
-	if s.planned == ds.census || !ds.mode.Allows(mode.StartWork) {
+	if s.planned == ds.census || !ds.mode.Allows(shared.ActivityStartTasks) {
 		return
 	}
 	stored, err := ds.timersOf(s)
@@ -134,7 +131,7 @@ func (ds *declarations) record(s *scheduledActor, stored, changes []*messages.Ti
 	}}
 	ds.ledger.started(req)
 	ds.sets.Change(s.pt, s.id, stored, changes, &ds.pipeline.open.index)
-	e := &messages.Turn{Kind: s.id.Kind, Key: s.id.Key, Method: declared.Method, Timers: changes}
+	e := &messages.Turn{Kind: s.id.Kind, Key: s.id.Key, Method: protocol.ScheduleMethod, Timers: changes}
 	ds.recorder.appendTurn(ds.ledger.newTurn(req), e, &messages.Reply{Code: messages.Code_CODE_OK}, 0)
 	ds.env.Wake()
 }

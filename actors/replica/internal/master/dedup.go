@@ -3,8 +3,6 @@ package master
 import (
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
-	"github.com/ringmaster/ringmaster/actors/replica/internal/clock"
-	"github.com/ringmaster/ringmaster/actors/replica/internal/digest"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
 	"github.com/ringmaster/ringmaster/messages"
@@ -16,7 +14,7 @@ type dedup struct {
 	env      *shared.Env
 	state    *apply.State
 	ledger   *ledger
-	clock    *clock.Clock
+	clock    *apply.Clock
 	reads    *reads
 	pipeline *pipeline
 	sessions *sessions
@@ -28,7 +26,7 @@ type dedup struct {
 // or waits for the first attempt's answer.
 func (d *dedup) check(t *turn) bool {
 	id := d.sessions.knownID(t.pt, t.req.Call.GetRequest(), t.req.Call.GetKeyAlias())
-	t.digest = digest.Of(t.req.Call)
+	t.digest = digestOf(t.req.Call)
 	if d.env.Planted("no-dedup") || t.Delivery != nil && d.env.Planted("outbox-replayed") {
 		return true
 	}
@@ -148,4 +146,4 @@ func (t *turn) repeats(ofBytes, content uint64) bool {
 	return ofBytes == t.digest || content == t.content()
 }
 
-func (t *turn) content() uint64 { return digest.Canonical(t.req.Call, t.Method, t.digest) }
+func (t *turn) content() uint64 { return canonicalPayload(t.req.Call, t.Method, t.digest) }

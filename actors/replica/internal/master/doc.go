@@ -22,7 +22,7 @@
 // The next turn of an actor does not wait for the commit of the one before it. Everything that a
 // master computes is therefore speculation until its entry is committed. None of it is written, so
 // nothing needs undoing: when the term ends or the log refuses a proposal, the master drops all of it
-// and starts again from the committed state. Package mode says what it may do in the meantime.
+// and starts again from the committed state. [shared.Mode] says what it may do in the meantime.
 //
 // # Order of a command
 //

@@ -5,20 +5,18 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/failing"
-	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/outbox"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/timers"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
-	"github.com/ringmaster/ringmaster/internal/declared"
-	"github.com/ringmaster/ringmaster/internal/paused"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
 // firing turns the timers that are due into turns.
 type firing struct {
 	env      *shared.Env
-	mode     *mode.Mode
+	mode     *shared.Mode
 	ledger   *ledger
 	pipeline *pipeline
 	active   *activations
@@ -47,7 +45,7 @@ func (f *firing) ticked(now int64) {
 	}
 }
 
-func (f *firing) paused() bool { return f.env.Paused(paused.Timers) }
+func (f *firing) paused() bool { return f.env.Paused(protocol.PauseTimers) }
 
 // fireReady fires the timers that have their slots, as far as the node's throttle allows.
 func (f *firing) fireReady() {
@@ -88,7 +86,7 @@ func (f *firing) fire(d *timers.Due, slot shared.Slot) {
 		f.ledger.abandon(t, refusal)
 		return
 	}
-	if declared.Is(d.Name) {
+	if protocol.IsScheduleTimer(d.Name) {
 		if wait := f.declarations.hold(d.Actor, t); wait != nil {
 			f.ledger.abandon(t, wait)
 			return
@@ -170,7 +168,7 @@ func (e *timerEnded) Deliver() {
 	} else if !f.queue.Skip(d) {
 		f.retry(d, e.reply)
 	}
-	if f.mode.Allows(mode.StartWork) {
+	if f.mode.Allows(shared.ActivityStartTasks) {
 		f.fireReady()
 	}
 }

@@ -14,7 +14,6 @@ import (
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/loop"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
-	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/query"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
@@ -112,7 +111,7 @@ func newFixture(t rapid.TB, limits shared.Limits) *fixture {
 func (f *fixture) elect() {
 	f.env.Term++
 	f.log.entries = append(f.log.entries[:f.state.Applied], nil)
-	f.Master = New(f.env, f.state, f.log, mode.New(func() bool { return true }), f.reader, f.host)
+	f.Master = New(f.env, f.state, f.log, shared.NewMode(func() bool { return true }), f.reader, f.host)
 }
 
 func (f *fixture) receive(ctx actor.Context) {

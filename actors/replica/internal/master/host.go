@@ -4,11 +4,9 @@ import (
 	"slices"
 
 	"github.com/ringmaster/ringmaster/actors/replica/internal/live"
-	"github.com/ringmaster/ringmaster/actors/replica/internal/proposal"
-	"github.com/ringmaster/ringmaster/actors/replica/internal/rounds"
-	"github.com/ringmaster/ringmaster/actors/replica/internal/schedules"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
-	"github.com/ringmaster/ringmaster/actors/replica/internal/taskpool"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/tasks"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/timers"
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -17,11 +15,11 @@ import (
 type Host struct {
 	// Turns configures all activations of the node, including those of stale reads.
 	Turns  turns.Config
-	Rounds *rounds.Scheduler
-	Tasks  *taskpool.Pool
+	Rounds *roundScheduler
+	Tasks  *tasks.Pool
 
 	programs  programs
-	schedules *schedules.Watcher
+	schedules *timers.ScheduleWatcher
 	// active has the activations of all masters, and activeBytes is about the memory that they take.
 	active      []*activations
 	activeBytes int
@@ -29,13 +27,13 @@ type Host struct {
 	releasedBytes int
 	spareRuns     spareRuns
 	live          live.Usage
-	entries       proposal.Encoder
+	entries       entryEncoder
 }
 
 // NewHost returns the host of a node's masters.
 func NewHost(node *shared.Node) *Host {
 	cfg, p := &node.Cfg, programs{node}
-	return &Host{Rounds: rounds.New(node), Tasks: taskpool.New(node), programs: p, schedules: schedules.NewWatcher(node), Turns: turns.Config{
+	return &Host{Rounds: newRoundScheduler(node), Tasks: tasks.NewPool(node), programs: p, schedules: timers.NewScheduleWatcher(node), Turns: turns.Config{
 		System: cfg.System, Loop: cfg.Loop, Behaviors: cfg.Behaviors,
 		Elsewhere: func(kind string) bool { return len(p.nodesWith(kind)) > 0 }, Replies: p.replies, TaskOptions: p.taskOptions,
 		Costs: turns.NewCosts(cfg.Behaviors, cfg.Steady), Workers: cfg.Workers, Crashes: cfg.Crashes,

@@ -8,7 +8,6 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
-	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -22,7 +21,7 @@ type kinds struct {
 	env      *shared.Env
 	state    *apply.State
 	log      Log
-	mode     *mode.Mode
+	mode     *shared.Mode
 	programs programs
 	ledger   *ledger
 	reads    *reads
@@ -49,7 +48,7 @@ func (ks *kinds) hasSuccessor(kind string) bool {
 // transferForKind transfers the mastership if this node lacks a kind or a behavior version that
 // the group has actors of, or a kind that was called.
 func (ks *kinds) transferForKind() {
-	if !ks.mode.Allows(mode.TransferForKind) {
+	if !ks.mode.Allows(shared.ActivityTransferForKind) {
 		return
 	}
 	needed := slices.Sorted(maps.Keys(ks.wanted))

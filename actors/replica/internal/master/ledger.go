@@ -7,7 +7,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
-	"github.com/ringmaster/ringmaster/internal/erasures"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -90,7 +90,7 @@ func (l *ledger) newTurn(req *call.Request) *turn {
 		Request: turns.Request{
 			Payload: req.Call.GetPayload(), Delivery: req.Call.GetCause().GetDelivery(),
 			Caller: req.Call.GetCaller(), Claims: req.Call.GetClaims(),
-			Erase: req.Call.GetDelete() && req.Call.GetMethod() == erasures.Method,
+			Erase: req.Call.GetDelete() && req.Call.GetMethod() == protocol.EraseMethod,
 		},
 	}
 }

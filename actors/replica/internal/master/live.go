@@ -3,7 +3,7 @@ package master
 import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
-	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -25,7 +25,7 @@ func (m *Master) Check(req *call.Request) {
 // tickPolls ends the waits of live queries. A master without a majority learns of no more changes,
 // so it sends their followers elsewhere.
 func (m *Master) tickPolls() {
-	if !m.polls.Idle() && m.mode.Is(mode.Isolated) {
+	if !m.polls.Idle() && m.mode.Is(shared.BlockIsolated) {
 		m.polls.Redirect(m.ledger.masterElsewhere())
 	}
 	m.polls.Tick()

@@ -5,7 +5,6 @@ import (
 	"fmt"
 
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
-	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/messages"
@@ -14,9 +13,9 @@ import (
 // load makes the master ready: it reads the pending work of the group from the rows, and from the
 // committed entries that are not in the rows yet.
 func (m *Master) load() {
-	m.mode.Set(mode.Loading, true)
+	m.mode.Set(shared.BlockLoading, true)
 	m.reloadAt = 0
-	if m.mode.Set(mode.Flushing, m.state.Writing()); m.state.Writing() {
+	if m.mode.Set(shared.BlockFlushing, m.state.Writing()); m.state.Writing() {
 		m.env.Reached("a new master waited for a write of rows")
 		return // RowsWritten tries again
 	}
@@ -24,9 +23,9 @@ func (m *Master) load() {
 		return
 	}
 	m.env.At("replica.becomeMaster")
-	m.mode.Set(mode.Loading, false)
+	m.mode.Set(shared.BlockLoading, false)
 	m.clock.Load()
-	if m.mode.Set(mode.Restoring, m.state.WaitsForRestore() != ""); m.mode.Is(mode.Restoring) {
+	if m.mode.Set(shared.BlockRestoring, m.state.WaitsForRestore() != ""); m.mode.Is(shared.BlockRestoring) {
 		// It proposes only chunks, which need nothing but the time. openIfRestored loads again.
 		m.state.EachWaiting(func(e *messages.Entry, _ uint64) { m.clock.Advance(e) })
 		m.clock.Start()

@@ -3,9 +3,7 @@ package master
 import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
-	"github.com/ringmaster/ringmaster/actors/replica/internal/clock"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/live"
-	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/query"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
@@ -45,13 +43,13 @@ type Master struct {
 	env    *shared.Env
 	state  *apply.State
 	log    Log
-	mode   *mode.Mode
+	mode   *shared.Mode
 	reader *query.Reader
 	host   *Host
 
 	// These parts last for the whole term.
 	ledger   ledger
-	clock    *clock.Clock
+	clock    *apply.Clock
 	reads    reads
 	kinds    kinds
 	backups  backups
@@ -60,7 +58,7 @@ type Master struct {
 	// The others are replaced by each reset.
 	speculation
 
-	// resumeAt is the entry that ends mode.Resetting.
+	// resumeAt is the entry that ends shared.BlockResetting.
 	resumeAt uint64
 	// stepsAt is the tick from which tasks may take steps again after a refused proposal. A loaded task
 	// is ready at once, so the master would otherwise spin for as long as the log refuses.
@@ -72,11 +70,11 @@ type Master struct {
 }
 
 // New returns the master of the current term. It serves once an entry of that term is committed.
-func New(env *shared.Env, state *apply.State, log Log, blocked *mode.Mode, reader *query.Reader, host *Host) *Master {
+func New(env *shared.Env, state *apply.State, log Log, blocked *shared.Mode, reader *query.Reader, host *Host) *Master {
 	m := &Master{env: env, state: state, log: log, mode: blocked, reader: reader, host: host, servedAt: env.Cfg.Steady()}
 	m.failures = turns.Failures{Tick: env.Cfg.Limits.Tick, QuarantineAfter: env.Cfg.Limits.PoisonAfter}
 	m.ledger = newLedger(env, log, state.Partitions())
-	m.clock = clock.New(env, state)
+	m.clock = apply.NewClock(env, state)
 	m.reads = reads{env: env, state: state, log: log, reader: reader, ledger: &m.ledger}
 	m.kinds = kinds{env: env, state: state, log: log, mode: blocked, programs: host.programs, ledger: &m.ledger, reads: &m.reads}
 	m.backups = backups{
@@ -93,7 +91,7 @@ func New(env *shared.Env, state *apply.State, log Log, blocked *mode.Mode, reade
 
 // End ends the term, and redirects all waiting callers.
 func (m *Master) End() {
-	m.mode.Set(mode.Ended, true)
+	m.mode.Set(shared.BlockEnded, true)
 	m.ignoreResults() // first: after a panic below, they would reach the restarted replica
 	m.noteEnded()
 	m.env.At("replica.stepDown")
@@ -130,11 +128,11 @@ func (m *Master) Tick() {
 
 // StartWork starts the timers, retries and steps of index builds that are due in this tick.
 func (m *Master) StartWork() {
-	m.failing.Tick(m.mode.Allows(mode.StartWork))
+	m.failing.Tick(m.mode.Allows(shared.ActivityStartTasks))
 	if m.obstacle() == "" {
 		m.servedAt = m.env.Cfg.Steady()
 	}
-	if !m.mode.Allows(mode.StartWork) {
+	if !m.mode.Allows(shared.ActivityStartTasks) {
 		return
 	}
 	m.kinds.newer.ticked()
@@ -152,7 +150,7 @@ func (m *Master) StartWork() {
 
 // Now returns the time of the group's partitions; false while the master is loading.
 func (m *Master) Now() (int64, bool) {
-	if m.mode.Is(mode.Loading) {
+	if m.mode.Is(shared.BlockLoading) {
 		return 0, false
 	}
 	return m.clock.Now(), true

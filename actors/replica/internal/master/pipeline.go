@@ -7,7 +7,6 @@ import (
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/internal/library"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
-	"github.com/ringmaster/ringmaster/actors/replica/internal/rounds"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/messages"
@@ -51,7 +50,7 @@ type batch struct {
 	// early; see makeWay.
 	sealed  map[actors.ActorID]bool
 	partial bool
-	round   rounds.Ticket
+	round   roundTicket
 }
 
 // seal makes the next turn of an actor start another batch.

@@ -13,7 +13,6 @@ import (
 	"github.com/ringmaster/ringmaster/actors/cron"
 	"github.com/ringmaster/ringmaster/actors/internal/library"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
-	"github.com/ringmaster/ringmaster/actors/replica/internal/clock"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/outbox"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/tasks"
@@ -26,7 +25,7 @@ import (
 type recorder struct {
 	env      *shared.Env
 	ledger   *ledger
-	clock    *clock.Clock
+	clock    *apply.Clock
 	pipeline *pipeline
 	active   *activations
 	sets     *timers.Sets

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -23,13 +23,13 @@ const (
 // obstacle returns why the master does not serve calls at this moment, or an empty string.
 func (m *Master) obstacle() string {
 	switch {
-	case m.mode.Is(mode.Isolated):
+	case m.mode.Is(shared.BlockIsolated):
 		return "its master does not reach a majority"
 	case m.reloadAt != 0:
 		return "its master waits for the repair of damaged rows"
-	case m.mode.Is(mode.Loading) || m.mode.Is(mode.Resetting):
+	case m.mode.Is(shared.BlockLoading) || m.mode.Is(shared.BlockResetting):
 		return "its master has not applied the log"
-	case !m.mode.Allows(mode.StartWork):
+	case !m.mode.Allows(shared.ActivityStartTasks):
 		return "its master is paused for a transfer, a split or a backup"
 	case len(m.pipeline.inFlight) > 0 && m.env.Cfg.Steady()-m.pipeline.inFlight[0].began > int64(slowCommit):
 		return "its master can't commit: a majority of its disks or links is slow"
@@ -40,7 +40,7 @@ func (m *Master) obstacle() string {
 // blocked returns why the master has not served calls for a while, or an empty string.
 func (m *Master) blocked() string {
 	switch {
-	case m.mode.Is(mode.Restoring) || m.state.WaitsForRestore() != "":
+	case m.mode.Is(shared.BlockRestoring) || m.state.WaitsForRestore() != "":
 		return "a restore is not complete"
 	case m.env.Cfg.Steady()-m.servedAt > int64(blockedAfter):
 		return m.obstacle()
@@ -51,7 +51,7 @@ func (m *Master) blocked() string {
 // backlog counts what needs an operator; nil if nothing does.
 func (m *Master) backlog() *messages.Backlog {
 	b := &messages.Backlog{Newer: m.kinds.newer.report(), RefusedKinds: m.kinds.stillRefused()}
-	if !m.mode.Is(mode.Loading) {
+	if !m.mode.Is(shared.BlockLoading) {
 		b.TimeAhead = m.clock.Ahead()
 	}
 	failed, overdue, stalled := map[string]bool{}, map[string]bool{}, map[string]bool{}

@@ -5,7 +5,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
-	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -15,7 +15,7 @@ import (
 // continues where the last one stopped. The progress is in the applied row, and the driver
 // asks for it.
 //
-// From the first chunk on the group serves no request; see mode.Restoring. It opens when every
+// From the first chunk on the group serves no request; see shared.BlockRestoring. It opens when every
 // chunk is in the rows of the store, and this node has a newer table than the one that
 // started the restore, which reports that it ended. The driver changes the table once every
 // partition is complete. So no client sees a partly restored cluster, whichever node fails
@@ -28,7 +28,7 @@ import (
 // openIfRestored makes a restored group serve again.
 func (m *Master) openIfRestored() {
 	// A master that is loading or resetting will load by itself, and must not do that twice.
-	if m.mode.Is(mode.Restoring) && !m.mode.Is(mode.Loading) && m.mode.Allows(mode.Load) && m.state.WaitsForRestore() == "" {
+	if m.mode.Is(shared.BlockRestoring) && !m.mode.Is(shared.BlockLoading) && m.mode.Allows(shared.ActivityLoad) && m.state.WaitsForRestore() == "" {
 		m.load()
 		m.env.Wake()
 	}
@@ -38,7 +38,7 @@ func (m *Master) openIfRestored() {
 // reply once: when the step is committed, or could not be.
 func (m *Master) Restore(partition uint64, step *messages.RestoreStep, reply func(*messages.RestoreState)) {
 	state, pt := &messages.RestoreState{Partition: partition}, m.state.PartitionAt(partition)
-	if pt == nil || !m.mode.Allows(mode.Restore) {
+	if pt == nil || !m.mode.Allows(shared.ActivityRestore) {
 		state.Elsewhere = true
 		reply(state)
 		return
@@ -136,9 +136,9 @@ func (m *Master) discard(
 
 // proposeStep appends a step to the log and answers when it is committed.
 func (m *Master) proposeStep(pt *apply.Partition, step *messages.RestoreStep, reply func(*messages.RestoreState)) {
-	if !m.mode.Is(mode.Restoring) {
+	if !m.mode.Is(shared.BlockRestoring) {
 		m.reset() // actors in memory have the state from before the restore
-		m.mode.Set(mode.Restoring, true)
+		m.mode.Set(shared.BlockRestoring, true)
 	}
 	m.env.At("replica.restoreStep")
 	b := &batch{entry: &messages.Entry{Term: m.ledger.term, Restore: step}, bytes: len(step.GetChunk())}

@@ -7,9 +7,8 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
-	"github.com/ringmaster/ringmaster/actors/replica/internal/clock"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/live"
-	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/query"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/tasks"
@@ -17,7 +16,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
 	"github.com/ringmaster/ringmaster/internal/attempt"
-	"github.com/ringmaster/ringmaster/internal/declared"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -25,11 +24,11 @@ import (
 type runner struct {
 	env      *shared.Env
 	log      Log
-	mode     *mode.Mode
+	mode     *shared.Mode
 	reader   *query.Reader
 	host     *Host
 	ledger   *ledger
-	clock    *clock.Clock
+	clock    *apply.Clock
 	reads    *reads
 	kinds    *kinds
 	failures *turns.Failures
@@ -172,7 +171,7 @@ func (rn *runner) resolveTimers(a *activation, run *turnRun) {
 			return true
 		}
 		method, ok := a.Behavior.Method(timer.GetMethod())
-		if !ok && !t.Fired.GetGiveUp() && !declared.IsExpiry(change) {
+		if !ok && !t.Fired.GetGiveUp() && !protocol.IsExpiry(change) {
 			rn.ledger.abandon(t, &messages.Reply{Code: messages.Code_CODE_NOT_FOUND, Message: fmt.Sprintf(
 				"%s has no method %q, which its timer %q calls", a.ID.Kind, timer.GetMethod(), t.Fired.GetName())})
 			return true

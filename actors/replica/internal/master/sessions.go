@@ -4,7 +4,6 @@ import (
 	"fmt"
 
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
-	"github.com/ringmaster/ringmaster/actors/replica/internal/clock"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/messages"
@@ -14,7 +13,7 @@ import (
 type sessions struct {
 	env   *shared.Env
 	state *apply.State
-	clock *clock.Clock
+	clock *apply.Clock
 	byID  map[sessionID]*session
 	// erased has the committed erasures that the store does not have yet, by offset.
 	erased map[uint32]*apply.Erased

@@ -7,7 +7,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/live"
-	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -38,7 +38,7 @@ func (rn *runner) checkSlowActors() {
 // takeFinished takes the results that a running batch has so far. A failed send is left to
 // runner.finished, which holds back the sends behind it.
 func (rn *runner) takeFinished(run *turnRun) {
-	for end := run.Current(); run.taken < end && rn.mode.Allows(mode.Record); run.taken++ {
+	for end := run.Current(); run.taken < end && rn.mode.Allows(shared.ActivityRecord); run.taken++ {
 		if done := &run.Turns[run.taken]; done.Err != nil && done.Delivery != nil {
 			return
 		}

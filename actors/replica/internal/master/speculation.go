@@ -3,8 +3,8 @@ package master
 import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/failing"
-	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/outbox"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/tasks"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/timers"
 	"github.com/ringmaster/ringmaster/messages"
@@ -107,13 +107,13 @@ func (m *Master) ignoreResults() {
 func (m *Master) resetUntil(index uint64) {
 	m.reset()
 	m.resumeAt = index
-	m.mode.Set(mode.Resetting, true)
+	m.mode.Set(shared.BlockResetting, true)
 }
 
 // resume ends that wait once the entry is applied.
 func (m *Master) resume() {
-	if m.mode.Is(mode.Resetting) && m.state.Applied >= m.resumeAt {
-		m.mode.Set(mode.Resetting, false)
+	if m.mode.Is(shared.BlockResetting) && m.state.Applied >= m.resumeAt {
+		m.mode.Set(shared.BlockResetting, false)
 		m.env.Reached("a master recovered from a refused proposal")
 		m.load()
 	}

@@ -6,7 +6,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
-	"github.com/ringmaster/ringmaster/actors/replica/internal/mode"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/tasks"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -23,7 +23,7 @@ func (m *Master) CountWaitingTasks(counts call.TaskCounts) { m.tasks.CountWaitin
 // advanceTasks takes the steps that tasks are ready for.
 func (m *Master) advanceTasks() {
 	m.runner.startBehindTasks()
-	if m.mode.Allows(mode.StartWork) && m.env.Tick >= m.stepsAt {
+	if m.mode.Allows(shared.ActivityStartTasks) && m.env.Tick >= m.stepsAt {
 		m.tasks.Advance(m.takeStep)
 	}
 }

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/actors/replica/internal/digest"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
 	"github.com/ringmaster/ringmaster/messages"
@@ -18,7 +17,7 @@ func (rn *runner) countFailure(a *activation, t *turn, timeout bool, reason stri
 	a.backoff.Failed(rn.env.Tick, limits.Tick, limits.PanicsBeforeBackoff)
 	rn.failures.Add(rn.env.Tick, a.ID, timeout, reason)
 	if !t.Query() && t.req.Call.GetCause() == nil { // a cause is counted where it comes from
-		rn.failures.AddRequest(rn.env.Tick, a.ID, digest.Of(t.req.Call))
+		rn.failures.AddRequest(rn.env.Tick, a.ID, digestOf(t.req.Call))
 	}
 }
 
@@ -96,7 +95,7 @@ func (rn *runner) quarantined(id actors.ActorID, t *turn) *messages.Reply {
 	if !rn.failures.Any() || t.Query() || t.req.Call.GetCause() != nil {
 		return nil
 	}
-	n := rn.failures.Quarantined(rn.env.Tick, digest.Of(t.req.Call))
+	n := rn.failures.Quarantined(rn.env.Tick, digestOf(t.req.Call))
 	if n == 0 {
 		return nil
 	}

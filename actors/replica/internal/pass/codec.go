@@ -9,8 +9,7 @@ import (
 
 	pb "go.etcd.io/raft/v3/raftpb"
 
-	"github.com/ringmaster/ringmaster/actors/internal/group"
-	"github.com/ringmaster/ringmaster/internal/splice"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 )
 
 // Raft's messages between nodes are packed into frames, in a format of our own: protobuf
@@ -44,15 +43,15 @@ const copyShare = 4
 var errFrame = errors.New("malformed raft frame")
 
 // AppendMessage adds one message of a group to a frame.
-func AppendMessage(b []byte, g group.ID, m *pb.Message) []byte {
-	frame := splice.Buffer{Own: b}
+func AppendMessage(b []byte, g protocol.GroupID, m *pb.Message) []byte {
+	frame := protocol.SpliceBuffer{Own: b}
 	spliceMessage(&frame, g, m, math.MaxInt)
 	return frame.Own
 }
 
 // spliceMessage adds one message of a group to a frame. The frame shares the data of entries that
 // have at least shareFrom bytes.
-func spliceMessage(frame *splice.Buffer, g group.ID, m *pb.Message, shareFrom int) {
+func spliceMessage(frame *protocol.SpliceBuffer, g protocol.GroupID, m *pb.Message, shareFrom int) {
 	frame.Own = appendHeader(frame.Own, g, m)
 	for _, e := range m.GetEntries() {
 		data := e.GetData()
@@ -67,7 +66,7 @@ func spliceMessage(frame *splice.Buffer, g group.ID, m *pb.Message, shareFrom in
 }
 
 // appendHeader appends what precedes the entries of a message.
-func appendHeader(b []byte, g group.ID, m *pb.Message) []byte {
+func appendHeader(b []byte, g protocol.GroupID, m *pb.Message) []byte {
 	b = binary.AppendUvarint(b, g.First())
 	var flags byte
 	if m.GetReject() {
@@ -102,7 +101,7 @@ func appendHeader(b []byte, g group.ID, m *pb.Message) []byte {
 // frame's bytes, which must not change any longer. Only entries that are a small part of
 // their frame are copied: they stay in memory for long and would keep the whole frame
 // there.
-func DecodeMessages(frame []byte, deliver func(g group.ID, m *pb.Message)) error {
+func DecodeMessages(frame []byte, deliver func(g protocol.GroupID, m *pb.Message)) error {
 	r := reader{b: frame, whole: len(frame)}
 	for len(r.b) > 0 && r.err == nil {
 		g, m := r.message()
@@ -129,8 +128,8 @@ type decodedMessage struct {
 	reject                                       bool
 }
 
-func (r *reader) message() (group.ID, *pb.Message) {
-	g := group.ID(r.uvarint())
+func (r *reader) message() (protocol.GroupID, *pb.Message) {
+	g := protocol.GroupID(r.uvarint())
 	f := &decodedMessage{kind: pb.MessageType(r.byte())}
 	flags := r.byte()
 	f.from, f.to, f.term = r.uvarint(), r.uvarint(), r.uvarint()

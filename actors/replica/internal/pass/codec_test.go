@@ -9,8 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/testing/protocmp"
 
-	"github.com/ringmaster/ringmaster/actors/internal/group"
-	"github.com/ringmaster/ringmaster/internal/splice"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 )
 
 func sampleMessages() []*pb.Message {
@@ -38,11 +37,11 @@ func TestMessagesTravel(t *testing.T) {
 	var frame []byte
 	want := sampleMessages()
 	for i, m := range want {
-		frame = AppendMessage(frame, group.ID(i), m)
+		frame = AppendMessage(frame, protocol.GroupID(i), m)
 	}
 	var got []*pb.Message
-	err := DecodeMessages(frame, func(p group.ID, m *pb.Message) {
-		if p != group.ID(len(got)) {
+	err := DecodeMessages(frame, func(p protocol.GroupID, m *pb.Message) {
+		if p != protocol.GroupID(len(got)) {
 			t.Errorf("message %d arrived for group %d", len(got), p)
 		}
 		got = append(got, m)
@@ -55,7 +54,7 @@ func TestMessagesTravel(t *testing.T) {
 	}
 	for cut := range frame {
 		n := 0
-		if err := DecodeMessages(frame[:cut], func(group.ID, *pb.Message) { n++ }); err == nil && n == len(want) {
+		if err := DecodeMessages(frame[:cut], func(protocol.GroupID, *pb.Message) { n++ }); err == nil && n == len(want) {
 			t.Errorf("a frame cut at %d was read as whole", cut)
 		}
 	}
@@ -64,7 +63,7 @@ func TestMessagesTravel(t *testing.T) {
 func TestLocalMessagesDoNotTravel(t *testing.T) {
 	for _, kind := range []pb.MessageType{pb.MsgHup, pb.MsgBeat, pb.MsgProp, pb.MsgSnap, pb.MsgStorageAppendResp, pb.MsgTransferLeader, 99} {
 		frame := AppendMessage(nil, 1, &pb.Message{Type: &kind, From: proto.Uint64(1), To: proto.Uint64(2)})
-		if err := DecodeMessages(frame, func(group.ID, *pb.Message) { t.Errorf("a %v was delivered", kind) }); err == nil {
+		if err := DecodeMessages(frame, func(protocol.GroupID, *pb.Message) { t.Errorf("a %v was delivered", kind) }); err == nil {
 			t.Errorf("a %v was read without an error", kind)
 		}
 	}
@@ -76,11 +75,11 @@ func FuzzDecodeMessages(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, frame []byte) {
 		var again []byte
-		if DecodeMessages(frame, func(p group.ID, m *pb.Message) { again = AppendMessage(again, p, m) }) != nil {
+		if DecodeMessages(frame, func(p protocol.GroupID, m *pb.Message) { again = AppendMessage(again, p, m) }) != nil {
 			return
 		}
 		var third []byte
-		if err := DecodeMessages(again, func(p group.ID, m *pb.Message) { third = AppendMessage(third, p, m) }); err != nil || !bytes.Equal(again, third) {
+		if err := DecodeMessages(again, func(p protocol.GroupID, m *pb.Message) { third = AppendMessage(third, p, m) }); err != nil || !bytes.Equal(again, third) {
 			t.Errorf("the same messages encode differently: %x, %x: %v", again, third, err)
 		}
 	})
@@ -98,7 +97,7 @@ func TestSmallEntriesLeaveTheirFrame(t *testing.T) {
 	}
 	frame := AppendMessage(AppendMessage(nil, 1, entries(large)), 2, entries(small))
 	var got [][]byte
-	if err := DecodeMessages(frame, func(_ group.ID, m *pb.Message) { got = append(got, m.GetEntries()[0].GetData()) }); err != nil {
+	if err := DecodeMessages(frame, func(_ protocol.GroupID, m *pb.Message) { got = append(got, m.GetEntries()[0].GetData()) }); err != nil {
 		t.Fatal(err)
 	}
 	if len(got) != 2 || len(got[0]) != len(large) || !bytes.Equal(got[1], small) {
@@ -119,7 +118,7 @@ func TestFramesShareLargeEntries(t *testing.T) {
 	m := sampleMessages()[2]
 	large := bytes.Repeat([]byte{7}, shareFrom)
 	m.Entries = append(m.Entries, &pb.Entry{Data: large}, &pb.Entry{Data: large[1:]})
-	var frame splice.Buffer
+	var frame protocol.SpliceBuffer
 	spliceMessage(&frame, 1, m, shareFrom)
 	if !bytes.Equal(frame.Join(), AppendMessage(nil, 1, m)) {
 		t.Error("sharing changes the frame")

@@ -7,9 +7,8 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 	pb "go.etcd.io/raft/v3/raftpb"
 
-	"github.com/ringmaster/ringmaster/actors/internal/group"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
-	"github.com/ringmaster/ringmaster/internal/splice"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -38,9 +37,9 @@ func NewNetwork(node *shared.Node) *Network { return &Network{node: node, full: 
 type peer struct {
 	node  string
 	pid   *actor.PID
-	frame splice.Buffer
+	frame protocol.SpliceBuffer
 	// link is set if the link to the node takes frames without copying their entries.
-	link splice.Sender
+	link protocol.SpliceSender
 	// due is set if something in the frame cannot wait for the next heartbeat.
 	due bool
 }
@@ -59,7 +58,7 @@ const (
 
 // Send adds a message to the frame of the node that has the replica. An idle node answers
 // heartbeats together with its own. The data of the message's entries must never change.
-func (n *Network) Send(g group.ID, node string, m *pb.Message) {
+func (n *Network) Send(g protocol.GroupID, node string, m *pb.Message) {
 	p, size := n.peer(node), 0
 	for _, e := range m.GetEntries() {
 		size += len(e.GetData())
@@ -110,7 +109,7 @@ func (n *Network) transmit(p *peer) {
 	}
 	if p.link == nil {
 		process, _ := cfg.System.ProcessRegistry.Get(p.pid)
-		p.link, _ = process.(splice.Sender)
+		p.link, _ = process.(protocol.SpliceSender)
 	}
 	if p.link != nil {
 		p.link.SendFrames(InboxName, n.node.Inbox.GetId(), m, &p.frame)
@@ -130,7 +129,7 @@ func (n *Network) peer(node string) *peer {
 
 // Receive calls deliver for each message of a frame. A frame that cannot be read to its end is
 // dropped from there on.
-func (n *Network) Receive(from string, m *messages.RaftBatch, deliver func(group.ID, *pb.Message)) {
+func (n *Network) Receive(from string, m *messages.RaftBatch, deliver func(protocol.GroupID, *pb.Message)) {
 	if n.HeardAt = n.node.Cfg.Steady(); m.GetDiskFull() {
 		n.full[from] = true
 	} else {

@@ -17,7 +17,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -205,7 +205,7 @@ func (tb *table) check(q actors.ListQuery, want []string) {
 
 // The rows are partly written and partly in the log, and the budgets end answers anywhere.
 func TestPagesMatchAModel(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	for seed := range uint64(24) {
 		tb := newTable(t, seed, shared.Limits{ScanRows: []int{1, 7, 40, 0}[seed%4], AnswerBytes: []int{150, 0, 0}[seed%3]})
 		for range 150 {

@@ -12,10 +12,9 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"github.com/ringmaster/ringmaster/actors/internal/call"
-	"github.com/ringmaster/ringmaster/actors/internal/group"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/ring"
-	"github.com/ringmaster/ringmaster/internal/paused"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -93,7 +92,7 @@ func (n *Node) ClusterTime() int64 {
 // Env is the environment of one replica.
 type Env struct {
 	*Node
-	Group group.ID
+	Group protocol.GroupID
 	// ID is the replica's ID in its group.
 	ID     uint64
 	PID    *actor.PID
@@ -109,7 +108,7 @@ type Env struct {
 }
 
 // NewEnv returns the environment of a replica.
-func NewEnv(n *Node, g group.ID, id uint64) *Env {
+func NewEnv(n *Node, g protocol.GroupID, id uint64) *Env {
 	return &Env{Node: n, Group: g, ID: id, Logger: cmp.Or(n.Cfg.Logger, slog.New(slog.DiscardHandler)).With("group", g.First())}
 }
 
@@ -131,9 +130,9 @@ func (e *Env) Post(m any) { e.Cfg.System.Root.Send(e.PID, m) }
 // jobs, so that they don't all run at once and block the loop.
 func (e *Env) Every(ticks uint64) bool { return (e.Tick+e.Group.First())%ticks == 0 }
 
-// Paused reports whether an operator has paused a class of work; see package paused. The system
+// Paused reports whether an operator has paused a class of work; see [protocol.IsPaused]. The system
 // partition is never paused.
-func (e *Env) Paused(class string) bool { return e.Group != 0 && paused.Is(e.Table(), class) }
+func (e *Env) Paused(class string) bool { return e.Group != 0 && protocol.IsPaused(e.Table(), class) }
 
 // PartitionOf returns the number of a request's partition. The default is the group's first.
 func (e *Env) PartitionOf(req *call.Request) uint64 { return max(req.Partition, e.Group.First()) }

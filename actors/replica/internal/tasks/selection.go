@@ -7,8 +7,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors/internal/call"
-	"github.com/ringmaster/ringmaster/actors/replica/internal/taskpool"
-	"github.com/ringmaster/ringmaster/internal/taskid"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -84,7 +83,7 @@ func (s *Selection) List(bytes int) []call.Task {
 func (tb *Table) Select(s *Selection) {
 	for _, t := range tb.open {
 		if t.counted {
-			s.Add(taskpool.Describe(t.pt.Number, t.row, t.uid, call.TaskWaiting, t.since))
+			s.Add(Describe(t.pt.Number, t.row, t.uid, call.TaskWaiting, t.since))
 		}
 	}
 	first, last := uint64(0), uint64(math.MaxUint64)
@@ -127,8 +126,8 @@ func (tb *Table) describe(e entry) (info call.Task, readable bool) {
 	if row == nil {
 		return info, false
 	}
-	id := taskid.Of(tb.Env.Table().GetClusterId(), pt.Number, row)
-	info = taskpool.Describe(pt.Number, row, id, call.TaskWaiting, int64(e.since)*int64(time.Second))
+	id := protocol.TaskIDOf(tb.Env.Table().GetClusterId(), pt.Number, row)
+	info = Describe(pt.Number, row, id, call.TaskWaiting, int64(e.since)*int64(time.Second))
 	if e.due != 0 {
 		info.State, info.RetryAt = call.TaskRetrying, time.Unix(0, e.due)
 	}

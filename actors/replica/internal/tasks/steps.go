@@ -8,7 +8,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/internal/failing"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/internal/attempt"
-	"github.com/ringmaster/ringmaster/internal/paused"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -62,7 +62,7 @@ func (tb *Table) next(t *task) *Step {
 	case t.running:
 		return nil
 	}
-	if retryAt := t.state().GetRetryAt(); retryAt > tb.Clock.Now() || tb.Env.Paused(paused.Tasks) {
+	if retryAt := t.state().GetRetryAt(); retryAt > tb.Clock.Now() || tb.Env.Paused(protocol.PauseTasks) {
 		tb.enqueue(t, retryAt)
 		return nil
 	}

@@ -6,13 +6,10 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
-	"github.com/ringmaster/ringmaster/actors/replica/internal/clock"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/failing"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
-	"github.com/ringmaster/ringmaster/actors/replica/internal/taskpool"
 	"github.com/ringmaster/ringmaster/internal/attempt"
-	"github.com/ringmaster/ringmaster/internal/paused"
-	"github.com/ringmaster/ringmaster/internal/taskid"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -20,9 +17,9 @@ import (
 type Config struct {
 	Env     *shared.Env
 	State   *apply.State
-	Clock   *clock.Clock
+	Clock   *apply.Clock
 	Failing *failing.List
-	Pool    *taskpool.Pool
+	Pool    *Pool
 	// Behavior returns the behavior of an actor, or why this node's program can't serve it.
 	Behavior func(*apply.Partition, actors.ActorID) (*actors.Behavior, *messages.Reply)
 }
@@ -95,7 +92,7 @@ type task struct {
 	// start is its part of Table.quota, until its start is committed.
 	start shared.Slot
 	// slot is for the next attempt.
-	slot *taskpool.Slot
+	slot *Slot
 	// running is set while the attempt in the row counts as alive. heardAt is the time of the newest
 	// sign of that, by the steady clock.
 	running bool
@@ -166,7 +163,7 @@ func (tb *Table) Close() {
 }
 
 func (tb *Table) newTask(pt *apply.Partition, row *messages.Work) *task {
-	return &task{pt: pt, row: row, uid: taskid.Of(tb.Env.Table().GetClusterId(), pt.Number, row), since: tb.Env.Cfg.Clock()}
+	return &task{pt: pt, row: row, uid: protocol.TaskIDOf(tb.Env.Table().GetClusterId(), pt.Number, row), since: tb.Env.Cfg.Clock()}
 }
 
 // add adds a task that the table did not know.
@@ -262,11 +259,11 @@ func (tb *Table) create(pt *apply.Partition, id actors.ActorID, w *messages.Work
 	tb.lastID[pt.Number]++
 	w.Id = tb.lastID[pt.Number]
 	if tb.Env.WritesLevel3() && w.GetUid() == "" { // a workflow's task has the ID of its step
-		w.Uid = taskid.New(tb.Env.Table().GetClusterId(), pt.Number, w.GetId(), tb.Clock.Now())
+		w.Uid = protocol.NewTaskID(tb.Env.Table().GetClusterId(), pt.Number, w.GetId(), tb.Clock.Now())
 	}
 	t := tb.add(pt, apply.TaskOf(id, w))
 	t.busy = true
-	if method, _ := tb.admit(t); method == nil || tb.Env.Paused(paused.Tasks) || !tb.reserve(t, method) {
+	if method, _ := tb.admit(t); method == nil || tb.Env.Paused(protocol.PauseTasks) || !tb.reserve(t, method) {
 		return
 	}
 	t.row.State = &messages.TaskState{Attempt: 1, Node: tb.Env.Cfg.NodeID}

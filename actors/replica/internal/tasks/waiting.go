@@ -10,9 +10,8 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
-	"github.com/ringmaster/ringmaster/actors/replica/internal/taskpool"
 	"github.com/ringmaster/ringmaster/internal/attempt"
-	"github.com/ringmaster/ringmaster/internal/paused"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -39,7 +38,7 @@ type line struct {
 	taskName
 	queue
 	// slot is for its oldest ready task. A line has only one place in the pool's queue, so groups take turns.
-	slot *taskpool.Slot
+	slot *Slot
 }
 
 func nameOf(row *messages.Work) taskName { return taskName{row.GetKind(), row.GetName()} }
@@ -64,7 +63,7 @@ func hashOf(key, label string) uint64 {
 func entryOf(pt *apply.Partition, row *messages.Work, since int64) entry {
 	return entry{
 		hash: hashOf(row.GetKey(), row.GetLabel()), id: row.GetId(), offset: uint16(pt.Offset), due: row.GetState().GetRetryAt(),
-		since: uint32(since / int64(time.Second)), kib: uint16(min(taskpool.RowBytes(row)>>10, math.MaxUint16)),
+		since: uint32(since / int64(time.Second)), kib: uint16(min(RowBytes(row)>>10, math.MaxUint16)),
 	}
 }
 
@@ -171,7 +170,7 @@ func (tb *Table) startOldest(l *line, start shared.Slot, take func(*Step)) (byte
 // mayStart reports whether the oldest ready task of a line can take a step: it has a slot, or needs none to
 // become failing work.
 func (tb *Table) mayStart(l *line) bool {
-	if !tb.hasReady(l) || tb.Env.Paused(paused.Tasks) {
+	if !tb.hasReady(l) || tb.Env.Paused(protocol.PauseTasks) {
 		tb.Pool.Release(l.slot)
 		l.slot = nil
 		return false
@@ -208,7 +207,7 @@ func (tb *Table) function(n taskName) *actors.WorkMethod {
 // reserve reports whether a task holds a slot. It gets none before the tasks in its line.
 func (tb *Table) reserve(t *task, method *actors.WorkMethod) bool {
 	if t.slot == nil && !tb.hasReady(tb.byName[nameOf(t.row)]) {
-		t.slot = tb.Pool.Reserve(method, taskpool.RowBytes(t.row), nil)
+		t.slot = tb.Pool.Reserve(method, RowBytes(t.row), nil)
 	}
 	return t.slot.Held()
 }
@@ -223,7 +222,7 @@ func (tb *Table) block(t *task, refusal *messages.Reply) {
 		tb.enqueue(t, tb.Clock.Now()+int64(blockedPause))
 		return
 	}
-	tb.setBlocked(t, taskBytes+taskpool.RowBytes(t.row))
+	tb.setBlocked(t, taskBytes+RowBytes(t.row))
 	tb.repeat(t, refusal)
 }
 
@@ -235,7 +234,7 @@ func (tb *Table) setBlocked(t *task, bytes int) {
 // Unlisted counts the queued tasks of each kind that this node's program lacks. They are not failing work yet.
 func (tb *Table) Unlisted(visit func(kind string, count int)) {
 	for _, l := range tb.lines {
-		if tb.function(l.taskName) == nil && tb.hasReady(l) && !tb.Env.Paused(paused.Tasks) {
+		if tb.function(l.taskName) == nil && tb.hasReady(l) && !tb.Env.Paused(protocol.PauseTasks) {
 			visit(l.kind, l.ready)
 		}
 	}

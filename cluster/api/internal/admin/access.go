@@ -9,10 +9,8 @@ import (
 
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/parse"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/views"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 // Access serves a client's own rights, the access file and the audit log.
@@ -20,7 +18,7 @@ type Access struct {
 	Callers auth.Callers
 	// Audit may be nil.
 	Audit *access.AuditLog
-	Names *respond.Names
+	Names *httpio.Names
 	// Secure means that the port has TLS.
 	Secure bool
 	// BodyBytes limits an access file.
@@ -31,11 +29,11 @@ type Access struct {
 }
 
 // Endpoints returns the paths about access.
-func (a *Access) Endpoints() routing.Endpoints {
-	return routing.Endpoints{
-		"/v1/access":         routing.Get(a.serveAccess),
-		views.AccessFilePath: routing.Post(a.serveAccessFile),
-		"/v1/audit":          routing.Get(a.serveAudit),
+func (a *Access) Endpoints() httpio.Endpoints {
+	return httpio.Endpoints{
+		"/v1/access":            httpio.Get(a.serveAccess),
+		apitypes.AccessFilePath: httpio.Post(a.serveAccessFile),
+		"/v1/audit":             httpio.Get(a.serveAudit),
 	}
 }
 
@@ -49,9 +47,9 @@ func (a *Access) ServesAt(local net.Addr) {
 
 func (a *Access) mode() string {
 	if a.Callers.Policy == nil {
-		return views.AccessOpen
+		return apitypes.AccessOpen
 	}
-	return views.AccessRoles
+	return apitypes.AccessRoles
 }
 
 // problem describes what an operator should do about the access to this node.
@@ -71,44 +69,44 @@ func (a *Access) problem() string {
 
 func (a *Access) serveAccess(w http.ResponseWriter, r *http.Request) {
 	c := a.Callers.Of(r.Context())
-	view := views.AccessView{
+	view := apitypes.AccessView{
 		Mode: a.mode(), Name: c.Name, Roles: []string{}, Kinds: c.Kinds, Methods: c.Methods, Permissions: c.Permissions().Names(),
 		Keys: c.Keys, KeyPrefixes: c.KeyPrefixes, Claims: c.Claims,
 	}
 	view.Roles = append(view.Roles, c.Roles...)
-	respond.JSON(w, http.StatusOK, view)
+	httpio.WriteJSON(w, http.StatusOK, view)
 }
 
 func (a *Access) serveAccessFile(w http.ResponseWriter, r *http.Request) {
 	if a.Callers.Policy == nil {
-		respond.NotReady("this node has no access file; start it with --access-file").Write(w)
+		httpio.NotReady("this node has no access file; start it with --access-file").Write(w)
 		return
 	}
-	text, p := parse.Body(w, r, a.BodyBytes)
+	text, p := httpio.ReadBody(w, r, a.BodyBytes)
 	if p != nil {
 		p.Write(w)
 		return
 	}
 	if _, err := a.Callers.Policy.Adopt(text); err != nil {
-		respond.Invalid("%v", err).Write(w)
+		httpio.Invalid("%v", err).Write(w)
 		return
 	}
 	own, revision := a.Callers.Policy.Shared()
 	if revision == 0 || bytes.Equal(own, text) {
 		own = nil
 	}
-	respond.Body(w, http.StatusOK, "application/yaml", own)
+	httpio.WriteBody(w, http.StatusOK, "application/yaml", own)
 }
 
 func (a *Access) serveAudit(w http.ResponseWriter, r *http.Request) {
-	values, p := parse.Query(r, "since")
+	values, p := httpio.ParseQuery(r, "since")
 	var since time.Time
 	if p == nil {
-		since, p = parse.TimeParameter(values, "since")
+		since, p = httpio.TimeParameter(values, "since")
 	}
 	if p != nil {
 		p.Write(w)
 		return
 	}
-	respond.JSON(w, http.StatusOK, views.AuditView{Node: a.Names.Self(), Entries: append([]access.Entry{}, a.Audit.Newest(since)...)})
+	httpio.WriteJSON(w, http.StatusOK, apitypes.AuditView{Node: a.Names.Self(), Entries: append([]access.Entry{}, a.Audit.Newest(since)...)})
 }

@@ -16,12 +16,9 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/catalog"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/parse"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/views"
-	"github.com/ringmaster/ringmaster/internal/descriptors"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/schema"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -58,8 +55,8 @@ type Backup struct {
 	// Operations is nil if the paths do not exist.
 	Operations Operations
 	Views      *BackupViews
-	Names      *respond.Names
-	Timeouts   parse.Timeouts
+	Names      *httpio.Names
+	Timeouts   httpio.Timeouts
 	// ChunkBytes limits the body of a request.
 	ChunkBytes int
 	// Behaviors are those of this node's program.
@@ -67,30 +64,30 @@ type Backup struct {
 }
 
 // Endpoints returns the paths of the operations.
-func (b *Backup) Endpoints() routing.Endpoints {
+func (b *Backup) Endpoints() httpio.Endpoints {
 	ops := b.Operations
 	if ops == nil {
 		return nil
 	}
-	return routing.Endpoints{
-		views.BackupHoldPath:    routing.Post(b.serveHold),
-		views.BackupReleasePath: operation(b, b.releaseAll),
-		views.BackupRowsPath:    routing.GetOnly(b.serveRows),
-		descriptors.ProgramPath: routing.GetOnly(b.serveProgram),
-		views.RestorePath:       operation(b, ops.Restoring),
-		views.RestoreChunkPath: operation(b, func(ctx context.Context, m *messages.RestoreChunk) (*messages.RestoreAnswer, error) {
+	return httpio.Endpoints{
+		apitypes.BackupHoldPath:    httpio.Post(b.serveHold),
+		apitypes.BackupReleasePath: operation(b, b.releaseAll),
+		apitypes.BackupRowsPath:    httpio.GetOnly(b.serveRows),
+		schema.ProgramPath:         httpio.GetOnly(b.serveProgram),
+		apitypes.RestorePath:       operation(b, ops.Restoring),
+		apitypes.RestoreChunkPath: operation(b, func(ctx context.Context, m *messages.RestoreChunk) (*messages.RestoreAnswer, error) {
 			state := ops.Restore(ctx, m.GetStep().GetPartition(), m.GetStep())
 			return &messages.RestoreAnswer{Partitions: []*messages.RestoreState{state}}, nil
 		}),
-		views.RestoreStatePath:  operation(b, b.restoreStates),
-		views.RecoverCopiesPath: routing.GetOnly(b.serveCopies),
-		views.RecoverCopyPath: operation(b, func(ctx context.Context, m *messages.RecoverCopy) (*messages.RecoverDone, error) {
+		apitypes.RestoreStatePath:  operation(b, b.restoreStates),
+		apitypes.RecoverCopiesPath: httpio.GetOnly(b.serveCopies),
+		apitypes.RecoverCopyPath: operation(b, func(ctx context.Context, m *messages.RecoverCopy) (*messages.RecoverDone, error) {
 			if err := ops.Recover(ctx, m); err != nil {
 				return &messages.RecoverDone{Problem: err.Error()}, nil
 			}
 			return &messages.RecoverDone{}, nil
 		}),
-		views.RecoverPath: operation(b, ops.Recovered),
+		apitypes.RecoverPath: operation(b, ops.Recovered),
 	}
 }
 
@@ -98,8 +95,8 @@ func (b *Backup) Endpoints() routing.Endpoints {
 func operation[Q any, A proto.Message, PQ interface {
 	*Q
 	proto.Message
-}](b *Backup, do func(context.Context, PQ) (A, error)) routing.Endpoint {
-	return routing.Post(func(w http.ResponseWriter, r *http.Request) {
+}](b *Backup, do func(context.Context, PQ) (A, error)) httpio.Endpoint {
+	return httpio.Post(func(w http.ResponseWriter, r *http.Request) {
 		var ask PQ = new(Q)
 		asJSON, p := b.readOperation(w, r, ask)
 		if p != nil {
@@ -110,7 +107,7 @@ func operation[Q any, A proto.Message, PQ interface {
 		defer cancel()
 		answer, err := do(ctx, ask)
 		if err != nil {
-			respond.Error(w, err, b.Names)
+			httpio.Error(w, err, b.Names)
 			return
 		}
 		writeMessage(w, answer, asJSON)
@@ -120,16 +117,16 @@ func operation[Q any, A proto.Message, PQ interface {
 // readOperation reads the body of a request.
 func (b *Backup) readOperation(
 	w http.ResponseWriter, r *http.Request, into proto.Message,
-) (asJSON bool, p *respond.Problem) {
+) (asJSON bool, p *httpio.Problem) {
 	kind, _, err := mime.ParseMediaType(r.Header.Get("Content-Type"))
 	if err != nil || kind != "application/proto" && kind != "application/json" {
-		return false, respond.NewProblem(http.StatusUnsupportedMediaType, "invalid",
+		return false, httpio.NewProblem(http.StatusUnsupportedMediaType, "invalid",
 			fmt.Sprintf("%s takes Content-Type application/proto or application/json, not %.40q", r.URL.Path, r.Header.Get("Content-Type")))
 	}
 	// The limit is that of backup chunks, which may be larger than calls.
-	body, p := parse.Body(w, r, b.ChunkBytes)
+	body, p := httpio.ReadBody(w, r, b.ChunkBytes)
 	if asJSON = kind == "application/json"; asJSON && p == nil {
-		body, p = parse.JSONText(body)
+		body, p = httpio.DecodeJSONText(body)
 	}
 	if p != nil {
 		return asJSON, p
@@ -140,7 +137,7 @@ func (b *Backup) readOperation(
 		err = proto.UnmarshalOptions{RecursionLimit: operationDepth}.Unmarshal(body, into)
 	}
 	if err != nil {
-		return asJSON, respond.Invalid("the body of %s is not a valid %s: %v", r.URL.Path, into.ProtoReflect().Descriptor().FullName(), err)
+		return asJSON, httpio.Invalid("the body of %s is not a valid %s: %v", r.URL.Path, into.ProtoReflect().Descriptor().FullName(), err)
 	}
 	return asJSON, nil
 }
@@ -154,14 +151,14 @@ func writeMessage(w http.ResponseWriter, m proto.Message, asJSON bool) {
 	body, err := proto.Marshal(m)
 	if asJSON && err == nil {
 		contentType = "application/json"
-		body, err = views.ProtoJSON(m)
+		body, err = apitypes.ProtoJSON(m)
 		body = append(body, '\n')
 	}
 	if err != nil {
-		respond.NewProblem(http.StatusInternalServerError, catalog.CodeInternal, fmt.Sprintf("cannot encode the response: %v", err)).Write(w)
+		httpio.NewProblem(http.StatusInternalServerError, apitypes.CodeInternal, fmt.Sprintf("cannot encode the response: %v", err)).Write(w)
 		return
 	}
-	respond.Body(w, http.StatusOK, contentType, body)
+	httpio.WriteBody(w, http.StatusOK, contentType, body)
 }
 
 // ExportedKind returns the kind to which a request for a hold limits its views; empty: it is for a
@@ -224,16 +221,16 @@ func (b *Backup) serveCopies(w http.ResponseWriter, r *http.Request) {
 	defer cancel()
 	copies, err := b.Operations.Copies(ctx)
 	if err != nil {
-		respond.NotReady(err.Error()).Write(w)
+		httpio.NotReady(err.Error()).Write(w)
 		return
 	}
 	writeMessage(w, copies, r.Header.Get("Accept") == "application/json")
 }
 
 func (b *Backup) serveProgram(w http.ResponseWriter, r *http.Request) {
-	program, err := descriptors.Describe(b.Behaviors)
+	program, err := schema.Describe(b.Behaviors)
 	if err != nil {
-		respond.NewProblem(http.StatusInternalServerError, catalog.CodeInternal, err.Error()).Write(w)
+		httpio.NewProblem(http.StatusInternalServerError, apitypes.CodeInternal, err.Error()).Write(w)
 		return
 	}
 	writeMessage(w, program, r.Header.Get("Accept") == "application/json")
@@ -244,12 +241,12 @@ func (b *Backup) serveRows(w http.ResponseWriter, r *http.Request) {
 	q := r.URL.Query()
 	partition, err := strconv.ParseUint(q.Get("partition"), 10, 64)
 	if err != nil {
-		respond.Invalid("partition %.40q is not a number", q.Get("partition")).Write(w)
+		httpio.Invalid("partition %.40q is not a number", q.Get("partition")).Write(w)
 		return
 	}
 	view := b.Views.take(q.Get("id"), partition)
 	if view == nil {
-		respond.NewProblem(http.StatusNotFound, "not_found",
+		httpio.NewProblem(http.StatusNotFound, "not_found",
 			fmt.Sprintf("there is no view of partition %d for the attempt %.40q; an unread view is closed after %v", partition, q.Get("id"), b.Views.idle)).Write(w)
 		return
 	}

@@ -9,11 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ringmaster/ringmaster/cluster/api/internal/catalog"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/parse"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/views"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -21,13 +18,13 @@ import (
 // *actors.Error.
 type NodeFaults interface {
 	// Faults returns the members with their faults.
-	Faults(ctx context.Context) []views.NodeFault
+	Faults(ctx context.Context) []apitypes.NodeFault
 	// Inject injects a fault, such as FaultStop, for a limited time, or ends it with FaultHeal.
 	// A delay is for FaultSlow. authorization is the header of the request, for other nodes.
 	Inject(ctx context.Context, member, fault string, duration, delay time.Duration, authorization string) error
 }
 
-var nodeFaults = []string{views.FaultStop, views.FaultPause, views.FaultIsolate, views.FaultSlow, views.FaultHeal}
+var nodeFaults = []string{apitypes.FaultStop, apitypes.FaultPause, apitypes.FaultIsolate, apitypes.FaultSlow, apitypes.FaultHeal}
 
 // Faults end by themselves, so that a forgotten one does not cripple a test cluster.
 const (
@@ -43,23 +40,23 @@ type Chaos struct {
 	NodeFaults NodeFaults
 	// Table returns this node's view of the ring's table.
 	Table func() *messages.Table
-	Names *respond.Names
+	Names *httpio.Names
 }
 
 // Endpoints returns the fixed paths of fault injection.
-func (c *Chaos) Endpoints() routing.Endpoints {
+func (c *Chaos) Endpoints() httpio.Endpoints {
 	local := c.Local
 	if local == nil {
 		local = http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { noChaos().Write(w) })
 	}
-	return routing.Endpoints{
-		"/v1/chaos":            {Methods: []string{http.MethodGet, http.MethodPost, http.MethodDelete}, Handler: local},
-		routing.ChaosNodesPath: routing.Get(c.serveNodeFaults),
+	return httpio.Endpoints{
+		"/v1/chaos":           {Methods: []string{http.MethodGet, http.MethodPost, http.MethodDelete}, Handler: local},
+		httpio.ChaosNodesPath: httpio.Get(c.serveNodeFaults),
 	}
 }
 
-func noChaos() *respond.Problem {
-	return respond.NewProblem(http.StatusForbidden, catalog.CodeForbidden,
+func noChaos() *httpio.Problem {
+	return httpio.NewProblem(http.StatusForbidden, apitypes.CodeForbidden,
 		"fault injection is disabled on this node; enable it with --allow-chaos on test clusters only")
 }
 
@@ -69,48 +66,48 @@ func (c *Chaos) serveNodeFaults(w http.ResponseWriter, r *http.Request) {
 		noChaos().Write(w)
 		return
 	}
-	respond.JSON(w, http.StatusOK, views.NodeFaultsView{Nodes: c.NodeFaults.Faults(r.Context())})
+	httpio.WriteJSON(w, http.StatusOK, apitypes.NodeFaultsView{Nodes: c.NodeFaults.Faults(r.Context())})
 }
 
 // Match returns the route of a request; rest is its percent-encoded path after /v1/chaos/nodes/.
-func (c *Chaos) Match(r *http.Request, rest string) routing.Match {
+func (c *Chaos) Match(r *http.Request, rest string) httpio.Match {
 	given, fault, _ := strings.Cut(rest, "/")
 	name, err := url.PathUnescape(given)
-	route := routing.Fault
+	route := httpio.RouteFault
 	switch {
 	case err != nil:
-		return routing.Reject(respond.Invalid("invalid percent-encoding in the path: %v", err))
+		return httpio.MatchRejected(httpio.Invalid("invalid percent-encoding in the path: %v", err))
 	case !slices.Contains(nodeFaults, fault):
-		return routing.Reject(respond.NotFound(respond.Unknown("fault", fault, "POST "+routing.ChaosNodesPath+"/{name}/ takes", nodeFaults)))
+		return httpio.MatchRejected(httpio.NotFound(httpio.Unknown("fault", fault, "POST "+httpio.ChaosNodesPath+"/{name}/ takes", nodeFaults)))
 	case r.Method == http.MethodGet:
-		route = routing.FaultPreview
+		route = httpio.RouteFaultPreview
 	case r.Method != http.MethodPost:
-		return routing.Reject(respond.NotAllowed(r.Method, r.URL.Path, "GET, POST"))
+		return httpio.MatchRejected(httpio.NotAllowed(r.Method, r.URL.Path, "GET, POST"))
 	}
-	return routing.To(route, routing.Target{Name: name + " (" + fault + ")"}, func(w http.ResponseWriter, r *http.Request) {
+	return httpio.MatchTo(route, httpio.Target{Name: name + " (" + fault + ")"}, func(w http.ResponseWriter, r *http.Request) {
 		view, p := c.inject(r, name, fault)
 		if p != nil {
 			p.Write(w)
 			return
 		}
-		respond.JSON(w, http.StatusOK, view)
+		httpio.WriteJSON(w, http.StatusOK, view)
 	})
 }
 
 // inject injects a fault, or describes it for a GET request.
-func (c *Chaos) inject(r *http.Request, name, fault string) (any, *respond.Problem) {
+func (c *Chaos) inject(r *http.Request, name, fault string) (any, *httpio.Problem) {
 	if c.NodeFaults == nil {
 		return nil, noChaos()
 	}
-	values, p := parse.Query(r, "for", "delay")
+	values, p := httpio.ParseQuery(r, "for", "delay")
 	if p != nil {
 		return nil, p
 	}
-	duration, p := parse.DurationParameter(values, "for", faultForDefault, faultForMax)
+	duration, p := httpio.DurationParameter(values, "for", faultForDefault, faultForMax)
 	if p != nil {
 		return nil, p
 	}
-	delay, p := parse.DurationParameter(values, "delay", faultDelayDefault, faultDelayMax)
+	delay, p := httpio.DurationParameter(values, "delay", faultDelayDefault, faultDelayMax)
 	if p != nil {
 		return nil, p
 	}
@@ -124,14 +121,14 @@ func (c *Chaos) inject(r *http.Request, name, fault string) (any, *respond.Probl
 	if values.Has("delay") {
 		parameters += "&delay=" + shortDuration(delay)
 	}
-	command := fmt.Sprintf("curl -X POST '%s%s/%s/%s?%s'", ownURL(r), routing.ChaosNodesPath, url.PathEscape(name), fault, parameters)
+	command := fmt.Sprintf("curl -X POST '%s%s/%s/%s?%s'", ownURL(r), httpio.ChaosNodesPath, url.PathEscape(name), fault, parameters)
 	if r.Method == http.MethodGet {
-		return views.StakeView{Stake: consequences, Command: command}, nil
+		return apitypes.StakeView{Stake: consequences, Command: command}, nil
 	}
 	if err := c.NodeFaults.Inject(r.Context(), name, fault, duration, delay, r.Header.Get("Authorization")); err != nil {
-		return nil, respond.ProblemOf(err, c.Names)
+		return nil, httpio.ProblemOf(err, c.Names)
 	}
-	return views.InjectView{Node: c.Names.Self(), Member: name, Fault: fault, Message: consequences, Command: command}, nil
+	return apitypes.InjectView{Node: c.Names.Self(), Member: name, Fault: fault, Message: consequences, Command: command}, nil
 }
 
 // ownURL is the URL at which the client reached the API, including a prefix that
@@ -151,13 +148,13 @@ func ownURL(r *http.Request) string {
 
 func describeFault(name, fault string, duration, delay time.Duration) string {
 	switch fault {
-	case views.FaultStop:
+	case apitypes.FaultStop:
 		return fmt.Sprintf("%s stops at once, as after kill -9. Other nodes take over its masterships; until then, calls to their actors wait.", name)
-	case views.FaultPause:
+	case apitypes.FaultPause:
 		return fmt.Sprintf("%s freezes for %s. Other nodes take over its masterships; until then, calls to their actors wait.", name, shortDuration(duration))
-	case views.FaultIsolate:
+	case apitypes.FaultIsolate:
 		return fmt.Sprintf("%s and the other nodes cannot reach each other for %s. The others take over its masterships. Calls through %s fail.", name, shortDuration(duration), name)
-	case views.FaultSlow:
+	case apitypes.FaultSlow:
 		return fmt.Sprintf("%s delays all messages to other nodes by %s, for %s. Calls to actors on it get slower.", name, shortDuration(delay), shortDuration(duration))
 	}
 	return fmt.Sprintf("All injected faults of %s end. If it was stopped, it starts again.", name)

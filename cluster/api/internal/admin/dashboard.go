@@ -6,11 +6,9 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/headers"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/streams"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/views"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 // Dashboard computes what the dashboard shows. Its methods are safe for concurrent use.
@@ -21,7 +19,7 @@ type Dashboard interface {
 	// node stops. The caller calls stop at the end.
 	Watch(lastEventID string) (messages <-chan []byte, stop func())
 	// Report returns what this node adds to the dashboards of other nodes.
-	Report(ctx context.Context) (*views.NodeReport, error)
+	Report(ctx context.Context) (*apitypes.NodeReport, error)
 }
 
 const (
@@ -44,11 +42,11 @@ type DashboardFeed struct {
 }
 
 // Endpoints returns the paths below /v1/dashboard.
-func (d *DashboardFeed) Endpoints() routing.Endpoints {
+func (d *DashboardFeed) Endpoints() httpio.Endpoints {
 	if d.Dashboard == nil {
 		return nil
 	}
-	return routing.Endpoints{DashboardNodePath: routing.Get(d.serveNode), dashboardPath + "/watch": routing.GetOnly(d.serveWatch)}
+	return httpio.Endpoints{DashboardNodePath: httpio.Get(d.serveNode), dashboardPath + "/watch": httpio.GetOnly(d.serveWatch)}
 }
 
 // serveNode answers GET /v1/dashboard/node.
@@ -57,11 +55,11 @@ func (d *DashboardFeed) serveNode(w http.ResponseWriter, r *http.Request) {
 	defer cancel()
 	report, err := d.Dashboard.Report(ctx)
 	if err != nil {
-		respond.NotReady(err.Error()).Write(w)
+		httpio.NotReady(err.Error()).Write(w)
 		return
 	}
 	redactStatus(d.Callers.Of(r.Context()), report.Status)
-	respond.JSON(w, http.StatusOK, report)
+	httpio.WriteJSON(w, http.StatusOK, report)
 }
 
 // serveWatch answers GET /v1/dashboard/watch with server-sent events: a snapshot of
@@ -73,7 +71,7 @@ func (d *DashboardFeed) serveWatch(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	defer release()
-	updates, stop := d.Dashboard.Watch(r.Header.Get(headers.LastEventID))
+	updates, stop := d.Dashboard.Watch(r.Header.Get(apitypes.HeaderLastEventID))
 	defer stop()
 	stream := d.Watches.NewSSE(w, nil)
 	stream.Begin()

@@ -16,11 +16,9 @@ import (
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/parse"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/cluster/client/directory"
-	"github.com/ringmaster/ringmaster/internal/erasures"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -39,13 +37,13 @@ type Erasures struct {
 	// Purger may be nil. Then no node counts as purged.
 	Purger   Purger
 	Status   *Status
-	Names    *respond.Names
-	Timeouts parse.Timeouts
+	Names    *httpio.Names
+	Timeouts httpio.Timeouts
 }
 
 // Endpoints returns the path of erasures.
-func (e *Erasures) Endpoints() routing.Endpoints {
-	return routing.Endpoints{erasures.Path: {
+func (e *Erasures) Endpoints() httpio.Endpoints {
+	return httpio.Endpoints{protocol.ErasuresPath: {
 		Methods: []string{http.MethodGet, http.MethodPost},
 		Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			timeout, p := e.Timeouts.OfHeader(r.Header)
@@ -53,7 +51,7 @@ func (e *Erasures) Endpoints() routing.Endpoints {
 			switch millis := e.Timeouts.Millis(timeout); {
 			case p != nil:
 			case e.Reader.Partitions() == 0:
-				p = respond.ProblemOf(directory.NoCluster(), e.Names)
+				p = httpio.ProblemOf(directory.NoCluster(), e.Names)
 			case r.Method == http.MethodPost:
 				response, p = e.erase(w, r, millis)
 			default:
@@ -63,7 +61,7 @@ func (e *Erasures) Endpoints() routing.Endpoints {
 				p.Write(w)
 				return
 			}
-			respond.JSON(w, http.StatusOK, response)
+			httpio.WriteJSON(w, http.StatusOK, response)
 		}),
 	}}
 }
@@ -71,13 +69,13 @@ func (e *Erasures) Endpoints() routing.Endpoints {
 // erasureBytes limits the body of a request, which has a kind and a key.
 const erasureBytes = 16 << 10
 
-func parseErasure(w http.ResponseWriter, r *http.Request) (id erasures.Request, p *respond.Problem) {
-	if _, p := parse.Query(r); p != nil {
+func parseErasure(w http.ResponseWriter, r *http.Request) (id protocol.ErasureRequest, p *httpio.Problem) {
+	if _, p := httpio.ParseQuery(r); p != nil {
 		return id, p
 	}
-	body, p := parse.Body(w, r, erasureBytes)
+	body, p := httpio.ReadBody(w, r, erasureBytes)
 	if p == nil {
-		body, p = parse.JSONText(body)
+		body, p = httpio.DecodeJSONText(body)
 	}
 	if p != nil {
 		return id, p
@@ -85,51 +83,51 @@ func parseErasure(w http.ResponseWriter, r *http.Request) (id erasures.Request, 
 	decoder := json.NewDecoder(bytes.NewReader(body))
 	decoder.DisallowUnknownFields()
 	if err := decoder.Decode(&id); err != nil || decoder.More() {
-		return id, respond.Invalid(`the body must name one actor, as in {"kind":"user","key":"alice"}`)
+		return id, httpio.Invalid(`the body must name one actor, as in {"kind":"user","key":"alice"}`)
 	}
 	if actors.ReservedKind(id.Kind) {
-		return id, respond.Invalid("the kind %q belongs to the engine; its actors cannot be erased", id.Kind)
+		return id, httpio.Invalid("the kind %q belongs to the engine; its actors cannot be erased", id.Kind)
 	}
 	if err := cmp.Or(actors.ValidateKind(id.Kind), actors.ValidateKey(id.Key)); err != nil {
-		return id, respond.Invalid("%s", actors.ToReply(err).GetMessage())
+		return id, httpio.Invalid("%s", actors.ToReply(err).GetMessage())
 	}
 	return id, nil
 }
 
-func (e *Erasures) erase(w http.ResponseWriter, r *http.Request, timeoutMs uint32) (*erasures.Receipt, *respond.Problem) {
+func (e *Erasures) erase(w http.ResponseWriter, r *http.Request, timeoutMs uint32) (*protocol.ErasureReceipt, *httpio.Problem) {
 	id, p := parseErasure(w, r)
 	if p != nil {
 		return nil, p
 	}
 	if !e.supported() { // a master of an earlier release would only delete the actor
-		return nil, respond.Conflict("erasure needs feature level 3; upgrade all nodes, then run 'ringmaster upgrade finalize'")
+		return nil, httpio.Conflict("erasure needs feature level 3; upgrade all nodes, then run 'ringmaster upgrade finalize'")
 	}
 	method, kind := e.Kinds.LeftoverDeletion(), e.Kinds.Get(id.Kind)
 	if kind != nil {
 		method = kind.Deletion
 	}
-	call := &messages.Call{Kind: id.Kind, Key: id.Key, Delete: true, Method: erasures.Method, TimeoutMs: timeoutMs}
+	call := &messages.Call{Kind: id.Kind, Key: id.Key, Delete: true, Method: protocol.EraseMethod, TimeoutMs: timeoutMs}
 	partition := e.Dispatcher.PartitionOf(call)
 	read := e.Reader.Ask(r.Context(), &messages.Call{
 		Question:  &messages.Question{Question: &messages.Question_Read{Read: &messages.ReadActor{Kind: id.Kind, Key: id.Key}}},
 		Partition: partition, Query: true, TimeoutMs: timeoutMs,
 	})
 	if read.GetCode() == actors.CodeUnavailable {
-		return nil, respond.PartitionProblem(respond.ErrorOf(read), partition, e.Names)
+		return nil, httpio.PartitionProblem(httpio.ErrorOf(read), partition, e.Names)
 	}
 	switch reply := e.Dispatcher.CallNeeding(r.Context(), access.Admin, method, call); {
 	case reply.GetCode() == actors.CodeNotFound && kind == nil:
-		return nil, respond.NotFound(e.Kinds.Unknown(id.Kind))
+		return nil, httpio.NotFound(e.Kinds.Unknown(id.Kind))
 	case reply.GetCode() != actors.CodeOK:
-		return nil, respond.PartitionProblem(respond.ErrorOf(reply), partition, e.Names)
+		return nil, httpio.PartitionProblem(httpio.ErrorOf(reply), partition, e.Names)
 	}
-	return &erasures.Receipt{Partition: partition, Existed: read.GetCode() != actors.CodeNotFound}, nil
+	return &protocol.ErasureReceipt{Partition: partition, Existed: read.GetCode() != actors.CodeNotFound}, nil
 }
 
 func (e *Erasures) supported() bool { return ring.Finalized(e.Table()) >= ring.Level3 }
 
-func (e *Erasures) status(r *http.Request, timeoutMs uint32) (*erasures.Status, *respond.Problem) {
-	values, p := parse.Query(r, "partition")
+func (e *Erasures) status(r *http.Request, timeoutMs uint32) (*protocol.ErasureStatus, *httpio.Problem) {
+	values, p := httpio.ParseQuery(r, "partition")
 	if p != nil {
 		return nil, p
 	}
@@ -137,11 +135,11 @@ func (e *Erasures) status(r *http.Request, timeoutMs uint32) (*erasures.Status, 
 	if values.Has("partition") {
 		n, err := strconv.ParseUint(values.Get("partition"), 10, 64)
 		if err != nil || n < first || n > last {
-			return nil, respond.Invalid("partition is %.20q; use 1 to %d", values.Get("partition"), last)
+			return nil, httpio.Invalid("partition is %.20q; use 1 to %d", values.Get("partition"), last)
 		}
 		first, last = n, n
 	}
-	s := &erasures.Status{Pending: []erasures.Partition{}}
+	s := &protocol.ErasureStatus{Pending: []protocol.ErasurePartition{}}
 	if !e.supported() {
 		s.Complete = true
 		return s, nil
@@ -160,7 +158,7 @@ func (e *Erasures) status(r *http.Request, timeoutMs uint32) (*erasures.Status, 
 	asked.Wait()
 	members, err := e.members(r.Context())
 	if err != nil {
-		return nil, respond.NotReady(err.Error())
+		return nil, httpio.NotReady(err.Error())
 	}
 	for i := range answers {
 		if problems[i] == nil {
@@ -174,7 +172,7 @@ func (e *Erasures) status(r *http.Request, timeoutMs uint32) (*erasures.Status, 
 }
 
 // members returns all members of the table by name, including dead ones: their disks still exist.
-func (e *Erasures) members(ctx context.Context) ([]erasures.Member, error) {
+func (e *Erasures) members(ctx context.Context) ([]protocol.ErasureMember, error) {
 	status, err := e.Status.read(ctx)
 	if err != nil {
 		return nil, err
@@ -187,10 +185,10 @@ func (e *Erasures) members(ctx context.Context) ([]erasures.Member, error) {
 	if e.Purger != nil {
 		reports = e.Purger.Purges()
 	}
-	var members []erasures.Member
+	var members []protocol.ErasureMember
 	for _, m := range e.Table().GetMembers() {
-		members = append(members, erasures.Member{Name: m.GetName(), Down: !up[m.GetNodeId()], Purges: reports[m.GetNodeId()]})
+		members = append(members, protocol.ErasureMember{Name: m.GetName(), Down: !up[m.GetNodeId()], Purges: reports[m.GetNodeId()]})
 	}
-	slices.SortFunc(members, func(a, b erasures.Member) int { return cmp.Compare(a.Name, b.Name) })
+	slices.SortFunc(members, func(a, b protocol.ErasureMember) int { return cmp.Compare(a.Name, b.Name) })
 	return members, nil
 }

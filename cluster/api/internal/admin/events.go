@@ -15,13 +15,10 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/ring"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/headers"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/parse"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/streams"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/views"
 	"github.com/ringmaster/ringmaster/cluster/client/directory"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -35,14 +32,14 @@ const (
 type Events struct {
 	Reader  *directory.Reader
 	Watches *streams.Watches
-	Names   *respond.Names
+	Names   *httpio.Names
 	// Timeout limits the read of a page, StatusTimeout that of an event that only adds to a message.
 	Timeout, StatusTimeout time.Duration
 }
 
 // Endpoints returns the paths below /v1/events.
-func (ev *Events) Endpoints() routing.Endpoints {
-	return routing.Endpoints{eventsPath: routing.Get(ev.serveEvents), eventsPath + "/watch": routing.GetOnly(ev.serveWatch)}
+func (ev *Events) Endpoints() httpio.Endpoints {
+	return httpio.Endpoints{eventsPath: httpio.Get(ev.serveEvents), eventsPath + "/watch": httpio.GetOnly(ev.serveWatch)}
 }
 
 // serveEvents answers GET /v1/events: the stored events, oldest first.
@@ -56,19 +53,19 @@ func (ev *Events) serveEvents(w http.ResponseWriter, r *http.Request) {
 	defer cancel()
 	view, err := ev.read(ctx, f)
 	if err != nil {
-		respond.Error(w, err, ev.Names)
+		httpio.Error(w, err, ev.Names)
 		return
 	}
-	respond.JSON(w, http.StatusOK, view)
+	httpio.WriteJSON(w, http.StatusOK, view)
 }
 
 // read reads from a position up to the newest event at the time of the call.
-func (ev *Events) read(ctx context.Context, f *eventFilter) (*views.RingEventsView, error) {
+func (ev *Events) read(ctx context.Context, f *eventFilter) (*apitypes.RingEventsView, error) {
 	from := f.from
 	if from == "" {
 		from = actors.FromStart
 	}
-	view := &views.RingEventsView{Node: ev.Names.Self(), Events: []views.RingEventView{}}
+	view := &apitypes.RingEventsView{Node: ev.Names.Self(), Events: []apitypes.RingEventView{}}
 	table := actors.ActorID{Kind: ring.SystemKind, Key: ring.TableKey}
 	history, err := ev.Reader.ReadHistory(ctx, table, from, ev.Timeout, func(e *messages.EventRow, at actors.Position) bool {
 		if v := f.show(e, at); v != nil {
@@ -91,7 +88,7 @@ func (ev *Events) serveWatch(w http.ResponseWriter, r *http.Request) {
 		p.Write(w)
 		return
 	}
-	if id := r.Header.Get(headers.LastEventID); id != "" {
+	if id := r.Header.Get(apitypes.HeaderLastEventID); id != "" {
 		f.from = actors.Position(id)
 	}
 	if f.from == "" && !f.since.IsZero() {
@@ -108,7 +105,7 @@ func (ev *Events) serveWatch(w http.ResponseWriter, r *http.Request) {
 
 // Follow calls emit for all ring events after a position, oldest first, until the
 // context ends. more means that the next event follows immediately.
-func (ev *Events) Follow(ctx context.Context, from string, emit func(e views.RingEventView, more bool)) error {
+func (ev *Events) Follow(ctx context.Context, from string, emit func(e apitypes.RingEventView, more bool)) error {
 	f := &eventFilter{}
 	w := ev.Watches.Request(ring.SystemKind, ring.TableKey, actors.Position(cmp.Or(from, string(actors.FromStart))))
 	w.Patient = true
@@ -148,8 +145,8 @@ type eventFilter struct {
 }
 
 // parseEventFilter reads the filter from the parameters of a URL.
-func parseEventFilter(r *http.Request) (*eventFilter, *respond.Problem) {
-	values, p := parse.Query(r, "from", "since", "until", "type", "node", "partition", "limit")
+func parseEventFilter(r *http.Request) (*eventFilter, *httpio.Problem) {
+	values, p := httpio.ParseQuery(r, "from", "since", "until", "type", "node", "partition", "limit")
 	if p != nil {
 		return nil, p
 	}
@@ -157,23 +154,23 @@ func parseEventFilter(r *http.Request) (*eventFilter, *respond.Problem) {
 	if text := values.Get("type"); text != "" {
 		f.types = strings.Split(text, ",")
 	}
-	if f.since, p = parse.TimeParameter(values, "since"); p != nil {
+	if f.since, p = httpio.TimeParameter(values, "since"); p != nil {
 		return nil, p
 	}
-	if f.until, p = parse.TimeParameter(values, "until"); p != nil {
+	if f.until, p = httpio.TimeParameter(values, "until"); p != nil {
 		return nil, p
 	}
 	if text := values.Get("partition"); text != "" {
 		id, err := strconv.ParseUint(text, 10, 64)
 		if err != nil {
-			return nil, respond.Invalid("partition=%.20q is not the number of a partition", text)
+			return nil, httpio.Invalid("partition=%.20q is not the number of a partition", text)
 		}
 		f.partition = &id
 	}
 	if text := values.Get("limit"); text != "" {
 		n, err := strconv.Atoi(text)
 		if err != nil || n < 1 || n > ringEventsMax {
-			return nil, respond.Invalid("limit=%.20q is not a number between 1 and %d", text, ringEventsMax)
+			return nil, httpio.Invalid("limit=%.20q is not a number between 1 and %d", text, ringEventsMax)
 		}
 		f.limit = n
 	}
@@ -181,17 +178,17 @@ func parseEventFilter(r *http.Request) (*eventFilter, *respond.Problem) {
 }
 
 // show returns the view of an event, or nil if the filter excludes it.
-func (f *eventFilter) show(row *messages.EventRow, at actors.Position) *views.RingEventView {
+func (f *eventFilter) show(row *messages.EventRow, at actors.Position) *apitypes.RingEventView {
 	e := new(messages.RingEvent)
 	if err := proto.Unmarshal(row.GetPayload(), e); err != nil {
 		e.Kind, e.Text = row.GetType(), fmt.Sprintf("this version of Ringmaster cannot decode the event: %v", err)
 	}
-	v := &views.RingEventView{
+	v := &apitypes.RingEventView{
 		Position: string(at), Time: time.Unix(0, row.GetTime()).UTC(), Type: e.GetKind(), Epoch: e.GetEpoch(),
 		Partition: e.Partition, Others: uint64(e.GetOthers()), Node: e.GetNode(), Text: e.GetText(),
 	}
 	if e.GetTime() != 0 {
-		v.Time = views.TimeOf(e.GetTime())
+		v.Time = apitypes.TimeOf(e.GetTime())
 	}
 	if !f.matches(v.InTimeline()) {
 		return nil
@@ -199,7 +196,7 @@ func (f *eventFilter) show(row *messages.EventRow, at actors.Position) *views.Ri
 	return v
 }
 
-func (f *eventFilter) matches(e views.TimelineEvent) bool {
+func (f *eventFilter) matches(e apitypes.TimelineEvent) bool {
 	switch {
 	case e.Time.Before(f.since), !f.until.IsZero() && e.Time.After(f.until):
 		return false

@@ -17,11 +17,9 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/parse"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/views"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/cluster/client/directory"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -33,26 +31,26 @@ type Failing struct {
 	Kinds    *dispatch.Kinds
 	Reader   *directory.Reader
 	Callers  auth.Callers
-	Names    *respond.Names
-	Timeouts parse.Timeouts
+	Names    *httpio.Names
+	Timeouts httpio.Timeouts
 }
 
 // Endpoints returns the paths below FailingPath.
-func (f *Failing) Endpoints() routing.Endpoints {
+func (f *Failing) Endpoints() httpio.Endpoints {
 	serve := func(action messages.FailingAction) http.HandlerFunc {
 		return func(w http.ResponseWriter, r *http.Request) { f.serve(w, r, action) }
 	}
-	return routing.Endpoints{
-		views.FailingPath:              routing.GetOnly(serve(messages.FailingAction_FAILING_ACTION_LIST_UNSPECIFIED)),
-		views.FailingPath + "/retry":   routing.Post(serve(messages.FailingAction_FAILING_ACTION_RETRY)),
-		views.FailingPath + "/discard": routing.Post(serve(messages.FailingAction_FAILING_ACTION_DISCARD)),
+	return httpio.Endpoints{
+		apitypes.FailingPath:              httpio.GetOnly(serve(messages.FailingAction_FAILING_ACTION_LIST_UNSPECIFIED)),
+		apitypes.FailingPath + "/retry":   httpio.Post(serve(messages.FailingAction_FAILING_ACTION_RETRY)),
+		apitypes.FailingPath + "/discard": httpio.Post(serve(messages.FailingAction_FAILING_ACTION_DISCARD)),
 	}
 }
 
 func (f *Failing) serve(w http.ResponseWriter, r *http.Request, action messages.FailingAction) {
 	count := uint64(f.Reader.Partitions())
 	if count == 0 {
-		respond.Error(w, directory.NoCluster(), f.Names)
+		httpio.Error(w, directory.NoCluster(), f.Names)
 		return
 	}
 	ask, partitions, p := parseFailing(r, action, count)
@@ -65,28 +63,28 @@ func (f *Failing) serve(w http.ResponseWriter, r *http.Request, action messages.
 		p.Write(w)
 		return
 	}
-	respond.JSON(w, http.StatusOK, f.askAll(r.Context(), ask, partitions, timeout))
+	httpio.WriteJSON(w, http.StatusOK, f.askAll(r.Context(), ask, partitions, timeout))
 }
 
 // parseFailing returns the question of a request and the partitions to ask, out of count.
 func parseFailing(
 	r *http.Request, action messages.FailingAction, count uint64,
-) (*messages.AskFailing, []uint64, *respond.Problem) {
+) (*messages.AskFailing, []uint64, *httpio.Problem) {
 	query, rest := r.URL.Query(), r.Clone(r.Context())
 	ids := query["id"]
 	rest.URL.RawQuery = strings.Join(slices.DeleteFunc(strings.Split(r.URL.RawQuery, "&"), func(p string) bool { return strings.HasPrefix(p, "id=") }), "&")
-	values, p := parse.Query(rest, "id", "all", "kind", "key", "limit")
+	values, p := httpio.ParseQuery(rest, "id", "all", "kind", "key", "limit")
 	if p != nil {
 		return nil, nil, p
 	}
-	limit, err := strconv.ParseUint(cmp.Or(values.Get("limit"), strconv.Itoa(parse.PageSizeDefault)), 10, 32)
+	limit, err := strconv.ParseUint(cmp.Or(values.Get("limit"), strconv.Itoa(httpio.PageSizeDefault)), 10, 32)
 	switch all := values.Get("all") == "true"; {
 	case err != nil || limit > directory.ListLimitMax:
-		return nil, nil, respond.Invalid("limit is %.20q; use 0 to %d", values.Get("limit"), directory.ListLimitMax)
+		return nil, nil, httpio.Invalid("limit is %.20q; use 0 to %d", values.Get("limit"), directory.ListLimitMax)
 	case action != messages.FailingAction_FAILING_ACTION_LIST_UNSPECIFIED && all == (len(ids) > 0):
-		return nil, nil, respond.Invalid("select the work with id=ID or with all=true")
+		return nil, nil, httpio.Invalid("select the work with id=ID or with all=true")
 	case values.Has("kind") && values.Get("kind") == "", values.Has("key") && values.Get("key") == "":
-		return nil, nil, respond.Invalid("kind or key is empty; leave it out to select all")
+		return nil, nil, httpio.Invalid("kind or key is empty; leave it out to select all")
 	}
 	ask := &messages.AskFailing{Action: action, Kind: values.Get("kind"), Key: values.Get("key"), Limit: uint32(limit)}
 	var partitions []uint64
@@ -97,7 +95,7 @@ func parseFailing(
 			partition, _ = strconv.ParseUint(parts[1], 10, 64)
 		}
 		if partition == 0 || partition > count {
-			return nil, nil, respond.Invalid("%.40q is not the ID of failing work in this cluster; 'ringmaster failing' lists them", id)
+			return nil, nil, httpio.Invalid("%.40q is not the ID of failing work in this cluster; 'ringmaster failing' lists them", id)
 		}
 		ask.Ids, partitions = append(ask.Ids, id), append(partitions, partition)
 	}
@@ -110,7 +108,7 @@ func parseFailing(
 // askAll asks all partitions at once, and merges their answers.
 func (f *Failing) askAll(
 	ctx context.Context, ask *messages.AskFailing, partitions []uint64, timeout time.Duration,
-) *views.FailingView {
+) *apitypes.FailingView {
 	lists, problems := make([]messages.FailingList, len(partitions)), make([]error, len(partitions))
 	var asked sync.WaitGroup
 	for i, partition := range partitions {
@@ -125,7 +123,7 @@ func (f *Failing) askAll(
 		})
 	}
 	asked.Wait()
-	view := &views.FailingView{Work: []views.FailingWork{}}
+	view := &apitypes.FailingView{Work: []apitypes.FailingWork{}}
 	var work []*messages.FailingWork
 	for i, partition := range partitions {
 		if problems[i] != nil {
@@ -150,8 +148,8 @@ func (f *Failing) askAll(
 	return view
 }
 
-func (f *Failing) view(ctx context.Context, w *messages.FailingWork) views.FailingWork {
-	v := views.FailingWork{
+func (f *Failing) view(ctx context.Context, w *messages.FailingWork) apitypes.FailingWork {
+	v := apitypes.FailingWork{
 		ID: w.GetId(), Type: strings.TrimPrefix(strings.ToLower(w.GetType().String()), "work_type_"),
 		Actor: w.GetKind() + "/" + w.GetKey(), Method: w.GetMethod(), Name: w.GetName(),
 		Attempts: w.GetAttempts(), Since: time.Unix(0, w.GetSince()).UTC(), Reason: handlerText(f.Callers.Of(ctx), w.GetKind(), w.GetReason()),
@@ -159,7 +157,7 @@ func (f *Failing) view(ctx context.Context, w *messages.FailingWork) views.Faili
 	}
 	if k := f.Kinds.Get(w.GetKind()); k != nil && len(w.GetPayload()) > 0 && f.Callers.Of(ctx).Allows(access.ReadState, w.GetKind(), "") {
 		if m := k.Methods[w.GetMethod()]; m != nil {
-			v.Request = views.ContentOf("", m.Request.New().Interface(), w.GetPayload()).JSON
+			v.Request = apitypes.ContentOf("", m.Request.New().Interface(), w.GetPayload()).JSON
 		}
 	}
 	return v

@@ -13,7 +13,7 @@ import (
 	"connectrpc.com/connect"
 	"connectrpc.com/grpchealth"
 
-	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 )
 
 const (
@@ -27,13 +27,13 @@ const (
 // HealthEndpoints returns the methods of gRPC's health service. Its streams end with life.
 func HealthEndpoints(
 	life context.Context, status *Status, services []string, options []connect.HandlerOption,
-) routing.Endpoints {
+) httpio.Endpoints {
 	c := checker{status, services}
 	_, check := grpchealth.NewHandler(c, options...)
 	_, watch := grpchealth.NewHandler(&healthWatcher{checker: c, life: life, watches: make(map[*func()]struct{})}, options...)
-	return routing.Endpoints{
-		routing.HealthCheckPath: routing.RPC(check),
-		routing.HealthWatchPath: routing.RPC(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	return httpio.Endpoints{
+		httpio.HealthCheckPath: httpio.RPC(check),
+		httpio.HealthWatchPath: httpio.RPC(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			ctx, cancel := context.WithCancel(r.Context())
 			defer cancel()
 			defer context.AfterFunc(life, cancel)()

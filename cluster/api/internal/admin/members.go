@@ -11,10 +11,8 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/ring"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/parse"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/views"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/english"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -44,38 +42,38 @@ var decisions = [...]decision{
 type Members struct {
 	Engine Ring
 	Status *Status
-	Names  *respond.Names
+	Names  *httpio.Names
 	// Timeout limits the wait for the ring owner.
 	Timeout time.Duration
 }
 
 // Match returns the route of a request; rest is its percent-encoded path after /v1/members/.
-func (ms *Members) Match(r *http.Request, rest string) routing.Match {
+func (ms *Members) Match(r *http.Request, rest string) httpio.Match {
 	given, verb, _ := strings.Cut(rest, "/")
 	name, err := url.PathUnescape(given)
 	d, p := decisionOf(verb)
-	on := routing.Target{Name: name}
+	on := httpio.Target{Name: name}
 	switch {
 	case err != nil:
-		return routing.Reject(respond.Invalid("invalid percent-encoding in the path: %v", err))
+		return httpio.MatchRejected(httpio.Invalid("invalid percent-encoding in the path: %v", err))
 	case p != nil:
-		return routing.Reject(p)
+		return httpio.MatchRejected(p)
 	case r.Method == http.MethodGet:
-		return routing.To(routing.DecisionPreview, on, func(w http.ResponseWriter, r *http.Request) { ms.servePreview(w, r, name, d) })
+		return httpio.MatchTo(httpio.RouteDecisionPreview, on, func(w http.ResponseWriter, r *http.Request) { ms.servePreview(w, r, name, d) })
 	case r.Method != http.MethodPost:
-		return routing.Reject(respond.NotAllowed(r.Method, r.URL.Path, "GET, POST"))
+		return httpio.MatchRejected(httpio.NotAllowed(r.Method, r.URL.Path, "GET, POST"))
 	}
-	return routing.To(routing.Decision(d.name), on, func(w http.ResponseWriter, r *http.Request) {
+	return httpio.MatchTo(httpio.RouteDecision(d.name), on, func(w http.ResponseWriter, r *http.Request) {
 		view, p := ms.decide(r, name, d)
 		if p != nil {
 			p.Write(w)
 			return
 		}
-		respond.JSON(w, http.StatusOK, view)
+		httpio.WriteJSON(w, http.StatusOK, view)
 	})
 }
 
-func decisionOf(verb string) (*decision, *respond.Problem) {
+func decisionOf(verb string) (*decision, *httpio.Problem) {
 	var names []string
 	for i := range decisions {
 		if decisions[i].name == verb {
@@ -83,11 +81,11 @@ func decisionOf(verb string) (*decision, *respond.Problem) {
 		}
 		names = append(names, decisions[i].name)
 	}
-	return nil, respond.NotFound(respond.Unknown("decision about a member", verb, "POST "+routing.MembersPath+"{name}/ takes", names))
+	return nil, httpio.NotFound(httpio.Unknown("decision about a member", verb, "POST "+httpio.MembersPath+"{name}/ takes", names))
 }
 
-func (ms *Members) decide(r *http.Request, name string, d *decision) (*views.StandView, *respond.Problem) {
-	values, p := parse.Query(r, "reason")
+func (ms *Members) decide(r *http.Request, name string, d *decision) (*apitypes.StandView, *httpio.Problem) {
+	values, p := httpio.ParseQuery(r, "reason")
 	if p != nil {
 		return nil, p
 	}
@@ -106,14 +104,14 @@ func (ms *Members) decide(r *http.Request, name string, d *decision) (*views.Sta
 
 // notMemberYet returns the problem of a node that is up but not a member yet; for others it
 // returns p.
-func (ms *Members) notMemberYet(ctx context.Context, name string, p *respond.Problem) *respond.Problem {
+func (ms *Members) notMemberYet(ctx context.Context, name string, p *httpio.Problem) *httpio.Problem {
 	status, err := ms.Status.read(ctx)
 	if err != nil {
 		return p
 	}
 	for i := range status.Members {
 		if m := &status.Members[i]; m.Name == name && m.State == "alive" && m.Standing == "" {
-			p := respond.NotReady(fmt.Sprintf("%s is running but not a member yet; retry in a few seconds", name))
+			p := httpio.NotReady(fmt.Sprintf("%s is running but not a member yet; retry in a few seconds", name))
 			p.Code = actors.CodeName(messages.Code_CODE_UNAVAILABLE)
 			return p
 		}
@@ -123,7 +121,7 @@ func (ms *Members) notMemberYet(ctx context.Context, name string, p *respond.Pro
 
 func (ms *Members) servePreview(w http.ResponseWriter, r *http.Request, name string, d *decision) {
 	table := ms.Engine.Table()
-	if _, p := parse.Query(r); p != nil {
+	if _, p := httpio.ParseQuery(r); p != nil {
 		p.Write(w)
 		return
 	}
@@ -141,7 +139,7 @@ func (ms *Members) servePreview(w http.ResponseWriter, r *http.Request, name str
 			masters++
 		}
 	}
-	view := views.StakeView{Command: "ringmaster node " + d.name + " " + ring.Quoted(m.GetName())}
+	view := apitypes.StakeView{Command: "ringmaster node " + d.name + " " + ring.Quoted(m.GetName())}
 	switch d.name {
 	case "drain":
 		view.Stake = fmt.Sprintf("%s of %s move to other nodes. Calls to their actors wait for some milliseconds; none fails. Its running tasks finish there. Its replicas stay, and it gets no masterships until you end the drain.",
@@ -154,17 +152,17 @@ func (ms *Members) servePreview(w http.ResponseWriter, r *http.Request, name str
 	default:
 		view.Stake = m.GetName() + " stays a member and receives replicas and masterships again."
 	}
-	respond.JSON(w, http.StatusOK, view)
+	httpio.WriteJSON(w, http.StatusOK, view)
 }
 
 // setMemberState applies a decision through the ring owner, unless it conflicts with the current
 // state of the member.
 func (ms *Members) setMemberState(
 	ctx context.Context, table *messages.Table, m *messages.Member, d *decision, reason string,
-) (*views.StandView, *respond.Problem) {
+) (*apitypes.StandView, *httpio.Problem) {
 	before := ring.MemberState(table, m.GetNodeId())
-	view := &views.StandView{
-		Node: ms.Names.Self(), Member: m.GetName(), NodeID: m.GetNodeId(), Standing: views.StandingName(d.state), Epoch: table.GetEpoch(),
+	view := &apitypes.StandView{
+		Node: ms.Names.Self(), Member: m.GetName(), NodeID: m.GetNodeId(), Standing: apitypes.StandingName(d.state), Epoch: table.GetEpoch(),
 		Copies: len(ring.PartitionsOn(table, m.GetNodeId())),
 	}
 	for _, node := range ms.Engine.Route().GetMasters() {
@@ -180,7 +178,7 @@ func (ms *Members) setMemberState(
 	}
 	change, err := ms.Engine.Stand(ctx, &messages.StandRequest{Node: m.GetNodeId(), State: d.state, Reason: reason})
 	if err != nil {
-		return nil, respond.ProblemOf(err, ms.Names)
+		return nil, httpio.ProblemOf(err, ms.Names)
 	}
 	view.Changed = before.GetState() != d.state
 	view.Epoch = change.GetEpoch()
@@ -189,10 +187,10 @@ func (ms *Members) setMemberState(
 }
 
 // conflict returns the conflict between a decision and the current state, or nil.
-func (d *decision) conflict(name string, current *messages.Standing) *respond.Problem {
+func (d *decision) conflict(name string, current *messages.Standing) *httpio.Problem {
 	state := current.GetState()
-	conflictf := func(format string, args ...any) *respond.Problem {
-		return respond.Conflict(fmt.Sprintf(format, args...))
+	conflictf := func(format string, args ...any) *httpio.Problem {
+		return httpio.Conflict(fmt.Sprintf(format, args...))
 	}
 	switch {
 	case slices.Contains(d.undoes, state):
@@ -204,15 +202,15 @@ func (d *decision) conflict(name string, current *messages.Standing) *respond.Pr
 		if state == messages.StandingState_STANDING_STATE_DRAINED {
 			undo = "undrain"
 		}
-		return conflictf("%s is %s (%s); %s does not end that, use %s", name, views.StandingName(state), views.ReasonOrUnknown(current.GetReason()), d.name, undo)
+		return conflictf("%s is %s (%s); %s does not end that, use %s", name, apitypes.StandingName(state), apitypes.ReasonOrUnknown(current.GetReason()), d.name, undo)
 	case state == messages.StandingState_STANDING_STATE_LEAVING && d.name == "drain":
-		return conflictf("%s is already being decommissioned (%s), which includes a drain", name, views.ReasonOrUnknown(current.GetReason()))
+		return conflictf("%s is already being decommissioned (%s), which includes a drain", name, apitypes.ReasonOrUnknown(current.GetReason()))
 	}
 	return nil
 }
 
 // message describes what happens after a decision.
-func (d *decision) message(v *views.StandView) string {
+func (d *decision) message(v *apitypes.StandView) string {
 	already := ""
 	if !v.Changed {
 		already = " already"

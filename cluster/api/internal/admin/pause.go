@@ -7,11 +7,9 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors/ring"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/parse"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/views"
-	"github.com/ringmaster/ringmaster/internal/paused"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -20,42 +18,42 @@ type Pause struct {
 	Engine Ring
 	// Change is nil if the paths do not exist.
 	Change func(ctx context.Context, m *messages.PauseWorkRequest) (*messages.RingChange, error)
-	Names  *respond.Names
+	Names  *httpio.Names
 	// Timeout limits the wait for the ring owner.
 	Timeout time.Duration
 }
 
 // Endpoints returns the paths of pauses.
-func (ps *Pause) Endpoints() routing.Endpoints {
+func (ps *Pause) Endpoints() httpio.Endpoints {
 	if ps.Change == nil {
 		return nil
 	}
-	return routing.Endpoints{views.PauseWorkPath: ps.endpoint(false), views.ResumeWorkPath: ps.endpoint(true)}
+	return httpio.Endpoints{apitypes.PauseWorkPath: ps.endpoint(false), apitypes.ResumeWorkPath: ps.endpoint(true)}
 }
 
-func (ps *Pause) endpoint(resume bool) routing.Endpoint {
-	return routing.Post(func(w http.ResponseWriter, r *http.Request) {
+func (ps *Pause) endpoint(resume bool) httpio.Endpoint {
+	return httpio.Post(func(w http.ResponseWriter, r *http.Request) {
 		table, p := ps.change(r, resume)
 		if p != nil {
 			p.Write(w)
 			return
 		}
-		respond.JSON(w, http.StatusOK, views.PausedWork{Paused: append([]string{}, table.GetPausedWork().GetClasses()...), Epoch: table.GetEpoch()})
+		httpio.WriteJSON(w, http.StatusOK, apitypes.PausedWork{Paused: append([]string{}, table.GetPausedWork().GetClasses()...), Epoch: table.GetEpoch()})
 	})
 }
 
 // change applies a request and returns the table after it.
-func (ps *Pause) change(r *http.Request, resume bool) (*messages.Table, *respond.Problem) {
-	values, p := parse.Query(r, "work")
+func (ps *Pause) change(r *http.Request, resume bool) (*messages.Table, *httpio.Problem) {
+	values, p := httpio.ParseQuery(r, "work")
 	if p != nil {
 		return nil, p
 	}
-	m := &messages.PauseWorkRequest{Classes: paused.Classes(), Resume: resume}
+	m := &messages.PauseWorkRequest{Classes: protocol.PauseClasses(), Resume: resume}
 	if values.Has("work") {
 		m.Classes = strings.Split(values.Get("work"), ",")
 	}
-	if err := paused.Check(m.GetClasses()); err != nil {
-		return nil, respond.Invalid("%v", err)
+	if err := protocol.CheckPauseClasses(m.GetClasses()); err != nil {
+		return nil, httpio.Invalid("%v", err)
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), ps.Timeout)
 	defer cancel()
@@ -65,10 +63,10 @@ func (ps *Pause) change(r *http.Request, resume bool) (*messages.Table, *respond
 		return table, p
 	}
 	if level := ring.Finalized(table); level < ring.Level3 {
-		return nil, respond.NewProblem(http.StatusUnprocessableEntity, "rejected", paused.NeedsUpgrade(level))
+		return nil, httpio.NewProblem(http.StatusUnprocessableEntity, "rejected", protocol.PauseNeedsUpgrade(level))
 	}
 	if _, err := ps.Change(ctx, m); err != nil {
-		return nil, respond.ProblemOf(err, ps.Names)
+		return nil, httpio.ProblemOf(err, ps.Names)
 	}
 	return newestTable(ctx, ps.Engine, ps.Names)
 }

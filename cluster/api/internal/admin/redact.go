@@ -8,7 +8,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/views"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 // hiddenText replaces a text that the client may not read.
@@ -36,7 +36,7 @@ func failureReason(c *auth.Caller, actor, reason string) string {
 }
 
 // redactStatus removes from a status what a client may not read.
-func redactStatus(c *auth.Caller, status *views.Status) {
+func redactStatus(c *auth.Caller, status *apitypes.Status) {
 	if status == nil {
 		return
 	}

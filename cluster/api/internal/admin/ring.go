@@ -7,8 +7,8 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/views"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -23,19 +23,19 @@ type Ring interface {
 }
 
 // newestTable reads the ring's table from its master.
-func newestTable(ctx context.Context, engine Ring, names *respond.Names) (*messages.Table, *respond.Problem) {
+func newestTable(ctx context.Context, engine Ring, names *httpio.Names) (*messages.Table, *httpio.Problem) {
 	if engine.Table().GetEpoch() == 0 {
-		return nil, respond.ProblemOf(respond.ErrorOf(dispatch.NoCluster()), names)
+		return nil, httpio.ProblemOf(httpio.ErrorOf(dispatch.NoCluster()), names)
 	}
 	table, err := engine.Newest(ctx)
 	if err != nil {
-		return nil, respond.ProblemOf(err, names)
+		return nil, httpio.ProblemOf(err, names)
 	}
 	return table, nil
 }
 
 // memberOf finds a member by name or ID. Its problem lists the members.
-func memberOf(table *messages.Table, name string) (*messages.Member, *respond.Problem) {
+func memberOf(table *messages.Table, name string) (*messages.Member, *httpio.Problem) {
 	if m := ring.MemberByName(table, name); m != nil {
 		return m, nil
 	}
@@ -47,10 +47,10 @@ func memberOf(table *messages.Table, name string) (*messages.Member, *respond.Pr
 		names = append(names, m.GetName())
 	}
 	slices.Sort(names)
-	p := respond.NotFound(respond.Unknown("member", name, "the cluster has", names))
+	p := httpio.NotFound(httpio.Unknown("member", name, "the cluster has", names))
 	for _, f := range table.GetFormer() {
 		if f.GetName() == name || f.GetNodeId() == name {
-			p.Message = fmt.Sprintf("%s is no longer a member: %s. To bring it back, start it with an empty data directory as a new node", f.GetName(), views.ReasonOrUnknown(f.GetReason()))
+			p.Message = fmt.Sprintf("%s is no longer a member: %s. To bring it back, start it with an empty data directory as a new node", f.GetName(), apitypes.ReasonOrUnknown(f.GetReason()))
 			p.DidYouMean = ""
 		}
 	}

@@ -11,9 +11,8 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/views"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -21,7 +20,7 @@ import (
 type Node interface {
 	Route() *messages.Route
 	Table() *messages.Table
-	Status(ctx context.Context) (*views.Status, error)
+	Status(ctx context.Context) (*apitypes.Status, error)
 	Kinds() []*actors.Behavior
 }
 
@@ -37,18 +36,18 @@ type Status struct {
 }
 
 // Endpoints returns the paths of probes and views.
-func (s *Status) Endpoints() routing.Endpoints {
-	return routing.Endpoints{
-		"/healthz":        routing.Get(s.serveHealth),
-		routing.ReadyPath: routing.Get(s.serveReady),
-		"/v1/status":      routing.Get(s.serveStatus),
-		"/v1/members":     routing.Get(s.serveMembers),
-		"/v1/ring":        routing.Get(s.serveRing),
+func (s *Status) Endpoints() httpio.Endpoints {
+	return httpio.Endpoints{
+		"/healthz":       httpio.Get(s.serveHealth),
+		httpio.ReadyPath: httpio.Get(s.serveReady),
+		"/v1/status":     httpio.Get(s.serveStatus),
+		"/v1/members":    httpio.Get(s.serveMembers),
+		"/v1/ring":       httpio.Get(s.serveRing),
 	}
 }
 
 // read reads the status of the engine and adds whether the node is ready.
-func (s *Status) read(ctx context.Context) (*views.Status, error) {
+func (s *Status) read(ctx context.Context) (*apitypes.Status, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.Timeout)
 	defer cancel()
 	status, err := s.Engine.Status(ctx)
@@ -56,10 +55,10 @@ func (s *Status) read(ctx context.Context) (*views.Status, error) {
 		return nil, fmt.Errorf("the engine of this node does not answer: %w; its log may say why", err)
 	}
 	if status.Members == nil {
-		status.Members = []views.MemberStatus{}
+		status.Members = []apitypes.MemberStatus{}
 	}
 	if status.Partitions == nil {
-		status.Partitions = []views.PartitionStatus{}
+		status.Partitions = []apitypes.PartitionStatus{}
 	}
 	status.Kinds = []string{}
 	for _, b := range s.Engine.Kinds() {
@@ -78,29 +77,29 @@ func (s *Status) read(ctx context.Context) (*views.Status, error) {
 func (s *Status) serveStatus(w http.ResponseWriter, r *http.Request) {
 	status, err := s.read(r.Context())
 	if err != nil {
-		respond.NotReady(err.Error()).Write(w)
+		httpio.NotReady(err.Error()).Write(w)
 		return
 	}
 	redactStatus(s.Callers.Of(r.Context()), status)
-	respond.JSON(w, http.StatusOK, status)
+	httpio.WriteJSON(w, http.StatusOK, status)
 }
 
 func (s *Status) serveMembers(w http.ResponseWriter, r *http.Request) {
 	status, err := s.read(r.Context())
 	if err != nil {
-		respond.NotReady(err.Error()).Write(w)
+		httpio.NotReady(err.Error()).Write(w)
 		return
 	}
-	respond.JSON(w, http.StatusOK, views.MembersView{Node: status.Name, Members: status.Members})
+	httpio.WriteJSON(w, http.StatusOK, apitypes.MembersView{Node: status.Name, Members: status.Members})
 }
 
 func (s *Status) serveRing(w http.ResponseWriter, _ *http.Request) {
 	table := s.Engine.Table()
 	if table == nil || table.GetEpoch() == 0 {
-		respond.NotReady("this node has no ring table yet; see GET /readyz").Write(w)
+		httpio.NotReady("this node has no ring table yet; see GET /readyz").Write(w)
 		return
 	}
-	respond.JSON(w, http.StatusOK, views.RingOf(table, s.Engine.Route()))
+	httpio.WriteJSON(w, http.StatusOK, apitypes.RingOf(table, s.Engine.Route()))
 }
 
 // serveHealth reports whether the engine of this process runs. It never depends on other
@@ -114,7 +113,7 @@ func (s *Status) serveHealth(w http.ResponseWriter, r *http.Request) {
 		s.refuseProbe(w, r, "the engine stopped", status.Failure)
 		return
 	}
-	respond.Body(w, http.StatusOK, "text/plain; charset=utf-8", []byte("ok\n"))
+	httpio.WriteBody(w, http.StatusOK, "text/plain; charset=utf-8", []byte("ok\n"))
 }
 
 // refuseProbe answers a failed probe. Anonymous clients may probe, but don't get the reasons.
@@ -122,7 +121,7 @@ func (s *Status) refuseProbe(w http.ResponseWriter, r *http.Request, message, re
 	if s.SeesDetails(r) {
 		message += ": " + reasons
 	}
-	respond.NotReady(message).Write(w)
+	httpio.NotReady(message).Write(w)
 }
 
 // serveReady answers 200 if this node can serve. With ?verbose it lists its checks, one
@@ -143,10 +142,10 @@ func (s *Status) serveReady(w http.ResponseWriter, r *http.Request) {
 		s.refuseProbe(w, r, "not ready", strings.Join(reasons, "; "))
 		return
 	}
-	respond.Body(w, http.StatusOK, "text/plain; charset=utf-8", []byte("ok\n"))
+	httpio.WriteBody(w, http.StatusOK, "text/plain; charset=utf-8", []byte("ok\n"))
 }
 
-func serveChecks(w http.ResponseWriter, status *views.Status, reasons []string) {
+func serveChecks(w http.ResponseWriter, status *apitypes.Status, reasons []string) {
 	var text bytes.Buffer
 	check := func(name string, ok bool) {
 		sign, word := "-", "failed"
@@ -162,7 +161,7 @@ func serveChecks(w http.ResponseWriter, status *views.Status, reasons []string) 
 		check("not draining", !status.Draining)
 		ready := true
 		for _, p := range status.Partitions {
-			ready = ready && (p.Role == views.RoleNone || p.Master != "" && p.Role != views.RoleStopped)
+			ready = ready && (p.Role == apitypes.RoleNone || p.Master != "" && p.Role != apitypes.RoleStopped)
 		}
 		check("masters", ready && status.Epoch > 0)
 		check("replicas", status.Lacks == "" && status.Epoch > 0)
@@ -175,7 +174,7 @@ func serveChecks(w http.ResponseWriter, status *views.Status, reasons []string) 
 	}
 	if status != nil {
 		for _, s := range status.OpenStates {
-			if s.Kind == views.OpenPaused {
+			if s.Kind == apitypes.OpenPaused {
 				fmt.Fprintf(&text, "%s; run '%s'\n", s.Text, s.EndedBy[0])
 			}
 		}
@@ -184,5 +183,5 @@ func serveChecks(w http.ResponseWriter, status *views.Status, reasons []string) 
 	if len(reasons) > 0 {
 		code = http.StatusServiceUnavailable
 	}
-	respond.Body(w, code, "text/plain; charset=utf-8", text.Bytes())
+	httpio.WriteBody(w, code, "text/plain; charset=utf-8", text.Bytes())
 }

@@ -15,38 +15,36 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/parse"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/views"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/cluster/client/directory"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
 // NodeTasksPath is the path of the TasksView of the node that answers.
-const NodeTasksPath = views.TasksPath + "/node"
+const NodeTasksPath = apitypes.TasksPath + "/node"
 
 // Tasks lists the tasks that have not ended. It asks nodes instead of masters, because a task
 // may still run on a node that has given its masterships away.
 type Tasks struct {
 	// Own returns the tasks of this node. Nil: the paths do not exist.
-	Own func(ctx context.Context, q views.TaskQuery) (*views.TasksView, error)
+	Own func(ctx context.Context, q apitypes.TaskQuery) (*apitypes.TasksView, error)
 	// Get requests JSON from another member.
 	Get     func(ctx context.Context, address, path string, into any) error
 	Table   func() *messages.Table
 	Status  *Status
 	Callers auth.Callers
-	Names   *respond.Names
+	Names   *httpio.Names
 	// Timeout limits the wait for each node.
 	Timeout time.Duration
 }
 
 // Endpoints returns the paths of tasks.
-func (t *Tasks) Endpoints() routing.Endpoints {
+func (t *Tasks) Endpoints() httpio.Endpoints {
 	if t.Own == nil {
 		return nil
 	}
-	return routing.Endpoints{views.TasksPath: routing.GetOnly(t.serveCluster), NodeTasksPath: routing.GetOnly(t.serveNode)}
+	return httpio.Endpoints{apitypes.TasksPath: httpio.GetOnly(t.serveCluster), NodeTasksPath: httpio.GetOnly(t.serveNode)}
 }
 
 func (t *Tasks) serveNode(w http.ResponseWriter, r *http.Request) {
@@ -59,7 +57,7 @@ func (t *Tasks) serveNode(w http.ResponseWriter, r *http.Request) {
 	defer cancel()
 	view, err := t.Own(ctx, q)
 	if err != nil {
-		respond.NotReady(err.Error()).Write(w)
+		httpio.NotReady(err.Error()).Write(w)
 		return
 	}
 	t.respond(w, r, view)
@@ -72,7 +70,7 @@ func (t *Tasks) serveCluster(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if len(t.Table().GetMembers()) == 0 {
-		respond.Error(w, directory.NoCluster(), t.Names)
+		httpio.Error(w, directory.NoCluster(), t.Names)
 		return
 	}
 	members, p := t.nodes(r.Context(), values.Get("node"))
@@ -83,7 +81,7 @@ func (t *Tasks) serveCluster(w http.ResponseWriter, r *http.Request) {
 	values.Del("node")
 	ctx, cancel := context.WithTimeout(r.Context(), t.Timeout)
 	defer cancel()
-	lists, problems := make([]*views.TasksView, len(members)), make([]error, len(members))
+	lists, problems := make([]*apitypes.TasksView, len(members)), make([]error, len(members))
 	var asked sync.WaitGroup
 	for i, m := range members {
 		asked.Go(func() {
@@ -91,12 +89,12 @@ func (t *Tasks) serveCluster(w http.ResponseWriter, r *http.Request) {
 				lists[i], problems[i] = t.Own(ctx, q)
 				return
 			}
-			lists[i] = &views.TasksView{}
+			lists[i] = &apitypes.TasksView{}
 			problems[i] = t.Get(ctx, m.GetApiAddress(), NodeTasksPath+"?"+values.Encode(), lists[i])
 		})
 	}
 	asked.Wait()
-	view := &views.TasksView{Tasks: []views.TaskView{}, Counts: []views.TaskCount{}}
+	view := &apitypes.TasksView{Tasks: []apitypes.TaskView{}, Counts: []apitypes.TaskCount{}}
 	for i, m := range members {
 		if problems[i] == nil {
 			addTasks(view, lists[i])
@@ -109,23 +107,23 @@ func (t *Tasks) serveCluster(w http.ResponseWriter, r *http.Request) {
 		view.Problem = cmp.Or(view.Problem, fmt.Sprintf("%s: %v", m.GetName(), problems[i]))
 	}
 	slices.Sort(view.Unanswered)
-	slices.SortFunc(view.Tasks, func(a, b views.TaskView) int { return cmp.Or(a.Since.Compare(b.Since), cmp.Compare(a.ID, b.ID)) })
+	slices.SortFunc(view.Tasks, func(a, b apitypes.TaskView) int { return cmp.Or(a.Since.Compare(b.Since), cmp.Compare(a.ID, b.ID)) })
 	view.Tasks = view.Tasks[:min(len(view.Tasks), q.Limit)]
 	t.respond(w, r, view)
 }
 
 // nodes returns the nodes that may have tasks, or the one with a name. A decommissioned node may
 // still finish some.
-func (t *Tasks) nodes(ctx context.Context, name string) ([]*messages.Member, *respond.Problem) {
+func (t *Tasks) nodes(ctx context.Context, name string) ([]*messages.Member, *httpio.Problem) {
 	table := t.Table()
 	nodes := slices.Clone(table.GetMembers())
 	if len(table.GetFormer()) > 0 {
 		status, err := t.Status.read(ctx)
 		if err != nil {
-			return nil, respond.NotReady(err.Error())
+			return nil, httpio.NotReady(err.Error())
 		}
 		for i := range status.Members {
-			if m := &status.Members[i]; m.Standing == views.StandingFormer && m.Linked && ring.MemberByName(table, m.Name) == nil {
+			if m := &status.Members[i]; m.Standing == apitypes.StandingFormer && m.Linked && ring.MemberByName(table, m.Name) == nil {
 				nodes = append(nodes, &messages.Member{Name: m.Name, ApiAddress: m.APIAddress})
 			}
 		}
@@ -141,10 +139,10 @@ func (t *Tasks) nodes(ctx context.Context, name string) ([]*messages.Member, *re
 }
 
 // addTasks adds the tasks of one node to those of the cluster.
-func addTasks(all, node *views.TasksView) {
+func addTasks(all, node *apitypes.TasksView) {
 	all.Tasks, all.Total = append(all.Tasks, node.Tasks...), all.Total+node.Total
 	for _, c := range node.Counts {
-		at, found := slices.BinarySearchFunc(all.Counts, c, func(a, b views.TaskCount) int {
+		at, found := slices.BinarySearchFunc(all.Counts, c, func(a, b apitypes.TaskCount) int {
 			return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Name, b.Name))
 		})
 		if found {
@@ -156,35 +154,35 @@ func addTasks(all, node *views.TasksView) {
 }
 
 // respond sends a list without the texts that the client may not read.
-func (t *Tasks) respond(w http.ResponseWriter, r *http.Request, view *views.TasksView) {
+func (t *Tasks) respond(w http.ResponseWriter, r *http.Request, view *apitypes.TasksView) {
 	caller := t.Callers.Of(r.Context())
 	for i := range view.Tasks {
 		task := &view.Tasks[i]
 		kind, _, _ := strings.Cut(task.Actor, "/")
 		task.Label, task.LastError = handlerText(caller, kind, task.Label), handlerText(caller, kind, task.LastError)
 	}
-	respond.JSON(w, http.StatusOK, view)
+	httpio.WriteJSON(w, http.StatusOK, view)
 }
 
 // parseTaskQuery reads the parameters of a request, which may have further ones.
-func parseTaskQuery(r *http.Request, further ...string) (views.TaskQuery, url.Values, *respond.Problem) {
-	values, p := parse.Query(r, append([]string{"kind", "key", "name", "state", "limit"}, further...)...)
+func parseTaskQuery(r *http.Request, further ...string) (apitypes.TaskQuery, url.Values, *httpio.Problem) {
+	values, p := httpio.ParseQuery(r, append([]string{"kind", "key", "name", "state", "limit"}, further...)...)
 	if p != nil {
-		return views.TaskQuery{}, nil, p
+		return apitypes.TaskQuery{}, nil, p
 	}
-	q := views.TaskQuery{Kind: values.Get("kind"), Key: values.Get("key"), Name: values.Get("name"), State: values.Get("state")}
+	q := apitypes.TaskQuery{Kind: values.Get("kind"), Key: values.Get("key"), Name: values.Get("name"), State: values.Get("state")}
 	for name := range values {
 		if values.Get(name) == "" {
-			return q, nil, respond.Invalid("the parameter %s is empty; give it a value or leave it out", name)
+			return q, nil, httpio.Invalid("the parameter %s is empty; give it a value or leave it out", name)
 		}
 	}
-	states := []string{views.TaskRunning, views.TaskWaiting, views.TaskRetrying, views.TaskFinishing, views.TaskStuck}
+	states := []string{apitypes.TaskRunning, apitypes.TaskWaiting, apitypes.TaskRetrying, apitypes.TaskFinishing, apitypes.TaskStuck}
 	if q.State != "" && !slices.Contains(states, q.State) {
-		return q, nil, respond.Invalid("%s", respond.Unknown("state", q.State, "tasks can be", states).Message)
+		return q, nil, httpio.Invalid("%s", httpio.Unknown("state", q.State, "tasks can be", states).Message)
 	}
 	var err error
-	if q.Limit, err = strconv.Atoi(cmp.Or(values.Get("limit"), strconv.Itoa(parse.PageSizeDefault))); err != nil || q.Limit < 0 || q.Limit > directory.ListLimitMax {
-		return q, nil, respond.Invalid("limit is %.20q; use 0 to %d", values.Get("limit"), directory.ListLimitMax)
+	if q.Limit, err = strconv.Atoi(cmp.Or(values.Get("limit"), strconv.Itoa(httpio.PageSizeDefault))); err != nil || q.Limit < 0 || q.Limit > directory.ListLimitMax {
+		return q, nil, httpio.Invalid("limit is %.20q; use 0 to %d", values.Get("limit"), directory.ListLimitMax)
 	}
 	return q, values, nil
 }

@@ -11,11 +11,9 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/parse"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/views"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/cluster/internal/tickets"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 // ticketRequestBytes limits a request for a ticket.
@@ -58,25 +56,25 @@ type ticketView struct {
 }
 
 // Endpoints returns the path of tickets.
-func (ts *Tickets) Endpoints() routing.Endpoints {
-	return routing.Endpoints{"/v1/tickets": routing.Post(func(w http.ResponseWriter, r *http.Request) {
+func (ts *Tickets) Endpoints() httpio.Endpoints {
+	return httpio.Endpoints{"/v1/tickets": httpio.Post(func(w http.ResponseWriter, r *http.Request) {
 		view, p := ts.issue(w, r)
 		if p != nil {
 			p.Write(w)
 			return
 		}
 		w.Header().Set("Cache-Control", "no-store")
-		respond.JSON(w, http.StatusOK, view)
+		httpio.WriteJSON(w, http.StatusOK, view)
 	})}
 }
 
-func (ts *Tickets) issue(w http.ResponseWriter, r *http.Request) (*ticketView, *respond.Problem) {
+func (ts *Tickets) issue(w http.ResponseWriter, r *http.Request) (*ticketView, *httpio.Problem) {
 	if ts.Callers.Policy == nil {
-		return nil, respond.Conflict("this node has no access file, so it needs no tickets and cannot check them; start it with --access-file")
+		return nil, httpio.Conflict("this node has no access file, so it needs no tickets and cannot check them; start it with --access-file")
 	}
 	c := ts.Callers.Of(r.Context())
 	if c.TicketKey == "" || c.TicketKey != access.TicketKeyOf(c.Credentials.Token) {
-		return nil, respond.Forbidden(r, fmt.Sprintf("%.80s cannot issue tickets; use a token from 'ringmaster access token NAME --role caller --tickets'", c.Name))
+		return nil, httpio.Forbidden(r, fmt.Sprintf("%.80s cannot issue tickets; use a token from 'ringmaster access token NAME --role caller --tickets'", c.Name))
 	}
 	t, p := readTicket(w, r)
 	if p != nil {
@@ -84,29 +82,29 @@ func (ts *Tickets) issue(w http.ResponseWriter, r *http.Request) (*ticketView, *
 	}
 	// Nodes check the rights again when the ticket is used. Here, the backend learns of its mistake.
 	if t.ReadState && !c.Allows(access.ReadState, t.Actor.Kind, "") {
-		return nil, respond.Forbidden(r, fmt.Sprintf("%.80s needs %s", c.Name, c.Lacks(access.ReadState, t.Actor.Kind, "")))
+		return nil, httpio.Forbidden(r, fmt.Sprintf("%.80s needs %s", c.Name, c.Lacks(access.ReadState, t.Actor.Kind, "")))
 	}
 	for _, method := range t.Methods {
 		if !c.Allows(access.Call, t.Actor.Kind, method) {
-			return nil, respond.Forbidden(r, fmt.Sprintf("%.80s needs %s", c.Name, c.Lacks(access.Call, t.Actor.Kind, method)))
+			return nil, httpio.Forbidden(r, fmt.Sprintf("%.80s needs %s", c.Name, c.Lacks(access.Call, t.Actor.Kind, method)))
 		}
 		switch m, unknown := ts.Kinds.Callable(t.Actor.Kind, method, false); {
 		case unknown != nil && method != dispatch.DeletionName:
-			return nil, respond.NotFound(unknown)
+			return nil, httpio.NotFound(unknown)
 		case m != nil && m.Internal:
-			return nil, respond.Invalid("%s.%s is internal, so no ticket can allow it", t.Actor.Kind, method)
+			return nil, httpio.Invalid("%s.%s is internal, so no ticket can allow it", t.Actor.Kind, method)
 		}
 	}
 	text, expires, err := tickets.Sign(c.Credentials.Token, *t, time.Now())
 	if err != nil {
-		return nil, respond.Invalid("%v", err)
+		return nil, httpio.Invalid("%v", err)
 	}
 	return &ticketView{Ticket: text, Expires: expires.UTC()}, nil
 }
 
 // readTicket returns the valid ticket that a request describes.
-func readTicket(w http.ResponseWriter, r *http.Request) (*tickets.Ticket, *respond.Problem) {
-	body, p := parse.Body(w, r, ticketRequestBytes)
+func readTicket(w http.ResponseWriter, r *http.Request) (*tickets.Ticket, *httpio.Problem) {
+	body, p := httpio.ReadBody(w, r, ticketRequestBytes)
 	if p != nil {
 		return nil, p
 	}
@@ -115,7 +113,7 @@ func readTicket(w http.ResponseWriter, r *http.Request) (*tickets.Ticket, *respo
 	decoder.DisallowUnknownFields()
 	err := decoder.Decode(&in)
 	if err != nil {
-		return nil, respond.Invalid(`the body is not JSON such as {"kind":"cart","key":"alice","methods":["Get"],"subject":"alice"}: %v`, err)
+		return nil, httpio.Invalid(`the body is not JSON such as {"kind":"cart","key":"alice","methods":["Get"],"subject":"alice"}: %v`, err)
 	}
 	t := &tickets.Ticket{
 		Actor: actors.ActorID{Kind: in.Kind, Key: in.Key}, Methods: in.Methods, ReadState: in.ReadState,
@@ -125,12 +123,12 @@ func readTicket(w http.ResponseWriter, r *http.Request) (*tickets.Ticket, *respo
 		t.Claims[name] = values
 	}
 	if in.Lifetime != "" {
-		if t.Lifetime, err = views.ParseDuration(in.Lifetime); err != nil || t.Lifetime == 0 {
-			return nil, respond.Invalid("the lifetime %.40q is not a duration such as 15m", in.Lifetime)
+		if t.Lifetime, err = apitypes.ParseDuration(in.Lifetime); err != nil || t.Lifetime == 0 {
+			return nil, httpio.Invalid("the lifetime %.40q is not a duration such as 15m", in.Lifetime)
 		}
 	}
 	if err := t.Check(); err != nil {
-		return nil, respond.Invalid("%v", err)
+		return nil, httpio.Invalid("%v", err)
 	}
 	return t, nil
 }

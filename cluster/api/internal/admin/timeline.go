@@ -11,33 +11,31 @@ import (
 
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/parse"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/views"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 // Timeline merges the ring's events with what the nodes recorded themselves.
 type Timeline struct {
 	// Recorded and Masterships are Timeline and Masterships of api.Config. The path of one that is
 	// nil does not exist.
-	Recorded    func(ctx context.Context, q views.TimelineQuery) (events []views.TimelineEvent, missing []string)
-	Masterships func() []views.MastershipChange
+	Recorded    func(ctx context.Context, q apitypes.TimelineQuery) (events []apitypes.TimelineEvent, missing []string)
+	Masterships func() []apitypes.MastershipChange
 	Events      *Events
 	Callers     auth.Callers
-	Names       *respond.Names
+	Names       *httpio.Names
 	// Timeout limits the wait for the ring's events, which need a majority.
 	Timeout time.Duration
 }
 
 // Endpoints returns the paths of the cluster's history.
-func (t *Timeline) Endpoints() routing.Endpoints {
-	endpoints := routing.Endpoints{}
+func (t *Timeline) Endpoints() httpio.Endpoints {
+	endpoints := httpio.Endpoints{}
 	if t.Recorded != nil {
-		endpoints[views.TimelinePath] = routing.Get(t.serveTimeline)
+		endpoints[apitypes.TimelinePath] = httpio.Get(t.serveTimeline)
 	}
 	if t.Masterships != nil {
-		endpoints[views.MastershipsPath] = routing.Get(t.serveMasterships)
+		endpoints[apitypes.MastershipsPath] = httpio.Get(t.serveMasterships)
 	}
 	return endpoints
 }
@@ -47,7 +45,7 @@ func (t *Timeline) Endpoints() routing.Endpoints {
 func (t *Timeline) serveTimeline(w http.ResponseWriter, r *http.Request) {
 	f, p := parseEventFilter(r)
 	if p == nil && f.from != "" {
-		p = respond.Invalid("the history has no positions; select events with since and until")
+		p = httpio.Invalid("the history has no positions; select events with since and until")
 	}
 	if p != nil {
 		p.Write(w)
@@ -55,7 +53,7 @@ func (t *Timeline) serveTimeline(w http.ResponseWriter, r *http.Request) {
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), t.Timeout)
 	defer cancel()
-	var stored *views.RingEventsView
+	var stored *apitypes.RingEventsView
 	var err error
 	var reading sync.WaitGroup
 	reading.Go(func() {
@@ -63,11 +61,11 @@ func (t *Timeline) serveTimeline(w http.ResponseWriter, r *http.Request) {
 		all.limit = math.MaxInt
 		stored, err = t.Events.read(ctx, &all)
 	})
-	events, missing := t.Recorded(r.Context(), views.TimelineQuery{Node: f.node, Partition: f.partition, Actions: t.Callers.Of(ctx).Has(access.Operate)})
-	events = slices.DeleteFunc(events, func(e views.TimelineEvent) bool { return !f.matches(e) })
+	events, missing := t.Recorded(r.Context(), apitypes.TimelineQuery{Node: f.node, Partition: f.partition, Actions: t.Callers.Of(ctx).Has(access.Operate)})
+	events = slices.DeleteFunc(events, func(e apitypes.TimelineEvent) bool { return !f.matches(e) })
 	reading.Wait()
 
-	view := views.TimelineView{Node: t.Names.Self(), Notes: []string{}}
+	view := apitypes.TimelineView{Node: t.Names.Self(), Notes: []string{}}
 	if len(missing) > 0 {
 		view.Notes = append(view.Notes, "No answer from "+strings.Join(missing, ", ")+": events that no other node saw are missing.")
 	}
@@ -78,22 +76,22 @@ func (t *Timeline) serveTimeline(w http.ResponseWriter, r *http.Request) {
 			events = append(events, stored.Events[i].InTimeline())
 		}
 	}
-	view.Events, view.More = append([]views.TimelineEvent{}, views.NewestFirst(events, f.limit)...), len(events) > f.limit
-	respond.JSON(w, http.StatusOK, view)
+	view.Events, view.More = append([]apitypes.TimelineEvent{}, apitypes.NewestFirst(events, f.limit)...), len(events) > f.limit
+	httpio.WriteJSON(w, http.StatusOK, view)
 }
 
 // serveMasterships answers GET /v1/masterships: the newest changes since this node started,
 // oldest first.
 func (t *Timeline) serveMasterships(w http.ResponseWriter, r *http.Request) {
-	values, p := parse.Query(r, "since")
+	values, p := httpio.ParseQuery(r, "since")
 	var since time.Time
 	if p == nil {
-		since, p = parse.TimeParameter(values, "since")
+		since, p = httpio.TimeParameter(values, "since")
 	}
 	if p != nil {
 		p.Write(w)
 		return
 	}
-	changes := slices.DeleteFunc(t.Masterships(), func(c views.MastershipChange) bool { return c.Time.Before(since) })
-	respond.JSON(w, http.StatusOK, views.MastershipsView{Node: t.Names.Self(), Changes: changes})
+	changes := slices.DeleteFunc(t.Masterships(), func(c apitypes.MastershipChange) bool { return c.Time.Before(since) })
+	httpio.WriteJSON(w, http.StatusOK, apitypes.MastershipsView{Node: t.Names.Self(), Changes: changes})
 }

@@ -5,9 +5,8 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/views"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -16,17 +15,17 @@ type Upgrade struct {
 	Engine Ring
 	// Finalize is nil if the paths do not exist.
 	Finalize func(ctx context.Context, m *messages.FinalizeUpgradeRequest) (*messages.RingChange, error)
-	Names    *respond.Names
+	Names    *httpio.Names
 	// Timeout limits the wait for the ring owner.
 	Timeout time.Duration
 }
 
 // Endpoints returns the paths of upgrades.
-func (u *Upgrade) Endpoints() routing.Endpoints {
+func (u *Upgrade) Endpoints() httpio.Endpoints {
 	if u.Finalize == nil {
 		return nil
 	}
-	return routing.Endpoints{views.UpgradePath: routing.Get(u.serve), views.FinalizePath: routing.Post(u.serve)}
+	return httpio.Endpoints{apitypes.UpgradePath: httpio.Get(u.serve), apitypes.FinalizePath: httpio.Post(u.serve)}
 }
 
 func (u *Upgrade) serve(w http.ResponseWriter, r *http.Request) {
@@ -35,9 +34,9 @@ func (u *Upgrade) serve(w http.ResponseWriter, r *http.Request) {
 	table, p := newestTable(ctx, u.Engine, u.Names)
 	if p == nil && r.Method == http.MethodPost {
 		// Without a level, the request would succeed without effect while a member has the old program.
-		request := &messages.FinalizeUpgradeRequest{Level: views.UpgradeOf(table).NewestLevel, Reason: "an operator finalized it"}
+		request := &messages.FinalizeUpgradeRequest{Level: apitypes.UpgradeOf(table).NewestLevel, Reason: "an operator finalized it"}
 		if _, err := u.Finalize(ctx, request); err != nil {
-			p = respond.ProblemOf(err, u.Names)
+			p = httpio.ProblemOf(err, u.Names)
 		} else {
 			table, p = newestTable(ctx, u.Engine, u.Names)
 		}
@@ -46,7 +45,7 @@ func (u *Upgrade) serve(w http.ResponseWriter, r *http.Request) {
 		p.Write(w)
 		return
 	}
-	view := views.UpgradeOf(table)
+	view := apitypes.UpgradeOf(table)
 	view.Node = u.Names.Self()
-	respond.JSON(w, http.StatusOK, view)
+	httpio.WriteJSON(w, http.StatusOK, view)
 }

@@ -11,7 +11,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/access"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -59,7 +59,7 @@ func (cs Callers) Permit(ctx context.Context, p access.Permission, id actors.Act
 		c.Kind, c.Key, c.Method = id.Kind, id.Key, method
 		return nil
 	}
-	return respond.RPCError(ForbiddenReply(c.Identity, p, id, method))
+	return httpio.RPCError(ForbiddenReply(c.Identity, p, id, method))
 }
 
 // ForbiddenReply is the reply to a client that lacks a permission.

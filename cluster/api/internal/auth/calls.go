@@ -9,7 +9,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/access"
-	"github.com/ringmaster/ringmaster/internal/claims"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -19,7 +19,7 @@ import (
 func SetCaller(call *messages.Call, i *access.Identity) {
 	call.Caller, call.Claims = i.Name, nil
 	if i != access.Everyone() {
-		call.Claims = claims.Encode(i.EndUser(), i.Claims)
+		call.Claims = protocol.EncodeClaims(i.EndUser(), i.Claims)
 	}
 	if !i.EndUser() {
 		return

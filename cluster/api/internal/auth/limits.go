@@ -10,7 +10,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/ringmaster/ringmaster/cluster/access"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 )
 
 const (
@@ -62,7 +62,7 @@ func NewUserLimits(requests, streams int, shares Shares) *UserLimits {
 func (l *UserLimits) Collector() prometheus.Collector { return l.limited }
 
 // Admit counts a request. It returns a problem if its client exceeds the rate, or does not read its replies.
-func (l *UserLimits) Admit(i *access.Identity) *respond.Problem {
+func (l *UserLimits) Admit(i *access.Identity) *httpio.Problem {
 	if !i.EndUser() {
 		return nil
 	}
@@ -85,7 +85,7 @@ func (l *UserLimits) Admit(i *access.Identity) *respond.Problem {
 }
 
 // open counts a stream until release is called.
-func (l *UserLimits) open(i *access.Identity) (release func(), p *respond.Problem) {
+func (l *UserLimits) open(i *access.Identity) (release func(), p *httpio.Problem) {
 	if !i.EndUser() {
 		return func() {}, nil
 	}
@@ -112,7 +112,7 @@ func (l *UserLimits) open(i *access.Identity) (release func(), p *respond.Proble
 
 // usageOf returns the usage of a user. It forgets only users who have nothing counted, so nobody
 // escapes a limit by filling the table. The caller holds the lock.
-func (l *UserLimits) usageOf(i *access.Identity, now time.Time) (*usage, *respond.Problem) {
+func (l *UserLimits) usageOf(i *access.Identity, now time.Time) (*usage, *httpio.Problem) {
 	if u := l.users[i.User]; u != nil {
 		return u, nil
 	}
@@ -131,7 +131,7 @@ func (l *UserLimits) usageOf(i *access.Identity, now time.Time) (*usage, *respon
 	return u, nil
 }
 
-func (l *UserLimits) reject(limit, message string) *respond.Problem {
+func (l *UserLimits) reject(limit, message string) *httpio.Problem {
 	l.limited.WithLabelValues(limit).Inc()
-	return respond.Overloaded(message)
+	return httpio.Overloaded(message)
 }

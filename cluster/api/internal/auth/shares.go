@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/ringmaster/ringmaster/cluster/access"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 )
 
 // A Pool is a resource of the node of which each end user may hold a share.
@@ -30,7 +30,7 @@ type Shares [pools]int
 
 // Take counts an amount toward the share of an end user, until Return. An amount of any size fits into an
 // empty share. Other clients have no shares.
-func (l *UserLimits) Take(i *access.Identity, pool Pool, amount int) *respond.Problem {
+func (l *UserLimits) Take(i *access.Identity, pool Pool, amount int) *httpio.Problem {
 	if !i.EndUser() {
 		return nil
 	}
@@ -57,7 +57,7 @@ func (l *UserLimits) Return(i *access.Identity, pool Pool, amount int) {
 	l.users[i.User].held[pool] -= amount
 }
 
-func (l *UserLimits) rejectShare(i *access.Identity, pool Pool) *respond.Problem {
+func (l *UserLimits) rejectShare(i *access.Identity, pool Pool) *httpio.Problem {
 	limit, has := "memory", "calls in flight that fill one user's share of this node's memory (--memory)"
 	switch pool {
 	case Requests:

@@ -9,7 +9,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/access"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 )
 
 // errAccessEnded is in the cause of a stream whose client lost its rights.
@@ -20,7 +20,7 @@ var errAccessEnded = errors.New("access ended")
 //
 // The returned context ends when the client's credentials expire or are revoked, and when its
 // rights or claims no longer match the request. [Ended] then has the error for the client.
-func (cs Callers) Stream(ctx context.Context) (stream context.Context, release func(), p *respond.Problem) {
+func (cs Callers) Stream(ctx context.Context) (stream context.Context, release func(), p *httpio.Problem) {
 	if cs.Policy == nil {
 		return ctx, func() {}, nil
 	}
@@ -45,7 +45,7 @@ func (cs Callers) Stream(ctx context.Context) (stream context.Context, release f
 
 // CountStream counts a stream toward the limit of an end user, until release is called. It is for
 // links, which follow their client's rights themselves. Further calls of release do nothing.
-func (cs Callers) CountStream(i *access.Identity) (release func(), p *respond.Problem) {
+func (cs Callers) CountStream(i *access.Identity) (release func(), p *httpio.Problem) {
 	return cs.Limits.open(i)
 }
 

@@ -12,8 +12,8 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/calls"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/headers"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/messages"
 	"github.com/ringmaster/ringmaster/messages/batchpb"
 )
@@ -32,16 +32,16 @@ type defaults struct {
 // singleHeaders apply to one call, so a request with many has a field in each. Ignoring one could run
 // a command twice.
 var singleHeaders = []struct{ name, instead string }{
-	{headers.IdempotencyKey, "set idempotency_key in each command"},
-	{headers.Read, "set max_lag_ms in each query"},
-	{headers.Outcome, "resolve each outcome in a request of its own"},
+	{apitypes.HeaderIdempotencyKey, "set idempotency_key in each command"},
+	{apitypes.HeaderRead, "set max_lag_ms in each query"},
+	{apitypes.HeaderOutcome, "resolve each outcome in a request of its own"},
 }
 
 // defaultsOf reads the headers and the deadline of a request.
-func (s *Server) defaultsOf(ctx context.Context, h http.Header) (defaults, *respond.Problem) {
+func (s *Server) defaultsOf(ctx context.Context, h http.Header) (defaults, *httpio.Problem) {
 	for _, header := range singleHeaders {
 		if _, given := h[header.name]; given {
-			return defaults{}, respond.Invalid("the header %s does not apply to several calls; %s", header.name, header.instead)
+			return defaults{}, httpio.Invalid("the header %s does not apply to several calls; %s", header.name, header.instead)
 		}
 	}
 	timeout, p := s.cfg.Parser.Timeouts.OfHeader(h)
@@ -61,7 +61,7 @@ type checked struct {
 
 // check counts a call toward its client's rate, and applies the checks of a single call. Permissions
 // come first, because other problems list the names that exist.
-func (s *Server) check(caller *access.Identity, in *batchpb.Call) (checked, *respond.Problem) {
+func (s *Server) check(caller *access.Identity, in *batchpb.Call) (checked, *httpio.Problem) {
 	if p := s.cfg.Callers.Limits.Admit(caller); p != nil {
 		return checked{}, p
 	}
@@ -74,18 +74,18 @@ func (s *Server) check(caller *access.Identity, in *batchpb.Call) (checked, *res
 	}
 	m, u := s.methodOf(c)
 	if u != nil {
-		return checked{}, respond.NotFound(u)
+		return checked{}, httpio.NotFound(u)
 	}
 	if err := actors.ValidateKey(c.GetKey()); err != nil {
-		return checked{}, respond.ProblemOf(err, s.cfg.Names)
+		return checked{}, httpio.ProblemOf(err, s.cfg.Names)
 	}
 	c.Query = m.Query
-	var p *respond.Problem
+	var p *httpio.Problem
 	switch {
 	case c.GetDelete() && (c.GetMethod() != "" || len(c.GetPayload()) > 0):
-		p = respond.Invalid("a delete has no method and no request")
+		p = httpio.Invalid("a delete has no method and no request")
 	case c.GetMaxLagMs() > 0 && !m.Query:
-		p = respond.Invalid("%s is a command; only queries accept stale reads", m)
+		p = httpio.Invalid("%s is a command; only queries accept stale reads", m)
 	case in.GetIdempotencyKey() != "" && !m.Query:
 		p = s.cfg.Parser.SetIdempotencyKey(c, in.GetIdempotencyKey())
 	}
@@ -95,7 +95,7 @@ func (s *Server) check(caller *access.Identity, in *batchpb.Call) (checked, *res
 	return checked{caller: caller, method: m, call: c}, p
 }
 
-func (s *Server) methodOf(c *messages.Call) (*dispatch.Method, *respond.UnknownName) {
+func (s *Server) methodOf(c *messages.Call) (*dispatch.Method, *httpio.UnknownName) {
 	if !c.GetDelete() {
 		return s.cfg.Kinds.Callable(c.GetKind(), c.GetMethod(), c.GetMaxLagMs() > 0)
 	}
@@ -130,7 +130,7 @@ func (s *Server) start(c checked, d *defaults, q *queue, id uint64, weight int) 
 
 // run runs the calls of a batch, and returns their results in the same order. check returns the
 // call at a position. It fails only if the context ends.
-func (s *Server) run(ctx context.Context, d *defaults, count int, check func(int) (checked, *respond.Problem)) ([]result, error) {
+func (s *Server) run(ctx context.Context, d *defaults, count int, check func(int) (checked, *httpio.Problem)) ([]result, error) {
 	s.cfg.Metrics.size.Observe(float64(count))
 	q := exchangeOf(ctx).results
 	for i := range count {
@@ -138,7 +138,7 @@ func (s *Server) run(ctx context.Context, d *defaults, count int, check func(int
 		weight := s.weight(c.call.GetPayload())
 		// A batch that waited would keep its body in memory, and nothing limits the number of batches.
 		if p == nil && !s.inFlight.TryAcquire(int64(weight)) {
-			p = respond.Overloaded("this node's batches and streams have too many calls in flight; the call did not run, retry later")
+			p = httpio.Overloaded("this node's batches and streams have too many calls in flight; the call did not run, retry later")
 		}
 		q.expect(weight)
 		if p != nil {

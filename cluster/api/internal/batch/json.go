@@ -12,16 +12,15 @@ import (
 
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/calls"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/parse"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/views"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/messages/batchpb"
 )
 
 // serveJSON answers POST /v1/batch.
 func (s *Server) serveJSON(w http.ResponseWriter, r *http.Request) {
 	d, p := s.defaultsOf(r.Context(), r.Header)
-	var list []views.BatchCall
+	var list []apitypes.BatchCall
 	if p == nil {
 		list, p = s.readCalls(w, r)
 	}
@@ -30,34 +29,34 @@ func (s *Server) serveJSON(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	caller := s.cfg.Callers.Of(r.Context()).Identity
-	results, err := s.run(r.Context(), &d, len(list), func(i int) (checked, *respond.Problem) { return s.checkJSON(caller, &list[i]) })
+	results, err := s.run(r.Context(), &d, len(list), func(i int) (checked, *httpio.Problem) { return s.checkJSON(caller, &list[i]) })
 	if err != nil {
 		s.problemOf(unfinished("the batch")).Write(w)
 		return
 	}
-	response := views.BatchView{Results: make([]views.BatchResult, len(results))}
+	response := apitypes.BatchView{Results: make([]apitypes.BatchResult, len(results))}
 	for i := range results {
 		if response.Results[i] = s.viewOf(&results[i], &list[i]); response.Results[i].Error != nil {
 			response.Failed++
 		}
 	}
-	respond.JSON(w, http.StatusOK, &response)
+	httpio.WriteJSON(w, http.StatusOK, &response)
 }
 
-func (s *Server) readCalls(w http.ResponseWriter, r *http.Request) ([]views.BatchCall, *respond.Problem) {
-	if _, p := parse.Query(r); p != nil {
+func (s *Server) readCalls(w http.ResponseWriter, r *http.Request) ([]apitypes.BatchCall, *httpio.Problem) {
+	if _, p := httpio.ParseQuery(r); p != nil {
 		return nil, p
 	}
-	body, p := parse.Body(w, r, s.cfg.Limits.BodyBytes)
+	body, p := httpio.ReadBody(w, r, s.cfg.Limits.BodyBytes)
 	if p == nil {
-		body, p = parse.JSONText(body)
+		body, p = httpio.DecodeJSONText(body)
 	}
 	if p != nil {
 		return nil, p
 	}
 	list, err := decodeCalls(body, s.cfg.Limits.Calls)
 	if err != nil {
-		return nil, respond.Invalid("no call of the batch ran: %.300s", err)
+		return nil, httpio.Invalid("no call of the batch ran: %.300s", err)
 	}
 	return list, nil
 }
@@ -65,7 +64,7 @@ func (s *Server) readCalls(w http.ResponseWriter, r *http.Request) ([]views.Batc
 var errShape = errors.New(`the body must be {"calls":[{"kind":"...","key":"...","method":"...","request":{...}}, ...]}`)
 
 // decodeCalls decodes one call at a time, so that it can stop at the limit and name a malformed one.
-func decodeCalls(body []byte, limit int) ([]views.BatchCall, error) {
+func decodeCalls(body []byte, limit int) ([]apitypes.BatchCall, error) {
 	if !utf8.Valid(body) { // the decoder would replace bytes, and so call another actor
 		return nil, errors.New("the body is not valid UTF-8")
 	}
@@ -74,12 +73,12 @@ func decodeCalls(body []byte, limit int) ([]views.BatchCall, error) {
 	if !hasTokens(d, json.Delim('{'), "calls", json.Delim('[')) {
 		return nil, errShape
 	}
-	var list []views.BatchCall
+	var list []apitypes.BatchCall
 	for i := 0; d.More(); i++ {
 		if i == limit {
 			return nil, tooManyCalls(limit)
 		}
-		list = append(list, views.BatchCall{})
+		list = append(list, apitypes.BatchCall{})
 		if err := d.Decode(&list[i]); err != nil {
 			return nil, fmt.Errorf("calls[%d]: %s", i, plainText(err))
 		}
@@ -115,7 +114,7 @@ func plainText(err error) string {
 }
 
 // checkJSON is check for a call whose request is JSON.
-func (s *Server) checkJSON(caller *access.Identity, in *views.BatchCall) (checked, *respond.Problem) {
+func (s *Server) checkJSON(caller *access.Identity, in *apitypes.BatchCall) (checked, *httpio.Problem) {
 	call := &batchpb.Call{
 		Kind: in.Kind, Key: in.Key, Method: in.Method, Payload: in.Request, Delete: in.Delete, TimeoutMs: in.TimeoutMillis,
 		MaxLagMs: in.MaxLagMillis, MinIndex: in.MinIndex, Traceparent: in.Traceparent, Tracestate: in.Tracestate,
@@ -128,27 +127,27 @@ func (s *Server) checkJSON(caller *access.Identity, in *views.BatchCall) (checke
 	case p != nil:
 		return c, p
 	case in.IdempotencyKey != nil && call.GetIdempotencyKey() == "" && !c.method.Query:
-		return c, respond.Invalid("idempotency_key is empty; give it a value, or leave it out")
+		return c, httpio.Invalid("idempotency_key is empty; give it a value, or leave it out")
 	case in.Delete:
 		return c, nil
 	case s.cfg.Kinds.Get(in.Kind) == nil:
-		return c, respond.NotFound(s.cfg.Kinds.Unknown(in.Kind))
+		return c, httpio.NotFound(s.cfg.Kinds.Unknown(in.Kind))
 	}
 	var err error
 	if c.call.Payload, err = c.method.DecodeJSON(in.Request); err != nil {
-		return c, respond.ProblemOf(err, s.cfg.Names)
+		return c, httpio.ProblemOf(err, s.cfg.Names)
 	}
 	return c, nil
 }
 
 // viewOf converts the result of a call to JSON.
-func (s *Server) viewOf(r *result, in *views.BatchCall) views.BatchResult {
-	v := views.BatchResult{ID: in.ID, Status: http.StatusOK, Partition: r.reply.GetPartition(), Traceparent: s.traceparent(r)}
+func (s *Server) viewOf(r *result, in *apitypes.BatchCall) apitypes.BatchResult {
+	v := apitypes.BatchResult{ID: in.ID, Status: http.StatusOK, Partition: r.reply.GetPartition(), Traceparent: s.traceparent(r)}
 	p := s.failure(r)
 	if p == nil && !in.Delete {
 		var err error
 		if v.Reply, err = calls.ReplyJSON(r.method, r.reply.GetPayload()); err != nil {
-			p = respond.ProblemOf(err, s.cfg.Names)
+			p = httpio.ProblemOf(err, s.cfg.Names)
 		}
 	}
 	if p != nil {

@@ -8,7 +8,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
-	"github.com/ringmaster/ringmaster/cluster/internal/gate"
+	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
 // smallReplyBytes is the size of a reply that the weight of its call covers.
@@ -16,7 +16,7 @@ const smallReplyBytes = 1 << 10
 
 // budget is what a client may use of the node's memory for unsent replies.
 type budget struct {
-	node   *gate.Budget
+	node   *sched.Budget
 	users  *auth.UserLimits
 	client *access.Identity
 }

@@ -5,9 +5,9 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/ringmaster/ringmaster/cluster/api/internal/catalog"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -16,7 +16,7 @@ type result struct {
 	// id is the client's ID in a stream, and the position in a batch.
 	id uint64
 	// problem is set if the call did not start, and the next three fields if it did.
-	problem *respond.Problem
+	problem *httpio.Problem
 	method  *dispatch.Method
 	reply   *messages.Reply
 	span    *messages.TraceContext
@@ -64,10 +64,10 @@ func (r *result) receipt() *messages.Reply {
 }
 
 // failure returns the problem of a call, or nil if it succeeded.
-func (s *Server) failure(r *result) *respond.Problem {
+func (s *Server) failure(r *result) *httpio.Problem {
 	switch {
 	case r.problem != nil:
-		r.problem.Explain = cmp.Or(r.problem.Explain, catalog.ErrorID(r.problem.Code, false))
+		r.problem.Explain = cmp.Or(r.problem.Explain, apitypes.ErrorID(r.problem.Code, false))
 		return r.problem
 	case r.reply.GetCode() != messages.Code_CODE_OK:
 		return s.problemOf(r.reply)
@@ -75,8 +75,8 @@ func (s *Server) failure(r *result) *respond.Problem {
 	return nil
 }
 
-func (s *Server) problemOf(r *messages.Reply) *respond.Problem {
-	return respond.ProblemOf(respond.ErrorOf(r), s.cfg.Names)
+func (s *Server) problemOf(r *messages.Reply) *httpio.Problem {
+	return httpio.ProblemOf(httpio.ErrorOf(r), s.cfg.Names)
 }
 
 // traceparent returns the span of a call in the format of that header, or "".

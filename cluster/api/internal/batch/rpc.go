@@ -6,8 +6,8 @@ import (
 
 	"connectrpc.com/connect"
 
-	"github.com/ringmaster/ringmaster/cluster/api/internal/headers"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/messages"
 	"github.com/ringmaster/ringmaster/messages/batchpb"
 )
@@ -16,15 +16,15 @@ import (
 func (s *Server) invoke(ctx context.Context, req *connect.Request[batchpb.InvokeRequest]) (*connect.Response[batchpb.InvokeResponse], error) {
 	d, p := s.defaultsOf(ctx, req.Header())
 	if p != nil {
-		return nil, respond.RPCError(respond.InvalidReply(p.Message))
+		return nil, httpio.RPCError(httpio.InvalidReply(p.Message))
 	}
-	if !d.deadline.IsZero() && req.Header().Get(headers.RequestTimeout) == "" {
+	if !d.deadline.IsZero() && req.Header().Get(apitypes.HeaderRequestTimeout) == "" {
 		d.timeout = s.cfg.Parser.Timeouts.Max
 	}
 	caller, calls := s.cfg.Callers.Of(ctx).Identity, req.Msg.GetCalls()
-	results, err := s.run(ctx, &d, len(calls), func(i int) (checked, *respond.Problem) { return s.check(caller, calls[i]) })
+	results, err := s.run(ctx, &d, len(calls), func(i int) (checked, *httpio.Problem) { return s.check(caller, calls[i]) })
 	if err != nil {
-		return nil, respond.RPCError(unfinished("the batch"))
+		return nil, httpio.RPCError(unfinished("the batch"))
 	}
 	for i := range results {
 		results[i].id = calls[i].GetId()
@@ -61,7 +61,7 @@ func (s *Server) messagesOf(results []result) []*batchpb.Result {
 }
 
 // errorOf converts a problem. One text that is not UTF-8 would make the whole message fail to encode.
-func errorOf(p *respond.Problem) *batchpb.Error {
+func errorOf(p *httpio.Problem) *batchpb.Error {
 	valid := func(text string) string { return strings.ToValidUTF8(text, "?") }
 	e := &batchpb.Error{
 		Code: p.Code, Message: valid(p.Message), Explain: p.Explain, Committed: p.Committed,

@@ -31,10 +31,9 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/calls"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/streams"
-	"github.com/ringmaster/ringmaster/cluster/internal/gate"
+	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
 // ServiceName is the full name of the gRPC service.
@@ -45,7 +44,7 @@ type Config struct {
 	Kinds      *dispatch.Kinds
 	Dispatcher *dispatch.Dispatcher
 	Callers    auth.Callers
-	Names      *respond.Names
+	Names      *httpio.Names
 	Parser     calls.Parser
 	// Watches limits how long a write may take.
 	Watches *streams.Watches
@@ -72,26 +71,26 @@ type Server struct {
 	// client that does not read keeps no other waiting.
 	inFlight *semaphore.Weighted
 	// unsent has the sizes of large replies.
-	unsent  *gate.Budget
+	unsent  *sched.Budget
 	streams atomic.Int64
 }
 
 // NewServer returns a server whose streams accept calls until life ends.
 func NewServer(life context.Context, cfg Config) *Server {
-	return &Server{cfg: cfg, life: life, inFlight: semaphore.NewWeighted(int64(cfg.Limits.Bytes)), unsent: gate.NewBudget(cfg.Limits.Bytes)}
+	return &Server{cfg: cfg, life: life, inFlight: semaphore.NewWeighted(int64(cfg.Limits.Bytes)), unsent: sched.NewBudget(cfg.Limits.Bytes)}
 }
 
 // Endpoints returns the HTTP route and the methods of the service.
-func (s *Server) Endpoints(shared []connect.HandlerOption) routing.Endpoints {
+func (s *Server) Endpoints(shared []connect.HandlerOption) httpio.Endpoints {
 	const invokePath, streamPath = "/" + ServiceName + "/Invoke", "/" + ServiceName + "/Stream"
 	// Most gRPC clients accept gzip, which would cost more than the calls.
 	options := connect.WithHandlerOptions(connect.WithHandlerOptions(shared...), codecs(s.cfg.Limits.Calls), connect.WithCompressMinBytes(math.MaxInt))
-	stream := routing.RPC(s.withExchange(connect.NewBidiStreamHandler(streamPath, s.stream, options)))
+	stream := httpio.RPC(s.withExchange(connect.NewBidiStreamHandler(streamPath, s.stream, options)))
 	stream.Streams = true
-	return routing.Endpoints{
-		routing.BatchPath: routing.Post(s.withExchange(http.HandlerFunc(s.serveJSON)).ServeHTTP),
-		invokePath:        routing.RPC(s.withExchange(connect.NewUnaryHandler(invokePath, s.invoke, options))),
-		streamPath:        stream,
+	return httpio.Endpoints{
+		httpio.BatchPath: httpio.Post(s.withExchange(http.HandlerFunc(s.serveJSON)).ServeHTTP),
+		invokePath:       httpio.RPC(s.withExchange(connect.NewUnaryHandler(invokePath, s.invoke, options))),
+		streamPath:       stream,
 	}
 }
 

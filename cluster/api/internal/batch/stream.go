@@ -15,9 +15,8 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/headers"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/parse"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/messages"
 	"github.com/ringmaster/ringmaster/messages/batchpb"
 )
@@ -41,13 +40,13 @@ var (
 func (s *Server) stream(ctx context.Context, conn *bidiStream) error {
 	d, p := s.defaultsOf(ctx, conn.RequestHeader())
 	if p != nil {
-		return respond.RPCError(respond.InvalidReply(p.Message))
+		return httpio.RPCError(httpio.InvalidReply(p.Message))
 	}
 	x, client := exchangeOf(ctx), s.cfg.Callers.Of(ctx)
 	release, refusal := s.admit(client.Identity)
 	if refusal != nil {
-		conn.ResponseTrailer().Set(headers.Drained, "true")
-		return respond.RPCError(refusal)
+		conn.ResponseTrailer().Set(apitypes.HeaderDrained, "true")
+		return httpio.RPCError(refusal)
 	}
 	defer release()
 
@@ -80,9 +79,9 @@ func (s *Server) stream(ctx context.Context, conn *bidiStream) error {
 	if err := s.send(ctx, conn, x.results); err != nil {
 		return err
 	}
-	conn.ResponseTrailer().Set(headers.Drained, "true")
+	conn.ResponseTrailer().Set(apitypes.HeaderDrained, "true")
 	if cause := context.Cause(accepting); !errors.Is(cause, io.EOF) {
-		return respond.RPCError(s.endOf(cause))
+		return httpio.RPCError(s.endOf(cause))
 	}
 	return nil
 }
@@ -102,7 +101,7 @@ func (s *Server) admit(client *access.Identity) (release func(), refusal *messag
 	}
 	uncount, p := s.cfg.Callers.CountStream(client)
 	if p != nil {
-		return nil, respond.OverloadedReply(p)
+		return nil, httpio.OverloadedReply(p)
 	}
 	s.cfg.Metrics.streams.Inc()
 	release = func() {
@@ -112,7 +111,7 @@ func (s *Server) admit(client *access.Identity) (release func(), refusal *messag
 	}
 	if limit := s.cfg.Limits.Streams; s.streams.Add(1) > int64(limit) {
 		release()
-		return nil, respond.OverloadedReply(respond.Overloaded(fmt.Sprintf("this node has %d streams of calls, its limit; use another node, or share streams", limit)))
+		return nil, httpio.OverloadedReply(httpio.Overloaded(fmt.Sprintf("this node has %d streams of calls, its limit; use another node, or share streams", limit)))
 	}
 	return release, nil
 }
@@ -159,7 +158,7 @@ func (s *Server) send(ctx context.Context, conn *bidiStream, q *queue) error {
 		case <-q.complete:
 			complete = true
 		case <-ctx.Done():
-			return respond.RPCError(unfinished("the stream"))
+			return httpio.RPCError(unfinished("the stream"))
 		}
 		results = q.take(results)
 		for rest := results; len(rest) > 0; {
@@ -193,7 +192,7 @@ func (s *Server) endOf(cause error) *messages.Reply {
 		return actors.ToReply(cause)
 	case errors.Is(cause, context.Canceled) && s.life.Err() != nil:
 		return actors.ToReply(errShutdown)
-	case errors.Is(cause, parse.ErrTimeout):
+	case errors.Is(cause, httpio.ErrBodyTimeout):
 		return actors.ToReply(errIdle)
 	case errors.Is(cause, context.Canceled), errors.Is(cause, context.DeadlineExceeded):
 		return &messages.Reply{Code: messages.Code_CODE_UNAVAILABLE, Message: "the stream was canceled or timed out"}
@@ -201,5 +200,5 @@ func (s *Server) endOf(cause error) *messages.Reply {
 	if e, ok := errors.AsType[*connect.Error](cause); ok {
 		cause = e.Unwrap()
 	}
-	return respond.InvalidReply("cannot read the next message: " + strings.ToValidUTF8(cause.Error(), "?"))
+	return httpio.InvalidReply("cannot read the next message: " + strings.ToValidUTF8(cause.Error(), "?"))
 }

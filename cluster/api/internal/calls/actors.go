@@ -7,8 +7,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/streams"
 	"github.com/ringmaster/ringmaster/cluster/client/directory"
 	"github.com/ringmaster/ringmaster/messages"
@@ -26,7 +25,7 @@ type Actors struct {
 	Dispatcher *dispatch.Dispatcher
 	Reader     *directory.Reader
 	Watches    *streams.Watches
-	Names      *respond.Names
+	Names      *httpio.Names
 	Parser     Parser
 	Lists      *Lists
 	Forwarder  *Forwarder
@@ -41,7 +40,7 @@ type Actors struct {
 }
 
 // Match returns the route of a request; rest is its percent-encoded path after /v1/actors/.
-func (a *Actors) Match(r *http.Request, rest string) routing.Match {
+func (a *Actors) Match(r *http.Request, rest string) httpio.Match {
 	if match, ok := a.Forwarder.Match(r, rest); ok {
 		return match
 	}
@@ -50,27 +49,27 @@ func (a *Actors) Match(r *http.Request, rest string) routing.Match {
 		return a.matchLeftover(r, path, p)
 	}
 	if p != nil {
-		return routing.Reject(p)
+		return httpio.MatchRejected(p)
 	}
 	route, serve := a.route(r, path)
-	return routing.To(route, path.target(route), func(w http.ResponseWriter, r *http.Request) { serve(a, w, r, path) })
+	return httpio.MatchTo(route, path.target(route), func(w http.ResponseWriter, r *http.Request) { serve(a, w, r, path) })
 }
 
 // matchLeftover lists, reads or deletes actors of a kind that no node serves. If there are no such
 // actors, and for all other requests, the answer is the problem unknown.
-func (a *Actors) matchLeftover(r *http.Request, path *actorPath, unknown *respond.Problem) routing.Match {
+func (a *Actors) matchLeftover(r *http.Request, path *actorPath, unknown *httpio.Problem) httpio.Match {
 	name := path.names[0]
 	path.kind = &dispatch.Kind{}
 	route, serve := a.route(r, path)
-	if actors.ValidateKind(name) != nil || actors.ReservedKind(name) || route != routing.List && route != routing.Read && route != routing.Delete {
-		return routing.Reject(unknown)
+	if actors.ValidateKind(name) != nil || actors.ReservedKind(name) || route != httpio.RouteList && route != httpio.RouteRead && route != httpio.RouteDelete {
+		return httpio.MatchRejected(unknown)
 	}
-	return routing.To(route, path.target(route), func(w http.ResponseWriter, r *http.Request) {
-		if !a.Lists.stored(r.Context(), path, route == routing.List) {
+	return httpio.MatchTo(route, path.target(route), func(w http.ResponseWriter, r *http.Request) {
+		if !a.Lists.stored(r.Context(), path, route == httpio.RouteList) {
 			unknown.Write(w)
 			return
 		}
-		if route == routing.Delete {
+		if route == httpio.RouteDelete {
 			path.kind.Deletion = a.Kinds.LeftoverDeletion()
 		}
 		serve(a, w, r, path)
@@ -85,26 +84,26 @@ type serveActor func(*Actors, http.ResponseWriter, *http.Request, *actorPath)
 func (a *Actors) route(r *http.Request, path *actorPath) (route string, serve serveActor) {
 	reads := r.Method == http.MethodGet || r.Method == http.MethodHead
 	switch {
-	case path.kind != nil && path.parts == 4 && path.raw[3] == routing.LiveName:
-		return orNotAllowed(r, path, http.MethodGet, r.Method == http.MethodGet, routing.Live, (*Actors).serveLive)
+	case path.kind != nil && path.parts == 4 && path.raw[3] == httpio.LiveName:
+		return orNotAllowed(r, path, http.MethodGet, r.Method == http.MethodGet, httpio.RouteLive, (*Actors).serveLive)
 	case path.kind == nil || path.parts > 3:
-		return routing.Call, (*Actors).serveCall
+		return httpio.RouteCall, (*Actors).serveCall
 	case path.parts == 1 || path.parts == 2 && path.raw[1] == "":
 		return orNotAllowed(r, path, http.MethodGet, reads, listRoute(r), (*Actors).serveList)
-	case path.parts == 2 && path.raw[1] == routing.WatchName && r.Method != http.MethodDelete:
-		return orNotAllowed(r, path, http.MethodGet, r.Method == http.MethodGet, routing.WatchKind, (*Actors).serveWatch)
+	case path.parts == 2 && path.raw[1] == httpio.WatchName && r.Method != http.MethodDelete:
+		return orNotAllowed(r, path, http.MethodGet, r.Method == http.MethodGet, httpio.RouteWatchKind, (*Actors).serveWatch)
 	case path.parts == 2 && r.Method == http.MethodDelete:
-		return routing.Delete, (*Actors).serveDelete
+		return httpio.RouteDelete, (*Actors).serveDelete
 	case path.parts == 2:
-		return orNotAllowed(r, path, "GET, DELETE", reads, routing.Read, (*Actors).serveRead)
-	case path.raw[2] == routing.WatchName && path.kind.Methods[routing.WatchName] == nil:
-		return orNotAllowed(r, path, http.MethodGet, r.Method == http.MethodGet, routing.Watch, (*Actors).serveWatch)
-	case path.raw[2] == routing.WatchName && r.Method == http.MethodGet:
-		return routing.Watch, (*Actors).serveWatch
+		return orNotAllowed(r, path, "GET, DELETE", reads, httpio.RouteRead, (*Actors).serveRead)
+	case path.raw[2] == httpio.WatchName && path.kind.Methods[httpio.WatchName] == nil:
+		return orNotAllowed(r, path, http.MethodGet, r.Method == http.MethodGet, httpio.RouteWatch, (*Actors).serveWatch)
+	case path.raw[2] == httpio.WatchName && r.Method == http.MethodGet:
+		return httpio.RouteWatch, (*Actors).serveWatch
 	case path.raw[2] == historyName && reads && a.History != nil:
-		return routing.History, (*Actors).serveHistory
+		return httpio.RouteHistory, (*Actors).serveHistory
 	}
-	return routing.Call, (*Actors).serveCall
+	return httpio.RouteCall, (*Actors).serveCall
 }
 
 // orNotAllowed returns the given route if the HTTP method fits the path, else a handler that
@@ -120,7 +119,7 @@ func orNotAllowed(
 		return access.RouteKnown, (*Actors).serveCall
 	}
 	return access.RouteKnown, func(_ *Actors, w http.ResponseWriter, r *http.Request, _ *actorPath) {
-		respond.NotAllowed(r.Method, r.URL.Path, allow).Write(w)
+		httpio.NotAllowed(r.Method, r.URL.Path, allow).Write(w)
 	}
 }
 

@@ -16,11 +16,8 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/parse"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/streams"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/unary"
 	"github.com/ringmaster/ringmaster/cluster/client/directory"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -35,32 +32,32 @@ type ActorService struct {
 	Reader     *directory.Reader
 	Watches    *streams.Watches
 	Callers    auth.Callers
-	Names      *respond.Names
+	Names      *httpio.Names
 	Parser     Parser
 	Outcomes   *Outcomes
 	Followers  *Followers
 	// Heartbeat is the interval of a live query's keepalives.
 	Heartbeat time.Duration
 	// Unary must agree with the options of Endpoints.
-	Unary unary.Options
+	Unary httpio.UnaryOptions
 }
 
 // Endpoints returns the methods of the service.
-func (s *ActorService) Endpoints(options []connect.HandlerOption) routing.Endpoints {
+func (s *ActorService) Endpoints(options []connect.HandlerOption) httpio.Endpoints {
 	const path = "/" + ActorServiceName + "/"
 	// Each follower would compress the same reply again.
 	live := connect.NewServerStreamHandler(path+"Live", s.live, connect.WithHandlerOptions(options...), connect.WithCompressMinBytes(math.MaxInt))
 	invoke := connect.NewUnaryHandler(path+"Invoke", s.invoke, options...)
-	return routing.Endpoints{
-		path + "Live":    routing.RPC(s.Watches.Streaming(live)),
-		path + "Invoke":  routing.RPC(unary.Handler(s.invokeBinary, invoke, s.Unary)),
-		path + "Delete":  routing.RPC(connect.NewUnaryHandler(path+"Delete", s.delete, options...)),
-		path + "Read":    routing.RPC(connect.NewUnaryHandler(path+"Read", s.read, options...)),
-		path + "List":    routing.RPC(connect.NewUnaryHandler(path+"List", s.list, options...)),
-		path + "Find":    routing.RPC(connect.NewUnaryHandler(path+"Find", s.find, options...)),
-		path + "Search":  routing.RPC(connect.NewUnaryHandler(path+"Search", s.search, options...)),
-		path + "Outcome": routing.RPC(connect.NewUnaryHandler(path+"Outcome", s.outcome, options...)),
-		path + "Watch":   routing.RPC(s.Watches.Streaming(connect.NewServerStreamHandler(path+"Watch", s.watch, options...))),
+	return httpio.Endpoints{
+		path + "Live":    httpio.RPC(s.Watches.Streaming(live)),
+		path + "Invoke":  httpio.RPC(httpio.UnaryHandler(s.invokeBinary, invoke, s.Unary)),
+		path + "Delete":  httpio.RPC(connect.NewUnaryHandler(path+"Delete", s.delete, options...)),
+		path + "Read":    httpio.RPC(connect.NewUnaryHandler(path+"Read", s.read, options...)),
+		path + "List":    httpio.RPC(connect.NewUnaryHandler(path+"List", s.list, options...)),
+		path + "Find":    httpio.RPC(connect.NewUnaryHandler(path+"Find", s.find, options...)),
+		path + "Search":  httpio.RPC(connect.NewUnaryHandler(path+"Search", s.search, options...)),
+		path + "Outcome": httpio.RPC(connect.NewUnaryHandler(path+"Outcome", s.outcome, options...)),
+		path + "Watch":   httpio.RPC(s.Watches.Streaming(connect.NewServerStreamHandler(path+"Watch", s.watch, options...))),
 	}
 }
 
@@ -75,7 +72,7 @@ func (s *ActorService) invoke(
 	return response, nil
 }
 
-// invokeBinary is invoke as a [unary.Func].
+// invokeBinary is invoke as a [httpio.UnaryFunc].
 func (s *ActorService) invokeBinary(ctx context.Context, request []byte, header, responseHeader http.Header) ([]byte, error) {
 	in, out := &messages.InvokeRequest{}, &messages.InvokeResponse{}
 	if err := proto.Unmarshal(request, in); err != nil {
@@ -96,17 +93,17 @@ func (s *ActorService) call(
 	}
 	m, u := s.Kinds.Callable(in.GetKind(), in.GetMethod(), in.GetMaxLagMs() > 0)
 	if u != nil {
-		return respond.RPCError(&messages.Reply{Code: messages.Code_CODE_NOT_FOUND, Message: u.Message})
+		return httpio.RPCError(&messages.Reply{Code: messages.Code_CODE_NOT_FOUND, Message: u.Message})
 	}
 	if err := actors.ValidateKey(in.GetKey()); err != nil {
-		return respond.RPCError(actors.ToReply(err))
+		return httpio.RPCError(actors.ToReply(err))
 	}
 	call := &messages.Call{
 		Kind: in.GetKind(), Key: in.GetKey(), Method: in.GetMethod(), Payload: in.GetPayload(),
 		Query: m.Query, TimeoutMs: s.Parser.Timeouts.Millis(s.timeout(ctx)), MaxLagMs: in.GetMaxLagMs(), MinIndex: in.GetMinIndex(),
 	}
 	if call.GetMaxLagMs() > 0 && !m.Query {
-		return respond.RPCError(respond.InvalidReply(m.String() + " is a command; only queries accept stale reads"))
+		return httpio.RPCError(httpio.InvalidReply(m.String() + " is a command; only queries accept stale reads"))
 	}
 	if err := s.Parser.setRequestID(call, in); err != nil {
 		return err
@@ -161,7 +158,7 @@ func (s *ActorService) read(
 	id := actors.ActorID{Kind: in.GetKind(), Key: in.GetKey()}
 	state, reply, err := s.Reader.Actor(ctx, id, directory.Freshness{MaxLagMillis: in.GetMaxLagMs(), MinIndex: in.GetMinIndex()}, s.timeout(ctx))
 	if err != nil {
-		return nil, respond.RPCError(actors.ToReply(err))
+		return nil, httpio.RPCError(actors.ToReply(err))
 	}
 	return connect.NewResponse(&messages.ReadResponse{
 		Actor: state, StateType: string(k.Behavior.State().Descriptor().FullName()), Partition: reply.GetPartition(),
@@ -184,7 +181,7 @@ func (s *ActorService) list(
 	ask := &messages.ListActors{Kind: in.GetKind(), Prefix: in.GetPrefix(), After: in.GetAfter(), Limit: limit, Count: in.GetCount()}
 	list, err := s.Reader.List(ctx, ask, directory.Freshness{MaxLagMillis: in.GetMaxLagMs()}, s.timeout(ctx))
 	if err != nil {
-		return nil, respond.RPCError(actors.ToReply(err))
+		return nil, httpio.RPCError(actors.ToReply(err))
 	}
 	return connect.NewResponse(&messages.ListResponse{Actors: list.Actors, Next: list.Next, Count: list.Count, LagMs: list.LagMillis}), nil
 }
@@ -206,7 +203,7 @@ func (s *ActorService) find(
 	}
 	list, err := s.Reader.Find(ctx, q, in.GetCount(), s.timeout(ctx))
 	if err != nil {
-		return nil, respond.RPCError(actors.ToReply(err))
+		return nil, httpio.RPCError(actors.ToReply(err))
 	}
 	return connect.NewResponse(&messages.FindResponse{
 		Actors: list.Actors, Next: list.Next, Count: list.Count, Index: list.Index, MaxAgeMs: uint32(list.MaxAge.Milliseconds()),
@@ -232,7 +229,7 @@ func (s *ActorService) search(
 	}
 	list, err := s.Reader.Page(ctx, q, directory.Freshness{MaxLagMillis: in.GetMaxLagMs()}, s.timeout(ctx))
 	if err != nil {
-		return nil, respond.RPCError(actors.ToReply(err))
+		return nil, httpio.RPCError(actors.ToReply(err))
 	}
 	out := &messages.SearchResponse{
 		Actors: list.Actors, Next: list.Next, Count: list.Count, Index: list.Index, MaxAgeMs: uint32(list.MaxAge.Milliseconds()),
@@ -246,9 +243,9 @@ func (s *ActorService) search(
 // pageSize checks the limit of a request and applies the default.
 func pageSize(limit uint32) (uint32, error) {
 	if limit > directory.ListLimitMax {
-		return 0, respond.RPCError(respond.InvalidReply(fmt.Sprintf("limit %d: a page has at most %d actors", limit, directory.ListLimitMax)))
+		return 0, httpio.RPCError(httpio.InvalidReply(fmt.Sprintf("limit %d: a page has at most %d actors", limit, directory.ListLimitMax)))
 	}
-	return cmp.Or(limit, parse.PageSizeDefault), nil
+	return cmp.Or(limit, httpio.PageSizeDefault), nil
 }
 
 // ageMaxMillis caps an age at a hundred years, so that it fits a time.Duration.
@@ -269,7 +266,7 @@ func (s *ActorService) outcome(
 	age := time.Duration(min(in.GetAgeMs(), ageMaxMillis)) * time.Millisecond
 	outcome, reply, err := s.Outcomes.resolve(ctx, call, age, s.timeout(ctx))
 	if err != nil {
-		return nil, respond.RPCError(actors.ToReply(err))
+		return nil, httpio.RPCError(actors.ToReply(err))
 	}
 	return connect.NewResponse(&messages.OutcomeResponse{
 		State: outcome.GetState(), Payload: outcome.GetReply(), ReplyDropped: outcome.GetReplyDropped(),
@@ -293,7 +290,7 @@ func (s *ActorService) watch(
 	}
 	ctx, release, p := s.Watches.Begin(ctx)
 	if p != nil {
-		return respond.RPCError(respond.OverloadedReply(p))
+		return httpio.RPCError(httpio.OverloadedReply(p))
 	}
 	defer release()
 	out := streams.WriterOf(ctx)
@@ -308,11 +305,11 @@ func (s *ActorService) watch(
 	var failure *actors.Error
 	switch ended := auth.Ended(ctx); {
 	case ended != nil:
-		return respond.RPCError(actors.ToReply(ended))
+		return httpio.RPCError(actors.ToReply(ended))
 	case errors.Is(context.Cause(ctx), streams.ErrShutdown):
-		return respond.RPCError(&messages.Reply{Code: messages.Code_CODE_UNAVAILABLE, Message: streams.ErrShutdown.Error() + "; continue the watch at another node"})
+		return httpio.RPCError(&messages.Reply{Code: messages.Code_CODE_UNAVAILABLE, Message: streams.ErrShutdown.Error() + "; continue the watch at another node"})
 	case errors.As(err, &failure):
-		return respond.RPCError(actors.ToReply(failure))
+		return httpio.RPCError(actors.ToReply(failure))
 	}
 	return err // the stream ended
 }
@@ -326,7 +323,7 @@ func (s *ActorService) kind(ctx context.Context, needs access.Permission, id act
 	if k := s.Kinds.Get(id.Kind); k != nil {
 		return k, nil
 	}
-	return nil, respond.RPCError(&messages.Reply{Code: messages.Code_CODE_NOT_FOUND, Message: s.Kinds.Unknown(id.Kind).Message})
+	return nil, httpio.RPCError(&messages.Reply{Code: messages.Code_CODE_NOT_FOUND, Message: s.Kinds.Unknown(id.Kind).Message})
 }
 
 // actor returns the kind of an actor, as kind does, after checking its key.
@@ -336,7 +333,7 @@ func (s *ActorService) actor(
 	k, err := s.kind(ctx, needs, actors.ActorID{Kind: kindName, Key: key}, method)
 	if err == nil {
 		if invalid := actors.ValidateKey(key); invalid != nil {
-			err = respond.RPCError(actors.ToReply(invalid))
+			err = httpio.RPCError(actors.ToReply(invalid))
 		}
 	}
 	return k, err
@@ -348,7 +345,7 @@ func (s *ActorService) timeout(ctx context.Context) time.Duration {
 
 // tracedError returns the error of a failed call, with its span.
 func (s *ActorService) tracedError(c *messages.Call, reply *messages.Reply) error {
-	e := respond.RPCError(reply)
+	e := httpio.RPCError(reply)
 	s.Dispatcher.ReportTrace(c, e.Meta())
 	return e
 }

@@ -8,11 +8,8 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/headers"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/parse"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/views"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -41,40 +38,40 @@ func (a *Actors) serveCall(w http.ResponseWriter, r *http.Request, path *actorPa
 	}
 	body, err := ReplyJSON(m, reply.GetPayload())
 	if err != nil {
-		respond.PartitionProblem(err, partition, a.Names).Write(w)
+		httpio.PartitionProblem(err, partition, a.Names).Write(w)
 		return
 	}
-	respond.Body(w, http.StatusOK, "application/json", body)
+	httpio.WriteBody(w, http.StatusOK, "application/json", body)
 }
 
 // parseCall reads path and headers. It reports unknown names first, so a client that
 // guesses learns which names exist.
-func (a *Actors) parseCall(r *http.Request, path *actorPath) (*dispatch.Method, *messages.Call, *respond.Problem) {
+func (a *Actors) parseCall(r *http.Request, path *actorPath) (*dispatch.Method, *messages.Call, *httpio.Problem) {
 	if path.parts != 3 {
-		return nil, nil, respond.NotFound(noCallPath(a.Kinds, path))
+		return nil, nil, httpio.NotFound(noCallPath(a.Kinds, path))
 	}
 	m, u := a.Kinds.Find(path.names[0], path.names[2])
 	if u != nil {
-		return nil, nil, respond.NotFound(u)
+		return nil, nil, httpio.NotFound(u)
 	}
 	if r.Method != http.MethodPost {
-		return nil, nil, respond.NotAllowed(r.Method, r.URL.Path+" ("+actors.Describe(m.Method)+")", http.MethodPost)
+		return nil, nil, httpio.NotAllowed(r.Method, r.URL.Path+" ("+actors.Describe(m.Method)+")", http.MethodPost)
 	}
 	call := &messages.Call{Kind: path.names[0], Key: path.names[1], Method: path.names[2], Query: m.Query}
 	if err := actors.ValidateKey(call.GetKey()); err != nil {
-		return nil, nil, respond.ProblemOf(err, a.Names)
+		return nil, nil, httpio.ProblemOf(err, a.Names)
 	}
-	if _, given := r.Header[headers.Outcome]; given { // ignoring it would run the command
-		return nil, nil, respond.Invalid("only services accept the header %s; use POST %s{kind}/{key}", headers.Outcome, routing.OutcomePath)
+	if _, given := r.Header[apitypes.HeaderOutcome]; given { // ignoring it would run the command
+		return nil, nil, httpio.Invalid("only services accept the header %s; use POST %s{kind}/{key}", apitypes.HeaderOutcome, httpio.OutcomePath)
 	}
 	return m, call, a.Parser.CallHeaders(r.Header, m, call)
 }
 
 // readPayload reads the body and turns it into a request message.
-func (a *Actors) readPayload(w http.ResponseWriter, r *http.Request, m *dispatch.Method) ([]byte, *respond.Problem) {
-	body, p := parse.Body(w, r, a.BodyBytes)
+func (a *Actors) readPayload(w http.ResponseWriter, r *http.Request, m *dispatch.Method) ([]byte, *httpio.Problem) {
+	body, p := httpio.ReadBody(w, r, a.BodyBytes)
 	if p == nil {
-		body, p = parse.JSONText(body)
+		body, p = httpio.DecodeJSONText(body)
 	}
 	if p == nil && len(bytes.TrimSpace(body)) == 0 {
 		p = emptyBody(r, m)
@@ -84,21 +81,21 @@ func (a *Actors) readPayload(w http.ResponseWriter, r *http.Request, m *dispatch
 	}
 	payload, err := m.DecodeJSON(body)
 	if err != nil {
-		return nil, respond.ProblemOf(err, a.Names)
+		return nil, httpio.ProblemOf(err, a.Names)
 	}
 	return payload, nil
 }
 
 // emptyBody returns a problem if an empty body looks like a mistake. Otherwise it stands for
 // the empty message.
-func emptyBody(r *http.Request, m *dispatch.Method) *respond.Problem {
+func emptyBody(r *http.Request, m *dispatch.Method) *httpio.Problem {
 	switch {
 	case m.Request.Descriptor().Fields().Len() == 0:
 	case r.URL.RawQuery != "" && !waits(r):
-		return respond.Invalid("the body is empty; send the fields of the request there as JSON, not in the URL. %s", actors.Describe(m.Method))
+		return httpio.Invalid("the body is empty; send the fields of the request there as JSON, not in the URL. %s", actors.Describe(m.Method))
 	case !m.Query && r.Header.Get("Content-Type") != "":
 		// A file that is empty by mistake would set all fields to zero.
-		return respond.Invalid("the body is empty; send {} for a request without fields. %s", actors.Describe(m.Method))
+		return httpio.Invalid("the body is empty; send {} for a request without fields. %s", actors.Describe(m.Method))
 	}
 	return nil
 }
@@ -120,11 +117,11 @@ func ReplyJSON(m *dispatch.Method, payload []byte) ([]byte, error) {
 func (a *Actors) serveDelete(w http.ResponseWriter, r *http.Request, path *actorPath) {
 	id, err := path.id()
 	if err != nil {
-		respond.ProblemOf(err, a.Names).Write(w)
+		httpio.ProblemOf(err, a.Names).Write(w)
 		return
 	}
 	call := &messages.Call{Kind: id.Kind, Key: id.Key, Delete: true}
-	if _, p := parse.Query(r); p != nil {
+	if _, p := httpio.ParseQuery(r); p != nil {
 		p.Write(w)
 		return
 	}
@@ -139,42 +136,42 @@ func (a *Actors) serveDelete(w http.ResponseWriter, r *http.Request, path *actor
 		p.Write(w)
 		return
 	}
-	respond.JSON(w, http.StatusOK, views.DeleteView{Kind: id.Kind, Key: id.Key, Deleted: true})
+	httpio.WriteJSON(w, http.StatusOK, apitypes.DeleteView{Kind: id.Kind, Key: id.Key, Deleted: true})
 }
 
 // receipt sets the response headers: the node that answered, and the log entry with the
 // effects or the age of the state. It returns the problem of a failed call.
 func receipt(
-	w http.ResponseWriter, names *respond.Names, reply *messages.Reply, partition uint64, stale bool,
-) *respond.Problem {
+	w http.ResponseWriter, names *httpio.Names, reply *messages.Reply, partition uint64, stale bool,
+) *httpio.Problem {
 	ReceiptHeaders(w.Header(), names, reply, partition, stale)
 	if reply.GetCode() == messages.Code_CODE_OK {
 		return nil
 	}
-	return respond.PartitionProblem(respond.ErrorOf(reply), partition, names)
+	return httpio.PartitionProblem(httpio.ErrorOf(reply), partition, names)
 }
 
 // ReceiptHeaders sets the response headers of a call; see receipt.
-func ReceiptHeaders(h http.Header, names *respond.Names, reply *messages.Reply, partition uint64, stale bool) {
+func ReceiptHeaders(h http.Header, names *httpio.Names, reply *messages.Reply, partition uint64, stale bool) {
 	values := make([]string, 0, 5) // one allocation for the usual headers
 	set := func(name, value string) {
 		values = append(values, value)
 		h[name] = slices.Clip(values[len(values)-1:])
 	}
-	set(headers.Partition, strconv.FormatUint(partition, 10))
+	set(apitypes.HeaderPartition, strconv.FormatUint(partition, 10))
 	ok := reply.GetCode() == messages.Code_CODE_OK || reply.GetReplyDropped()
 	if ok || reply.GetCode() == messages.Code_CODE_REJECTED {
-		set(headers.Node, names.Of(reply.GetMasterNode()))
-		set(headers.Term, strconv.FormatUint(reply.GetTerm(), 10))
-		set(headers.Index, strconv.FormatUint(reply.GetIndex(), 10))
+		set(apitypes.HeaderNode, names.Of(reply.GetMasterNode()))
+		set(apitypes.HeaderTerm, strconv.FormatUint(reply.GetTerm(), 10))
+		set(apitypes.HeaderIndex, strconv.FormatUint(reply.GetIndex(), 10))
 		if reply.GetReplayed() {
-			set(headers.Replayed, "true")
+			set(apitypes.HeaderReplayed, "true")
 		}
 		if reply.GetVersion() > 0 {
-			set(headers.Version, strconv.FormatUint(reply.GetVersion(), 10))
+			set(apitypes.HeaderVersion, strconv.FormatUint(reply.GetVersion(), 10))
 		}
 		if stale {
-			set(headers.Lag, lagText(reply.GetLagMs()))
+			set(apitypes.HeaderLag, lagText(reply.GetLagMs()))
 		}
 	}
 }

@@ -14,10 +14,9 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/access"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/parse"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/views"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/cluster/client/directory"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -35,7 +34,7 @@ const (
 
 // serveCounts answers GET /v1/counts.
 func (d *Descriptions) serveCounts(w http.ResponseWriter, r *http.Request) {
-	values, invalid := parse.Query(r, "kind", "prefix")
+	values, invalid := httpio.ParseQuery(r, "kind", "prefix")
 	timeout, p := d.Parser.Timeouts.OfHeader(r.Header)
 	if p = cmp.Or(invalid, p); p != nil {
 		p.Write(w)
@@ -44,15 +43,15 @@ func (d *Descriptions) serveCounts(w http.ResponseWriter, r *http.Request) {
 	kinds := d.Kinds.Names()
 	if kind := values.Get("kind"); kind != "" {
 		if d.Kinds.Get(kind) == nil {
-			respond.NotFound(d.Kinds.Unknown(kind)).Write(w)
+			httpio.NotFound(d.Kinds.Unknown(kind)).Write(w)
 			return
 		}
 		kinds = []string{kind}
 	}
-	view := views.CountsView{Counts: []views.KindCount{}}
+	view := apitypes.CountsView{Counts: []apitypes.KindCount{}}
 	for _, kind := range kinds {
 		if d.Callers.Of(r.Context()).Allows(access.View, kind, "") {
-			view.Counts = append(view.Counts, views.KindCount{Kind: kind})
+			view.Counts = append(view.Counts, apitypes.KindCount{Kind: kind})
 		}
 	}
 	slots := make(chan struct{}, kindsMax)
@@ -73,10 +72,10 @@ func (d *Descriptions) serveCounts(w http.ResponseWriter, r *http.Request) {
 	}
 	all.Wait()
 	if err := context.Cause(ctx); err != nil {
-		respond.Error(w, err, d.Names)
+		httpio.Error(w, err, d.Names)
 		return
 	}
-	respond.JSON(w, http.StatusOK, view)
+	httpio.WriteJSON(w, http.StatusOK, view)
 }
 
 // sample counts the actors of a kind in as few partitions as an estimate needs.
@@ -112,13 +111,13 @@ func (s *sample) count(ctx context.Context) (count uint64, precision string, err
 	}
 	switch seen := s.seen.Load(); {
 	case s.cut.Load():
-		return seen, views.CountMinimum, nil
+		return seen, apitypes.CountMinimum, nil
 	case done == partitions:
-		return seen, views.CountExact, nil
+		return seen, apitypes.CountExact, nil
 	case even(counts[:done], seen):
-		return seen * uint64(partitions) / uint64(done), views.CountEstimate, nil
+		return seen * uint64(partitions) / uint64(done), apitypes.CountEstimate, nil
 	default:
-		return seen, views.CountMinimum, nil
+		return seen, apitypes.CountMinimum, nil
 	}
 }
 

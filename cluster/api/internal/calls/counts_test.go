@@ -9,8 +9,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/ringmaster/ringmaster/cluster/api/internal/views"
 	"github.com/ringmaster/ringmaster/cluster/client/directory"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -42,13 +42,13 @@ func TestCountsReadABoundedSample(t *testing.T) {
 		least, most uint64
 		readMax     uint64
 	}{
-		{"none", only(1, 0), views.CountExact, 0, 0, 0},
-		{"few", func(p int) int { return p % 3 }, views.CountExact, 256, 256, 256},
-		{"one tag, last partition", only(256, 15_000), views.CountExact, 15_000, 15_000, 15_000},
-		{"a million", func(p int) int { return 3850 + p%2*110 }, views.CountEstimate, 990_000, 1_010_000, 16_000},
-		{"thousands", func(int) int { return 100 }, views.CountEstimate, 25_600, 25_600, 10_400},
-		{"one tag, first partition", only(1, 15_000), views.CountMinimum, 15_000, 15_000, 15_000},
-		{"a billion", func(int) int { return 4_000_000 }, views.CountMinimum, 200_000, 204_000, 204_000},
+		{"none", only(1, 0), apitypes.CountExact, 0, 0, 0},
+		{"few", func(p int) int { return p % 3 }, apitypes.CountExact, 256, 256, 256},
+		{"one tag, last partition", only(256, 15_000), apitypes.CountExact, 15_000, 15_000, 15_000},
+		{"a million", func(p int) int { return 3850 + p%2*110 }, apitypes.CountEstimate, 990_000, 1_010_000, 16_000},
+		{"thousands", func(int) int { return 100 }, apitypes.CountEstimate, 25_600, 25_600, 10_400},
+		{"one tag, first partition", only(1, 15_000), apitypes.CountMinimum, 15_000, 15_000, 15_000},
+		{"a billion", func(int) int { return 4_000_000 }, apitypes.CountMinimum, 200_000, 204_000, 204_000},
 	} {
 		s := sampleOf(c.size)
 		count, precision, err := s.count(t.Context())

@@ -7,15 +7,12 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/catalog"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/parse"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/views"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/cluster/api/openapi"
 	"github.com/ringmaster/ringmaster/cluster/client/directory"
-	"github.com/ringmaster/ringmaster/internal/descriptors"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/schema"
 )
 
 // Descriptions describes the kinds of a node: their methods, messages, indexes and counts.
@@ -23,13 +20,13 @@ type Descriptions struct {
 	Kinds     *dispatch.Kinds
 	Reader    *directory.Reader
 	Callers   auth.Callers
-	Names     *respond.Names
+	Names     *httpio.Names
 	Parser    Parser
 	Forwarder *Forwarder
 }
 
 // Endpoints returns the paths of the descriptions.
-func (d *Descriptions) Endpoints() routing.Endpoints {
+func (d *Descriptions) Endpoints() httpio.Endpoints {
 	document := sync.OnceValue(func() any {
 		var behaviors []*actors.Behavior
 		for _, name := range d.Kinds.Names() {
@@ -37,27 +34,27 @@ func (d *Descriptions) Endpoints() routing.Endpoints {
 		}
 		return openapi.Document(behaviors, d.Callers.Policy != nil)
 	})
-	return routing.Endpoints{
-		"/v1/kinds":       routing.Get(d.serveKinds),
-		"/v1/schema":      routing.Get(d.serveSchema),
-		"/v1/counts":      routing.Get(d.serveCounts),
-		descriptors.Path:  routing.Get(d.serveDescriptors),
-		views.IndexesPath: routing.Get(d.serveIndexes),
-		"/openapi.json":   routing.Get(func(w http.ResponseWriter, _ *http.Request) { respond.JSON(w, http.StatusOK, document()) }),
+	return httpio.Endpoints{
+		"/v1/kinds":          httpio.Get(d.serveKinds),
+		"/v1/schema":         httpio.Get(d.serveSchema),
+		"/v1/counts":         httpio.Get(d.serveCounts),
+		schema.KindPath:      httpio.Get(d.serveDescriptors),
+		apitypes.IndexesPath: httpio.Get(d.serveIndexes),
+		"/openapi.json":      httpio.Get(func(w http.ResponseWriter, _ *http.Request) { httpio.WriteJSON(w, http.StatusOK, document()) }),
 	}
 }
 
 func (d *Descriptions) serveKinds(w http.ResponseWriter, _ *http.Request) {
-	view := views.KindsView{Node: d.Names.Self(), Kinds: []views.KindView{}}
+	view := apitypes.KindsView{Node: d.Names.Self(), Kinds: []apitypes.KindView{}}
 	for _, name := range d.Kinds.Names() {
-		view.Kinds = append(view.Kinds, views.DescribeKind(d.Kinds.Get(name).Behavior))
+		view.Kinds = append(view.Kinds, apitypes.DescribeKind(d.Kinds.Get(name).Behavior))
 	}
-	respond.JSON(w, http.StatusOK, view)
+	httpio.WriteJSON(w, http.StatusOK, view)
 }
 
 func (d *Descriptions) serveSchema(w http.ResponseWriter, r *http.Request) {
 	if b := d.behaviorOf(w, r); b != nil {
-		respond.JSON(w, http.StatusOK, views.Schema(b))
+		httpio.WriteJSON(w, http.StatusOK, apitypes.Schema(b))
 	}
 }
 
@@ -66,25 +63,25 @@ func (d *Descriptions) serveDescriptors(w http.ResponseWriter, r *http.Request) 
 	if b == nil {
 		return
 	}
-	kind, err := descriptors.Of(b)
+	kind, err := schema.OfKind(b)
 	if err != nil {
-		respond.NewProblem(http.StatusInternalServerError, catalog.CodeInternal, err.Error()).Write(w)
+		httpio.NewProblem(http.StatusInternalServerError, apitypes.CodeInternal, err.Error()).Write(w)
 		return
 	}
-	respond.JSON(w, http.StatusOK, kind)
+	httpio.WriteJSON(w, http.StatusOK, kind)
 }
 
 // behaviorOf returns the behavior in the parameter kind, or nil if it has answered the request.
 // Another node answers for a kind that only it serves.
 func (d *Descriptions) behaviorOf(w http.ResponseWriter, r *http.Request) *actors.Behavior {
-	values, p := parse.Query(r, "kind")
+	values, p := httpio.ParseQuery(r, "kind")
 	if p != nil {
 		p.Write(w)
 		return nil
 	}
 	name := values.Get("kind")
 	if name == "" {
-		respond.Invalid("the parameter kind is missing; this node has %v", d.Kinds.Names()).Write(w)
+		httpio.Invalid("the parameter kind is missing; this node has %v", d.Kinds.Names()).Write(w)
 		return nil
 	}
 	k := d.Kinds.Get(name)
@@ -93,7 +90,7 @@ func (d *Descriptions) behaviorOf(w http.ResponseWriter, r *http.Request) *actor
 			d.Forwarder.forward(w, r, name, node)
 			return nil
 		}
-		respond.NotFound(d.Kinds.Unknown(name)).Write(w)
+		httpio.NotFound(d.Kinds.Unknown(name)).Write(w)
 		return nil
 	}
 	return k.Behavior
@@ -109,10 +106,10 @@ func (d *Descriptions) serveIndexes(w http.ResponseWriter, r *http.Request) {
 	if len(kinds) == 0 {
 		kinds = d.Kinds.Names()
 	}
-	view := views.IndexesView{Indexes: []directory.Index{}}
+	view := apitypes.IndexesView{Indexes: []directory.Index{}}
 	for _, kind := range kinds {
 		if d.Kinds.Get(kind) == nil {
-			respond.NotFound(d.Kinds.Unknown(kind)).Write(w)
+			httpio.NotFound(d.Kinds.Unknown(kind)).Write(w)
 			return
 		}
 		if !d.Callers.Of(r.Context()).Allows(access.View, kind, "") {
@@ -120,10 +117,10 @@ func (d *Descriptions) serveIndexes(w http.ResponseWriter, r *http.Request) {
 		}
 		indexes, err := d.Reader.Indexes(r.Context(), kind, timeout)
 		if err != nil {
-			respond.Error(w, err, d.Names)
+			httpio.Error(w, err, d.Names)
 			return
 		}
 		view.Indexes = append(view.Indexes, indexes...)
 	}
-	respond.JSON(w, http.StatusOK, view)
+	httpio.WriteJSON(w, http.StatusOK, view)
 }

@@ -8,8 +8,8 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/hub"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/streams"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -41,7 +41,7 @@ func (fs *Followers) open(ctx context.Context, m *dispatch.Method, call *message
 	}
 	stream, release, p := fs.Callers.Stream(context.WithoutCancel(ctx))
 	if p != nil {
-		return nil, respond.ErrorOf(respond.OverloadedReply(p))
+		return nil, httpio.ErrorOf(httpio.OverloadedReply(p))
 	}
 	caller := fs.Callers.Of(ctx).Identity
 	auth.SetCaller(call, caller)

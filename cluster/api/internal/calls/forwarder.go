@@ -16,10 +16,9 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/headers"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/streams"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -31,7 +30,7 @@ type Forwarder struct {
 	Engine    Placement
 	Kinds     *dispatch.Kinds
 	Callers   auth.Callers
-	Names     *respond.Names
+	Names     *httpio.Names
 	Logger    *slog.Logger
 	Watches   *streams.Watches
 	// Life ends when the server shuts down, and with it the forwarded streams and waits.
@@ -40,20 +39,20 @@ type Forwarder struct {
 
 // mayForward reports whether a request may go to another node. None is forwarded twice.
 func (f *Forwarder) mayForward(r *http.Request) bool {
-	return f.Transport != nil && r.Header.Get(headers.Forwarded) == ""
+	return f.Transport != nil && r.Header.Get(apitypes.HeaderForwarded) == ""
 }
 
 // Match reports whether a request is for a kind that only other nodes serve. rest is the part of
 // its path that starts with the kind.
-func (f *Forwarder) Match(r *http.Request, rest string) (routing.Match, bool) {
+func (f *Forwarder) Match(r *http.Request, rest string) (httpio.Match, bool) {
 	if kind, _, _ := strings.Cut(rest, "/"); f.Kinds.Get(kind) == nil {
 		if node := f.nodeFor(r, kind); node != "" {
-			return routing.To(access.RouteForward, routing.Target{}, func(w http.ResponseWriter, r *http.Request) {
+			return httpio.MatchTo(access.RouteForward, httpio.Target{}, func(w http.ResponseWriter, r *http.Request) {
 				f.forward(w, r, kind, node)
 			}), true
 		}
 	}
-	return routing.Match{}, false
+	return httpio.Match{}, false
 }
 
 // nodeFor returns the node that answers a request for a kind that this node does not serve:
@@ -84,13 +83,13 @@ func (f *Forwarder) proxy(w http.ResponseWriter, r *http.Request, name string, f
 		Transport: f.Transport, FlushInterval: -1, ErrorLog: slog.NewLogLogger(f.Logger.Handler(), slog.LevelDebug),
 		Rewrite: func(p *httputil.ProxyRequest) {
 			p.Out.URL.Scheme, p.Out.URL.Host, p.Out.Host = scheme, ring.MemberByName(f.Engine.Table(), name).GetApiAddress(), ""
-			p.Out.Header.Set(headers.Forwarded, name)
+			p.Out.Header.Set(apitypes.HeaderForwarded, name)
 			p.Out.Header.Del(access.HeaderIdentity)
 			if f.Callers.Policy != nil && p.In.Header.Get("Authorization") == "" {
 				p.Out.Header.Set(access.HeaderIdentity, f.Callers.Of(p.In.Context()).HeaderText())
 			}
 			// This node has checked the origin of the page.
-			for _, h := range []string{headers.Origin, headers.FetchSite} {
+			for _, h := range []string{apitypes.HeaderOrigin, apitypes.HeaderFetchSite} {
 				p.Out.Header.Del(h)
 			}
 		},
@@ -100,11 +99,11 @@ func (f *Forwarder) proxy(w http.ResponseWriter, r *http.Request, name string, f
 	ctx, cancel := context.WithCancelCause(r.Context())
 	defer cancel(nil)
 	defer f.Callers.FollowRights(ctx, cancel)()
-	if routing.OpensStream(r) || waits(r) || routing.AwaitsRun(r) {
+	if httpio.OpensStream(r) || waits(r) || httpio.AwaitsRun(r) {
 		defer context.AfterFunc(f.Life, func() { cancel(streams.ErrShutdown) })()
 	}
 	var h http.Handler = proxy
-	if routing.OpensStream(r) {
+	if httpio.OpensStream(r) {
 		h = f.Watches.Streaming(proxy) // the context does not end a write that the client blocks
 	}
 	h.ServeHTTP(w, r.WithContext(ctx))
@@ -112,7 +111,7 @@ func (f *Forwarder) proxy(w http.ResponseWriter, r *http.Request, name string, f
 
 // notForwarded is the problem of a forwarded request that got no answer; it says whether
 // the request may have run.
-func (f *Forwarder) notForwarded(r *http.Request, kind, node string, err error) *respond.Problem {
+func (f *Forwarder) notForwarded(r *http.Request, kind, node string, err error) *httpio.Problem {
 	e := &actors.Error{
 		Code:    messages.Code_CODE_UNAVAILABLE,
 		Message: fmt.Sprintf("this node's program has no kind %q, and %s, which has it, is unreachable: %v; retry", kind, node, err),
@@ -122,5 +121,5 @@ func (f *Forwarder) notForwarded(r *http.Request, kind, node string, err error) 
 		e.Code = messages.Code_CODE_OUTCOME_UNKNOWN
 		e.Message = fmt.Sprintf("%s, which serves the kind %q, did not answer: %v; the request may have taken effect", node, kind, err)
 	}
-	return respond.ProblemOf(e, f.Names)
+	return httpio.ProblemOf(e, f.Names)
 }

@@ -11,10 +11,9 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/parse"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/views"
-	"github.com/ringmaster/ringmaster/internal/declared"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -30,16 +29,16 @@ const (
 type History struct {
 	Engine Placement
 	// Turns reads this node's log; see api.Config.
-	Turns     func(ctx context.Context, partition uint64, id actors.ActorID, before uint64, limit int) (*views.TurnPage, error)
+	Turns     func(ctx context.Context, partition uint64, id actors.ActorID, before uint64, limit int) (*apitypes.TurnPage, error)
 	Forwarder *Forwarder
-	Names     *respond.Names
+	Names     *httpio.Names
 }
 
 // serve answers GET /v1/actors/{kind}/{key}/history.
 func (h *History) serve(w http.ResponseWriter, r *http.Request, path *actorPath) {
 	id, err := path.id()
 	if err != nil {
-		respond.ProblemOf(err, h.Names).Write(w)
+		httpio.ProblemOf(err, h.Names).Write(w)
 		return
 	}
 	before, limit, p := historyPage(r)
@@ -49,13 +48,13 @@ func (h *History) serve(w http.ResponseWriter, r *http.Request, path *actorPath)
 	}
 	count := h.Engine.Route().GetPartitionCount()
 	if count == 0 {
-		respond.ProblemOf(respond.ErrorOf(dispatch.NoCluster()), h.Names).Write(w)
+		httpio.ProblemOf(httpio.ErrorOf(dispatch.NoCluster()), h.Names).Write(w)
 		return
 	}
 	partition := ring.Partition(id.Kind, id.Key, count)
 	if node := h.logElsewhere(r, partition); node != "" {
 		h.Forwarder.proxy(w, r, node, func(w http.ResponseWriter, _ *http.Request, err error) {
-			p := respond.Unavailable(fmt.Sprintf("%s, which has the log of partition %d, is unreachable: %v; retry", node, partition, err))
+			p := httpio.Unavailable(fmt.Sprintf("%s, which has the log of partition %d, is unreachable: %v; retry", node, partition, err))
 			p.RetryAfterMillis, p.Partition = 1000, &partition
 			p.Write(w)
 		})
@@ -63,22 +62,22 @@ func (h *History) serve(w http.ResponseWriter, r *http.Request, path *actorPath)
 	}
 	page, err := h.Turns(r.Context(), partition, id, before, limit)
 	if err != nil {
-		respond.Error(w, err, h.Names)
+		httpio.Error(w, err, h.Names)
 		return
 	}
-	view := views.HistoryView{
-		Node: h.Names.Self(), Actor: id.String(), Partition: partition, Turns: []views.TurnView{}, Next: page.Next,
-		LogBegins: views.LogBegins{Index: page.Begins, Time: page.BeginsAt},
+	view := apitypes.HistoryView{
+		Node: h.Names.Self(), Actor: id.String(), Partition: partition, Turns: []apitypes.TurnView{}, Next: page.Next,
+		LogBegins: apitypes.LogBegins{Index: page.Begins, Time: page.BeginsAt},
 	}
 	for i := range page.Turns {
 		view.Turns = append(view.Turns, turnView(path.kind, &page.Turns[i]))
 	}
-	respond.JSON(w, http.StatusOK, view)
+	httpio.WriteJSON(w, http.StatusOK, view)
 }
 
 // historyPage reads the parameters before and limit.
-func historyPage(r *http.Request) (before uint64, limit int, p *respond.Problem) {
-	values, p := parse.Query(r, "before", "limit")
+func historyPage(r *http.Request) (before uint64, limit int, p *httpio.Problem) {
+	values, p := httpio.ParseQuery(r, "before", "limit")
 	if p != nil {
 		return 0, 0, p
 	}
@@ -86,12 +85,12 @@ func historyPage(r *http.Request) (before uint64, limit int, p *respond.Problem)
 	var err error
 	if text := values.Get("limit"); text != "" {
 		if limit, err = strconv.Atoi(text); err != nil || limit < 1 || limit > historyMax {
-			return 0, 0, respond.Invalid("limit=%.20q is not a number from 1 to %d", text, historyMax)
+			return 0, 0, httpio.Invalid("limit=%.20q is not a number from 1 to %d", text, historyMax)
 		}
 	}
 	if text := values.Get("before"); text != "" {
 		if before, err = strconv.ParseUint(text, 10, 64); err != nil || before == 0 {
-			return 0, 0, respond.Invalid("before=%.20q is not the index of a log entry", text)
+			return 0, 0, httpio.Invalid("before=%.20q is not the index of a log entry", text)
 		}
 	}
 	return before, limit, nil
@@ -118,8 +117,8 @@ func (h *History) logElsewhere(r *http.Request, partition uint64) string {
 }
 
 // turnView converts a turn.
-func turnView(k *dispatch.Kind, t *views.LoggedTurn) views.TurnView {
-	v := views.TurnView{
+func turnView(k *dispatch.Kind, t *apitypes.LoggedTurn) apitypes.TurnView {
+	v := apitypes.TurnView{
 		Index: t.Index, Term: t.Term, Time: t.Time, Cause: "call", Method: t.GetMethod(), Caller: t.GetCaller(), Result: "ok",
 		Version: t.GetVersion(), Events: len(t.GetEvents()), Sends: len(t.GetSends()), Tasks: len(t.GetWorks()),
 	}
@@ -145,7 +144,7 @@ func turnView(k *dispatch.Kind, t *views.LoggedTurn) views.TurnView {
 	default:
 		if t.GetState().GetDeleted() && k.Methods[t.GetMethod()] == nil {
 			v.Cause, v.Method = "delete", ""
-		} else if t.GetMethod() == declared.Method {
+		} else if t.GetMethod() == protocol.ScheduleMethod {
 			v.Cause = "release"
 		}
 	}
@@ -156,7 +155,7 @@ func turnView(k *dispatch.Kind, t *views.LoggedTurn) views.TurnView {
 		v.Result, v.Message = "rejected", t.GetRejection().GetMessage()
 	default:
 		if m := k.Methods[t.GetMethod()]; m != nil {
-			v.Reply = views.ContentOf("", m.Reply.New().Interface(), t.GetReply()).JSON
+			v.Reply = apitypes.ContentOf("", m.Reply.New().Interface(), t.GetReply()).JSON
 		}
 	}
 	return v

@@ -13,12 +13,9 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/ring"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/headers"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/parse"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/views"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/cluster/client/directory"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -26,7 +23,7 @@ import (
 type Lists struct {
 	Engine Placement
 	Reader *directory.Reader
-	Names  *respond.Names
+	Names  *httpio.Names
 	Parser Parser
 }
 
@@ -35,30 +32,30 @@ type Lists struct {
 func listRoute(r *http.Request) string {
 	query := r.URL.Query()
 	if query.Has("where") {
-		return routing.Find
+		return httpio.RouteFind
 	}
 	if states, _ := boolParameter(query, "states"); states {
-		return routing.ListStates
+		return httpio.RouteListStates
 	}
-	return routing.List
+	return httpio.RouteList
 }
 
-func boolParameter(values url.Values, name string) (bool, *respond.Problem) {
+func boolParameter(values url.Values, name string) (bool, *httpio.Problem) {
 	text := values.Get(name)
 	is, err := strconv.ParseBool(cmp.Or(text, "false"))
 	if err != nil {
-		return false, respond.Invalid("%s=%.20q is neither true nor false", name, text)
+		return false, httpio.Invalid("%s=%.20q is neither true nor false", name, text)
 	}
 	return is, nil
 }
 
 // listQuery reads the parameters of a list.
-func listQuery(kind string, values url.Values) (q actors.ListQuery, p *respond.Problem) {
-	q = actors.ListQuery{Kind: kind, Prefix: values.Get("prefix"), Where: values.Get("where"), After: values.Get("after"), Limit: parse.PageSizeDefault}
+func listQuery(kind string, values url.Values) (q actors.ListQuery, p *httpio.Problem) {
+	q = actors.ListQuery{Kind: kind, Prefix: values.Get("prefix"), Where: values.Get("where"), After: values.Get("after"), Limit: httpio.PageSizeDefault}
 	if text := values.Get("limit"); text != "" {
 		var err error
 		if q.Limit, err = strconv.Atoi(text); err != nil || q.Limit < 1 || q.Limit > directory.ListLimitMax {
-			return q, respond.Invalid("limit=%.20q is not a number from 1 to %d", text, directory.ListLimitMax)
+			return q, httpio.Invalid("limit=%.20q is not a number from 1 to %d", text, directory.ListLimitMax)
 		}
 	}
 	switch order := values.Get("order"); strings.ToLower(order) {
@@ -66,7 +63,7 @@ func listQuery(kind string, values url.Values) (q actors.ListQuery, p *respond.P
 	case "desc":
 		q.Descending = true
 	default:
-		return q, respond.Invalid("order=%.20q is neither asc nor desc; the keys, or the index of the filter, decide what is sorted", order)
+		return q, httpio.Invalid("order=%.20q is neither asc nor desc; the keys, or the index of the filter, decide what is sorted", order)
 	}
 	if q.CountOnly, p = boolParameter(values, "count"); p == nil {
 		q.States, p = boolParameter(values, "states")
@@ -100,7 +97,7 @@ func (ls *Lists) serve(w http.ResponseWriter, r *http.Request, path *actorPath) 
 		list, err = reader.Page(r.Context(), q, read, timeout)
 	}
 	if err != nil {
-		respond.Error(w, err, ls.Names)
+		httpio.Error(w, err, ls.Names)
 		return
 	}
 	writeList(w, path.kind.Behavior, q, list, lacks)
@@ -109,34 +106,34 @@ func (ls *Lists) serve(w http.ResponseWriter, r *http.Request, path *actorPath) 
 // writeList writes a page or a count. The behavior is needed only for states.
 func writeList(w http.ResponseWriter, b *actors.Behavior, q actors.ListQuery, list *directory.Listing, lacks string) {
 	if q.MaxLag > 0 {
-		w.Header().Set(headers.Lag, lagText(list.LagMillis))
+		w.Header().Set(apitypes.HeaderLag, lagText(list.LagMillis))
 	}
-	var lookup views.LookupView
+	var lookup apitypes.LookupView
 	if q.Where != "" {
-		lookup = views.LookupView{Index: list.Index, MaxAgeMillis: list.MaxAge.Milliseconds()}
+		lookup = apitypes.LookupView{Index: list.Index, MaxAgeMillis: list.MaxAge.Milliseconds()}
 	}
 	if q.CountOnly {
-		respond.JSON(w, http.StatusOK, views.CountView{Kind: q.Kind, Prefix: q.Prefix, Count: list.Count, Lacks: lacks, LookupView: lookup})
+		httpio.WriteJSON(w, http.StatusOK, apitypes.CountView{Kind: q.Kind, Prefix: q.Prefix, Count: list.Count, Lacks: lacks, LookupView: lookup})
 		return
 	}
-	view := views.ListView{Kind: q.Kind, Actors: []views.ListedView{}, Next: list.Next, Lacks: lacks, LookupView: lookup}
+	view := apitypes.ListView{Kind: q.Kind, Actors: []apitypes.ListedView{}, Next: list.Next, Lacks: lacks, LookupView: lookup}
 	for _, a := range list.Actors {
-		listed := views.ListedView{Key: a.GetKey(), Version: a.GetVersion(), StateBytes: a.GetStateBytes(), BehaviorVersion: a.GetBehaviorVersion()}
+		listed := apitypes.ListedView{Key: a.GetKey(), Version: a.GetVersion(), StateBytes: a.GetStateBytes(), BehaviorVersion: a.GetBehaviorVersion()}
 		if q.Where != "" {
-			listed.IndexedValues = &views.IndexedValues{Values: a.GetValues()}
+			listed.IndexedValues = &apitypes.IndexedValues{Values: a.GetValues()}
 		}
 		if q.States {
-			c := views.ContentOf(string(b.State().Descriptor().FullName()), b.State().New().Interface(), a.GetState())
-			listed.ListedState = &views.ListedState{State: c.JSON, Payload: c.Payload, Note: c.Note, Outdated: a.GetOutdated()}
+			c := apitypes.ContentOf(string(b.State().Descriptor().FullName()), b.State().New().Interface(), a.GetState())
+			listed.ListedState = &apitypes.ListedState{State: c.JSON, Payload: c.Payload, Note: c.Note, Outdated: a.GetOutdated()}
 		}
 		view.Actors = append(view.Actors, listed)
 	}
-	respond.JSON(w, http.StatusOK, view)
+	httpio.WriteJSON(w, http.StatusOK, view)
 }
 
 // reader returns the reader for a list. With partial=true it skips lost partitions, and
 // lacks names them.
-func (ls *Lists) reader(r *http.Request) (reader *directory.Reader, lacks string, p *respond.Problem) {
+func (ls *Lists) reader(r *http.Request) (reader *directory.Reader, lacks string, p *httpio.Problem) {
 	query := r.URL.Query()
 	partial, p := boolParameter(query, "partial")
 	if p != nil {
@@ -145,9 +142,9 @@ func (ls *Lists) reader(r *http.Request) (reader *directory.Reader, lacks string
 	lost := ring.Lost(ls.Engine.Table())
 	switch {
 	case partial && query.Has("where"):
-		return nil, "", respond.Invalid("a filter needs all partitions; use either where or partial")
+		return nil, "", httpio.Invalid("a filter needs all partitions; use either where or partial")
 	case len(lost) > 0 && !partial:
-		return nil, "", respond.ProblemOf(&actors.Error{Code: messages.Code_CODE_UNAVAILABLE, Message: fmt.Sprintf(
+		return nil, "", httpio.ProblemOf(&actors.Error{Code: messages.Code_CODE_UNAVAILABLE, Message: fmt.Sprintf(
 			"no replica is left of %s; list the other actors with --partial (partial=true) and no filter, or see 'ringmaster recover plan'", ring.Ranges(lost))}, ls.Names)
 	case len(lost) > 0:
 		lacks = ring.Ranges(lost)

@@ -10,12 +10,10 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/index"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/headers"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/hub"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/parse"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/streams"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/views"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -47,39 +45,39 @@ func (a *Actors) push(w http.ResponseWriter, r *http.Request, events *liveEvents
 		if c := streams.ConnectionOf(r.Context()); err.RetryAfter >= hub.MemoryRetry && c != nil && !c.HasStreams() {
 			w.Header().Set("Connection", "close")
 		}
-		respond.Error(w, err, a.Names)
+		httpio.Error(w, err, a.Names)
 		return
 	}
 	// The status waits for the first value, so that a query that fails gets an ordinary error.
 	if events.first, err = events.follower.First(r.Context(), timeout); err != nil {
 		events.Close()
-		respond.Error(w, err, a.Names)
+		httpio.Error(w, err, a.Names)
 		return
 	}
-	events.firstIsKnown = r.Header.Get(headers.LastEventID) == eventID(events.first)
+	events.firstIsKnown = r.Header.Get(apitypes.HeaderLastEventID) == eventID(events.first)
 	a.Pusher.Serve(w, r, events)
 }
 
 // parseLive returns the events of a request, still without a follower, and their query.
-func (a *Actors) parseLive(r *http.Request, path *actorPath) (*liveEvents, *messages.Call, *respond.Problem) {
+func (a *Actors) parseLive(r *http.Request, path *actorPath) (*liveEvents, *messages.Call, *httpio.Problem) {
 	m, u := a.Kinds.Find(path.names[0], path.names[2])
 	if u != nil {
-		return nil, nil, respond.NotFound(u)
+		return nil, nil, httpio.NotFound(u)
 	}
 	if !m.Query {
-		return nil, nil, respond.Invalid("%s", notAQuery(m))
+		return nil, nil, httpio.Invalid("%s", notAQuery(m))
 	}
 	id, err := path.id()
 	if err != nil {
-		return nil, nil, respond.ProblemOf(err, a.Names)
+		return nil, nil, httpio.ProblemOf(err, a.Names)
 	}
-	values, p := parse.Query(r, "request", untilName)
+	values, p := httpio.ParseQuery(r, "request", untilName)
 	if p != nil {
 		return nil, nil, p
 	}
 	payload, err := m.DecodeJSON([]byte(values.Get("request")))
 	if err != nil {
-		return nil, nil, respond.ProblemOf(err, a.Names)
+		return nil, nil, httpio.ProblemOf(err, a.Names)
 	}
 	until, p := parseUntil(m, values)
 	if p != nil {
@@ -92,13 +90,13 @@ func (a *Actors) parseLive(r *http.Request, path *actorPath) (*liveEvents, *mess
 const untilName = "until"
 
 // parseUntil returns the condition among the parameters of a URL, or nil.
-func parseUntil(m *dispatch.Method, values url.Values) (*index.Filter, *respond.Problem) {
+func parseUntil(m *dispatch.Method, values url.Values) (*index.Filter, *httpio.Problem) {
 	if !values.Has(untilName) {
 		return nil, nil
 	}
 	until, err := index.NewFilter(m.Reply.Descriptor(), values.Get(untilName))
 	if err != nil {
-		return nil, respond.Invalid("%s: %v", untilName, err)
+		return nil, httpio.Invalid("%s: %v", untilName, err)
 	}
 	return until, nil
 }
@@ -107,7 +105,7 @@ func parseUntil(m *dispatch.Method, values url.Values) (*index.Filter, *respond.
 type liveEvents struct {
 	follower *Follower
 	method   *dispatch.Method
-	names    *respond.Names
+	names    *httpio.Names
 	// until, if set, ends the stream at a reply that matches.
 	until *index.Filter
 	// first is the value that is not sent yet. firstIsKnown means that the client has it from an
@@ -122,7 +120,7 @@ func (e *liveEvents) Take(wake func()) (event []byte, last bool) {
 	if e.first = nil; v == nil || e.firstIsKnown && !meets(v, e.until) {
 		var err *actors.Error
 		if v, err = e.follower.Take(wake); err != nil {
-			return e.problem(views.EventProblem, err), true
+			return e.problem(apitypes.EventProblem, err), true
 		}
 	}
 	if v == nil {
@@ -131,9 +129,9 @@ func (e *liveEvents) Take(wake func()) (event []byte, last bool) {
 	event, err := v.Encoded(hub.Event, func() ([]byte, error) { return e.encode(v) })
 	switch {
 	case err != nil:
-		return e.problem(views.EventProblem, err), true
+		return e.problem(apitypes.EventProblem, err), true
 	case meets(v, e.until):
-		return slices.Concat([]byte("event: "+views.EventDone+"\n"), event), true
+		return slices.Concat([]byte("event: "+apitypes.EventDone+"\n"), event), true
 	}
 	return event, false
 }
@@ -145,14 +143,14 @@ func (e *liveEvents) Close() { e.follower.Close() }
 // onmessage.
 func (e *liveEvents) encode(v *hub.Value) ([]byte, error) {
 	if err := actors.FromReply(v.Reply); err != nil {
-		return fmt.Appendf(nil, "id: %s\n%s", eventID(v), e.problem(views.EventRejected, err)), nil
+		return fmt.Appendf(nil, "id: %s\n%s", eventID(v), e.problem(apitypes.EventRejected, err)), nil
 	}
 	line, err := valueJSON(e.method, v)
 	return fmt.Appendf(nil, "id: %s\ndata: %s\n", eventID(v), line), err
 }
 
 func (e *liveEvents) problem(name string, err error) []byte {
-	text, _ := views.JSONText(respond.ProblemOf(err, e.names)) // a problem has only texts and numbers
+	text, _ := apitypes.JSONText(httpio.ProblemOf(err, e.names)) // a problem has only texts and numbers
 	return fmt.Appendf(nil, "event: %s\ndata: %s\n\n", name, text)
 }
 

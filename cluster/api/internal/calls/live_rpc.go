@@ -9,8 +9,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/cluster/api/service"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -25,14 +24,14 @@ func (s *ActorService) live(
 	}
 	m, u := s.Kinds.Callable(in.GetKind(), in.GetMethod(), true)
 	if u != nil {
-		return respond.RPCError(&messages.Reply{Code: messages.Code_CODE_NOT_FOUND, Message: u.Message})
+		return httpio.RPCError(&messages.Reply{Code: messages.Code_CODE_NOT_FOUND, Message: u.Message})
 	}
 	if err := actors.ValidateKey(in.GetKey()); err != nil {
-		return respond.RPCError(actors.ToReply(err))
+		return httpio.RPCError(actors.ToReply(err))
 	}
 	f, err := s.Followers.Open(ctx, m, &messages.Call{Kind: in.GetKind(), Key: in.GetKey(), Method: in.GetMethod(), Payload: in.GetPayload()})
 	if err != nil {
-		return respond.RPCError(actors.ToReply(err))
+		return httpio.RPCError(actors.ToReply(err))
 	}
 	defer f.Close()
 	v, err := f.First(ctx, s.Parser.Timeouts.Default)
@@ -53,7 +52,7 @@ func (s *ActorService) live(
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
-	return respond.RPCError(actors.ToReply(err))
+	return httpio.RPCError(actors.ToReply(err))
 }
 
 // liveHandler serves the streaming method of a service that follows a query.
@@ -99,7 +98,7 @@ func withoutUntil(m *dispatch.Method, h http.Handler) http.Handler {
 			h.ServeHTTP(w, r)
 			return
 		}
-		_ = connect.NewErrorWriter().Write(w, r, respond.RPCError(respond.InvalidReply( // fails only if the client is gone
-			"services do not take the parameter until; use POST "+routing.ActorsPath+m.Kind+"/{key}/"+m.Name)))
+		_ = connect.NewErrorWriter().Write(w, r, httpio.RPCError(httpio.InvalidReply( // fails only if the client is gone
+			"services do not take the parameter until; use POST "+httpio.ActorsPath+m.Kind+"/{key}/"+m.Name)))
 	})
 }

@@ -16,12 +16,9 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/headers"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/parse"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/views"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/cluster/client/directory"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -31,59 +28,59 @@ type Outcomes struct {
 	Kinds   *dispatch.Kinds
 	Reader  *directory.Reader
 	Callers auth.Callers
-	Names   *respond.Names
+	Names   *httpio.Names
 	Parser  Parser
 }
 
 // Match returns the route of a request; rest is its percent-encoded path after /v1/outcome/.
-func (o *Outcomes) Match(r *http.Request, rest string) routing.Match {
+func (o *Outcomes) Match(r *http.Request, rest string) httpio.Match {
 	path, p := parsePath(o.Kinds, rest)
 	switch {
 	case p != nil:
-		return routing.Reject(p)
+		return httpio.MatchRejected(p)
 	case path.kind == nil || path.parts != 2:
-		return routing.Reject(respond.NotFound(&respond.UnknownName{
+		return httpio.MatchRejected(httpio.NotFound(&httpio.UnknownName{
 			Known:   o.Kinds.Names(),
-			Message: "the path of an outcome is " + routing.OutcomePath + "{kind}/{key}?method={method}, with the Idempotency-Key of the command as header",
+			Message: "the path of an outcome is " + httpio.OutcomePath + "{kind}/{key}?method={method}, with the Idempotency-Key of the command as header",
 		}))
 	case r.Method != http.MethodPost:
-		return routing.Reject(respond.NotAllowed(r.Method, r.URL.Path, http.MethodPost))
+		return httpio.MatchRejected(httpio.NotAllowed(r.Method, r.URL.Path, http.MethodPost))
 	}
-	return routing.To(routing.Outcome, path.target(routing.Outcome), func(w http.ResponseWriter, r *http.Request) {
+	return httpio.MatchTo(httpio.RouteOutcome, path.target(httpio.RouteOutcome), func(w http.ResponseWriter, r *http.Request) {
 		if p := o.serve(w, r, path); p != nil {
 			p.Write(w)
 		}
 	})
 }
 
-func (o *Outcomes) serve(w http.ResponseWriter, r *http.Request, path *actorPath) *respond.Problem {
+func (o *Outcomes) serve(w http.ResponseWriter, r *http.Request, path *actorPath) *httpio.Problem {
 	id, err := path.id()
 	if err != nil {
-		return respond.ProblemOf(err, o.Names)
+		return httpio.ProblemOf(err, o.Names)
 	}
-	values, p := parse.Query(r, "method", "age")
+	values, p := httpio.ParseQuery(r, "method", "age")
 	if p != nil {
 		return p
 	}
 	var m *dispatch.Method
 	if name := values.Get("method"); name != "" {
-		var u *respond.UnknownName
+		var u *httpio.UnknownName
 		if m, u = o.Kinds.Find(id.Kind, name); u != nil {
-			return respond.NotFound(u)
+			return httpio.NotFound(u)
 		}
 		if m.Query {
-			return respond.Invalid("%s is a query and has no outcome; repeat the query", m)
+			return httpio.Invalid("%s is a query and has no outcome; repeat the query", m)
 		}
 	}
 	var age time.Duration
 	if text := values.Get("age"); text != "" {
-		if age, err = views.ParseDuration(text); err != nil {
-			return respond.Invalid("age=%.40q: %v", text, err)
+		if age, err = apitypes.ParseDuration(text); err != nil {
+			return httpio.Invalid("age=%.40q: %v", text, err)
 		}
 	}
 	key, given, p := idempotencyKey(r.Header)
 	if !given {
-		return respond.Invalid("%s is missing; it identifies the command", headers.IdempotencyKey)
+		return httpio.Invalid("%s is missing; it identifies the command", apitypes.HeaderIdempotencyKey)
 	}
 	call := &messages.Call{Kind: id.Kind, Key: id.Key, Method: values.Get("method")}
 	if p == nil {
@@ -98,12 +95,12 @@ func (o *Outcomes) serve(w http.ResponseWriter, r *http.Request, path *actorPath
 	}
 	outcome, reply, err := o.resolve(r.Context(), call, age, timeout)
 	if err != nil {
-		respond.Error(w, err, o.Names)
+		httpio.Error(w, err, o.Names)
 		return nil
 	}
-	w.Header().Set(headers.Partition, strconv.FormatUint(reply.GetPartition(), 10))
-	w.Header().Set(headers.Index, strconv.FormatUint(outcome.GetIndex(), 10))
-	respond.JSON(w, http.StatusOK, outcomeView(m, outcome))
+	w.Header().Set(apitypes.HeaderPartition, strconv.FormatUint(reply.GetPartition(), 10))
+	w.Header().Set(apitypes.HeaderIndex, strconv.FormatUint(outcome.GetIndex(), 10))
+	httpio.WriteJSON(w, http.StatusOK, outcomeView(m, outcome))
 	return nil
 }
 
@@ -157,13 +154,13 @@ func anyCommand(k *dispatch.Kind, allows func(method string) bool) bool {
 }
 
 // outcomeView converts an outcome; m is nil if the method is unknown.
-func outcomeView(m *dispatch.Method, o *messages.OutcomeOf) *views.OutcomeView {
-	v := &views.OutcomeView{State: strings.TrimPrefix(strings.ToLower(o.GetState().String()), "outcome_state_")}
+func outcomeView(m *dispatch.Method, o *messages.OutcomeOf) *apitypes.OutcomeView {
+	v := &apitypes.OutcomeView{State: strings.TrimPrefix(strings.ToLower(o.GetState().String()), "outcome_state_")}
 	switch o.GetState() {
 	case messages.OutcomeState_OUTCOME_STATE_COMMITTED:
 		showReply(v, m, o)
 	case messages.OutcomeState_OUTCOME_STATE_REJECTED:
-		v.Rejection = &views.RejectionProblem{Code: o.GetRejection().GetCode(), Message: o.GetRejection().GetMessage()}
+		v.Rejection = &apitypes.RejectionProblem{Code: o.GetRejection().GetCode(), Message: o.GetRejection().GetMessage()}
 	case messages.OutcomeState_OUTCOME_STATE_FENCED:
 		v.Note = "it did not run and never will; retry with a new key"
 	case messages.OutcomeState_OUTCOME_STATE_FORGOTTEN:
@@ -173,7 +170,7 @@ func outcomeView(m *dispatch.Method, o *messages.OutcomeOf) *views.OutcomeView {
 	return v
 }
 
-func showReply(v *views.OutcomeView, m *dispatch.Method, o *messages.OutcomeOf) {
+func showReply(v *apitypes.OutcomeView, m *dispatch.Method, o *messages.OutcomeOf) {
 	var message proto.Message
 	switch {
 	case o.GetReplyDropped():
@@ -188,6 +185,6 @@ func showReply(v *views.OutcomeView, m *dispatch.Method, o *messages.OutcomeOf) 
 	default:
 		message = m.Reply.New().Interface()
 	}
-	c := views.ContentOf(string(m.Reply.Descriptor().FullName()), message, o.GetReply())
+	c := apitypes.ContentOf(string(m.Reply.Descriptor().FullName()), message, o.GetReply())
 	v.Reply, v.Payload, v.Note = c.JSON, c.Payload, c.Note
 }

@@ -7,41 +7,40 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/headers"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/parse"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/cluster/client/directory"
 	"github.com/ringmaster/ringmaster/cluster/client/wire"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
 // Parser reads what all protocols send with a request: its timeout, freshness and request ID.
 type Parser struct {
-	Timeouts parse.Timeouts
+	Timeouts httpio.Timeouts
 	// IdempotencyKeyBytes limits an idempotency key.
 	IdempotencyKeyBytes int
 }
 
 // CallHeaders reads all headers that apply to the call of a method.
-func (ps Parser) CallHeaders(h http.Header, m *dispatch.Method, call *messages.Call) *respond.Problem {
-	read, p := parse.Freshness(h)
+func (ps Parser) CallHeaders(h http.Header, m *dispatch.Method, call *messages.Call) *httpio.Problem {
+	read, p := httpio.ParseFreshness(h)
 	switch {
 	case p != nil:
 		return p
 	case read.MaxLagMillis > 0 && !m.Query:
-		return respond.Invalid("%s: %s is a command; only queries accept stale reads", headers.Read, m)
+		return httpio.Invalid("%s: %s is a command; only queries accept stale reads", apitypes.HeaderRead, m)
 	}
 	call.MaxLagMs, call.MinIndex = read.MaxLagMillis, read.MinIndex
 	return ps.requestHeaders(h, call)
 }
 
 // RPCHeaders is CallHeaders for an RPC, which may have a deadline.
-func (ps Parser) RPCHeaders(ctx context.Context, h http.Header, m *dispatch.Method, call *messages.Call) *respond.Problem {
+func (ps Parser) RPCHeaders(ctx context.Context, h http.Header, m *dispatch.Method, call *messages.Call) *httpio.Problem {
 	if p := ps.CallHeaders(h, m, call); p != nil {
 		return p
 	}
 	if left, ok := TimeLeft(ctx); ok {
-		if millis := ps.Timeouts.Millis(left); millis < call.TimeoutMs || h.Get(headers.RequestTimeout) == "" {
+		if millis := ps.Timeouts.Millis(left); millis < call.TimeoutMs || h.Get(apitypes.HeaderRequestTimeout) == "" {
 			call.TimeoutMs = millis
 		}
 	}
@@ -63,7 +62,7 @@ func TimeLeft(ctx context.Context) (time.Duration, bool) {
 }
 
 // requestHeaders reads the caller's timeout and the idempotency key of a command.
-func (ps Parser) requestHeaders(h http.Header, call *messages.Call) *respond.Problem {
+func (ps Parser) requestHeaders(h http.Header, call *messages.Call) *httpio.Problem {
 	timeout, p := ps.Timeouts.OfHeader(h)
 	if p != nil {
 		return p
@@ -82,11 +81,11 @@ func (ps Parser) requestHeaders(h http.Header, call *messages.Call) *respond.Pro
 // readRequest parses the headers and parameters of a read-only request.
 func (ps Parser) readRequest(
 	r *http.Request, parameters ...string,
-) (read directory.Freshness, timeout time.Duration, values map[string][]string, p *respond.Problem) {
-	if values, p = parse.Query(r, parameters...); p != nil {
+) (read directory.Freshness, timeout time.Duration, values map[string][]string, p *httpio.Problem) {
+	if values, p = httpio.ParseQuery(r, parameters...); p != nil {
 		return
 	}
-	if read, p = parse.Freshness(r.Header); p != nil {
+	if read, p = httpio.ParseFreshness(r.Header); p != nil {
 		return
 	}
 	timeout, p = ps.Timeouts.OfHeader(r.Header)
@@ -94,19 +93,19 @@ func (ps Parser) readRequest(
 }
 
 // idempotencyKey reads the header and reports whether it is present.
-func idempotencyKey(h http.Header) (key string, given bool, p *respond.Problem) {
-	keys, given := h[headers.IdempotencyKey]
+func idempotencyKey(h http.Header) (key string, given bool, p *httpio.Problem) {
+	keys, given := h[apitypes.HeaderIdempotencyKey]
 	if !given {
 		return "", false, nil
 	}
 	if len(keys) != 1 {
-		return "", true, respond.Invalid("%s is given %d times; give it once", headers.IdempotencyKey, len(keys))
+		return "", true, httpio.Invalid("%s is given %d times; give it once", apitypes.HeaderIdempotencyKey, len(keys))
 	}
 	return keys[0], true, nil
 }
 
 // SetIdempotencyKey gives a call the request ID of its key.
-func (ps Parser) SetIdempotencyKey(call *messages.Call, key string) *respond.Problem {
+func (ps Parser) SetIdempotencyKey(call *messages.Call, key string) *httpio.Problem {
 	if p := ps.checkIdempotencyKey(key); p != nil {
 		return p
 	}
@@ -115,9 +114,9 @@ func (ps Parser) SetIdempotencyKey(call *messages.Call, key string) *respond.Pro
 	return nil
 }
 
-func (ps Parser) checkIdempotencyKey(key string) *respond.Problem {
+func (ps Parser) checkIdempotencyKey(key string) *httpio.Problem {
 	if n, most := len(wire.BareKey(key)), ps.IdempotencyKeyBytes; n == 0 || n > most {
-		return respond.Invalid("%s has %d bytes; it must have 1 to %d", headers.IdempotencyKey, n, most)
+		return httpio.Invalid("%s has %d bytes; it must have 1 to %d", apitypes.HeaderIdempotencyKey, n, most)
 	}
 	return nil
 }
@@ -135,15 +134,15 @@ func (ps Parser) setRequestID(call *messages.Call, in identifiedRequest) error {
 	switch key, session := in.GetIdempotencyKey(), in.GetSession(); {
 	case call.GetQuery():
 	case key != "" && len(session) > 0:
-		return respond.RPCError(respond.InvalidReply("idempotency_key and session both name the request; give one of them"))
+		return httpio.RPCError(httpio.InvalidReply("idempotency_key and session both name the request; give one of them"))
 	case key != "":
 		if p := ps.SetIdempotencyKey(call, key); p != nil {
-			return respond.RPCError(respond.InvalidReply(p.Message))
+			return httpio.RPCError(httpio.InvalidReply(p.Message))
 		}
 	case len(session) > 0:
 		id := &messages.RequestID{Client: session, Sequence: in.GetSequence(), LowWater: in.GetLowWater()}
 		if err := dispatch.CheckRequestID(id, false); err != nil {
-			return respond.RPCError(respond.InvalidReply(err.Error()))
+			return httpio.RPCError(httpio.InvalidReply(err.Error()))
 		}
 		call.Request = id
 	}

@@ -7,8 +7,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 )
 
 // actorPath is what follows /v1/actors/ in a path: kind, key and method.
@@ -22,19 +21,19 @@ type actorPath struct {
 
 // parsePath parses what follows /v1/actors/, percent-encoded. For an unknown kind, it returns
 // both the path and a problem.
-func parsePath(kinds *dispatch.Kinds, rest string) (*actorPath, *respond.Problem) {
+func parsePath(kinds *dispatch.Kinds, rest string) (*actorPath, *httpio.Problem) {
 	parts := strings.Split(rest, "/")
 	path := &actorPath{parts: len(parts)}
 	for i := range min(len(parts), len(path.names)) {
 		name, err := url.PathUnescape(parts[i])
 		if err != nil {
-			return nil, respond.Invalid("invalid percent-encoding in the path: %v", err)
+			return nil, httpio.Invalid("invalid percent-encoding in the path: %v", err)
 		}
 		path.raw[i], path.names[i] = parts[i], name
 	}
 	path.kind = kinds.Get(path.names[0])
 	if path.names[0] != "" && path.kind == nil {
-		return path, respond.NotFound(kinds.Unknown(path.names[0]))
+		return path, httpio.NotFound(kinds.Unknown(path.names[0]))
 	}
 	return path, nil
 }
@@ -45,22 +44,22 @@ func (p *actorPath) id() (actors.ActorID, error) {
 }
 
 // target returns what a request with this path and a route concerns.
-func (p *actorPath) target(route string) routing.Target {
-	on := routing.Target{Kind: p.names[0], Key: p.names[1]}
+func (p *actorPath) target(route string) httpio.Target {
+	on := httpio.Target{Kind: p.names[0], Key: p.names[1]}
 	switch route {
-	case routing.WatchKind:
+	case httpio.RouteWatchKind:
 		on.Key = ""
-	case routing.Call, routing.Live:
+	case httpio.RouteCall, httpio.RouteLive:
 		on.Method = p.names[2]
-	case routing.Delete:
+	case httpio.RouteDelete:
 		on.Method = dispatch.DeletionName
 	}
 	return on
 }
 
 // noCallPath explains the path of a call.
-func noCallPath(kinds *dispatch.Kinds, path *actorPath) *respond.UnknownName {
-	u := &respond.UnknownName{Known: kinds.Names(), Message: "the path of a call is " + routing.ActorsPath + "{kind}/{key}/{method}; a / within the key is written %2F"}
+func noCallPath(kinds *dispatch.Kinds, path *actorPath) *httpio.UnknownName {
+	u := &httpio.UnknownName{Known: kinds.Names(), Message: "the path of a call is " + httpio.ActorsPath + "{kind}/{key}/{method}; a / within the key is written %2F"}
 	if path.kind != nil {
 		u.Known = path.kind.Callable
 		u.Message += fmt.Sprintf("; %s has %s", path.names[0], strings.Join(path.kind.Callable, ", "))

@@ -9,10 +9,8 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/headers"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/parse"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/views"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -20,7 +18,7 @@ import (
 func (a *Actors) serveRead(w http.ResponseWriter, r *http.Request, path *actorPath) {
 	id, err := path.id()
 	if err != nil {
-		respond.ProblemOf(err, a.Names).Write(w)
+		httpio.ProblemOf(err, a.Names).Write(w)
 		return
 	}
 	read, timeout, _, p := a.Parser.readRequest(r)
@@ -30,39 +28,39 @@ func (a *Actors) serveRead(w http.ResponseWriter, r *http.Request, path *actorPa
 	}
 	state, reply, err := a.Reader.Actor(r.Context(), id, read, timeout)
 	if err != nil {
-		respond.Error(w, err, a.Names)
+		httpio.Error(w, err, a.Names)
 		return
 	}
 	if p := receipt(w, a.Names, reply, reply.GetPartition(), read.MaxLagMillis > 0); p != nil {
 		p.Write(w)
 		return
 	}
-	w.Header().Set(headers.Version, strconv.FormatUint(state.GetVersion(), 10))
-	respond.JSON(w, http.StatusOK, actorView(path.kind, id, reply.GetPartition(), state))
+	w.Header().Set(apitypes.HeaderVersion, strconv.FormatUint(state.GetVersion(), 10))
+	httpio.WriteJSON(w, http.StatusOK, actorView(path.kind, id, reply.GetPartition(), state))
 }
 
 // actorView converts the stored state of an actor.
-func actorView(k *dispatch.Kind, id actors.ActorID, partition uint64, a *messages.ActorState) *views.ActorView {
-	v := &views.ActorView{
+func actorView(k *dispatch.Kind, id actors.ActorID, partition uint64, a *messages.ActorState) *apitypes.ActorView {
+	v := &apitypes.ActorView{
 		Kind: id.Kind, Key: id.Key, Partition: partition, Version: a.GetVersion(), BehaviorVersion: a.GetBehaviorVersion(),
-		StateBytes: len(a.GetState()), Timers: []views.TimerView{}, Buckets: []views.BucketView{},
+		StateBytes: len(a.GetState()), Timers: []apitypes.TimerView{}, Buckets: []apitypes.BucketView{},
 	}
 	if k.Behavior == nil {
 		v.Payload, v.Note = base64.StdEncoding.EncodeToString(a.GetState()), "no node serves the kind, so the state is shown in base64"
 	} else {
-		c := views.ContentOf(string(k.Behavior.State().Descriptor().FullName()), k.Behavior.State().New().Interface(), a.GetState())
+		c := apitypes.ContentOf(string(k.Behavior.State().Descriptor().FullName()), k.Behavior.State().New().Interface(), a.GetState())
 		v.State, v.Payload, v.Note = c.JSON, c.Payload, c.Note
 	}
 	for _, t := range a.GetTimers() {
 		v.Timers = append(v.Timers, timerView(k, t))
 	}
 	for _, b := range a.GetBuckets() {
-		v.Buckets = append(v.Buckets, views.BucketView{Bucket: b.GetBucket(), Entries: b.GetEntries(), More: b.GetMore()})
+		v.Buckets = append(v.Buckets, apitypes.BucketView{Bucket: b.GetBucket(), Entries: b.GetEntries(), More: b.GetMore()})
 	}
 	if pending := a.GetSends(); pending != nil {
-		v.Sends, v.SendsTotal = []views.SendView{}, pending.GetTotal()
+		v.Sends, v.SendsTotal = []apitypes.SendView{}, pending.GetTotal()
 		for _, s := range pending.GetSends() {
-			v.Sends = append(v.Sends, views.SendView{
+			v.Sends = append(v.Sends, apitypes.SendView{
 				To: s.GetKind() + "/" + s.GetKey(), Method: s.GetMethod(), Since: time.Unix(0, s.GetSince()).UTC(),
 				Attempts: s.GetAttempts(), Error: s.GetReason(),
 			})
@@ -71,9 +69,9 @@ func actorView(k *dispatch.Kind, id actors.ActorID, partition uint64, a *message
 	return v
 }
 
-func timerView(k *dispatch.Kind, t *messages.TimerChange) views.TimerView {
+func timerView(k *dispatch.Kind, t *messages.TimerChange) apitypes.TimerView {
 	timer := t.GetTimer()
-	v := views.TimerView{Name: t.GetName(), Due: time.Unix(0, timer.GetDue()).UTC(), Method: timer.GetMethod()}
+	v := apitypes.TimerView{Name: t.GetName(), Due: time.Unix(0, timer.GetDue()).UTC(), Method: timer.GetMethod()}
 	if every := time.Duration(timer.GetEvery()); every > 0 {
 		v.Every = every.String()
 	}
@@ -83,7 +81,7 @@ func timerView(k *dispatch.Kind, t *messages.TimerChange) views.TimerView {
 		v.Policy = strings.TrimSuffix(policy, "_unspecified")
 	}
 	if m := k.Methods[timer.GetMethod()]; m != nil {
-		v.Request = views.ContentOf("", m.Request.New().Interface(), timer.GetPayload()).JSON
+		v.Request = apitypes.ContentOf("", m.Request.New().Interface(), timer.GetPayload()).JSON
 	}
 	return v
 }
@@ -100,7 +98,7 @@ func (a *Actors) serveWatch(w http.ResponseWriter, r *http.Request, path *actorP
 	if path.parts == 3 {
 		id, err := path.id()
 		if err != nil {
-			respond.ProblemOf(err, a.Names).Write(w)
+			httpio.ProblemOf(err, a.Names).Write(w)
 			return
 		}
 		key = id.Key
@@ -111,12 +109,12 @@ func (a *Actors) serveWatch(w http.ResponseWriter, r *http.Request, path *actorP
 
 // watchFrom is the start of a watch: the client's last event, else the URL's position, else
 // now.
-func watchFrom(r *http.Request) (actors.Position, *respond.Problem) {
-	values, p := parse.Query(r, "from")
+func watchFrom(r *http.Request) (actors.Position, *httpio.Problem) {
+	values, p := httpio.ParseQuery(r, "from")
 	if p != nil {
 		return "", p
 	}
-	if id := r.Header.Get(headers.LastEventID); id != "" {
+	if id := r.Header.Get(apitypes.HeaderLastEventID); id != "" {
 		return actors.Position(id), nil
 	}
 	return actors.Position(values.Get("from")), nil

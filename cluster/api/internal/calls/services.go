@@ -13,14 +13,10 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/headers"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/parse"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/streams"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/unary"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/views"
 	"github.com/ringmaster/ringmaster/cluster/api/service"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -28,7 +24,7 @@ import (
 type Services struct {
 	Kinds      *dispatch.Kinds
 	Dispatcher *dispatch.Dispatcher
-	Names      *respond.Names
+	Names      *httpio.Names
 	Parser     Parser
 	Outcomes   *Outcomes
 	Followers  *Followers
@@ -40,8 +36,8 @@ type Services struct {
 }
 
 // Endpoints returns the methods of all services, and the full names of the services.
-func (s *Services) Endpoints(options []connect.HandlerOption) (endpoints routing.Endpoints, names []string) {
-	endpoints = routing.Endpoints{}
+func (s *Services) Endpoints(options []connect.HandlerOption) (endpoints httpio.Endpoints, names []string) {
+	endpoints = httpio.Endpoints{}
 	options = append(slices.Clip(options), connect.WithReadMaxBytes(s.BodyBytes))
 	for _, name := range s.Kinds.Names() {
 		k := s.Kinds.Get(name)
@@ -50,7 +46,7 @@ func (s *Services) Endpoints(options []connect.HandlerOption) (endpoints routing
 			for _, rpc := range declared.Methods {
 				m := k.Methods[rpc.Name]
 				e := s.method(declared.KeyHeader, rpc, m)
-				h := unary.Handler(e.ServeBinary, e.Handler(options...), unary.Options{MaxBytes: s.BodyBytes, Recovered: s.Recovered})
+				h := httpio.UnaryHandler(e.ServeBinary, e.Handler(options...), httpio.UnaryOptions{MaxBytes: s.BodyBytes, Recovered: s.Recovered})
 				endpoints[rpc.Path] = serviceEndpoint(m, withoutUntil(m, h))
 			}
 			for _, rpc := range declared.Live {
@@ -66,22 +62,22 @@ func (s *Services) method(keyHeader string, declared actors.ServiceMethod, m *di
 	return &service.Endpoint{
 		ServiceMethod: declared, Method: m.Method, KeyHeader: keyHeader,
 		Call:      func(ctx context.Context, r *service.Request) ([]byte, error) { return s.call(ctx, m, r) },
-		Error:     func(err error) *connect.Error { return respond.RPCError(actors.ToReply(err)) },
+		Error:     func(err error) *connect.Error { return httpio.RPCError(actors.ToReply(err)) },
 		ReplyJSON: func(reply []byte) ([]byte, error) { return ReplyJSON(m, reply) },
 		JSONText: func(body []byte) ([]byte, error) {
-			text, p := parse.JSONText(body)
+			text, p := httpio.DecodeJSONText(body)
 			if p == nil && len(bytes.TrimSpace(text)) == 0 && m.Request.Descriptor().Fields().Len() > 0 {
-				p = respond.Invalid("the body is empty; send the request there as JSON. %s", actors.Describe(m.Method))
+				p = httpio.Invalid("the body is empty; send the request there as JSON. %s", actors.Describe(m.Method))
 			}
 			return text, invalidCall(p)
 		},
 	}
 }
 
-func serviceEndpoint(m *dispatch.Method, h http.Handler) routing.Endpoint {
-	return routing.Endpoint{
+func serviceEndpoint(m *dispatch.Method, h http.Handler) httpio.Endpoint {
+	return httpio.Endpoint{
 		Methods: []string{http.MethodPost}, Handler: h, RPC: true,
-		Service: &routing.Target{Kind: m.Kind, Method: m.Name},
+		Service: &httpio.Target{Kind: m.Kind, Method: m.Name},
 	}
 }
 
@@ -91,7 +87,7 @@ func (s *Services) call(ctx context.Context, m *dispatch.Method, r *service.Requ
 	if p := s.Parser.RPCHeaders(ctx, r.Header, m, call); p != nil {
 		return nil, invalidCall(p)
 	}
-	if _, given := r.Header[headers.Outcome]; given {
+	if _, given := r.Header[apitypes.HeaderOutcome]; given {
 		return s.outcome(ctx, m, call, r)
 	}
 	call.Trace = s.Dispatcher.TraceOf(r.Header)
@@ -105,12 +101,12 @@ func (s *Services) call(ctx context.Context, m *dispatch.Method, r *service.Requ
 func (s *Services) outcome(
 	ctx context.Context, m *dispatch.Method, call *messages.Call, r *service.Request,
 ) ([]byte, error) {
-	age, p := parseOutcome(r.Header.Get(headers.Outcome))
+	age, p := parseOutcome(r.Header.Get(apitypes.HeaderOutcome))
 	switch {
 	case m.Query:
-		p = respond.Invalid("%s is a query and has no outcome; repeat the query", m)
+		p = httpio.Invalid("%s is a query and has no outcome; repeat the query", m)
 	case call.GetRequest() == nil:
-		p = respond.Invalid("%s is missing; it identifies the command", headers.IdempotencyKey)
+		p = httpio.Invalid("%s is missing; it identifies the command", apitypes.HeaderIdempotencyKey)
 	}
 	if p != nil {
 		return nil, invalidCall(p)
@@ -120,33 +116,33 @@ func (s *Services) outcome(
 	if err != nil {
 		return nil, err
 	}
-	r.ResponseHeader.Set(headers.Partition, strconv.FormatUint(reply.GetPartition(), 10))
-	r.ResponseHeader.Set(headers.Index, strconv.FormatUint(outcome.GetIndex(), 10))
+	r.ResponseHeader.Set(apitypes.HeaderPartition, strconv.FormatUint(reply.GetPartition(), 10))
+	r.ResponseHeader.Set(apitypes.HeaderIndex, strconv.FormatUint(outcome.GetIndex(), 10))
 	if state := outcome.GetState(); state == messages.OutcomeState_OUTCOME_STATE_COMMITTED || state == messages.OutcomeState_OUTCOME_STATE_REJECTED {
-		r.ResponseHeader.Set(headers.Replayed, "true")
+		r.ResponseHeader.Set(apitypes.HeaderReplayed, "true")
 	}
 	return outcome.GetReply(), actors.OutcomeError(outcome)
 }
 
 // parseOutcome reads the header Outcome: "resolve" or "resolve; age=2h".
-func parseOutcome(text string) (age time.Duration, p *respond.Problem) {
+func parseOutcome(text string) (age time.Duration, p *httpio.Problem) {
 	compact := strings.ToLower(strings.Join(strings.Fields(text), ""))
 	if compact == "resolve" {
 		return 0, nil
 	}
 	value, ok := strings.CutPrefix(compact, "resolve;age=")
 	if !ok {
-		return 0, respond.Invalid("%s: %.60q is neither \"resolve\" nor \"resolve; age=2h\"", headers.Outcome, text)
+		return 0, httpio.Invalid("%s: %.60q is neither \"resolve\" nor \"resolve; age=2h\"", apitypes.HeaderOutcome, text)
 	}
-	age, err := views.ParseDuration(value)
+	age, err := apitypes.ParseDuration(value)
 	if err != nil {
-		return 0, respond.Invalid("%s: %.60q: %v", headers.Outcome, text, err)
+		return 0, httpio.Invalid("%s: %.60q: %v", apitypes.HeaderOutcome, text, err)
 	}
 	return age, nil
 }
 
 // invalidCall converts the problem of an invalid request, if there is one.
-func invalidCall(p *respond.Problem) error {
+func invalidCall(p *httpio.Problem) error {
 	if p == nil {
 		return nil
 	}

@@ -9,12 +9,10 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/index"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/catalog"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/headers"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/hub"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/parse"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -34,12 +32,12 @@ func waits(r *http.Request) bool {
 
 // serveWait answers a query with the parameter until, once its reply meets that condition.
 func (a *Actors) serveWait(w http.ResponseWriter, r *http.Request, m *dispatch.Method, call *messages.Call) {
-	values, p := parse.Query(r, untilName)
+	values, p := httpio.ParseQuery(r, untilName)
 	switch {
 	case !m.Query:
-		p = respond.Invalid("%s. It did not run; call it without %s, then wait for a query", notAQuery(m), untilName)
+		p = httpio.Invalid("%s. It did not run; call it without %s, then wait for a query", notAQuery(m), untilName)
 	case call.GetMaxLagMs() > 0:
-		p = respond.Invalid("%s cannot be combined with a stale read; remove the header %s", untilName, headers.Read)
+		p = httpio.Invalid("%s cannot be combined with a stale read; remove the header %s", untilName, apitypes.HeaderRead)
 	}
 	if p != nil {
 		p.Write(w)
@@ -50,10 +48,10 @@ func (a *Actors) serveWait(w http.ResponseWriter, r *http.Request, m *dispatch.M
 		p.Write(w)
 		return
 	}
-	timeout, _ := parse.Timeouts{Default: a.Parser.Timeouts.Default, Max: a.WaitTimeoutMax}.OfHeader(r.Header) // parseCall has checked it
+	timeout, _ := httpio.Timeouts{Default: a.Parser.Timeouts.Default, Max: a.WaitTimeoutMax}.OfHeader(r.Header) // parseCall has checked it
 	v, met, err := a.await(r.Context(), m, call, until, timeout)
 	if err != nil {
-		respond.Error(w, err, a.Names)
+		httpio.Error(w, err, a.Names)
 		return
 	}
 	ReceiptHeaders(w.Header(), a.Names, v.Reply, v.Reply.GetPartition(), false)
@@ -61,18 +59,18 @@ func (a *Actors) serveWait(w http.ResponseWriter, r *http.Request, m *dispatch.M
 	if v.Reply.GetCode() == messages.Code_CODE_OK {
 		var invalid error
 		if body, invalid = valueJSON(m, v); invalid != nil {
-			respond.PartitionProblem(invalid, v.Reply.GetPartition(), a.Names).Write(w)
+			httpio.PartitionProblem(invalid, v.Reply.GetPartition(), a.Names).Write(w)
 			return
 		}
 	}
 	if met {
-		respond.Body(w, http.StatusOK, "application/json", body)
+		httpio.WriteBody(w, http.StatusOK, "application/json", body)
 		return
 	}
-	p = respond.NewProblem(http.StatusGatewayTimeout, catalog.CodeConditionNotMet, fmt.Sprintf(
-		"no reply of %s met %.200q within %v; wait again, or raise %s", m, values.Get(untilName), timeout, headers.RequestTimeout))
+	p = httpio.NewProblem(http.StatusGatewayTimeout, apitypes.CodeConditionNotMet, fmt.Sprintf(
+		"no reply of %s met %.200q within %v; wait again, or raise %s", m, values.Get(untilName), timeout, apitypes.HeaderRequestTimeout))
 	if p.LastReply = body; body == nil {
-		p.Rejection = respond.ProblemOf(actors.FromReply(v.Reply), a.Names).Rejection
+		p.Rejection = httpio.ProblemOf(actors.FromReply(v.Reply), a.Names).Rejection
 	}
 	p.Write(w)
 }

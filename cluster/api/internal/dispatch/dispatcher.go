@@ -1,5 +1,5 @@
-// Package dispatch passes the requests of clients to the engine, whichever protocol carried them.
-// It knows the kinds and methods that clients may call, and records metrics and traces.
+// Package dispatch passes the requests of clients to the engine, whichever protocol carried them. It knows the
+// kinds and methods that clients may call, makes calls wait for memory, and records metrics and traces.
 //
 // It guarantees:
 //
@@ -22,7 +22,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/cluster/client/directory"
 	"github.com/ringmaster/ringmaster/cluster/client/wire"
 	"github.com/ringmaster/ringmaster/messages"
@@ -113,12 +113,12 @@ func (d *Dispatcher) Submit(caller *access.Identity, c *messages.Call, done func
 	}
 	limits, cost := d.Callers.Limits, d.Cost(c)
 	if p := limits.Take(caller, auth.Calls, 1); p != nil {
-		done(respond.OverloadedReply(p))
+		done(httpio.OverloadedReply(p))
 		return
 	}
 	if p := limits.Take(caller, auth.CallBytes, cost); p != nil {
 		limits.Return(caller, auth.Calls, 1)
-		done(respond.OverloadedReply(p))
+		done(httpio.OverloadedReply(p))
 		return
 	}
 	d.Engine.Submit(c, func(r *messages.Reply) {

@@ -9,14 +9,14 @@ import (
 	"google.golang.org/protobuf/types/dynamicpb"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/views"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
 // EventView converts an event of the kind's actors.
-func (k *Kind) EventView(e *messages.EventRow) *views.EventView {
-	v := &views.EventView{Kind: e.GetKind(), Key: e.GetKey(), Type: e.GetType(), Time: time.Unix(0, e.GetTime()).UTC()}
-	c := views.ContentOf(e.GetType(), k.message(e.GetType()), e.GetPayload())
+func (k *Kind) EventView(e *messages.EventRow) *apitypes.EventView {
+	v := &apitypes.EventView{Kind: e.GetKind(), Key: e.GetKey(), Type: e.GetType(), Time: time.Unix(0, e.GetTime()).UTC()}
+	c := apitypes.ContentOf(e.GetType(), k.message(e.GetType()), e.GetPayload())
 	v.Event, v.Payload, v.Note = c.JSON, c.Payload, c.Note
 	return v
 }

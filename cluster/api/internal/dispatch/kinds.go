@@ -11,7 +11,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/internal/routes"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -97,14 +97,14 @@ func (ks *Kinds) Names() []string { return ks.names }
 func (ks *Kinds) NodesWith(kind string) []string { return ks.nodesWith(kind) }
 
 // Find returns a method, or an explanation if one of the names is unknown.
-func (ks *Kinds) Find(kind, name string) (*Method, *respond.UnknownName) {
+func (ks *Kinds) Find(kind, name string) (*Method, *httpio.UnknownName) {
 	k := ks.byName[kind]
 	if k == nil {
-		return nil, respond.Unknown("kind", kind, "this node has", ks.names)
+		return nil, httpio.Unknown("kind", kind, "this node has", ks.names)
 	}
 	m := k.Methods[name]
 	if m == nil {
-		return nil, respond.Unknown("method", name, kind+" has", k.Callable)
+		return nil, httpio.Unknown("method", name, kind+" has", k.Callable)
 	}
 	return m, nil
 }
@@ -112,7 +112,7 @@ func (ks *Kinds) Find(kind, name string) (*Method, *respond.UnknownName) {
 // Callable returns the method of a call whose payload needs no conversion. If only other
 // nodes serve the kind, it trusts the caller's description of the method; the partition's
 // master checks the call.
-func (ks *Kinds) Callable(kind, name string, query bool) (*Method, *respond.UnknownName) {
+func (ks *Kinds) Callable(kind, name string, query bool) (*Method, *httpio.UnknownName) {
 	if ks.Get(kind) == nil {
 		if len(ks.NodesWith(kind)) == 0 {
 			return nil, ks.Unknown(kind)
@@ -123,12 +123,12 @@ func (ks *Kinds) Callable(kind, name string, query bool) (*Method, *respond.Unkn
 }
 
 // Unknown explains that this node does not serve a kind, and names the nodes that do.
-func (ks *Kinds) Unknown(kind string) *respond.UnknownName {
+func (ks *Kinds) Unknown(kind string) *httpio.UnknownName {
 	nodes := ks.NodesWith(kind)
 	if len(nodes) == 0 {
-		return respond.Unknown("kind", kind, "this node has", ks.Names())
+		return httpio.Unknown("kind", kind, "this node has", ks.Names())
 	}
-	return &respond.UnknownName{Known: ks.Names(), Message: fmt.Sprintf(
+	return &httpio.UnknownName{Known: ks.Names(), Message: fmt.Sprintf(
 		"this node's program has no kind %q, so it cannot convert its messages; send the request to %s, or upgrade this node", kind, strings.Join(nodes, " or "))}
 }
 

@@ -5,7 +5,7 @@ import (
 	dto "github.com/prometheus/client_model/go"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/views"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -97,8 +97,8 @@ func (m *Metrics) CountStale(c *messages.Call) {
 }
 
 // CallStats returns the calls of each method that clients have called at this node.
-func (ks *Kinds) CallStats() []views.CallStats {
-	var list []views.CallStats
+func (ks *Kinds) CallStats() []apitypes.CallStats {
+	var list []apitypes.CallStats
 	for _, name := range ks.Names() {
 		k := ks.Get(name)
 		list = k.Deletion.stats(list)
@@ -110,8 +110,8 @@ func (ks *Kinds) CallStats() []views.CallStats {
 }
 
 // stats appends the method's figures unless nobody has called it.
-func (m *Method) stats(list []views.CallStats) []views.CallStats {
-	c := views.CallStats{Kind: m.Kind, Method: m.Name, Query: m.Query, Results: map[string]uint64{}, Seconds: histogramOf(m.duration)}
+func (m *Method) stats(list []apitypes.CallStats) []apitypes.CallStats {
+	c := apitypes.CallStats{Kind: m.Kind, Method: m.Name, Query: m.Query, Results: map[string]uint64{}, Seconds: histogramOf(m.duration)}
 	var read dto.Metric
 	if m.inFlight.Write(&read) == nil {
 		c.InFlight = int64(read.GetGauge().GetValue())
@@ -129,9 +129,9 @@ func (m *Method) stats(list []views.CallStats) []views.CallStats {
 }
 
 // histogramOf reads a metric back.
-func histogramOf(metric any) views.Histogram {
+func histogramOf(metric any) apitypes.Histogram {
 	var read dto.Metric
-	h := views.Histogram{}
+	h := apitypes.Histogram{}
 	if m, ok := metric.(interface{ Write(out *dto.Metric) error }); !ok || m.Write(&read) != nil {
 		return h
 	}

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/cluster/client/directory"
-	"github.com/ringmaster/ringmaster/cluster/internal/gate"
+	"github.com/ringmaster/ringmaster/internal/sched"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -24,21 +24,21 @@ const (
 type Questions struct {
 	engine                        Engine
 	metrics                       *Metrics
-	smallReads, largeReads, lists *gate.Gate
+	smallReads, largeReads, lists *sched.Gate
 }
 
 // NewQuestions returns the questions of one node.
 func NewQuestions(engine Engine, m *Metrics) *Questions {
 	return &Questions{
 		engine: engine, metrics: m,
-		smallReads: gate.New(smallReadsMax), largeReads: gate.New(largeReadsMax), lists: gate.New(listsMax),
+		smallReads: sched.NewGate(smallReadsMax), largeReads: sched.NewGate(largeReadsMax), lists: sched.NewGate(listsMax),
 	}
 }
 
 // Reader returns a reader whose watches share a budget of watchBytes.
 func (qs *Questions) Reader(watchBytes int) *directory.Reader {
 	return &directory.Reader{
-		Ask: qs.ask, Submit: qs.submit, Budget: gate.NewBudget(watchBytes),
+		Ask: qs.ask, Submit: qs.submit, Budget: sched.NewBudget(watchBytes),
 		Partitions: func() uint32 { return qs.engine.Route().GetPartitionCount() },
 	}
 }
@@ -116,13 +116,13 @@ func KindOfPage(page *messages.ReadPage) string {
 }
 
 // gateOf returns the gate of a question; nil if it needs none.
-func (qs *Questions) gateOf(q *messages.Question) *gate.Gate {
+func (qs *Questions) gateOf(q *messages.Question) *sched.Gate {
 	switch w := q.GetWatch(); {
 	case q.GetList() != nil, q.GetPage().GetList() != nil:
 		return qs.lists
 	case w == nil || w.GetFromNow() || w.GetWaitMs() > 0:
 		return nil
-	case w.GetMaxBytes() == 0 || w.GetMaxBytes() > gate.SmallReadBytes:
+	case w.GetMaxBytes() == 0 || w.GetMaxBytes() > sched.SmallReadBytes:
 		return qs.largeReads
 	default:
 		return qs.smallReads

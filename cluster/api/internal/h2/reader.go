@@ -11,7 +11,7 @@ import (
 	"golang.org/x/net/http2"
 	"golang.org/x/net/http2/hpack"
 
-	"github.com/ringmaster/ringmaster/internal/bigstack"
+	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
 const (
@@ -71,7 +71,7 @@ func (r *reader) Read(p []byte) (int, error) {
 
 func (r *reader) startHandlers() {
 	for _, e := range r.accepted {
-		bigstack.Go(e.run)
+		sched.Go(e.run)
 	}
 	clear(r.accepted)
 	r.accepted = r.accepted[:0]

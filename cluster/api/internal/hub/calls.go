@@ -5,7 +5,7 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"github.com/ringmaster/ringmaster/internal/follow"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -53,16 +53,16 @@ func (t *topic) retire(f *feed) {
 func (t *topic) read(f *feed) {
 	from := f.cursor
 	if f.stale {
-		from = follow.Cursor{}
+		from = protocol.LiveCursor{}
 	}
 	f.beginRead()
 	t.submit(f, t.newCall(f, from, 0), t.wasRead)
 }
 
-func (t *topic) newCall(f *feed, from follow.Cursor, wait time.Duration) *messages.Call {
+func (t *topic) newCall(f *feed, from protocol.LiveCursor, wait time.Duration) *messages.Call {
 	call := t.query.call(f.caller)
 	from.Prepare(call, wait)
-	call.TimeoutMs = uint32((t.engine.Timeout + follow.Wait(call)).Milliseconds())
+	call.TimeoutMs = uint32((t.engine.Timeout + protocol.LiveWait(call)).Milliseconds())
 	call.Elsewhere = true // Go clients must learn early that this node finds no master
 	return call
 }
@@ -94,7 +94,7 @@ func (t *topic) wasRead(f *feed, _ *messages.Call, r *messages.Reply) {
 		f.poll = nil // it is about to end, or waits at a former master
 	}
 	if t.accept(f, r); f.cursor.Ignored {
-		t.pause(f, follow.Pause)
+		t.pause(f, protocol.LivePause)
 	}
 }
 
@@ -108,10 +108,10 @@ func (t *topic) polled(f *feed, call *messages.Call, r *messages.Reply) {
 		// The read brings a value that is not older than all others so far.
 	case isTemporary(r):
 		t.retry(f, r)
-	case follow.IsValue(r) && (len(r.GetDigest()) == 0 || r.GetIndex() < call.GetMinIndex()):
+	case protocol.IsLiveValue(r) && (len(r.GetDigest()) == 0 || r.GetIndex() < call.GetMinIndex()):
 		// The master is of an earlier release, or its log is shorter after a recovery.
-		t.pause(f, follow.Pause)
-	case follow.IsValue(r) && r.GetIndex() < f.cursor.Index:
+		t.pause(f, protocol.LivePause)
+	case protocol.IsLiveValue(r) && r.GetIndex() < f.cursor.Index:
 		// A read has overtaken it.
 	default:
 		f.failures, f.failure = 0, nil

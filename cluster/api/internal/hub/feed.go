@@ -5,7 +5,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/ringmaster/ringmaster/internal/follow"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -21,7 +21,7 @@ type feed struct {
 
 	// value is the newest value, and cursor its position. It is nil if there is none.
 	value  *Value
-	cursor follow.Cursor
+	cursor protocol.LiveCursor
 	// awaited is set if a follower waits for the next value, and stale if only a read can bring it.
 	awaited, stale bool
 
@@ -100,13 +100,13 @@ func (f *feed) update(r *messages.Reply) (changed bool) {
 			same.Reply.Term, same.Reply.MasterNode = r.GetTerm(), r.GetMasterNode()
 		}
 	}
-	f.value.Digest, f.value.Index = follow.Content(f.cursor.Digest), f.cursor.Index
+	f.value.Digest, f.value.Index = protocol.LiveContent(f.cursor.Digest), f.cursor.Index
 	return changed
 }
 
 // forget discards the value after an error of the handler.
 func (f *feed) forget() {
-	f.value, f.cursor, f.batch, f.awaited, f.poll = nil, follow.Cursor{}, nil, false, nil
+	f.value, f.cursor, f.batch, f.awaited, f.poll = nil, protocol.LiveCursor{}, nil, false, nil
 }
 
 func (f *feed) stopTimer() {

@@ -28,8 +28,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/internal/follow"
-	"github.com/ringmaster/ringmaster/internal/netyield"
+	"github.com/ringmaster/ringmaster/internal/protocol"
+	"github.com/ringmaster/ringmaster/internal/sched"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -71,7 +71,7 @@ type Hub struct {
 // engine is how feeds reach the masters and wake their followers.
 type engine struct {
 	Config
-	yielder netyield.Yielder
+	yielder sched.Yielder
 }
 
 // query identifies a topic.
@@ -138,7 +138,7 @@ func (h *Hub) admit(q query) (*topic, *actors.Error) {
 		ts.bytes += q.bytes()
 	}
 	ts.followers++
-	follow.Followers.Add(1)
+	protocol.LiveQueries.Add(1)
 	h.engine.Metrics.followers.Inc()
 	return t, nil
 }
@@ -182,7 +182,7 @@ func (h *Hub) leave() {
 	h.topics.mu.Lock()
 	defer h.topics.mu.Unlock()
 	h.topics.followers--
-	follow.Followers.Add(-1)
+	protocol.LiveQueries.Add(-1)
 	h.engine.Metrics.followers.Dec()
 }
 

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/internal/follow"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -68,7 +68,7 @@ func (b *bench) expect(want ...string) (calls []submitted) {
 	byName := map[string]submitted{}
 	for _, c := range b.calls {
 		name := "read " + c.GetCaller()
-		if follow.Wait(c.Call) > 0 {
+		if protocol.LiveWait(c.Call) > 0 {
 			name = "poll " + c.GetCaller()
 		}
 		for _, claim := range c.GetClaims().GetClaims() {
@@ -101,7 +101,7 @@ func (s submitted) answer(r *messages.Reply) {
 func value(text string, index uint64) *messages.Reply {
 	r := &messages.Reply{Code: messages.Code_CODE_OK, Payload: []byte(text), Index: index}
 	r.DependsOnCaller = strings.HasPrefix(text, "for ")
-	r.Digest = follow.Digest(r)
+	r.Digest = protocol.LiveDigest(r)
 	return r
 }
 
@@ -252,7 +252,7 @@ func TestMasterOfEarlierReleaseIsReadWithPauses(t *testing.T) {
 		for _, step := range [][2]string{{"1", ""}, {"2", "2"}, {"2", ""}} {
 			b.has("", ann)
 			b.expect()
-			pass(follow.Pause)
+			pass(protocol.LivePause)
 			b.one("read ann").answer(&messages.Reply{Code: messages.Code_CODE_OK, Payload: []byte(step[0])})
 			b.has(step[1], ann)
 		}
@@ -264,7 +264,7 @@ func TestPollsOfClients(t *testing.T) {
 		replies := make(chan *messages.Reply, 1)
 		poll := func(has *messages.Reply) {
 			c := callOf("bob")
-			(&follow.Cursor{Digest: has.GetDigest(), Index: has.GetIndex()}).Prepare(c, 5*time.Second)
+			(&protocol.LiveCursor{Digest: has.GetDigest(), Index: has.GetIndex()}).Prepare(c, 5*time.Second)
 			b.Poll(c, func(r *messages.Reply) { replies <- r })
 		}
 		got := func(want string) {
@@ -391,7 +391,7 @@ func TestFeedFollowsAMasterWithAShorterLog(t *testing.T) {
 		b.has("", ann)
 		b.one("poll ann").answer(value("5", 5))
 		b.has("", ann)
-		pass(follow.Pause)
+		pass(protocol.LivePause)
 		b.one("read ann").answer(value("5", 5))
 		b.has("5", ann)
 	})

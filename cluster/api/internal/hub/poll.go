@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/internal/follow"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -14,8 +14,8 @@ import (
 // calls done at most once, possibly before it returns, with a reply that done may keep but not
 // change. done must not block. After cancel, it may not be called.
 func (h *Hub) Poll(call *messages.Call, done func(*messages.Reply)) (cancel func()) {
-	p := &poll{id: call.GetId(), digest: follow.Content(call.GetFollow().GetDigest()), done: done}
-	wait, minIndex := follow.Wait(call), call.GetMinIndex()
+	p := &poll{id: call.GetId(), digest: protocol.LiveContent(call.GetFollow().GetDigest()), done: done}
+	wait, minIndex := protocol.LiveWait(call), call.GetMinIndex()
 	p.follower.retriesItself = true
 	if wait > 0 && len(p.digest) > 0 {
 		p.follower.seen = p.digest

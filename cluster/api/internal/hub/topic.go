@@ -4,7 +4,7 @@ import (
 	"sync"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/internal/follow"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -119,13 +119,13 @@ func (t *topic) close(err *actors.Error) {
 // followers who must not see it.
 func (t *topic) accept(f *feed, r *messages.Reply) {
 	// A panic loses the information whether the handler has read its caller.
-	private := r.GetDependsOnCaller() || !follow.IsValue(r)
+	private := r.GetDependsOnCaller() || !protocol.IsLiveValue(r)
 	if private && t.shared == f {
 		if t.separate(f); f.removed {
 			return
 		}
 	}
-	if !follow.IsValue(r) {
+	if !protocol.IsLiveValue(r) {
 		f.forget()
 		t.failAll(f, r, func(fl *Follower) bool { return fl.stage != pending })
 		return

@@ -9,7 +9,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -17,16 +17,16 @@ import (
 // partition has no method.
 func (l *link) check(c *messages.Call, caller *access.Identity) (*dispatch.Method, *messages.Reply) {
 	if p := l.cfg.Callers.Limits.Admit(caller); p != nil {
-		return nil, respond.OverloadedReply(p)
+		return nil, httpio.OverloadedReply(p)
 	}
 	var m *dispatch.Method
 	var problem *messages.Reply
 	switch {
 	case c.GetCause() != nil:
 		// A client that could name a cause could impersonate any actor.
-		problem = respond.InvalidReply("the call has a cause, which only sends, timers and tasks of the cluster have; leave it out")
+		problem = httpio.InvalidReply("the call has a cause, which only sends, timers and tasks of the cluster have; leave it out")
 	case len(c.GetPayload()) > l.cfg.Limits.PayloadBytes && !messages.IsBuiltin(c.GetMethod()): // a state may be larger than any request
-		problem = respond.InvalidReply(respond.TooLarge(l.cfg.Limits.PayloadBytes).Message)
+		problem = httpio.InvalidReply(httpio.TooLarge(l.cfg.Limits.PayloadBytes).Message)
 	case c.GetQuestion() != nil:
 		// The errors of invalid questions list all kinds, which end users must not learn.
 		if problem = checkQuestion(l.cfg.Kinds, l.partitions(), c); problem == nil || caller.EndUser() {
@@ -101,7 +101,7 @@ func permit(i *access.Identity, route, kind, key, method string) *messages.Reply
 // checkMethod checks a call of an actor.
 func checkMethod(kinds *dispatch.Kinds, c *messages.Call) (*dispatch.Method, *messages.Reply) {
 	var m *dispatch.Method
-	var u *respond.UnknownName
+	var u *httpio.UnknownName
 	if k := kinds.Get(c.GetKind()); k != nil && c.GetDelete() {
 		m = k.Deletion
 	} else if k != nil && messages.IsBuiltin(c.GetMethod()) {
@@ -117,16 +117,16 @@ func checkMethod(kinds *dispatch.Kinds, c *messages.Call) (*dispatch.Method, *me
 	}
 	switch {
 	case c.GetDelete() && (c.GetMethod() != "" || len(c.GetPayload()) > 0):
-		return nil, respond.InvalidReply("a delete has no method and no payload")
+		return nil, httpio.InvalidReply("a delete has no method and no payload")
 	case c.GetQuery() && !m.Query:
-		return nil, respond.InvalidReply(m.String() + " is a command, but the call is marked as a query")
+		return nil, httpio.InvalidReply(m.String() + " is a command, but the call is marked as a query")
 	case c.GetMaxLagMs() > 0 && !m.Query:
-		return nil, respond.InvalidReply(m.String() + " is a command; only queries accept stale reads")
+		return nil, httpio.InvalidReply(m.String() + " is a command; only queries accept stale reads")
 	}
 	c.Query, c.Partition = m.Query, 0
 	if id := c.GetRequest(); id != nil && !m.Query {
 		if err := dispatch.CheckRequestID(id, c.GetIdempotencyKey()); err != nil {
-			return nil, respond.InvalidReply("the request ID: " + err.Error())
+			return nil, httpio.InvalidReply("the request ID: " + err.Error())
 		}
 	}
 	return m, nil
@@ -152,10 +152,10 @@ func checkQuestion(kinds *dispatch.Kinds, partitions uint32, c *messages.Call) *
 	case *messages.Question_Outcome:
 		id := q.Outcome.GetRequest()
 		if err := dispatch.CheckRequestID(id, id.GetSequence() == 0); err != nil {
-			return respond.InvalidReply("the request ID: " + err.Error())
+			return httpio.InvalidReply("the request ID: " + err.Error())
 		}
 	default:
-		return respond.InvalidReply("the question is empty or unknown to this version; upgrade this node")
+		return httpio.InvalidReply("the question is empty or unknown to this version; upgrade this node")
 	}
 	if kind != "" && kinds.Get(kind) == nil || kind == "" && c.GetQuestion().GetOutcome() == nil {
 		return &messages.Reply{Code: messages.Code_CODE_NOT_FOUND, Message: kinds.Unknown(kind).Message}
@@ -166,14 +166,14 @@ func checkQuestion(kinds *dispatch.Kinds, partitions uint32, c *messages.Call) *
 		}
 	}
 	if c.GetKind() != "" || c.GetKey() != "" || c.GetMethod() != "" || c.GetDelete() || c.GetRequest() != nil || len(c.GetPayload()) > 0 {
-		return respond.InvalidReply("a question names only a partition: no actor, method, payload or request ID")
+		return httpio.InvalidReply("a question names only a partition: no actor, method, payload or request ID")
 	}
 	count := uint64(partitions)
 	if count == 0 {
 		return dispatch.NoCluster()
 	}
 	if c.GetPartition() == 0 || c.GetPartition() > count {
-		return respond.InvalidReply(fmt.Sprintf("there is no partition %d to ask; there are 1 to %d", c.GetPartition(), count))
+		return httpio.InvalidReply(fmt.Sprintf("there is no partition %d to ask; there are 1 to %d", c.GetPartition(), count))
 	}
 	return nil
 }

@@ -3,7 +3,7 @@ package links
 import (
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -25,7 +25,7 @@ type livePoll struct {
 func (l *link) submitLive(c *messages.Call, caller *access.Identity) {
 	release, problem := l.cfg.Callers.CountStream(caller)
 	if problem != nil {
-		l.reply(withID(respond.OverloadedReply(problem), c.GetId()), 0, nil)
+		l.reply(withID(httpio.OverloadedReply(problem), c.GetId()), 0, nil)
 		return
 	}
 	p := &livePoll{id: c.GetId(), release: release}

@@ -4,8 +4,8 @@ import (
 	"sync/atomic"
 
 	"github.com/ringmaster/ringmaster/cluster/access"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
-	"github.com/ringmaster/ringmaster/cluster/internal/gate"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
+	"github.com/ringmaster/ringmaster/internal/sched"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -32,7 +32,7 @@ func (l *link) submitQuestion(c *messages.Call, caller *access.Identity) {
 	}
 	release, problem := l.cfg.Callers.CountStream(caller)
 	if problem != nil {
-		l.answer(withID(respond.OverloadedReply(problem), p.id), 0)
+		l.answer(withID(httpio.OverloadedReply(problem), p.id), 0)
 		return
 	}
 	if p.release = release; !l.beginPoll(p) {
@@ -60,13 +60,13 @@ func (l *link) limitEvents(w *messages.WatchEvents) int {
 		w.MaxBytes = unlimitedWatchBytes / max(l.partitions(), 1)
 	}
 	size := int(w.GetMaxBytes())
-	if size <= gate.SmallReadBytes || w.GetFromNow() || w.GetWaitMs() > 0 {
+	if size <= sched.SmallReadBytes || w.GetFromNow() || w.GetWaitMs() > 0 {
 		return 0
 	}
 	if l.cfg.Budget.Reserve(size) {
 		return size
 	}
-	w.MaxBytes = gate.SmallReadBytes
+	w.MaxBytes = sched.SmallReadBytes
 	return 0
 }
 

@@ -31,14 +31,12 @@ import (
 
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/catalog"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/hub"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/parse"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
 	"github.com/ringmaster/ringmaster/cluster/client/wire"
-	"github.com/ringmaster/ringmaster/cluster/internal/gate"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/sched"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -58,9 +56,9 @@ type Config struct {
 	// Hub answers the long polls of live queries.
 	Hub *hub.Hub
 	// Budget limits the events that all watches of the node read ahead.
-	Budget   *gate.Budget
+	Budget   *sched.Budget
 	Callers  auth.Callers
-	Timeouts parse.Timeouts
+	Timeouts httpio.Timeouts
 	Limits   Limits
 	// TrustCallers keeps the caller that a call names.
 	TrustCallers bool
@@ -115,9 +113,9 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if r.ProtoMajor != 1 || !strings.EqualFold(r.Header.Get("Upgrade"), wire.LinkProtocol) ||
 		!strings.Contains(strings.ToLower(r.Header.Get("Connection")), "upgrade") {
 		w.Header().Set("Upgrade", wire.LinkProtocol)
-		respond.NewProblem(http.StatusUpgradeRequired, "invalid",
+		httpio.NewProblem(http.StatusUpgradeRequired, "invalid",
 			fmt.Sprintf("%s needs HTTP/1.1 with the headers Connection: Upgrade and Upgrade: %s; it is for clients in Go, others use POST %s{kind}/{key}/{method}",
-				wire.LinkPath, wire.LinkProtocol, routing.ActorsPath)).Write(w)
+				wire.LinkPath, wire.LinkProtocol, httpio.ActorsPath)).Write(w)
 		return
 	}
 	l := &link{
@@ -145,21 +143,21 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	conn, buffered, err := http.NewResponseController(w).Hijack()
 	if err != nil {
 		s.cfg.Logger.Error("cannot hijack a connection for a link", "cause", err)
-		respond.NewProblem(http.StatusInternalServerError, catalog.CodeInternal, "this connection cannot become a link").Write(w)
+		httpio.NewProblem(http.StatusInternalServerError, apitypes.CodeInternal, "this connection cannot become a link").Write(w)
 		return
 	}
 	l.serve(conn, buffered.Reader.Buffered(), buffered)
 }
 
 // admit registers a link unless the server is closing or has too many.
-func (s *Server) admit(l *link) *respond.Problem {
+func (s *Server) admit(l *link) *httpio.Problem {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.closing {
-		return respond.ShuttingDown()
+		return httpio.ShuttingDown()
 	}
 	if len(s.links) >= s.cfg.Limits.Links {
-		return respond.Overloaded(fmt.Sprintf("this node has %d links, its limit (--links-max); use another node, or share clients", len(s.links)))
+		return httpio.Overloaded(fmt.Sprintf("this node has %d links, its limit (--links-max); use another node, or share clients", len(s.links)))
 	}
 	s.links[l] = struct{}{}
 	notify(s.linked)

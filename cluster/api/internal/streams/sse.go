@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/views"
 	"github.com/ringmaster/ringmaster/cluster/client/directory"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -44,7 +44,7 @@ func (s *SSE) emit(i *directory.WatchItem) error {
 		s.keepalive("watching", i.Position)
 	case i.Gap:
 		// Its ID is the position before the gap: a client that resumes there gets it again.
-		s.event(views.EventGap, i.Position, views.GapView{
+		s.event(apitypes.EventGap, i.Position, apitypes.GapView{
 			Message:   "earlier events were deleted; read the actors for their current state",
 			Partition: i.Partition,
 		})
@@ -97,7 +97,7 @@ func (s *SSE) Append(event []byte) { s.buf.Write(event) }
 
 // event writes an event; its data is one line, as JSON always is here.
 func (s *SSE) event(name string, at actors.Position, data any) {
-	body, err := views.JSONText(data)
+	body, err := apitypes.JSONText(data)
 	if err != nil {
 		body = []byte(`{"note":"the event has no JSON form"}`)
 	}

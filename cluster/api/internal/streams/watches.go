@@ -23,9 +23,9 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/views"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/cluster/client/directory"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 // ErrShutdown ends a watch when the node shuts down.
@@ -35,7 +35,7 @@ var ErrShutdown = errors.New("this node is shutting down")
 type Config struct {
 	Reader  *directory.Reader
 	Callers auth.Callers
-	Names   *respond.Names
+	Names   *httpio.Names
 	// Max limits the open watches, and Open counts them.
 	Max  int
 	Open prometheus.Gauge
@@ -63,14 +63,14 @@ func New(life context.Context, cfg Config) *Watches {
 
 // Begin registers a watch until release is called. The returned context ends with the request, the
 // server or the client's permission.
-func (ws *Watches) Begin(ctx context.Context) (watch context.Context, release func(), p *respond.Problem) {
+func (ws *Watches) Begin(ctx context.Context) (watch context.Context, release func(), p *httpio.Problem) {
 	ws.mu.Lock()
 	defer ws.mu.Unlock()
 	switch {
 	case ws.life.Err() != nil:
-		return nil, nil, respond.ShuttingDown()
+		return nil, nil, httpio.ShuttingDown()
 	case ws.open >= ws.cfg.Max:
-		return nil, nil, respond.Overloaded(fmt.Sprintf("this node has %d watches, its limit (--watches-max); use another node, or close some watches", ws.open))
+		return nil, nil, httpio.Overloaded(fmt.Sprintf("this node has %d watches, its limit (--watches-max); use another node, or close some watches", ws.open))
 	}
 	permitted, unfollow, p := ws.cfg.Callers.Stream(ctx)
 	if p != nil {
@@ -112,13 +112,13 @@ func (ws *Watches) Serve(w http.ResponseWriter, r *http.Request, watching direct
 	}
 	switch {
 	case !stream.begun && errors.Is(context.Cause(ctx), ErrShutdown):
-		respond.ShuttingDown().Write(w)
+		httpio.ShuttingDown().Write(w)
 	case !stream.begun:
-		respond.Error(w, err, ws.cfg.Names)
+		httpio.Error(w, err, ws.cfg.Names)
 	case errors.Is(context.Cause(ctx), ErrShutdown):
 		stream.Comment(ErrShutdown.Error() + "; continue the watch at another node")
 	case (ctx.Err() == nil || ended != nil) && stream.failure == nil:
-		stream.event(views.EventProblem, "", respond.ProblemOf(err, ws.cfg.Names))
+		stream.event(apitypes.EventProblem, "", httpio.ProblemOf(err, ws.cfg.Names))
 	}
 	_ = stream.Flush() // fails only if the client is gone
 }
@@ -126,7 +126,7 @@ func (ws *Watches) Serve(w http.ResponseWriter, r *http.Request, watching direct
 // ReportEnd sends the last event of a stream, if it ended because its client lost its rights.
 func (ws *Watches) ReportEnd(ctx context.Context, stream *SSE) {
 	if ended := auth.Ended(ctx); ended != nil {
-		stream.event(views.EventProblem, "", respond.ProblemOf(ended, ws.cfg.Names))
+		stream.event(apitypes.EventProblem, "", httpio.ProblemOf(ended, ws.cfg.Names))
 		_ = stream.Flush() // fails only if the client is gone
 	}
 }

@@ -8,8 +8,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/index"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/calls"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/internal/routes"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -23,36 +22,36 @@ type HTTP struct {
 	Forwarder *calls.Forwarder
 	// Live is [calls.Actors.ServeLive].
 	Live  func(http.ResponseWriter, *http.Request, *dispatch.Method, *messages.Call, *index.Filter)
-	Names *respond.Names
+	Names *httpio.Names
 	// BodyBytes limits the body of a request.
 	BodyBytes int
 }
 
 // Endpoints returns the list of workflows.
-func (h *HTTP) Endpoints() routing.Endpoints {
-	return routing.Endpoints{strings.TrimSuffix(routing.WorkflowsPath, "/"): routing.Get(h.serveWorkflows)}
+func (h *HTTP) Endpoints() httpio.Endpoints {
+	return httpio.Endpoints{strings.TrimSuffix(httpio.WorkflowsPath, "/"): httpio.Get(h.serveWorkflows)}
 }
 
 // operation is a route for one run. serve is a method expression, which costs no allocation.
 type operation struct {
 	route, operatorRoute, httpMethod, method string
-	serve                                    func(*HTTP, http.ResponseWriter, *http.Request, *request) *respond.Problem
+	serve                                    func(*HTTP, http.ResponseWriter, *http.Request, *request) *httpio.Problem
 }
 
 var (
-	start  = operation{routing.StartRun, "", http.MethodPost, startName, (*HTTP).serveStart}
-	status = operation{routing.GetRun, routes.InspectRun, http.MethodGet, statusName, (*HTTP).serveStatus}
+	start  = operation{httpio.RouteStartRun, "", http.MethodPost, startName, (*HTTP).serveStart}
+	status = operation{httpio.RouteGetRun, routes.InspectRun, http.MethodGet, statusName, (*HTTP).serveStatus}
 	// below has the operations by the part of their path after the run's ID.
 	below = map[string]operation{
-		"timeline":       {routing.GetTimeline, routes.InspectRun, http.MethodGet, timelineName, (*HTTP).serveTimeline},
-		routing.LiveName: {routing.FollowRun, routes.InspectRun, http.MethodGet, statusName, (*HTTP).serveLive},
-		"cancel":         {routing.CancelRun, routes.OperatorCancelRun, http.MethodPost, cancelName, (*HTTP).serveCommand},
-		"retry":          {routing.RetryRun, routes.OperatorRetryRun, http.MethodPost, retryName, (*HTTP).serveCommand},
+		"timeline":      {httpio.RouteGetTimeline, routes.InspectRun, http.MethodGet, timelineName, (*HTTP).serveTimeline},
+		httpio.LiveName: {httpio.RouteFollowRun, routes.InspectRun, http.MethodGet, statusName, (*HTTP).serveLive},
+		"cancel":        {httpio.RouteCancelRun, routes.OperatorCancelRun, http.MethodPost, cancelName, (*HTTP).serveCommand},
+		"retry":         {httpio.RouteRetryRun, routes.OperatorRetryRun, http.MethodPost, retryName, (*HTTP).serveCommand},
 	}
 )
 
 // Match returns the route of a request; rest is its percent-encoded path after /v1/workflows/.
-func (h *HTTP) Match(r *http.Request, rest string) routing.Match {
+func (h *HTTP) Match(r *http.Request, rest string) httpio.Match {
 	if match, ok := h.Forwarder.Match(r, rest); ok {
 		return match
 	}
@@ -60,31 +59,31 @@ func (h *HTTP) Match(r *http.Request, rest string) routing.Match {
 	for i := range parts {
 		var err error
 		if parts[i], err = url.PathUnescape(parts[i]); err != nil {
-			return routing.Reject(respond.Invalid("invalid percent-encoding in the path: %v", err))
+			return httpio.MatchRejected(httpio.Invalid("invalid percent-encoding in the path: %v", err))
 		}
 	}
 	wf, u := h.Registry.find(parts[0])
 	if u != nil {
-		return routing.Reject(respond.NotFound(u))
+		return httpio.MatchRejected(httpio.NotFound(u))
 	}
 	if len(parts) == 1 || len(parts) == 2 && parts[1] == "" {
 		if r.Method != http.MethodGet && r.Method != http.MethodHead {
-			p := respond.NotAllowed(r.Method, r.URL.Path, http.MethodGet)
-			p.Message += ", or start a run with POST " + routing.WorkflowsPath + wf.kind + "/{id}"
-			return routing.Reject(p)
+			p := httpio.NotAllowed(r.Method, r.URL.Path, http.MethodGet)
+			p.Message += ", or start a run with POST " + httpio.WorkflowsPath + wf.kind + "/{id}"
+			return httpio.MatchRejected(p)
 		}
-		return routing.To(routing.ListRuns, routing.Target{Kind: wf.kind}, func(w http.ResponseWriter, r *http.Request) { h.serveRuns(w, r, wf) })
+		return httpio.MatchTo(httpio.RouteListRuns, httpio.Target{Kind: wf.kind}, func(w http.ResponseWriter, r *http.Request) { h.serveRuns(w, r, wf) })
 	}
 	op, p := operationOf(r, wf, parts[2:])
 	if p != nil {
-		return routing.Reject(p)
+		return httpio.MatchRejected(p)
 	}
 	q, err := newRequest(wf, parts[1], wf.methods[op.method])
 	if err != nil {
-		return routing.Reject(respond.ProblemOf(err, h.Names))
+		return httpio.MatchRejected(httpio.ProblemOf(err, h.Names))
 	}
-	on := routing.Target{Kind: wf.kind, Key: parts[1], Method: op.method, Name: wf.kind + "/" + parts[1]}
-	match := routing.To(op.route, on, func(w http.ResponseWriter, r *http.Request) {
+	on := httpio.Target{Kind: wf.kind, Key: parts[1], Method: op.method, Name: wf.kind + "/" + parts[1]}
+	match := httpio.MatchTo(op.route, on, func(w http.ResponseWriter, r *http.Request) {
 		if p := op.serve(h, w, r, q); p != nil {
 			p.Write(w)
 		}
@@ -94,7 +93,7 @@ func (h *HTTP) Match(r *http.Request, rest string) routing.Match {
 }
 
 // operationOf returns the operation of a request; rest are the parts of its path after the run's ID.
-func operationOf(r *http.Request, wf *workflow, rest []string) (op operation, p *respond.Problem) {
+func operationOf(r *http.Request, wf *workflow, rest []string) (op operation, p *httpio.Problem) {
 	allow := "GET, POST"
 	switch {
 	case len(rest) == 0 && r.Method == http.MethodPost:
@@ -106,16 +105,16 @@ func operationOf(r *http.Request, wf *workflow, rest []string) (op operation, p 
 		allow = op.httpMethod
 	case len(rest) == 2 && rest[0] == "signal":
 		if u := wf.checkSignal(rest[1]); u != nil {
-			return op, respond.NotFound(u)
+			return op, httpio.NotFound(u)
 		}
-		op, allow = operation{routing.SignalRun, "", http.MethodPost, rest[1], (*HTTP).serveCommand}, http.MethodPost
+		op, allow = operation{httpio.RouteSignalRun, "", http.MethodPost, rest[1], (*HTTP).serveCommand}, http.MethodPost
 	default:
-		u := respond.Unknown("operation", strings.Join(rest, "/"), "a run has", []string{"cancel", routing.LiveName, "retry", "signal/{name}", "timeline"})
+		u := httpio.Unknown("operation", strings.Join(rest, "/"), "a run has", []string{"cancel", httpio.LiveName, "retry", "signal/{name}", "timeline"})
 		u.Message = "a / within an ID is written %2F, and " + u.Message
-		return op, respond.NotFound(u)
+		return op, httpio.NotFound(u)
 	}
-	if r.Method != op.httpMethod && (r.Method != http.MethodHead || op.route != routing.GetRun && op.route != routing.GetTimeline) {
-		return op, respond.NotAllowed(r.Method, r.URL.Path, allow)
+	if r.Method != op.httpMethod && (r.Method != http.MethodHead || op.route != httpio.RouteGetRun && op.route != httpio.RouteGetTimeline) {
+		return op, httpio.NotAllowed(r.Method, r.URL.Path, allow)
 	}
 	return op, nil
 }

@@ -9,9 +9,8 @@ import (
 	"strings"
 
 	"github.com/ringmaster/ringmaster/cluster/access"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/parse"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/views"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/runlist"
 )
 
@@ -22,32 +21,32 @@ func (h *HTTP) serveWorkflows(w http.ResponseWriter, r *http.Request) {
 		p.Write(w)
 		return
 	}
-	respond.JSON(w, http.StatusOK, view)
+	httpio.WriteJSON(w, http.StatusOK, view)
 }
 
-func (h *HTTP) workflows(r *http.Request) (*views.WorkflowsView, *respond.Problem) {
-	values, invalid := parse.Query(r, "kind", "count", "status")
+func (h *HTTP) workflows(r *http.Request) (*apitypes.WorkflowsView, *httpio.Problem) {
+	values, invalid := httpio.ParseQuery(r, "kind", "count", "status")
 	timeout, p := h.Parser.Timeouts.OfHeader(r.Header)
 	if p = cmp.Or(invalid, p); p != nil {
 		return nil, p
 	}
 	count, err := strconv.ParseBool(cmp.Or(values.Get("count"), "false"))
 	if err != nil {
-		return nil, respond.Invalid("count=%.20q is neither true nor false", values.Get("count"))
+		return nil, httpio.Invalid("count=%.20q is neither true nor false", values.Get("count"))
 	}
 	statuses, err := runlist.Statuses(statusesOf(values))
 	if err != nil {
-		return nil, respond.ProblemOf(err, h.Names)
+		return nil, httpio.ProblemOf(err, h.Names)
 	}
 	kinds := h.Registry.names
 	if kind := values.Get("kind"); kind != "" {
 		kinds = []string{kind}
 	}
-	view := &views.WorkflowsView{Node: h.Names.Self(), Workflows: []views.WorkflowView{}}
+	view := &apitypes.WorkflowsView{Node: h.Names.Self(), Workflows: []apitypes.WorkflowView{}}
 	for _, kind := range kinds {
 		wf, u := h.Registry.find(kind)
 		if u != nil {
-			return nil, respond.NotFound(u)
+			return nil, httpio.NotFound(u)
 		}
 		if h.Lists.Callers.Of(r.Context()).Allows(access.View, kind, "") {
 			view.Workflows = append(view.Workflows, wf.view())
@@ -73,34 +72,34 @@ func (h *HTTP) serveRuns(w http.ResponseWriter, r *http.Request, wf *workflow) {
 	}
 	page, err := h.Lists.page(r.Context(), q, limit, timeout)
 	if err != nil {
-		respond.Error(w, err, h.Names)
+		httpio.Error(w, err, h.Names)
 		return
 	}
-	view := views.RunsView{Kind: wf.kind, Runs: make([]json.RawMessage, len(page.GetRuns())), Next: page.GetNext()}
+	view := apitypes.RunsView{Kind: wf.kind, Runs: make([]json.RawMessage, len(page.GetRuns())), Next: page.GetNext()}
 	for i, info := range page.GetRuns() {
 		if view.Runs[i], err = jsonOf(info); err != nil {
 			noJSON(err).Write(w)
 			return
 		}
 	}
-	respond.JSON(w, http.StatusOK, view)
+	httpio.WriteJSON(w, http.StatusOK, view)
 }
 
-func parseList(r *http.Request, wf *workflow) (q runlist.Query, limit int, p *respond.Problem) {
-	values, p := parse.Query(r, "status", "since", "before", "limit", "after")
+func parseList(r *http.Request, wf *workflow) (q runlist.Query, limit int, p *httpio.Problem) {
+	values, p := httpio.ParseQuery(r, "status", "since", "before", "limit", "after")
 	if p != nil {
 		return q, 0, p
 	}
 	q = runlist.Query{Kind: wf.kind, Statuses: statusesOf(values), After: values.Get("after")}
-	if q.Since, p = parse.TimeParameter(values, "since"); p != nil {
+	if q.Since, p = httpio.TimeParameter(values, "since"); p != nil {
 		return q, 0, p
 	}
-	if q.Before, p = parse.TimeParameter(values, "before"); p != nil {
+	if q.Before, p = httpio.TimeParameter(values, "before"); p != nil {
 		return q, 0, p
 	}
-	limit, err := strconv.Atoi(cmp.Or(values.Get("limit"), strconv.Itoa(parse.PageSizeDefault)))
+	limit, err := strconv.Atoi(cmp.Or(values.Get("limit"), strconv.Itoa(httpio.PageSizeDefault)))
 	if err != nil {
-		return q, 0, respond.Invalid("limit=%.20q is not a number", values.Get("limit"))
+		return q, 0, httpio.Invalid("limit=%.20q is not a number", values.Get("limit"))
 	}
 	return q, limit, nil
 }

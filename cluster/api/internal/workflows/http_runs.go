@@ -12,17 +12,13 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/index"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/catalog"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/headers"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/parse"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/views"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
 
 // serveStart answers POST /v1/workflows/{kind}/{id}.
-func (h *HTTP) serveStart(w http.ResponseWriter, r *http.Request, q *request) *respond.Problem {
+func (h *HTTP) serveStart(w http.ResponseWriter, r *http.Request, q *request) *httpio.Problem {
 	if _, p := parseWait(r, q); p != nil {
 		return p
 	}
@@ -33,7 +29,7 @@ func (h *HTTP) serveStart(w http.ResponseWriter, r *http.Request, q *request) *r
 }
 
 // serveStatus answers GET /v1/workflows/{kind}/{id}.
-func (h *HTTP) serveStatus(w http.ResponseWriter, r *http.Request, q *request) *respond.Problem {
+func (h *HTTP) serveStatus(w http.ResponseWriter, r *http.Request, q *request) *httpio.Problem {
 	switch waits, p := parseWait(r, q); {
 	case p != nil:
 		return p
@@ -44,8 +40,8 @@ func (h *HTTP) serveStatus(w http.ResponseWriter, r *http.Request, q *request) *
 }
 
 // serveCommand answers a signal, a cancellation or a retry.
-func (h *HTTP) serveCommand(w http.ResponseWriter, r *http.Request, q *request) *respond.Problem {
-	if _, p := parse.Query(r); p != nil {
+func (h *HTTP) serveCommand(w http.ResponseWriter, r *http.Request, q *request) *httpio.Problem {
+	if _, p := httpio.ParseQuery(r); p != nil {
 		return p
 	}
 	if p := h.readPayload(w, r, q); p != nil {
@@ -55,15 +51,15 @@ func (h *HTTP) serveCommand(w http.ResponseWriter, r *http.Request, q *request) 
 }
 
 // serveTimeline answers GET /v1/workflows/{kind}/{id}/timeline.
-func (h *HTTP) serveTimeline(w http.ResponseWriter, r *http.Request, q *request) *respond.Problem {
-	values, p := parse.Query(r, "offset")
+func (h *HTTP) serveTimeline(w http.ResponseWriter, r *http.Request, q *request) *httpio.Problem {
+	values, p := httpio.ParseQuery(r, "offset")
 	if p != nil {
 		return p
 	}
 	if text := values.Get("offset"); text != "" {
 		offset, err := strconv.ParseUint(text, 10, 32)
 		if err != nil {
-			return respond.Invalid("offset=%.20q is not a number of steps; use the nextOffset of the previous page", text)
+			return httpio.Invalid("offset=%.20q is not a number of steps; use the nextOffset of the previous page", text)
 		}
 		q.call.Payload, _ = proto.Marshal(&runpb.TimelineRequest{Offset: uint32(offset)}) // a number always encodes
 	}
@@ -71,77 +67,77 @@ func (h *HTTP) serveTimeline(w http.ResponseWriter, r *http.Request, q *request)
 }
 
 // serveLive answers GET /v1/workflows/{kind}/{id}/live.
-func (h *HTTP) serveLive(w http.ResponseWriter, r *http.Request, q *request) *respond.Problem {
-	if _, p := parse.Query(r); p != nil {
+func (h *HTTP) serveLive(w http.ResponseWriter, r *http.Request, q *request) *httpio.Problem {
+	if _, p := httpio.ParseQuery(r); p != nil {
 		return p
 	}
 	ended, err := index.NewFilter(q.method.Reply.Descriptor(), "ended = true")
 	if err != nil {
-		return respond.ProblemOf(err, h.Names)
+		return httpio.ProblemOf(err, h.Names)
 	}
 	h.Live(w, r, q.method, q.call, ended)
 	return nil
 }
 
 // parseWait reads the parameter wait, and reports whether it is present.
-func parseWait(r *http.Request, q *request) (given bool, p *respond.Problem) {
-	values, p := parse.Query(r, routing.WaitName)
-	if p != nil || !values.Has(routing.WaitName) {
+func parseWait(r *http.Request, q *request) (given bool, p *httpio.Problem) {
+	values, p := httpio.ParseQuery(r, httpio.WaitName)
+	if p != nil || !values.Has(httpio.WaitName) {
 		return false, p
 	}
 	var err error
-	if q.wait, err = views.ParseDuration(values.Get(routing.WaitName)); err != nil {
-		return true, respond.Invalid("%s=%.20q: %v", routing.WaitName, values.Get(routing.WaitName), err)
+	if q.wait, err = apitypes.ParseDuration(values.Get(httpio.WaitName)); err != nil {
+		return true, httpio.Invalid("%s=%.20q: %v", httpio.WaitName, values.Get(httpio.WaitName), err)
 	}
 	return true, nil
 }
 
 // readPayload reads the body of a command. Only those of Cancel and Retry are optional: a run
 // cannot take back an input or a signal that was empty by mistake.
-func (h *HTTP) readPayload(w http.ResponseWriter, r *http.Request, q *request) *respond.Problem {
-	if _, given := r.Header[headers.Outcome]; given { // ignoring it would run the command
-		return respond.Invalid("only the services of behaviors accept the header %s; use POST %s{kind}/{id}", headers.Outcome, routing.OutcomePath)
+func (h *HTTP) readPayload(w http.ResponseWriter, r *http.Request, q *request) *httpio.Problem {
+	if _, given := r.Header[apitypes.HeaderOutcome]; given { // ignoring it would run the command
+		return httpio.Invalid("only the services of behaviors accept the header %s; use POST %s{kind}/{id}", apitypes.HeaderOutcome, httpio.OutcomePath)
 	}
-	body, p := parse.Body(w, r, h.BodyBytes)
+	body, p := httpio.ReadBody(w, r, h.BodyBytes)
 	if p == nil {
-		body, p = parse.JSONText(body)
+		body, p = httpio.DecodeJSONText(body)
 	}
 	if p != nil {
 		return p
 	}
 	m := q.method
 	if len(bytes.TrimSpace(body)) == 0 && m.Name != cancelName && m.Name != retryName && m.Request.Descriptor().Fields().Len() > 0 {
-		return respond.Invalid("the body is empty; send the message there as JSON, or {} for one without fields. %s", actors.Describe(m.Method))
+		return httpio.Invalid("the body is empty; send the message there as JSON, or {} for one without fields. %s", actors.Describe(m.Method))
 	}
 	var err error
 	if q.call.Payload, err = m.DecodeJSON(body); err != nil {
-		return respond.ProblemOf(err, h.Names)
+		return httpio.ProblemOf(err, h.Names)
 	}
 	return nil
 }
 
 // answer sends the reply of a request.
-func (h *HTTP) answer(w http.ResponseWriter, r *http.Request, q *request, reply proto.Message) *respond.Problem {
+func (h *HTTP) answer(w http.ResponseWriter, r *http.Request, q *request, reply proto.Message) *httpio.Problem {
 	body, p := h.call(w, r, q, reply)
 	if p == nil {
-		respond.Body(w, http.StatusOK, "application/json", append(body, '\n'))
+		httpio.WriteBody(w, http.StatusOK, "application/json", append(body, '\n'))
 	}
 	return p
 }
 
 // answerOutcome sends a run's status with an HTTP status for its outcome, so that a client that
 // checks only for errors does not take a failed run for a success.
-func (h *HTTP) answerOutcome(w http.ResponseWriter, r *http.Request, q *request) *respond.Problem {
+func (h *HTTP) answerOutcome(w http.ResponseWriter, r *http.Request, q *request) *httpio.Problem {
 	info := &runpb.Info{}
 	body, p := h.call(w, r, q, info)
 	switch {
 	case p != nil:
 	case !info.GetEnded():
-		respond.Body(w, http.StatusAccepted, "application/json", append(body, '\n'))
+		httpio.WriteBody(w, http.StatusAccepted, "application/json", append(body, '\n'))
 	case info.GetStatus() == "completed":
-		respond.Body(w, http.StatusOK, "application/json", append(body, '\n'))
+		httpio.WriteBody(w, http.StatusOK, "application/json", append(body, '\n'))
 	default:
-		p = respond.NewProblem(http.StatusUnprocessableEntity, catalog.CodeRunFailed, failureText(q.workflow.kind, info))
+		p = httpio.NewProblem(http.StatusUnprocessableEntity, apitypes.CodeRunFailed, failureText(q.workflow.kind, info))
 		p.Run = body
 	}
 	return p
@@ -164,12 +160,12 @@ func failureText(kind string, info *runpb.Info) string {
 }
 
 // call runs a request, and returns the JSON form of its reply.
-func (h *HTTP) call(w http.ResponseWriter, r *http.Request, q *request, reply proto.Message) ([]byte, *respond.Problem) {
+func (h *HTTP) call(w http.ResponseWriter, r *http.Request, q *request, reply proto.Message) ([]byte, *httpio.Problem) {
 	if p := h.Parser.CallHeaders(r.Header, q.method, q.call); p != nil {
 		return nil, p
 	}
 	if err := h.Runs.do(r.Context(), q, r.Header, w.Header(), reply); err != nil {
-		return nil, respond.PartitionProblem(err, h.Runs.Dispatcher.PartitionOf(q.call), h.Names)
+		return nil, httpio.PartitionProblem(err, h.Runs.Dispatcher.PartitionOf(q.call), h.Names)
 	}
 	body, err := jsonOf(reply)
 	if err != nil {
@@ -178,6 +174,6 @@ func (h *HTTP) call(w http.ResponseWriter, r *http.Request, q *request, reply pr
 	return body, nil
 }
 
-func noJSON(err error) *respond.Problem {
-	return respond.NewProblem(http.StatusInternalServerError, catalog.CodeInternal, "the request ran, but its reply has no JSON form: "+err.Error())
+func noJSON(err error) *httpio.Problem {
+	return httpio.NewProblem(http.StatusInternalServerError, apitypes.CodeInternal, "the request ran, but its reply has no JSON form: "+err.Error())
 }

@@ -10,8 +10,8 @@ import (
 	"google.golang.org/protobuf/types/known/anypb"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
-	"github.com/ringmaster/ringmaster/cluster/api/internal/views"
 	"github.com/ringmaster/ringmaster/cluster/client/directory"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/messages"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
@@ -68,7 +68,7 @@ func TestCountsAreBounded(t *testing.T) {
 		{[]uint64{1e6, 1e6}, true, true, 10_000, 11},
 		{[]uint64{1}, false, false, 0, 1},
 	} {
-		v, questions := &views.WorkflowView{}, 0
+		v, questions := &apitypes.WorkflowView{}, 0
 		partitions(t, test.ready, &questions, test.runs...).addCounts(t.Context(), v, []string{"running"}, time.Second)
 		if v.Counts["running"] != test.count || (len(v.More) > 0) != test.more || (v.CountError == "") != test.ready || questions != test.questionsExpected {
 			t.Errorf("%v: got %+v after %d questions", test.runs, v, questions)

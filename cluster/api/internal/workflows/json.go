@@ -9,17 +9,17 @@ import (
 	"google.golang.org/protobuf/types/known/anypb"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
-	"github.com/ringmaster/ringmaster/cluster/api/internal/views"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 // jsonOf returns the JSON form of an Info or a Timeline. A message in it that has none, such as one
 // of a type that only a newer program has, becomes a BytesValue, so that the rest stays readable.
 func jsonOf(m proto.Message) (json.RawMessage, error) {
-	if text, err := views.ProtoJSON(m); err == nil {
+	if text, err := apitypes.ProtoJSON(m); err == nil {
 		return text, nil
 	}
 	wrapUnreadable(m.ProtoReflect())
-	return views.ProtoJSON(m)
+	return apitypes.ProtoJSON(m)
 }
 
 func wrapUnreadable(m protoreflect.Message) {

@@ -13,8 +13,8 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/views"
 	"github.com/ringmaster/ringmaster/cluster/client/directory"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/runlist"
 	"github.com/ringmaster/ringmaster/messages"
 	"github.com/ringmaster/ringmaster/messages/runpb"
@@ -76,7 +76,7 @@ func (ls *Lists) page(ctx context.Context, q runlist.Query, limit int, timeout t
 
 // addCounts adds the counts of some statuses to a workflow. A failure is no error of the request,
 // because a new workflow has no complete index during a rolling upgrade.
-func (ls *Lists) addCounts(ctx context.Context, v *views.WorkflowView, statuses []string, timeout time.Duration) {
+func (ls *Lists) addCounts(ctx context.Context, v *apitypes.WorkflowView, statuses []string, timeout time.Duration) {
 	counts := make([]uint64, len(statuses))
 	if err := each(len(statuses), func(i int) (err error) {
 		counts[i], err = ls.count(ctx, v.Kind, statuses[i], timeout)

@@ -15,8 +15,8 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/views"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/runlist"
 )
 
@@ -64,14 +64,14 @@ func NewRegistry(kinds *dispatch.Kinds) *Registry {
 // Empty reports whether the program has no workflow.
 func (g *Registry) Empty() bool { return len(g.names) == 0 }
 
-func (g *Registry) find(kind string) (*workflow, *respond.UnknownName) {
+func (g *Registry) find(kind string) (*workflow, *httpio.UnknownName) {
 	switch wf := g.byKind[kind]; {
 	case wf != nil:
 		return wf, nil
 	case g.isElsewhere(kind):
 		return nil, g.kinds.Unknown(kind)
 	}
-	return nil, respond.Unknown("workflow", kind, "this node has", g.names)
+	return nil, httpio.Unknown("workflow", kind, "this node has", g.names)
 }
 
 // isElsewhere reports whether only other nodes have a kind, as during a rolling upgrade.
@@ -80,19 +80,19 @@ func (g *Registry) isElsewhere(kind string) bool {
 }
 
 // checkSignal accepts only signals, so that no request for one cancels or retries a run.
-func (wf *workflow) checkSignal(name string) *respond.UnknownName {
+func (wf *workflow) checkSignal(name string) *httpio.UnknownName {
 	if !slices.Contains(wf.signals, name) {
-		return respond.Unknown("signal", name, wf.kind+" has", wf.signals)
+		return httpio.Unknown("signal", name, wf.kind+" has", wf.signals)
 	}
 	return nil
 }
 
-func (wf *workflow) view() views.WorkflowView {
+func (wf *workflow) view() apitypes.WorkflowView {
 	input := wf.methods[startName].Request.Descriptor()
-	v := views.WorkflowView{Kind: wf.kind, Input: string(input.FullName()), InputFields: actors.DescribeMessage(input), Signals: []views.SignalView{}}
+	v := apitypes.WorkflowView{Kind: wf.kind, Input: string(input.FullName()), InputFields: actors.DescribeMessage(input), Signals: []apitypes.SignalView{}}
 	for _, name := range wf.signals {
 		message := wf.methods[name].Request.Descriptor()
-		v.Signals = append(v.Signals, views.SignalView{Name: name, Message: string(message.FullName()), MessageFields: actors.DescribeMessage(message)})
+		v.Signals = append(v.Signals, apitypes.SignalView{Name: name, Message: string(message.FullName()), MessageFields: actors.DescribeMessage(message)})
 	}
 	return v
 }

@@ -15,8 +15,8 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/calls"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
-	"github.com/ringmaster/ringmaster/internal/follow"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
@@ -33,7 +33,7 @@ const (
 // stillOpen the digest of that reply. A wait thus needs no first read, and the run's steps do not wake it.
 var (
 	endedOnly, _ = proto.Marshal(&runpb.StatusRequest{EndedOnly: true}) // a bool always encodes
-	stillOpen    = follow.Digest(&messages.Reply{Code: messages.Code_CODE_OK})
+	stillOpen    = protocol.LiveDigest(&messages.Reply{Code: messages.Code_CODE_OK})
 )
 
 // Runs calls runs and waits for their end, whichever protocol carried the request.
@@ -41,7 +41,7 @@ type Runs struct {
 	Dispatcher *dispatch.Dispatcher
 	Followers  *calls.Followers
 	Callers    auth.Callers
-	Names      *respond.Names
+	Names      *httpio.Names
 	// WaitMax is the longest wait. Longer ones are shortened.
 	WaitMax time.Duration
 }
@@ -74,7 +74,7 @@ func (rs *Runs) do(ctx context.Context, q *request, in, out http.Header, reply p
 	if q.needs = cmp.Or(c.Needs, access.Call); q.wait > 0 {
 		// Before the start, so that a denial means that nothing ran.
 		if id := (actors.ActorID{Kind: q.call.GetKind(), Key: q.call.GetKey()}); !c.AllowsActor(q.needs, id, statusName) {
-			return respond.ErrorOf(auth.ForbiddenReply(c.Identity, q.needs, id, statusName))
+			return httpio.ErrorOf(auth.ForbiddenReply(c.Identity, q.needs, id, statusName))
 		}
 		c.Method = statusName // the wait ends if the client loses this right
 	}
@@ -83,7 +83,7 @@ func (rs *Runs) do(ctx context.Context, q *request, in, out http.Header, reply p
 	rs.Dispatcher.ReportTrace(q.call, out)
 	calls.ReceiptHeaders(out, rs.Names, r, rs.Dispatcher.PartitionOf(q.call), q.call.GetMaxLagMs() > 0)
 	if err := decode(r, reply); err != nil {
-		if e := respond.ErrorOf(r); e.Code == actors.CodeOutcomeUnknown && q.method.Name == startName {
+		if e := httpio.ErrorOf(r); e.Code == actors.CodeOutcomeUnknown && q.method.Name == startName {
 			e.Message += ". A start is safe to repeat, even without a key"
 			return e
 		}
@@ -129,7 +129,7 @@ func (rs *Runs) await(ctx context.Context, q *request, index uint64) (*messages.
 		timeout = min(timeout, time.Until(deadline)/2)
 	}
 	read.TimeoutMs = uint32(max(timeout.Milliseconds(), 1))
-	if r := rs.Dispatcher.CallNeeding(ctx, q.needs, q.workflow.methods[statusName], read); follow.IsValue(r) {
+	if r := rs.Dispatcher.CallNeeding(ctx, q.needs, q.workflow.methods[statusName], read); protocol.IsLiveValue(r) {
 		return r, nil
 	}
 	return nil, nil
@@ -137,7 +137,7 @@ func (rs *Runs) await(ctx context.Context, q *request, index uint64) (*messages.
 
 // poll sends one long poll to the run's master. It returns nil if the wait ends first.
 func (rs *Runs) poll(ctx context.Context, q *request, index uint64, wait time.Duration) *messages.Reply {
-	call, cursor := q.statusCall(endedOnly), follow.Resume(stillOpen, index)
+	call, cursor := q.statusCall(endedOnly), protocol.ResumeLive(stillOpen, index)
 	cursor.Prepare(call, wait)
 	call.TimeoutMs = uint32((wait + lastReadTimeout).Milliseconds())
 	if rs.Callers.Policy != nil {

@@ -18,11 +18,9 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/calls"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/headers"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/parse"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/respond"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/routing"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/streams"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/runlist"
 	"github.com/ringmaster/ringmaster/messages"
 	"github.com/ringmaster/ringmaster/messages/runpb"
@@ -45,18 +43,18 @@ type Service struct {
 }
 
 // Endpoints returns the methods of the service.
-func (s *Service) Endpoints(options []connect.HandlerOption) routing.Endpoints {
+func (s *Service) Endpoints(options []connect.HandlerOption) httpio.Endpoints {
 	const path = "/" + ServiceName + "/"
 	with := connect.WithHandlerOptions(connect.WithHandlerOptions(options...), connect.WithCompressMinBytes(compressMinBytes))
-	return routing.Endpoints{
-		path + "StartRun":    routing.RPC(connect.NewUnaryHandler(path+"StartRun", s.start, with)),
-		path + "GetRun":      routing.RPC(connect.NewUnaryHandler(path+"GetRun", s.get, with)),
-		path + "SignalRun":   routing.RPC(connect.NewUnaryHandler(path+"SignalRun", s.signal, with)),
-		path + "CancelRun":   routing.RPC(connect.NewUnaryHandler(path+"CancelRun", s.cancel, with)),
-		path + "RetryRun":    routing.RPC(connect.NewUnaryHandler(path+"RetryRun", s.retry, with)),
-		path + "GetTimeline": routing.RPC(connect.NewUnaryHandler(path+"GetTimeline", s.timeline, with)),
-		path + "ListRuns":    routing.RPC(connect.NewUnaryHandler(path+"ListRuns", s.list, with)),
-		path + "FollowRun":   routing.RPC(s.Watches.Streaming(connect.NewServerStreamHandler(path+"FollowRun", s.follow, with))),
+	return httpio.Endpoints{
+		path + "StartRun":    httpio.RPC(connect.NewUnaryHandler(path+"StartRun", s.start, with)),
+		path + "GetRun":      httpio.RPC(connect.NewUnaryHandler(path+"GetRun", s.get, with)),
+		path + "SignalRun":   httpio.RPC(connect.NewUnaryHandler(path+"SignalRun", s.signal, with)),
+		path + "CancelRun":   httpio.RPC(connect.NewUnaryHandler(path+"CancelRun", s.cancel, with)),
+		path + "RetryRun":    httpio.RPC(connect.NewUnaryHandler(path+"RetryRun", s.retry, with)),
+		path + "GetTimeline": httpio.RPC(connect.NewUnaryHandler(path+"GetTimeline", s.timeline, with)),
+		path + "ListRuns":    httpio.RPC(connect.NewUnaryHandler(path+"ListRuns", s.list, with)),
+		path + "FollowRun":   httpio.RPC(s.Watches.Streaming(connect.NewServerStreamHandler(path+"FollowRun", s.follow, with))),
 	}
 }
 
@@ -119,11 +117,11 @@ func call[T any, P interface {
 	if err != nil {
 		return nil, err
 	}
-	if _, given := header[headers.Outcome]; given { // ignoring it would run the command
-		return nil, invalid("only the services of behaviors accept the header %s; use %s.Outcome", headers.Outcome, calls.ActorServiceName)
+	if _, given := header[apitypes.HeaderOutcome]; given { // ignoring it would run the command
+		return nil, invalid("only the services of behaviors accept the header %s; use %s.Outcome", apitypes.HeaderOutcome, calls.ActorServiceName)
 	}
 	if in.idempotencyKey != "" {
-		header.Set(headers.IdempotencyKey, in.idempotencyKey)
+		header.Set(apitypes.HeaderIdempotencyKey, in.idempotencyKey)
 	}
 	if p := s.Parser.RPCHeaders(ctx, header, q.method, q.call); p != nil {
 		return nil, invalid("%s", p.Message)
@@ -144,7 +142,7 @@ func (s *Service) request(ctx context.Context, in rpc) (*request, error) {
 		return nil, err
 	}
 	if u := wf.checkSignal(in.method); in.isSignal && u != nil {
-		return nil, respond.RPCError(&messages.Reply{Code: messages.Code_CODE_NOT_FOUND, Message: u.Message})
+		return nil, httpio.RPCError(&messages.Reply{Code: messages.Code_CODE_NOT_FOUND, Message: u.Message})
 	}
 	if in.wait < 0 {
 		return nil, invalid("wait is below zero")
@@ -170,9 +168,9 @@ func (s *Service) workflow(ctx context.Context, needs access.Permission, id acto
 	case u == nil:
 		return wf, nil
 	case s.Registry.isElsewhere(id.Kind):
-		return nil, respond.RPCError(&messages.Reply{Code: messages.Code_CODE_UNAVAILABLE, Message: u.Message})
+		return nil, httpio.RPCError(&messages.Reply{Code: messages.Code_CODE_UNAVAILABLE, Message: u.Message})
 	}
-	return nil, respond.RPCError(&messages.Reply{Code: messages.Code_CODE_NOT_FOUND, Message: u.Message})
+	return nil, httpio.RPCError(&messages.Reply{Code: messages.Code_CODE_NOT_FOUND, Message: u.Message})
 }
 
 // payloadOf encodes the message of an rpc. Equal messages have equal payloads in all protocols.
@@ -222,7 +220,7 @@ func (s *Service) list(ctx context.Context, req *connect.Request[runpb.ListRunsR
 		return nil, err
 	}
 	q := runlist.Query{Kind: in.GetKind(), Statuses: in.GetStatuses(), Since: timeOf(in.GetSince()), Before: timeOf(in.GetBefore()), After: in.GetAfter()}
-	page, err := s.Lists.page(ctx, q, int(cmp.Or(in.GetLimit(), parse.PageSizeDefault)), s.Parser.Timeouts.OfContext(ctx))
+	page, err := s.Lists.page(ctx, q, int(cmp.Or(in.GetLimit(), httpio.PageSizeDefault)), s.Parser.Timeouts.OfContext(ctx))
 	if err != nil {
 		return nil, rpcError(err)
 	}
@@ -236,8 +234,8 @@ func timeOf(t *timestamppb.Timestamp) time.Time {
 	return t.AsTime()
 }
 
-func rpcError(err error) *connect.Error { return respond.RPCError(actors.ToReply(err)) }
+func rpcError(err error) *connect.Error { return httpio.RPCError(actors.ToReply(err)) }
 
 func invalid(format string, args ...any) error {
-	return respond.RPCError(respond.InvalidReply(fmt.Sprintf(format, args...)))
+	return httpio.RPCError(httpio.InvalidReply(fmt.Sprintf(format, args...)))
 }

@@ -12,7 +12,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/client/wire"
-	"github.com/ringmaster/ringmaster/internal/claims"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -164,7 +164,7 @@ func (c *client) WatchEvents(ctx context.Context, kind, key string, from actors.
 
 // As implements scenario.Client.
 func (c *client) As(caller actors.Caller) actors.Client {
-	return callerClient{c, &messages.Call{Caller: caller.Name, Claims: claims.Encode(caller.EndUser, caller.Claims)}}
+	return callerClient{c, &messages.Call{Caller: caller.Name, Claims: protocol.EncodeClaims(caller.EndUser, caller.Claims)}}
 }
 
 // callerClient makes calls with the Caller and Claims of as.

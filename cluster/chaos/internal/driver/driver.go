@@ -16,7 +16,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/scenario"
 	"github.com/ringmaster/ringmaster/cluster/coverage"
 	"github.com/ringmaster/ringmaster/internal/scenarios"
-	"github.com/ringmaster/ringmaster/internal/sleep"
+	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
 // Config configures a [Driver].
@@ -155,7 +155,7 @@ func (d *Driver) Start() *Crew {
 
 // pause waits by the machine's clock.
 func (c *client) pause(d time.Duration) {
-	c.wait(false, func() { _ = sleep.For(c.crew.ctx, d) }) // wait handles the end of the context
+	c.wait(false, func() { _ = sched.Sleep(c.crew.ctx, d) }) // wait handles the end of the context
 }
 
 func invariantName(inv scenario.Invariant) string { return fmt.Sprintf("invariant %q", inv.Name) }

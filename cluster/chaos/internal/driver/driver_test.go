@@ -12,14 +12,14 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/scenario"
 	"github.com/ringmaster/ringmaster/cluster/coverage"
-	"github.com/ringmaster/ringmaster/internal/sleep"
+	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
 // cluster answers each call after a moment. The actor "down" is unavailable.
 type cluster struct{ actors.Directory }
 
 func (cluster) Invoke(ctx context.Context, inv actors.Invocation) ([]byte, error) {
-	if err := sleep.For(ctx, 10*time.Millisecond); err != nil || inv.Actor.Key == "down" {
+	if err := sched.Sleep(ctx, 10*time.Millisecond); err != nil || inv.Actor.Key == "down" {
 		return nil, &actors.Error{Code: actors.CodeUnavailable}
 	}
 	return nil, nil
@@ -42,7 +42,7 @@ func play(t *testing.T, run scenario.Run, settled bool) (outcome string) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		wait := func() { _ = sleep.For(t.Context(), 5*time.Second) }
+		wait := func() { _ = sched.Sleep(t.Context(), 5*time.Second) }
 		d.SetUp()
 		wait()
 		steps := d.Start()

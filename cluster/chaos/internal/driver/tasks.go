@@ -6,22 +6,21 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/cluster/internal/pretend"
+	"github.com/ringmaster/ringmaster/cluster/internal/verify/explore"
 	"github.com/ringmaster/ringmaster/internal/attempt"
 	"github.com/ringmaster/ringmaster/internal/runlist"
 	"github.com/ringmaster/ringmaster/internal/scenarios"
-	"github.com/ringmaster/ringmaster/internal/taskrelay"
 )
 
 // taskClient is the index of the connection that fakes use.
 const taskClient = 1 << 20
 
-// RunTask runs an attempt that a node has forwarded. It is a taskrelay.Handler.
+// RunTask runs an attempt that a node has forwarded. It is a scenarios.RelayHandler.
 func (d *Driver) RunTask(ctx context.Context, a *attempt.Attempt) ([]byte, error) {
 	name := scenarios.TaskName(a.Work.GetKind(), a.Work.GetName())
 	run := d.fakes[name]
 	if run == nil && d.cfg.OwnTasks {
-		return nil, taskrelay.ErrOwn
+		return nil, scenarios.ErrOwnTask
 	}
 	behavior, task := d.task(a.Work.GetKind(), a.Work.GetName())
 	if task == nil {
@@ -29,10 +28,10 @@ func (d *Driver) RunTask(ctx context.Context, a *attempt.Attempt) ([]byte, error
 	}
 	if run == nil {
 		d.count(d.counts.MadeUp, name)
-		known := pretend.Known{Step: runlist.IsWorkflow(behavior), Retry: int(a.Work.GetId())}
+		known := explore.KnownTask{Step: runlist.IsWorkflow(behavior), Retry: int(a.Work.GetId())}
 		known.Progress, _ = behavior.Method(a.Work.GetOnProgress())
 		run = func(ctx context.Context, payload []byte) ([]byte, error) {
-			return pretend.Run(ctx, task, payload, known)
+			return explore.PretendTask(ctx, task, payload, known)
 		}
 	}
 	c := &client{d: d, directory: d.cfg.Directory(taskClient)}

@@ -9,9 +9,9 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
-	"github.com/ringmaster/ringmaster/cluster/internal/committed"
-	"github.com/ringmaster/ringmaster/cluster/internal/record"
-	"github.com/ringmaster/ringmaster/internal/fielddiff"
+	"github.com/ringmaster/ringmaster/cluster/internal/verify/committed"
+	"github.com/ringmaster/ringmaster/cluster/internal/verify/record"
+	"github.com/ringmaster/ringmaster/internal/schema"
 )
 
 // answers compares the calls of clients with the committed turns.
@@ -226,7 +226,7 @@ func (a *answers) stored(op *consistency.Op) {
 		return
 	}
 	i := slices.IndexFunc(a.stream.Behaviors, func(b *actors.Behavior) bool { return b.Kind() == op.Actor.Kind })
-	changes := fielddiff.CompareEncoded(a.stream.Behaviors[i].State(), a.stream.State(op.Actor).State, op.Reply)
+	changes := schema.DiffEncoded(a.stream.Behaviors[i].State(), a.stream.State(op.Actor).State, op.Reply)
 	a.violate("the stored state is that of the log", "%s, from the log to the store: %s%s", op.Actor, changes, a.newest(op.Actor))
 }
 

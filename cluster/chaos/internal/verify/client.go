@@ -6,7 +6,7 @@ import (
 	"errors"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/cluster/internal/record"
+	"github.com/ringmaster/ringmaster/cluster/internal/verify/record"
 	"github.com/ringmaster/ringmaster/messages"
 )
 

@@ -2,8 +2,7 @@ package verify
 
 import (
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/cluster/internal/causes"
-	"github.com/ringmaster/ringmaster/cluster/internal/sequence"
+	"github.com/ringmaster/ringmaster/cluster/internal/verify/causes"
 )
 
 // Describe names the handlers that changed some actors, and describes the most relevant of their recent
@@ -15,5 +14,5 @@ func (c *Checker) Describe(ids []actors.ActorID, lines int) (text []string) {
 	for _, line := range trail.ChangedBy() {
 		text = append(text, "changes of "+line)
 	}
-	return append(text, sequence.Excerpt(trail.Events(), lines)...)
+	return append(text, causes.Excerpt(trail.Events(), lines)...)
 }

@@ -15,8 +15,8 @@ import (
 	"github.com/ringmaster/ringmaster/actors/workflow"
 	"github.com/ringmaster/ringmaster/cluster"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
-	"github.com/ringmaster/ringmaster/cluster/internal/committed"
-	"github.com/ringmaster/ringmaster/internal/sleep"
+	"github.com/ringmaster/ringmaster/cluster/internal/verify/committed"
+	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
 type text = wrapperspb.StringValue
@@ -144,7 +144,7 @@ func run(t *testing.T, behaviors []*actors.Behavior, planted defect, script func
 		done <- script(ctx, c.Client(local.Nodes()[0].Client(), 1))
 	}()
 	for c.CatchUp() == nil && ctx.Err() == nil {
-		_ = sleep.For(ctx, checkPause)
+		_ = sched.Sleep(ctx, checkPause)
 	}
 	failure := <-done
 	if err := c.CatchUp(); err != nil || failure != nil && len(violations) == 0 {

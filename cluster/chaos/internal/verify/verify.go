@@ -16,10 +16,10 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
 	"github.com/ringmaster/ringmaster/cluster/coverage"
-	"github.com/ringmaster/ringmaster/cluster/internal/committed"
-	"github.com/ringmaster/ringmaster/cluster/internal/record"
-	"github.com/ringmaster/ringmaster/cluster/internal/warnings"
-	"github.com/ringmaster/ringmaster/cluster/internal/workflows"
+	"github.com/ringmaster/ringmaster/cluster/internal/verify/committed"
+	"github.com/ringmaster/ringmaster/cluster/internal/verify/record"
+	"github.com/ringmaster/ringmaster/cluster/internal/verify/warnings"
+	"github.com/ringmaster/ringmaster/cluster/internal/verify/workflows"
 )
 
 // Config configures a Checker. Its functions must not call the Checker.

@@ -15,8 +15,8 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/coverage"
-	"github.com/ringmaster/ringmaster/cluster/internal/record"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/cluster/internal/verify/record"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -191,7 +191,7 @@ func TestRecordOfARealNode(t *testing.T) {
 }
 
 func TestMistakesOfPrograms(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	var calls atomic.Int64
 	_, violations := run(t, program(func() string { return strconv.FormatInt(calls.Add(1), 10) }), "", shopping)
 	expect(t, violations, "handlers are deterministic: turn 0 (Buy of shop/s)")
@@ -204,7 +204,7 @@ func TestMistakesOfPrograms(t *testing.T) {
 }
 
 func TestPlantedDefects(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	for planted, want := range map[defect]string{
 		"compensation-lost": "a rejected send is compensated",
 		"rejection-lost":    "the sender learns why its send was rejected",

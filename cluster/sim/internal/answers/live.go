@@ -7,7 +7,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
-	"github.com/ringmaster/ringmaster/cluster/internal/committed"
+	"github.com/ringmaster/ringmaster/cluster/internal/verify/committed"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/journal"
 	"github.com/ringmaster/ringmaster/messages"
 )

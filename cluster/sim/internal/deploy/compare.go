@@ -8,10 +8,10 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/cluster/internal/committed"
-	"github.com/ringmaster/ringmaster/internal/declared"
+	"github.com/ringmaster/ringmaster/cluster/internal/verify/committed"
 	"github.com/ringmaster/ringmaster/internal/english"
-	"github.com/ringmaster/ringmaster/internal/protochange"
+	"github.com/ringmaster/ringmaster/internal/protocol"
+	"github.com/ringmaster/ringmaster/internal/schema"
 )
 
 const forwardAdvice = "If you won't roll back, set Config.Plans to sim.ForwardOnly()"
@@ -64,7 +64,7 @@ func (c messageChanges) add(use string, old, now protoreflect.MessageDescriptor)
 	if old == now {
 		return
 	}
-	found := protochange.Messages(old, now)
+	found := schema.CompareMessages(old, now)
 	for _, change := range found.Renumbered {
 		found.Breaking = append(found.Breaking, "renumber "+change)
 	}
@@ -110,5 +110,5 @@ func (c messageChanges) addKind(old, now *actors.Behavior) {
 // buckets returns the types of the buckets that are declared in the proto file of a kind's state.
 func buckets(b *actors.Behavior) map[string]protoreflect.MessageDescriptor {
 	file := b.State().Descriptor().ParentFile()
-	return declared.BucketTypes(func(m protoreflect.MessageDescriptor) bool { return m.ParentFile() == file })
+	return protocol.BucketTypes(func(m protoreflect.MessageDescriptor) bool { return m.ParentFile() == file })
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/sim"
 	"github.com/ringmaster/ringmaster/examples/counter"
 	"github.com/ringmaster/ringmaster/examples/register"
-	"github.com/ringmaster/ringmaster/internal/slow"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
 var (
@@ -143,7 +143,7 @@ func TestChanges(t *testing.T) {
 }
 
 func TestMoreChanges(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	for _, c := range changes {
 		c.run(t, c.slow)
 	}
@@ -165,7 +165,7 @@ func TestInvalidPlans(t *testing.T) {
 
 // The report of a shrunk run with generated requests shows the deploy, and its file repeats the run.
 func TestShrunkDeployRepeats(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	cfg := sim.Config{
 		Previous: shop{tips: true}.behaviors(), Behaviors: shop{remind: "Nudge"}.behaviors(),
 		Nodes: 1, Partitions: 1, Clients: 1, Duration: 2 * time.Second,
@@ -197,7 +197,7 @@ func TestShrunkDeployRepeats(t *testing.T) {
 }
 
 func TestHelper(t *testing.T) {
-	slow.Test(t)
+	testkit.Slow(t)
 	sim.TestDeploy(t, sim.Config{
 		Previous: []*actors.Behavior{counter.Behavior()}, Behaviors: []*actors.Behavior{counter.Behavior(), register.Behavior()},
 		Plans: []sim.Plan{sim.PlanRollback}, Partitions: 2, Clients: 1, Duration: 2 * time.Second,

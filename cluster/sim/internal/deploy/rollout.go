@@ -7,9 +7,8 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/node"
 	"github.com/ringmaster/ringmaster/cluster/coverage"
-	"github.com/ringmaster/ringmaster/cluster/internal/committed"
+	"github.com/ringmaster/ringmaster/cluster/internal/verify/committed"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/machine"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/random"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/virtual"
 )
 
@@ -51,7 +50,7 @@ type Rollout struct {
 // New returns a Rollout that has not begun.
 func New(cfg Config) *Rollout {
 	r := &Rollout{
-		Config: cfg, rng: random.Stream(cfg.Seed, "deploy"), target: committed.PreviousRelease, states: newStateCheck(cfg.Log, cfg.Plan),
+		Config: cfg, rng: virtual.Stream(cfg.Seed, "deploy"), target: committed.PreviousRelease, states: newStateCheck(cfg.Log, cfg.Plan),
 		installed: map[*machine.Host]committed.Release{}, started: map[*machine.Host]committed.Release{},
 	}
 	cfg.Log.Stranded = r.stranded
@@ -154,7 +153,7 @@ func (r *Rollout) roll(p *virtual.Process, release committed.Release, nodes int)
 		}
 		r.install(p, left[r.rng.IntN(len(left))], release)
 		if !r.done {
-			p.Sleep(random.Between(r.rng, 0, r.Duration/time.Duration(2*len(r.hosts()))))
+			p.Sleep(virtual.Between(r.rng, 0, r.Duration/time.Duration(2*len(r.hosts()))))
 		}
 	}
 }
@@ -162,7 +161,7 @@ func (r *Rollout) roll(p *virtual.Process, release committed.Release, nodes int)
 // install restarts a node with a release. A node that is down gets it when its fault ends.
 func (r *Rollout) install(p *virtual.Process, h *machine.Host, release committed.Release) {
 	r.installed[h] = release
-	kill, down := r.rng.IntN(killOneIn) == 0, random.Between(r.rng, 20*time.Millisecond, time.Second)
+	kill, down := r.rng.IntN(killOneIn) == 0, virtual.Between(r.rng, 20*time.Millisecond, time.Second)
 	if !h.Running() {
 		return
 	}

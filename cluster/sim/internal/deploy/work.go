@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/cluster/internal/committed"
-	"github.com/ringmaster/ringmaster/internal/declared"
+	"github.com/ringmaster/ringmaster/cluster/internal/verify/committed"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/internal/runlist"
 )
 
@@ -23,7 +23,7 @@ func needs(w committed.Work) []handler {
 	case w.Task != nil:
 		list = []handler{{kind: own, name: w.Task.GetName(), task: true}}
 		later = []string{w.Task.GetDone(), w.Task.GetIfFailed().GetMethod(), w.Task.GetOnProgress()}
-	case declared.IsExpiry(w.Timer):
+	case protocol.IsExpiry(w.Timer):
 		list = []handler{{kind: own}}
 	default:
 		list = []handler{{kind: own, name: w.Timer.GetTimer().GetMethod()}}
@@ -66,7 +66,7 @@ func (r *Rollout) checkWork() {
 
 func (r *Rollout) judge(w committed.Work, consequence string) {
 	from := w.By.Release()
-	if from == "" || isAnswer(w) || w.Timer != nil && (declared.IsExpiry(w.Timer) || declared.Is(w.Timer.GetName())) {
+	if from == "" || isAnswer(w) || w.Timer != nil && (protocol.IsExpiry(w.Timer) || protocol.IsScheduleTimer(w.Timer.GetName())) {
 		return // the engine ends schedules, and an answer counts with its request
 	}
 	for _, h := range needs(w) {

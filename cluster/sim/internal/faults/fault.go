@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/machine"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/random"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/virtual"
 )
 
 // Fault is one fault of a class.
@@ -32,7 +32,7 @@ func (f *Fault) inject(c class) {
 	if end == nil {
 		return
 	}
-	f.fleet.Scheduler.After(random.Between(f.Rand, c.lasts, c.lastsMax), func() {
+	f.fleet.Scheduler.After(virtual.Between(f.Rand, c.lasts, c.lastsMax), func() {
 		if !f.over {
 			f.fleet.Journal.Log("end of %s", f.name)
 			end()

@@ -12,7 +12,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/launch"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/machine"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/random"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/virtual"
 )
 
 // Config selects the faults. The type Faults of package sim describes Swarm, Every and Only.
@@ -41,7 +41,7 @@ func New(cfg Config, fleet *machine.Fleet) *Injector {
 		var mean time.Duration
 		// The number of draws is constant, so that disabling one class does not change the
 		// others.
-		on, drawn := r.IntN(2) == 0, random.Between(r, c.often, c.seldom)
+		on, drawn := r.IntN(2) == 0, virtual.Between(r, c.often, c.seldom)
 		if cfg.Swarm && on {
 			mean = drawn
 		}
@@ -87,7 +87,7 @@ func (in *Injector) next(i interval, n int) {
 // One returns the nth fault of a class, with its name and random numbers.
 func (in *Injector) One(class string, n int) *Fault {
 	name := fmt.Sprintf("%s.%d", class, n)
-	return &Fault{Injector: in, Rand: random.Stream(in.Seed, "fault "+name), name: name}
+	return &Fault{Injector: in, Rand: virtual.Stream(in.Seed, "fault "+name), name: name}
 }
 
 // Stop ends the first phase: it ends all faults and starts all nodes.

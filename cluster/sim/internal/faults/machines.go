@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/machine"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/random"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/virtual"
 )
 
 func injectCrash(f *Fault) (string, func()) {
@@ -45,7 +45,7 @@ func injectPoint(f *Fault) (string, func()) { return f.setPointFault(0) }
 
 // injectStall stalls a node at such a point.
 func injectStall(f *Fault) (string, func()) {
-	return f.setPointFault(random.Between(f.Rand, 50*time.Millisecond, 6*time.Second))
+	return f.setPointFault(virtual.Between(f.Rand, 50*time.Millisecond, 6*time.Second))
 }
 
 // setPointFault prepares a crash or a stall at a fault point. At points that are passed
@@ -119,17 +119,17 @@ func injectSlowProcessor(f *Fault) (string, func()) {
 func injectClock(f *Fault) (string, func()) {
 	h := f.fleet.Hosts[f.Rand.IntN(len(f.fleet.Hosts))]
 	if f.Rand.IntN(2) == 0 {
-		h.Offset = random.Between(f.Rand, -int64(10*time.Minute), int64(10*time.Minute))
+		h.Offset = virtual.Between(f.Rand, -int64(10*time.Minute), int64(10*time.Minute))
 		return fmt.Sprintf("node %d is %v off", h.Index, time.Duration(h.Offset)), nil
 	}
-	h.Drift = random.Between(f.Rand, -int64(50*time.Millisecond), int64(50*time.Millisecond))
+	h.Drift = virtual.Between(f.Rand, -int64(50*time.Millisecond), int64(50*time.Millisecond))
 	return fmt.Sprintf("node %d drifts %v a second", h.Index, time.Duration(h.Drift)), nil
 }
 
 // injectStrobe makes a clock jump back and forth several times a second.
 func injectStrobe(f *Fault) (string, func()) {
 	h := f.fleet.Hosts[f.Rand.IntN(len(f.fleet.Hosts))]
-	by, every := random.Between(f.Rand, int64(50*time.Millisecond), int64(2*time.Minute)), random.Between(f.Rand, 50*time.Millisecond, 600*time.Millisecond)
+	by, every := virtual.Between(f.Rand, int64(50*time.Millisecond), int64(2*time.Minute)), virtual.Between(f.Rand, 50*time.Millisecond, 600*time.Millisecond)
 	before, on := h.Offset, true
 	f.again(every, &on, func(n int) { h.Offset = before + int64(n%2)*by })
 	return fmt.Sprintf("the clock of node %d jumps by %v every %v", h.Index, time.Duration(by), every), func() { on, h.Offset = false, before }
@@ -149,7 +149,7 @@ func injectDiskFull(f *Fault) (string, func()) {
 // injectGossip makes a node believe for a while that all others are gone.
 func injectGossip(f *Fault) (string, func()) {
 	h := f.fleet.Hosts[f.Rand.IntN(len(f.fleet.Hosts))]
-	wait := random.Between(f.Rand, time.Second, 10*time.Second)
+	wait := virtual.Between(f.Rand, time.Second, 10*time.Second)
 	f.fleet.Gossip.Lie(h.Index, wait)
 	return fmt.Sprintf("node %d believes for %v that all others are gone", h.Index, wait), nil
 }
@@ -198,7 +198,7 @@ func injectSlowHandlers(f *Fault) (string, func()) {
 		return "", nil
 	}
 	most := f.TurnTimes.DelayMax(kind)
-	d := random.Between(f.Rand, most/40, most)
+	d := virtual.Between(f.Rand, most/40, most)
 	f.TurnTimes.Set(kind, d)
 	return fmt.Sprintf("commands of %s take up to %v", kind, d.Round(time.Millisecond)), func() { f.TurnTimes.Set(kind, 0) }
 }

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/network"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/random"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/machine"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/virtual"
 )
 
 // injectSplit splits the cluster: in halves, a minority, or a single node from the others;
@@ -106,7 +106,7 @@ func injectClog(f *Fault) (string, func()) {
 		return "", nil
 	}
 	a, b := order[0], order[1]
-	wait := random.Between(f.Rand, 50*time.Millisecond, 5*time.Second)
+	wait := virtual.Between(f.Rand, 50*time.Millisecond, 5*time.Second)
 	f.fleet.Network.Clog(a, b, wait)
 	return fmt.Sprintf("node %d to node %d for %v", a, b, wait), nil
 }
@@ -121,7 +121,7 @@ func injectFlapping(f *Fault) (string, func()) {
 	if f.Rand.IntN(2) == 0 {
 		others = others[:1]
 	}
-	every, on := random.Between(f.Rand, 100*time.Millisecond, 2500*time.Millisecond), true
+	every, on := virtual.Between(f.Rand, 100*time.Millisecond, 2500*time.Millisecond), true
 	open := f.cutAll(linksBetween(node, others))
 	cut := true
 	f.again(every, &on, func(int) {
@@ -156,7 +156,7 @@ func injectReset(f *Fault) (string, func()) {
 
 func injectBadNetwork(f *Fault) (string, func()) {
 	r := f.Rand
-	bad := network.Good()
+	bad := machine.GoodNetwork()
 	if r.IntN(2) == 0 {
 		bad.Loss = r.Float64() * 0.3
 	}
@@ -170,10 +170,10 @@ func injectBadNetwork(f *Fault) (string, func()) {
 		bad.Replay = 0.01
 	}
 	if r.IntN(2) == 0 {
-		bad.DelayMax = random.Between(r, time.Millisecond, 150*time.Millisecond)
+		bad.DelayMax = virtual.Between(r, time.Millisecond, 150*time.Millisecond)
 	}
 	f.fleet.Network.Conditions = bad
-	return bad.String(), func() { f.fleet.Network.Conditions = network.Good() }
+	return bad.String(), func() { f.fleet.Network.Conditions = machine.GoodNetwork() }
 }
 
 // cutAll cuts links and returns the function that restores them.

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/cluster/internal/sequence"
+	"github.com/ringmaster/ringmaster/cluster/internal/verify/causes"
 )
 
 // Journal is the record of one run.
@@ -134,7 +134,7 @@ const violationsMax = 50
 
 // Violate records a violation of a guarantee.
 func (j *Journal) Violate(guarantee, format string, args ...any) {
-	line := sequence.Wrap(guarantee + ": " + fmt.Sprintf(format, args...))
+	line := causes.Wrap(guarantee + ": " + fmt.Sprintf(format, args...))
 	if len(j.Violations) == 0 {
 		j.Blame(Culprit{At: j.now()})
 		j.Culprit.Text = fmt.Sprintf(format, args...)

@@ -6,9 +6,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors/subscription"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/endpoint"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/machine"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/random"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/virtual"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -18,7 +16,7 @@ type deliveryHost struct {
 	h         *machine.Host
 	l         *machine.Life
 	scheduler *virtual.Scheduler
-	endpoints map[string]*endpoint.Endpoint
+	endpoints map[string]*Endpoint
 }
 
 // deliver returns the function that wakes the real deliverer of a node.
@@ -54,7 +52,7 @@ func (d deliveryHost) Post(s *messages.Subscription, event *messages.OutboundEve
 
 func postLatency(r *rand.Rand) time.Duration {
 	if r.IntN(100) == 0 {
-		return random.Between(r, time.Second, 4*time.Second)
+		return virtual.Between(r, time.Second, 4*time.Second)
 	}
-	return random.Between(r, 100*time.Microsecond, 10*time.Millisecond)
+	return virtual.Between(r, 100*time.Microsecond, 10*time.Millisecond)
 }

@@ -16,13 +16,12 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica"
 	"github.com/ringmaster/ringmaster/actors/ringowner"
 	"github.com/ringmaster/ringmaster/actors/supervisor"
-	"github.com/ringmaster/ringmaster/cluster/internal/committed"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/endpoint"
+	"github.com/ringmaster/ringmaster/cluster/internal/verify/committed"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/journal"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/machine"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/random"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/ringaudit"
-	"github.com/ringmaster/ringmaster/internal/declared"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/virtual"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -56,7 +55,7 @@ type Launcher struct {
 	Config
 	TurnTimes *TurnTimes
 	// Endpoints are those of the subscriptions, by name.
-	Endpoints map[string]*endpoint.Endpoint
+	Endpoints map[string]*Endpoint
 	// TaskClient returns the client for the tasks of a node.
 	TaskClient func(*Tasks) actors.Directory
 	// ReleaseOf, if set, decides whether a node starts with Previous instead of Behaviors.
@@ -74,7 +73,7 @@ type Launcher struct {
 // New returns a Launcher whose nodes report the entries that they apply to a log.
 func New(cfg Config, fleet *machine.Fleet, entries *committed.Log) *Launcher {
 	return &Launcher{
-		Config: cfg, TurnTimes: newTurnTimes(cfg, fleet.Env), Endpoints: map[string]*endpoint.Endpoint{},
+		Config: cfg, TurnTimes: newTurnTimes(cfg, fleet.Env), Endpoints: map[string]*Endpoint{},
 		fleet: fleet, committed: entries, processes: map[*machine.Host]*Process{},
 	}
 }
@@ -107,7 +106,7 @@ func (s *Launcher) Start(h *machine.Host, l *machine.Life) (machine.Program, err
 		Work:  tasks.run, TaskWait: tasks.wait, TaskClient: s.TaskClient(tasks), TasksMax: tasksMax, TaskHandover: s.taskHandover(),
 		Workers: &workers{times: s.TurnTimes, h: h, l: l},
 		Background: func(f func()) {
-			h.After(l, random.Between(s.fleet.Random.Tasks, 10*time.Microsecond, 2*time.Millisecond), f)
+			h.After(l, virtual.Between(s.fleet.Random.Tasks, 10*time.Microsecond, 2*time.Millisecond), f)
 		},
 		Synced: h.Disk.Synced, SyncedAtStart: h.Disk.SyncedAtStart(),
 		TickInterval: s.fleet.Tick, Expect: uint32(h.Expect), Partitions: uint32(cfg.Partitions),
@@ -150,7 +149,7 @@ func (s *Launcher) schedulesOf(node string) (list []*messages.DeclaredSchedule, 
 	if h := s.fleet.ByID(node); h == nil || !h.Running() {
 		return nil, false
 	}
-	return declared.List(s.behaviorsOf(node)), true
+	return protocol.DeclaredSchedules(s.behaviorsOf(node)), true
 }
 
 // observer observes one life of a node.

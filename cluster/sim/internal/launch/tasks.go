@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/machine"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/random"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/virtual"
 )
 
@@ -21,7 +20,7 @@ const tasksMax = 256
 
 // taskHandover is short for a third of the seeds with random faults, so that attempts run past it.
 func (s *Launcher) taskHandover() time.Duration {
-	if s.Swarm && random.Stream(s.Seed, "task handover").IntN(3) == 0 {
+	if s.Swarm && virtual.Stream(s.Seed, "task handover").IntN(3) == 0 {
 		return 2 * time.Second
 	}
 	return TaskHandover
@@ -38,9 +37,9 @@ type Tasks struct {
 // run runs an attempt after a delay, which is usually short, unless the node stops first.
 func (t *Tasks) run(f func()) {
 	r := t.fleet.Random.Tasks
-	wait := random.Between(r, time.Millisecond, 300*time.Millisecond)
+	wait := virtual.Between(r, time.Millisecond, 300*time.Millisecond)
 	if r.IntN(10) == 0 {
-		wait = random.Between(r, time.Second, 8*time.Second)
+		wait = virtual.Between(r, time.Second, 8*time.Second)
 	}
 	t.h.After(t.l, wait, func() {
 		t.fleet.Journal.Probe(ProbeTask)

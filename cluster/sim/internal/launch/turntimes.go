@@ -8,7 +8,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/machine"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/random"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/virtual"
 )
 
 // TurnTimes decides how much virtual time the commands of each kind take, on all nodes.
@@ -47,7 +47,7 @@ func (t *TurnTimes) Clear() { clear(t.times) }
 func (t *TurnTimes) Spend(kind string) {
 	if d := t.times[kind]; d > 0 && t.spend != nil {
 		t.env.Journal.Probe(ProbeSlowTurn)
-		t.spend(random.Between(t.env.Random.Workers, d/2, d))
+		t.spend(virtual.Between(t.env.Random.Workers, d/2, d))
 	}
 }
 

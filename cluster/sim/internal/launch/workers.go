@@ -5,7 +5,6 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/machine"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/random"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/virtual"
 )
 
@@ -41,10 +40,10 @@ func (w *workers) Start(j *turns.Job) bool {
 		most = w.times.DelayMax(j.Kind) // the turn waits for a worker, or its handler waits
 	}
 	w.queued++
-	w.h.After(w.l, random.Between(r, 0, most), func() {
+	w.h.After(w.l, virtual.Between(r, 0, most), func() {
 		w.queued--
 		w.run(j, func() {
-			w.h.After(w.l, random.Between(r, 0, most), func() {
+			w.h.After(w.l, virtual.Between(r, 0, most), func() {
 				w.times.env.Journal.Probe(probeWorkerTurn)
 				j.Done()
 			})

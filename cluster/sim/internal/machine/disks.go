@@ -10,7 +10,6 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/ring"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/disk"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/ringaudit"
 )
 
@@ -49,7 +48,7 @@ type DiskCopy struct {
 	// At is when it was made.
 	At time.Duration
 
-	engine disk.Engine
+	engine DiskEngine
 	// life is the newest life of the node that the copy includes completely; 0: the node
 	// continued to run after the copy, or its disk was an older copy itself.
 	life uint64

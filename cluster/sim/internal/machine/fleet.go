@@ -1,4 +1,4 @@
-// Package machine simulates the machines of a cluster: their processors, clocks and fault points,
+// Package machine simulates the machines of a cluster: their processors, disks, network, clocks and fault points,
 // and the starts, pauses and crashes of their programs.
 //
 // A machine's disk and clock persist, while each start of its program begins a new life. After a
@@ -13,10 +13,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors/node"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/disk"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/journal"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/network"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/random"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/ringaudit"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/virtual"
 )
@@ -25,11 +22,11 @@ import (
 type Config struct {
 	Scheduler *virtual.Scheduler
 	Journal   *journal.Journal
-	Random    *random.Streams
+	Random    *virtual.Streams
 	Ring      *ringaudit.Audit
 	Logger    *slog.Logger
 	// Engine opens the empty storage engine of a disk.
-	Engine func(node int) (disk.Engine, error)
+	Engine func(node int) (DiskEngine, error)
 	// SizedDisks makes the disks report the size of their rows.
 	SizedDisks bool
 	// Epoch is when virtual time begins, in nanoseconds since 1970.
@@ -49,8 +46,8 @@ type Config struct {
 // Env is what the machines of a Fleet share.
 type Env struct {
 	Config
-	Network *network.Network
-	Gossip  *network.Gossip
+	Network *Network
+	Gossip  *Gossip
 	Clocks  *Clocks
 	Points  PointCounts
 
@@ -71,9 +68,9 @@ type Fleet struct {
 
 // NewFleet returns a Fleet without machines.
 func NewFleet(cfg Config) *Fleet {
-	n := network.New(cfg.Scheduler, cfg.Journal, cfg.Random.Network)
+	n := NewNetwork(cfg.Scheduler, cfg.Journal, cfg.Random.Network)
 	return &Fleet{Env: &Env{
-		Config: cfg, Network: n, Gossip: network.NewGossip(n),
+		Config: cfg, Network: n, Gossip: NewGossip(n),
 		Clocks: &Clocks{scheduler: cfg.Scheduler, journal: cfg.Journal, epoch: cfg.Epoch},
 		Points: PointCounts{Passed: map[string]int{}, Fallible: map[string]int{}, Failed: map[string]int{}, moves: map[string]bool{}},
 	}}
@@ -87,7 +84,7 @@ func (f *Fleet) Add(expect int) *Host {
 		env: f.Env, Index: len(f.Hosts), ID: f.newNodeID(), Name: name, Address: name, Expect: expect, Slowness: 1,
 		corrupted: map[uint64]uint64{},
 	}
-	h.Disk = disk.New(disk.Config{Scheduler: f.Scheduler, Random: f.Random, Index: h.Index, Open: f.Engine, Sized: f.SizedDisks}, ports{h})
+	h.Disk = NewDisk(DiskConfig{Scheduler: f.Scheduler, Random: f.Random, Index: h.Index, Open: f.Engine, Sized: f.SizedDisks}, ports{h})
 	f.Hosts = append(f.Hosts, h)
 	f.Scheduler.Add(ports{h})
 	f.Ring.Add(ports{h})

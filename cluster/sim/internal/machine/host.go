@@ -12,8 +12,6 @@ import (
 	"github.com/ringmaster/ringmaster/actors/loop"
 	"github.com/ringmaster/ringmaster/actors/node"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/disk"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/random"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/virtual"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -54,7 +52,7 @@ type Host struct {
 	Name, Address string
 	// Expect is how many nodes the node waits for to form a cluster; 0: it joins one.
 	Expect int
-	Disk   *disk.Disk
+	Disk   *Disk
 	// Gone: the machine is lost for good.
 	Gone bool
 	// Restored: the disk was replaced by an older copy of itself, and the cluster has not accepted
@@ -149,7 +147,7 @@ func (h *Host) Start() {
 	}
 	h.Program = p
 	h.WakeUp()
-	h.tickLater(random.Between(h.env.Random.Clocks, 1, int64(h.env.Tick)))
+	h.tickLater(virtual.Between(h.env.Random.Clocks, 1, int64(h.env.Tick)))
 	h.env.Network.Started(h.Index)
 	h.env.Gossip.Join(h.Index)
 }
@@ -161,7 +159,7 @@ func (h *Host) tickLater(after int64) {
 		Run: func() {
 			h.Program.Tick()
 			every := int64(h.env.Tick)
-			h.tickLater(every - every*h.Drift/int64(time.Second) + random.Between(h.env.Random.Clocks, 0, int64(200*time.Microsecond)))
+			h.tickLater(every - every*h.Drift/int64(time.Second) + virtual.Between(h.env.Random.Clocks, 0, int64(200*time.Microsecond)))
 		},
 	})
 }
@@ -177,7 +175,7 @@ func (h *Host) WakeUp() {
 		h.runActors()
 		return
 	}
-	h.runActorsAt(h.env.Scheduler.Now() + h.Slowness*random.Between(r, int64(2*time.Microsecond), int64(150*time.Microsecond)))
+	h.runActorsAt(h.env.Scheduler.Now() + h.Slowness*virtual.Between(r, int64(2*time.Microsecond), int64(150*time.Microsecond)))
 }
 
 // runActorsAt schedules the next pass. Until then, messages collect in the mailboxes.
@@ -288,9 +286,9 @@ func (h *Host) NewSystem(l *Life) *actor.ActorSystem {
 
 // RestartLater restarts a crashed node after a delay that it draws from r.
 func (h *Host) RestartLater(r *rand.Rand) {
-	wait := random.Between(r, 20*time.Millisecond, 2*time.Second)
+	wait := virtual.Between(r, 20*time.Millisecond, 2*time.Second)
 	if r.IntN(5) == 0 {
-		wait = random.Between(r, 2*time.Second, 15*time.Second)
+		wait = virtual.Between(r, 2*time.Second, 15*time.Second)
 	}
 	lives := h.lives
 	h.env.Scheduler.After(wait, func() {

@@ -7,10 +7,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/disk"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/journal"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/network"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/random"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/ringaudit"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/virtual"
 	"github.com/ringmaster/ringmaster/messages"
@@ -18,12 +15,12 @@ import (
 
 // newTestFleet returns machines that are down.
 func newTestFleet(seed uint64, nodes int, launch Launcher) *Fleet {
-	streams := random.NewStreams(seed, 0)
+	streams := virtual.NewStreams(seed, 0)
 	s := virtual.NewScheduler(streams.Schedule, nil)
 	j := journal.New(s.Elapsed, nil)
 	f := NewFleet(Config{
 		Scheduler: s, Journal: j, Random: &streams, Ring: ringaudit.New(ringaudit.Config{Scheduler: s, Journal: j}),
-		Logger: slog.New(slog.DiscardHandler), Engine: disk.InMemory, Tick: 50 * time.Millisecond,
+		Logger: slog.New(slog.DiscardHandler), Engine: InMemory, Tick: 50 * time.Millisecond,
 		Launch: launch, OnCrash: func(*Host) {},
 	})
 	for range nodes {
@@ -106,7 +103,7 @@ func TestLinksKeepOrder(t *testing.T) {
 
 func TestBadWeather(t *testing.T) {
 	f, ears := newListeners(t, 1, 2)
-	f.Network.Conditions = network.Conditions{Loss: 0.2, Duplicate: 0.2, Reorder: 0.3, DelayMin: time.Millisecond, DelayMax: 20 * time.Millisecond}
+	f.Network.Conditions = NetworkConditions{Loss: 0.2, Duplicate: 0.2, Reorder: 0.3, DelayMin: time.Millisecond, DelayMax: 20 * time.Millisecond}
 	ears[0].say(ears[1], 1000)
 	pass(f, 2*time.Second)
 	seen, back, last := map[uint64]int{}, 0, uint64(0)

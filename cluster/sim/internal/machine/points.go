@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors/fault"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/random"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/virtual"
 )
 
 // The classes of the faults at fault points.
@@ -86,7 +86,7 @@ func (p *points) Fails(point string) bool {
 	p.Here(point)
 	h := p.host
 	h.env.Points.Fallible[point]++
-	if h.Boot != p.boot || h.Failing == nil || h.Failing.Point != point || !random.Chance(h.env.Random.Crash, h.Failing.Rate) {
+	if h.Boot != p.boot || h.Failing == nil || h.Failing.Point != point || !virtual.Chance(h.env.Random.Crash, h.Failing.Rate) {
 		return false
 	}
 	h.env.Points.Failed[point]++

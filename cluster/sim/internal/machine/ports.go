@@ -5,7 +5,6 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/node"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/network"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/ringaudit"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/virtual"
 	"github.com/ringmaster/ringmaster/messages"
@@ -25,9 +24,9 @@ func (h ports) Accept(e virtual.Event) bool {
 	return !h.Paused
 }
 
-// State implements network.Node.
-func (h ports) State() network.State {
-	return network.State{ID: h.ID, Boot: h.Boot, Paused: h.Paused, Silent: h.Silent, Self: h.Self, ClusterID: h.ClusterID, Expect: h.Expect}
+// State implements NetworkNode.
+func (h ports) State() NetworkState {
+	return NetworkState{ID: h.ID, Boot: h.Boot, Paused: h.Paused, Silent: h.Silent, Self: h.Self, ClusterID: h.ClusterID, Expect: h.Expect}
 }
 
 // Sending shows Raft's messages to the audit.
@@ -38,7 +37,7 @@ func (h ports) Sending(message any) {
 }
 
 // Receive delivers a message from the network to an actor.
-func (h ports) Receive(l network.Envelope) {
+func (h ports) Receive(l Envelope) {
 	switch m := l.Body.(type) {
 	case *messages.NodeReport:
 		h.env.Ring.Heard(h.audited(), m)
@@ -58,7 +57,7 @@ func (h ports) Receive(l network.Envelope) {
 	process.SendUserMessage(to, &actor.MessageEnvelope{Message: l.Body, Sender: l.Sender})
 }
 
-// PeerEvent implements network.Node.
+// PeerEvent implements NetworkNode.
 func (h ports) PeerEvent(id string, up bool) { h.Program.PeerEvent(id, up) }
 
 // MemberEvent passes gossip to a program that takes it.
@@ -68,7 +67,7 @@ func (h ports) MemberEvent(g node.Gossip) {
 	}
 }
 
-// StalledUntil implements disk.Node.
+// StalledUntil implements DiskNode.
 func (h ports) StalledUntil() int64 { return h.stalledUntil }
 
 // Wrote shows a write to the audit.

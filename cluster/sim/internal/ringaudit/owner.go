@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/ringmaster/ringmaster/cluster/internal/committed"
+	"github.com/ringmaster/ringmaster/cluster/internal/verify/committed"
 	"github.com/ringmaster/ringmaster/messages"
 )
 

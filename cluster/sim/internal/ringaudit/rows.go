@@ -9,7 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
-	"github.com/ringmaster/ringmaster/cluster/internal/committed"
+	"github.com/ringmaster/ringmaster/cluster/internal/verify/committed"
 	"github.com/ringmaster/ringmaster/messages"
 )
 

@@ -2,12 +2,10 @@ package virtual
 
 import (
 	"testing"
-
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/random"
 )
 
 func TestQueueKeepsOrder(t *testing.T) {
-	r := random.Stream(1, "agenda")
+	r := Stream(1, "agenda")
 	var a eventQueue
 	for range 5000 {
 		a.push(Event{At: r.Int64N(50), tie: uint64(r.IntN(3))})

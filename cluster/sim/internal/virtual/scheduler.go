@@ -1,4 +1,4 @@
-// Package virtual runs the events and processes of a simulation in virtual time.
+// Package virtual runs the events and processes of a simulation in virtual time, and draws its random numbers.
 //
 // Events run one at a time, in the order of their times; the seed orders those of one instant.
 // A process runs only inside an event, until it waits. Equal seeds therefore give equal traces,

@@ -1,0 +1,120 @@
+package master
+
+import (
+	"encoding/binary"
+	"slices"
+	"unicode/utf8"
+
+	"google.golang.org/protobuf/encoding/protowire"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// This file encodes the entries that masters propose. It produces the same bytes as
+// proto.Marshal, but encodes ordinary turns without reflection, in one pass, into reused memory.
+
+// keptMax limits the buffer that an Encoder keeps. Only unusually large turns exceed it.
+const keptMax = 1 << 20
+
+// entryEncoder encodes entries. The zero value is ready to use.
+type entryEncoder struct{ buf []byte }
+
+// Encode returns the encoding of an entry, which the next call overwrites. No other goroutine may
+// use the entry meanwhile.
+func (enc *entryEncoder) Encode(e *messages.Entry) (b []byte, err error) {
+	b = appendNumber(enc.buf[:0], 1, e.GetTerm())
+	b = appendNumber(b, 2, uint64(e.GetTime()))
+	for _, t := range e.GetTurns() {
+		b = protowire.AppendTag(b, 3, protowire.BytesType)
+		if ordinary(t) {
+			b = appendTurn(b, t)
+			continue
+		}
+		b = protowire.AppendVarint(b, uint64(proto.Size(t)))
+		if b, err = (proto.MarshalOptions{UseCachedSize: true}).MarshalAppend(b, t); err != nil {
+			return nil, err
+		}
+	}
+	// Protobuf encodes all other fields, which have higher numbers.
+	term, time, turns := e.Term, e.Time, e.Turns
+	e.Term, e.Time, e.Turns = 0, 0, nil
+	b, err = proto.MarshalOptions{}.MarshalAppend(b, e)
+	e.Term, e.Time, e.Turns = term, time, turns
+	if cap(b) <= keptMax {
+		enc.buf = b
+	}
+	return b, err
+}
+
+// ordinary reports whether appendTurn can encode a turn. Masters create their turns, so only a
+// request ID can have unknown fields.
+func ordinary(t *messages.Turn) bool {
+	if t.State != nil && len(t.State.GetWhole()) == 0 || t.Rejection != nil || t.Cause != nil || t.Fenced || t.Erasure != nil {
+		return false
+	}
+	return len(t.Buckets)+len(t.Sends)+len(t.Timers)+len(t.Events)+len(t.Works)+len(t.CanceledTasks) == 0 &&
+		(t.Request == nil || len(t.Request.ProtoReflect().GetUnknown()) == 0) &&
+		utf8.ValidString(t.Kind) && utf8.ValidString(t.Key) && utf8.ValidString(t.Method) && utf8.ValidString(t.Caller)
+}
+
+// appendTurn appends an ordinary turn with its length.
+func appendTurn(b []byte, t *messages.Turn) []byte {
+	state := t.State.GetWhole()
+	b, size := beginMessage(b, len(state)+len(t.Reply))
+	b = appendBytes(b, 1, t.Kind)
+	b = appendBytes(b, 2, t.Key)
+	b = appendBytes(b, 3, t.Method)
+	if id := t.Request; id != nil {
+		var idSize length
+		b, idSize = beginMessage(protowire.AppendTag(b, 4, protowire.BytesType), 0)
+		b = appendBytes(b, 1, id.Client)
+		b = appendNumber(b, 2, id.Sequence)
+		b = idSize.fill(appendNumber(b, 3, id.LowWater))
+	}
+	b = appendNumber(b, 5, t.BehaviorVersion)
+	if len(state) > 0 {
+		b = protowire.AppendTag(b, 6, protowire.BytesType)
+		b = protowire.AppendVarint(b, uint64(protowire.SizeTag(1)+protowire.SizeBytes(len(state))))
+		b = appendBytes(b, 1, state)
+	}
+	b = appendBytes(b, 7, t.Reply)
+	if t.Digest != 0 {
+		b = protowire.AppendFixed64(protowire.AppendTag(b, 9, protowire.Fixed64Type), t.Digest)
+	}
+	b = appendNumber(b, 20, t.Version)
+	b = appendNumber(b, 28, t.Content)
+	b = appendNumber(b, 29, uint64(t.DurationUs))
+	b = appendBytes(b, 30, t.Caller)
+	return size.fill(appendNumber(b, 31, uint64(t.Offset)))
+}
+
+// length is the space for a message's length, from one offset to another.
+type length struct{ from, to int }
+
+// beginMessage reserves the length of a message that has at least atLeast bytes.
+func beginMessage(b []byte, atLeast int) ([]byte, length) {
+	out := binary.AppendUvarint(b, uint64(atLeast))
+	return out, length{len(b), len(out)}
+}
+
+// fill writes the length of the message that ends with b, and moves the message if necessary.
+func (l length) fill(b []byte) []byte {
+	var size [binary.MaxVarintLen64]byte
+	return slices.Replace(b, l.from, l.to, size[:binary.PutUvarint(size[:], uint64(len(b)-l.to))]...)
+}
+
+func appendNumber(b []byte, field protowire.Number, v uint64) []byte {
+	if v == 0 {
+		return b
+	}
+	return binary.AppendUvarint(binary.AppendUvarint(b, protowire.EncodeTag(field, protowire.VarintType)), v)
+}
+
+func appendBytes[T string | []byte](b []byte, field protowire.Number, v T) []byte {
+	if len(v) == 0 {
+		return b
+	}
+	b = binary.AppendUvarint(b, protowire.EncodeTag(field, protowire.BytesType))
+	return append(binary.AppendUvarint(b, uint64(len(v))), v...)
+}

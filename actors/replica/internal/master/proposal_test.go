@@ -1,0 +1,78 @@
+package master
+
+import (
+	"bytes"
+	"testing"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+func sampleTurn(stateBytes int) *messages.Turn {
+	return &messages.Turn{
+		Kind: "register", Key: "key-1234", Method: "Write", BehaviorVersion: 1, Reply: []byte{8, 1},
+		Request: &messages.RequestID{Client: make([]byte, 16), Sequence: 300, LowWater: 299},
+		State:   &messages.StateChange{Change: &messages.StateChange_Whole{Whole: bytes.Repeat([]byte{7}, stateBytes)}},
+		Digest:  1 << 60, Version: 12, DurationUs: 3, Offset: 40,
+	}
+}
+
+func sampleEntry(t *messages.Turn) *messages.Entry {
+	return &messages.Entry{Term: 3, Time: 1 << 60, Leap: 4, Turns: []*messages.Turn{t, sampleTurn(64)}}
+}
+
+func TestEncodesAsProtobufDoes(t *testing.T) {
+	var enc entryEncoder
+	check := func(name string, e *messages.Entry) {
+		want, wantErr := proto.Marshal(e)
+		got, err := enc.Encode(e)
+		if (err == nil) != (wantErr == nil) || err == nil && !bytes.Equal(got, want) {
+			t.Errorf("%s: got %.80x, %v; want %.80x, %v", name, got, err, want, wantErr)
+		}
+		if after, _ := proto.Marshal(e); !bytes.Equal(after, want) {
+			t.Errorf("%s: the entry has changed", name)
+		}
+	}
+	for _, base := range []*messages.Turn{{}, sampleTurn(64)} {
+		for name, turn := range testkit.SetEachField(base) {
+			check(name, sampleEntry(turn))
+		}
+	}
+	for name, e := range testkit.SetEachField(sampleEntry(sampleTurn(64))) {
+		check(name, e)
+	}
+	// Around these sizes, the length of a turn needs another byte.
+	for _, limit := range []int{1 << 7, 1 << 14} {
+		for size := limit - 128; size <= limit; size++ {
+			check("a state's size", sampleEntry(sampleTurn(size)))
+		}
+	}
+	check("a large state", sampleEntry(sampleTurn(2*keptMax)))
+	if cap(enc.buf) > keptMax {
+		t.Errorf("the encoder keeps %d bytes", cap(enc.buf))
+	}
+	check("invalid UTF-8", sampleEntry(&messages.Turn{Key: "\xff"}))
+	newer := sampleTurn(1)
+	newer.Request.ProtoReflect().SetUnknown([]byte{9 << 3, 1})
+	check("an unknown field", sampleEntry(newer))
+}
+
+func BenchmarkEncode(b *testing.B) {
+	e := &messages.Entry{Term: 3}
+	for range 100 {
+		e.Turns = append(e.Turns, sampleTurn(64))
+	}
+	b.Run("encoder", func(b *testing.B) {
+		var enc entryEncoder
+		for b.Loop() {
+			enc.Encode(e)
+		}
+	})
+	b.Run("protobuf", func(b *testing.B) {
+		for b.Loop() {
+			proto.Marshal(e)
+		}
+	})
+}

@@ -1,0 +1,267 @@
+package tasks
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/asynkron/protoactor-go/actor"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/internal/attempt"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+const (
+	// orphanTime is how long an attempt continues without a master. It covers several elections. After
+	// it, the task was canceled, or runs elsewhere as soon as there is a master.
+	orphanTime = 10 * time.Second
+	// timeoutGrace is how long a function has to return its own error after its timeout.
+	timeoutGrace = time.Second
+	// handoverBytesMax is the largest result that fits into a message between nodes, which has 16 MiB.
+	handoverBytesMax = 16<<20 - 4<<10
+)
+
+// These are the causes with which the context of an attempt ends.
+var (
+	errStopped  = errors.New("the task has ended, was canceled, or runs elsewhere")
+	errOrphaned = errors.New("the task's node has lost contact with the master of its actor; the task runs again")
+	errHandover = errors.New("the task did not finish within --task-handover after its actor moved or its node began to stop; it runs again")
+	errMoved    = errors.New("the task's node is no longer the master of its actor; the task runs again")
+	errTooLarge = errors.New("the task's result is too large to send to the new master of its actor (16 MiB); the task runs again")
+	errShutdown = errors.New("the task's node is stopping; the task runs again")
+)
+
+// Pool has the attempts of a node.
+type Pool struct {
+	Slots
+	node *shared.Node
+	runs map[key]*run
+	// functions has the attempts whose functions have not returned, including dropped ones.
+	functions map[*run]struct{}
+	// BlockedBytes is the memory of the masters' tasks that wait for another program. Scans counts
+	// the pages of stored tasks that masters read in the background.
+	BlockedBytes int
+	Scans        atomic.Int32
+	// finished wait until no attempt is left, at most until the steady clock reaches finishBy.
+	finished []func()
+	finishBy int64
+}
+
+// key is a messages.AttemptID.
+type key struct {
+	partition, task uint64
+	number          uint32
+}
+
+func keyOf(id *messages.AttemptID) key { return key{id.GetPartition(), id.GetTask(), id.GetNumber()} }
+
+// NewPool returns the pool of a node.
+func NewPool(node *shared.Node) *Pool {
+	return &Pool{
+		Slots: Slots{limit: node.Cfg.TasksMax, bytesMax: node.Cfg.Limits.TaskBytes, queues: map[*actors.WorkMethod]*poolQueue{}},
+		node:  node, runs: map[key]*run{}, functions: map[*run]struct{}{},
+	}
+}
+
+// Receive handles a message to the node's inbox, and reports whether it was for the pool.
+func (p *Pool) Receive(message any) bool {
+	switch m := message.(type) {
+	case *messages.AttemptPoll:
+		p.Poll(m)
+	case *reported:
+		p.onReport(m)
+	case *returned:
+		p.onReturn(m)
+	default:
+		return false
+	}
+	return true
+}
+
+// Poll handles the poll of a master on this node or another one.
+func (p *Pool) Poll(m *messages.AttemptPoll) {
+	r := p.runs[keyOf(m.GetAttempt())]
+	switch {
+	case m.GetStop():
+		if r != nil {
+			r.master = nil // it needs no news of this
+			p.drop(r, errStopped)
+		}
+		return
+	case r == nil:
+		p.send(m, &messages.AttemptStatus{Gone: true})
+		return
+	case m.GetTerm() < r.term:
+		return
+	}
+	r.master, r.term, r.polledAt = m, m.GetTerm(), p.node.Cfg.Steady()
+	if m.GetNodeId() == p.node.Cfg.NodeID {
+		r.movedAt = 0
+	} else if r.movedAt == 0 {
+		r.movedAt = r.polledAt
+	}
+	r.confirm(m)
+	p.sendNext(r)
+}
+
+// sendNext sends the master of an attempt the event that it needs, or else a sign of life.
+func (p *Pool) sendNext(r *run) {
+	if e := r.next(); r.movedAt != 0 && len(e.GetPayload()) > handoverBytesMax {
+		p.interrupt(r, errTooLarge)
+	} else {
+		p.send(r.master, &messages.AttemptStatus{Event: e})
+	}
+}
+
+// Detach reports that the master that sent a poll from this node has dropped its tasks. The attempt
+// waits for the next master, unless that one can't know about it.
+func (p *Pool) Detach(m *messages.AttemptPoll) {
+	r := p.runs[keyOf(m.GetAttempt())]
+	if r == nil || r.term != m.GetTerm() {
+		return
+	}
+	now := p.node.Cfg.Steady()
+	r.master, r.polledAt, r.movedAt = nil, now, now
+	if !attempt.Logged(r.attempt.Work) || p.node.Cfg.TaskHandover < 0 {
+		p.drop(r, errMoved)
+	}
+}
+
+// send sends the status of an attempt to the master that polled it.
+func (p *Pool) send(to *messages.AttemptPoll, status *messages.AttemptStatus) {
+	status.Attempt, status.NodeId, status.Group = to.GetAttempt(), p.node.Cfg.NodeID, to.GetGroup()
+	inbox := p.node.Inbox // a new PID would be looked up again
+	if to.GetNodeId() != p.node.Cfg.NodeID {
+		inbox = actor.NewPID(to.GetNodeId(), inbox.GetId())
+	}
+	p.node.Cfg.System.Root.Send(inbox, status)
+}
+
+// drop ends the context of an attempt, and forgets its events.
+func (p *Pool) drop(r *run, cause error) {
+	delete(p.runs, keyOf(r.id))
+	if r.endedAt == 0 {
+		p.ended(r, call.AttemptCanceled)
+	}
+	p.cancel(r, cause)
+	for _, e := range r.events {
+		if e.done != nil {
+			e.done(r.ctx.Err())
+		}
+	}
+	r.events = nil
+	p.account(r)
+	if r.master != nil {
+		p.send(r.master, &messages.AttemptStatus{Gone: true})
+	}
+}
+
+// cancel ends the context of an attempt.
+func (p *Pool) cancel(r *run, cause error) {
+	if r.cancel(cause); r.canceledAt == 0 {
+		r.canceledAt = p.node.Cfg.Steady()
+	}
+}
+
+// Tick ends the attempts that have run past a time limit, and reports those that make no progress.
+func (p *Pool) Tick() {
+	now := p.node.Cfg.Steady()
+	for _, r := range p.sorted(func(r *run) bool { return r.timedOut(now) || p.overdue(r, now) != nil }) {
+		if r.timedOut(now) {
+			p.node.Reached("an attempt ran past its timeout")
+			if p.cancel(r, attempt.ErrTimeout); now-r.timeoutAt >= int64(timeoutGrace) {
+				p.add(r, r.end(nil, attempt.TimedOut(nil)))
+			}
+		}
+		if cause := p.overdue(r, now); cause != nil {
+			p.node.ReachedIf(errors.Is(cause, errHandover), "an attempt ran past the limit of a handover")
+			p.node.ReachedIf(errors.Is(cause, errOrphaned), "an attempt lost contact with its master")
+			p.interrupt(r, cause)
+		}
+	}
+	p.watchFunctions(now)
+	p.watchQueues(now)
+	p.continueFinish()
+}
+
+func (r *run) timedOut(now int64) bool {
+	return r.timeoutAt != 0 && now >= r.timeoutAt && r.endedAt == 0
+}
+
+// overdue returns why an attempt must be dropped now, or nil.
+func (p *Pool) overdue(r *run, now int64) error {
+	switch {
+	case p.closed && now >= p.finishBy, r.movedAt != 0 && now-r.movedAt >= int64(p.node.Cfg.TaskHandover):
+		return errHandover
+	case r.movedAt != 0 && now-r.polledAt >= int64(orphanTime):
+		return errOrphaned
+	case p.closed && r.endedAt != 0 && now-r.endedAt >= int64(orphanTime):
+		return errShutdown // the command of its result keeps failing
+	}
+	return nil
+}
+
+func (p *Pool) interrupt(r *run, cause error) {
+	if logger, w := p.node.Cfg.Logger, r.attempt.Work; logger != nil {
+		logger.Warn("interrupted a task", "actor", w.GetKind()+"/"+w.GetKey(), "task", w.GetName(), "reason", cause)
+	}
+	p.drop(r, cause)
+}
+
+// sorted returns the attempts that match, in an order that simulations can repeat.
+func (p *Pool) sorted(match func(*run) bool) []*run {
+	var list []*run
+	for _, r := range p.runs {
+		if match(r) {
+			list = append(list, r)
+		}
+	}
+	slices.SortFunc(list, compareRuns)
+	return list
+}
+
+func compareRuns(a, b *run) int {
+	x, y := keyOf(a.id), keyOf(b.id)
+	return cmp.Or(cmp.Compare(x.partition, y.partition), cmp.Compare(x.task, y.task), cmp.Compare(x.number, y.number),
+		cmp.Compare(a.startedAt, b.startedAt))
+}
+
+// Finish grants no more slots. It calls done once the end of every attempt is committed.
+// Attempts that remain after Config.TaskHandover are dropped.
+func (p *Pool) Finish(done func()) {
+	if !p.closed {
+		p.closed, p.finishBy = true, p.node.Cfg.Steady()+int64(min(p.node.Cfg.TaskHandover, forever))
+	}
+	p.finished = append(p.finished, done)
+	p.continueFinish()
+}
+
+func (p *Pool) continueFinish() {
+	// Held slots without a function belong to attempts that start after a commit.
+	if len(p.runs) > 0 || p.slots[slotHeld]+p.slots[slotLent] > len(p.functions) && p.node.Cfg.Steady() < p.finishBy {
+		return
+	}
+	for _, done := range p.finished {
+		done()
+	}
+	p.finished = nil
+}
+
+// forever keeps a deadline within an int64.
+const forever = 100 * 365 * 24 * time.Hour
+
+// Stop drops all attempts, and grants no more slots.
+func (p *Pool) Stop() {
+	p.closed = true
+	for _, r := range p.sorted(func(*run) bool { return true }) {
+		p.drop(r, errShutdown)
+	}
+}
+
+// Idle reports whether the pool needs no ticks.
+func (p *Pool) Idle() bool { return len(p.runs)+len(p.finished) == 0 }

@@ -1,0 +1,58 @@
+package tasks
+
+import (
+	"time"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// Describe returns a task for a list. since is by the wall clock.
+func Describe(partition uint64, row *messages.Work, id, state string, since int64) call.Task {
+	s := row.GetState()
+	return call.Task{
+		ID: id, Actor: actors.ActorID{Kind: row.GetKind(), Key: row.GetKey()}, Name: row.GetName(), Label: row.GetLabel(),
+		Partition: partition, State: state, Attempt: int(s.GetAttempt()), Failures: int(s.GetFailures()),
+		LastError: s.GetLastError(), Since: time.Unix(0, since),
+	}
+}
+
+// RowBytes is the size of the parts of a task's row that can be large.
+func RowBytes(row *messages.Work) int {
+	return len(row.GetPayload()) + len(row.GetIfFailed().GetPayload()) + len(row.GetState().GetCheckpoint())
+}
+
+// each visits the attempts, and the stuck functions of dropped ones, in no order.
+func (p *Pool) each(visit func(*run)) {
+	for _, r := range p.runs {
+		visit(r)
+	}
+	for r := range p.functions {
+		if r.stuck && p.runs[keyOf(r.id)] != r {
+			visit(r)
+		}
+	}
+}
+
+// Each visits the attempts, in no order.
+func (p *Pool) Each(visit func(call.Task)) {
+	p.each(func(r *run) { visit(Describe(r.id.GetPartition(), r.attempt.Work, r.attempt.ID, r.state(), r.since)) })
+}
+
+// Count adds the attempts to counts.
+func (p *Pool) Count(counts call.TaskCounts) {
+	p.each(func(r *run) {
+		counts[call.TaskClass{Kind: r.attempt.Work.GetKind(), Name: r.attempt.Work.GetName(), State: r.state()}]++
+	})
+}
+
+func (r *run) state() string {
+	switch {
+	case r.stuck:
+		return call.TaskStuck
+	case r.movedAt != 0:
+		return call.TaskFinishing
+	}
+	return call.TaskRunning
+}

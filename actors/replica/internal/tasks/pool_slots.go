@@ -1,0 +1,169 @@
+package tasks
+
+import (
+	"container/list"
+	"slices"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/internal/protocol"
+)
+
+const (
+	// attemptBytes estimates the memory of an attempt's goroutine, contexts and records.
+	attemptBytes = 16 << 10
+	// requestCopies is how often a running attempt has its request: encoded, and decoded.
+	requestCopies = 2
+)
+
+// Slot is the right to run one attempt, or a place in the queue for it.
+type Slot struct {
+	queue *poolQueue
+	state slotState
+	// bytes is the memory of its attempt, by estimate.
+	bytes int
+	// place is set while the slot waits, and granted is called when that ends.
+	place   *list.Element
+	granted func()
+}
+
+// slotState says which limits a slot counts toward.
+type slotState uint8
+
+const (
+	// slotUnused counts toward none: the slot waits, or was released.
+	slotUnused slotState = iota
+	// slotHeld counts toward all.
+	slotHeld
+	// slotLent does not count toward the node's limit of attempts. Its function waits for the cluster,
+	// which may have to run other tasks first.
+	slotLent
+	// slotReturned counts only toward memory. Its function has returned, and its result is not committed.
+	slotReturned
+	slotStates
+)
+
+// Held reports whether the attempt may start. It is false for nil.
+func (s *Slot) Held() bool { return s != nil && s.state == slotHeld }
+
+// usage counts slots by state, and their memory.
+type usage struct {
+	slots [slotStates]int
+	bytes int
+}
+
+func (u *usage) add(s *Slot, sign int) {
+	if s.state != slotUnused {
+		u.slots[s.state] += sign
+		u.bytes += sign * s.bytes
+	}
+}
+
+// poolQueue has the slots of one task of a behavior.
+type poolQueue struct {
+	usage
+	method  *actors.WorkMethod
+	waiting list.List
+	// listed is set while the queue is in Slots.backlog.
+	listed bool
+	// waitingSince is the steady time from which slots have waited without any progress; 0: none waits.
+	// stalled is set once that was logged.
+	waitingSince int64
+	stalled      bool
+	// nextStackAt and nextStuckAt are the steady times from which a panic's stack and a stuck function are
+	// logged again; 0: at once.
+	nextStackAt, nextStuckAt int64
+}
+
+// Slots enforces the node's limits of attempts and of their memory, each task's share of both, and each
+// task's own limit. Attempts of one task get their slots in order, and tasks take turns.
+type Slots struct {
+	usage
+	// limit and bytesMax are those of the node; 0: none.
+	limit, bytesMax int
+	queues          map[*actors.WorkMethod]*poolQueue
+	// backlog has the queues in which slots may wait, next to be served first.
+	backlog []*poolQueue
+	// closed is set once the node starts no more attempts.
+	closed bool
+}
+
+// Reserve returns a slot for an attempt whose row has some bytes. If the slot is not held at once, granted
+// is called when it is. granted must not call Slots. If granted is nil, Reserve returns nil instead of waiting.
+func (ss *Slots) Reserve(method *actors.WorkMethod, bytes int, granted func()) *Slot {
+	q := ss.queues[method]
+	if q == nil {
+		q = &poolQueue{method: method}
+		ss.queues[method] = q
+	}
+	free := ss.allows(q)
+	if !free && granted == nil {
+		return nil
+	}
+	s := &Slot{queue: q, bytes: runningBytes(bytes), granted: granted}
+	if free {
+		ss.count(s, slotHeld, s.bytes)
+		return s
+	}
+	s.place = q.waiting.PushBack(s)
+	if !q.listed {
+		q.listed, ss.backlog = true, append(ss.backlog, q)
+	}
+	return s
+}
+
+func runningBytes(row int) int { return attemptBytes + requestCopies*row }
+
+// Release returns a slot, or leaves the queue. It does nothing for nil or a released slot.
+func (ss *Slots) Release(s *Slot) {
+	switch {
+	case s == nil:
+	case s.place != nil:
+		s.queue.waiting.Remove(s.place)
+		s.place = nil
+	case s.state != slotUnused:
+		ss.change(s, slotUnused, 0)
+	}
+}
+
+// change sets what a slot counts toward, and passes on what has become free.
+func (ss *Slots) change(s *Slot, state slotState, bytes int) {
+	ss.count(s, state, bytes)
+	for {
+		i := slices.IndexFunc(ss.backlog, func(q *poolQueue) bool { return q.waiting.Len() > 0 && ss.allows(q) })
+		if i < 0 {
+			return
+		}
+		q := ss.backlog[i]
+		ss.backlog = append(slices.Delete(ss.backlog, i, i+1), q)
+		next := q.waiting.Remove(q.waiting.Front()).(*Slot)
+		next.place, q.waitingSince = nil, 0
+		ss.count(next, slotHeld, next.bytes)
+		next.granted()
+	}
+}
+
+func (ss *Slots) count(s *Slot, state slotState, bytes int) {
+	ss.add(s, -1)
+	s.queue.add(s, -1)
+	s.state, s.bytes = state, bytes
+	ss.add(s, 1)
+	s.queue.add(s, 1)
+}
+
+func (ss *Slots) allows(q *poolQueue) bool {
+	return !ss.closed && q.belowConcurrency() && ss.hasPlace(q) && ss.hasMemory(q)
+}
+
+func (q *poolQueue) belowConcurrency() bool {
+	limit := q.method.Policy.Concurrency
+	return limit == 0 || q.slots[slotHeld]+q.slots[slotLent] < limit
+}
+
+func (ss *Slots) hasPlace(q *poolQueue) bool {
+	return protocol.WithinFairShare(q.slots[slotHeld], ss.slots[slotHeld], ss.limit)
+}
+
+// hasMemory lets every task run one attempt, so that no large request or result stops other tasks.
+func (ss *Slots) hasMemory(q *poolQueue) bool {
+	return q.bytes == 0 || protocol.WithinFairShare(q.bytes, ss.bytes, ss.bytesMax)
+}

@@ -1,0 +1,72 @@
+package httpio
+
+import (
+	"cmp"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
+)
+
+// This file reads the parts of HTTP requests that many routes share: URL parameters, headers
+// and bodies. It rejects what it does not understand, with a problem that says how to fix it.
+
+// PageSizeDefault is the size of a page whose request sets no limit.
+const PageSizeDefault = 100
+
+// ParseQuery reads the parameters of a URL. It accepts only the given names, each once.
+func ParseQuery(r *http.Request, names ...string) (url.Values, *Problem) {
+	values, err := url.ParseQuery(r.URL.RawQuery)
+	if err != nil {
+		return nil, Invalid("invalid encoding of the URL parameters: %v", err)
+	}
+	for name, given := range values {
+		switch {
+		case !slices.Contains(names, name):
+			text := fmt.Sprintf("there is no parameter %.40q; this path takes %s", name, cmp.Or(strings.Join(names, ", "), "none"))
+			if near := actors.Nearest(name, names); near != "" {
+				text += fmt.Sprintf(". Did you mean %q?", near)
+			}
+			return nil, Invalid("%s", text)
+		case len(given) > 1:
+			return nil, Invalid("the parameter %s is given %d times; give it once", name, len(given))
+		}
+	}
+	return values, nil
+}
+
+// TimeParameter parses an age such as "10m", or a time. It returns the zero time if the
+// parameter is missing.
+func TimeParameter(values url.Values, name string) (time.Time, *Problem) {
+	text := values.Get(name)
+	if text == "" {
+		return time.Time{}, nil
+	}
+	if ago, err := apitypes.ParseDuration(text); err == nil {
+		return time.Now().Add(-ago), nil
+	}
+	at, err := time.Parse(time.RFC3339, text)
+	if err != nil {
+		return time.Time{}, Invalid("%s=%.40q is neither an age (10m) nor a time (2026-01-02T15:04:05Z)", name, text)
+	}
+	return at, nil
+}
+
+// DurationParameter parses a positive duration up to most. It returns otherwise if the
+// parameter is missing.
+func DurationParameter(values url.Values, name string, otherwise, most time.Duration) (time.Duration, *Problem) {
+	text := values.Get(name)
+	if text == "" {
+		return otherwise, nil
+	}
+	d, err := apitypes.ParseDuration(text)
+	if err != nil || d <= 0 || d > most {
+		return 0, Invalid("%s=%.20q is not a duration of at most %v, such as 10s", name, text, most)
+	}
+	return d, nil
+}

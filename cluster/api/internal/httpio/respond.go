@@ -1,0 +1,33 @@
+package httpio
+
+import (
+	"net/http"
+	"strconv"
+
+	"github.com/ringmaster/ringmaster/internal/apitypes"
+)
+
+// This file writes the responses of the API: JSON bodies, and errors in the formats of HTTP,
+// Connect and gRPC. Every error carries an ID of the error catalog.
+
+// WriteJSON sends a value as one line of JSON.
+func WriteJSON(w http.ResponseWriter, status int, value any) {
+	body, err := apitypes.JSONText(value)
+	if err != nil {
+		status = http.StatusInternalServerError
+		body = []byte(`{"code":"internal","message":"the response has no JSON form; this is a bug in Ringmaster","explain":"` + apitypes.ErrorIDInternal + `"}`)
+	}
+	WriteBody(w, status, "application/json", append(body, '\n'))
+}
+
+// WriteBody sends a complete response that browsers neither cache nor reinterpret.
+func WriteBody(w http.ResponseWriter, status int, contentType string, body []byte) {
+	h := w.Header()
+	h.Set("Content-Type", contentType)
+	h.Set("Content-Length", strconv.Itoa(len(body)))
+	h.Set("Cache-Control", "no-store")
+	h.Set("X-Content-Type-Options", "nosniff")
+	w.WriteHeader(status)
+	// It fails only if the client is gone.
+	_, _ = w.Write(body)
+}

@@ -1,0 +1,82 @@
+package backend
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+)
+
+// verify returns the state that a connection would have on a port with the given configuration,
+// or an error if that port would reject it. seen is the state on the other server, or nil.
+//
+// The API takes names and roles from any verified certificate, and the other server may trust CAs
+// that the node does not. Such a certificate counts as none, so that its client can use a token.
+func verify(port *tls.Config, seen *tls.ConnectionState) (*tls.ConnectionState, error) {
+	var state tls.ConnectionState
+	if seen != nil {
+		state = *seen
+		state.VerifiedChains = nil
+	}
+	if port != nil {
+		if err := handshake(port, &state); err != nil {
+			return nil, err
+		}
+	}
+	if seen == nil {
+		return nil, nil
+	}
+	return &state, nil
+}
+
+// handshake repeats the checks that crypto/tls makes of a client, and updates the state.
+func handshake(c *tls.Config, state *tls.ConnectionState) error {
+	if c.GetConfigForClient != nil {
+		current, err := c.GetConfigForClient(&tls.ClientHelloInfo{ServerName: state.ServerName})
+		if err != nil {
+			return err
+		}
+		if current != nil {
+			c = current
+		}
+	}
+	switch {
+	case c.ClientAuth == tls.NoClientCert:
+		state.PeerCertificates = nil
+	case c.ClientAuth >= tls.VerifyClientCertIfGiven && len(state.PeerCertificates) > 0:
+		if state.VerifiedChains = chains(c, state.PeerCertificates); state.VerifiedChains == nil {
+			state.PeerCertificates = nil
+		}
+	}
+	if len(state.PeerCertificates) == 0 && (c.ClientAuth == tls.RequireAnyClientCert || c.ClientAuth == tls.RequireAndVerifyClientCert) {
+		return errors.New("no client certificate")
+	}
+	if c.VerifyPeerCertificate != nil && c.ClientAuth != tls.NoClientCert {
+		var raw [][]byte
+		for _, cert := range state.PeerCertificates {
+			raw = append(raw, cert.Raw)
+		}
+		if err := c.VerifyPeerCertificate(raw, state.VerifiedChains); err != nil {
+			return err
+		}
+	}
+	if c.VerifyConnection != nil {
+		return c.VerifyConnection(*state)
+	}
+	return nil
+}
+
+// chains returns the paths from a client's certificate to the CAs of a configuration, or nil.
+func chains(c *tls.Config, presented []*x509.Certificate) [][]*x509.Certificate {
+	options := x509.VerifyOptions{Roots: c.ClientCAs, Intermediates: x509.NewCertPool(), KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}}
+	if c.Time != nil {
+		options.CurrentTime = c.Time()
+	}
+	for _, cert := range presented[1:] {
+		options.Intermediates.AddCert(cert)
+	}
+	found, err := presented[0].Verify(options)
+	if err != nil {
+		return nil
+	}
+	return found
+}

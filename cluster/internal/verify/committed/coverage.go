@@ -1,0 +1,39 @@
+package committed
+
+import (
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cluster/coverage"
+	"github.com/ringmaster/ringmaster/internal/protocol"
+)
+
+// cover counts a committed turn, the effect that it completes, and those that it starts.
+func (l *Log) cover(r *Turn) {
+	c, t, kind := l.Coverage, r.Message, r.Actor.Kind
+	if l.behavior(kind) == nil || t.GetFenced() {
+		return
+	}
+	m := l.method(kind, r.Method)
+	if m != nil {
+		c.Method(m.String()).Answer(t.GetRejection())
+	}
+	for _, change := range t.GetTimers() {
+		if timer := change.GetTimer(); timer != nil && !protocol.IsExpiry(change) {
+			c.Expect(coverage.Timer(kind, timer.GetMethod()))
+		}
+	}
+	switch {
+	case r.timer != nil && m != nil:
+		c.Effects[coverage.Timer(kind, r.Method)]++
+	case r.task != nil && t.GetCause().GetWork() != nil:
+		c.Effects[coverage.Task(kind, r.task.GetName())]++
+	case r.request != nil && r.Origin.Method != "":
+		c.Effects[coverage.Send(r.Origin.Actor.Kind, r.Origin.Method, r.request)]++
+	}
+}
+
+// noteFailed records the actor of a method's first error.
+func (l *Log) noteFailed(x *actors.Execution) {
+	if m := l.Coverage.Method(x.Input.Method.String()); m.ErrorActor == "" {
+		m.ErrorActor = x.Actor.String()
+	}
+}

@@ -1,0 +1,144 @@
+package committed
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	"google.golang.org/protobuf/reflect/protoreflect"
+	"google.golang.org/protobuf/types/dynamicpb"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cluster/consistency"
+	"github.com/ringmaster/ringmaster/internal/protocol"
+	"github.com/ringmaster/ringmaster/internal/runlist"
+	"github.com/ringmaster/ringmaster/internal/schema"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// changesShown limits the lines about the fields of a state, and those about buckets.
+const changesShown = 8
+
+// Call describes the request and the reply of a turn.
+func (l *Log) Call(r *Turn) string {
+	t, m := r.handled(), l.methodOf(r)
+	if m == nil || t.GetFenced() {
+		return "a turn of " + r.Actor.String() + " without a handler"
+	}
+	request := consistency.MessageText(m.Request, r.payload)
+	if !r.known && t.GetCause() == nil {
+		request = "..." // no client's request has the turn's digest
+	}
+	return fmt.Sprintf("%s of %s {%s} -> %s", m.Name, r.Actor, request,
+		answerText(m, consistency.Step{Reply: t.GetReply(), Rejected: t.GetRejection().GetCode()}))
+}
+
+// Effects returns a line for each field and bucket entry that a turn changed, and for each of its other effects.
+func (l *Log) Effects(r *Turn, before, after *consistency.ActorState) (effects []string) {
+	t, kind, b := r.handled(), r.Actor.Kind, l.BehaviorOf(r)
+	if t.GetState().GetDeleted() {
+		effects = append(effects, "deletes the actor")
+	} else if b != nil {
+		effects = append(schema.DiffEncoded(b.State(), before.State, after.State).Lines(changesShown),
+			bucketChanges(b, before, t.GetBuckets()).Lines(changesShown)...)
+	}
+	for _, s := range r.Message.GetSends() {
+		effects = append(effects, l.sendText(s))
+	}
+	if r.request != nil && t.GetRejection() != nil && r.request.GetIfRejected() == nil {
+		effects = append(effects, "the sender is not informed: the send has no IfRejected")
+	}
+	for _, c := range t.GetTimers() {
+		if timer := c.GetTimer(); timer != nil {
+			effects = append(effects, fmt.Sprintf("sets timer %q: %s in %v", c.GetName(), l.requestText(kind, timer.GetMethod(), timer.GetPayload()),
+				time.Duration(timer.GetDue()-r.time).Round(10*time.Millisecond)))
+		} else if c.GetName() != r.timer.GetName() {
+			effects = append(effects, fmt.Sprintf("cancels timer %q", c.GetName()))
+		}
+	}
+	for _, id := range t.GetCanceledTasks() {
+		if record := l.tasks[taskID{r.Partition, id}]; record != nil {
+			effects = append(effects, "cancels "+TaskName(record.task.GetName(), record.task.GetUid()))
+		}
+	}
+	for _, w := range t.GetWorks() {
+		request, _ := TaskTypes(b, w.GetName())
+		effects = append(effects, "starts "+TaskName(w.GetName(), w.GetUid())+" "+schema.TextOf(request, w.GetPayload()))
+	}
+	for _, e := range t.GetEvents() {
+		effects = append(effects, "emits "+e.GetType())
+	}
+	return effects
+}
+
+// TaskName returns a task's name with the start of its ID, which tells it from others of that name.
+func TaskName(name, id string) string {
+	const idShown = 6
+	if id == "" {
+		return "task " + name
+	}
+	return "task " + name + "#" + id[:min(len(id), idShown)]
+}
+
+// TaskTypes returns the types of a task's request and result; nil if the behavior is nil or lacks the task.
+func TaskTypes(b *actors.Behavior, name string) (request, result protoreflect.MessageType) {
+	if b != nil {
+		if task, ok := b.Work(name); ok {
+			return task.Request, task.Result
+		}
+	}
+	return nil, nil
+}
+
+func (l *Log) sendText(s *messages.Send) string {
+	if b := l.behavior(s.GetKind()); b != nil && runlist.IsWorkflow(b) && s.GetMethod() == "StepEnded" {
+		return fmt.Sprintf("answers %s/%s", s.GetKind(), s.GetKey()) // only the step knows the payload's type
+	}
+	return fmt.Sprintf("sends %s to %s/%s", l.requestText(s.GetKind(), s.GetMethod(), s.GetPayload()), s.GetKind(), s.GetKey())
+}
+
+func (l *Log) requestText(kind, method string, payload []byte) string {
+	if m := l.method(kind, method); m != nil {
+		return method + "{" + consistency.MessageText(m.Request, payload) + "}"
+	}
+	return method
+}
+
+func bucketChanges(b *actors.Behavior, before *consistency.ActorState, writes []*messages.BucketWrite) (changes schema.Differences) {
+	for _, w := range writes {
+		path, t := entryName(w), bucketType(b, w.GetBucket())
+		switch old, found, _ := before.Get(w.GetBucket(), w.GetKey()); { // it never fails
+		case found && w.GetDeleted():
+			changes = append(changes, schema.Difference{Path: path, Before: schema.TextOf(t, old)})
+		case found:
+			changes = append(changes, schema.DiffEncoded(t, old, w.GetValue()).Under(path)...)
+		case !w.GetDeleted():
+			changes = append(changes, schema.Difference{Path: path, After: schema.TextOf(t, w.GetValue())})
+		}
+	}
+	return changes
+}
+
+// entryName names a bucket entry. It shows the number of a key that looks like an [actors.OrderedKey].
+func entryName(w *messages.BucketWrite) string {
+	const keyShown = 60
+	key := string(w.GetKey())
+	if len(key) == len(actors.OrderedKey(0)) && key[0] < ' ' {
+		return fmt.Sprintf("bucket %s[%d]", w.GetBucket(), actors.KeyNumber(key))
+	}
+	return fmt.Sprintf("bucket %s[%q]", w.GetBucket(), schema.Clip(key, keyShown))
+}
+
+// bucketType returns the type of a bucket's values; nil if it is unknown. Behaviors don't list their
+// buckets, so among several of one name it takes the one from the package of the state.
+func bucketType(b *actors.Behavior, bucket string) protoreflect.MessageType {
+	own := b.State().Descriptor().ParentFile().Package()
+	md := cmp.Or(
+		protocol.BucketTypes(func(protoreflect.MessageDescriptor) bool { return true })[bucket],
+		protocol.BucketTypes(func(md protoreflect.MessageDescriptor) bool { return md.ParentFile().Package() == own })[bucket],
+	)
+	if md == nil {
+		return nil
+	}
+	return dynamicpb.NewMessageType(md)
+}

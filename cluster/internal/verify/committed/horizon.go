@@ -1,0 +1,56 @@
+package committed
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cluster/consistency"
+	"github.com/ringmaster/ringmaster/internal/protocol"
+	"github.com/ringmaster/ringmaster/internal/runlist"
+	"github.com/ringmaster/ringmaster/messages/runpb"
+)
+
+// WaitsWithin is [Log.Waits] for the horizon of a scenario. It leaves out the timers that only delete an
+// actor, which final checks may still read. It shortens the waits that Waits omits as too long a jump.
+func (l *Log) WaitsWithin(now int64, horizon time.Duration, periodic bool) []time.Duration {
+	waits, most := l.waits(now, horizon, func(id actors.ActorID, set *timerSet) bool {
+		return (periodic || !repeats(set.change.GetTimer())) && !l.deletes(id, set)
+	})
+	if most <= 0 {
+		return nil
+	}
+	for i := range waits {
+		waits[i] = min(waits[i], most)
+	}
+	return waits
+}
+
+// TimerWithin describes a one-time timer that WaitsWithin waits for; "" if there is none.
+func (l *Log) TimerWithin(now int64, horizon time.Duration) string {
+	for _, id := range sortedActors(l.timers) {
+		for _, name := range slices.Sorted(maps.Keys(l.timers[id])) {
+			set := l.timers[id][name]
+			if t := set.change.GetTimer(); !repeats(t) && time.Duration(set.due()-now) <= horizon && !l.deletes(id, set) {
+				return fmt.Sprintf("the timer for %s of %s", t.GetMethod(), id)
+			}
+		}
+	}
+	return ""
+}
+
+// deletes reports whether a timer is an expiry, or the retention of a run that has ended.
+func (l *Log) deletes(id actors.ActorID, set *timerSet) bool {
+	if b := l.behavior(id.Kind); b == nil || !runlist.IsWorkflow(b) {
+		return protocol.IsExpiry(set.change)
+	}
+	stored, run := &consistency.ActorState{}, &runpb.Run{}
+	for _, t := range l.turns[id] {
+		stored.Apply(t.Message)
+	}
+	return proto.Unmarshal(stored.State, run) == nil && run.GetInfo().GetEnded()
+}

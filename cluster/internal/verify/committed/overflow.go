@@ -1,0 +1,37 @@
+package committed
+
+import (
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cluster/internal/verify/record"
+	"github.com/ringmaster/ringmaster/internal/runlist"
+	"github.com/ringmaster/ringmaster/messages/runpb"
+)
+
+// CheckOverflows reports turns whose state, reply, sends or steps have a number that overflowed.
+func (l *Log) CheckOverflows(paths map[actors.ActorID][]TurnState) {
+	for _, id := range sortedActors(paths) {
+		var state record.CheckedMessage
+		for _, r := range paths[id] {
+			b, m := l.BehaviorOf(r.Turn), l.methodOf(r.Turn)
+			before := record.CheckedMessage{Type: b.State(), Encoded: state.Encoded}
+			state = record.CheckedMessage{Type: b.State(), Encoded: r.State.State}
+			if m == nil || r.Message.GetRejection() != nil {
+				continue
+			}
+			outputs := []record.CheckedMessage{state, {Type: m.Reply, Encoded: r.handled().GetReply()}}
+			for _, s := range r.Message.GetSends() {
+				if to := l.method(s.GetKind(), s.GetMethod()); to != nil {
+					outputs = append(outputs, record.CheckedMessage{Type: to.Request, Encoded: s.GetPayload()})
+				}
+			}
+			for _, w := range r.Message.GetBuckets() {
+				if w.GetBucket() == "journal" && runlist.IsWorkflow(b) { // what a function computes is in its steps
+					outputs = append(outputs, record.CheckedMessage{Type: (*runpb.Step)(nil).ProtoReflect().Type(), Encoded: w.GetValue()})
+				}
+			}
+			if text := record.Overflow([]record.CheckedMessage{before, {Type: m.Request, Encoded: r.payload}}, outputs); text != "" {
+				l.Mistake(NumbersDoNotOverflow, id, r.Method, r.At, "after %s of %s, %s. Reject such requests, or allow overflows (docs/guides/simulate.md)", r.Method, id, text)
+			}
+		}
+	}
+}

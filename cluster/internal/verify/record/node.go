@@ -1,0 +1,57 @@
+package record
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/ringmaster/ringmaster/actors"
+)
+
+// Observed returns copies of the behaviors that record their executions and the attempts of their tasks.
+func (w *Writer) Observed(behaviors []*actors.Behavior) []*actors.Behavior {
+	var copies []*actors.Behavior
+	for _, b := range behaviors {
+		observed := b.Observed(w.executed)
+		for _, task := range b.Works() {
+			copied, _ := observed.Work(task.Name)
+			copied.Replace(func(ctx context.Context, payload []byte) ([]byte, error) {
+				w.Write(&Attempt{Task: actors.RunningTask(ctx), Payload: payload})
+				result, err := task.Run(ctx, payload)
+				end := &Attempt{Task: actors.RunningTask(ctx), Ended: true, Payload: result}
+				if err != nil {
+					end.Error = cmp.Or(err.Error(), "an error")
+				}
+				w.Write(end)
+				return result, err
+			})
+		}
+		copies = append(copies, observed)
+	}
+	return copies
+}
+
+func (w *Writer) executed(x *actors.Execution) {
+	e := &Execution{Actor: x.Actor, Method: x.Input.Method.Name, Input: x.Input}
+	switch {
+	case x.Panic != nil:
+		e.Panic = fmt.Sprintf("panic at %s: %v", PanicSite(), x.Panic)
+	case x.Err != nil && actors.CodeOf(x.Err) != actors.CodeFailed: // the engine refused the turn
+		return
+	case x.Err != nil:
+		e.Failure = cmp.Or(strings.TrimPrefix(x.Err.Error(), "failed: "), "an error")
+	case !x.Input.Method.Query || x.Input.From.Kind != "":
+		e.Before, e.After, e.Reply, e.Rejection = x.Before, x.Effects.State, x.Effects.Reply, x.Effects.Rejection
+	}
+	w.Write(e)
+}
+
+// Applied returns the function that records the entries which a node applies.
+func (w *Writer) Applied(name string) func(partition, index, term uint64, data []byte) {
+	node, _ := strconv.Atoi(strings.TrimPrefix(name, "n")) // only for messages; a chaos run names its nodes n1, n2, ...
+	return func(partition, index, term uint64, data []byte) {
+		w.Write(&Entry{Node: node, Partition: partition, Index: index, Term: term, Data: data})
+	}
+}

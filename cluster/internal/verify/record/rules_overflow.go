@@ -1,0 +1,153 @@
+package record
+
+import (
+	"cmp"
+	"fmt"
+	"math/big"
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
+	"google.golang.org/protobuf/types/known/anypb"
+)
+
+// CheckedMessage is an encoded message with its type.
+type CheckedMessage struct {
+	Type    protoreflect.MessageType
+	Encoded []byte
+}
+
+// integer is the value of an integer field.
+type integer struct {
+	field protoreflect.FieldDescriptor
+	// bits is the value in two's complement.
+	bits   uint64
+	signed bool
+	mask   uint64
+}
+
+func (n integer) exact() *big.Int {
+	if n.signed {
+		return big.NewInt(int64(n.bits))
+	}
+	return new(big.Int).SetUint64(n.bits)
+}
+
+const (
+	// nearby is the distance within which two numbers may be related by a small constant.
+	nearby = 1 << 16
+	// operandsMax limits the numbers of one message that are combined.
+	operandsMax = 32
+)
+
+// near reports whether n is close to x or -x.
+func (n integer) near(x *big.Int) bool {
+	d := n.exact()
+	return d.Sub(d.Abs(d), new(big.Int).Abs(x)).CmpAbs(big.NewInt(nearby)) < 0
+}
+
+// Overflow describes a number in a turn's outputs that is the wrapped sum, difference or
+// product of two numbers in its inputs; "" if there is none. To rule out coincidences, it
+// ignores results that are small, close to an input, or the exact result of another operation.
+func Overflow(inputs, outputs []CheckedMessage) string {
+	var results, all, operands []integer
+	for _, m := range outputs {
+		results = append(results, m.integers()...)
+	}
+	results = slices.DeleteFunc(results, func(n integer) bool { return n.bits < nearby || n.signed && -n.bits < nearby })
+	if len(results) == 0 {
+		return ""
+	}
+	for _, m := range inputs {
+		list := m.integers()
+		all, operands = append(all, list...), append(operands, list[:min(len(list), operandsMax)]...)
+	}
+	for _, r := range results {
+		if slices.ContainsFunc(all, func(n integer) bool { return n.bits == r.bits }) {
+			continue
+		}
+		if text := r.wrapped(operands); text != "" && !slices.ContainsFunc(all, func(n integer) bool { return r.near(n.exact()) }) {
+			return text
+		}
+	}
+	return ""
+}
+
+// wrapped describes an operation that gives n only because it overflows.
+func (n integer) wrapped(operands []integer) (text string) {
+	exact := []func(z, x, y *big.Int) *big.Int{(*big.Int).Add, (*big.Int).Sub, (*big.Int).Mul}
+	for _, x := range operands {
+		for _, y := range operands {
+			for op, bits := range [...]uint64{x.bits + y.bits, x.bits - y.bits, x.bits * y.bits} {
+				switch {
+				case (bits^n.bits)&n.mask != 0:
+				case exact[op](new(big.Int), x.exact(), y.exact()).Cmp(n.exact()) == 0:
+					return ""
+				case text == "":
+					text = fmt.Sprintf("%s is %v, because %v %c %v overflows %s", n.field.FullName(), n.exact(), x.exact(), "+-*"[op], y.exact(), n.field.Kind())
+				}
+			}
+		}
+	}
+	return text
+}
+
+// integers returns the integers of a message, in a fixed order.
+func (m CheckedMessage) integers() []integer {
+	decoded := m.Type.New()
+	if proto.Unmarshal(m.Encoded, decoded.Interface()) != nil {
+		return nil
+	}
+	list := appendIntegers(nil, nil, protoreflect.ValueOfMessage(decoded))
+	slices.SortFunc(list, func(a, b integer) int {
+		return cmp.Or(cmp.Compare(b.bits, a.bits), cmp.Compare(a.field.FullName(), b.field.FullName()))
+	})
+	return list
+}
+
+func appendIntegers(list []integer, f protoreflect.FieldDescriptor, value protoreflect.Value) []integer {
+	switch v := value.Interface().(type) {
+	case protoreflect.Message:
+		if v.Descriptor().ParentFile().Package() == "ringmaster.workflow" {
+			return appendOfRun(list, v)
+		}
+		for f, value := range v.Range {
+			list = appendIntegers(list, f, value)
+		}
+	case protoreflect.List:
+		for i := range v.Len() {
+			list = appendIntegers(list, f, v.Get(i))
+		}
+	case protoreflect.Map:
+		for _, value := range v.Range {
+			list = appendIntegers(list, f.MapValue(), value)
+		}
+	case int32:
+		list = append(list, integer{f, uint64(v), true, 1<<32 - 1})
+	case int64:
+		list = append(list, integer{f, uint64(v), true, 1<<64 - 1})
+	case uint32:
+		list = append(list, integer{f, uint64(v), false, 1<<32 - 1})
+	case uint64:
+		list = append(list, integer{f, v, false, 1<<64 - 1})
+	}
+	return list
+}
+
+// appendOfRun appends the integers of the program's messages within a message of the workflow
+// library. The library's own times and counters could only match by chance.
+func appendOfRun(list []integer, m protoreflect.Message) []integer {
+	for f, value := range m.Range {
+		if f.Message() == nil || f.IsList() {
+			continue
+		}
+		if packed, ok := value.Message().Interface().(*anypb.Any); ok {
+			if own, err := packed.UnmarshalNew(); err == nil {
+				list = appendIntegers(list, nil, protoreflect.ValueOfMessage(own.ProtoReflect()))
+			}
+		} else if f.Message().ParentFile() == m.Descriptor().ParentFile() {
+			list = appendOfRun(list, value.Message())
+		}
+	}
+	return list
+}

@@ -1,0 +1,53 @@
+package record
+
+import (
+	"math"
+	"strings"
+	"testing"
+
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/wrapperspb"
+)
+
+func TestOverflow(t *testing.T) {
+	i64, i32, u64 := wrapperspb.Int64, wrapperspb.Int32, wrapperspb.UInt64
+	large, medium := int64(6e18), int32(15e8)
+	for _, test := range []struct {
+		name                   string
+		before, request, after proto.Message
+		want                   string
+	}{
+		{"sum", i64(large), i64(5e18), i64(large + 5e18), " + "},
+		{"product", i64(large), i64(7), i64(large * 7), " * "},
+		{"32 bits", i32(medium), i32(medium), i32(medium + medium), "overflows int32"},
+		{"below zero", u64(3), u64(5), u64(math.MaxUint64 - 1), "3 - 5 overflows uint64"},
+		{"exact sum", i64(large), i64(1e18), i64(7e18), ""},
+		{"widened sum", i32(medium), i32(medium), i64(3e9), ""},
+		{"saturated sum", i64(large), i64(large), i64(math.MaxInt64), ""},
+		{"decrement that equals a wrapped product", i64(math.MaxInt64), i64(3), i64(math.MaxInt64 - 2), ""},
+		{"reset that equals a wrapped sum", u64(math.MaxUint64), u64(3), u64(2), ""},
+	} {
+		encoded := func(m proto.Message) CheckedMessage {
+			b, _ := proto.Marshal(m)
+			return CheckedMessage{m.ProtoReflect().Type(), b}
+		}
+		got := Overflow([]CheckedMessage{encoded(test.before), encoded(test.request)}, []CheckedMessage{encoded(test.after)})
+		if (got == "") != (test.want == "") || !strings.Contains(got, test.want) {
+			t.Errorf("%s: got %q, want %q", test.name, got, test.want)
+		}
+	}
+}
+
+func TestGoroutinesOfOtherCodeAreIgnored(t *testing.T) {
+	ctx, start, started := t.Context(), make(chan bool), make(chan bool)
+	defer close(start)
+	go func() {
+		for range start {
+			go func() { <-ctx.Done() }()
+			started <- true
+		}
+	}()
+	if site := LeakedGoroutine(func() { start <- true; <-started }); site != "" {
+		t.Errorf("the handler is blamed for the goroutine at %s", site)
+	}
+}

@@ -1,0 +1,332 @@
+// Package workflows checks the guarantees of workflows against the committed turns of a simulation,
+// and counts what their runs covered.
+//
+// It knows the stored format of a run, but none of the library's code. It compares each journal with
+// the tasks, sends and timers in the log. Package committed checks that each of those takes effect
+// once, so a step that has exactly one of them takes effect once, too.
+package workflows
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"strings"
+
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cluster/consistency"
+	"github.com/ringmaster/ringmaster/cluster/internal/verify/committed"
+	"github.com/ringmaster/ringmaster/internal/runlist"
+	"github.com/ringmaster/ringmaster/internal/schema"
+	"github.com/ringmaster/ringmaster/messages/runpb"
+)
+
+const (
+	guaranteeOnce          = "a run starts once and ends once"
+	guaranteeStep          = "a step starts once and keeps its result"
+	guaranteeInput         = "a run loses no input"
+	guaranteeSignal        = "a signal is received once, in order"
+	guaranteeCompensations = "compensations run once each, in reverse order"
+	guaranteeChild         = "a parent learns of its child's end"
+	guaranteeProgress      = "a run that nothing blocks continues"
+	guaranteeParkedIdle    = "a parked run starts no step"
+	guaranteeNotParked     = "no run is parked"
+)
+
+// Check reports the first violation of each run, and adds the runs to the coverage. A parked run is
+// a violation unless parks is set.
+func Check(log *committed.Log, parks bool) {
+	if !slices.ContainsFunc(log.Behaviors, runlist.IsWorkflow) {
+		return
+	}
+	log.FindPayloads()
+	c := NewChecker(log, parks)
+	for _, t := range log.Ordered() {
+		c.Take(t, nil)
+	}
+	c.Cover()
+}
+
+// Checker is [Check] for one turn at a time.
+type Checker struct {
+	log   *committed.Log
+	parks bool
+	runs  map[actors.ActorID]*run
+}
+
+// NewChecker returns a Checker that has seen no turn.
+func NewChecker(log *committed.Log, parks bool) *Checker {
+	return &Checker{log: log, parks: parks, runs: map[actors.ActorID]*run{}}
+}
+
+// Take checks the next turn of any actor. before is the actor's state; only forgotten runs need it.
+func (c *Checker) Take(t *committed.Turn, before *consistency.ActorState) {
+	if workflowOf(c.log, t.Actor) == nil {
+		return
+	}
+	r := c.runs[t.Actor]
+	if r == nil {
+		r = &run{log: c.log, parks: c.parks, releases: map[committed.Release]bool{}, model: newModel()}
+		if before != nil && len(before.State) > 0 {
+			r.stored, r.restored, r.unread = *before.Clone(), true, true
+		}
+		c.runs[t.Actor] = r
+	}
+	r.take(t)
+}
+
+// Forget frees the memory of a run if it has ended and expects no answer.
+func (c *Checker) Forget(id actors.ActorID) {
+	r := c.runs[id]
+	if r == nil || r.broken || r.state.GetInfo() != nil && !r.state.GetInfo().GetEnded() {
+		return
+	}
+	for _, e := range r.effects {
+		if e.running {
+			return
+		}
+	}
+	delete(c.runs, id)
+}
+
+// Cover adds the runs to the coverage. Call it after the last turn.
+func (c *Checker) Cover() { cover(c.log) }
+
+// workflowOf returns the workflow of a run; nil for any other actor.
+func workflowOf(log *committed.Log, id actors.ActorID) *actors.Behavior {
+	for _, b := range log.Behaviors {
+		if b.Kind() == id.Kind && runlist.IsWorkflow(b) {
+			return b
+		}
+	}
+	return nil
+}
+
+// run checks the turns of one actor of a workflow.
+type run struct {
+	log      *committed.Log
+	behavior *actors.Behavior
+	parks    bool
+	// releases are those that have run its turns.
+	releases map[committed.Release]bool
+	stored   consistency.ActorState
+	model
+	// restored: it is from a backup, so other code may have started it. unread: the model lacks those rows.
+	restored, unread bool
+	// broken is set after a violation, which makes the model useless.
+	broken bool
+}
+
+// model is what follows from the turns of a run.
+type model struct {
+	state *runpb.Run
+	steps []*runpb.Step
+	// effects are those of its steps in all rounds, by step ID.
+	effects map[string]*effect
+	// signals are the messages that it has accepted and not received, by name.
+	signals map[string][]string
+	// watchers are the actors that wait for its end.
+	watchers []*runpb.Watcher
+}
+
+func newModel() model {
+	return model{effects: map[string]*effect{}, signals: map[string][]string{}}
+}
+
+// change is one turn, with the state and the steps before it.
+type change struct {
+	*committed.Turn
+	before *runpb.Run
+	// steps is empty if the turn began a new round. previous always has the steps before the turn.
+	steps, previous []*runpb.Step
+	continued       bool
+	// accepted: a handler ran and did not reject its request.
+	accepted bool
+	// answer is the end of a task, call or child that the turn takes; it may be nil.
+	answer *answer
+}
+
+// violation is the error of a check.
+type violation struct{ guarantee, text string }
+
+func violated(guarantee, format string, args ...any) *violation {
+	return &violation{guarantee, fmt.Sprintf(format, args...)}
+}
+
+// take applies a turn and checks it.
+func (r *run) take(t *committed.Turn) {
+	r.behavior, r.releases[t.Release()] = r.log.BehaviorOf(t), true
+	if r.unread && !t.Restored() {
+		r.readBackup()
+	}
+	r.restored, r.unread = r.restored || t.Restored(), t.Restored()
+	if !r.stored.Apply(t.Message) || r.broken || r.unread || t.Message.GetFenced() {
+		return
+	}
+	checks := []func(*change) *violation{
+		r.checkLife, r.checkParked, r.checkEffects, r.checkSteps, r.checkSignals, r.checkCompensations, r.checkWatchers, r.checkProgress,
+	}
+	c := r.advance(t)
+	if t.Message.GetState().GetDeleted() {
+		checks = []func(*change) *violation{r.checkDeletion}
+	}
+	for _, check := range checks {
+		if v := check(c); v != nil {
+			r.broken = true
+			r.log.Mistake(v.guarantee, t.Actor, r.state.GetInfo().GetParked().GetCode(), t.At, "%s %s", t.Actor, v.text)
+			return
+		}
+	}
+	r.count(c)
+}
+
+// advance reads the state and the steps that a turn has written.
+func (r *run) advance(t *committed.Turn) *change {
+	c := &change{Turn: t, before: r.state, steps: r.steps, previous: r.steps, answer: answerOf(t)}
+	c.accepted = t.Method != "" && t.Message.GetRejection() == nil
+	r.state, r.steps = State(&r.stored), slices.Clone(r.steps)
+	if c.continued = r.state.GetInfo().GetRound() > max(1, c.before.GetInfo().GetRound()); c.continued {
+		c.steps, r.steps = nil, Journal(&r.stored)
+		return c
+	}
+	for _, w := range t.Message.GetBuckets() {
+		if position := int(actors.KeyNumber(string(w.GetKey()))); w.GetBucket() == journalBucket {
+			r.steps = append(r.steps, make([]*runpb.Step, max(0, position+1-len(r.steps)))...)
+			r.steps[position] = decode(&runpb.Step{}, w.GetValue())
+		}
+	}
+	return c
+}
+
+// readBackup takes a restored run as it is, and assumes that its open steps are under way.
+func (r *run) readBackup() {
+	r.state, r.steps, r.signals = State(&r.stored), Journal(&r.stored), queued(&r.stored)
+	r.watchers = slices.Clone(r.state.GetWatchers())
+	for _, s := range r.steps {
+		if isWork(s) {
+			r.effects[s.GetId()] = &effect{step: s, running: s.GetStatus() == open && s.GetDueTime() == nil, failed: s.GetDueTime() != nil}
+		}
+	}
+}
+
+func (r *run) checkDeletion(c *change) *violation {
+	r.model, r.restored = newModel(), false
+	if info := c.before.GetInfo(); c.Method == Wake && !info.GetEnded() {
+		return violated(guaranteeOnce, "is deleted while it is %s", info.GetStatus())
+	}
+	return nil
+}
+
+// checkLife checks the start, the cancellation and the end of the run.
+func (r *run) checkLife(c *change) *violation {
+	before, after := c.before.GetInfo(), r.state.GetInfo()
+	switch {
+	case c.accepted && c.Method == Start && after == nil:
+		return violated(guaranteeInput, "accepts its start, and does not exist")
+	case before != nil && !bytes.Equal(c.before.GetNonce(), r.state.GetNonce()):
+		return violated(guaranteeOnce, "starts again in %s", c.Method)
+	case before.GetEnded() && !proto.Equal(before, after):
+		return violated(guaranteeOnce, "changes after its end: %v", schema.Diff(before, after))
+	case c.accepted && c.Method == Cancel && !after.GetEnded() && r.state.GetOutcome() == "":
+		return violated(guaranteeInput, "accepts its cancellation, and does not store it")
+	}
+	return nil
+}
+
+// checkParked checks that a parked run does nothing, and reports it as the program's bug.
+func (r *run) checkParked(c *change) *violation {
+	p := r.state.GetInfo().GetParked()
+	switch {
+	case p == nil:
+		return nil
+	case len(r.steps) > len(c.steps) || c.continued:
+		return violated(guaranteeParkedIdle, "is parked (%s), and its journal goes from %d to %d steps", p.GetCode(), len(c.previous), len(r.steps))
+	case r.parks, len(r.releases) > 1: // the checks of the deploy know which release is to blame
+		return nil
+	case c.before.GetInfo().GetParked() != nil: // it is from a backup, and gets a warning
+		return nil
+	}
+	where, reason := "before its first step", p.GetReason()
+	if p.GetStep() != "" {
+		where = fmt.Sprintf("at step %q", p.GetStep())
+	}
+	if p.GetCode() == "mismatch" && !r.restored { // the advice is about a deployment
+		reason, _, _ = strings.Cut(reason, ". Restore the code")
+		reason += ". The code has not changed, so the function is not deterministic (docs/concepts/workflows.md)"
+	}
+	if stack := r.state.GetStack(); stack != "" {
+		reason += "\n" + strings.TrimSpace(stack)
+	}
+	return violated(guaranteeNotParked, "is parked %s (%s): %s", where, p.GetCode(), reason)
+}
+
+// checkWatchers checks that each parent and each behavior that waits for the run gets its end once.
+func (r *run) checkWatchers(c *change) *violation {
+	info, joined := r.state.GetInfo(), ""
+	if c.accepted && c.Method == Launch {
+		if m := decode(&runpb.Launch{}, c.Payload()); m.GetNotify() != "" {
+			from := c.Origin.Actor
+			r.watchers = append(r.watchers, &runpb.Watcher{Kind: from.Kind, Key: from.Key, Method: m.GetNotify(), StepId: m.GetStepId()})
+			joined = m.GetNotify()
+		}
+	}
+	for _, s := range c.Message.GetSends() {
+		i := slices.IndexFunc(r.watchers, func(w *runpb.Watcher) bool {
+			return w.GetKind() == s.GetKind() && w.GetKey() == s.GetKey() && w.GetMethod() == s.GetMethod() && w.GetStepId() == s.GetCorrelationId()
+		})
+		if i < 0 && s.GetMethod() == ChildEnded && c.Method != cancelChild { // a late cancellation gets an answer too
+			return violated(guaranteeChild, "reports its end to %s/%s, which does not wait for it", s.GetKind(), s.GetKey())
+		} else if i < 0 {
+			continue
+		}
+		r.watchers = slices.Delete(r.watchers, i, i+1)
+		got := decode(&runpb.Info{}, s.GetPayload())
+		if refused := s.GetMethod() == joined && got.GetStartTime() == nil; !refused && (!info.GetEnded() || !proto.Equal(got, info)) {
+			return violated(guaranteeChild, "reports another end to %s/%s than it has: %v", s.GetKind(), s.GetKey(), schema.Diff(info, got))
+		}
+	}
+	if info.GetEnded() && len(r.watchers) > 0 && !r.wakesAtOnce(c) {
+		return violated(guaranteeChild, "has ended as %s, and does not report that to %s/%s", info.GetStatus(), r.watchers[0].GetKind(), r.watchers[0].GetKey())
+	}
+	return nil
+}
+
+// wakesAtOnce reports whether the run's timer is due, as it is when its work does not fit into one turn.
+func (r *run) wakesAtOnce(c *change) bool {
+	return len(r.stored.Timers) > 0 && r.stored.Timers[0].GetTimer().GetDue() <= c.Time()
+}
+
+// checkProgress checks that something will give an open run its next turn. The simulation's end shows
+// that all tasks, sends and timers do.
+func (r *run) checkProgress(c *change) *violation {
+	info := r.state.GetInfo()
+	if info == nil {
+		return nil
+	}
+	wakesBy := func(t *timestamppb.Timestamp) bool {
+		return len(r.stored.Timers) > 0 && r.stored.Timers[0].GetTimer().GetDue() <= t.AsTime().UnixNano()
+	}
+	stopping := r.state.GetOutcome() != ""
+	continues := func(s *runpb.Step) bool {
+		switch {
+		case s.GetStatus() != open || s.GetType() == Signal && (stopping || len(r.signals[s.GetMethod()]) > 0):
+			return false
+		case s.GetDueTime() != nil:
+			return wakesBy(s.GetDueTime())
+		}
+		return isWork(s) || s.GetType() == Signal
+	}
+	switch {
+	case info.GetEnded() || info.GetParked() != nil:
+		if len(r.stored.Timers) == 0 {
+			return violated(guaranteeProgress, "is %s, and has no timer", info.GetStatus())
+		}
+	case !stopping && info.GetDeadline() != nil && !wakesBy(info.GetDeadline()):
+		return violated(guaranteeProgress, "has no timer for its deadline")
+	case !slices.ContainsFunc(r.steps, continues) && !r.wakesAtOnce(c):
+		return violated(guaranteeProgress, "is %s, but waits for no task, call, child, timer or signal", info.GetStatus())
+	}
+	return nil
+}

@@ -1,0 +1,192 @@
+package actordata
+
+import (
+	"bytes"
+	"context"
+	"encoding/binary"
+	"fmt"
+	"os"
+	"sync"
+
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/cluster/backup"
+	"github.com/ringmaster/ringmaster/internal/protocol"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// This file collects the actors of one kind from the partitions of a cluster or a backup, and
+// returns them in the order of their keys.
+//
+// The rows go to a temporary file, so memory does not grow with the data, and nodes keep their
+// snapshots no longer than the transfer takes. Each partition's rows are sorted already, and are
+// merged when they are read.
+
+// CopyTotals counts what the source has of the kind.
+type CopyTotals struct {
+	Actors, Entries int
+	// Timers, Tasks and Sends are not copied. Sends are the undelivered ones from or to the actors.
+	Timers, Tasks, Sends int
+}
+
+// KindCopy has the actors of a kind. Add may be called concurrently.
+type KindCopy struct {
+	kind string
+	// key selects one actor, unless it is empty.
+	key string
+	// Progress, if set, is called after each chunk, by one goroutine at a time.
+	Progress func(CopyTotals)
+
+	mu         sync.Mutex
+	file       *os.File
+	size       int64
+	partitions map[uint64]*partition
+	totals     CopyTotals
+}
+
+// partition has the places of one partition's records in the file.
+type partition struct {
+	// states has a key, version and state for each actor, and entries a bucket, key and value for each
+	// entry. counts has a key, and the number and size of the entries, for each actor that has any.
+	states, entries, counts run
+	// counted is the actor of the last entry, which has count entries of that many bytes so far.
+	counted      string
+	count, bytes uint64
+}
+
+// run is a list of records in several parts of the file.
+type run struct {
+	parts []part
+	// pending is not in the file yet.
+	pending []byte
+}
+
+type part struct{ offset, size int64 }
+
+func (r *run) addBytes(fields ...[]byte) {
+	for _, f := range fields {
+		r.pending = append(binary.AppendUvarint(r.pending, uint64(len(f))), f...)
+	}
+}
+
+// NewKindCopy returns an empty copy of a kind or, with a key, of one actor. Its file is in dir, or in the
+// default directory for temporary files.
+func NewKindCopy(kind, key, dir string) (*KindCopy, error) {
+	file, err := os.CreateTemp(dir, ".ringmaster-rows-*")
+	if err != nil {
+		return nil, fmt.Errorf("create a temporary file: %w", err)
+	}
+	_ = os.Remove(file.Name()) // a killed process then leaves no data behind; Windows refuses, so Close tries again
+	return &KindCopy{kind: kind, key: key, file: file, partitions: map[uint64]*partition{}}, nil
+}
+
+// Close deletes the file.
+func (c *KindCopy) Close() {
+	c.file.Close()
+	_ = os.Remove(c.file.Name())
+}
+
+// Reset discards all rows.
+func (c *KindCopy) Reset() error {
+	clear(c.partitions)
+	c.size, c.totals = 0, CopyTotals{}
+	return c.file.Truncate(0)
+}
+
+// Totals counts the rows so far.
+func (c *KindCopy) Totals() CopyTotals { return c.totals }
+
+// AddBackup adds some partitions of a backup.
+func (c *KindCopy) AddBackup(ctx context.Context, from backup.Source, first, last uint64) error {
+	for p := first; p <= last; p++ {
+		err := from.Chunks(p, func(chunk *messages.BackupChunk) error {
+			if err := ctx.Err(); err != nil {
+				return err
+			}
+			return c.Add(chunk)
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Add takes the next chunk of a partition.
+func (c *KindCopy) Add(chunk *messages.BackupChunk) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	p := c.partitions[chunk.GetPartition()]
+	if p == nil {
+		p = &partition{}
+		c.partitions[chunk.GetPartition()] = p
+	}
+	for _, row := range chunk.GetRows() {
+		if err := c.addRow(p, row); err != nil {
+			return fmt.Errorf("partition %d: %w", chunk.GetPartition(), err)
+		}
+	}
+	if chunk.GetLast() {
+		p.endCount()
+	}
+	for _, r := range []*run{&p.states, &p.entries, &p.counts} {
+		if len(r.pending) == 0 {
+			continue
+		}
+		if _, err := c.file.WriteAt(r.pending, c.size); err != nil {
+			return fmt.Errorf("keep the rows in a temporary file: %w", err)
+		}
+		size := int64(len(r.pending))
+		r.parts, r.pending, c.size = append(r.parts, part{c.size, size}), nil, c.size+size
+	}
+	if c.Progress != nil {
+		c.Progress(c.totals)
+	}
+	return nil
+}
+
+func (c *KindCopy) addRow(p *partition, row *messages.Row) error {
+	parsed, err := rows.Parse(row)
+	if err != nil {
+		return err
+	}
+	send, _ := parsed.Value.(*messages.Send)
+	if !c.selects(parsed.Kind, parsed.Key) && !c.selects(send.GetFromKind(), send.GetFromKey()) {
+		return nil
+	}
+	switch value := parsed.Value.(type) {
+	case *messages.ActorRow:
+		p.states.addBytes([]byte(parsed.Key), binary.AppendUvarint(nil, max(value.GetBehaviorVersion(), 1)), value.GetState())
+		c.totals.Actors++
+	case *messages.TimerChange:
+		if !protocol.IsScheduleTimer(parsed.Name) { // the program sets those again
+			c.totals.Timers++
+		}
+	case *messages.Work:
+		c.totals.Tasks++
+	case *messages.Send:
+		c.totals.Sends++
+	case nil:
+		if parsed.Sort != "bucket" {
+			return nil
+		}
+		if parsed.Key != p.counted {
+			p.endCount()
+		}
+		before := len(p.entries.pending)
+		p.entries.addBytes([]byte(parsed.Name), bytes.SplitN(row.GetKey(), []byte{0}, 4)[3], row.GetValue())
+		p.counted, p.count, p.bytes = parsed.Key, p.count+1, p.bytes+uint64(len(p.entries.pending)-before)
+		c.totals.Entries++
+	}
+	return nil
+}
+
+func (c *KindCopy) selects(kind, key string) bool {
+	return kind == c.kind && (c.key == "" || key == c.key)
+}
+
+func (p *partition) endCount() {
+	if p.count > 0 {
+		p.counts.addBytes([]byte(p.counted), binary.AppendUvarint(nil, p.count), binary.AppendUvarint(nil, p.bytes))
+	}
+	p.count, p.bytes = 0, 0
+}

@@ -1,0 +1,66 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/pflag"
+
+	"github.com/ringmaster/ringmaster/cmd/internal/term"
+)
+
+var leadingZeros = regexp.MustCompile(`^([-+]?)0[0_]*([0-9])`)
+
+// decimal removes the leading zeros of a number, which strconv would read as octal.
+func decimal(text string) string { return leadingZeros.ReplaceAllString(unquote(text), "$1$2") }
+
+func setInteger(v pflag.Value, text string) error {
+	text = strings.TrimPrefix(decimal(text), "+")
+	text = strings.TrimSuffix(text, ".0") // tools that write JSON add it; 1.000 may mean a thousand
+	err := v.Set(text)
+	if err == nil {
+		return nil
+	}
+	if _, signed := strconv.ParseInt(text, 0, 64); signed == nil || errors.Is(err, strconv.ErrRange) {
+		return errors.New("out of range")
+	}
+	return errors.New("not a whole number")
+}
+
+// setFraction also accepts a percentage.
+func setFraction(v pflag.Value, text string) error {
+	text, percent := strings.CutSuffix(unquote(text), "%")
+	if percent {
+		text = strings.TrimSpace(text) + "e-2"
+	}
+	if n, err := strconv.ParseFloat(text, 64); err != nil || math.IsNaN(n) || math.IsInf(n, 0) {
+		return errors.New("not a number; examples: 0.25, 25%")
+	}
+	return v.Set(text)
+}
+
+// zeroMeansDefault lists the flags whose field in a Config takes 0 for its default. A user who
+// writes 0 means none.
+var zeroMeansDefault = []string{
+	"partitions", "replicas", "weight", "moves-max", "drain-timeout", "replace-after", "join-stable", "rejoin-wait",
+	"split-size",
+}
+
+// rejectZero wraps the function that sets a flag, if 0 would select the flag's default.
+func rejectZero(f *pflag.Flag, set func(pflag.Value, string) error) func(pflag.Value, string) error {
+	if !slices.Contains(zeroMeansDefault, f.Name) || term.ShortDuration(f.DefValue) == "0" {
+		return set
+	}
+	return func(v pflag.Value, text string) error {
+		err := set(v, text)
+		if err == nil && term.ShortDuration(v.String()) == "0" {
+			return fmt.Errorf("it must be above 0; the default is %s", f.DefValue)
+		}
+		return err
+	}
+}

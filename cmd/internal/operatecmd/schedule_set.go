@@ -1,0 +1,180 @@
+package operatecmd
+
+import (
+	"context"
+	"net/http"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/ringmaster/ringmaster/cluster/operator"
+	"github.com/ringmaster/ringmaster/cmd/internal/cli"
+	"github.com/ringmaster/ringmaster/cmd/internal/exit"
+	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
+	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/backups"
+)
+
+// setTimeout is longer than the nodes wait for a location, so that their errors arrive.
+const setTimeout = time.Minute
+
+// setFlags are the flags that change a schedule.
+type setFlags struct {
+	given                    func(name string) bool
+	cron, zone               string
+	every, maxAge, timeLimit time.Duration
+	keep, rate               int
+	recipients               cli.RecipientsFlag
+	noEncryption, force      bool
+}
+
+func setCommand(env *cli.Env) *cobra.Command {
+	c := &cobra.Command{
+		Use:   "set [LOCATION]",
+		Short: "Create or change the backup schedule",
+		Long: `LOCATION is s3://bucket/prefix, or a directory on the nodes. Every node must
+be able to write there, with the AWS_* variables of its own environment. The
+first backup starts at once.
+
+If a schedule exists, what you leave out stays as it is. --keep and --max-age
+are one setting: give both to have both. The last good backup always stays.`,
+		Example: `  ringmaster backup schedule set /mnt/backups --every 6h --keep 28
+  ringmaster backup schedule set s3://backups/shop --cron '0 3 * * *'
+  ringmaster backup schedule set --max-age 30d --recipients-file backup.pub`,
+		Args: cli.Between(0, 1, "one location"),
+	}
+	var f setFlags
+	f.add(c)
+	v := addFlags(c, setTimeout)
+	c.RunE = func(c *cobra.Command, args []string) error {
+		if err := f.check(); err != nil {
+			return err
+		}
+		return v.Run(c.Context(), env, func(ctx context.Context, client *nodeapi.Client) (*cli.Result, error) {
+			return f.set(ctx, env, client, args)
+		})
+	}
+	return c
+}
+
+func (f *setFlags) add(c *cobra.Command) {
+	flags := c.Flags()
+	f.given, f.rate = flags.Changed, operator.DefaultBackupRate
+	flags.DurationVar(&f.every, "every", 0, "interval, counted from midnight UTC")
+	flags.StringVar(&f.cron, "cron", "", "cron expression, such as '0 3 * * *' or @daily")
+	flags.StringVar(&f.zone, "time-zone", "UTC", "time zone of --cron, such as Europe/Berlin")
+	flags.IntVar(&f.keep, "keep", 0, "number of backups to keep; 30 without --max-age")
+	flags.DurationVar(&f.maxAge, "max-age", 0, "delete backups that are older")
+	flags.Var(cli.RateFlag(&f.rate), "rate", "read rate per second over all nodes; default unit: MiB; 0: no limit")
+	flags.DurationVar(&f.timeLimit, "time-limit", backups.DefaultTimeLimit, "give up an attempt that takes longer")
+	flags.BoolVar(&f.noEncryption, "no-encryption", false, "remove the recipients")
+	flags.BoolVar(&f.force, "force", false, "set the schedule even if nodes cannot write to the location")
+	// A variable that was meant for another command must not change a stored schedule.
+	flags.VisitAll(func(flag *pflag.Flag) { cli.OnlyGiven(flags, flag.Name) })
+	f.recipients.AddFlags(c)
+}
+
+// check rejects the flags that the stored schedule would take for absent.
+func (f *setFlags) check() error {
+	switch {
+	case f.given("every") && f.given("cron"):
+		return exit.Errorf(exit.Usage, "give --every or --cron, not both")
+	case f.given("every") && f.every < time.Second:
+		return exit.Errorf(exit.Usage, "--every %v is too short; use at least 1s", f.every)
+	case f.given("keep") && f.keep < 1:
+		return exit.Errorf(exit.Usage, "--keep must be at least 1; for no limit on the number, give only --max-age")
+	case f.given("max-age") && f.maxAge < time.Second:
+		return exit.Errorf(exit.Usage, "--max-age must be at least 1s; for no limit on the age, give only --keep")
+	case f.timeLimit < time.Second:
+		return exit.Errorf(exit.Usage, "--time-limit must be at least 1s")
+	}
+	return nil
+}
+
+func (f *setFlags) set(ctx context.Context, env *cli.Env, client *nodeapi.Client, args []string) (*cli.Result, error) {
+	before, err := nodeapi.Get[backups.View](ctx, client, backups.Path)
+	if err != nil {
+		return nil, err
+	}
+	m := backups.SetRequest{Force: f.force}
+	if before.Schedule != nil {
+		m.Schedule = *before.Schedule
+	}
+	if len(args) > 0 {
+		m.Location = resolve(args[0], client.Remote.Addrs)
+	}
+	if err := f.apply(&m.Schedule); err != nil {
+		return nil, err
+	}
+	body, err := apitypes.JSONText(m)
+	if err != nil {
+		return nil, err
+	}
+	view, err := nodeapi.Send[backups.View](ctx, client, http.MethodPost, backups.SchedulePath, string(body))
+	if err != nil {
+		return nil, err
+	}
+	if view.Schedule == nil {
+		return nil, exit.Errorf(exit.Failed, "the schedule was set, but another client has deleted it")
+	}
+	for _, warning := range view.Warnings {
+		env.Say("warning: %s", term.Printable(warning))
+	}
+	if old := before.Schedule; old != nil && old.Location != view.Schedule.Location && len(before.Backups) > 0 {
+		env.Say("the backups in %s stay, and no longer expire", old.Location)
+	}
+	return &cli.Result{Value: view, Names: func() []string { return []string{view.Schedule.Location} }, Text: func(p *term.Page) {
+		scheduleText(p, &view)
+	}}, nil
+}
+
+// apply changes what the flags name.
+func (f *setFlags) apply(s *backups.Schedule) error {
+	if f.given("every") {
+		s.EveryMillis, s.Cron, s.Zone = f.every.Milliseconds(), "", ""
+	}
+	if f.given("cron") {
+		s.Cron, s.EveryMillis = f.cron, 0
+	}
+	if f.given("time-zone") {
+		s.Zone = f.zone
+	}
+	if f.given("keep") || f.given("max-age") {
+		s.Keep, s.MaxAgeMillis = f.keep, f.maxAge.Milliseconds()
+	}
+	if f.given("rate") {
+		if s.Rate = f.rate; f.rate == 0 {
+			s.Rate = -1
+		}
+	}
+	if f.given("time-limit") {
+		s.TimeoutMillis = f.timeLimit.Milliseconds()
+	}
+	keys, err := f.recipients.Keys()
+	switch {
+	case err != nil:
+		return err
+	case f.noEncryption && len(keys) > 0:
+		return exit.Errorf(exit.Usage, "give recipients or --no-encryption, not both")
+	case f.noEncryption || len(keys) > 0:
+		s.Recipients = keys
+	}
+	return nil
+}
+
+// resolve makes a relative path absolute if the nodes run on this machine. Other nodes reject it.
+func resolve(location string, addrs []string) string {
+	elsewhere := slices.ContainsFunc(addrs, func(a string) bool { return !nodeapi.IsLoopback(a) })
+	if elsewhere || strings.TrimSpace(location) == "" || backups.IsRemote(location) || backups.Check(location) != nil {
+		return location
+	}
+	if abs, err := filepath.Abs(location); err == nil {
+		return abs
+	}
+	return location
+}

@@ -1,0 +1,125 @@
+package rehearsal
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/english"
+)
+
+// reportText lists the findings, and ends with the verdict and what was checked.
+func reportText(p *term.Page, r *Report) {
+	for _, f := range r.Findings {
+		findingText(p, f)
+	}
+	if p.Wide {
+		kindsTable(p, r.Kinds)
+	}
+	verdictText(p, r)
+	b, c := r.Backup, r.Checked
+	summaryLine(p, "backup", fmt.Sprintf("%s of %s, %s", term.Printable(b.Location), b.Time.Format(time.RFC3339), counted(b.Partitions, "partition")))
+	summaryLine(p, "actors", actorsText(r))
+	summaryLine(p, "stored work", fmt.Sprintf("%s, %s, %s", counted(c.Timers, "timer"), counted(c.Sends, "send"), counted(c.Tasks, "task")))
+	if c.Subscriptions > 0 {
+		summaryLine(p, "subscriptions", fmt.Sprintf("%d, with %s", c.Subscriptions, counted(c.Events, "undelivered event")))
+	}
+	releaseText(p, r)
+	simulationText(p, r)
+}
+
+func findingText(p *term.Page, f Finding) {
+	head := p.Paint(term.Yellow, "note")
+	switch {
+	case f.Fails():
+		head = p.Paint(term.Red, "BREAKS")
+	case f.Accepted:
+		head = p.Paint(term.Yellow, "accepted")
+	case f.AlreadyFailing:
+		head = p.Paint(term.Yellow, "already failing")
+	}
+	head += "  " + term.Printable(f.ID)
+	if f.Actors > 0 {
+		head += "  " + counted(f.Actors, "actor")
+	}
+	p.Data(head)
+	p.Wrapped("  ", "  ", term.Printable(f.Text+" "+f.Advice))
+	examplesText(p, f)
+	p.Data("")
+}
+
+func examplesText(p *term.Page, f Finding) {
+	var plain []string
+	for _, e := range f.Examples {
+		actor := term.Printable(f.Kind + "/" + e.Key)
+		if e.Detail == "" {
+			plain = append(plain, actor)
+		} else {
+			p.Wrapped("    "+actor+": ", "      ", term.Printable(e.Detail))
+		}
+	}
+	if len(plain) > 0 {
+		p.Data("    " + strings.Join(plain, ", "))
+	}
+}
+
+func verdictText(p *term.Page, r *Report) {
+	verdict, parts := p.Paint(term.Green, "PASSED"), []string{"nothing breaks"}
+	accepted := len(slices.DeleteFunc(slices.Clone(r.Findings), func(f Finding) bool { return !f.Accepted }))
+	if r.Breaks > 0 {
+		verdict, parts = p.Paint(term.Red, "FAILED"), []string{counted(r.Breaks, "problem")}
+	} else if accepted > 0 {
+		parts = nil
+	}
+	if accepted > 0 {
+		parts = append(parts, counted(accepted, "accepted problem"))
+	}
+	if notes := len(r.Findings) - r.Breaks - accepted; notes > 0 {
+		parts = append(parts, counted(notes, "note"))
+	}
+	p.Linef("%s  %s", verdict, strings.Join(parts, ", "))
+}
+
+func actorsText(r *Report) string {
+	c, kinds := r.Checked, 0
+	if c.Actors == 0 {
+		return "none: the backup has no actors to check"
+	}
+	for _, k := range r.Kinds {
+		kinds += min(k.Actors, 1)
+	}
+	return fmt.Sprintf("%s of %s: %s activated, %s upgraded", number(c.Actors), counted(kinds, "kind"), number(c.Activated), number(c.Upgraded))
+}
+
+func kindsTable(p *term.Page, kinds []KindCounts) {
+	var rows [][]string
+	for _, k := range kinds {
+		version := "missing"
+		if k.Version > 0 {
+			version = fmt.Sprint(k.Version)
+		}
+		rows = append(rows, []string{
+			term.Printable(k.Kind), version, number(k.Actors), number(k.Activated), number(k.Upgraded), number(k.Timers), number(k.Sends), number(k.Tasks),
+		})
+	}
+	p.Table([]string{"KIND", "VERSION", "ACTORS", "ACTIVATED", "UPGRADED", "TIMERS", "SENDS", "TASKS"}, rows)
+	p.Data("")
+}
+
+// summaryLine adds a line to the list of what was checked.
+func summaryLine(p *term.Page, label, text string) {
+	const indent = "                 "
+	p.Wrapped(("  " + label + indent)[:len(indent)], indent, text)
+}
+
+func number(n int) string { return term.Thousands(int64(n)) }
+
+// counted is like [term.Quantity], for large numbers.
+func counted(n int, noun string) string {
+	if n < 2 {
+		return term.Quantity(n, noun)
+	}
+	return number(n) + " " + english.Plural(noun)
+}

@@ -1,0 +1,41 @@
+package term
+
+import (
+	"runtime/debug"
+	"testing"
+)
+
+func TestSourceCommit(t *testing.T) {
+	const own, other = "example.org/ring", "example.org/shop"
+	vcs := func(modified string) []debug.BuildSetting {
+		return []debug.BuildSetting{{Key: "vcs", Value: "git"}, {Key: "vcs.revision", Value: "0123456789abcdef0123"}, {Key: "vcs.modified", Value: modified}}
+	}
+	for _, test := range []struct {
+		name string
+		info debug.BuildInfo
+		want string
+	}{
+		{"go build in a clone", debug.BuildInfo{Main: debug.Module{Path: own, Version: "(devel)"}, Settings: vcs("false")}, "0123456789ab"},
+		{"go build with changes", debug.BuildInfo{Main: debug.Module{Path: own}, Settings: vcs("true")}, "0123456789ab+changes"},
+		{"go install of a commit", debug.BuildInfo{Main: debug.Module{Path: own, Version: "v0.2.1-0.20261220071250-ba9876543210"}}, "ba9876543210"},
+		{"go install of a commit before any tag", debug.BuildInfo{Main: debug.Module{Path: own, Version: "v0.0.0-20261220071250-ba9876543210+dirty"}}, "ba9876543210+changes"},
+		{"go install of a tag", debug.BuildInfo{Main: debug.Module{Path: own, Version: "v0.2.0"}}, "v0.2.0"},
+		{"without version control", debug.BuildInfo{Main: debug.Module{Path: own, Version: "(devel)"}}, ""},
+		{
+			"a user's program", debug.BuildInfo{
+				Main: debug.Module{Path: other}, Settings: vcs("false"),
+				Deps: []*debug.Module{{Path: own, Version: "v0.0.0-20261220071250-ba9876543210"}},
+			}, "ba9876543210",
+		},
+		{
+			"a user's program with a local ringmaster", debug.BuildInfo{
+				Main: debug.Module{Path: other}, Settings: vcs("false"),
+				Deps: []*debug.Module{{Path: own, Version: "v0.2.0", Replace: &debug.Module{Path: "../ring"}}},
+			}, "",
+		},
+	} {
+		if got := SourceCommit(&test.info, own); got != test.want {
+			t.Errorf("%s: got %q, want %q", test.name, got, test.want)
+		}
+	}
+}

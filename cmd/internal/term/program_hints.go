@@ -1,0 +1,77 @@
+package term
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+)
+
+// suggestion finds commands in texts, but not names of files or directories.
+var suggestion = regexp.MustCompile(`(^|[^\w./-])` + DefaultProgram + `((?: [a-z]+)+)`)
+
+// Hints rewrites the commands in texts so that they can be pasted into the same terminal:
+// with the name of this program and the flags that reach the same nodes.
+type Hints struct {
+	// Name is the result of [Program.Name].
+	Name string
+	// Root has the commands. Other words after the program's name are not rewritten.
+	Root *cobra.Command
+
+	reach string
+}
+
+// Rewrite rewrites the commands in a text. Rewriting its result changes nothing.
+func (h *Hints) Rewrite(text string) string {
+	if h.Name == DefaultProgram && h.reach == "" {
+		return text
+	}
+	var out strings.Builder
+	done := 0
+	for _, at := range suggestion.FindAllStringSubmatchIndex(text, -1) {
+		command, words := h.Root, 0
+		for word := range strings.FieldsSeq(text[at[4]:at[5]]) {
+			next := slices.IndexFunc(command.Commands(), func(c *cobra.Command) bool { return c.Name() == word })
+			if next < 0 {
+				break
+			}
+			command, words = command.Commands()[next], words+1+len(word)
+		}
+		if command == h.Root {
+			continue // "this version of ringmaster reads ..."
+		}
+		end := at[4] + words
+		if strings.HasSuffix(text[:at[4]], h.Name) { // as in "myapp ringmaster sim"
+			out.WriteString(text[done:end])
+		} else {
+			out.WriteString(text[done:at[3]] + h.Name + text[at[4]:end])
+		}
+		if done = end; command.Flags().Lookup("addr") != nil && !namesNodes(text[end:]) && !strings.HasPrefix(text[end:], h.reach) {
+			out.WriteString(h.reach)
+		}
+	}
+	return out.String() + text[done:]
+}
+
+// namesNodes reports whether a suggested command has its own --addr. rest is the text after
+// its name.
+func namesNodes(rest string) bool {
+	rest, _, _ = strings.Cut(rest, "\n")
+	rest, _, _ = strings.Cut(rest, DefaultProgram+" ")
+	return strings.Contains(rest, "--addr")
+}
+
+// NoteReach stores the flags by which this command line reaches its nodes. Environment
+// variables apply to the next command anyway.
+func (h *Hints) NoteReach(f *pflag.FlagSet) {
+	if f.Lookup("addr") == nil {
+		return
+	}
+	for _, name := range []string{"config", "addr", "certs-dir"} {
+		if flag := f.Lookup(name); flag != nil && flag.Changed {
+			h.reach += " --" + name + " " + Quote(flag.Value.String())
+		}
+	}
+}

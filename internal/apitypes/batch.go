@@ -1,0 +1,46 @@
+package apitypes
+
+import "encoding/json"
+
+// BatchCall is one call in the body of POST /v1/batch.
+type BatchCall struct {
+	// ID is any value, which the result repeats.
+	ID      json.RawMessage `json:"id"`
+	Kind    string          `json:"kind"`
+	Key     string          `json:"key"`
+	Method  string          `json:"method"`
+	Request json.RawMessage `json:"request"`
+	Delete  bool            `json:"delete"`
+	// IdempotencyKey is nil if it is absent. An empty one is a mistake.
+	IdempotencyKey *string `json:"idempotency_key"`
+	TimeoutMillis  uint32  `json:"timeout_ms"`
+	MaxLagMillis   uint32  `json:"max_lag_ms"`
+	MinIndex       uint64  `json:"min_index"`
+	Traceparent    string  `json:"traceparent"`
+	Tracestate     string  `json:"tracestate"`
+}
+
+// BatchView is the response of POST /v1/batch.
+type BatchView struct {
+	// Failed counts the results with an error.
+	Failed int `json:"failed"`
+	// Results are in the order of the calls.
+	Results []BatchResult `json:"results"`
+}
+
+// BatchResult is the outcome of one call, with the HTTP status that it would get alone.
+type BatchResult struct {
+	ID     json.RawMessage `json:"id,omitempty"`
+	Status int             `json:"status"`
+	Reply  json.RawMessage `json:"reply,omitempty"`
+	Error  *Problem        `json:"error,omitempty"`
+	// The other fields are the response headers of a single call.
+	Node        string `json:"node,omitempty"`
+	Partition   uint64 `json:"partition,omitempty"`
+	Term        uint64 `json:"term,omitempty"`
+	Index       uint64 `json:"index,omitempty"`
+	Version     uint64 `json:"version,omitempty"`
+	Replayed    bool   `json:"replayed,omitempty"`
+	LagMillis   uint32 `json:"lag_ms,omitempty"`
+	Traceparent string `json:"traceparent,omitempty"`
+}

@@ -1,0 +1,24 @@
+package apitypes
+
+// CountsView is the response of GET /v1/counts.
+type CountsView struct {
+	Counts []KindCount `json:"counts"`
+}
+
+// KindCount is the number of actors of a kind.
+type KindCount struct {
+	Kind  string `json:"kind"`
+	Count uint64 `json:"count"`
+	// Precision is one of the constants below.
+	Precision string `json:"precision"`
+}
+
+// Values of KindCount.Precision.
+const (
+	// CountExact: all partitions were counted.
+	CountExact = "exact"
+	// CountEstimate: the count is extrapolated from some partitions.
+	CountEstimate = "estimate"
+	// CountMinimum: so many actors were counted, and they allow no estimate of the rest.
+	CountMinimum = "minimum"
+)

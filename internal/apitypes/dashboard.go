@@ -1,0 +1,40 @@
+package apitypes
+
+// NodeReport is the response of GET /v1/dashboard/node: what a node adds to the dashboards
+// of other nodes. Its figures count from the start of the node.
+type NodeReport struct {
+	// Status has only the partitions that this node has a replica of, and of its members
+	// only whether they are linked.
+	Status *Status `json:"status"`
+	// Calls are the methods that clients have called at this node.
+	Calls []CallStats `json:"calls"`
+	// Tasks are the attempts of tasks that ended at this node. Their results are the outcomes, such as "succeeded".
+	Tasks []CallStats `json:"tasks,omitempty"`
+	// Fsync has the times of the fsyncs of its store.
+	Fsync       Histogram `json:"fsync"`
+	MemoryBytes uint64    `json:"memory_bytes"`
+	// Revision changes whenever the node records something for the history.
+	Revision uint64 `json:"revision"`
+}
+
+// CallStats counts the calls of one method at one node.
+type CallStats struct {
+	Kind   string `json:"kind"`
+	Method string `json:"method"`
+	Query  bool   `json:"query,omitempty"`
+	// Results counts the calls by result, such as "ok" or "rejected".
+	Results  map[string]uint64 `json:"results"`
+	InFlight int64             `json:"in_flight,omitempty"`
+	// Seconds has the times from call to reply.
+	Seconds Histogram `json:"seconds"`
+}
+
+// Histogram counts values by size.
+type Histogram struct {
+	// Bounds are the upper limits of the buckets, in ascending order. Counts has the number
+	// of values up to each bound, including smaller ones.
+	Bounds []float64 `json:"bounds,omitempty"`
+	Counts []uint64  `json:"counts,omitempty"`
+	Count  uint64    `json:"count"`
+	Sum    float64   `json:"sum"`
+}

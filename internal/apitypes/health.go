@@ -1,0 +1,157 @@
+package apitypes
+
+import (
+	"slices"
+
+	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// Verdict is the health of a cluster in short, the same for every reader; package operator
+// computes it.
+type Verdict struct {
+	// Word is one of the constants below.
+	Word string `json:"verdict"`
+	// CanLose is how many nodes, whichever they are, may fail now without a partition
+	// losing its majority; -1: one has none. FailureTolerance is the same in words.
+	CanLose          int    `json:"can_lose"`
+	FailureTolerance string `json:"failure_tolerance"`
+	// Reasons are what is wrong, Fixes what an operator can do about it.
+	Reasons []string `json:"reasons"`
+	Fixes   []string `json:"fixes"`
+}
+
+// Words of a Verdict.
+const (
+	// Healthy: every partition serves all its actors, and has all its replicas.
+	Healthy = "HEALTHY"
+	// Degraded: the cluster serves, but lacks nodes, links or replicas, or an alert lowers the verdict.
+	Degraded = "DEGRADED"
+	// Unavailable: no partition has a master that serves.
+	Unavailable = "UNAVAILABLE"
+	// Forming: the cluster has no table yet.
+	Forming = "FORMING"
+)
+
+// HealthStatus is the health of all partitions, including partition 0. The ring owner
+// derives it from the masters' reports, so it is the same on every node.
+type HealthStatus struct {
+	// Epoch is the version of the ring's table that it describes.
+	Epoch uint64 `json:"epoch"`
+	// CanLose is how many nodes, whichever they are, can be lost with their disks before a
+	// partition loses data or its majority; -1: a partition has no majority.
+	CanLose int `json:"can_lose"`
+	// Partitions are those without a serving master or with too few replicas.
+	Partitions []PartitionHealth `json:"partitions"`
+	Members    []MemberHealth    `json:"members"`
+	// Removable are the IDs of removed nodes whose data can be deleted.
+	Removable []string `json:"removable"`
+	// Backlog is nil if no work or actor needs an operator.
+	Backlog *Backlog `json:"backlog,omitempty"`
+}
+
+// PartitionHealth is a partition without a serving master or with too few replicas.
+type PartitionHealth struct {
+	ID     uint64 `json:"id"`
+	Master string `json:"master"`
+	// Current is how many of the Wanted replicas vote, answer the master and have caught up.
+	Current int `json:"current"`
+	Wanted  int `json:"wanted"`
+	// Lacking are the nodes of the other replicas.
+	Lacking []string `json:"lacking,omitempty"`
+	CanLose int      `json:"can_lose"`
+	// Blocked is why its master does not serve calls; empty: it does.
+	Blocked string `json:"blocked,omitempty"`
+}
+
+// MemberHealth is the health of a member.
+type MemberHealth struct {
+	Name   string `json:"name"`
+	NodeID string `json:"node_id"`
+	// Silent means that it does not report to the ring owner.
+	Silent bool `json:"silent,omitempty"`
+	// Missing is how many of its replicas are missing or behind, Coming how many it will get
+	// because partitions have too few.
+	Missing int `json:"missing,omitempty"`
+	Coming  int `json:"coming,omitempty"`
+	// Unreachable are the members that it has no working link to.
+	Unreachable []string `json:"unreachable,omitempty"`
+	// Replaced means that its disk is lost, and a new node has its name.
+	Replaced bool `json:"replaced,omitempty"`
+	// Damage is nil if it knows of no damage on its disk.
+	Damage *Damage `json:"damage,omitempty"`
+}
+
+// HealthOf converts the health report of the ring owner and resolves node names; nil
+// without a report.
+func HealthOf(v *messages.ClusterHealth, table *messages.Table) *HealthStatus {
+	if v == nil {
+		return nil
+	}
+	names := func(ids []string) (out []string) {
+		for _, id := range ids {
+			out = append(out, ring.NameOf(table, id))
+		}
+		slices.Sort(out)
+		return out
+	}
+	h := &HealthStatus{Epoch: v.GetEpoch(), CanLose: int(v.GetCanLose()), Partitions: []PartitionHealth{}, Members: []MemberHealth{}, Removable: append([]string{}, v.GetRemovable()...)}
+	h.Backlog = backlogOf(v.GetBacklog())
+	for _, p := range v.GetPartitions() {
+		h.Partitions = append(h.Partitions, PartitionHealth{
+			ID: p.GetPartition(), Master: ring.NameOf(table, p.GetMaster()), Current: int(p.GetCurrent()), Wanted: int(p.GetWanted()),
+			Lacking: names(p.GetLacking()), CanLose: int(p.GetCanLose()), Blocked: p.GetBlocked(),
+		})
+	}
+	for _, m := range v.GetMembers() {
+		h.Members = append(h.Members, MemberHealth{
+			Name: ring.NameOf(table, m.GetNodeId()), NodeID: m.GetNodeId(), Silent: m.GetSilent(), Missing: int(m.GetMissing()),
+			Coming: int(m.GetComing()), Unreachable: names(m.GetUnreachable()), Replaced: m.GetReplaced(), Damage: DamageOf(m.GetDamage()),
+		})
+	}
+	return h
+}
+
+// Backlog counts the work and the actors that need an operator.
+type Backlog struct {
+	// Failing work has failed eight times, or waits for another program. FailingKinds are the
+	// kinds of its actors.
+	FailingTimers uint64   `json:"failing_timers"`
+	FailingSends  uint64   `json:"failing_sends"`
+	FailingTasks  uint64   `json:"failing_tasks"`
+	FailingKinds  []string `json:"failing_kinds,omitempty"`
+	// OverdueTimers and StalledSends have waited for more than 30 s, for any reason.
+	OverdueTimers uint64        `json:"overdue_timers"`
+	StalledSends  uint64        `json:"stalled_sends"`
+	OverdueKinds  []string      `json:"overdue_kinds,omitempty"`
+	StalledKinds  []string      `json:"stalled_kinds,omitempty"`
+	Newer         []NewerActors `json:"newer_actors,omitempty"`
+	// RefusedKinds are the kinds whose calls masters refuse, because only other nodes serve them.
+	RefusedKinds []string `json:"refused_kinds,omitempty"`
+	// TimeAheadMillis is how far the time that actors see is ahead of the nodes' clocks, in the group
+	// with the largest lead; 0: by less than 5 s.
+	TimeAheadMillis int64 `json:"time_ahead_ms,omitempty"`
+}
+
+// NewerActors are actors that their masters refuse, because a newer behavior version wrote them.
+type NewerActors struct {
+	Kind           string `json:"kind"`
+	WrittenVersion uint64 `json:"written_version"`
+	RunningVersion uint64 `json:"running_version"`
+	Count          uint64 `json:"count"`
+}
+
+func backlogOf(b *messages.Backlog) *Backlog {
+	if b == nil {
+		return nil
+	}
+	view := &Backlog{
+		FailingTimers: b.GetFailingTimers(), FailingSends: b.GetFailingSends(), FailingTasks: b.GetFailingTasks(), FailingKinds: b.GetFailingKinds(),
+		OverdueTimers: b.GetOverdueTimers(), StalledSends: b.GetStalledSends(), OverdueKinds: b.GetOverdueKinds(), StalledKinds: b.GetStalledKinds(),
+		RefusedKinds: b.GetRefusedKinds(), TimeAheadMillis: b.GetTimeAhead() / 1e6,
+	}
+	for _, n := range b.GetNewer() {
+		view.Newer = append(view.Newer, NewerActors{Kind: n.GetKind(), WrittenVersion: n.GetWritten(), RunningVersion: n.GetRunning(), Count: n.GetCount()})
+	}
+	return view
+}

@@ -1,0 +1,76 @@
+package apitypes
+
+import (
+	"encoding/json"
+	"time"
+
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// HistoryView is the response of GET /v1/actors/{kind}/{key}/history: the recent turns of an
+// actor, the newest first, as far back as the log of its partition goes. Queries and failed
+// calls leave no entry in the log.
+type HistoryView struct {
+	// Node is the node whose log was read.
+	Node      string     `json:"node"`
+	Actor     string     `json:"actor"`
+	Partition uint64     `json:"partition"`
+	Turns     []TurnView `json:"turns"`
+	// LogBegins is the oldest entry of the log. Older turns are unknown.
+	LogBegins LogBegins `json:"log_begins"`
+	// Next is the parameter before of the next page; 0 on the last page.
+	Next uint64 `json:"next,omitempty"`
+}
+
+// LogBegins is the oldest entry of a log; its index is 0 if the log is empty.
+type LogBegins struct {
+	Index uint64    `json:"index"`
+	Time  time.Time `json:"time,omitzero"`
+}
+
+// TurnView is one turn of an actor.
+type TurnView struct {
+	// Index and Term are those of its log entry. Time is the master's.
+	Index uint64    `json:"index"`
+	Term  uint64    `json:"term"`
+	Time  time.Time `json:"time"`
+	// Cause is "call", "send", "timer", "task", "delete", or "release" for a change of declared schedules.
+	Cause  string `json:"cause"`
+	Method string `json:"method,omitempty"`
+	// Caller is the name of the client, or "client " and the beginning of its session's ID if
+	// clients have no names. From is the sender, KIND/KEY. Timer is the name of the timer.
+	Caller string `json:"caller,omitempty"`
+	From   string `json:"from,omitempty"`
+	Timer  string `json:"timer,omitempty"`
+	// Result is "ok", "rejected", or "fenced" for a request that never ran. Message is the
+	// reason, or describes the start or failure of a task's attempt, which runs no handler.
+	Result  string `json:"result"`
+	Message string `json:"message,omitempty"`
+	// DurationMillis is the time of the handler; nil in entries of older programs.
+	DurationMillis *float64        `json:"duration_ms,omitempty"`
+	Reply          json.RawMessage `json:"reply,omitempty"`
+	// Version is the actor's version after the turn; 0: the turn did not change it.
+	Version uint64 `json:"version,omitempty"`
+	// Events, Sends and Tasks count those of the turn.
+	Events int `json:"events"`
+	Sends  int `json:"sends"`
+	Tasks  int `json:"tasks"`
+}
+
+// TurnPage has some turns of an actor, the newest first.
+type TurnPage struct {
+	Turns []LoggedTurn
+	// Begins is the oldest entry of the log, and BeginsAt its time.
+	Begins   uint64
+	BeginsAt time.Time
+	// Next is the index before which the next page begins; 0: there is none.
+	Next uint64
+}
+
+// LoggedTurn is a turn in a partition's log.
+type LoggedTurn struct {
+	*messages.Turn
+
+	Index, Term uint64
+	Time        time.Time
+}

@@ -1,0 +1,216 @@
+package backups
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io/fs"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/ringmaster/ringmaster/internal/s3"
+)
+
+// Condition says whether a backup can be restored.
+type Condition string
+
+const (
+	// Complete means that all files exist and have their sizes. Their content was not read.
+	Complete Condition = "complete"
+	// Partial is like Complete, but the backup lacks partitions that its cluster had lost.
+	Partial Condition = "partial"
+	// Incomplete means that the backup is being written or deleted, or that this was interrupted.
+	Incomplete Condition = "incomplete"
+	// Damaged means that the files do not match the manifest, or cannot be read.
+	Damaged Condition = "damaged"
+)
+
+// Entry describes a backup.
+type Entry struct {
+	Name     string    `json:"name"`
+	Location string    `json:"location"`
+	State    Condition `json:"state"`
+	// ID and Cluster are empty if the backup is incomplete or damaged.
+	ID      string `json:"id,omitempty"`
+	Cluster string `json:"cluster_id,omitempty"`
+	// Time is that of the snapshot. For an incomplete or damaged backup, it is that of the last write.
+	Time time.Time `json:"time"`
+	// Bytes is the stored size, without pending uploads.
+	Bytes     uint64 `json:"bytes"`
+	Encrypted bool   `json:"encrypted"`
+	// Problem says how the backup is damaged.
+	Problem string `json:"problem,omitempty"`
+}
+
+// List returns the backups directly below a location, the newest first. If the location is a backup
+// itself, List returns that one. A location that does not exist has none. List needs no identity.
+func List(ctx context.Context, location string) ([]Entry, error) {
+	entries, _, err := Survey(ctx, location)
+	return entries, err
+}
+
+// Survey is like List, and also reports whether the location is a backup itself.
+func Survey(ctx context.Context, location string) (entries []Entry, itself bool, err error) {
+	p, bucket, done, err := connect(location)
+	if err != nil {
+		return nil, false, err
+	}
+	defer done()
+	self, err := describe(ctx, p, bucket, time.Time{})
+	if err != nil {
+		return nil, false, err
+	}
+	if self != nil {
+		return []Entry{*self}, true, nil
+	}
+	var children map[string]time.Time
+	if p.remote() {
+		children, err = childrenInStore(ctx, p, bucket)
+	} else {
+		children, err = childrenOnDisk(p.path)
+	}
+	if err != nil {
+		return nil, false, err
+	}
+	if len(children) == 0 && p.key != "" {
+		// An interrupted backup may have nothing but its claim.
+		claims, err := claimsOf(ctx, p, bucket)
+		if e, ok := errors.AsType[*s3.Error](err); ok && e.Cause == s3.Denied {
+			return nil, false, nil // the claim would be beside the prefix, to which the credentials may be limited
+		}
+		if err != nil || len(claims) == 0 {
+			return nil, false, err
+		}
+		return []Entry{{Name: p.name(), Location: p.String(), State: Incomplete, Time: claims[0].Modified.UTC()}}, true, nil
+	}
+	entries, err = describeAll(ctx, p, bucket, children)
+	return entries, false, err
+}
+
+func describeAll(ctx context.Context, p place, bucket *s3.Bucket, children map[string]time.Time) ([]Entry, error) {
+	found := make([]*Entry, len(children))
+	group, ctx := errgroup.WithContext(ctx)
+	group.SetLimit(parallelRequests)
+	if !p.remote() {
+		group.SetLimit(1) // a scan opens up to thousands of files
+	}
+	for i, name := range slices.Collect(maps.Keys(children)) {
+		group.Go(func() (err error) {
+			found[i], err = describe(ctx, p.child(name), bucket, children[name])
+			if errors.Is(err, fs.ErrPermission) {
+				found[i], err = &Entry{Name: name, Location: p.child(name).String(), State: Damaged, Problem: err.Error()}, nil
+				if info, err := os.Stat(found[i].Location); err == nil {
+					found[i].Time = info.ModTime().UTC()
+				}
+			}
+			return err
+		})
+	}
+	if err := group.Wait(); err != nil {
+		return nil, err
+	}
+	var entries []Entry
+	for _, e := range found {
+		if e != nil {
+			entries = append(entries, *e)
+		}
+	}
+	slices.SortFunc(entries, func(a, b Entry) int { return cmp.Or(b.Time.Compare(a.Time), strings.Compare(b.Name, a.Name)) })
+	return entries, nil
+}
+
+// describe returns nil if the place has no backup. begun is the time of its newest claim or upload.
+func describe(ctx context.Context, p place, bucket *s3.Bucket, begun time.Time) (*Entry, error) {
+	s, err := scan(ctx, p, bucket)
+	if errors.Is(err, fs.ErrNotExist) {
+		s, err = &stored{}, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	defer s.close()
+	unfinished := !p.remote() && !s.modified.IsZero() && temporary.MatchString(p.name())
+	if !s.isBackup() && !unfinished && (begun.IsZero() || s.foreign != nil) {
+		return nil, ctx.Err()
+	}
+	s.touch(begun)
+	e := &Entry{Name: p.name(), Location: p.String(), State: Incomplete, Time: s.modified.UTC(), Encrypted: s.encrypted()}
+	for _, f := range s.files {
+		e.Bytes += uint64(f.size)
+	}
+	if unfinished || !s.has(s.lastName()) {
+		return e, nil
+	}
+	sum, err := s.summary()
+	if gone, ok := errors.AsType[*s3.Error](err); ok && gone.Cause == s3.Gone {
+		return e, nil // it is being deleted
+	} else if ReadFailure(err) != nil {
+		return nil, err
+	}
+	if err := cmp.Or(s.foreign, err); err != nil {
+		e.State, e.Problem = Damaged, err.Error()
+		return e, nil
+	}
+	e.State, e.ID, e.Cluster, e.Time = Complete, sum.ID, sum.Cluster, sum.Time
+	if len(sum.Lost)+sum.Skipped > 0 {
+		e.State = Partial
+	}
+	return e, nil
+}
+
+// childrenOnDisk returns the names that may be backups.
+func childrenOnDisk(path string) (map[string]time.Time, error) {
+	if info, err := os.Stat(path); err != nil || !info.IsDir() {
+		return nil, ignoreMissing(err)
+	}
+	entries, err := os.ReadDir(path)
+	children := map[string]time.Time{}
+	for _, e := range entries {
+		// A link, such as "latest", would count its backup twice.
+		if e.IsDir() && e.Name() != "lost+found" || e.Type().IsRegular() && strings.HasSuffix(e.Name(), archiveSuffix) {
+			children[e.Name()] = time.Time{}
+		}
+	}
+	return children, err
+}
+
+// childrenInStore returns the names that may be backups, each with the time of its newest claim or
+// upload.
+func childrenInStore(ctx context.Context, p place, bucket *s3.Bucket) (map[string]time.Time, error) {
+	objects, folders, err := bucket.List(ctx, p.prefix())
+	if err != nil {
+		return nil, err
+	}
+	pending, err := bucket.ListPending(ctx, p.prefix())
+	if err != nil {
+		return nil, err
+	}
+	children := map[string]time.Time{}
+	add := func(key string, at time.Time) {
+		name, below := strings.CutPrefix(key, p.prefix())
+		if below && name != "" && Check(p.child(name).String()) == nil && !at.Before(children[name]) {
+			children[name] = at
+		}
+	}
+	for _, folder := range folders {
+		add(folder, time.Time{})
+	}
+	for _, o := range objects {
+		if key := claimed(o); key != "" {
+			add(key, o.Modified)
+		} else if strings.HasSuffix(o.Key, archiveSuffix) {
+			add(o.Key, time.Time{})
+		}
+	}
+	for _, upload := range pending {
+		if name, file, _ := strings.Cut(strings.TrimPrefix(upload.Key, p.prefix()), "/"); isFileName(file) {
+			add(p.prefix()+name, upload.Begun)
+		}
+	}
+	return children, nil
+}

@@ -1,0 +1,424 @@
+package doctest
+
+import (
+	"maps"
+	"os"
+	"os/exec"
+	"path"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
+	"github.com/ringmaster/ringmaster/internal/machine"
+)
+
+// A console block shows what a user types and sees:
+//
+//	$ ringmaster status
+//	HEALTHY  3 of 3 nodes...
+//
+// A line with "$ " is a command, which continues after a "\" at its end. The lines up to the
+// next command are its expected output. Each page runs as one bash session, from top to
+// bottom. In expected output, "..." matches anything, and a line "..." matches any lines;
+// durations, sizes, times and IDs may differ. A command without expected output may print
+// anything but must succeed.
+//
+// Servers (ringmaster dev or node) run in the background until the page ends, as in another
+// terminal. The next command waits until they are ready. Commands that only read are repeated
+// until they match, because a cluster needs a moment to detect changes.
+//
+// A block of another language with a file name, such as "```go purse.go", is written to that
+// file at this point of the session.
+//
+// A line "<!-- from scratch -->" ends the session. The commands below it start in a new one, with
+// an empty directory and no servers, so that a reader can begin at that section.
+//
+// Ports on the pages are replaced by free ones.
+
+// A command is a command on a page, with its expected output.
+type command struct {
+	page   string
+	line   int
+	text   string
+	output []string
+}
+
+// consoleCommands finds the commands of a page.
+func consoleCommands(page, text string) []command {
+	var all []command
+	inBlock, inFile, goesOn := false, false, false
+	for n, line := range strings.Split(text, "\n") {
+		switch {
+		case inFile:
+			last := &all[len(all)-1]
+			if inFile = line != "```"; !inFile {
+				line = endOfFile
+			}
+			last.text += "\n" + line
+		case !inBlock && fileBlock.MatchString(line):
+			name := fileBlock.FindStringSubmatch(line)[1]
+			all = append(all, command{page: page, line: n + 1, text: "cat >" + name + " <<'" + endOfFile + "'"})
+			inFile = true
+		case strings.HasPrefix(line, "```"):
+			inBlock = line == "```console"
+			goesOn = false
+		case !inBlock:
+		case goesOn:
+			last := &all[len(all)-1]
+			last.text += "\n" + line
+			goesOn = strings.HasSuffix(line, `\`)
+		case strings.HasPrefix(line, "$ "):
+			all = append(all, command{page: page, line: n + 1, text: line[2:]})
+			goesOn = strings.HasSuffix(line, `\`)
+		case len(all) > 0:
+			last := &all[len(all)-1]
+			last.output = append(last.output, line)
+		}
+	}
+	return all
+}
+
+const fromScratch = "<!-- from scratch -->"
+
+// sessions groups the commands of a page by the session in which they run.
+func sessions(page, text string) [][]command {
+	var all [][]command
+	linesBefore := 0
+	for part := range strings.SplitSeq(text, fromScratch) {
+		if commands := consoleCommands(page, strings.Repeat("\n", linesBefore)+part); len(commands) > 0 {
+			all = append(all, commands)
+		}
+		linesBefore += strings.Count(part, "\n")
+	}
+	return all
+}
+
+// fileBlock matches the start of a block that is written to a file. No file on a page
+// contains the line endOfFile.
+var fileBlock = regexp.MustCompile("^```[a-z]+ ([a-z_./]+)$")
+
+const endOfFile = "END OF THE FILE"
+
+// goBlocks finds the complete Go files of a page, by line.
+func goBlocks(text string) map[int]string {
+	blocks := map[int]string{}
+	at := 0
+	for n, line := range strings.Split(text, "\n") {
+		switch {
+		case line == "```go":
+			at = n + 1
+		case strings.HasPrefix(line, "```"):
+			at = 0
+		case at > 0:
+			blocks[at] += line + "\n"
+		}
+	}
+	for n, b := range blocks {
+		if !strings.Contains(b, "\npackage ") && !strings.HasPrefix(b, "package ") {
+			delete(blocks, n) // a fragment
+		}
+	}
+	return blocks
+}
+
+// 'node' followed by a word is a subcommand, which exits by itself.
+var server = regexp.MustCompile(`^(go run \./cmd/ringmaster|ringmaster|go run \.) (dev|node|subscription listen)( [^a-z]|$)`)
+
+func (c command) server() bool { return server.MatchString(c.text) }
+
+// looking matches commands that only read, and whose answer may lag.
+var looking = regexp.MustCompile(strings.Join([]string{
+	`^(\./myapp )?ringmaster (status|members|ring|partitions|tree|events|indexes|actors|doctor|tasks|failing$)\b`,
+	`^ringmaster (rebalance (status|plan)|subscription (list|show)|workflow (list|status|steps|versions))\b`,
+	`^ringmaster call \S+ (Balance|Holder|Level|Owner|Status)\b`, // an actor's messages may still be in transit
+	`^ringmaster call .* --max-lag `,
+	`^curl .*(Read: stale|/metrics|/watch\b|where=)`,
+}, "|"))
+
+func (c command) looks() bool { return looking.MatchString(c.text) }
+
+// varying matches values that differ between runs.
+var varying = regexp.MustCompile(strings.Join([]string{
+	`\b\d{4}-\d\d-\d\dT[0-9:.]+Z?`,                               // instants
+	`\b\d\d:\d\d:\d\d(\.\d+)?\b`,                                 // clock times
+	`\b\d+(\.\d+)? ?(ns|µs|ms|s|m|h|B|KiB|MiB|GiB|%)( |$|[).,])`, // figures
+	`\b[0-9A-HJKMNP-TV-Z]{26}\b`,                                 // ids
+}, "|"))
+
+// pattern turns expected output into a regular expression.
+func pattern(lines []string) *regexp.Regexp {
+	var b strings.Builder
+	b.WriteString(`^`)
+	for _, line := range lines {
+		if line == "..." {
+			b.WriteString(`(?:[^\n]*\n)*?`)
+			continue
+		}
+		rest := strings.TrimRight(line, " ")
+		for rest != "" {
+			at := varying.FindStringIndex(rest)
+			dots := strings.Index(rest, "...")
+			switch {
+			case at != nil && (dots < 0 || at[0] < dots):
+				b.WriteString(literal(rest[:at[0]]) + `[^\n]*?`)
+				rest = rest[at[1]:]
+			case dots >= 0:
+				b.WriteString(literal(rest[:dots]) + `[^\n]*?`)
+				rest = rest[dots+3:]
+			default:
+				b.WriteString(literal(rest))
+				rest = ""
+			}
+		}
+		b.WriteString(`[ \t]*\n`)
+	}
+	return regexp.MustCompile(b.String())
+}
+
+var spaces = regexp.MustCompile(`[ \t]+`)
+
+// literal matches a text with any column widths.
+func literal(text string) string {
+	return spaces.ReplaceAllString(regexp.QuoteMeta(text), `[ \t]+`)
+}
+
+// matches reports whether output starts with the expected lines and, unless it is from a
+// server, has nothing after them.
+func (c command) matches(got string) bool {
+	shown := c.output
+	for len(shown) > 0 && shown[len(shown)-1] == "" {
+		shown = shown[:len(shown)-1]
+	}
+	if len(shown) == 0 {
+		return true
+	}
+	if got != "" && !strings.HasSuffix(got, "\n") {
+		got += "\n"
+	}
+	at := pattern(shown).FindStringIndex(got)
+	return at != nil && (c.server() || shown[len(shown)-1] == "..." || strings.TrimSpace(got[at[1]:]) == "")
+}
+
+// pages returns the documents whose blocks are tested.
+func pages(t *testing.T) map[string]string {
+	t.Helper()
+	found := map[string]string{}
+	for _, s := range testkit.SourceFiles(t) {
+		if path.Ext(s.Path) == ".md" {
+			found[s.Path] = s.Text
+		}
+	}
+	return found
+}
+
+// The pages use ports from pagePort on, 10 for each node.
+const (
+	pagePort  = 7420
+	pagePorts = 40
+)
+
+var port = regexp.MustCompile(`\b74[2-5]\d\b`)
+
+// ports replaces a page's ports with a block of free ones.
+type ports struct{ first int }
+
+func (p ports) in(text string) string {
+	return port.ReplaceAllStringFunc(text, func(shown string) string {
+		n, err := strconv.Atoi(shown)
+		if err != nil {
+			return shown
+		}
+		return strconv.Itoa(p.first + n - pagePort)
+	})
+}
+
+var fiveDigits = regexp.MustCompile(`\b\d{5}\b`)
+
+// back replaces them with the page's ports again.
+func (p ports) back(text string) string {
+	return fiveDigits.ReplaceAllStringFunc(text, func(printed string) string {
+		n, err := strconv.Atoi(printed)
+		if err != nil || n < p.first || n >= p.first+pagePorts {
+			return printed
+		}
+		return strconv.Itoa(pagePort + n - p.first)
+	})
+}
+
+// freePorts reserves a block of ports until the test ends.
+func freePorts(t *testing.T) ports {
+	t.Helper()
+	first, release, err := machine.ClaimPorts(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(release)
+	return ports{first}
+}
+
+// buildRingmaster builds the program for the pages.
+func buildRingmaster(t *testing.T) string {
+	t.Helper()
+	return filepath.Dir(build(t, "cmd/ringmaster"))
+}
+
+// build builds the program in a folder of the repository, and returns its path.
+func build(t *testing.T, folder string) string {
+	t.Helper()
+	program := filepath.Join(t.TempDir(), path.Base(folder))
+	out, err := exec.CommandContext(t.Context(), "go", "build", "-o", program, testkit.Root+"/"+folder).CombinedOutput()
+	if err != nil {
+		t.Fatalf("go build ./%s: %v\n%s", folder, err, out)
+	}
+	return program
+}
+
+// The README's main commands: one runs the tests, the other starts a cluster.
+const (
+	testCommand = "go test ./..."
+	mainCommand = "go run ./cmd/ringmaster dev"
+)
+
+// notRun lists commands that the test skips, with the reason.
+var notRun = map[string]string{
+	testCommand: "runs this test",
+}
+
+// expensive matches commands that compile a program, or put a cluster under load.
+var expensive = regexp.MustCompile(`^(go (build|run|test)|ringmaster (bench|chaos|sim))\b`)
+
+// takesLong reports whether a command leaves its session to 'make slow'. The pages for operators
+// start and stop whole clusters.
+func (c command) takesLong() bool {
+	return c.page != "README.md" && expensive.MatchString(c.text) || strings.HasPrefix(c.page, "docs/operating/")
+}
+
+func TestConsoleBlocks(t *testing.T) { runPages(t, false) }
+
+func TestConsoleBlocksThatTakeLong(t *testing.T) {
+	testkit.Slow(t)
+	runPages(t, true)
+}
+
+// runPages runs the sessions that take long, or all others.
+func runPages(t *testing.T, long bool) {
+	if testing.Short() {
+		t.Skip("starts clusters")
+	}
+	bin := buildRingmaster(t)
+	texts := pages(t)
+	for _, page := range slices.Sorted(maps.Keys(texts)) {
+		for _, commands := range sessions(page, texts[page]) {
+			if slices.ContainsFunc(commands, command.takesLong) == long {
+				t.Run(page, func(t *testing.T) { runSession(t, bin, commands) })
+			}
+		}
+	}
+}
+
+func runSession(t *testing.T, bin string, commands []command) {
+	t.Parallel() // it mostly waits for nodes
+	// Guides start in an empty directory, a README in its own.
+	page := commands[0].page
+	dir := filepath.Join(testkit.Root, path.Dir(page))
+	if strings.HasPrefix(page, "docs/") {
+		dir = t.TempDir()
+	}
+	s := newSession(t, dir, bin)
+	for _, c := range commands {
+		if notRun[c.text] == "" {
+			s.run(c)
+		}
+	}
+}
+
+// Complete programs and tests in the documentation compile.
+func TestGoBlocks(t *testing.T) {
+	for page, text := range pages(t) {
+		for line, block := range goBlocks(text) {
+			name := "block.go"
+			if strings.Contains(block, "testing.T") {
+				name = "block_test.go"
+			}
+			file := filepath.Join(t.TempDir(), name)
+			if err := os.WriteFile(file, []byte(block), 0o600); err != nil {
+				t.Fatal(err)
+			}
+			if out, err := exec.CommandContext(t.Context(), "go", "vet", file).CombinedOutput(); err != nil {
+				t.Errorf("%s:%d: %v\n%s", page, line, err, out)
+			}
+		}
+	}
+}
+
+func TestREADME(t *testing.T) {
+	text := pages(t)["README.md"]
+	lines := strings.Split(text, "\n")
+	if len(lines) > 120 {
+		t.Errorf("README.md has %d lines, the limit is 120", len(lines))
+	}
+	commands := consoleCommands("README.md", text)
+	if len(commands) == 0 || commands[0].line > 20 || commands[0].text != mainCommand {
+		t.Errorf("the first command of README.md is not %q by line 20", mainCommand)
+	}
+	if !slices.ContainsFunc(commands, func(c command) bool { return c.text == testCommand }) {
+		t.Errorf("README.md does not show %q", testCommand)
+	}
+	ci, err := os.ReadFile(testkit.Root + "/.ci/run")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !strings.Contains(string(ci), testCommand+"\n") {
+		t.Errorf(".ci/run does not run %q", testCommand)
+	}
+}
+
+// A block with a file name is written to that file.
+func TestFileBlocks(t *testing.T) {
+	page := "```proto a.proto\n$ no command\n```\n```go\npackage x\n```\n```console\n$ b\n```\n"
+	got := consoleCommands("x.md", page)
+	want := "cat >a.proto <<'" + endOfFile + "'\n$ no command\n" + endOfFile
+	if len(got) != 2 || got[0].text != want || got[0].output != nil || got[1].text != "b" {
+		t.Errorf("commands: %+v", got)
+	}
+}
+
+func TestPagesAreSplitIntoSessions(t *testing.T) {
+	page := "```console\n$ a\n$ b\n```\n" + fromScratch + "\n```console\n$ c\n```\n" + fromScratch + "\nText.\n"
+	got := sessions("x.md", page)
+	if len(got) != 2 || len(got[0]) != 2 || len(got[1]) != 1 || got[1][0].text != "c" || got[1][0].line != 7 {
+		t.Errorf("sessions: %+v", got)
+	}
+}
+
+// The comparison of output must be able to fail.
+func TestOutputIsCompared(t *testing.T) {
+	page := "Text.\n```console\n$ a \\\n  b\nHEALTHY  3 of 3 nodes   epoch 12\nReady in 0.6 s.\n...\n{\"value\":\"1\"}\n\n$ c\n```\n$ no\n"
+	got := consoleCommands("x.md", page)
+	if len(got) != 2 || got[0].text != "a \\\n  b" || got[0].line != 3 || got[1].text != "c" {
+		t.Fatalf("commands: %+v", got)
+	}
+	good := "HEALTHY 3 of 3 nodes epoch 12\nReady in 1.25 s.\nmore\n\n{\"value\":\"1\"}"
+	for text, want := range map[string]bool{
+		good: true,
+		strings.Replace(good, "HEALTHY", "DEGRADED", 1):    false,
+		strings.Replace(good, `"1"`, `"2"`, 1):             false,
+		strings.Replace(good, "more\n", "", 1):             true,
+		strings.Replace(good, "1.25 s", "soon", 1):         true, // figures match anything
+		strings.Replace(good, "Ready in 1.25 s.\n", "", 1): false,
+		good + "\nand more\n":                              false,
+		"":                                                 false,
+	} {
+		if got[0].matches(text) != want {
+			t.Errorf("matches(%q) = %v", text, !want)
+		}
+	}
+	server := command{text: "ringmaster dev --nodes 3", output: []string{"Ready in 0.6 s. Ctrl-C stops it."}}
+	if !server.server() || !server.matches("Ready in 2.1 s. Ctrl-C stops it.\nn2 killed\n") {
+		t.Errorf("a server may print more than the page shows")
+	}
+}

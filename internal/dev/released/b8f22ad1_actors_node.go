@@ -1,0 +1,211 @@
+// Code generated from the exported API of b8f22ad1 by internal/dev/released/generate. DO NOT EDIT.
+
+package released
+
+import (
+	context "context"
+	github_com_asynkron_protoactor_go_actor "github.com/asynkron/protoactor-go/actor"
+	actors "github.com/ringmaster/ringmaster/actors"
+	actors_bootstrap "github.com/ringmaster/ringmaster/actors/bootstrap"
+	actors_coordinator "github.com/ringmaster/ringmaster/actors/coordinator"
+	actors_fault "github.com/ringmaster/ringmaster/actors/fault"
+	actors_loop "github.com/ringmaster/ringmaster/actors/loop"
+	actors_node "github.com/ringmaster/ringmaster/actors/node"
+	actors_replica "github.com/ringmaster/ringmaster/actors/replica"
+	actors_replica_rows "github.com/ringmaster/ringmaster/actors/replica/rows"
+	actors_replica_turns "github.com/ringmaster/ringmaster/actors/replica/turns"
+	actors_ringowner "github.com/ringmaster/ringmaster/actors/ringowner"
+	actors_supervisor "github.com/ringmaster/ringmaster/actors/supervisor"
+	messages "github.com/ringmaster/ringmaster/messages"
+	log_slog "log/slog"
+	time "time"
+)
+
+const _ = actors_node.AttemptCanceled
+const _ = actors_node.AttemptFailed
+const _ = actors_node.AttemptSucceeded
+const _ = actors_node.AttemptTimedOut
+
+func _(v *actors_node.Config) {
+	var _ **github_com_asynkron_protoactor_go_actor.ActorSystem = &v.System
+	var _ **actors_loop.Loop = &v.Loop
+	var _ **messages.Member = &v.Self
+	var _ *actors_replica_rows.Store = &v.Store
+	var _ *actors_node.Identities = &v.Identities
+	var _ *[]*actors.Behavior = &v.Behaviors
+	var _ *func(node string) []string = &v.KindsOf
+	var _ *func(node string, kind string) uint64 = &v.VersionOf
+	var _ *func(node string) (list []*messages.DeclaredSchedule, linked bool) = &v.SchedulesOf
+	var _ *bool = &v.AwaitRestore
+	var _ *func() int64 = &v.Clock
+	var _ *func() int64 = &v.Steady
+	var _ *func() (now int64, known bool) = &v.ClusterTime
+	var _ *func(d time.Duration, f func()) = &v.After
+	var _ *func(f func()) = &v.Work
+	var _ *func(ctx context.Context, start func(wake func())) error = &v.TaskWait
+	var _ *actors.Directory = &v.TaskClient
+	var _ *context.Context = &v.TaskContext
+	var _ *func(parent context.Context, d time.Duration, cause error) (context.Context, context.CancelFunc) = &v.TaskTimeout
+	var _ *int = &v.TasksMax
+	var _ *time.Duration = &v.TaskHandover
+	var _ *func(f func()) = &v.Background
+	var _ *actors_replica_turns.Workers = &v.Workers
+	var _ *func() uint64 = &v.Synced
+	var _ *uint64 = &v.SyncedAtStart
+	var _ *func() bool = &v.DiskFull
+	var _ *func(scope actors_replica_rows.Scope, done func()) = &v.Purge
+	var _ *func() float64 = &v.MemoryShare
+	var _ *time.Duration = &v.RejoinWait
+	var _ *uint64 = &v.Seed
+	var _ *time.Duration = &v.TickInterval
+	var _ *uint32 = &v.Expect
+	var _ *uint32 = &v.Partitions
+	var _ *uint32 = &v.Replication
+	var _ *bool = &v.SharedLogs
+	var _ *actors_replica.Limits = &v.ReplicaLimits
+	var _ *actors_coordinator.Limits = &v.CoordinatorLimits
+	var _ *actors_ringowner.Limits = &v.OwnerLimits
+	var _ *actors_supervisor.Policy = &v.Supervision
+	var _ *bool = &v.Manual
+	var _ *actors_fault.Points = &v.Faults
+	var _ **log_slog.Logger = &v.Logger
+	var _ *actors_node.Observer = &v.Observer
+	var _ *actors.Tracer = &v.Tracer
+	var _ *func() = &v.Checked
+	var _ *func(clusterID string) = &v.Clustered
+	var _ *func() = &v.Awake
+	var _ *func(error) = &v.Fatal
+}
+
+var _ func(plan *messages.BootstrapPlan, nodeID string) ([]actors_replica_rows.Op, error) = actors_node.FormWrite
+
+func _(v *actors_node.Gossip) {
+	var _ **messages.Member = &v.Member
+	var _ *string = &v.ClusterID
+	var _ *uint32 = &v.Expect
+	var _ *bool = &v.Gone
+}
+func _(v actors_node.Identities) {
+	var _ func() *messages.Identity = v.Identity
+	var _ func(update func(*messages.Identity), done func(error), with ...actors_replica_rows.Op) = v.SubmitIdentity
+	var _ actors_node.Identities = interface {
+		Identity() *messages.Identity
+		SubmitIdentity(update func(*messages.Identity), done func(error), with ...actors_replica_rows.Op)
+	}(nil)
+}
+
+const _ = actors_node.Level
+
+func _(v *actors_node.Node) {
+	var _ func(reply func([]*messages.CopyReport, error)) = v.Copies
+	var _ func(done func()) = v.Drain
+	var _ func(done func()) = v.FinishTasks
+	var _ func() = v.Flush
+	var _ func(visit func(kind string, method string, turns int64, total time.Duration)) = v.HandlerTimes
+	var _ func(partition uint64, h *actors_replica.Hold) = v.Hold
+	var _ func(table *messages.Table) = v.Learn
+	var _ func(g actors_node.Gossip) = v.MemberEvent
+	var _ func(plan bool, reply func(*messages.OwnerView, error)) = v.Owner
+	var _ func(nodeID string, up bool) = v.PeerEvent
+	var _ func() map[string]*messages.Purges = v.Purges
+	var _ func(m *messages.RecoverCopy, reply func(error)) = v.Recover
+	var _ func(partition uint64, u *actors_replica.Release) = v.Release
+	var _ func(reply func([]*messages.ReplicaReport)) = v.Replicas
+	var _ func(partition uint64, s *actors_replica.Restore) = v.Restore
+	var _ func() *messages.Route = v.Route
+	var _ func(reply func(*actors_node.Status)) = v.Status
+	var _ func(done func()) = v.Stop
+	var _ func(c *messages.Call, done func(*messages.Reply)) = v.Submit
+	var _ func() *messages.Table = v.Table
+	var _ func(q actors_node.TaskQuery, reply func(*actors_node.Tasks)) = v.Tasks
+	var _ func() = v.Tick
+	var _ func() int = v.TicksTogether
+}
+func _(v *actors_node.Observer) {
+	var _ *func(actors_replica.Event) = &v.Replica
+	var _ *func(partition uint64, index uint64, term uint64, data []byte) = &v.Applied
+	var _ *func(key string) = &v.Subscription
+	var _ *func(kind string, name string, outcome string, took time.Duration) = &v.TaskAttempt
+	var _ *func(id actors.ActorID, stack []byte) = &v.Panicked
+	var _ *func(actors_coordinator.Event) = &v.Coordinator
+	var _ *func(actors_ringowner.Event) = &v.RingOwner
+	var _ *func(actors_bootstrap.Event) = &v.Bootstrap
+	var _ *func(actors_supervisor.Event) = &v.Supervisor
+}
+func _(v *actors_node.OldCopyError) {
+	var _ *string = &v.Witness
+	var _ *uint64 = &v.Boot
+	var _ *uint64 = &v.Synced
+	var _ *uint64 = &v.KnownBoot
+	var _ *uint64 = &v.KnownSynced
+	var _ *string = &v.Former
+	var _ *string = &v.Reason
+	var _ func() string = v.Error
+}
+
+const _ = actors_node.RoleRemoved
+const _ = actors_node.RoleRestarting
+const _ = actors_node.RoleStopped
+const _ = actors_node.RoleWaiting
+
+var _ func(cfg actors_node.Config) (*actors_node.Node, error) = actors_node.Start
+
+func _(v *actors_node.Status) {
+	var _ *string = &v.ClusterID
+	var _ *bool = &v.Draining
+	var _ *[]*messages.ReplicaReport = &v.Replicas
+	var _ *[]uint64 = &v.Terms
+	var _ *[]string = &v.Reachable
+	var _ *string = &v.Waiting
+	var _ **messages.Standing = &v.Standing
+	var _ *string = &v.Former
+	var _ *[]string = &v.BlockingDisks
+	var _ *int = &v.Coordinators
+	var _ **messages.ClusterHealth = &v.Health
+	var _ *int = &v.Missing
+	var _ *string = &v.Lacks
+}
+
+var _ func(store actors_replica_rows.Store) (*messages.Table, error) = actors_node.StoredTable
+
+func _(v *actors_node.Task) {
+	var _ *string = &v.ID
+	var _ *actors.ActorID = &v.Actor
+	var _ *string = &v.Name
+	var _ *string = &v.Label
+	var _ *uint64 = &v.Partition
+	var _ *string = &v.State
+	var _ *int = &v.Attempt
+	var _ *int = &v.Failures
+	var _ **messages.Rejection = &v.LastError
+	var _ *time.Time = &v.Since
+	var _ *time.Time = &v.RetryAt
+	var _ = v.Class
+}
+func _(v *actors_node.TaskCount) {
+	var _ *string = &v.Kind
+	var _ *string = &v.Name
+	var _ *int = &v.Running
+	var _ *int = &v.Waiting
+	var _ *int = &v.Retrying
+	var _ *int = &v.Finishing
+}
+
+const _ = actors_node.TaskFinishing
+
+func _(v *actors_node.TaskQuery) {
+	var _ *string = &v.Kind
+	var _ *string = &v.Key
+	var _ *string = &v.Name
+	var _ *string = &v.State
+	var _ *int = &v.Limit
+}
+
+const _ = actors_node.TaskRetrying
+const _ = actors_node.TaskRunning
+const _ = actors_node.TaskWaiting
+
+func _(v *actors_node.Tasks) {
+	var _ *[]actors_node.TaskCount = &v.Counts
+	var _ *[]actors_node.Task = &v.List
+}

@@ -1,0 +1,351 @@
+// Code generated from the exported API of b8f22ad1 by internal/dev/released/generate. DO NOT EDIT.
+
+package released
+
+import (
+	context "context"
+	crypto_tls "crypto/tls"
+	actors "github.com/ringmaster/ringmaster/actors"
+	actors_coordinator "github.com/ringmaster/ringmaster/actors/coordinator"
+	actors_fault "github.com/ringmaster/ringmaster/actors/fault"
+	actors_replica "github.com/ringmaster/ringmaster/actors/replica"
+	cluster "github.com/ringmaster/ringmaster/cluster"
+	cluster_api "github.com/ringmaster/ringmaster/cluster/api"
+	cluster_audit "github.com/ringmaster/ringmaster/cluster/audit"
+	cluster_certs "github.com/ringmaster/ringmaster/cluster/certs"
+	cluster_client "github.com/ringmaster/ringmaster/cluster/client"
+	cluster_client_directory "github.com/ringmaster/ringmaster/cluster/client/directory"
+	cluster_operator "github.com/ringmaster/ringmaster/cluster/operator"
+	messages "github.com/ringmaster/ringmaster/messages"
+	io "io"
+	iter "iter"
+	log_slog "log/slog"
+	net_http "net/http"
+	time "time"
+)
+
+func _(v *cluster.AbortedRestore) {
+	var _ *string = &v.Backup
+	var _ *int = &v.Emptied
+}
+
+var _ func(dirs []string, receipts []*cluster_audit.Receipt) (report *cluster_audit.Report, err error) = cluster.Audit
+
+func _(v *cluster.BackupConfig) {
+	var _ *string = &v.Path
+	var _ *int = &v.Rate
+	var _ *time.Duration = &v.HoldMax
+	var _ *int = &v.Attempts
+	var _ *[]string = &v.Recipients
+	var _ *bool = &v.Verify
+	var _ *func(bytes int, verifying bool) = &v.Progress
+	var _ *func(context.Context) error = &v.BeforeCommit
+}
+func _(v *cluster.Client) {
+	var _ func() = v.Close
+	var _ func() (id string, partitions uint32) = v.Cluster
+	var _ func(ctx context.Context, kind string, prefix string) (uint64, error) = v.CountActors
+	var _ func(ctx context.Context, id actors.ActorID) error = v.DeleteActor
+	var _ func(call *messages.Call, done func(*messages.Reply)) = v.Go
+	var _ func(call *messages.Call, done func(*messages.Reply)) = v.GoFirst
+	var _ func(ctx context.Context, kind string) ([]cluster_client_directory.Index, error) = v.Indexes
+	var _ func(ctx context.Context, inv actors.Invocation) ([]byte, error) = v.Invoke
+	var _ func(ctx context.Context, q actors.ListQuery) (*actors.ListPage, error) = v.ListActors
+	var _ func(ctx context.Context, r actors.Request) (*messages.OutcomeOf, error) = v.Outcome
+	var _ func(ctx context.Context, id actors.ActorID) (*messages.ActorState, error) = v.ReadActor
+	var _ func(ctx context.Context, kind string, key string, from actors.Position) iter.Seq2[actors.Event, error] = v.WatchEvents
+}
+func _(v *cluster.ClientOption) {
+}
+func _(v *cluster.Config) {
+	var _ *string = &v.Dir
+	var _ *string = &v.Name
+	var _ *[]*actors.Behavior = &v.Behaviors
+	var _ *[]string = &v.Join
+	var _ *int = &v.Expect
+	var _ *int = &v.Partitions
+	var _ *bool = &v.SeparateLogs
+	var _ *int = &v.Replicas
+	var _ *string = &v.Zone
+	var _ *uint32 = &v.Weight
+	var _ *string = &v.Rebalance
+	var _ *time.Duration = &v.ReplaceAfter
+	var _ *time.Duration = &v.JoinStable
+	var _ *int = &v.MovesMax
+	var _ *int = &v.SplitBytes
+	var _ *time.Duration = &v.RejoinWait
+	var _ *string = &v.Listen
+	var _ *string = &v.PeerListen
+	var _ *string = &v.GossipListen
+	var _ *string = &v.Advertise
+	var _ *string = &v.GossipAdvertise
+	var _ *[]string = &v.AllowOrigins
+	var _ **cluster_certs.Source = &v.Certificates
+	var _ **crypto_tls.Config = &v.APITLS
+	var _ **crypto_tls.Config = &v.PeerTLS
+	var _ *[][]byte = &v.GossipKeys
+	var _ *string = &v.GossipKeyFile
+	var _ *string = &v.AccessFile
+	var _ *string = &v.OIDCCAFile
+	var _ *string = &v.AuditLog
+	var _ *bool = &v.Insecure
+	var _ *int = &v.Memory
+	var _ *actors_replica.Limits = &v.ReplicaLimits
+	var _ *actors_coordinator.Limits = &v.CoordinatorLimits
+	var _ *cluster_api.Limits = &v.APILimits
+	var _ *int = &v.Works
+	var _ *int = &v.Workers
+	var _ *time.Duration = &v.TaskHandover
+	var _ *time.Duration = &v.DrainTimeout
+	var _ *time.Duration = &v.TickInterval
+	var _ *int = &v.MemTableBytes
+	var _ *int = &v.CacheBytes
+	var _ *time.Duration = &v.FinalizeAfter
+	var _ *bool = &v.AwaitRestore
+	var _ *string = &v.TraceEndpoint
+	var _ *float64 = &v.TraceSample
+	var _ *bool = &v.TraceKeys
+	var _ *bool = &v.TraceFromEnvironment
+	var _ **cluster.EventListener = &v.EventListener
+	var _ *string = &v.Version
+	var _ **log_slog.Logger = &v.Logger
+	var _ *bool = &v.AllowChaos
+	var _ *time.Duration = &v.DebugClockOffset
+	var _ *int64 = &v.DebugClockDrift
+	var _ *bool = &v.DebugTrustCallers
+	var _ *string = &v.DebugRecord
+	var _ *actors_fault.Points = &v.Faults
+	var _ func() (cluster.Config, error) = v.WithDefaults
+}
+
+const _ = cluster.DefaultBackupAttempts
+const _ = cluster.DefaultBackupHold
+const _ = cluster.DefaultBackupRate
+const _ = cluster.DefaultDrainTimeout
+const _ = cluster.DefaultFinalizeAfter
+const _ = cluster.DefaultGossipListen
+const _ = cluster.DefaultJoinStable
+const _ = cluster.DefaultListen
+const _ = cluster.DefaultMovesMax
+const _ = cluster.DefaultPartitions
+const _ = cluster.DefaultPeerListen
+const _ = cluster.DefaultRejoinWait
+const _ = cluster.DefaultReplaceAfter
+const _ = cluster.DefaultReplicas
+const _ = cluster.DefaultRestoreParallel
+const _ = cluster.DefaultRestorePatience
+const _ = cluster.DefaultSplitBytes
+const _ = cluster.DefaultTaskHandover
+const _ = cluster.DefaultTickInterval
+const _ = cluster.DefaultTraceSample
+
+var _ func(ctx context.Context, addrs []string, opts ...cluster_client.Option) (*cluster_client.Client, error) = cluster.Dial
+var _ = &cluster.ErrConfig
+var _ = &cluster.ErrUnreachable
+
+func _(v *cluster.EventListener) {
+	var _ *func(cluster.NodeStartedInfo) = &v.NodeStarted
+	var _ *func(cluster.MasterChangedInfo) = &v.MasterChanged
+	var _ *func(cluster.PartitionUnavailableInfo) = &v.PartitionUnavailable
+	var _ *func(cluster.PartitionAvailableInfo) = &v.PartitionAvailable
+	var _ *func(cluster.MoveFinishedInfo) = &v.MoveFinished
+	var _ *func(cluster.EventsDroppedInfo) = &v.EventsDropped
+}
+func _(v *cluster.EventsDroppedInfo) {
+	var _ *string = &v.Node
+	var _ *int = &v.Count
+}
+func _(v *cluster.InjectedFaults) {
+	var _ *[]cluster.LinkFault = &v.Links
+	var _ *bool = &v.DiskFull
+	var _ *bool = &v.DiskFailing
+	var _ *int64 = &v.DiskSlowMs
+	var _ *int64 = &v.ClockOffsetMs
+	var _ *int64 = &v.ClockDriftPPM
+	var _ *bool = &v.Paused
+	var _ *int64 = &v.ForMs
+	var _ *int64 = &v.Number
+}
+func _(v *cluster.LinkFault) {
+	var _ *string = &v.To
+	var _ *bool = &v.Drop
+	var _ *int64 = &v.LossPercent
+	var _ *int64 = &v.DelayMs
+	var _ *int64 = &v.JitterMs
+	var _ *string = &v.Plane
+}
+func _(v *cluster.LinkUnrest) {
+	var _ *string = &v.To
+	var _ *bool = &v.Drop
+	var _ *int64 = &v.LossPercent
+	var _ *int64 = &v.DelayMs
+	var _ *int64 = &v.JitterMs
+	var _ *string = &v.Plane
+}
+func _(v *cluster.Local) {
+	var _ func() []string = v.Addrs
+	var _ func(names ...string) error = v.Kill
+	var _ func() []string = v.Names
+	var _ func(name string) *cluster.Node = v.Node
+	var _ func() []*cluster.Node = v.Nodes
+	var _ func(ctx context.Context) error = v.Ready
+	var _ func(ctx context.Context, name string) error = v.Restart
+	var _ func(ctx context.Context, names ...string) error = v.Stop
+}
+
+var _ func(dir string) (int, error) = cluster.LocalNodes
+
+func _(v *cluster.LostNode) {
+	var _ *string = &v.ID
+	var _ *string = &v.Name
+}
+func _(v *cluster.MasterChangedInfo) {
+	var _ *string = &v.Node
+	var _ *uint64 = &v.Partition
+	var _ *string = &v.Master
+	var _ *string = &v.Previous
+}
+func _(v *cluster.MoveFinishedInfo) {
+	var _ *string = &v.Node
+	var _ *uint64 = &v.Partition
+	var _ *[]string = &v.From
+	var _ *[]string = &v.To
+}
+
+var _ func(o cluster.Operator) *cluster.Operator = cluster.NewOperator
+
+func _(v *cluster.Node) {
+	var _ func() string = v.Addr
+	var _ func(h net_http.Handler) (net_http.Handler, *crypto_tls.Config) = v.AdminOnly
+	var _ func() *cluster_client.Client = v.Client
+	var _ func() bool = v.Clustered
+	var _ func(ctx context.Context) error = v.Drain
+	var _ func() <-chan error = v.Fatal
+	var _ func() string = v.GossipAddr
+	var _ func() net_http.Handler = v.Handler
+	var _ func() string = v.ID
+	var _ func() error = v.Kill
+	var _ func() string = v.Name
+	var _ func() (count int, replicas int) = v.Partitions
+	var _ func() string = v.PeerAddr
+	var _ func(ctx context.Context) = v.PrepareStop
+	var _ func() <-chan struct{} = v.Ready
+	var _ func() (changed bool, err error) = v.ReloadAccess
+	var _ func() (changed bool, err error) = v.ReloadGossipKeys
+	var _ func(ctx context.Context) error = v.Stop
+	var _ func(ctx context.Context) ([]string, error) = v.StopBlockers
+	var _ func(ctx context.Context) (reasons []string, err error) = v.Unready
+}
+func _(v *cluster.NodeStartedInfo) {
+	var _ *string = &v.Node
+	var _ *string = &v.NodeID
+	var _ *string = &v.Addr
+}
+func _(v *cluster.OldCopyError) {
+	var _ *string = &v.Witness
+	var _ *uint64 = &v.Boot
+	var _ *uint64 = &v.Synced
+	var _ *uint64 = &v.KnownBoot
+	var _ *uint64 = &v.KnownSynced
+	var _ *string = &v.Former
+	var _ *string = &v.Reason
+	var _ func() string = v.Error
+}
+func _(v *cluster.Operator) {
+	var _ *[]string = &v.Addrs
+	var _ **crypto_tls.Config = &v.TLS
+	var _ *string = &v.Token
+	var _ *string = &v.Program
+	var _ *func(format string, args ...any) = &v.Say
+	var _ func(ctx context.Context) (*cluster_operator.AbortedRestore, error) = v.AbortRestore
+	var _ func(ctx context.Context, cfg cluster_operator.BackupConfig) (*messages.BackupManifest, error) = v.Backup
+	var _ func() = v.Close
+	var _ func(ctx context.Context) (*cluster_operator.RecoverPlan, error) = v.PlanRecovery
+	var _ func(ctx context.Context, kind string, cfg cluster_operator.BackupConfig, to cluster_operator.KindReader) (time.Time, error) = v.ReadKind
+	var _ func(ctx context.Context, confirm string) (*cluster_operator.RecoverPlan, error) = v.Recover
+	var _ func(ctx context.Context, confirm string) (*cluster_operator.RecoverPlan, error) = v.Reset
+	var _ func(ctx context.Context, cfg cluster_operator.RestoreConfig) (*cluster_operator.Restored, error) = v.Restore
+}
+func _(v *cluster.PartitionAvailableInfo) {
+	var _ *string = &v.Node
+	var _ *uint64 = &v.Partition
+	var _ *string = &v.Master
+	var _ *time.Duration = &v.Unavailable
+}
+func _(v *cluster.PartitionRecovery) {
+	var _ *uint64 = &v.Partition
+	var _ *[]string = &v.Voters
+	var _ *[]*messages.CopyReport = &v.Copies
+	var _ *[]string = &v.Names
+	var _ *bool = &v.Done
+	var _ func() *messages.CopyReport = v.Best
+}
+func _(v *cluster.PartitionUnavailableInfo) {
+	var _ *string = &v.Node
+	var _ *uint64 = &v.Partition
+	var _ *string = &v.Previous
+}
+
+var _ func(from io.Reader) ([]*cluster_audit.Receipt, error) = cluster.ReadReceipts
+
+const _ = cluster.RebalanceAuto
+const _ = cluster.RebalanceManual
+
+func _(v *cluster.RecoverPlan) {
+	var _ *string = &v.ClusterID
+	var _ **messages.Table = &v.Table
+	var _ *[]string = &v.Asked
+	var _ *[]cluster_operator.LostNode = &v.Lost
+	var _ *[]cluster_operator.PartitionRecovery = &v.Partitions
+	var _ *[]string = &v.Obstacles
+	var _ *string = &v.Confirm
+	var _ *[]uint64 = &v.Empty
+	var _ *string = &v.ConfirmReset
+}
+func _(v *cluster.RestoreConfig) {
+	var _ *string = &v.Path
+	var _ *[]string = &v.Identities
+	var _ *int = &v.Parallel
+	var _ *time.Duration = &v.Patience
+	var _ *bool = &v.Check
+	var _ *bool = &v.Partial
+	var _ *[]string = &v.WithoutKinds
+	var _ *bool = &v.Paused
+}
+func _(v *cluster.Restored) {
+	var _ **messages.BackupManifest = &v.Manifest
+	var _ *uint64 = &v.Rows
+	var _ *uint64 = &v.Bytes
+	var _ *bool = &v.Resumed
+	var _ *time.Duration = &v.Took
+	var _ *uint64 = &v.Timers
+	var _ *uint64 = &v.Tasks
+	var _ *uint64 = &v.Subscriptions
+	var _ *[]string = &v.Paused
+	var _ **cluster_operator.Repartitioned = &v.Repartitioned
+}
+
+var _ func(ctx context.Context, cfg cluster.Config) (*cluster.Node, error) = cluster.Start
+var _ func(ctx context.Context, n int, cfg cluster.Config) (*cluster.Local, error) = cluster.StartLocal
+
+func _(v *cluster.TroubleError) {
+	var _ *string = &v.Address
+	var _ *cluster_api.Problem = &v.Problem
+	var _ func() string = v.Error
+}
+func _(v *cluster.Unrest) {
+	var _ *[]cluster.LinkFault = &v.Links
+	var _ *bool = &v.DiskFull
+	var _ *bool = &v.DiskFailing
+	var _ *int64 = &v.DiskSlowMs
+	var _ *int64 = &v.ClockOffsetMs
+	var _ *int64 = &v.ClockDriftPPM
+	var _ *bool = &v.Paused
+	var _ *int64 = &v.ForMs
+	var _ *int64 = &v.Number
+}
+
+var _ func(d time.Duration) cluster_client.Option = cluster.WithCallTimeout
+var _ func(l *log_slog.Logger) cluster_client.Option = cluster.WithClientLogger
+var _ func(c *crypto_tls.Config) cluster_client.Option = cluster.WithClientTLS
+var _ func() cluster_client.Option = cluster.WithFailFast

@@ -1,0 +1,29 @@
+// Code generated from the exported API of d8fed1c by internal/dev/released/generate. DO NOT EDIT.
+
+package released
+
+import (
+	connectrpc_com_connect "connectrpc.com/connect"
+	context "context"
+	actors "github.com/ringmaster/ringmaster/actors"
+	cluster_api_service "github.com/ringmaster/ringmaster/cluster/api/service"
+	net_http "net/http"
+)
+
+var _ func(h net_http.Header) = cluster_api_service.DefaultToJSON
+
+func _(v *cluster_api_service.Endpoint) {
+	var _ *actors.ServiceMethod = &v.ServiceMethod
+	var _ **actors.Method = &v.Method
+	var _ *string = &v.KeyHeader
+	var _ *func(context.Context, *cluster_api_service.Request) ([]byte, error) = &v.Call
+	var _ *func(error) *connectrpc_com_connect.Error = &v.Error
+	var _ *func([]byte) ([]byte, error) = &v.JSONText
+	var _ func(options ...connectrpc_com_connect.HandlerOption) net_http.Handler = v.Handler
+}
+func _(v *cluster_api_service.Request) {
+	var _ *string = &v.Key
+	var _ *[]byte = &v.Payload
+	var _ *net_http.Header = &v.Header
+	var _ *net_http.Header = &v.ResponseHeader
+}

@@ -1,0 +1,50 @@
+// Code generated from the exported API of f3d49df by internal/dev/released/generate. DO NOT EDIT.
+
+package released
+
+import (
+	actors "github.com/ringmaster/ringmaster/actors"
+	actors_replica "github.com/ringmaster/ringmaster/actors/replica"
+	cluster_audit "github.com/ringmaster/ringmaster/cluster/audit"
+	messages "github.com/ringmaster/ringmaster/messages"
+	io "io"
+)
+
+func _(v *cluster_audit.Config) {
+	var _ *[]cluster_audit.Node = &v.Nodes
+	var _ *[]*cluster_audit.Receipt = &v.Receipts
+	var _ *int64 = &v.SessionTTL
+}
+func _(v *cluster_audit.Node) {
+	var _ *string = &v.Name
+	var _ *actors_replica.Store = &v.Store
+	var _ **messages.Identity = &v.ID
+}
+
+var _ func(from io.Reader, numberOfKey func(kind string, key string, idempotencyKey string) []byte) ([]*cluster_audit.Receipt, error) = cluster_audit.ReadReceipts
+
+func _(v *cluster_audit.Receipt) {
+	var _ *actors.Receipt = &v.Receipt
+	var _ *string = &v.IdempotencyKey
+	var _ func() string = v.String
+}
+func _(v *cluster_audit.Report) {
+	var _ *string = &v.Cluster
+	var _ *[]string = &v.Nodes
+	var _ *int = &v.Partitions
+	var _ *int = &v.Copies
+	var _ *int = &v.Rows
+	var _ *int = &v.Entries
+	var _ *int = &v.Turns
+	var _ *int = &v.Receipts
+	var _ *int = &v.ByEntry
+	var _ *int = &v.BySession
+	var _ *int = &v.ByVersion
+	var _ *int = &v.Covered
+	var _ *[]string = &v.Violations
+	var _ *[]string = &v.Open
+	var _ *[]string = &v.Notes
+	var _ func() bool = v.Sound
+}
+
+var _ func(cfg cluster_audit.Config) (*cluster_audit.Report, error) = cluster_audit.Run

@@ -1,0 +1,367 @@
+// Code generated from the exported API of f3d49df by internal/dev/released/generate. DO NOT EDIT.
+
+package released
+
+import (
+	context "context"
+	flag "flag"
+	github_com_anishathalye_porcupine "github.com/anishathalye/porcupine"
+	actors "github.com/ringmaster/ringmaster/actors"
+	actors_coordinator "github.com/ringmaster/ringmaster/actors/coordinator"
+	actors_replica "github.com/ringmaster/ringmaster/actors/replica"
+	actors_ringowner "github.com/ringmaster/ringmaster/actors/ringowner"
+	cluster_sim "github.com/ringmaster/ringmaster/cluster/sim"
+	messages "github.com/ringmaster/ringmaster/messages"
+	google_golang_org_protobuf_proto "google.golang.org/protobuf/proto"
+	google_golang_org_protobuf_reflect_protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	log_slog "log/slog"
+	math_rand_v2 "math/rand/v2"
+	testing "testing"
+	time "time"
+)
+
+const _ = cluster_sim.Acked
+const _ = cluster_sim.Aftermath
+
+func _(v *cluster_sim.Ambush) {
+	var _ *string = &v.Step
+	var _ *cluster_sim.Role = &v.Role
+	var _ *int = &v.Nth
+	var _ *time.Duration = &v.After
+	var _ *bool = &v.Silent
+	var _ func() bool = v.Sprung
+}
+
+var _ func(c *cluster_sim.Client) = cluster_sim.Anything
+
+func _(v *cluster_sim.Attempt) {
+	var _ *messages.Code = &v.Code
+	var _ *string = &v.Message
+	var _ *[]string = &v.Missing
+	var _ *time.Duration = &v.Took
+}
+func _(v cluster_sim.Backup) {
+	var _ func(partition uint64, visit func(*messages.BackupChunk) error) error = v.Chunks
+	var _ func() *messages.BackupManifest = v.Manifest
+	var _ cluster_sim.Backup = interface {
+		Chunks(partition uint64, visit func(*messages.BackupChunk) error) error
+		Manifest() *messages.BackupManifest
+	}(nil)
+}
+func _(v *cluster_sim.Checker) {
+	var _ *time.Duration = &v.Timeout
+	var _ func(ops []*cluster_sim.Op) (cluster_sim.Verdict, error) = v.Check
+}
+
+var _ func() []string = cluster_sim.Classes
+
+func _(v *cluster_sim.Client) {
+	var _ func(partition uint64, q *messages.Question, answer google_golang_org_protobuf_proto.Message) error = v.Ask
+	var _ func() context.Context = v.Context
+	var _ func(id actors.ActorID) error = v.Delete
+	var _ func() int = v.Index
+	var _ func(_ context.Context, inv actors.Invocation) ([]byte, error) = v.Invoke
+	var _ func(node int, id actors.ActorID, method string, request google_golang_org_protobuf_proto.Message, limit time.Duration) cluster_sim.Attempt = v.Once
+	var _ func(node int) = v.Only
+	var _ func(d time.Duration) = v.Patience
+	var _ func(kind string, n int) actors.ActorID = v.Pick
+	var _ func() *math_rand_v2.Rand = v.Rand
+	var _ func(method string, request google_golang_org_protobuf_proto.Message) error = v.Ring
+	var _ func() bool = v.Running
+	var _ func(d time.Duration) = v.Sleep
+	var _ func() = v.Think
+}
+
+var _ func() []string = cluster_sim.Comings
+
+func _(v *cluster_sim.Config) {
+	var _ *uint64 = &v.Seed
+	var _ *uint64 = &v.Shuffle
+	var _ *int = &v.Nodes
+	var _ *int = &v.Expect
+	var _ *int = &v.Partitions
+	var _ *int = &v.Replicas
+	var _ *time.Duration = &v.Duration
+	var _ *int = &v.Clients
+	var _ *int = &v.Actors
+	var _ *[]*actors.Behavior = &v.Behaviors
+	var _ *[]string = &v.Unjudged
+	var _ *func(c *cluster_sim.Client) = &v.Workload
+	var _ *cluster_sim.Faults = &v.Faults
+	var _ *bool = &v.Moves
+	var _ *[]string = &v.Plant
+	var _ *actors_replica.Limits = &v.Limits
+	var _ *actors_coordinator.Limits = &v.CoordinatorLimits
+	var _ *actors_ringowner.Limits = &v.OwnerLimits
+	var _ *cluster_sim.Backup = &v.Backup
+	var _ *bool = &v.Manual
+	var _ *func(node int) (cluster_sim.Engine, error) = &v.Engine
+	var _ *time.Duration = &v.Tick
+	var _ *int = &v.OpsMax
+	var _ *time.Duration = &v.Deadline
+	var _ *string = &v.Dir
+	var _ **log_slog.Logger = &v.Logger
+	var _ *func(line string) = &v.Trace
+}
+func _(v *cluster_sim.Defect) {
+	var _ *string = &v.Name
+	var _ *string = &v.Breaks
+	var _ *cluster_sim.Need = &v.Needs
+}
+
+var _ func() []cluster_sim.Defect = cluster_sim.Defects
+
+func _(v *cluster_sim.DiskCopy) {
+}
+func _(v cluster_sim.Engine) {
+	var _ func() error = v.Close
+	var _ func(writes []*actors_replica.Write, sync bool) error = v.Commit
+	var _ func(lose int) (cluster_sim.Engine, error) = v.Crash
+	var _ func(key []byte) (value []byte, found bool, err error) = v.Get
+	var _ func(from []byte, to []byte, visit func(key []byte, value []byte) error) error = v.Scan
+	var _ func(from []byte, to []byte, visit func(key []byte, value []byte) error) error = v.ScanBack
+	var _ func() actors_replica.Snapshot = v.Snapshot
+	var _ func() int = v.Unsynced
+	var _ cluster_sim.Engine = interface {
+		Close() error
+		Commit(writes []*actors_replica.Write, sync bool) error
+		Crash(lose int) (cluster_sim.Engine, error)
+		Get(key []byte) (value []byte, found bool, err error)
+		Scan(from []byte, to []byte, visit func(key []byte, value []byte) error) error
+		ScanBack(from []byte, to []byte, visit func(key []byte, value []byte) error) error
+		Snapshot() actors_replica.Snapshot
+		Unsynced() int
+	}(nil)
+}
+
+const _ = cluster_sim.FaultAdd
+const _ = cluster_sim.FaultAmbush
+const _ = cluster_sim.FaultCrash
+const _ = cluster_sim.FaultCrashPoint
+const _ = cluster_sim.FaultDecommission
+const _ = cluster_sim.FaultDestroy
+const _ = cluster_sim.FaultErrorPoint
+const _ = cluster_sim.FaultMove
+const _ = cluster_sim.FaultOldCopy
+const _ = cluster_sim.FaultPause
+const _ = cluster_sim.FaultPowerLoss
+
+func _(v *cluster_sim.FaultRecord) {
+	var _ *time.Duration = &v.At
+	var _ *string = &v.Name
+	var _ *string = &v.Class
+	var _ *string = &v.What
+}
+
+const _ = cluster_sim.FaultRename
+const _ = cluster_sim.FaultSplit
+const _ = cluster_sim.FaultStallPoint
+const _ = cluster_sim.FaultStand
+const _ = cluster_sim.FaultWeather
+const _ = cluster_sim.FaultWipe
+
+func _(v *cluster_sim.Faults) {
+	var _ *bool = &v.Swarm
+	var _ *map[string]time.Duration = &v.Every
+	var _ *[]string = &v.Only
+}
+func _(v *cluster_sim.Flags) {
+	var _ *int = &v.Seeds
+	var _ *uint64 = &v.First
+	var _ *uint64 = &v.Seed
+	var _ *string = &v.Plant
+	var _ *string = &v.Dir
+	var _ *string = &v.Only
+	var _ *uint64 = &v.Shuffle
+	var _ *time.Duration = &v.Duration
+	var _ *int = &v.Nodes
+	var _ *int = &v.Clients
+	var _ func(cfg cluster_sim.Config) cluster_sim.Config = v.Apply
+	var _ func(first uint64, n int) []uint64 = v.List
+	var _ func(set *flag.FlagSet) = v.Register
+}
+func _(v *cluster_sim.Gap) {
+	var _ *actors.ActorID = &v.Actor
+	var _ *time.Duration = &v.From
+	var _ *time.Duration = &v.To
+	var _ **cluster_sim.FaultRecord = &v.Cause
+	var _ func() time.Duration = v.Long
+}
+func _(v *cluster_sim.History) {
+	var _ func(client int, actor actors.ActorID, m *actors.Method, payload []byte, now int64) *cluster_sim.Op = v.Begin
+	var _ func() [][]*cluster_sim.Op = v.ByActor
+	var _ func(op *cluster_sim.Op, outcome cluster_sim.Outcome, now int64) = v.End
+	var _ func() []*cluster_sim.Op = v.Ops
+	var _ func(kind string, method string, amount func(op *cluster_sim.Op) int64) map[actors.ActorID]cluster_sim.Range = v.Sum
+}
+
+var _ func(r *math_rand_v2.Rand, t google_golang_org_protobuf_reflect_protoreflect.MessageType) ([]byte, error) = cluster_sim.Invent
+
+func _(v *cluster_sim.Mastership) {
+	var _ *time.Duration = &v.At
+	var _ *int = &v.Node
+	var _ *uint64 = &v.Partition
+	var _ *uint64 = &v.Term
+}
+func _(v *cluster_sim.Need) {
+}
+
+const _ = cluster_sim.NeedsBackups
+const _ = cluster_sim.NeedsBuckets
+const _ = cluster_sim.NeedsCommands
+const _ = cluster_sim.NeedsEvents
+const _ = cluster_sim.NeedsLags
+const _ = cluster_sim.NeedsMoves
+const _ = cluster_sim.NeedsOutcomes
+const _ = cluster_sim.NeedsSends
+const _ = cluster_sim.NeedsSteps
+const _ = cluster_sim.NeedsTimers
+
+var _ func(behaviors ...*actors.Behavior) *cluster_sim.Checker = cluster_sim.NewChecker
+
+func _(v *cluster_sim.Op) {
+	var _ *int = &v.Client
+	var _ *actors.ActorID = &v.Actor
+	var _ **actors.Method = &v.Method
+	var _ *[]byte = &v.Payload
+	var _ *int64 = &v.Call
+	var _ *int64 = &v.Return
+	var _ *int64 = &v.CallTime
+	var _ *int64 = &v.ReturnTime
+	var _ *cluster_sim.Outcome = &v.Outcome
+	var _ *[]byte = &v.Reply
+	var _ **messages.Rejection = &v.Rejection
+	var _ *bool = &v.Failed
+	var _ *int = &v.Attempts
+	var _ *uint64 = &v.Partition
+	var _ *uint64 = &v.Term
+	var _ *uint64 = &v.Index
+	var _ func() string = v.String
+}
+func _(v *cluster_sim.Outcome) {
+	var _ func() string = v.String
+}
+
+var _ func(text string) []string = cluster_sim.ParseOnly
+var _ func() []string = cluster_sim.Points
+var _ func(behaviors ...*actors.Behavior) = cluster_sim.PretendWorks
+
+func _(v *cluster_sim.Probe) {
+	var _ *string = &v.Name
+	var _ *bool = &v.Often
+}
+
+var _ func() []cluster_sim.Probe = cluster_sim.Probes
+
+func _(v *cluster_sim.Range) {
+	var _ *int64 = &v.Least
+	var _ *int64 = &v.Most
+}
+
+const _ = cluster_sim.Refused
+
+func _(v *cluster_sim.Result) {
+	var _ *uint64 = &v.Seed
+	var _ *int = &v.Ops
+	var _ *int = &v.Acked
+	var _ *int = &v.Refused
+	var _ *int = &v.Unknown
+	var _ *map[string]int = &v.Faults
+	var _ *[]cluster_sim.FaultRecord = &v.Schedule
+	var _ *map[string]int = &v.Points
+	var _ *map[string]int = &v.Failed
+	var _ *map[string]int = &v.Probes
+	var _ *int = &v.Replayed
+	var _ *uint64 = &v.Trace
+	var _ *int = &v.Events
+	var _ *time.Duration = &v.Virtual
+	var _ *time.Duration = &v.Wall
+	var _ *[]string = &v.Violations
+	var _ *string = &v.Repeat
+	var _ *[]string = &v.Log
+	var _ **cluster_sim.History = &v.History
+	var _ *[]cluster_sim.Mastership = &v.Masterships
+	var _ func() []cluster_sim.Gap = v.Gaps
+	var _ func() bool = v.OK
+	var _ func() string = v.Picture
+	var _ func() string = v.String
+	var _ func() []string = v.Timeline
+	var _ func(dir string) (string, error) = v.Write
+}
+func _(v *cluster_sim.Role) {
+}
+
+const _ = cluster_sim.RoleMaster
+const _ = cluster_sim.RoleOwner
+const _ = cluster_sim.RoleSelf
+const _ = cluster_sim.RoleSource
+const _ = cluster_sim.RoleTarget
+
+var _ func() []cluster_sim.Role = cluster_sim.Roles
+var _ func(cfg cluster_sim.Config, body func(w *cluster_sim.World)) *cluster_sim.Result = cluster_sim.Run
+var _ func(cfg cluster_sim.Config, body func(w *cluster_sim.World), tries int) (cluster_sim.Config, *cluster_sim.Result) = cluster_sim.Shrink
+var _ func() cluster_sim.Faults = cluster_sim.Swarm
+var _ func(t *testing.T, cfg cluster_sim.Config, body func(w *cluster_sim.World)) *cluster_sim.Result = cluster_sim.Test
+var _ func(b *actors.Behavior, seed uint64) (why string) = cluster_sim.Unjudgeable
+
+const _ = cluster_sim.Unknown
+
+var _ func(cfg cluster_sim.Config) cluster_sim.Config = cluster_sim.Vary
+
+func _(v *cluster_sim.Verdict) {
+	var _ *actors.ActorID = &v.Actor
+	var _ *bool = &v.OK
+	var _ *bool = &v.Undecided
+	var _ *int = &v.Ops
+	var _ *github_com_anishathalye_porcupine.LinearizationInfo = &v.Info
+	var _ func(path string) error = v.Draw
+	var _ func(ops []*cluster_sim.Op) (last *cluster_sim.Op, unexplained []*cluster_sim.Op) = v.Stuck
+}
+func _(v *cluster_sim.Watcher) {
+	var _ *int = &v.Seen
+	var _ *int = &v.Gaps
+	var _ func(c *cluster_sim.Client, wait time.Duration) bool = v.Next
+}
+func _(v *cluster_sim.World) {
+	var _ func() int = v.AddNode
+	var _ func(f func(c *cluster_sim.Client)) = v.AtEnd
+	var _ func(limit time.Duration) (took time.Duration, placed bool) = v.AwaitPlaced
+	var _ func() *cluster_sim.Client = v.Client
+	var _ func(node int) *cluster_sim.DiskCopy = v.CopyDisk
+	var _ func(node int) = v.Crash
+	var _ func(from int, to int) = v.Cut
+	var _ func(node int) = v.Destroy
+	var _ func(format string, args ...any) = v.Fail
+	var _ func(name string, check func(c *cluster_sim.Client) error) = v.Finally
+	var _ func(body func(c *cluster_sim.Client)) = v.Go
+	var _ func(node int) bool = v.Gone
+	var _ func() = v.Heal
+	var _ func() *cluster_sim.History = v.History
+	var _ func(partition uint64) []int = v.Holders
+	var _ func(name string, every time.Duration, check func(c *cluster_sim.Client) error) = v.Invariant
+	var _ func(node int) = v.Isolate
+	var _ func(kind string, partition uint64) string = v.KeyIn
+	var _ func(a *cluster_sim.Ambush) = v.Lay
+	var _ func(node int) = v.Lose
+	var _ func(node int) []uint64 = v.Masters
+	var _ func(node int) string = v.NodeID
+	var _ func(id string) int = v.NodeIndex
+	var _ func() int = v.Nodes
+	var _ func() time.Duration = v.Now
+	var _ func(node int) = v.Pause
+	var _ func() string = v.Placed
+	var _ func(node int, name string, address string) = v.Rename
+	var _ func(node int, c *cluster_sim.DiskCopy) = v.RestoreDisk
+	var _ func(node int) = v.Resume
+	var _ func(node int) = v.Retire
+	var _ func(node int) bool = v.Running
+	var _ func() = v.Settle
+	var _ func(d time.Duration) = v.Sleep
+	var _ func(node int, processor int64, disk float64) = v.Slow
+	var _ func(from int, to int, by time.Duration) = v.SlowLink
+	var _ func(node int, partition uint64) = v.Spoil
+	var _ func(node int) = v.Start
+	var _ func() []string = v.Steps
+	var _ func(partition uint64, kind string, key string) *cluster_sim.Watcher = v.Watch
+	var _ func(node int) = v.Wipe
+}

@@ -1,0 +1,123 @@
+package scalebench
+
+import (
+	"encoding/json"
+	"flag"
+	"fmt"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/ringmaster/ringmaster/cluster"
+	"github.com/ringmaster/ringmaster/cluster/chaos"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
+)
+
+var program = flag.String("program", "", "the built ringmaster program; without it, the benchmarks are skipped")
+
+// nodes is a cluster of processes.
+type nodes struct {
+	*chaos.Processes
+	b   *testing.B
+	dir string
+}
+
+// start starts three nodes and waits until they serve.
+func start(b *testing.B, partitions int, flags ...string) *nodes {
+	b.Helper()
+	if *program == "" {
+		b.Skip("needs -program")
+	}
+	n := &nodes{b: b, dir: b.TempDir()}
+	defaults := []string{"--join-stable=10s", "--replace-after=5m", "--allow-chaos=false"}
+	var err error
+	n.Processes, err = chaos.StartProcesses(b.Context(), chaos.ProcessConfig{
+		Program: *program, Dir: n.dir, Nodes: 3, Partitions: partitions, Flags: append(defaults, flags...),
+	})
+	b.Cleanup(func() { n.check(n.Close()) })
+	n.check(err)
+	n.until("the nodes to serve", time.Minute, n.whole)
+	b.ReportMetric(0, "ns/op")
+	return n
+}
+
+func (n *nodes) check(err error) {
+	n.b.Helper()
+	if err != nil {
+		n.b.Fatal(err)
+	}
+}
+
+func (n *nodes) until(what string, limit time.Duration, done func() bool) {
+	n.b.Helper()
+	for began := time.Now(); !done(); pause(min(100*time.Millisecond+time.Since(began)/50, time.Second)) {
+		if time.Since(began) > limit {
+			n.b.Fatalf("waited %v for %s", limit, what)
+		}
+	}
+}
+
+// pause lets the time of a measurement pass.
+func pause(d time.Duration) { <-time.NewTimer(d).C }
+
+func (n *nodes) whole() bool { return n.Whole(n.b.Context()) }
+
+// balanced reports whether nothing moves, and each node masters its share to within a quarter.
+func (n *nodes) balanced() bool {
+	request, err := http.NewRequestWithContext(n.b.Context(), http.MethodGet, "http://"+n.Addresses()[0]+"/v1/rebalance", nil)
+	n.check(err)
+	response, err := http.DefaultClient.Do(request)
+	if err != nil {
+		return false
+	}
+	defer response.Body.Close()
+	var view apitypes.RebalanceView
+	if json.NewDecoder(response.Body).Decode(&view) != nil || len(view.Members) != len(n.Nodes()) || len(view.Moves) > 0 {
+		return false
+	}
+	return !slices.ContainsFunc(view.Members, func(m apitypes.OwnerMemberView) bool {
+		return m.Masters*len(view.Members) < cluster.DefaultPartitions*3/4
+	})
+}
+
+// grow starts two more nodes, and returns the time until they have their share.
+func (n *nodes) grow(limit time.Duration) time.Duration {
+	began := time.Now()
+	for range 2 {
+		_, err := n.Grow(n.b.Context())
+		n.check(err)
+	}
+	n.until("the moves to end", limit, n.balanced)
+	return time.Since(began)
+}
+
+// cpu returns the CPU time of some nodes so far.
+func (n *nodes) cpu(names ...string) (total time.Duration) {
+	for _, name := range names {
+		threads, err := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/schedstat", n.PID(name)))
+		n.check(err)
+		for _, thread := range threads {
+			var used time.Duration
+			n.scan(thread, &used)
+			total += used
+		}
+	}
+	return total
+}
+
+// resident returns the memory of a node in bytes.
+func (n *nodes) resident(name string) int {
+	var size, pages int
+	n.scan(fmt.Sprintf("/proc/%d/statm", n.PID(name)), &size, &pages)
+	return pages * os.Getpagesize()
+}
+
+func (n *nodes) scan(path string, into ...any) {
+	text, err := os.ReadFile(path)
+	n.check(err)
+	_, err = fmt.Sscan(string(text), into...)
+	n.check(err)
+}

@@ -1,0 +1,2 @@
+// Package testkit has helpers for the tests of this repository.
+package testkit

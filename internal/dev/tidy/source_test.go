@@ -1,0 +1,336 @@
+package tidy
+
+import (
+	"fmt"
+	"go/ast"
+	"go/format"
+	"path"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
+)
+
+// findings reports problems that are not covered by an exception.
+type findings struct {
+	*testing.T
+	needed map[exception]bool
+}
+
+func (f *findings) add(check, place string, problems []string) {
+	f.Helper()
+	if len(problems) == 0 {
+		return
+	}
+	for _, e := range exceptions {
+		if e.check == check && e.place == place {
+			f.needed[e] = true
+			return
+		}
+	}
+	for _, p := range problems {
+		f.Errorf("%s: %s", check, p)
+	}
+}
+
+func TestTidy(t *testing.T) {
+	f := &findings{t, map[exception]bool{}}
+	importFindings(f, packages(t))
+	sourceFindings(f, testkit.SourceFiles(t))
+	for _, e := range exceptions {
+		if !f.needed[e] {
+			t.Errorf("exception {%q, %q} is no longer needed: remove it", e.check, e.place)
+		}
+	}
+}
+
+// A check examines one file. Its exceptions name the file, or "file function" for
+// functions.
+type check struct {
+	name string
+	find func(*testkit.File) []string
+	// bad must have problems, good must have none.
+	bad, good snippet
+}
+
+// A snippet is a file that tests a check.
+type snippet struct{ path, text string }
+
+var checks = []check{
+	{
+		"world", worldProblems,
+		snippet{path: "actors/x/x.go", text: "package x\nimport clock \"time\"\nvar _ = clock.Now()"},
+		snippet{path: "actors/x/x.go", text: "package x\nimport \"time\"\nvar _ = time.Second"},
+	},
+	{
+		"world", worldProblems,
+		snippet{path: "internal/protocol/x.go", text: "package x\nfunc f() { go f() }"},
+		snippet{path: "actors/x/x_test.go", text: "package x\nfunc f() { go f() }"},
+	},
+	{
+		"world", worldProblems,
+		snippet{path: "actors/x/x.go", text: "package x\nimport _ \"net/http\""},
+		snippet{path: "cluster/x/x.go", text: "package x\nimport _ \"net/http\""},
+	},
+	{
+		"init", initProblems,
+		snippet{path: "x.go", text: "package x\nfunc init() {}"},
+		snippet{path: "x.go", text: "package x\ntype t int\nfunc (t) init() {}"},
+	},
+	{
+		"sleep", sleepProblems,
+		snippet{path: "x_test.go", text: "package x\nimport \"time\"\nfunc f() { time.Sleep(1) }"},
+		snippet{path: "x.go", text: "package x\nimport \"time\"\nfunc f() { time.NewTimer(1).Stop() }"},
+	},
+	{
+		"long file", fileLength,
+		snippet{path: "x.go", text: "package x\n" + strings.Repeat("//\n", fileLinesMax)},
+		snippet{path: "x.md", text: strings.Repeat("\n", fileLinesMax*2)},
+	},
+	{
+		"format", formatProblems,
+		snippet{path: "x.go", text: "package x\n\nvar x  = 1\n"},
+		snippet{path: "x.go", text: "package x\n\nvar x = 1\n"},
+	},
+	{
+		"word", wordProblems,
+		snippet{path: "x.md", text: "Its Behaviour is odd."},
+		snippet{path: "x.md", text: "Its behavior is todolike."},
+	},
+	{
+		"word", wordProblems,
+		snippet{path: "x.go", text: "package x\n// TODO: all of it\n"},
+		snippet{path: "x.go", text: "package x\n"},
+	},
+}
+
+func sourceFindings(f *findings, sources []*testkit.File) {
+	for _, s := range sources {
+		for i, c := range checks {
+			if i > 0 && checks[i-1].name == c.name {
+				continue // the same check, with another pair of samples
+			}
+			f.add(c.name, s.Path, c.find(s))
+		}
+		for _, fn := range functions(s) {
+			f.add("long function", s.Path+" "+fn.name, fn.tooLong(s.Path))
+		}
+	}
+	for folder, problems := range packageComments(sources) {
+		f.add("package comment", folder, problems)
+	}
+	if len(sources) < 50 {
+		f.Errorf("found only %d files: this is not the whole tree", len(sources))
+	}
+}
+
+// worldProblems finds deterministic code that uses network, disk, time or randomness directly.
+func worldProblems(s *testkit.File) []string {
+	if l := layerOf(path.Dir(s.Path)); l < 0 || !layers[l].deterministic || s.Syntax == nil || s.Test() {
+		return nil
+	}
+	var problems []string
+	for _, imp := range s.Syntax.Imports {
+		name, _ := strconv.Unquote(imp.Path.Value)
+		for _, w := range worldPackages {
+			if name == w.path || strings.HasPrefix(name, w.path+"/") && name != "math/rand/v2" {
+				problems = append(problems, fmt.Sprintf("%s imports %s: %s", s.Path, name, w.why))
+			}
+		}
+	}
+	ast.Inspect(s.Syntax, func(n ast.Node) bool {
+		switch n := n.(type) {
+		case *ast.GoStmt:
+			problems = append(problems, fmt.Sprintf("%s:%d starts a goroutine; the engine runs in mailboxes", s.Path, s.Line(n.Pos())))
+		case *ast.SelectorExpr:
+			if why := worldCalls[qualified(s, n)]; why != "" {
+				problems = append(problems, fmt.Sprintf("%s:%d uses %s: %s", s.Path, s.Line(n.Pos()), qualified(s, n), why))
+			}
+		}
+		return true
+	})
+	return problems
+}
+
+// qualified returns "package.Name" for a selector on an imported package, under its real
+// name, otherwise "".
+func qualified(s *testkit.File, sel *ast.SelectorExpr) string {
+	id, ok := sel.X.(*ast.Ident)
+	if !ok {
+		return ""
+	}
+	for _, imp := range s.Syntax.Imports {
+		importPath, _ := strconv.Unquote(imp.Path.Value)
+		name := path.Base(importPath)
+		if imp.Name != nil {
+			name = imp.Name.Name
+		}
+		if name == id.Name {
+			return importPath + "." + sel.Sel.Name
+		}
+	}
+	return ""
+}
+
+// initProblems finds init functions, which hide the start-up order.
+func initProblems(s *testkit.File) []string {
+	var problems []string
+	for _, f := range functions(s) {
+		if f.name == "init" {
+			problems = append(problems, fmt.Sprintf("%s:%d: func init: start-up order must be visible", s.Path, f.line))
+		}
+	}
+	return problems
+}
+
+// sleepProblems finds sleeps. Tests should wait for events, and code should use timers
+// that can be stopped.
+func sleepProblems(s *testkit.File) []string {
+	if s.Syntax == nil {
+		return nil
+	}
+	var problems []string
+	ast.Inspect(s.Syntax, func(n ast.Node) bool {
+		if sel, ok := n.(*ast.SelectorExpr); ok && qualified(s, sel) == "time.Sleep" {
+			problems = append(problems, fmt.Sprintf("%s:%d sleeps: wait for an event with a deadline", s.Path, s.Line(n.Pos())))
+		}
+		return true
+	})
+	return problems
+}
+
+func fileLength(s *testkit.File) []string {
+	lines := strings.Count(s.Text, "\n")
+	if s.Syntax == nil || s.Generated() || lines <= fileLinesMax {
+		return nil
+	}
+	return []string{fmt.Sprintf("%s has %d lines, the limit is %d: split it", s.Path, lines, fileLinesMax)}
+}
+
+func formatProblems(s *testkit.File) []string {
+	if s.Syntax == nil || s.Generated() {
+		return nil
+	}
+	want, err := format.Source([]byte(s.Text))
+	if err != nil || string(want) != s.Text {
+		return []string{s.Path + " is not formatted: make fix"}
+	}
+	return nil
+}
+
+var words = func() *regexp.Regexp {
+	var all []string
+	for w := range forbiddenWords {
+		all = append(all, w)
+	}
+	slices.Sort(all)
+	return regexp.MustCompile(`(?i)\b(` + strings.Join(all, "|") + `)\b`)
+}()
+
+func wordProblems(s *testkit.File) []string {
+	if s.Generated() {
+		return nil
+	}
+	var problems []string
+	for n, line := range strings.Split(s.Text, "\n") {
+		for _, w := range words.FindAllString(line, -1) {
+			instead := forbiddenWords[strings.ToLower(w)]
+			if instead == "" {
+				instead = forbiddenWords[strings.ToUpper(w)]
+			}
+			problems = append(problems, fmt.Sprintf("%s:%d: %q: %s", s.Path, n+1, w, instead))
+		}
+	}
+	return problems
+}
+
+// A function is a declared function or method.
+type function struct {
+	name        string
+	line, lines int
+}
+
+func (f function) tooLong(place string) []string {
+	if f.lines <= functionLinesMax {
+		return nil
+	}
+	return []string{fmt.Sprintf("%s:%d: %s has %d lines, the limit is %d", place, f.line, f.name, f.lines, functionLinesMax)}
+}
+
+func functions(s *testkit.File) []function {
+	if s.Syntax == nil || s.Generated() {
+		return nil
+	}
+	var all []function
+	for _, d := range s.Syntax.Decls {
+		f, ok := d.(*ast.FuncDecl)
+		if !ok {
+			continue
+		}
+		name := f.Name.Name
+		if f.Recv != nil {
+			name = "." + name
+		}
+		first := s.Line(f.Pos())
+		all = append(all, function{name, first, s.Line(f.End()) - first + 1})
+	}
+	return all
+}
+
+// packageComments finds packages without exactly one package comment, or with one that does
+// not start with the package's name.
+func packageComments(sources []*testkit.File) map[string][]string {
+	comments := map[string][]string{}
+	names := map[string]string{}
+	for _, s := range sources {
+		folder := path.Dir(s.Path)
+		if s.Syntax == nil || s.Generated() || strings.Contains(s.Path, "testdata/") || s.Test() {
+			continue
+		}
+		names[folder] = s.Syntax.Name.Name
+		if s.Syntax.Doc != nil {
+			comments[folder] = append(comments[folder], s.Syntax.Doc.Text())
+		}
+	}
+	problems := map[string][]string{}
+	for folder, name := range names {
+		switch got := comments[folder]; {
+		case len(got) != 1:
+			problems[folder] = []string{fmt.Sprintf("%s: package %s has %d package comments, want 1", folder, name, len(got))}
+		case name != "main" && !strings.HasPrefix(got[0], "Package "+name+" "):
+			problems[folder] = []string{fmt.Sprintf("%s: the package comment must start with %q", folder, "Package "+name)}
+		}
+	}
+	return problems
+}
+
+// Each check must be able to fail.
+func TestSourceChecksCatch(t *testing.T) {
+	for _, c := range checks {
+		for _, sample := range []struct {
+			snippet
+			wrong bool
+		}{{c.bad, true}, {c.good, false}} {
+			s, err := testkit.ParseFile(sample.path, sample.text)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if got := c.find(s); len(got) > 0 != sample.wrong {
+				t.Errorf("%s: %q in %s: got %q", c.name, s.Text, s.Path, got)
+			}
+		}
+	}
+	long, err := testkit.ParseFile("x.go", "package x\nfunc f() {\n"+strings.Repeat("\n", functionLinesMax)+"}")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if f := functions(long)[0]; len(f.tooLong("x.go")) == 0 {
+		t.Errorf("a function with %d lines is not reported", f.lines)
+	}
+	if got := packageComments([]*testkit.File{long}); len(got) != 1 {
+		t.Errorf("a package without a comment is not reported")
+	}
+}

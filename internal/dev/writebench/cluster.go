@@ -1,0 +1,184 @@
+//go:build linux
+
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/ringmaster/ringmaster/internal/machine"
+	"github.com/ringmaster/ringmaster/internal/sched"
+)
+
+const nodeCount = 3
+
+var nodeNames = [nodeCount]string{"n1", "n2", "n3"}
+
+// A system is a product that runs as a cluster.
+type system struct {
+	name string
+	// start starts the nodes, waits until they serve, and sets the cluster's addresses and version.
+	start func(ctx context.Context, o options, c *cluster) error
+}
+
+// A cluster is the processes, ports and files of one run.
+type cluster struct {
+	dir          string
+	firstPort    int
+	releasePorts func()
+	// The first nodeCount processes are the nodes.
+	processes []*process
+	// addresses are those that clients call.
+	addresses []string
+	version   string
+}
+
+type process struct {
+	name  string
+	cmd   *exec.Cmd
+	ended chan struct{}
+}
+
+func newCluster(ctx context.Context, parent string) (*cluster, error) {
+	first, release, err := machine.ClaimPorts(ctx)
+	if err != nil {
+		return nil, err
+	}
+	dir, err := os.MkdirTemp(parent, "writebench-")
+	if err != nil {
+		release()
+		return nil, err
+	}
+	return &cluster{dir: dir, firstPort: first, releasePorts: release}, nil
+}
+
+// listeners returns an address for each node. Each purpose has its own number, from 0.
+func (c *cluster) listeners(purpose int) (addresses []string) {
+	for node := range nodeCount {
+		addresses = append(addresses, "127.0.0.1:"+strconv.Itoa(c.firstPort+purpose*nodeCount+node))
+	}
+	return addresses
+}
+
+func (c *cluster) spawn(name, program string, args ...string) error {
+	log, err := os.Create(filepath.Join(c.dir, name+".log"))
+	if err != nil {
+		return err
+	}
+	defer log.Close()
+	cmd := exec.Command(program, args...)
+	cmd.Stdout, cmd.Stderr = log, log
+	// These variables could point a server at another cluster.
+	cmd.Env = slices.DeleteFunc(os.Environ(), func(v string) bool {
+		return strings.HasPrefix(v, "RINGMASTER_") || strings.HasPrefix(v, "ETCD_") || strings.HasPrefix(v, "RESTATE_")
+	})
+	// Ctrl-C reaches only this program, and the servers don't outlive it even after kill -9.
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
+	if err := cmd.Start(); err != nil {
+		return err
+	}
+	p := &process{name: name, cmd: cmd, ended: make(chan struct{})}
+	c.processes = append(c.processes, p)
+	go func() {
+		_ = cmd.Wait() // its log says why it ended
+		close(p.ended)
+	}()
+	return nil
+}
+
+// await calls check until it succeeds, a process ends, or a minute has passed.
+func (c *cluster) await(ctx context.Context, check func(context.Context) error) error {
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+	for {
+		attempt, cancel := context.WithTimeout(ctx, 3*time.Second)
+		err := check(attempt)
+		cancel()
+		if err == nil || sched.Sleep(ctx, 50*time.Millisecond) != nil {
+			return err
+		}
+		for _, p := range c.processes {
+			select {
+			case <-p.ended:
+				return fmt.Errorf("%s ended with %v", p.name, p.cmd.ProcessState)
+			default:
+			}
+		}
+	}
+}
+
+// logTails returns the last lines of each log, to explain a failure.
+func (c *cluster) logTails() string {
+	var tails strings.Builder
+	for _, p := range c.processes {
+		log, _ := os.ReadFile(filepath.Join(c.dir, p.name+".log")) // the failure is reported without it
+		lines := slices.Collect(strings.Lines(string(log)))
+		for _, line := range lines[max(0, len(lines)-3):] {
+			fmt.Fprintf(&tails, "\n  %s: %.300s", p.name, strings.TrimSpace(line))
+		}
+	}
+	return tails.String()
+}
+
+func (c *cluster) close() error {
+	for _, p := range c.processes {
+		_ = p.cmd.Process.Kill() // it may have ended
+	}
+	for _, p := range c.processes {
+		<-p.ended
+	}
+	c.releasePorts()
+	return os.RemoveAll(c.dir)
+}
+
+// usage returns what each node has used since it started.
+func (c *cluster) usage() ([]usage, error) {
+	var all []usage
+	for _, p := range c.processes[:nodeCount] {
+		u, err := usageOf(p.cmd.Process.Pid)
+		if err != nil {
+			return nil, fmt.Errorf("%s has ended: %w", p.name, err)
+		}
+		all = append(all, u)
+	}
+	return all, nil
+}
+
+// fetch returns the body of a successful response. With a body, the request is a POST of JSON.
+func fetch(ctx context.Context, url, body string) ([]byte, error) {
+	method := http.MethodGet
+	if body != "" {
+		method = http.MethodPost
+	}
+	request, err := http.NewRequestWithContext(ctx, method, url, strings.NewReader(body))
+	if err != nil {
+		return nil, err
+	}
+	request.Header.Set("Content-Type", "application/json")
+	request.Close = true
+	response, err := http.DefaultClient.Do(request)
+	if err != nil {
+		return nil, err
+	}
+	return readBody(response)
+}
+
+func readBody(response *http.Response) ([]byte, error) {
+	defer response.Body.Close()
+	body, err := io.ReadAll(response.Body)
+	if response.StatusCode/100 != 2 {
+		return nil, errors.Join(fmt.Errorf("%s: %.300s", response.Status, body), err)
+	}
+	return body, err
+}

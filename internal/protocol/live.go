@@ -1,0 +1,92 @@
+package protocol
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"encoding/binary"
+	"time"
+
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// This file has what masters and callers share about the long polls of live queries. The
+// message Follow of package messages defines the protocol.
+
+const (
+	// LiveWaitMax is the longest wait of one poll. It bounds how long a master keeps the poll of a
+	// caller that has left, and how long a lost reply goes unnoticed.
+	LiveWaitMax = 20 * time.Second
+	// LivePause is the time between two polls while nodes of an earlier release answer them at once.
+	LivePause = 250 * time.Millisecond
+	// digestBytes is enough that not even a user who chooses the replies finds two equal digests.
+	digestBytes = 16
+)
+
+// IsLiveValue reports whether a reply is a query's result, as opposed to a failure to get one. A
+// rejection is a result, and so is "unchanged".
+func IsLiveValue(r *messages.Reply) bool {
+	return r.GetCode() == messages.Code_CODE_OK || r.GetCode() == messages.Code_CODE_REJECTED
+}
+
+// LiveDigest identifies the value in a reply. Nodes of different releases compare digests, so the
+// function must never change.
+//
+// A value that depends on its caller has one more byte. So a poll that a node shares among callers
+// is answered when the handler begins to read the caller, even if this caller's reply is the same.
+func LiveDigest(r *messages.Reply) []byte {
+	code, message := r.GetRejection().GetCode(), r.GetRejection().GetMessage()
+	head := binary.AppendUvarint(make([]byte, 0, 64), uint64(r.GetCode()))
+	head = append(binary.AppendUvarint(head, uint64(len(code))), code...)
+	head = append(binary.AppendUvarint(head, uint64(len(message))), message...)
+	h := sha256.New()
+	h.Write(head)
+	h.Write(r.GetPayload())
+	digest := h.Sum(nil)[:digestBytes]
+	if r.GetDependsOnCaller() {
+		digest = append(digest, 1)
+	}
+	return digest
+}
+
+// LiveContent returns the part of a digest that identifies what a caller sees of the value.
+func LiveContent(digest []byte) []byte { return digest[:min(len(digest), digestBytes)] }
+
+// LiveWait returns how long a call asks its master to wait; 0 for a call that is not a poll.
+func LiveWait(c *messages.Call) time.Duration {
+	return min(time.Duration(c.GetFollow().GetWaitMs())*time.Millisecond, LiveWaitMax)
+}
+
+// LiveCursor is what a caller remembers between its polls. The zero value has seen nothing.
+type LiveCursor struct {
+	// Digest and Index are those of the newest value. Index is 0 with Ignored, because the index of a
+	// plain query is only an upper bound.
+	Digest []byte
+	Index  uint64
+	// Ignored is set if the last poll was answered like a plain query. The next one must wait for
+	// Pause.
+	Ignored bool
+}
+
+// ResumeLive returns the cursor that had this digest and index.
+func ResumeLive(digest []byte, index uint64) LiveCursor {
+	return LiveCursor{Digest: digest, Index: index, Ignored: len(digest) > 0 && index == 0}
+}
+
+// Prepare makes a query the next poll.
+func (c *LiveCursor) Prepare(call *messages.Call, wait time.Duration) {
+	call.Follow, call.MinIndex = &messages.Follow{Digest: c.Digest}, c.Index
+	if len(c.Digest) > 0 {
+		call.Follow.WaitMs = uint32(min(max(wait, 0), LiveWaitMax).Milliseconds())
+	}
+}
+
+// Advance takes a reply for which IsValue holds, and reports whether it has a new value.
+func (c *LiveCursor) Advance(r *messages.Reply) (changed bool) {
+	digest, index := r.GetDigest(), r.GetIndex()
+	if c.Ignored = len(digest) == 0; c.Ignored {
+		digest, index = LiveDigest(r), 0
+	}
+	changed = !r.GetUnchanged() && !bytes.Equal(LiveContent(digest), LiveContent(c.Digest))
+	c.Digest, c.Index = digest, index
+	return changed
+}

@@ -1,0 +1,6 @@
+//go:build !unix
+
+package sched
+
+// poll does nothing: the runtime can't wait for a pipe here.
+func poll() {}
