@@ -140,7 +140,7 @@ it was interrupted, but its request may have had an effect
 	}
 	mustContain(t, written(t, r)["ticket-first.html"], "<li>"+want[0], "<rect")
 
-	guide, err := os.ReadFile("../../docs/guides/reports.md")
+	guide, err := os.ReadFile("../../docs/guides/simulate.md")
 	if err != nil {
 		t.Fatal(err)
 	}
