@@ -13,34 +13,11 @@ import (
 	time "time"
 )
 
-func _(v *actors_actorstest.Delivery) {
-	var _ **actors_actorstest.Send = &v.Send
-	var _ *error = &v.Err
-	var _ func(into google_golang_org_protobuf_proto.Message) error = v.Decode
-	var _ func() string = v.String
-}
-
 var _ func(t *testing.T, scenario func(t *testing.T, w *actors_actorstest.World), behaviors ...*actors.Behavior) = actors_actorstest.Explore
 
 func _[Req google_golang_org_protobuf_proto.Message, Rep google_golang_org_protobuf_proto.Message]() {
 	var _ func(w *actors_actorstest.World, task actors.Task[Req, Rep], do func(ctx context.Context, msg Req) (Rep, error)) = actors_actorstest.Fake[Req, Rep]
 }
-
-var _ func(t testing.TB, behaviors ...*actors.Behavior) *actors_actorstest.World = actors_actorstest.New
-
-func _(v *actors_actorstest.Send) {
-	var _ *actors.ActorID = &v.From
-	var _ *actors.ActorID = &v.To
-	var _ *string = &v.Method
-	var _ *[]byte = &v.Payload
-	var _ *string = &v.CorrelationID
-	var _ *int = &v.Failures
-	var _ func(into google_golang_org_protobuf_proto.Message) error = v.Decode
-	var _ func() string = v.String
-}
-
-var _ = &actors_actorstest.Start
-
 func _[S google_golang_org_protobuf_proto.Message]() {
 	var _ func(w *actors_actorstest.World, id actors.ActorID) S = actors_actorstest.State[S]
 }
@@ -55,14 +32,6 @@ func _(v *actors_actorstest.Task) {
 	var _ *time.Time = &v.RetryAt
 	var _ func(into google_golang_org_protobuf_proto.Message) error = v.Decode
 	var _ func() string = v.String
-}
-func _(v *actors_actorstest.Timer) {
-	var _ *string = &v.Name
-	var _ *time.Time = &v.Due
-	var _ *string = &v.Method
-	var _ *time.Duration = &v.Every
-	var _ *string = &v.Cron
-	var _ *string = &v.Zone
 }
 func _(v *actors_actorstest.Work) {
 	var _ *uint64 = &v.ID

@@ -12,44 +12,11 @@ func _(v *actors_index.Branch) {
 	var _ *[]actors_index.Range = &v.Ranges
 	var _ func(entry []byte) []byte = v.Position
 }
-
-var _ func(filter string) error = actors_index.CheckFilter
-var _ func(entry []byte) string = actors_index.Cursor
-var _ func(id uint64, fields []*messages.IndexField, key string, state []byte) []byte = actors_index.Entry
-var _ = &actors_index.ErrNoIndex
-
-const _ = actors_index.FieldsMax
-
 func _(v *actors_index.Filter) {
 	var _ func(message []byte) bool = v.Matches
 }
 
-const _ = actors_index.FilterBytesMax
-
-var _ func(fields []*messages.IndexField) uint64 = actors_index.ID
-
-const _ = actors_index.IDBytes
-
-func _(v *actors_index.Index) {
-	var _ *string = &v.Name
-	var _ *uint64 = &v.ID
-	var _ *[]*messages.IndexField = &v.Fields
-	var _ func(state []byte) []string = v.Values
-}
-
-var _ func(entry []byte) string = actors_index.Key
-var _ func(state google_golang_org_protobuf_reflect_protoreflect.MessageDescriptor, paths ...string) (*actors_index.Index, error) = actors_index.New
 var _ func(message google_golang_org_protobuf_reflect_protoreflect.MessageDescriptor, filter string) (*actors_index.Filter, error) = actors_index.NewFilter
-var _ func(text string) ([]byte, error) = actors_index.ParseCursor
-var _ func(state google_golang_org_protobuf_reflect_protoreflect.MessageDescriptor, indexes []*actors_index.Index, filter string, after []byte) (*actors_index.Range, error) = actors_index.Plan
-var _ func(id uint64) []byte = actors_index.Prefix
-
-func _(v *actors_index.Range) {
-	var _ **actors_index.Index = &v.Index
-	var _ *[]byte = &v.From
-	var _ *[]byte = &v.To
-	var _ func(entry []byte) bool = v.Contains
-}
 
 const _ = actors_index.RangesMax
 
@@ -59,7 +26,3 @@ func _(v *actors_index.Selection) {
 	var _ **actors_index.Index = &v.Index
 	var _ *[]actors_index.Branch = &v.Branches
 }
-
-const _ = actors_index.TextBytesMax
-
-var _ func(fields []*messages.IndexField, before []byte, after []byte) bool = actors_index.Unchanged

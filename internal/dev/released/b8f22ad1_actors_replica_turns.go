@@ -19,11 +19,6 @@ func _(v *actors_replica_turns.Activation) {
 	var _ func(b *actors_replica_turns.Batch, tick uint64) uint64 = v.Ran
 	var _ func() = v.Stop
 }
-func _(v *actors_replica_turns.Backoff) {
-	var _ func(now uint64, tick time.Duration, free int) = v.Failed
-	var _ func() int = v.Failures
-	var _ func(now uint64) uint64 = v.Left
-}
 func _(v *actors_replica_turns.Batch) {
 	var _ **actors_replica_turns.Start = &v.Start
 	var _ *time.Time = &v.Now
@@ -50,17 +45,6 @@ func _(v *actors_replica_turns.Config) {
 	var _ func(a *actors_replica_turns.Activation) = v.Passivate
 	var _ func(a *actors_replica_turns.Activation, m actors_replica_turns.Message, replica *github_com_asynkron_protoactor_go_actor.PID) = v.Run
 }
-func _(v *actors_replica_turns.Cost) {
-	var _ *string = &v.Kind
-	var _ *string = &v.Method
-	var _ func() (count int64, total time.Duration) = v.Times
-}
-func _(v *actors_replica_turns.Costs) {
-	var _ func(visit func(*actors_replica_turns.Cost)) = v.Each
-}
-
-var _ = &actors_replica_turns.ErrActorChanged
-
 func _(v *actors_replica_turns.Failures) {
 	var _ *time.Duration = &v.Tick
 	var _ *int = &v.QuarantineAfter
@@ -70,33 +54,6 @@ func _(v *actors_replica_turns.Failures) {
 	var _ func(id actors.ActorID) = v.Erase
 	var _ func(now uint64, digest uint64) int = v.Quarantined
 	var _ func(now uint64, pause func(actors.ActorID) uint64) []*messages.TroubledActor = v.Report
-}
-
-var _ func(b actors.Buckets) *actors_replica_turns.GuardedBuckets = actors_replica_turns.Guard
-
-func _(v *actors_replica_turns.GuardedBuckets) {
-	var _ func() = v.Close
-	var _ func() bool = v.Closed
-	var _ func(bucket string, key []byte) ([]byte, bool, error) = v.Get
-	var _ func(bucket string, from []byte, to []byte, reverse bool, visit func(key []byte, value []byte) bool) error = v.Scan
-	var _ func() bool = v.Stale
-}
-func _(v *actors_replica_turns.Job) {
-	var _ *string = &v.Kind
-	var _ *func() = &v.Run
-	var _ *func() = &v.Done
-}
-
-var _ func(b *actors.Behavior, tick time.Duration, def uint64) uint64 = actors_replica_turns.LimitTicks
-
-func _(v actors_replica_turns.Message) {
-}
-
-var _ func(behaviors map[string]*actors.Behavior, clock func() int64) *actors_replica_turns.Costs = actors_replica_turns.NewCosts
-
-func _(v *actors_replica_turns.Panic) {
-	var _ *any = &v.Value
-	var _ *[]byte = &v.Stack
 }
 func _[A actors_replica_turns.Member](v *actors_replica_turns.Pool[A]) {
 	var _ func(a A) = v.Add
@@ -112,11 +69,6 @@ func _[A actors_replica_turns.Member](v *actors_replica_turns.Pool[A]) {
 	var _ func(a A, tick uint64) = v.Start
 	var _ func(a A) = v.Use
 }
-
-const _ = actors_replica_turns.QuarantineTime
-const _ = actors_replica_turns.ReasonBytes
-const _ = actors_replica_turns.ReportedMax
-
 func _(v *actors_replica_turns.Request) {
 	var _ **actors.Method = &v.Method
 	var _ *[]byte = &v.Payload
@@ -148,13 +100,6 @@ func _(v *actors_replica_turns.Start) {
 	var _ *actors.Buckets = &v.Buckets
 	var _ *bool = &v.Unreadable
 }
-func _(v *actors_replica_turns.Tasks) {
-	var _ func(spawn func(func()), method *actors.WorkMethod, payload []byte, span actors.TraceSpan, done func(reply []byte, err error)) = v.Run
-	var _ func() = v.Stop
-}
-
-var _ func(after uint64) *messages.Reply = actors_replica_turns.TooEarly
-
 func _(v *actors_replica_turns.Turn) {
 	var _ *actors_replica_turns.Request = &v.Request
 	var _ *actors.TraceSpan = &v.Span
@@ -167,14 +112,4 @@ func _(v *actors_replica_turns.Turn) {
 	var _ func() string = v.Name
 	var _ func() bool = v.NeedsState
 	var _ func() bool = v.Query
-}
-func _(v actors_replica_turns.Workers) {
-	var _ func() int = v.Backlog
-	var _ func(j *actors_replica_turns.Job) bool = v.Start
-	var _ func(slow bool) bool = v.Wants
-	var _ actors_replica_turns.Workers = interface {
-		Backlog() int
-		Start(j *actors_replica_turns.Job) bool
-		Wants(slow bool) bool
-	}(nil)
 }

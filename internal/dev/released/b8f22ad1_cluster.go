@@ -11,25 +11,16 @@ import (
 	actors_replica "github.com/ringmaster/ringmaster/actors/replica"
 	cluster "github.com/ringmaster/ringmaster/cluster"
 	cluster_api "github.com/ringmaster/ringmaster/cluster/api"
-	cluster_audit "github.com/ringmaster/ringmaster/cluster/audit"
 	cluster_certs "github.com/ringmaster/ringmaster/cluster/certs"
 	cluster_client "github.com/ringmaster/ringmaster/cluster/client"
 	cluster_client_directory "github.com/ringmaster/ringmaster/cluster/client/directory"
 	cluster_operator "github.com/ringmaster/ringmaster/cluster/operator"
 	messages "github.com/ringmaster/ringmaster/messages"
-	io "io"
 	iter "iter"
 	log_slog "log/slog"
 	net_http "net/http"
 	time "time"
 )
-
-func _(v *cluster.AbortedRestore) {
-	var _ *string = &v.Backup
-	var _ *int = &v.Emptied
-}
-
-var _ func(dirs []string, receipts []*cluster_audit.Receipt) (report *cluster_audit.Report, err error) = cluster.Audit
 
 func _(v *cluster.BackupConfig) {
 	var _ *string = &v.Path
@@ -54,8 +45,6 @@ func _(v *cluster.Client) {
 	var _ func(ctx context.Context, r actors.Request) (*messages.OutcomeOf, error) = v.Outcome
 	var _ func(ctx context.Context, id actors.ActorID) (*messages.ActorState, error) = v.ReadActor
 	var _ func(ctx context.Context, kind string, key string, from actors.Position) iter.Seq2[actors.Event, error] = v.WatchEvents
-}
-func _(v *cluster.ClientOption) {
 }
 func _(v *cluster.Config) {
 	var _ *string = &v.Dir
@@ -118,101 +107,8 @@ func _(v *cluster.Config) {
 	var _ func() (cluster.Config, error) = v.WithDefaults
 }
 
-const _ = cluster.DefaultBackupAttempts
-const _ = cluster.DefaultBackupHold
-const _ = cluster.DefaultBackupRate
-const _ = cluster.DefaultDrainTimeout
-const _ = cluster.DefaultFinalizeAfter
-const _ = cluster.DefaultGossipListen
-const _ = cluster.DefaultJoinStable
-const _ = cluster.DefaultListen
-const _ = cluster.DefaultMovesMax
-const _ = cluster.DefaultPartitions
-const _ = cluster.DefaultPeerListen
-const _ = cluster.DefaultRejoinWait
-const _ = cluster.DefaultReplaceAfter
-const _ = cluster.DefaultReplicas
-const _ = cluster.DefaultRestoreParallel
-const _ = cluster.DefaultRestorePatience
 const _ = cluster.DefaultSplitBytes
 const _ = cluster.DefaultTaskHandover
-const _ = cluster.DefaultTickInterval
-const _ = cluster.DefaultTraceSample
-
-var _ func(ctx context.Context, addrs []string, opts ...cluster_client.Option) (*cluster_client.Client, error) = cluster.Dial
-var _ = &cluster.ErrConfig
-var _ = &cluster.ErrUnreachable
-
-func _(v *cluster.EventListener) {
-	var _ *func(cluster.NodeStartedInfo) = &v.NodeStarted
-	var _ *func(cluster.MasterChangedInfo) = &v.MasterChanged
-	var _ *func(cluster.PartitionUnavailableInfo) = &v.PartitionUnavailable
-	var _ *func(cluster.PartitionAvailableInfo) = &v.PartitionAvailable
-	var _ *func(cluster.MoveFinishedInfo) = &v.MoveFinished
-	var _ *func(cluster.EventsDroppedInfo) = &v.EventsDropped
-}
-func _(v *cluster.EventsDroppedInfo) {
-	var _ *string = &v.Node
-	var _ *int = &v.Count
-}
-func _(v *cluster.InjectedFaults) {
-	var _ *[]cluster.LinkFault = &v.Links
-	var _ *bool = &v.DiskFull
-	var _ *bool = &v.DiskFailing
-	var _ *int64 = &v.DiskSlowMs
-	var _ *int64 = &v.ClockOffsetMs
-	var _ *int64 = &v.ClockDriftPPM
-	var _ *bool = &v.Paused
-	var _ *int64 = &v.ForMs
-	var _ *int64 = &v.Number
-}
-func _(v *cluster.LinkFault) {
-	var _ *string = &v.To
-	var _ *bool = &v.Drop
-	var _ *int64 = &v.LossPercent
-	var _ *int64 = &v.DelayMs
-	var _ *int64 = &v.JitterMs
-	var _ *string = &v.Plane
-}
-func _(v *cluster.LinkUnrest) {
-	var _ *string = &v.To
-	var _ *bool = &v.Drop
-	var _ *int64 = &v.LossPercent
-	var _ *int64 = &v.DelayMs
-	var _ *int64 = &v.JitterMs
-	var _ *string = &v.Plane
-}
-func _(v *cluster.Local) {
-	var _ func() []string = v.Addrs
-	var _ func(names ...string) error = v.Kill
-	var _ func() []string = v.Names
-	var _ func(name string) *cluster.Node = v.Node
-	var _ func() []*cluster.Node = v.Nodes
-	var _ func(ctx context.Context) error = v.Ready
-	var _ func(ctx context.Context, name string) error = v.Restart
-	var _ func(ctx context.Context, names ...string) error = v.Stop
-}
-
-var _ func(dir string) (int, error) = cluster.LocalNodes
-
-func _(v *cluster.LostNode) {
-	var _ *string = &v.ID
-	var _ *string = &v.Name
-}
-func _(v *cluster.MasterChangedInfo) {
-	var _ *string = &v.Node
-	var _ *uint64 = &v.Partition
-	var _ *string = &v.Master
-	var _ *string = &v.Previous
-}
-func _(v *cluster.MoveFinishedInfo) {
-	var _ *string = &v.Node
-	var _ *uint64 = &v.Partition
-	var _ *[]string = &v.From
-	var _ *[]string = &v.To
-}
-
-var _ func(o cluster.Operator) *cluster.Operator = cluster.NewOperator
 
 func _(v *cluster.Node) {
 	var _ func() string = v.Addr
@@ -236,21 +132,6 @@ func _(v *cluster.Node) {
 	var _ func(ctx context.Context) ([]string, error) = v.StopBlockers
 	var _ func(ctx context.Context) (reasons []string, err error) = v.Unready
 }
-func _(v *cluster.NodeStartedInfo) {
-	var _ *string = &v.Node
-	var _ *string = &v.NodeID
-	var _ *string = &v.Addr
-}
-func _(v *cluster.OldCopyError) {
-	var _ *string = &v.Witness
-	var _ *uint64 = &v.Boot
-	var _ *uint64 = &v.Synced
-	var _ *uint64 = &v.KnownBoot
-	var _ *uint64 = &v.KnownSynced
-	var _ *string = &v.Former
-	var _ *string = &v.Reason
-	var _ func() string = v.Error
-}
 func _(v *cluster.Operator) {
 	var _ *[]string = &v.Addrs
 	var _ **crypto_tls.Config = &v.TLS
@@ -266,31 +147,6 @@ func _(v *cluster.Operator) {
 	var _ func(ctx context.Context, confirm string) (*cluster_operator.RecoverPlan, error) = v.Reset
 	var _ func(ctx context.Context, cfg cluster_operator.RestoreConfig) (*cluster_operator.Restored, error) = v.Restore
 }
-func _(v *cluster.PartitionAvailableInfo) {
-	var _ *string = &v.Node
-	var _ *uint64 = &v.Partition
-	var _ *string = &v.Master
-	var _ *time.Duration = &v.Unavailable
-}
-func _(v *cluster.PartitionRecovery) {
-	var _ *uint64 = &v.Partition
-	var _ *[]string = &v.Voters
-	var _ *[]*messages.CopyReport = &v.Copies
-	var _ *[]string = &v.Names
-	var _ *bool = &v.Done
-	var _ func() *messages.CopyReport = v.Best
-}
-func _(v *cluster.PartitionUnavailableInfo) {
-	var _ *string = &v.Node
-	var _ *uint64 = &v.Partition
-	var _ *string = &v.Previous
-}
-
-var _ func(from io.Reader) ([]*cluster_audit.Receipt, error) = cluster.ReadReceipts
-
-const _ = cluster.RebalanceAuto
-const _ = cluster.RebalanceManual
-
 func _(v *cluster.RecoverPlan) {
 	var _ *string = &v.ClusterID
 	var _ **messages.Table = &v.Table
@@ -324,28 +180,3 @@ func _(v *cluster.Restored) {
 	var _ *[]string = &v.Paused
 	var _ **cluster_operator.Repartitioned = &v.Repartitioned
 }
-
-var _ func(ctx context.Context, cfg cluster.Config) (*cluster.Node, error) = cluster.Start
-var _ func(ctx context.Context, n int, cfg cluster.Config) (*cluster.Local, error) = cluster.StartLocal
-
-func _(v *cluster.TroubleError) {
-	var _ *string = &v.Address
-	var _ *cluster_api.Problem = &v.Problem
-	var _ func() string = v.Error
-}
-func _(v *cluster.Unrest) {
-	var _ *[]cluster.LinkFault = &v.Links
-	var _ *bool = &v.DiskFull
-	var _ *bool = &v.DiskFailing
-	var _ *int64 = &v.DiskSlowMs
-	var _ *int64 = &v.ClockOffsetMs
-	var _ *int64 = &v.ClockDriftPPM
-	var _ *bool = &v.Paused
-	var _ *int64 = &v.ForMs
-	var _ *int64 = &v.Number
-}
-
-var _ func(d time.Duration) cluster_client.Option = cluster.WithCallTimeout
-var _ func(l *log_slog.Logger) cluster_client.Option = cluster.WithClientLogger
-var _ func(c *crypto_tls.Config) cluster_client.Option = cluster.WithClientTLS
-var _ func() cluster_client.Option = cluster.WithFailFast

@@ -13,16 +13,10 @@ import (
 	cluster_client_directory "github.com/ringmaster/ringmaster/cluster/client/directory"
 	messages "github.com/ringmaster/ringmaster/messages"
 	google_golang_org_protobuf_reflect_protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	io "io"
 	log_slog "log/slog"
-	net "net"
 	net_http "net/http"
 	time "time"
 )
-
-const _ = cluster_api.AccessFilePath
-const _ = cluster_api.AccessOpen
-const _ = cluster_api.AccessRoles
 
 func _(v *cluster_api.AccessView) {
 	var _ *string = &v.Mode
@@ -56,31 +50,6 @@ func _(v *cluster_api.Alert) {
 	var _ *string = &v.Fix
 	var _ *bool = &v.FailsCalls
 }
-
-var _ func(buf []byte, c *messages.Call) ([]byte, error) = cluster_api.AppendCall
-var _ func(buf []byte, r *messages.Reply) ([]byte, error) = cluster_api.AppendReply
-var _ func(buf []byte, r *messages.Route) ([]byte, error) = cluster_api.AppendRoute
-
-func _(v *cluster_api.ApplyView) {
-	var _ *string = &v.Node
-	var _ *string = &v.ID
-	var _ *uint64 = &v.Epoch
-	var _ *int = &v.Moving
-	var _ *bool = &v.Already
-}
-
-var _ func(table *messages.Table) *cluster_api.ApprovedStatus = cluster_api.ApprovedOf
-
-func _(v *cluster_api.ApprovedStatus) {
-	var _ *string = &v.ID
-	var _ *time.Time = &v.Since
-	var _ *int = &v.Partitions
-	var _ *int = &v.Waiting
-}
-func _(v *cluster_api.AuditView) {
-	var _ *string = &v.Node
-	var _ *[]cluster_access.Entry = &v.Entries
-}
 func _(v *cluster_api.Backlog) {
 	var _ *uint64 = &v.FailingTimers
 	var _ *uint64 = &v.FailingSends
@@ -92,11 +61,6 @@ func _(v *cluster_api.Backlog) {
 	var _ *[]string = &v.StalledKinds
 	var _ = &v.Newer
 }
-
-const _ = cluster_api.BackupHoldPath
-const _ = cluster_api.BackupReleasePath
-const _ = cluster_api.BackupRowsPath
-
 func _(v *cluster_api.BackupStatus) {
 	var _ *time.Time = &v.LastGood
 	var _ *int64 = &v.AgeMillis
@@ -104,22 +68,6 @@ func _(v *cluster_api.BackupStatus) {
 	var _ *bool = &v.Running
 	var _ *int = &v.FailuresInARow
 	var _ *string = &v.LastFailure
-}
-func _(v cluster_api.BackupView) {
-	var _ func() error = v.Close
-	var _ func() (*messages.BackupChunk, error) = v.Next
-	var _ cluster_api.BackupView = interface {
-		Close() error
-		Next() (*messages.BackupChunk, error)
-	}(nil)
-}
-
-var _ func(buf []byte) (out []byte, at int) = cluster_api.BeginFrame
-
-func _(v *cluster_api.BucketView) {
-	var _ *string = &v.Bucket
-	var _ *uint64 = &v.Entries
-	var _ *bool = &v.More
 }
 func _(v *cluster_api.CallStats) {
 	var _ *string = &v.Kind
@@ -129,31 +77,9 @@ func _(v *cluster_api.CallStats) {
 	var _ *int64 = &v.InFlight
 	var _ = &v.Seconds
 }
-func _(v *cluster_api.CancelView) {
-	var _ *string = &v.Node
-	var _ *string = &v.ID
-	var _ *uint64 = &v.Epoch
-	var _ *int = &v.UnderWay
-}
-func _(v *cluster_api.CertificateStatus) {
-	var _ *string = &v.Certificate
-	var _ *string = &v.Subject
-	var _ *string = &v.Issuer
-	var _ *time.Time = &v.Expires
-	var _ *string = &v.Warning
-}
 
-var _ func(r *messages.Reply) *messages.Reply = cluster_api.Checked
-
-const _ = cluster_api.ClockTolerance
 const _ = cluster_api.CodeConditionNotMet
-const _ = cluster_api.CodeForbidden
-const _ = cluster_api.CodeInternal
-const _ = cluster_api.CodeMethodNotAllowed
-const _ = cluster_api.CodeNotReady
 const _ = cluster_api.CodeRunFailed
-const _ = cluster_api.CodeTooLarge
-const _ = cluster_api.CodeUnauthenticated
 
 func _(v *cluster_api.Config) {
 	var _ *cluster_api.Engine = &v.Engine
@@ -183,17 +109,6 @@ func _(v *cluster_api.Config) {
 	var _ *func(ctx context.Context, m *messages.FinalizeUpgradeRequest) (*messages.RingChange, error) = &v.Finalize
 	var _ *func(ctx context.Context, m *messages.PauseWorkRequest) (*messages.RingChange, error) = &v.PauseWork
 }
-func _(v *cluster_api.CopyStatus) {
-	var _ *string = &v.Node
-	var _ *uint64 = &v.Match
-	var _ *uint64 = &v.Last
-	var _ *uint64 = &v.SnapshotSent
-	var _ *uint64 = &v.SnapshotTotal
-	var _ *string = &v.Step
-}
-
-var _ func(copies []*messages.CopyProgress, nodes map[uint64]string) []cluster_api.CopyStatus = cluster_api.CopyingOf
-
 func _(v *cluster_api.CountView) {
 	var _ *string = &v.Kind
 	var _ *string = &v.Prefix
@@ -206,126 +121,12 @@ func _(v cluster_api.Dashboard) {
 	var _ func(lastEventID string) (messages <-chan []byte, stop func()) = v.Watch
 }
 
-const _ = cluster_api.DashboardNodePath
-
-var _ func(body []byte, visit func(*messages.Call)) error = cluster_api.DecodeCalls
-var _ func(body []byte, reply func(*messages.Reply), route func(*messages.Route)) error = cluster_api.DecodeReplies
-
-const _ = cluster_api.Degraded
-
-func _(v *cluster_api.DeleteView) {
-	var _ *string = &v.Kind
-	var _ *string = &v.Key
-	var _ *bool = &v.Deleted
-}
-
-var _ func(b *actors.Behavior) cluster_api.KindView = cluster_api.DescribeKind
-var _ func(buf []byte, at int) = cluster_api.EndFrame
-
-func _(v cluster_api.Engine) {
-	var _ func(ctx context.Context, m *messages.ApproveRequest) (*messages.RingChange, error) = v.Approve
-	var _ func() []*actors.Behavior = v.Kinds
-	var _ func(ctx context.Context) (*messages.Table, error) = v.Newest
-	var _ func(ctx context.Context, plan bool) (*messages.OwnerView, error) = v.Owner
-	var _ func() *messages.Route = v.Route
-	var _ func(ctx context.Context, m *messages.StandRequest) (*messages.RingChange, error) = v.Stand
-	var _ func(ctx context.Context) (*cluster_api.Status, error) = v.Status
-	var _ func(call *messages.Call, done func(*messages.Reply)) = v.Submit
-	var _ func() *messages.Table = v.Table
-	var _ cluster_api.Engine = interface {
-		Approve(ctx context.Context, m *messages.ApproveRequest) (*messages.RingChange, error)
-		Kinds() []*actors.Behavior
-		Newest(ctx context.Context) (*messages.Table, error)
-		Owner(ctx context.Context, plan bool) (*messages.OwnerView, error)
-		Route() *messages.Route
-		Stand(ctx context.Context, m *messages.StandRequest) (*messages.RingChange, error)
-		Status(ctx context.Context) (*cluster_api.Status, error)
-		Submit(call *messages.Call, done func(*messages.Reply))
-		Table() *messages.Table
-	}(nil)
-}
-
-var _ = &cluster_api.ErrFrameTooLarge
-var _ func() []cluster_api.ErrorInfo = cluster_api.ErrorCatalog
-var _ func(code string, missing bool) string = cluster_api.ErrorID
-
-const _ = cluster_api.ErrorIDAddressInUse
-const _ = cluster_api.ErrorIDCheckFailed
 const _ = cluster_api.ErrorIDConditionNotMet
-const _ = cluster_api.ErrorIDConfig
-const _ = cluster_api.ErrorIDConflict
-const _ = cluster_api.ErrorIDCorruptData
-const _ = cluster_api.ErrorIDDirectoryAccess
-const _ = cluster_api.ErrorIDDirectoryInUse
-const _ = cluster_api.ErrorIDDisk
-const _ = cluster_api.ErrorIDDiskFull
 const _ = cluster_api.ErrorIDDiskNearlyFull
-const _ = cluster_api.ErrorIDDuplicateIdentity
-const _ = cluster_api.ErrorIDFailed
-const _ = cluster_api.ErrorIDFenced
-const _ = cluster_api.ErrorIDForbidden
-const _ = cluster_api.ErrorIDForeignDirectory
-const _ = cluster_api.ErrorIDGossipKey
-const _ = cluster_api.ErrorIDHTTPMethod
-const _ = cluster_api.ErrorIDIndexNotReady
-const _ = cluster_api.ErrorIDInternal
-const _ = cluster_api.ErrorIDInvalid
-const _ = cluster_api.ErrorIDNameNotFound
-const _ = cluster_api.ErrorIDNameTaken
-const _ = cluster_api.ErrorIDNewerData
-const _ = cluster_api.ErrorIDNoMajority
-const _ = cluster_api.ErrorIDNotFound
-const _ = cluster_api.ErrorIDNotReady
-const _ = cluster_api.ErrorIDOther
-const _ = cluster_api.ErrorIDOtherCluster
-const _ = cluster_api.ErrorIDOutcomeUnknown
-const _ = cluster_api.ErrorIDOverloaded
-const _ = cluster_api.ErrorIDRejected
 const _ = cluster_api.ErrorIDReplyMissing
 const _ = cluster_api.ErrorIDRunFailed
-const _ = cluster_api.ErrorIDSessionExpired
-const _ = cluster_api.ErrorIDTimeout
-const _ = cluster_api.ErrorIDTooLarge
-const _ = cluster_api.ErrorIDUnauthenticated
-const _ = cluster_api.ErrorIDUnavailable
-const _ = cluster_api.ErrorIDUnreachable
-const _ = cluster_api.ErrorIDUsage
-
-func _(v *cluster_api.ErrorInfo) {
-	var _ *string = &v.ID
-	var _ *string = &v.Title
-	var _ *string = &v.Cause
-	var _ *[]string = &v.Next
-}
-
 const _ = cluster_api.EventDone
-const _ = cluster_api.EventGap
-
-var _ func(e *messages.EventRow) encoding_json.RawMessage = cluster_api.EventJSON
-
-const _ = cluster_api.EventProblem
 const _ = cluster_api.EventRejected
-
-func _(v *cluster_api.EventView) {
-	var _ *string = &v.Kind
-	var _ *string = &v.Key
-	var _ *string = &v.Type
-	var _ *time.Time = &v.Time
-	var _ *encoding_json.RawMessage = &v.Event
-	var _ *string = &v.Payload
-	var _ *string = &v.Note
-}
-func _(v *cluster_api.FailingActor) {
-	var _ *string = &v.Actor
-	var _ *uint32 = &v.Panics
-	var _ *uint32 = &v.Overstays
-	var _ *uint32 = &v.Quarantined
-	var _ *string = &v.Reason
-	var _ *uint64 = &v.AgoMillis
-	var _ *uint64 = &v.RestsMillis
-	var _ *string = &v.Stack
-}
-
 const _ = cluster_api.FailingPath
 
 func _(v *cluster_api.FailingView) {
@@ -353,56 +154,7 @@ func _(v *cluster_api.FailingWork) {
 	var _ *uint64 = &v.Behind
 }
 
-const _ = cluster_api.FaultHeal
-const _ = cluster_api.FaultIsolate
-const _ = cluster_api.FaultPause
-const _ = cluster_api.FaultSlow
-const _ = cluster_api.FaultStop
-const _ = cluster_api.FinalizePath
-
-var _ func(d time.Duration) string = cluster_api.FormatDuration
-
-func _(v *cluster_api.FormerStatus) {
-	var _ *string = &v.Name
-	var _ *string = &v.NodeID
-	var _ *time.Time = &v.Since
-	var _ *string = &v.Reason
-}
-
-const _ = cluster_api.Forming
-
-func _(v *cluster_api.FrameReader) {
-	var _ func() ([]byte, error) = v.Next
-}
-func _(v *cluster_api.GapView) {
-	var _ *string = &v.Message
-	var _ *uint64 = &v.Partition
-}
-func _(v *cluster_api.HandlerStatus) {
-	var _ *string = &v.Kind
-	var _ *string = &v.Method
-	var _ *int64 = &v.Turns
-	var _ *float64 = &v.MeanMillis
-}
-
-const _ = cluster_api.HeaderCode
 const _ = cluster_api.HeaderCommitted
-const _ = cluster_api.HeaderExplain
-const _ = cluster_api.HeaderIdempotencyKey
-const _ = cluster_api.HeaderIndex
-const _ = cluster_api.HeaderLag
-const _ = cluster_api.HeaderLastEventID
-const _ = cluster_api.HeaderNode
-const _ = cluster_api.HeaderOutcome
-const _ = cluster_api.HeaderPartition
-const _ = cluster_api.HeaderRead
-const _ = cluster_api.HeaderRejection
-const _ = cluster_api.HeaderReplayed
-const _ = cluster_api.HeaderRequestTimeout
-const _ = cluster_api.HeaderTerm
-const _ = cluster_api.HeaderVersion
-
-var _ func(v *messages.ClusterHealth, table *messages.Table) *cluster_api.HealthStatus = cluster_api.HealthOf
 
 func _(v *cluster_api.HealthStatus) {
 	var _ *uint64 = &v.Epoch
@@ -412,15 +164,6 @@ func _(v *cluster_api.HealthStatus) {
 	var _ *[]string = &v.Removable
 	var _ = &v.Backlog
 }
-
-const _ = cluster_api.Healthy
-
-func _(v *cluster_api.Histogram) {
-	var _ *[]float64 = &v.Bounds
-	var _ *[]uint64 = &v.Counts
-	var _ *uint64 = &v.Count
-	var _ *float64 = &v.Sum
-}
 func _(v *cluster_api.HistoryView) {
 	var _ *string = &v.Node
 	var _ *string = &v.Actor
@@ -428,39 +171,6 @@ func _(v *cluster_api.HistoryView) {
 	var _ = &v.Turns
 	var _ = &v.LogBegins
 	var _ *uint64 = &v.Next
-}
-func _(v *cluster_api.IndexedValues) {
-	var _ *[]string = &v.Values
-}
-
-const _ = cluster_api.IndexesPath
-
-func _(v *cluster_api.IndexesView) {
-	var _ *[]cluster_client_directory.Index = &v.Indexes
-}
-func _(v *cluster_api.InjectView) {
-	var _ *string = &v.Node
-	var _ *string = &v.Member
-	var _ *string = &v.Fault
-	var _ *string = &v.Message
-	var _ *string = &v.Command
-}
-func _(v *cluster_api.Item) {
-	var _ **messages.EventRow = &v.Event
-	var _ *bool = &v.Gap
-	var _ *string = &v.Note
-	var _ *uint64 = &v.Partition
-	var _ *actors.Position = &v.Position
-	var _ *bool = &v.More
-}
-
-var _ func(value any) ([]byte, error) = cluster_api.JSONText
-
-func _(v cluster_api.KindFinder) {
-	var _ func(kind string) []string = v.NodesWith
-	var _ cluster_api.KindFinder = interface {
-		NodesWith(kind string) []string
-	}(nil)
 }
 func _(v *cluster_api.KindView) {
 	var _ *string = &v.Kind
@@ -475,12 +185,6 @@ func _(v *cluster_api.KindsView) {
 	var _ *string = &v.Node
 	var _ = &v.Kinds
 }
-
-const _ = cluster_api.LevelError
-const _ = cluster_api.LevelInfo
-const _ = cluster_api.LevelOK
-const _ = cluster_api.LevelWarning
-
 func _(v *cluster_api.Limits) {
 	var _ *int = &v.BodyBytes
 	var _ *int = &v.CallBytes
@@ -514,11 +218,6 @@ func _(v *cluster_api.Limits) {
 	var _ *time.Duration = &v.BackupIdle
 	var _ *int = &v.RestoreChunkBytes
 }
-
-const _ = cluster_api.LinkPath
-const _ = cluster_api.LinkProtocol
-const _ = cluster_api.ListLimitMax
-
 func _(v *cluster_api.ListView) {
 	var _ *string = &v.Kind
 	var _ = &v.Actors
@@ -539,16 +238,6 @@ func _(v *cluster_api.ListedView) {
 	var _ *uint64 = &v.BehaviorVersion
 	var _ = &v.IndexedValues
 	var _ = &v.ListedState
-}
-func _(v *cluster_api.Listing) {
-	var _ *actors.ListPage = &v.ListPage
-	var _ *uint64 = &v.Count
-	var _ *uint32 = &v.LagMillis
-	var _ *string = &v.Index
-}
-func _(v *cluster_api.LogBegins) {
-	var _ *uint64 = &v.Index
-	var _ *time.Time = &v.Time
 }
 func _(v *cluster_api.LoggedTurn) {
 	var _ **messages.Turn = &v.Turn
@@ -584,57 +273,9 @@ func _(v *cluster_api.LoggedTurn) {
 	var _ func() = v.Reset
 	var _ func() string = v.String
 }
-func _(v *cluster_api.LookupView) {
-	var _ *string = &v.Index
-	var _ *int64 = &v.MaxAgeMillis
-}
-func _(v *cluster_api.MastershipChange) {
-	var _ *time.Time = &v.Time
-	var _ *uint64 = &v.Partition
-	var _ *string = &v.From
-	var _ *string = &v.To
-}
-
-const _ = cluster_api.MastershipsPath
-
 func _(v *cluster_api.MastershipsView) {
 	var _ *string = &v.Node
 	var _ = &v.Changes
-}
-func _(v *cluster_api.MemberHealth) {
-	var _ *string = &v.Name
-	var _ *string = &v.NodeID
-	var _ *bool = &v.Silent
-	var _ *int = &v.Missing
-	var _ *int = &v.Coming
-	var _ *[]string = &v.Unreachable
-	var _ *bool = &v.Replaced
-}
-func _(v *cluster_api.MemberStatus) {
-	var _ *string = &v.Name
-	var _ *string = &v.NodeID
-	var _ *string = &v.Zone
-	var _ *string = &v.State
-	var _ *time.Time = &v.Since
-	var _ *bool = &v.Self
-	var _ *bool = &v.Linked
-	var _ *float64 = &v.RTTMillis
-	var _ *int64 = &v.ClockAheadMillis
-	var _ *string = &v.APIAddress
-	var _ *string = &v.PeerAddress
-	var _ *string = &v.GossipAddress
-	var _ *string = &v.Version
-	var _ *uint64 = &v.Boot
-	var _ *int = &v.Masters
-	var _ *int = &v.Copies
-	var _ *int = &v.Arriving
-	var _ *int = &v.Leaving
-	var _ *uint32 = &v.Weight
-	var _ *uint32 = &v.Level
-	var _ *string = &v.Standing
-	var _ *time.Time = &v.StandingSince
-	var _ *string = &v.StandingReason
-	var _ func() string = v.ClockText
 }
 func _(v *cluster_api.MembersView) {
 	var _ *string = &v.Node
@@ -646,13 +287,6 @@ func _(v *cluster_api.MemoryStatus) {
 	var _ *int64 = &v.ResidentBytes
 	var _ *bool = &v.Enforced
 	var _ *float64 = &v.Share
-}
-func _(v *cluster_api.MethodView) {
-	var _ *string = &v.Name
-	var _ *bool = &v.Query
-	var _ *bool = &v.Internal
-	var _ *string = &v.Request
-	var _ *string = &v.Reply
 }
 func _(v *cluster_api.MoveView) {
 	var _ *uint64 = &v.Group
@@ -667,23 +301,11 @@ func _(v *cluster_api.MoveView) {
 	var _ *time.Time = &v.Since
 	var _ = &v.Copying
 }
-
-var _ func(table *messages.Table, replicas []*messages.ReplicaAddress) []string = cluster_api.NamesOf
-var _ func(cfg cluster_api.Config) (*cluster_api.Server, error) = cluster_api.New
-var _ func(in io.Reader, most int) *cluster_api.FrameReader = cluster_api.NewFrameReader
-
 func _(v *cluster_api.NewerActors) {
 	var _ *string = &v.Kind
 	var _ *uint64 = &v.WrittenVersion
 	var _ *uint64 = &v.RunningVersion
 	var _ *uint64 = &v.Count
-}
-
-var _ func(events []cluster_api.TimelineEvent, limit int) []cluster_api.TimelineEvent = cluster_api.NewestFirst
-
-func _(v *cluster_api.NodeFault) {
-	var _ *string = &v.Node
-	var _ *string = &v.Fault
 }
 func _(v cluster_api.NodeFaults) {
 	var _ = v.Faults
@@ -700,15 +322,7 @@ func _(v *cluster_api.NodeReport) {
 	var _ *uint64 = &v.Revision
 }
 
-var _ func(kind string, key string, idempotencyKey string) *messages.RequestID = cluster_api.NumberOfKey
-
-const _ = cluster_api.OpenDrained
-const _ = cluster_api.OpenLeaving
 const _ = cluster_api.OpenPaused
-const _ = cluster_api.OpenPlan
-const _ = cluster_api.OpenQuarantined
-const _ = cluster_api.OpenRecovery
-const _ = cluster_api.OpenRestore
 
 func _(v *cluster_api.OpenState) {
 	var _ *string = &v.Kind
@@ -718,9 +332,6 @@ func _(v *cluster_api.OpenState) {
 	var _ *[]string = &v.EndedBy
 	var _ *[]string = &v.Work
 }
-
-var _ func(table *messages.Table, partitions []cluster_api.PartitionStatus) []cluster_api.OpenState = cluster_api.OpenStates
-
 func _(v cluster_api.Operations) {
 	var _ func(ctx context.Context) (*messages.CopyReports, error) = v.Copies
 	var _ = v.Hold
@@ -737,21 +348,6 @@ func _(v *cluster_api.OutcomeView) {
 	var _ *string = &v.Note
 	var _ = &v.Rejection
 }
-func _(v *cluster_api.OwnerMemberView) {
-	var _ *string = &v.Name
-	var _ *string = &v.Standing
-	var _ *uint64 = &v.ReportAgeMillis
-	var _ *bool = &v.Silent
-	var _ *uint64 = &v.SettlesMillis
-	var _ *int = &v.Copies
-	var _ *int = &v.Masters
-	var _ *int = &v.Failures
-}
-
-var _ func(text string) (time.Duration, error) = cluster_api.ParseDuration
-var _ func(body []byte, into any) error = cluster_api.ParseJSON
-var _ func(text string) (string, error) = cluster_api.ParseOrigin
-
 func _(v *cluster_api.PartitionHealth) {
 	var _ *uint64 = &v.ID
 	var _ *string = &v.Master
@@ -798,21 +394,6 @@ func _(v *cluster_api.PausedWork) {
 	var _ *[]string = &v.Paused
 	var _ *uint64 = &v.Epoch
 }
-func _(v *cluster_api.Peers) {
-	var _ *net_http.RoundTripper = &v.Transport
-	var _ *bool = &v.Secure
-	var _ func(ctx context.Context, address string, path string, into any) error = v.Get
-}
-func _(v *cluster_api.PlanNode) {
-	var _ *string = &v.Name
-	var _ *string = &v.Zone
-	var _ *uint32 = &v.Weight
-	var _ *string = &v.Standing
-	var _ *int = &v.CopiesBefore
-	var _ *int = &v.CopiesAfter
-	var _ *int = &v.MastersBefore
-	var _ *int = &v.MastersAfter
-}
 func _(v *cluster_api.PlanView) {
 	var _ *string = &v.Node
 	var _ *uint64 = &v.Epoch
@@ -857,16 +438,6 @@ func _(v *cluster_api.Questions) {
 	var _ func(ctx context.Context, request *actors.Request, timeout time.Duration) (*messages.OutcomeOf, *messages.Reply, error) = v.Resolve
 	var _ func(ctx context.Context, w cluster_client_directory.WatchRequest, emit func(*cluster_client_directory.WatchItem) error) error = v.Watch
 }
-func _(v *cluster_api.Read) {
-	var _ *uint32 = &v.MaxLagMillis
-	var _ *uint64 = &v.MinIndex
-}
-
-var _ func(w net_http.ResponseWriter, r *net_http.Request, into any) error = cluster_api.ReadJSON
-
-const _ = cluster_api.RebalanceAuto
-const _ = cluster_api.RebalanceManual
-
 func _(v *cluster_api.RebalanceView) {
 	var _ *string = &v.Node
 	var _ *string = &v.Owner
@@ -879,41 +450,8 @@ func _(v *cluster_api.RebalanceView) {
 	var _ = &v.Members
 }
 
-const _ = cluster_api.RecoverCopiesPath
-const _ = cluster_api.RecoverCopyPath
-const _ = cluster_api.RecoverPath
-
-func _(v *cluster_api.RejectionProblem) {
-	var _ *string = &v.Code
-	var _ *string = &v.Message
-}
-
-var _ func(w net_http.ResponseWriter, value any, err error) = cluster_api.Respond
-
-const _ = cluster_api.RestoreChunkPath
-const _ = cluster_api.RestorePath
-const _ = cluster_api.RestoreStatePath
 const _ = cluster_api.ResumeWorkPath
 
-func _(v cluster_api.Ring) {
-	var _ func(ctx context.Context, m *messages.ApproveRequest) (*messages.RingChange, error) = v.Approve
-	var _ func(ctx context.Context) (*messages.Table, error) = v.Newest
-	var _ func(ctx context.Context, plan bool) (*messages.OwnerView, error) = v.Owner
-	var _ func(ctx context.Context, m *messages.StandRequest) (*messages.RingChange, error) = v.Stand
-	var _ cluster_api.Ring = interface {
-		Approve(ctx context.Context, m *messages.ApproveRequest) (*messages.RingChange, error)
-		Newest(ctx context.Context) (*messages.Table, error)
-		Owner(ctx context.Context, plan bool) (*messages.OwnerView, error)
-		Stand(ctx context.Context, m *messages.StandRequest) (*messages.RingChange, error)
-	}(nil)
-}
-func _(v *cluster_api.RingAssigned) {
-	var _ *uint64 = &v.ID
-	var _ *string = &v.From
-	var _ *string = &v.To
-	var _ *string = &v.Master
-	var _ *[]string = &v.Replicas
-}
 func _(v *cluster_api.RingEventView) {
 	var _ *string = &v.Position
 	var _ *time.Time = &v.Time
@@ -932,15 +470,6 @@ func _(v *cluster_api.RingEventsView) {
 	var _ *bool = &v.More
 	var _ *bool = &v.Gap
 }
-func _(v *cluster_api.RingNode) {
-	var _ *string = &v.Name
-	var _ *string = &v.NodeID
-	var _ *string = &v.Zone
-	var _ *uint32 = &v.Weight
-	var _ *int = &v.Copies
-	var _ *int = &v.WantedMasters
-	var _ *int = &v.Masters
-}
 func _(v *cluster_api.RingView) {
 	var _ *string = &v.Node
 	var _ *string = &v.ClusterID
@@ -950,27 +479,11 @@ func _(v *cluster_api.RingView) {
 	var _ = &v.Nodes
 	var _ = &v.Partitions
 }
-
-const _ = cluster_api.RoleLearner
-const _ = cluster_api.RoleMaster
-const _ = cluster_api.RoleNone
-const _ = cluster_api.RoleSlave
-const _ = cluster_api.RoleStopped
-
-func _(v *cluster_api.RouteError) {
-	var _ *int = &v.Status
-	var _ *string = &v.Code
-	var _ *string = &v.Message
-	var _ func() string = v.Error
-}
 func _(v *cluster_api.RunsView) {
 	var _ *string = &v.Kind
 	var _ *[]encoding_json.RawMessage = &v.Runs
 	var _ *string = &v.Next
 }
-
-var _ func(next net_http.Handler) net_http.Handler = cluster_api.SameOriginOnly
-
 func _(v *cluster_api.ScheduleView) {
 	var _ *string = &v.Key
 	var _ *string = &v.Name
@@ -979,31 +492,8 @@ func _(v *cluster_api.ScheduleView) {
 	var _ *string = &v.Cron
 	var _ *string = &v.Zone
 }
-
-var _ func(b *actors.Behavior) *cluster_api.SchemaView = cluster_api.Schema
-
-func _(v *cluster_api.SchemaField) {
-	var _ *string = &v.Name
-	var _ *string = &v.Type
-	var _ *string = &v.JSON
-	var _ *string = &v.Message
-	var _ *string = &v.Enum
-	var _ *string = &v.WellKnown
-	var _ *bool = &v.Repeated
-	var _ *string = &v.MapKey
-	var _ *string = &v.OneOf
-	var _ *bool = &v.Optional
-}
 func _(v *cluster_api.SchemaMessage) {
 	var _ = &v.Fields
-}
-func _(v *cluster_api.SchemaMethod) {
-	var _ *string = &v.Name
-	var _ *bool = &v.Query
-	var _ *bool = &v.Internal
-	var _ *string = &v.Request
-	var _ *string = &v.Reply
-	var _ *string = &v.GoRequest
 }
 func _(v *cluster_api.SchemaView) {
 	var _ *string = &v.Kind
@@ -1013,53 +503,11 @@ func _(v *cluster_api.SchemaView) {
 	var _ = &v.Messages
 	var _ *map[string][]string = &v.Enums
 }
-func _(v *cluster_api.SendView) {
-	var _ *string = &v.To
-	var _ *string = &v.Method
-	var _ *time.Time = &v.Since
-	var _ *uint32 = &v.Attempts
-	var _ *string = &v.Error
-}
-func _(v *cluster_api.Server) {
-	var _ func() []cluster_api.CallStats = v.CallStats
-	var _ func() error = v.Close
-	var _ func(ctx context.Context, from string, emit func(e cluster_api.RingEventView, more bool)) error = v.FollowRingEvents
-	var _ func(route string, h net_http.Handler) net_http.Handler = v.Guarded
-	var _ func(r *net_http.Request) bool = v.MayView
-	var _ func(l net.Listener) error = v.Serve
-	var _ func(w net_http.ResponseWriter, r *net_http.Request) = v.ServeHTTP
-	var _ func(ctx context.Context) error = v.Shutdown
-}
 func _(v *cluster_api.SignalView) {
 	var _ *string = &v.Name
 	var _ *string = &v.Message
 	var _ *string = &v.MessageFields
 }
-func _(v *cluster_api.StakeView) {
-	var _ *string = &v.Stake
-	var _ *string = &v.Command
-}
-func _(v *cluster_api.StandView) {
-	var _ *string = &v.Node
-	var _ *string = &v.Member
-	var _ *string = &v.NodeID
-	var _ *string = &v.Standing
-	var _ *bool = &v.Changed
-	var _ *uint64 = &v.Epoch
-	var _ *int = &v.Masters
-	var _ *int = &v.Copies
-	var _ *string = &v.Message
-}
-
-const _ = cluster_api.StandingDead
-const _ = cluster_api.StandingDrained
-const _ = cluster_api.StandingFormer
-const _ = cluster_api.StandingLeaving
-
-var _ func(state messages.StandingState) string = cluster_api.StandingName
-
-const _ = cluster_api.StandingQuarantined
-
 func _(v *cluster_api.Status) {
 	var _ *string = &v.Name
 	var _ *string = &v.NodeID
@@ -1102,13 +550,6 @@ func _(v *cluster_api.Status) {
 	var _ = &v.Members
 	var _ = &v.Partitions
 	var _ func() []string = v.Unready
-}
-func _(v *cluster_api.SupervisedStatus) {
-	var _ *string = &v.Name
-	var _ *int = &v.Restarts
-	var _ *string = &v.State
-	var _ *string = &v.Reason
-	var _ *time.Time = &v.At
 }
 func _(v *cluster_api.TaskCount) {
 	var _ *string = &v.Kind
@@ -1163,149 +604,18 @@ func _(v *cluster_api.TasksView) {
 	var _ *[]string = &v.Unanswered
 	var _ *string = &v.Problem
 }
-func _(v *cluster_api.TimelineEvent) {
-	var _ *time.Time = &v.Time
-	var _ *string = &v.Type
-	var _ *string = &v.Level
-	var _ **uint64 = &v.Partition
-	var _ *string = &v.Node
-	var _ *uint64 = &v.Others
-	var _ *string = &v.Text
-}
-
-const _ = cluster_api.TimelinePath
-
-func _(v *cluster_api.TimelineQuery) {
-	var _ *string = &v.Node
-	var _ **uint64 = &v.Partition
-	var _ *bool = &v.Actions
-}
 func _(v *cluster_api.TimelineView) {
 	var _ *string = &v.Node
 	var _ = &v.Events
 	var _ *bool = &v.More
 	var _ *[]string = &v.Notes
 }
-func _(v *cluster_api.TimerView) {
-	var _ *string = &v.Name
-	var _ *time.Time = &v.Due
-	var _ *string = &v.Method
-	var _ *string = &v.Every
-	var _ *string = &v.Cron
-	var _ *string = &v.Zone
-	var _ *uint32 = &v.MissedMax
-	var _ *string = &v.Policy
-	var _ *encoding_json.RawMessage = &v.Request
-}
-func _(v cluster_api.Tracer) {
-	var _ func(h net_http.Header) *messages.TraceContext = v.Extract
-	var _ func(c *messages.TraceContext, h net_http.Header) = v.Inject
-	var _ func(caller *messages.TraceContext, kind actors.SpanKind, name string, attributes ...any) actors.TraceSpan = v.StartSpan
-	var _ cluster_api.Tracer = interface {
-		Extract(h net_http.Header) *messages.TraceContext
-		Inject(c *messages.TraceContext, h net_http.Header)
-		StartSpan(caller *messages.TraceContext, kind actors.SpanKind, name string, attributes ...any) actors.TraceSpan
-	}(nil)
-}
-func _(v *cluster_api.Trouble) {
-	var _ *string = &v.ID
-	var _ *string = &v.Title
-	var _ *string = &v.Cause
-	var _ *[]string = &v.Next
-}
-
-const _ = cluster_api.TroubleAccess
-const _ = cluster_api.TroubleAddress
-const _ = cluster_api.TroubleCheck
-const _ = cluster_api.TroubleConfig
-const _ = cluster_api.TroubleConflict
-const _ = cluster_api.TroubleDamaged
-const _ = cluster_api.TroubleDisk
-const _ = cluster_api.TroubleDiskFull
-const _ = cluster_api.TroubleFailed
-const _ = cluster_api.TroubleFenced
-const _ = cluster_api.TroubleForbidden
-const _ = cluster_api.TroubleGossipKey
-const _ = cluster_api.TroubleHTTPMethod
-const _ = cluster_api.TroubleInUse
-const _ = cluster_api.TroubleInternal
-const _ = cluster_api.TroubleInvalid
-const _ = cluster_api.TroubleMissing
-const _ = cluster_api.TroubleName
-const _ = cluster_api.TroubleNewerStore
-const _ = cluster_api.TroubleNoMajority
-const _ = cluster_api.TroubleNotFound
-const _ = cluster_api.TroubleNotOurs
-const _ = cluster_api.TroubleNotReady
-
-var _ func(code string, missing bool) string = cluster_api.TroubleOf
-
-const _ = cluster_api.TroubleOther
-const _ = cluster_api.TroubleOtherCluster
-const _ = cluster_api.TroubleOverloaded
-const _ = cluster_api.TroubleRejected
-const _ = cluster_api.TroubleSession
-const _ = cluster_api.TroubleTime
-const _ = cluster_api.TroubleTooLarge
-const _ = cluster_api.TroubleTwin
-const _ = cluster_api.TroubleUnavailable
-const _ = cluster_api.TroubleUnknown
-const _ = cluster_api.TroubleUnreachable
-const _ = cluster_api.TroubleUsage
-
-func _(v *cluster_api.TroubledActor) {
-	var _ *string = &v.Actor
-	var _ *uint32 = &v.Panics
-	var _ *uint32 = &v.Overstays
-	var _ *uint32 = &v.Quarantined
-	var _ *string = &v.Reason
-	var _ *uint64 = &v.AgoMillis
-	var _ *uint64 = &v.RestsMillis
-	var _ *string = &v.Stack
-}
-
-var _ func() []cluster_api.ErrorInfo = cluster_api.Troubles
-
 func _(v *cluster_api.TurnPage) {
 	var _ = &v.Turns
 	var _ *uint64 = &v.Begins
 	var _ *time.Time = &v.BeginsAt
 	var _ *uint64 = &v.Next
 }
-func _(v *cluster_api.TurnView) {
-	var _ *uint64 = &v.Index
-	var _ *uint64 = &v.Term
-	var _ *time.Time = &v.Time
-	var _ *string = &v.Cause
-	var _ *string = &v.Method
-	var _ *string = &v.Caller
-	var _ *string = &v.From
-	var _ *string = &v.Timer
-	var _ *string = &v.Result
-	var _ *string = &v.Message
-	var _ **float64 = &v.DurationMillis
-	var _ *encoding_json.RawMessage = &v.Reply
-	var _ *uint64 = &v.Version
-	var _ *int = &v.Events
-	var _ *int = &v.Sends
-	var _ *int = &v.Tasks
-}
-
-const _ = cluster_api.Unavailable
-const _ = cluster_api.UpgradeFinalizing
-
-func _(v *cluster_api.UpgradeMember) {
-	var _ *string = &v.Name
-	var _ *string = &v.Version
-	var _ *uint32 = &v.Level
-	var _ *uint32 = &v.NewestLevel
-}
-
-const _ = cluster_api.UpgradeMixed
-const _ = cluster_api.UpgradeNone
-const _ = cluster_api.UpgradeOpen
-const _ = cluster_api.UpgradePath
-
 func _(v *cluster_api.UpgradeView) {
 	var _ *string = &v.Node
 	var _ *uint64 = &v.Epoch
@@ -1315,26 +625,6 @@ func _(v *cluster_api.UpgradeView) {
 	var _ *int64 = &v.WaitedMillis
 	var _ = &v.Members
 	var _ *string = &v.Message
-}
-func _(v *cluster_api.Verdict) {
-	var _ *string = &v.Word
-	var _ *int = &v.CanLose
-	var _ *string = &v.FailureTolerance
-	var _ *[]string = &v.Reasons
-	var _ *[]string = &v.Fixes
-}
-func _(v *cluster_api.Watching) {
-	var _ *string = &v.Kind
-	var _ *string = &v.Key
-	var _ *actors.Position = &v.From
-	var _ *time.Duration = &v.Wait
-	var _ *time.Duration = &v.Beat
-	var _ *bool = &v.Patient
-}
-func _(v *cluster_api.WorkersStatus) {
-	var _ *int = &v.Busy
-	var _ *int = &v.Waiting
-	var _ *float64 = &v.WaitMillis
 }
 func _(v *cluster_api.WorkflowView) {
 	var _ *string = &v.Kind

@@ -10,8 +10,6 @@ import (
 	net_http "net/http"
 )
 
-var _ func(h net_http.Header) = cluster_api_service.DefaultToJSON
-
 func _(v *cluster_api_service.Endpoint) {
 	var _ *actors.ServiceMethod = &v.ServiceMethod
 	var _ **actors.Method = &v.Method
@@ -23,10 +21,4 @@ func _(v *cluster_api_service.Endpoint) {
 	var _ func(options ...connectrpc_com_connect.HandlerOption) net_http.Handler = v.Handler
 	var _ func(ctx context.Context, request []byte, header net_http.Header, responseHeader net_http.Header) ([]byte, error) = v.ServeBinary
 	var _ func(follow func(ctx context.Context, r *cluster_api_service.Request, json bool, send func(reply []byte) error) error, options ...connectrpc_com_connect.HandlerOption) net_http.Handler = v.StreamHandler
-}
-func _(v *cluster_api_service.Request) {
-	var _ *string = &v.Key
-	var _ *[]byte = &v.Payload
-	var _ *net_http.Header = &v.Header
-	var _ *net_http.Header = &v.ResponseHeader
 }

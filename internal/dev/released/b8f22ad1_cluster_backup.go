@@ -3,26 +3,13 @@
 package released
 
 import (
-	bufio "bufio"
 	context "context"
 	cluster_backup "github.com/ringmaster/ringmaster/cluster/backup"
 	messages "github.com/ringmaster/ringmaster/messages"
 )
 
-var _ func(path string) (*cluster_backup.Writer, error) = cluster_backup.Create
 var _ func(ctx context.Context, location string, recipients ...string) (*cluster_backup.Writer, error) = cluster_backup.CreateAt
-
-const _ = cluster_backup.Format
-
-var _ func(path string) (*cluster_backup.Reader, error) = cluster_backup.Open
 var _ func(ctx context.Context, location string, identities ...string) (*cluster_backup.Reader, error) = cluster_backup.OpenFrom
-
-func _(v *cluster_backup.PartitionWriter) {
-	var _ func(c *messages.BackupChunk) error = v.Add
-	var _ func() (*messages.BackupFile, error) = v.Close
-}
-
-var _ func(in *bufio.Reader) (raw []byte, c *messages.BackupChunk, err error) = cluster_backup.ReadChunk
 
 func _(v *cluster_backup.Reader) {
 	var _ func(partition uint64) error = v.Check
@@ -47,17 +34,6 @@ func _(v *cluster_backup.Report) {
 	var _ *[]uint64 = &v.Lost
 	var _ *[]string = &v.Problems
 }
-func _(v cluster_backup.Source) {
-	var _ func(partition uint64, visit func(*messages.BackupChunk) error) error = v.Chunks
-	var _ func() *messages.BackupManifest = v.Manifest
-	var _ cluster_backup.Source = interface {
-		Chunks(partition uint64, visit func(*messages.BackupChunk) error) error
-		Manifest() *messages.BackupManifest
-	}(nil)
-}
-
-var _ func(s cluster_backup.Source) (*cluster_backup.Report, error) = cluster_backup.Verify
-
 func _(v *cluster_backup.Writer) {
 	var _ func() error = v.Abort
 	var _ func(m *messages.BackupManifest) error = v.Finish

@@ -3,7 +3,6 @@
 package released
 
 import (
-	actors "github.com/ringmaster/ringmaster/actors"
 	cluster_coverage "github.com/ringmaster/ringmaster/cluster/coverage"
 	messages "github.com/ringmaster/ringmaster/messages"
 )
@@ -26,9 +25,6 @@ func _(v *cluster_coverage.Method) {
 	var _ func(text string) = v.Fail
 	var _ func(text string) = v.Panic
 }
-
-var _ func(behaviors ...*actors.Behavior) *cluster_coverage.Report = cluster_coverage.New
-
 func _(v *cluster_coverage.Report) {
 	var _ *map[string]*cluster_coverage.Method = &v.Methods
 	var _ *map[string]int = &v.Effects
@@ -52,18 +48,11 @@ func _(v *cluster_coverage.Report) {
 	var _ func() []string = v.Table
 	var _ func(e cluster_coverage.Evidence) = v.Warn
 }
-
-var _ func(kind string, method string, s *messages.Send) string = cluster_coverage.Send
-
 func _(v *cluster_coverage.Suspicion) {
 	var _ *cluster_coverage.Warning = &v.Warning
 	var _ *int = &v.Needs
 	var _ *[]string = &v.Unless
 }
-
-var _ func(kind string, name string) string = cluster_coverage.Task
-var _ func(kind string, method string) string = cluster_coverage.Timer
-
 func _(v *cluster_coverage.Warning) {
 	var _ *string = &v.Code
 	var _ *string = &v.Kind

@@ -11,10 +11,6 @@ import (
 	time "time"
 )
 
-func _(v *cluster_operator.AbortedRestore) {
-	var _ *string = &v.Backup
-	var _ *int = &v.Emptied
-}
 func _(v *cluster_operator.BackupConfig) {
 	var _ *string = &v.Path
 	var _ *int = &v.Rate
@@ -67,22 +63,6 @@ func _(v *cluster_operator.ClusterStatus) {
 	var _ func() []string = v.Cuts
 	var _ func() string = v.Headline
 }
-
-const _ = cluster_operator.DefaultBackupAttempts
-const _ = cluster_operator.DefaultBackupHold
-const _ = cluster_operator.DefaultBackupRate
-const _ = cluster_operator.DefaultRestoreParallel
-const _ = cluster_operator.DefaultRestorePatience
-
-func _(v *cluster_operator.HotPartition) {
-	var _ *uint64 = &v.ID
-	var _ *string = &v.Master
-	var _ *float64 = &v.CallsPerSec
-	var _ *float64 = &v.Times
-}
-
-var _ func(s *cluster_api.Status) *cluster_api.Verdict = cluster_operator.Judge
-
 func _(v cluster_operator.KindReader) {
 	var _ func(chunk *messages.BackupChunk) error = v.Add
 	var _ func(lost []uint64) error = v.Begin
@@ -90,31 +70,6 @@ func _(v cluster_operator.KindReader) {
 		Add(chunk *messages.BackupChunk) error
 		Begin(lost []uint64) error
 	}(nil)
-}
-func _(v *cluster_operator.LostNode) {
-	var _ *string = &v.ID
-	var _ *string = &v.Name
-}
-
-var _ func(first *cluster_api.Status, views map[string]*cluster_api.Status) *cluster_operator.ClusterStatus = cluster_operator.Merge
-
-func _(v *cluster_operator.Missing) {
-	var _ *int = &v.Partitions
-	var _ *int = &v.Has
-	var _ *int = &v.Wants
-	var _ *[]string = &v.Nodes
-	var _ *bool = &v.System
-	var _ *string = &v.Why
-	var _ *string = &v.Then
-	var _ func() string = v.String
-}
-
-var _ func(o cluster_operator.Operator) *cluster_operator.Operator = cluster_operator.New
-
-func _(v *cluster_operator.NodeError) {
-	var _ *string = &v.Address
-	var _ *cluster_api.Problem = &v.Problem
-	var _ func() string = v.Error
 }
 func _(v *cluster_operator.Operator) {
 	var _ *[]string = &v.Addrs
@@ -151,14 +106,6 @@ func _(v *cluster_operator.Partition) {
 	var _ *[]cluster_api.CopyStatus = &v.Copying
 	var _ *[]string = &v.Voters
 }
-func _(v *cluster_operator.PartitionRecovery) {
-	var _ *uint64 = &v.Partition
-	var _ *[]string = &v.Voters
-	var _ *[]*messages.CopyReport = &v.Copies
-	var _ *[]string = &v.Names
-	var _ *bool = &v.Done
-	var _ func() *messages.CopyReport = v.Best
-}
 func _(v *cluster_operator.RecoverPlan) {
 	var _ *string = &v.ClusterID
 	var _ **messages.Table = &v.Table
@@ -180,15 +127,6 @@ func _(v *cluster_operator.Repartitioned) {
 	var _ *uint64 = &v.RebuiltIndexes
 	var _ *uint64 = &v.RepeatedEvents
 	var _ *uint64 = &v.ExcessEvents
-}
-func _(v *cluster_operator.Replica) {
-	var _ *string = &v.Node
-	var _ *string = &v.Role
-	var _ *bool = &v.Up
-	var _ *uint64 = &v.Commit
-	var _ *string = &v.Failure
-	var _ *bool = &v.Arriving
-	var _ *bool = &v.Leaving
 }
 func _(v *cluster_operator.RestoreConfig) {
 	var _ *string = &v.Path
@@ -213,10 +151,4 @@ func _(v *cluster_operator.Restored) {
 	var _ **cluster_operator.Repartitioned = &v.Repartitioned
 }
 
-const _ = cluster_operator.StateBehind
 const _ = cluster_operator.StateBlocked
-const _ = cluster_operator.StateMissing
-const _ = cluster_operator.StateMoving
-const _ = cluster_operator.StateNoMajority
-const _ = cluster_operator.StateNoMaster
-const _ = cluster_operator.StateOK

@@ -3,7 +3,6 @@
 package released
 
 import (
-	context "context"
 	actors "github.com/ringmaster/ringmaster/actors"
 	cluster_client "github.com/ringmaster/ringmaster/cluster/client"
 	cluster_tracing "github.com/ringmaster/ringmaster/cluster/tracing"
@@ -23,10 +22,6 @@ func _(v *cluster_tracing.Config) {
 	var _ **log_slog.Logger = &v.Logger
 	var _ func(getenv func(string) string, keepSample bool) cluster_tracing.Config = v.WithEnvironment
 }
-
-var _ func(endpoint string) (string, error) = cluster_tracing.ParseEndpoint
-var _ func(ctx context.Context, cfg cluster_tracing.Config) (*cluster_tracing.Tracer, error) = cluster_tracing.Start
-
 func _(v *cluster_tracing.Tracer) {
 	var _ func() cluster_client.Interceptor = v.Client
 	var _ func() = v.Close

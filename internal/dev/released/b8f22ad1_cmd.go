@@ -7,33 +7,11 @@ import (
 	actors "github.com/ringmaster/ringmaster/actors"
 	actors_scenario "github.com/ringmaster/ringmaster/actors/scenario"
 	cmd "github.com/ringmaster/ringmaster/cmd"
-	io "io"
 )
-
-const _ = cmd.ExitCheck
-const _ = cmd.ExitDeadline
-const _ = cmd.ExitFailed
-const _ = cmd.ExitForbidden
-const _ = cmd.ExitIncomplete
-const _ = cmd.ExitNotFound
-const _ = cmd.ExitOK
-const _ = cmd.ExitUnavailable
-const _ = cmd.ExitUnreachable
-const _ = cmd.ExitUsage
-
-var _ func(behaviors ...*actors.Behavior) = cmd.Main
 
 func _(v *cmd.Program) {
 	var _ *[]*actors.Behavior = &v.Behaviors
 	var _ *[]actors_scenario.Scenario = &v.Scenarios
 	var _ func() = v.Main
 	var _ func(ctx context.Context, args []string, streams cmd.Streams) int = v.Run
-}
-
-var _ func(ctx context.Context, args []string, streams cmd.Streams, behaviors ...*actors.Behavior) int = cmd.Run
-
-func _(v *cmd.Streams) {
-	var _ *io.Reader = &v.In
-	var _ *io.Writer = &v.Out
-	var _ *io.Writer = &v.Err
 }

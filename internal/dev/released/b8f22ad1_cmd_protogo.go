@@ -3,10 +3,7 @@
 package released
 
 import (
-	context "context"
 	cmd_protogo "github.com/ringmaster/ringmaster/cmd/protogo"
-	google_golang_org_protobuf_compiler_protogen "google.golang.org/protobuf/compiler/protogen"
-	io_fs "io/fs"
 )
 
 func _(v *cmd_protogo.File) {
@@ -16,13 +13,3 @@ func _(v *cmd_protogo.File) {
 	var _ *bool = &v.ImportsOptions
 	var _ *[]string = &v.Notes
 }
-
-var _ func(ctx context.Context, root io_fs.FS, module string, sources ...string) ([]cmd_protogo.File, error) = cmd_protogo.Generate
-
-const _ = cmd_protogo.OptionsFile
-
-var _ func(p *google_golang_org_protobuf_compiler_protogen.Plugin) error = cmd_protogo.Plugin
-var _ func(before []byte, after []byte) []string = cmd_protogo.Renumbered
-var _ func(messageFile string) string = cmd_protogo.ServiceFile
-
-const _ = cmd_protogo.ServiceHeader

@@ -26,14 +26,7 @@ func _(v *actors.Activation) {
 	var _ func(allowed func() *actors.Error) = v.Replies
 	var _ func() = v.Taken
 }
-func _(v *actors.ActorID) {
-	var _ *string = &v.Kind
-	var _ *string = &v.Key
-	var _ func() string = v.String
-}
 
-var _ = &actors.All
-var _ func(t time.Time) actors.SendOption = actors.At
 var _ func(n int) actors.DowntimePolicy = actors.AtMost
 
 func _(v *actors.Behavior) {
@@ -53,34 +46,6 @@ func _(v *actors.Behavior) {
 	var _ func() []string = v.Warnings
 	var _ func(name string) (*actors.WorkMethod, bool) = v.Work
 	var _ func() []*actors.WorkMethod = v.Works
-}
-func _[V google_golang_org_protobuf_proto.Message](v *actors.Bucket[V]) {
-	var _ func(from actors.Reader) iter.Seq2[string, V] = v.All
-	var _ func(from actors.Reader, low string, high string) iter.Seq2[string, V] = v.Backward
-	var _ func(tx actors.Turn, key string) = v.Delete
-	var _ func(from actors.Reader, key string) (V, bool) = v.Get
-	var _ func(from actors.Reader, key string) bool = v.Has
-	var _ func(from actors.Reader, prefix string) iter.Seq2[string, V] = v.Prefix
-	var _ func(tx actors.Turn, key string, value V) = v.Put
-	var _ func(from actors.Reader, low string, high string) iter.Seq2[string, V] = v.Range
-	var _ func() string = v.String
-}
-
-const _ = actors.BucketKeyBytesMax
-
-func _(v actors.Buckets) {
-	var _ func(bucket string, key []byte) (value []byte, found bool, err error) = v.Get
-	var _ func(bucket string, from []byte, to []byte, reverse bool, visit func(key []byte, value []byte) bool) error = v.Scan
-	var _ actors.Buckets = interface {
-		Get(bucket string, key []byte) (value []byte, found bool, err error)
-		Scan(bucket string, from []byte, to []byte, reverse bool, visit func(key []byte, value []byte) bool) error
-	}(nil)
-}
-func _(v actors.Client) {
-	var _ func(ctx context.Context, inv actors.Invocation) ([]byte, error) = v.Invoke
-	var _ actors.Client = interface {
-		Invoke(ctx context.Context, inv actors.Invocation) ([]byte, error)
-	}(nil)
 }
 func _(v *actors.Code) {
 	var _ func() google_golang_org_protobuf_reflect_protoreflect.EnumDescriptor = v.Descriptor
@@ -121,45 +86,17 @@ func _[Req google_golang_org_protobuf_proto.Message, Rep google_golang_org_proto
 	var _ func(tx actors.Turn, key string, msg Req, options ...actors.SendOption) = v.Send
 	var _ func() string = v.String
 }
-func _(v *actors.CommandOption) {
-}
 
 var _ func(id string) actors.SendOption = actors.CorrelationID
 
 const _ = actors.CorrelationIDBytesMax
 
-var _ func(ctx context.Context, d actors.Directory, kind string, prefix string) (uint64, error) = actors.Count
 var _ func(expression string, zone string) actors.SendOption = actors.Cron
 
 const _ = actors.DefaultKeyHeader
 
-var _ func(kind string, options ...actors.Option) *actors.Behavior = actors.Define
-var _ func(ctx context.Context, d actors.Directory, kind string, key string) error = actors.Delete
-var _ func(m *actors.Method) string = actors.Describe
-var _ func(md google_golang_org_protobuf_reflect_protoreflect.MessageDescriptor) string = actors.DescribeMessage
-
-func _(v actors.Directory) {
-	var _ func(ctx context.Context, kind string, prefix string) (uint64, error) = v.CountActors
-	var _ func(ctx context.Context, id actors.ActorID) error = v.DeleteActor
-	var _ func(ctx context.Context, inv actors.Invocation) ([]byte, error) = v.Invoke
-	var _ func(ctx context.Context, q actors.ListQuery) (*actors.ListPage, error) = v.ListActors
-	var _ func(ctx context.Context, r actors.Request) (*messages.OutcomeOf, error) = v.Outcome
-	var _ func(ctx context.Context, id actors.ActorID) (*messages.ActorState, error) = v.ReadActor
-	var _ func(ctx context.Context, kind string, key string, from actors.Position) iter.Seq2[actors.Event, error] = v.WatchEvents
-	var _ actors.Directory = interface {
-		CountActors(ctx context.Context, kind string, prefix string) (uint64, error)
-		DeleteActor(ctx context.Context, id actors.ActorID) error
-		Invoke(ctx context.Context, inv actors.Invocation) ([]byte, error)
-		ListActors(ctx context.Context, q actors.ListQuery) (*actors.ListPage, error)
-		Outcome(ctx context.Context, r actors.Request) (*messages.OutcomeOf, error)
-		ReadActor(ctx context.Context, id actors.ActorID) (*messages.ActorState, error)
-		WatchEvents(ctx context.Context, kind string, key string, from actors.Position) iter.Seq2[actors.Event, error]
-	}(nil)
-}
 func _[Req google_golang_org_protobuf_proto.Message, Rep google_golang_org_protobuf_proto.Message]() {
 	var _ func(k actors.Task[Req, Rep], do func(ctx context.Context, msg Req) (Rep, error)) actors.Option = actors.Do[Req, Rep]
-}
-func _(v *actors.DowntimePolicy) {
 }
 func _(v *actors.Effects) {
 	var _ *[]byte = &v.Reply
@@ -174,8 +111,6 @@ func _(v *actors.Effects) {
 	var _ *[]*messages.Emitted = &v.Events
 	var _ *[]*messages.Work = &v.Works
 }
-
-const _ = actors.EffectsBytesMax
 
 var _ func(s actors.TraceSpan, r *messages.Reply) = actors.EndSpan
 
@@ -198,19 +133,6 @@ var _ func(text string, size int) string = actors.ErrorText
 
 const _ = actors.ErrorTextBytesMax
 
-func _(v *actors.Event) {
-	var _ *actors.ActorID = &v.Actor
-	var _ *string = &v.Type
-	var _ *[]byte = &v.Payload
-	var _ *time.Time = &v.Time
-	var _ *actors.Position = &v.Position
-	var _ *bool = &v.Gap
-	var _ func(into google_golang_org_protobuf_proto.Message) error = v.Decode
-	var _ func() (google_golang_org_protobuf_proto.Message, error) = v.Message
-}
-
-var _ func(d time.Duration) actors.SendOption = actors.Every
-
 func _(v *actors.Execution) {
 	var _ *actors.ActorID = &v.Actor
 	var _ *actors.Input = &v.Input
@@ -221,17 +143,7 @@ func _(v *actors.Execution) {
 }
 
 var _ func(ctx context.Context, d actors.Directory, kind string, filter string, values ...any) iter.Seq2[*messages.ListedActor, error] = actors.Find
-var _ = &actors.FireOnce
-
-const _ = actors.FromNow
-
-var _ func(r *messages.Reply) error = actors.FromReply
-
-const _ = actors.FromStart
-
-var _ func(key string) actors.CommandOption = actors.IdempotencyKey
 var _ func(key string) actors.CommandOption = actors.Idempotent
-var _ func(d time.Duration) actors.Option = actors.IdleAfter
 
 func _[Req google_golang_org_protobuf_proto.Message, Rep google_golang_org_protobuf_proto.Message]() {
 	var _ func(c actors.Command[Req, Rep], msg Req) actors.TaskOption = actors.IfFailed[Req, Rep]
@@ -240,7 +152,6 @@ func _[Req google_golang_org_protobuf_proto.Message, Rep google_golang_org_proto
 	var _ func(c actors.Command[Req, Rep], msg Req) actors.SendOption = actors.IfRejected[Req, Rep]
 }
 
-var _ func(d time.Duration) actors.SendOption = actors.In
 var _ func(field string, more ...string) actors.Option = actors.Index
 
 const _ = actors.IndexesMax
@@ -275,15 +186,6 @@ func _(v *actors.Invocation) {
 	var _ **actors.Receipt = &v.Receipt
 	var _ **messages.TraceContext = &v.Trace
 }
-
-const _ = actors.KeyBytesMax
-
-var _ func(key string) uint64 = actors.KeyNumber
-
-const _ = actors.KindBytesMax
-
-var _ func(ctx context.Context, d actors.Directory, kind string, prefix string) iter.Seq2[*messages.ListedActor, error] = actors.List
-
 func _(v *actors.ListPage) {
 	var _ *[]*messages.ListedActor = &v.Actors
 	var _ *string = &v.Next
@@ -299,12 +201,7 @@ func _(v *actors.ListQuery) {
 	var _ func() (*messages.FindActors, error) = v.Lookup
 }
 
-var _ func(bytes int) actors.Option = actors.MaxEffects
 var _ func(d time.Duration) actors.QueryOption = actors.MaxLag
-var _ func(bytes int) actors.Option = actors.MaxReply
-var _ func(bytes int) actors.Option = actors.MaxState
-var _ func(n int) actors.Option = actors.MaxTimers
-var _ func(bytes int) actors.Option = actors.MaxValue
 
 func _(v *actors.Method) {
 	var _ *string = &v.Kind
@@ -320,9 +217,6 @@ func _(v *actors.Method) {
 }
 
 const _ = actors.MissedRunsMax
-
-var _ func(name string) actors.SendOption = actors.Named
-var _ func(name string, among []string) string = actors.Nearest
 
 func _[V google_golang_org_protobuf_proto.Message]() {
 	var _ func(name string) actors.Bucket[V] = actors.NewBucket[V]
@@ -345,21 +239,12 @@ func _[S google_golang_org_protobuf_proto.Message, Req google_golang_org_protobu
 func _[S google_golang_org_protobuf_proto.Message]() {
 	var _ func(f func(v actors.View[S])) actors.Option = actors.OnActivate[S]
 }
-
-var _ func(p actors.DowntimePolicy) actors.SendOption = actors.OnDowntime
-
 func _[S google_golang_org_protobuf_proto.Message]() {
 	var _ func(f func(v actors.View[S])) actors.Option = actors.OnPassivate[S]
 }
-func _(v actors.Option) {
-}
 
-var _ func(n uint64) string = actors.OrderedKey
-var _ func(o *messages.OutcomeOf) error = actors.OutcomeError
 var _ func(sd google_golang_org_protobuf_reflect_protoreflect.ServiceDescriptor) (*actors.Service, error) = actors.ParseService
 
-func _(v *actors.Position) {
-}
 func _[Req google_golang_org_protobuf_proto.Message, Rep google_golang_org_protobuf_proto.Message](v *actors.Query[Req, Rep]) {
 	var _ func(ctx context.Context, client actors.Client, key string, msg Req, options ...actors.QueryOption) (Rep, error) = v.Call
 	var _ func() string = v.Kind
@@ -367,58 +252,14 @@ func _[Req google_golang_org_protobuf_proto.Message, Rep google_golang_org_proto
 	var _ func(tx actors.Turn, key string, msg Req, options ...actors.SendOption) = v.Send
 	var _ func() string = v.String
 }
-func _(v *actors.QueryOption) {
-}
 func _[S google_golang_org_protobuf_proto.Message, Req google_golang_org_protobuf_proto.Message, Rep google_golang_org_protobuf_proto.Message]() {
 	var _ func(q actors.Query[Req, Rep], handle func(v actors.View[S], msg Req) (Rep, error)) actors.Option = actors.Read[S, Req, Rep]
 }
-func _(v *actors.ReadInfo) {
-	var _ *time.Duration = &v.Lag
-	var _ *uint64 = &v.Partition
-	var _ *uint64 = &v.Index
-}
-func _(v actors.Reader) {
-}
-func _(v *actors.Receipt) {
-	var _ *string = &v.Kind
-	var _ *string = &v.Key
-	var _ *string = &v.Method
-	var _ *uint64 = &v.Partition
-	var _ *uint64 = &v.Term
-	var _ *uint64 = &v.Index
-	var _ *uint64 = &v.Version
-	var _ *bool = &v.Replayed
-	var _ *[]byte = &v.Client
-	var _ *uint64 = &v.Sequence
-}
-
-var _ func(call *messages.Call, reply *messages.Reply) actors.Receipt = actors.ReceiptOf
-var _ func(code string, format string, args ...any) error = actors.Reject
-var _ func(err error) *messages.Rejection = actors.RejectionOf
-
-const _ = actors.ReplyBytesMax
-
 func _[Rep google_golang_org_protobuf_proto.Message, Ack google_golang_org_protobuf_proto.Message]() {
 	var _ func(c actors.Command[Rep, Ack]) actors.SendOption = actors.ReplyTo[Rep, Ack]
 }
-func _(v *actors.Request) {
-	var _ *string = &v.Kind
-	var _ *string = &v.Key
-	var _ *string = &v.Method
-	var _ *[]byte = &v.Client
-	var _ *uint64 = &v.Sequence
-	var _ *uint64 = &v.LowWater
-	var _ *time.Time = &v.Made
-	var _ func() *messages.RequestID = v.Number
-}
 
 var _ func(kind string) bool = actors.ReservedKind
-
-func _(v actors.SendOption) {
-}
-
-const _ = actors.SendsMax
-
 var _ func(file google_golang_org_protobuf_reflect_protoreflect.FileDescriptor, service string) actors.Option = actors.Serve
 
 func _(v *actors.Service) {
@@ -434,9 +275,6 @@ func _(v *actors.ServiceMethod) {
 	var _ *bool = &v.Internal
 	var _ *google_golang_org_protobuf_reflect_protoreflect.FieldDescriptor = &v.KeyField
 }
-
-var _ = &actors.Skip
-
 func _(v *actors.Span) {
 	var _ func() = v.End
 	var _ func(key string, value any) = v.Set
@@ -451,35 +289,16 @@ func _(v *actors.SpanKind) {
 
 const _ = actors.SpanServer
 
-var _ func(maxLag time.Duration, info *actors.ReadInfo) actors.QueryOption = actors.Stale
 var _ func(tx actors.Reader, name string) *actors.Span = actors.StartSpan
 
-const _ = actors.StateBytesMax
-const _ = actors.StateBytesWarn
-
-func _(v *actors.Stored) {
-	var _ *[]byte = &v.State
-	var _ *uint64 = &v.Version
-	var _ *[]*messages.TimerChange = &v.Timers
-}
-
 const _ = actors.SubscriptionKind
-const _ = actors.SystemKind
 
-func _[M google_golang_org_protobuf_proto.Message](v actors.Taker[M]) {
-}
 func _[Req google_golang_org_protobuf_proto.Message, Rep google_golang_org_protobuf_proto.Message](v *actors.Task[Req, Rep]) {
 	var _ func(tx actors.Turn, msg Req, done actors.Taker[Rep], options ...actors.TaskOption) = v.Go
 	var _ func() string = v.String
 }
 func _(v actors.TaskOption) {
 }
-
-const _ = actors.TimerNameBytesMax
-const _ = actors.TimersMax
-
-var _ func(err error) *messages.Reply = actors.ToReply
-
 func _(v actors.TraceSpan) {
 	var _ func(name string) actors.TraceSpan = v.Child
 	var _ func() *messages.TraceContext = v.Context
@@ -504,12 +323,8 @@ func _(v actors.Tracer) {
 		StartSpan(caller *messages.TraceContext, kind actors.SpanKind, name string, attributes ...any) actors.TraceSpan
 	}(nil)
 }
-func _(v actors.Turn) {
-}
 
 const _ = actors.TurnBytesMax
-
-var _ func(d time.Duration) actors.Option = actors.TurnLimit
 
 func _[S google_golang_org_protobuf_proto.Message](v *actors.Tx[S]) {
 	var _ *S = &v.State
@@ -527,34 +342,10 @@ func _[S google_golang_org_protobuf_proto.Message]() {
 	var _ func(version uint64, f func(state S) error) actors.Option = actors.Upgrade[S]
 }
 
-var _ func(key string) error = actors.ValidateKey
-var _ func(kind string) error = actors.ValidateKind
-
-const _ = actors.ValueBytesMax
-
-var _ func(n uint64) actors.Option = actors.Version
-
-func _[S google_golang_org_protobuf_proto.Message](v *actors.View[S]) {
-	var _ *S = &v.State
-	var _ func() actors.ActorID = v.Actor
-	var _ func() time.Time = v.Now
-}
-
-var _ func(ctx context.Context, d actors.Directory, kind string, key string, from actors.Position) iter.Seq2[actors.Event, error] = actors.Watch
 var _ func(filter string, values ...any) (string, error) = actors.Where
 var _ func(info *actors.ReadInfo) actors.QueryOption = actors.WithReadInfo
-var _ func(r *actors.Receipt) actors.CommandOption = actors.WithReceipt
 
 func _[Req google_golang_org_protobuf_proto.Message, Rep google_golang_org_protobuf_proto.Message](v *actors.Work[Req, Rep]) {
 	var _ func(tx actors.Turn, msg Req, done actors.Taker[Rep], options ...actors.TaskOption) = v.Go
 	var _ func() string = v.String
-}
-func _(v *actors.WorkMethod) {
-	var _ *string = &v.Kind
-	var _ *string = &v.Name
-	var _ *google_golang_org_protobuf_reflect_protoreflect.MessageType = &v.Result
-	var _ func(do func(ctx context.Context, payload []byte) ([]byte, error)) = v.Replace
-	var _ func(ctx context.Context, payload []byte) (reply []byte, err error) = v.Run
-}
-func _(v actors.WorkOption) {
 }

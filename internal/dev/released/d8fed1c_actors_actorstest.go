@@ -9,18 +9,8 @@ import (
 	messages "github.com/ringmaster/ringmaster/messages"
 	google_golang_org_protobuf_proto "google.golang.org/protobuf/proto"
 	iter "iter"
-	testing "testing"
 	time "time"
 )
-
-func _(v *actors_actorstest.Delivery) {
-	var _ **actors_actorstest.Send = &v.Send
-	var _ *error = &v.Err
-	var _ func(into google_golang_org_protobuf_proto.Message) error = v.Decode
-	var _ func() string = v.String
-}
-
-var _ func(t testing.TB, behaviors ...*actors.Behavior) *actors_actorstest.World = actors_actorstest.New
 
 func _(v *actors_actorstest.Send) {
 	var _ *actors.ActorID = &v.From
@@ -32,9 +22,6 @@ func _(v *actors_actorstest.Send) {
 	var _ func(into google_golang_org_protobuf_proto.Message) error = v.Decode
 	var _ func() string = v.String
 }
-
-var _ = &actors_actorstest.Start
-
 func _[S google_golang_org_protobuf_proto.Message]() {
 	var _ func(w *actors_actorstest.World, id actors.ActorID) S = actors_actorstest.State[S]
 }
@@ -53,14 +40,6 @@ func _(v *actors_actorstest.Timer) {
 	var _ *time.Duration = &v.Every
 	var _ *string = &v.Cron
 	var _ *string = &v.Zone
-}
-func _(v *actors_actorstest.Work) {
-	var _ *uint64 = &v.ID
-	var _ *actors.ActorID = &v.Actor
-	var _ *string = &v.Name
-	var _ *[]byte = &v.Payload
-	var _ func(into google_golang_org_protobuf_proto.Message) error = v.Decode
-	var _ func() string = v.String
 }
 func _(v *actors_actorstest.World) {
 	var _ func(s *actors_actorstest.Send) = v.Accept

@@ -27,11 +27,6 @@ func _(v *actors_loop.Loop) {
 	var _ func() actors_loop.UserDispatcher = v.User
 	var _ func() uint64 = v.Visit
 }
-
-var _ func() *actors_loop.Loop = actors_loop.New
-
-func _(v *actors_loop.Stay) {
-}
 func _(v *actors_loop.UserDispatcher) {
 	var _ func(run func()) = v.Schedule
 	var _ func() int = v.Throughput

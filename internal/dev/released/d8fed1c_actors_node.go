@@ -61,12 +61,6 @@ func _(v *actors_node.Config) {
 
 var _ func(plan *messages.BootstrapPlan, nodeID string) ([]actors_replica_rows.Op, error) = actors_node.FormWrite
 
-func _(v *actors_node.Gossip) {
-	var _ **messages.Member = &v.Member
-	var _ *string = &v.ClusterID
-	var _ *uint32 = &v.Expect
-	var _ *bool = &v.Gone
-}
 func _(v actors_node.Identities) {
 	var _ func() *messages.Identity = v.Identity
 	var _ func(update func(*messages.Identity), done func(error), with ...actors_replica_rows.Op) = v.SubmitIdentity
@@ -75,9 +69,6 @@ func _(v actors_node.Identities) {
 		SubmitIdentity(update func(*messages.Identity), done func(error), with ...actors_replica_rows.Op)
 	}(nil)
 }
-
-const _ = actors_node.Level
-
 func _(v *actors_node.Node) {
 	var _ func(reply func([]*messages.CopyReport, error)) = v.Copies
 	var _ func(done func()) = v.Drain
@@ -110,24 +101,6 @@ func _(v *actors_node.Observer) {
 	var _ *func(actors_bootstrap.Event) = &v.Bootstrap
 	var _ *func(actors_supervisor.Event) = &v.Supervisor
 }
-func _(v *actors_node.OldCopyError) {
-	var _ *string = &v.Witness
-	var _ *uint64 = &v.Boot
-	var _ *uint64 = &v.Synced
-	var _ *uint64 = &v.KnownBoot
-	var _ *uint64 = &v.KnownSynced
-	var _ *string = &v.Former
-	var _ *string = &v.Reason
-	var _ func() string = v.Error
-}
-
-const _ = actors_node.RoleRemoved
-const _ = actors_node.RoleRestarting
-const _ = actors_node.RoleStopped
-const _ = actors_node.RoleWaiting
-
-var _ func(cfg actors_node.Config) (*actors_node.Node, error) = actors_node.Start
-
 func _(v *actors_node.Status) {
 	var _ *string = &v.ClusterID
 	var _ *bool = &v.Draining

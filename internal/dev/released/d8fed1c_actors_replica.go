@@ -11,23 +11,11 @@ import (
 	actors_replica_rows "github.com/ringmaster/ringmaster/actors/replica/rows"
 	actors_replica_turns "github.com/ringmaster/ringmaster/actors/replica/turns"
 	messages "github.com/ringmaster/ringmaster/messages"
-	google_golang_org_protobuf_proto "google.golang.org/protobuf/proto"
 	log_slog "log/slog"
 	math_rand_v2 "math/rand/v2"
 	time "time"
 )
 
-var _ func(kind string, key string, state []byte) *messages.Row = actors_replica.ActorStateRow
-
-func _(v *actors_replica.AskCopy) {
-	var _ *func(*messages.CopyReport) = &v.Reply
-}
-func _(v *actors_replica.BackupCheck) {
-	var _ func(partition uint64, c *messages.BackupChunk) error = v.Add
-	var _ func() uint64 = v.Chunks
-	var _ func() bool = v.Done
-	var _ func() uint64 = v.Rows
-}
 func _(v *actors_replica.Campaign) {
 }
 
@@ -71,43 +59,8 @@ var _ func(s actors_replica_rows.Store, row *messages.ReplicaRow, node string, f
 var _ func(row *messages.ReplicaRow, state []*messages.Row) *actors_replica_rows.Write = actors_replica.Create
 var _ func(row *messages.ReplicaRow) *actors_replica_rows.Write = actors_replica.CreateLearner
 
-const _ = actors_replica.Delete
-const _ = actors_replica.DeleteRange
-
-func _(v *actors_replica.Event) {
-	var _ *string = &v.Name
-	var _ *uint64 = &v.Partition
-	var _ *uint64 = &v.Term
-	var _ *uint64 = &v.Index
-	var _ *string = &v.Actor
-	var _ *string = &v.Detail
-}
-
-const _ = actors_replica.EventAppend
-const _ = actors_replica.EventCommit
-const _ = actors_replica.EventConfiguration
-const _ = actors_replica.EventDeliver
-const _ = actors_replica.EventDurable
-const _ = actors_replica.EventFence
-const _ = actors_replica.EventFlush
-const _ = actors_replica.EventGone
-const _ = actors_replica.EventMaster
-const _ = actors_replica.EventMove
-const _ = actors_replica.EventOverstay
-const _ = actors_replica.EventPanic
-const _ = actors_replica.EventPropose
-const _ = actors_replica.EventReply
-const _ = actors_replica.EventRequest
-const _ = actors_replica.EventSlave
-const _ = actors_replica.EventSnapshot
 const _ = actors_replica.EventSplit
-const _ = actors_replica.EventTurn
 
-func _(v *actors_replica.Flush) {
-}
-func _(v *actors_replica.Handover) {
-	var _ *bool = &v.Off
-}
 func _(v *actors_replica.Hold) {
 	var _ *uint64 = &v.Partition
 	var _ *string = &v.ID
@@ -127,9 +80,6 @@ func _(v *actors_replica.Host) {
 	var _ func() = v.Silence
 	var _ func(w *actors_replica_rows.Write) = v.Submit
 }
-
-const _ = actors_replica.InboxName
-
 func _(v *actors_replica.Limits) {
 	var _ *int = &v.ElectionTicks
 	var _ *int = &v.HeartbeatTicks
@@ -184,37 +134,11 @@ func _(v *actors_replica.Limits) {
 	var _ *uint64 = &v.CheckTicks
 	var _ *int = &v.HoldTicks
 }
-
-var _ func(s actors_replica.Store) ([]*messages.ReplicaRow, error) = actors_replica.List
-var _ func(partition uint64) string = actors_replica.Name
-var _ func(cfg actors_replica.Config) *actors_replica.Host = actors_replica.NewHost
-
 func _(v *actors_replica.Op) {
 	var _ *actors_replica_rows.OpKind = &v.Kind
 	var _ *[]byte = &v.Key
 	var _ *[]byte = &v.Value
 }
-func _(v *actors_replica.OpKind) {
-}
-
-var _ func(row *messages.Row) (*actors_replica.ParsedRow, error) = actors_replica.ParseRow
-
-func _(v *actors_replica.ParsedRow) {
-	var _ *string = &v.Sort
-	var _ *string = &v.Kind
-	var _ *string = &v.Key
-	var _ *string = &v.Name
-	var _ *string = &v.Client
-	var _ *bool = &v.Stream
-	var _ *uint64 = &v.Source
-	var _ *uint64 = &v.Partition
-	var _ *uint64 = &v.Number
-	var _ **messages.EventPosition = &v.At
-	var _ *int64 = &v.Due
-	var _ *google_golang_org_protobuf_proto.Message = &v.Value
-}
-
-const _ = actors_replica.Put
 
 var _ func(s actors_replica_rows.Store, row *messages.ReplicaRow) (*actors_replica.Shelved, error) = actors_replica.ReadShelved
 
@@ -222,13 +146,6 @@ func _(v *actors_replica.Release) {
 	var _ *uint64 = &v.Partition
 	var _ *string = &v.ID
 	var _ *func(*messages.HeldPartition) = &v.Reply
-}
-func _(v *actors_replica.Removable) {
-	var _ *uint64 = &v.Partition
-	var _ *uint64 = &v.ReplicaID
-}
-func _(v *actors_replica.Replica) {
-	var _ func(ctx github_com_asynkron_protoactor_go_actor.Context) = v.Receive
 }
 func _(v *actors_replica.Report) {
 	var _ *bool = &v.Totals
@@ -244,8 +161,6 @@ func _(v *actors_replica.Restore) {
 	var _ **messages.RestoreStep = &v.Step
 	var _ *func(*messages.RestoreState) = &v.Reply
 }
-func _(v *actors_replica.Roused) {
-}
 func _(v *actors_replica.Shelved) {
 	var _ *uint64 = &v.Partition
 	var _ *uint64 = &v.ReplicaID
@@ -259,22 +174,6 @@ func _(v *actors_replica.Shelved) {
 	var _ func(from uint64, to uint64, visit func(*actors_replica.ShelvedEntry) error) error = v.Entries
 	var _ func(entries []*actors_replica.ShelvedEntry, count int, visit func(partition uint64, key []byte, value []byte) error) (applied *messages.AppliedRow, err error) = v.GroupRows
 	var _ func(entries []*actors_replica.ShelvedEntry, visit func(key []byte, value []byte) error) (applied *messages.AppliedRow, err error) = v.Rows
-}
-func _(v *actors_replica.ShelvedEntry) {
-	var _ *uint64 = &v.Index
-	var _ *uint64 = &v.Term
-	var _ *uint64 = &v.Digest
-	var _ **messages.Entry = &v.Effects
-}
-func _(v actors_replica.Snapshot) {
-	var _ func() error = v.Close
-	var _ func(key []byte) (value []byte, found bool, err error) = v.Get
-	var _ func(from []byte, to []byte, visit func(key []byte, value []byte) error) error = v.Scan
-	var _ actors_replica.Snapshot = interface {
-		Close() error
-		Get(key []byte) (value []byte, found bool, err error)
-		Scan(from []byte, to []byte, visit func(key []byte, value []byte) error) error
-	}(nil)
 }
 func _(v actors_replica.Store) {
 	var _ func(key []byte) (value []byte, found bool, err error) = v.Get
@@ -292,15 +191,6 @@ func _(v actors_replica.Store) {
 }
 
 var _ func(s actors_replica_rows.Store, partition uint64) (uint64, error) = actors_replica.Tombstone
-
-func _(v *actors_replica.View) {
-	var _ func() error = v.Close
-	var _ func() uint64 = v.Index
-	var _ func() (*messages.BackupChunk, error) = v.Next
-}
-
-var _ func(a *messages.Assignment, id uint64) bool = actors_replica.Wanted
-var _ func(table *messages.Table) string = actors_replica.WhileRestoring
 
 func _(v *actors_replica.Write) {
 	var _ *[]actors_replica_rows.Op = &v.Ops

@@ -11,13 +11,11 @@ import (
 	actors_replica "github.com/ringmaster/ringmaster/actors/replica"
 	cluster "github.com/ringmaster/ringmaster/cluster"
 	cluster_api "github.com/ringmaster/ringmaster/cluster/api"
-	cluster_audit "github.com/ringmaster/ringmaster/cluster/audit"
 	cluster_certs "github.com/ringmaster/ringmaster/cluster/certs"
 	cluster_client "github.com/ringmaster/ringmaster/cluster/client"
 	cluster_client_directory "github.com/ringmaster/ringmaster/cluster/client/directory"
 	cluster_operator "github.com/ringmaster/ringmaster/cluster/operator"
 	messages "github.com/ringmaster/ringmaster/messages"
-	io "io"
 	iter "iter"
 	log_slog "log/slog"
 	net_http "net/http"
@@ -27,15 +25,6 @@ import (
 func _(v *cluster.AbortedRestore) {
 	var _ *string = &v.Backup
 	var _ *int = &v.Emptied
-}
-
-var _ func(dirs []string, receipts []*cluster_audit.Receipt) (report *cluster_audit.Report, err error) = cluster.Audit
-
-func _(v *cluster.BackupConfig) {
-	var _ *string = &v.Path
-	var _ *int = &v.Rate
-	var _ *time.Duration = &v.HoldMax
-	var _ *int = &v.Attempts
 }
 func _(v *cluster.Client) {
 	var _ func() = v.Close
@@ -48,8 +37,6 @@ func _(v *cluster.Client) {
 	var _ func(ctx context.Context, r actors.Request) (*messages.OutcomeOf, error) = v.Outcome
 	var _ func(ctx context.Context, id actors.ActorID) (*messages.ActorState, error) = v.ReadActor
 	var _ func(ctx context.Context, kind string, key string, from actors.Position) iter.Seq2[actors.Event, error] = v.WatchEvents
-}
-func _(v *cluster.ClientOption) {
 }
 func _(v *cluster.Config) {
 	var _ *string = &v.Dir
@@ -103,28 +90,10 @@ func _(v *cluster.Config) {
 	var _ func() (cluster.Config, error) = v.WithDefaults
 }
 
-const _ = cluster.DefaultBackupAttempts
-const _ = cluster.DefaultBackupHold
-const _ = cluster.DefaultBackupRate
-const _ = cluster.DefaultDrainTimeout
 const _ = cluster.DefaultFinalizeAfter
-const _ = cluster.DefaultGossipListen
-const _ = cluster.DefaultJoinStable
-const _ = cluster.DefaultListen
-const _ = cluster.DefaultMovesMax
-const _ = cluster.DefaultPartitions
-const _ = cluster.DefaultPeerListen
-const _ = cluster.DefaultRejoinWait
-const _ = cluster.DefaultReplaceAfter
-const _ = cluster.DefaultReplicas
-const _ = cluster.DefaultRestoreParallel
-const _ = cluster.DefaultRestorePatience
-const _ = cluster.DefaultTickInterval
 const _ = cluster.DefaultTraceSample
 
 var _ func(ctx context.Context, addrs []string, opts ...cluster_client.Option) (*cluster_client.Client, error) = cluster.Dial
-var _ = &cluster.ErrConfig
-var _ = &cluster.ErrUnreachable
 
 func _(v *cluster.EventListener) {
 	var _ *func(cluster.NodeStartedInfo) = &v.NodeStarted
@@ -157,31 +126,9 @@ func _(v *cluster.LinkFault) {
 	var _ *int64 = &v.JitterMs
 	var _ *string = &v.Plane
 }
-func _(v *cluster.LinkUnrest) {
-	var _ *string = &v.To
-	var _ *bool = &v.Drop
-	var _ *int64 = &v.LossPercent
-	var _ *int64 = &v.DelayMs
-	var _ *int64 = &v.JitterMs
-	var _ *string = &v.Plane
-}
-func _(v *cluster.Local) {
-	var _ func() []string = v.Addrs
-	var _ func(names ...string) error = v.Kill
-	var _ func() []string = v.Names
-	var _ func(name string) *cluster.Node = v.Node
-	var _ func() []*cluster.Node = v.Nodes
-	var _ func(ctx context.Context) error = v.Ready
-	var _ func(ctx context.Context, name string) error = v.Restart
-	var _ func(ctx context.Context, names ...string) error = v.Stop
-}
 
 var _ func(dir string) (int, error) = cluster.LocalNodes
 
-func _(v *cluster.LostNode) {
-	var _ *string = &v.ID
-	var _ *string = &v.Name
-}
 func _(v *cluster.MasterChangedInfo) {
 	var _ *string = &v.Node
 	var _ *uint64 = &v.Partition
@@ -194,9 +141,6 @@ func _(v *cluster.MoveFinishedInfo) {
 	var _ *[]string = &v.From
 	var _ *[]string = &v.To
 }
-
-var _ func(o cluster.Operator) *cluster.Operator = cluster.NewOperator
-
 func _(v *cluster.Node) {
 	var _ func() string = v.Addr
 	var _ func(h net_http.Handler) (net_http.Handler, *crypto_tls.Config) = v.AdminOnly
@@ -221,16 +165,6 @@ func _(v *cluster.NodeStartedInfo) {
 	var _ *string = &v.NodeID
 	var _ *string = &v.Addr
 }
-func _(v *cluster.OldCopyError) {
-	var _ *string = &v.Witness
-	var _ *uint64 = &v.Boot
-	var _ *uint64 = &v.Synced
-	var _ *uint64 = &v.KnownBoot
-	var _ *uint64 = &v.KnownSynced
-	var _ *string = &v.Former
-	var _ *string = &v.Reason
-	var _ func() string = v.Error
-}
 func _(v *cluster.Operator) {
 	var _ *[]string = &v.Addrs
 	var _ **crypto_tls.Config = &v.TLS
@@ -250,25 +184,11 @@ func _(v *cluster.PartitionAvailableInfo) {
 	var _ *string = &v.Master
 	var _ *time.Duration = &v.Unavailable
 }
-func _(v *cluster.PartitionRecovery) {
-	var _ *uint64 = &v.Partition
-	var _ *[]string = &v.Voters
-	var _ *[]*messages.CopyReport = &v.Copies
-	var _ *[]string = &v.Names
-	var _ *bool = &v.Done
-	var _ func() *messages.CopyReport = v.Best
-}
 func _(v *cluster.PartitionUnavailableInfo) {
 	var _ *string = &v.Node
 	var _ *uint64 = &v.Partition
 	var _ *string = &v.Previous
 }
-
-var _ func(from io.Reader) ([]*cluster_audit.Receipt, error) = cluster.ReadReceipts
-
-const _ = cluster.RebalanceAuto
-const _ = cluster.RebalanceManual
-
 func _(v *cluster.RecoverPlan) {
 	var _ *string = &v.ClusterID
 	var _ **messages.Table = &v.Table
@@ -277,28 +197,6 @@ func _(v *cluster.RecoverPlan) {
 	var _ *[]cluster_operator.PartitionRecovery = &v.Partitions
 	var _ *[]string = &v.Obstacles
 	var _ *string = &v.Confirm
-}
-func _(v *cluster.RestoreConfig) {
-	var _ *string = &v.Path
-	var _ *int = &v.Parallel
-	var _ *time.Duration = &v.Patience
-	var _ *bool = &v.Check
-}
-func _(v *cluster.Restored) {
-	var _ **messages.BackupManifest = &v.Manifest
-	var _ *uint64 = &v.Rows
-	var _ *uint64 = &v.Bytes
-	var _ *bool = &v.Resumed
-	var _ *time.Duration = &v.Took
-}
-
-var _ func(ctx context.Context, cfg cluster.Config) (*cluster.Node, error) = cluster.Start
-var _ func(ctx context.Context, n int, cfg cluster.Config) (*cluster.Local, error) = cluster.StartLocal
-
-func _(v *cluster.TroubleError) {
-	var _ *string = &v.Address
-	var _ *cluster_api.Problem = &v.Problem
-	var _ func() string = v.Error
 }
 func _(v *cluster.Unrest) {
 	var _ *[]cluster.LinkFault = &v.Links

@@ -13,7 +13,6 @@ import (
 	cluster_client_directory "github.com/ringmaster/ringmaster/cluster/client/directory"
 	messages "github.com/ringmaster/ringmaster/messages"
 	google_golang_org_protobuf_reflect_protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	io "io"
 	log_slog "log/slog"
 	net "net"
 	net_http "net/http"
@@ -47,51 +46,9 @@ func _(v *cluster_api.ActorView) {
 	var _ *[]cluster_api.SendView = &v.Sends
 	var _ *uint64 = &v.SendsTotal
 }
-
-var _ func(buf []byte, c *messages.Call) ([]byte, error) = cluster_api.AppendCall
-var _ func(buf []byte, r *messages.Reply) ([]byte, error) = cluster_api.AppendReply
-var _ func(buf []byte, r *messages.Route) ([]byte, error) = cluster_api.AppendRoute
-
-func _(v *cluster_api.ApplyView) {
-	var _ *string = &v.Node
-	var _ *string = &v.ID
-	var _ *uint64 = &v.Epoch
-	var _ *int = &v.Moving
-	var _ *bool = &v.Already
-}
-
-var _ func(table *messages.Table) *cluster_api.ApprovedStatus = cluster_api.ApprovedOf
-
-func _(v *cluster_api.ApprovedStatus) {
-	var _ *string = &v.ID
-	var _ *time.Time = &v.Since
-	var _ *int = &v.Partitions
-	var _ *int = &v.Waiting
-}
 func _(v *cluster_api.AuditView) {
 	var _ *string = &v.Node
 	var _ *[]cluster_access.Entry = &v.Entries
-}
-
-const _ = cluster_api.BackupHoldPath
-const _ = cluster_api.BackupReleasePath
-const _ = cluster_api.BackupRowsPath
-
-func _(v cluster_api.BackupView) {
-	var _ func() error = v.Close
-	var _ func() (*messages.BackupChunk, error) = v.Next
-	var _ cluster_api.BackupView = interface {
-		Close() error
-		Next() (*messages.BackupChunk, error)
-	}(nil)
-}
-
-var _ func(buf []byte) (out []byte, at int) = cluster_api.BeginFrame
-
-func _(v *cluster_api.BucketView) {
-	var _ *string = &v.Bucket
-	var _ *uint64 = &v.Entries
-	var _ *bool = &v.More
 }
 func _(v *cluster_api.CallStats) {
 	var _ *string = &v.Kind
@@ -115,14 +72,7 @@ func _(v *cluster_api.CertificateStatus) {
 	var _ *string = &v.Warning
 }
 
-var _ func(r *messages.Reply) *messages.Reply = cluster_api.Checked
-
 const _ = cluster_api.ClockTolerance
-const _ = cluster_api.CodeForbidden
-const _ = cluster_api.CodeInternal
-const _ = cluster_api.CodeMethodNotAllowed
-const _ = cluster_api.CodeNotReady
-const _ = cluster_api.CodeTooLarge
 const _ = cluster_api.CodeUnauthenticated
 
 func _(v *cluster_api.Config) {
@@ -148,17 +98,6 @@ func _(v *cluster_api.Config) {
 	var _ *func(ctx context.Context, q cluster_api.TimelineQuery) (events []cluster_api.TimelineEvent, missing []string) = &v.Timeline
 	var _ *func(ctx context.Context, m *messages.FinalizeUpgradeRequest) (*messages.RingChange, error) = &v.Finalize
 }
-func _(v *cluster_api.CopyStatus) {
-	var _ *string = &v.Node
-	var _ *uint64 = &v.Match
-	var _ *uint64 = &v.Last
-	var _ *uint64 = &v.SnapshotSent
-	var _ *uint64 = &v.SnapshotTotal
-	var _ *string = &v.Step
-}
-
-var _ func(copies []*messages.CopyProgress, nodes map[uint64]string) []cluster_api.CopyStatus = cluster_api.CopyingOf
-
 func _(v *cluster_api.CountView) {
 	var _ *string = &v.Kind
 	var _ *string = &v.Prefix
@@ -175,45 +114,8 @@ func _(v cluster_api.Dashboard) {
 }
 
 const _ = cluster_api.DashboardNodePath
-
-var _ func(body []byte, visit func(*messages.Call)) error = cluster_api.DecodeCalls
-var _ func(body []byte, reply func(*messages.Reply), route func(*messages.Route)) error = cluster_api.DecodeReplies
-
 const _ = cluster_api.Degraded
 
-func _(v *cluster_api.DeleteView) {
-	var _ *string = &v.Kind
-	var _ *string = &v.Key
-	var _ *bool = &v.Deleted
-}
-
-var _ func(b *actors.Behavior) cluster_api.KindView = cluster_api.DescribeKind
-var _ func(buf []byte, at int) = cluster_api.EndFrame
-
-func _(v cluster_api.Engine) {
-	var _ func(ctx context.Context, m *messages.ApproveRequest) (*messages.RingChange, error) = v.Approve
-	var _ func() []*actors.Behavior = v.Kinds
-	var _ func(ctx context.Context) (*messages.Table, error) = v.Newest
-	var _ func(ctx context.Context, plan bool) (*messages.OwnerView, error) = v.Owner
-	var _ func() *messages.Route = v.Route
-	var _ func(ctx context.Context, m *messages.StandRequest) (*messages.RingChange, error) = v.Stand
-	var _ func(ctx context.Context) (*cluster_api.Status, error) = v.Status
-	var _ func(call *messages.Call, done func(*messages.Reply)) = v.Submit
-	var _ func() *messages.Table = v.Table
-	var _ cluster_api.Engine = interface {
-		Approve(ctx context.Context, m *messages.ApproveRequest) (*messages.RingChange, error)
-		Kinds() []*actors.Behavior
-		Newest(ctx context.Context) (*messages.Table, error)
-		Owner(ctx context.Context, plan bool) (*messages.OwnerView, error)
-		Route() *messages.Route
-		Stand(ctx context.Context, m *messages.StandRequest) (*messages.RingChange, error)
-		Status(ctx context.Context) (*cluster_api.Status, error)
-		Submit(call *messages.Call, done func(*messages.Reply))
-		Table() *messages.Table
-	}(nil)
-}
-
-var _ = &cluster_api.ErrFrameTooLarge
 var _ func() []cluster_api.ErrorInfo = cluster_api.ErrorCatalog
 var _ func(code string, missing bool) string = cluster_api.ErrorID
 
@@ -262,21 +164,8 @@ func _(v *cluster_api.ErrorInfo) {
 	var _ *[]string = &v.Next
 }
 
-const _ = cluster_api.EventGap
-
 var _ func(e *messages.EventRow) encoding_json.RawMessage = cluster_api.EventJSON
 
-const _ = cluster_api.EventProblem
-
-func _(v *cluster_api.EventView) {
-	var _ *string = &v.Kind
-	var _ *string = &v.Key
-	var _ *string = &v.Type
-	var _ *time.Time = &v.Time
-	var _ *encoding_json.RawMessage = &v.Event
-	var _ *string = &v.Payload
-	var _ *string = &v.Note
-}
 func _(v *cluster_api.FailingActor) {
 	var _ *string = &v.Actor
 	var _ *uint32 = &v.Panics
@@ -297,22 +186,8 @@ const _ = cluster_api.FinalizePath
 
 var _ func(d time.Duration) string = cluster_api.FormatDuration
 
-func _(v *cluster_api.FormerStatus) {
-	var _ *string = &v.Name
-	var _ *string = &v.NodeID
-	var _ *time.Time = &v.Since
-	var _ *string = &v.Reason
-}
-
 const _ = cluster_api.Forming
 
-func _(v *cluster_api.FrameReader) {
-	var _ func() ([]byte, error) = v.Next
-}
-func _(v *cluster_api.GapView) {
-	var _ *string = &v.Message
-	var _ *uint64 = &v.Partition
-}
 func _(v *cluster_api.HandlerStatus) {
 	var _ *string = &v.Kind
 	var _ *string = &v.Method
@@ -321,20 +196,8 @@ func _(v *cluster_api.HandlerStatus) {
 }
 
 const _ = cluster_api.HeaderCode
-const _ = cluster_api.HeaderExplain
-const _ = cluster_api.HeaderIdempotencyKey
-const _ = cluster_api.HeaderIndex
-const _ = cluster_api.HeaderLag
-const _ = cluster_api.HeaderLastEventID
-const _ = cluster_api.HeaderNode
 const _ = cluster_api.HeaderOutcome
-const _ = cluster_api.HeaderPartition
-const _ = cluster_api.HeaderRead
 const _ = cluster_api.HeaderRejection
-const _ = cluster_api.HeaderReplayed
-const _ = cluster_api.HeaderRequestTimeout
-const _ = cluster_api.HeaderTerm
-const _ = cluster_api.HeaderVersion
 
 var _ func(v *messages.ClusterHealth, table *messages.Table) *cluster_api.HealthStatus = cluster_api.HealthOf
 
@@ -378,14 +241,6 @@ func _(v *cluster_api.InjectView) {
 	var _ *string = &v.Message
 	var _ *string = &v.Command
 }
-func _(v *cluster_api.Item) {
-	var _ **messages.EventRow = &v.Event
-	var _ *bool = &v.Gap
-	var _ *string = &v.Note
-	var _ *uint64 = &v.Partition
-	var _ *actors.Position = &v.Position
-	var _ *bool = &v.More
-}
 
 var _ func(value any) ([]byte, error) = cluster_api.JSONText
 
@@ -394,16 +249,6 @@ func _(v cluster_api.KindFinder) {
 	var _ cluster_api.KindFinder = interface {
 		NodesWith(kind string) []string
 	}(nil)
-}
-func _(v *cluster_api.KindView) {
-	var _ *string = &v.Kind
-	var _ *uint64 = &v.Version
-	var _ *string = &v.State
-	var _ *[]cluster_api.MethodView = &v.Methods
-}
-func _(v *cluster_api.KindsView) {
-	var _ *string = &v.Node
-	var _ *[]cluster_api.KindView = &v.Kinds
 }
 
 const _ = cluster_api.LevelError
@@ -434,11 +279,6 @@ func _(v *cluster_api.Limits) {
 	var _ *time.Duration = &v.BackupIdle
 	var _ *int = &v.RestoreChunkBytes
 }
-
-const _ = cluster_api.LinkPath
-const _ = cluster_api.LinkProtocol
-const _ = cluster_api.ListLimitMax
-
 func _(v *cluster_api.ListView) {
 	var _ *string = &v.Kind
 	var _ *[]cluster_api.ListedView = &v.Actors
@@ -546,17 +386,6 @@ func _(v *cluster_api.MemberStatus) {
 	var _ *string = &v.StandingReason
 	var _ func() string = v.ClockText
 }
-func _(v *cluster_api.MembersView) {
-	var _ *string = &v.Node
-	var _ *[]cluster_api.MemberStatus = &v.Members
-}
-func _(v *cluster_api.MethodView) {
-	var _ *string = &v.Name
-	var _ *bool = &v.Query
-	var _ *bool = &v.Internal
-	var _ *string = &v.Request
-	var _ *string = &v.Reply
-}
 func _(v *cluster_api.MoveView) {
 	var _ *uint64 = &v.Group
 	var _ *uint64 = &v.Partition
@@ -571,9 +400,6 @@ func _(v *cluster_api.MoveView) {
 	var _ *[]cluster_api.CopyStatus = &v.Copying
 }
 
-var _ func(table *messages.Table, replicas []*messages.ReplicaAddress) []string = cluster_api.NamesOf
-var _ func(cfg cluster_api.Config) (*cluster_api.Server, error) = cluster_api.New
-var _ func(in io.Reader, most int) *cluster_api.FrameReader = cluster_api.NewFrameReader
 var _ func(events []cluster_api.TimelineEvent, limit int) []cluster_api.TimelineEvent = cluster_api.NewestFirst
 
 func _(v *cluster_api.NodeFault) {
@@ -599,8 +425,6 @@ func _(v *cluster_api.NodeReport) {
 	var _ *uint64 = &v.Revision
 }
 
-var _ func(kind string, key string, idempotencyKey string) *messages.RequestID = cluster_api.NumberOfKey
-
 const _ = cluster_api.OpenDrained
 const _ = cluster_api.OpenLeaving
 const _ = cluster_api.OpenPlan
@@ -617,43 +441,6 @@ func _(v *cluster_api.OpenState) {
 }
 
 var _ func(table *messages.Table, partitions []cluster_api.PartitionStatus) []cluster_api.OpenState = cluster_api.OpenStates
-
-func _(v cluster_api.Operations) {
-	var _ func(ctx context.Context) (*messages.CopyReports, error) = v.Copies
-	var _ func(ctx context.Context, partition uint64, id string, most time.Duration) (*messages.HeldPartition, cluster_api.BackupView) = v.Hold
-	var _ func(ctx context.Context, m *messages.RecoverCopy) error = v.Recover
-	var _ func(ctx context.Context, m *messages.RecoverRequest) (*messages.RingChange, error) = v.Recovered
-	var _ func(ctx context.Context, partition uint64, id string) *messages.HeldPartition = v.Release
-	var _ func(ctx context.Context, partition uint64, step *messages.RestoreStep) *messages.RestoreState = v.Restore
-	var _ func(ctx context.Context, m *messages.RestoreRequest) (*messages.RingChange, error) = v.Restoring
-	var _ cluster_api.Operations = interface {
-		Copies(ctx context.Context) (*messages.CopyReports, error)
-		Hold(ctx context.Context, partition uint64, id string, most time.Duration) (*messages.HeldPartition, cluster_api.BackupView)
-		Recover(ctx context.Context, m *messages.RecoverCopy) error
-		Recovered(ctx context.Context, m *messages.RecoverRequest) (*messages.RingChange, error)
-		Release(ctx context.Context, partition uint64, id string) *messages.HeldPartition
-		Restore(ctx context.Context, partition uint64, step *messages.RestoreStep) *messages.RestoreState
-		Restoring(ctx context.Context, m *messages.RestoreRequest) (*messages.RingChange, error)
-	}(nil)
-}
-func _(v *cluster_api.OutcomeView) {
-	var _ *string = &v.State
-	var _ *encoding_json.RawMessage = &v.Reply
-	var _ *string = &v.Payload
-	var _ *string = &v.Note
-	var _ **cluster_api.RejectionProblem = &v.Rejection
-}
-func _(v *cluster_api.OwnerMemberView) {
-	var _ *string = &v.Name
-	var _ *string = &v.Standing
-	var _ *uint64 = &v.ReportAgeMillis
-	var _ *bool = &v.Silent
-	var _ *uint64 = &v.SettlesMillis
-	var _ *int = &v.Copies
-	var _ *int = &v.Masters
-	var _ *int = &v.Failures
-}
-
 var _ func(text string) (time.Duration, error) = cluster_api.ParseDuration
 var _ func(body []byte, into any) error = cluster_api.ParseJSON
 var _ func(text string) (string, error) = cluster_api.ParseOrigin
@@ -700,42 +487,6 @@ func _(v *cluster_api.Peers) {
 	var _ *bool = &v.Secure
 	var _ func(ctx context.Context, address string, path string, into any) error = v.Get
 }
-func _(v *cluster_api.PlanNode) {
-	var _ *string = &v.Name
-	var _ *string = &v.Zone
-	var _ *uint32 = &v.Weight
-	var _ *string = &v.Standing
-	var _ *int = &v.CopiesBefore
-	var _ *int = &v.CopiesAfter
-	var _ *int = &v.MastersBefore
-	var _ *int = &v.MastersAfter
-}
-func _(v *cluster_api.PlanView) {
-	var _ *string = &v.Node
-	var _ *uint64 = &v.Epoch
-	var _ *string = &v.ID
-	var _ *string = &v.Mode
-	var _ *int = &v.Partitions
-	var _ *int = &v.Moving
-	var _ *int = &v.Copies
-	var _ *[]cluster_api.MoveView = &v.Moves
-	var _ *int = &v.UnderWay
-	var _ *[]cluster_api.PlanNode = &v.Nodes
-	var _ *[]string = &v.Problems
-	var _ *string = &v.Waits
-}
-func _(v *cluster_api.Problem) {
-	var _ *string = &v.Code
-	var _ *string = &v.Message
-	var _ *string = &v.Explain
-	var _ **cluster_api.RejectionProblem = &v.Rejection
-	var _ *string = &v.DidYouMean
-	var _ *[]string = &v.Known
-	var _ **uint64 = &v.Partition
-	var _ *string = &v.Master
-	var _ *[]string = &v.Missing
-	var _ *int64 = &v.RetryAfterMillis
-}
 func _(v *cluster_api.Questions) {
 	var _ *func(ctx context.Context, c *messages.Call) *messages.Reply = &v.Ask
 	var _ *func() uint32 = &v.Partitions
@@ -747,62 +498,10 @@ func _(v *cluster_api.Questions) {
 	var _ func(ctx context.Context, id actors.ActorID, from actors.Position, timeout time.Duration, visit func(e *messages.EventRow, at actors.Position) bool) (*cluster_client_directory.History, error) = v.ReadHistory
 	var _ func(ctx context.Context, w cluster_client_directory.WatchRequest, emit func(*cluster_client_directory.WatchItem) error) error = v.Watch
 }
-func _(v *cluster_api.Read) {
-	var _ *uint32 = &v.MaxLagMillis
-	var _ *uint64 = &v.MinIndex
-}
 
 var _ func(w net_http.ResponseWriter, r *net_http.Request, into any) error = cluster_api.ReadJSON
-
-const _ = cluster_api.RebalanceAuto
-const _ = cluster_api.RebalanceManual
-
-func _(v *cluster_api.RebalanceView) {
-	var _ *string = &v.Node
-	var _ *string = &v.Owner
-	var _ *uint64 = &v.Epoch
-	var _ *string = &v.Mode
-	var _ *string = &v.Waits
-	var _ **cluster_api.ApprovedStatus = &v.Approved
-	var _ *[]cluster_api.MoveView = &v.Moves
-	var _ *[]string = &v.Problems
-	var _ *[]cluster_api.OwnerMemberView = &v.Members
-}
-
-const _ = cluster_api.RecoverCopiesPath
-const _ = cluster_api.RecoverCopyPath
-const _ = cluster_api.RecoverPath
-
-func _(v *cluster_api.RejectionProblem) {
-	var _ *string = &v.Code
-	var _ *string = &v.Message
-}
-
 var _ func(w net_http.ResponseWriter, value any, err error) = cluster_api.Respond
 
-const _ = cluster_api.RestoreChunkPath
-const _ = cluster_api.RestorePath
-const _ = cluster_api.RestoreStatePath
-
-func _(v cluster_api.Ring) {
-	var _ func(ctx context.Context, m *messages.ApproveRequest) (*messages.RingChange, error) = v.Approve
-	var _ func(ctx context.Context) (*messages.Table, error) = v.Newest
-	var _ func(ctx context.Context, plan bool) (*messages.OwnerView, error) = v.Owner
-	var _ func(ctx context.Context, m *messages.StandRequest) (*messages.RingChange, error) = v.Stand
-	var _ cluster_api.Ring = interface {
-		Approve(ctx context.Context, m *messages.ApproveRequest) (*messages.RingChange, error)
-		Newest(ctx context.Context) (*messages.Table, error)
-		Owner(ctx context.Context, plan bool) (*messages.OwnerView, error)
-		Stand(ctx context.Context, m *messages.StandRequest) (*messages.RingChange, error)
-	}(nil)
-}
-func _(v *cluster_api.RingAssigned) {
-	var _ *uint64 = &v.ID
-	var _ *string = &v.From
-	var _ *string = &v.To
-	var _ *string = &v.Master
-	var _ *[]string = &v.Replicas
-}
 func _(v *cluster_api.RingEventView) {
 	var _ *string = &v.Position
 	var _ *time.Time = &v.Time
@@ -814,38 +513,6 @@ func _(v *cluster_api.RingEventView) {
 	var _ *string = &v.Text
 	var _ func() cluster_api.TimelineEvent = v.InTimeline
 }
-func _(v *cluster_api.RingEventsView) {
-	var _ *string = &v.Node
-	var _ *[]cluster_api.RingEventView = &v.Events
-	var _ *string = &v.Next
-	var _ *bool = &v.More
-	var _ *bool = &v.Gap
-}
-func _(v *cluster_api.RingNode) {
-	var _ *string = &v.Name
-	var _ *string = &v.NodeID
-	var _ *string = &v.Zone
-	var _ *uint32 = &v.Weight
-	var _ *int = &v.Copies
-	var _ *int = &v.WantedMasters
-	var _ *int = &v.Masters
-}
-func _(v *cluster_api.RingView) {
-	var _ *string = &v.Node
-	var _ *string = &v.ClusterID
-	var _ *uint64 = &v.Epoch
-	var _ *float64 = &v.ReplicationFactor
-	var _ *float64 = &v.Balance
-	var _ *[]cluster_api.RingNode = &v.Nodes
-	var _ *[]cluster_api.RingAssigned = &v.Partitions
-}
-
-const _ = cluster_api.RoleLearner
-const _ = cluster_api.RoleMaster
-const _ = cluster_api.RoleNone
-const _ = cluster_api.RoleSlave
-const _ = cluster_api.RoleStopped
-
 func _(v *cluster_api.RouteError) {
 	var _ *int = &v.Status
 	var _ *string = &v.Code
@@ -919,16 +586,6 @@ func _(v *cluster_api.StandView) {
 	var _ *int = &v.Copies
 	var _ *string = &v.Message
 }
-
-const _ = cluster_api.StandingDead
-const _ = cluster_api.StandingDrained
-const _ = cluster_api.StandingFormer
-const _ = cluster_api.StandingLeaving
-
-var _ func(state messages.StandingState) string = cluster_api.StandingName
-
-const _ = cluster_api.StandingQuarantined
-
 func _(v *cluster_api.Status) {
 	var _ *string = &v.Name
 	var _ *string = &v.NodeID
@@ -965,13 +622,6 @@ func _(v *cluster_api.Status) {
 	var _ *[]cluster_api.MemberStatus = &v.Members
 	var _ *[]cluster_api.PartitionStatus = &v.Partitions
 	var _ func() []string = v.Unready
-}
-func _(v *cluster_api.SupervisedStatus) {
-	var _ *string = &v.Name
-	var _ *int = &v.Restarts
-	var _ *string = &v.State
-	var _ *string = &v.Reason
-	var _ *time.Time = &v.At
 }
 func _(v *cluster_api.TimelineEvent) {
 	var _ *time.Time = &v.Time
@@ -1017,52 +667,6 @@ func _(v cluster_api.Tracer) {
 		StartSpan(caller *messages.TraceContext, kind actors.SpanKind, name string, attributes ...any) actors.TraceSpan
 	}(nil)
 }
-func _(v *cluster_api.Trouble) {
-	var _ *string = &v.ID
-	var _ *string = &v.Title
-	var _ *string = &v.Cause
-	var _ *[]string = &v.Next
-}
-
-const _ = cluster_api.TroubleAccess
-const _ = cluster_api.TroubleAddress
-const _ = cluster_api.TroubleCheck
-const _ = cluster_api.TroubleConfig
-const _ = cluster_api.TroubleConflict
-const _ = cluster_api.TroubleDamaged
-const _ = cluster_api.TroubleDisk
-const _ = cluster_api.TroubleDiskFull
-const _ = cluster_api.TroubleFailed
-const _ = cluster_api.TroubleFenced
-const _ = cluster_api.TroubleForbidden
-const _ = cluster_api.TroubleGossipKey
-const _ = cluster_api.TroubleHTTPMethod
-const _ = cluster_api.TroubleInUse
-const _ = cluster_api.TroubleInternal
-const _ = cluster_api.TroubleInvalid
-const _ = cluster_api.TroubleMissing
-const _ = cluster_api.TroubleName
-const _ = cluster_api.TroubleNewerStore
-const _ = cluster_api.TroubleNoMajority
-const _ = cluster_api.TroubleNotFound
-const _ = cluster_api.TroubleNotOurs
-const _ = cluster_api.TroubleNotReady
-
-var _ func(code string, missing bool) string = cluster_api.TroubleOf
-
-const _ = cluster_api.TroubleOther
-const _ = cluster_api.TroubleOtherCluster
-const _ = cluster_api.TroubleOverloaded
-const _ = cluster_api.TroubleRejected
-const _ = cluster_api.TroubleSession
-const _ = cluster_api.TroubleTime
-const _ = cluster_api.TroubleTooLarge
-const _ = cluster_api.TroubleTwin
-const _ = cluster_api.TroubleUnavailable
-const _ = cluster_api.TroubleUnknown
-const _ = cluster_api.TroubleUnreachable
-const _ = cluster_api.TroubleUsage
-
 func _(v *cluster_api.TroubledActor) {
 	var _ *string = &v.Actor
 	var _ *uint32 = &v.Panics
@@ -1132,14 +736,6 @@ func _(v *cluster_api.Verdict) {
 	var _ *string = &v.FailureTolerance
 	var _ *[]string = &v.Reasons
 	var _ *[]string = &v.Fixes
-}
-func _(v *cluster_api.Watching) {
-	var _ *string = &v.Kind
-	var _ *string = &v.Key
-	var _ *actors.Position = &v.From
-	var _ *time.Duration = &v.Wait
-	var _ *time.Duration = &v.Beat
-	var _ *bool = &v.Patient
 }
 func _(v *cluster_api.WorkersStatus) {
 	var _ *int = &v.Busy

@@ -9,8 +9,6 @@ import (
 	time "time"
 )
 
-const _ = cluster_gossip.Alive
-
 func _(v *cluster_gossip.Config) {
 	var _ *string = &v.NodeID
 	var _ *string = &v.Name
@@ -40,24 +38,6 @@ func _(v *cluster_gossip.Config) {
 
 var _ func(text string) ([]byte, error) = cluster_gossip.DecodeKey
 var _ func(key []byte) string = cluster_gossip.EncodeKey
-var _ = &cluster_gossip.ErrConfig
-var _ = &cluster_gossip.ErrKeyMismatch
-var _ = &cluster_gossip.ErrListen
-var _ = &cluster_gossip.ErrNameTaken
-var _ = &cluster_gossip.ErrNodeIDTaken
-var _ = &cluster_gossip.ErrOtherCluster
-
-func _(v *cluster_gossip.Event) {
-	var _ *cluster_gossip.EventKind = &v.Kind
-	var _ *cluster_gossip.Member = &v.Member
-	var _ *error = &v.Err
-}
-func _(v *cluster_gossip.EventKind) {
-	var _ func() string = v.String
-}
-
-const _ = cluster_gossip.Failed
-
 var _ func(keys [][]byte) []byte = cluster_gossip.FormatKeys
 
 func _(v *cluster_gossip.Gossip) {
@@ -78,17 +58,7 @@ func _(v *cluster_gossip.Gossip) {
 }
 
 var _ func(text string) bool = cluster_gossip.IsKeyID
-
-const _ = cluster_gossip.Joined
-
 var _ func(key []byte) string = cluster_gossip.KeyID
-
-func _(v *cluster_gossip.Known) {
-	var _ *string = &v.NodeID
-	var _ *string = &v.GossipAddress
-}
-
-const _ = cluster_gossip.Left
 
 func _(v *cluster_gossip.Member) {
 	var _ *string = &v.NodeID
@@ -112,26 +82,5 @@ func _(v *cluster_gossip.Member) {
 	var _ *bool = &v.Self
 }
 
-const _ = cluster_gossip.MemberFailed
-const _ = cluster_gossip.MemberLeft
-
-func _(v *cluster_gossip.Meta) {
-	var _ *string = &v.APIAddress
-	var _ *string = &v.PeerAddress
-	var _ *string = &v.Zone
-	var _ *string = &v.Version
-	var _ *uint32 = &v.Weight
-	var _ *uint32 = &v.Level
-	var _ *uint32 = &v.Expect
-}
-
 var _ func() []byte = cluster_gossip.NewKey
 var _ func(text string) ([][]byte, error) = cluster_gossip.ParseKeys
-var _ func(config cluster_gossip.Config) (*cluster_gossip.Gossip, error) = cluster_gossip.Start
-
-func _(v *cluster_gossip.State) {
-	var _ func() string = v.String
-}
-
-const _ = cluster_gossip.Trouble
-const _ = cluster_gossip.Updated

@@ -16,16 +16,12 @@ import (
 	cluster_sim "github.com/ringmaster/ringmaster/cluster/sim"
 	messages "github.com/ringmaster/ringmaster/messages"
 	google_golang_org_protobuf_proto "google.golang.org/protobuf/proto"
-	google_golang_org_protobuf_reflect_protoreflect "google.golang.org/protobuf/reflect/protoreflect"
 	iter "iter"
 	log_slog "log/slog"
 	math_rand_v2 "math/rand/v2"
 	testing "testing"
 	time "time"
 )
-
-const _ = cluster_sim.Acked
-const _ = cluster_sim.Aftermath
 
 func _(v *cluster_sim.Ambush) {
 	var _ *string = &v.Step
@@ -36,23 +32,6 @@ func _(v *cluster_sim.Ambush) {
 	var _ func() bool = v.Fired
 	var _ func() bool = v.Sprung
 }
-
-var _ func(c *cluster_sim.Client) = cluster_sim.Anything
-
-func _(v *cluster_sim.Attempt) {
-	var _ *messages.Code = &v.Code
-	var _ *string = &v.Message
-	var _ *[]string = &v.Missing
-	var _ *time.Duration = &v.Took
-}
-func _(v cluster_sim.Backup) {
-	var _ func(partition uint64, visit func(*messages.BackupChunk) error) error = v.Chunks
-	var _ func() *messages.BackupManifest = v.Manifest
-	var _ cluster_sim.Backup = interface {
-		Chunks(partition uint64, visit func(*messages.BackupChunk) error) error
-		Manifest() *messages.BackupManifest
-	}(nil)
-}
 func _(v *cluster_sim.Checker) {
 	var _ *time.Duration = &v.Timeout
 	var _ func(ops []*cluster_consistency.Op) (cluster_consistency.Verdict, error) = v.Check
@@ -62,7 +41,6 @@ func _(v *cluster_sim.Checker) {
 }
 
 var _ func() []string = cluster_sim.ChurnFaults
-var _ func() []string = cluster_sim.Classes
 
 func _(v *cluster_sim.Client) {
 	var _ func(partition uint64, q *messages.Question, answer google_golang_org_protobuf_proto.Message) error = v.Ask
@@ -87,9 +65,6 @@ func _(v *cluster_sim.Client) {
 	var _ func() = v.Typical
 	var _ func(ctx context.Context, kind string, key string, from actors.Position) iter.Seq2[actors.Event, error] = v.WatchEvents
 }
-
-var _ func() []string = cluster_sim.Comings
-
 func _(v *cluster_sim.Config) {
 	var _ *uint64 = &v.Seed
 	var _ *uint64 = &v.Shuffle
@@ -134,16 +109,6 @@ func _(v *cluster_sim.CrashPoint) {
 	var _ func() bool = v.Fired
 	var _ func() bool = v.Sprung
 }
-func _(v *cluster_sim.Defect) {
-	var _ *string = &v.Name
-	var _ *string = &v.Breaks
-	var _ *cluster_sim.Need = &v.Needs
-}
-
-var _ func() []cluster_sim.Defect = cluster_sim.Defects
-
-func _(v *cluster_sim.DiskCopy) {
-}
 
 var _ func(t *testing.T, n int, test func(t *testing.T, cfg cluster_sim.Config)) = cluster_sim.EachSeed
 
@@ -170,38 +135,8 @@ func _(v cluster_sim.Engine) {
 
 var _ func(c *cluster_sim.Client) = cluster_sim.Explore
 
-const _ = cluster_sim.FaultAdd
-const _ = cluster_sim.FaultAmbush
-const _ = cluster_sim.FaultCrash
-const _ = cluster_sim.FaultCrashPoint
-const _ = cluster_sim.FaultDecommission
-const _ = cluster_sim.FaultDestroy
-const _ = cluster_sim.FaultErrorPoint
-const _ = cluster_sim.FaultMove
 const _ = cluster_sim.FaultMoveCrash
-const _ = cluster_sim.FaultOldCopy
-const _ = cluster_sim.FaultPause
-const _ = cluster_sim.FaultPowerLoss
 
-func _(v *cluster_sim.FaultRecord) {
-	var _ *time.Duration = &v.At
-	var _ *string = &v.Name
-	var _ *string = &v.Class
-	var _ *string = &v.What
-}
-
-const _ = cluster_sim.FaultRename
-const _ = cluster_sim.FaultSplit
-const _ = cluster_sim.FaultStallPoint
-const _ = cluster_sim.FaultStand
-const _ = cluster_sim.FaultWeather
-const _ = cluster_sim.FaultWipe
-
-func _(v *cluster_sim.Faults) {
-	var _ *bool = &v.Swarm
-	var _ *map[string]time.Duration = &v.Every
-	var _ *[]string = &v.Only
-}
 func _(v *cluster_sim.Flags) {
 	var _ *int = &v.Seeds
 	var _ *uint64 = &v.First
@@ -218,13 +153,6 @@ func _(v *cluster_sim.Flags) {
 	var _ func(first uint64, n int) []uint64 = v.List
 	var _ func(set *flag.FlagSet) = v.Register
 }
-func _(v *cluster_sim.Gap) {
-	var _ *actors.ActorID = &v.Actor
-	var _ *time.Duration = &v.From
-	var _ *time.Duration = &v.To
-	var _ **cluster_sim.FaultRecord = &v.Cause
-	var _ func() time.Duration = v.Long
-}
 func _(v *cluster_sim.History) {
 	var _ func(op *cluster_consistency.Op) = v.AddInternal
 	var _ func() [][]*cluster_consistency.Op = v.AllByActor
@@ -237,34 +165,11 @@ func _(v *cluster_sim.History) {
 	var _ func() int64 = v.Tick
 }
 
-var _ func(r *math_rand_v2.Rand, t google_golang_org_protobuf_reflect_protoreflect.MessageType) ([]byte, error) = cluster_sim.Invent
-
-func _(v *cluster_sim.Mastership) {
-	var _ *time.Duration = &v.At
-	var _ *int = &v.Node
-	var _ *uint64 = &v.Partition
-	var _ *uint64 = &v.Term
-}
-func _(v *cluster_sim.Need) {
-}
-
-const _ = cluster_sim.NeedsBackups
-const _ = cluster_sim.NeedsBuckets
-const _ = cluster_sim.NeedsCommands
-const _ = cluster_sim.NeedsEvents
 const _ = cluster_sim.NeedsIndexChanges
 const _ = cluster_sim.NeedsIndexes
-const _ = cluster_sim.NeedsLags
-const _ = cluster_sim.NeedsMoves
-const _ = cluster_sim.NeedsOutcomes
 const _ = cluster_sim.NeedsSchedules
-const _ = cluster_sim.NeedsSends
 const _ = cluster_sim.NeedsSplits
-const _ = cluster_sim.NeedsSteps
 const _ = cluster_sim.NeedsSubscriptions
-const _ = cluster_sim.NeedsTimers
-
-var _ func(behaviors ...*actors.Behavior) *cluster_sim.Checker = cluster_sim.NewChecker
 
 func _(v *cluster_sim.Op) {
 	var _ *int = &v.Client
@@ -293,28 +198,8 @@ func _(v *cluster_sim.Op) {
 	var _ func() string = v.MethodName
 	var _ func() string = v.String
 }
-func _(v *cluster_sim.Outcome) {
-	var _ func() string = v.String
-}
 
-var _ func(text string) []string = cluster_sim.ParseOnly
-var _ func() []string = cluster_sim.Points
-var _ func(behaviors ...*actors.Behavior) = cluster_sim.PretendWorks
-
-func _(v *cluster_sim.Probe) {
-	var _ *string = &v.Name
-	var _ *bool = &v.Often
-}
-
-var _ func() []cluster_sim.Probe = cluster_sim.Probes
 var _ func(c *cluster_sim.Client) = cluster_sim.RandomCalls
-
-func _(v *cluster_sim.Range) {
-	var _ *int64 = &v.Least
-	var _ *int64 = &v.Most
-}
-
-const _ = cluster_sim.Refused
 
 func _(v *cluster_sim.Result) {
 	var _ *uint64 = &v.Seed
@@ -347,28 +232,8 @@ func _(v *cluster_sim.Result) {
 	var _ func() []string = v.Timeline
 	var _ func(dir string) (string, error) = v.Write
 }
-func _(v *cluster_sim.Role) {
-}
-
-const _ = cluster_sim.RoleMaster
-const _ = cluster_sim.RoleOwner
-const _ = cluster_sim.RoleSelf
-const _ = cluster_sim.RoleSource
-const _ = cluster_sim.RoleTarget
-
-var _ func() []cluster_sim.Role = cluster_sim.Roles
-var _ func(cfg cluster_sim.Config, body func(w *cluster_sim.World)) *cluster_sim.Result = cluster_sim.Run
 
 const _ = cluster_sim.SettleTime
-
-var _ func(cfg cluster_sim.Config, body func(w *cluster_sim.World), tries int) (cluster_sim.Config, *cluster_sim.Result) = cluster_sim.Shrink
-var _ func() cluster_sim.Faults = cluster_sim.Swarm
-var _ func(t *testing.T, cfg cluster_sim.Config, body func(w *cluster_sim.World)) *cluster_sim.Result = cluster_sim.Test
-var _ func(b *actors.Behavior, seed uint64) (why string) = cluster_sim.Unjudgeable
-
-const _ = cluster_sim.Unknown
-
-var _ func(cfg cluster_sim.Config) cluster_sim.Config = cluster_sim.Vary
 
 func _(v *cluster_sim.Verdict) {
 	var _ *actors.ActorID = &v.Actor
@@ -378,11 +243,6 @@ func _(v *cluster_sim.Verdict) {
 	var _ *github_com_anishathalye_porcupine.LinearizationInfo = &v.Info
 	var _ func(path string) error = v.Draw
 	var _ func(ops []*cluster_consistency.Op) (last *cluster_consistency.Op, unexplained []*cluster_consistency.Op) = v.Stuck
-}
-func _(v *cluster_sim.Watcher) {
-	var _ *int = &v.Seen
-	var _ *int = &v.Gaps
-	var _ func(c *cluster_sim.Client, wait time.Duration) bool = v.Next
 }
 func _(v *cluster_sim.World) {
 	var _ func(a *cluster_sim.CrashPoint) = v.AddCrashPoint

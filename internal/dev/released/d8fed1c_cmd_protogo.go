@@ -3,10 +3,8 @@
 package released
 
 import (
-	context "context"
 	cmd_protogo "github.com/ringmaster/ringmaster/cmd/protogo"
 	google_golang_org_protobuf_compiler_protogen "google.golang.org/protobuf/compiler/protogen"
-	io_fs "io/fs"
 )
 
 func _(v *cmd_protogo.File) {
@@ -15,8 +13,6 @@ func _(v *cmd_protogo.File) {
 	var _ *[]byte = &v.Content
 	var _ *bool = &v.ImportsOptions
 }
-
-var _ func(ctx context.Context, root io_fs.FS, module string, sources ...string) ([]cmd_protogo.File, error) = cmd_protogo.Generate
 
 const _ = cmd_protogo.OptionsFile
 

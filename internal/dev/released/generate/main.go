@@ -1,6 +1,6 @@
 // Generate writes the package released: Go code that uses every exported identifier of the
 // module as it is in the current directory. 'make released' runs it in a checkout of each
-// release.
+// release, the oldest first. A use that an earlier release has written is left out.
 package main
 
 import (
@@ -30,8 +30,12 @@ func main() {
 
 func generate(commit, dir string) error {
 	loaded, err := packages.Load(&packages.Config{
-		Mode: packages.NeedName | packages.NeedModule | packages.NeedTypes | packages.NeedImports | packages.NeedDeps,
+		Mode: packages.NeedName | packages.NeedModule | packages.NeedSyntax | packages.NeedTypes | packages.NeedImports | packages.NeedDeps,
 	}, "./...")
+	if err != nil {
+		return err
+	}
+	earlier, err := readEarlier(dir)
 	if err != nil {
 		return err
 	}
@@ -44,7 +48,11 @@ func generate(commit, dir string) error {
 		if p.Name == "main" || folder == p.PkgPath || folder == "messages" || strings.HasPrefix(folder, "examples/") || hidden(folder) {
 			continue
 		}
-		text, err := format.Source(newWriter(p.Types, p.Module.Path).file(commit))
+		uses := newUses(p.Types, p.Module.Path, earlier)
+		if uses.body.Len() == 0 {
+			continue
+		}
+		text, err := format.Source(uses.file(commit))
 		if err != nil {
 			return fmt.Errorf("%s: %w", folder, err)
 		}
@@ -56,6 +64,30 @@ func generate(commit, dir string) error {
 	return nil
 }
 
+// readEarlier returns the code that earlier releases have written to dir, in the form of compact.
+func readEarlier(dir string) (string, error) {
+	files, err := filepath.Glob(filepath.Join(dir, "*.go"))
+	if err != nil {
+		return "", err
+	}
+	var all strings.Builder
+	for _, file := range files {
+		text, err := os.ReadFile(file)
+		if err != nil {
+			return "", err
+		}
+		all.WriteString(compact(string(text)))
+	}
+	return all.String(), nil
+}
+
+// compact removes the spaces, indentation and empty lines that formatting may change. Each line keeps a
+// newline on both sides, so that only whole lines match.
+func compact(code string) string {
+	lines := strings.FieldsFunc(strings.NewReplacer(" ", "", "\t", "").Replace(code), func(r rune) bool { return r == '\n' })
+	return "\n" + strings.Join(lines, "\n") + "\n"
+}
+
 func hidden(path string) bool {
 	parts := strings.Split(path, "/")
 	return slices.Contains(parts, "internal") || slices.Contains(parts, "testdata")
@@ -63,23 +95,30 @@ func hidden(path string) bool {
 
 // A writer writes the uses of one package's exported identifiers.
 type writer struct {
-	pkg     *types.Package
 	module  string
 	body    bytes.Buffer
 	imports map[string]string // name by path
 }
 
-func newWriter(pkg *types.Package, module string) *writer {
-	return &writer{pkg: pkg, module: module, imports: map[string]string{}}
+// newUses writes the uses of a package's exported identifiers that are not in earlier.
+func newUses(pkg *types.Package, module, earlier string) *writer {
+	w := &writer{module: module, imports: map[string]string{}}
+	for _, name := range pkg.Scope().Names() {
+		o := pkg.Scope().Lookup(name)
+		if !o.Exported() {
+			continue
+		}
+		use := &writer{module: module, imports: map[string]string{}}
+		use.object(o)
+		if use.body.Len() > 0 && !strings.Contains(earlier, compact(use.body.String())) {
+			w.body.Write(use.body.Bytes())
+			maps.Copy(w.imports, use.imports)
+		}
+	}
+	return w
 }
 
 func (w *writer) file(commit string) []byte {
-	scope := w.pkg.Scope()
-	for _, name := range scope.Names() {
-		if o := scope.Lookup(name); o.Exported() {
-			w.object(o)
-		}
-	}
 	var b bytes.Buffer
 	fmt.Fprintf(&b, "// Code generated from the exported API of %s by internal/dev/released/generate. DO NOT EDIT.\n\npackage released\n\nimport (\n", commit)
 	for _, path := range slices.Sorted(maps.Keys(w.imports)) {
