@@ -106,7 +106,10 @@ func cloudEvent(e *messages.OutboundEvent) *webhook.Event {
 	}
 	if row.GetType() == subscription.GapType {
 		out.Data = fmt.Appendf(nil, `{"partition":%d}`, subscription.PartitionOf(e.GetId()))
-	} else if out.Data = api.EventJSON(row); out.Data == nil {
+	} else {
+		out.Data = api.EventJSON(row)
+	}
+	if out.Data == nil {
 		out.DataContentType, out.Binary = "application/protobuf", row.GetPayload()
 	}
 	return out

@@ -97,8 +97,11 @@ func (s *ScheduleState) View(now time.Time, join func(location, name string) str
 	v.AgeMillis = age.Milliseconds()
 	if a := s.Running; a != nil {
 		v.Running = &Progress{Number: a.Number, Name: a.Name, Node: a.Node, Started: a.Started.Time}
-	} else if v.NextRun = s.scheduled(now); v.NextRun.Before(now) || s.Retry.Elapsed > s.Elapsed {
-		v.NextRun = now.Add(max(0, s.Retry.Elapsed-s.Elapsed))
+	} else {
+		v.NextRun = s.scheduled(now)
+		if v.NextRun.Before(now) || s.Retry.Elapsed > s.Elapsed {
+			v.NextRun = now.Add(max(0, s.Retry.Elapsed-s.Elapsed))
+		}
 	}
 	// A large backup may take long. Its time limit ends it.
 	firstTry := s.Running != nil && s.Streak == 0

@@ -75,8 +75,11 @@ func TestCredentialProcess(t *testing.T) {
 		b := openBucket(t, s3test.Bucket, stallMax)
 		if err := b.Put(t.Context(), "o", nil); want == "" {
 			wantError(t, err, Denied, "log in first")
-		} else if find(t, b, "o"); err != nil {
-			t.Errorf("%s: %v", command, err)
+		} else {
+			find(t, b, "o")
+			if err != nil {
+				t.Errorf("%s: %v", command, err)
+			}
 		}
 		if lines, _ := os.ReadFile(runs); len(lines) != 1 {
 			t.Errorf("%s ran %d times", command, len(lines))

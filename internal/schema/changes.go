@@ -75,8 +75,11 @@ func CompareFields(old, now protoreflect.MessageDescriptor) (changes []FieldChan
 		}
 		if !readable(was, f) {
 			add(Retyped)
-		} else if kept = append(kept, KeptField{was, f}); (was.HasDefault() || f.HasDefault()) && was.Default().String() != f.Default().String() {
-			add(DefaultChanged)
+		} else {
+			kept = append(kept, KeptField{was, f})
+			if (was.HasDefault() || f.HasDefault()) && was.Default().String() != f.Default().String() {
+				add(DefaultChanged)
+			}
 		}
 		if named == nil {
 			add(Renamed)

@@ -140,8 +140,11 @@ func (f *fetcher) startReads(ctx context.Context) {
 		}
 		if f.reader.Budget.Reserve(s.size) {
 			s.reserved = s.size
-		} else if s.size = max(sched.SmallReadBytes, s.next); f.reads > 0 && f.held+s.size > 2*sched.SmallReadBytes {
-			return
+		} else {
+			s.size = max(sched.SmallReadBytes, s.next)
+			if f.reads > 0 && f.held+s.size > 2*sched.SmallReadBytes {
+				return
+			}
 		}
 		f.waiting = f.waiting[1:]
 		f.reads, f.held, f.reserved = f.reads+1, f.held+s.size, f.reserved+s.reserved

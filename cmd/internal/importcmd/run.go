@@ -141,7 +141,10 @@ func (j *job) open(ctx context.Context, legacy bool) (*source, error) {
 func (j *job) begin(ctx context.Context, target string) (err error) {
 	if j.o.dryRun {
 		j.journal = importer.DiscardJournal()
-	} else if err = j.dial(ctx); err == nil {
+	} else {
+		if err := j.dial(ctx); err != nil {
+			return err
+		}
 		id, _ := j.cluster.Cluster()
 		j.journal, err = openJournal(j.in.journalDir(), target, id, j.o.again)
 	}

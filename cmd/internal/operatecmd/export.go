@@ -198,8 +198,11 @@ func (e *export) readBackup(ctx context.Context, data *actordata.KindCopy) (type
 	}
 	if own := e.env.Behavior(e.kind); own != nil {
 		types, err = actordata.TypesOf(own)
-	} else if types, err = e.fetchTypes(ctx); err != nil {
-		err = fmt.Errorf("this program lacks the types of %s; run the export with the program that defines it, or set --addr to a node that does: %w", e.kind, err)
+	} else {
+		types, err = e.fetchTypes(ctx)
+		if err != nil {
+			err = fmt.Errorf("this program lacks the types of %s; run the export with the program that defines it, or set --addr to a node that does: %w", e.kind, err)
+		}
 	}
 	if err != nil {
 		return nil, "", err

@@ -20,8 +20,8 @@ import (
 // This file updates the generated Go code of a project. [Plan] computes the content of all
 // files and rejects changes that would break stored data; only [Update.Write] changes the disk.
 
-// UpdateCode is the generated code that a project should have.
-type UpdateCode struct {
+// CodeUpdate is the generated code that a project should have.
+type CodeUpdate struct {
 	// Sources is the number of proto files that get code.
 	Sources int
 	// Notes are remarks for the user.
@@ -31,7 +31,7 @@ type UpdateCode struct {
 }
 
 // Plan generates the code for the given files and directories, by default for all roots.
-func Plan(ctx context.Context, cfg TreeConfig, paths []string) (*UpdateCode, error) {
+func Plan(ctx context.Context, cfg TreeConfig, paths []string) (*CodeUpdate, error) {
 	first := "."
 	if len(cfg.Roots) > 0 {
 		first = cfg.Roots[0]
@@ -59,7 +59,7 @@ func Plan(ctx context.Context, cfg TreeConfig, paths []string) (*UpdateCode, err
 	for _, f := range files {
 		notes = append(notes, f.Notes...)
 	}
-	return &UpdateCode{Sources: len(tree.Sources), Notes: slices.Concat(tree.Notes, notes), contents: contents}, nil
+	return &CodeUpdate{Sources: len(tree.Sources), Notes: slices.Concat(tree.Notes, notes), contents: contents}, nil
 }
 
 // generatedFiles returns the content that each path should have. It is nil for the code of
@@ -84,7 +84,7 @@ func generatedFiles(cfg TreeConfig, tree *Tree, files []protogo.File) map[string
 }
 
 // differing returns the paths of the files that differ from what they should be.
-func (u *UpdateCode) differing() []string {
+func (u *CodeUpdate) differing() []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(u.contents)), func(name string) bool {
 		have, err := os.ReadFile(name)
 		return err == nil && bytes.Equal(have, u.contents[name])
@@ -92,7 +92,7 @@ func (u *UpdateCode) differing() []string {
 }
 
 // Stale names the files that are out of date.
-func (u *UpdateCode) Stale() []string {
+func (u *CodeUpdate) Stale() []string {
 	names := u.differing()
 	for i, name := range names {
 		names[i] = Shown(name)
@@ -101,14 +101,17 @@ func (u *UpdateCode) Stale() []string {
 }
 
 // Write updates the stale files and prints their names.
-func (u *UpdateCode) Write(out io.Writer) (err error) {
+func (u *CodeUpdate) Write(out io.Writer) (err error) {
 	for _, name := range u.differing() {
 		shown := Shown(name)
 		if u.contents[name] == nil {
 			err = os.Remove(name)
 			shown += " (removed)"
-		} else if err = os.MkdirAll(filepath.Dir(name), 0o755); err == nil {
-			err = os.WriteFile(name, u.contents[name], 0o644)
+		} else {
+			err = os.MkdirAll(filepath.Dir(name), 0o755)
+			if err == nil {
+				err = os.WriteFile(name, u.contents[name], 0o644)
+			}
 		}
 		if err != nil {
 			return fmt.Errorf("cannot update %s: %w", Shown(name), err)

@@ -87,8 +87,11 @@ func TestRowsBecomeRequests(t *testing.T) {
 		var payload []byte
 		if !isCell {
 			_, payload, err = m.Object([]byte(row))
-		} else if _, err = m.UseHeader([]string{"id", column}, ';'); err == nil {
-			_, payload, err = m.Cells([]string{"a", cell})
+		} else {
+			_, err = m.UseHeader([]string{"id", column}, ';')
+			if err == nil {
+				_, payload, err = m.Cells([]string{"a", cell})
+			}
 		}
 		got, wanted := order.New().Interface(), order.New().Interface()
 		if protojson.Unmarshal([]byte(want), wanted) != nil {

@@ -22,10 +22,13 @@ func Survey(in io.Reader, o Options) (Options, error) {
 		s.needed = r.HeaderLine
 	}
 	for err == nil {
-		var l line
 		if r.stream != nil {
 			_, err = r.Next()
-		} else if l, err = r.lines.next(); err == nil && r.Header != nil {
+			continue
+		}
+		var l line
+		l, err = r.lines.next()
+		if err == nil && r.Header != nil {
 			s.add(l)
 		}
 	}

@@ -199,8 +199,11 @@ func (c *checker) checkLoop(r run) {
 			}
 		} else if answer := answers[target(s)]; answer == nil || s.GetType() == workflows.Child {
 			return
-		} else if in.Payload = answer.GetResult().GetValue(); answer.GetFailure() != nil {
-			in.Failure = &messages.Rejection{Code: answer.GetFailure().GetCode(), Message: answer.GetFailure().GetMessage()}
+		} else {
+			in.Payload = answer.GetResult().GetValue()
+			if failure := answer.GetFailure(); failure != nil {
+				in.Failure = &messages.Rejection{Code: failure.GetCode(), Message: failure.GetMessage()}
+			}
 		}
 		if in.Now = now; ahead.run(method, in).GetState() == nil {
 			return
