@@ -112,7 +112,7 @@ type Config struct {
 	// Default 1 GiB.
 	SplitBytes int
 	// RejoinWait limits how long a restarted node waits for other nodes to confirm that its
-	// data is current; see docs/operating/replace.md. Default 1 s.
+	// data is current; see docs/operating/nodes.md. Default 1 s.
 	RejoinWait time.Duration
 
 	// Listen is the host:port for clients. Default 127.0.0.1:7420. With port 0, here and
@@ -168,7 +168,7 @@ type Config struct {
 	Insecure bool
 
 	// Memory is the node's memory budget in bytes, at least 256 MiB. It sizes the store, the active
-	// actors and the calls in flight; see docs/operating/memory.md. A node never changes the garbage
+	// actors and the calls in flight; see docs/operating/capacity.md. A node never changes the garbage
 	// collector, so a program with its own main sets GOMEMLIMIT too. Default: four fifths of the control
 	// group's limit, or else half of the machine's memory.
 	Memory int

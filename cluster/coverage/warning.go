@@ -9,7 +9,7 @@ import (
 	"github.com/ringmaster/ringmaster/internal/schema"
 )
 
-// Warning describes a likely mistake; see docs/guides/warnings.md.
+// Warning describes a likely mistake; see docs/guides/simulate.md.
 type Warning struct {
 	// Code names the check, such as "stale_timer".
 	Code string `json:"code"`

@@ -4,8 +4,7 @@
 //	ringvet ./...
 //	go vet -vettool=$(which ringvet) ./...
 //
-// What it finds, and what to write instead, is in docs/guides/turn-rules.md and
-// docs/guides/workflow-rules.md.
+// What it finds, and what to write instead, is in docs/guides/turn-rules.md.
 package main
 
 import (

@@ -173,7 +173,7 @@ var entries = []ErrorInfo{
 			"keep every data directory: a damaged one may have the only good copy of other data",
 			"if the node runs, follow 'ringmaster status'; it names the actors that no replica can repair, which you can restore or delete",
 			"replace one node at a time, and only while 'ringmaster status' shows a master for every partition and no damage on other nodes: move its directory away and start it with an empty one",
-			"without other replicas, restore a backup into a new directory; see docs/operating/replace.md",
+			"without other replicas, restore a backup into a new directory; see docs/operating/nodes.md#damaged-data",
 			"test the disk",
 		},
 	},
@@ -219,7 +219,7 @@ var entries = []ErrorInfo{
 			"find the nodes and the space they need: ringmaster status",
 			"remove other files from that file system, or enlarge it",
 			"or delete actors: ringmaster actor delete KIND/KEY",
-			"see docs/operating/disk-space.md",
+			"see docs/operating/capacity.md#disk-space",
 		},
 	},
 

@@ -36,7 +36,7 @@ func TestPartsFitTheBudget(t *testing.T) {
 	}
 }
 
-// docs/operating/memory.md has these figures.
+// docs/operating/capacity.md has these figures.
 func TestDocumentedSizes(t *testing.T) {
 	for budget, want := range map[int][5]int{
 		256 * mib: {8, 16, 48, 9, 6000}, 512 * mib: {16, 32, 112, 21, 14_000}, gib: {32, 64, 240, 45, 30_000},

@@ -70,7 +70,7 @@ func eraseCommand(env *cli.Env) *cobra.Command {
 tasks, events, stored replies and history, also if it was deleted earlier.
 Then waits until every node has removed the data from its files. Messages
 that the actor has sent are still delivered. Backups keep the data; see
-docs/operating/erase.md.`,
+docs/operating/data.md#erase-an-actor.`,
 		Example: "  ringmaster actor erase user/alice --yes\n  ringmaster actor erase user/alice --yes --no-wait",
 		Args:    cli.Between(1, 1, "one actor, KIND/KEY"),
 		RunE: func(c *cobra.Command, args []string) error {

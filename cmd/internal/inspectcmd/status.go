@@ -174,7 +174,7 @@ func (o *overview) tasksText(p *term.Page) {
 	p.Linef("  tasks: %d running, %d waiting, %d retrying%s; see 'ringmaster tasks'", t.Running, t.Waiting, t.Retrying, rare)
 }
 
-// handlersText names slow handlers. They run on workers, see docs/concepts/life.md.
+// handlersText names slow handlers. They run on workers, see docs/concepts/state.md.
 func (o *overview) handlersText(p *term.Page) {
 	var slow []string
 	for _, h := range o.Handlers[:min(3, len(o.Handlers))] {

@@ -61,14 +61,9 @@ func TestOurOwnBehaviors(t *testing.T) {
 	}
 }
 
-// Every message names an existing section of its page, and every section has a message.
+// Every message names an existing section of the page, and every section has a message.
 func TestMessagesNameSections(t *testing.T) {
-	for page, messages := range analyzer.Messages() {
-		t.Run(filepath.Base(page), func(t *testing.T) { checkSections(t, page, messages) })
-	}
-}
-
-func checkSections(t *testing.T, page string, messages []string) {
+	page, messages := analyzer.Page, analyzer.Messages()
 	section := regexp.MustCompile(regexp.QuoteMeta(page) + `#([a-z-]+)`)
 	text, err := os.ReadFile(filepath.Join(root(t), page))
 	if err != nil {

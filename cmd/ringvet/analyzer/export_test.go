@@ -1,11 +1,14 @@
 package analyzer
 
-// Messages returns one message for each rule, by the page that documents it.
-func Messages() map[string][]string {
-	all := map[string][]string{page: {page + "#" + suppressionsSection}}
+// Page documents the rules.
+const Page = page
+
+// Messages returns one message for each rule.
+func Messages() []string {
+	all := []string{page + "#" + suppressionsSection}
 	for _, s := range []*scope{inTurns, inWorkflows} {
 		for name := range s.rules {
-			all[s.page] = append(all[s.page], s.message(name, "something"))
+			all = append(all, s.message(name, "something"))
 		}
 	}
 	return all

@@ -36,7 +36,7 @@ const (
 // JSON output.
 const suppressionsSection = "suppressions"
 
-// page documents the rules of turns; pageURL is its address, below sourceURL.
+// page documents the rules; pageURL is its address, below sourceURL.
 const (
 	sourceURL = "https://github.com/ringmaster/ringmaster/blob/main/"
 	page      = "docs/guides/turn-rules.md"
@@ -45,13 +45,13 @@ const (
 
 // A scope is a kind of code that has rules.
 type scope struct {
-	// noun names it in messages, and page documents its rules.
-	noun, page string
+	// noun names it in messages.
+	noun string
 	rules      map[ruleName]rule
 }
 
 // inTurns is the scope of handlers.
-var inTurns = &scope{"a turn", page, turnRules}
+var inTurns = &scope{"a turn", turnRules}
 
 // A rule explains why something is forbidden, and what to do instead.
 type rule struct{ why, instead string }
@@ -112,7 +112,7 @@ var turnRules = map[ruleName]rule{
 // read more.
 func (s *scope) message(name ruleName, what string) string {
 	r := s.rules[name]
-	return fmt.Sprintf("%s: %s; %s (%s#%s)", what, r.why, r.instead, s.page, name.section())
+	return fmt.Sprintf("%s: %s; %s (%s#%s)", what, r.why, r.instead, page, name.section())
 }
 
 // A violation is a breach of a rule, if its function runs in a scope with that rule.
@@ -139,6 +139,6 @@ func (v violation) diagnostic(in *scope, s span) analysis.Diagnostic {
 		Pos: s.from, End: s.to,
 		Category: v.Rule.section(),
 		Message:  in.message(v.Rule, v.sentence(in)),
-		URL:      sourceURL + in.page + "#" + v.Rule.section(),
+		URL:      pageURL + "#" + v.Rule.section(),
 	}
 }

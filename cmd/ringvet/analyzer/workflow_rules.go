@@ -16,7 +16,7 @@ const (
 )
 
 // inWorkflows is the scope of the functions of workflows.
-var inWorkflows = &scope{"a workflow", "docs/guides/workflow-rules.md", workflowRules}
+var inWorkflows = &scope{"a workflow", workflowRules}
 
 // workflowRules holds the rules of workflows.
 var workflowRules = map[ruleName]rule{

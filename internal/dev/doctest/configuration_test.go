@@ -9,7 +9,7 @@ import (
 const configurationHead = `# Configuration
 
 Each setting has a flag, an environment variable and a key in the configuration file, in this order of priority. The key is the
-flag's name without the leading dashes: {{--data-dir d1}} is {{data-dir: d1}}. [Configure a node](../operating/configure.md) explains
+flag's name without the leading dashes: {{--data-dir d1}} is {{data-dir: d1}}. [Configure a node](../operating/deploy.md#configure-a-node) explains
 files and the forms of values. Programs that start a node with {{cluster.Start}} set the fields of {{cluster.Config}} instead, which
 has [further limits](limits.md).
 `

@@ -17,7 +17,7 @@ gRPC errors. {{ringmaster explain ID}} shows the same text. [Outcomes](../concep
 `
 
 // pageInText matches the path of a page. As a link, TestLinks checks it.
-var pageInText = regexp.MustCompile(`docs/([\w/-]+\.md)`)
+var pageInText = regexp.MustCompile(`docs/([\w/-]+\.md(?:#[\w-]+)?)`)
 
 // The error page is generated from the catalog in the source.
 func TestReferenceErrors(t *testing.T) {

@@ -21,7 +21,7 @@ import (
 const limitsHead = `# Limits
 
 The limits and timeouts of behaviors and nodes. Those with a flag can also be set by [variables and files](configuration.md). The
-Go client has its own in the options of package {{client}}. Those with the flag {{--memory}} follow from the [memory budget](../operating/memory.md); their
+Go client has its own in the options of package {{client}}. Those with the flag {{--memory}} follow from the [memory budget](../operating/capacity.md#memory); their
 defaults here are about those of a budget of 2 GiB.
 
 ## Behavior
@@ -31,7 +31,7 @@ others are fixed.
 
 `
 
-const replicaIntro = `Fields of {{cluster.Config.ReplicaLimits}}. A replica holds a [group](../concepts/groups.md) of partitions. The log, elections,
+const replicaIntro = `Fields of {{cluster.Config.ReplicaLimits}}. A replica holds a [group](../concepts/cluster.md#groups) of partitions. The log, elections,
 snapshots and transfers belong to the group; sessions, sends and events to each partition. The partitions of a group pool
 {{Activations}}, {{Readers}}, {{Watches}} and {{KeptLogBytes}}: a group of 16 has 16 times the value.
 
@@ -61,7 +61,7 @@ var limitSections = []limitSection{
 		except: []string{"Expect", "TraceSample", "DebugClockOffset", "DebugClockDrift", "Memory", "MemTableBytes", "CacheBytes"},
 	},
 	{
-		title: "Scheduled backups", intro: "[Scheduled backups](../operating/scheduled-backups.md) has the flags that change the defaults.",
+		title: "Scheduled backups", intro: "[Scheduled backups](../operating/backup.md#scheduled-backups) has the flags that change the defaults.",
 		folder: "internal/backups", constants: []string{"DefaultKeep", "KeepMax", "DefaultTimeLimit", "RecipientsMax", "LocationBytesMax"},
 	},
 	{title: "Client port", intro: "Fields of {{cluster.Config.APILimits}}.", folder: "cluster/api", typ: "Limits"},
@@ -177,8 +177,11 @@ func limitTable(t *testing.T, limits []limit, nodeFlags []flagHelp) string {
 		flag := cmp.Or(limitFlags[l.names[0]], strings.ReplaceAll(snake(l.names[0]), "_", "-"))
 		if slices.ContainsFunc(nodeFlags, func(f flagHelp) bool { return f.name == flag }) {
 			flag = code("--" + flag)
-		} else if flag = ""; limitFlags[l.names[0]] != "" {
-			t.Errorf("limitFlags: a node has no flag for %s", l.names[0])
+		} else {
+			flag = ""
+			if limitFlags[l.names[0]] != "" {
+				t.Errorf("limitFlags: a node has no flag for %s", l.names[0])
+			}
 		}
 		rows = append(rows, []string{codeList(l.names), strings.Join(l.values, " and "), flag, l.meaning()})
 	}

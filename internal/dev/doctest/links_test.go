@@ -41,6 +41,50 @@ func TestLinks(t *testing.T) {
 	}
 }
 
+// printedPages are the pages that released programs name in their output, or in the files that they write.
+var printedPages = []string{
+	"concepts/workflows.md", "guides/scenarios.md", "guides/simulate.md", "guides/turn-rules.md", "guides/workflow-rules.md",
+	"operating/access.md", "operating/disk-space.md", "operating/erase.md", "operating/recover.md", "operating/replace.md",
+	"reference/limits.md",
+}
+
+// pageInCode matches the path of a page, and its optional anchor.
+var pageInCode = regexp.MustCompile(`\b(docs/[a-zA-Z/-]+\.md)(?:#([a-z0-9-]+))?`)
+
+// The pages that programs name exist, for released programs too.
+func TestPagesInCode(t *testing.T) {
+	texts := pages(t)
+	for _, page := range printedPages {
+		if texts["docs/"+page] == "" {
+			t.Errorf("released programs name docs/%s, which is gone", page)
+		}
+	}
+	for _, f := range testkit.SourceFiles(t) {
+		if f.Syntax == nil {
+			continue
+		}
+		for _, m := range pageInCode.FindAllStringSubmatch(f.Text, -1) {
+			if text, anchor := texts[m[1]], m[2]; text == "" || anchor != "" && !slices.Contains(anchors(text), anchor) {
+				t.Errorf("%s names %s, which does not exist", f.Path, m[0])
+			}
+		}
+	}
+}
+
+// The index of the manual lists every page, except those that only point to another.
+func TestIndexListsEveryPage(t *testing.T) {
+	texts := pages(t)
+	for page, text := range texts {
+		name, inDocs := strings.CutPrefix(page, "docs/")
+		if !inDocs || name == "README.md" || strings.HasPrefix(name, "reference/commands/") || strings.Contains(text, "This page is now part of") {
+			continue
+		}
+		if !strings.Contains(texts["docs/README.md"], "]("+name+")") {
+			t.Errorf("docs/README.md does not list %s", name)
+		}
+	}
+}
+
 // anchors returns the anchors of a page's headings, as GitHub forms them.
 func anchors(text string) []string {
 	var all []string

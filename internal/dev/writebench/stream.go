@@ -19,7 +19,7 @@ import (
 // streams has one gRPC stream of calls to each node. The ID of a call is the number of its caller.
 type streams struct {
 	callers []*caller
-	// route sends each call to the node that last answered its key, as docs/guides/batches.md advises.
+	// route sends each call to the node that last answered its key, as docs/guides/clients.md advises.
 	route bool
 	// ready signals for each node that calls are waiting.
 	ready [nodeCount]chan struct{}

@@ -20,7 +20,7 @@ func anyKey(m map[string]int) string {
 }
 
 func order(r *workflow.Run, futures map[string]*workflow.Future[steps.Text]) {
-	for item := range cart() { // want `a loop over a map that calls workflow.Task in a workflow: .*slices.Sorted\(maps.Keys\(m\)\) \(docs/guides/workflow-rules.md#map-order\)`
+	for item := range cart() { // want `a loop over a map that calls workflow.Task in a workflow: .*slices.Sorted\(maps.Keys\(m\)\) \(docs/guides/turn-rules.md#map-order\)`
 		workflow.Task(r, item, steps.Mail, nil)
 	}
 	for item := range maps.Keys(cart()) { // want `a loop over a map that calls steps.Send in a workflow`

@@ -19,7 +19,7 @@ var orders int
 
 func world(r *workflow.Run, client actors.Client, done chan int, lock *sync.Mutex) {
 	ctx := context.Background()
-	_ = steps.Stamp()                                // want `time.Now in a workflow, by steps.Stamp \(steps.go:\d+\): every replay sees another time; use r.Now\(\) \(docs/guides/workflow-rules.md#clock\)`
+	_ = steps.Stamp()                                // want `time.Now in a workflow, by steps.Stamp \(steps.go:\d+\): every replay sees another time; use r.Now\(\) \(docs/guides/turn-rules.md#clock\)`
 	_ = time.NewTimer(1)                             // want `time.NewTimer in a workflow: .*use r.Sleep or r.Timer .*#timers`
 	_ = rand.Int()                                   // want `rand.Int in a workflow: .*use r.Rand\(\).*#randomness`
 	_ = crand.Text()                                 // want `rand.Text in a workflow`
