@@ -22,6 +22,19 @@ func TestWhereExpandsSlices(t *testing.T) {
 		{"a in ?", []any{"x", 1.5}, `a in ("x", "1.5")`},
 		{"a in ?", []string(nil), `a in ()`},
 		{"a in (x, ?)", "y, z", `a in (x, "y, z")`},
+	} {
+		if got, err := actors.Where(test.filter, test.value); err != nil || got != test.want {
+			t.Errorf("%s with %v: got %q, %v; want %s", test.filter, test.value, got, err, test.want)
+		}
+	}
+}
+
+func TestWhereRejectsUnsuitableValues(t *testing.T) {
+	for _, test := range []struct {
+		filter  string
+		value   any
+		wantErr string
+	}{
 		{"a in ?", "(x)", "in parentheses"},
 		{"a = ?", []string{"x and b = y"}, `is a []string; use`},
 		{"a in ?", [][]string{{"x"}}, "contains a []string"},
@@ -29,8 +42,8 @@ func TestWhereExpandsSlices(t *testing.T) {
 		{"a in ?", nil, "is a <nil>"},
 	} {
 		got, err := actors.Where(test.filter, test.value)
-		if err == nil && got != test.want || err != nil && (actors.CodeOf(err) != actors.CodeInvalid || !strings.Contains(err.Error(), test.want)) {
-			t.Errorf("%s with %v: got %q, %v; want %s", test.filter, test.value, got, err, test.want)
+		if err == nil || actors.CodeOf(err) != actors.CodeInvalid || !strings.Contains(err.Error(), test.wantErr) {
+			t.Errorf("%s with %v: got %q, %v; want an invalid call with %q", test.filter, test.value, got, err, test.wantErr)
 		}
 	}
 }
@@ -43,10 +56,12 @@ func (plainDirectory) ListActors(context.Context, actors.ListQuery) (*actors.Lis
 }
 
 func TestIgnoredOptionsAreErrors(t *testing.T) {
-	if page, err := actors.ListStates[*messages.Reply](t.Context(), plainDirectory{}, actors.ListQuery{Kind: "k"}); err == nil {
-		t.Errorf("got %v without states", page)
+	page, err := actors.ListStates[*messages.Reply](t.Context(), plainDirectory{}, actors.ListQuery{Kind: "k"})
+	if want := "must support ListQuery.States"; err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("ListStates = %v, %v; want an error with %q", page, err, want)
 	}
-	if n, err := actors.CountWhere(t.Context(), plainDirectory{}, "k", "a = 1"); err == nil {
-		t.Errorf("got the count %d", n)
+	n, err := actors.CountWhere(t.Context(), plainDirectory{}, "k", "a = 1")
+	if want := "must support ListQuery.CountOnly"; err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("CountWhere = %d, %v; want an error with %q", n, err, want)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/http"
 	"strings"
+	"syscall"
 	"testing"
 
 	"golang.org/x/net/http2"
@@ -58,14 +59,18 @@ func (p *peer) headers(id uint32, end bool, headers ...string) {
 	p.WriteHeaders(http2.HeadersFrameParam{StreamID: id, BlockFragment: p.block.Bytes(), EndStream: end, EndHeaders: true})
 }
 
-// next describes the next frame, except settings and window updates.
+// next describes the next frame, except settings and window updates. It returns "EOF" if the server has closed the
+// connection. Any other read error, such as a timeout, fails the test.
 func (p *peer) next() string {
+	p.t.Helper()
 	for {
 		frame, err := p.ReadFrame()
-		if errors.Is(err, io.EOF) || errors.As(err, new(*net.OpError)) {
+		// The kernel resets a connection that the server closes with unread data.
+		if errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) {
 			return "EOF"
-		} else if err != nil {
-			return err.Error()
+		}
+		if err != nil {
+			p.t.Fatalf("read a frame: %v", err)
 		}
 		end := ""
 		if frame.Header().Flags.Has(http2.FlagDataEndStream) {
