@@ -24,7 +24,7 @@ import (
 type breaker struct {
 	vfs.FS
 	failure *failure
-	// after has the files that were created after the failure.
+	// after holds the files that were created after the failure.
 	after *vfs.MemFS
 }
 

@@ -32,7 +32,7 @@ const (
 	progressBytes = 64 << 20
 )
 
-// rowProgress has the name of the last file that an unfinished pass has checked.
+// rowProgress stores the name of the last file that an unfinished pass has checked.
 const rowProgress = 'C'
 
 func progressKey() []byte { return []byte{prefixNode, rowProgress} }

@@ -64,7 +64,7 @@ func (e *Engine) removeDamagedOptions() {
 	fsys := e.failure.fs
 	names, _ := fsys.List(e.cfg.Dir)
 	if !slices.Contains(names, marksFile) {
-		return // the store may be that of another program
+		return // the store may belong to another program
 	}
 	for _, name := range names {
 		if !strings.HasPrefix(name, "OPTIONS-") {

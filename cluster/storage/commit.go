@@ -29,8 +29,8 @@ func (e *Engine) Commit(writes []*rows.Write, sync bool) error {
 }
 
 // apply makes writes visible, in order, through batch, which must be empty. With sync, it
-// also starts to make them durable: if number is not 0, awaitSync must be called with it
-// and the same batch. It is called by one goroutine at a time.
+// also starts to make them durable: if number is not 0, awaitSync must be called with that
+// number and the same batch. Only one goroutine at a time may call apply.
 func (e *Engine) apply(batch *pebble.Batch, writes []*rows.Write, sync bool) (number uint64, err error) {
 	e.values.writer.Lock()
 	defer e.values.writer.Unlock()
@@ -38,6 +38,9 @@ func (e *Engine) apply(batch *pebble.Batch, writes []*rows.Write, sync bool) (nu
 		return 0, err
 	}
 	defer e.failure.guard(&err)
+	if !batch.Empty() { // Pebble would apply them again, after newer writes
+		return 0, e.failure.violated("a reused batch still holds %d operations", batch.Count())
+	}
 	separated, err := e.separate(writes)
 	if err != nil {
 		return 0, err
@@ -102,12 +105,14 @@ func (e *Engine) awaitSync(batch *pebble.Batch, number uint64, start time.Time) 
 	if err := batch.SyncWait(); err != nil {
 		return e.failure.fail("sync the log to disk", err)
 	}
-	// Pebble does not see failures (see breaker), and an earlier one may concern the same
+	// Pebble does not see failures (see breaker), and an earlier failure may concern the same
 	// files.
 	if err := e.failure.err(); err != nil {
 		return err
 	}
-	e.numbers.synced(number)
+	if !e.numbers.durable.CompareAndSwap(number-1, number) {
+		return e.failure.violated("sync %d ended after sync %d", number, e.Synced())
+	}
 	e.counts.commitSeconds.observe(time.Since(start).Seconds())
 	return nil
 }

@@ -56,8 +56,8 @@ type Config struct {
 	// CheckInterval is the longest time in which a Store reads all its data to find damage.
 	// It reads at least 4 MiB per second. Default: 24 h.
 	CheckInterval time.Duration
-	// ValueFileBytes is the least size of a full value file, and ValueGroupBytes that of the large
-	// values in a commit from which they go to such a file. Simulations lower them. Defaults: 16 MiB and 32 KiB.
+	// ValueFileBytes is the least size of a full value file, and ValueGroupBytes the least total size at which
+	// the large values of a commit go to such a file. Simulations lower both. Defaults: 16 MiB and 32 KiB.
 	ValueFileBytes, ValueGroupBytes int
 
 	// OnFatal is called once, with the first failure of the disk. Then the node must

@@ -34,12 +34,12 @@ type findings struct {
 	mu sync.Mutex
 	// suspects are the names of the files in which a read has found damage. The check reads them next.
 	suspects []string
-	// logged has the names of the files whose damage was logged.
+	// logged is the set of names of the files whose damage was logged.
 	logged map[string]bool
 }
 
 // Damage implements rows.DamageRecorder. Damage in a table that the store can neither repair nor cut out is
-// listed as that of the node's own rows.
+// listed as damage to the node's own rows.
 func (e *Engine) Damage() []rows.Damage {
 	values, tables := e.damage.values.list(), e.damage.tables.get()
 	if len(tables.Lost)+len(tables.Tables) == 0 {
@@ -79,7 +79,7 @@ func (d *findings) found(file, cause string, e *Engine) {
 	signal(d.wake)
 }
 
-// suspect has the check read a file next.
+// suspect queues a file for the next step of the check.
 func (d *findings) suspect(name string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -31,7 +31,7 @@ type damagedValues struct {
 	byKey *btree.BTreeG[*rows.Damage]
 	// sorted is the content of byKey; nil: it has changed.
 	sorted []rows.Damage
-	// unsaved has the keys whose record must be written (true) or deleted (false).
+	// unsaved lists the keys whose record must be written (true) or deleted (false).
 	unsaved map[string]bool
 }
 
@@ -164,7 +164,7 @@ func (e *Engine) recheckValues() error {
 	return nil
 }
 
-// loadDamagedValues finds the recorded values that are still damaged, and those of missing or short files.
+// loadDamagedValues finds the recorded values that are still damaged, and the values in missing or short files.
 func (e *Engine) loadDamagedValues() error {
 	v, prefix := &e.damage.values, damagedValueKey(nil)
 	err := e.Scan(prefix, []byte{prefixNode, rowDamagedValue + 1}, func(record, _ []byte) error {

@@ -20,12 +20,15 @@
 //  6. Damage in a value file or a table fails only the reads that need it; see rows.Damage.
 //     It is recorded until writes replace the rows. The exception is a table that cannot be
 //     repaired, if the damage reaches rows that no other node has, or the format is below 4.
+//  7. The store checks its own invariants at each commit. A violation is a bug, and ends the
+//     store like a failed write, before the affected writes are acknowledged.
 //
 // A Store implements the replicas' store (rows.Store) with one queue of writes and one
 // goroutine that commits them in groups. All writes that were queued while the disk was
 // busy become one Pebble batch with one fsync, so there are fewer fsyncs per write under
 // load. At most Config.Pipeline batches wait for the disk at a time. A second goroutine
-// waits for them in order and calls Done.
+// waits for them in order and calls Done. pipeline.go explains this group commit, and
+// sync_marks.go how a start tells an unfinished write from damage.
 //
 // Large snapshots become table files that bypass the write-ahead log; see NewBulk.
 //
@@ -35,7 +38,7 @@
 // A check reads all files in the background. It replaces a damaged log or manifest from memory. From
 // format 4 on, tables have parity files that repair most damage; see internal/parity.
 //
-// Deleted rows stay in the files until their space is needed. Purge removes them at once.
+// Deleted rows stay in the files until their space is needed. Purge removes them at once; see purge.go.
 //
 // An Engine is the same store without the queue and without its own goroutines: the
 // caller commits, and decides when to sync. Simulations use it.

@@ -28,7 +28,7 @@ type Engine struct {
 	lock    *pebble.Lock
 	failure failure
 	marks   syncMarks
-	// compactions schedules those of db.
+	// compactions schedules the compactions of db.
 	compactions *compactions
 	logs        *logRecycler
 	// watch ends the detection of slow disk operations; nil: there is none.
@@ -43,20 +43,20 @@ type Engine struct {
 
 	// batch is used by Commit.
 	batch *pebble.Batch
-	// unsynced is set if something was applied since the last sync. It is used by the
-	// committing goroutine.
+	// unsynced is set if a batch was applied since the start of the last sync. Only the
+	// committing goroutine uses it.
 	unsynced bool
 
 	// open guards db against Close.
 	open   sync.RWMutex
 	closed bool
 	views  views
-	// bulks has each *bulk with an open file as a key. bulkNumber names the files.
+	// bulks is the set of each *bulk with an open file. bulkNumber names the files.
 	bulks      sync.Map
 	bulkNumber atomic.Uint64
 
-	// hadTables is set if the directory had tables before this start, so it had an
-	// identity, too.
+	// hadTables is set if the directory had tables before this start, so the store
+	// must have an identity, too.
 	hadTables bool
 	identity  identity
 	numbers   numbers

@@ -9,6 +9,8 @@ import (
 	"syscall"
 
 	"github.com/cockroachdb/pebble/v2"
+
+	"github.com/ringmaster/ringmaster/cluster/storage/internal/valuelog"
 )
 
 // ErrClosed is the error of a write after the store was closed, or that was waiting when
@@ -20,7 +22,7 @@ type Kind uint8
 
 // The kinds of Error.
 const (
-	// Failed: any other failure of the disk.
+	// Failed: any other failure of the disk, or a bug in the store.
 	Failed Kind = iota
 	// InUse: another process uses the directory.
 	InUse
@@ -36,7 +38,7 @@ const (
 	DiskFull
 )
 
-// Error is the error of Open, OnFatal, Done and reads. It has the problem, the directory and the
+// Error is the error of Open, OnFatal, Done and reads. It names the problem, the directory and the
 // next step.
 type Error struct {
 	Kind Kind
@@ -68,6 +70,7 @@ const (
 	nextReplace = "keep this directory: it may have the only copy of some data; only if 'ringmaster status' on another node shows " +
 		"that every partition has a master without this node, move the directory away and start with an empty one; " +
 		"without other nodes, restore a backup"
+	nextReport = "this is a bug in Ringmaster: report this message, then restart the node"
 	nextRepair = "the cluster repairs this from other replicas, and 'ringmaster status' shows the progress"
 	nextAccess = "make the directory readable and writable for the node's user, or choose another one"
 	nextEmpty  = "choose an empty directory, or the data directory of a Ringmaster node"
@@ -80,6 +83,8 @@ func explain(fsys FS, dir, what string, err error) *Error {
 	}
 	e := &Error{Kind: Failed, Dir: dir, What: what, Next: nextRestart, Err: err}
 	switch {
+	case errors.Is(err, valuelog.ErrInvariant):
+		e.Next = nextReport
 	case errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT):
 		e.Kind = DiskFull
 		e.What = fmt.Sprintf("the disk is full (%s): %s", freeSpace(fsys, dir), what)

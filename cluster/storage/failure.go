@@ -7,10 +7,12 @@ import (
 	"sync/atomic"
 
 	"github.com/cockroachdb/pebble/v2"
+
+	"github.com/ringmaster/ringmaster/cluster/storage/internal/valuelog"
 )
 
-// failure is the one failure that a store can have. The first one counts: from then on
-// nothing is acknowledged, and breaker keeps the disk unchanged.
+// failure records the first failure of a store, which is final: from then on nothing is
+// acknowledged, and breaker keeps the disk unchanged.
 //
 // The breaker does not see Pebble's own fatal errors: in an impossible state Pebble ends
 // the process (Logger.Fatalf) or panics. Both are redirected here, so that the node can
@@ -50,6 +52,15 @@ func (f *failure) fail(what string, err error) error {
 		}
 	}
 	return e
+}
+
+// violated ends the store because an invariant is broken; see [valuelog.Violation].
+//
+// Replicas panic instead, and their supervisor restarts them from the store. Nothing can restart the store within the
+// process, and a panic would leave waiting writes unanswered. So a violation takes the path of a failed disk. Callers
+// test the condition themselves, so that the arguments cost no allocation while the invariant holds.
+func (f *failure) violated(format string, args ...any) error {
+	return f.fail("commit writes", valuelog.Violation(format, args...))
 }
 
 // caught converts a recovered panic to the failure.

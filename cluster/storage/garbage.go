@@ -21,7 +21,7 @@ const (
 // section is a range of keys that is compacted as a whole.
 type section struct {
 	from, to []byte
-	// bottom is the size of its tables in the bottom level, upper that of the others. Upper tables
+	// bottom and upper are the sizes of the section's tables in and above the bottom level. Upper tables
 	// may replace as much as their own size, and Pebble has no estimate of what tables of level 0
 	// delete from each other.
 	bottom, upper uint64

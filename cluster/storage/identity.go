@@ -78,7 +78,7 @@ func decodeIdentity(row []byte) (*messages.Identity, error) {
 // submitted, and become visible when they are durable.
 type identity struct {
 	mu sync.Mutex
-	// latest has every submitted update, durable the synced ones.
+	// latest includes every submitted update, durable only the synced updates.
 	latest, durable *messages.Identity
 }
 

@@ -15,7 +15,7 @@ type logRecycler struct {
 	vfs.FS
 
 	mu sync.Mutex
-	// own has the logs of this boot that are in use. Only they are reused: after a crash, an older
+	// own is the set of this boot's logs that are in use. Only these logs are reused: after a crash, an older
 	// file may have records with the number of a future log.
 	own map[string]bool
 	// spare is a path; empty: there is none.
@@ -74,7 +74,7 @@ func (r *logRecycler) sizes() (spare, reused uint64) {
 	return r.spareBytes, r.reusedBytes
 }
 
-// forget prevents the reuse of all existing logs: the end of a reused one keeps its old records.
+// forget prevents the reuse of all existing logs: the end of a reused log keeps its old records.
 func (r *logRecycler) forget() {
 	r.mu.Lock()
 	clear(r.own)

@@ -11,7 +11,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 )
 
-// rowTableDamage has the JSON form of a tableDamage.
+// rowTableDamage stores the JSON form of a tableDamage.
 const rowTableDamage = 'L'
 
 func tableDamageKey() []byte { return []byte{prefixNode, rowTableDamage} }
@@ -28,11 +28,11 @@ type lostRange struct {
 
 func (r lostRange) damage() rows.Damage { return rows.Damage{From: r.From, To: r.To, Cause: r.Cause} }
 
-// tableDamage is what damaged tables have cost the store. It never changes: whoever holds the lock of the values' writer
+// tableDamage is what damaged tables have cost the store. It is immutable: the holder of the value writer's lock
 // replaces it with the next version.
 type tableDamage struct {
 	Lost []lostRange `json:"lost,omitempty"`
-	// Tables are the names of those with damage that cannot be cut out.
+	// Tables names the tables with damage that cannot be cut out.
 	Tables []string `json:"tables,omitempty"`
 
 	version uint64
@@ -40,7 +40,7 @@ type tableDamage struct {
 	ended []lostRange
 }
 
-// tableDamages has the current tableDamage.
+// tableDamages holds the current tableDamage.
 type tableDamages struct{ current atomic.Pointer[tableDamage] }
 
 func (t *tableDamages) get() tableDamage {
@@ -50,7 +50,7 @@ func (t *tableDamages) get() tableDamage {
 	return tableDamage{}
 }
 
-// version must be called before a reader gets its view of the rows, and first after that.
+// version must be called before a reader gets its view of the rows, and the method first only after it has the view.
 func (t *tableDamages) version() uint64 {
 	if d := t.current.Load(); d != nil {
 		return d.version

@@ -9,13 +9,13 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 )
 
-// Metrics has a store's statistics since it was opened, and its size.
+// Metrics holds a store's statistics since it was opened, and its size.
 type Metrics struct {
 	// Writes counts committed writes, Groups the batches that they shared.
 	Writes, Groups uint64
 	// LogBytes counts the bytes written to the write-ahead log.
 	LogBytes uint64
-	// GroupWrites has the number of writes per batch.
+	// GroupWrites is the distribution of the number of writes per batch.
 	GroupWrites Histogram
 	// CommitSeconds is the time to make a synced group durable.
 	CommitSeconds Histogram
@@ -24,7 +24,7 @@ type Metrics struct {
 	SyncSeconds Histogram
 	// QueueBytes is the size of the writes that are not done yet.
 	QueueBytes int64
-	// DiskBytes is the size of all files, MemTableBytes that of recent writes in memory.
+	// DiskBytes is the size of all files, MemTableBytes the size of recent writes in memory.
 	DiskBytes, MemTableBytes uint64
 	// Compactions and Flushes count Pebble's background operations.
 	Compactions, Flushes int64
@@ -105,7 +105,7 @@ func (h *histogram) snapshot() Histogram {
 	return s
 }
 
-// Metrics returns the store's statistics; after Close without those of Pebble.
+// Metrics returns the store's statistics; after Close, Pebble's statistics are left out.
 func (e *Engine) Metrics() Metrics {
 	m := Metrics{
 		Writes:        e.counts.writes.Load(),

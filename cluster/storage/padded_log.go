@@ -16,7 +16,8 @@ const (
 // of a reused log: they mark its end.
 type paddedLog struct {
 	vfs.File
-	// end is where the next record goes, synced the end at the last sync.
+	// end is where the next record goes, synced the end at the last sync, and size the end of the
+	// newest padding: synced <= end, and size <= end + paddingBytes.
 	end, synced, size int64
 	smallSyncs        int
 }

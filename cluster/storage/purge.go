@@ -20,7 +20,7 @@ import (
 // store, keys included, and then calls done. It returns at once, and never calls done if the store
 // fails or closes first. The rows do not change, so a crash at any point loses nothing.
 //
-// It waits for the snapshots that are open, and for disk space. It rests for as long as it works.
+// A purge waits for the open snapshots to close, and for disk space. It sleeps half the time to limit disk load.
 func (s *Store) Purge(scope rows.Scope, done func()) {
 	p := &s.purges
 	p.mu.Lock()
@@ -47,7 +47,7 @@ func (s *Store) Purge(scope rows.Scope, done func()) {
 	})
 }
 
-// purges are the calls of Purge that have not ended. turn lets them run one at a time.
+// purges tracks the calls of Purge that have not ended. turn lets one purge run at a time; mu orders new calls and stop.
 type purges struct {
 	mu, turn sync.Mutex
 	ctx      context.Context
@@ -69,29 +69,45 @@ const (
 	purgeRetry = 10 * time.Second
 )
 
-// purge is one run of Store.Purge. Each step leaves deleted data only in files that a later step removes.
+// purge is one run of Store.Purge.
+//
+// Deleting a row only adds a tombstone, which repeats the row's key. The obvious remedy, a compaction of the scope's
+// range, is not enough. Pebble moves a table to the next level unchanged if it can, keeps whatever an open snapshot can
+// read, and skips a table of the bottom level that no newer write overlaps. And tables are only one of four places with old
+// data. So a purge has four steps. Each step leaves deleted data only in files that a later step removes:
+//
+//  1. Value files. The collector empties each file that may hold a dead value of the scope. That deletes the file's
+//     references, which are rows that list keys, so this step precedes the tables.
+//  2. Tables. purgeTables flushes the memtables, waits for older snapshots, and compacts the scope into the bottom level.
+//     To force the rewrite of a table there, it writes one of the table's rows again; see purgeSection.
+//  3. Write-ahead logs. A log holds every recent write, and a reused log keeps old records beyond its end. replaceLogs
+//     starts a log in a new file, and waits until the older logs and the replaced tables and value files are deleted.
+//  4. The manifest. It lists the first and last key of every table since its creation, including the tables that step 2
+//     has replaced, so it comes last; see replaceManifest.
+//
+// A sync of the directory then makes the deletions durable. No step changes a row, so a purge stores no progress: after
+// an error it starts over, and after a crash the caller asks again.
 type purge struct {
 	engine *Engine
 	scope  rows.Scope
-	// everywhere is set if tables share a file, which then has rows outside the bounds of each.
+	// everywhere is set if tables share a file, which may then hold rows outside the bounds of any of these tables.
 	everywhere bool
-	// rested is the end of the last pause.
-	rested time.Time
+	// resumed is the end of the last pause.
+	resumed time.Time
 }
 
 func (p *purge) run(ctx context.Context) (err error) {
 	e := p.engine
 	defer e.failure.guard(&err)
-	p.rested = time.Now()
-	// Values come first: the rows that list a file's keys are deleted with it.
-	rest := func() error { return p.rest(ctx) }
+	p.resumed = time.Now()
+	pause := func() error { return p.pause(ctx) }
 	var doomed []string
 	err = e.aroundDamage(func() (err error) {
-		doomed, err = e.values.collector.Purge(ctx, func(key []byte) bool { return p.scope.Overlaps(key, key) }, rest)
+		doomed, err = e.values.collector.Purge(ctx, func(key []byte) bool { return p.scope.Overlaps(key, key) }, pause)
 		return err
 	})
 	if err == nil {
-		err = e.saveDamagedValues() // ended records have keys, too
+		err = e.saveDamagedValues() // obsolete records of damage contain keys, too
 	}
 	if err != nil {
 		if ctx.Err() == nil {
@@ -107,17 +123,17 @@ func (p *purge) run(ctx context.Context) (err error) {
 	if err := p.replaceLogs(ctx, doomed); err != nil {
 		return err
 	}
-	if err := e.replaceManifest(ctx, rest); err != nil {
+	if err := e.replaceManifest(ctx, pause); err != nil {
 		return err
 	}
 	// After a failure, Pebble's files are in memory, and its success means nothing.
 	return cmp.Or(e.syncDirectory(), e.Err())
 }
 
-// rest pauses for as long as the work since the last pause took.
-func (p *purge) rest(ctx context.Context) error {
-	err := sched.Sleep(ctx, max(time.Since(p.rested), purgePoll))
-	p.rested = time.Now()
+// pause sleeps for as long as the purge has run since the last pause.
+func (p *purge) pause(ctx context.Context) error {
+	err := sched.Sleep(ctx, max(time.Since(p.resumed), purgePoll))
+	p.resumed = time.Now()
 	return cmp.Or(err, p.engine.Err())
 }
 
@@ -125,10 +141,10 @@ func (p *purge) rest(ctx context.Context) error {
 func (p *purge) await(ctx context.Context, holds func() (bool, error)) error {
 	for {
 		ok, err := holds()
-		if p.rested = time.Now(); ok || err != nil {
+		if p.resumed = time.Now(); ok || err != nil {
 			return err
 		}
-		if err := p.rest(ctx); err != nil {
+		if err := p.pause(ctx); err != nil {
 			return err
 		}
 	}
@@ -148,8 +164,8 @@ func (e *Engine) flush(ctx context.Context) error {
 	}
 }
 
-// replaceLogs makes all write-ahead logs obsolete. It then waits until they are deleted, together with
-// some value files, the replaced tables and the unfinished ones.
+// replaceLogs makes all write-ahead logs obsolete. It then waits until these logs are deleted, together
+// with the value files in doomed, the replaced tables and the unfinished tables.
 func (p *purge) replaceLogs(ctx context.Context, doomed []string) error {
 	e := p.engine
 	e.logs.forget()

@@ -16,16 +16,16 @@ import (
 // fillerTables are added to the manifest at a time.
 const fillerTables = 16
 
-// replaceManifest writes a new manifest from memory. It removes the earlier ones, which have the first and last keys of
-// deleted tables. It calls pause between its steps.
+// replaceManifest writes a new manifest from memory. It removes the earlier manifests, which list the first and last
+// keys of deleted tables. It calls pause between its steps.
 //
-// Pebble has no call for that. It starts a new manifest once the old one has manifestBytes, and more
-// changes than the store has tables. So this adds and removes tables without rows until that happens.
+// Pebble has no call for that. It starts a new manifest once the old one has reached manifestBytes, and records more
+// changes than the store has tables. So replaceManifest adds and removes tables without rows until both are true.
 func (e *Engine) replaceManifest(ctx context.Context, pause func() error) error {
 	old, size, err := e.manifest()
 	current := old
 	for err == nil && current == old {
-		// The manifest has two keys of each table.
+		// The manifest records two keys for each table.
 		if err = cmp.Or(e.fillManifest(ctx, max(manifestBytes-size, 0)/(2*fillerTables)), pause()); err == nil {
 			current, size, err = e.manifest()
 		}

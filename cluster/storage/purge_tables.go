@@ -38,7 +38,7 @@ func (p *purge) purgeTables(ctx context.Context) (again bool, err error) {
 			continue
 		}
 		deleted, err := p.purgeSection(ctx, s, newest)
-		if err = cmp.Or(err, p.rest(ctx)); err != nil {
+		if err = cmp.Or(err, p.pause(ctx)); err != nil {
 			return false, err
 		}
 		again = again || deleted
@@ -51,8 +51,9 @@ func (p *purge) overlaps(from, to []byte) bool { return p.everywhere || p.scope.
 // purgeSection purges the writes up to newest.
 //
 // A table of the bottom level is clean if Pebble has zeroed its sequence numbers, which leaves one
-// version of each key and no tombstone. Any other may have been moved there unchanged, written while
-// a snapshot was open, or be what remains of a damaged file. Pebble rewrites such a table only to merge a newer write into it.
+// version of each key and no tombstone. Any other table may have been moved there unchanged or written
+// while a snapshot was open, or may be what remains of a damaged file. Pebble rewrites such a table only to
+// merge a newer write into it, which touch provides.
 func (p *purge) purgeSection(ctx context.Context, s section, newest pebble.SeqNum) (deleted bool, err error) {
 	bottom, err := p.compactDown(ctx, s, newest)
 	if err != nil {
@@ -109,7 +110,7 @@ func (p *purge) compactDown(ctx context.Context, s section, newest pebble.SeqNum
 }
 
 // touch writes a key within a table's bounds without changing any row: it repeats the first row there.
-// If there is none, it deletes a key that does not exist, and reports that.
+// If the bounds contain no row, touch deletes a key that does not exist, and reports the new tombstone.
 func (p *purge) touch(table pebble.SSTableInfo) (deleted bool, err error) {
 	e := p.engine
 	// No row may change between the read and the write.

@@ -96,7 +96,7 @@ type view struct {
 	// the view was created.
 	snapshot *pebble.Snapshot
 	pin      valuelog.Pin
-	// version is that of the tables' damage when the view was created.
+	// version is the version of the tables' damage when the view was created.
 	version uint64
 }
 

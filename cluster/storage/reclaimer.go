@@ -117,7 +117,7 @@ func (r *reclaimer) compact(ctx context.Context, m *pebble.Metrics, tolerance ui
 // rangesMax limits the deleted ranges that are estimated in one round.
 const rangesMax = 1024
 
-// deletions are those since the reclaimer's last round.
+// deletions collects the deletions since the reclaimer's last round.
 type deletions struct {
 	mu     sync.Mutex
 	points uint64

@@ -134,8 +134,8 @@ func (s *recordScan) afterBreak(c chunk, log uint32) {
 		return
 	}
 	// Pebble's offset leaves out full blocks, so it can be far too low, but each change is a
-	// finished sync. The first one may have begun before the broken chunk was written. The
-	// second one began after the first, and covers it.
+	// finished sync. The first sync may have begun before the broken chunk was written. The
+	// second sync began after the first had ended, so it covers the broken chunk.
 	if s.offsets == 0 || c.syncOffset > s.offset {
 		s.offsets, s.offset = s.offsets+1, c.syncOffset
 	}

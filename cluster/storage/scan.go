@@ -10,7 +10,7 @@ import (
 // rowScan is one call of Scan or ScanBack.
 type rowScan struct {
 	reader pebble.Reader
-	// version is that of the tables' damage before the reader got its view.
+	// version is the version of the tables' damage before the reader got its view.
 	version  uint64
 	from, to []byte
 	back     bool

@@ -24,7 +24,7 @@ const (
 // usage is a measurement of a store and its file system, in bytes.
 type usage struct {
 	free, total uint64
-	// tables is the size of the table files, unflushed that of the writes that are only in
+	// tables is the size of the table files, unflushed the size of the writes that are only in
 	// the log.
 	tables, unflushed uint64
 	// compacting is the output of running compactions, which give the space back.

@@ -15,14 +15,21 @@ type Store struct {
 	engine *Engine
 	queue  queue
 	space  spaceWatch
-	// stopCollecting ends the collection of value files, and waits for that.
+	// stopCollecting stops the collector of value files, and waits until it has ended.
 	stopCollecting func()
 	// stopChecking does the same for the search for damage.
 	stopChecking func()
 	purges       purges
 
-	// slots limits how many groups wait for the disk. free has groups for reuse. applied
-	// passes groups from the writer to the waiter, in order.
+	// slots limits how many groups wait for the disk. free holds groups for reuse. applied
+	// passes groups from the writer to the waiter, in order. See pipeline.go.
+	//
+	// The writer and the waiter each hold at most one group, and with n = Config.Pipeline:
+	//
+	//	len(applied) <= len(slots) <= n
+	//	len(free) + len(applied) + the groups of the writer and the waiter = n + 1
+	//
+	// So the writer waits only for a slot or for writes, never for free or applied.
 	slots   chan struct{}
 	free    chan *group
 	applied chan *group
@@ -32,7 +39,10 @@ type Store struct {
 
 var _ rows.Store = (*Store)(nil)
 
-// queue has the submitted writes that the writer has not taken yet.
+// queue holds the submitted writes that the writer has not taken yet. mu guards writes, bulks and closed.
+//
+//	bulks[i].after <= bulks[i+1].after <= len(writes)
+//	bytes = the sum of size(w) over all submitted writes that are not answered yet
 type queue struct {
 	mu     sync.Mutex
 	wake   sync.Cond // signals the writer: there are writes, or the queue is closed

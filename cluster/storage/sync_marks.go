@@ -11,14 +11,16 @@ import (
 	"sync"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/ringmaster/ringmaster/cluster/storage/internal/valuelog"
 )
 
-// marksFile has the sync marks. Its name sorts first, so that a tool that copies a running
+// marksFile stores the sync marks. Its name sorts first, so that a tool that copies a running
 // store in the order of names never gets marks that are ahead of the logs.
 const marksFile = "000000.synced"
 
-// The file is one sector, which disks write atomically: a checksum, then the mark of the
-// manifest and those of the logs.
+// The file is one sector, which disks write atomically: a checksum, then the manifest's
+// mark and the logs' marks.
 const (
 	marksBytes = 512
 	markBytes  = 16
@@ -28,18 +30,39 @@ const (
 // mark records that the file with a number is durable up to a length.
 type mark struct{ number, length uint64 }
 
-// syncMarks records how much of the manifest and the write-ahead logs was synced. Pebble takes
-// damage in these files for their end; the marks let verify distinguish the two.
+// syncMarks records how much of the manifest and the write-ahead logs was synced, so that verify can tell a torn tail
+// from damage.
 //
-// A log's mark is written after each sync and before the writes are acknowledged, but gets
-// no sync of its own. So it is exact after a stop or a crash of the process, and may be
-// behind after a power loss. It is never ahead. Older programs ignore the file.
+// After a power loss, a log may end in a torn tail: any part of the bytes after the last sync may be missing. These bytes
+// were never acknowledged, so a start must drop them. A bad sector among the synced bytes looks the same: a chunk fails
+// its checksum. Pebble usually takes that chunk for the end of the file, drops all later records, and deletes the file.
+// The node would then forget entries and votes that it has acknowledged, and could help to elect a leader without
+// them. Such a store must not open.
+//
+// The simpler rules fail:
+//
+//   - Refusing each broken chunk would refuse healthy stores after most power losses.
+//   - Refusing a broken chunk if an intact one follows would too, because disks write unsynced pages in any order. It
+//     would also miss a file that is cut off.
+//   - Syncing the durable length to a second file would be exact, but would make each commit wait for two syncs.
+//
+// So a log's mark is written after each sync and before the writes are acknowledged, but gets no sync of its own. The
+// kernel keeps the mark across a stop or a crash of the process, and it is exact then. After a power loss it may be
+// behind, but it is never ahead: a file that is intact for less than its mark has lost synced data. Beyond the mark,
+// recordScan.afterBreak looks for proof in the log itself, which leaves only the last three syncs in doubt. The manifest
+// changes rarely, so its mark is synced.
+//
+//	mark.length <= the durable length of the mark's file
+//	logs[i].number < logs[i+1].number, so the last log is the one in use
+//	logs[i].length never decreases
+//
+// Older programs ignore the marks' file. Without that file, or if it is damaged, only the proof in the log remains.
 type syncMarks struct {
 	mu sync.Mutex
 	// file is nil until the store has opened.
 	file     vfs.File
 	manifest mark
-	// logs are those created since the manifest last changed, and the one in use then.
+	// logs lists the log that was in use when the manifest last changed, and all later logs.
 	// Pebble deletes a log only after such a change.
 	logs   []mark
 	buffer [marksBytes]byte
@@ -83,9 +106,10 @@ func (m *syncMarks) close(durably bool) (err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	f := m.file
-	if m.file = nil; f == nil {
+	if f == nil {
 		return nil
 	}
+	m.file = nil
 	if durably {
 		err = f.SyncData()
 	}
@@ -119,16 +143,23 @@ func (m *syncMarks) current() (manifest mark, logs []mark) {
 	return m.manifest, slices.Clone(m.logs)
 }
 
-func (m *syncMarks) logCreated(number uint64) {
+func (m *syncMarks) logCreated(number uint64) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	if n := len(m.logs); n > 0 && m.logs[n-1].number >= number {
+		return valuelog.Violation("log %d is created after log %d", number, m.logs[n-1].number)
+	}
 	m.logs = append(m.logs, mark{number: number})
+	return nil
 }
 
 func (m *syncMarks) logSynced(log mark) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if i := slices.IndexFunc(m.logs, func(l mark) bool { return l.number == log.number }); i >= 0 {
+		if log.length < m.logs[i].length {
+			return valuelog.Violation("log %d is synced to byte %d, but its mark is at byte %d", log.number, log.length, m.logs[i].length)
+		}
 		m.logs[i] = log
 	}
 	return m.store(false)
@@ -167,24 +198,20 @@ func (fs markedFS) Create(name string, category vfs.DiskWriteCategory) (vfs.File
 	if err != nil {
 		return nil, err
 	}
-	// The marks and Pebble's marker file name a new manifest before Pebble syncs the directory.
-	if _, ok := manifestNumber(fs.PathBase(name)); ok {
+	if number, ok := logNumber(fs.PathBase(name)); ok {
+		if err := fs.marks.logCreated(number); err != nil {
+			return nil, errors.Join(err, f.Close())
+		}
+		return &markedFile{File: f, written: mark{number: number}, synced: fs.marks.logSynced}, nil
+	}
+	if number, ok := manifestNumber(fs.PathBase(name)); ok {
+		// The marks and Pebble's marker file name a new manifest before Pebble syncs the directory.
 		if err := syncDir(fs.FS, fs.PathDir(name)); err != nil {
 			return nil, errors.Join(err, f.Close())
 		}
+		return &markedFile{File: f, written: mark{number: number}, synced: fs.marks.manifestSynced}, nil
 	}
-	return fs.marked(name, f), nil
-}
-
-func (fs markedFS) marked(name string, f vfs.File) vfs.File {
-	if number, ok := logNumber(fs.PathBase(name)); ok {
-		fs.marks.logCreated(number)
-		return &markedFile{File: f, written: mark{number: number}, synced: fs.marks.logSynced}
-	}
-	if number, ok := manifestNumber(fs.PathBase(name)); ok {
-		return &markedFile{File: f, written: mark{number: number}, synced: fs.marks.manifestSynced}
-	}
-	return f
+	return f, nil
 }
 
 // Unwrap implements vfs.FS.

@@ -11,7 +11,7 @@ import (
 
 // verify refuses a store whose manifest or write-ahead logs have lost synced data. It runs
 // before Pebble opens the store, which would drop everything after the damage and delete
-// the files. It returns the mark of the current manifest.
+// the files. It returns the mark of the current manifest. See syncMarks for the method.
 func (e *Engine) verify() (mark, error) {
 	fsys, dir := e.failure.fs, e.cfg.Dir
 	found, err := pebble.Peek(dir, fsys)
@@ -32,7 +32,7 @@ func (e *Engine) verify() (mark, error) {
 		return mark{}, err
 	}
 	if manifest.number > marked.number || manifest.number == marked.number && intact > marked.length {
-		logs = nil // the manifest has changed since, so they may have been deleted
+		logs = nil // the manifest has changed since, so the logs may have been deleted
 	}
 	names, err := fsys.List(dir)
 	if err != nil {

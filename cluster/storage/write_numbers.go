@@ -12,12 +12,18 @@ import (
 // groups of writes that share a sync. The number of a group is a row in its own batch, so
 // it is durable exactly when the group is, and needs no additional sync. A store with a
 // lower number than it once had is an outdated copy.
+//
+//	found <= durable <= next
+//	next - durable = the number of pending syncs, at most Config.Pipeline
+//
+// Syncs are awaited in order, so durable grows by exactly 1 at a time; awaitSync asserts that.
 type numbers struct {
-	// next is the number of the newest group; it is used by the committing goroutine.
+	// next is the number of the newest group. Only the committing goroutine uses it.
 	next uint64
-	// durable is the number of the newest group on disk, found that of the opened store.
+	// durable is the number of the newest group on disk.
 	durable atomic.Uint64
-	found   uint64
+	// found is the value of durable when the store opened.
+	found uint64
 }
 
 const rowNumber = 'n'
@@ -42,16 +48,6 @@ func (n *numbers) read(row []byte, found bool) error {
 func (n *numbers) mark(batch *pebble.Batch) (uint64, error) {
 	n.next++
 	return n.next, batch.Set(numberKey(), binary.BigEndian.AppendUint64(nil, n.next), nil)
-}
-
-// synced records that a group is on disk.
-func (n *numbers) synced(number uint64) {
-	for {
-		old := n.durable.Load()
-		if number <= old || n.durable.CompareAndSwap(old, number) {
-			return
-		}
-	}
 }
 
 // Synced returns the number of the newest durable synced write. When a synced write is

@@ -15,12 +15,18 @@ const (
 	headerBytes = 12
 	// chunkBytes of a table are read at a time.
 	chunkBytes = groups * sectorBytes
-	// lostMax sectors that one bit does not explain end a repair. So many are beyond the XOR, or the parity file
-	// is garbage, and then some intact sector might seem to have a flipped bit.
+	// lostMax is the number of lost sectors at which a repair gives up. Either the XOR cannot restore so many, or
+	// the parity file is garbage, and then some intact sector might seem to have a flipped bit.
 	lostMax = 2 * groups
 )
 
 // encoder computes the parity file of the bytes that are written to it. The last sector is padded with zeros.
+//
+// Until finish, with n = length / sectorBytes complete sectors:
+//
+//	len(sums) = 4 * n
+//	len(xor) = min(n, groups) * sectorBytes
+//	len(partial) = length % sectorBytes
 type encoder struct {
 	length    int64
 	sums, xor []byte
@@ -108,7 +114,7 @@ func restore(table io.ReaderAt, length int64, file []byte) map[int64][]byte {
 		}
 		xorInto(group(xor, index), sector)
 	}
-	// Each group of xor now has the errors of its lost sectors.
+	// Each group of xor now holds the errors of its lost sectors.
 	for index, sector := range lost {
 		if xorInto(sector, group(xor, index)); correct(sector, index) {
 			restored[index] = sector
@@ -122,6 +128,6 @@ func readPadded(table io.ReaderAt, sectors []byte, offset int64) {
 	n, _ := table.ReadAt(sectors, offset)
 	clear(sectors[n:])
 	for at := (n/sectorBytes + 1) * sectorBytes; at < len(sectors); at += sectorBytes {
-		_, _ = table.ReadAt(sectors[at:at+sectorBytes], offset+int64(at)) // those after a bad one may be readable
+		_, _ = table.ReadAt(sectors[at:at+sectorBytes], offset+int64(at)) // sectors after a bad one may be readable
 	}
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
-// Suffix follows the name of a table in that of its parity file.
+// Suffix is appended to the name of a table to name its parity file.
 const Suffix = ".parity"
 
 // Ingested is the category of a table that is written under a temporary name.
@@ -43,9 +43,9 @@ type FS struct {
 
 	// mu is held while a table is repaired, and while a parity file changes.
 	mu sync.Mutex
-	// sizes has the size of each parity file, by the path of its table.
+	// sizes maps the path of a table to the size of its parity file. bytes is the sum of these sizes.
 	sizes map[string]int64
-	// readers are the open tables. They can still read a file that somebody has deleted.
+	// readers are the open tables. They can still read a file that another process has deleted.
 	readers map[*reader]struct{}
 }
 

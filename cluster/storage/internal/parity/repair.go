@@ -33,8 +33,8 @@ func (p *FS) Load(dir string) error {
 	return err
 }
 
-// Check reads a table and its parity file, and repairs the one that is damaged. It returns the error of verify, which
-// tests the table's own checksums, or that of pace, which is called with the size of each read.
+// Check reads a table and its parity file, and repairs whichever is damaged. verify tests the table's own
+// checksums, and pace is called with the size of each read. Check returns the error of either function.
 func (p *FS) Check(table string, verify func() error, pace func(bytes int) error) error {
 	for repaired := false; ; repaired = true {
 		repairs := p.repairs.Load()

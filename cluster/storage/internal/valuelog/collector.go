@@ -24,7 +24,31 @@ type Host interface {
 	Damaged(key []byte, damage *DamageError) error
 }
 
-// Collector returns the space of overwritten and deleted values.
+// Collector reclaims the space of overwritten and deleted values. It copies the live values out of files that are
+// mostly dead, and deletes these files.
+//
+// The first problem is to know what is dead. A counter of live bytes for each file would need a read of the old row
+// before each write, and a scan before each deletion of a range, which is how logs are cut. Storing each key beside its
+// value fails too: a row may point into the middle of a log entry that was written earlier, so the keys that use some
+// bytes are unknown when the bytes are written. Instead, each new pointer adds a reference (key, offset, length) to rows
+// of its file, in the same commit. Writes never update references. A reference is live if its key still points to its span.
+//
+// Looking up all references in each sweep would cost as much as reading every large row. So survey looks up a sample:
+// each cell of 256 KiB has one sample point, and counts as live if a live reference covers that point. The estimate only
+// selects files. What is copied depends on the complete references, so a wrong estimate never loses a value.
+//
+// The second problem is that writes and reads continue while a file is emptied:
+//
+//  1. stopUsing marks the file as closing, under the writer's lock. It gets no new pointers, so its references are complete.
+//  2. move reads live values without that lock, which would stall all commits. rewrite then takes the lock, and writes
+//     only the rows that still hold the pointer that was read. Writing all rows would undo newer writes.
+//  3. empty deletes the file's own rows, with a sync. Without that sync, a power loss could undo the moves, or the
+//     writes that made the other values dead, and bring back pointers into a deleted file.
+//  4. The file is retired, but an older snapshot may still hold pointers into it. release deletes the file once no [Pin]
+//     covers it, or keeps it as a spare.
+//
+// A crash before step 3 leaves a valid file with fewer live values. A crash after it leaves a file without a row, which
+// the next start deletes.
 type Collector struct {
 	// Mutex is held while files are emptied, which changes rows without the writer's lock.
 	sync.Mutex
@@ -57,7 +81,7 @@ const (
 func NewCollector(w *Writer, host Host) (*Collector, error) {
 	c := &Collector{log: w.log, writer: w, host: host}
 	w.alarm.Store(sweepBytes)
-	signal(w.changed) // before this start
+	signal(w.changed) // an earlier boot may have left dead values
 	// Checking the probes would delay the start. Until the first sweep, all count as live.
 	_, err := c.survey(context.Background(), false)
 	return c, err
@@ -93,8 +117,8 @@ func (c *Collector) Run(ctx context.Context) error {
 	}
 }
 
-// Sweep empties files, those with the least live data first, until the rest is within the
-// tolerance. It returns how long it took to find them.
+// Sweep empties files, starting with the lowest share of live data, until the remaining files are
+// within the tolerance. It returns how long the survey took.
 func (c *Collector) Sweep(ctx context.Context) (took time.Duration, err error) {
 	c.Lock()
 	defer c.Unlock()
@@ -107,7 +131,7 @@ func (c *Collector) Sweep(ctx context.Context) (took time.Duration, err error) {
 	c.seen = appended
 	c.writer.alarm.Store(appended + max(sweepBytes, c.log.Bytes()/8))
 	select {
-	case <-c.writer.grown: // of the previous alarm
+	case <-c.writer.grown: // drop the signal of the previous alarm
 	default:
 	}
 
@@ -157,10 +181,13 @@ const (
 	retired
 )
 
-// empty moves the live values out of a file and retires it. It gives up if the disk has no room for them. Damaged
-// values keep the file, which may be their only trace, unless discard is set: then their rows are marked as lost.
+// empty moves the live values out of a file and retires the file. It gives up if the disk has no room for the values. A
+// file with damaged values stays, because it may be their only trace, unless discard is set: then their rows are marked as lost.
 func (c *Collector) empty(ctx context.Context, f *file, discard bool) (outcome, error) {
 	w, db := c.writer, c.log.db
+	if f.retired > 0 {
+		return lacksRoom, Violation("%s is emptied again, although it was retired in epoch %d", fileName(f.number), f.retired)
+	}
 	if err := w.stopUsing(f); err != nil {
 		return lacksRoom, err
 	}
@@ -212,7 +239,7 @@ func (w *Writer) stopUsing(f *file) error {
 }
 
 // move writes the values of some references again, unless their rows change in the meantime. It reports whether
-// it has left a damaged one.
+// a damaged value remains in the file.
 func (c *Collector) move(references []reference, discard bool) (left bool, err error) {
 	values := make(map[string]movedValue, len(references))
 	for _, r := range references {
@@ -282,7 +309,7 @@ type movedValue struct {
 	lost bool
 }
 
-// read returns the value of a reference's key, if that still points into the reference's file.
+// read returns the value of a reference's key, if the row still points into the reference's file.
 // It needs no Pin, because only the collector deletes files.
 func (c *Collector) read(r reference) (v movedValue, err error) {
 	err = c.log.ifStored(r.key, func(stored []byte) error {

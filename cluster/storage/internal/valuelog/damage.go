@@ -57,7 +57,7 @@ func (w *Writer) lose(op *rows.Op) error {
 	return err
 }
 
-// Verify reads the current value of a row, if that is in a file. It returns a *DamageError if the value is damaged.
+// Verify reads the current value of a row, if the value is in a file. It returns a *DamageError if the value is damaged.
 func (l *Log) Verify(key []byte) error {
 	defer l.Unpin(l.Pin())
 	return l.ifStored(key, func(stored []byte) (err error) {
@@ -68,7 +68,7 @@ func (l *Log) Verify(key []byte) error {
 	})
 }
 
-// IsCurrent reports whether a row has a pointer.
+// IsCurrent reports whether a row still holds the given pointer.
 func (l *Log) IsCurrent(key, pointer []byte) (current bool, err error) {
 	err = l.ifStored(key, func(stored []byte) error {
 		current = bytes.Equal(stored, pointer)
@@ -96,7 +96,7 @@ func (l *Log) Incomplete() (names []string) {
 }
 
 // Check reads the values of a file that are in use, and reports the damaged ones to the host. It calls pace with the
-// size of each.
+// size of each value.
 func (c *Collector) Check(name string, pace func(bytes int) error) error {
 	number, _ := fileNumber(name)
 	references, err := readReferences(c.log.db, rowReferences, number)
@@ -119,7 +119,7 @@ func (c *Collector) Check(name string, pace func(bytes int) error) error {
 	return nil
 }
 
-// Evacuate empties the files that are missing or cut off. A file that somebody has deleted stays readable until the
+// Evacuate empties the files that are missing or cut off. A file that another process has deleted stays readable until the
 // store closes. It returns the names of the files that are no longer needed.
 func (c *Collector) Evacuate(ctx context.Context) (emptied []string, err error) {
 	c.Lock()

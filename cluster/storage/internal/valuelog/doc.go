@@ -13,6 +13,7 @@
 //     The [Collector] deletes a file only after it has moved the listed values that are still in
 //     use, after that is durable, and after all readers that may know the file have ended.
 //     A file with a damaged value stays until that row changes, or a purge needs the file gone.
+//     The comment of [Collector] explains the method.
 //
 // Its own rows are among the node's:
 //

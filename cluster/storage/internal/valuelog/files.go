@@ -32,19 +32,21 @@ func corrupt(file uint64, format string, args ...any) error {
 	return fmt.Errorf("%s %s: %w", fileName(file), fmt.Sprintf(format, args...), pebble.ErrCorruption)
 }
 
-// file is one value file.
+// file is one value file. It is in use, then closing, then retired, and at last a spare or deleted:
+//
+//	retired > 0 implies closing, and born < retired <= files.epoch
 type file struct {
 	number uint64
 	// reader is nil if the file was missing when the store opened.
 	reader vfs.File
 	// size is the file's size on the disk. A reused file may be longer than its values.
 	size atomic.Uint64
-	// closing is set once no row may get a new pointer into the file. The writers' lock guards it.
+	// closing is set once no row may get a new pointer into the file. The writer's lock guards it.
 	closing bool
-	// born and retired are the epochs in which it was created, and in which no row referred to it
-	// anymore; 0: rows may.
+	// born is the epoch of the file's creation; 0: the file is from an earlier boot. retired is the
+	// epoch since which no row refers to the file; 0: rows may still refer to it.
 	born, retired uint64
-	// damaged is set once a value in it was damaged, incomplete once it was missing or cut off.
+	// damaged is set once a value in the file was found damaged, incomplete once the file was found missing or cut off.
 	damaged, incomplete atomic.Bool
 }
 
@@ -59,6 +61,10 @@ func (f *file) close() error {
 }
 
 // files is the set of value files and of their readers.
+//
+//	f.number <= newest for each file f, and purged <= newest
+//	readers[p] > 0 and p.from <= epoch for each pin p
+//	no spare is in byNumber, and no pin covers a spare
 type files struct {
 	fs  vfs.FS
 	dir string
@@ -66,13 +72,13 @@ type files struct {
 	mu       sync.Mutex
 	byNumber map[uint64]*file
 	newest   uint64
-	// epoch grows whenever a file is created or retired. readers counts the readers of each period.
+	// epoch grows whenever a file is created or retired. readers counts the readers that hold each pin.
 	epoch   uint64
 	readers map[Pin]int
 	// spares are files without values or readers. Overwriting one is cheaper than growing a new one.
 	spares []*file
-	// purged is the newest file that a purge has seen. None up to it is reused, because its end would
-	// keep the old values.
+	// purged is the newest file that a purge has seen. No file up to that number is reused, because a
+	// reused file keeps old values beyond its end.
 	purged uint64
 }
 
@@ -185,6 +191,10 @@ func (s *files) retire(f *file) {
 // whether a retired file remains.
 func (s *files) release(spares int) (remains bool, err error) {
 	s.mu.Lock()
+	if err := s.checkPins(); err != nil {
+		s.mu.Unlock()
+		return false, err
+	}
 	for _, f := range s.byNumber {
 		switch {
 		case f.retired == 0:

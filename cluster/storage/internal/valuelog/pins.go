@@ -2,8 +2,10 @@ package valuelog
 
 import "math"
 
-// Pin keeps the files that a reader may find in pointers. It names the epochs between which the
-// reader got its view of the rows.
+// Pin prevents the deletion of the files that a reader may find in pointers. The reader got its view
+// of the rows between the epochs from and to, so the pin covers a file f if
+//
+//	from < f.retired and f.born <= to
 type Pin struct{ from, to uint64 }
 
 // Pin must be called before rows are read, and Unpin after the last of their values.
@@ -36,6 +38,16 @@ func (l *Log) Unpin(p Pin) {
 	if s.readers[p]--; s.readers[p] == 0 {
 		delete(s.readers, p)
 	}
+}
+
+// checkPins asserts that no pin was ended twice, which could cancel the equal pin of another reader. The caller holds mu.
+func (s *files) checkPins() error {
+	for p, readers := range s.readers {
+		if readers <= 0 {
+			return Violation("the pin of the epochs %d to %d has %d readers", p.from, p.to, readers)
+		}
+	}
+	return nil
 }
 
 // needed reports whether a reader may have a pointer into a retired file. The caller holds mu.

@@ -17,7 +17,7 @@ func (m *mark) starts(stored []byte) bool {
 // span is a part of a file.
 type span struct{ file, offset, length uint64 }
 
-// pointer is what a row has instead of its value. The value is head, the bytes of the span, and tail.
+// pointer is what a row stores instead of its value. The value is head, the bytes of the span, and tail.
 type pointer struct {
 	span
 	sum        uint32

@@ -34,8 +34,8 @@ func (c *Collector) Purge(ctx context.Context, concerns func(key []byte) bool, p
 	return doomed, nil
 }
 
-// beginPurge ends the reuse of the existing files. It returns those that have rows, and the names of
-// the others.
+// beginPurge ends the reuse of the existing files. It returns the files that rows may refer to, and
+// the names of all other value files.
 func (c *Collector) beginPurge() (inUse []*file, others []string, err error) {
 	c.Lock()
 	defer c.Unlock()
@@ -75,8 +75,9 @@ func (c *Collector) purgeFile(ctx context.Context, f *file, concerns func(key []
 	return result == retired, result != retired, err
 }
 
-// clean reports whether the references account for all of a file, and those of some keys are in use. The
-// end of a reused file has older values, and a crash may have left some without a reference.
+// clean reports whether a file holds no dead value of the keys that concerns selects: all references of these keys
+// are in use, and the file is no longer than its row says. A longer file was reused and ends with older values, or a
+// crash has left values there without a reference.
 func (c *Collector) clean(f *file, concerns func(key []byte) bool) (bool, error) {
 	var length uint64
 	err := c.log.ifStored(rowKey(rowFile, f.number), func(row []byte) error {

@@ -18,14 +18,14 @@ import (
 )
 
 const (
-	// largeBytes is the size from which a value stays in a file for good. Reading smaller ones
+	// largeBytes is the size from which a value stays in a file permanently. Reading smaller values
 	// one by one would slow scans down, so the collector returns them to Pebble.
 	largeBytes = 3 << 10
 	// frameBytesMax limits what a pointer carries of its value, so that no pointer is large itself.
 	frameBytesMax = largeBytes / 2
-	// groupBytes of large values are worth the sync of a file, which precedes that of Pebble's log.
+	// groupBytes of large values are worth the sync of a file, which precedes the sync of Pebble's log.
 	groupBytes = 32 << 10
-	// pageBytes aligns the start of each write, so that none touches a page that was synced before.
+	// pageBytes aligns the start of each write, so that no write touches a page that was synced before.
 	pageBytes = 4 << 10
 	// A file is full at a share of the size of all files, within limits. So a small store frees
 	// space in small steps, and a large one keeps few files open.
@@ -34,21 +34,33 @@ const (
 	fileBytesMax = 128 << 20
 )
 
-// Writer moves large values to files. Whoever changes the store's rows holds its lock, from
+// Writer moves large values to files. Each goroutine that changes the store's rows holds the writer's lock, from
 // Separate until the rows are visible.
+//
+// While the lock is free, and unless failed is set:
+//
+//	unsynced = false, and lists, ledger and sources are empty
+//	current = nil, or:
+//		current.closing = false
+//		end = the offset of output = the length in the file's row
+//		end % pageBytes = 0, and end <= current.size
 type Writer struct {
 	sync.Mutex
 	log *Log
-	// FileBytes is the least size of a full file, GroupBytes that of the large values that are worth a sync. Tests lower them.
+	// FileBytes is the least size of a full file. GroupBytes is the least total size of large values that is worth a
+	// sync. Tests lower both.
 	FileBytes, GroupBytes uint64
 
-	// current is the file that grows; nil: the next value starts one. It has end bytes of values
-	// and is full at limit.
+	// current is the file that grows; nil: the next value starts a new file. It holds end bytes of
+	// values and is full at limit. Values pass through buffer and output to handle.
 	current    *file
 	handle     vfs.File
+	output     *io.OffsetWriter
 	buffer     *bufio.Writer
 	end, limit uint64
 	unsynced   bool
+	// failed is the first error of separate. It is final, because it leaves the file and the fields in an unknown state.
+	failed error
 
 	// lists are the references that are not written yet, and number names their next row. It starts
 	// at random, because an earlier run may have written lists for the same file.
@@ -56,7 +68,7 @@ type Writer struct {
 	number uint64
 	// ledger collects the rows about files.
 	ledger []rows.Op
-	// sources has what was looked up for the current writes.
+	// sources caches the results of find for the current writes.
 	sources map[*rows.Source]span
 
 	// appended counts the bytes of new values. changed is signaled after writes, grown once
@@ -65,7 +77,7 @@ type Writer struct {
 	changed, grown  chan struct{}
 }
 
-// list has the new references to one file.
+// list collects the new references to one file.
 type list struct {
 	file               uint64
 	references, probes []byte
@@ -103,8 +115,8 @@ func (w *Writer) Separate(writes []*rows.Write) ([]*rows.Write, error) {
 	return separated, err
 }
 
-// largeSize returns the size of a large value with a splice; 0 for any other. A log entry of many
-// small turns has none: it is cheaper in Pebble's log, where it needs no second sync.
+// largeSize returns the size of a large value with a splice; 0 for any other value. A log entry of many
+// small turns has no splice: it is cheaper in Pebble's log, where it needs no second sync.
 func largeSize(op *rows.Op) uint64 {
 	head, data, tail := op.Parts()
 	if size := len(head) + len(data) + len(tail); op.Splice != nil && size >= largeBytes {
@@ -120,8 +132,12 @@ func signal(c chan struct{}) {
 	}
 }
 
-// separate appends the large values that repeat nothing, if they have at least so many bytes.
+// separate appends the large values that repeat no stored bytes, if their total size reaches least.
 func (w *Writer) separate(writes []*rows.Write, least uint64) (separated []*rows.Write, appended uint64, err error) {
+	if w.failed != nil {
+		return nil, 0, w.failed
+	}
+	defer func() { w.failed = err }()
 	defer clear(w.sources)
 	separated = make([]*rows.Write, 1, 1+len(writes))
 	var large []*rows.Op
@@ -152,11 +168,24 @@ func (w *Writer) separate(writes []*rows.Write, least uint64) (separated []*rows
 	if err := w.sync(); err != nil {
 		return nil, 0, err
 	}
+	if err := w.checkTargets(); err != nil {
+		return nil, 0, err
+	}
 	separated[0] = &rows.Write{Ops: w.takeLedger()}
 	return separated, appended, nil
 }
 
-// share replaces a splice with a pointer into its source, if that is in a file and has its bytes.
+// checkTargets asserts that no new pointer leads into a file that the collector may delete.
+func (w *Writer) checkTargets() error {
+	for _, l := range w.lists {
+		if f := w.log.files.get(l.file); f == nil || f.closing {
+			return Violation("a new pointer leads into %s, which is being emptied or is deleted", fileName(l.file))
+		}
+	}
+	return nil
+}
+
+// share replaces a splice with a pointer into its source, if the source is in a file and contains the splice's bytes.
 func (w *Writer) share(op *rows.Op) (err error) {
 	s := op.Splice
 	if s == nil || s.Source == nil || s.From < 0 || s.From > len(s.Source.Data) || len(op.Value) > frameBytesMax {
@@ -176,7 +205,7 @@ func (w *Writer) share(op *rows.Op) (err error) {
 	return nil
 }
 
-// find returns where a file has the value of a source; an empty span if none has.
+// find returns the span that holds the value of a source; an empty span if no usable file holds that value.
 func (w *Writer) find(source *rows.Source) (span, error) {
 	stored, closer, err := w.log.db.Get(source.Key)
 	if errors.Is(err, pebble.ErrNotFound) || pebble.IsCorruptionError(err) {
@@ -217,7 +246,8 @@ func (w *Writer) write(parts ...[]byte) (target span, err error) {
 			return target, err
 		}
 		w.end, w.limit = 0, max(min(w.log.Bytes()/fileShare, fileBytesMax), w.FileBytes, w.current.size.Load())
-		w.buffer.Reset(io.NewOffsetWriter(w.handle, 0))
+		w.output = io.NewOffsetWriter(w.handle, 0)
+		w.buffer.Reset(w.output)
 	}
 	target = span{file: w.current.number, offset: w.end}
 	for _, part := range parts {
@@ -258,6 +288,10 @@ func (w *Writer) sync() error {
 		return err
 	}
 	w.end, w.unsynced = w.end+uint64(n), false
+	// Pointers get their offsets from end, so after a difference they would miss their values.
+	if written, _ := w.output.Seek(0, io.SeekCurrent); uint64(written) != w.end {
+		return Violation("%s received %d bytes, but its pointers assume %d", fileName(w.current.number), written, w.end)
+	}
 	w.current.size.Store(max(w.current.size.Load(), w.end))
 	w.ledger = append(w.ledger, rows.Op{Key: rowKey(rowFile, w.current.number), Value: w.log.fileRow(w.end)})
 	return nil
@@ -277,7 +311,7 @@ func (w *Writer) takeLedger() []rows.Op {
 	return ops
 }
 
-// Close ends the current file. The next large value starts another one.
+// Close ends the current file. The next large value starts another file.
 func (w *Writer) Close() error {
 	if w.current == nil {
 		return nil
