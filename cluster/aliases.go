@@ -10,7 +10,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/operator"
 )
 
-// The following names are those of package operator, for programs that import only package
+// The following names repeat names of package operator, for programs that import only package
 // cluster.
 
 // Operator makes and restores backups and recovers partitions.

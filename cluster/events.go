@@ -7,7 +7,7 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// EventListener has functions that a node calls when something happens that a program may
+// EventListener holds functions that a node calls when something happens that a program may
 // want to react to without reading logs. Each function is optional.
 //
 // All functions of a node run on one goroutine that does nothing else, one at a time and
@@ -51,8 +51,7 @@ type NodeStartedInfo struct {
 type MasterChangedInfo struct {
 	Node      string
 	Partition uint64
-	// Master is the name of the new master's node, Previous that of the master before;
-	// empty: the node knew of none.
+	// Master and Previous name the nodes of the new and the previous master; empty: this node knew of no such master.
 	Master, Previous string
 }
 

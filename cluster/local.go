@@ -111,7 +111,7 @@ func LocalNodes(dir string) (int, error) {
 	return most, err
 }
 
-// localName is the name of node i, which is also that of its directory.
+// localName is the name of node i and of its directory.
 func localName(i int) string { return "n" + strconv.Itoa(i+1) }
 
 // forLocal is the config of node i of n.

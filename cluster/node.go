@@ -105,10 +105,10 @@ func (n *Node) StopBlockers(ctx context.Context) ([]string, error) {
 //   - Without TLS, a browser that reaches the server by a domain name needs that origin in
 //     Config.AllowOrigins.
 //
-// The server's own limits for headers and idle connections replace those of Config.APILimits.
-// [Node.Stop] ends the handler's watches and waits for its pending calls. Until then, a watch keeps
-// the server's Shutdown waiting: stop the node first or, if other handlers need [Node.Client], give
-// Shutdown a deadline. The handler of a stopped node answers with status 503.
+// The server's own limits for headers and idle connections replace the corresponding limits in
+// Config.APILimits. [Node.Stop] ends the handler's watches and waits for its pending calls. Until then, a
+// watch keeps the server's Shutdown waiting: stop the node first or, if other handlers need [Node.Client],
+// give Shutdown a deadline. The handler of a stopped node answers with status 503.
 func (n *Node) Handler() http.Handler { return n.mounted }
 
 // AdminOnly restricts a handler of the program, such as one for profiles, to clients with the

@@ -16,8 +16,7 @@ import (
 // storeDir is the store's directory within the data directory.
 const storeDir = "store"
 
-// openStore opens the store on a disk, or on that of the config if it is nil, and reads who the
-// node is.
+// openStore opens the store on disk, or on the configured disk if disk is nil, and reads the node's identity.
 func (p *parts) openStore(o *opening, disk storage.FS) (err error) {
 	switch {
 	case disk != nil:

@@ -84,7 +84,7 @@ type parts struct {
 	listener atomic.Pointer[listener]
 }
 
-// opening has what one step of the start passes to later ones, and a running node does not need.
+// opening holds the values that one step of the start passes to later steps, and that a running node does not need.
 type opening struct {
 	// stored is the table that the store has, or nil.
 	stored      *messages.Table
@@ -139,9 +139,8 @@ func (p *parts) open(ctx context.Context, disk storage.FS) error {
 // takes milliseconds. After that the start continues without an answer.
 const introductionTimeout = 3 * time.Second
 
-// awaitIntroduction fails the start of a node whose data directory is a copy of one in use,
-// before its links replace those of the running node. The first start on a directory is
-// never that of a copy.
+// awaitIntroduction fails the start of a node whose data directory is a copy of a running node's directory,
+// before the new links replace the running node's links. A directory cannot be a copy at its first start.
 func (p *parts) awaitIntroduction(ctx context.Context) error {
 	if p.self.GetBoot() < 2 {
 		return nil

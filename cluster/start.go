@@ -23,7 +23,7 @@ func Start(ctx context.Context, cfg Config) (*Node, error) {
 // other node could be reached at the start; then restart the node.
 type OldCopyError = node.OldCopyError
 
-// start is Start on a given disk, or on that of the config if it is nil. A node whose data is
+// start is Start on a given disk, or on the configured disk if disk is nil. A node whose data is
 // stale starts with a new identity.
 func start(ctx context.Context, cfg Config, disk storage.FS) (*Node, error) {
 	n, err := startOnce(ctx, cfg, disk)

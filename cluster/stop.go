@@ -73,7 +73,7 @@ func (n *Node) prepareStop(ctx context.Context, others bool) {
 }
 
 // stop is Stop. Without others, all nodes of the cluster stop, so there is no node to take
-// masterships or results of tasks, or to report this one as failed.
+// masterships or results of tasks, or to report this node as failed.
 func (n *Node) stop(ctx context.Context, others bool) error {
 	n.prepareStop(ctx, others) // outside of stopped, so that Kill can interrupt it
 	n.stopped.Do(func() {
@@ -101,7 +101,7 @@ func (n *Node) Kill() error {
 func (n *Node) onFailure(err error) {
 	n.logger.Error("fatal error; stopping node", "error", err)
 	n.fatal <- err
-	// Other nodes take over from a node that is down, not from one that is slow.
+	// Other nodes take over from a node that is down, not from a slow node.
 	go func() { _ = n.Kill() }() // the failure is what matters
 }
 

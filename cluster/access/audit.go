@@ -50,7 +50,7 @@ type Entry struct {
 	Result string `json:"result"`
 	// Cause is the reason for a rejection or failure.
 	Cause string `json:"cause,omitempty"`
-	// Omitted counts the rejections before this one that were not recorded.
+	// Omitted counts the rejections before this entry that were not recorded.
 	Omitted int `json:"omitted,omitempty"`
 }
 

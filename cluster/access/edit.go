@@ -50,7 +50,7 @@ func AddToken(name string, t Token) error {
 func Revoke(name, revoked string) (what string, err error) {
 	err = edit(name, func(e *editor) error {
 		for _, t := range e.file.Tokens {
-			// The second name is that of a token that was created as NAME on another node.
+			// A token that was created as NAME on another node may be stored under its second name.
 			if t.Name == revoked || t.Name == t.secondName(revoked) {
 				what, t.Revoked = "token", true
 				if err := e.put("tokens", t.Name, t); err != nil {

@@ -20,8 +20,8 @@ import (
 
 // File is the content of an access file, in YAML. Unknown fields are errors.
 type File struct {
-	// Revision orders the versions of the file. Nodes merge the edits of files that have
-	// one; increase it with every change. 0: the node's file is its own.
+	// Revision orders the versions of the file. Nodes merge the edits of files that have a revision; increase
+	// the revision with every change. 0: the node does not share its file.
 	Revision uint64 `yaml:"revision,omitempty"`
 	// Tokens are the bearer tokens, each with the SHA-256 hash of its secret.
 	Tokens []Token `yaml:"tokens,omitempty"`
@@ -34,7 +34,7 @@ type File struct {
 	Users []UserRule `yaml:"users,omitempty"`
 }
 
-// Grant has the rights of a client.
+// Grant lists the rights of a client.
 type Grant struct {
 	Roles RoleList `yaml:"role,omitempty"`
 	// Kinds and Methods limit a client; nil: no limit.
@@ -59,8 +59,8 @@ type Token struct {
 	TicketKey string `yaml:"ticket_key,omitempty"`
 }
 
-// CertificateRule has the rights of the certificates with a name or serial number. They
-// replace the roles in the certificate.
+// CertificateRule sets the rights of the certificates with a name or serial number. These rights replace the
+// roles in the certificate.
 type CertificateRule struct {
 	Name    string `yaml:"name"`
 	Grant   `yaml:",inline"`
@@ -84,14 +84,14 @@ type OIDCConfig struct {
 	Grants []OIDCGrant `yaml:"grants"`
 }
 
-// OIDCGrant has the rights of tokens with a value in their claim.
+// OIDCGrant sets the rights of tokens with a value in their claim.
 type OIDCGrant struct {
 	// Value may be empty with the role user. The grant then applies to all tokens of the audience.
 	Value string `yaml:"value,omitempty"`
 	Grant `yaml:",inline"`
 }
 
-// RoleList has names of roles. In the file it is one name, or a list.
+// RoleList lists names of roles. In the file it is one name, or a list.
 type RoleList []string
 
 // UnmarshalYAML implements yaml.Unmarshaler.

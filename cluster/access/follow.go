@@ -67,8 +67,8 @@ func (f *follower) stop() {
 	}
 }
 
-// notifyFollowers authenticates all open connections again. It does not wait for them. Each issuer
-// gets one goroutine, so that one that hangs delays no other revocation.
+// notifyFollowers authenticates all open connections again. It does not wait for the results. Each issuer
+// gets one goroutine, so that a hanging issuer delays no other revocation.
 func (p *Policy) notifyFollowers() {
 	p.followers.Lock()
 	defer p.followers.Unlock()

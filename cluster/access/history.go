@@ -12,7 +12,7 @@ import (
 	"strings"
 )
 
-// history has the last edit of each setting of an access file; see [settings]. Two histories
+// history records the last edit of each setting of an access file; see [settings]. Two histories
 // merge setting by setting, with the same result in any order, so all nodes arrive at the same
 // rules and no node can undo an edit that it has missed. A history does not change.
 type history struct {
@@ -113,8 +113,8 @@ func (h *history) restart(f *File) *history {
 	return next
 }
 
-// Nodes send the history in a comment before the file. Programs that do not know it store and
-// return it unchanged, so their edits can be distinguished from those that they have missed.
+// Nodes send the history in a comment before the file. Programs that do not know the history store and return
+// the comment unchanged, so their own edits can be distinguished from the edits that they have missed.
 const (
 	historyPrefix = "# ringmaster-history: "
 	// historyMax limits a decoded history.
@@ -133,7 +133,7 @@ func (h *history) comment() []byte {
 }
 
 // historyIn returns the history in a file, with the edits that were made since it was written.
-// It returns nil if the file has none, or a damaged one.
+// It returns nil if the file's history is missing or damaged.
 func historyIn(text []byte, f *File) *history {
 	found := historyLine.FindSubmatch(text)
 	if found == nil {

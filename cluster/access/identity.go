@@ -114,14 +114,14 @@ type Identity struct {
 	ReadState bool `json:"read_state"`
 	// Node means that the client is a node of the cluster.
 	Node bool `json:"node,omitempty"`
-	// Claims are those of a ticket, or those of an OIDC token that the access file selects.
+	// Claims holds a ticket's claims, or the claims of an OIDC token that the access file selects.
 	Claims map[string][]string `json:"claims,omitempty"`
-	// User identifies an end user among those of all issuers; empty for other clients.
+	// User identifies an end user across all issuers; empty for other clients.
 	User string `json:"user,omitempty"`
 	// Keys and KeyPrefixes name the actors of an end user, who may use no others.
 	Keys        []string `json:"keys,omitempty"`
 	KeyPrefixes []string `json:"key_prefixes,omitempty"`
-	// TicketKey is that of its token, if it may issue tickets.
+	// TicketKey is the ticket key of the client's token, if the client may issue tickets.
 	TicketKey string `json:"-"`
 
 	permissions Permission

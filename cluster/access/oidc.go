@@ -21,12 +21,12 @@ import (
 // issuer verifies the tokens of an OpenID Connect provider by the rules of one file.
 type issuer struct {
 	*provider
-	// entries are those of the file for this issuer.
+	// entries lists the access file's entries for this issuer.
 	entries  []OIDCConfig
 	verified verifiedTokens
 }
 
-// isJWT distinguishes signed tokens from those in the file, which have no dot.
+// isJWT distinguishes signed tokens from the access file's tokens, which have no dot.
 func isJWT(token string) bool { return strings.Count(token, ".") == 2 }
 
 // jwt verifies a token of the issuer that it names.

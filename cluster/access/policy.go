@@ -28,9 +28,9 @@ type Config struct {
 	// File is the access file; see [File].
 	File string
 	// HistoryFile keeps the edits of the access file across restarts, so that they can be merged
-	// with those of other nodes. Default: they are kept in memory.
+	// with the edits of other nodes. Default: they are kept in memory.
 	HistoryFile string
-	// OIDCCAFile has CAs in PEM to trust for OIDC issuers, besides those of the system.
+	// OIDCCAFile is a PEM file of CAs to trust for OIDC issuers, besides the system's CAs.
 	OIDCCAFile string
 	// IsNode reports whether a certificate belongs to a member of the cluster. Default: none
 	// does.
@@ -233,7 +233,7 @@ type Credentials struct {
 	malformed bool
 }
 
-// HeaderIdentity has the identity of the caller in a request that a node forwards.
+// HeaderIdentity carries the identity of the caller in a request that a node forwards.
 const HeaderIdentity = "Ringmaster-Identity"
 
 // CredentialsOf returns the credentials of a request.

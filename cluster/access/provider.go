@@ -40,7 +40,7 @@ const (
 // fetched. The token may be valid.
 var ErrIssuerUnavailable = errors.New("the OIDC issuer is unavailable")
 
-// provider has the signing keys of an OpenID Connect issuer. It fetches them when the first
+// provider caches the signing keys of an OpenID Connect issuer. It fetches them when the first
 // token arrives, so a node starts without the issuer.
 type provider struct {
 	policy *Policy
@@ -96,8 +96,7 @@ func (c *signatureCheck) VerifySignature(ctx context.Context, token string) ([]b
 	return payload, err
 }
 
-// current returns the keys. It waits for the issuer only if there are none, or if again is set to
-// ask for newer ones.
+// current returns the keys. It waits for the issuer only if no keys are cached, or if again is set to ask for newer keys.
 func (p *provider) current(ctx context.Context, again bool) (*keySet, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -242,7 +241,7 @@ func fetchKeys(ctx context.Context, client *http.Client, address string) ([]byte
 	return io.ReadAll(io.LimitReader(response.Body, keysBytesMax))
 }
 
-// issuerRoots returns the system's CAs and those of a file; nil without a file.
+// issuerRoots returns the system's CAs plus the CAs in a file; nil without a file.
 func issuerRoots(file string) (*x509.CertPool, error) {
 	if file == "" {
 		return nil, nil

@@ -15,7 +15,7 @@ import (
 // callers hold the lock of the file.
 type store struct {
 	name, stateFile string
-	// current has the rules in force; nil before the first read.
+	// current holds the rules in force; nil before the first read.
 	current *version
 	// seen is the last valid text of the file, and stat the file's state at the last read.
 	seen []byte

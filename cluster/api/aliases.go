@@ -63,8 +63,8 @@ const TasksPath = apitypes.TasksPath
 // FailingPath lists failing timers, sends and tasks.
 const FailingPath = apitypes.FailingPath
 
-// AccessFilePath merges the access file of another node into that of this node, and returns the
-// result unless it is the same.
+// AccessFilePath merges the access file of another node into this node's file, and returns the result unless
+// the two files are now the same.
 const AccessFilePath = apitypes.AccessFilePath
 
 // IndexesPath lists the indexes of all kinds, or of the one in the parameter kind.

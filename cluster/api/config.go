@@ -19,7 +19,7 @@ import (
 // Config configures a Server. Only Engine is required.
 type Config struct {
 	Engine Engine
-	// Registry has the metrics for GET /metrics; the server adds its own. Default: an empty
+	// Registry holds the metrics for GET /metrics; the server adds its own metrics. Default: an empty
 	// registry.
 	Registry *prometheus.Registry
 	// Logger gets the events that need attention. Default: no log.
@@ -60,7 +60,7 @@ type Config struct {
 	MemoryShare func() float64
 	// Operations are backup, restore and recovery. Nil: their paths do not exist.
 	Operations Operations
-	// Dashboard has the data of the dashboard, and Pages serves its files. Nil: their paths do
+	// Dashboard supplies the data of the dashboard, and Pages serves its files. Nil: their paths do
 	// not exist.
 	Dashboard Dashboard
 	Pages     http.Handler
@@ -141,8 +141,8 @@ type Limits struct {
 	// Watches limits the open watches over HTTP and gRPC. The watch of a kind polls every
 	// partition. Default 1024.
 	Watches int
-	// WatchBytes limits the events that all watches, also those of Go clients, read ahead while they
-	// catch up. Beyond it, each reads 32 KiB ahead, or one larger event. Default 16 MiB.
+	// WatchBytes limits the events that all watches, including the watches of Go clients, read ahead while
+	// they catch up. Beyond this limit, each watch reads 32 KiB ahead, or one larger event. Default 16 MiB.
 	WatchBytes int
 	// WatchWait limits one long poll of a watch or live query, at most 20 s. Default 15 s: polls
 	// then cost nearly nothing while there are no changes.

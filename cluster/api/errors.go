@@ -59,7 +59,7 @@ func ErrorCatalog() []ErrorInfo { return apitypes.ErrorCatalog() }
 // unreachable.
 func ErrorID(code string, missing bool) string { return apitypes.ErrorID(code, missing) }
 
-// Codes of Problem besides those of calls.
+// The values of Problem.Code besides the result codes of calls.
 const (
 	CodeMethodNotAllowed = apitypes.CodeMethodNotAllowed
 	CodeTooLarge         = apitypes.CodeTooLarge

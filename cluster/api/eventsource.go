@@ -15,8 +15,8 @@ import (
 // actor that panics often backs off.
 const failedRetrySeconds = 3
 
-// eventSourceWriter answers a browser's EventSource, which gives up for good at any status but 200.
-// It turns a problem that can end without a change of the request into a stream that has it as its only
+// eventSourceWriter answers a browser's EventSource, which stops reconnecting after any status but 200. If a
+// problem can end without a change of the request, the writer sends a stream with that problem as its only
 // event, so that the browser reconnects. A query that fails may succeed with the actor's next state.
 type eventSourceWriter struct {
 	http.ResponseWriter

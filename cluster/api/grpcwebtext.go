@@ -35,7 +35,7 @@ func binaryGRPCWeb(r *http.Request) *http.Request {
 type base64Body struct {
 	io.Closer
 	text *bufio.Reader
-	// rest are the decoded bytes, in group, that were not read yet.
+	// rest is the part of group that is decoded but not read yet.
 	rest  []byte
 	group [3]byte
 }
@@ -84,7 +84,7 @@ func notBase64() error {
 // base64Writer converts a response of gRPC-Web to the text mode, and passes others through.
 type base64Writer struct {
 	http.ResponseWriter
-	// begun is set once the headers are final, encodes if they are those of gRPC-Web.
+	// begun is set once the headers are final, encodes if the headers announce gRPC-Web.
 	begun, encodes bool
 	// encoder is set while there are bytes since the last flush.
 	encoder io.WriteCloser

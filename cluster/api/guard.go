@@ -88,7 +88,7 @@ func (g *guard) serve(w http.ResponseWriter, r *http.Request, m httpio.Match, ad
 }
 
 // admits reports whether a request may reach its handler. RPCs and batches name their actor, or
-// its key, in their message, so their handlers check the rest; see [auth.Callers.Permit].
+// its key, in their message, so their handlers check the remaining permissions; see [auth.Callers.Permit].
 func (g *guard) admits(r *http.Request, i *access.Identity, rule access.Rule, on httpio.Target) bool {
 	rpc := g.endpoints[r.URL.Path].RPC || rule.Route == http.MethodPost+" "+httpio.BatchPath
 	if !i.EndUser() {

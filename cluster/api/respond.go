@@ -21,7 +21,7 @@ const routeBodyMax = 1 << 20
 // RouteError is an error response of a handler in Config.Routes.
 type RouteError struct {
 	Status int
-	// Code is one of those of Problem.
+	// Code takes the same values as Problem.Code.
 	Code    string
 	Message string
 }

@@ -22,7 +22,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/api/internal/streams"
 )
 
-// goAwayTimeout is longer than the round trip to any client. Only one that does not answer makes a shutdown wait for it.
+// goAwayTimeout is longer than the round trip to any client. Only a client that does not answer makes a shutdown wait that long.
 const goAwayTimeout = time.Second
 
 // Server serves the clients of one node. Its methods are safe for concurrent use.
@@ -115,7 +115,7 @@ func (s *Server) Serve(l net.Listener) error {
 	return err
 }
 
-// Shutdown accepts no more calls, waits for those in flight until the context ends, and
+// Shutdown accepts no more calls, waits for the calls in flight until the context ends, and
 // closes all connections.
 func (s *Server) Shutdown(ctx context.Context) error {
 	s.endWatches()
@@ -199,7 +199,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	})
 }
 
-// writers has the wrappers of a response in one allocation.
+// writers holds the wrappers of a response in one allocation.
 type writers struct {
 	limited limitedWriter
 	grpc    trailersOnlyWriter

@@ -430,10 +430,10 @@ type RingNode = apitypes.RingNode
 // RingAssigned is one partition's hash range and its replicas.
 type RingAssigned = apitypes.RingAssigned
 
-// The names of a live query's server-sent events, besides [EventProblem]. Replies have none.
+// The names of a live query's server-sent events, besides [EventProblem]. Events with a reply have no name.
 const (
-	// EventRejected has the [Problem] of a rejection. The stream continues.
+	// EventRejected carries the [Problem] of a rejection. The stream continues.
 	EventRejected = apitypes.EventRejected
-	// EventDone has the reply that meets the stream's condition, and ends it.
+	// EventDone carries the reply that meets the stream's condition, and ends the stream.
 	EventDone = apitypes.EventDone
 )

@@ -32,8 +32,7 @@ type Report struct {
 	Cluster    string   `json:"cluster_id"`
 	Nodes      []string `json:"nodes"`
 	Partitions int      `json:"partitions"`
-	// Copies is the number of compared replicas, Rows that of the rows of one replica of
-	// each partition.
+	// Copies counts the compared replicas. Rows counts the rows of one replica of each partition.
 	Copies int `json:"copies"`
 	Rows   int `json:"rows"`
 	// Entries are the remaining log entries, Turns the commands in them.
@@ -75,7 +74,7 @@ func add(list *[]string, format string, args ...any) {
 	}
 }
 
-// defaultSessionTTL is that of replica.Limits.
+// defaultSessionTTL repeats the default in replica.Limits.
 const defaultSessionTTL = int64(3600e9)
 
 // Run audits the stores. The error is about the input; problems of the data are in the

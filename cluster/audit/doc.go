@@ -8,9 +8,9 @@
 //     no other entry does, and a majority has it.
 //  2. Session: the entry is cut off, but the session still stores the reply with the index
 //     of its entry. A request ID has one reply.
-//  3. Version: the client has confirmed the reply, so the session dropped it. The actor's
-//     version counts its changes and is at least that of the receipt, and no other receipt
-//     has the same one. So the change is there; it is not proven that it happened only once.
+//  3. Version: the client has confirmed the reply, so the session dropped it. The actor's version counts its
+//     changes and is at least the receipt's version, and no other receipt has the same version. So the change
+//     is there; it is not proven that it happened only once.
 //  4. Covered: the command changed nothing, or the actor was deleted since. The rows are
 //     complete up to an entry at or after this one, and nothing more can be proven.
 //

@@ -17,7 +17,7 @@ type storedReplica struct {
 	node string
 }
 
-// group has the replicas of one log, which is shared by count partitions, starting with
+// group holds the replicas of one log, which is shared by count partitions, starting with
 // partition.
 type group struct {
 	partition uint64

@@ -15,11 +15,10 @@ type mergedLog struct {
 	time int64
 }
 
-// logSlot has the replicas that have an entry.
+// logSlot records which replicas store one log entry.
 type logSlot struct {
 	term, digest uint64
-	// source is a replica that has the entry; nil: none has. holders is a bit set of all
-	// that have it.
+	// source is a replica that has the entry; nil: no replica has it. holders is the bit set of all replicas with the entry.
 	source  *storedReplica
 	holders uint64
 }

@@ -16,7 +16,7 @@ import (
 // HTTP reply.
 type Receipt struct {
 	actors.Receipt
-	// IdempotencyKey is that of the command; it replaces Client and Sequence.
+	// IdempotencyKey is the command's idempotency key; it replaces Client and Sequence.
 	IdempotencyKey string `json:"idempotency_key"`
 }
 

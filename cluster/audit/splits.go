@@ -45,16 +45,16 @@ func (g *group) covers(partition uint64) bool {
 	return g.partition <= partition && partition < g.partition+uint64(g.count)
 }
 
-// ledger has what the groups pass on to those that were split off from them.
+// ledger holds what the audit of a group passes on to the groups that were split off from it.
 type ledger struct {
-	// receipts are those that no group has checked yet, by partition.
+	// receipts maps a partition to its receipts that no group has checked yet.
 	receipts map[uint64][]*Receipt
 	// requests are the entries of all requests with an ID.
 	requests map[request]place
 }
 
-// takeReceipts takes the receipts of the group's partitions, and those of former partitions
-// whose entries are still in its log.
+// takeReceipts takes the receipts of the group's partitions, and of former partitions whose entries are still
+// in the group's log.
 func (g *group) takeReceipts() {
 	applied := g.newest().Applied
 	for _, p := range slices.Sorted(maps.Keys(g.ledger.receipts)) {

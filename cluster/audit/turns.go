@@ -43,8 +43,7 @@ type change struct {
 	whole []byte
 }
 
-// isStream reports whether a session is that of sends between two partitions, which never
-// expires.
+// isStream reports whether a session numbers the sends between two partitions. Such a session never expires.
 func isStream(client string) bool { return len(client) == 12 && strings.HasPrefix(client, "send") }
 
 // readTurns checks the log: every request took effect once, every change follows the one

@@ -12,11 +12,11 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// Report has the contents of a backup and the problems found in it.
+// Report counts the contents of a backup and lists the problems found in it.
 type Report struct {
 	Partitions int `json:"partitions"`
-	// Rows counts all rows, the other figures those of one type. A stream is a partition's
-	// record of the sends that it received from another one.
+	// Rows counts all rows, and each other figure the rows of one type. A stream is a partition's
+	// record of the sends that it received from another partition.
 	Rows     uint64 `json:"rows"`
 	Actors   uint64 `json:"actors"`
 	Sessions uint64 `json:"sessions"`
@@ -25,7 +25,7 @@ type Report struct {
 	Timers   uint64 `json:"timers"`
 	Works    uint64 `json:"works"`
 	Events   uint64 `json:"events"`
-	// Sends counts the sends in outboxes, Arrived those of them that were already delivered
+	// Sends counts the sends in outboxes, Arrived the sends among them that were already delivered
 	// but not yet confirmed to their sender.
 	Sends   uint64 `json:"sends"`
 	Arrived uint64 `json:"sends_arrived"`
@@ -53,8 +53,8 @@ type route struct{ from, to uint64 }
 type verification struct {
 	report *Report
 	count  uint32
-	// newest has the number of the newest send of each route, waiting the sends in the
-	// outbox, in order, and streams the record of the receiver.
+	// For each route, newest holds the number of the newest send, waiting the sends in the outbox, in order,
+	// and streams the receiver's record.
 	newest  map[route]uint64
 	waiting map[route][]uint64
 	streams map[route]*messages.SessionRow

@@ -26,7 +26,7 @@ func Create(path string) (*Writer, error) { return CreateAt(context.Background()
 
 // CreateAt starts a backup at a location that must not exist: s3://BUCKET/PREFIX/NAME, an archive if
 // the path ends with .tar, else a directory. With recipients, which are public keys of age, the backup
-// is encrypted for each of them. ctx limits all requests to a store, except those of Abort.
+// is encrypted for each of them. ctx limits all requests to a store, except the requests of Abort.
 func CreateAt(ctx context.Context, location string, recipients ...string) (*Writer, error) {
 	draft, err := backups.Create(ctx, location, recipients)
 	if err != nil {
@@ -52,7 +52,7 @@ type PartitionWriter struct {
 	failed error
 }
 
-// Partition creates the file of a partition. It replaces that of an earlier attempt.
+// Partition creates the file of a partition. It replaces the file of an earlier attempt.
 func (w *Writer) Partition(partition uint64) (*PartitionWriter, error) {
 	name := backups.FileName(partition)
 	file, err := w.draft.File(name)

@@ -18,10 +18,10 @@ func SameCertificates(file string, text []byte) (bool, error) {
 	return slices.EqualFunc(old, list, (*x509.Certificate).Equal), err
 }
 
-// AcceptRenewal checks the answer to a certificate request of [Request] before a node
-// replaces its files: ca is the new content of ca.crt, and key that of the request. Another
-// node sent the answer, so the current CAs must vouch for all of it: the certificate needs a
-// chain to one of them, and ca may add only the CA that issued it.
+// AcceptRenewal checks the answer to a certificate request of [Request] before a node replaces its files: ca
+// is the new content of ca.crt, and key is the request's private key. Another node sent the answer, so the
+// current CAs must vouch for the whole answer: the certificate needs a chain to a current CA, and ca may add
+// only the certificate's issuer.
 func AcceptRenewal(current *tls.Config, name string, certificate, ca, key []byte) error {
 	chain, err := parseCertificates("the renewed certificate", certificate)
 	if err != nil {

@@ -1,6 +1,6 @@
-// Package certs is part of the engine: it creates the certificates of a cluster, and reads those
-// of any certificate authority (CA). A [Source] follows changes of the files, so certificates
-// change without a restart.
+// Package certs is part of the engine: it creates the certificates of a cluster, and reads the certificates
+// of any certificate authority (CA). A [Source] follows changes of the files, so certificates change without
+// a restart.
 //
 // A certificate directory has these PEM files:
 //
@@ -38,7 +38,7 @@ import (
 const (
 	CAFile    = "ca.crt"
 	CAKeyFile = "ca.key"
-	// crossFile has the new CA's certificate, issued by the previous CA, during a change of
+	// crossFile stores the new CA's certificate, issued by the previous CA, during a change of
 	// the CA.
 	crossFile = "ca-cross.crt"
 	// caOwner makes Pair.Write write CAFile and CAKeyFile.
@@ -51,7 +51,7 @@ const (
 	LeafLifetime = 365 * 24 * time.Hour
 )
 
-// clockSkew is how far the clocks of other machines may be behind this one when they
+// clockSkew is how far the clocks of other machines may be behind this machine's clock when they
 // receive a new certificate.
 const clockSkew = time.Hour
 
@@ -69,7 +69,7 @@ type Authority struct {
 	key  crypto.Signer
 	// cross are certificates that link this CA to the one before it.
 	cross []*x509.Certificate
-	// roots are all trusted CAs, this one included.
+	// roots are all trusted CAs, including this CA.
 	roots []*x509.Certificate
 }
 
@@ -270,8 +270,8 @@ func renewalTemplate(old *x509.Certificate, lifetime time.Duration) *x509.Certif
 	}
 }
 
-// Sign creates a node certificate for the key of a certificate request (PEM or DER). Name
-// and hosts are those given here; the request's own are ignored.
+// Sign creates a node certificate for the key of a certificate request (PEM or DER). The name and hosts come
+// from the arguments; any in the request are ignored.
 func (a *Authority) Sign(request []byte, name string, hosts []string, lifetime time.Duration) ([]byte, error) {
 	public, err := requestedKey(request)
 	if err != nil {
@@ -318,7 +318,7 @@ func Request(name string) (request, key []byte, err error) {
 const rolePrefix = "ringmaster:"
 
 // Roles returns the roles in a certificate's subject: ROLE of each organization
-// "ringmaster:ROLE". Certificates that were issued without one have none.
+// "ringmaster:ROLE". A certificate without such an organization has no roles.
 func Roles(cert *x509.Certificate) []string {
 	var roles []string
 	for _, o := range cert.Subject.Organization {

@@ -39,7 +39,7 @@ func Expiries(c *tls.Config) []Expiry {
 	if err != nil {
 		return list
 	}
-	// One valid chain is enough, so the one that lasts longest counts.
+	// One valid chain is enough, so the chain that lasts longest counts.
 	var best *x509.Certificate
 	for _, chain := range chains {
 		first := chain[len(chain)-1]

@@ -22,7 +22,7 @@ type Source struct {
 	logger     *slog.Logger
 	current    atomic.Pointer[loaded]
 
-	// mu guards the rest.
+	// mu guards the fields below.
 	mu      sync.Mutex
 	checked time.Time
 	// problem is the last error; it is logged when it is found twice, because files

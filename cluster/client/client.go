@@ -57,7 +57,7 @@ type Client struct {
 	closed bool
 	// ready is closed when the number of partitions is known.
 	ready chan struct{}
-	// rejected has the error if all nodes reject the client's credentials.
+	// rejected receives the error if all nodes reject the client's credentials.
 	rejected chan *actors.Error
 
 	// stop ends all goroutines of the client; running counts them.

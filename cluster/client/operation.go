@@ -15,7 +15,7 @@ const (
 	attemptTimeout = 5 * time.Second
 	// attemptGrace is how much longer than the node the client waits for an attempt.
 	attemptGrace = time.Second
-	// renewalsMax limits the sessions that one call may open. Each is new to the
+	// renewalsMax limits the sessions that one call may open. Each session is new to the
 	// partition, so needing more means that something else is wrong.
 	renewalsMax = 3
 )

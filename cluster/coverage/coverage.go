@@ -14,12 +14,12 @@ import (
 
 // Report is the coverage of one or more runs. It is not safe for concurrent use.
 type Report struct {
-	// Methods are by kind.Method.
+	// Methods is keyed by "kind.Method".
 	Methods map[string]*Method `json:"methods"`
 	// Effects counts completed sends, timers and tasks, by names such as "timer lock.Expire".
 	// A count of 0 means that the program has the effect, but it never completed.
 	Effects map[string]int `json:"effects"`
-	// Unchecked has the reason for each kind whose histories were not checked.
+	// Unchecked maps each kind whose histories were not checked to the reason.
 	Unchecked map[string]string `json:"unchecked"`
 	// Warnings counts events that are allowed but often a mistake.
 	Warnings map[string]int `json:"warnings"`

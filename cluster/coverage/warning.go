@@ -28,10 +28,10 @@ type Warning struct {
 	Seed   uint64 `json:"seed,omitempty"`
 }
 
-// Evidence has what warnings follow from. One run may refute what another suggests, so reports
-// keep it until all runs are added.
+// Evidence holds the observations from which warnings are derived. One run may refute what another suggests,
+// so reports keep the evidence until all runs are added.
 type Evidence struct {
-	// Suspicions are by their text and conditions.
+	// Suspicions is keyed by each suspicion's text and conditions.
 	Suspicions map[string]Suspicion `json:"suspicions"`
 	// Facts are what any run has shown.
 	Facts map[string]bool `json:"facts"`
@@ -88,8 +88,8 @@ func (e *Evidence) Note(fact string) {
 	e.Facts[fact] = true
 }
 
-// decide turns the suspicions that hold into warnings. Those with one text may describe the same
-// cases, so only the most frequent one counts.
+// decide turns the suspicions that hold into warnings. Suspicions with the same text may describe the same
+// cases, so only the most frequent of them counts.
 func (r *Report) decide() {
 	e, holding := r.Evidence, map[string]Warning{}
 	for _, key := range sorted(e.Suspicions) {

@@ -14,7 +14,7 @@ import (
 const alertAttempts = 7
 
 // Alerts returns the subscriptions that need an operator, in the partitions that this node masters.
-// The messages have no counts, so that those of all nodes are shown as one.
+// The messages have no counts, so that the same alert from several nodes is shown once.
 func (s *Service) Alerts() []apitypes.Alert {
 	var alerts []apitypes.Alert
 	s.run(func() {

@@ -65,7 +65,7 @@ func (s *Service) show(ctx context.Context, r *request) (any, error) {
 type progress struct {
 	cursor      *messages.SubscriptionCursor
 	undelivered *messages.UndeliveredEvents
-	// unread has the next event that the cursor will read, if there is one.
+	// unread holds the next event that the cursor will read, if there is one.
 	unread []*messages.Event
 }
 

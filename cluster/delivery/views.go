@@ -63,7 +63,7 @@ type Status struct {
 	// OldestPending is the time of the oldest event that is failing or not read yet. Its age is the
 	// subscription's lag. It is zero if there is no such event.
 	OldestPending time.Time `json:"oldest_pending,omitzero"`
-	// Error is that of the oldest failing event.
+	// Error is the error of the oldest failing event.
 	Error string `json:"error,omitempty"`
 	// Unavailable are the partitions that did not answer, and are missing from the counts.
 	Unavailable []uint64 `json:"unavailable,omitempty"`

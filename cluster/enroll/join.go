@@ -26,8 +26,8 @@ import (
 const (
 	// joinedFile is written last: with it, the directory is complete.
 	joinedFile = "joined.json"
-	// pendingFile has the certificate request and its key until the node is admitted. With
-	// the same key, it can repeat the request.
+	// pendingFile stores the certificate request and its key until the node is admitted. With the same key,
+	// the node can repeat the request.
 	pendingFile = "join-request.pem"
 
 	joinTimeout = 30 * time.Second
@@ -51,7 +51,7 @@ type Joined struct {
 	Join []string `json:"join"`
 	// Listen is the address for clients that the node chose; empty: the default.
 	Listen string `json:"listen,omitempty"`
-	// TokenID and CAHash are those of the token.
+	// TokenID and CAHash are copied from the join token.
 	TokenID string `json:"token_id"`
 	CAHash  string `json:"ca_hash"`
 }

@@ -39,10 +39,10 @@ const (
 	usesMax = 1000
 )
 
-// Server creates join tokens and admits nodes that have one.
+// Server creates join tokens and admits nodes that present such a token.
 type Server struct {
 	// Dir is the directory with the CA's key. A node without the key sends requests for
-	// tokens to one that has it.
+	// tokens to a node with the key.
 	Dir string
 	// Node returns the node's current name, address for clients and other facts.
 	Node func() NodeInfo
@@ -54,9 +54,9 @@ type Server struct {
 	Secure bool
 	// Open means that clients without a certificate can connect, as new nodes do.
 	Open bool
-	// AccessFile has the roles, which all nodes need; empty: there are none.
+	// AccessFile is the file that defines the roles, which all nodes need; empty: there are no roles.
 	AccessFile string
-	// Policy has the rules of that file that are in force; nil: there are none.
+	// Policy holds the rules of AccessFile that are in force; nil: there are no rules.
 	Policy *access.Policy
 	Logger *slog.Logger
 

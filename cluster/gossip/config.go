@@ -33,9 +33,8 @@ type Config struct {
 	// allowed, and so are nodes that are not running yet. A host name may stand for
 	// several nodes; it is looked up again while one of them is missing.
 	Join []string
-	// Known returns members from another source, such as the ring's table. Those that
-	// gossip does not see alive are tried repeatedly. It is called from any goroutine.
-	// Default: none.
+	// Known returns members from another source, such as the ring's table. The node repeatedly tries to reach
+	// the members that gossip does not see alive. Known is called from any goroutine. Default: none.
 	Known func() []Known
 	// Keys encrypt all gossip with AES-GCM; each has 16, 24 or 32 bytes. The first one
 	// encrypts, all of them decrypt. Empty: no encryption, for loopback only.

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// directory has this node's view of the members, from memberlist's callbacks. Only the
+// directory holds this node's view of the members, from memberlist's callbacks. Only the
 // newest known boot of each node counts. It is not safe for concurrent use.
 type directory struct {
 	self    record
@@ -138,9 +138,8 @@ func (d *directory) list() []Member {
 // roughly synchronized clocks.
 const startedApart = 2 * time.Second
 
-// yields reports which of two nodes with one name must stop: one without a cluster before
-// one with a cluster, then the one that started later, then the higher node ID. Both
-// nodes reach the same result.
+// yields reports which of two nodes with one name must stop: the node without a cluster, or else the node
+// that started later, or else the node with the higher ID. Both nodes reach the same result.
 func yields(m, other *Member) bool {
 	if (m.ClusterID == "") != (other.ClusterID == "") {
 		return m.ClusterID == ""

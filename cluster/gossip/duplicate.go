@@ -78,7 +78,7 @@ func (g *Gossip) setIntroduced(err error) {
 
 // Introduced waits until a member has admitted this node, or until none of the nodes to
 // join was reachable. It returns an error that wraps ErrNodeIDTaken if this node's data
-// directory is a copy of one that is in use.
+// directory is a copy of a running node's directory.
 func (g *Gossip) Introduced(ctx context.Context) error {
 	select {
 	case <-g.introduced:

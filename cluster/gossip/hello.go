@@ -173,7 +173,7 @@ func (s *streams) primaryKey() []byte {
 	return s.keyring.GetPrimaryKey()
 }
 
-// proven reports whether the dialer has one of our keys, or both have none.
+// proven reports whether the dialer has one of our keys, or neither side has a key.
 func (s *streams) proven(h *messages.GossipHello) bool {
 	if s.keyring == nil {
 		return len(h.GetProof()) == 0

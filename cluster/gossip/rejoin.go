@@ -119,7 +119,7 @@ func needed(found []string, here map[string]bool) []string {
 	})
 }
 
-// wanted returns the addresses of alive members, and those that should have one.
+// wanted returns the addresses of alive members, and the addresses at which a member is expected.
 func (g *Gossip) wanted() (here, wanted map[string]bool) {
 	known := g.config.Known()
 	g.mu.Lock()

@@ -35,15 +35,15 @@ type Keys interface {
 	SetKeys(keys [][]byte) error
 }
 
-// Node has the gossip keys of one node. Its methods are safe for concurrent use.
+// Node manages the gossip keys of one node. Its methods are safe for concurrent use.
 type Node struct {
 	keys   Keys
 	file   string
 	logger *slog.Logger
 
 	mu sync.Mutex
-	// text is the content of the key file that was last read or written. A difference means
-	// that somebody changed the file.
+	// text is the content of the key file that was last read or written. A difference means that the file was
+	// edited from outside.
 	text []byte
 	// unwritable is the error of the last write.
 	unwritable error
@@ -184,7 +184,7 @@ func (n *Node) NotStored() string {
 	return n.file + " has other keys"
 }
 
-// Reload uses the keys of the key file if somebody changed it. After an error, the keys stay
+// Reload uses the keys of the key file if the file was edited from outside. After an error, the keys stay
 // as they are.
 func (n *Node) Reload() (changed bool, err error) {
 	if n.file == "" {

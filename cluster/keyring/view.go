@@ -34,7 +34,7 @@ type Request struct {
 	Change string `json:"change,omitempty"`
 }
 
-// View has the keys of all members.
+// View lists the keys of all members.
 type View struct {
 	Node string `json:"node"`
 	// Key is the ID of the key that the request changed.
@@ -46,7 +46,7 @@ type View struct {
 	Message string `json:"message"`
 }
 
-// Member has the keys of one member.
+// Member lists the keys of one member.
 type Member struct {
 	Name   string `json:"name"`
 	NodeID string `json:"node_id"`

@@ -11,8 +11,7 @@ import (
 	"github.com/ringmaster/ringmaster/internal/english"
 )
 
-// alerts merges the alerts of all nodes with those of the partitions. Those that fail calls come
-// first.
+// alerts merges the alerts of all nodes with the partitions' alerts. Alerts about failing calls come first.
 func (c *ClusterStatus) alerts(views map[string]*apitypes.Status) []apitypes.Alert {
 	alerts := c.blockedAlerts()
 	if c.health != nil && c.health.Backlog != nil {
@@ -50,8 +49,8 @@ func (c *ClusterStatus) applyAlerts() {
 	}
 }
 
-// blockedAlerts has an alert for each master and reason for which partitions do not serve. A
-// restore blocks all of them, and has one alert.
+// blockedAlerts returns an alert for each master and reason for which partitions do not serve. A restore
+// blocks all partitions, and gets a single alert.
 func (c *ClusterStatus) blockedAlerts() []apitypes.Alert {
 	type cause struct{ master, why string }
 	counts := map[cause]int{}

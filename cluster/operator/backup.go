@@ -120,11 +120,11 @@ type snapshot struct {
 	topology *topology
 	// exported is the only kind that is read; empty: all are.
 	exported string
-	// kinds are those of the cluster's program.
+	// kinds lists the kinds of the cluster's program.
 	kinds []apitypes.KindView
 	// programs describe the programs of all nodes.
 	programs []*messages.ProgramDescription
-	// masters has the partitions by the address of their master.
+	// masters maps a node's address to the partitions that the node masters.
 	masters  map[string][]uint64
 	at       time.Time
 	paused   time.Duration

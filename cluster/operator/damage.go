@@ -20,7 +20,7 @@ func (c *ClusterStatus) damageOf(nodeID string, views map[string]*apitypes.Statu
 	return nil
 }
 
-// damageAlerts has an alert for each member with damaged data.
+// damageAlerts returns an alert for each member with damaged data.
 func (c *ClusterStatus) damageAlerts(views map[string]*apitypes.Status) (alerts []apitypes.Alert) {
 	for i := range c.Members {
 		if d := c.damageOf(c.Members[i].NodeID, views); d != nil {

@@ -1,5 +1,5 @@
 // Package operator checks the health of a cluster, makes backups, restores them, and recovers
-// partitions that lost their majority for good.
+// partitions that have permanently lost their majority.
 //
 // [Merge] combines what the nodes report into one [ClusterStatus] with one verdict, such
 // as "HEALTHY" and how many nodes may fail. [Judge] gives the same verdict from the report

@@ -17,7 +17,7 @@ type Missing struct {
 	// that it should have.
 	Has   int `json:"has"`
 	Wants int `json:"wants"`
-	// Nodes are those whose replicas are missing.
+	// Nodes lists the nodes whose replicas are missing.
 	Nodes []string `json:"nodes"`
 	// System is set for the system partition, which holds the ring's table.
 	System bool `json:"system,omitempty"`

@@ -27,7 +27,7 @@ type RecoverPlan struct {
 	// Asked are the names of the nodes that answered, Lost the members that did not.
 	Asked []string
 	Lost  []LostNode
-	// Partitions are those without a majority, and those that were recovered before the
+	// Partitions lists the partitions that have no majority, or that were recovered before the
 	// table was updated.
 	Partitions []PartitionRecovery
 	// Obstacles are the reasons why the plan must not be applied; empty: there are none.
@@ -39,7 +39,7 @@ type RecoverPlan struct {
 	Empty        []uint64
 	ConfirmReset string
 
-	// addresses has the addresses of the nodes that answered, by node ID.
+	// addresses maps the ID of each node that answered to its address.
 	addresses map[string]string
 	epoch     uint64
 	nextID    uint64
@@ -150,8 +150,8 @@ func (o *Operator) replicas(ctx context.Context) (map[string]*messages.CopyRepor
 	return found, nil
 }
 
-// findLost finds the members that did not answer. One that another node is connected to is
-// not lost, which is an obstacle.
+// findLost finds the members that did not answer. A silent member that another node is still connected to is
+// not lost, which is an obstacle to the recovery.
 func (p *RecoverPlan) findLost(answered map[string]*messages.CopyReports) {
 	for _, m := range p.Table.GetMembers() {
 		if answered[m.GetNodeId()] != nil {
@@ -222,7 +222,7 @@ func compareLogs(a, b *messages.CopyReport) int {
 	)
 }
 
-// hasMajority reports whether replicas can elect a master. The one that has applied the most
+// hasMajority reports whether replicas can elect a master. The replica that has applied the most entries
 // knows the voters.
 func hasMajority(replicas []*messages.CopyReport) bool {
 	if len(replicas) == 0 {

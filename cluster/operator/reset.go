@@ -17,7 +17,7 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// findEmpty finds the partitions that Reset would recreate, and the text that confirms it.
+// findEmpty finds the partitions that Reset would recreate, and the text that confirms the reset.
 func (p *RecoverPlan) findEmpty() {
 	lost := ring.Lost(p.Table)
 	if len(p.Partitions) == 0 || slices.ContainsFunc(p.Partitions, func(r PartitionRecovery) bool {
@@ -35,7 +35,7 @@ func (p *RecoverPlan) findEmpty() {
 
 // Reset makes the partitions that lost all their replicas serve again, without actors. Recover
 // must have removed their nodes before. confirm must be RecoverPlan.ConfirmReset of the current
-// plan. After an interruption, a new plan has what is left to do.
+// plan. After an interruption, a new plan lists the remaining partitions.
 func (o *Operator) Reset(ctx context.Context, confirm string) (*RecoverPlan, error) {
 	p, err := o.PlanRecovery(ctx)
 	switch {
@@ -69,8 +69,8 @@ func (o *Operator) Reset(ctx context.Context, confirm string) (*RecoverPlan, err
 	return p, o.updateTable(ctx, p, record)
 }
 
-// receivers returns, for each lost partition, the others that may remember its sends. They
-// would drop new sends with the same numbers.
+// receivers returns, for each lost partition, the other partitions that may remember its sends. These
+// receivers would drop new sends with the same numbers.
 func (o *Operator) receivers(ctx context.Context, p *RecoverPlan) (map[uint64][]uint64, error) {
 	found := map[uint64][]uint64{}
 	r := &restore{o: o, cfg: RestoreConfig{Parallel: DefaultRestoreParallel, Patience: DefaultRestorePatience}}
@@ -84,7 +84,7 @@ func (o *Operator) receivers(ctx context.Context, p *RecoverPlan) (map[uint64][]
 		}
 		senders := state.GetSenders().GetPartitions()
 		if state.GetSenders() == nil {
-			senders = p.Empty // an older program does not say
+			senders = p.Empty // an older program does not report its senders
 		}
 		r.mu.Lock()
 		defer r.mu.Unlock()
@@ -96,8 +96,8 @@ func (o *Operator) receivers(ctx context.Context, p *RecoverPlan) (map[uint64][]
 	return found, err
 }
 
-// createEmpty creates the first replica of a lost group, on the member with the fewest replicas
-// that can. One that was the destination of a move, or runs an older program, cannot.
+// createEmpty creates the first replica of a lost group, on the eligible member with the fewest replicas. A
+// member is not eligible if it was the destination of a move, or runs an older program.
 func (o *Operator) createEmpty(ctx context.Context, p *RecoverPlan, first, id uint64, receivers map[uint64][]uint64) (*messages.ReplicaAddress, error) {
 	m := &messages.RecoverCopy{
 		ClusterId: p.ClusterID, Partition: first, ReplicaId: id, Epoch: p.epoch, Empty: &messages.EmptyGroup{Time: time.Now().UnixNano()},
@@ -116,7 +116,7 @@ func (o *Operator) createEmpty(ctx context.Context, p *RecoverPlan, first, id ui
 		}
 		response := &messages.RecoverDone{}
 		if err := o.call(ctx, http.MethodPost, p.addresses[node], apitypes.RecoverCopyPath, m, response); err != nil {
-			return nil, err // it may exist now, so no other node is tried
+			return nil, err // the replica may exist now, so no other node is tried
 		}
 		name := ring.NameOf(p.Table, node)
 		if response.GetProblem() == "" {

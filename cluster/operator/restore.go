@@ -54,14 +54,14 @@ const (
 // Restored is the result of a restore.
 type Restored struct {
 	Manifest *messages.BackupManifest
-	// Rows and Bytes are those of all partitions except the system partition.
+	// Rows and Bytes are totals over all partitions except the system partition.
 	Rows, Bytes uint64
 	// Resumed: the restore continued an interrupted one.
 	Resumed bool
 	Took    time.Duration
 	// Timers, Tasks and Subscriptions count those in the backup.
 	Timers, Tasks, Subscriptions uint64
-	// Paused has the classes of work that are paused in the restored cluster: timers, tasks or
+	// Paused lists the classes of work that are paused in the restored cluster: timers, tasks or
 	// subscriptions.
 	Paused []string
 	// Repartitioned is nil if the cluster has as many partitions as the backup.

@@ -102,7 +102,7 @@ func (r *restore) eachChunk(ctx context.Context, visit func(context.Context, pro
 	return err
 }
 
-// progressOf has the newest known progress of some partitions.
+// progressOf maps partitions to their newest known progress.
 type progressOf map[uint64]*messages.RestoreProgress
 
 // sendChunk sends a chunk unless its partition has it.

@@ -27,7 +27,7 @@ type restore struct {
 	plan  *repartition.Plan
 	// rewind is nil unless the time is reset.
 	rewind *repartition.Rewind
-	// epoch is that of the table with the restore, age that of the backup in nanoseconds.
+	// epoch is the epoch of the ring table that records the restore. age is the backup's age in nanoseconds.
 	epoch uint64
 	age   int64
 

@@ -16,9 +16,9 @@ import (
 // topology is what one node knows about the nodes and the masters of a cluster.
 type topology struct {
 	status *apitypes.Status
-	// address is that of the node.
+	// address is the node's address.
 	address string
-	// addresses and names are those of the nodes, by node ID.
+	// addresses and names map each node's ID to its address and name.
 	addresses map[string]string
 	names     map[string]string
 }

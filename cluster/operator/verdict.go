@@ -84,8 +84,8 @@ func (c *ClusterStatus) count() (lost int, short bool) {
 	return lost, short
 }
 
-// tolerance is how many nodes can be lost by both the nodes that answered and the ring
-// owner. Until the ring owner has checked the partitions it is none.
+// tolerance is how many nodes can be lost, according to both the nodes that answered and the ring owner. No
+// loss counts as tolerable until the ring owner has checked the partitions.
 func (c *ClusterStatus) tolerance() int {
 	if c.health == nil {
 		c.unverified = c.CanLose > 0
@@ -106,7 +106,7 @@ func (c *ClusterStatus) toleranceText() string {
 	return fmt.Sprintf("any %d nodes", c.CanLose)
 }
 
-// newestHealth is the newest report of the ring owner that a node has; nil: none has one.
+// newestHealth is the newest report of the ring owner that a node has; nil: no node has such a report.
 func newestHealth(views map[string]*apitypes.Status) *apitypes.HealthStatus {
 	var newest *apitypes.HealthStatus
 	for _, id := range slices.Sorted(maps.Keys(views)) {

@@ -31,7 +31,7 @@ type collector struct {
 	// waited is how long the last snapshot waited for other nodes.
 	waited   time.Duration
 	failover tracker
-	// revisions are those of the nodes' histories in the last snapshot, by node ID.
+	// revisions maps a node's ID to the revision of its history in the last snapshot.
 	revisions map[string]uint64
 	// health is the one shown last, and lowSince is for settled.
 	health   *Health

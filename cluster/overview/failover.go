@@ -11,7 +11,7 @@ import (
 type tracker struct {
 	// changes returns the changes of masters that this node saw; nil: they are unknown.
 	changes func() []apitypes.MastershipChange
-	// masters has the last known master of each partition.
+	// masters maps each partition to its last known master.
 	masters map[uint64]mastership
 	newest  *Failover
 	// lost are the partitions of the newest failover that have no new master yet.
@@ -20,8 +20,8 @@ type tracker struct {
 	recalled time.Time
 }
 
-// mastership is a partition's master and the one before it, when that one lost the partition
-// and when this one became master.
+// mastership records a partition's current and previous master, when the previous master lost the partition,
+// and when the current master took over.
 type mastership struct {
 	master, before string
 	lost, since    time.Time
@@ -38,8 +38,8 @@ const (
 	sameMoment = 250 * time.Millisecond
 )
 
-// follow compares the masters with those of the previous snapshot. broken has the times when
-// this node lost its links to others, by node ID.
+// follow compares the current masters with the masters in the previous snapshot. broken maps a node's ID to
+// the time when this node lost its link to that node.
 func (t *tracker) follow(c *operator.ClusterStatus, now time.Time, broken map[string]time.Time) *Failover {
 	t.update(c, now)
 	for i := range c.Members {
@@ -66,8 +66,7 @@ func (t *tracker) follow(c *operator.ClusterStatus, now time.Time, broken map[st
 	return t.newest
 }
 
-// recall finds a failover that ended while nobody watched. broken is when the link to the node
-// broke.
+// recall finds a failover that ended while the dashboard had no viewers. broken is when the link to the node broke.
 func (t *tracker) recall(node string, broken time.Time) {
 	if t.changes == nil || broken.Equal(t.recalled) || t.newest != nil && t.newest.Started.After(broken.Add(-2*electedFirst)) {
 		return

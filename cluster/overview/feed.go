@@ -26,15 +26,15 @@ type Config struct {
 	Calls func() []apitypes.CallStats
 	// Tasks returns the attempts of tasks that ended at this node; it may be nil.
 	Tasks func() []apitypes.CallStats
-	// Masterships returns the changes of masters that this node saw, oldest first. Nil: the
-	// times of failovers are those of the updates.
+	// Masterships returns the changes of masters that this node saw, oldest first. Nil: a failover gets the
+	// time of the update that noticed it.
 	Masterships func() []apitypes.MastershipChange
 	// Events calls emit for all ring events after a position until the context ends.
 	Events func(ctx context.Context, from string, emit func(e apitypes.RingEventView, more bool)) error
 	// Timeline returns the other events of the history. Revision changes when this node records one.
 	Timeline func(ctx context.Context, q apitypes.TimelineQuery) (events []apitypes.TimelineEvent, missing []string)
 	Revision func() uint64
-	// LastLoss returns the node that this one lost its link to last.
+	// LastLoss returns the peer to which this node most recently lost its link.
 	LastLoss func() (node string, at time.Time)
 	// Others carries requests to other nodes.
 	Others api.Peers
@@ -65,7 +65,7 @@ const (
 // may be called from any goroutine.
 type Feed struct {
 	cfg Config
-	// id distinguishes the sequence numbers of this process from those of others.
+	// id distinguishes the sequence numbers of this process from the numbers of other processes.
 	id string
 	// changed requests an update, recorded a new history.
 	changed, recorded chan struct{}
@@ -202,7 +202,7 @@ func (f *Feed) drop(v *viewer) {
 	}
 }
 
-// run updates the snapshot until nobody has watched for a while.
+// run updates the snapshot until the feed has had no viewers for a while.
 func (f *Feed) run() {
 	for f.begin() {
 		f.follow()
@@ -221,7 +221,7 @@ func (f *Feed) begin() bool {
 	return f.running
 }
 
-// follow updates the snapshot until nobody has watched for a while.
+// follow updates the snapshot until the feed has had no viewers for a while.
 func (f *Feed) follow() {
 	ctx, cancel := context.WithCancel(f.life)
 	var following sync.WaitGroup
@@ -252,7 +252,7 @@ func pause(ctx context.Context, d time.Duration, wake <-chan struct{}) bool {
 	return true
 }
 
-// abandoned reports whether nobody has watched for a while.
+// abandoned reports whether the feed has had no viewers for a while.
 func (f *Feed) abandoned() bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -313,8 +313,8 @@ func (f *Feed) encodedSnapshot() []byte {
 }
 
 // Message returns the event of the stream that leads from one state of the cluster to the next.
-// Without a previous state it is a snapshot. stream distinguishes the sequence numbers
-// from those of other streams.
+// Without a previous state, the event is a snapshot. stream distinguishes the sequence numbers
+// from the numbers of other streams.
 func Message(stream string, before, next *Snapshot) []byte {
 	event, data := "snapshot", next
 	if before != nil {

@@ -7,7 +7,7 @@ import (
 	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
-// History has the newest events of GET /v1/history, without administrative actions: all viewers
+// History holds the newest events of GET /v1/history, without administrative actions: all viewers
 // get the same stream.
 type History struct {
 	// Revision changes with the history, including its administrative actions.

@@ -22,7 +22,7 @@ type loads struct {
 
 func (h *loads) add(l Load) {
 	if n := len(h.exact); n > 0 && l.Time.Sub(h.exact[n-1].Time) > loadStep {
-		// Nobody watched, so the load is the mean of all that time. A chart shows it as a flat line.
+		// The dashboard had no viewers, so the load is the mean over the whole gap. A chart shows it as a flat line.
 		start := l
 		if start.Time = h.exact[n-1].Time.Add(period); l.Time.Sub(start.Time) > loadsKept {
 			start.Time = l.Time.Add(-loadsKept)

@@ -31,7 +31,7 @@ type Snapshot struct {
 	History  *History  `json:"history,omitzero"`
 }
 
-// Cluster has the data that rarely changes.
+// Cluster holds the data that rarely changes.
 type Cluster struct {
 	// Node is the name of the node that serves the stream.
 	Node      string `json:"node"`
@@ -84,7 +84,7 @@ type Member struct {
 	Leaving        int       `json:"leaving"`
 	MemoryBytes    uint64    `json:"memory_bytes"`
 	FsyncP99Millis float64   `json:"fsync_p99_ms"`
-	// Answers means that the node answers this one.
+	// Answers means that the member answers the node that serves the dashboard.
 	Answers bool `json:"answers"`
 }
 
@@ -128,18 +128,18 @@ type Load struct {
 	Waiting   int64   `json:"waiting"`
 	P50Millis float64 `json:"p50_ms"`
 	P99Millis float64 `json:"p99_ms"`
-	// OK and Failed count the calls since somebody began to watch this node's dashboard.
+	// OK and Failed count the calls since this node's dashboard got a viewer.
 	OK     uint64 `json:"ok"`
 	Failed uint64 `json:"failed"`
 }
 
-// Method has the calls of a method at all nodes since they started.
+// Method counts the calls of a method at all nodes since they started.
 type Method struct {
 	Kind   string `json:"kind"`
 	Method string `json:"method"`
 	Query  bool   `json:"query"`
 	// Source is empty for the calls of clients. With "cluster", only sends, timers and tasks have run the method,
-	// and it has no results and no latency. With "task", the figures are those of a task's attempts.
+	// and it has no results and no latency. With "task", the figures describe a task's attempts.
 	Source string `json:"source,omitempty"`
 	Calls  uint64 `json:"calls"`
 	// Failed counts the calls of clients that neither succeeded, nor were rejected, nor can be retried. Errors has all

@@ -196,7 +196,7 @@ func (t *traffic) methods(merged *operator.ClusterStatus, now time.Time) []Metho
 	return t.listed
 }
 
-// add counts the calls at one node. rate has those of its last seconds.
+// add counts the calls at one node. rate counts that node's calls in the last seconds.
 func (m *Method) add(c *apitypes.CallStats, rate callRate, seconds float64) {
 	var all callRate
 	for result, count := range c.Results {

@@ -24,7 +24,7 @@ const (
 	LinkUp   Change = "link-up"
 )
 
-// Observation is a change that one node saw, of itself or of another one.
+// Observation is a change that one node saw, of itself or of another node.
 type Observation struct {
 	Time   time.Time `json:"time"`
 	Change Change    `json:"change"`
@@ -119,7 +119,7 @@ func (j *Journal) List() []Observation {
 	return slices.Clone(j.list)
 }
 
-// LastLoss returns the node that this one lost its link to last; empty: none.
+// LastLoss returns the peer to which this node most recently lost its link; empty: none.
 func (j *Journal) LastLoss() (node string, at time.Time) {
 	j.mu.Lock()
 	defer j.mu.Unlock()

@@ -13,7 +13,7 @@ import (
 // burstGap ends a series of changes of masters. The ring owner transfers some every second.
 const burstGap = 2500 * time.Millisecond
 
-// burst is a series of changes of masters, such as those of a failover or a drain.
+// burst is a series of changes of masters, such as a failover or a drain causes.
 type burst struct {
 	began, last time.Time
 	// changes has, by partition, the masters before and after the series.
@@ -78,7 +78,7 @@ func (b *burst) undoneBy(c apitypes.MastershipChange) bool {
 	return ok && c.To == earlier.From && c.From != earlier.From
 }
 
-// event describes the series. node is the one that the reader asked for, if any.
+// event describes the series. node is the node that the reader asked for, if any.
 func (b *burst) event(node string) apitypes.TimelineEvent {
 	e := apitypes.TimelineEvent{Time: b.began, Type: "master-changed", Level: apitypes.LevelInfo, Node: node}
 	var from, to, lost, same []string

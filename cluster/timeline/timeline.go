@@ -27,7 +27,7 @@ const reportPath = apitypes.TimelinePath + "/node"
 // askTimeout limits the wait for another node.
 const askTimeout = time.Second
 
-// Report has the records of one node.
+// Report holds the records of one node.
 type Report struct {
 	Node         string         `json:"node"`
 	Started      time.Time      `json:"started"`
@@ -59,7 +59,7 @@ func (r *Reader) Events(ctx context.Context, q apitypes.TimelineQuery) (events [
 	reports, missing := r.ask(ctx, others)
 	reports = append(reports, own)
 
-	// Nodes keep changes of masters in memory, so the one that runs longest knows most.
+	// Nodes keep changes of masters in memory, so the node that has run longest knows the most changes.
 	view := apitypes.MastershipsView{}
 	oldest := slices.MinFunc(reports, func(a, b *Report) int { return a.Started.Compare(b.Started) })
 	if oldest == own || r.get(ctx, others[oldest.Node], apitypes.MastershipsPath, &view) != nil {

@@ -22,7 +22,7 @@ type span struct {
 	tracer *Tracer
 	span   trace.Span
 	hops   uint32
-	// prefix starts the names of attributes. Those of handlers have none.
+	// prefix starts the names of attributes. The attributes that handlers set have no prefix.
 	prefix string
 
 	mu sync.Mutex

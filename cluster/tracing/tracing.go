@@ -210,7 +210,7 @@ func spanContext(c *messages.TraceContext) trace.SpanContext {
 // sampled is the context of a trace that StartSpan has chosen.
 type sampled struct{}
 
-// sampler records the traces that StartSpan has chosen. It decides about those of the client.
+// sampler records the traces that StartSpan has chosen. The embedded Sampler decides about the client's traces.
 type sampler struct{ sdktrace.Sampler }
 
 // ShouldSample implements [sdktrace.Sampler].

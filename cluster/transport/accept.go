@@ -35,8 +35,7 @@ func (t *Transport) accept() {
 			return
 		}
 		if err != nil {
-			// Probably out of file descriptors; other connections may release some. The delays
-			// are those of net/http.
+			// Probably out of file descriptors; other connections may release some. net/http uses the same delays.
 			delay = min(max(2*delay, 5*time.Millisecond), time.Second)
 			t.config.Logger.Error("cannot accept a link", "cause", err, "retry_in", delay)
 			pause(t.ctx, delay, nil)

@@ -69,7 +69,7 @@ type Config struct {
 	Targets []string
 	// Resolve returns the host:port of a node's links; false: unknown.
 	Resolve func(nodeID string) (address string, ok bool)
-	// ResolveOther returns another host:port to try if that of Resolve does not lead to the
+	// ResolveOther returns another host:port to try if the address from Resolve does not lead to the
 	// node. Default: none.
 	ResolveOther func(nodeID string) (address string, ok bool)
 
@@ -83,7 +83,7 @@ type Config struct {
 	// program's behaviors, for its peers.
 	Level     uint32
 	Behaviors []*messages.KindVersion
-	// Schedules are those that the program declares, for its peers.
+	// Schedules lists the schedules that the program declares, which are sent to its peers.
 	Schedules []*messages.DeclaredSchedule
 	// LevelNeeded returns the level that peers need to read this node's messages; older
 	// programs are refused. Nil: 0.
@@ -92,7 +92,7 @@ type Config struct {
 	// clusters refuse each other; an empty ID matches any.
 	ClusterID string
 
-	// TLS has this node's certificate and the root certificates for its peers (RootCAs).
+	// TLS holds this node's certificate and the root certificates for its peers (RootCAs).
 	// Both sides are authenticated, with TLS 1.3. Nil: plain TCP, for loopback and tests.
 	TLS *tls.Config
 	// CurrentTLS returns TLS for each new connection, for certificates that change. Default:
@@ -134,7 +134,7 @@ type Config struct {
 	// an overloaded machine.
 	HandshakeTimeout time.Duration
 	// BackoffMin and BackoffMax limit the pause between attempts, which doubles and has a
-	// jitter of half. Defaults: 50 ms and 1 s. A node that returns dials this one itself,
+	// jitter of half. Defaults: 50 ms and 1 s. A node that returns dials this node itself,
 	// which ends the pause.
 	BackoffMin, BackoffMax time.Duration
 	// QueueBytes limits the queued data of one lane of one peer, including the current

@@ -33,7 +33,7 @@ func decodeMessage(t protoreflect.MessageType, b []byte, elementsMax int) (m pro
 	return m, nil
 }
 
-// countElements subtracts the number of fields in b, including those of its sub-messages,
+// countElements subtracts the number of fields in b, including the fields of sub-messages,
 // from left. It fails if the result is negative.
 func countElements(d protoreflect.MessageDescriptor, b []byte, left *int, depth int) error {
 	if depth > depthMax {

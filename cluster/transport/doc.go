@@ -15,7 +15,7 @@
 //  4. The sender's address is the node ID of the connection and never comes from the payload, so
 //     a node cannot send in another node's name.
 //
-// It assumes that senders tolerate loss: one that needs an answer numbers its request and
+// It assumes that senders tolerate loss: a sender that needs an answer numbers its request and
 // retries. With [Config.TLS], a connection's certificate must match the node that the peer claims
 // to be. Without TLS, every process that reaches the port is trusted, which is for loopback only.
 //

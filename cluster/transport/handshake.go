@@ -38,7 +38,7 @@ type HandshakeError struct {
 	Address string
 	Code    messages.LinkRefusalCode
 	Reason  string
-	// Remote is set if the other side refused, not this one.
+	// Remote is set if the other side refused, not this node.
 	Remote bool
 }
 

@@ -35,7 +35,7 @@ func (p *chunkPool) put(chunks []*protocol.SpliceBuffer) {
 	}
 }
 
-// queue has the encoded envelopes of one lane for the lane's writer. push may be called
+// queue holds the encoded envelopes of one lane for the lane's writer. push may be called
 // from any goroutine, the other methods by the lane only.
 type queue struct {
 	types    *Types

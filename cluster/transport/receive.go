@@ -116,7 +116,7 @@ type acknowledger struct {
 	conn net.Conn
 	peer string
 	lane Lane
-	// now is the time of the newest read, last that of the newest acknowledgement.
+	// now is the time of the newest read, last the time of the newest acknowledgement.
 	now, last time.Time
 }
 

@@ -32,7 +32,7 @@ var errTooLarge = errors.New("record too large")
 type recordReader struct {
 	r   *bufio.Reader
 	max int
-	// large has a record that does not fit into the reader's buffer.
+	// large holds a record that does not fit into the reader's buffer.
 	large []byte
 	// unread is the size of the last returned record, which is still in the buffer.
 	unread int

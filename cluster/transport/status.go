@@ -50,7 +50,7 @@ type PeerStatus struct {
 	// Boot, Name and Version are from the node's last hello; empty before.
 	Boot          uint64
 	Name, Version string
-	// Level and Behaviors are those of the node's program.
+	// Level and Behaviors describe the node's program.
 	Level     uint32
 	Behaviors []*messages.KindVersion
 	// RTT is the time of the newest answered heartbeat, including queues.

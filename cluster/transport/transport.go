@@ -15,8 +15,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/internal/loglimit"
 )
 
-// Transport has a node's links. Its methods may be called from any goroutine, but Close
-// not from a callback.
+// Transport manages a node's links. Its methods may be called from any goroutine, but a callback must not call Close.
 type Transport struct {
 	config   Config
 	types    *Types

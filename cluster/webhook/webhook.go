@@ -18,7 +18,7 @@ import (
 	"time"
 )
 
-// ContentType is that of every delivery.
+// ContentType is the media type of every delivery.
 const ContentType = "application/cloudevents+json; charset=utf-8"
 
 // Event is the body of a delivery.

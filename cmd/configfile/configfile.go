@@ -14,7 +14,7 @@ import (
 type Setting struct {
 	Key  string
 	Line int
-	// Values has the value's text, or that of each item of a list. It is empty for a key
+	// Values holds the text of the value, or of each item of a list. It is empty for a key
 	// without a value.
 	Values []string
 	// List is set for a list.

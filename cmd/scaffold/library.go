@@ -35,7 +35,7 @@ func (l Library) modFiles(module string) (mod, sum []byte, err error) {
 	return l.modFile(module, m), sum, nil
 }
 
-// modFile derives a go.mod from that of the checkout.
+// modFile derives a go.mod from the checkout's go.mod.
 func (l Library) modFile(module string, from modFile) []byte {
 	slices.SortFunc(from.requires, func(a, b requirement) int { return cmp.Compare(a.Path, b.Path) })
 	var direct, indirect strings.Builder

@@ -15,7 +15,7 @@ const Ringmaster = "github.com/ringmaster/ringmaster"
 // requirement is a module version in a go.mod.
 type requirement struct{ Path, Version string }
 
-// modFile has the parts of a go.mod that are needed here.
+// modFile holds the parts of a go.mod that are needed here.
 type modFile struct {
 	module, goVersion string
 	requires          []requirement

@@ -16,7 +16,7 @@ type AccessView struct {
 	KeyPrefixes []string `json:"key_prefixes,omitempty"`
 	// Claims are what handlers see besides the name.
 	Claims map[string][]string `json:"claims,omitempty"`
-	// Permissions are those of the roles together.
+	// Permissions is the union of the roles' permissions.
 	Permissions []string `json:"permissions"`
 }
 

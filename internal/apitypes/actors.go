@@ -24,8 +24,8 @@ type ActorView struct {
 	Note    string          `json:"note,omitempty"`
 	Timers  []TimerView     `json:"timers"`
 	Buckets []BucketView    `json:"buckets"`
-	// Sends are those that their receivers do not have yet, at most 100 of them. SendsTotal
-	// counts all. Only the master knows them: they are absent if a slave answered.
+	// Sends lists at most 100 undelivered sends, and SendsTotal counts all of them. Only the master knows the
+	// sends, so they are absent if a slave answered.
 	Sends      []SendView `json:"sends,omitzero"`
 	SendsTotal uint64     `json:"sends_total,omitempty"`
 }
@@ -39,7 +39,7 @@ type SendView struct {
 	// Attempts.
 	Since    time.Time `json:"since"`
 	Attempts uint32    `json:"attempts"`
-	// Error is that of the newest attempt that the receiver's node rejected.
+	// Error is the error of the newest attempt that the receiver's node rejected.
 	Error string `json:"error,omitempty"`
 }
 
@@ -178,10 +178,10 @@ type IndexesView struct {
 	Indexes []directory.Index `json:"indexes"`
 }
 
-// The names of a live query's server-sent events, besides [EventProblem]. Replies have none.
+// The names of a live query's server-sent events, besides [EventProblem]. Events with a reply have no name.
 const (
-	// EventRejected has the Problem of a rejection. The stream continues.
+	// EventRejected carries the Problem of a rejection. The stream continues.
 	EventRejected = "rejected"
-	// EventDone has the reply that meets the stream's condition, and ends it.
+	// EventDone carries the reply that meets the stream's condition, and ends the stream.
 	EventDone = "done"
 )

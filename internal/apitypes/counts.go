@@ -19,6 +19,6 @@ const (
 	CountExact = "exact"
 	// CountEstimate: the count is extrapolated from some partitions.
 	CountEstimate = "estimate"
-	// CountMinimum: so many actors were counted, and they allow no estimate of the rest.
+	// CountMinimum: the number is a lower bound, because the counted actors allow no estimate of the others.
 	CountMinimum = "minimum"
 )

@@ -4,12 +4,13 @@ import "github.com/ringmaster/ringmaster/messages"
 
 // Damage is the known damage on the disk of a node.
 type Damage struct {
-	// Count is the number of damaged values and ranges of rows. No other replica has supplied Unrepaired of
-	// them for some seconds, and Lost of those are damaged on every replica.
+	// Count is the number of damaged values and ranges of rows. Unrepaired counts the ones among them that no
+	// other replica has supplied for some seconds, and Lost the unrepaired ones that are damaged on every
+	// replica.
 	Count      int `json:"count"`
 	Unrepaired int `json:"unrepaired,omitempty"`
 	Lost       int `json:"lost,omitempty"`
-	// Groups are those whose replicas on the node have damage.
+	// Groups lists the groups whose replicas on the node have damage.
 	Groups []uint64 `json:"groups,omitempty"`
 	// Examples name a few of them, the worst first.
 	Examples []string `json:"examples"`

@@ -10,7 +10,7 @@ type NodeReport struct {
 	Calls []CallStats `json:"calls"`
 	// Tasks are the attempts of tasks that ended at this node. Their results are the outcomes, such as "succeeded".
 	Tasks []CallStats `json:"tasks,omitempty"`
-	// Fsync has the times of the fsyncs of its store.
+	// Fsync is the distribution of the fsync durations of the node's store.
 	Fsync       Histogram `json:"fsync"`
 	MemoryBytes uint64    `json:"memory_bytes"`
 	// Revision changes whenever the node records something for the history.
@@ -25,7 +25,7 @@ type CallStats struct {
 	// Results counts the calls by result, such as "ok" or "rejected".
 	Results  map[string]uint64 `json:"results"`
 	InFlight int64             `json:"in_flight,omitempty"`
-	// Seconds has the times from call to reply.
+	// Seconds is the distribution of the times from call to reply.
 	Seconds Histogram `json:"seconds"`
 }
 

@@ -2,11 +2,9 @@ package apitypes
 
 import "slices"
 
-// This file is the error catalog: it has an ID, a cause and next steps for every error that
-// users see. An ID keeps its meaning forever, because scripts and alerts match on it.
-
-// ErrorInfo is an entry of the error catalog. Every error that users see carries an ID from
-// the catalog, and 'ringmaster explain ID' shows the entry.
+// ErrorInfo is an entry of the error catalog, which gives an ID, a cause and next steps for every error that users
+// see. Each error carries its ID, and 'ringmaster explain ID' shows the entry. An ID keeps its meaning forever,
+// because scripts and alerts match on it.
 type ErrorInfo struct {
 	// ID is never reused for another error.
 	ID string `json:"id"`
@@ -64,7 +62,7 @@ const (
 	ErrorIDRunFailed         = "RM-0391"
 )
 
-// entries has all errors, ordered by ID.
+// entries lists all errors, ordered by ID.
 var entries = []ErrorInfo{
 	{
 		ErrorIDUsage, "invalid command line",

@@ -7,7 +7,7 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// Codes of Problem besides those of calls.
+// The values of Problem.Code besides the result codes of calls.
 const (
 	CodeMethodNotAllowed = "method_not_allowed"
 	CodeTooLarge         = "too_large"

@@ -48,14 +48,14 @@ type TimelineView struct {
 // TimelineEvent is an event of the cluster's history.
 type TimelineEvent struct {
 	Time time.Time `json:"time"`
-	// Type is that of a ring event, or "node-stopped", "node-failed", "node-returned",
+	// Type is the type of a ring event, or "node-stopped", "node-failed", "node-returned",
 	// "node-restarted", "master-changed" or "admin".
 	Type  string `json:"type"`
 	Level string `json:"level"`
 	// Partition and Node are the ones concerned, if any.
 	Partition *uint64 `json:"partition,omitempty"`
 	Node      string  `json:"node,omitempty"`
-	// Others is that of a RingEventView.
+	// Others means the same as in RingEventView.
 	Others uint64 `json:"others,omitempty"`
 	Text   string `json:"text"`
 }

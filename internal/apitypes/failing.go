@@ -10,7 +10,7 @@ type FailingView struct {
 	// Work is the selected work that still fails, oldest first; Total counts all of it.
 	Work  []FailingWork `json:"work"`
 	Total uint64        `json:"total"`
-	// The results of a retry or discard. Pending work had none within a second.
+	// The results of a retry or discard. Pending counts the work that had no result within a second.
 	Succeeded uint64   `json:"succeeded"`
 	Discarded uint64   `json:"discarded"`
 	Failed    uint64   `json:"failed"`
@@ -31,7 +31,7 @@ type FailingWork struct {
 	Actor   string          `json:"actor"`
 	Method  string          `json:"method"`
 	Request json.RawMessage `json:"request,omitempty"`
-	// Name is that of the timer or task, or the sender of a send.
+	// Name names the timer or task, or the sender of a send.
 	Name string `json:"name"`
 	// Attempts and Since count from the last change of the master.
 	Attempts uint32    `json:"attempts"`
@@ -41,6 +41,6 @@ type FailingWork struct {
 	NeedsProgram bool `json:"needs_program,omitempty"`
 	// Held means that it does not run, because it has crashed nodes.
 	Held bool `json:"held,omitempty"`
-	// Behind counts the later sends between the same actors, which wait for this one.
+	// Behind counts the later sends between the same actors, which wait for this send.
 	Behind uint64 `json:"behind,omitempty"`
 }

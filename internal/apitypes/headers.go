@@ -16,7 +16,7 @@ const (
 	// HeaderForwarded marks a forwarded request with the name of the node that must answer it. Nodes do
 	// not forward it again, so no request loops.
 	HeaderForwarded = "Ringmaster-Passed-On-To"
-	// HeaderOrigin and FetchSite identify the web page that sent a request.
+	// HeaderOrigin and HeaderFetchSite identify the web page that sent a request.
 	HeaderOrigin    = "Origin"
 	HeaderFetchSite = "Sec-Fetch-Site"
 )

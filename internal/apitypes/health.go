@@ -13,7 +13,7 @@ type Verdict struct {
 	// Word is one of the constants below.
 	Word string `json:"verdict"`
 	// CanLose is how many nodes, whichever they are, may fail now without a partition
-	// losing its majority; -1: one has none. FailureTolerance is the same in words.
+	// losing its majority; -1: a partition has no majority already. FailureTolerance is the same in words.
 	CanLose          int    `json:"can_lose"`
 	FailureTolerance string `json:"failure_tolerance"`
 	// Reasons are what is wrong, Fixes what an operator can do about it.
@@ -41,7 +41,7 @@ type HealthStatus struct {
 	// CanLose is how many nodes, whichever they are, can be lost with their disks before a
 	// partition loses data or its majority; -1: a partition has no majority.
 	CanLose int `json:"can_lose"`
-	// Partitions are those without a serving master or with too few replicas.
+	// Partitions lists the partitions without a serving master or with too few replicas.
 	Partitions []PartitionHealth `json:"partitions"`
 	Members    []MemberHealth    `json:"members"`
 	// Removable are the IDs of removed nodes whose data can be deleted.

@@ -30,7 +30,7 @@ type LogBegins struct {
 
 // TurnView is one turn of an actor.
 type TurnView struct {
-	// Index and Term are those of its log entry. Time is the master's.
+	// Index and Term identify the turn's log entry. Time is by the master's clock.
 	Index uint64    `json:"index"`
 	Term  uint64    `json:"term"`
 	Time  time.Time `json:"time"`
@@ -51,7 +51,7 @@ type TurnView struct {
 	Reply          json.RawMessage `json:"reply,omitempty"`
 	// Version is the actor's version after the turn; 0: the turn did not change it.
 	Version uint64 `json:"version,omitempty"`
-	// Events, Sends and Tasks count those of the turn.
+	// Events, Sends and Tasks count the turn's effects of each type.
 	Events int `json:"events"`
 	Sends  int `json:"sends"`
 	Tasks  int `json:"tasks"`

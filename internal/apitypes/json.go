@@ -27,7 +27,7 @@ func ProtoJSON(m proto.Message) (json.RawMessage, error) {
 	if err != nil {
 		return nil, err
 	}
-	// protojson adds random spaces so that nobody relies on its exact bytes.
+	// protojson adds random spaces so that no caller relies on its exact bytes.
 	var line bytes.Buffer
 	line.Grow(len(loose))
 	err = json.Compact(&line, loose)

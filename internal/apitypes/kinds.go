@@ -22,9 +22,9 @@ type KindView struct {
 	Version uint64       `json:"version"`
 	State   string       `json:"state"`
 	Methods []MethodView `json:"methods"`
-	// Tasks has the names of the kind's tasks.
+	// Tasks lists the names of the kind's tasks.
 	Tasks []string `json:"tasks,omitempty"`
-	// Schedules are those that this node's program declares, by key and name.
+	// Schedules lists the schedules that this node's program declares, ordered by key and name.
 	Schedules []ScheduleView `json:"schedules,omitempty"`
 	// ExpireAfter is the time without commands after which an actor is deleted; empty: never.
 	ExpireAfter string `json:"expire_after,omitempty"`
@@ -32,7 +32,7 @@ type KindView struct {
 
 // ScheduleView describes a declared schedule.
 type ScheduleView struct {
-	// Key is that of the schedule's actor.
+	// Key is the key of the schedule's actor.
 	Key    string `json:"key"`
 	Name   string `json:"name"`
 	Method string `json:"method"`

@@ -23,7 +23,7 @@ type OpenState struct {
 	Since time.Time `json:"since,omitzero"`
 	// EndedBy are the commands that end it; one of them is enough.
 	EndedBy []string `json:"ended_by"`
-	// Work has the paused classes, for OpenPaused: timers, tasks or subscriptions.
+	// Work lists the paused classes, for OpenPaused: timers, tasks or subscriptions.
 	Work []string `json:"work,omitempty"`
 }
 
@@ -96,8 +96,8 @@ func OpenStates(table *messages.Table, partitions []PartitionStatus) []OpenState
 
 // PausedWork is the response of POST /v1/work/pause and POST /v1/work/resume.
 type PausedWork struct {
-	// Paused has the classes that are paused now: timers, tasks or subscriptions.
+	// Paused lists the classes that are paused now: timers, tasks or subscriptions.
 	Paused []string `json:"paused"`
-	// Epoch is that of the ring's table. A node follows the change once it has this epoch.
+	// Epoch is the epoch of the ring's table. A node follows the change once it has this epoch.
 	Epoch uint64 `json:"epoch"`
 }

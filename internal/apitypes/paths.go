@@ -1,7 +1,7 @@
 package apitypes
 
-// AccessFilePath merges the access file of another node into that of this node, and returns the
-// result unless it is the same.
+// AccessFilePath merges the access file of another node into this node's file, and returns the result unless
+// the two files are now the same.
 const AccessFilePath = "/v1/access/file"
 
 // Paths of the operations. Bodies are messages of backup.proto and ring.proto, in
@@ -25,7 +25,7 @@ const (
 const FailingPath = "/v1/failing"
 
 // The paths that pause and resume work. The parameter work lists classes, separated by commas;
-// without it, they apply to all.
+// without that parameter, the paths apply to all classes.
 const (
 	PauseWorkPath  = "/v1/work/pause"
 	ResumeWorkPath = "/v1/work/resume"

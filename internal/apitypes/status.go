@@ -32,7 +32,7 @@ type Status struct {
 	Waiting string `json:"waiting,omitempty"`
 	// JoinProblems say why gossip cannot reach the --join nodes.
 	JoinProblems []string `json:"join_problems,omitempty"`
-	// Certificates are those of the node and of its CA; empty without TLS.
+	// Certificates lists the certificates of the node and of its CA; empty without TLS.
 	Certificates []CertificateStatus `json:"certificates,omitempty"`
 	// MissingReplicas is how many of its replicas this node does not have yet. Lacks
 	// describes them while they keep the node from being ready; empty: a rolling restart
@@ -162,7 +162,7 @@ type CertificateStatus struct {
 }
 
 // Alert is a condition that needs an operator. Nodes report alerts in their status;
-// 'ringmaster status', 'ringmaster doctor' and the dashboard show those of all nodes.
+// 'ringmaster status', 'ringmaster doctor' and the dashboard show the alerts of all nodes.
 type Alert struct {
 	// Name identifies the condition for programs, such as "timers_overdue".
 	Name string `json:"name"`
@@ -193,7 +193,7 @@ type WorkersStatus struct {
 	Busy    int `json:"busy"`
 	Waiting int `json:"waiting"`
 	// WaitMillis is how long recent turns waited for a worker, on average; 0 while no actor
-	// waits. For a cluster, it is that of the slowest node.
+	// waits. For a cluster, it is the wait of the slowest node.
 	WaitMillis float64 `json:"wait_ms"`
 }
 
@@ -243,7 +243,7 @@ type PartitionStatus struct {
 	WorksOpen    uint64         `json:"works_open,omitempty"`
 	Troubled     []FailingActor `json:"troubled,omitempty"`
 	// Outdated is set if this replica was elected but cannot serve, because its program is
-	// older than the one that wrote the partition's state.
+	// older than the program that wrote the partition's state.
 	Outdated string `json:"outdated,omitempty"`
 	// Blocked is why this replica does not serve calls although it is the master.
 	Blocked string `json:"blocked,omitempty"`
@@ -304,7 +304,7 @@ type FailingActor struct {
 	Reason      string `json:"reason"`
 	AgoMillis   uint64 `json:"ago_ms"`
 	RestsMillis uint64 `json:"rests_ms,omitempty"`
-	// Stack is that of the last panic, if the node still has it.
+	// Stack is the stack trace of the last panic, if the node still has it.
 	Stack string `json:"stack,omitempty"`
 }
 

@@ -17,9 +17,9 @@ type TasksView struct {
 
 // TaskView is a task that has not ended.
 type TaskView struct {
-	// ID is the one that the task's function sees.
+	// ID is the task ID that the task's function sees.
 	ID string `json:"id"`
-	// Actor is KIND/KEY. Label is the one that its turn gave the task, if any.
+	// Actor is KIND/KEY. Label is the label, if any, that the turn gave the task.
 	Actor string `json:"actor"`
 	Name  string `json:"name"`
 	Label string `json:"label,omitempty"`
@@ -33,7 +33,7 @@ type TaskView struct {
 	// Since is when the task entered its state, RetryAt when a retrying task runs again.
 	Since   time.Time `json:"since"`
 	RetryAt time.Time `json:"retry_at,omitzero"`
-	// LastError is that of the newest attempt that failed.
+	// LastError is the error of the newest attempt that failed.
 	LastError string `json:"last_error,omitempty"`
 }
 

@@ -15,9 +15,9 @@ type WorkflowView struct {
 	Input       string       `json:"input"`
 	InputFields string       `json:"input_fields"`
 	Signals     []SignalView `json:"signals"`
-	// Counts has the number of runs by status, if the request asks for it.
+	// Counts maps each status to its number of runs, if the request asks for counts.
 	Counts map[string]uint64 `json:"counts,omitempty"`
-	// More names the statuses with more runs than their count, which stops at 10,000.
+	// More lists the statuses whose count was capped at 10,000.
 	More []string `json:"more,omitempty"`
 	// CountError explains why Counts is missing.
 	CountError string `json:"count_error,omitempty"`
@@ -36,6 +36,6 @@ type RunsView struct {
 	Kind string `json:"kind"`
 	// Runs are the JSON forms of runpb.Info, newest first, without results.
 	Runs []json.RawMessage `json:"runs"`
-	// Next is the parameter after of the next page; empty on the last one.
+	// Next is the value of the parameter "after" that fetches the next page; empty on the last page.
 	Next string `json:"next,omitempty"`
 }

@@ -18,7 +18,7 @@ import (
 // parallelRequests limits the requests of one List or Delete.
 const parallelRequests = 8
 
-// deletedFirst are the files that Delete removes before those of the partitions, in this order. What
+// deletedFirst are the files that Delete removes before the partitions' files, in this order. What
 // remains at any moment is then recognized as an incomplete backup.
 var deletedFirst = []string{summaryName, ManifestName, SumsName, ManifestName + encryptedSuffix, SumsName + encryptedSuffix}
 

@@ -58,8 +58,8 @@ func writeError(err error) error {
 type Draft struct {
 	location string
 	target   target
-	// recipients is empty for a backup in the clear. Otherwise, it includes that of identities: a key
-	// that exists only in this Draft, so that a writer without a secret key can read its files back.
+	// recipients is empty for a backup in the clear. Otherwise, it includes the recipient for identities: a
+	// key that exists only in this Draft, so that a writer without a secret key can read its files back.
 	recipients []age.Recipient
 	identities []age.Identity
 
@@ -73,8 +73,8 @@ type storedSum struct {
 	sha256 []byte
 }
 
-// Create begins a backup at a location that has none, encrypted if there are recipients. ctx limits
-// all requests to a store, except those of Abort.
+// Create begins a backup at a location that has no backup yet, encrypted if there are recipients. ctx limits
+// all requests to a store, except the requests of Abort.
 func Create(ctx context.Context, location string, recipients []string) (*Draft, error) {
 	p, err := parse(location)
 	if err != nil {
@@ -130,7 +130,7 @@ func (c *counter) Write(p []byte) (int, error) {
 	return c.Hash.Write(p)
 }
 
-// File begins a file. It replaces that of an earlier attempt.
+// File begins a file. It replaces the file of an earlier attempt.
 func (d *Draft) File(name string) (*File, error) {
 	if len(d.recipients) == 0 {
 		return d.clearFile(name)

@@ -38,7 +38,7 @@ type Entry struct {
 	// ID and Cluster are empty if the backup is incomplete or damaged.
 	ID      string `json:"id,omitempty"`
 	Cluster string `json:"cluster_id,omitempty"`
-	// Time is that of the snapshot. For an incomplete or damaged backup, it is that of the last write.
+	// Time is when the snapshot was taken. For an incomplete or damaged backup, it is the time of the last write.
 	Time time.Time `json:"time"`
 	// Bytes is the stored size, without pending uploads.
 	Bytes     uint64 `json:"bytes"`
@@ -48,7 +48,7 @@ type Entry struct {
 }
 
 // List returns the backups directly below a location, the newest first. If the location is a backup
-// itself, List returns that one. A location that does not exist has none. List needs no identity.
+// itself, List returns that backup. A location that does not exist has no backups. List needs no identity.
 func List(ctx context.Context, location string) ([]Entry, error) {
 	entries, _, err := Survey(ctx, location)
 	return entries, err

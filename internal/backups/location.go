@@ -17,15 +17,14 @@ const (
 	ManifestName = "manifest.json"
 	// SumsName is the file with the checksums of the others.
 	SumsName = "SHA256SUMS"
-	// PartitionsMax is that of a cluster, without the system partition.
+	// PartitionsMax is the largest number of partitions in a cluster, without the system partition.
 	PartitionsMax = 4096
 
 	partitionPrefix = "partition-"
 	summaryName     = "summary.json"
 	encryptedSuffix = ".age"
 	archiveSuffix   = ".tar"
-	// partialInfix follows the name of a backup in that of its temporary directory, and in that of
-	// its writer's claim in a store.
+	// partialInfix follows a backup's name in the names of its temporary directory and of its writer's claim in a store.
 	partialInfix = ".partial-"
 )
 

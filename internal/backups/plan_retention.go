@@ -24,7 +24,7 @@ func (s *ScheduleState) discard(g Garbage) {
 
 // Inventory is the result of listing a location and deleting its garbage.
 type Inventory struct {
-	// Unavailable has an entry for each backup that was looked for: why it was not found, or "".
+	// Unavailable maps each backup that was looked for to the reason why it was not found, or to "".
 	Unavailable map[Place]string
 	// Deleted is the garbage that is gone.
 	Deleted map[Place]bool

@@ -33,10 +33,10 @@ var ErrNoSchedule = errors.New("the cluster has no backup schedule; see 'ringmas
 
 // ScheduleState is what the cluster stores, as JSON. Its field names never change.
 type ScheduleState struct {
-	// Schedule is nil if there is none. Backups stays, so that a later schedule prunes them.
+	// Schedule is nil if no schedule is set. Backups is kept, so that a later schedule prunes the old backups.
 	Schedule *Schedule `json:"schedule,omitempty"`
 	// Elapsed is the time that ring owners have measured with their monotonic clocks. It stands
-	// still while there is none.
+	// still while there is no ring owner.
 	Elapsed time.Duration `json:"elapsed"`
 	// Attempts is the number of the newest attempt.
 	Attempts uint64 `json:"attempts"`
@@ -82,7 +82,7 @@ type Attempt struct {
 // Result describes a backup that was written and verified.
 type Result struct {
 	ID string `json:"id"`
-	// Time is that of the snapshot.
+	// Time is when the snapshot was taken.
 	Time       time.Time `json:"time"`
 	Bytes      uint64    `json:"bytes"`
 	Rows       uint64    `json:"rows"`
@@ -195,7 +195,7 @@ func (s *ScheduleState) Fail(a Attempt, cause string, now time.Time) error {
 	return nil
 }
 
-// TakeOver ends the attempt of a former writer, if there is one. The next can start at once.
+// TakeOver ends the attempt of a former writer, if there is one. The next attempt can start at once.
 func (s *ScheduleState) TakeOver(now time.Time) {
 	if a := s.Running; a != nil {
 		s.abandon()

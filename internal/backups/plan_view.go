@@ -58,7 +58,7 @@ type Progress struct {
 	Started time.Time `json:"started"`
 	// Phase is "checking", "writing" or "verifying"; empty if the writer does not answer.
 	Phase string `json:"phase,omitempty"`
-	// Bytes are those of the phase so far.
+	// Bytes counts the bytes of the current phase so far.
 	Bytes uint64 `json:"bytes"`
 }
 

@@ -31,7 +31,7 @@ type summary struct {
 	Lost    []uint64  `json:"lost_partitions,omitempty"`
 	// Skipped counts the damaged actors that the backup lacks. The summary is not encrypted, so it has no keys.
 	Skipped int `json:"skipped,omitempty"`
-	// Files has the stored sizes of the files that were written before the summary.
+	// Files maps each file that was written before the summary to its stored size.
 	Files map[string]int64 `json:"files"`
 }
 

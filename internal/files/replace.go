@@ -77,7 +77,7 @@ func Create(name string, write func(io.Writer) error) (err error) {
 	return syncDir(dir)
 }
 
-// makeDir creates a directory and its parents, for the owner of the one that exists.
+// makeDir creates a directory and its parents, for the owner of the nearest existing parent.
 func makeDir(dir string) error {
 	if _, err := os.Stat(dir); !errors.Is(err, fs.ErrNotExist) || dir == filepath.Dir(dir) {
 		return err

@@ -18,7 +18,7 @@ var ErrUnsupported = errors.New("not measured on this operating system")
 type FileSystem struct {
 	// Type is its name, such as "ext4"; in hex if unknown.
 	Type string
-	// Free are the bytes that this user may write, Size those of the whole file system.
+	// Free counts the bytes that this user may write. Size is the size of the whole file system.
 	Free, Size uint64
 }
 

@@ -33,7 +33,7 @@ const (
 	headroomShare = 5
 )
 
-// tuner has the settings of the process's garbage collector.
+// tuner holds the settings of the process's garbage collector.
 type tuner struct {
 	mu      sync.Mutex
 	percent int

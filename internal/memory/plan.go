@@ -16,8 +16,8 @@ const (
 	program = 48 << 20
 	// heapMin is the heap of the smallest budget, rounded down.
 	heapMin = 128 << 20
-	// sharedMax is the largest budget that parts are sized for when nobody has reserved memory for the
-	// node: other programs may need the rest of the machine.
+	// sharedMax is the largest budget that parts are sized for when no memory is reserved for the node: other
+	// programs may need the rest of the machine.
 	sharedMax = 2 << 30
 	// memTables is how many memtables the store has at most.
 	memTables = 4
@@ -40,7 +40,7 @@ const (
 	Assumed = "assumed"
 )
 
-// Request has what the operator has set. Zero fields follow from the others.
+// Request holds the sizes that the operator has set. Zero fields follow from the others.
 type Request struct{ Budget, MemTable, Cache int }
 
 // Plan is a budget and its division. All sizes are in bytes.

@@ -12,7 +12,7 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// rules has the conversion of each type of row, by rows.Parsed.Sort.
+// rules maps each type of row (rows.Parsed.Sort) to its conversion.
 var rules = map[string]func(*conversion, *messages.Row, *rows.Parsed) error{
 	"actor":       (*conversion).actor,
 	"bucket":      (*conversion).bucket,
@@ -31,7 +31,7 @@ type conversion struct {
 	survey   *Survey
 	from, to uint64
 	sources  span
-	// targets has the new partitions from first on.
+	// targets holds the new partitions, starting with partition first.
 	targets []*target
 	first   uint64
 	report  Report
@@ -43,7 +43,7 @@ type conversion struct {
 	events uint64
 	// round selects the events to convert; see eventRound.
 	round int
-	// queues has the new place of each queue of its cursors.
+	// queues maps each queue of the old partition's cursors to its new place.
 	queues map[queueID]movedQueue
 }
 

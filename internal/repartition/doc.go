@@ -1,4 +1,4 @@
-// Package repartition converts the rows of a backup to those of a cluster with another number of
+// Package repartition converts the rows of a backup to the rows of a cluster with another number of
 // partitions.
 //
 // Partitions are slices of one ring, so an old partition overlaps consecutive new ones. A part is a

@@ -83,7 +83,7 @@ func (p *Plan) Parts() int {
 	return int(a)
 }
 
-// Convert passes the chunks of a part's new partitions to emit. Those of one partition come in
+// Convert passes the chunks of a part's new partitions to emit. The chunks of one partition come in
 // order. Parts are numbered from 1.
 func (p *Plan) Convert(part uint64, emit func(*messages.BackupChunk) error) error {
 	parts := uint64(p.Parts())

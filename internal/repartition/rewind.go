@@ -47,8 +47,8 @@ func (s *Survey) Rewind() *Rewind { return &Rewind{survey: s, to: s.Manifest().G
 // date although their partition's time goes back.
 func (r *Rewind) Timers() (restarted, kept uint64) { return r.restarted.Load(), r.kept.Load() }
 
-// Converter returns a function that converts chunks, also those of a [Plan]. It must get all chunks of
-// a partition, in order. Different functions may run concurrently.
+// Converter returns a function that converts chunks, including the chunks of a [Plan]. It must get all chunks
+// of a partition, in order. Different functions may run concurrently.
 func (r *Rewind) Converter() func(*messages.BackupChunk) (*messages.BackupChunk, error) {
 	targets := map[uint64]*target{}
 	return func(c *messages.BackupChunk) (*messages.BackupChunk, error) {

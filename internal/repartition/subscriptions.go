@@ -14,10 +14,10 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// A cursor in a backup has read the first n events of its partition. Merged partitions have one
-// cursor for all their events, so the events that were read must come first. They are therefore
-// converted in rounds: first those that no subscription still has to read, then those that one has
-// to read, and so on. That keeps the order of each actor's events.
+// A cursor in a backup has read the first n events of its partition. Merged partitions have one cursor for
+// all their events, so the events that were read must come first. Events are therefore converted in rounds:
+// first the events that no subscription still has to read, then the events that one subscription has to read,
+// and so on. That keeps the order of each actor's events.
 //
 // The new cursor stands before its first unread event. Read ones follow it only if two subscriptions
 // of a kind overtook each other between partitions, or if a cursor has missed expired events.

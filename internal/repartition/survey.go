@@ -21,16 +21,16 @@ type Source interface {
 // by backup.Verify, it can count the backup's work and make a plan.
 type Survey struct {
 	Source
-	// sources has the notes on partition i at position i.
+	// sources holds the notes on partition i at position i.
 	sources []*source
 }
 
 // source is what a conversion must know about an old partition before it reads the rows.
 type source struct {
 	applied *messages.AppliedRow
-	// streams has the record of the sends from each partition.
+	// streams maps each sending partition to the record of its sends.
 	streams map[uint64]*messages.SessionRow
-	// kinds has the kinds with actors here.
+	// kinds is the set of kinds with actors in this partition.
 	kinds   map[string]bool
 	indexes map[indexID]*messages.IndexRow
 	// events counts the events. lastEvent has that count at the newest event of each kind.
@@ -125,7 +125,7 @@ func (s *Survey) subscriptions() []*messages.Subscription {
 	return s.sources[1].catalog.GetSubscriptions()
 }
 
-// Work counts what a cluster that is restored from the backup does by itself.
+// Work counts the timers, tasks and subscriptions that a cluster runs by itself once it is restored from the backup.
 func (s *Survey) Work() (timers, tasks, subscriptions uint64) {
 	for _, notes := range s.sources[1:] {
 		timers, tasks = timers+notes.timers, tasks+notes.tasks

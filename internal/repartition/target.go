@@ -30,13 +30,13 @@ type target struct {
 	partition  uint64
 	chunkBytes int
 	emit       func(*messages.BackupChunk) error
-	// buffer has the rows of the next chunk. chunks, rows and checksum cover the earlier ones.
+	// buffer holds the rows of the next chunk. chunks, rows and checksum cover the earlier chunks.
 	buffer                 []*messages.Row
 	bytes                  int
 	chunks, rows, checksum uint64
 
 	applied *messages.AppliedRow
-	// versions has the newest version of each kind, and sends the newest number for each receiving partition.
+	// versions maps each kind to its newest version, and sends maps each receiving partition to its newest number.
 	versions map[string]uint64
 	sends    map[uint64]uint64
 	// actors counts the actors of each kind.

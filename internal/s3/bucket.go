@@ -47,7 +47,7 @@ type Bucket struct {
 	answered atomic.Bool
 }
 
-// CheckBucket returns an error if name cannot be that of a bucket.
+// CheckBucket returns an error if name is not a valid bucket name.
 func CheckBucket(name string) error {
 	if err := s3utils.CheckValidBucketName(name); err != nil || strings.Contains(name, ":") {
 		return fmt.Errorf("%.80q is not the name of a bucket; the address of the store belongs in AWS_ENDPOINT_URL", name)

@@ -95,7 +95,7 @@ func staticKeys(id, secret, token string) *credentials.Static {
 	}}
 }
 
-// provider marks the errors of a provider, which would look like those of the store.
+// provider marks the errors of a provider, which would otherwise look like errors of the store.
 type provider struct {
 	credentials.Provider
 	client *http.Client

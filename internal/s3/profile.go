@@ -18,8 +18,8 @@ func variable(name string) string { return strings.TrimSpace(os.Getenv(name)) }
 // A profile has the settings of an AWS profile.
 type profile struct {
 	name string
-	// values has a nested setting as "s3.addressing_style", and one of the profile's services
-	// section as "services.s3.endpoint_url".
+	// values stores a nested setting under a key like "s3.addressing_style", and a setting of the profile's
+	// services section under a key like "services.s3.endpoint_url".
 	values map[string]string
 	// err is why the settings are incomplete.
 	err error

@@ -117,7 +117,7 @@ func (h *RelayHost) serve(conn net.Conn) {
 	_ = s.out.Encode(fromHost{End: true, Payload: result, Own: errors.Is(err, ErrOwnTask), Failure: failureOf(err)}) // the node may be gone
 }
 
-// session has the open reports of one attempt.
+// session tracks the open reports of one attempt.
 type session struct {
 	out *gob.Encoder
 

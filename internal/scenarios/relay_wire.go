@@ -14,13 +14,13 @@ import (
 // This file runs the attempts of a node's tasks in another process of the same machine. A
 // chaos run keeps its fakes there, so they survive when it kills nodes.
 //
-// Each attempt has its own connection. The node sends the secret of the run and a [start]. The host
+// Each attempt has its own connection. The node sends the secret of the run and a [relayStart]. The host
 // then sends reports and the attempt's end; the node sends the outcome of each report, and the end of
 // the attempt's context. A connection that breaks cancels the attempt.
 
 // relayStart describes an attempt.
 type relayStart struct {
-	// Work is an encoded messages.Work.
+	// Work is the task, as an encoded messages.Work.
 	Work   []byte
 	ID     string
 	Number uint32
@@ -47,7 +47,7 @@ type fromHost struct {
 	Failure *failure
 }
 
-// failure has what the rules for attempts need to know about an error.
+// failure carries what the rules for attempts need to know about an error.
 type failure struct {
 	Code, Message string
 	Permanent     bool

@@ -1,15 +1,13 @@
 package sched
 
-// This file starts short goroutines with a stack that they rarely outgrow.
+// frameBytes makes the runtime choose a stack of 16 KiB.
+const frameBytes = 10 << 10
+
+// Go runs f on a new goroutine, with a stack that a short goroutine rarely outgrows.
 //
 // A goroutine starts with 2 KiB, and the runtime doubles its stack several times on the way to a call
 // into protobuf or the store. Each time, it walks and adjusts all frames, which can cost more than the
 // goroutine's work. An empty stack grows in one cheap step.
-
-// frameBytes makes the runtime choose a stack of 16 KiB.
-const frameBytes = 10 << 10
-
-// Go runs f on a new goroutine.
 func Go(f func()) {
 	go func() {
 		grow(-1)

@@ -5,14 +5,12 @@ import (
 	"time"
 )
 
-// This file limits how many requests are in flight, and how many bytes watches read ahead. A
-// waiting request needs no goroutine.
-
 // Lease is how long a request keeps its place. Its partition may be unavailable, and must not
 // block the requests to all others.
 const Lease = 250 * time.Millisecond
 
-// Gate starts requests in the order of their arrival. It is safe for concurrent use.
+// Gate limits how many requests are in flight, and starts them in the order of their arrival. A waiting request
+// needs no goroutine. Gate is safe for concurrent use.
 type Gate struct {
 	mu      sync.Mutex
 	free    int

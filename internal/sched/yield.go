@@ -6,15 +6,14 @@ import (
 	"time"
 )
 
-// This file lets goroutines that compute without pause yield to those that wait for the network.
-//
-// Go checks sockets only when a processor has nothing to run, and otherwise every 10 ms or so.
-// runtime.Gosched does not help, because its caller stays runnable.
-
 // interval is the least time between two checks of the network.
 const interval = 2 * time.Millisecond
 
-// Yielder yields for a group of goroutines. The zero value is ready to use.
+// Yielder lets a group of goroutines that compute without pause yield to goroutines that wait for the network. The
+// zero value is ready to use.
+//
+// Go checks sockets only when a processor has nothing to run, and otherwise every 10 ms or so.
+// runtime.Gosched does not help, because its caller stays runnable.
 type Yielder struct {
 	// polling is set while a goroutine owns next.
 	polling atomic.Bool

@@ -52,7 +52,7 @@ type KeptField struct{ Old, New protoreflect.FieldDescriptor }
 // CompareFields compares the fields of two messages, whatever the messages are called. It does not look
 // into the types of the fields.
 func CompareFields(old, now protoreflect.MessageDescriptor) (changes []FieldChange, kept []KeptField) {
-	// members has an existing field of each oneof, as it was.
+	// members maps each oneof to one of its existing fields, in the old version.
 	members := map[protoreflect.Name]protoreflect.FieldDescriptor{}
 	for i := range now.Fields().Len() {
 		f := now.Fields().Get(i)
@@ -120,7 +120,7 @@ func CompareValues(old, now protoreflect.EnumDescriptor) (changes []ValueChange)
 	return changes
 }
 
-// wider has the types that can read every value of another type.
+// wider maps a type to the types that can read all its values.
 var wider = map[protoreflect.Kind][]protoreflect.Kind{
 	protoreflect.BoolKind:    {protoreflect.Int32Kind, protoreflect.Int64Kind, protoreflect.Uint32Kind, protoreflect.Uint64Kind, protoreflect.EnumKind},
 	protoreflect.EnumKind:    {protoreflect.Int32Kind, protoreflect.Int64Kind},

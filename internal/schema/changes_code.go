@@ -25,7 +25,7 @@ type Code struct {
 	Proto protoreflect.FileDescriptor
 	// Names are its top-level Go names.
 	Names []string
-	// kinds are those of its services.
+	// kinds lists the kinds of the file's services.
 	kinds []string
 }
 

@@ -11,11 +11,11 @@ import (
 
 // Changes are the differences that matter for stored data.
 type Changes struct {
-	// Renumbered has entries such as "Stock.count from 1 to 3".
+	// Renumbered lists entries such as "Stock.count from 1 to 3".
 	Renumbered []string
-	// Breaking has the other changes that lose or misread data, as phrases such as "make Stock.count required".
+	// Breaking lists the other changes that lose or misread data, as phrases such as "make Stock.count required".
 	Breaking []string
-	// Files are those of the old code that Renumbered and Breaking concern.
+	// Files lists the files of the old code that Renumbered and Breaking concern.
 	Files []string
 	// Notes describe changes that are safe only if their author means them.
 	Notes []string
@@ -173,7 +173,7 @@ func (c *comparison) messages(old, now protoreflect.MessageDescriptor) {
 }
 
 // types compares the old and the new type of a field, and reports whether it knows both. Another
-// type may have the same fields, but in generated code, those of other modules are placeholders.
+// type may have the same fields, but in generated code, the types of other modules are placeholders.
 func (c *comparison) types(from, to protoreflect.Descriptor) (known bool) {
 	switch {
 	case from == nil || to == nil:

@@ -13,15 +13,15 @@ import (
 // KindPath is the route that returns the [Kind] in its parameter kind.
 const KindPath = "/v1/descriptors"
 
-// Kind has the types of one kind. Messages are given by their full names.
+// Kind describes the message types of one kind. Messages are given by their full names.
 type Kind struct {
 	Kind    string `json:"kind"`
 	Version uint64 `json:"version"`
 	State   string `json:"state"`
-	// Buckets has the values of the program's buckets whose types are in Files. The kind need not
-	// use all of them.
+	// Buckets maps the program's buckets to their value types, if these types are in Files. The kind need not
+	// use all these buckets.
 	Buckets map[string]string `json:"buckets"`
-	// Requests has the requests of the commands that clients may call.
+	// Requests maps each command that clients may call to its request type.
 	Requests map[string]string `json:"requests"`
 	// Files is a google.protobuf.FileDescriptorSet. Each file follows its imports.
 	Files []byte `json:"files"`

@@ -22,7 +22,7 @@ import (
 // ProgramPath is the route that returns the result of [Describe] for a node.
 const ProgramPath = "/v1/backup/program"
 
-// Describe describes the behaviors of a program, except those of the engine. The same program always
+// Describe describes the behaviors of a program, except the engine's own behaviors. The same program always
 // gives the same description.
 func Describe(behaviors []*actors.Behavior) (*messages.ProgramDescription, error) {
 	behaviors = slices.SortedFunc(slices.Values(behaviors), func(a, b *actors.Behavior) int { return cmp.Compare(a.Kind(), b.Kind()) })

@@ -37,7 +37,7 @@ func (c Difference) String() string {
 	return c.Path + ": " + text
 }
 
-// changesShown limits the changes in one line, and those of one field in a list that is cut.
+// changesShown limits the changes in one line, and the changes of one field in a list that is cut.
 const changesShown = 3
 
 // Differences are the differences between two messages, in the order of their fields.
@@ -52,10 +52,10 @@ func (cs Differences) Under(prefix string) Differences {
 	return cs
 }
 
-// Lines returns a line for each change. If there are more than most, it leaves out those of the fields with
-// the most changes, and adds a line that counts them.
+// Lines returns a line for each change. If there are more than most, it leaves out changes of the fields with
+// the most changes, and adds a line that counts the omitted changes.
 func (cs Differences) Lines(most int) (lines []string) {
-	// A change's rank is its position among those of its top-level field.
+	// A change's rank is its position among the changes of its top-level field.
 	ranks, counts := make([]int, len(cs)), map[string]int{}
 	order := make([]int, len(cs))
 	for i, c := range cs {

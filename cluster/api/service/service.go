@@ -27,7 +27,7 @@ type Request struct {
 	// Payload is the request message. Equal messages have equal payloads in all protocols, so a
 	// retry matches its first attempt.
 	Payload []byte
-	// Header has the request headers. ResponseHeader is sent with the reply or the error.
+	// Header holds the request headers. ResponseHeader is sent with the reply or the error.
 	Header, ResponseHeader http.Header
 }
 
@@ -95,7 +95,7 @@ func (e *Endpoint) run(ctx context.Context, in *rawMessage, header, responseHead
 	}
 	reply, err := e.Call(ctx, r)
 	if err == nil && isJSON(header) {
-		// Not in the codec, whose errors would look like those of a failed handler.
+		// The codec does not do this conversion, because its errors would look like the errors of a failed handler.
 		reply, err = e.replyJSON(reply)
 	}
 	if err != nil {

@@ -26,7 +26,7 @@ type Reader struct {
 	Submit func(ctx context.Context, c *messages.Call, done func(*messages.Reply))
 	// Partitions returns the number of partitions; 0 while it is unknown.
 	Partitions func() uint32
-	// Budget limits the memory of all watches together; nil: only that of each is limited.
+	// Budget limits the memory of all watches together; nil: only each single watch is limited.
 	Budget *sched.Budget
 }
 

@@ -18,7 +18,7 @@ type gathering struct {
 	question pageQuestion
 	after    []byte
 	limit    int
-	// parts are by partition.
+	// parts[i] belongs to partition i+1.
 	parts []part
 }
 
@@ -44,8 +44,8 @@ func (g *gathering) run(ctx context.Context, cancel func()) (*Listing, error) {
 	return g.listing(found), nil
 }
 
-// collect returns at least the actors of the page, in order. Keys are hashed, so a partition
-// seldom has much more than its share of them and of their states. One that may is read again.
+// collect returns at least the actors of the page, in order. Keys are hashed, so a partition seldom has much
+// more than its share of the actors and their states. A partition that may have more is read again.
 func (g *gathering) collect(ctx context.Context, cancel func()) (found []*messages.FoundActor, err error) {
 	n := len(g.parts)
 	for i := range g.parts {
@@ -79,7 +79,7 @@ func (g *gathering) collect(ctx context.Context, cancel func()) (found []*messag
 // runLength is the most partitions that answer one question.
 const runLength = 32
 
-// readRun reads consecutive parts, with one question for those that share a log. It leaves out
+// readRun reads consecutive parts, with one question for the partitions that share a log. It leaves out
 // partitions with logs of their own, which are better asked in parallel, and unfinished answers.
 func (g *gathering) readRun(ctx context.Context, i int) error {
 	for end := min(i+runLength, len(g.parts)); i < end; {

@@ -55,7 +55,7 @@ func (q *pageQuestion) ask(ctx context.Context, partition uint64, want portion) 
 	return found, reply.GetLagMs(), nil
 }
 
-// message returns the question for a portion. Without options, it is one that older nodes know.
+// message returns the question for a portion. Without options, older nodes understand the question.
 func (q *pageQuestion) message(want portion) *messages.Question {
 	page := proto.CloneOf(q.page)
 	var plain *messages.Question

@@ -31,7 +31,7 @@ type checkResponse struct {
 
 // findings are the results of checking a location on all members.
 type findings struct {
-	// problems has one line for each cause, with the nodes that cannot use the location.
+	// problems holds one line for each cause, with the nodes that cannot use the location.
 	problems []string
 	down     []string
 	// local means that the nodes do not all see the same directory.

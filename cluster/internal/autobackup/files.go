@@ -28,7 +28,7 @@ const (
 type files struct {
 	node  string
 	space func() storage.Space
-	// slots has an element for each goroutine of detach.
+	// slots is a semaphore that limits the goroutines of detach.
 	slots chan struct{}
 }
 
@@ -157,7 +157,7 @@ func (f *files) sweepNow(ctx context.Context, s *backups.ScheduleState) *sweepRe
 		}
 		delete(garbage, current)
 	}
-	// A former location may be gone for good, so it gets one try.
+	// A former location may be gone permanently, so it gets only one attempt.
 	for location, places := range garbage {
 		if entries, err := backups.List(ctx, location); err == nil {
 			_ = f.deleteAll(ctx, places, entries, &sweepReport{})

@@ -36,7 +36,7 @@ type Engine interface {
 	Table() *messages.Table
 }
 
-// Config has the parts of a node that backups need.
+// Config holds the parts of a node that backups need.
 type Config struct {
 	Self   *messages.Member
 	Engine Engine

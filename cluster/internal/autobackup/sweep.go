@@ -99,7 +99,7 @@ func (w *writer) inventory(ctx context.Context, s *backups.ScheduleState) backup
 type sweepers struct {
 	nodes   nodes
 	reports map[string]*sweepReport
-	// firstError is that of a node that answered. Nodes that are down have their own alerts.
+	// firstError is the first error from a node that answered. Nodes that are down have their own alerts.
 	firstError string
 }
 

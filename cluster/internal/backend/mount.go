@@ -13,13 +13,12 @@ import (
 	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
-// This file serves a node's API from an HTTP server that the node does not own.
+// Mount serves a node's API from an HTTP server that the node does not own, under the rules of the node's own
+// port.
 //
 // A node's own port does three things before and around the API's handler: it listens on loopback
 // unless it is secured, it verifies client certificates against the node's CAs, and it closes when
-// the node stops. Another server does none of them, so [Handler] does them for each request.
-
-// Mount passes requests to a node's API under the rules of the node's own port.
+// the node stops. Another server does none of them, so a Mount does them for each request.
 type Mount struct {
 	api      http.Handler
 	tls      *tls.Config
@@ -117,7 +116,7 @@ func overNetwork(r *http.Request) bool {
 	return ok && !local.IP.IsLoopback()
 }
 
-// refuseStopped answers for a node that has stopped. A browser's EventSource would give up for good at status 503.
+// refuseStopped answers for a node that has stopped. A browser's EventSource would stop reconnecting after status 503.
 func refuseStopped(w http.ResponseWriter, r *http.Request) {
 	const code, message = "unavailable", "this node has stopped; nothing was changed, use another node"
 	if r.Method != http.MethodGet || r.Header.Get("Accept") != "text/event-stream" {

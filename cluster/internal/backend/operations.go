@@ -166,7 +166,7 @@ func (o *Operations) Copies(ctx context.Context) (*messages.CopyReports, error) 
 
 // withDuplicates repeats the report of a group for each further partition. Version 0.1.0 knows no
 // groups, and would take these partitions for lost. The release after it cannot tell duplicates from
-// replicas, so only groups with a master get them: no plan for those can be applied.
+// replicas, so only groups with a master get duplicates: no plan for such groups can be applied.
 func withDuplicates(reports []*messages.CopyReport, table *messages.Table) []*messages.CopyReport {
 	for _, c := range reports {
 		settled := c.GetTableEpoch() <= table.GetEpoch() && len(ring.Group(table, c.GetPartition())) == int(c.GetOthers())+1 &&

@@ -59,7 +59,7 @@ func (o *Operations) Turns(ctx context.Context, partition uint64, id actors.Acto
 type keySpan struct{ from, to []byte }
 
 // logsOf returns where a store has the entries of a partition before an index, the oldest
-// first and without gaps. Those before a split are in the log of the former group.
+// first and without gaps. Entries from before a split are in the log of the former group.
 func logsOf(store rows.Store, partition, end uint64) ([]keySpan, error) {
 	replicas, err := rows.List(store)
 	if err != nil {

@@ -21,7 +21,7 @@ const (
 	fileBytes   = headerBytes + crashes.Slots*slotBytes
 )
 
-// slots is that file. Writes do nothing while it is not open.
+// slots is the file of the running work. Writes do nothing while the file is not open.
 type slots struct {
 	mu   sync.Mutex
 	file *mappedFile

@@ -13,14 +13,13 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// This file records the starts, stops, lost links and changes of masters that one node sees.
+// A History records the starts, stops, lost links and changes of masters that one node sees. It is safe for
+// concurrent use, except for Tick.
 //
 // Each node records by itself, without consensus, so that the history also covers times without a
 // majority. Package timeline merges the records of all nodes.
-
-// A History records what one node sees. It is safe for concurrent use, except for Tick.
 type History struct {
-	// Journal has the starts, stops and lost links, and Masterships the changes of masters.
+	// Journal records the starts, stops and lost links, and Masterships the changes of masters.
 	Journal     timeline.Journal
 	Masterships Masterships
 
@@ -28,11 +27,11 @@ type History struct {
 	table func() *messages.Table
 	// previous is the table of the last tick.
 	previous *messages.Table
-	// linked has the IDs of the nodes that this one has a link to.
+	// linked is the set of IDs of the nodes to which this node has a link.
 	linked sync.Map
 }
 
-// journalFile has the node's part of the cluster's history, in the data directory.
+// journalFile stores the node's part of the cluster's history, in the data directory.
 const journalFile = "history.json"
 
 // OpenHistory continues the journal in a data directory with the start of self. Without a directory, the

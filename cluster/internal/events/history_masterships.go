@@ -14,7 +14,7 @@ const mastershipsMax = 10_000
 
 // Masterships records the changes of masters that this node sees.
 type Masterships struct {
-	// route and masters, by node ID, are those of the previous tick.
+	// route and masters are the values at the previous tick. masters holds node IDs.
 	route   *messages.Route
 	masters []string
 
@@ -24,7 +24,7 @@ type Masterships struct {
 	lost uint64
 }
 
-// check compares the masters with those of the tick before. It reports whether the route
+// check compares the current masters with the masters at the previous tick. It reports whether the route
 // changed.
 func (m *Masterships) check(route *messages.Route, table *messages.Table, now time.Time) bool {
 	if route == m.route {

@@ -1,7 +1,7 @@
 // Package events finds changes of masters and replicas, and queues them for a program's listener. A [History]
 // stores them.
 //
-// A [Watcher] sees only the states that it is shown, so it misses one that lasts less than a tick.
+// A [Watcher] sees only the states that it is shown, so it misses a state that lasts less than a tick.
 // A [Queue] keeps the order of events and never blocks the node: it drops events instead, and
 // reports how many.
 package events
@@ -27,9 +27,9 @@ type Watcher struct {
 	observer Observer
 	route    *messages.Route
 	table    *messages.Table
-	// masters has the node ID of the last known master of each partition.
+	// masters holds the node ID of the last known master of each partition.
 	masters []string
-	// lost has the time at which a partition lost its master, until it has one again.
+	// lost maps each partition without a master to the time at which it lost its master.
 	lost map[uint64]time.Time
 }
 

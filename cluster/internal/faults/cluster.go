@@ -30,7 +30,7 @@ type Cluster struct {
 	Secure bool
 	// Fail stops this node.
 	Fail func(error)
-	// Local has the members that run in this process, or is nil.
+	// Local gives access to the members that run in this process, or is nil.
 	Local Local
 }
 

@@ -5,12 +5,12 @@ import (
 	"time"
 )
 
-// This file has the clocks of a node, and compares them with those of the other members.
+// A node has several clocks, and compares its time with the other members' clocks.
 //
-// Times are nanoseconds since 1970. Clocks set dates and timers, never who is master. A wrong clock
-// would still fire timers early or late, so the engine takes the time of partitions from a [Checked]
-// clock, which stays near the median of all members. This assumes that most clocks are right. A
-// single node has nothing to compare its clock with.
+// Times are nanoseconds since 1970. Clocks set dates and timers, never who is master. A wrong clock would
+// still fire timers early or late, so the engine takes the time of partitions from a [CheckedClock], which
+// stays near the median of all members. This assumes that most clocks are right. A single node has nothing to
+// compare its clock with.
 
 // WallClock returns the machine's time.
 func WallClock() int64 { return time.Now().UnixNano() }

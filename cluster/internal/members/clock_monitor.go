@@ -42,7 +42,7 @@ type ClockMonitor struct {
 	logger  *slog.Logger
 
 	next time.Time
-	// wrong has the IDs of the members whose clocks differ.
+	// wrong is the set of IDs of the members whose clocks differ.
 	wrong map[string]bool
 }
 

@@ -1,5 +1,5 @@
 // Package members keeps a node's links, gossip and engine informed of each other's view of the cluster. It also
-// has the node's clocks, and compares them with those of the other members.
+// provides the node's clocks, and compares them with the other members' clocks.
 //
 // The ring's table alone decides who is a member. Gossip adds newer addresses and hints about
 // failures. A node keeps links to all members of the table and to all nodes that gossip sees alive.
@@ -85,7 +85,7 @@ func (d *Directory) Table() *messages.Table {
 	return d.parts.Engine.Table()
 }
 
-// Others returns the other members of the engine's table or, until it has one, of the stored table.
+// Others returns the other members of the engine's table or, until the engine has a table, of the stored table.
 func (d *Directory) Others() []*messages.Member {
 	all := d.Table().GetMembers()
 	if len(all) == 0 {
@@ -105,7 +105,7 @@ func (d *Directory) Known() []gossip.Known {
 	return known
 }
 
-// Linked reports whether a node is connected or is this one.
+// Linked reports whether a node is connected or is this node.
 func (d *Directory) Linked(nodeID string) bool {
 	up := func(p transport.PeerStatus) bool { return p.NodeID == nodeID && p.Up }
 	return nodeID == d.self || d.running() && slices.ContainsFunc(d.parts.Links.Peers(), up)

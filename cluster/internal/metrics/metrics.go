@@ -22,7 +22,7 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// Config has the parts of a node that are measured.
+// Config holds the parts of a node that are measured.
 type Config struct {
 	Self         *messages.Member
 	Store        *storage.Store

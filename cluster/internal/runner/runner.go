@@ -1,10 +1,10 @@
 // Package runner gives a node's loop a goroutine and a clock. The engine has neither of its own. [Workers] run
 // slow handlers outside the loop.
 //
-// At most one goroutine owns the loop at a time. Handlers run on it, so one that blocks would stop
-// every actor of the node. If the same handler still runs at the next tick, a new goroutine takes
-// the loop over, and the old one ends when the handler returns. Blocking handlers rarely come
-// alone, so the runner then checks more often for a while.
+// At most one goroutine owns the loop at a time. Handlers run on that goroutine, so a handler that blocks
+// would stop every actor of the node. If the same handler still runs at the next tick, a new goroutine takes
+// the loop over, and the old goroutine ends when the handler returns. Blocking handlers rarely come alone, so the
+// runner then checks more often for a while.
 //
 // Each tick first checks for a blocking handler, then ticks the engine, and then makes the loop
 // put the engine's work before further handlers. Missed ticks are not made up for, so the

@@ -13,15 +13,13 @@ import (
 	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
-// This file runs slow handlers outside a node's loop.
+// Workers runs slow handlers outside the node's loop. It implements turns.Workers, and is safe for
+// concurrent use.
 //
 // Workers have one slot per processor, so handlers that compute leave time for the loop. A handler
 // that waits, for a lock or a lookup, needs no processor. While a processor is idle, handlers lose
-// their slots after a short time and further ones start. Jobs of one kind start in order, and kinds
+// their slots after a short time and further handlers start. Jobs of one kind start in order, and kinds
 // take turns, so a kind with many slow handlers does not delay the others.
-
-// A Workers runs slow handlers outside the node's loop. It implements turns.Workers, and is safe for
-// concurrent use.
 type Workers struct {
 	off bool
 	// slots limits the handlers that compute at a time.

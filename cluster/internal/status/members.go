@@ -15,7 +15,7 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// memberList combines the members of the table with those that gossip sees.
+// memberList combines the members of the table with the members that gossip sees.
 func (r *Reader) memberList(s *node.Status, table *messages.Table, partitions []apitypes.PartitionStatus) []apitypes.MemberStatus {
 	masters := map[string]int{}
 	for _, p := range partitions {

@@ -20,11 +20,11 @@ type Stats struct {
 	mu sync.Mutex
 	// supervised are the actors that failed, by name.
 	supervised map[string]*apitypes.SupervisedStatus
-	// stacks has the stacks of recent panics.
+	// stacks maps an actor to the stack of its recent panic.
 	stacks map[actors.ActorID]string
 	// ownerActions counts the actions of the ring owner on this node, by kind.
 	ownerActions map[ringowner.EventKind]uint64
-	// loads are those of the partitions mastered here, at the time sampled.
+	// loads maps each partition mastered here to its load at the time sampled.
 	loads   map[uint64]load
 	sampled time.Time
 }

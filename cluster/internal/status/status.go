@@ -23,7 +23,7 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// Config has the parts of a node that a status describes.
+// Config holds the parts of a node that a status describes.
 type Config struct {
 	Self    *messages.Member
 	Started time.Time

@@ -51,7 +51,7 @@ type Ticket struct {
 	Lifetime  time.Duration
 }
 
-// payload has the claims of the JWT.
+// payload holds the claims of the JWT.
 type payload struct {
 	Subject   string              `json:"sub"`
 	IssuedAt  jwt.NumericDate     `json:"iat"`

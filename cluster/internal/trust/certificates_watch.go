@@ -17,12 +17,6 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// This file renews a running node's certificate, and reports certificates that expire or
-// are revoked.
-//
-// A node with an expired or revoked certificate cannot be asked for its status. So each node also
-// reads the certificates that the other members present, and reports problems on their behalf.
-
 const (
 	// certificatesInterval is how often a node looks for new certificates.
 	certificatesInterval = 5 * time.Second
@@ -30,8 +24,11 @@ const (
 	expiryPause = 24 * time.Hour
 )
 
-// A CertificateWatch looks after the certificates of one node. Status, Alerts and Problems are safe for
-// concurrent use, and work without Run.
+// A CertificateWatch renews a running node's certificate, and reports certificates that expire or are revoked.
+// Status, Alerts and Problems are safe for concurrent use, and work without Run.
+//
+// A node with an expired or revoked certificate cannot be asked for its status. So each node also
+// reads the certificates that the other members present, and reports problems on their behalf.
 type CertificateWatch struct {
 	tls     *TLS
 	self    *messages.Member
@@ -41,7 +38,7 @@ type CertificateWatch struct {
 	// renewal is nil if the node has the CA's key, or certificates that never change.
 	renewal *renewal.Client
 
-	// seen has the seenCertificate of each other live member, by node ID.
+	// seen maps the node ID of each other live member to its seenCertificate.
 	seen sync.Map
 	// client is client.crt in the node's directory, which no node renews.
 	client atomic.Pointer[x509.Certificate]

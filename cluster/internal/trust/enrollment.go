@@ -23,10 +23,10 @@ import (
 // This file serves the routes by which nodes get their secrets: joining with a token,
 // renewing a certificate and changing the gossip keys.
 //
-// Packages enroll, renewal and keyring have the protocols. This one gives them the node's view of
+// Packages enroll, renewal and keyring implement the protocols. This file gives them the node's view of
 // the members, which includes nodes that gossip sees and that are about to join.
 
-// EnrollmentConfig has the parts of a node that the routes use.
+// EnrollmentConfig holds the parts of a node that the routes use.
 type EnrollmentConfig struct {
 	Self    *messages.Member
 	TLS     *TLS

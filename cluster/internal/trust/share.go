@@ -23,8 +23,8 @@ import (
 const (
 	// shareInterval is how often a node looks for a change of its access file.
 	shareInterval = time.Second
-	// compareEvery is after how many of these intervals it compares the file with that of one
-	// other node, in case that one has missed a change.
+	// compareEvery is the number of these intervals after which a node compares its file with one other
+	// node's file, in case a change was missed.
 	compareEvery = 10
 	// shareTimeout limits one request.
 	shareTimeout = 5 * time.Second
@@ -48,7 +48,7 @@ type Share struct {
 	running sync.WaitGroup
 
 	mu sync.Mutex
-	// sent has the digest of the file that each member has received, by node ID. busy are the
+	// sent maps a member's node ID to the digest of the file that the member has received. busy is the set of
 	// members with an exchange in progress.
 	sent map[string][sha256.Size]byte
 	busy map[string]bool

@@ -20,18 +20,18 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/transport"
 )
 
-// TLS has the certificates of a node. The zero value is a node without any.
+// TLS holds the certificates of a node. The zero value is for a node without certificates.
 type TLS struct {
 	// Source, if set, replaces API and Peer, and follows changes of its files.
 	Source *certs.Source
 	// API is for the port for clients, and Peer for the links between nodes.
 	API, Peer *tls.Config
-	// Policy has the access rules, or is nil if there are no roles.
+	// Policy holds the access rules, or is nil if there are no roles.
 	Policy *access.Policy
 	// Token authenticates a node that has a Policy but no certificates; see [NodeToken].
 	Token string
 
-	// outdated has the result of Outdated.
+	// outdated holds the result of Outdated.
 	outdated atomic.Pointer[[]string]
 }
 

@@ -26,7 +26,7 @@ import (
 	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
-// erasureCommand has what 'actor erase' and 'erasures' share.
+// erasureCommand holds what 'actor erase' and 'erasures' share.
 type erasureCommand struct {
 	env       *cli.Env
 	remote    nodeapi.Remote

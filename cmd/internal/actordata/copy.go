@@ -14,13 +14,6 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// This file collects the actors of one kind from the partitions of a cluster or a backup, and
-// returns them in the order of their keys.
-//
-// The rows go to a temporary file, so memory does not grow with the data, and nodes keep their
-// snapshots no longer than the transfer takes. Each partition's rows are sorted already, and are
-// merged when they are read.
-
 // CopyTotals counts what the source has of the kind.
 type CopyTotals struct {
 	Actors, Entries int
@@ -28,7 +21,12 @@ type CopyTotals struct {
 	Timers, Tasks, Sends int
 }
 
-// KindCopy has the actors of a kind. Add may be called concurrently.
+// KindCopy collects the actors of one kind from the partitions of a cluster or a backup, and returns them in the
+// order of their keys. Add may be called concurrently.
+//
+// The rows go to a temporary file, so memory does not grow with the data, and nodes keep their
+// snapshots no longer than the transfer takes. Each partition's rows are sorted already, and are
+// merged when they are read.
 type KindCopy struct {
 	kind string
 	// key selects one actor, unless it is empty.
@@ -43,10 +41,10 @@ type KindCopy struct {
 	totals     CopyTotals
 }
 
-// partition has the places of one partition's records in the file.
+// partition locates one partition's records in the file.
 type partition struct {
-	// states has a key, version and state for each actor, and entries a bucket, key and value for each
-	// entry. counts has a key, and the number and size of the entries, for each actor that has any.
+	// states stores a key, version and state for each actor, and entries a bucket, key and value for each
+	// entry. counts stores a key, and the number and size of the entries, for each actor with entries.
 	states, entries, counts run
 	// counted is the actor of the last entry, which has count entries of that many bytes so far.
 	counted      string

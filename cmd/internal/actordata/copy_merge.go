@@ -50,11 +50,11 @@ func (c *KindCopy) Actors() iter.Seq2[CopiedActor, error] {
 type cursor struct {
 	file           io.ReaderAt
 	states, counts *records
-	// entries are those of the actors that are left.
+	// entries locates the bucket entries of the remaining actors.
 	entries []part
 }
 
-// key is that of the next actor; empty at the end.
+// key returns the key of the next actor; empty at the end.
 func (c *cursor) key() string {
 	if c.states.key == "" || c.counts.key == "" {
 		return c.states.key + c.counts.key
@@ -62,7 +62,7 @@ func (c *cursor) key() string {
 	return min(c.states.key, c.counts.key)
 }
 
-// take returns the next actor. One that has only buckets gets the empty state, as in a turn.
+// take returns the next actor. An actor that has only buckets gets the empty state, as in a turn.
 func (c *cursor) take() (a CopiedActor, err error) {
 	a.Key = c.key()
 	if c.states.key == a.Key {
@@ -112,7 +112,7 @@ func cut(parts []part, size int64) (head, tail []part) {
 // records reads a run. Each record is a key and two more fields.
 type records struct {
 	in *bufio.Reader
-	// key and fields are those of the current record. key is empty at the end.
+	// key and fields belong to the current record. key is empty at the end.
 	key    string
 	fields [2][]byte
 }

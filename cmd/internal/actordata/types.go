@@ -22,9 +22,9 @@ import (
 	"github.com/ringmaster/ringmaster/internal/schema"
 )
 
-// Types has the message types of one kind. It is safe for concurrent use.
+// Types holds the message types of one kind. It is safe for concurrent use.
 type Types struct {
-	// Kind and Version are those of the behavior.
+	// Kind and Version identify the behavior.
 	Kind    string
 	Version uint64
 	// State is the type of the state.
@@ -43,7 +43,7 @@ type Resolver interface {
 }
 
 // FetchTypes asks a cluster for the types of a kind. own is this program's behavior of the kind, or
-// nil. It stands in for the answer of a node that is too old to have one.
+// nil. The types of own are used if the node is too old to answer.
 func FetchTypes(ctx context.Context, nodes *nodeapi.Client, kind string, own *actors.Behavior) (*Types, error) {
 	described, err := nodeapi.Get[schema.Kind](ctx, nodes, schema.KindPath+"?"+url.Values{"kind": {kind}}.Encode())
 	if err == nil {

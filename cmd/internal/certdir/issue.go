@@ -16,8 +16,8 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 )
 
-// Init creates the files that are missing and returns their names. name and hosts are those of
-// the first node; an empty name accepts its existing certificate.
+// Init creates the files that are missing and returns their names. name and hosts are for the first node's
+// certificate; an empty name accepts the existing certificate.
 func (d *Dir) Init(name string, hosts []string) (created []string, err error) {
 	lifetime, err := d.lifetime()
 	if err != nil {

@@ -17,7 +17,7 @@ import (
 // Unchecked may be called concurrently.
 type Checker struct {
 	pairing *pairing
-	// events has the scanner of each type of events.
+	// events maps each type of event to its scanner.
 	events sync.Map
 
 	mu      sync.Mutex
@@ -47,7 +47,7 @@ type Actor struct {
 	Tasks  []*messages.Work
 	// Entries visits the entries of its buckets. It is nil if there are none.
 	Entries func(visit func(bucket string, key, value []byte) bool) error
-	// Run is the decoded state of a workflow's run. Steps and Signals are those of an open one.
+	// Run is the decoded state of a workflow's run. Steps and Signals are set only for an open run.
 	Run     *runpb.Run
 	Steps   []*runpb.Step
 	Signals []*runpb.Signal

@@ -15,16 +15,16 @@ type scanner interface {
 	scan(data []byte, depth int, found []*change) []*change
 }
 
-// diff has the changes between two messages, by the field numbers that reveal them.
+// diff lists the changes between two messages, keyed by the field numbers that reveal them.
 type diff struct {
 	fields map[protowire.Number]*fieldDiff
-	// implied are the changes that affect a message without a field, such as that of an enum's zero.
+	// implied are the changes that affect a message without a field, such as a change of an enum's zero value.
 	implied []impliedChange
-	// own are the changes of the message's fields and enums. all adds those of the messages in it.
+	// own are the changes of the message's fields and enums. all adds the changes of the nested messages.
 	own, all []*change
 }
 
-// fieldDiff has the changes that affect the values of one field number.
+// fieldDiff lists the changes that affect the values of one field number.
 type fieldDiff struct {
 	always []*change
 	values enumDiff
@@ -36,7 +36,7 @@ type impliedChange struct {
 	change  *change
 }
 
-// enumDiff has the changes of an enum, by the stored numbers that they affect.
+// enumDiff maps a stored number of an enum to the changes that affect that number.
 type enumDiff map[protoreflect.EnumNumber][]*change
 
 // differ compares types. It returns the same changes each time that it meets a pair.

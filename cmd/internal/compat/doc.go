@@ -3,6 +3,6 @@
 //
 // It pairs messages by their role, such as the state of a kind or the request of a method, because
 // stored data has no names of types. Where the old type is unknown, it reports what the bytes reveal.
-// It decodes no message of the program: it walks the encoded fields, and only those that lead to a
+// It decodes no message of the program: it walks the encoded fields, and only the fields that lead to a
 // change.
 package compat

@@ -15,7 +15,7 @@ import (
 // probe scans messages whose old type is unknown for values that the new type cannot have written.
 type probe struct {
 	message protoreflect.MessageDescriptor
-	// known has the change of each symptom so far.
+	// known maps each symptom found so far to its change.
 	known *sync.Map
 }
 

@@ -12,7 +12,7 @@ import (
 // A workflow's input is the request of its method Start. Other actors pass it through Launch.
 const startMethod, launchMethod = "Start", "Launch"
 
-// kindRoles has a scanner for each role that a message can have in a kind. A scanner is nil if the
+// kindRoles holds a scanner for each role that a message can have in a kind. A scanner is nil if the
 // new program lacks the role.
 type kindRoles struct {
 	// old is nil if the kind's old messages are unknown.

@@ -42,14 +42,14 @@ type RollbackItem struct {
 
 // RollbackInput is what a backup reveals about the old program, and the new program.
 type RollbackInput struct {
-	// Old has the described programs of the cluster. Complete is set if there are no others.
+	// Old lists the cluster's programs that have a description. Complete is set if the cluster has no other programs.
 	Old      []*schema.Program
 	Complete bool
 	Manifest *messages.BackupManifest
 	New      *schema.Program
 	// Upgrades counts the actors of each kind that the new program would upgrade.
 	Upgrades map[string]int
-	// RunVersions has the newest version among the runs of each workflow.
+	// RunVersions maps each workflow to the newest version among its runs.
 	RunVersions map[string]uint32
 	// Changed are the workflows whose new function does not fit the journals of the old one.
 	Changed []string

@@ -22,10 +22,6 @@ import (
 	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
-// This file writes the archive for a bug report. It leaves out keys, tokens, the keys and
-// states of actors, and the texts of panics. What cannot be collected is listed in the archive and
-// is not an error.
-
 // BundleConfig says what to collect.
 type BundleConfig struct {
 	// Doctor selects the cluster and the node on this machine.
@@ -57,7 +53,9 @@ type BundleSummary struct {
 	Missing []string `json:"missing"`
 }
 
-// WriteBundle collects everything and writes the file, which must not exist.
+// WriteBundle writes the archive for a bug report to a file, which must not exist. It leaves out keys, tokens, the
+// keys and states of actors, and the texts of panics. What cannot be collected is listed in the archive and is not
+// an error.
 func WriteBundle(ctx context.Context, name string, cfg BundleConfig) (*BundleSummary, error) {
 	f, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if errors.Is(err, fs.ErrExist) {

@@ -1,5 +1,5 @@
 // Package doctor checks this machine, the settings of its node, and a running cluster. A check changes nothing,
-// and connects only to the given addresses and to those that members advertise. Each problem comes with a fix.
+// and connects only to the given addresses and to the addresses that members advertise. Each problem comes with a fix.
 // [WriteBundle] collects the results for a bug report.
 package doctor
 
@@ -18,11 +18,11 @@ type Config struct {
 	Remote nodeapi.Remote
 	// AddrGiven is set if the user chose the addresses of Remote.
 	AddrGiven bool
-	// Node has the settings of the node on this machine; nil: unknown.
+	// Node holds the settings of the node on this machine; nil: unknown.
 	Node *noderun.Settings
 	// SettingsErr is why these settings are invalid.
 	SettingsErr error
-	// Ports has the node's addresses with their defaults.
+	// Ports holds the node's addresses, with the defaults filled in.
 	Ports cluster.Config
 	// ConfigFile is the node's configuration file, which may contain a key.
 	ConfigFile string
@@ -30,7 +30,7 @@ type Config struct {
 	Log io.Writer
 }
 
-// doctor has what the checks need.
+// doctor holds the inputs of the checks.
 type doctor struct {
 	Config
 	*nodeapi.Snapshot
@@ -49,7 +49,7 @@ type Report struct {
 	Checks   []Finding `json:"checks"`
 }
 
-// Examine runs all checks. Those of the cluster are skipped if no node answered.
+// Examine runs all checks. The checks of the cluster are skipped if no node answered.
 func Examine(ctx context.Context, cfg Config, state *nodeapi.Snapshot) *Report {
 	d := &doctor{cfg, state}
 	v := &Report{}

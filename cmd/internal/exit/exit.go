@@ -46,7 +46,7 @@ func Errorf(code int, format string, args ...any) error {
 }
 
 // Code returns the exit code for an error of a command that ran. A code from [With] or
-// [Errorf] overrides that of an error with a CommandExitCode method.
+// [Errorf] overrides the code of an error with a CommandExitCode method.
 func Code(err error) int {
 	var explicit *Error
 	var coded interface{ CommandExitCode() int }

@@ -24,7 +24,7 @@ type exported struct {
 	kind  string
 	fetch func(kind string) (*actordata.Types, error)
 	kinds map[string]*actordata.Types
-	// types are those of the last line, and table is nil for JSON Lines.
+	// types are the message types of the last line. table is nil for JSON Lines.
 	types *actordata.Types
 	table *actordata.CSV
 	// ahead is the result of a read that belongs to the next actor.
@@ -96,7 +96,7 @@ func (e *exported) nextState() (importer.Row, error) {
 	return row, nil
 }
 
-// nextActor reads the line of an actor and those of its bucket entries. If one is bad, all are.
+// nextActor reads the lines of an actor and its bucket entries. One bad line makes all these lines bad.
 func (e *exported) nextActor() (importer.Row, error) {
 	first, err := e.nextLine()
 	if err != nil {

@@ -21,7 +21,7 @@ import (
 // concurrencyMax keeps the rows in flight within the queues of a node.
 const concurrencyMax = 4096
 
-// options has the arguments and flags.
+// options holds the arguments and flags.
 type options struct {
 	remote nodeapi.Remote
 	out    cli.Output
@@ -38,7 +38,7 @@ type options struct {
 	dryRun, again    bool
 	journal, inDoubt string
 	concurrency      int
-	// repeat has the arguments after the file that an import of its bad rows needs, too.
+	// repeat holds the arguments after the file's name, which an import of the bad rows needs too.
 	repeat string
 	// modern means that a flag is given which the legacy rules for reading a file lack.
 	modern bool

@@ -16,7 +16,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 )
 
-// journalExtension makes the name of a file that of its journal's directory.
+// journalExtension turns the name of an input file into the name of its journal's directory.
 const journalExtension = ".import"
 
 // An input is the file or stream of an import. It names the files that belong to it.
@@ -28,7 +28,7 @@ type input struct {
 	sample    []byte
 	sampleEnd error
 	stream    io.Reader
-	// name is for messages. path is that of the file without .gz, or "stdin" for any stream.
+	// name is for messages. path is the file's path without .gz, or "stdin" for any stream.
 	name, path string
 	// journal is the flag of that name.
 	journal string

@@ -24,16 +24,16 @@ const badShownMax = 100
 type summary struct {
 	DryRun   bool `json:"dry_run"`
 	Finished bool `json:"finished"`
-	// Rows counts those with a result, and Earlier those of them that earlier runs had counted.
+	// Rows counts the rows with a result, and Earlier the rows among them that earlier runs had counted.
 	Rows    int64 `json:"rows"`
 	Earlier int64 `json:"earlier"`
-	// Counts has the good rows by their outcome.
+	// Counts maps each outcome to its number of good rows.
 	Counts map[string]int64 `json:"counts"`
 	Bad    int64            `json:"bad"`
-	// BadRows has the first bad rows of this run.
+	// BadRows lists the first bad rows of this run.
 	BadRows []importer.Finding `json:"bad_rows"`
 	BadFile string             `json:"bad_file,omitempty"`
-	// InDoubt has the rows whose outcome is unknown.
+	// InDoubt lists the rows whose outcome is unknown.
 	InDoubt   []importer.Finding `json:"in_doubt"`
 	Unchecked string             `json:"unchecked,omitempty"`
 	Journal   string             `json:"journal,omitempty"`
@@ -136,8 +136,8 @@ func quantity(n int64, noun string) string {
 	return term.Thousands(n) + " " + noun
 }
 
-// end prints the summary, and returns the error of the command. err is that of the import, and flags
-// are those that an import of the bad rows needs in addition.
+// end prints the summary, and returns the error of the command. err is the import's error, and flags lists
+// the flags that an import of the bad rows needs in addition.
 func (r *reporter) end(j *importer.Journal, flags []string, unknown []importer.Finding, err error) error {
 	r.close()
 	p := &j.State.Progress

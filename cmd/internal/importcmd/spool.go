@@ -15,7 +15,7 @@ const spoolMemory = 4 << 20
 
 // A spool keeps any number of lines, to be read several times.
 type spool struct {
-	// file has the first size bytes, and tail the rest.
+	// file holds the first size bytes, and tail the remaining bytes.
 	file *os.File
 	size int64
 	tail []byte

@@ -13,9 +13,9 @@ const (
 type backlog struct {
 	tasks []*task
 	bytes int
-	// newest has the last unsettled row of each actor.
+	// newest maps each actor to its last unsettled row.
 	newest map[actors.ActorID]*task
-	// waited has the rows whose actor has become free, and fresh those that never waited. The former
+	// waited holds the rows whose actor has become free, and fresh the rows that never waited. Rows in waited
 	// go first, since a long chain keeps the backlog from moving.
 	waited, fresh []*task
 }

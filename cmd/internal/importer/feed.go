@@ -12,7 +12,7 @@ type task struct {
 	// index is the row's number, and chain the digest of all rows up to it.
 	index int64
 	chain uint64
-	// next is the actor's next row, which waits for this one.
+	// next is the actor's next row, which waits for this row.
 	next *task
 	// settled means that the row was applied, or has a Problem.
 	settled bool

@@ -54,7 +54,7 @@ type Row struct {
 	Release func()
 }
 
-// Applied is the outcome of a command that took effect, and Valid of one that a dry run did not send.
+// Applied is the outcome of a command that took effect, and Valid of a command that a dry run did not send.
 const (
 	Applied = "applied"
 	Valid   = "valid"
@@ -105,7 +105,7 @@ type Finding struct {
 
 // The errors of an import that must not continue as it is.
 var (
-	// ErrChanged means that the rows differ from those that the journal describes.
+	// ErrChanged means that the rows differ from the rows that the journal describes.
 	ErrChanged = errors.New("the rows differ from those that were imported")
 	// ErrClaimed means that an import with another journal has sent the same rows to the cluster.
 	ErrClaimed = errors.New("another import has sent these rows")

@@ -18,12 +18,6 @@ import (
 	"github.com/ringmaster/ringmaster/internal/files"
 )
 
-// This file stores the progress of an import, so that it can continue after a crash.
-//
-// A journal is a write-ahead log: a line with a checksum for each [Record], synced before Commit
-// returns. So only its last line can be incomplete, and nothing was sent on the strength of that
-// one. A second file collects the bad rows until the import ends.
-
 const (
 	// format is the version of the records.
 	format = 1
@@ -34,10 +28,15 @@ const (
 	extension = ".journal"
 )
 
-// A Journal belongs to the import of one file, by one target, into one cluster. It is not safe for
-// concurrent use. After an error, it can only be closed.
+// A Journal stores the progress of an import, so that the import can continue after a crash. It belongs to the
+// import of one file, by one target, into one cluster. It is not safe for concurrent use. After an error, it can
+// only be closed.
+//
+// A journal is a write-ahead log: a line with a checksum for each [JournalRecord], synced before Commit
+// returns. So only its last line can be incomplete, and nothing was sent on the strength of that line. A
+// second file collects the bad rows until the import ends.
 type Journal struct {
-	// State is that of the last record. Callers must not change it.
+	// State is the state after the last record. Callers must not change it.
 	State JournalState
 	// Path is the journal's file; empty for a journal that stores nothing.
 	Path string

@@ -8,9 +8,9 @@ import (
 // JournalState is what is known about an import. Rows are numbered from 0, in the order of the file.
 type JournalState struct {
 	Progress
-	// Settled has the rows from Done on that have a result: the reason for a bad row, else "".
+	// Settled maps each row from Done on that has a result to the reason for a bad row, else "".
 	Settled map[int64]string
-	// Sent has the rows that may have been sent and have no result.
+	// Sent holds the rows that may have been sent and have no result.
 	Sent map[int64]JournalRequest
 }
 
@@ -31,7 +31,7 @@ type Progress struct {
 	SeenLine int64 `json:"seen_line"`
 	// Digest identifies the content of the rows before Seen.
 	Digest uint64 `json:"digest"`
-	// Counts has the number of successful rows for each outcome.
+	// Counts maps each outcome to its number of successful rows.
 	Counts map[string]int64 `json:"counts,omitempty"`
 	// Bad counts the bad rows before Done.
 	Bad int64 `json:"bad"`
@@ -52,7 +52,7 @@ type JournalRequest struct {
 	Partition uint64 `json:"p"`
 	Sequence  uint64 `json:"s"`
 	LowWater  uint64 `json:"l"`
-	// Session is that of the request's batch.
+	// Session is the session of the request's batch.
 	Session *JournalSession `json:"-"`
 }
 

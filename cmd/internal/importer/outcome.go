@@ -29,7 +29,7 @@ type result struct {
 	fate fate
 	// text is the outcome of an applied row, or the reason for a bad one.
 	text string
-	// reply is that of an applied row's command.
+	// reply is the reply to an applied row's command.
 	reply []byte
 	// err is why the attempt got no other result.
 	err error
@@ -77,7 +77,7 @@ func ageOf(request JournalRequest, now time.Time) time.Duration {
 	return neverFence // the clock was set back
 }
 
-// askOutcome resolves a request. It fences one that has not run, unless it is too old to be sure.
+// askOutcome resolves a request. It fences a request that has not run, unless the request is too old to be sure.
 func askOutcome(c Cluster, request JournalRequest, age time.Duration, done func(result)) {
 	id := &messages.RequestID{Client: request.Session.ID, Sequence: request.Sequence, LowWater: request.LowWater}
 	ask := &messages.Question_Outcome{Outcome: &messages.AskOutcome{Request: id, AgeMs: uint64(age.Milliseconds())}}

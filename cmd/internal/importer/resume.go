@@ -54,8 +54,8 @@ func (r *run) resume(ctx context.Context) error {
 	return nil
 }
 
-// resolve records the outcomes of the rows that were in flight. It returns the replies of those that
-// have further steps, and those that are forgotten.
+// resolve records the outcomes of the rows that were in flight. It returns the replies for the rows that have
+// further steps, and the rows whose outcome the cluster has forgotten.
 func (r *run) resolve() (started map[int64][]byte, doubts []int64, err error) {
 	started = map[int64][]byte{}
 	requests := slices.Collect(maps.Values(r.cfg.Journal.State.Sent))

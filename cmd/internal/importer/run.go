@@ -29,7 +29,7 @@ type run struct {
 
 	batches  <-chan batch
 	stopFeed context.CancelFunc
-	// pending has the rows that resume has read, until it has decided on them.
+	// pending holds the rows that resume has read but not yet decided on.
 	pending []*task
 	// end is the error of the last batch. The rows before it are still imported.
 	end error

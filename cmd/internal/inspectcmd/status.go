@@ -139,7 +139,7 @@ func (o *overview) text(p *term.Page) {
 	}
 }
 
-// backupText has the age of the last good backup, if the cluster has a schedule.
+// backupText prints the age of the last good backup, if the cluster has a schedule.
 func (o *overview) backupText(p *term.Page) {
 	b := o.Backup
 	if b == nil {
@@ -196,7 +196,7 @@ func (o *overview) handlersText(p *term.Page) {
 // slowHandlerMillis is the mean time from which status names a handler while no actor waits.
 const slowHandlerMillis = 5
 
-// ownerTimeout limits how long status waits for the ring owner. Status works without it.
+// ownerTimeout limits how long status waits for the ring owner. Status works without the owner's answer.
 const ownerTimeout = time.Second
 
 // askOwner adds information of the ring owner, if it answers.

@@ -23,12 +23,12 @@ type Remote struct {
 	// HTTPS is set if an address begins with https://.
 	HTTPS    bool
 	CertsDir string
-	// TokenFile has the bearer token.
+	// TokenFile is the file with the bearer token.
 	TokenFile string
 	Timeout   time.Duration
 }
 
-// tokenVariable has a token, which must not be on a command line: other users can read it.
+// tokenVariable is the environment variable for a token. A token must not be on a command line, which other users can read.
 const tokenVariable = "RINGMASTER_TOKEN"
 
 // Token returns the bearer token; "" if there is none.

@@ -131,7 +131,7 @@ func (r RunReader) Timeline(ctx context.Context, run RunRef) (*RunTimeline, erro
 // tasksMax is the most tasks that a node lists, and the most steps that a round has.
 const tasksMax = 1000
 
-// Tasks returns the open tasks of a run. The ID of each is that of its step.
+// Tasks returns the open tasks of a run. Each task has the ID of its step.
 func (r RunReader) Tasks(ctx context.Context, run RunRef) (apitypes.TasksView, error) {
 	return get[apitypes.TasksView](ctx, r, apitypes.TasksPath, url.Values{"kind": {run.Kind}, "key": {run.ID}, "limit": {strconv.Itoa(tasksMax)}})
 }

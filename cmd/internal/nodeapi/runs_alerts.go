@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	// alertsTimeout limits the search. It needs every partition, and the commands that show alerts
-	// must work while some are down.
+	// alertsTimeout limits the search. The search needs every partition, but the commands that show alerts
+	// must work while some partitions are down.
 	alertsTimeout = 2 * time.Second
 	// compensatingMax limits the runs of a workflow that are checked for failing compensations.
 	compensatingMax = 100

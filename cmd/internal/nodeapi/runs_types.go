@@ -10,8 +10,8 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 )
 
-// The types below read the JSON of package runpb. Its own types would need those of the
-// workflow's messages, which this program may lack.
+// The types below read the JSON of package runpb. The types of runpb would need the workflow's message types,
+// which this program may lack.
 
 // RunInfo is the status of a run. It is written back as the node sent it.
 type RunInfo struct {

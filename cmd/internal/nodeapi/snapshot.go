@@ -15,7 +15,7 @@ type Snapshot struct {
 	Client *Client
 	// First is the status of the node that answered first.
 	First *apitypes.Status
-	// Views has the status of each node that answered, by ID, and Status merges them.
+	// Views maps the ID of each node that answered to its status. Status merges these views.
 	Views  map[string]*apitypes.Status
 	Status *operator.ClusterStatus
 	// Err is why no node answered. First, Views and Status are nil then.

@@ -32,7 +32,7 @@ const (
 type Stream struct {
 	Client *Client
 	Path   string
-	// Query has the URL parameters besides from.
+	// Query holds the URL parameters besides from.
 	Query url.Values
 	// From is the position after which events are read. It advances with each event.
 	From string

@@ -35,7 +35,7 @@ var actionNames = [...][2]string{
 // also has up to one step of bucket entries in memory.
 const repairsMax, repairBytesMax = 128, 8 << 20
 
-// repair makes the actors of a cluster equal to those of a backup, and prints each change.
+// repair makes the actors of a cluster equal to the actors in a backup, and prints each change.
 type repair struct {
 	env               *cli.Env
 	cluster           actors.Directory
@@ -57,7 +57,7 @@ type repaired struct {
 }
 
 // run handles several actors at a time, and prints them in the order of their keys. After an error
-// that is not an actor's own, it only waits for those in flight.
+// that is not an actor's own, it only waits for the actors in flight.
 func (p *repair) run(ctx context.Context, data *actordata.KindCopy) (err error) {
 	defer p.progress.Clear()
 	var running []chan repaired
@@ -83,7 +83,7 @@ func (p *repair) run(ctx context.Context, data *actordata.KindCopy) (err error) 
 	return err
 }
 
-// allActors merges the backup's actors with those that only the cluster has, which have nil Buckets.
+// allActors merges the backup's actors with the actors that only the cluster has, which have nil Buckets.
 func (p *repair) allActors(ctx context.Context, data *actordata.KindCopy) iter.Seq2[actordata.CopiedActor, error] {
 	return func(yield func(actordata.CopiedActor, error) bool) {
 		next, stop := iter.Pull2(data.Actors())

@@ -13,7 +13,7 @@ import (
 	"github.com/ringmaster/ringmaster/internal/backups"
 )
 
-// backupListView has the backups of a location, the newest first.
+// backupListView lists the backups of a location, the newest first.
 type backupListView struct {
 	Location string          `json:"location"`
 	Backups  []backups.Entry `json:"backups"`

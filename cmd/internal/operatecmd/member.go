@@ -28,7 +28,7 @@ type memberCommand struct {
 	decision  string
 	wait      bool
 	timeLimit time.Duration
-	// address is that of the member, once --wait has seen it.
+	// address is the member's address, once --wait has seen the member.
 	address string
 }
 
@@ -226,8 +226,8 @@ func (mc *memberCommand) progress(ctx context.Context, c *nodeapi.Client, view *
 	return text, false, nil
 }
 
-// tasksProgress asks the member itself for the tasks that still run on it. One that does not
-// answer runs none that could finish.
+// tasksProgress asks the member itself for the tasks that still run on it. A member that does not answer runs
+// no task that could finish.
 func (mc *memberCommand) tasksProgress(ctx context.Context, c *nodeapi.Client, view *apitypes.StandView) (text string, done bool) {
 	if mc.address == "" {
 		return "", true

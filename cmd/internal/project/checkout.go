@@ -12,11 +12,9 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/scaffold"
 )
 
-// This file finds the source of Ringmaster that a new project builds with.
-
-// FindCheckout finds the Ringmaster module for a new project: the given checkout, the one that this
-// program was built from, its released version, the checkout around the working directory, or else
-// the version that is closest to this program's. commit is that of this program, and may be empty.
+// FindCheckout finds the Ringmaster module for a new project: the given checkout, the checkout that this
+// program was built from, its released version, the checkout around the working directory, or else the
+// version that is closest to this program's. commit is this program's commit, and may be empty.
 func FindCheckout(checkout, version, commit string) (scaffold.Library, error) {
 	if checkout != "" {
 		dir, err := filepath.Abs(checkout)

@@ -18,7 +18,7 @@ import (
 )
 
 // This file updates the generated Go code of a project. [Plan] computes the content of all
-// files and rejects changes that would break stored data; only [Update.Write] changes the disk.
+// files and rejects changes that would break stored data; only [UpdateCode.Write] changes the disk.
 
 // CodeUpdate is the generated code that a project should have.
 type CodeUpdate struct {

@@ -16,9 +16,6 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/protogo"
 )
 
-// This file finds the proto files of a project: which ones get Go code, which ones are
-// only imported, and the name of each in import statements.
-
 // TreeConfig describes a project.
 type TreeConfig struct {
 	// Dir and Module are the directory and the path of the Go module. Without a module, Dir is the
@@ -30,13 +27,14 @@ type TreeConfig struct {
 	ImportDirs []string
 }
 
-// A Tree is the input of the generator.
+// A Tree is the input of the generator. It lists the proto files of a project: which files get Go code, which are
+// only imported, and the name of each file in import statements.
 type Tree struct {
-	// Files has the sources and their imports, by their names in import statements.
+	// Files holds the sources and their imports, keyed by their names in import statements.
 	Files fstest.MapFS
 	// Sources are the names of the files that get code.
 	Sources []string
-	// Paths has the location of each name.
+	// Paths maps each name to the file's location.
 	Paths map[string]string
 	// OptionsCopy is the location for a copy of [protogo.OptionsFile].
 	OptionsCopy string
@@ -48,10 +46,10 @@ type Tree struct {
 	roots []string
 	// importOnly are the directories whose files get no code unless they are named.
 	importOnly []string
-	// buf has the configuration below the roots. enclosing adds that above them, so that a file has
-	// the same go_package wherever the command runs.
+	// buf holds the configuration below the roots. enclosing adds the configuration above the roots, so that
+	// a file has the same go_package wherever the command runs.
 	buf, enclosing bufConfigs
-	// found has the proto files below the roots, and read all that were parsed; both by path.
+	// found lists the proto files below the roots, and read all files that were parsed; both use paths.
 	found []string
 	read  map[string]*file
 }
@@ -236,7 +234,7 @@ func (t *Tree) isOwn(f *file) bool {
 	return !f.vendored && (t.cfg.Module == "" || !strings.Contains(strings.Trim(host, "."), "."))
 }
 
-// checkTargets rejects a source whose code would replace that of a file outside this run.
+// checkTargets rejects a source whose code would replace the code of a file outside this run.
 func (t *Tree) checkTargets(sources, others []*file) error {
 	for _, f := range sources {
 		for _, other := range others {

@@ -21,14 +21,14 @@ var bufNames = []string{"buf.yaml", "buf.work.yaml", "buf.gen.yaml"}
 
 // bufConfigs is what the files of buf say about a project, in versions v1 and v2.
 type bufConfigs struct {
-	// modules has the name of each module, which may be empty, by its directory.
+	// modules maps the directory of each module to its name, which may be empty.
 	modules  map[string]string
 	excluded []string
-	// managed has the rules of managed mode, by the directory of their file.
+	// managed maps the directory of a configuration file to its rules for managed mode.
 	managed map[string][]bufRule
 }
 
-// bufFile has the fields of buf.yaml, buf.work.yaml and buf.gen.yaml.
+// bufFile combines the fields of buf.yaml, buf.work.yaml and buf.gen.yaml.
 type bufFile struct {
 	Name        string
 	Directories []string
@@ -51,7 +51,7 @@ type bufFile struct {
 	}
 
 	location string
-	// rules are those of managed mode, if it is enabled.
+	// rules lists the rules of managed mode, if that mode is enabled.
 	rules []bufRule
 }
 
@@ -79,7 +79,7 @@ func bufFilesAbove(roots []string, top string) (locations []string) {
 	return locations
 }
 
-// readBufFiles parses those of the files that exist and configure buf.
+// readBufFiles parses the given files that exist and configure buf.
 func readBufFiles(locations []string) (parsed []*bufFile, err error) {
 	for _, location := range locations {
 		if !slices.Contains(bufNames, filepath.Base(location)) {

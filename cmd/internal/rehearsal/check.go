@@ -48,13 +48,13 @@ func (r *Rehearsal) show(value proto.Message) {
 type Actor struct {
 	ID        actors.ActorID
 	Partition uint64
-	// Row has the stored state and its version. It is nil if the actor has only buckets, timers or tasks.
+	// Row holds the stored state and its version. It is nil if the actor has only buckets, timers or tasks.
 	Row *messages.ActorRow
-	// Timers include those of declared schedules and of the expiry; see package protocol.
+	// Timers includes the timers of declared schedules and of the expiry; see package protocol.
 	Timers  []*messages.TimerChange
 	Tasks   []*messages.Work
 	Buckets Buckets
-	// Indexes are those that the partition has for the kind.
+	// Indexes lists the indexes that the partition has for the kind.
 	Indexes []*messages.IndexRow
 
 	// Behavior is nil if the program lacks the kind.

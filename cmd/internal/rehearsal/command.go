@@ -12,7 +12,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 )
 
-// flags are those of the command.
+// flags holds the flags of the command rehearse.
 type flags struct {
 	from       cli.BackupSource
 	accept     []string
@@ -94,7 +94,7 @@ func (f *flags) run(ctx context.Context, env *cli.Env, location string) error {
 	return nil
 }
 
-// unreadable explains an error of the scan. Its exit code is never that of a release that breaks something.
+// unreadable explains an error of the scan. Its exit code always differs from the code for a release that breaks something.
 func unreadable(ctx context.Context, location string, err error) error {
 	if ctx.Err() != nil || cli.ExplainsBackupErrors(err) {
 		return cli.ExplainBackupError(err)

@@ -6,13 +6,13 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// deployed is what a backup says about the programs that its cluster ran. It tells the problems that
-// exist already from those that the release causes. Older backups say less, or nothing; their
-// problems then count as the release's.
+// deployed is what a backup says about the programs that its cluster ran. It separates the problems that
+// exist already from the problems that the release causes. Older backups say less, or nothing; their problems
+// then count as the release's.
 type deployed struct {
-	// versions has the newest version of each kind. It is empty if the kinds are unknown.
+	// versions maps each kind to its newest version. It is empty if the kinds are unknown.
 	versions map[string]uint64
-	// kinds has one description for each program with the kind. It is empty if there are none.
+	// kinds maps a kind to one description from each program with that kind. It is empty if there are no descriptions.
 	kinds map[string][]*messages.KindDescription
 }
 
@@ -38,7 +38,7 @@ func (d deployed) lacks(kind string, version uint64) bool {
 // describes reports whether the methods, tasks and options of the programs are known.
 func (d deployed) describes() bool { return len(d.kinds) > 0 }
 
-// hasMethod reports whether a program is known to have had a method; with command, one that is no query.
+// hasMethod reports whether a program is known to have had a method; with command set, the method must not be a query.
 func (d deployed) hasMethod(kind, name string, command bool) bool {
 	return slices.ContainsFunc(d.kinds[kind], func(k *messages.KindDescription) bool {
 		return slices.ContainsFunc(k.GetMethods(), func(m *messages.MethodDescription) bool {

@@ -77,13 +77,13 @@ const (
 type findings struct {
 	mu        sync.Mutex
 	byProblem map[Problem]*finding
-	// counts has the number of findings for each check and kind.
+	// counts maps a check and a kind to the number of findings.
 	counts map[[2]string]int
 }
 
 type finding struct {
 	Finding
-	// counted has the hashes of the keys that addOnce has seen.
+	// counted is the set of hashes of the keys that addOnce has seen.
 	counted map[uint64]struct{}
 }
 

@@ -38,7 +38,7 @@ type partition struct {
 
 	open      []*Actor
 	openBytes int
-	// pending has the done channels of the batches that workers may still have.
+	// pending holds the done channels of the batches that workers may still be checking.
 	pending []chan struct{}
 }
 

@@ -30,7 +30,7 @@ import (
 type Config struct {
 	Backup    backup.Source
 	Behaviors []*actors.Behavior
-	// Accept has the findings that don't fail the rehearsal; see [Finding.Matches].
+	// Accept lists the findings that don't fail the rehearsal; see [Finding.Matches].
 	Accept []string
 	// Progress, if set, is called several times per second, by the goroutine of Run.
 	Progress func(Progress)
@@ -48,7 +48,7 @@ type Progress struct {
 // Rehearsal is what the checks of one run share. Its methods may be called concurrently.
 type Rehearsal struct {
 	Manifest *messages.BackupManifest
-	// Behaviors are those of the program, by kind.
+	// Behaviors maps each kind of the program to its behavior.
 	Behaviors map[string]*actors.Behavior
 	// Now is the time of the backup, which the program's code sees as the current one.
 	Now time.Time

@@ -12,14 +12,14 @@ import (
 	"github.com/ringmaster/ringmaster/internal/schema"
 )
 
-// Release is the part of a [Report] that compares the program with the one that wrote the backup.
+// Release is the part of a [Report] that compares the program with the program that wrote the backup.
 type Release struct {
 	Fields    FieldCoverage          `json:"fields"`
 	Workflows RunCounts              `json:"workflows"`
 	Rollback  compat.RollbackVerdict `json:"rollback"`
 }
 
-// programs are the new program and those of the backup's cluster.
+// programs holds the new program and the programs of the backup's cluster.
 type programs struct {
 	now *schema.Program
 	old []*schema.Program

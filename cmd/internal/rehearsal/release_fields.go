@@ -13,13 +13,13 @@ import (
 type FieldCoverage struct {
 	// Programs counts the old programs that the backup describes.
 	Programs int `json:"programs"`
-	// Undescribed says why it lacks others. Only the stored bytes stand in for those.
+	// Undescribed says why the backup lacks the other old programs. Their data is checked only by its stored bytes.
 	Undescribed []string `json:"undescribed"`
 	// Unchecked names the buckets and events whose types are unknown.
 	Unchecked []string `json:"unchecked"`
 }
 
-// fieldCheck compares the program's messages with those of each old program, and finds the actors that
+// fieldCheck compares the program's messages with the messages of each old program, and finds the actors that
 // the changes affect.
 type fieldCheck struct {
 	programs programs
@@ -29,11 +29,11 @@ type fieldCheck struct {
 	affected map[compat.Key]*affected
 }
 
-// affected has the actors that a change affects. Owners have it in their own data, and parties in a
-// send or an event. An actor can be both, but telling that would need a set of all owners.
+// affected counts the actors that a change affects. Owners have an affected value in their own data, and
+// parties in a send or an event. An actor can be both, but detecting that would need a set of all owners.
 type affected struct {
 	owners, parties finding
-	// seen has the hashes of the parties' keys.
+	// seen is the set of hashes of the parties' keys.
 	seen map[uint64]bool
 }
 

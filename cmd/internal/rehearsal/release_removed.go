@@ -8,7 +8,7 @@ import (
 )
 
 // noteRemovals notes the methods and tasks that a kind loses, unless a finding names them already. The
-// backup has only the work that was pending at one moment, so the deploy may still meet some.
+// backup has only the work that was pending at one moment, so the deploy may still meet work that needs them.
 func (r *Rehearsal) noteRemovals(p programs, report *Report) {
 	found := slices.Concat(report.Findings, r.findings.list())
 	note := func(kind, what string, old, now []*messages.MethodDescription, effect string) {

@@ -17,7 +17,7 @@ const wakeMethod = "Wake"
 
 // replayProgram is the program that continues the runs.
 type replayProgram struct {
-	// Behaviors are by kind.
+	// Behaviors is keyed by kind.
 	Behaviors map[string]*actors.Behavior
 	// Now is the time that the runs see.
 	Now time.Time

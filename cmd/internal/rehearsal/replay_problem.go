@@ -26,7 +26,7 @@ type replayCause struct {
 	Advice   string
 
 	reason string
-	// signal is set if the problem is that of a queued signal.
+	// signal is set if the problem concerns a queued signal.
 	signal string
 	// target is what the step does, as far as the journal tells, and word the first word of its name.
 	target, word string

@@ -11,9 +11,9 @@ import (
 
 // This file finds out whether a program can continue the open runs of a workflow.
 //
-// It gives each run the turn that its timer would cause, and discards the effects. So the verdict is
-// that of package workflow itself. It also checks what the run needs only later: its compensations,
-// children and signals.
+// It gives each run the turn that its timer would cause, and discards the effects. So the verdict comes from
+// package workflow itself. It also checks what the run needs only later: its compensations, children and
+// signals.
 
 // The buckets of a run.
 const stepsBucket, signalsBucket = "journal", "signals"
@@ -22,7 +22,7 @@ const stepsBucket, signalsBucket = "journal", "signals"
 type storedRun struct {
 	ID    actors.ActorID
 	State *runpb.Run
-	// Steps and Signals are read only if the run is open. Signals are those that no step has received.
+	// Steps and Signals are read only if the run is open. Signals lists the signals that no step has received.
 	Steps   []*runpb.Step
 	Signals []*runpb.Signal
 

@@ -6,10 +6,10 @@ import "github.com/ringmaster/ringmaster/cmd/internal/simdriver"
 type Simulation struct {
 	// Skipped says why nothing ran; empty if the simulation ran.
 	Skipped string `json:"skipped,omitempty"`
-	// Actors counts the actors of the sample, and Of those of the backup.
+	// Actors counts the actors of the sample, and Of the actors of the backup.
 	Actors int `json:"actors"`
 	Of     int `json:"of"`
-	// Result has the same fields as that of the command sim.
+	// Result has the same fields as the result of the command sim.
 	Result *simdriver.Summary `json:"result,omitempty"`
 }
 

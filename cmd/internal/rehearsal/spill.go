@@ -12,20 +12,18 @@ import (
 	"sort"
 )
 
-// This file keeps sorted rows for a later lookup: the first ones in memory, the rest in a
-// temporary file.
-//
-// The rows may come from an encrypted backup, so the file is encrypted with a key that exists only
-// in memory. Where the system allows it, the file has no name, and disappears with the process.
-
 // blockBytes is the size at which a block is full. A lookup reads a whole block.
 const blockBytes = 16 << 10
 
-// spillTable is a list of rows in the order of their keys. One goroutine adds the rows and calls Seal.
-// After that, any number of [spillReader]s may read them.
+// spillTable keeps rows in the order of their keys for a later lookup: the first rows in memory, the others in a
+// temporary file. One goroutine adds the rows and calls Seal. After that, any number of [spillReader]s may read
+// them.
+//
+// The rows may come from an encrypted backup, so the file is encrypted with a key that exists only
+// in memory. Where the system allows it, the file has no name, and disappears with the process.
 type spillTable struct {
 	blocks []block
-	// open has the rows that are not in a block yet.
+	// open holds the rows that are not in a block yet.
 	open []byte
 	// memory is how many more bytes may stay in memory.
 	memory int

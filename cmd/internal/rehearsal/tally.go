@@ -13,7 +13,7 @@ type Counts struct {
 	Actors    int `json:"actors"`
 	Activated int `json:"activated"`
 	Upgraded  int `json:"upgraded"`
-	// Timers and Tasks omit those of actors that the program refuses, and Timers the built-in ones.
+	// Timers and Tasks leave out the actors that the program refuses. Timers also leaves out built-in timers.
 	Timers int `json:"timers"`
 	Tasks  int `json:"tasks"`
 	// Sends are the undelivered ones, by their receivers.
@@ -26,7 +26,7 @@ type Counts struct {
 // KindCounts are the counts of one kind.
 type KindCounts struct {
 	Kind string `json:"kind"`
-	// Version is that of the program's behavior, or 0 if it lacks the kind.
+	// Version is the version of the program's behavior, or 0 if the program lacks the kind.
 	Version uint64 `json:"version"`
 	Counts
 }

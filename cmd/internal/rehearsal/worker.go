@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	// turnLimitDefault is that of nodes.
+	// turnLimitDefault repeats the nodes' default time limit for a turn.
 	turnLimitDefault = 10 * time.Second
 	// turnLimitMin keeps a busy machine from causing false alarms.
 	turnLimitMin = time.Second
@@ -24,9 +24,9 @@ const (
 // batch is a list of actors of one partition.
 type batch struct {
 	actors []*Actor
-	// rows has their buckets.
+	// rows holds the actors' buckets.
 	rows *spillTable
-	// done is closed when all are checked.
+	// done is closed when all actors are checked.
 	done chan struct{}
 }
 
@@ -34,7 +34,7 @@ type batch struct {
 // the worker instead, and another one continues its batch.
 type worker struct {
 	scan *scan
-	// rest has the actors of the current batch that follow the current one.
+	// rest holds the actors of the current batch that follow the current actor.
 	rest batch
 
 	mu sync.Mutex

@@ -113,7 +113,7 @@ func count[T any](all []T, matches func(T) bool) (n int) {
 func isFilled(cell string) bool { return cell != "" }
 
 // split reads one record. Unlike encoding/csv, it accepts a quote within a cell (a 5" disk) and yet
-// notices one that is never closed, and it limits the size of the record.
+// notices a quote that is never closed, and it limits the size of the record.
 func (r *Reader) split() (Row, error) {
 	first, err := r.lines.next()
 	if err != nil {

@@ -23,7 +23,7 @@ type lines struct {
 	// end is the byte that ends a line.
 	end  byte
 	read int64
-	// ahead has the lines that were read to find the header.
+	// ahead holds the lines that were read to find the header.
 	ahead   []line
 	err     error
 	decoder *decoder

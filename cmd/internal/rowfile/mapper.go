@@ -18,17 +18,11 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 )
 
-// This file turns the rows of a file into requests. It matches columns with fields by name,
-// and reads values as people write them.
-//
-// The decimal separator, the order of day and month and the unit of numeric times belong to a column.
-// A survey of the rows learns them from the values that have only one meaning.
-
 // MapperConfig describes a mapping.
 type MapperConfig struct {
 	// Request is the type of the requests.
 	Request protoreflect.MessageType
-	// Resolver finds the types in google.protobuf.Any; nil: those of this program.
+	// Resolver finds the types in google.protobuf.Any; nil: the types of this program.
 	Resolver Resolver
 	// Key is the column with the actor's key. It also sets a field of its name.
 	Key string
@@ -39,9 +33,9 @@ type MapperConfig struct {
 	IgnoreUnknown bool
 	// Decimal is the decimal separator in text, '.' or ','; 0 if it is unknown.
 	Decimal byte
-	// Zone is that of times without an offset; nil rejects them.
+	// Zone is the time zone of times without an offset; nil rejects such times.
 	Zone *time.Location
-	// Order is that of day, month and year, and Unit that of times that are numbers; empty if unknown.
+	// Order is the order of day, month and year, and Unit is the unit of numeric times; each is empty if unknown.
 	Order DateOrder
 	Unit  TimeUnit
 	// Nulls are the texts that leave a number, a bool or a time unset.
@@ -57,22 +51,26 @@ type Resolver interface {
 	protoregistry.ExtensionTypeResolver
 }
 
-// A Mapper converts rows. It is not safe for concurrent use.
+// A Mapper turns the rows of a file into requests. It matches columns with fields by name, and reads values as
+// people write them. It is not safe for concurrent use.
+//
+// The decimal separator, the order of day and month and the unit of numeric times belong to a column.
+// A survey of the rows learns them from the values that have only one meaning.
 type Mapper struct {
 	cfg     MapperConfig
 	key     string
 	fields  map[string]path
 	ignored map[string]bool
-	// header has the columns of a CSV file, and byName those of JSON rows so far.
+	// header lists the columns of a CSV file, and byName the columns seen in JSON rows so far.
 	header []column
 	byName map[string]column
 	// pointMayGroup means that the file's origin may write a thousand as 1.000.
 	pointMayGroup bool
-	// columns and file have what the values have proved. survey is nil outside of the survey.
+	// columns and file hold the conventions that the values have proved. survey is nil outside of the survey.
 	columns map[protoreflect.FieldDescriptor]*conventions
 	file    conventions
 	survey  *survey
-	// totals has the sums of the rows so far, and amounts the numbers of the last row.
+	// totals holds the sums of the rows so far, and amounts the numbers of the last row.
 	totals  totals
 	amounts []float64
 	// request and used are reused for each row.
@@ -213,7 +211,7 @@ func (m *Mapper) column(name string) column {
 	return c
 }
 
-// IsColumn reports whether a name is that of the key, of a field, or of a column in the configuration.
+// IsColumn reports whether a name denotes the key, a field, or a column in the configuration.
 func (m *Mapper) IsColumn(name string) bool { return name != "" && !m.column(name).unknown }
 
 // UseHeader prepares for the rows of a CSV file. It returns the columns that IgnoreUnknown applies

@@ -53,8 +53,9 @@ func (c *choice[T]) only() (alternative T) {
 	return alternative
 }
 
-// decide returns the alternative of a column or, if its values prove none, that of the file. If no
-// value proves any, it returns the fallback. The zero value means that the convention is unknown.
+// decide returns the alternative that a column's values prove, or else the alternative of the whole file. If
+// no value proves an alternative, decide returns the fallback. The zero value means that the convention is
+// unknown.
 func decide[T comparable](column, file *choice[T], fallback T) T {
 	var none T
 	decided := fallback
@@ -75,7 +76,7 @@ type conventions struct {
 	decimal choice[byte]
 	order   choice[DateOrder]
 	unit    choice[TimeUnit]
-	// whole means that a number has no separator, and padded that one ends like 1.500. No program
+	// whole means that a number has no separator, and padded that a number ends like 1.500. No program
 	// writes both with a decimal point.
 	whole, padded bool
 	// dated means that a time has a year with four digits. A stray number is then a bad row, and no convention.
@@ -100,7 +101,7 @@ type doubt struct {
 // survey is the state of the pass that learns the conventions.
 type survey struct {
 	line int64
-	// doubts has the first value of each column for each question.
+	// doubts holds the first value of each column for each question.
 	doubts []doubt
 	seen   map[doubtKey]bool
 }

@@ -33,7 +33,7 @@ const (
 	compactDate TimeUnit = "compact"
 )
 
-// units has the length of each unit.
+// units maps each unit to its duration.
 var units = map[TimeUnit]time.Duration{
 	"unix": time.Second, "unix-ms": time.Millisecond, "unix-us": time.Microsecond, "unix-ns": time.Nanosecond, excelDays: 24 * time.Hour,
 }
@@ -247,7 +247,7 @@ func (m *Mapper) assemble(year, month, day string, clock []string) (time.Time, e
 	return t.Add(-time.Duration(seconds) * time.Second), nil
 }
 
-// unitsByDigits has the unit in which a number of this length is a time of recent decades.
+// unitsByDigits maps a number of digits to the unit in which such a number is a time of recent decades.
 var unitsByDigits = map[int]TimeUnit{9: "unix", 10: "unix", 12: "unix-ms", 13: "unix-ms", 16: "unix-us", 19: "unix-ns"}
 
 // numericTime reads a time that is a number.

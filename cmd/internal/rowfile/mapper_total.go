@@ -29,7 +29,7 @@ func setOf(list string) map[string]bool {
 	return set
 }
 
-// totals has what the rows so far add up to, for each column.
+// totals holds each column's sum over the rows so far.
 type totals []struct {
 	sum      float64
 	summands int
@@ -37,9 +37,9 @@ type totals []struct {
 	gaps bool
 }
 
-// IsTotal reports whether a row is one that a spreadsheet adds below its table. Call it for each
-// row in turn. A row is a total if its label says so. It also is one if it has the sum of a column, and
-// its label has a word for that or it lacks a value that all other rows have.
+// IsTotal reports whether a row is a total, which a spreadsheet adds below its table. Call IsTotal for each
+// row in turn. A row is a total if its label says so. A row is also a total if it holds the sum of a column,
+// and either its label contains a word for a sum or the row lacks a value that all other rows have.
 func (m *Mapper) IsTotal(cells []string) bool {
 	if m.cfg.Legacy {
 		return slices.Contains(englishTotals, cells[0])

@@ -32,14 +32,14 @@ type quotingSurvey struct {
 	delimiter byte
 	width     int
 
-	// needed is a quoted cell that needs its quotes, and optional one that does not.
+	// needed is a quoted cell that needs its quotes, and optional a quoted cell that does not.
 	needed, optional int64
-	// inner is a quote within an unquoted cell, and broken one that does not close a cell.
+	// inner is a quote within an unquoted cell, and broken a quote that does not close a cell.
 	inner, broken int64
 	// swallowing is a quoted cell that looks like several cells or rows.
 	swallowing int64
-	// null is a cell \N. escape is a backslash that dumps often write, rare one that they seldom
-	// write, and literal one that they never write.
+	// null is a cell \N. escape is a backslash that dumps often write, rare a backslash that they seldom
+	// write, and literal a backslash that they never write.
 	null, escape, rare, literal int64
 
 	// open is the quoted cell that has not ended.

@@ -30,9 +30,9 @@ const headBytes = 64 << 10
 type Row struct {
 	// Line is the physical line on which the row starts, from 1.
 	Line int64
-	// Cells has one text for each column of a CSV file, unless the row has a problem.
+	// Cells holds one text for each column of a CSV file, unless the row has a problem.
 	Cells []string
-	// NullWords has the positions of the cells that are [NullWord] without quotes, unless
+	// NullWords lists the positions of the cells that are [NullWord] without quotes, unless
 	// Options.Nulls is set. The caller decides what they mean.
 	NullWords []int
 	// JSON is the row of a JSON file, on one line. It is a valid object unless the row has a problem.
@@ -64,7 +64,7 @@ type Options struct {
 
 // A Reader reads the rows of a file.
 type Reader struct {
-	// Header has the names of the columns; nil for JSON.
+	// Header lists the names of the columns; nil for JSON.
 	Header []string
 	// HeaderLine is the line of the header; 0 if the file has none.
 	HeaderLine int64
@@ -87,7 +87,7 @@ type Reader struct {
 	marks []int
 }
 
-// Open detects the format of a file. The options are those that [Survey] has returned.
+// Open detects the format of a file. The options must come from [Survey].
 func Open(in io.Reader, o Options) (*Reader, error) { return open(in, o, false) }
 
 func open(in io.Reader, o Options, surveying bool) (*Reader, error) {

@@ -95,7 +95,7 @@ func newKeyringCommand(env *cli.Env, change, use, short, long, example string) *
 	return c
 }
 
-// keyringResult is the response to a change, with a generated key that somebody has to copy.
+// keyringResult is the response to a change, with a generated key that the operator must copy.
 type keyringResult struct {
 	keyring.View
 	NewKey string `json:"new_key,omitempty"`

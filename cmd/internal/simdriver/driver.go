@@ -14,7 +14,7 @@ import (
 
 // Driver distributes seeds to worker processes.
 type Driver struct {
-	// Env has the program, and takes the reports of progress.
+	// Env supplies the program, and receives the progress reports.
 	*cli.Env
 	// Selected names the runs of each seed; see [Job.Select].
 	Selected []string
@@ -43,8 +43,7 @@ func (d *Driver) Test(ctx context.Context, count, shrink int, dir string) (*Summ
 	return sum, err
 }
 
-// repeatedOneIn is the number of seeds for each one that runs twice. It keeps the cost of that
-// check at five percent.
+// One seed in repeatedOneIn runs twice, which keeps the cost of that check at five percent.
 const repeatedOneIn = 20
 
 // Run runs count seeds and stops early if one fails. A separate worker repeats the first seed and

@@ -26,7 +26,7 @@ const partitions = 8
 
 // Sample is a small backup. It can be encoded as JSON.
 type Sample struct {
-	// Actors counts the actors of the sample, and Of those of the backup.
+	// Actors counts the actors of the sample, and Of the actors of the backup.
 	Actors int `json:"actors"`
 	Of     int `json:"of"`
 	// Header is the encoded manifest. Parts has the encoded chunks of each partition.
@@ -134,7 +134,7 @@ func eachRow(ctx context.Context, from repartition.Source, visit func(uint64, *m
 	return nil
 }
 
-// served has the version of each kind of the program.
+// served maps each kind of the program to its version.
 type served map[string]uint64
 
 // has reports whether the program can run the actor that a row belongs to.

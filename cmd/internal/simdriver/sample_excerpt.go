@@ -28,7 +28,7 @@ type excerpt struct {
 	served       served
 	size, actors int
 	parts        map[uint64]*messages.BackupChunk
-	// done has the keys of earlier passes.
+	// done is the set of keys of earlier passes.
 	done map[string]bool
 }
 
@@ -48,7 +48,7 @@ func (e *excerpt) part(partition uint64) *messages.BackupChunk {
 	return e.parts[partition]
 }
 
-// copied has the rows of one actor.
+// copied holds the rows of one actor.
 type copied struct {
 	partition uint64
 	rows      []*messages.Row

@@ -72,7 +72,7 @@ func (s *selector) add(_ uint64, _ *messages.Row, p *rows.Parsed) {
 // startShare is the inverse of the share of a sample that is selected by class. References fill the rest.
 const startShare = 4
 
-// keys returns the keys to copy first: all if the backup is small enough. Those that are only referred to are false.
+// keys returns the keys to copy first: all if the backup is small enough. Keys that are only referred to map to false.
 func (s *selector) keys() map[string]bool {
 	classes := slices.SortedFunc(maps.Keys(s.classes), func(a, b class) int {
 		return cmp.Or(cmp.Compare(a.kind, b.kind), cmp.Compare(a.version, b.version), cmp.Compare(a.work, b.work))

@@ -38,7 +38,7 @@ func (j *Job) Select(env *cli.Env, names []string) ([]string, error) {
 // isScenario reports whether a value of [Job].Scenario names a scenario of the program.
 func isScenario(name string) bool { return name != "" && name != scenarios.Generated }
 
-// addScenario adds the job's scenario, if it has one. Kinds that it does not need are left out,
+// addScenario adds the job's scenario, if it has one. Kinds that the scenario does not need are left out,
 // unless a backup may have their actors.
 func (j *Job) addScenario(cfg *sim.Config, list []scenario.Scenario) {
 	i := slices.Index(scenarios.Names(list), j.Scenario)

@@ -21,8 +21,8 @@ import (
 // program's own output.
 const workerReady = "simulation worker ready\n"
 
-// Work runs jobs from stdin, one per line, until its end. It uses the streams of the
-// process, because those are the ones that its parent holds.
+// Work runs jobs from stdin, one per line, until stdin ends. It uses the streams of the process, because the
+// parent process is connected to these streams.
 func Work(ctx context.Context, env *cli.Env) error {
 	fmt.Fprint(os.Stdout, workerReady)
 	in, out := json.NewDecoder(os.Stdin), json.NewEncoder(os.Stdout)

@@ -26,12 +26,12 @@ const DefaultProgram = "ringmaster"
 type Program struct {
 	// Executable is what the user typed to run the program, quoted for the shell.
 	Executable string
-	// Prefix has the arguments that lead to cmd.Run.
+	// Prefix lists the arguments that lead to cmd.Run.
 	Prefix []string
 }
 
-// FindProgram derives the program from the arguments of the process and those of cmd.Run. If they
-// are unrelated, it returns [DefaultProgram] without a prefix.
+// FindProgram derives the program from the arguments of the process and the arguments of cmd.Run. If the two
+// lists are unrelated, it returns [DefaultProgram] without a prefix.
 func FindProgram(process, args []string) Program {
 	typed := argsStart(process, args)
 	if typed < 1 {

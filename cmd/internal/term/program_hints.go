@@ -17,7 +17,7 @@ var suggestion = regexp.MustCompile(`(^|[^\w./-])` + DefaultProgram + `((?: [a-z
 type Hints struct {
 	// Name is the result of [Program.Name].
 	Name string
-	// Root has the commands. Other words after the program's name are not rewritten.
+	// Root is the root of the command tree. Other words after the program's name are not rewritten.
 	Root *cobra.Command
 
 	reach string

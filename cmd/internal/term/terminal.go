@@ -10,7 +10,7 @@ import (
 	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
-// Terminal has the streams of a command and the settings that affect its output.
+// Terminal holds the streams of a command and the settings that affect its output.
 type Terminal struct {
 	In       io.Reader
 	Out, Err io.Writer

@@ -23,7 +23,7 @@ import (
 // change is a command for a run.
 type change struct {
 	run nodeapi.RunRef
-	// path follows that of the run.
+	// path is appended to the run's path.
 	path, body string
 	// key makes the command take effect once, although several nodes may get it. The default is random.
 	key string

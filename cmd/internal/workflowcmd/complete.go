@@ -13,10 +13,10 @@ import (
 // completionsMax limits the runs that completion offers.
 const completionsMax = 100
 
-// A completer returns the words for one argument or flag. Those that end in a slash are incomplete.
+// A completer returns the words for one argument or flag. Words that end in a slash are incomplete.
 type completer func(ctx context.Context, r nodeapi.RunReader, args []string, typed string) []string
 
-// complete has a completer for each argument, which gets its words from the cluster.
+// complete returns the shell completion of a command. Each argument has a completer, which gets its words from the cluster.
 func complete(remote *nodeapi.Remote, completers ...completer) cobra.CompletionFunc {
 	return func(c *cobra.Command, args []string, typed string) ([]string, cobra.ShellCompDirective) {
 		nodes, err := remote.NewClient()

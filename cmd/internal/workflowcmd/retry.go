@@ -156,7 +156,7 @@ const retriesMax = 50
 // retried is the result of --parked.
 type retried struct {
 	Continued int `json:"continued"`
-	// Parked has the IDs of the runs that are still parked.
+	// Parked lists the IDs of the runs that are still parked.
 	Parked []string `json:"parked"`
 }
 

@@ -40,7 +40,7 @@ func painted(p *term.Page, status string) string {
 
 func dateTime(t time.Time) string { return t.Local().Format(time.DateTime) }
 
-// duration has the precision that tells steps apart: 3ms, 1.2s, 5m, 30d.
+// duration formats d with enough precision to tell steps apart: 3ms, 1.2s, 5m, 30d.
 func duration(d time.Duration) string {
 	switch d = max(d, 0); {
 	case d < time.Second:

@@ -4,7 +4,7 @@
 //
 // A function runs in a turn if it is passed to actors.On, Read, Upgrade, OnActivate or
 // OnPassivate, or if it takes a Tx, View, Turn or Reader, which exist only in a turn. Its own
-// violations are reported where they occur. Those of the functions that it calls are reported at
+// violations are reported where they occur. Violations in its callees are reported at
 // the call, with the call chain. The analyzer follows calls within a module, and has a list of
 // known functions of other modules. It does not follow calls through interfaces and function
 // values.
@@ -74,10 +74,10 @@ type check struct {
 	suppressed *suppressions
 	// units are in source order.
 	units []*unit
-	// byFunc has the units of declared functions, and literals the nodes of the other units.
+	// byFunc maps declared functions to their units. literals holds the syntax nodes of the other units.
 	byFunc   map[*types.Func]*unit
 	literals map[ast.Node]bool
-	// flows has what each function body does with its run, once that is known.
+	// flows caches what each function body does with its workflow run.
 	flows map[*ast.BlockStmt]flow
 }
 

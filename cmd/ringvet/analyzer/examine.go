@@ -14,7 +14,7 @@ import (
 type passing struct {
 	span
 	fn *types.Func
-	// args are by index; -1 is the receiver.
+	// args is keyed by the argument's index; -1 is the receiver.
 	args map[int]place
 }
 

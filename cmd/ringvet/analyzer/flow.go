@@ -73,7 +73,7 @@ func inputs(sig *types.Signature) []*types.Var {
 	return all
 }
 
-// takesRun reports whether a function belongs to a workflow. Those that implement workflows don't.
+// takesRun reports whether a function belongs to a workflow. The functions that implement workflows themselves don't.
 func (c *check) takesRun(sig *types.Signature) bool {
 	return c.Pkg.Path() != workflowPath && slices.ContainsFunc(inputs(sig), func(v *types.Var) bool { return carriesRun(v.Type()) })
 }
@@ -112,7 +112,7 @@ func (c *check) flowIn(u *unit, tree ast.Node) flow {
 	return all
 }
 
-// flowOfCall returns the flow of a call, without that of its arguments.
+// flowOfCall returns the flow of a call, without the flow of its arguments.
 func (c *check) flowOfCall(u *unit, call *ast.CallExpr) flow {
 	if _, builtin := c.builtin(call); builtin || c.TypesInfo.Types[call.Fun].IsType() {
 		return flow{}

@@ -149,7 +149,7 @@ func forbidden(obj types.Object) (ruleName, bool) {
 const clientPath = "github.com/ringmaster/ringmaster/cluster/client"
 
 // callsCluster reports whether an object is a function of package workflow or of the Go client that
-// waits for the cluster. Those take a context.
+// waits for the cluster. Such functions take a context.
 func callsCluster(obj types.Object) bool {
 	fn, ok := obj.(*types.Func)
 	if !ok || fn.Pkg().Path() != workflowPath && fn.Pkg().Path() != clientPath || fn.Signature().Params().Len() == 0 {

@@ -18,7 +18,7 @@ type site struct {
 	parents []ast.Node
 }
 
-// sitesIn returns the sites of a function in source order, without those of its literals.
+// sitesIn returns the sites of a function in source order, without the sites in its function literals.
 func (c *check) sitesIn(u *unit, body *ast.BlockStmt) []site {
 	var sites []site
 	inspectOwn(body, func(n ast.Node, parents []ast.Node) {

@@ -28,26 +28,26 @@ type unit struct {
 	// generated is set for generated code.
 	generated bool
 
-	// own are the violations in its body.
+	// own lists the violations in the unit's own body.
 	own []localViolation
-	// uses are the functions that it calls or passes on.
+	// uses lists the functions that the unit calls or passes on.
 	uses []use
-	// passes are its calls with arguments that the callee may change.
+	// passes lists the unit's calls with arguments that the callee may change.
 	passes []passing
-	// loops are its loops over maps.
+	// loops lists the unit's loops over maps.
 	loops []*loop
-	// aliases are the local variables that are assigned only once, with their expressions.
+	// aliases maps each local variable that is assigned only once to its expression.
 	aliases map[types.Object]ast.Expr
 
-	// reach has the nearest violation of each rule in the functions that it calls.
+	// reach maps each rule to its nearest violation in a callee.
 	reach map[ruleName]violation
-	// changes has the position of a write through each parameter; -1 is the receiver.
+	// changes maps a parameter's index to the position of a write through that parameter; -1 is the receiver.
 	changes map[int]string
-	// effect names an order-dependent effect that it has, or is empty.
+	// effect names an order-dependent effect of the unit, or is empty.
 	effect string
 }
 
-// obeys reports whether a rule applies to the unit. Any may apply to an ordinary function.
+// obeys reports whether a rule applies to the unit. Any rule may apply to an ordinary function.
 func (u *unit) obeys(r ruleName) bool {
 	if u.scope == nil {
 		return true

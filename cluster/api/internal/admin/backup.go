@@ -59,7 +59,7 @@ type Backup struct {
 	Timeouts   httpio.Timeouts
 	// ChunkBytes limits the body of a request.
 	ChunkBytes int
-	// Behaviors are those of this node's program.
+	// Behaviors lists the behaviors of this node's program.
 	Behaviors []*actors.Behavior
 }
 
@@ -123,7 +123,7 @@ func (b *Backup) readOperation(
 		return false, httpio.NewProblem(http.StatusUnsupportedMediaType, "invalid",
 			fmt.Sprintf("%s takes Content-Type application/proto or application/json, not %.40q", r.URL.Path, r.Header.Get("Content-Type")))
 	}
-	// The limit is that of backup chunks, which may be larger than calls.
+	// Backup chunks have their own limit, because they may be larger than calls.
 	body, p := httpio.ReadBody(w, r, b.ChunkBytes)
 	if asJSON = kind == "application/json"; asJSON && p == nil {
 		body, p = httpio.DecodeJSONText(body)

@@ -10,7 +10,7 @@ import (
 )
 
 // BackupViews are the open views of running backups. A view makes the store keep
-// overwritten data, so one that nobody reads is closed after a while. It is safe for
+// overwritten data, so an unread view is closed after a while. BackupViews is safe for
 // concurrent use.
 type BackupViews struct {
 	idle time.Duration

@@ -34,8 +34,7 @@ const (
 
 // Chaos injects faults into nodes that allow it.
 type Chaos struct {
-	// Local serves /v1/chaos, and NodeFaults the paths below it. The requests for one that is nil
-	// are forbidden.
+	// Local serves /v1/chaos, and NodeFaults the paths below it. If a handler is nil, its requests are forbidden.
 	Local      http.Handler
 	NodeFaults NodeFaults
 	// Table returns this node's view of the ring's table.

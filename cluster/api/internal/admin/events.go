@@ -33,7 +33,7 @@ type Events struct {
 	Reader  *directory.Reader
 	Watches *streams.Watches
 	Names   *httpio.Names
-	// Timeout limits the read of a page, StatusTimeout that of an event that only adds to a message.
+	// Timeout limits the read of a page. StatusTimeout limits the read of an event that only adds detail to a message.
 	Timeout, StatusTimeout time.Duration
 }
 

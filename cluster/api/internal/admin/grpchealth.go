@@ -124,7 +124,7 @@ func (h *healthWatcher) run() {
 	}
 }
 
-// update wakes the watches after a change. It returns false if there are none.
+// update wakes the watches after a change. It returns false if there are no watches.
 func (h *healthWatcher) update() bool {
 	now, _ := h.checker.Check(h.life, &grpchealth.CheckRequest{}) // fails only for an unknown service
 	h.mu.Lock()

@@ -138,7 +138,7 @@ func (t *Tasks) nodes(ctx context.Context, name string) ([]*messages.Member, *ht
 	return []*messages.Member{member}, p
 }
 
-// addTasks adds the tasks of one node to those of the cluster.
+// addTasks adds the tasks of one node to the cluster's view.
 func addTasks(all, node *apitypes.TasksView) {
 	all.Tasks, all.Total = append(all.Tasks, node.Tasks...), all.Total+node.Total
 	for _, c := range node.Counts {

@@ -17,8 +17,7 @@ import (
 
 // Timeline merges the ring's events with what the nodes recorded themselves.
 type Timeline struct {
-	// Recorded and Masterships are Timeline and Masterships of api.Config. The path of one that is
-	// nil does not exist.
+	// Recorded and Masterships are Timeline and Masterships of api.Config. If a function is nil, its path does not exist.
 	Recorded    func(ctx context.Context, q apitypes.TimelineQuery) (events []apitypes.TimelineEvent, missing []string)
 	Masterships func() []apitypes.MastershipChange
 	Events      *Events

@@ -14,7 +14,7 @@ import (
 )
 
 // SetCaller makes a client the caller of a call, whatever the call claimed before. Call it once
-// for each call: it also replaces the request ID of an end user with one that only this user has.
+// for each call: it also replaces the request ID of an end user with an ID that is unique to this user.
 // So users who share an actor cannot read, block or fence each other's requests.
 func SetCaller(call *messages.Call, i *access.Identity) {
 	call.Caller, call.Claims = i.Name, nil

@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	// usersMax limits the end users that a node tracks: those with open streams or recent requests.
+	// usersMax limits the end users that a node tracks: the users with open streams or recent requests.
 	usersMax = 100_000
 	// burstSeconds is how many seconds' worth of requests a user may send at once.
 	burstSeconds = 2
@@ -31,7 +31,7 @@ type UserLimits struct {
 	limited                 *prometheus.CounterVec
 
 	mu sync.Mutex
-	// users are by access.Identity.User. A user who is absent has used nothing.
+	// users is keyed by access.Identity.User. A user without an entry has used nothing.
 	users map[string]*usage
 	swept time.Time
 }
@@ -43,8 +43,8 @@ type usage struct {
 	held     Shares
 }
 
-// NewUserLimits returns limits of requests per second and of open streams. shares has the shares of memory;
-// the others follow from these limits.
+// NewUserLimits returns limits of requests per second and of open streams. shares gives a user's shares of
+// the memory pools; the shares of calls and requests follow from the two limits.
 func NewUserLimits(requests, streams int, shares Shares) *UserLimits {
 	shares[Calls], shares[Requests] = burstSeconds*requests, burstSeconds*requests+streams
 	l := &UserLimits{rate: requests, streams: streams, shares: shares, usersMax: usersMax, now: time.Now, users: make(map[string]*usage)}
@@ -110,8 +110,8 @@ func (l *UserLimits) open(i *access.Identity) (release func(), p *httpio.Problem
 	}, nil
 }
 
-// usageOf returns the usage of a user. It forgets only users who have nothing counted, so nobody
-// escapes a limit by filling the table. The caller holds the lock.
+// usageOf returns the usage of a user. It evicts only users whose usage is zero, so no user escapes a limit
+// by filling the table. The caller holds the lock.
 func (l *UserLimits) usageOf(i *access.Identity, now time.Time) (*usage, *httpio.Problem) {
 	if u := l.users[i.User]; u != nil {
 		return u, nil

@@ -20,12 +20,12 @@ const (
 	// BatchBytes are the unsent replies of batches and streams of calls.
 	BatchBytes
 	// UnreadBytes are the responses that wait for their client. From half of the share on, [UserLimits.Admit]
-	// rejects requests, so only those in flight can fill it.
+	// rejects requests, so only the requests in flight can fill the share.
 	UnreadBytes
 	pools
 )
 
-// Shares has the share of one end user in each pool.
+// Shares holds the share of one end user in each pool.
 type Shares [pools]int
 
 // Take counts an amount toward the share of an end user, until Return. An amount of any size fits into an

@@ -66,7 +66,7 @@ func newQueue(share int, b budget, dropped prometheus.Counter) *queue {
 }
 
 // awaitRoom waits until another call fits, and reports false if the context ends first. It stops at
-// an eighth of the share of replies, which leaves room for those of the calls in flight.
+// an eighth of the share of replies, which leaves room for the replies to the calls in flight.
 func (q *queue) awaitRoom(ctx context.Context, weight int) bool {
 	for ctx.Err() == nil {
 		q.mu.Lock()
@@ -124,7 +124,7 @@ func (q *queue) add(r result) {
 }
 
 // reserve takes room for a reply. One reply always fits, as with a single call, so that other clients
-// cannot stop this one. The caller holds the lock.
+// cannot block this client. The caller holds the lock.
 func (q *queue) reserve(n int) bool {
 	switch {
 	case q.reserved+n <= q.share && q.budget.reserve(n):

@@ -20,7 +20,7 @@ type result struct {
 	method  *dispatch.Method
 	reply   *messages.Reply
 	span    *messages.TraceContext
-	// weight is that of the call. reserved is the size of a large reply.
+	// weight is the call's weight. reserved is the size of a large reply.
 	weight, reserved int
 }
 

@@ -53,7 +53,7 @@ type Config struct {
 	Limits  Limits
 }
 
-// Limits are those of api.Limits that apply to batches and streams.
+// Limits holds the fields of api.Limits that apply to batches and streams.
 type Limits struct {
 	// Calls limits one batch or message, and BodyBytes a batch in JSON.
 	Calls, BodyBytes int
@@ -67,10 +67,10 @@ type Limits struct {
 type Server struct {
 	cfg  Config
 	life context.Context
-	// inFlight has the weights of the calls in the engine. They end within their timeouts, so a
-	// client that does not read keeps no other waiting.
+	// inFlight counts the weights of the calls in the engine. These calls end within their timeouts, so a
+	// client that does not read blocks no other client.
 	inFlight *semaphore.Weighted
-	// unsent has the sizes of large replies.
+	// unsent counts the bytes of large replies that are not sent yet.
 	unsent  *sched.Budget
 	streams atomic.Int64
 }

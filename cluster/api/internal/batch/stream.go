@@ -36,7 +36,7 @@ var (
 )
 
 // stream serves ringmaster.batch.BatchService.Stream. Another goroutine receives and starts the
-// calls, and this one sends their results.
+// calls, and the calling goroutine sends their results.
 func (s *Server) stream(ctx context.Context, conn *bidiStream) error {
 	d, p := s.defaultsOf(ctx, conn.RequestHeader())
 	if p != nil {

@@ -143,8 +143,8 @@ func (s *sample) countIn(ctx context.Context, partition uint64) (count uint64, e
 	}
 }
 
-// even reports whether the counts of partitions differ only by chance: by at most six standard
-// deviations. Keys that share a tag share a partition, and then a sample says nothing about the rest.
+// even reports whether the counts of partitions differ only by chance: by at most six standard deviations.
+// Keys that share a tag share a partition, and then a sample says nothing about the other partitions.
 func even(counts []uint64, sum uint64) bool {
 	mean := float64(sum) / float64(len(counts))
 	return !slices.ContainsFunc(counts, func(n uint64) bool { return math.Abs(float64(n)-mean) > 6*math.Sqrt(mean) })

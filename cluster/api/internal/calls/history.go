@@ -96,7 +96,7 @@ func historyPage(r *http.Request) (before uint64, limit int, p *httpio.Problem) 
 	return before, limit, nil
 }
 
-// logElsewhere returns the node that should read the log of a partition; empty: this one. The
+// logElsewhere returns the node that should read the log of a partition; empty: this node. The
 // master has the newest entries.
 func (h *History) logElsewhere(r *http.Request, partition uint64) string {
 	route := h.Engine.Route()

@@ -13,7 +13,29 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// This file limits the memory that the calls of clients take on a node, by making them wait.
+const (
+	// lanes divide the actors by the hash of their keys. Each lane has its own queue, and may always use
+	// its part of the limit.
+	lanes = 256
+	// callOverhead is about what a call takes besides its payload and its reply.
+	callOverhead = 1 << 10
+	// firstReply is the expected reply of a method that has not answered yet.
+	firstReply = 16 << 10
+	// replyDecay is the number of replies over which the size of a large reply is forgotten.
+	replyDecay = 16
+	// waitingShare limits the bytes of the waiting calls, as a multiple of the limit.
+	waitingShare = 2
+	// defaultTimeout is assumed for a call that sets no timeout.
+	defaultTimeout = 5 * time.Second
+	// checkInterval is how often waiting calls are checked for their deadlines.
+	checkInterval = 50 * time.Millisecond
+	// retryMs is the pause that a rejected caller is asked for.
+	retryMs = 100
+)
+
+// AdmissionQueue limits the memory that the calls of clients take on a node. It passes calls to the engine while
+// the calls in flight take less memory than a limit, and makes the others wait. A call counts for its payload and
+// for the recent replies of its method. AdmissionQueue is safe for concurrent use.
 //
 // It guarantees:
 //
@@ -23,32 +45,9 @@ import (
 //  4. A client that stops sending or reading delays the large calls of others only for a moment.
 //
 // Only clients wait. Replication, sends, timers and tasks don't pass through here, so the calls that hold
-// memory never depend on those that wait for it, on any node.
-
-const (
-	// lanes divide the actors by the hash of their keys. Each lane has its own queue, and may always use
-	// its part of the limit.
-	lanes = 256
-	// callOverhead is about what a call takes besides its payload and its reply.
-	callOverhead = 1 << 10
-	// firstReply is the expected reply of a method that has not answered yet.
-	firstReply = 16 << 10
-	// replyDecay is the number of replies over which a large one is forgotten.
-	replyDecay = 16
-	// waitingShare times the limit may wait.
-	waitingShare = 2
-	// defaultTimeout stands in for that of a call without one.
-	defaultTimeout = 5 * time.Second
-	// checkInterval is how often waiting calls are checked for their deadlines.
-	checkInterval = 50 * time.Millisecond
-	// retryMs is the pause that a rejected caller is asked for.
-	retryMs = 100
-)
-
-// AdmissionQueue passes calls to the engine while those in flight take less memory than a limit. A call counts
-// for its payload and for the recent replies of its method. It is safe for concurrent use.
+// memory never depend on the calls that wait for memory, on any node.
 type AdmissionQueue struct {
-	// Responses has the replies that clients have not read yet.
+	// Responses counts the replies that clients have not read yet.
 	Responses Responses
 
 	submit func(*messages.Call, func(*messages.Reply))
@@ -60,9 +59,9 @@ type AdmissionQueue struct {
 
 	mu    sync.Mutex
 	lanes [lanes]lane
-	// replies has the expected size of replies, by the hash of their method.
+	// replies maps the hash of a method to the expected size of its replies.
 	replies [1024]int
-	// running and waiting are in bytes. That goroutine runs while draining is set.
+	// running and waiting are in bytes. The goroutine that starts waiting calls runs while draining is set.
 	running, waiting int
 	draining         bool
 	// next is the lane that gets free memory first.
@@ -71,7 +70,7 @@ type AdmissionQueue struct {
 
 type lane struct {
 	running int
-	// queue has the waiting calls. The first one stays in it until the engine has it.
+	// queue holds the waiting calls. The first call stays queued until the engine has received it.
 	queue []*waiter
 }
 
@@ -192,7 +191,7 @@ func (q *AdmissionQueue) reject(c *messages.Call, done func(*messages.Reply)) {
 	})
 }
 
-// drain starts or rejects the waiting calls, until there are none.
+// drain starts or rejects the waiting calls, until no call waits.
 func (q *AdmissionQueue) drain() {
 	check := time.NewTicker(checkInterval)
 	defer check.Stop()
@@ -264,7 +263,7 @@ func (q *AdmissionQueue) Crowded() bool {
 	return waiting > q.limit()/2
 }
 
-// Bytes returns the memory of the calls that run, and of those that wait.
+// Bytes returns the memory of the running calls and of the waiting calls.
 func (q *AdmissionQueue) Bytes() (running, waiting int) {
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -17,7 +17,7 @@ const (
 // Responses counts the large responses that wait for their clients. While they exceed their limit, large
 // calls wait, and the responses that make no progress are dropped. It is safe for concurrent use.
 type Responses struct {
-	// limit returns that of calls, and freed tells them to try again.
+	// limit returns the memory limit of calls, and freed wakes the waiting calls.
 	limit   func() int
 	freed   func()
 	bytes   atomic.Int64

@@ -12,8 +12,8 @@ const (
 	SmallBody = 16 << 10
 	// bodyCopies is the memory of a body in multiples of its size: as text, decoded, and encoded again.
 	bodyCopies = 2
-	// advance is how long a reservation covers bytes that have not arrived. After that it counts only those
-	// that have, so a sender that stalls keeps nobody out.
+	// advance is how long a reservation covers bytes that have not arrived. Afterwards only the received
+	// bytes count, so a stalled sender blocks no other upload.
 	advance = 100 * time.Millisecond
 	// lease ends a reservation whose request still runs. Long waits must not keep others out; the Queue
 	// still counts their calls.
@@ -29,7 +29,7 @@ type Uploads struct {
 
 	mu   sync.Mutex
 	used int64
-	// byUser has the part of used that belongs to each end user.
+	// byUser maps each end user to that user's part of used.
 	byUser  map[string]int64
 	waiting []*Upload
 }
@@ -41,8 +41,8 @@ type Upload struct {
 	// granted is closed when the wait ends.
 	granted chan struct{}
 
-	// The pool's mutex guards the rest. promised is the size of the body during the advance, and held what
-	// the pool counts.
+	// The pool's mutex guards the remaining fields. promised is the size of the body during the advance, and
+	// held what the pool counts.
 	promised, arrived, held int64
 	timer                   *time.Timer
 	released                bool

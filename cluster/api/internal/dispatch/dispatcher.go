@@ -9,7 +9,7 @@
 //  2. Only a few lists and reads of events are in the engine at a time, so they cannot starve
 //     calls. The others wait, and that time counts toward their timeout.
 //
-// Dispatcher.Call checks the client's permissions. For all else, its caller has done that.
+// Dispatcher.Call checks the client's permissions. For all other methods, the caller must have checked the permissions.
 package dispatch
 
 import (

@@ -109,7 +109,7 @@ func (ks *Kinds) CallStats() []apitypes.CallStats {
 	return list
 }
 
-// stats appends the method's figures unless nobody has called it.
+// stats appends the method's figures unless the method was never called.
 func (m *Method) stats(list []apitypes.CallStats) []apitypes.CallStats {
 	c := apitypes.CallStats{Kind: m.Kind, Method: m.Name, Query: m.Query, Results: map[string]uint64{}, Seconds: histogramOf(m.duration)}
 	var read dto.Metric

@@ -11,7 +11,7 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// The limits of questions in the engine. They run on its loop, so these limit the work of one pass.
+// The limits of questions in the engine. Questions run on the engine's loop, so these limits bound the cost of one pass.
 const (
 	// Small reads have their own gate: watches that have caught up must not wait behind those that
 	// have not. A large read costs more, so fewer may run.

@@ -58,7 +58,7 @@ type conn struct {
 	inflow    inflow
 	// spareWindow is the part of extraWindows that no stream has.
 	spareWindow int
-	// sendWindow is the client's window for the connection; initialWindow is that of a new stream.
+	// sendWindow is the client's window for the connection; initialWindow is the window of a new stream.
 	sendWindow, initialWindow int64
 
 	idleSince time.Time
@@ -123,7 +123,7 @@ func (c *conn) unlock() {
 	c.mu.Unlock()
 }
 
-// established replaces the time limit of the preface with that of an idle connection.
+// established replaces the time limit of the preface with the idle timeout.
 func (c *conn) established() {
 	c.mu.Lock()
 	defer c.unlock()

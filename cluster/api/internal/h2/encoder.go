@@ -24,7 +24,7 @@ const staticEntries = 61
 // each value to their tables, which would then lose the constant headers.
 type encoder struct {
 	entries map[string]entry
-	// used is the size of the entries, and limit that of the client's table.
+	// used is the size of the entries, and limit the capacity of the client's table.
 	used, limit uint32
 	// resized means that the next block must start with the new limit.
 	resized bool
@@ -72,7 +72,7 @@ func (e *encoder) appendBlock(b []byte, fields []hpack.HeaderField) []byte {
 	return b
 }
 
-// appendInteger appends n, starting in the low bits of a byte whose high bits are those of kind.
+// appendInteger appends n, starting in the low bits of a byte whose high bits come from kind.
 func appendInteger(b []byte, kind byte, bits, n int) []byte {
 	most := 1<<bits - 1
 	if n < most {

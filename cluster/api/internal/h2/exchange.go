@@ -14,7 +14,7 @@ import (
 	"golang.org/x/net/http2/hpack"
 )
 
-// exchange has all parts of one request, in one allocation.
+// exchange holds all parts of one request, in one allocation.
 type exchange struct {
 	stream   stream
 	body     body

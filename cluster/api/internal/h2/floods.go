@@ -10,7 +10,7 @@ const (
 	// maxOverhead limits the excess of frames that carry no part of a request.
 	maxOverhead = 1000
 	// drainResets is the excess of canceled, refused and malformed requests at which a connection ends after
-	// its open requests. A proxy whose callers all time out can reach it, and loses nothing by that.
+	// its open requests. A proxy whose callers all time out can reach this limit, and loses no request when it does.
 	drainResets = 4 * maxStreams
 	// maxResets ends it immediately. Only a client that ignores GOAWAY reaches it.
 	maxResets = 5 * drainResets

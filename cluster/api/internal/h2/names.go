@@ -10,7 +10,7 @@ import (
 )
 
 var (
-	// canonicalNames converts the names of headers from their form in HTTP/2 to that of net/http.
+	// canonicalNames converts the names of headers from HTTP/2's lower case to net/http's canonical form.
 	canonicalNames = nameCache{convert: http.CanonicalHeaderKey}
 	// wireNames converts them back. The result is empty for a name that must not be sent.
 	wireNames = nameCache{convert: func(name string) string {

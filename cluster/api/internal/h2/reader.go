@@ -28,7 +28,7 @@ type reader struct {
 	conn    *conn
 	ctx     context.Context
 	handler http.Handler
-	// source has the client's bytes, and from buffers them.
+	// source supplies the client's bytes, and from buffers them.
 	source io.Reader
 	from   *bufio.Reader
 	framer *http2.Framer

@@ -12,9 +12,9 @@ import (
 	"golang.org/x/net/http2/hpack"
 )
 
-// parseRequest fills in a request from its headers, and reports whether they are well-formed.
+// parseRequest fills in a request from its headers, and reports whether the headers are well-formed.
 // It returns a handler if the server answers the request itself. The request's Body is
-// http.NoBody if it has none, and nil otherwise.
+// http.NoBody if the request has no body, and nil otherwise.
 func parseRequest(r *http.Request, f *http2.MetaHeadersFrame) (own http.Handler, ok bool) {
 	r.Proto, r.ProtoMajor = "HTTP/2.0", 2
 	if f.StreamEnded() {

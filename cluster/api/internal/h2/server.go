@@ -45,12 +45,12 @@ type Config struct {
 	GoAwayTimeout time.Duration
 }
 
-// Server has the open connections. Its methods are safe for concurrent use.
+// Server tracks the open connections. Its methods are safe for concurrent use.
 type Server struct {
 	cfg     Config
 	handler http.Handler
 	base    context.Context
-	// connContext is that of the host. It may be nil.
+	// connContext is the ConnContext of the hosting HTTP server. It may be nil.
 	connContext func(context.Context, net.Conn) context.Context
 
 	mu               sync.Mutex

@@ -7,11 +7,11 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/access"
 )
 
-// This file is what handlers and the server have in common. A handler says which route a
-// request takes and what it concerns; the server checks the client's permissions for that route,
-// and only then runs the handler.
+// Handlers and the server share the job of routing. A handler returns a [Match] with the route of a request
+// and its [Target]; the server checks the client's permissions for that route, and only then runs the
+// handler.
 
-// Paths that several packages use. Those that end in a slash are prefixes.
+// Paths that several packages use. Paths that end in a slash are prefixes.
 const (
 	ActorsPath      = "/v1/actors/"
 	OutcomePath     = "/v1/outcome/"
@@ -129,7 +129,7 @@ func Get(serve http.HandlerFunc) Endpoint {
 	return Endpoint{Methods: []string{http.MethodGet, http.MethodHead}, Handler: serve}
 }
 
-// GetOnly returns an endpoint for GET without HEAD, such as that of a stream.
+// GetOnly returns an endpoint for GET without HEAD, as a stream needs.
 func GetOnly(serve http.HandlerFunc) Endpoint {
 	return Endpoint{Methods: []string{http.MethodGet}, Handler: serve}
 }

@@ -15,12 +15,6 @@ import (
 	"connectrpc.com/connect"
 )
 
-// This file answers the usual form of a unary gRPC call with less work than connect needs: one
-// uncompressed protobuf message over HTTP/2. Its replies are not compressed either.
-//
-// All other requests, including malformed ones, go to the method's connect handler unchanged. So that
-// handler alone defines the other protocols and the errors of the transport.
-
 const (
 	// prefixBytes is the size of a message's flags and length.
 	prefixBytes = 5
@@ -37,7 +31,7 @@ var headers = sync.Pool{New: func() any { return http.Header{} }}
 // UnaryFunc runs a call. It may keep the request, but not responseHeader, which is sent only with a reply.
 type UnaryFunc func(ctx context.Context, request []byte, header, responseHeader http.Header) (reply []byte, err error)
 
-// UnaryOptions must agree with those of the connect handler.
+// UnaryOptions must agree with the options of the connect handler.
 type UnaryOptions struct {
 	// MaxBytes limits a request message.
 	MaxBytes int
@@ -52,7 +46,12 @@ type handler struct {
 	errors  *connect.ErrorWriter
 }
 
-// UnaryHandler returns the handler of a method for POST requests. general is its connect handler.
+// UnaryHandler returns the handler of a method for POST requests; general is the method's connect handler. The
+// result answers the usual form of a unary gRPC call more cheaply than connect: one uncompressed protobuf message
+// over HTTP/2. Its replies are not compressed either.
+//
+// All other requests, including malformed ones, go to the method's connect handler unchanged. So that
+// handler alone defines the other protocols and the errors of the transport.
 func UnaryHandler(call UnaryFunc, general http.Handler, o UnaryOptions) http.Handler {
 	return &handler{UnaryOptions: o, call: call, general: general, errors: connect.NewErrorWriter()}
 }

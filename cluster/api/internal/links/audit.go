@@ -36,7 +36,7 @@ type auditor struct {
 
 // auditLine counts the calls that differ only in their actors' keys.
 type auditLine struct {
-	// entry has the kind as its target.
+	// entry names only the kind as its target, without a key.
 	entry access.Entry
 	time  time.Time
 	count int

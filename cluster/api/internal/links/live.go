@@ -7,7 +7,7 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// isLive reports whether a checked call is the long poll of a live query. The engine refuses one
+// isLive reports whether a checked call is the long poll of a live query. The engine refuses a live query
 // that is also a stale read.
 func isLive(c *messages.Call) bool {
 	return c.GetFollow() != nil && c.GetQuery() && c.GetQuestion() == nil && c.GetMaxLagMs() == 0
@@ -17,7 +17,7 @@ func isLive(c *messages.Call) bool {
 // the calls of the link.
 type livePoll struct {
 	id uint64
-	// cancel ends the poll in the hub, and release its count among the client's streams.
+	// cancel ends the poll in the hub. release frees the client's stream slot.
 	cancel, release func()
 }
 
@@ -65,7 +65,7 @@ func (l *link) answerLive(p *livePoll, caller *access.Identity, r *messages.Repl
 func (l *link) endLive() {
 	for p := range l.live {
 		if p.cancel == nil {
-			continue // submitLive is not done with it
+			continue // submitLive has not set cancel yet
 		}
 		delete(l.live, p)
 		p.cancel()

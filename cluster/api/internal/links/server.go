@@ -69,7 +69,7 @@ type Config struct {
 	Audit *access.AuditLog
 }
 
-// Limits are those of api.Limits that apply to links.
+// Limits holds the fields of api.Limits that apply to links.
 type Limits struct {
 	Links int
 	// Calls and Bytes limit the calls in flight on one link and their payloads.
@@ -207,7 +207,7 @@ func (s *Server) Close() {
 	s.audit.flush()
 }
 
-// watchRoute wakes all links when masters have moved. It is idle while there are none.
+// watchRoute wakes all links when masters have moved. It is idle while there are no links.
 func (s *Server) watchRoute(ctx context.Context) {
 	ticker := time.NewTicker(routeInterval)
 	defer ticker.Stop()

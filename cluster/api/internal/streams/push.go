@@ -13,9 +13,9 @@ import (
 	"time"
 )
 
-// Source has the events of one stream.
+// Source supplies the events of one stream.
 type Source interface {
-	// Take returns the next event, and whether it is the last. If it has none, it calls wake once
+	// Take returns the next event, and whether it is the last. If no event is ready, Take calls wake once
 	// when another attempt is due.
 	Take(wake func()) (event []byte, last bool)
 	// Close ends the source.

@@ -12,7 +12,7 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// ContentType is that of server-sent events.
+// ContentType is the media type of server-sent events.
 const ContentType = "text/event-stream; charset=utf-8"
 
 // sseBufferBytes is the size at which a stream is flushed although more events follow. It bounds

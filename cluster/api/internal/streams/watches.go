@@ -48,8 +48,8 @@ type Config struct {
 type Watches struct {
 	cfg  Config
 	life context.Context
-	// encoders has an element for each stream that encodes an event. The Go scheduler shares time
-	// equally, so each further busy stream would delay the engine's loop by another time slice.
+	// encoders is a semaphore that limits how many streams encode an event at a time. The Go scheduler shares
+	// time equally, so each further busy stream would delay the engine's loop by another time slice.
 	encoders chan struct{}
 
 	mu   sync.Mutex

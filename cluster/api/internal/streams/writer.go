@@ -12,7 +12,7 @@ type Writer struct {
 	http.ResponseWriter
 	control *http.ResponseController
 	timeout time.Duration
-	// encoders are the slots of the node's encoders; encoding means that this stream has one.
+	// encoders are the slots of the node's encoders; encoding means that this stream holds a slot.
 	encoders chan struct{}
 	encoding bool
 }
@@ -50,8 +50,7 @@ func (w *Writer) Write(p []byte) (int, error) {
 // Flush implements http.Flusher.
 func (w *Writer) Flush() { _ = w.FlushError() }
 
-// FlushError sends the written data and removes the deadline: HTTP/2 would end an idle
-// stream that has one.
+// FlushError sends the written data and removes the deadline: HTTP/2 would end an idle stream with a deadline.
 func (w *Writer) FlushError() error {
 	w.EndEncoding()
 	err := w.control.Flush()
@@ -59,7 +58,7 @@ func (w *Writer) FlushError() error {
 	return err
 }
 
-// writerKey is the context key of a request's streamWriter.
+// writerKey is the context key of a request's stream writer.
 type writerKey struct{}
 
 // Streaming makes a handler write through a Writer, which WriterOf returns.

@@ -41,7 +41,7 @@ type operation struct {
 var (
 	start  = operation{httpio.RouteStartRun, "", http.MethodPost, startName, (*HTTP).serveStart}
 	status = operation{httpio.RouteGetRun, routes.InspectRun, http.MethodGet, statusName, (*HTTP).serveStatus}
-	// below has the operations by the part of their path after the run's ID.
+	// below maps the part of a path after the run's ID to its operation.
 	below = map[string]operation{
 		"timeline":      {httpio.RouteGetTimeline, routes.InspectRun, http.MethodGet, timelineName, (*HTTP).serveTimeline},
 		httpio.LiveName: {httpio.RouteFollowRun, routes.InspectRun, http.MethodGet, statusName, (*HTTP).serveLive},

@@ -92,7 +92,7 @@ func parseWait(r *http.Request, q *request) (given bool, p *httpio.Problem) {
 	return true, nil
 }
 
-// readPayload reads the body of a command. Only those of Cancel and Retry are optional: a run
+// readPayload reads the body of a command. Only Cancel and Retry may omit the body: a run
 // cannot take back an input or a signal that was empty by mistake.
 func (h *HTTP) readPayload(w http.ResponseWriter, r *http.Request, q *request) *httpio.Problem {
 	if _, given := r.Header[apitypes.HeaderOutcome]; given { // ignoring it would run the command
@@ -143,7 +143,7 @@ func (h *HTTP) answerOutcome(w http.ResponseWriter, r *http.Request, q *request)
 	return p
 }
 
-// endVerbs has the statuses that are not verbs themselves.
+// endVerbs gives a verb phrase for each status that is not a verb itself.
 var endVerbs = map[string]string{"canceled": "was canceled", "timed_out": "timed out"}
 
 func failureText(kind string, info *runpb.Info) string {

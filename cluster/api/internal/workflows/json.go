@@ -12,8 +12,8 @@ import (
 	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
-// jsonOf returns the JSON form of an Info or a Timeline. A message in it that has none, such as one
-// of a type that only a newer program has, becomes a BytesValue, so that the rest stays readable.
+// jsonOf returns the JSON form of an Info or a Timeline. An embedded message without a JSON form, for example
+// of a type that only a newer program knows, becomes a BytesValue, so that the other fields stay readable.
 func jsonOf(m proto.Message) (json.RawMessage, error) {
 	if text, err := apitypes.ProtoJSON(m); err == nil {
 		return text, nil
