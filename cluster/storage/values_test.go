@@ -145,6 +145,25 @@ func TestFailureOfAValueFileIsFinal(t *testing.T) {
 	}
 }
 
+// The collector releases the writer's lock before its error ends the store. A commit that gets the lock in between
+// must not append to the file.
+func TestValueWriterKeepsItsFirstError(t *testing.T) {
+	fault := &injector{err: syscall.EIO, match: func(op errorfs.Op) bool {
+		return op.Kind == errorfs.OpFileSyncData && strings.HasSuffix(op.Path, valuelog.Suffix)
+	}}
+	s := openWithValues(t, Config{FS: failingFiles{NewDisk().FS(), fault}}, 1<<20)
+	must(t, write(t, s, true, putLarge("k", noise(1, 100<<10))))
+	writer := s.engine.values.writer
+	writer.Lock()
+	defer writer.Unlock()
+	for _, failing := range []bool{true, false} {
+		fault.on.Store(failing)
+		if _, err := writer.Separate([]*rows.Write{{Ops: []rows.Op{putLarge("k", noise(2, 100<<10))}}}); !errors.Is(err, syscall.EIO) {
+			t.Fatalf("disk failing: %v; got %v, want the first error", failing, err)
+		}
+	}
+}
+
 // failingFiles injects faults into the writes and syncs of value files. errorfs ignores their syncs.
 type failingFiles struct {
 	FS
