@@ -266,9 +266,7 @@ var ErrConfig = errors.New("cluster config")
 // WithDefaults returns the config as [Start] uses it, or the error that Start would return
 // for it. It opens no ports and no data directory.
 func (c Config) WithDefaults() (Config, error) {
-	if c.Listen == "" {
-		c.Listen = DefaultListen
-	}
+	setDefault(&c.Listen, DefaultListen)
 	joins, err := hostport.List(c.Join, true)
 	if err != nil {
 		return c, fmt.Errorf("%w: Join (--join): %w", ErrConfig, err)
@@ -278,18 +276,12 @@ func (c Config) WithDefaults() (Config, error) {
 	if err != nil {
 		return c, fmt.Errorf("%w: Listen (--listen) %q is not host:port: %w", ErrConfig, c.Listen, err)
 	}
-	if c.PeerListen == "" {
-		c.PeerListen = withHost(host, DefaultPeerListen)
-	}
-	if c.GossipListen == "" {
-		c.GossipListen = withHost(host, DefaultGossipListen)
-	}
-	if c.Works == 0 {
-		c.Works = 256
-	}
+	setDefault(&c.PeerListen, withHost(host, DefaultPeerListen))
+	setDefault(&c.GossipListen, withHost(host, DefaultGossipListen))
 	if c.Expect == 0 && len(c.Join) == 0 {
 		c.Expect = 1
 	}
+	setDefault(&c.Works, 256)
 	setDefault(&c.Workers, 1024)
 	setDefault(&c.Partitions, DefaultPartitions)
 	setDefault(&c.Replicas, DefaultReplicas)
@@ -302,17 +294,11 @@ func (c Config) WithDefaults() (Config, error) {
 	setDefault(&c.RejoinWait, DefaultRejoinWait)
 	setDefault(&c.MovesMax, DefaultMovesMax)
 	setDefault(&c.SplitBytes, DefaultSplitBytes)
-	if c.FinalizeAfter == 0 {
-		c.FinalizeAfter = DefaultFinalizeAfter
-	}
-	if c.Rebalance == "" {
-		c.Rebalance = RebalanceAuto
-	}
+	setDefault(&c.FinalizeAfter, DefaultFinalizeAfter)
+	setDefault(&c.Rebalance, RebalanceAuto)
+	setDefault(&c.Weight, 1)
 	if c.TraceSample == 0 && !c.TraceFromEnvironment {
 		c.TraceSample = DefaultTraceSample
-	}
-	if c.Weight == 0 {
-		c.Weight = 1
 	}
 	if c.Logger == nil {
 		c.Logger = slog.Default()
@@ -326,8 +312,9 @@ func (c Config) WithDefaults() (Config, error) {
 	return c, nil
 }
 
-func setDefault[T int | time.Duration](field *T, value T) {
-	if *field == 0 {
+func setDefault[T comparable](field *T, value T) {
+	var zero T
+	if *field == zero {
 		*field = value
 	}
 }

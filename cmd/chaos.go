@@ -69,6 +69,8 @@ The seed determines the faults. Exits with 8 if the data is wrong.`,
 	f.IntVar(&cfg.processes.Nodes, "nodes", 5, "number of nodes to start")
 	f.IntVar(&cfg.processes.Partitions, "partitions", 16, "number of partitions")
 	f.IntVar(&cfg.processes.Replicas, "replicas", 3, "replicas per partition")
+	cli.NonZero(f, "partitions")
+	cli.NonZero(f, "replicas")
 	f.StringVar(&cfg.processes.Dir, "data-dir", "", "directory for data and logs; default: a temporary one, kept after a failure")
 	f.Var(cli.AddressesFlag(&cfg.addrs, nil), "addr", "client addresses of a running cluster to test")
 	cli.OnlyGiven(f, "addr")

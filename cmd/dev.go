@@ -13,7 +13,6 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster"
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
@@ -30,18 +29,8 @@ const (
 
 // devConfig holds the flags of dev.
 type devConfig struct {
-	listen                      string
-	nodes, partitions, replicas int
-	dataDir                     string
-	allowOrigins                []string
-	allowChaos                  bool
-	accessFile                  string
-	limits                      api.Limits
-	// traces has only the settings for traces.
-	traces cluster.Config
-	log    noderun.Logging
-	// given reports whether a flag was set.
-	given func(flag string) bool
+	noderun.Settings
+	nodes int
 }
 
 func (a *app) devCommand() *cobra.Command {
@@ -56,47 +45,30 @@ free block is used. Ctrl-C stops the cluster.`,
 		Example: "  ringmaster dev\n  ringmaster dev --nodes 5 --data-dir ./data\n  ringmaster dev --listen 127.0.0.1:9000",
 		Args:    cli.NoArguments,
 		RunE: func(c *cobra.Command, _ []string) error {
-			d.given = c.Flags().Changed
+			d.Given = c.Flags().Changed
 			return a.dev(c.Context(), &d)
 		},
 	}
-	f := c.Flags()
-	d.listen = cluster.DefaultListen
-	f.Var(cli.ListenFlag(&d.listen), "listen", "address of the first node; the ports of the others follow in steps of 10")
-	f.IntVar(&d.nodes, "nodes", 3, "number of nodes")
-	f.IntVar(&d.partitions, "partitions", cluster.DefaultPartitions, "number of partitions; fixed once the cluster exists")
-	f.IntVar(&d.replicas, "replicas", cluster.DefaultReplicas, "replicas per partition; fixed once the cluster exists")
-	f.StringVar(&d.dataDir, "data-dir", "", "directory for the data; default: in memory")
-	allowOriginFlag(f, &d.allowOrigins)
-	f.BoolVar(&d.allowChaos, "allow-chaos", false, "let clients inject faults: stop, pause, isolate and slow down nodes")
-	f.StringVar(&d.accessFile, "access-file", "", "file with tokens and roles; default: every client may do everything")
-	cli.OnlyGiven(f, "access-file") // its variable is meant for real nodes
-	userLimitFlags(f, &d.limits)
-	traceFlags(f, &d.traces, 1)
-	logFlags(c, &d.log, "error")
+	d.AddDevFlags(c, &d.nodes)
 	return c
 }
 
 func (a *app) dev(ctx context.Context, d *devConfig) error {
-	logger, err := d.log.Logger(a.Err)
+	logger, err := d.Log.Logger(a.Err)
 	if err != nil {
 		return err
 	}
-	if !d.given("log-level") {
-		d.log.DefaultLevel = slog.LevelInfo // the nodes are quiet, but the developer's own lines are not
+	if !d.Given("log-level") {
+		d.Log.DefaultLevel = slog.LevelInfo // the nodes are quiet, but the developer's own lines are not
 	}
-	d.log.CaptureDefault(a.Err)
+	d.Log.CaptureDefault(a.Err)
 	if err := d.checkNodes(); err != nil {
 		return err
 	}
 	started := time.Now()
-	a.completeTracing(&d.traces)
-	local, err := noderun.StartLocal(ctx, &a.Terminal, d.nodes, cluster.Config{
-		Listen: d.listen, Dir: d.dataDir, Behaviors: a.Behaviors, Partitions: d.partitions, Replicas: d.replicas,
-		AllowOrigins: d.allowOrigins, AllowChaos: d.allowChaos, Version: version, Logger: logger,
-		TraceEndpoint: d.traces.TraceEndpoint, TraceSample: d.traces.TraceSample, TraceKeys: d.traces.TraceKeys,
-		TraceFromEnvironment: d.traces.TraceFromEnvironment, AccessFile: d.accessFile, APILimits: d.limits,
-	})
+	d.Logger = logger
+	a.completeNode(&d.Settings)
+	local, err := noderun.StartLocal(ctx, &a.Terminal, d.nodes, d.Config)
 	if err != nil {
 		return err
 	}
@@ -115,7 +87,7 @@ func (a *app) dev(ctx context.Context, d *devConfig) error {
 		}
 		return errors.Join(err, stop())
 	}
-	noderun.WarnFixedFlags(&a.Terminal, local.Nodes()[0], d.given, d.partitions, d.replicas)
+	noderun.WarnFixedFlags(&a.Terminal, local.Nodes()[0], d.Given, d.Partitions, d.Replicas)
 	fmt.Fprintf(a.Out, "Ready in %.1f s. Ctrl-C stops it.\n", time.Since(started).Seconds())
 	if err := noderun.AwaitFailure(ctx, local); err != nil {
 		return errors.Join(err, stop())
@@ -127,17 +99,17 @@ func (a *app) dev(ctx context.Context, d *devConfig) error {
 // checkNodes raises the number of nodes to that of the data directory: with fewer nodes,
 // partitions could lack a majority.
 func (d *devConfig) checkNodes() error {
-	if d.dataDir == "" {
+	if d.Dir == "" {
 		return nil
 	}
-	held, err := cluster.LocalNodes(d.dataDir)
+	held, err := cluster.LocalNodes(d.Dir)
 	switch {
 	case err != nil:
 		return exit.Errorf(exit.Usage, "--data-dir: %w", err)
 	case held <= d.nodes:
-	case d.given("nodes"):
+	case d.Given("nodes"):
 		return exit.Errorf(exit.Usage, "--nodes %d is too small: %s holds the data of %d nodes; use --nodes %d or another --data-dir",
-			d.nodes, d.dataDir, held, held)
+			d.nodes, d.Dir, held, held)
 	default:
 		d.nodes = held
 	}
@@ -148,14 +120,14 @@ func (d *devConfig) checkNodes() error {
 func (a *app) banner(d *devConfig, local *cluster.Local) string {
 	nodes := local.Nodes()
 	base := nodeapi.FriendlyAddr(nodes[0].Addr())
-	partitions, replicas := d.partitions, d.replicas
+	partitions, replicas := d.Partitions, d.Replicas
 	if count, stored := nodes[0].Partitions(); count > 0 {
 		partitions, replicas = count, stored
 	}
 	replicas = min(replicas, d.nodes)
 	kept := "In memory: Ctrl-C discards all data."
-	if d.dataDir != "" {
-		kept = "Data directory: " + d.dataDir + "."
+	if d.Dir != "" {
+		kept = "Data directory: " + d.Dir + "."
 	}
 	var b strings.Builder
 	fmt.Fprintf(&b, "ringmaster %s dev cluster: %s, %s, %s each. %s\n\n", version,
@@ -172,11 +144,11 @@ func (a *app) banner(d *devConfig, local *cluster.Local) string {
 	if len(kinds) == 0 {
 		kinds = []string{"none: this program has no behaviors"}
 	}
-	if d.accessFile != "" {
-		fmt.Fprintf(&b, "  Access     %s: clients need a token or ticket\n", d.accessFile)
+	if d.AccessFile != "" {
+		fmt.Fprintf(&b, "  Access     %s: clients need a token or ticket\n", d.AccessFile)
 	}
 	fmt.Fprintf(&b, "  Kinds      %s\n\n", strings.Join(kinds, ", "))
-	if d.accessFile == "" {
+	if d.AccessFile == "" {
 		a.writeTries(&b, base)
 	}
 	return b.String()

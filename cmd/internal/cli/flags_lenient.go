@@ -20,20 +20,13 @@ type lenientValue struct {
 
 func (v lenientValue) Set(text string) error { return v.set(v.Value, text) }
 
-// MayBeNegative allows negative values of a duration flag.
-func MayBeNegative(f *pflag.FlagSet, name string) {
-	f.Lookup(name).Annotations = map[string][]string{mayBeNegativeKey: nil}
-}
-
-const mayBeNegativeKey = "ringmaster_may_be_negative"
-
 // MakeLenient makes the flags of a command read values as people write them.
 func MakeLenient(c *cobra.Command) {
 	lenient := func(f *pflag.Flag) {
 		var set func(v pflag.Value, text string) error
 		switch kind := f.Value.Type(); {
 		case kind == "duration":
-			_, negative := f.Annotations[mayBeNegativeKey]
+			negative := annotated(f, mayBeNegativeKey)
 			set = func(v pflag.Value, text string) error { return setDuration(v, unquote(text), negative) }
 			f.DefValue = term.ShortDuration(f.DefValue)
 		case kind == "bool":
@@ -42,7 +35,7 @@ func MakeLenient(c *cobra.Command) {
 			set = setInteger
 		case kind == "float64":
 			set = setFraction
-		case kind == "size" && slices.Contains(zeroMeansDefault, f.Name):
+		case kind == "size" && annotated(f, nonZeroKey):
 			set = pflag.Value.Set
 		case kind == "stringSlice" && isPath(f):
 			set = setPaths
@@ -50,7 +43,7 @@ func MakeLenient(c *cobra.Command) {
 			set = setList
 		case isPath(f):
 			set = setPath
-		case isName(f):
+		case annotated(f, nameKey):
 			set = setName
 		default:
 			return

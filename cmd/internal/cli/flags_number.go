@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"math"
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -44,16 +43,9 @@ func setFraction(v pflag.Value, text string) error {
 	return v.Set(text)
 }
 
-// zeroMeansDefault lists the flags whose field in a Config takes 0 for its default. A user who
-// writes 0 means none.
-var zeroMeansDefault = []string{
-	"partitions", "replicas", "weight", "moves-max", "drain-timeout", "replace-after", "join-stable", "rejoin-wait",
-	"split-size",
-}
-
-// rejectZero wraps the function that sets a flag, if 0 would select the flag's default.
+// rejectZero wraps the function that sets a flag, if the flag is [NonZero].
 func rejectZero(f *pflag.Flag, set func(pflag.Value, string) error) func(pflag.Value, string) error {
-	if !slices.Contains(zeroMeansDefault, f.Name) || term.ShortDuration(f.DefValue) == "0" {
+	if !annotated(f, nonZeroKey) {
 		return set
 	}
 	return func(v pflag.Value, text string) error {

@@ -51,15 +51,15 @@ func notations(home string) []notation {
 		{args: "--timeout|-5s", fails: "below zero"},
 		{args: "--timeout|soon", fails: "300ms"},
 		{args: "--offset|-5s", want: func(v *flagValues) { v.Offset = -5 * time.Second }},
-		{args: "--keep-log|64", want: func(v *flagValues) { v.KeepLog = 64 }},
-		{args: "--keep-log|1_000", want: func(v *flagValues) { v.KeepLog = 1000 }},
-		{args: "--keep-log|1GiB", want: func(v *flagValues) { v.KeepLog = 1024 }},
-		{args: "--keep-log|1GB", want: func(v *flagValues) { v.KeepLog = 954 }}, // 10^9 bytes, rounded up
-		{args: "--keep-log|1.5 gib", want: func(v *flagValues) { v.KeepLog = 1536 }},
-		{args: "--keep-log|10m", want: func(v *flagValues) { v.KeepLog = 10 }},
-		{args: "--keep-log|1kb", want: func(v *flagValues) { v.KeepLog = 1 }},
-		{args: "--keep-log|010", want: func(v *flagValues) { v.KeepLog = 10 }},
-		{args: "--keep-log|0.5GiB", want: func(v *flagValues) { v.KeepLog = 512 }},
+		{args: "--keep-log|64", want: func(v *flagValues) { v.KeepLog = 64 << 20 }},
+		{args: "--keep-log|1_000", want: func(v *flagValues) { v.KeepLog = 1000 << 20 }},
+		{args: "--keep-log|1GiB", want: func(v *flagValues) { v.KeepLog = 1024 << 20 }},
+		{args: "--keep-log|1GB", want: func(v *flagValues) { v.KeepLog = 954 << 20 }}, // 10^9 bytes, rounded up
+		{args: "--keep-log|1.5 gib", want: func(v *flagValues) { v.KeepLog = 1536 << 20 }},
+		{args: "--keep-log|10m", want: func(v *flagValues) { v.KeepLog = 10 << 20 }},
+		{args: "--keep-log|1kb", want: func(v *flagValues) { v.KeepLog = 1 << 20 }},
+		{args: "--keep-log|010", want: func(v *flagValues) { v.KeepLog = 10 << 20 }},
+		{args: "--keep-log|0.5GiB", want: func(v *flagValues) { v.KeepLog = 512 << 20 }},
 		{args: "--rate|100KiB/s", want: func(v *flagValues) { v.Rate = 100 << 10 }},
 		{args: "--rate|010", want: func(v *flagValues) { v.Rate = 10 << 20 }},
 		{args: "--rate|0.5", want: func(v *flagValues) { v.Rate = 1 << 19 }},
@@ -123,7 +123,7 @@ func TestFlagNotations(t *testing.T) {
 			f.DurationVar(&got.Offset, "offset", 0, "")
 			MayBeNegative(f, "offset")
 			f.Var(SizeFlag(&got.KeepLog, 1<<20), "keep-log", "")
-			f.Var(SizeFlag(new(1024), 1<<20), "split-size", "")
+			f.Var(SizeFlag(new(1<<30), 1<<20), "split-size", "")
 			f.Var(RateFlag(&got.Rate), "rate", "")
 			f.IntVar(&got.Count, "count", 0, "")
 			f.Uint32Var(&got.Weight, "weight", 1, "")
@@ -132,6 +132,9 @@ func TestFlagNotations(t *testing.T) {
 			f.StringSliceVar(&got.Dirs, "other-dir", nil, "")
 			f.StringVar(&got.Zone, "zone", "", "")
 			f.StringVar(&got.Prefix, "prefix", "", "")
+			NonZero(f, "split-size")
+			NonZero(f, "weight")
+			TakesName(f, "zone")
 			MakeLenient(c)
 			var args []string
 			if test.args != "" {

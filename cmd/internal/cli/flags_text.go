@@ -54,14 +54,6 @@ func checkLiteral(text string) error {
 	return nil
 }
 
-// isName reports whether a flag takes one name. Other text, such as a key or a request, stays
-// as it is.
-func isName(f *pflag.Flag) bool {
-	return slices.Contains([]string{
-		"name", "zone", "advertise", "gossip-advertise", "rebalance", "log-level", "log-format", "trace-endpoint",
-	}, f.Name)
-}
-
 func setName(v pflag.Value, text string) error {
 	text = unquote(text)
 	if err := checkLiteral(text); err != nil {
@@ -72,8 +64,8 @@ func setName(v pflag.Value, text string) error {
 
 // isPath reports whether a flag takes files or directories.
 func isPath(f *pflag.Flag) bool {
-	return strings.HasSuffix(f.Name, "-dir") || strings.HasSuffix(f.Name, "-file") || slices.Contains([]string{
-		"config", "audit-log", "receipts", "report", "requests", "backup", "root", "proto-path", "ringmaster",
+	return annotated(f, pathKey) || strings.HasSuffix(f.Name, "-dir") || strings.HasSuffix(f.Name, "-file") || slices.Contains([]string{
+		"config", "receipts", "report", "requests", "backup", "root", "proto-path", "ringmaster",
 	}, f.Name)
 }
 

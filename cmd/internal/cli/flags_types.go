@@ -77,8 +77,8 @@ func (l listenAddress) Set(text string) error {
 	return checkExpanded(text)
 }
 
-// SizeFlag returns a flag for a size, stored in units of so many bytes. A value may have its own
-// unit.
+// SizeFlag returns a flag for a size, stored in bytes. unit is the size in bytes of a number without a unit. Values are
+// rounded up to whole units, and shown in units.
 func SizeFlag(to *int, unit int) pflag.Value { return byteSize{to, unit} }
 
 type byteSize struct {
@@ -90,7 +90,7 @@ func (s byteSize) String() string {
 	if s.to == nil {
 		return ""
 	}
-	return strconv.Itoa(*s.to)
+	return strconv.Itoa(*s.to / s.unit)
 }
 
 func (s byteSize) Type() string { return "size" }
@@ -101,7 +101,7 @@ var sizePattern = regexp.MustCompile(`^([0-9][0-9_]*(?:\.[0-9]+)?)\s*(?:b|([kmgt
 func (s byteSize) Set(text string) error {
 	text = decimal(text)
 	if n, err := strconv.ParseInt(text, 0, 64); err == nil && n >= 0 && n <= math.MaxInt64/2/int64(s.unit) {
-		*s.to = int(n)
+		*s.to = int(n) * s.unit
 		return nil
 	}
 	parts := sizePattern.FindStringSubmatch(strings.ToLower(text))
@@ -122,7 +122,7 @@ func (s byteSize) Set(text string) error {
 	if n = math.Ceil(n / float64(s.unit)); n*float64(s.unit) > math.MaxInt64/2 {
 		return errors.New("size is too large")
 	}
-	*s.to = int(n)
+	*s.to = int(n) * s.unit
 	return nil
 }
 

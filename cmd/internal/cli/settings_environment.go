@@ -18,20 +18,6 @@ func Variable(flag string) string {
 	return "RINGMASTER_" + strings.ToUpper(strings.ReplaceAll(flag, "-", "_"))
 }
 
-// OnlyGiven disables the environment variable of a flag. A destructive command must not
-// pick its cluster from a variable that was set for harmless ones.
-func OnlyGiven(f *pflag.FlagSet, name string) {
-	f.Lookup(name).Annotations = map[string][]string{onlyGivenKey: nil}
-}
-
-const onlyGivenKey = "ringmaster_only_given"
-
-// IsOnlyGiven reports whether a flag can be set only on the command line.
-func IsOnlyGiven(f *pflag.Flag) bool {
-	_, is := f.Annotations[onlyGivenKey]
-	return is || f.Name == "help"
-}
-
 // DescribeVariables adds the environment variables to the help texts of flags.
 func DescribeVariables(c *cobra.Command) {
 	describe := func(f *pflag.Flag) {

@@ -1,4 +1,4 @@
-// Package noderun runs the nodes of the commands node and dev.
+// Package noderun runs the nodes of the commands node and dev. flags.go declares their settings.
 //
 // [Run] first joins with a token, if there is one, because that provides the certificates. It then
 // reads certificates and keys, starts the node, and reloads these files on SIGHUP. When its context

@@ -35,18 +35,13 @@ func (s *Settings) checkLimits() error {
 	return nil
 }
 
-// completeLimits sets the limits that follow from flags and from the process.
+// completeLimits sets the limits that follow from other limits and from the process.
 func (s *Settings) completeLimits() {
-	s.ReplicaLimits.KeptLogBytes = s.KeepLog << 20
-	s.ReplicaLimits.SnapshotRate = s.MoveRate
-	s.SplitBytes = s.SplitSize << 20
-	s.ReplicaLimits.EventTTL = int64(s.EventRetention)
 	s.ReplicaLimits.Watches = s.APILimits.Watches
 	if s.APILimits.BodyBytes > 0 {
 		s.APILimits.LinkFrameBytes = s.APILimits.BodyBytes + frameSlack
 	}
-	s.APILimits.LiveQueries = s.LiveQueries
-	if openFiles, err := machine.OpenFilesMax(); err == nil && s.LiveQueries <= 0 {
+	if openFiles, err := machine.OpenFilesMax(); err == nil && s.APILimits.LiveQueries <= 0 {
 		s.APILimits.LiveQueries = min(liveQueriesFor(openFiles), s.MemoryPlan().LiveQueries)
 	}
 }

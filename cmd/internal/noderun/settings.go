@@ -18,7 +18,7 @@ import (
 	"github.com/ringmaster/ringmaster/internal/scenarios"
 )
 
-// Settings configure a node. The fields besides Config have the values of the flags of 'node'.
+// Settings configure a node. Most flags set a field of Config; the other fields are for what only the command does.
 type Settings struct {
 	cluster.Config
 	// StopWait limits how long a stop waits for missing nodes.
@@ -29,16 +29,8 @@ type Settings struct {
 	// Key and KeyFile have gossip keys, from which Complete sets those of Config.
 	Key, KeyFile string
 	JoinToken    string
-	// KeepLog is in MiB, MoveRate in bytes per second.
-	KeepLog  int
-	MoveRate int
-	// SplitSize is in MiB.
-	SplitSize int
-	// LiveQueries is 0 for a limit that fits the process.
-	LiveQueries    int
-	EventRetention time.Duration
-	DebugListen    string
-	Log            Logging
+	DebugListen  string
+	Log          Logging
 	// ChaosTasks is the file of the chaos run to which the node forwards its tasks.
 	ChaosTasks string
 	// Given reports whether a flag was set.
@@ -94,7 +86,8 @@ func (s *Settings) Complete(log io.Writer) (err error) {
 		s.TaskHandover = -1 // in a Config, 0 means the default
 	}
 	s.completeLimits()
-	if s.DebugTrustCallers = s.ChaosTasks != ""; s.DebugTrustCallers {
+	if s.ChaosTasks != "" {
+		s.DebugTrustCallers = true
 		if err := scenarios.ForwardTasks(s.ChaosTasks, s.Behaviors); err != nil {
 			return exit.Errorf(exit.Usage, "--chaos-tasks: %w", err)
 		}

@@ -61,6 +61,7 @@ The node's certificate is valid for the names and addresses of this machine.`,
 	}
 	certsFlags(c, &d)
 	c.Flags().StringVar(&name, "name", "n1", "name of the first node")
+	cli.TakesName(c.Flags(), "name")
 	c.Flags().StringSliceVar(&hosts, "host", nil, "another name or address of this machine; comma-separated or repeated")
 	return c
 }

@@ -1,0 +1,28 @@
+package noderun
+
+import (
+	"reflect"
+	"testing"
+
+	"github.com/spf13/cobra"
+
+	"github.com/ringmaster/ringmaster/cluster"
+)
+
+// A node that the command starts must not differ from one that a program starts with cluster.Start.
+func TestFlagsHaveTheDefaultsOfConfig(t *testing.T) {
+	var s Settings
+	s.AddNodeFlags(&cobra.Command{})
+	defaults, err := cluster.Config{}.WithDefaults()
+	if err != nil {
+		t.Fatal(err)
+	}
+	flags, config := reflect.ValueOf(s.Config), reflect.ValueOf(defaults)
+	for i := range flags.NumField() {
+		got, want := flags.Field(i), config.Field(i)
+		// The parts of a node apply the defaults of their limits themselves.
+		if !got.IsZero() && got.Kind() != reflect.Struct && !got.Equal(want) {
+			t.Errorf("%s: the flag's default is %v, but that of Config is %v", flags.Type().Field(i).Name, got, want)
+		}
+	}
+}
