@@ -104,6 +104,15 @@ func TestEveryCommandIsExplained(t *testing.T) {
 	})
 }
 
+func TestCommonCommandsExist(t *testing.T) {
+	root := testApp(term.DefaultProgram).tree
+	for _, name := range commonCommands {
+		if c, _, err := root.Find([]string{name}); err != nil || c == root {
+			t.Errorf("the help lists %q, which is no command", name)
+		}
+	}
+}
+
 // The documented constants are those that commands exit with.
 func TestExportedExitCodes(t *testing.T) {
 	exported := []int{

@@ -11,7 +11,6 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cmd/internal/actorcmd"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
-	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/importcmd"
 	"github.com/ringmaster/ringmaster/cmd/internal/inspectcmd"
 	"github.com/ringmaster/ringmaster/cmd/internal/noderun"
@@ -55,16 +54,6 @@ func newApp(env cli.Env) *app {
 // fresh returns an app with the same environment and separate flags.
 func (a *app) fresh() *app { return newApp(*a.Env) }
 
-// The groups of commands in the help text.
-const (
-	groupRun     = "run"
-	groupInspect = "inspect"
-	groupUse     = "use"
-	groupDevelop = "develop"
-	groupOperate = "operate"
-	groupVerify  = "verify"
-)
-
 func (a *app) root() *cobra.Command {
 	root := &cobra.Command{
 		Use:         a.Program.ShellName(),
@@ -73,8 +62,10 @@ func (a *app) root() *cobra.Command {
 		Long: `Ringmaster runs actors on a cluster of nodes. The nodes find each other by
 gossip and replicate the state of every actor.
 
-Start with 'ringmaster dev', a local cluster in one process.`,
-		Example: `  ringmaster dev
+Create a project with 'ringmaster new', or try a local cluster with
+'ringmaster dev'.`,
+		Example: `  ringmaster new shop
+  ringmaster dev
   ringmaster call counter/alice Add '{"delta":1}'
   ringmaster status`,
 		SilenceErrors:     true,
@@ -83,80 +74,46 @@ Start with 'ringmaster dev', a local cluster in one process.`,
 		Args:              cli.KnownCommand,
 		RunE:              func(c *cobra.Command, _ []string) error { return c.Help() },
 	}
-	root.AddGroup(
-		&cobra.Group{ID: groupRun, Title: "Run:"},
-		&cobra.Group{ID: groupInspect, Title: "Inspect:"},
-		&cobra.Group{ID: groupUse, Title: "Use:"},
-		&cobra.Group{ID: groupOperate, Title: "Operate:"},
-		&cobra.Group{ID: groupVerify, Title: "Verify:"},
-		&cobra.Group{ID: groupDevelop, Title: "Develop:"},
-	)
 	root.PersistentFlags().StringVar(&a.Color, "color", "auto", "auto, always or never; auto respects NO_COLOR")
 	root.PersistentFlags().BoolVarP(&a.Quiet, "quiet", "q", false, "print only data and errors")
 	root.PersistentFlags().StringVar(&a.configFile, "config", "", "YAML or TOML file with values for flags")
 	_ = root.MarkPersistentFlagFilename("config", "yaml", "yml", "toml")
-	add := func(group string, commands ...*cobra.Command) {
-		for _, c := range commands {
-			c.GroupID = group
-			root.AddCommand(c)
-		}
-	}
-	env := a.Env
-	actor := actorcmd.Actor(env)
-	actor.AddCommand(operatecmd.RestoreActors(env))
-	add(groupRun, a.devCommand(), a.nodeCommand())
-	add(groupInspect, inspectcmd.Status(env), inspectcmd.Members(env), inspectcmd.Ring(env), inspectcmd.Partitions(env),
-		inspectcmd.Watch(env), inspectcmd.Tree(env), inspectcmd.Events(env), inspectcmd.Dashboard(env), inspectcmd.Probe(env),
-		actorcmd.Kinds(env), actorcmd.Actors(env), actor, actorcmd.Indexes(env), actorcmd.Tasks(env), actorcmd.Failing(env),
-		actorcmd.Erasures(env),
-		a.doctorCommand(), a.debugCommand())
-	add(groupUse, actorcmd.Call(env), actorcmd.Outcome(env), workflowcmd.Workflow(env), importcmd.Import(env), benchCommand(env))
-	backup := operatecmd.Backup(env)
-	backup.AddCommand(operatecmd.BackupSchedule(env))
-	add(groupOperate, a.configCommand(), operatecmd.Rebalance(env), backup, operatecmd.Restore(env),
-		operatecmd.Pause(env), operatecmd.Resume(env),
-		operatecmd.Export(env), operatecmd.Recover(env), operatecmd.Upgrade(env), actorcmd.Subscription(env),
-		securitycmd.Certs(env), securitycmd.Keyring(env), securitycmd.Access(env), securitycmd.JoinToken(env))
-	add(groupVerify, simCommand(env), chaosCommand(env), rehearsal.Command(env), auditCommand(env))
-	add(groupDevelop, newProjectCommand(env), generateCommand(env), labCommand(env))
-	root.AddCommand(versionCommand(env), explainCommand(env))
+	a.addCommands(root)
 	root.SetFlagErrorFunc(flagError)
-	root.SetHelpTemplate(root.HelpTemplate() + "{{if not .HasParent}}\n" + exitCodes + "\n{{end}}")
-	root.SetUsageTemplate(usageTemplate)
 	// The commands that cobra adds afterwards name no variables in their help.
 	cli.EveryCommand(root, cli.DescribeVariables)
-	root.InitDefaultHelpCmd()
-	strictHelp(root)
+	addHelp(root)
 	a.Program.AddCompletion(root)
 	cli.EveryCommand(root, cli.MakeLenient)
 	return root
 }
 
-// usageTemplate is cobra's template with flags wrapped at 78 columns.
-const usageTemplate = `Usage:{{if .Runnable}}
-  {{.UseLine}}{{end}}{{if .HasAvailableSubCommands}}
-  {{.CommandPath}} [command]{{end}}{{if .HasExample}}
-
-Examples:
-{{.Example}}{{end}}{{if .HasAvailableSubCommands}}{{$cmds := .Commands}}{{if eq (len .Groups) 0}}
-
-Commands:{{range $cmds}}{{if (or .IsAvailableCommand (eq .Name "help"))}}
-  {{rpad .Name .NamePadding }}  {{.Short}}{{end}}{{end}}{{else}}{{range $group := .Groups}}
-
-{{.Title}}{{range $cmds}}{{if (and (eq .GroupID $group.ID) (or .IsAvailableCommand (eq .Name "help")))}}
-  {{rpad .Name .NamePadding }}  {{.Short}}{{end}}{{end}}{{end}}
-
-More:{{range $cmds}}{{if (and (eq .GroupID "") (or .IsAvailableCommand (eq .Name "help")))}}
-  {{rpad .Name .NamePadding }}  {{.Short}}{{end}}{{end}}{{end}}{{end}}{{if .HasAvailableLocalFlags}}
-
-Flags:
-{{.LocalFlags.FlagUsagesWrapped 78 | trimTrailingWhitespaces}}{{end}}{{if .HasAvailableInheritedFlags}}
-
-Global flags:
-{{.InheritedFlags.FlagUsagesWrapped 78 | trimTrailingWhitespaces}}{{end}}{{if .HasAvailableSubCommands}}
-
-Use "{{.CommandPath}} [command] --help" for more information.{{end}}
-`
+// addCommands adds the commands in the groups of 'help --all'. Each group is also a page of the reference.
+func (a *app) addCommands(root *cobra.Command) {
+	group := func(title string, commands ...*cobra.Command) {
+		root.AddGroup(&cobra.Group{ID: title, Title: title})
+		for _, c := range commands {
+			c.GroupID = title
+			root.AddCommand(c)
+		}
+	}
+	env := a.Env
+	actor, backup := actorcmd.Actor(env), operatecmd.Backup(env)
+	actor.AddCommand(operatecmd.RestoreActors(env))
+	backup.AddCommand(operatecmd.BackupSchedule(env))
+	group("Develop", newProjectCommand(env), a.devCommand(), generateCommand(env), labCommand(env))
+	group("Use", actorcmd.Kinds(env), actorcmd.Call(env), actorcmd.Outcome(env), inspectcmd.Watch(env), actorcmd.Actors(env), actor,
+		actorcmd.Indexes(env), workflowcmd.Workflow(env), actorcmd.Subscription(env), importcmd.Import(env), operatecmd.Export(env))
+	group("Verify", simCommand(env), chaosCommand(env), rehearsal.Command(env), auditCommand(env), benchCommand(env))
+	group("Run", a.nodeCommand(), a.configCommand(), securitycmd.JoinToken(env))
+	group("Inspect", inspectcmd.Status(env), inspectcmd.Dashboard(env), a.doctorCommand(), a.debugCommand(), inspectcmd.Probe(env),
+		inspectcmd.Members(env), inspectcmd.Ring(env), inspectcmd.Partitions(env), inspectcmd.Events(env), inspectcmd.Tree(env),
+		actorcmd.Tasks(env), actorcmd.Erasures(env))
+	group("Operate", actorcmd.Failing(env), operatecmd.Pause(env), operatecmd.Resume(env), operatecmd.Rebalance(env),
+		operatecmd.Upgrade(env), backup, operatecmd.Restore(env), operatecmd.Recover(env))
+	group("Secure", securitycmd.Certs(env), securitycmd.Keyring(env), securitycmd.Access(env))
+	root.AddCommand(versionCommand(env), explainCommand(env))
+}
 
 // prepare sets the flags that are not on the command line.
 func (a *app) prepare(c *cobra.Command, _ []string) error {
@@ -184,25 +141,6 @@ func (a *app) configure(c *cobra.Command) (cli.SettingSources, error) {
 func (a *app) warnOfVariables(c *cobra.Command) {
 	for _, warning := range cli.MisspelledVariables(c) {
 		a.Say("warning: %s", warning)
-	}
-}
-
-// strictHelp makes 'help' reject unknown commands. cobra would show the root's help.
-func strictHelp(root *cobra.Command) {
-	help, _, err := root.Find([]string{"help"})
-	if err != nil {
-		return
-	}
-	help.RunE = func(_ *cobra.Command, args []string) error {
-		c, rest, err := root.Find(args)
-		if err != nil {
-			return err
-		}
-		if err := cli.KnownCommand(c, rest); err != nil {
-			return exit.With(exit.Usage, err)
-		}
-		c.InitDefaultHelpFlag()
-		return c.Help()
 	}
 }
 

@@ -58,7 +58,7 @@ func Watch(env *cli.Env) *cobra.Command {
 	stream := &nodeapi.Stream{Handle: w.print, Say: env.Say}
 	c := &cobra.Command{
 		Use:   "watch KIND[/KEY]",
-		Short: "Stream events of an actor or kind",
+		Short: "Stream the events that an actor or a kind emits",
 		Long: `Prints events as they are committed, until interrupted. Events of one actor
 arrive in order and exactly once. If the node goes down, the watch resumes at
 the next address of --addr. -o jsonl includes each event's position, from

@@ -13,8 +13,8 @@ import (
 
 const commandsHead = `# Commands
 
-Every program that calls {{cmd.Main}} has these commands. {{ringmaster COMMAND --help}} shows the same text. Flags can also
-come from [environment variables or a file](configuration.md).
+Every program that calls {{cmd.Main}} has these commands. {{ringmaster help --all}} lists them, and {{ringmaster COMMAND --help}} shows
+the same text as these pages. Flags can also come from [environment variables or a file](configuration.md).
 `
 
 // commandsFolder has one page for each group of commands.

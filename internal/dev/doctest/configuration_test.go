@@ -40,8 +40,13 @@ only". A command ignores the keys that it has no flag for.
 func TestReferenceConfiguration(t *testing.T) {
 	root := readHelp(t, "")
 	node := readHelp(t, "node")
+	settings := ""
+	for _, g := range node.flagGroups {
+		settings += "\n### " + g.title + "\n\n" + settingTable(g.flags)
+	}
 	checkGenerated(t, "docs/reference/configuration.md", backquoted(configurationHead)+
-		"\n## Node\n\nThe settings of [`ringmaster node`](commands/run.md#node). Those without a default are empty, 0 or off.\n\n"+settingTable(node.flags)+
+		"\n## Node\n\nThe settings of [`ringmaster node`](commands/run.md#node). Those without a default are empty, 0 or off.\n"+
+		settings+
 		"\n## Clients\n\nThe settings of most commands that call nodes.\n\n"+settingTable(commonFlags(root))+
 		"\n## All commands\n\n`--config` has no key, because it names the file.\n\n"+settingTable(root.flags)+
 		backquoted(configurationTail))

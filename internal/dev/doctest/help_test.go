@@ -31,11 +31,18 @@ type help struct {
 
 	about, usage, examples, exitCodes string
 	flags                             []flagHelp
+	flagGroups                        []flagGroup
 	children                          []*help
 }
 
 // A flagHelp describes one flag. variable is empty if the flag works on the command line only.
 type flagHelp struct{ name, short, kind, value, variable, meaning string }
+
+// A flagGroup has the flags under one heading.
+type flagGroup struct {
+	title string
+	flags []flagHelp
+}
 
 var (
 	// helpSection matches a heading such as "Flags:" with the indented lines below it.
@@ -52,22 +59,28 @@ var machineDefaults = map[string]string{"sim --jobs": "number of processors"}
 // readHelp returns the help of a command and of all commands below it.
 func readHelp(t *testing.T, name string) *help {
 	t.Helper()
-	about, rest, found := strings.Cut(ringmaster(t, append(strings.Fields(name), "--help")...), "\n\nUsage:\n")
+	args := append(strings.Fields(name), "--help")
+	if name == "" {
+		args = []string{"help", "--all"}
+	}
+	about, rest, found := strings.Cut(ringmaster(t, args...), "\n\nUsage:\n")
 	if !found {
 		t.Fatalf("the help of %q has no usage", name)
 	}
 	h := &help{name: name, about: about}
 	for _, section := range helpSection.FindAllStringSubmatch("Usage:\n"+rest, -1) {
-		switch title, body := section[1], section[2]; title {
-		case "Usage":
+		switch title, body := section[1], section[2]; {
+		case title == "Usage":
 			h.usage = body
-		case "Examples":
+		case title == "Examples":
 			h.examples = body
-		case "Exit codes":
+		case title == "Exit codes":
 			h.exitCodes = body
-		case "Flags":
-			h.flags = parseFlags(name, body)
-		case "Global flags": // the flags of the root
+		case title == "Global flags": // the flags of the root
+		case flagStart.MatchString(body):
+			if flags := parseFlags(name, body); len(flags) > 0 {
+				h.flags, h.flagGroups = append(h.flags, flags...), append(h.flagGroups, flagGroup{title, flags})
+			}
 		default:
 			for line := range strings.Lines(body) {
 				word, summary, _ := strings.Cut(strings.TrimSpace(line), " ")
