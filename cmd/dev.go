@@ -140,7 +140,12 @@ func (a *app) banner(d *devConfig, local *cluster.Local) string {
 		addrs = append(addrs, n.Name()+" "+n.Addr())
 	}
 	fmt.Fprintf(&b, "  Nodes      %s\n", strings.Join(addrs, "   "))
-	kinds := a.Kinds()
+	var kinds []string
+	for _, behavior := range a.Behaviors {
+		if !cli.IsFixture(behavior.Kind(), actors.DescribeMessage(behavior.State().Descriptor())) {
+			kinds = append(kinds, behavior.Kind())
+		}
+	}
 	if len(kinds) == 0 {
 		kinds = []string{"none: this program has no behaviors"}
 	}

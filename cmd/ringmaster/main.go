@@ -5,6 +5,7 @@ package main
 import (
 	"github.com/ringmaster/ringmaster/actors/scenario"
 	"github.com/ringmaster/ringmaster/cmd"
+	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/examples/approval"
 	"github.com/ringmaster/ringmaster/examples/bank"
 	"github.com/ringmaster/ringmaster/examples/billing"
@@ -23,6 +24,7 @@ import (
 )
 
 func main() {
+	cli.Fixtures = append(checks.Behaviors(), steps.Behavior()) // only this program has kinds to omit from lists
 	kinds := append(checks.Behaviors(), counter.Behavior(), register.Behavior(), bank.Behavior(), lock.Behavior(), room.Behavior(),
 		limiter.Behavior(), shop.Cart(), shop.Product(), users.User(), users.Email(), workflow.Order(workflow.UpTo(500_00)), workflow.Stock(),
 		checkout.Behavior(checkout.UpTo(500_00)), checkout.Inventory(), approval.Behavior(approval.Discard), billing.Behavior(billing.UpTo(500_00)),

@@ -84,6 +84,9 @@ func findKind(k *apitypes.KindsView, name string) (*apitypes.KindView, error) {
 func kindsText(p *term.Page, kinds []apitypes.KindView) {
 	var rows [][]string
 	for _, k := range kinds {
+		if !p.Wide && cli.IsFixture(k.Kind, k.State) {
+			continue
+		}
 		var methods []string
 		for _, m := range k.Methods {
 			if !m.Internal {
@@ -93,6 +96,9 @@ func kindsText(p *term.Page, kinds []apitypes.KindView) {
 		rows = append(rows, []string{k.Kind, fmt.Sprint(k.Version), strings.Join(methods, " ")})
 	}
 	p.Table([]string{"KIND", "VERSION", "METHODS"}, rows)
+	if omitted := len(kinds) - len(rows); omitted > 0 {
+		p.Linef("-o wide also lists %s for chaos tests and benchmarks", term.Quantity(omitted, "kind"))
+	}
 }
 
 func describeText(p *term.Page, k *apitypes.KindView) {

@@ -1,6 +1,8 @@
 package cli
 
 import (
+	"slices"
+
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/scenario"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
@@ -19,6 +21,18 @@ type Env struct {
 	Version string
 	// Getenv looks up an environment variable.
 	Getenv func(name string) (string, bool)
+}
+
+// Fixtures are the kinds that the stock program serves only for its commands chaos and bench. Human-readable lists of kinds
+// omit them. The stock program sets this variable before it runs a command; users' programs have no fixtures.
+var Fixtures []*actors.Behavior
+
+// IsFixture reports whether a kind is one of [Fixtures]. state is the description of its state message, which tells a
+// fixture from a user's kind of the same name.
+func IsFixture(kind, state string) bool {
+	return slices.ContainsFunc(Fixtures, func(b *actors.Behavior) bool {
+		return b.Kind() == kind && actors.DescribeMessage(b.State().Descriptor()) == state
+	})
 }
 
 // Behavior returns this program's behavior of a kind, or nil.
