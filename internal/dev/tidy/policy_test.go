@@ -165,6 +165,7 @@ type exception struct {
 }
 
 var exceptions = []exception{
+	{"import", "cmd/ringmaster", "it names the kinds that lists leave out, which only this program has"},
 	{"import", "cluster", "the released function Audit checks the disks of stopped nodes"},
 	{"dependency", "internal/dev/released", "it names every type in the exported API"},
 	{"forbidden", "cluster/api", "net/http reports failed connections to a log.Logger"},
