@@ -36,7 +36,7 @@ func (t *turn) Caller() Caller {
 	return t.bucketReader().caller()
 }
 
-// Caller is the client that called the query. Followers of a live query share its evaluation only
+// Caller is the client that called the query. Subscribers of a live query share its evaluation only
 // while the handler does not call this method.
 func (v View[S]) Caller() Caller {
 	if v.read == nil || v.read.ended {

@@ -12,7 +12,7 @@ import (
 	"github.com/ringmaster/ringmaster/internal/attempt"
 )
 
-// LiveCursor is the reply that the follower of a live query has; see [Invocation.Live]. The zero
+// LiveCursor is the reply that the subscriber of a live query has; see [Invocation.Live]. The zero
 // value means that it has none yet.
 type LiveCursor struct {
 	// Digest identifies the reply.

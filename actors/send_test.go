@@ -217,7 +217,7 @@ func TestTaskRuns(t *testing.T) {
 		}
 	}
 	if w, ok := c.behavior.Work("echo"); ok {
-		t.Errorf("there is a work %v; names are exact", w)
+		t.Errorf("there is a task %v; names are exact", w)
 	}
 }
 

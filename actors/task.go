@@ -118,16 +118,16 @@ func (task Task[Req, Rep]) Go(tx Turn, msg Req, done Taker[Rep], options ...Task
 	if err != nil {
 		t.fail("task %s: the request does not encode: %s", task, plainText(err))
 	}
-	w := &messages.Work{Name: task.name, Payload: payload, Done: doneName, IfFailed: spec.failed, Label: spec.label}
+	row := &messages.Work{Name: task.name, Payload: payload, Done: doneName, IfFailed: spec.failed, Label: spec.label}
 	if spec.progress != nil {
 		t.requireTaskUpgrade()
-		w.OnProgress = spec.progress.name
+		row.OnProgress = spec.progress.name
 	}
 	if spec.label != "" {
 		t.cancelTask(CanceledTask{task.name, spec.label})
 	}
 	p := t.addMessage(len(payload) + len(spec.failed.GetPayload()) + len(spec.label))
-	p.tasks = append(p.tasks, w)
+	p.tasks = append(p.tasks, row)
 }
 
 // Cancel cancels the actor's task with this label, as an effect of the turn; see [Labeled]. After
@@ -151,7 +151,7 @@ func (task Task[Req, Rep]) Cancel(tx Turn, label string) {
 func (t *turn) cancelTask(c CanceledTask) {
 	t.requireTaskUpgrade()
 	p := t.addEffect(len(c.Name) + len(c.Label))
-	p.tasks = slices.DeleteFunc(p.tasks, func(w *messages.Work) bool { return c == CanceledTask{w.GetName(), w.GetLabel()} })
+	p.tasks = slices.DeleteFunc(p.tasks, func(row *messages.Work) bool { return c == CanceledTask{row.GetName(), row.GetLabel()} })
 	if !slices.Contains(p.canceled, c) {
 		p.canceled = append(p.canceled, c)
 	}
@@ -269,7 +269,7 @@ func (w *WorkMethod) Run(ctx context.Context, payload []byte) (reply []byte, err
 		}
 	}()
 	if a := attempt.From(ctx); a != nil && w.method != nil {
-		if m, ok := w.method(a.Work.GetOnProgress()); ok {
+		if m, ok := w.method(a.Row.GetOnProgress()); ok {
 			a.ReportType = m.Request.Descriptor().FullName()
 		}
 	}

@@ -38,8 +38,8 @@ func RunningTask(ctx context.Context) TaskInfo {
 	}
 	client, _ := a.Client.(Directory)
 	return TaskInfo{
-		ID: a.ID, Actor: ActorID{a.Work.GetKind(), a.Work.GetKey()},
-		Name: a.Work.GetName(), Label: a.Work.GetLabel(), Attempt: int(a.Number), Client: client,
+		ID: a.ID, Actor: ActorID{a.Row.GetKind(), a.Row.GetKey()},
+		Name: a.Row.GetName(), Label: a.Row.GetLabel(), Attempt: int(a.Number), Client: client,
 	}
 }
 
@@ -67,7 +67,7 @@ func Report(ctx context.Context, msg proto.Message) error {
 	}
 	if name := msg.ProtoReflect().Descriptor().FullName(); a.ReportType != "" && name != a.ReportType {
 		return Permanent(fmt.Errorf("actors.Report: the message is a %s, and OnProgress names %s.%s, which takes a %s",
-			name, a.Work.GetKind(), a.Work.GetOnProgress(), a.ReportType))
+			name, a.Row.GetKind(), a.Row.GetOnProgress(), a.ReportType))
 	}
 	payload, err := encode(msg)
 	switch {

@@ -120,7 +120,7 @@ func (w *World) runFunction(k *Task, reports int) ([]byte, error) {
 		k.running = nil
 		cancel(nil)
 	}()
-	a := &attempt.Attempt{Work: k.row, ID: k.info().ID, Number: uint32(k.Attempts), Client: w}
+	a := &attempt.Attempt{Row: k.row, ID: k.info().ID, Number: uint32(k.Attempts), Client: w}
 	a.Deliver = func(report []byte, done func(error)) {
 		if reports == 0 {
 			cancel(errInterrupted)
@@ -151,7 +151,7 @@ func (w *World) Report(k *Task, msg proto.Message) error {
 	}
 	info := k.info()
 	info.Attempt++
-	a := &attempt.Attempt{Work: k.row, Deliver: func(report []byte, done func(error)) { done(w.report(k, info, report)) }}
+	a := &attempt.Attempt{Row: k.row, Deliver: func(report []byte, done func(error)) { done(w.report(k, info, report)) }}
 	if m, ok := w.behaviors[k.Actor.Kind].Method(k.row.GetOnProgress()); ok {
 		a.ReportType = m.Request.Descriptor().FullName()
 	}

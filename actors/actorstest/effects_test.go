@@ -298,7 +298,7 @@ func TestTasks(t *testing.T) {
 		}
 		return tasks[0]
 	}
-	b.toy.work = func(m *pb.AddRequest) (*pb.AddRequest, error) { return one(m.GetDelta() * 2), nil }
+	b.toy.answer = func(m *pb.AddRequest) (*pb.AddRequest, error) { return one(m.GetDelta() * 2), nil }
 	b.RunTask(asked())
 	b.want("a", 6)
 	k := asked()
@@ -309,7 +309,7 @@ func TestTasks(t *testing.T) {
 	b.want("a", 10)
 	b.Fail(asked(), errors.New("no answer"))
 	b.want("a", 110)
-	b.toy.work = func(*pb.AddRequest) (*pb.AddRequest, error) { panic("no answer") }
+	b.toy.answer = func(*pb.AddRequest) (*pb.AddRequest, error) { panic("no answer") }
 	asked()
 	b.RunTasks()
 	b.want("a", 210)

@@ -36,7 +36,7 @@ type toyTx = *actors.Tx[*pb.Counter]
 
 type toy struct {
 	job        func(tx toyTx)
-	work       func(m *pb.AddRequest) (*pb.AddRequest, error)
+	answer     func(m *pb.AddRequest) (*pb.AddRequest, error)
 	passivated int
 	replies    []string
 }
@@ -79,7 +79,7 @@ func (y *toy) behavior(options ...actors.Option) *actors.Behavior {
 			y.job(tx)
 			return nil, nil
 		}),
-		actors.Do(ask, func(_ context.Context, m *pb.AddRequest) (*pb.AddRequest, error) { return y.work(m) }),
+		actors.Do(ask, func(_ context.Context, m *pb.AddRequest) (*pb.AddRequest, error) { return y.answer(m) }),
 		actors.OnPassivate(func(actors.View[*pb.Counter]) { y.passivated++ }),
 	)...)
 }

@@ -10,8 +10,8 @@ import (
 type backlog struct {
 	queue []*call.Request
 	head  int
-	// polls are those of live queries, and calls all other requests.
-	calls, polls load
+	// longPolls are the requests of live queries, and calls all other requests.
+	calls, longPolls load
 }
 
 // load measures requests.
@@ -20,8 +20,8 @@ type load struct{ count, bytes int }
 // count adds a request to its load, or with a sign of -1 subtracts it.
 func (b *backlog) count(r *call.Request, sign int) {
 	l := &b.calls
-	if polls(r) > 0 {
-		l = &b.polls
+	if longPolls(r) > 0 {
+		l = &b.longPolls
 	}
 	l.count += sign
 	l.bytes += sign * weight(r)

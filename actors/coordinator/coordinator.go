@@ -168,8 +168,8 @@ func (c *coordinator) sendToMaster(r *call.Request) {
 func (c *coordinator) overloaded(r *call.Request) *messages.Reply {
 	l, held := c.cfg.Limits, c.backlog.calls
 	switch {
-	case polls(r) > 0:
-		return c.refusePoll(r)
+	case longPolls(r) > 0:
+		return c.refuseLongPoll(r)
 	case needsNumber(r.Call) && c.session.window.Span() >= l.MaxNumbered:
 		return c.overloadedReply("too many pending requests without an idempotency key")
 	case held.count >= l.MaxHeld || held.count > 0 && held.bytes+weight(r) > l.MaxHeldBytes && !c.waitsForRoom():
@@ -189,7 +189,7 @@ func (c *coordinator) full(node string) bool {
 	if node == c.cfg.Self {
 		return c.inFlight.localFull(c.cfg.Limits.MaxInFlight)
 	}
-	return len(c.inFlight.remote)-c.inFlight.remotePolls >= c.cfg.Limits.MaxInFlight
+	return len(c.inFlight.remote)-c.inFlight.remoteLongPolls >= c.cfg.Limits.MaxInFlight
 }
 
 // enqueue adds a request to the backlog.

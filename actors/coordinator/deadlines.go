@@ -101,7 +101,7 @@ func replyTimeout(r *call.Request) int64 {
 	return int64(waitOf(r)) + replyTimeoutMin<<min(r.Trail.Unanswered, 8)
 }
 
-// waitOf is how long a watch or the poll of a live query may wait for a change.
+// waitOf is how long a watch or the long poll of a live query may wait for a change.
 func waitOf(r *call.Request) time.Duration {
 	return time.Duration(r.Call.GetQuestion().GetWatch().GetWaitMs())*time.Millisecond + protocol.LiveWait(r.Call)
 }
@@ -130,7 +130,7 @@ func (c *coordinator) setDeadline(r *call.Request) {
 	r.Deadline = min(r.Deadline, c.now+int64(c.cfg.Limits.TimeoutMax))
 }
 
-// timeout is how long the caller waits. Without a timeout, the wait of a watch or a poll is added to
+// timeout is how long the caller waits. Without a timeout, the wait of a watch or a long poll is added to
 // the default.
 func (c *coordinator) timeout(r *call.Request) time.Duration {
 	if ms := r.Call.GetTimeoutMs(); ms != 0 {

@@ -32,7 +32,7 @@
 // Reads that accept an older state (Call.max_lag_ms) go to this node's replica of the partition,
 // then to other replicas in turn, and to the master if none can answer.
 //
-// The polls of live queries (Call.follow) wait only in their first attempt, and have limits of their
+// The long polls of live queries (Call.follow) wait only in their first attempt, and have limits of their
 // own.
 //
 // The coordinator is an actor. It has no clock, timer or goroutine: time arrives as call.Tick,

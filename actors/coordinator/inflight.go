@@ -22,8 +22,8 @@ type inFlight struct {
 	localHead int
 	// remote maps numbers to forwarded requests. Iterate with byNumber only.
 	remote map[uint64]*call.Request
-	// localPolls and remotePolls count the polls of live queries among them.
-	localPolls, remotePolls int
+	// localLongPolls and remoteLongPolls count the long polls of live queries among them.
+	localLongPolls, remoteLongPolls int
 	// due is a lower bound for the next deadline or resend.
 	due int64
 }
@@ -38,19 +38,19 @@ func (f *inFlight) addLocal(r *call.Request) {
 	if !r.Trail.Listed {
 		r.Trail.Listed = true
 		f.local = append(f.local, r)
-		f.localPolls += polls(r)
+		f.localLongPolls += longPolls(r)
 	}
 }
 
 func (f *inFlight) addRemote(r *call.Request) {
 	f.due = min(f.due, r.Deadline, r.Trail.ResendAt)
 	f.remote[r.Trail.Number] = r
-	f.remotePolls += polls(r)
+	f.remoteLongPolls += longPolls(r)
 }
 
 func (f *inFlight) removeRemote(r *call.Request) {
-	if f.remotePolls > 0 && f.remote[r.Trail.Number] != nil {
-		f.remotePolls -= polls(r)
+	if f.remoteLongPolls > 0 && f.remote[r.Trail.Number] != nil {
+		f.remoteLongPolls -= longPolls(r)
 	}
 	delete(f.remote, r.Trail.Number)
 }
@@ -58,8 +58,8 @@ func (f *inFlight) removeRemote(r *call.Request) {
 // trim drops answered requests at the front of the local list.
 func (f *inFlight) trim() {
 	for f.localHead < len(f.local) && f.local[f.localHead].Answered() {
-		if f.localPolls > 0 {
-			f.localPolls -= polls(f.local[f.localHead])
+		if f.localLongPolls > 0 {
+			f.localLongPolls -= longPolls(f.local[f.localHead])
 		}
 		f.local[f.localHead] = nil
 		f.localHead++
@@ -79,7 +79,7 @@ func (f *inFlight) sweepLocal(drop func(*call.Request) bool) {
 			continue
 		}
 		r.Trail.Listed = false
-		f.localPolls -= polls(r)
+		f.localLongPolls -= longPolls(r)
 	}
 	clear(f.local[len(kept):])
 	f.local, f.localHead = kept, 0
@@ -89,7 +89,7 @@ func (f *inFlight) sweepLocal(drop func(*call.Request) bool) {
 // sweep.
 func (f *inFlight) localFull(limit int) bool {
 	f.trim()
-	return len(f.local)-f.localHead-f.localPolls >= limit
+	return len(f.local)-f.localHead-f.localLongPolls >= limit
 }
 
 // byNumber returns the forwarded requests that pick selects, in order.

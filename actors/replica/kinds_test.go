@@ -23,7 +23,7 @@ var (
 	fetch   = actors.NewTask[*counterpb.AddRequest, *counterpb.AddRequest]("coupon", "Fetch")
 )
 
-// coupon is a kind that an upgrade adds. Redeem begins a timer and a work.
+// coupon is a kind that an upgrade adds. Redeem begins a timer and a task.
 func coupon() *actors.Behavior {
 	count := func(by int64) func(*actors.Tx[*counterpb.Counter], *counterpb.AddRequest) (*counterpb.Count, error) {
 		return func(tx *actors.Tx[*counterpb.Counter], _ *counterpb.AddRequest) (*counterpb.Count, error) {
@@ -40,12 +40,12 @@ func coupon() *actors.Behavior {
 		actors.Do(fetch, func(_ context.Context, m *counterpb.AddRequest) (*counterpb.AddRequest, error) { return m, nil }))
 }
 
-// upgrade gives a node a program that has the coupons too; work runs their works.
-func (g *testGroup) upgrade(upgraded string, work func(func())) {
+// upgrade gives a node a program that has the coupons too; spawn runs their tasks.
+func (g *testGroup) upgrade(upgraded string, spawn func(func())) {
 	for _, id := range g.order {
 		cfg := &g.nodes[id].host.node.Cfg
 		if id == upgraded {
-			cfg.Behaviors["coupon"], cfg.Work = coupon(), work
+			cfg.Behaviors["coupon"], cfg.Work = coupon(), spawn
 		}
 		cfg.KindsOf = func(node string) []string { return slices.Collect(maps.Keys(g.nodes[node].host.node.Cfg.Behaviors)) }
 	}
@@ -85,14 +85,14 @@ func TestMasterTransfersForANewKind(t *testing.T) {
 		t.Errorf("%s became the master, and only %s serves coupons", got, newer)
 	}
 
-	// Without a call too, an elected master that lacks the kind gives way: a timer and a work wait.
+	// Without a call too, an elected master that lacks the kind gives way: a timer and a task wait.
 	g.kill(newer)
 	g.until("another master", func() bool { return g.master() != nil && g.masterNode() != newer })
 	g.ticks(60)
 	g.start(newer)
 	g.upgrade(newer, func(run func()) { run() })
 	g.until("the mastership comes back", func() bool { return g.master() != nil && g.masterNode() == newer })
-	g.until("the timer fires and the work is done", func() bool {
+	g.until("the timer fires and the task is done", func() bool {
 		row, err := g.master().state.Partitions()[0].StoredActor(actors.ActorID{Kind: "coupon", Key: "x"})
 		state := &counterpb.Counter{}
 		return err == nil && proto.Unmarshal(row.GetState(), state) == nil && state.GetValue() == 111

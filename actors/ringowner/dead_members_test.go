@@ -122,8 +122,8 @@ func TestMastershipsAreBalancedWithoutAbsentMember(t *testing.T) {
 	for _, g := range c.groups {
 		on[g.on[g.master]]++
 	}
-	if min(on["a"], on["b"], on["c"]) < 20 || c.count(Stood) > 0 {
-		t.Errorf("the masterships are %v, after %d changes of member states", on, c.count(Stood))
+	if min(on["a"], on["b"], on["c"]) < 20 || c.count(MemberStateChanged) > 0 {
+		t.Errorf("the masterships are %v, after %d changes of member states", on, c.count(MemberStateChanged))
 	}
 	c.nodes["z"].down = false
 	c.settled(60)
@@ -141,7 +141,7 @@ func TestRecoveredClusterRebuildsReplicas(t *testing.T) {
 	c := newCluster(t, 1, table, quick)
 	c.ring.change("Recover", &messages.RecoverRequest{Lost: []string{"x", "y", "z"}})
 	c.seconds(10)
-	if n := c.count(Stood); n > 0 {
+	if n := c.count(MemberStateChanged); n > 0 {
 		t.Errorf("%d removed nodes that still report were put back in service", n)
 	}
 	for _, lost := range []string{"x", "y", "z"} {

@@ -31,8 +31,12 @@ const (
 	// MasterChosen: the group Partition has another preferred master, because of the load or to
 	// balance the masterships.
 	MasterChosen EventKind = "master_chosen"
-	// Stood: the state of Node changed to Detail.
-	Stood EventKind = "stood"
+	// MemberStateChanged: the state of Node changed to Detail.
+	MemberStateChanged EventKind = "stood"
+	// Stood is the former name of [MemberStateChanged].
+	//
+	// Deprecated: use [MemberStateChanged].
+	Stood = MemberStateChanged
 	// Removed: Node was removed from the cluster.
 	Removed EventKind = "removed"
 	// Level: the feature level was raised.

@@ -114,7 +114,7 @@ func (ms *membership) updateStates() *command {
 			continue
 		}
 		return newCommand(Stand.Name(), &messages.StandRequest{Node: id, State: state, Reason: reason}, func() {
-			ms.observe(Event{Kind: Stood, Node: id, Detail: state.String()})
+			ms.observe(Event{Kind: MemberStateChanged, Node: id, Detail: state.String()})
 			ms.cfg.Logger.Warn("member state changed", "peer", id, "name", m.GetName(), "state", stateNames[state], "reason", reason)
 		})
 	}

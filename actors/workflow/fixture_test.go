@@ -27,7 +27,7 @@ var (
 	flow   = workflow.New[Text, Text]("flow")
 	ping   = workflow.NewSignal[Text]("flow", "Ping")
 	pong   = workflow.NewSignal[Text]("flow", "Pong")
-	work   = actors.NewTask[Text, Text]("flow", "Work")
+	job    = actors.NewTask[Text, Text]("flow", "Work")
 	record = actors.NewCommand[Text, Text]("ledger", "Record")
 	latest = actors.NewQuery[Text, Text]("ledger", "Latest")
 	// act runs the fixture's job in a turn, and notified records a run's end.
@@ -44,14 +44,14 @@ const day = 24 * time.Hour
 // task and call start a step whose request is its name. With undo, its compensation has the request
 // "undo NAME".
 func task(r *workflow.Run, name string, options ...workflow.StepOption) *workflow.Future[Text] {
-	return workflow.Task(r, name, work, say(name), options...)
+	return workflow.Task(r, name, job, say(name), options...)
 }
 
 func call(r *workflow.Run, name string, options ...workflow.StepOption) *workflow.Future[Text] {
 	return workflow.Call(r, name, record, "book", say(name), options...)
 }
 
-func undoTask(name string) workflow.Compensation { return workflow.UndoTask(work, say("undo "+name)) }
+func undoTask(name string) workflow.Compensation { return workflow.UndoTask(job, say("undo "+name)) }
 
 func undoCall(name string) workflow.Compensation {
 	return workflow.UndoCall(record, "book", say("undo "+name))
@@ -110,7 +110,7 @@ func started(t *testing.T, run function, options ...actors.Option) *fixture {
 
 func (f *fixture) define(run function, options ...actors.Option) *actors.Behavior {
 	return workflow.Define(flow, run, append(options, workflow.Accept(ping), workflow.Accept(pong),
-		actors.Do(work, func(ctx context.Context, m Text) (Text, error) {
+		actors.Do(job, func(ctx context.Context, m Text) (Text, error) {
 			f.ids[m.GetValue()] = append(f.ids[m.GetValue()], actors.RunningTask(ctx).ID)
 			return f.perform(m, errors.New("out of order"))
 		}))...)

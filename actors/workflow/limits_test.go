@@ -19,8 +19,8 @@ var (
 
 func TestLargestMessagesFitEverywhere(t *testing.T) {
 	f := newFixture(t, func(r *workflow.Run, in Text) (Text, error) {
-		workflow.Task(r, "a", work, in, workflow.UndoTask(work, in)).Get()
-		workflow.Task(r, "b", work, in, workflow.UndoTask(work, in)).Get()
+		workflow.Task(r, "a", job, in, workflow.UndoTask(job, in)).Get()
+		workflow.Task(r, "b", job, in, workflow.UndoTask(job, in)).Get()
 		return ping.Next(r, "signal").Get()
 	})
 	_, err := flow.Start(t.Context(), f, "top", say(large))
@@ -73,7 +73,7 @@ func TestFullJournalIsCompensated(t *testing.T) {
 
 func TestJournalOfTooManyBytesParksTheRun(t *testing.T) {
 	f := started(t, fanOut(8, func(r *workflow.Run, name string) *workflow.Future[Text] {
-		return workflow.Task(r, name, work, say(largest))
+		return workflow.Task(r, name, job, say(largest))
 	}))
 	f.wantParked("too_large", "7", "the journal would have 2099200 bytes, more than the 2097152 that workflow.JournalBytesMax allows")
 }

@@ -96,8 +96,8 @@ func TestParkedRunStartsNothingAndLosesNoInput(t *testing.T) {
 		"other workflow": {
 			then(func(r *workflow.Run) { workflow.New[Text, Text]("other").Continue(r, nil) }), "invalid", "must not be sent", "cannot continue as other",
 		},
-		"bad request":   {then(func(r *workflow.Run) { workflow.Task(r, "x", work, say("\xff")) }), "invalid", "x", "the request does not encode"},
-		"large request": {then(func(r *workflow.Run) { workflow.Task(r, "x", work, say(large)) }), "too_large", "x", "the request has 262148 bytes"},
+		"bad request":   {then(func(r *workflow.Run) { workflow.Task(r, "x", job, say("\xff")) }), "invalid", "x", "the request does not encode"},
+		"large request": {then(func(r *workflow.Run) { workflow.Task(r, "x", job, say(large)) }), "too_large", "x", "the request has 262148 bytes"},
 		"large undo":    {then(func(r *workflow.Run) { task(r, "x", undoTask(large)) }), "too_large", "x", "the request of the compensation has"},
 		"large input":   {then(func(r *workflow.Run) { flow.Continue(r, say(large)) }), "too_large", "must not be sent", "the input of the next round has"},
 		"large result":  {func(r *workflow.Run, _ Text) (Text, error) { same(r); return say(large), nil }, "too_large", "nap", "the run's result has"},
@@ -161,7 +161,7 @@ func TestCompatibleChangesNeedNoVersion(t *testing.T) {
 	f.deploy(func(r *workflow.Run, _ Text) (Text, error) {
 		// The request has changed, and the result's message has another name.
 		a, _ := workflow.Task(r, "a", actors.NewTask[*timestamppb.Timestamp, *wrapperspb.BytesValue]("flow", "Work"), nil).Get()
-		workflow.Task(r, "b", work, say("another request")).Get()
+		workflow.Task(r, "b", job, say("another request")).Get()
 		task(r, "added").Get()
 		return say(string(a.GetValue())), nil
 	})

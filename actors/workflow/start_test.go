@@ -115,7 +115,7 @@ func TestLateResultsDoNotReachANewRunWithTheSameID(t *testing.T) {
 	run := family(func(r *workflow.Run, in Text) (Text, error) {
 		text := ""
 		for _, future := range []*workflow.Future[Text]{
-			workflow.Call(r, "call", record, "book", in), workflow.Task(r, in.GetValue(), work, in), workflow.Child(r, "child", flow, in.GetValue(), in),
+			workflow.Call(r, "call", record, "book", in), workflow.Task(r, in.GetValue(), job, in), workflow.Child(r, "child", flow, in.GetValue(), in),
 		} {
 			text += outcome(future.Get())
 		}

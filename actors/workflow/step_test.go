@@ -135,7 +135,7 @@ func TestEveryReplaySeesTheFirstReplyOfAQuery(t *testing.T) {
 func TestFunctionMayChangeItsMessages(t *testing.T) {
 	f := started(t, func(r *workflow.Run, in Text) (Text, error) {
 		in.Value += "1"
-		a := workflow.Task(r, "a", work, in)
+		a := workflow.Task(r, "a", job, in)
 		in.Value += "2"
 		out, _ := a.Get()
 		out.Value += in.GetValue()

@@ -92,7 +92,7 @@ func newParts(life context.Context, cfg *Config) (*parts, error) {
 	})
 	p.hub = hub.New(hub.Config{
 		Submit: p.questions.Submit, Max: cfg.Limits.LiveQueries, BytesMax: cfg.Limits.LiveQueryBytes,
-		HeapMax: max(cfg.Limits.LiveQueryHeap, min(cfg.Limits.LiveQueries, math.MaxInt/hub.FollowerBytes)*hub.FollowerBytes),
+		HeapMax: max(cfg.Limits.LiveQueryHeap, min(cfg.Limits.LiveQueries, math.MaxInt/hub.SubscriberBytes)*hub.SubscriberBytes),
 		Timeout: cfg.Limits.CallTimeout, Wait: cfg.Limits.WatchWait, Metrics: live,
 	})
 	return p, nil
@@ -156,13 +156,13 @@ func (s *Server) wireCalls(life context.Context, p *parts) []string {
 		Transport: cfg.Forward, Secure: cfg.TLS != nil, Engine: cfg.Engine, Kinds: p.kinds, Callers: p.callers,
 		Names: p.names, Logger: cfg.Logger, Watches: p.watches, Life: life,
 	}
-	followers := &calls.Followers{Hub: p.hub, Callers: p.callers}
+	subscribers := &calls.Subscribers{Hub: p.hub, Callers: p.callers}
 	outcomes := &calls.Outcomes{Kinds: p.kinds, Reader: p.reader, Callers: p.callers, Names: p.names, Parser: parser}
 	s.router.outcomes = outcomes
 	s.router.actors = &calls.Actors{
 		Kinds: p.kinds, Dispatcher: p.dispatcher, Reader: p.reader, Watches: p.watches, Names: p.names,
 		Parser: parser, Forwarder: forwarder, BodyBytes: cfg.Limits.BodyBytes,
-		Followers: followers, Pusher: s.pusher, WaitTimeoutMax: cfg.Limits.WaitTimeoutMax,
+		Subscribers: subscribers, Pusher: s.pusher, WaitTimeoutMax: cfg.Limits.WaitTimeoutMax,
 		Lists: &calls.Lists{Engine: cfg.Engine, Reader: p.reader, Names: p.names, Parser: parser},
 	}
 	if cfg.Turns != nil {
@@ -174,12 +174,12 @@ func (s *Server) wireCalls(life context.Context, p *parts) []string {
 	recovered := func(path string, cause any) error { return rpcPanicked(cfg.Logger, path, cause) }
 	actorService := &calls.ActorService{
 		Kinds: p.kinds, Dispatcher: p.dispatcher, Reader: p.reader, Watches: p.watches, Callers: p.callers,
-		Names: p.names, Parser: parser, Outcomes: outcomes, Followers: followers, Heartbeat: cfg.Limits.Heartbeat,
+		Names: p.names, Parser: parser, Outcomes: outcomes, Subscribers: subscribers, Heartbeat: cfg.Limits.Heartbeat,
 		Unary: httpio.UnaryOptions{MaxBytes: cfg.Limits.BodyBytes + rpcOverheadBytes, Recovered: recovered},
 	}
 	services := &calls.Services{
 		Kinds: p.kinds, Dispatcher: p.dispatcher, Names: p.names, Parser: parser, Outcomes: outcomes,
-		BodyBytes: cfg.Limits.BodyBytes, Followers: followers, Watches: p.watches, Recovered: recovered,
+		BodyBytes: cfg.Limits.BodyBytes, Subscribers: subscribers, Watches: p.watches, Recovered: recovered,
 	}
 	methods, names := services.Endpoints(p.rpcOptions)
 	s.add(descriptions.Endpoints(), methods, actorService.Endpoints(p.rpcOptions))
@@ -202,7 +202,7 @@ func (s *Server) wireBatches(life context.Context, p *parts) string {
 func (s *Server) wireWorkflows(p *parts, actors *calls.Actors) []string {
 	known := workflows.NewRegistry(p.kinds)
 	runs := &workflows.Runs{
-		Dispatcher: p.dispatcher, Followers: actors.Followers, Callers: p.callers, Names: p.names, WaitMax: s.cfg.Limits.WaitTimeoutMax,
+		Dispatcher: p.dispatcher, Subscribers: actors.Subscribers, Callers: p.callers, Names: p.names, WaitMax: s.cfg.Limits.WaitTimeoutMax,
 	}
 	lists := &workflows.Lists{Reader: p.reader, Callers: p.callers}
 	s.router.workflows = &workflows.HTTP{

@@ -14,8 +14,8 @@ import (
 
 // Attempt is one run of a task's function.
 type Attempt struct {
-	// Work is the task's row at the start of the attempt, with kind and key. Nobody may change it.
-	Work *messages.Work
+	// Row is the task's row at the start of the attempt, with kind and key. Nobody may change it.
+	Row *messages.Work
 	// ID is the task's public ID; see [ID].
 	ID string
 	// Number is 1 for the first attempt.
@@ -91,7 +91,7 @@ func (a *Attempt) LastReport() (report []byte, found bool) {
 	if last := a.reported.Load(); last != nil {
 		return *last, true
 	}
-	report = a.Work.GetState().GetCheckpoint()
+	report = a.Row.GetState().GetCheckpoint()
 	return report, report != nil
 }
 

@@ -10,7 +10,7 @@ import (
 
 // Logged reports whether the log has every step of a task. Of a task that was created before
 // feature level 3, it has only the end.
-func Logged(w *messages.Work) bool { return w.GetUid() != "" }
+func Logged(row *messages.Work) bool { return row.GetUid() != "" }
 
 // TaskOf returns the ID of the task that caused a turn, or 0.
 func TaskOf(c *messages.Cause) uint64 {
@@ -19,11 +19,11 @@ func TaskOf(c *messages.Cause) uint64 {
 
 // After returns the row of a task after a turn that the task caused, or nil if that turn ends it.
 // rejection is the turn's. The result shares memory with w, which does not change.
-func After(w *messages.Work, cause *messages.Cause, rejection *messages.Rejection) *messages.Work {
+func After(row *messages.Work, cause *messages.Cause, rejection *messages.Rejection) *messages.Work {
 	if cause.GetWork() != nil {
 		return nil
 	}
-	before := w.GetState()
+	before := row.GetState()
 	var state *messages.TaskState
 	if u := cause.GetUpdate(); u != nil {
 		state = &messages.TaskState{
@@ -37,7 +37,7 @@ func After(w *messages.Work, cause *messages.Cause, rejection *messages.Rejectio
 			state.Checkpoint = append([]byte{}, cause.GetReport().GetPayload()...) // an empty report is not nil
 		}
 	}
-	next := shallowCopy(w, &messages.Work{})
+	next := shallowCopy(row, &messages.Work{})
 	next.State = state
 	return next
 }

@@ -215,7 +215,7 @@ func TestLabelClearsOtherWork(t *testing.T) {
 func TestHandlerPausesAfterManyCrashes(t *testing.T) {
 	n := newNode("n1")
 	n.kill()
-	for i := range handlerWorks {
+	for i := range handlerSuspects {
 		if _, runs := n.try(call(fmt.Sprint(i))); !runs {
 			t.Fatalf("call %d is refused", i)
 		}

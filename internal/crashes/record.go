@@ -23,11 +23,11 @@ const (
 	// crash makes the pause four times as long.
 	weakPause, strongPause = 15 * time.Second, 2 * time.Minute
 	pauseMax               = 2 * time.Hour
-	// A handler pauses once handlerWorks pieces of its work have crashed within handlerWindow. Each
+	// A handler pauses once handlerSuspects pieces of its work have crashed within handlerWindow. Each
 	// further one doubles the pause.
-	handlerWorks  = 8
-	handlerWindow = time.Hour
-	handlerPause  = time.Minute
+	handlerSuspects = 8
+	handlerWindow   = time.Hour
+	handlerPause    = time.Minute
 	// namedMemory is how long a labeled report counts. It outlasts a long task.
 	namedMemory = 24 * time.Hour
 	// releaseMemory is how long an operator's retry overrides the old records of nodes that were down.
@@ -107,16 +107,16 @@ func (r *record) heldUntil() int64 {
 }
 
 func (r *record) handlerHeldUntil() int64 {
-	last, works := r.newest().GetTime(), map[uint64]bool{}
+	last, suspects := r.newest().GetTime(), map[uint64]bool{}
 	for _, c := range r.Crashes {
 		if last-c.GetTime() <= int64(handlerWindow) {
-			works[c.GetWork()] = true
+			suspects[c.GetWork()] = true
 		}
 	}
-	if len(works) < handlerWorks {
+	if len(suspects) < handlerSuspects {
 		return 0
 	}
-	return last + int64(min(handlerPause<<(len(works)-handlerWorks), handlerWindow/2))
+	return last + int64(min(handlerPause<<(len(suspects)-handlerSuspects), handlerWindow/2))
 }
 
 func (r *record) held(now int64) bool { return now < r.heldUntil() }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"crypto/sha256"
 	"encoding/binary"
+	"sync/atomic"
 	"time"
 
 	"github.com/ringmaster/ringmaster/messages"
@@ -13,10 +14,10 @@ import (
 // message Follow of package messages defines the protocol.
 
 const (
-	// LiveWaitMax is the longest wait of one poll. It bounds how long a master keeps the poll of a
+	// LiveWaitMax is the longest wait of one long poll. It bounds how long a master keeps the long poll of a
 	// caller that has left, and how long a lost reply goes unnoticed.
 	LiveWaitMax = 20 * time.Second
-	// LivePause is the time between two polls while nodes of an earlier release answer them at once.
+	// LivePause is the time between two long polls while nodes of an earlier release answer them at once.
 	LivePause = 250 * time.Millisecond
 	// digestBytes is enough that not even a user who chooses the replies finds two equal digests.
 	digestBytes = 16
@@ -31,7 +32,7 @@ func IsLiveValue(r *messages.Reply) bool {
 // LiveDigest identifies the value in a reply. Nodes of different releases compare digests, so the
 // function must never change.
 //
-// A value that depends on its caller has one more byte. So a poll that a node shares among callers
+// A value that depends on its caller has one more byte. So a long poll that a node shares among callers
 // is answered when the handler begins to read the caller, even if this caller's reply is the same.
 func LiveDigest(r *messages.Reply) []byte {
 	code, message := r.GetRejection().GetCode(), r.GetRejection().GetMessage()
@@ -51,18 +52,18 @@ func LiveDigest(r *messages.Reply) []byte {
 // LiveContent returns the part of a digest that identifies what a caller sees of the value.
 func LiveContent(digest []byte) []byte { return digest[:min(len(digest), digestBytes)] }
 
-// LiveWait returns how long a call asks its master to wait; 0 for a call that is not a poll.
+// LiveWait returns how long a call asks its master to wait; 0 for a call that is not a long poll.
 func LiveWait(c *messages.Call) time.Duration {
 	return min(time.Duration(c.GetFollow().GetWaitMs())*time.Millisecond, LiveWaitMax)
 }
 
-// LiveCursor is what a caller remembers between its polls. The zero value has seen nothing.
+// LiveCursor is what a caller remembers between its long polls. The zero value has seen nothing.
 type LiveCursor struct {
 	// Digest and Index are those of the newest value. Index is 0 with Ignored, because the index of a
 	// plain query is only an upper bound.
 	Digest []byte
 	Index  uint64
-	// Ignored is set if the last poll was answered like a plain query. The next one must wait for
+	// Ignored is set if the last long poll was answered like a plain query. The next one must wait for
 	// Pause.
 	Ignored bool
 }
@@ -72,7 +73,7 @@ func ResumeLive(digest []byte, index uint64) LiveCursor {
 	return LiveCursor{Digest: digest, Index: index, Ignored: len(digest) > 0 && index == 0}
 }
 
-// Prepare makes a query the next poll.
+// Prepare makes a query the next long poll.
 func (c *LiveCursor) Prepare(call *messages.Call, wait time.Duration) {
 	call.Follow, call.MinIndex = &messages.Follow{Digest: c.Digest}, c.Index
 	if len(c.Digest) > 0 {
@@ -90,3 +91,7 @@ func (c *LiveCursor) Advance(r *messages.Reply) (changed bool) {
 	c.Digest, c.Index = digest, index
 	return changed
 }
+
+// LiveQueries counts the live queries that the nodes of this process serve. It is global because it
+// tunes the garbage collector, which is global too.
+var LiveQueries atomic.Int64

@@ -18,11 +18,12 @@ func NewTaskID(cluster string, partition, number uint64, now int64) string {
 
 // TaskIDOf returns the public ID of a task's row. For a task that was started before IDs were stored, it
 // derives one, which changes if the task is restored into another cluster.
-func TaskIDOf(cluster string, partition uint64, w *messages.Work) string {
-	if w.GetUid() != "" {
-		return w.GetUid()
+func TaskIDOf(cluster string, partition uint64, row *messages.Work) string {
+	if row.GetUid() != "" {
+		return row.GetUid()
 	}
-	return uuidOf(append(fmt.Appendf(nil, "%q %d %d %q %q %q ", cluster, partition, w.GetId(), w.GetKind(), w.GetKey(), w.GetName()), w.GetPayload()...))
+	return uuidOf(append(fmt.Appendf(nil, "%q %d %d %q %q %q ",
+		cluster, partition, row.GetId(), row.GetKind(), row.GetKey(), row.GetName()), row.GetPayload()...))
 }
 
 // uuidOf hashes data to a UUID of version 8, a form that other systems accept as a key.

@@ -113,7 +113,7 @@ func (h *RelayHost) serve(conn net.Conn) {
 	case <-h.life.Done():
 		return
 	}
-	result, err := h.handler(ctx, &attempt.Attempt{Work: work, ID: first.ID, Number: first.Number, Deliver: s.deliver})
+	result, err := h.handler(ctx, &attempt.Attempt{Row: work, ID: first.ID, Number: first.Number, Deliver: s.deliver})
 	_ = s.out.Encode(fromHost{End: true, Payload: result, Own: errors.Is(err, ErrOwnTask), Failure: failureOf(err)}) // the node may be gone
 }
 

@@ -49,7 +49,7 @@ func ForwardTasks(file string, behaviors []*actors.Behavior) error {
 // also after the context has ended.
 func forward(ctx context.Context, address, secret string) (*fromHost, error) {
 	a := attempt.From(ctx)
-	work, err := proto.Marshal(a.Work)
+	work, err := proto.Marshal(a.Row)
 	if err != nil {
 		return nil, err
 	}

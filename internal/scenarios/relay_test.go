@@ -36,7 +36,7 @@ func relayed(t *testing.T, fake func(context.Context, *text) (*text, error), edi
 	}
 	t.Cleanup(func() { _ = host.Close() })
 	host.Serve(func(ctx context.Context, a *attempt.Attempt) ([]byte, error) {
-		return order(fake).Works()[0].Run(a.Into(ctx), a.Work.GetPayload())
+		return order(fake).Works()[0].Run(a.Into(ctx), a.Row.GetPayload())
 	})
 	if content, _ := os.ReadFile(file); edit != nil {
 		_ = os.WriteFile(file, []byte(edit(string(content))), 0o600)
@@ -52,7 +52,7 @@ func relayed(t *testing.T, fake func(context.Context, *text) (*text, error), edi
 func run(ctx context.Context, task *actors.WorkMethod) (string, error) {
 	encode := func(s string) []byte { b, _ := proto.Marshal(wrapperspb.String(s)); return b }
 	a := &attempt.Attempt{
-		ID: "id", Number: 3, Work: &messages.Work{Kind: "order", Key: "7", Name: "Charge", Label: "first", Payload: encode("request"), State: &messages.TaskState{Checkpoint: encode("half")}},
+		ID: "id", Number: 3, Row: &messages.Work{Kind: "order", Key: "7", Name: "Charge", Label: "first", Payload: encode("request"), State: &messages.TaskState{Checkpoint: encode("half")}},
 		Deliver: func(report []byte, done func(error)) {
 			switch string(report) {
 			case string(encode("bad")):
@@ -63,7 +63,7 @@ func run(ctx context.Context, task *actors.WorkMethod) (string, error) {
 			}
 		},
 	}
-	result, err := task.Run(a.Into(attempt.WithTimeoutError(ctx)), a.Work.GetPayload())
+	result, err := task.Run(a.Into(attempt.WithTimeoutError(ctx)), a.Row.GetPayload())
 	got := &text{}
 	_ = proto.Unmarshal(result, got)
 	return got.GetValue(), err

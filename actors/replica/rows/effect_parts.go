@@ -22,7 +22,7 @@ type partDecoder struct {
 // decodedCause is the end of a task.
 type decodedCause struct {
 	cause messages.Cause
-	work  messages.Cause_Work
+	task  messages.Cause_Work
 	done  messages.WorkDone
 }
 
@@ -209,12 +209,12 @@ func (p *partDecoder) cause(data []byte, t *messages.Turn) error {
 		if tag != 3<<3|length {
 			return errRare
 		}
-		c.cause.Cause, c.work.Work = &c.work, &c.done
-		return decodeWorkDone(value, &c.done)
+		c.cause.Cause, c.task.Work = &c.task, &c.done
+		return decodeTaskDone(value, &c.done)
 	}), data, &c.cause)
 }
 
-func decodeWorkDone(data []byte, done *messages.WorkDone) error {
+func decodeTaskDone(data []byte, done *messages.WorkDone) error {
 	return eachField(data, func(tag, number uint64, _ []byte) error {
 		switch tag {
 		case 1<<3 | varint:

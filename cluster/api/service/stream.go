@@ -27,6 +27,6 @@ func (e *Endpoint) StreamHandler(
 		}
 		return err
 	}
-	// Each follower would compress the same reply again.
+	// Each subscriber would compress the same reply again.
 	return connect.NewServerStreamHandler(e.Path, serve, rawOptions(options, math.MaxInt))
 }

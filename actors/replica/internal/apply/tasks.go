@@ -29,9 +29,9 @@ func (c *changes) taskEffects(actor actors.ActorID, t *messages.Turn) {
 	for _, id := range t.GetCanceledTasks() {
 		c.changeTask(id, nil)
 	}
-	for _, w := range t.GetWorks() {
-		c.next.LastWork = max(c.next.GetLastWork(), w.GetId())
-		c.tasks[w.GetId()] = taskRow{row: TaskOf(actor, w), created: true}
+	for _, task := range t.GetWorks() {
+		c.next.LastWork = max(c.next.GetLastWork(), task.GetId())
+		c.tasks[task.GetId()] = taskRow{row: TaskOf(actor, task), created: true}
 	}
 }
 
@@ -80,10 +80,10 @@ func (c *changes) finishTasks() {
 }
 
 // TaskOf is a task with its actor, as it is stored.
-func TaskOf(of actors.ActorID, w *messages.Work) *messages.Work {
+func TaskOf(of actors.ActorID, task *messages.Work) *messages.Work {
 	return &messages.Work{
-		Id: w.GetId(), Name: w.GetName(), Payload: w.GetPayload(), Done: w.GetDone(), IfFailed: w.GetIfFailed(),
-		Kind: of.Kind, Key: of.Key, Trace: w.GetTrace(),
-		Label: w.GetLabel(), OnProgress: w.GetOnProgress(), Uid: w.GetUid(), State: w.GetState(),
+		Id: task.GetId(), Name: task.GetName(), Payload: task.GetPayload(), Done: task.GetDone(), IfFailed: task.GetIfFailed(),
+		Kind: of.Kind, Key: of.Key, Trace: task.GetTrace(),
+		Label: task.GetLabel(), OnProgress: task.GetOnProgress(), Uid: task.GetUid(), State: task.GetState(),
 	}
 }

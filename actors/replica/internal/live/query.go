@@ -28,11 +28,11 @@ func keyOf(c *messages.Call) queryKey {
 	}
 }
 
-// query is what the polls with one key share.
+// query is what the long polls with one key share.
 type query struct {
-	key   queryKey
-	actor *actor
-	polls []poll
+	key       queryKey
+	actor     *actor
+	longPolls []longPoll
 
 	// digest identifies the newest value, which holds at index. It is nil until there is one.
 	digest           []byte
@@ -49,12 +49,12 @@ type query struct {
 	rounds uint64
 	// used is the tick of the newest answer.
 	used uint64
-	// due is set while it is in actor.due. failed is set if its polls wait for a failure to pass.
+	// due is set while it is in actor.due. failed is set if its long polls wait for a failure to pass.
 	due, running, failed, forgotten bool
 }
 
-// poll is one call that waits.
-type poll struct {
+// longPoll is one call that waits.
+type longPoll struct {
 	req *call.Request
 	// until is the end of its wait by the steady clock, and ended is set from then on.
 	until int64
@@ -62,31 +62,31 @@ type poll struct {
 	// after is the lowest index of a value that it accepts without a majority.
 	after uint64
 	// needsRound is the first round that may answer it, if a majority confirms that round. It is 0 if
-	// the poll needs no majority.
+	// the long poll needs no majority.
 	needsRound uint64
 }
 
-// These estimate the memory of a query and of a poll in bytes, besides their keys and payloads.
-const queryOverhead, pollOverhead = 512, 512
+// These estimate the memory of a query and of a long poll in bytes, besides their keys and payloads.
+const queryOverhead, longPollOverhead = 512, 512
 
 func (k *queryKey) weight() int {
 	return queryOverhead + len(k.actor.Key) + len(k.payload) + len(k.caller) + len(k.claims)
 }
 
-func (p *poll) weight() int {
+func (p *longPoll) weight() int {
 	c := p.req.Call
-	return pollOverhead + len(c.GetKey()) + len(c.GetPayload()) + len(p.digest())
+	return longPollOverhead + len(c.GetKey()) + len(c.GetPayload()) + len(p.digest())
 }
 
 func weightOf(value *messages.Reply) int {
 	return len(value.GetPayload()) + len(value.GetRejection().GetMessage())
 }
 
-// digest identifies the value that the poll's caller has.
-func (p *poll) digest() []byte { return p.req.Call.GetFollow().GetDigest() }
+// digest identifies the value that the long poll's caller has.
+func (p *longPoll) digest() []byte { return p.req.Call.GetFollow().GetDigest() }
 
-// has reports whether the poll's caller has the newest value of a query.
-func (p *poll) has(q *query) bool { return q.digest != nil && bytes.Equal(p.digest(), q.digest) }
+// has reports whether the long poll's caller has the newest value of a query.
+func (p *longPoll) has(q *query) bool { return q.digest != nil && bytes.Equal(p.digest(), q.digest) }
 
 // current reports whether the newest value holds on the applied state.
 func (q *query) current() bool {
@@ -96,20 +96,20 @@ func (q *query) current() bool {
 	return q.digest != nil && q.index >= q.actor.changed
 }
 
-// keep drops the polls for which stay is false.
-func (q *query) keep(stay func(*poll) bool) {
+// keep drops the long polls for which stay is false.
+func (q *query) keep(stay func(*longPoll) bool) {
 	kept := 0
-	for i := range q.polls {
-		if stay(&q.polls[i]) {
-			q.polls[kept] = q.polls[i]
+	for i := range q.longPolls {
+		if stay(&q.longPolls[i]) {
+			q.longPolls[kept] = q.longPolls[i]
 			kept++
 		}
 	}
-	clear(q.polls[kept:])
-	q.polls = q.polls[:kept]
+	clear(q.longPolls[kept:])
+	q.longPolls = q.longPolls[:kept]
 }
 
-// reply returns the newest value for one poll; without the value, it says "unchanged". Replies share
+// reply returns the newest value for one long poll; without the value, it says "unchanged". Replies share
 // their payload.
 func (q *query) reply(value *messages.Reply) *messages.Reply {
 	r := &messages.Reply{

@@ -8,40 +8,40 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// round is what the polls of a query need next.
+// round is what the long polls of a query need next.
 type round struct {
 	// evaluate runs the handler. confirm asks a majority.
 	evaluate, confirm bool
-	// trace is that of a poll that waits for its first value.
+	// trace is that of a long poll that waits for its first value.
 	trace *messages.TraceContext
 }
 
 // schedule queues a round for a query. If one runs, its end does that.
-func (ps *Polls) schedule(q *query) {
+func (qs *Queries) schedule(q *query) {
 	if q.due || q.running {
 		return
 	}
 	q.due, q.failed, q.actor.due = true, false, append(q.actor.due, q)
-	ps.markReady(q.actor)
+	qs.markReady(q.actor)
 }
 
-func (ps *Polls) markReady(a *actor) {
+func (qs *Queries) markReady(a *actor) {
 	if !a.ready && len(a.due) > 0 && a.running < roundsPerActor {
-		a.ready, ps.ready = true, append(ps.ready, a)
-		ps.env.Wake()
+		a.ready, qs.ready = true, append(qs.ready, a)
+		qs.env.Wake()
 	}
 }
 
 // Work starts the rounds that are due.
-func (ps *Polls) Work() {
-	for len(ps.ready) > 0 && ps.running < roundsMax {
-		a := shift(&ps.ready)
+func (qs *Queries) Work() {
+	for len(qs.ready) > 0 && qs.running < roundsMax {
+		a := shift(&qs.ready)
 		q := shift(&a.due)
 		a.ready, q.due = false, false
 		if r := q.nextRound(); r.evaluate || r.confirm {
-			ps.start(q, r)
+			qs.start(q, r)
 		}
-		ps.markReady(a)
+		qs.markReady(a)
 	}
 }
 
@@ -53,8 +53,8 @@ func shift[T any](queue *[]*T) *T {
 }
 
 func (q *query) nextRound() (r round) {
-	for i := range q.polls {
-		p := &q.polls[i]
+	for i := range q.longPolls {
+		p := &q.longPolls[i]
 		r.evaluate = r.evaluate || !q.current() || !p.has(q) || p.ended && q.byTime
 		r.confirm = r.confirm || p.needsRound > 0
 		if r.trace == nil && len(p.digest()) == 0 {
@@ -64,8 +64,8 @@ func (q *query) nextRound() (r round) {
 	return r
 }
 
-func (ps *Polls) start(q *query, r round) {
-	first := q.polls[0].req
+func (qs *Queries) start(q *query, r round) {
+	first := q.longPolls[0].req
 	c := first.Call
 	req := &call.Request{
 		Call: &messages.Call{
@@ -73,71 +73,71 @@ func (ps *Polls) start(q *query, r round) {
 			Caller: c.GetCaller(), Claims: c.GetClaims(), Trace: r.trace, Follow: &messages.Follow{},
 		},
 		Partition: first.Partition,
-		Done:      func(reply *messages.Reply) { ps.finish(q, r, reply) },
+		Done:      func(reply *messages.Reply) { qs.finish(q, r, reply) },
 	}
 	q.rounds++
 	q.running = true
 	q.actor.running++
-	ps.running++
+	qs.running++
 	if !r.confirm {
-		req.Call.MinIndex = ps.state.Applied
+		req.Call.MinIndex = qs.state.Applied
 	}
 	if r.evaluate {
-		ps.master.Evaluate(req)
+		qs.master.Evaluate(req)
 	} else {
-		ps.master.Check(req)
+		qs.master.Check(req)
 	}
 }
 
 // finish takes the result of a round.
-func (ps *Polls) finish(q *query, r round, reply *messages.Reply) {
+func (qs *Queries) finish(q *query, r round, reply *messages.Reply) {
 	if q.forgotten {
 		return
 	}
 	q.running = false
 	q.actor.running--
-	ps.running--
-	if ps.markReady(q.actor); len(ps.ready) > 0 {
-		ps.env.Wake()
+	qs.running--
+	if qs.markReady(q.actor); len(qs.ready) > 0 {
+		qs.env.Wake()
 	}
 	switch {
 	case !protocol.IsLiveValue(reply):
-		ps.fail(q, reply)
+		qs.fail(q, reply)
 	case r.evaluate:
-		q.digest, q.index, q.evaluated = protocol.LiveDigest(reply), reply.GetIndex(), ps.env.Tick
+		q.digest, q.index, q.evaluated = protocol.LiveDigest(reply), reply.GetIndex(), qs.env.Tick
 		q.byTime, q.byCaller = reply.GetDependsOnTime(), reply.GetDependsOnCaller()
-		q.untilTimers = ps.holdsUntilTimers(q, reply)
-		ps.env.ReachedIf(!q.current(), "an actor changed while its live query ran")
-		if ps.env.Planted("live-wakeup-lost") {
+		q.untilTimers = qs.holdsUntilTimers(q, reply)
+		qs.env.ReachedIf(!q.current(), "an actor changed while its live query ran")
+		if qs.env.Planted("live-wakeup-lost") {
 			q.actor.changed = min(q.actor.changed, q.index)
 		}
-		if ps.keepValue(q, nil); ps.hasRoom() {
-			ps.keepValue(q, reply)
+		if qs.keepValue(q, nil); qs.hasRoom() {
+			qs.keepValue(q, reply)
 		}
-		ps.publish(q, r, reply)
+		qs.publish(q, r, reply)
 	case q.current():
-		ps.publish(q, r, q.value)
-	case len(q.polls) > 0:
-		ps.schedule(q) // a change has overtaken the check
+		qs.publish(q, r, q.value)
+	case len(q.longPolls) > 0:
+		qs.schedule(q) // a change has overtaken the check
 	}
 }
 
-func (ps *Polls) holdsUntilTimers(q *query, value *messages.Reply) bool {
+func (qs *Queries) holdsUntilTimers(q *query, value *messages.Reply) bool {
 	if value.GetCode() != messages.Code_CODE_OK || len(value.GetPayload()) > 0 {
 		return false
 	}
-	b := ps.env.Cfg.Behaviors[q.key.actor.Kind]
+	b := qs.env.Cfg.Behaviors[q.key.actor.Kind]
 	return b != nil && b.Hints().EmptyUntilTimers == q.key.method
 }
 
-// publish answers the polls that a round has served, and schedules another round if any needs one.
+// publish answers the long polls that a round has served, and schedules another round if any needs one.
 // value is nil if the query has only its digest.
-func (ps *Polls) publish(q *query, r round, value *messages.Reply) {
+func (qs *Queries) publish(q *query, r round, value *messages.Reply) {
 	again := !q.current()
 	if q.current() {
-		q.index = ps.state.Applied
+		q.index = qs.state.Applied
 	}
-	q.keep(func(p *poll) bool {
+	q.keep(func(p *longPoll) bool {
 		if r.confirm && p.needsRound > 0 && p.needsRound <= q.rounds {
 			p.needsRound, p.after = 0, 0
 		}
@@ -146,39 +146,39 @@ func (ps *Polls) publish(q *query, r round, value *messages.Reply) {
 			again = true
 			return true
 		case !p.has(q):
-			ps.answer(q, p, q.reply(value))
+			qs.answer(q, p, q.reply(value))
 			return false
 		case p.ended:
-			ps.answer(q, p, q.reply(nil))
+			qs.answer(q, p, q.reply(nil))
 			return false
 		}
 		return true
 	})
-	if again && len(q.polls) > 0 {
-		ps.schedule(q)
+	if again && len(q.longPolls) > 0 {
+		qs.schedule(q)
 	}
 }
 
-// fail passes the error of a round on to the polls, except those that need a later round. Parked
-// polls outlast busy workers, and the back-off after the panics of other handlers: the next sweep
+// fail passes the error of a round on to the long polls, except those that need a later round. Parked
+// long polls outlast busy workers, and the back-off after the panics of other handlers: the next sweep
 // retries for them.
-func (ps *Polls) fail(q *query, reply *messages.Reply) {
+func (qs *Queries) fail(q *query, reply *messages.Reply) {
 	passes := reply.GetCode() == messages.Code_CODE_OVERLOADED ||
 		reply.GetCode() == messages.Code_CODE_FAILED && reply.GetRetryAfterMs() > 0
 	again := false
-	q.keep(func(p *poll) bool {
+	q.keep(func(p *longPoll) bool {
 		switch {
 		case p.needsRound > q.rounds:
 			again = true
 		case passes && p.needsRound == 0:
 			q.failed = true
 		default:
-			ps.answer(q, p, proto.CloneOf(reply))
+			qs.answer(q, p, proto.CloneOf(reply))
 			return false
 		}
 		return true
 	})
 	if again {
-		ps.schedule(q)
+		qs.schedule(q)
 	}
 }

@@ -23,8 +23,8 @@ type activations struct {
 	ledger *ledger
 	pool   turns.Pool[*activation]
 	// counts has the number of activations of each partition, by offset.
-	counts []uint64
-	live   liveRows
+	counts    []uint64
+	unwritten unwrittenRows
 	// buckets are the writes of turns to buckets that are not in the store yet.
 	buckets map[actors.ActorID]*rows.Overlay
 	// moreExpired is set if the last check for idle actors has reached its limit.
@@ -68,8 +68,8 @@ type activation struct {
 	warned     bool // of a large state
 	weight     int  // its share of Host.activeBytes
 	cacheBytes int  // the decoded journal of a workflow
-	// live is its state until the store has it; see liveRows.
-	live liveRow
+	// unwritten is its state until the store has it; see unwrittenRows.
+	unwritten unwrittenRow
 	// buckets reads through overlay, which is ownOverlay unless an earlier activation left unwritten
 	// entries. They are fields because each object per actor makes garbage collections slower.
 	buckets    rows.Buckets
@@ -150,7 +150,7 @@ func (as *activations) passivate(a *activation) {
 func (as *activations) release(a *activation) {
 	as.host.Turns.Passivate(&a.Activation)
 	a.warm, a.cacheBytes = false, 0
-	as.live.publish(a)
+	as.unwritten.publish(a)
 	if run := a.running; run != nil {
 		a.running = nil
 		run.Yield()
@@ -162,15 +162,15 @@ func (as *activations) release(a *activation) {
 
 // actorRow is the state of an actor that is not warm, after the newest recorded turn.
 func (as *activations) actorRow(pt *apply.Partition, id actors.ActorID) (*messages.ActorRow, error) {
-	if live := as.live.get(id); live != nil {
+	if unwritten := as.unwritten.get(id); unwritten != nil {
 		as.env.Reached("an actor came back with effects that were not in the rows")
-		if live.damage != nil {
-			return nil, live.damage
+		if unwritten.damage != nil {
+			return nil, unwritten.damage
 		}
-		if live.version == 0 {
+		if unwritten.version == 0 {
 			return &messages.ActorRow{}, nil // deleted, so no behavior version applies
 		}
-		return &messages.ActorRow{State: live.state, Version: live.version, BehaviorVersion: live.behaviorVersion}, nil
+		return &messages.ActorRow{State: unwritten.state, Version: unwritten.version, BehaviorVersion: unwritten.behaviorVersion}, nil
 	}
 	return pt.StoredActor(id)
 }
@@ -235,7 +235,7 @@ func (as *activations) dropAll() {
 func (as *activations) recall(pt *apply.Partition, t *messages.Turn, index uint64) error {
 	id := actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}
 	if change := t.GetState(); change != nil {
-		live := &liveRow{
+		unwritten := &unwrittenRow{
 			state: change.GetWhole(), version: t.GetVersion(), behaviorVersion: t.GetBehaviorVersion(), index: index,
 			offset: pt.Offset,
 		}
@@ -243,14 +243,14 @@ func (as *activations) recall(pt *apply.Partition, t *messages.Turn, index uint6
 			before, err := as.actorRow(pt, id)
 			switch {
 			case rows.IsDamage(err):
-				live.damage = err
+				unwritten.damage = err
 			case err != nil:
 				return err
 			default:
-				live.state = apply.Patch(id, before, d, t.GetVersion())
+				unwritten.state = apply.Patch(id, before, d, t.GetVersion())
 			}
 		}
-		as.live.put(id, live)
+		as.unwritten.put(id, unwritten)
 		if change.GetDeleted() {
 			as.unwrittenBuckets(id).Clear(&index)
 		}
@@ -263,7 +263,7 @@ func (as *activations) recall(pt *apply.Partition, t *messages.Turn, index uint6
 
 // written forgets the states and buckets that the store has now.
 func (as *activations) written(index uint64) {
-	as.live.written(index)
-	as.released.Set(&as.host.releasedBytes, as.live.bytes)
+	as.unwritten.written(index)
+	as.released.Set(&as.host.releasedBytes, as.unwritten.bytes)
 	maps.DeleteFunc(as.buckets, func(_ actors.ActorID, o *rows.Overlay) bool { return o.Flushed(index) })
 }

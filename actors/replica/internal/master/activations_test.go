@@ -23,8 +23,8 @@ func TestActorsReturnWithTheirNewestState(t *testing.T) {
 			}
 		}
 		f.flush()
-		if live := &f.active.live; len(live.byActor)+len(live.changed) > 0 {
-			t.Fatalf("seed %d: %d rows and %d activations remain after the write", seed, len(live.byActor), len(live.changed))
+		if unwritten := &f.active.unwritten; len(unwritten.byActor)+len(unwritten.changed) > 0 {
+			t.Fatalf("seed %d: %d rows and %d activations remain after the write", seed, len(unwritten.byActor), len(unwritten.changed))
 		}
 		for key, value := range want {
 			if got := f.call(getOf(key)); got.value() != value {

@@ -21,8 +21,8 @@ func (m *Master) Request(req *call.Request) {
 		m.admitEventReads()
 	case req.Call.GetQuestion() != nil:
 		m.admitQuestion(req, func() {})
-	case live.IsPoll(req.Call):
-		m.polls.Add(req)
+	case live.IsLongPoll(req.Call):
+		m.liveQueries.Add(req)
 	default:
 		m.admitCall(req)
 	}
@@ -123,7 +123,7 @@ func (m *Master) admitCall(req *call.Request) {
 		m.runner.queryCommitted(req, method)
 		return
 	}
-	if isQuery && live.IsPoll(c) {
+	if isQuery && live.IsLongPoll(c) {
 		t.read = m.reads.arriveEvaluation(c)
 	} else if isQuery {
 		t.read = m.reads.arrive()
@@ -170,7 +170,7 @@ const sendsRetryMs = 200
 
 // overLimit returns the reply that refuses a request over a limit, or nil.
 func (m *Master) overLimit(id actors.ActorID, t *turn) *messages.Reply {
-	if live.IsPoll(t.req.Call) {
+	if live.IsLongPoll(t.req.Call) {
 		return nil // package live limits its rounds; refusing thousands of them would only add load
 	}
 	if problem := m.runner.refuseForSpace(id, t); problem != nil {

@@ -128,7 +128,7 @@ func (m *Master) Committed(index, term uint64) {
 	}
 	for p := m.pipeline; len(p.inFlight) > 0 && p.inFlight[0].index <= index; {
 		b := p.committed()
-		m.polls.Committed(b.entry, b.index)
+		m.liveQueries.Committed(b.entry, b.index)
 		m.sendReplies(b)
 		if b.otherEffects {
 			m.startEffects(b)

@@ -72,7 +72,7 @@ func TestEndOfTermJustBeforeAProposalAnswersItsRequests(t *testing.T) {
 	got := f.send(command("x", "Add", 1, 1))
 	var onAdvance func()
 	onAdvance = func() {
-		if f.active.live.changed == nil {
+		if f.active.unwritten.changed == nil {
 			f.log.onAdvance = onAdvance // the turn has not run yet
 			return
 		}

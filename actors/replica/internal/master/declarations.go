@@ -88,7 +88,7 @@ func (ds *declarations) track(pt *apply.Partition, id actors.ActorID) *scheduled
 // update records the changes that an actor's timers need. Its activation has a copy of them, so a
 // batch that runs must end first, and the next one activates the actor again.
 func (ds *declarations) update(s *scheduledActor) {
-	if s.planned == ds.census || !ds.mode.Allows(shared.ActivityStartTasks) {
+	if s.planned == ds.census || !ds.mode.Allows(shared.ActivityBackground) {
 		return
 	}
 	stored, err := ds.timersOf(s)

@@ -35,5 +35,5 @@
 //  6. [Master.RowsWritten] forgets the states that the store has now.
 //
 // A query ends with step 3. The type reads holds its reply until it is safe to send. Package live
-// keeps the polls of live queries, and has the master run them again after a commit.
+// keeps the long polls of live queries, and has the master run them again after a commit.
 package master

@@ -18,7 +18,7 @@ const forgetMethod = "Forget"
 // recordErasure turns a deletion into an erasure, before it joins the open entry.
 func (rc *recorder) recordErasure(a *activation, e *messages.Turn) {
 	e.Erasure, e.Sends = &messages.Erasure{}, slices.Clip(e.GetSends())
-	for _, key := range subscriptionActors([]*apply.Partition{a.pt}, &rc.active.live) {
+	for _, key := range subscriptionActors([]*apply.Partition{a.pt}, &rc.active.unwritten) {
 		if rc.env.Cfg.PartitionOf(actors.SubscriptionKind, key) == a.pt.Number && key != catalogKey {
 			e.Sends = append(e.Sends, &messages.Send{Kind: actors.SubscriptionKind, Key: key, Method: forgetMethod})
 		}

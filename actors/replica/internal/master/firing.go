@@ -168,7 +168,7 @@ func (e *timerEnded) Deliver() {
 	} else if !f.queue.Skip(d) {
 		f.retry(d, e.reply)
 	}
-	if f.mode.Allows(shared.ActivityStartTasks) {
+	if f.mode.Allows(shared.ActivityBackground) {
 		f.fireReady()
 	}
 }

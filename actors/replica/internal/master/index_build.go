@@ -72,12 +72,12 @@ func (ix *indexes) statesAfter(kind, after string, left *shared.Budget) (states 
 	if ix.env.Planted("index-built-from-rows") {
 		return states, complete
 	}
-	for id, live := range ix.live.all() {
-		if live.offset == ix.pt.Offset && id.Kind == kind && id.Key > after && (complete || id.Key <= last) {
-			if live.damage != nil {
+	for id, unwritten := range ix.unwritten.all() {
+		if unwritten.offset == ix.pt.Offset && id.Kind == kind && id.Key > after && (complete || id.Key <= last) {
+			if unwritten.damage != nil {
 				return nil, false
 			}
-			states[id.Key] = &messages.ActorRow{State: live.state, Version: live.version}
+			states[id.Key] = &messages.ActorRow{State: unwritten.state, Version: unwritten.version}
 		}
 	}
 	return states, complete

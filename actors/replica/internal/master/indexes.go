@@ -20,12 +20,12 @@ import (
 // A master therefore maintains all indexes of its partition, including those that its program
 // does not declare. Slaves only store the changes.
 type indexes struct {
-	env      *shared.Env
-	state    *apply.State
-	log      Log
-	pipeline *pipeline
-	live     *liveRows
-	pt       *apply.Partition
+	env       *shared.Env
+	state     *apply.State
+	log       Log
+	pipeline  *pipeline
+	unwritten *unwrittenRows
+	pt        *apply.Partition
 	// all are the indexes as of the newest recorded change.
 	all []*liveIndex
 	// missing are the declared indexes that the partition lacks, by kind. They are created once

@@ -22,16 +22,16 @@ func (m *Master) Check(req *call.Request) {
 	}
 }
 
-// tickPolls ends the waits of live queries. A master without a majority learns of no more changes,
-// so it sends their followers elsewhere.
-func (m *Master) tickPolls() {
-	if !m.polls.Idle() && m.mode.Is(shared.BlockIsolated) {
-		m.polls.Redirect(m.ledger.masterElsewhere())
+// tickLiveQueries ends the waits of live queries. A master without a majority learns of no more changes,
+// so it sends their subscribers elsewhere.
+func (m *Master) tickLiveQueries() {
+	if !m.liveQueries.Idle() && m.mode.Is(shared.BlockIsolated) {
+		m.liveQueries.Redirect(m.ledger.masterElsewhere())
 	}
-	m.polls.Tick()
+	m.liveQueries.Tick()
 }
 
-// arriveEvaluation registers the evaluation of a live query. With a min_index, its followers accept
+// arriveEvaluation registers the evaluation of a live query. With a min_index, its subscribers accept
 // any committed value that is new enough, so it needs no majority.
 func (rs *reads) arriveEvaluation(c *messages.Call) *read {
 	if c.GetMinIndex() == 0 {
@@ -42,7 +42,7 @@ func (rs *reads) arriveEvaluation(c *messages.Call) *read {
 	return rd
 }
 
-// holdValue is holdReply for the value of a live query. Its index is exact, so that followers can
+// holdValue is holdReply for the value of a live query. Its index is exact, so that subscribers can
 // order values. changed is the newest batch that may have a turn of the actor, or nil.
 func (rs *reads) holdValue(rd *read, g gatedReply, id actors.ActorID, changed *batch) {
 	if b := rs.pipeline.open; changed == b && !rs.env.Planted("live-inexact-index") {

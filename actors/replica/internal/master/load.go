@@ -39,11 +39,11 @@ func (m *Master) load() {
 		panic(fmt.Errorf("group %d: load pending work: %w", m.env.Group, err))
 	}
 	m.clock.Start()
-	m.env.ReachedIf(len(m.active.live.byActor) > 0, "a new master found committed effects that were not in the rows")
+	m.env.ReachedIf(len(m.active.unwritten.byActor) > 0, "a new master found committed effects that were not in the rows")
 	m.env.ReachedIf(m.outbox.Count() > 0, "a new master found sends to deliver")
 	m.tasks.Start()
 	m.env.ReachedIf(m.tasks.Len() > 0, "a new master found tasks to run")
-	announceSubscriptions(m.env, m.state, &m.active.live)
+	announceSubscriptions(m.env, m.state, &m.active.unwritten)
 	m.env.ObserveEach(0, m.state.Count(), shared.EventMaster, m.state.Applied, "")
 	m.log.Announce()
 }

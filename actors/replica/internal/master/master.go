@@ -48,13 +48,13 @@ type Master struct {
 	host   *Host
 
 	// These parts last for the whole term.
-	ledger   ledger
-	clock    *apply.Clock
-	reads    reads
-	kinds    kinds
-	backups  backups
-	failures turns.Failures
-	polls    *live.Polls
+	ledger      ledger
+	clock       *apply.Clock
+	reads       reads
+	kinds       kinds
+	backups     backups
+	failures    turns.Failures
+	liveQueries *live.Queries
 	// The others are replaced by each reset.
 	speculation
 
@@ -80,7 +80,7 @@ func New(env *shared.Env, state *apply.State, log Log, blocked *shared.Mode, rea
 	m.backups = backups{
 		env: env, state: state, log: log, mode: blocked, ledger: &m.ledger, reads: &m.reads, handle: m.handlePostponed,
 	}
-	m.polls = live.New(env, state, m, &host.live)
+	m.liveQueries = live.New(env, state, m, &host.live)
 	m.speculate()
 	if env.Planted("early-exec") {
 		m.load()
@@ -108,7 +108,7 @@ type Result interface{ Deliver() }
 func (m *Master) Work() {
 	m.advanceTasks()
 	m.admitEventReads()
-	m.polls.Work()
+	m.liveQueries.Work()
 	m.runner.readStates()
 	m.Propose()
 }
@@ -118,7 +118,7 @@ func (m *Master) Tick() {
 	m.runner.checkSlowActors()
 	m.reads.ticked()
 	m.tasks.Tick()
-	m.tickPolls()
+	m.tickLiveQueries()
 	m.resume()
 	m.reload()
 	m.kinds.transferForKind()
@@ -128,11 +128,11 @@ func (m *Master) Tick() {
 
 // StartWork starts the timers, retries and steps of index builds that are due in this tick.
 func (m *Master) StartWork() {
-	m.failing.Tick(m.mode.Allows(shared.ActivityStartTasks))
+	m.failing.Tick(m.mode.Allows(shared.ActivityBackground))
 	if m.obstacle() == "" {
 		m.servedAt = m.env.Cfg.Steady()
 	}
-	if !m.mode.Allows(shared.ActivityStartTasks) {
+	if !m.mode.Allows(shared.ActivityBackground) {
 		return
 	}
 	m.kinds.newer.ticked()

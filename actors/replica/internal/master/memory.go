@@ -44,7 +44,7 @@ func (as *activations) shrink() {
 // handlers return, entries commit, and rows are written.
 func (rn *runner) mayActivate() bool {
 	as, host, limits := rn.active, rn.host, &rn.env.Cfg.Limits
-	as.released.Set(&host.releasedBytes, as.live.bytes)
+	as.released.Set(&host.releasedBytes, as.unwritten.bytes)
 	if as.released.Excessive(rn.env.Node, host.releasedBytes, limits.UnwrittenBytes) {
 		rn.log.Flush()
 		return false

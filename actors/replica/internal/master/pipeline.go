@@ -22,7 +22,7 @@ type pipeline struct {
 	queue    []*batch
 	inFlight []*batch
 	// partials counts the partial batches in flight. They travel with the next batch and use no round,
-	// or many followed actors would leave each round with a few turns.
+	// or many actors with live queries would leave each round with a few turns.
 	partials int
 	// newest has the newest uncommitted batch with a turn of each partition, by offset, or nil.
 	newest []*batch

@@ -105,7 +105,7 @@ func (rc *recorder) recordState(a *activation, done *actors.Effects, e *messages
 	default:
 		return 0
 	}
-	rc.active.live.record(a, b, e.GetBehaviorVersion())
+	rc.active.unwritten.record(a, b, e.GetBehaviorVersion())
 	if d := e.GetState().GetDelta(); d != nil {
 		return len(d.GetMiddle())
 	}
@@ -256,8 +256,8 @@ func otherEffectsBytes(e *messages.Turn) int {
 	for _, v := range e.GetEvents() {
 		n += len(v.GetType()) + len(v.GetPayload()) + eventOverhead
 	}
-	for _, w := range e.GetWorks() {
-		n += proto.Size(w)
+	for _, task := range e.GetWorks() {
+		n += proto.Size(task)
 	}
 	return n + binary.MaxVarintLen64*len(e.GetCanceledTasks())
 }
@@ -276,8 +276,8 @@ func (rc *recorder) traceEffects(t *turn, e *messages.Turn) int {
 	for _, s := range e.GetSends() {
 		s.Trace = cmp.Or(s.GetTrace(), trace)
 	}
-	for _, w := range e.GetWorks() {
-		w.Trace = cmp.Or(w.GetTrace(), trace)
+	for _, task := range e.GetWorks() {
+		task.Trace = cmp.Or(task.GetTrace(), trace)
 	}
 	for _, c := range e.GetTimers() {
 		// Of a periodic timer, only the first firing belongs to the trace.

@@ -29,7 +29,7 @@ func (m *Master) obstacle() string {
 		return "its master waits for the repair of damaged rows"
 	case m.mode.Is(shared.BlockLoading) || m.mode.Is(shared.BlockResetting):
 		return "its master has not applied the log"
-	case !m.mode.Allows(shared.ActivityStartTasks):
+	case !m.mode.Allows(shared.ActivityBackground):
 		return "its master is paused for a transfer, a split or a backup"
 	case len(m.pipeline.inFlight) > 0 && m.env.Cfg.Steady()-m.pipeline.inFlight[0].began > int64(slowCommit):
 		return "its master can't commit: a majority of its disks or links is slow"
@@ -110,7 +110,7 @@ const idleWindow = int64(time.Second)
 // Idle reports whether the master has nothing to do soon.
 func (m *Master) Idle() bool {
 	switch p, rs := m.pipeline, &m.reads; {
-	case m.kinds.newer.counting(), !m.failing.Idle(), !m.polls.Idle():
+	case m.kinds.newer.counting(), !m.failing.Idle(), !m.liveQueries.Idle():
 		return false
 	case m.ledger.pending+len(m.active.pool.Running())+len(p.inFlight)+len(p.queue) > 0, !m.tasks.Idle():
 		return false

@@ -304,7 +304,7 @@ func (rn *runner) recordResult(a *activation, t *turn, done *turns.Turn) {
 	}
 	if t.read != nil {
 		reply.DependsOnCaller, reply.DependsOnTime = done.Effects.DependsOnCaller, done.Effects.DependsOnTime
-		if live.IsPoll(t.req.Call) {
+		if live.IsLongPoll(t.req.Call) {
 			rn.reads.holdValue(t.read, gatedReply{t.req, reply}, a.ID, a.changed)
 		} else {
 			rn.reads.holdReply(t.read, gatedReply{t.req, reply})

@@ -87,7 +87,7 @@ func (rn *runner) overtakes(a *activation, query *messages.Call) bool {
 		return false
 	}
 	lone := len(a.running.requests) == 1 && (len(a.queue) == 0 || len(a.queue) == 1 && a.queue[0].req.Call == query)
-	return !live.IsPoll(query) || !lone || a.Started+1 < rn.env.Tick
+	return !live.IsLongPoll(query) || !lone || a.Started+1 < rn.env.Tick
 }
 
 // queryCommitted answers a query without waiting for the slow turn of its actor.

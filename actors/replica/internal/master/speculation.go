@@ -49,7 +49,7 @@ func (m *Master) speculate() {
 	}
 	for _, part := range ledger.parts {
 		s.recorder.indexes = append(s.recorder.indexes, indexes{
-			env: env, state: state, log: m.log, pipeline: s.pipeline, live: &s.active.live,
+			env: env, state: state, log: m.log, pipeline: s.pipeline, unwritten: &s.active.unwritten,
 			pt: part.Partition,
 		})
 	}
@@ -73,7 +73,7 @@ func (m *Master) speculate() {
 // the log shows the outcome of the others.
 func (m *Master) reset() {
 	m.ignoreResults()
-	m.polls.Redirect(m.ledger.masterElsewhere())
+	m.liveQueries.Redirect(m.ledger.masterElsewhere())
 	m.backups.drop()
 	m.active.dropAll()
 	for _, b := range m.pipeline.all() {
@@ -90,9 +90,9 @@ func (m *Master) reset() {
 	m.redirectEventReads()
 	m.dedup.dropOutcomes()
 	m.failing.DropOperations(m.ledger.redirect)
-	live := m.active.live
+	unwritten := m.active.unwritten
 	if m.speculate(); m.env.Planted("keep-speculation") {
-		m.active.live = live
+		m.active.unwritten = unwritten
 	}
 }
 

@@ -54,7 +54,7 @@ func (rn *runner) awaitsState(a *activation) bool {
 	if a.stored != nil {
 		return !a.stored.done
 	}
-	if rn.env.Cfg.Background == nil || rn.ledger.pending <= 1 || rn.active.live.get(a.ID) != nil {
+	if rn.env.Cfg.Background == nil || rn.ledger.pending <= 1 || rn.active.unwritten.get(a.ID) != nil {
 		return false
 	}
 	a.stored = &stateRead{act: a, id: a.ID, key: rows.ActorKey(a.pt.Space, a.ID)}

@@ -26,12 +26,12 @@ func subscriptionChanged(env *shared.Env, t *messages.Turn) {
 }
 
 // announceSubscriptions reports the subscriptions of a new master.
-func announceSubscriptions(env *shared.Env, state *apply.State, live *liveRows) {
+func announceSubscriptions(env *shared.Env, state *apply.State, unwritten *unwrittenRows) {
 	notify := env.Cfg.Subscription
 	if notify == nil {
 		return
 	}
-	for _, key := range subscriptionActors(state.Partitions(), live) {
+	for _, key := range subscriptionActors(state.Partitions(), unwritten) {
 		notify(key)
 	}
 }
@@ -50,7 +50,7 @@ func subscriptionKeys(pt *apply.Partition) (keys []string, err error) {
 
 // subscriptionActors returns the sorted keys of those actors in some partitions, and of the group's
 // unwritten ones.
-func subscriptionActors(partitions []*apply.Partition, live *liveRows) []string {
+func subscriptionActors(partitions []*apply.Partition, unwritten *unwrittenRows) []string {
 	exists := map[string]bool{}
 	for _, pt := range partitions {
 		keys, err := subscriptionKeys(pt)
@@ -61,7 +61,7 @@ func subscriptionActors(partitions []*apply.Partition, live *liveRows) []string 
 			exists[key] = true
 		}
 	}
-	for id, row := range live.all() {
+	for id, row := range unwritten.all() {
 		if id.Kind == actors.SubscriptionKind {
 			exists[id.Key] = row.version > 0
 		}

@@ -89,10 +89,10 @@ type Limits struct {
 	EventsKept int
 	// Watches limits the open watches of a partition. Default 1024.
 	Watches int
-	// LivePolls limits the polls of live queries that wait at the masters of a node. A node
-	// sends one poll for all its followers of a query. Default 100,000.
+	// LivePolls limits the long polls of live queries that wait at the masters of a node. A node
+	// sends one long poll for all its subscribers of a query. Default 100,000.
 	LivePolls int
-	// LiveBytes limits the memory of these polls and their requests. Default 128 MiB.
+	// LiveBytes limits the memory of these long polls and their requests. Default 128 MiB.
 	LiveBytes int
 	// ScanRows and ScanBytes limit what one question reads, because it runs on the loop: a
 	// few milliseconds at most. Defaults 10,000 and 8 MiB.

@@ -15,8 +15,8 @@ const (
 	ActivityLoad Activity = 1 << iota
 	// ActivityServe takes a request. A paused master takes only questions; it queues the others.
 	ActivityServe
-	// ActivityStartTasks fires timers, retries failed work and builds indexes.
-	ActivityStartTasks
+	// ActivityBackground fires timers, retries failed work and builds indexes.
+	ActivityBackground
 	// ActivityRecord adds the result of a turn or a fence to the open entry.
 	ActivityRecord
 	// ActivityPropose hands entries to the log.
@@ -69,16 +69,20 @@ const (
 // forbids has the activities that each reason forbids. No reason but Loading, Resetting and Ended
 // forbids Propose: a transfer, a split and a pause all wait until the pending turns are committed.
 var forbids = [...]Activity{
-	BlockLoading:      ActivityServe | ActivityStartTasks | ActivityPropose | ActivityReconfigure | ActivitySplit | ActivityTransferForKind | ActivityBackup | ActivityRestore,
-	BlockFlushing:     ActivityLoad,
-	BlockResetting:    ActivityLoad | ActivityServe | ActivityStartTasks | ActivityPropose | ActivityReconfigure | ActivitySplit | ActivityBackup | ActivityRestore,
-	BlockDraining:     ActivityServe | ActivityStartTasks,
-	BlockTransferring: ActivityServe | ActivityStartTasks | ActivityReconfigure | ActivitySplit | ActivityTransferForKind | ActivityBackup | ActivityRestore,
-	BlockLeaving:      ActivityBackup | ActivityRestore,
-	BlockPaused:       ActivityStartTasks | ActivityRecord | ActivityReconfigure | ActivitySplit | ActivityTransferForKind,
-	BlockRestoring:    ActivityServe | ActivityStartTasks | ActivityReconfigure | ActivitySplit | ActivityTransferForKind | ActivityBackup,
-	BlockIsolated:     ActivityServe | ActivitySplit | ActivityBackup,
-	BlockEnded:        ^Activity(0),
+	BlockLoading: ActivityServe | ActivityBackground | ActivityPropose | ActivityReconfigure | ActivitySplit |
+		ActivityTransferForKind | ActivityBackup | ActivityRestore,
+	BlockFlushing: ActivityLoad,
+	BlockResetting: ActivityLoad | ActivityServe | ActivityBackground | ActivityPropose | ActivityReconfigure |
+		ActivitySplit | ActivityBackup | ActivityRestore,
+	BlockDraining: ActivityServe | ActivityBackground,
+	BlockTransferring: ActivityServe | ActivityBackground | ActivityReconfigure | ActivitySplit |
+		ActivityTransferForKind | ActivityBackup | ActivityRestore,
+	BlockLeaving: ActivityBackup | ActivityRestore,
+	BlockPaused:  ActivityBackground | ActivityRecord | ActivityReconfigure | ActivitySplit | ActivityTransferForKind,
+	BlockRestoring: ActivityServe | ActivityBackground | ActivityReconfigure | ActivitySplit |
+		ActivityTransferForKind | ActivityBackup,
+	BlockIsolated: ActivityServe | ActivitySplit | ActivityBackup,
+	BlockEnded:    ^Activity(0),
 }
 
 // Mode is the set of reasons that block one master.

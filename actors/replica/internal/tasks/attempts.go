@@ -25,18 +25,18 @@ func (tb *Table) launch(t *task) {
 	if t.ended {
 		return
 	}
-	w, slot := t.row, t.slot
+	row, slot := t.row, t.slot
 	t.slot = nil
-	tb.follow(t)
-	span := tb.Env.StartSpan(t.pt.Number, w.GetTrace(), actors.SpanConsumer, "task "+w.GetKind()+"."+w.GetName(), "key", w.GetKey())
+	tb.track(t)
+	span := tb.Env.StartSpan(t.pt.Number, row.GetTrace(), actors.SpanConsumer, "task "+row.GetKind()+"."+row.GetName(), "key", row.GetKey())
 	if number := t.state().GetAttempt(); span != nil && number > 1 {
 		span.Set("attempt", int(number))
 	}
-	tb.Pool.Start(tb.pollOf(t), w, t.uid, slot, span)
+	tb.Pool.Start(tb.pollOf(t), row, t.uid, slot, span)
 }
 
-// follow counts the attempt in a task's row as alive, for as long as its node answers.
-func (tb *Table) follow(t *task) {
+// track counts the attempt in a task's row as alive, for as long as its node answers.
+func (tb *Table) track(t *task) {
 	t.running, t.heardAt = true, tb.Env.Cfg.Steady()
 	tb.recount(t)
 	if len(tb.polled) == 0 {
@@ -47,8 +47,8 @@ func (tb *Table) follow(t *task) {
 	}
 }
 
-// unfollow counts a task as one without an attempt.
-func (tb *Table) unfollow(t *task) {
+// untrack counts a task as one without an attempt.
+func (tb *Table) untrack(t *task) {
 	t.running, t.since = false, tb.Env.Cfg.Clock()
 	tb.recount(t)
 }
@@ -73,7 +73,7 @@ func (tb *Table) stop(t *task) {
 	m := tb.pollOf(t)
 	m.Stop = true
 	tb.send(t.state().GetNode(), m)
-	tb.unfollow(t)
+	tb.untrack(t)
 }
 
 func (tb *Table) send(node string, m *messages.AttemptPoll) {
@@ -117,7 +117,7 @@ func (tb *Table) Status(m *messages.AttemptStatus) {
 // interrupted gives up an attempt. An event that has arrived still takes effect.
 func (tb *Table) interrupted(t *task) {
 	tb.Env.Reached("an attempt was interrupted")
-	tb.unfollow(t)
+	tb.untrack(t)
 	tb.wake(t)
 }
 

@@ -1,13 +1,12 @@
 package tasks
 
 import (
-	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/internal/crashes"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
 // admit is method for an attempt that is about to start. It also refuses tasks that crash nodes.
-func (tb *Table) admit(t *task) (*actors.WorkMethod, *messages.Reply) {
+func (tb *Table) admit(t *task) (*taskMethod, *messages.Reply) {
 	method, refusal := tb.method(t)
 	guard := tb.Env.Cfg.Crashes
 	if refusal != nil || !guard.Concerns(t.row.GetKind()) {

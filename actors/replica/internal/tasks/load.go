@@ -47,7 +47,7 @@ type page struct {
 	load  *load
 	// from is that of the load at the start. complete is set if no row follows.
 	from     []byte
-	rows     []*messages.Work
+	rows     []*taskRow
 	complete bool
 	err      error
 }
@@ -105,9 +105,9 @@ func (tb *Table) Recall(pt *apply.Partition, turn *messages.Turn, index uint64) 
 			tb.remove(t)
 		}
 	}
-	for _, w := range turn.GetWorks() {
-		tb.lastID[pt.Number] = max(tb.lastID[pt.Number], w.GetId())
-		t := tb.add(pt, apply.TaskOf(actors.ActorID{Kind: turn.GetKind(), Key: turn.GetKey()}, w))
+	for _, row := range turn.GetWorks() {
+		tb.lastID[pt.Number] = max(tb.lastID[pt.Number], row.GetId())
+		t := tb.add(pt, apply.TaskOf(actors.ActorID{Kind: turn.GetKind(), Key: turn.GetKey()}, row))
 		t.index = index
 		tb.wake(t)
 	}
@@ -153,12 +153,12 @@ func (tb *Table) adopt(t *task) {
 		t.row.State.Failures, t.row.State.RetryAt = 0, 0
 	}
 	if !t.ended && t.state().GetNode() != "" && !tb.Env.Planted("task-handover-ignored") {
-		tb.follow(t)
+		tb.track(t)
 		tb.poll(t)
 	}
 }
 
-func (tb *Table) forgetsFailures(row *messages.Work) bool {
+func (tb *Table) forgetsFailures(row *taskRow) bool {
 	return row.GetState().GetFailures() > 0 && tb.Env.Planted("task-attempts-forgotten")
 }
 
@@ -229,7 +229,7 @@ func (tb *Table) continueLoad() {
 // scan reads the page's rows. Any goroutine may call it.
 func (p *page) scan(store rows.Store, budget *shared.Budget) {
 	err := store.Scan(p.from, p.load.to, func(key, value []byte) error {
-		row := &messages.Work{}
+		row := &taskRow{}
 		if err := proto.Unmarshal(value, row); err != nil {
 			return rows.Corrupt("task", key, err)
 		}
@@ -296,12 +296,12 @@ func (tb *Table) meetDamage(l *load, d rows.Damage) {
 }
 
 // read returns the row of a task as the store has it, or nil. It fails only if the row is damaged.
-func (tb *Table) read(pt *apply.Partition, id uint64) (*messages.Work, error) {
+func (tb *Table) read(pt *apply.Partition, id uint64) (*taskRow, error) {
 	value, found, err := tb.Env.Cfg.Store.Get(rows.WorkKey(pt.Space, id))
 	if _, damaged := rows.AsDamage(err); damaged || err == nil && !found {
 		return nil, err
 	}
-	row := &messages.Work{}
+	row := &taskRow{}
 	if err == nil {
 		err = proto.Unmarshal(value, row)
 	}
@@ -312,7 +312,7 @@ func (tb *Table) read(pt *apply.Partition, id uint64) (*messages.Work, error) {
 }
 
 // readQueued returns the row of a queued task that is not in memory, or nil while the row is damaged.
-func (tb *Table) readQueued(e entry) *messages.Work {
+func (tb *Table) readQueued(e entry) *taskRow {
 	pt := tb.partitions[e.offset]
 	row, err := tb.read(pt, e.id)
 	shared.Invariant(row != nil || err != nil, "partition %d: waiting task %d has no row", pt.Number, e.id)

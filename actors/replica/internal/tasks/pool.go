@@ -9,7 +9,6 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
-	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/internal/attempt"
@@ -63,7 +62,7 @@ func keyOf(id *messages.AttemptID) key { return key{id.GetPartition(), id.GetTas
 // NewPool returns the pool of a node.
 func NewPool(node *shared.Node) *Pool {
 	return &Pool{
-		Slots: Slots{limit: node.Cfg.TasksMax, bytesMax: node.Cfg.Limits.TaskBytes, queues: map[*actors.WorkMethod]*poolQueue{}},
+		Slots: Slots{limit: node.Cfg.TasksMax, bytesMax: node.Cfg.Limits.TaskBytes, queues: map[*taskMethod]*poolQueue{}},
 		node:  node, runs: map[key]*run{}, functions: map[*run]struct{}{},
 	}
 }
@@ -127,7 +126,7 @@ func (p *Pool) Detach(m *messages.AttemptPoll) {
 	}
 	now := p.node.Cfg.Steady()
 	r.master, r.polledAt, r.movedAt = nil, now, now
-	if !attempt.Logged(r.attempt.Work) || p.node.Cfg.TaskHandover < 0 {
+	if !attempt.Logged(r.attempt.Row) || p.node.Cfg.TaskHandover < 0 {
 		p.drop(r, errMoved)
 	}
 }
@@ -207,8 +206,8 @@ func (p *Pool) overdue(r *run, now int64) error {
 }
 
 func (p *Pool) interrupt(r *run, cause error) {
-	if logger, w := p.node.Cfg.Logger, r.attempt.Work; logger != nil {
-		logger.Warn("interrupted a task", "actor", w.GetKind()+"/"+w.GetKey(), "task", w.GetName(), "reason", cause)
+	if logger, row := p.node.Cfg.Logger, r.attempt.Row; logger != nil {
+		logger.Warn("interrupted a task", "actor", row.GetKind()+"/"+row.GetKey(), "task", row.GetName(), "reason", cause)
 	}
 	p.drop(r, cause)
 }

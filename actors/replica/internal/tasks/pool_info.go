@@ -5,11 +5,10 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
-	"github.com/ringmaster/ringmaster/messages"
 )
 
 // Describe returns a task for a list. since is by the wall clock.
-func Describe(partition uint64, row *messages.Work, id, state string, since int64) call.Task {
+func Describe(partition uint64, row *taskRow, id, state string, since int64) call.Task {
 	s := row.GetState()
 	return call.Task{
 		ID: id, Actor: actors.ActorID{Kind: row.GetKind(), Key: row.GetKey()}, Name: row.GetName(), Label: row.GetLabel(),
@@ -19,7 +18,7 @@ func Describe(partition uint64, row *messages.Work, id, state string, since int6
 }
 
 // RowBytes is the size of the parts of a task's row that can be large.
-func RowBytes(row *messages.Work) int {
+func RowBytes(row *taskRow) int {
 	return len(row.GetPayload()) + len(row.GetIfFailed().GetPayload()) + len(row.GetState().GetCheckpoint())
 }
 
@@ -37,13 +36,13 @@ func (p *Pool) each(visit func(*run)) {
 
 // Each visits the attempts, in no order.
 func (p *Pool) Each(visit func(call.Task)) {
-	p.each(func(r *run) { visit(Describe(r.id.GetPartition(), r.attempt.Work, r.attempt.ID, r.state(), r.since)) })
+	p.each(func(r *run) { visit(Describe(r.id.GetPartition(), r.attempt.Row, r.attempt.ID, r.state(), r.since)) })
 }
 
 // Count adds the attempts to counts.
 func (p *Pool) Count(counts call.TaskCounts) {
 	p.each(func(r *run) {
-		counts[call.TaskClass{Kind: r.attempt.Work.GetKind(), Name: r.attempt.Work.GetName(), State: r.state()}]++
+		counts[call.TaskClass{Kind: r.attempt.Row.GetKind(), Name: r.attempt.Row.GetName(), State: r.state()}]++
 	})
 }
 

@@ -56,13 +56,13 @@ func (r *run) becomesStuck(now int64) bool {
 }
 
 func (p *Pool) logStuck(r *run, now int64) {
-	q, logger, w := r.slot.queue, p.node.Cfg.Logger, r.attempt.Work
+	q, logger, row := r.slot.queue, p.node.Cfg.Logger, r.attempt.Row
 	if logger == nil || q.nextStuckAt != 0 && now < q.nextStuckAt {
 		return
 	}
 	q.nextStuckAt = now + int64(logInterval)
 	logger.Warn("a task's function has not returned after its context ended, and keeps its slot; see 'ringmaster tasks --state stuck'",
-		"actor", w.GetKind()+"/"+w.GetKey(), "task", w.GetName(), "attempt", r.id.GetNumber(), "cause", context.Cause(r.ctx))
+		"actor", row.GetKind()+"/"+row.GetKey(), "task", row.GetName(), "attempt", r.id.GetNumber(), "cause", context.Cause(r.ctx))
 }
 
 // watchQueues reports the tasks that wait without progress, and the end of that.

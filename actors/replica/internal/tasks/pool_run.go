@@ -80,7 +80,7 @@ type returned struct {
 
 // Start runs an attempt in a held slot, which then belongs to the pool. master is the poll of this
 // node's master, and row the task after the attempt's start. The span may be nil.
-func (p *Pool) Start(master *messages.AttemptPoll, row *messages.Work, id string, slot *Slot, span actors.TraceSpan) {
+func (p *Pool) Start(master *messages.AttemptPoll, row *taskRow, id string, slot *Slot, span actors.TraceSpan) {
 	cfg, method, inbox := &p.node.Cfg, slot.queue.method, p.node.Inbox
 	if old := p.runs[keyOf(master.GetAttempt())]; old != nil { // a forced recovery has reused the task's number
 		old.master = nil
@@ -89,7 +89,7 @@ func (p *Pool) Start(master *messages.AttemptPoll, row *messages.Work, id string
 	r := &run{id: master.GetAttempt(), slot: slot, since: cfg.Clock(), startedAt: cfg.Steady(), master: master, term: master.GetTerm()}
 	root := cfg.System.Root
 	r.attempt = &attempt.Attempt{
-		Work: row, ID: id, Number: r.id.GetNumber(), Client: cfg.TaskClient, Wait: cfg.TaskWait,
+		Row: row, ID: id, Number: r.id.GetNumber(), Client: cfg.TaskClient, Wait: cfg.TaskWait,
 		Deliver: func(report []byte, done func(error)) { root.Send(inbox, &reported{r, report, done}) },
 	}
 	r.ctx, r.cancel = context.WithCancelCause(cfg.TaskContext)
@@ -164,7 +164,7 @@ func (p *Pool) account(r *run) {
 		p.Release(r.slot)
 		return
 	}
-	bytes := resultBytes + RowBytes(r.attempt.Work)
+	bytes := resultBytes + RowBytes(r.attempt.Row)
 	for _, e := range r.events {
 		bytes += len(e.GetPayload())
 	}
@@ -174,13 +174,13 @@ func (p *Pool) account(r *run) {
 // logPanic logs the stack of an attempt that panicked. The stored failure has only the panic's value.
 func (p *Pool) logPanic(r *run, err error) {
 	e, ok := errors.AsType[*attempt.Error](err)
-	q, logger, w := r.slot.queue, p.node.Cfg.Logger, r.attempt.Work
+	q, logger, row := r.slot.queue, p.node.Cfg.Logger, r.attempt.Row
 	if !ok || e.Stack == nil || logger == nil {
 		return
 	}
 	if now := p.node.Cfg.Steady(); q.nextStackAt == 0 || now >= q.nextStackAt {
 		q.nextStackAt = now + int64(logInterval)
-		logger.Error("task panicked", "actor", w.GetKind()+"/"+w.GetKey(), "task", w.GetName(), "attempt", r.id.GetNumber(),
+		logger.Error("task panicked", "actor", row.GetKind()+"/"+row.GetKey(), "task", row.GetName(), "attempt", r.id.GetNumber(),
 			"error", attempt.Failure(err).GetMessage(), "stack", string(e.Stack))
 	}
 }
@@ -223,8 +223,8 @@ func (p *Pool) add(r *run, e event) {
 // ended records the outcome of an attempt.
 func (p *Pool) ended(r *run, outcome string) {
 	r.endedAt = p.node.Cfg.Steady()
-	if observe, w := p.node.Cfg.TaskAttempt, r.attempt.Work; observe != nil {
-		observe(w.GetKind(), w.GetName(), outcome, time.Duration(r.endedAt-r.startedAt))
+	if observe, row := p.node.Cfg.TaskAttempt, r.attempt.Row; observe != nil {
+		observe(row.GetKind(), row.GetName(), outcome, time.Duration(r.endedAt-r.startedAt))
 	}
 }
 

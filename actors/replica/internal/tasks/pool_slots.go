@@ -4,7 +4,6 @@ import (
 	"container/list"
 	"slices"
 
-	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 )
 
@@ -61,7 +60,7 @@ func (u *usage) add(s *Slot, sign int) {
 // poolQueue has the slots of one task of a behavior.
 type poolQueue struct {
 	usage
-	method  *actors.WorkMethod
+	method  *taskMethod
 	waiting list.List
 	// listed is set while the queue is in Slots.backlog.
 	listed bool
@@ -80,7 +79,7 @@ type Slots struct {
 	usage
 	// limit and bytesMax are those of the node; 0: none.
 	limit, bytesMax int
-	queues          map[*actors.WorkMethod]*poolQueue
+	queues          map[*taskMethod]*poolQueue
 	// backlog has the queues in which slots may wait, next to be served first.
 	backlog []*poolQueue
 	// closed is set once the node starts no more attempts.
@@ -89,7 +88,7 @@ type Slots struct {
 
 // Reserve returns a slot for an attempt whose row has some bytes. If the slot is not held at once, granted
 // is called when it is. granted must not call Slots. If granted is nil, Reserve returns nil instead of waiting.
-func (ss *Slots) Reserve(method *actors.WorkMethod, bytes int, granted func()) *Slot {
+func (ss *Slots) Reserve(method *taskMethod, bytes int, granted func()) *Slot {
 	q := ss.queues[method]
 	if q == nil {
 		q = &poolQueue{method: method}

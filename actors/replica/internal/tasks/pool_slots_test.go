@@ -8,8 +8,8 @@ import (
 )
 
 func TestSlotsAreSharedBetweenTasks(t *testing.T) {
-	ss := &Slots{limit: 3, queues: map[*actors.WorkMethod]*poolQueue{}}
-	methods := map[byte]*actors.WorkMethod{'a': {Policy: actors.TaskPolicy{Concurrency: 2}}, 'b': {}, 'c': {}}
+	ss := &Slots{limit: 3, queues: map[*taskMethod]*poolQueue{}}
+	methods := map[byte]*taskMethod{'a': {Policy: actors.TaskPolicy{Concurrency: 2}}, 'b': {}, 'c': {}}
 	slots, granted := map[string]*Slot{}, []string(nil)
 	for name := range strings.FieldsSeq("a1 a2 a3 a4 b1 b2 b3 b4 c1 c2") {
 		grant := func() { granted = append(granted, name) }
@@ -28,9 +28,9 @@ func TestSlotsAreSharedBetweenTasks(t *testing.T) {
 
 func TestSlowTasksLeaveSlotsAndMemory(t *testing.T) {
 	for name, test := range map[string]struct{ bytes, first int }{"small": {0, 192}, "large": {1 << 20, 24}} {
-		ss := &Slots{limit: 256, bytesMax: 64 << 20, queues: map[*actors.WorkMethod]*poolQueue{}}
+		ss := &Slots{limit: 256, bytesMax: 64 << 20, queues: map[*taskMethod]*poolQueue{}}
 		for i := range 5 {
-			method, held := &actors.WorkMethod{}, 0
+			method, held := &taskMethod{}, 0
 			for ss.Reserve(method, test.bytes, nil) != nil {
 				held++
 			}

@@ -8,7 +8,6 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/internal/protocol"
-	"github.com/ringmaster/ringmaster/messages"
 )
 
 // Selection finds the oldest tasks of a node that match a query. It reads only the rows of those that it lists.
@@ -117,7 +116,7 @@ func (s *Selection) addEntries(tb *Table, l *line, state string, first, last uin
 // describe returns a queued task for a list, unless its row is damaged.
 func (tb *Table) describe(e entry) (info call.Task, readable bool) {
 	pt := tb.partitions[e.offset]
-	var row *messages.Work
+	var row *taskRow
 	if t := tb.open[taskID{pt.Number, e.id}]; t != nil {
 		row = t.row
 	} else {

@@ -84,7 +84,7 @@ func (tb *Table) next(t *task) *Step {
 func (tb *Table) eventStep(t *task) *Step {
 	e := t.event
 	_, refusal := tb.Behavior(t.pt, t.actor())
-	var method *actors.WorkMethod
+	var method *taskMethod
 	if e.GetFailure() != nil && !e.GetPermanent() {
 		method, refusal = tb.method(t) // its policy decides
 	}
@@ -265,7 +265,7 @@ func (tb *Table) resume(t *task) {
 }
 
 // method returns the function of a task, or the reply that makes it wait for another program.
-func (tb *Table) method(t *task) (*actors.WorkMethod, *messages.Reply) {
+func (tb *Table) method(t *task) (*taskMethod, *messages.Reply) {
 	b, refusal := tb.Behavior(t.pt, t.actor())
 	if refusal != nil {
 		return nil, refusal

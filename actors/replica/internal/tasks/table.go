@@ -13,6 +13,12 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
+// The released names of these types say Work for a task.
+type (
+	taskRow    = messages.Work
+	taskMethod = actors.WorkMethod
+)
+
 // Config connects a table to its master.
 type Config struct {
 	Env     *shared.Env
@@ -74,7 +80,7 @@ type taskLabel struct {
 type task struct {
 	pt *apply.Partition
 	// row has the committed steps. It is replaced, never changed.
-	row *messages.Work
+	row *taskRow
 	uid string
 	// index is that of the newest entry that has changed the row; 0: the row is from the store.
 	index uint64
@@ -162,12 +168,12 @@ func (tb *Table) Close() {
 	}
 }
 
-func (tb *Table) newTask(pt *apply.Partition, row *messages.Work) *task {
+func (tb *Table) newTask(pt *apply.Partition, row *taskRow) *task {
 	return &task{pt: pt, row: row, uid: protocol.TaskIDOf(tb.Env.Table().GetClusterId(), pt.Number, row), since: tb.Env.Cfg.Clock()}
 }
 
 // add adds a task that the table did not know.
-func (tb *Table) add(pt *apply.Partition, row *messages.Work) *task {
+func (tb *Table) add(pt *apply.Partition, row *taskRow) *task {
 	t := tb.newTask(pt, row)
 	tb.remember(t)
 	tb.countOpen(pt, 1)
@@ -231,8 +237,8 @@ func (tb *Table) Record(pt *apply.Partition, turn *messages.Turn, canceled []act
 			tb.cancelQueued(pt, turn, l, hash, hash, func(t *task) bool { return t.label() == label })
 		}
 	}
-	for _, w := range turn.GetWorks() {
-		tb.create(pt, id, w)
+	for _, row := range turn.GetWorks() {
+		tb.create(pt, id, row)
 	}
 }
 
@@ -255,20 +261,20 @@ func (tb *Table) CancelAll(pt *apply.Partition, turn *messages.Turn) {
 }
 
 // create adds the task of a recorded turn, with its first start if a slot is free.
-func (tb *Table) create(pt *apply.Partition, id actors.ActorID, w *messages.Work) {
+func (tb *Table) create(pt *apply.Partition, id actors.ActorID, row *taskRow) {
 	tb.lastID[pt.Number]++
-	w.Id = tb.lastID[pt.Number]
-	if tb.Env.WritesLevel3() && w.GetUid() == "" { // a workflow's task has the ID of its step
-		w.Uid = protocol.NewTaskID(tb.Env.Table().GetClusterId(), pt.Number, w.GetId(), tb.Clock.Now())
+	row.Id = tb.lastID[pt.Number]
+	if tb.Env.WritesLevel3() && row.GetUid() == "" { // a workflow's task has the ID of its step
+		row.Uid = protocol.NewTaskID(tb.Env.Table().GetClusterId(), pt.Number, row.GetId(), tb.Clock.Now())
 	}
-	t := tb.add(pt, apply.TaskOf(id, w))
+	t := tb.add(pt, apply.TaskOf(id, row))
 	t.busy = true
 	if method, _ := tb.admit(t); method == nil || tb.Env.Paused(protocol.PauseTasks) || !tb.reserve(t, method) {
 		return
 	}
 	t.row.State = &messages.TaskState{Attempt: 1, Node: tb.Env.Cfg.NodeID}
-	if attempt.Logged(w) {
-		w.State = t.state()
+	if attempt.Logged(row) {
+		row.State = t.state()
 	}
 }
 
@@ -284,8 +290,8 @@ func (tb *Table) Committed(pt *apply.Partition, turn *messages.Turn, index uint6
 		tb.Failing.Ended(t.failure, false)
 		tb.release(t)
 	}
-	for _, w := range turn.GetWorks() {
-		t := tb.open[taskID{pt.Number, w.GetId()}]
+	for _, row := range turn.GetWorks() {
+		t := tb.open[taskID{pt.Number, row.GetId()}]
 		if t.busy, t.index = false, index; t.state().GetNode() != "" {
 			tb.launch(t)
 		} else {

@@ -7,7 +7,6 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
-	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/internal/attempt"
@@ -41,9 +40,9 @@ type line struct {
 	slot *Slot
 }
 
-func nameOf(row *messages.Work) taskName { return taskName{row.GetKind(), row.GetName()} }
+func nameOf(row *taskRow) taskName { return taskName{row.GetKind(), row.GetName()} }
 
-func (tb *Table) lineOf(row *messages.Work) *line {
+func (tb *Table) lineOf(row *taskRow) *line {
 	l := tb.byName[nameOf(row)]
 	if l == nil {
 		l = &line{taskName: nameOf(row)}
@@ -60,7 +59,7 @@ func hashOf(key, label string) uint64 {
 }
 
 // entryOf returns the entry of a task that began to wait at a time of the wall clock.
-func entryOf(pt *apply.Partition, row *messages.Work, since int64) entry {
+func entryOf(pt *apply.Partition, row *taskRow, since int64) entry {
 	return entry{
 		hash: hashOf(row.GetKey(), row.GetLabel()), id: row.GetId(), offset: uint16(pt.Offset), due: row.GetState().GetRetryAt(),
 		since: uint32(since / int64(time.Second)), kib: uint16(min(RowBytes(row)>>10, math.MaxUint16)),
@@ -196,7 +195,7 @@ func (tb *Table) hasReady(l *line) bool {
 }
 
 // function returns the function of a task in this node's program, or nil.
-func (tb *Table) function(n taskName) *actors.WorkMethod {
+func (tb *Table) function(n taskName) *taskMethod {
 	if b := tb.Env.Cfg.Behaviors[n.kind]; b != nil {
 		method, _ := b.Work(n.name)
 		return method
@@ -205,7 +204,7 @@ func (tb *Table) function(n taskName) *actors.WorkMethod {
 }
 
 // reserve reports whether a task holds a slot. It gets none before the tasks in its line.
-func (tb *Table) reserve(t *task, method *actors.WorkMethod) bool {
+func (tb *Table) reserve(t *task, method *taskMethod) bool {
 	if t.slot == nil && !tb.hasReady(tb.byName[nameOf(t.row)]) {
 		t.slot = tb.Pool.Reserve(method, RowBytes(t.row), nil)
 	}
@@ -249,7 +248,7 @@ func (tb *Table) cancelQueued(pt *apply.Partition, turn *messages.Turn, l *line,
 		t := tb.queuedTask(e)
 		if t == nil { // the row is damaged, so the hash decides
 			l.remove(e)
-			t = tb.newTask(pt, &messages.Work{Id: e.id, Kind: l.kind, Key: turn.GetKey(), Name: l.name})
+			t = tb.newTask(pt, &taskRow{Id: e.id, Kind: l.kind, Key: turn.GetKey(), Name: l.name})
 			tb.remember(t)
 		} else if !match(t) {
 			tb.evict(t)
@@ -258,7 +257,7 @@ func (tb *Table) cancelQueued(pt *apply.Partition, turn *messages.Turn, l *line,
 		tb.Env.Reached("a waiting task was canceled")
 		tb.cancel(turn, t)
 		// An erasure may cancel more tasks than fit into memory.
-		t.row = &messages.Work{
+		t.row = &taskRow{
 			Id: t.row.GetId(), Kind: t.row.GetKind(), Key: t.row.GetKey(), Name: t.row.GetName(),
 			State: &messages.TaskState{Attempt: t.state().GetAttempt(), Node: t.state().GetNode()},
 		}

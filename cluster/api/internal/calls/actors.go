@@ -21,16 +21,16 @@ type Placement interface {
 
 // Actors serves the paths below /v1/actors/.
 type Actors struct {
-	Kinds      *dispatch.Kinds
-	Dispatcher *dispatch.Dispatcher
-	Reader     *directory.Reader
-	Watches    *streams.Watches
-	Names      *httpio.Names
-	Parser     Parser
-	Lists      *Lists
-	Forwarder  *Forwarder
-	Followers  *Followers
-	Pusher     *streams.Pusher
+	Kinds       *dispatch.Kinds
+	Dispatcher  *dispatch.Dispatcher
+	Reader      *directory.Reader
+	Watches     *streams.Watches
+	Names       *httpio.Names
+	Parser      Parser
+	Lists       *Lists
+	Forwarder   *Forwarder
+	Subscribers *Subscribers
+	Pusher      *streams.Pusher
 	// History is nil if the node cannot read its logs.
 	History *History
 	// BodyBytes limits the body of a call.

@@ -27,15 +27,15 @@ const ActorServiceName = "ringmaster.ActorService"
 
 // ActorService serves the service that reaches actors of any kind, with payloads in binary form.
 type ActorService struct {
-	Kinds      *dispatch.Kinds
-	Dispatcher *dispatch.Dispatcher
-	Reader     *directory.Reader
-	Watches    *streams.Watches
-	Callers    auth.Callers
-	Names      *httpio.Names
-	Parser     Parser
-	Outcomes   *Outcomes
-	Followers  *Followers
+	Kinds       *dispatch.Kinds
+	Dispatcher  *dispatch.Dispatcher
+	Reader      *directory.Reader
+	Watches     *streams.Watches
+	Callers     auth.Callers
+	Names       *httpio.Names
+	Parser      Parser
+	Outcomes    *Outcomes
+	Subscribers *Subscribers
 	// Heartbeat is the interval of a live query's keepalives.
 	Heartbeat time.Duration
 	// Unary must agree with the options of Endpoints.
@@ -45,7 +45,7 @@ type ActorService struct {
 // Endpoints returns the methods of the service.
 func (s *ActorService) Endpoints(options []connect.HandlerOption) httpio.Endpoints {
 	const path = "/" + ActorServiceName + "/"
-	// Each follower would compress the same reply again.
+	// Each subscriber would compress the same reply again.
 	live := connect.NewServerStreamHandler(path+"Live", s.live, connect.WithHandlerOptions(options...), connect.WithCompressMinBytes(math.MaxInt))
 	invoke := connect.NewUnaryHandler(path+"Invoke", s.invoke, options...)
 	return httpio.Endpoints{

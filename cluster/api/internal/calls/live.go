@@ -32,7 +32,7 @@ func (a *Actors) ServeLive(w http.ResponseWriter, r *http.Request, m *dispatch.M
 	a.push(w, r, &liveEvents{method: m, until: until, names: a.Names}, call)
 }
 
-// push gives events their follower, and sends them.
+// push gives events their subscriber, and sends them.
 func (a *Actors) push(w http.ResponseWriter, r *http.Request, events *liveEvents, call *messages.Call) {
 	timeout, p := a.Parser.Timeouts.OfHeader(r.Header)
 	if p != nil {
@@ -40,7 +40,7 @@ func (a *Actors) push(w http.ResponseWriter, r *http.Request, events *liveEvents
 		return
 	}
 	var err *actors.Error
-	if events.follower, err = a.Followers.open(r.Context(), events.method, call, streams.TakesOver(r)); err != nil {
+	if events.subscriber, err = a.Subscribers.open(r.Context(), events.method, call, streams.TakesOver(r)); err != nil {
 		// The idle connections of refused browsers would take the memory that the limit saves.
 		if c := streams.ConnectionOf(r.Context()); err.RetryAfter >= hub.MemoryRetry && c != nil && !c.HasStreams() {
 			w.Header().Set("Connection", "close")
@@ -49,7 +49,7 @@ func (a *Actors) push(w http.ResponseWriter, r *http.Request, events *liveEvents
 		return
 	}
 	// The status waits for the first value, so that a query that fails gets an ordinary error.
-	if events.first, err = events.follower.First(r.Context(), timeout); err != nil {
+	if events.first, err = events.subscriber.First(r.Context(), timeout); err != nil {
 		events.Close()
 		httpio.Error(w, err, a.Names)
 		return
@@ -58,7 +58,7 @@ func (a *Actors) push(w http.ResponseWriter, r *http.Request, events *liveEvents
 	a.Pusher.Serve(w, r, events)
 }
 
-// parseLive returns the events of a request, still without a follower, and their query.
+// parseLive returns the events of a request, still without a subscriber, and their query.
 func (a *Actors) parseLive(r *http.Request, path *actorPath) (*liveEvents, *messages.Call, *httpio.Problem) {
 	m, u := a.Kinds.Find(path.names[0], path.names[2])
 	if u != nil {
@@ -103,9 +103,9 @@ func parseUntil(m *dispatch.Method, values url.Values) (*index.Filter, *httpio.P
 
 // liveEvents turns the values of a live query into server-sent events.
 type liveEvents struct {
-	follower *Follower
-	method   *dispatch.Method
-	names    *httpio.Names
+	subscriber *Subscriber
+	method     *dispatch.Method
+	names      *httpio.Names
 	// until, if set, ends the stream at a reply that matches.
 	until *index.Filter
 	// first is the value that is not sent yet. firstIsKnown means that the client has it from an
@@ -119,7 +119,7 @@ func (e *liveEvents) Take(wake func()) (event []byte, last bool) {
 	v := e.first
 	if e.first = nil; v == nil || e.firstIsKnown && !meets(v, e.until) {
 		var err *actors.Error
-		if v, err = e.follower.Take(wake); err != nil {
+		if v, err = e.subscriber.Take(wake); err != nil {
 			return e.problem(apitypes.EventProblem, err), true
 		}
 	}
@@ -137,7 +137,7 @@ func (e *liveEvents) Take(wake func()) (event []byte, last bool) {
 }
 
 // Close implements [streams.Source].
-func (e *liveEvents) Close() { e.follower.Close() }
+func (e *liveEvents) Close() { e.subscriber.Close() }
 
 // encode returns the event of a value. Replies have no name, so that EventSource passes them to
 // onmessage.

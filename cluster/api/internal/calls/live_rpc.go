@@ -29,12 +29,14 @@ func (s *ActorService) live(
 	if err := actors.ValidateKey(in.GetKey()); err != nil {
 		return httpio.RPCError(actors.ToReply(err))
 	}
-	f, err := s.Followers.Open(ctx, m, &messages.Call{Kind: in.GetKind(), Key: in.GetKey(), Method: in.GetMethod(), Payload: in.GetPayload()})
+	sub, err := s.Subscribers.Open(ctx, m, &messages.Call{
+		Kind: in.GetKind(), Key: in.GetKey(), Method: in.GetMethod(), Payload: in.GetPayload(),
+	})
 	if err != nil {
 		return httpio.RPCError(actors.ToReply(err))
 	}
-	defer f.Close()
-	v, err := f.First(ctx, s.Parser.Timeouts.Default)
+	defer sub.Close()
+	v, err := sub.First(ctx, s.Parser.Timeouts.Default)
 	for err == nil && ctx.Err() == nil {
 		out := &messages.LiveResponse{KeepAlive: true}
 		if v != nil {
@@ -44,9 +46,9 @@ func (s *ActorService) live(
 			return err
 		}
 		if in.GetKeepAlive() {
-			v, err = f.within(ctx, s.Heartbeat)
+			v, err = sub.within(ctx, s.Heartbeat)
 		} else {
-			v, err = f.Next(ctx)
+			v, err = sub.Next(ctx)
 		}
 	}
 	if ctx.Err() != nil {
@@ -55,25 +57,25 @@ func (s *ActorService) live(
 	return httpio.RPCError(actors.ToReply(err))
 }
 
-// liveHandler serves the streaming method of a service that follows a query.
+// liveHandler serves the streaming method of a service that runs a live query.
 func (s *Services) liveHandler(e *service.Endpoint, m *dispatch.Method, options []connect.HandlerOption) http.Handler {
 	return s.Watches.Streaming(e.StreamHandler(func(ctx context.Context, r *service.Request, json bool, send func([]byte) error) error {
-		return s.follow(ctx, m, r, json, send)
+		return s.streamLive(ctx, m, r, json, send)
 	}, options...))
 }
 
-// follow sends the replies of a query. A rejection ends the stream, whose messages cannot carry it.
-func (s *Services) follow(ctx context.Context, m *dispatch.Method, r *service.Request, json bool, send func([]byte) error) error {
-	if err := s.Followers.Callers.Permit(ctx, access.Call, actors.ActorID{Kind: m.Kind, Key: r.Key}, m.Name); err != nil {
+// streamLive sends the replies of a query. A rejection ends the stream, whose messages cannot carry it.
+func (s *Services) streamLive(ctx context.Context, m *dispatch.Method, r *service.Request, json bool, send func([]byte) error) error {
+	if err := s.Subscribers.Callers.Permit(ctx, access.Call, actors.ActorID{Kind: m.Kind, Key: r.Key}, m.Name); err != nil {
 		return err
 	}
-	f, failure := s.Followers.Open(ctx, m, &messages.Call{Kind: m.Kind, Key: r.Key, Method: m.Name, Payload: r.Payload})
+	sub, failure := s.Subscribers.Open(ctx, m, &messages.Call{Kind: m.Kind, Key: r.Key, Method: m.Name, Payload: r.Payload})
 	if failure != nil {
 		return failure
 	}
-	defer f.Close()
-	v, failure := f.First(ctx, s.Parser.Timeouts.Default)
-	for ; v != nil; v, failure = f.Next(ctx) {
+	defer sub.Close()
+	v, failure := sub.First(ctx, s.Parser.Timeouts.Default)
+	for ; v != nil; v, failure = sub.Next(ctx) {
 		reply, err := v.Reply.GetPayload(), actors.FromReply(v.Reply)
 		if err == nil && json {
 			reply, err = valueJSON(m, v)

@@ -22,13 +22,13 @@ import (
 
 // Services serves the protobuf services that behaviors declare.
 type Services struct {
-	Kinds      *dispatch.Kinds
-	Dispatcher *dispatch.Dispatcher
-	Names      *httpio.Names
-	Parser     Parser
-	Outcomes   *Outcomes
-	Followers  *Followers
-	Watches    *streams.Watches
+	Kinds       *dispatch.Kinds
+	Dispatcher  *dispatch.Dispatcher
+	Names       *httpio.Names
+	Parser      Parser
+	Outcomes    *Outcomes
+	Subscribers *Subscribers
+	Watches     *streams.Watches
 	// BodyBytes limits a request message.
 	BodyBytes int
 	// Recovered returns the error for a panic, as the options of Endpoints do.

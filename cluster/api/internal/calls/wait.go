@@ -79,20 +79,20 @@ func (a *Actors) serveWait(w http.ResponseWriter, r *http.Request, m *dispatch.M
 func (a *Actors) await(
 	ctx context.Context, m *dispatch.Method, call *messages.Call, until *index.Filter, timeout time.Duration,
 ) (last *hub.Value, met bool, err *actors.Error) {
-	f, err := a.Followers.Open(ctx, m, call)
+	sub, err := a.Subscribers.Open(ctx, m, call)
 	if err != nil {
 		return nil, false, err
 	}
-	defer f.Close()
+	defer sub.Close()
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	for {
-		v, err := f.Next(ctx)
+		v, err := sub.Next(ctx)
 		switch {
 		case err != nil:
 			return nil, false, err
 		case v == nil && last == nil:
-			return nil, false, f.Timeout()
+			return nil, false, sub.Timeout()
 		case v == nil:
 			return last, false, nil
 		case meets(v, until):

@@ -10,112 +10,112 @@ import (
 )
 
 const (
-	// failuresMax is the number of failed calls in a row at which a feed gives up. With the pauses
+	// failuresMax is the number of failed calls in a row at which a variant gives up. With the pauses
 	// between them, that takes much longer than a failover.
 	failuresMax = 15
 	// retryFirst and retryMax bound the pause after a failed call.
 	retryFirst, retryMax = 20 * time.Millisecond, time.Second
-	// linger is how long a feed without followers keeps its value. A Go client leaves with each
+	// linger is how long a variant without subscribers keeps its value. A Go client leaves with each
 	// value, and is back after one round trip.
 	linger = time.Second
 )
 
-// advance starts the call that a feed needs next, if any. A feed polls only while a follower waits
-// for a change, because a poll cannot be canceled.
-func (t *topic) advance(f *feed) {
+// advance starts the call that a variant needs next, if any. A variant sends a long poll only while a subscriber waits
+// for a change, because a long poll cannot be canceled.
+func (lq *liveQuery) advance(vr *variant) {
 	switch {
-	case f.removed || f.reading || f.paused:
-	case len(f.followers) == 0:
-		if f.timer == nil {
-			t.after(f, linger, func() { t.retire(f) })
+	case vr.removed || vr.reading || vr.paused:
+	case len(vr.subscribers) == 0:
+		if vr.timer == nil {
+			lq.after(vr, linger, func() { lq.retire(vr) })
 		}
-	case len(f.joiners) > 0 || f.stale:
-		t.read(f)
-	case f.awaited && f.poll == nil:
-		// The jitter spreads the polls of feeds that started together.
-		f.poll = t.newCall(f, f.cursor, t.engine.Wait-rand.N(t.engine.Wait/4+1))
-		t.submit(f, f.poll, t.polled)
+	case len(vr.joiners) > 0 || vr.stale:
+		lq.read(vr)
+	case vr.awaited && vr.longPoll == nil:
+		// The jitter spreads the long polls of variants that started together.
+		vr.longPoll = lq.newCall(vr, vr.cursor, lq.engine.Wait-rand.N(lq.engine.Wait/4+1))
+		lq.submit(vr, vr.longPoll, lq.longPollEnded)
 	}
 }
 
-// retire removes a feed without followers. One with a poll in flight stays for the next follower,
+// retire removes a variant without subscribers. One with a long poll in flight stays for the next subscriber,
 // but frees its value, which no limit counts.
-func (t *topic) retire(f *feed) {
-	if f.poll == nil {
-		t.remove(f)
+func (lq *liveQuery) retire(vr *variant) {
+	if vr.longPoll == nil {
+		lq.remove(vr)
 		return
 	}
-	f.value, f.stale = nil, true
+	vr.value, vr.stale = nil, true
 }
 
-// read asks for the current value, for all followers that have joined so far. If the feed has that
+// read asks for the current value, for all subscribers that have joined so far. If the variant has that
 // value, the master neither runs the handler nor sends the reply again.
-func (t *topic) read(f *feed) {
-	from := f.cursor
-	if f.stale {
+func (lq *liveQuery) read(vr *variant) {
+	from := vr.cursor
+	if vr.stale {
 		from = protocol.LiveCursor{}
 	}
-	f.beginRead()
-	t.submit(f, t.newCall(f, from, 0), t.wasRead)
+	vr.beginRead()
+	lq.submit(vr, lq.newCall(vr, from, 0), lq.wasRead)
 }
 
-func (t *topic) newCall(f *feed, from protocol.LiveCursor, wait time.Duration) *messages.Call {
-	call := t.query.call(f.caller)
+func (lq *liveQuery) newCall(vr *variant, from protocol.LiveCursor, wait time.Duration) *messages.Call {
+	call := lq.key.call(vr.caller)
 	from.Prepare(call, wait)
-	call.TimeoutMs = uint32((t.engine.Timeout + protocol.LiveWait(call)).Milliseconds())
+	call.TimeoutMs = uint32((lq.engine.Timeout + protocol.LiveWait(call)).Milliseconds())
 	call.Elsewhere = true // Go clients must learn early that this node finds no master
 	return call
 }
 
-func (t *topic) submit(f *feed, call *messages.Call, done func(*feed, *messages.Call, *messages.Reply)) {
-	t.engine.Submit(call, func(r *messages.Reply) {
-		// The engine's loop must wait neither for the lock nor for the followers.
+func (lq *liveQuery) submit(vr *variant, call *messages.Call, done func(*variant, *messages.Call, *messages.Reply)) {
+	lq.engine.Submit(call, func(r *messages.Reply) {
+		// The engine's loop must wait neither for the lock nor for the subscribers.
 		go func() {
-			t.mu.Lock()
-			defer t.unlockAndWake()
-			if !f.removed {
-				done(f, call, r)
-				t.advance(f)
+			lq.mu.Lock()
+			defer lq.unlockAndWake()
+			if !vr.removed {
+				done(vr, call, r)
+				lq.advance(vr)
 			}
 		}()
 	})
 }
 
-func (t *topic) wasRead(f *feed, _ *messages.Call, r *messages.Reply) {
-	f.reading = false
+func (lq *liveQuery) wasRead(vr *variant, _ *messages.Call, r *messages.Reply) {
+	vr.reading = false
 	if isTemporary(r) {
-		t.retry(f, r)
+		lq.retry(vr, r)
 		return
 	}
-	if f.failure.GetCode() != messages.Code_CODE_OVERLOADED { // a master with too many polls still answers reads
-		f.failures, f.failure = 0, nil
+	if vr.failure.GetCode() != messages.Code_CODE_OVERLOADED { // a master with too many long polls still answers reads
+		vr.failures, vr.failure = 0, nil
 	}
-	if !bytes.Equal(r.GetDigest(), f.cursor.Digest) {
-		f.poll = nil // it is about to end, or waits at a former master
+	if !bytes.Equal(r.GetDigest(), vr.cursor.Digest) {
+		vr.longPoll = nil // it is about to end, or waits at a former master
 	}
-	if t.accept(f, r); f.cursor.Ignored {
-		t.pause(f, protocol.LivePause)
+	if lq.accept(vr, r); vr.cursor.Ignored {
+		lq.pause(vr, protocol.LivePause)
 	}
 }
 
-func (t *topic) polled(f *feed, call *messages.Call, r *messages.Reply) {
-	if f.poll != call {
+func (lq *liveQuery) longPollEnded(vr *variant, call *messages.Call, r *messages.Reply) {
+	if vr.longPoll != call {
 		return
 	}
-	f.poll = nil
+	vr.longPoll = nil
 	switch {
-	case f.reading || f.stale:
+	case vr.reading || vr.stale:
 		// The read brings a value that is not older than all others so far.
 	case isTemporary(r):
-		t.retry(f, r)
+		lq.retry(vr, r)
 	case protocol.IsLiveValue(r) && (len(r.GetDigest()) == 0 || r.GetIndex() < call.GetMinIndex()):
 		// The master is of an earlier release, or its log is shorter after a recovery.
-		t.pause(f, protocol.LivePause)
-	case protocol.IsLiveValue(r) && r.GetIndex() < f.cursor.Index:
+		lq.pause(vr, protocol.LivePause)
+	case protocol.IsLiveValue(r) && r.GetIndex() < vr.cursor.Index:
 		// A read has overtaken it.
 	default:
-		f.failures, f.failure = 0, nil
-		t.accept(f, r)
+		vr.failures, vr.failure = 0, nil
+		lq.accept(vr, r)
 	}
 }
 
@@ -129,9 +129,9 @@ func isTemporary(r *messages.Reply) bool {
 	return false
 }
 
-// retry handles a temporary error. Followers that have no value yet learn of an overload at once.
-func (t *topic) retry(f *feed, r *messages.Reply) {
-	t.engine.Metrics.retries.Inc()
+// retry handles a temporary error. Subscribers that have no value yet learn of an overload at once.
+func (lq *liveQuery) retry(vr *variant, r *messages.Reply) {
+	lq.engine.Metrics.retries.Inc()
 	overloaded := r.GetCode() == messages.Code_CODE_OVERLOADED
 	if !overloaded {
 		r = &messages.Reply{
@@ -139,40 +139,40 @@ func (t *topic) retry(f *feed, r *messages.Reply) {
 			Partition: r.GetPartition(), MasterNode: r.GetMasterNode(),
 		}
 	}
-	f.failures, f.failure = f.failures+1, r
-	t.failAll(f, r, func(fl *Follower) bool {
-		return f.failures >= failuresMax || fl.retriesItself || overloaded && fl.seen == nil
+	vr.failures, vr.failure = vr.failures+1, r
+	lq.failAll(vr, r, func(sub *Subscriber) bool {
+		return vr.failures >= failuresMax || sub.retriesItself || overloaded && sub.seen == nil
 	})
-	if f.failures >= failuresMax {
-		f.failures = 0
+	if vr.failures >= failuresMax {
+		vr.failures = 0
 	}
-	longest := min(retryFirst<<f.failures, retryMax)
-	t.pause(f, longest-rand.N(longest/2))
+	longest := min(retryFirst<<vr.failures, retryMax)
+	lq.pause(vr, longest-rand.N(longest/2))
 }
 
-// pause delays the next call of a feed, which is then a read.
-func (t *topic) pause(f *feed, d time.Duration) {
-	if f.removed {
+// pause delays the next call of a variant, which is then a read.
+func (lq *liveQuery) pause(vr *variant, d time.Duration) {
+	if vr.removed {
 		return
 	}
-	f.paused, f.stale = true, true
-	t.after(f, d, func() {
-		f.paused = false
-		t.advance(f)
+	vr.paused, vr.stale = true, true
+	lq.after(vr, d, func() {
+		vr.paused = false
+		lq.advance(vr)
 	})
 }
 
-// after runs a function under the lock, unless the feed's timer is stopped or replaced before.
-func (t *topic) after(f *feed, d time.Duration, run func()) {
-	f.stopTimer()
+// after runs a function under the lock, unless the variant's timer is stopped or replaced before.
+func (lq *liveQuery) after(vr *variant, d time.Duration, run func()) {
+	vr.stopTimer()
 	var timer *time.Timer
 	timer = time.AfterFunc(d, func() {
-		t.mu.Lock()
-		defer t.mu.Unlock()
-		if f.timer == timer {
-			f.timer = nil
+		lq.mu.Lock()
+		defer lq.mu.Unlock()
+		if vr.timer == timer {
+			vr.timer = nil
 			run()
 		}
 	})
-	f.timer = timer
+	vr.timer = timer
 }

@@ -1,18 +1,18 @@
-// Package hub lets the followers of a live query on one node share a long poll of its master.
+// Package hub lets the subscribers of a live query on one node share a long poll of its master.
 //
-// A topic is an actor, a method and a request. Its followers get their values from feeds: one that
-// all callers share, and one for each caller whose value depends on who asks. Followers move
+// A live query is an actor, a method and a request. Its subscribers get their values from variants: one that
+// all callers share, and one for each caller whose value depends on who asks. Subscribers move
 // between the two kinds whenever the handler starts or stops reading its caller.
 //
 // It guarantees:
 //
-//  1. A value that depends on its caller, and an error of a handler, reach only followers with the
+//  1. A value that depends on its caller, and an error of a handler, reach only subscribers with the
 //     name and claims for which the query ran.
-//  2. A follower's first value reflects every command that was acknowledged before it joined.
-//     Followers that join at the same time share one read.
-//  3. A follower never gets an older value after a newer one. It takes values at its own pace and
+//  2. A subscriber's first value reflects every command that was acknowledged before it joined.
+//     Subscribers that join at the same time share one read.
+//  3. A subscriber never gets an older value after a newer one. It takes values at its own pace and
 //     skips those in between; nothing is queued for it, and nothing waits for it.
-//  4. A feed retries through a failover. After failuresMax failures in a row, its followers get the
+//  4. A variant retries through a failover. After failuresMax failures in a row, its subscribers get the
 //     last error, because another node may reach the master.
 //
 // It assumes that its caller has checked the client's permissions, and that the method is a query.
@@ -34,14 +34,14 @@ import (
 )
 
 const (
-	// FollowerBytes is the heap that a follower needs, including its poll at the master, a plain socket and the
+	// SubscriberBytes is the heap that a subscriber needs, including its long poll at the master, a plain socket and the
 	// garbage collector's headroom.
-	FollowerBytes = 24 << 10
+	SubscriberBytes = 24 << 10
 	// MemoryRetry is the pause for a client that finds no memory. It returns with a new connection.
 	MemoryRetry = 10 * time.Second
-	// topicBytes is about what a topic costs besides its request.
-	topicBytes = 2 << 10
-	// userRequestBytesMax limits the request that an end user follows. Polls cannot be canceled, so
+	// queryBytes is about what a live query costs besides its request.
+	queryBytes = 2 << 10
+	// userRequestBytesMax limits the request that an end user follows. Long polls cannot be canceled, so
 	// at the default rate one user can leave about 850 of them at a master.
 	userRequestBytesMax = 4 << 10
 )
@@ -50,38 +50,38 @@ const (
 type Config struct {
 	// Submit runs a call. It calls done once, even if the engine is stuck.
 	Submit func(call *messages.Call, done func(*messages.Reply))
-	// Max limits the followers.
+	// Max limits the subscribers.
 	Max int
-	// HeapMax limits their memory: FollowerBytes for each, and what Reserve adds.
+	// HeapMax limits their memory: SubscriberBytes for each, and what Reserve adds.
 	HeapMax int
-	// BytesMax limits the memory of all topics. A topic outlives its followers until its poll
-	// ends, so the limit of followers does not bound them.
+	// BytesMax limits the memory of all live queries. A live query outlives its subscribers until its long poll
+	// ends, so the limit of subscribers does not bound them.
 	BytesMax int
-	// Timeout limits one call, besides the Wait of a poll.
+	// Timeout limits one call, besides the Wait of a long poll.
 	Timeout, Wait time.Duration
 	Metrics       *Metrics
 }
 
 // Hub has the live queries of one node. Its methods are safe for concurrent use.
 type Hub struct {
-	engine *engine
-	topics *topics
+	engine   *engine
+	registry *registry
 }
 
-// engine is how feeds reach the masters and wake their followers.
+// engine is how variants reach the masters and wake their subscribers.
 type engine struct {
 	Config
 	yielder sched.Yielder
 }
 
-// query identifies a topic.
-type query struct{ kind, key, method, request string }
+// queryKey identifies a live query.
+type queryKey struct{ kind, key, method, request string }
 
-// topics finds the topics and enforces the limits. Its lock is taken after that of a topic.
-type topics struct {
-	mu               sync.Mutex
-	byQuery          map[query]*topic
-	followers, bytes int
+// registry finds the live queries and enforces the limits. Its lock is taken after that of a live query.
+type registry struct {
+	mu                 sync.Mutex
+	byKey              map[queryKey]*liveQuery
+	subscribers, bytes int
 	// reserved is the sum of Reserve.
 	reserved int
 	closed   bool
@@ -89,86 +89,86 @@ type topics struct {
 
 // New returns a hub, which the caller closes.
 func New(cfg Config) *Hub {
-	return &Hub{engine: &engine{Config: cfg}, topics: &topics{byQuery: map[query]*topic{}}}
+	return &Hub{engine: &engine{Config: cfg}, registry: &registry{byKey: map[queryKey]*liveQuery{}}}
 }
 
-// Follow starts to follow the query of a call, as its caller. The follower must be closed.
-func (h *Hub) Follow(call *messages.Call) (*Follower, *actors.Error) {
-	return h.join(call, &Follower{}, (*feed).add)
+// Subscribe subscribes to the query of a call, as its caller. The subscriber must be closed.
+func (h *Hub) Subscribe(call *messages.Call) (*Subscriber, *actors.Error) {
+	return h.join(call, &Subscriber{}, (*variant).add)
 }
 
-// join admits a follower, and lets add put it into the feed of its caller.
-func (h *Hub) join(call *messages.Call, fl *Follower, add func(*feed, *Follower)) (*Follower, *actors.Error) {
+// join admits a subscriber, and lets add put it into the variant of its caller.
+func (h *Hub) join(call *messages.Call, sub *Subscriber, add func(*variant, *Subscriber)) (*Subscriber, *actors.Error) {
 	if size := len(call.GetPayload()); size > userRequestBytesMax && call.GetClaims().GetEndUser() {
 		return nil, &actors.Error{Code: actors.CodeInvalid, Message: fmt.Sprintf(
 			"the request has %d bytes; end users can follow or wait for requests of at most %d", size, userRequestBytesMax)}
 	}
-	fl.caller = callerOf(call)
-	q := query{call.GetKind(), call.GetKey(), call.GetMethod(), string(call.GetPayload())}
+	sub.caller = callerOf(call)
+	q := queryKey{call.GetKind(), call.GetKey(), call.GetMethod(), string(call.GetPayload())}
 	for {
-		t, err := h.admit(q)
+		lq, err := h.admit(q)
 		if err != nil {
 			return nil, err
 		}
-		if t.join(fl, add) {
-			return fl, nil
+		if lq.join(sub, add) {
+			return sub, nil
 		}
-		h.leave() // the topic has just ended
+		h.leave() // the live query has just ended
 	}
 }
 
-// admit counts a follower, and returns its topic.
-func (h *Hub) admit(q query) (*topic, *actors.Error) {
-	ts := h.topics
-	ts.mu.Lock()
-	defer ts.mu.Unlock()
-	t := ts.byQuery[q]
+// admit counts a subscriber, and returns its live query.
+func (h *Hub) admit(q queryKey) (*liveQuery, *actors.Error) {
+	reg := h.registry
+	reg.mu.Lock()
+	defer reg.mu.Unlock()
+	lq := reg.byKey[q]
 	switch {
-	case ts.closed:
+	case reg.closed:
 		return nil, shuttingDown()
-	case ts.followers >= h.engine.Max:
-		return nil, h.overloaded(fmt.Sprintf("this node has %d live queries and waits, its limit (--live-queries)", ts.followers))
-	case !h.fits(FollowerBytes):
+	case reg.subscribers >= h.engine.Max:
+		return nil, h.overloaded(fmt.Sprintf("this node has %d live queries and waits, its limit (--live-queries)", reg.subscribers))
+	case !h.fits(SubscriberBytes):
 		return nil, h.outOfMemory()
-	case t == nil && ts.bytes+q.bytes() > h.engine.BytesMax:
+	case lq == nil && reg.bytes+q.bytes() > h.engine.BytesMax:
 		return nil, h.overloaded(fmt.Sprintf("the requests of this node's live queries have %d MiB, its limit (--memory)", h.engine.BytesMax>>20))
-	case t == nil:
-		t = &topic{engine: h.engine, query: q, left: h.leave, ended: func() { h.remove(q) }}
-		ts.byQuery[q] = t
-		ts.bytes += q.bytes()
+	case lq == nil:
+		lq = &liveQuery{engine: h.engine, key: q, left: h.leave, ended: func() { h.remove(q) }}
+		reg.byKey[q] = lq
+		reg.bytes += q.bytes()
 	}
-	ts.followers++
+	reg.subscribers++
 	protocol.LiveQueries.Add(1)
-	h.engine.Metrics.followers.Inc()
-	return t, nil
+	h.engine.Metrics.subscribers.Inc()
+	return lq, nil
 }
 
-// Reserve counts memory that a follower needs beyond FollowerBytes, until Release.
+// Reserve counts memory that a subscriber needs beyond SubscriberBytes, until Release.
 func (h *Hub) Reserve(bytes int) *actors.Error {
-	h.topics.mu.Lock()
-	defer h.topics.mu.Unlock()
+	h.registry.mu.Lock()
+	defer h.registry.mu.Unlock()
 	if !h.fits(bytes) {
 		return h.outOfMemory()
 	}
-	h.topics.reserved += bytes
+	h.registry.reserved += bytes
 	return nil
 }
 
 // Release ends the count of Reserve.
 func (h *Hub) Release(bytes int) {
-	h.topics.mu.Lock()
-	defer h.topics.mu.Unlock()
-	h.topics.reserved -= bytes
+	h.registry.mu.Lock()
+	defer h.registry.mu.Unlock()
+	h.registry.reserved -= bytes
 }
 
-// fits and outOfMemory need the lock of the topics.
+// fits and outOfMemory need the lock of the live queries.
 func (h *Hub) fits(bytes int) bool {
-	return h.topics.followers*FollowerBytes+h.topics.reserved+bytes <= h.engine.HeapMax
+	return h.registry.subscribers*SubscriberBytes+h.registry.reserved+bytes <= h.engine.HeapMax
 }
 
 func (h *Hub) outOfMemory() *actors.Error {
 	e := h.overloaded(fmt.Sprintf("this node's %d live queries and waits, with their connections, fill the %d MiB that it has for them (--memory)",
-		h.topics.followers, h.engine.HeapMax>>20))
+		h.registry.subscribers, h.engine.HeapMax>>20))
 	e.RetryAfter = MemoryRetry
 	return e
 }
@@ -179,28 +179,28 @@ func (h *Hub) overloaded(why string) *actors.Error {
 }
 
 func (h *Hub) leave() {
-	h.topics.mu.Lock()
-	defer h.topics.mu.Unlock()
-	h.topics.followers--
+	h.registry.mu.Lock()
+	defer h.registry.mu.Unlock()
+	h.registry.subscribers--
 	protocol.LiveQueries.Add(-1)
-	h.engine.Metrics.followers.Dec()
+	h.engine.Metrics.subscribers.Dec()
 }
 
-func (h *Hub) remove(q query) {
-	h.topics.mu.Lock()
-	defer h.topics.mu.Unlock()
-	delete(h.topics.byQuery, q)
-	h.topics.bytes -= q.bytes()
+func (h *Hub) remove(q queryKey) {
+	h.registry.mu.Lock()
+	defer h.registry.mu.Unlock()
+	delete(h.registry.byKey, q)
+	h.registry.bytes -= q.bytes()
 }
 
-// Close ends all followers with an error that sends them to another node, and admits no more.
+// Close ends all subscribers with an error that sends them to another node, and admits no more.
 func (h *Hub) Close() {
-	h.topics.mu.Lock()
-	h.topics.closed = true
-	all := slices.Collect(maps.Values(h.topics.byQuery))
-	h.topics.mu.Unlock()
-	for _, t := range all {
-		t.close(shuttingDown())
+	h.registry.mu.Lock()
+	h.registry.closed = true
+	all := slices.Collect(maps.Values(h.registry.byKey))
+	h.registry.mu.Unlock()
+	for _, lq := range all {
+		lq.close(shuttingDown())
 	}
 }
 
@@ -208,7 +208,7 @@ func shuttingDown() *actors.Error {
 	return &actors.Error{Code: actors.CodeUnavailable, Message: "this node is shutting down; continue at another node"}
 }
 
-func (q query) bytes() int { return topicBytes + len(q.request) }
+func (q queryKey) bytes() int { return queryBytes + len(q.request) }
 
 // caller is a client as handlers see it. claims is the encoded Call.claims, if hasClaims is set.
 type caller struct {
@@ -222,9 +222,9 @@ func callerOf(call *messages.Call) caller {
 	return caller{call.GetCaller(), string(claims), call.GetClaims() != nil}
 }
 
-// call returns the query as a call of a caller. It is built from the keys of topic and feed, so
+// call returns the query as a call of a caller. It is built from the keys of live query and variant, so
 // handlers cannot see anything that these do not tell apart.
-func (q query) call(c caller) *messages.Call {
+func (q queryKey) call(c caller) *messages.Call {
 	call := &messages.Call{Kind: q.kind, Key: q.key, Method: q.method, Payload: []byte(q.request), Query: true, Caller: c.name}
 	if c.hasClaims {
 		call.Claims = &messages.CallerClaims{}

@@ -50,13 +50,13 @@ func callOf(who string) *messages.Call {
 	return c
 }
 
-func (b *bench) follow(who string) *Follower {
+func (b *bench) subscribe(who string) *Subscriber {
 	b.t.Helper()
-	fl, err := b.Follow(callOf(who))
+	sub, err := b.Subscribe(callOf(who))
 	if err != nil {
 		b.t.Fatal(err)
 	}
-	return fl
+	return sub
 }
 
 // expect checks that exactly these calls are new, such as "read ann", and returns them in that order.
@@ -105,40 +105,40 @@ func value(text string, index uint64) *messages.Reply {
 	return r
 }
 
-// has checks what followers take next: a value, the name of an error's code, or "" for nothing.
-func (b *bench) has(want string, followers ...*Follower) {
+// has checks what subscribers take next: a value, the name of an error's code, or "" for nothing.
+func (b *bench) has(want string, subscribers ...*Subscriber) {
 	b.t.Helper()
-	for i, fl := range followers {
+	for i, sub := range subscribers {
 		got := ""
-		if v, err := fl.Take(func() {}); err != nil {
+		if v, err := sub.Take(func() {}); err != nil {
 			got = actors.CodeName(err.Code)
 		} else if v != nil {
 			got = string(v.Reply.GetPayload())
 		}
 		if got != want {
-			b.t.Fatalf("follower %d takes %q, want %q", i, got, want)
+			b.t.Fatalf("subscriber %d takes %q, want %q", i, got, want)
 		}
 	}
 }
 
-// started returns a follower that has the value "1" at index 1, and its poll.
-func (b *bench) started(who string) (*Follower, submitted) {
+// started returns a subscriber that has the value "1" at index 1, and its long poll.
+func (b *bench) started(who string) (*Subscriber, submitted) {
 	b.t.Helper()
-	fl := b.follow(who)
+	sub := b.subscribe(who)
 	b.one("read " + who).answer(value("1", 1))
-	b.has("1", fl)
+	b.has("1", sub)
 	b.expect() // nobody waits for a change yet
-	b.has("", fl)
-	return fl, b.one("poll " + who)
+	b.has("", sub)
+	return sub, b.one("poll " + who)
 }
 
 func pass(d time.Duration) { <-time.NewTimer(d).C }
 
 func TestJoinersShareAReadThatBeganAfterThem(t *testing.T) {
 	run(t, func(_ *testing.T, b *bench) {
-		ann := b.follow("ann")
+		ann := b.subscribe("ann")
 		first := b.one("read ann")
-		bob, eve := b.follow("bob"), b.follow("eve")
+		bob, eve := b.subscribe("bob"), b.subscribe("eve")
 		first.answer(value("1", 1))
 		b.has("1", ann)
 		b.has("", bob, eve)
@@ -155,18 +155,18 @@ func TestJoinersShareAReadThatBeganAfterThem(t *testing.T) {
 
 func TestLatePollNeverGoesBack(t *testing.T) {
 	run(t, func(_ *testing.T, b *bench) {
-		ann, poll := b.started("ann")
-		bob := b.follow("bob")
+		ann, longPoll := b.started("ann")
+		bob := b.subscribe("bob")
 		b.one("read ann").answer(value("1", 3)) // it was "2" in between
 		b.has("1", bob)
-		b.expect() // the poll stays
-		poll.answer(value("2", 2))
+		b.expect() // the long poll stays
+		longPoll.answer(value("2", 2))
 		b.has("", ann, bob)
 
-		poll = b.one("poll ann")
-		eve := b.follow("eve")
+		longPoll = b.one("poll ann")
+		eve := b.subscribe("eve")
 		read := b.one("read ann")
-		poll.answer(value("5", 5))
+		longPoll.answer(value("5", 5))
 		read.answer(value("4", 4))
 		b.has("4", ann, bob, eve)
 	})
@@ -174,10 +174,10 @@ func TestLatePollNeverGoesBack(t *testing.T) {
 
 func TestPollDoesNotReplaceAFailedRead(t *testing.T) {
 	run(t, func(_ *testing.T, b *bench) {
-		_, poll := b.started("ann")
-		bob := b.follow("bob")
+		_, longPoll := b.started("ann")
+		bob := b.subscribe("bob")
 		b.one("read ann").answer(&messages.Reply{Code: messages.Code_CODE_UNAVAILABLE})
-		poll.answer(value("from a former master", 2))
+		longPoll.answer(value("from a former master", 2))
 		b.has("", bob)
 		pass(retryMax)
 		b.one("read ann").answer(value("3", 3))
@@ -187,13 +187,13 @@ func TestPollDoesNotReplaceAFailedRead(t *testing.T) {
 
 func TestValueOfOneCallerReachesNoOther(t *testing.T) {
 	run(t, func(_ *testing.T, b *bench) {
-		ann, poll := b.started("ann/x")
-		tab, namesake, bob := b.follow("ann/x"), b.follow("ann/y"), b.follow("bob")
+		ann, longPoll := b.started("ann/x")
+		tab, namesake, bob := b.subscribe("ann/x"), b.subscribe("ann/y"), b.subscribe("bob")
 		b.one("read ann/x").answer(value("1", 1))
 		b.one("read ann/x").answer(value("1", 1))
 		b.has("1", tab, namesake, bob)
 
-		poll.answer(value("for ann/x", 2))
+		longPoll.answer(value("for ann/x", 2))
 		b.has("", namesake, bob)
 		reads := b.expect("read ann/y", "read bob")
 		b.has("for ann/x", ann, tab)
@@ -207,7 +207,7 @@ func TestValueOfOneCallerReachesNoOther(t *testing.T) {
 		polls := b.expect("poll ann/x", "poll ann/y", "poll bob")
 		polls[2].answer(value("3", 3))
 		polls[0].answer(value("4", 4))
-		b.has("", ann, tab) // bob's feed is behind them
+		b.has("", ann, tab) // bob's variant is behind them
 		b.one("read bob").answer(value("4", 4))
 		polls[1].answer(value("4", 4))
 		b.one("read bob").answer(value("4", 4))
@@ -219,17 +219,17 @@ func TestValueOfOneCallerReachesNoOther(t *testing.T) {
 
 func TestHandlerErrorReachesOnlyItsCaller(t *testing.T) {
 	run(t, func(_ *testing.T, b *bench) {
-		ann, poll := b.started("ann")
-		bob := b.follow("bob")
+		ann, longPoll := b.started("ann")
+		bob := b.subscribe("bob")
 		b.one("read ann").answer(value("1", 1))
-		poll.answer(&messages.Reply{Code: messages.Code_CODE_FAILED, Message: "a panic about ann"})
+		longPoll.answer(&messages.Reply{Code: messages.Code_CODE_FAILED, Message: "a panic about ann"})
 		b.has("failed", ann)
 		b.one("read bob").answer(value("for bob", 2))
 		b.has("for bob", bob)
 	})
 }
 
-func TestFeedRetriesThenGivesUp(t *testing.T) {
+func TestVariantRetriesThenGivesUp(t *testing.T) {
 	run(t, func(_ *testing.T, b *bench) {
 		ann, call := b.started("ann")
 		for range failuresMax {
@@ -237,7 +237,7 @@ func TestFeedRetriesThenGivesUp(t *testing.T) {
 			call.answer(&messages.Reply{Code: messages.Code_CODE_OUTCOME_UNKNOWN})
 			b.expect()
 			pass(retryMax)
-			if ann.feed != nil {
+			if ann.variant != nil {
 				call = b.one("read ann")
 			}
 		}
@@ -247,8 +247,8 @@ func TestFeedRetriesThenGivesUp(t *testing.T) {
 
 func TestMasterOfEarlierReleaseIsReadWithPauses(t *testing.T) {
 	run(t, func(_ *testing.T, b *bench) {
-		ann, poll := b.started("ann")
-		poll.answer(&messages.Reply{Code: messages.Code_CODE_OK, Payload: []byte("1")})
+		ann, longPoll := b.started("ann")
+		longPoll.answer(&messages.Reply{Code: messages.Code_CODE_OK, Payload: []byte("1")})
 		for _, step := range [][2]string{{"1", ""}, {"2", "2"}, {"2", ""}} {
 			b.has("", ann)
 			b.expect()
@@ -262,10 +262,10 @@ func TestMasterOfEarlierReleaseIsReadWithPauses(t *testing.T) {
 func TestPollsOfClients(t *testing.T) {
 	run(t, func(t *testing.T, b *bench) {
 		replies := make(chan *messages.Reply, 1)
-		poll := func(has *messages.Reply) {
+		longPoll := func(has *messages.Reply) {
 			c := callOf("bob")
 			(&protocol.LiveCursor{Digest: has.GetDigest(), Index: has.GetIndex()}).Prepare(c, 5*time.Second)
-			b.Poll(c, func(r *messages.Reply) { replies <- r })
+			b.LongPoll(c, func(r *messages.Reply) { replies <- r })
 		}
 		got := func(want string) {
 			t.Helper()
@@ -274,21 +274,21 @@ func TestPollsOfClients(t *testing.T) {
 			}
 		}
 		_, shared := b.started("ann")
-		poll(value("1", 1))
+		longPoll(value("1", 1))
 		b.expect()
 		shared.answer(value("2", 2))
 		got(`ok "2" 2 false`)
-		poll(value("1", 1)) // a client that is behind
+		longPoll(value("1", 1)) // a client that is behind
 		got(`ok "2" 2 false`)
 
-		poll(value("3", 3)) // a client that comes from a node that is ahead
+		longPoll(value("3", 3)) // a client that comes from a node that is ahead
 		b.one("read ann").answer(value("3", 3))
 		shared = b.one("poll ann")
 		pass(5 * time.Second)
 		b.one("read ann").answer(value("3", 4))
 		got(`ok "" 4 true`)
 
-		poll(value("3", 4))
+		longPoll(value("3", 4))
 		shared.answer(&messages.Reply{Code: messages.Code_CODE_NOT_MASTER})
 		got(`unavailable "" 0 false`)
 	})
@@ -296,60 +296,60 @@ func TestPollsOfClients(t *testing.T) {
 
 func TestLimitAndCleanup(t *testing.T) {
 	run(t, func(t *testing.T, b *bench) {
-		first, poll := b.started("ann")
-		all := []*Follower{first, b.follow("ann"), b.follow("ann"), b.follow("ann")}
-		if _, err := b.Follow(callOf("ann")); err == nil || err.Code != actors.CodeOverloaded {
+		first, longPoll := b.started("ann")
+		all := []*Subscriber{first, b.subscribe("ann"), b.subscribe("ann"), b.subscribe("ann")}
+		if _, err := b.Subscribe(callOf("ann")); err == nil || err.Code != actors.CodeOverloaded {
 			t.Fatalf("above the limit: %v", err)
 		}
-		for _, fl := range all {
-			fl.Close()
-			fl.Close()
+		for _, sub := range all {
+			sub.Close()
+			sub.Close()
 		}
 		b.one("read ann").answer(value("1", 1))
-		poll.answer(value("2", 2))
+		longPoll.answer(value("2", 2))
 		pass(linger)
 		b.expect()
-		if ts := b.topics; len(ts.byQuery) != 0 || ts.followers != 0 || ts.bytes != 0 {
+		if ts := b.registry; len(ts.byKey) != 0 || ts.subscribers != 0 || ts.bytes != 0 {
 			t.Fatalf("left: %+v", ts)
 		}
-		last := b.follow("ann")
+		last := b.subscribe("ann")
 		b.Close()
 		b.has("unavailable", last)
 	})
 }
 
-// An abandoned poll stays at its master until its wait ends, so the limit of streams does not bound
+// An abandoned long poll stays at its master until its wait ends, so the limit of streams does not bound
 // what an end user's requests occupy there.
-func TestEndUserCannotFollowLargeRequests(t *testing.T) {
+func TestEndUserCannotSubscribeToLargeRequests(t *testing.T) {
 	run(t, func(t *testing.T, b *bench) {
 		c := callOf("ann")
 		c.Payload, c.Claims = make([]byte, userRequestBytesMax+1), &messages.CallerClaims{EndUser: true}
-		if _, err := b.Follow(c); err == nil || err.Code != actors.CodeInvalid {
+		if _, err := b.Subscribe(c); err == nil || err.Code != actors.CodeInvalid {
 			t.Errorf("a stream: %v", err)
 		}
 		var reply *messages.Reply
-		if b.Poll(c, func(r *messages.Reply) { reply = r }); reply.GetCode() != messages.Code_CODE_INVALID {
+		if b.LongPoll(c, func(r *messages.Reply) { reply = r }); reply.GetCode() != messages.Code_CODE_INVALID {
 			t.Errorf("a poll: %v", reply)
 		}
 		b.expect()
 		for _, c := range []*messages.Call{{Payload: c.GetPayload()}, {Payload: c.GetPayload()[1:], Claims: c.GetClaims()}} {
-			if _, err := b.Follow(c); err != nil {
+			if _, err := b.Subscribe(c); err != nil {
 				t.Error(err)
 			}
 		}
 	})
 }
 
-func TestAbandonedFeedFreesItsValue(t *testing.T) {
+func TestAbandonedVariantFreesItsValue(t *testing.T) {
 	run(t, func(t *testing.T, b *bench) {
-		ann, poll := b.started("ann")
-		f := ann.feed
+		ann, longPoll := b.started("ann")
+		vr := ann.variant
 		ann.Close()
 		pass(linger)
-		if b.expect(); f.value != nil {
+		if b.expect(); vr.value != nil {
 			t.Error("the value stays until the poll ends")
 		}
-		bob := b.follow("bob")
+		bob := b.subscribe("bob")
 		read := b.one("read ann")
 		if len(read.GetFollow().GetDigest()) > 0 {
 			t.Error("the read does not ask for the value")
@@ -357,8 +357,8 @@ func TestAbandonedFeedFreesItsValue(t *testing.T) {
 		read.answer(value("1", 2))
 		b.has("1", bob)
 		b.has("", bob)
-		b.expect() // the poll stays
-		poll.answer(value("3", 3))
+		b.expect() // the long poll stays
+		longPoll.answer(value("3", 3))
 		b.has("3", bob)
 	})
 }
@@ -368,7 +368,7 @@ func TestAbandonedFeedFreesItsValue(t *testing.T) {
 func TestReadOnlyConfirmsAKnownValue(t *testing.T) {
 	run(t, func(t *testing.T, b *bench) {
 		ann, _ := b.started("ann")
-		bob := b.follow("bob")
+		bob := b.subscribe("bob")
 		read, known := b.one("read ann"), value("1", 1).GetDigest()
 		if !bytes.Equal(read.GetFollow().GetDigest(), known) {
 			t.Fatalf("the read is %v", read.Call)
@@ -383,10 +383,10 @@ func TestReadOnlyConfirmsAKnownValue(t *testing.T) {
 }
 
 // After a recovery from a replica that was behind, the master's indexes are lower than before.
-func TestFeedFollowsAMasterWithAShorterLog(t *testing.T) {
+func TestVariantFollowsAMasterWithAShorterLog(t *testing.T) {
 	run(t, func(_ *testing.T, b *bench) {
-		ann, poll := b.started("ann")
-		poll.answer(value("9", 9))
+		ann, longPoll := b.started("ann")
+		longPoll.answer(value("9", 9))
 		b.has("9", ann)
 		b.has("", ann)
 		b.one("poll ann").answer(value("5", 5))

@@ -4,18 +4,18 @@ import "github.com/prometheus/client_golang/prometheus"
 
 // Metrics are the metrics of a hub.
 type Metrics struct {
-	followers, feeds           prometheus.Gauge
+	subscribers, variants      prometheus.Gauge
 	changes, retries, rejected prometheus.Counter
 }
 
 // NewMetrics returns metrics that are not registered yet.
 func NewMetrics() *Metrics {
 	return &Metrics{
-		followers: prometheus.NewGauge(prometheus.GaugeOpts{
+		subscribers: prometheus.NewGauge(prometheus.GaugeOpts{
 			Name: "ringmaster_live_queries",
 			Help: "Open live queries and waits of clients at this node.",
 		}),
-		feeds: prometheus.NewGauge(prometheus.GaugeOpts{
+		variants: prometheus.NewGauge(prometheus.GaugeOpts{
 			Name: "ringmaster_live_feeds",
 			Help: "Distinct live queries that this node follows at the masters; clients with the same query share one.",
 		}),
@@ -36,5 +36,5 @@ func NewMetrics() *Metrics {
 
 // Collectors returns the metrics for a registry.
 func (m *Metrics) Collectors() []prometheus.Collector {
-	return []prometheus.Collector{m.followers, m.feeds, m.changes, m.retries, m.rejected}
+	return []prometheus.Collector{m.subscribers, m.variants, m.changes, m.retries, m.rejected}
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// Value is a result of a query: a reply or a rejection. Followers share it, so it is constant.
+// Value is a result of a query: a reply or a rejection. Subscribers share it, so it is constant.
 type Value struct {
 	Reply *messages.Reply
 	// Digest is equal for values with equal content, on all nodes.

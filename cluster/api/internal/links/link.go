@@ -43,7 +43,7 @@ type link struct {
 	closed            bool
 	// polls are the long polls for events in flight, and live those of live queries.
 	polls map[*longPoll]struct{}
-	live  map[*livePoll]struct{}
+	live  map[*liveRequest]struct{}
 
 	// wake signals the writer, drained the reader.
 	wake, drained chan struct{}

@@ -13,26 +13,26 @@ func isLive(c *messages.Call) bool {
 	return c.GetFollow() != nil && c.GetQuery() && c.GetQuestion() == nil && c.GetMaxLagMs() == 0
 }
 
-// livePoll is the long poll of a live query. It counts toward the limit of the hub, not toward
+// liveRequest is the long poll of a live query. It counts toward the limit of the hub, not toward
 // the calls of the link.
-type livePoll struct {
+type liveRequest struct {
 	id uint64
-	// cancel ends the poll in the hub. release frees the client's stream slot.
+	// cancel ends the long poll in the hub. release frees the client's stream slot.
 	cancel, release func()
 }
 
-// submitLive passes a checked poll to the hub. Only the reader calls it.
+// submitLive passes a checked long poll to the hub. Only the reader calls it.
 func (l *link) submitLive(c *messages.Call, caller *access.Identity) {
 	release, problem := l.cfg.Callers.CountStream(caller)
 	if problem != nil {
 		l.reply(withID(httpio.OverloadedReply(problem), c.GetId()), 0, nil)
 		return
 	}
-	p := &livePoll{id: c.GetId(), release: release}
+	p := &liveRequest{id: c.GetId(), release: release}
 	l.mu.Lock()
 	l.live[p] = struct{}{}
 	l.mu.Unlock()
-	cancel := l.cfg.Hub.Poll(c, func(r *messages.Reply) { l.answerLive(p, caller, r) })
+	cancel := l.cfg.Hub.LongPoll(c, func(r *messages.Reply) { l.answerLive(p, caller, r) })
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if p.cancel = cancel; l.ending || l.closed {
@@ -40,8 +40,8 @@ func (l *link) submitLive(c *messages.Call, caller *access.Identity) {
 	}
 }
 
-// answerLive queues the reply to a poll, unless the link has answered it.
-func (l *link) answerLive(p *livePoll, caller *access.Identity, r *messages.Reply) {
+// answerLive queues the reply to a long poll, unless the link has answered it.
+func (l *link) answerLive(p *liveRequest, caller *access.Identity, r *messages.Reply) {
 	l.mu.Lock()
 	_, open := l.live[p]
 	delete(l.live, p)
@@ -55,13 +55,13 @@ func (l *link) answerLive(p *livePoll, caller *access.Identity, r *messages.Repl
 	case l.caller.Load() != caller:
 		r = &messages.Reply{Id: p.id, Code: messages.Code_CODE_UNAVAILABLE, Message: "the client's rights have changed; retry"}
 	case full && len(r.GetPayload()) > 0:
-		// One change can answer thousands of polls, and must not close the link.
+		// One change can answer thousands of long polls, and must not close the link.
 		r = &messages.Reply{Id: p.id, Code: messages.Code_CODE_UNAVAILABLE, Message: "this link has too many unread replies; retry"}
 	}
 	l.reply(auth.Redact(caller, r), 0, nil)
 }
 
-// endLive answers the polls in the hub, since the link ends. The caller holds the lock.
+// endLive answers the long polls in the hub, since the link ends. The caller holds the lock.
 func (l *link) endLive() {
 	for p := range l.live {
 		if p.cancel == nil {

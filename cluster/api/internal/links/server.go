@@ -119,7 +119,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	l := &link{
-		cfg: &s.cfg, audit: &s.audit, polls: make(map[*longPoll]struct{}), live: make(map[*livePoll]struct{}),
+		cfg: &s.cfg, audit: &s.audit, polls: make(map[*longPoll]struct{}), live: make(map[*liveRequest]struct{}),
 		wake: make(chan struct{}, 1), drained: make(chan struct{}, 1),
 	}
 	c := s.cfg.Callers.Of(r.Context())

@@ -22,8 +22,8 @@ import (
 )
 
 const (
-	// shortWait is how long a wait polls the master itself. Most runs that callers wait for end by
-	// then, and the hub would cost them a read and a topic. Longer waits need its limits and retries.
+	// shortWait is how long a wait sends its own long poll to the master. Most runs that callers wait for end by
+	// then, and the hub would cost them a read and a live query. Longer waits need its limits and retries.
 	shortWait = time.Second
 	// lastReadTimeout limits the read of the status at the end of a wait.
 	lastReadTimeout = time.Second
@@ -38,10 +38,10 @@ var (
 
 // Runs calls runs and waits for their end, whichever protocol carried the request.
 type Runs struct {
-	Dispatcher *dispatch.Dispatcher
-	Followers  *calls.Followers
-	Callers    auth.Callers
-	Names      *httpio.Names
+	Dispatcher  *dispatch.Dispatcher
+	Subscribers *calls.Subscribers
+	Callers     auth.Callers
+	Names       *httpio.Names
 	// WaitMax is the longest wait. Longer ones are shortened.
 	WaitMax time.Duration
 }
@@ -113,11 +113,11 @@ func (rs *Runs) await(ctx context.Context, q *request, index uint64) (*messages.
 	if left, ok := calls.TimeLeft(ctx); ok {
 		wait = min(wait, left)
 	}
-	if r := rs.poll(ctx, q, index, min(wait, shortWait)); isFinal(r) {
+	if r := rs.longPoll(ctx, q, index, min(wait, shortWait)); isFinal(r) {
 		return r, nil
 	}
 	if left := wait - time.Since(began); left > 0 && ctx.Err() == nil {
-		if r, err := rs.follow(ctx, q, left); r != nil || err != nil {
+		if r, err := rs.subscribe(ctx, q, left); r != nil || err != nil {
 			return r, err
 		}
 	}
@@ -135,8 +135,8 @@ func (rs *Runs) await(ctx context.Context, q *request, index uint64) (*messages.
 	return nil, nil
 }
 
-// poll sends one long poll to the run's master. It returns nil if the wait ends first.
-func (rs *Runs) poll(ctx context.Context, q *request, index uint64, wait time.Duration) *messages.Reply {
+// longPoll sends one long poll to the run's master. It returns nil if the wait ends first.
+func (rs *Runs) longPoll(ctx context.Context, q *request, index uint64, wait time.Duration) *messages.Reply {
 	call, cursor := q.statusCall(endedOnly), protocol.ResumeLive(stillOpen, index)
 	cursor.Prepare(call, wait)
 	call.TimeoutMs = uint32((wait + lastReadTimeout).Milliseconds())
@@ -156,17 +156,17 @@ func (rs *Runs) poll(ctx context.Context, q *request, index uint64, wait time.Du
 	return nil
 }
 
-// follow waits in the hub. It returns nothing if the wait ends first.
-func (rs *Runs) follow(ctx context.Context, q *request, wait time.Duration) (*messages.Reply, *actors.Error) {
-	f, err := rs.Followers.Open(ctx, q.workflow.methods[statusName], q.statusCall(endedOnly))
+// subscribe waits in the hub. It returns nothing if the wait ends first.
+func (rs *Runs) subscribe(ctx context.Context, q *request, wait time.Duration) (*messages.Reply, *actors.Error) {
+	sub, err := rs.Subscribers.Open(ctx, q.workflow.methods[statusName], q.statusCall(endedOnly))
 	if err != nil {
 		return nil, err
 	}
-	defer f.Close()
+	defer sub.Close()
 	ctx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
 	for {
-		v, err := f.Next(ctx)
+		v, err := sub.Next(ctx)
 		if v == nil {
 			return nil, err
 		}

@@ -193,13 +193,13 @@ func (s *Service) follow(ctx context.Context, req *connect.Request[runpb.FollowR
 	if err != nil {
 		return err
 	}
-	f, failure := s.Runs.Followers.Open(ctx, q.method, q.call)
+	sub, failure := s.Runs.Subscribers.Open(ctx, q.method, q.call)
 	if failure != nil {
 		return rpcError(failure)
 	}
-	defer f.Close()
-	v, failure := f.First(ctx, s.Parser.Timeouts.Default)
-	for ; v != nil; v, failure = f.Next(ctx) {
+	defer sub.Close()
+	v, failure := sub.First(ctx, s.Parser.Timeouts.Default)
+	for ; v != nil; v, failure = sub.Next(ctx) {
 		info := &runpb.Info{}
 		if err := decode(v.Reply, info); err != nil {
 			return rpcError(err)

@@ -17,19 +17,19 @@ const taskClient = 1 << 20
 
 // RunTask runs an attempt that a node has forwarded. It is a scenarios.RelayHandler.
 func (d *Driver) RunTask(ctx context.Context, a *attempt.Attempt) ([]byte, error) {
-	name := scenarios.TaskName(a.Work.GetKind(), a.Work.GetName())
+	name := scenarios.TaskName(a.Row.GetKind(), a.Row.GetName())
 	run := d.fakes[name]
 	if run == nil && d.cfg.OwnTasks {
 		return nil, scenarios.ErrOwnTask
 	}
-	behavior, task := d.task(a.Work.GetKind(), a.Work.GetName())
+	behavior, task := d.task(a.Row.GetKind(), a.Row.GetName())
 	if task == nil {
 		return nil, actors.Permanent(fmt.Errorf("the chaos run does not know the task %s", name))
 	}
 	if run == nil {
 		d.count(d.counts.MadeUp, name)
-		known := explore.KnownTask{Step: runlist.IsWorkflow(behavior), Retry: int(a.Work.GetId())}
-		known.Progress, _ = behavior.Method(a.Work.GetOnProgress())
+		known := explore.KnownTask{Step: runlist.IsWorkflow(behavior), Retry: int(a.Row.GetId())}
+		known.Progress, _ = behavior.Method(a.Row.GetOnProgress())
 		run = func(ctx context.Context, payload []byte) ([]byte, error) {
 			return explore.PretendTask(ctx, task, payload, known)
 		}
@@ -44,7 +44,7 @@ func (d *Driver) RunTask(ctx context.Context, a *attempt.Attempt) ([]byte, error
 	replaced.Replace(run)
 	d.turn.take()
 	defer d.turn.release()
-	return replaced.Run(a.Into(ctx), a.Work.GetPayload())
+	return replaced.Run(a.Into(ctx), a.Row.GetPayload())
 }
 
 func (d *Driver) task(kind, name string) (*actors.Behavior, *actors.WorkMethod) {

@@ -214,8 +214,8 @@ func (s *Launcher) observer(h *machine.Host, l *machine.Life, release committed.
 // ownerStep reports whether a decision of the ring owner is a step of a move.
 func ownerStep(kind ringowner.EventKind) bool {
 	switch kind {
-	case ringowner.MoveStarted, ringowner.MoveSettled, ringowner.MoveCalledOff, ringowner.Stood, ringowner.Removed, ringowner.Registered,
-		ringowner.SplitStarted, ringowner.SplitSettled:
+	case ringowner.MoveStarted, ringowner.MoveSettled, ringowner.MoveCalledOff, ringowner.MemberStateChanged,
+		ringowner.Removed, ringowner.Registered, ringowner.SplitStarted, ringowner.SplitSettled:
 		return true
 	default:
 		return false

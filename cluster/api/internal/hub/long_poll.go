@@ -10,21 +10,21 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// Poll answers a long poll from the feeds, as the actor's master would; see messages.Follow. It
+// LongPoll answers a long poll from the variants, as the actor's master would; see messages.Follow. It
 // calls done at most once, possibly before it returns, with a reply that done may keep but not
 // change. done must not block. After cancel, it may not be called.
-func (h *Hub) Poll(call *messages.Call, done func(*messages.Reply)) (cancel func()) {
-	p := &poll{id: call.GetId(), digest: protocol.LiveContent(call.GetFollow().GetDigest()), done: done}
+func (h *Hub) LongPoll(call *messages.Call, done func(*messages.Reply)) (cancel func()) {
+	p := &longPoll{id: call.GetId(), digest: protocol.LiveContent(call.GetFollow().GetDigest()), done: done}
 	wait, minIndex := protocol.LiveWait(call), call.GetMinIndex()
-	p.follower.retriesItself = true
+	p.subscriber.retriesItself = true
 	if wait > 0 && len(p.digest) > 0 {
-		p.follower.seen = p.digest
+		p.subscriber.seen = p.digest
 	}
-	_, err := h.join(call, &p.follower, func(f *feed, fl *Follower) {
-		if fl.seen != nil && f.continues(fl.seen, minIndex) {
-			f.attach(fl)
+	_, err := h.join(call, &p.subscriber, func(vr *variant, sub *Subscriber) {
+		if sub.seen != nil && vr.continues(sub.seen, minIndex) {
+			vr.attach(sub)
 		} else {
-			f.add(fl)
+			vr.add(sub)
 		}
 	})
 	if err != nil {
@@ -38,18 +38,18 @@ func (h *Hub) Poll(call *messages.Call, done func(*messages.Reply)) (cancel func
 	return p.end
 }
 
-// continues reports whether the feed's value is the one that a client has, or a newer one.
-func (f *feed) continues(digest []byte, index uint64) bool {
-	if f.value == nil || f.stale || f.cursor.Ignored || index == 0 {
+// continues reports whether the variant's value is the one that a client has, or a newer one.
+func (vr *variant) continues(digest []byte, index uint64) bool {
+	if vr.value == nil || vr.stale || vr.cursor.Ignored || index == 0 {
 		return false
 	}
-	return f.value.Index > index || f.value.Index == index && bytes.Equal(f.value.Digest, digest)
+	return vr.value.Index > index || vr.value.Index == index && bytes.Equal(vr.value.Digest, digest)
 }
 
-// poll is a follower that ends with its first value.
-type poll struct {
-	follower Follower
-	id       uint64
+// longPoll is a subscriber that ends with its first value.
+type longPoll struct {
+	subscriber Subscriber
+	id         uint64
 	// digest identifies the value that the client has.
 	digest []byte
 	done   func(*messages.Reply)
@@ -58,8 +58,8 @@ type poll struct {
 	answered sync.Once
 }
 
-func (p *poll) check() {
-	v, err := p.follower.Take(p.check)
+func (p *longPoll) check() {
+	v, err := p.subscriber.Take(p.check)
 	if v == nil && err == nil {
 		return
 	}
@@ -73,32 +73,32 @@ func (p *poll) check() {
 }
 
 // expire ends the wait with a new read, because "unchanged" must reflect all acknowledged commands.
-func (p *poll) expire() {
-	fl, t := &p.follower, p.follower.topic
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	fl.seen = nil
-	if f := fl.feed; f != nil && fl.stage == active {
-		f.add(fl)
-		t.advance(f)
+func (p *longPoll) expire() {
+	sub, lq := &p.subscriber, p.subscriber.liveQuery
+	lq.mu.Lock()
+	defer lq.mu.Unlock()
+	sub.seen = nil
+	if vr := sub.variant; vr != nil && sub.stage == active {
+		vr.add(sub)
+		lq.advance(vr)
 	}
 }
 
-func (p *poll) end() {
+func (p *longPoll) end() {
 	if p.timer != nil {
 		p.timer.Stop()
 	}
-	p.follower.Close()
+	p.subscriber.Close()
 }
 
-func (p *poll) fail(err *actors.Error) {
+func (p *longPoll) fail(err *actors.Error) {
 	r := actors.ToReply(err)
 	r.Id = p.id
 	p.done(r)
 }
 
-// reply shares the payload with the other followers.
-func (p *poll) reply(v *Value) *messages.Reply {
+// reply shares the payload with the other subscribers.
+func (p *longPoll) reply(v *Value) *messages.Reply {
 	from := v.Reply
 	r := &messages.Reply{
 		Id: p.id, Code: from.GetCode(), Payload: from.GetPayload(), Rejection: from.GetRejection(), Message: from.GetMessage(),

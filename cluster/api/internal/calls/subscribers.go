@@ -14,43 +14,43 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// Followers opens the live queries and waits of requests, whichever protocol carried them.
-type Followers struct {
+// Subscribers opens the live queries and waits of requests, whichever protocol carried them.
+type Subscribers struct {
 	Hub     *hub.Hub
 	Callers auth.Callers
 }
 
-// Follower is a live query that ends with its client's credentials.
-type Follower struct {
-	*hub.Follower
+// Subscriber is a live query that ends with its client's credentials.
+type Subscriber struct {
+	*hub.Subscriber
 	caller *access.Identity
 	// release ends its count among the client's streams, and refund that of its memory.
 	release, refund func()
 }
 
-// Open follows a query as the client of a request, whose permissions are checked. The follower
+// Open subscribes to a live query as the client of a request, whose permissions are checked. The subscriber
 // outlives the request, so its owner must close it.
-func (fs *Followers) Open(ctx context.Context, m *dispatch.Method, call *messages.Call) (*Follower, *actors.Error) {
-	return fs.open(ctx, m, call, false)
+func (ss *Subscribers) Open(ctx context.Context, m *dispatch.Method, call *messages.Call) (*Subscriber, *actors.Error) {
+	return ss.open(ctx, m, call, false)
 }
 
 // open is Open for a request whose connection the pusher may take over.
-func (fs *Followers) open(ctx context.Context, m *dispatch.Method, call *messages.Call, takenOver bool) (*Follower, *actors.Error) {
+func (ss *Subscribers) open(ctx context.Context, m *dispatch.Method, call *messages.Call, takenOver bool) (*Subscriber, *actors.Error) {
 	if !m.Query {
 		return nil, &actors.Error{Code: actors.CodeInvalid, Message: notAQuery(m)}
 	}
-	stream, release, p := fs.Callers.Stream(context.WithoutCancel(ctx))
+	stream, release, p := ss.Callers.Stream(context.WithoutCancel(ctx))
 	if p != nil {
 		return nil, httpio.ErrorOf(httpio.OverloadedReply(p))
 	}
-	caller := fs.Callers.Of(ctx).Identity
+	caller := ss.Callers.Of(ctx).Identity
 	auth.SetCaller(call, caller)
-	refund, err := streams.Charge(ctx, fs.Hub, takenOver)
+	refund, err := streams.Charge(ctx, ss.Hub, takenOver)
 	if err != nil {
 		release()
 		return nil, err
 	}
-	fl, err := fs.Hub.Follow(call)
+	subscriber, err := ss.Hub.Subscribe(call)
 	if err != nil {
 		refund()
 		release()
@@ -59,50 +59,50 @@ func (fs *Followers) open(ctx context.Context, m *dispatch.Method, call *message
 	if stream.Done() != nil {
 		context.AfterFunc(stream, func() {
 			if ended := auth.Ended(stream); ended != nil {
-				fl.End(ended)
+				subscriber.End(ended)
 			}
 		})
 	}
-	return &Follower{Follower: fl, caller: caller, release: release, refund: refund}, nil
+	return &Subscriber{Subscriber: subscriber, caller: caller, release: release, refund: refund}, nil
 }
 
 func notAQuery(m *dispatch.Method) string {
 	return m.String() + " is a command; only queries can be followed or awaited"
 }
 
-// Take is [hub.Follower.Take] with the error that the client may see.
-func (f *Follower) Take(wake func()) (*hub.Value, *actors.Error) {
-	v, err := f.Follower.Take(wake)
-	return v, auth.RedactError(f.caller, err)
+// Take is [hub.Subscriber.Take] with the error that the client may see.
+func (sub *Subscriber) Take(wake func()) (*hub.Value, *actors.Error) {
+	v, err := sub.Subscriber.Take(wake)
+	return v, auth.RedactError(sub.caller, err)
 }
 
-// Next is [hub.Follower.Next] with the error that the client may see.
-func (f *Follower) Next(ctx context.Context) (*hub.Value, *actors.Error) {
-	v, err := f.Follower.Next(ctx)
-	return v, auth.RedactError(f.caller, err)
+// Next is [hub.Subscriber.Next] with the error that the client may see.
+func (sub *Subscriber) Next(ctx context.Context) (*hub.Value, *actors.Error) {
+	v, err := sub.Subscriber.Next(ctx)
+	return v, auth.RedactError(sub.caller, err)
 }
 
 // Close ends the live query. Its owner calls it once.
-func (f *Follower) Close() {
-	f.Follower.Close()
-	f.refund()
-	f.release()
+func (sub *Subscriber) Close() {
+	sub.Subscriber.Close()
+	sub.refund()
+	sub.release()
 }
 
 // First waits for the first value.
-func (f *Follower) First(ctx context.Context, timeout time.Duration) (*hub.Value, *actors.Error) {
-	v, err := f.within(ctx, timeout)
+func (sub *Subscriber) First(ctx context.Context, timeout time.Duration) (*hub.Value, *actors.Error) {
+	v, err := sub.within(ctx, timeout)
 	if v == nil && err == nil {
-		err = f.Timeout()
+		err = sub.Timeout()
 	}
 	return v, err
 }
 
 // within waits for the next value. It returns nothing if the time or the context ends first.
-func (f *Follower) within(ctx context.Context, d time.Duration) (*hub.Value, *actors.Error) {
+func (sub *Subscriber) within(ctx context.Context, d time.Duration) (*hub.Value, *actors.Error) {
 	ctx, cancel := context.WithTimeout(ctx, d)
 	defer cancel()
-	return f.Next(ctx)
+	return sub.Next(ctx)
 }
 
 // valueJSON returns the JSON form of a value that is not a rejection, with a line break.

@@ -1,0 +1,117 @@
+package hub
+
+import (
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/ringmaster/ringmaster/internal/protocol"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// variant is a sequence of values, and the subscribers that share it. It has at most one read and one
+// long poll in flight.
+type variant struct {
+	// caller is the client for which the query runs.
+	caller      caller
+	subscribers map[*Subscriber]struct{}
+	// joiners wait for the next read, and batch for the one in flight. Both may include subscribers
+	// that have left.
+	joiners, batch []*Subscriber
+
+	// value is the newest value, and cursor its position. It is nil if there is none.
+	value  *Value
+	cursor protocol.LiveCursor
+	// awaited is set if a subscriber waits for the next value, and stale if only a read can bring it.
+	awaited, stale bool
+
+	reading  bool
+	longPoll *messages.Call
+	// failures counts the temporary errors in a row, and failure is the last of them.
+	failures int
+	failure  *messages.Reply
+	// timer ends a pause if paused is set. Otherwise it retires a variant without subscribers.
+	timer           *time.Timer
+	paused, removed bool
+}
+
+// add admits a subscriber that needs a new read.
+func (vr *variant) add(sub *Subscriber) {
+	vr.attach(sub)
+	sub.stage = pending
+	vr.joiners = append(vr.joiners, sub)
+}
+
+// adopt takes a subscriber from another variant. It needs a new read, because the value of this variant
+// may be older than its own.
+func (vr *variant) adopt(sub *Subscriber) {
+	sub.variant.drop(sub)
+	vr.add(sub)
+}
+
+// attach admits a subscriber that may take the variant's value.
+func (vr *variant) attach(sub *Subscriber) {
+	if !vr.paused {
+		vr.stopTimer()
+	}
+	sub.variant, sub.stage = vr, active
+	vr.subscribers[sub] = struct{}{}
+}
+
+func (vr *variant) drop(sub *Subscriber) {
+	delete(vr.subscribers, sub)
+	sub.variant = nil
+}
+
+// beginRead adds the joiners to the batch, which still has those of a read that failed.
+func (vr *variant) beginRead() {
+	for _, sub := range vr.joiners {
+		if sub.variant == vr && sub.stage == pending {
+			sub.stage = reading
+			vr.batch = append(vr.batch, sub)
+		}
+	}
+	vr.joiners, vr.reading, vr.stale = nil, true, false
+}
+
+// confirm activates the subscribers whose read has ended, and returns them.
+func (vr *variant) confirm() []*Subscriber {
+	confirmed := vr.batch[:0]
+	for _, sub := range vr.batch {
+		if sub.variant == vr && sub.stage == reading {
+			sub.stage = active
+			confirmed = append(confirmed, sub)
+		}
+	}
+	vr.batch = nil
+	return confirmed
+}
+
+// update takes a reply that is a value, and reports whether the value has changed.
+func (vr *variant) update(r *messages.Reply) (changed bool) {
+	if changed = vr.cursor.Advance(r) || vr.value == nil; changed {
+		vr.value, vr.awaited = &Value{Reply: r, forms: &forms{}}, false
+	} else {
+		same := *vr.value // subscribers read the old one without the lock
+		if vr.value = &same; !r.GetUnchanged() {
+			vr.value.Reply = r
+		} else if r.GetTerm() != same.Reply.GetTerm() { // clients learn the master from a reply
+			same.Reply = proto.CloneOf(same.Reply)
+			same.Reply.Term, same.Reply.MasterNode = r.GetTerm(), r.GetMasterNode()
+		}
+	}
+	vr.value.Digest, vr.value.Index = protocol.LiveContent(vr.cursor.Digest), vr.cursor.Index
+	return changed
+}
+
+// forget discards the value after an error of the handler.
+func (vr *variant) forget() {
+	vr.value, vr.cursor, vr.batch, vr.awaited, vr.longPoll = nil, protocol.LiveCursor{}, nil, false, nil
+}
+
+func (vr *variant) stopTimer() {
+	if vr.timer != nil {
+		vr.timer.Stop()
+		vr.timer = nil
+	}
+}
