@@ -21,7 +21,7 @@ type LiveCursor struct {
 	Index uint64
 }
 
-// Live follows the query on the actor with this key. It yields the current reply, which reflects
+// Live runs the query as a live query on the actor with this key. It yields the current reply, which reflects
 // every command that was acknowledged before, and then each reply that differs from the last one.
 //
 //	for status, err := range Status.Live(ctx, client, "order-7", &pb.StatusRequest{}) {

@@ -38,13 +38,13 @@ type bootstrap struct {
 	// writing is set while a change is being written; nothing else starts then.
 	writing bool
 
-	// seen has the nodes that gossip reports alive, including this one.
+	// seen holds the nodes that gossip reports alive, including this node.
 	seen map[string]*MemberSeen
-	// lowest has the N lowest node IDs, unchanged since lowestSince.
+	// lowest lists the N lowest node IDs, unchanged since lowestSince.
 	lowest      []string
 	lowestSince int64
 
-	// accepted has the members known to hold this node's plan.
+	// accepted holds the members known to hold this node's plan.
 	accepted map[string]bool
 	nextTry  int64
 	// tries counts the offers or questions about the current plan.

@@ -49,9 +49,9 @@ type Config struct {
 	Ports Ports
 	// Expect is N. With 0 the node does not take part, and waits to join a cluster.
 	Expect uint32
-	// Partitions and Replication are those of the first table. The defaults are 64, few
-	// enough to cost nothing when idle and enough for some twenty nodes, and 3, the
-	// smallest number that survives the loss of any one node.
+	// Partitions and Replication apply to the first table. The defaults are 64, few enough to cost nothing
+	// when idle and enough for some twenty nodes, and 3, the smallest number that survives the loss of any one
+	// node.
 	Partitions, Replication uint32
 	// SharedLogs puts the partitions into a few groups, if all N nodes support that.
 	SharedLogs bool

@@ -59,8 +59,8 @@ func (b *bootstrap) write(s stored) func(error) {
 	}
 }
 
-// onStored continues after a write. After a failed one the node stops, and reads the
-// outcome from its disk at the next start.
+// onStored continues after a write. After a failed write the node stops, and reads the outcome from its disk
+// at the next start.
 func (b *bootstrap) onStored(s *stored) {
 	b.shared.pending--
 	fault.Here(b.cfg.Faults, "bootstrap.stored")
@@ -129,7 +129,7 @@ func (b *bootstrap) onFormed(plan *messages.BootstrapPlan) {
 	}
 }
 
-// report reports and logs a step, unless it repeats the last one about the node.
+// report reports and logs a step, unless it repeats the last report about the node.
 func (b *bootstrap) report(about string, e Event) {
 	text := string(e.Kind) + itoa(uint32(e.Count)) + e.ClusterID + e.Detail
 	if about != "" {

@@ -10,7 +10,7 @@ import (
 type backlog struct {
 	queue []*call.Request
 	head  int
-	// longPolls are the requests of live queries, and calls all other requests.
+	// longPolls measures the queued long polls of live queries, and calls all other queued requests.
 	calls, longPolls load
 }
 

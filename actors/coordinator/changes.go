@@ -8,9 +8,9 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// onMaster handles news of the partition's master, from a replica or the master itself.
-// Requests in flight at other nodes are also sent to the new master: the old one may be
-// cut off, and their numbers make a second attempt safe.
+// onMaster handles news of the partition's master, from a replica or the master itself. Requests in flight at
+// other nodes are also sent to the new master: the old master may be cut off, and their numbers make a second
+// attempt safe.
 func (c *coordinator) onMaster(m *call.MasterChanged) {
 	if m.Partition != c.cfg.Partition {
 		return

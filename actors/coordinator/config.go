@@ -46,7 +46,7 @@ type Config struct {
 	// time from Tick with its next message. Both are used on the loop, and may be nil.
 	Idle *bool
 	Tick func() *call.Tick
-	// Windows is shared by the coordinators of a node. nil: this one has its own.
+	// Windows is shared by the coordinators of a node. If it is nil, the coordinator has its own.
 	Windows *Windows
 	// Faults may be nil.
 	Faults fault.Points

@@ -12,8 +12,17 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// coordinator is the actor. Each request that it accepted is either queued in the
-// backlog, in flight, or answered.
+// coordinator is the actor. Each request that it accepted is either queued in the backlog, in flight, or answered.
+//
+//	each request has a unique Trail.Number <= number, in the order of arrival
+//	the backlog is sorted by Trail.Number, so a retry goes before newer requests
+//	r.Trail.Node == ""        while r is in the backlog
+//	r.Trail.Node == cfg.Self  while r is in flight at this node's replica
+//	inFlight.remote[r.Trail.Number] == r   while r is in flight at another node
+//	probe == 0, or inFlight.remote[probe] is the request that looks for the master
+//
+// Trail.Number only identifies a request within this coordinator. The number that deduplicates it belongs to a
+// session.
 type coordinator struct {
 	cfg Config
 	// generations counts the sessions of all incarnations of this actor.
@@ -38,13 +47,14 @@ type coordinator struct {
 	// nextReplica counts requests sent to any replica, to distribute them.
 	nextReplica int
 
-	// probe is the number of the request that looks for the master, or 0. probeEnd is the
-	// tick at which it is queued again.
+	// probe is the number of the request that looks for the master, or 0. probeEnd is the tick at which that
+	// request is queued again.
 	probe    uint64
 	probeEnd uint64
 	// pausedUntil is the tick until which the backlog waits for an overloaded replica.
 	pausedUntil uint64
-	// waitsAt is the node for whose window it waits, or empty. hasTurn lets it pass others that wait.
+	// waitsAt is the node for whose window the coordinator waits, or empty. hasTurn lets it pass other waiting
+	// coordinators.
 	waitsAt string
 	hasTurn bool
 	// current is the request being processed, in case of a panic.
@@ -265,8 +275,8 @@ func (c *coordinator) callsOf(node string) *actor.PID {
 	return pid
 }
 
-// sendQueued sends queued requests in order, as far as possible. While there is no master, the
-// first one looks for it.
+// sendQueued sends queued requests in order, as far as possible. While there is no master, the first request
+// probes for the master.
 func (c *coordinator) sendQueued() {
 	for c.backlog.len() > 0 && c.canSend() && c.fits(c.backlog.first()) {
 		if r := c.backlog.take(); !r.Answered() {

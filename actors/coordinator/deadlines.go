@@ -47,9 +47,9 @@ func (c *coordinator) setTimes() {
 	})
 }
 
-// expireQueued answers a queued request that waited too long. A request that may have run stays
-// until its deadline, because only another attempt can find out. If the caller can make that
-// attempt at another node, it gets its request back early.
+// expireQueued answers a queued request that waited too long. A request that may have run stays until its
+// deadline, because only another attempt can find out. If the caller can make that attempt at another node,
+// the caller gets its answer early.
 func (c *coordinator) expireQueued(r *call.Request) bool {
 	hold := c.cfg.Limits.HoldFor
 	if r.Call.GetElsewhere() {

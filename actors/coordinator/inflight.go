@@ -13,9 +13,9 @@ import (
 
 // inFlight tracks the requests in flight, at this node's replica and at other nodes.
 //
-// The replica answers the caller directly, without notifying the coordinator. So the
-// local requests are a list from which answered ones are dropped occasionally; it serves
-// to answer those that the replica never will.
+// The replica answers the caller directly, without notifying the coordinator. So the local requests are a list
+// from which answered requests are dropped occasionally. The coordinator needs the list to answer the requests
+// that the replica never will.
 type inFlight struct {
 	self      string
 	local     []*call.Request
@@ -69,8 +69,7 @@ func (f *inFlight) trim() {
 	}
 }
 
-// sweepLocal drops local requests that were answered or sent elsewhere, and those for
-// which drop returns true.
+// sweepLocal drops local requests that were answered or sent elsewhere, and the requests for which drop returns true.
 func (f *inFlight) sweepLocal(drop func(*call.Request) bool) {
 	kept := f.local[:0]
 	for _, r := range f.local[f.localHead:] {

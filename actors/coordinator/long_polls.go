@@ -5,8 +5,8 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// The long polls of live queries wait for seconds, and all return together when a master fails. So they
-// have limits of their own, and never use up those of other requests.
+// The long polls of live queries wait for seconds, and all return together when a master fails. So they have
+// limits of their own, and never use up the limits of other requests.
 
 // longPollsMax limits the long polls that are queued or in flight. It equals the default limit of a master's
 // node, and bounds the memory here while no master refuses them.
@@ -34,7 +34,7 @@ func (c *coordinator) refuseLongPoll(r *call.Request) *messages.Reply {
 	return nil
 }
 
-// dropWait makes a long poll return at once; its caller then sends the next one. A probe needs an
+// dropWait makes a long poll return at once; its caller then sends the next long poll. A probe needs an
 // immediate answer, and a second wait would outlast the deadline.
 func dropWait(r *call.Request) {
 	if f := r.Call.GetFollow(); f.GetWaitMs() > 0 {

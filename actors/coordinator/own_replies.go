@@ -107,8 +107,8 @@ func advice(r *call.Request) string {
 	return "retrying it with the same request ID is safe"
 }
 
-// masterProblem explains why the partition has no usable master. It names the unreachable
-// nodes, and reports whether too few replicas are left to elect one.
+// masterProblem explains why the partition has no usable master. It names the unreachable nodes, and reports
+// whether too few replicas are left to elect a master.
 func (c *coordinator) masterProblem() (why string, missing []string, lost bool) {
 	if c.cfg.Missing != nil {
 		missing = c.cfg.Missing(c.cfg.Partition)

@@ -29,10 +29,10 @@ func (c *coordinator) onReply(reply *messages.Reply) {
 	current := attempt == r.Trail.Attempt
 	if !current && onlyForAttempt(reply.GetCode()) {
 		fault.Reached(c.cfg.Faults, "an earlier attempt failed after a later one was sent")
-		return // the later one may take effect at another master, which knows more
+		return // the later attempt may take effect at another master, which knows more
 	}
 	if !call.Rerouted(reply.GetCode()) {
-		// A final answer, to this attempt or to an earlier one.
+		// A final answer, to this attempt or to an earlier attempt.
 		if current {
 			c.confirmMaster(r, reply)
 		} else {
@@ -81,7 +81,7 @@ func (c *coordinator) onRedirected(r *call.Request, reply *messages.Reply) {
 // confirmMaster learns from an answer which node is the master.
 func (c *coordinator) confirmMaster(r *call.Request, reply *messages.Reply) {
 	if r.Trail.AtReplica {
-		return // any replica may answer this one
+		return // any replica may answer a stale read
 	}
 	switch reply.GetCode() {
 	case messages.Code_CODE_OK, messages.Code_CODE_REJECTED, messages.Code_CODE_SESSION_EXPIRED:
@@ -91,7 +91,7 @@ func (c *coordinator) confirmMaster(r *call.Request, reply *messages.Reply) {
 	}
 }
 
-// untrack removes a request from those in flight at other nodes.
+// untrack removes a request from the requests in flight at other nodes.
 func (c *coordinator) untrack(r *call.Request) {
 	if n := largeBytes(r); n > 0 && c.inFlight.remote[r.Trail.Number] == r {
 		c.cfg.Windows.of(r.Trail.Node).bytes -= n
@@ -120,7 +120,7 @@ func (c *coordinator) retryOrFail(r *call.Request, reply *messages.Reply) {
 			r.Finish(reply)
 			return
 		}
-		// This attempt did not run, but an earlier one may have: not an answer yet.
+		// This attempt did not run, but an earlier attempt may have, so the refusal is not final.
 		fault.Reached(c.cfg.Faults, "an overloaded master refused a request that may have run")
 		c.pausedUntil = c.tick + backoffTicksMax
 		c.enqueue(r)

@@ -4,8 +4,8 @@ import "slices"
 
 // Waiting times, in ticks of 50 ms by default.
 const (
-	// electionWaitTicks is how long a node with a replica waits for it to report the master
-	// before it probes other nodes. Probes are useless while the election runs.
+	// electionWaitTicks is how long a node with a replica waits for that replica to report the master before
+	// it probes other nodes. Probes are useless while the election runs.
 	electionWaitTicks = 8
 	// downTicks is how long the target may be unreachable before another node is probed. It lets
 	// a link reconnect first.

@@ -8,9 +8,24 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// session numbers the requests that arrive without a number; see [protocol.Window].
+// session numbers the commands that arrive without a number, so that the coordinator can retry them safely.
+//
+//	id == sessionID(Config.ClientID, generation)
+//	generation == *coordinator.generations - 1
+//	window.Span() <= Limits.MaxNumbered
+//
+// For each request r that the session has numbered, with q = r.Call.Request:
+//
+//	r.Trail.Own, and r.Trail.Generation is the generation that numbered r
+//	1 <= q.LowWater <= q.Sequence
+//	every number below q.LowWater was answered when r got its number
+//
+// The last line is what lets the partition drop those answers. The limit of the span bounds the answers that
+// one slow request makes it keep. All attempts of a request carry the same q. Only when the partition has
+// forgotten the session, and no attempt may have run, does the request get a number in a new generation; see
+// renumber. [protocol.Window] computes the low-water mark.
 type session struct {
-	// id is shared by all request IDs, and never changed.
+	// id is the client in all request IDs of the session. They share the slice, so it is never changed.
 	id         []byte
 	generation uint64
 	window     protocol.Window[*call.Request]

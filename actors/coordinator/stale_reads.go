@@ -17,9 +17,8 @@ func acceptsStale(c *messages.Call) bool {
 	return c.GetMaxLagMs() > 0 && readOnly(c) && c.GetQuestion().GetOutcome() == nil
 }
 
-// sendStaleRead sends a request that accepts an older state to a replica: first to the one
-// on this node, then to the others in turn. It returns false if the request has to go to
-// the master.
+// sendStaleRead sends a request that accepts an older state to a replica: first to the replica on this node,
+// then to the other replicas in turn. It returns false if the request has to go to the master.
 func (c *coordinator) sendStaleRead(r *call.Request) bool {
 	if !acceptsStale(r.Call) || c.now == 0 || r.Trail.ReplicasTried >= replicasTriedMax {
 		return false

@@ -7,8 +7,9 @@ import (
 )
 
 const (
-	// windowBytes limits the large requests that a node has in flight at one other node. That node keeps each in
-	// several copies, whatever its memory budget is, and heartbeats wait behind them on the link.
+	// windowBytes limits the large requests that a node has in flight at one other node. That node keeps
+	// several copies of each request, whatever its memory budget is, and heartbeats wait behind them on the
+	// link.
 	windowBytes = 8 << 20
 	// largeFrom is the size from which a request counts toward that limit.
 	largeFrom = 4 << 10
@@ -76,7 +77,7 @@ func (c *coordinator) onRoom(m *room) {
 	c.offerRoom(m.node)
 }
 
-// offerRoom wakes the first coordinator that waits for a node's window, if that has room.
+// offerRoom wakes the first coordinator that waits for a node's window, if the window has room.
 func (c *coordinator) offerRoom(node string) {
 	switch w := c.cfg.Windows.of(node); {
 	case len(w.waiting) > 0 && w.bytes < windowBytes:

@@ -11,14 +11,14 @@ import (
 // Input is the state of a cluster as the ring owner knows it.
 type Input struct {
 	Table *messages.Table
-	// Reports has the newest report of each member that still reports, by node ID.
+	// Reports maps the node ID of each member that still reports to its newest report.
 	Reports map[string]*messages.NodeReport
 	// Fresh are members that started to report only a moment ago.
 	Fresh map[string]bool
 	// Plan lists, for each partition, the nodes where its replicas should be.
 	Plan [][]string
-	// TrustTable injects a defect: it counts the replicas in the table instead of those
-	// that answer their master.
+	// TrustTable injects a defect: it counts the replicas in the table instead of the replicas that answer
+	// their master.
 	TrustTable bool
 }
 

@@ -23,7 +23,7 @@ func pair(a, b string) [2]string { return [2]string{min(a, b), max(a, b)} }
 
 func (l brokenLinks) between(a, b string) bool { return l[pair(a, b)] }
 
-// of returns the members without a link to the given one.
+// of returns the members without a link to the given member.
 func (l brokenLinks) of(id string) []string {
 	var others []string
 	for p := range l {

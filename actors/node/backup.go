@@ -37,7 +37,7 @@ func (n *Node) Hold(partition uint64, h *replica.Hold) {
 	}})
 }
 
-// Release ends a hold. Its Reply is called like that of Hold.
+// Release ends a hold. Its Reply is called like the Reply of Hold.
 func (n *Node) Release(partition uint64, u *replica.Release) {
 	own := *u
 	own.Partition = partition
@@ -46,8 +46,8 @@ func (n *Node) Release(partition uint64, u *replica.Release) {
 	}})
 }
 
-// Restore passes a chunk of a backup to the master of a partition, if it is on this node.
-// Its Reply is called like that of Hold.
+// Restore passes a chunk of a backup to the master of a partition, if it is on this node. Its Reply is called
+// like the Reply of Hold.
 func (n *Node) Restore(partition uint64, s *replica.Restore) {
 	own := *s
 	own.Partition = partition

@@ -80,8 +80,8 @@ type Config struct {
 	TaskTimeout func(parent context.Context, d time.Duration, cause error) (context.Context, context.CancelFunc)
 	// TasksMax limits the attempts of tasks that run at a time; 0: no limit.
 	TasksMax int
-	// TaskHandover limits how long an attempt continues after its mastership has left the node, or
-	// after [Node.FinishTasks]. Default: 5 minutes. Negative: not at all.
+	// TaskHandover limits how long an attempt continues after its mastership has left the node, or after
+	// [Node.FinishTasks]. Default: 5 minutes. Negative: the attempt does not continue.
 	TaskHandover time.Duration
 	// Background runs f, which reads the store, on another goroutine. Unlike Work, it never
 	// waits for user code. Nil: the loop reads states and snapshots itself.
@@ -116,7 +116,7 @@ type Config struct {
 	// Expect is the number of nodes that form a new cluster. 0: this node waits for a
 	// cluster to join.
 	Expect uint32
-	// Partitions and Replication are those of a new cluster. Defaults: 64 and 3.
+	// Partitions and Replication apply to a new cluster. Defaults: 64 and 3.
 	Partitions, Replication uint32
 	// SharedLogs starts a new cluster with a few groups instead of one log per partition.
 	SharedLogs bool

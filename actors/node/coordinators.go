@@ -16,12 +16,12 @@ import (
 
 // coordinators are this node's coordinators, one for each partition that got a request.
 type coordinators struct {
-	// pids has them by partition; nil: not spawned yet. Node.Submit reads it from any goroutine, so
-	// the slice is replaced, never changed.
+	// pids holds the coordinators by partition; nil: not spawned yet. Node.Submit reads it from any goroutine,
+	// so the slice is replaced, never changed.
 	pids *atomic.Pointer[[]*actor.PID]
-	// idle marks those that need no ticks, by partition.
+	// idle marks the coordinators that need no ticks, by partition.
 	idle []bool
-	// template has the part of their configuration that is the same for all.
+	// template is the part of the configuration that all coordinators share.
 	template coordinator.Config
 
 	view     *view
@@ -31,7 +31,7 @@ type coordinators struct {
 
 func (c *coordinators) all() []*actor.PID { return *c.pids.Load() }
 
-// grow makes room for the coordinators of so many partitions.
+// grow makes room for the coordinators of the given number of partitions.
 func (c *coordinators) grow(partitions int) {
 	if pids := c.all(); len(pids) < partitions {
 		pids = append(slices.Clone(pids), make([]*actor.PID, partitions-len(pids))...)

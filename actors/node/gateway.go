@@ -14,8 +14,8 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// gateway is the way into the loop for other goroutines. It has the state that the root publishes
-// for them, and routes their calls. Unless noted, any goroutine may use it.
+// gateway is the way into the loop for other goroutines. It holds the state that the root publishes for them,
+// and routes their calls. Unless noted, any goroutine may use it.
 type gateway struct {
 	// root sends messages from outside an actor, and pid is the root actor.
 	root *actor.RootContext
@@ -108,8 +108,7 @@ func (g *gateway) reportingChange(done func(*messages.Reply)) func(*messages.Rep
 	}
 }
 
-// partitionFor returns the partition of a call: that of its actor, or the one that a
-// question names.
+// partitionFor returns the partition of a call: the partition of its actor, or the partition that a question names.
 func partitionFor(c *messages.Call, partitions uint32) (uint64, *messages.Reply) {
 	if c.GetQuestion() == nil {
 		return ring.Partition(c.GetKind(), c.GetKey(), partitions), nil

@@ -7,8 +7,8 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// clusterHealth has the cluster's health as this node knows it. The ring owner computes it; the
-// node asks on demand.
+// clusterHealth caches the cluster's health as this node knows it. The ring owner computes it; the node asks
+// on demand.
 type clusterHealth struct {
 	view  *view
 	clock *clock
@@ -39,8 +39,8 @@ const (
 // fresh reports whether the last result can be used without asking the owner.
 func (h *clusterHealth) fresh() bool { return h.at != 0 && h.clock.number-h.at < healthFreshTicks }
 
-// await keeps then until the owner answers or times out. It reports whether the caller has to ask
-// the owner, because no request is pending.
+// await queues a callback until the owner answers or times out. It reports whether the caller has to ask the
+// owner, because no request is pending.
 func (h *clusterHealth) await(then func()) (ask bool) {
 	h.waiting = append(h.waiting, then)
 	if h.asked != 0 {

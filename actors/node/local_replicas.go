@@ -11,28 +11,26 @@ import (
 
 // localReplicas are the replicas of this node.
 //
-// The node creates a replica when the newest table lists it here, no other replica of its
-// partitions is here, and its ID is higher than that of every replica that was removed
-// from here. It removes a replica only after a master of a newer term has confirmed that
-// the group continues without it. The table alone is not enough, because the group may
-// not have followed it yet. A replica asks for this when the table no longer lists it.
+// The node creates a replica when the newest table lists it here, no other replica of its partitions is here,
+// and its ID is higher than the ID of every replica that was removed from here. It removes a replica only
+// after a master of a newer term has confirmed that the group continues without it. The table alone is not
+// enough, because the group may not have followed it yet. A replica asks for that confirmation when the table
+// no longer lists it.
 //
-// Both are one synced write. The node may crash before, between or after the steps: it
+// Creating and removing are each one synced write. The node may crash before, between or after the steps: it
 // compares its rows with the table, and continues.
 type localReplicas struct {
 	groups []protocol.GroupID // groups with a replica here, sorted
-	// rows has the replicas on disk, by group.
+	// rows holds the replicas on disk, by group.
 	rows map[protocol.GroupID]*messages.ReplicaRow
-	// creating has the replicas that are being created, and removing the IDs of those that are
-	// being removed.
+	// creating holds the replicas that are being created, and removing the IDs of the replicas that are being removed.
 	creating map[protocol.GroupID]*messages.ReplicaRow
 	removing map[protocol.GroupID]uint64
-	// removedIDs has the highest ID of removed replicas, by group. It caches the store's
-	// tombstones.
+	// removedIDs maps a group to the highest ID of its removed replicas. It caches the store's tombstones.
 	removedIDs map[protocol.GroupID]uint64
-	// failures has the reason for each replica that is no longer restarted.
+	// failures maps the group of each replica that is no longer restarted to the reason.
 	failures map[protocol.GroupID]string
-	// recoveries are those in progress, by group.
+	// recoveries are the recoveries in progress, by group.
 	recoveries map[protocol.GroupID]*recovery
 }
 
@@ -43,7 +41,7 @@ func newLocalReplicas() *localReplicas {
 	}
 }
 
-// add adds a replica to those of this node.
+// add records a replica of this node.
 func (l *localReplicas) add(row *messages.ReplicaRow) {
 	g := protocol.GroupOf(row)
 	l.rows[g] = row
@@ -81,8 +79,8 @@ func (l *localReplicas) groupOf(partition uint64) protocol.GroupID {
 	return own
 }
 
-// overlaps reports whether a replica here, or one that is being created, has a partition of a
-// group in the table.
+// overlaps reports whether a replica here, or a replica that is being created, has a partition of a group in
+// the table.
 func (l *localReplicas) overlaps(table *messages.Table, g protocol.GroupID) bool {
 	if l.rows[g] != nil {
 		return true

@@ -8,7 +8,7 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// memberStatus records how the node has followed the table's decisions about itself.
+// memberStatus records how the node has reacted to the table's decisions about it.
 type memberStatus struct {
 	// handingOver is set after the replicas were asked to hand over their masterships.
 	handingOver bool
@@ -26,7 +26,7 @@ func (r *root) avoidsMasterships() bool {
 	return r.draining
 }
 
-// applyMemberState follows a change of this node's member state.
+// applyMemberState reacts to a change of this node's member state.
 func (r *root) applyMemberState(ctx actor.Context) {
 	if avoids := r.avoidsMasterships(); avoids != r.handingOver {
 		r.handingOver = avoids

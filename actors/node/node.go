@@ -114,9 +114,8 @@ func (n *Node) PeerEvent(nodeID string, up bool) {
 	n.send(&call.PeerChanged{Node: nodeID, Up: up})
 }
 
-// Drain transfers every mastership to another node. done is called once, on the loop,
-// when no other node can take any of the remaining ones. That may never happen, so the
-// caller limits its wait.
+// Drain transfers every mastership to another node. done is called once, on the loop, when no other node can
+// take any of the remaining masterships. That may never happen, so the caller limits its wait.
 func (n *Node) Drain(done func()) { n.send(&drain{done}) }
 
 // Route returns where the masters are. The pointer stays the same until something
@@ -132,9 +131,9 @@ type Status struct {
 	// Draining is set if the node must not have masterships, because it is shutting down
 	// or because of its member state.
 	Draining bool
-	// Replicas has a report for each partition, also if it shares its log.
+	// Replicas holds a report for each partition, also if it shares its log.
 	Replicas []*messages.ReplicaReport
-	// Terms has the term of each partition's last known master.
+	// Terms lists the term of each partition's last known master.
 	Terms []uint64
 	// Reachable are the IDs of the nodes with a working link.
 	Reachable []string

@@ -11,7 +11,7 @@ import (
 // OldCopyError means that a node cannot continue under its identity: its disk is an
 // outdated copy, or the cluster has removed the node. It can rejoin as a new node.
 type OldCopyError struct {
-	// Witness is the name of the node that detected it. Empty: it was detected at an earlier
+	// Witness is the name of the node that detected the outdated copy. Empty: it was detected at an earlier
 	// start, and Reason has the message.
 	Witness string
 	// Boot and Synced are this start's boot number and the newest synced write on its
@@ -39,8 +39,8 @@ func (e *OldCopyError) Error() string {
 		"if it is not a copy, its disk has lost synced writes; start this node with an empty data directory to join as a new node", e.Synced, e.Boot, e.Witness, e.KnownSynced, e.KnownBoot)
 }
 
-// rejectIdentity stops this node and retires its identity. It stores the reason first. Otherwise
-// the next start, with nobody to ask, would use the disk again.
+// rejectIdentity stops this node and retires its identity. It stores the reason first. Otherwise the next
+// start, with no member to ask, would use the disk again.
 func (r *root) rejectIdentity(why *OldCopyError) {
 	r.identityRejected = true
 	r.host.Silence()

@@ -33,7 +33,7 @@ type peerRecords struct {
 
 // peerRecord is this node's record of one member.
 type peerRecord struct {
-	// boot and processID are those of its newest frame.
+	// boot and processID are the values in the member's newest frame.
 	boot, processID uint64
 	// synced is the number of its newest synced write. before is the newest number that its
 	// earlier processes reported.

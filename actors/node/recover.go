@@ -52,7 +52,7 @@ func (n *Node) Recover(m *messages.RecoverCopy, reply func(error)) {
 	n.send(&recoverRequest{m, reply})
 }
 
-// onRecoveryReports asks the running replicas, and reads the state of the others from the store.
+// onRecoveryReports asks the running replicas, and reads the state of the stopped replicas from the store.
 func (r *root) onRecoveryReports(ctx actor.Context, m *recoveryReportsRequest) {
 	reports := make([]*messages.CopyReport, 0, len(r.local.groups))
 	waiting := 1

@@ -12,30 +12,28 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// A node that restarts with an outdated copy of its disk has lost votes and entries that
-// others count on. It must not rejoin under its identity, and only the others can detect
-// it. Therefore each synced write of a node has a number, its frames carry the newest
-// one, and every node remembers the newest number of each member.
+// A node that restarts with an outdated copy of its disk has lost votes and entries that others count on. It
+// must not rejoin under its identity, and only the other members can detect the loss. Therefore each synced
+// write of a node has a number, its frames carry the newest number, and every node remembers the newest number
+// of each member.
 //
-// A restarting node asks the others before its replicas run: all members except dead
-// ones, or as many as answer within RejoinWait. A majority is not enough, because its
-// nodes may have just restarted, too, and remember nothing. The node continues to ask
-// members that become reachable later. An answer with a higher number than its disk had
-// at the start ends the node; see OldCopyError. As a last protection, nodes drop frames
-// of a second process with the same boot number, and frames with lower numbers than
-// earlier ones. A replica whose log lacks confirmed entries ends its node.
+// A restarting node asks the other members before its replicas run: all members except dead ones, or as many
+// as answer within RejoinWait. A majority is not enough, because its nodes may have just restarted, too, and
+// remember nothing. The node continues to ask members that become reachable later. An answer with a higher
+// number than its disk had at the start ends the node; see OldCopyError. As a last protection, nodes drop
+// frames of a second process with the same boot number, and frames with lower numbers than earlier frames. A
+// replica whose log lacks confirmed entries ends its node.
 //
-// These records are also a row on disk, for restarts; see peerRecords.save. The row may be a
-// second old, or older after a power failure. This cannot cause a false alarm, since a
-// lower number proves nothing. The ring's table lasts longer: it has the newest boot of
-// each member, and the process that had it.
+// These records are also a row on disk, for restarts; see peerRecords.save. The row may be a second old, or
+// older after a power failure. This cannot cause a false alarm, since a lower number proves nothing. The
+// ring's table lasts longer: it has the newest boot of each member, and the process that used that boot
+// number.
 
 // check is a node's check whether its own store is outdated.
 type check struct {
-	// on is set if the node asks the others.
+	// on is set if the node asks the other members.
 	on bool
-	// waiting is set while the replicas wait for the answers. They start at the tick until at the
-	// latest.
+	// waiting is set while the replicas wait for the answers. They start anyway at the tick check.until.
 	waiting bool
 	until   uint64
 	// answered are the members that have answered.
@@ -170,7 +168,7 @@ func (r *root) onRecordRequest(ctx actor.Context, m *messages.MemoryAsk) {
 	}
 	node := from.GetAddress()
 	if r.ending[node] {
-		// It has restarted so fast that its link never counted as broken.
+		// The node has restarted so fast that its link never counted as broken.
 		r.onPeer(ctx, &call.PeerChanged{Node: node, Up: true})
 	}
 	ctx.Request(from, r.records.answer(node, m))

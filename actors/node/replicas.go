@@ -22,8 +22,7 @@ type (
 	replicaRemoved struct{ row *messages.ReplicaRow }
 )
 
-// addresses returns all replicas of an assignment, each once: the current ones, then the
-// targets.
+// addresses returns all replicas of an assignment, each once: the current replicas, then the targets.
 func addresses(a *messages.Assignment) []*messages.ReplicaAddress {
 	list := slices.Clone(a.GetReplicas())
 	for _, r := range a.GetTarget() {

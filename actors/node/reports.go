@@ -18,9 +18,9 @@ type reportCollector struct {
 	local    *localReplicas
 	children *children
 
-	// round numbers the rounds; began is the tick at which the newest one started.
+	// round numbers the rounds; began is the tick at which the newest round started.
 	round, began uint64
-	// totals: the round omits the figures of single partitions.
+	// totals is set if the round omits the figures of single partitions.
 	totals  bool
 	waiting int
 	reports []*messages.ReplicaReport

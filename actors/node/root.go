@@ -281,8 +281,8 @@ func (r *root) startMember(ctx actor.Context, clusterID string) {
 	r.createMissingReplicas()
 }
 
-// mark stamps a frame with this node's boot, process and newest synced write. The number is that
-// of a durable write, so it covers every promise in the frame.
+// mark stamps a frame with this node's boot, process and newest synced write. The number belongs to a durable
+// write, so it covers every promise in the frame.
 func (r *root) mark(frame *messages.RaftBatch) {
 	if r.cfg.Synced != nil {
 		frame.Boot, frame.Life, frame.Synced = r.cfg.Self.GetBoot(), r.processID, r.cfg.Synced()

@@ -48,12 +48,12 @@ type TaskQuery struct {
 	Limit int
 }
 
-// Tasks are the selected tasks of a node: those whose attempts run on it, and those without an attempt
-// whose master it is. No two nodes therefore list the same task, except during a failover.
+// Tasks are the selected tasks of a node: the tasks whose attempts run on the node, and the tasks without an
+// attempt whose master is on the node. No two nodes therefore list the same task, except during a failover.
 type Tasks struct {
 	// Counts are sorted by kind and name.
 	Counts []TaskCount
-	// List has the tasks with the oldest Since, oldest first.
+	// List holds the tasks with the oldest Since, oldest first.
 	List []Task
 	// Stalled does not depend on the query.
 	Stalled []TaskStall

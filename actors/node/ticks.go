@@ -48,8 +48,7 @@ func (r *root) catchUp(ctx actor.Context) {
 	r.setIdle(false)
 }
 
-// onTick processes the elapsed ticks. Replicas and coordinators receive only the newest
-// one.
+// onTick processes the elapsed ticks. Replicas and coordinators receive only the newest tick.
 func (r *root) onTick(ctx actor.Context) {
 	passed := r.gateway.ticks.Load()
 	for r.clock.number < passed {

@@ -19,7 +19,7 @@ type view struct {
 	// clusterID is empty, and table nil, until the node belongs to a cluster.
 	clusterID string
 	table     *messages.Table
-	// masters has the last known master of each partition.
+	// masters holds the last known master of each partition.
 	masters []mastership
 
 	up     map[string]bool // nodes with a working link
@@ -57,7 +57,7 @@ func (v *view) nameOf(node string) string {
 	return node
 }
 
-// others returns the nodes to inform about this one, sorted.
+// others returns the nodes to inform about this node, sorted.
 func (v *view) others() []string {
 	set := map[string]bool{}
 	for _, m := range v.table.GetMembers() {
@@ -162,8 +162,8 @@ func (v *view) perPartition(reports []*messages.ReplicaReport) []*messages.Repli
 	return all
 }
 
-// assignedID returns the ID of the replica that the table assigns to this node. If it lists two,
-// the newer one replaces the other.
+// assignedID returns the ID of the replica that the table assigns to this node. If the table lists two
+// replicas here, the newer replica replaces the older.
 func (v *view) assignedID(a *messages.Assignment) (id uint64) {
 	for _, list := range [][]*messages.ReplicaAddress{a.GetReplicas(), a.GetTarget()} {
 		for _, listed := range list {

@@ -28,11 +28,11 @@ type Host struct {
 	node    *shared.Node
 	members *consensus.Host
 	masters *master.Host
-	// present are the replicas whose actors run, and replicas those of them that are loaded. waiting
-	// are those that first wait for the writes of their predecessors.
+	// present are the replicas whose actors run, and replicas the present replicas that are loaded. waiting
+	// are the replicas that wait for the writes of their predecessors.
 	present, replicas map[protocol.GroupID]*Replica
 	waiting           []*Replica
-	// ended has the applied rows of the replicas that ended, which the store may not show yet.
+	// ended holds the applied rows of the replicas that ended, which the store may not show yet.
 	ended map[protocol.GroupID]*messages.AppliedRow
 }
 
@@ -170,8 +170,8 @@ func (h *Host) TickTasks() { h.masters.Tasks.Tick() }
 // FinishTasks starts no more attempts, and calls done once none is left.
 func (h *Host) FinishTasks(done func()) { h.masters.Tasks.Finish(done) }
 
-// EachTask visits the node's attempts and the other open tasks of its masters, oldest first. It reads
-// all waiting tasks from the store, so [Host.SelectTasks] is the better choice for a node with many.
+// EachTask visits the node's attempts and the other open tasks of its masters, oldest first. It reads all
+// waiting tasks from the store, so [Host.SelectTasks] is the better choice for a node with many tasks.
 func (h *Host) EachTask(visit func(call.Task)) {
 	for _, t := range h.selectTasks(call.TaskQuery{Limit: math.MaxInt}).List(math.MaxInt) {
 		visit(t)
@@ -181,7 +181,7 @@ func (h *Host) EachTask(visit func(call.Task)) {
 // listedScans is how many times Limits.ScanBytes a list of tasks may read.
 const listedScans = 4
 
-// SelectTasks counts the tasks that match a query, and lists the oldest ones. Tasks with large requests
+// SelectTasks counts the tasks that match a query, and lists the oldest tasks. Tasks with large requests
 // shorten the list.
 func (h *Host) SelectTasks(q call.TaskQuery) (call.TaskCounts, []call.Task) {
 	s := h.selectTasks(q)
@@ -202,7 +202,7 @@ func (h *Host) selectTasks(q call.TaskQuery) *tasks.Selection {
 // StalledTasks returns the names whose tasks wait on this node without progress.
 func (h *Host) StalledTasks() []call.TaskStall { return h.masters.Tasks.Stalled() }
 
-// CountTasks adds the tasks that EachTask would visit to counts, without a pass over those that wait.
+// CountTasks adds the tasks that EachTask would visit to counts, without a pass over the waiting tasks.
 func (h *Host) CountTasks(counts call.TaskCounts) {
 	h.masters.Tasks.Count(counts)
 	for _, r := range h.replicas {

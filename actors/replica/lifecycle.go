@@ -33,8 +33,8 @@ func Tombstone(s rows.Store, partition uint64) (uint64, error) {
 	return row.GetReplicaId(), nil
 }
 
-// CheckOf returns the message that asks whether a replica may be removed, for a replica whose actor
-// does not run. node is its node, and epoch is that of the newest table there.
+// CheckOf returns the message that asks whether a replica may be removed, for a replica whose actor does not
+// run. node is its node, and epoch is the epoch of the newest table there.
 func CheckOf(s rows.Store, row *messages.ReplicaRow, node string, epoch uint64) (*messages.ReplicaCheck, error) {
 	hs := &pb.HardState{}
 	if err := rows.ReadMeta(s, row.GetPartition(), rows.MetaHardState, hs); err != nil {
@@ -45,8 +45,8 @@ func CheckOf(s rows.Store, row *messages.ReplicaRow, node string, epoch uint64) 
 	}, nil
 }
 
-// Submit queues a write after those of this pass's replicas. Submit must be called on the loop, and
-// the write's Done is called there too.
+// Submit queues a write after the replicas' writes of this pass. Submit must be called on the loop, and the
+// write's Done is called there too.
 func (h *Host) Submit(w *rows.Write) {
 	h.members.Disk.Add(w.Ops, w.Sync, pass.Then(func() {
 		if w.Done != nil {
@@ -92,6 +92,6 @@ func (h *Host) Remove(row *messages.ReplicaRow, done func()) error {
 	return nil
 }
 
-// Wanted reports whether an assignment names a replica, as a current or as a future one. A
-// replica that is to be replaced on its own node does not count: a node has one at a time.
+// Wanted reports whether an assignment names a replica, as a current or a future member. A replica that is to
+// be replaced on its own node does not count: a node has one replica of a group at a time.
 func Wanted(a *messages.Assignment, id uint64) bool { return consensus.Wanted(a, id) }

@@ -14,18 +14,16 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// A group that permanently lost its majority does not serve, and must not: the remaining replicas
-// may lack acknowledged writes. Only an operator can decide to continue without them. Then one
-// replica becomes the only voter of its group, by one synced write while its actor is stopped: the
-// configuration in the applied row names it alone, its term is above every other, and unapplied
-// changes of the configuration in its log are void. Its own log stays, committed or not, because
-// nothing else is left. The ring's table then adds replicas again, under new replica IDs. Until
-// this replica gets a table of the epoch after the recovery, it follows none: older tables still
-// name the lost replicas.
+// A group that permanently lost its majority does not serve, and must not: the remaining replicas may lack
+// acknowledged writes. Only an operator can decide to continue without them. Then one replica becomes the only
+// voter of its group, by one synced write while its actor is stopped: the configuration in the applied row
+// names it alone, its term is above every other, and unapplied changes of the configuration in its log are
+// void. Its own log stays, committed or not, because nothing else is left. The ring's table then adds replicas
+// again, under new replica IDs. Until this replica gets a table of the epoch after the recovery, it ignores
+// all tables: older tables still name the lost replicas.
 //
-// The other remaining replicas are in no configuration, and are removed when a master
-// confirms that. The lost ones never return: the table counts their nodes among the former
-// members.
+// The other remaining replicas are in no configuration, and are removed when a master confirms that. The lost
+// replicas never return: the table counts their nodes among the former members.
 
 // CopyInStore reports the progress of a replica whose actor does not run.
 func CopyInStore(s rows.Store, row *messages.ReplicaRow, node, failure string) (*messages.CopyReport, error) {

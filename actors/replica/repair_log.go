@@ -10,11 +10,11 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// entryRepair is the wait of a replica that cannot load, because log entries are damaged whose effects are not in
-// its rows. The replica may have acknowledged them, so it must not vote without them.
+// entryRepair is the wait of a replica that cannot load, because log entries are damaged whose effects are not
+// in its rows. The replica may have acknowledged them, so it must not vote without them.
 //
-// It asks all peers for the entry, and accepts a copy with the same checksum. If the group has a master but nobody
-// has the entry, the replica fails, and the ring owner replaces it.
+// It asks all peers for the entry, and accepts a copy with the same checksum. If the group has a master but no
+// peer has the entry, the replica fails, and the ring owner replaces it.
 type entryRepair struct {
 	shared.Repair
 	// writing is set once the entry has arrived.

@@ -15,7 +15,8 @@ import (
 const (
 	// responsePieces is the size of the rows in a response, in pieces of a snapshot.
 	responsePieces = 4
-	// responseRows limits their number, whatever their size: a link accepts at most 65,536 elements in a message.
+	// responseRows limits the number of rows, whatever their size: a link accepts at most 65,536 elements in a
+	// message.
 	responseRows = 8192
 )
 

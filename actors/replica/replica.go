@@ -257,11 +257,10 @@ func (r *Replica) work() {
 	}
 }
 
-// ticked handles the ticks up to this one. There are several if the node was idle or its
-// loop was blocked.
+// ticked handles the ticks up to this one. There are several if the node was idle or its loop was blocked.
 //
-// Raft counts no more of them than an idle node gets at once. The others passed while the node could
-// not read its messages, so they are no evidence that a master or a majority is silent.
+// Raft counts no more ticks than an idle node gets at once. The other ticks passed while the node could not
+// read its messages, so they are no evidence that a master or a majority is silent.
 func (r *Replica) ticked(t *call.Tick) {
 	if r.env.Tick == 0 {
 		r.env.Tick = t.Number - 1

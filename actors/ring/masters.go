@@ -63,9 +63,8 @@ func (p *planner) masterShares(total int) []share {
 	return fairShares(total, weights, lower, upper)
 }
 
-// systemMaster chooses among the nodes of the system partition after the other masters:
-// the old one if the sum allows it, else one below its share, else one that can pass a
-// slice's mastership on.
+// systemMaster chooses among the nodes of the system partition after the other masters: the old master if the
+// sum allows it, else a node below its share, else a node that can pass a slice's mastership on.
 func (p *planner) systemMaster(m *matching, old int) int {
 	want := p.masterShares(len(p.on))
 	candidates := slices.Clone(p.on[SystemPartition])

@@ -27,9 +27,9 @@ type matching struct {
 	// shed, if set, reports whether an item should leave a bin before others do: first
 	// from bins with a large surplus, spare 1, then with a small one, spare 0.
 	shed func(item, bin, spare int) bool
-	// fillNeediest sends a new replica to the bin that lacks most, instead of the first one
-	// on the circle that lacks any. With few bins, this always leaves every item enough
-	// different ones, and the path search is rarely needed.
+	// fillNeediest sends a new replica to the bin that lacks most, instead of the first bin on the circle that
+	// lacks any. With few bins, this always leaves every item enough different bins, and the path search is
+	// rarely needed.
 	fillNeediest bool
 	// moved, if set, is called for every item that leaves a bin.
 	moved func(item, bin int)
@@ -150,9 +150,9 @@ func (m *matching) allowed(item int) []int {
 	return m.choices[item]
 }
 
-// relieve moves items out of bins that are above their share, into bins below theirs while there
-// are any. Items to be shed go first, then those that have not moved yet, so that one item does
-// not lose several of its bins.
+// relieve moves items out of bins that are above their share, into bins below their share while there are any.
+// Items to be shed go first, then the items that have not moved yet, so that one item does not lose several of
+// its bins.
 func (m *matching) relieve() {
 	for bin := range m.want {
 		for m.trimmed && m.excess(bin) > 0 && m.augment([]int{bin}, m.fits, -1, 0) {

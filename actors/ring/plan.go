@@ -40,8 +40,8 @@ type PlanResult struct {
 	// Added counts new replicas, Dropped those to be removed. A replica that moves from
 	// one node to another counts in both.
 	Added, Dropped int
-	// Problems has a human-readable description of each rule that these members cannot satisfy.
-	// The plan is as close to each rule as they allow.
+	// Problems holds a human-readable description of each rule that these members cannot satisfy. The plan is
+	// as close to each rule as they allow.
 	Problems []string
 }
 
@@ -98,8 +98,8 @@ type node struct {
 	capped bool
 }
 
-// planner computes one plan. Nodes are identified by their index in the order of node
-// IDs, zones by that of their names, partitions by number.
+// planner computes one plan. Nodes are identified by their index in the order of node IDs, zones by their
+// index in the order of zone names, partitions by number.
 type planner struct {
 	in       PlanInput
 	replicas int
@@ -196,8 +196,8 @@ func (p *planner) capWeights() {
 	}
 }
 
-// result assigns IDs to the new replicas. A partition's order is its master, the other
-// old replicas in their order, then the new ones.
+// result assigns IDs to the new replicas. A partition's order is its master, the other old replicas in their
+// order, then the new replicas.
 func (p *planner) result() PlanResult {
 	res := PlanResult{Assignments: make([]*messages.Assignment, 0, len(p.on)), Problems: p.problems}
 	for partition, on := range p.on {

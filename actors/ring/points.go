@@ -23,7 +23,7 @@ type point struct {
 	node     int
 }
 
-// circle has the points of all nodes in the order of their positions.
+// circle lists the points of all nodes in the order of their positions.
 type circle []point
 
 // pointAt is the position of virtual point x of a circle of p nodes: h(x) = h(x mod p) +

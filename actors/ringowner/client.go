@@ -26,23 +26,23 @@ func newCommand(method string, request proto.Message, done func()) *command {
 type answer struct {
 	activation uint64
 	reply      *messages.Reply
-	// member is set if the request was to register it, command if it was another command.
+	// member is set if the request registered a member, and command if it was another command.
 	member  *messages.Member
 	command *command
 }
 
-// tableClient sends the requests of one activation of the owner to the table, and tracks those
-// that await a reply.
+// tableClient sends the requests of one activation of the owner to the table, and tracks the requests that
+// await a reply.
 type tableClient struct {
 	*env
 	activation uint64
 	// deliver puts an answer into the owner's mailbox. Any goroutine may call it.
 	deliver func(*answer)
 
-	// pending is the command that awaits its reply, or nil. Only one is pending at a time, because
-	// the next one depends on its result.
+	// pending is the command that awaits its reply, or nil. Only one command is pending at a time, because the
+	// next command depends on its result.
 	pending *command
-	// pendingAt is when it was sent.
+	// pendingAt is when the pending command was sent.
 	pendingAt int64
 	// registering and loading are when a pending registration and a pending read of the table were
 	// sent; 0: none is pending.

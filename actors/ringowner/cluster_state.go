@@ -13,10 +13,10 @@ import (
 // which nodes are silent. The owner updates it, and the other parts base their decisions on it.
 type clusterState struct {
 	detector
-	// table is nil until it was read for the first time. groups is ring.Groups of it.
+	// table is nil until it was read for the first time. groups is ring.Groups(table).
 	table  *messages.Table
 	groups []*messages.Assignment
-	// reports has the newest report of each node, by its ID.
+	// reports maps each node's ID to its newest report.
 	reports         map[string]*report
 	replicaShortage replicaShortage
 }
@@ -93,9 +93,9 @@ func (c *clusterState) allReport() bool {
 	return true
 }
 
-// unsteady returns why the members are not steady; empty: each one reports, has the newest table
-// and is not shutting down, and no replica failed. Members that are dead or away do not matter, nor
-// do silent ones without replicas, or those that are drained or leaving.
+// unsteady returns why the members are not steady; it is empty if each member reports, has the newest table
+// and is not shutting down, and no replica failed. Members that are dead or away do not matter, nor do silent
+// members without replicas, or members that are drained or leaving.
 func (c *clusterState) unsteady() string {
 	for _, m := range c.table.GetMembers() {
 		id := m.GetNodeId()
@@ -202,8 +202,7 @@ func (m master) has(voters []*messages.ReplicaAddress) bool {
 	return slices.Equal(want, have)
 }
 
-// masters returns each group's master by the reports. If several replicas claim it,
-// the newest term wins.
+// masters returns each group's master by the reports. If several replicas claim the mastership, the newest term wins.
 func (c *clusterState) masters() map[protocol.GroupID]master {
 	found := map[protocol.GroupID]master{}
 	for _, m := range c.table.GetMembers() {

@@ -90,9 +90,8 @@ type Limits struct {
 	// LoadInterval is the minimum time between two exchanges of masterships because of
 	// load. Default: 30 s, which shows the effect of one exchange before the next.
 	LoadInterval time.Duration
-	// Reload is how often the table is read again even if it seems unchanged. Only owners
-	// change it: this one, or a predecessor whose last command was delayed. Default: 30
-	// s.
+	// Reload is how often the table is read again even if it seems unchanged. Only owners change the table:
+	// this owner, or a predecessor whose last command was delayed. Default: 30 s.
 	Reload time.Duration
 	// FinalizeAfter is how long every member must have run a newer program before the
 	// upgrade is finalized. Default: 24 h, since most defects of a version appear within

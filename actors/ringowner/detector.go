@@ -31,11 +31,11 @@ type contact struct {
 	boot              uint64
 	// firstAt is when the first report arrived.
 	firstAt int64
-	// interruptions counts gaps and restarts. The count drops by one at forgiveAt, after each
-	// JoinStableMax without another.
+	// interruptions counts gaps and restarts. The count drops by one at forgiveAt, after each JoinStableMax
+	// without another interruption.
 	interruptions int
 	forgiveAt     int64
-	// failed has the replicas that failed permanently, and when each was first reported.
+	// failed maps each replica that failed permanently to the time of its first report.
 	failed map[failure]int64
 }
 
@@ -70,8 +70,8 @@ func (d *detector) recordReport(id string, m *messages.NodeReport) {
 	}
 }
 
-// onTick gives everything since the last tick the time of this one. If this node was suspended,
-// the last tick is long ago, and members that reported all the time would seem silent.
+// onTick stamps the reports since the last tick with the time of this tick. If this node was suspended, the
+// last tick is long ago, and members that reported all the time would seem silent.
 func (d *detector) onTick() {
 	if d.justActive {
 		d.activeSince, d.justActive = d.now, false
@@ -113,8 +113,8 @@ const awayAfter = 10 * time.Second
 // away reports whether a member has been silent for longer than a restart takes.
 func (d *detector) away(id string) bool { return !d.reporting(id) && d.silentFor(id) > awayAfter }
 
-// untilStable is how long a member has to keep reporting before it counts as stable. The wait is
-// shorter if it is urgent.
+// untilStable is how long a member has to keep reporting before it counts as stable. The wait is shorter if
+// urgent is set.
 func (d *detector) untilStable(id string, urgent bool) time.Duration {
 	l, c := d.cfg.Limits, d.contactOf(id)
 	if c.interruptions > 0 && d.now >= c.forgiveAt {

@@ -13,7 +13,7 @@ type loads struct {
 	*env
 	cluster *clusterState
 	planner *planner
-	// rate has the recent turns and queries per second of each group.
+	// rate maps each group to its recent turns and queries per second.
 	rate map[protocol.GroupID]float64
 	seen map[protocol.GroupID]count
 	// exchanged is when masterships were last exchanged because of load.

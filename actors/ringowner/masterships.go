@@ -15,7 +15,7 @@ import (
 type masterships struct {
 	*env
 	cluster *clusterState
-	// transfers has each group whose transfer is in progress or failed.
+	// transfers holds the groups whose transfer is in progress or has failed.
 	transfers map[protocol.GroupID]*masterTransfer
 	// inProgress counts the transfers in progress.
 	inProgress int
@@ -89,8 +89,8 @@ func (ms *masterships) balance(ctx actor.Context) {
 	}
 }
 
-// isDue reports whether a mastership should be transferred now: the current master
-// reports that the wanted one has caught up.
+// isDue reports whether a mastership should be transferred now: the current master reports that the wanted
+// replica has caught up.
 func (ms *masterships) isDue(g protocol.GroupID, present master, wanted *messages.ReplicaAddress) bool {
 	if len(ms.cluster.table.GetAssignments()[g].GetTarget()) > 0 {
 		return false // the move transfers the mastership itself if necessary
@@ -122,9 +122,9 @@ func (ms *masterships) transfer(ctx actor.Context, g protocol.GroupID, present m
 	})
 }
 
-// wantedMasters returns the replica of each group that should be master. This is the one that the
-// table prefers. If its node is away or may not have masterships, it is the replica on the node
-// with the fewest.
+// wantedMasters returns the replica of each group that should be master. Normally this is the replica that the
+// table prefers. If its node is away or may not have masterships, it is the replica on the node with the
+// fewest masterships.
 func (ms *masterships) wantedMasters() map[protocol.GroupID]*messages.ReplicaAddress {
 	all := make(map[protocol.GroupID]*messages.ReplicaAddress, len(ms.cluster.groups))
 	masters := map[string]int{}

@@ -17,9 +17,9 @@ import (
 type membership struct {
 	*env
 	cluster *clusterState
-	// attempts has the newest attempt to register each node, by its ID.
+	// attempts maps each node's ID to the newest attempt to register it.
 	attempts map[string]attempt
-	// rejections has the table's reason for each node whose newest entry it rejected.
+	// rejections maps each node whose newest entry the table rejected to the reason.
 	rejections map[string]string
 }
 
@@ -83,8 +83,8 @@ func (ms *membership) onNewTable() {
 	}
 }
 
-// forgetMembers forgets silent members that never had a replica. This needs no majority of
-// the members: many short-lived members would prevent one.
+// forgetMembers forgets silent members that never had a replica. This needs no majority of the members: many
+// short-lived members would prevent a majority.
 func (ms *membership) forgetMembers() *command {
 	for _, id := range ms.cluster.table.GetBlank() {
 		silent := ms.cluster.silentFor(id)
@@ -101,8 +101,8 @@ func (ms *membership) forgetMembers() *command {
 	return nil
 }
 
-// updateStates updates the members' states: one that is silent for too long is dead,
-// one that returned is in service, one with too many failures is quarantined.
+// updateStates updates the members' states. A member that is silent for too long is dead, a member that has
+// returned is in service, and a member with too many failures is quarantined.
 func (ms *membership) updateStates() *command {
 	if !ms.cluster.majorityReports() {
 		return nil
@@ -130,7 +130,7 @@ func (ms *membership) nextState(id string) (state messages.StandingState, reason
 	}
 	switch {
 	case now == messages.StandingState_STANDING_STATE_DEAD && ring.IsFormer(ms.cluster.table, id):
-		// A recovery removed it. It stays dead, even if it reports.
+		// A recovery has removed the member. It stays dead, even if it reports.
 	case now == messages.StandingState_STANDING_STATE_DEAD:
 		if ms.cluster.reporting(id) && ms.cluster.stableIn(id) == 0 {
 			return messages.StandingState_STANDING_STATE_UNSPECIFIED, "it reports again", true
@@ -166,10 +166,10 @@ func (ms *membership) removeMembers() *command {
 	return nil
 }
 
-// isUnused reports whether a member can be removed without data loss. Groups follow the
-// table with a delay, so one may still have votes on a node for which the table lists no
-// replica. A live member therefore has to report that it has none. For a silent one, the
-// masters have to report that every group that is not lost matches the table.
+// isUnused reports whether a member can be removed without data loss. Groups follow the table with a delay, so
+// a group may still have votes on a node for which the table lists no replica. A live member therefore has to
+// report that it has no replicas. For a silent member, the masters have to report that every group that is not
+// lost matches the table.
 func (ms *membership) isUnused(id string) bool {
 	if ms.cluster.reporting(id) {
 		r := ms.cluster.reports[id]

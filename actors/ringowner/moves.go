@@ -62,9 +62,9 @@ func (mv *mover) targetSince(a *messages.Assignment) uint64 {
 	return known.epoch
 }
 
-// cancelMoves cancels moves to a failed destination, so that the next plan chooses
-// another one. After the new replica has received a vote it is too late: the group has to
-// continue with it. Reports of masters that are silent by now do not count.
+// cancelMoves cancels moves to a failed destination, so that the next plan chooses another destination. After
+// the new replica has received a vote it is too late: the group has to continue with it. Reports of masters
+// that are silent by now do not count.
 func (mv *mover) cancelMoves() *command {
 	masters := mv.cluster.masters()
 	request := &messages.MoveRequest{Epoch: mv.cluster.table.GetEpoch(), NextReplicaId: mv.cluster.table.GetNextReplicaId()}

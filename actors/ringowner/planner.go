@@ -42,7 +42,7 @@ type goal struct {
 // nor may new members that are not stable yet. Silent members keep what they have.
 func (p *planner) replicaHolders() []*messages.Member { return p.eligible(false) }
 
-// eligible returns the holders and, if newcomers is set, new members that will soon be.
+// eligible returns the members that may have replicas and, if newcomers is set, the new members that soon may.
 func (p *planner) eligible(newcomers bool) []*messages.Member {
 	var all []*messages.Member
 	for _, m := range p.cluster.table.GetMembers() {
@@ -121,7 +121,7 @@ func (p *planner) keep(a *messages.Assignment) {
 	}
 }
 
-// update follows the newest table and reports.
+// update adapts the planner to the newest table and reports.
 func (p *planner) update() {
 	p.sizes.update(len(p.replicaHolders()))
 	if slices.ContainsFunc(p.cluster.groups, changing) {
@@ -159,8 +159,8 @@ func (p *planner) dueSplits() (starts []uint64, reason string) {
 // groups move: a coarse balance is better than none.
 const splitPatience = 30 * time.Second
 
-// awaitedSplit describes the split that balancing moves wait for; empty: there is none. They would
-// copy partitions that are to stay, or too much at once.
+// awaitedSplit describes the split that balancing moves wait for; empty: there is none. Before the split,
+// moves would copy partitions that are to stay, or too much at once.
 func (p *planner) awaitedSplit() string {
 	const first = "the groups of partitions split first"
 	switch {

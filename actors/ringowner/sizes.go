@@ -64,8 +64,8 @@ func (s *sizes) update(nodes int) {
 		groupsPerNode*nodes, english.Count(nodes, "node"))
 }
 
-// cuts divides each group into pieces, as ring.Splits does, and returns the partitions that start new
-// groups. counts has the number of partitions of each group after the system partition.
+// cuts divides each group into pieces, as ring.Splits does, and returns the partitions that start new groups.
+// counts lists the number of partitions of each group after the system partition.
 func cuts(counts []int, pieces int) (starts []uint64) {
 	partitions := 0
 	for _, count := range counts {
@@ -85,7 +85,7 @@ func cuts(counts []int, pieces int) (starts []uint64) {
 	return starts
 }
 
-// measure finds the largest group. It returns each group's number of partitions, and the bytes of all.
+// measure finds the largest group. It returns each group's number of partitions, and the bytes of all groups.
 func (s *sizes) measure() (partitions []int, total uint64) {
 	table := s.cluster.table
 	if !ring.SharesLogs(table) || table.GetRestoring() != 0 {
@@ -111,7 +111,7 @@ func (s *sizes) lasted(times int64) bool {
 	return len(s.starts) > 0 && s.now-s.since >= times*int64(s.cfg.Limits.SplitAfter)
 }
 
-// delaysMoves reports whether balancing moves wait for a split. They don't wait long for one that an
+// delaysMoves reports whether balancing moves wait for a split. They don't wait long for a split that an
 // incomplete replica prevents: a move may be the remedy, as for a full disk.
 func (s *sizes) delaysMoves() bool {
 	if !s.lasted(2) {

@@ -25,9 +25,9 @@ func (mv *mover) startSplits() *command {
 // changing reports whether a group moves or splits.
 func changing(a *messages.Assignment) bool { return a.GetSplitting() || len(a.GetTarget()) > 0 }
 
-// splitObstacle returns what prevents a split, apart from groups that move or split; empty: nothing.
-// Each group needs a majority, and all its replicas on members that are not away. The others apply
-// the split when they return.
+// splitObstacle returns what prevents a split, apart from groups that move or split; empty: nothing. Each
+// group needs a majority, and all its replicas on members that are not away. The replicas on other members
+// apply the split when they return.
 func (c *clusterState) splitObstacle() string {
 	if why := c.unsteady(); why != "" {
 		return why
@@ -52,8 +52,8 @@ func (c *clusterState) splitObstacle() string {
 	return ""
 }
 
-// settleSplits ends the splits whose groups have all committed an entry, which proves that a
-// majority has their rows. Until then, a move of the old group could delete these.
+// settleSplits ends the splits whose groups have all committed an entry, which proves that a majority has
+// their rows. Until then, a move of the old group could delete those rows.
 func (mv *mover) settleSplits() *command {
 	masters := mv.cluster.masters()
 	incomplete := slices.DeleteFunc(slices.Clone(mv.cluster.groups), func(a *messages.Assignment) bool {

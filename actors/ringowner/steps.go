@@ -99,9 +99,9 @@ func (p *planner) dueSteps() []step {
 	return all
 }
 
-// stepTowards returns the next step of a group towards the given nodes. It never reduces the
-// number of replicas below the replication factor: one on a dead or leaving node stays in the
-// table until there is a place for its successor.
+// stepTowards returns the next step of a group towards the given nodes. It never reduces the number of
+// replicas below the replication factor: a replica on a dead or leaving node stays in the table until there is
+// a place for its successor.
 func (p *planner) stepTowards(a *messages.Assignment, nodes []string) (step, bool) {
 	now := nodesOf(a.GetReplicas())
 	s := step{group: protocol.GroupOf(a), nodes: nodes, urgency: urgentBalance, reason: "balances the replicas"}
@@ -157,7 +157,7 @@ func (p *planner) waitsFor(s step) string {
 	return ""
 }
 
-// allWaitFor returns a silent member if each of the moves waits for one; otherwise nothing.
+// allWaitFor returns a silent member if each of the moves waits for a silent member; otherwise an empty string.
 func (p *planner) allWaitFor(steps []step) (silent string) {
 	for _, s := range steps {
 		if s.reorder {
@@ -194,8 +194,8 @@ func (p *planner) replaceFailed(a *messages.Assignment) (step, bool) {
 	return step{}, false
 }
 
-// spareNode returns the node with the fewest replicas for its weight that may receive one of a
-// group, preferably in a zone without one; empty: there is none.
+// spareNode returns the node with the fewest replicas for its weight that may receive a replica of a group,
+// preferably in a zone without a replica; empty: there is none.
 func (p *planner) spareNode(a *messages.Assignment) string {
 	taken, zones := map[string]bool{}, map[string]bool{}
 	for _, r := range a.GetReplicas() {

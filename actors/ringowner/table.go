@@ -87,8 +87,8 @@ func getTable(v actors.View[*messages.Table], _ *messages.GetTableRequest) (*mes
 	return v.State, nil
 }
 
-// register adds or replaces the entry of one node. An unchanged entry has no effect, nor
-// does one of an older boot than the table's.
+// register adds or replaces the entry of one node. An unchanged entry has no effect, nor does an entry with an
+// older boot than the table's.
 func register(tx *actors.Tx[*messages.Table], m *messages.RegisterMemberRequest) (*messages.RingChange, error) {
 	table, member := tx.State, m.GetMember()
 	if err := checkFormed(table); err != nil {

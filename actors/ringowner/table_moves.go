@@ -98,9 +98,8 @@ func emitMove(tx *actors.Tx[*messages.Table], old, next *messages.Assignment, re
 	}
 }
 
-// checkMoves rejects changes that would break the table's invariants. The current
-// replicas must be those of the table. Targets must be different members. A new replica
-// ID must never have been used before.
+// checkMoves rejects changes that would break the table's invariants. The current replicas must match the
+// table. Targets must be different members. A new replica ID must never have been used before.
 func checkMoves(table *messages.Table, m *messages.MoveRequest) error {
 	if m.GetNextReplicaId() < table.GetNextReplicaId() {
 		return actors.Reject(RejectInvalid, "next replica ID %d is below the table's %d: IDs would be used twice",

@@ -75,9 +75,9 @@ func recoveryRecorded(now *messages.Assignment, left *messages.ReplicaAddress, l
 	return known
 }
 
-// markLost makes a node a former member, so that it has to join as a new node if it returns
-// with its disk. While the table lists replicas there, it stays a member as well, a dead
-// one, so that they are rebuilt elsewhere.
+// markLost makes a node a former member, so that it has to join as a new node if it returns with its disk.
+// While the table lists replicas there, it stays a dead member as well, so that the replicas are rebuilt
+// elsewhere.
 func markLost(table *messages.Table, node, reason string, now int64) {
 	m := ring.MemberByID(table, node)
 	if m == nil {

@@ -57,9 +57,9 @@ func restore(tx *actors.Tx[*messages.Table], m *messages.RestoreRequest) (*messa
 	return nil, actors.Reject(RejectRestored, "backup %s was already restored into this cluster; restore into a new cluster", table.GetRestoredBackup())
 }
 
-// abortRestore aborts a restore, in two steps if partitions already contain data of the
-// backup. The first step makes it impossible to complete the restore. No client is served
-// before the second one, so the data that the partitions delete was never visible.
+// abortRestore aborts a restore, in two steps if partitions already contain data of the backup. The first step
+// makes it impossible to complete the restore. No client is served before the second step, so the data that
+// the partitions delete was never visible.
 func abortRestore(tx *actors.Tx[*messages.Table], m *messages.RestoreRequest) (*messages.RingChange, error) {
 	table := tx.State
 	inProgress := table.GetRestoring() != 0 && table.GetRestoredBackup() == m.GetBackup()

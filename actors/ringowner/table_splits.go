@@ -6,8 +6,8 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// Split starts new groups within existing ones, or records that splits are complete. A split
-// cannot be canceled: the masters follow the table at once.
+// Split starts new groups within existing groups, or records that splits are complete. A split cannot be
+// canceled: the masters follow the table at once.
 var Split = actors.NewCommand[*messages.SplitRequest, *messages.RingChange](ring.SystemKind, "Split")
 
 // GroupsSplit is the kind of the messages.RingEvent for a split.

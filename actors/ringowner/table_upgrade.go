@@ -6,13 +6,12 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// An upgrade to a new feature level has three steps. Before the first one, every node can
-// return to the older program.
+// An upgrade to a new feature level has three steps. Before the first step, every node can return to the older
+// program.
 //
-//  1. Finalize: an operator decides it, or the owner after every member has run a
-//     newer program for Limits.FinalizeAfter.
-//  2. Each node marks its store, so that older programs refuse to open it, and reports
-//     the new level.
+//  1. Finalize: an operator decides it, or the owner after every member has run a newer program for
+//     Limits.FinalizeAfter.
+//  2. Each node marks its store, so that older programs refuse to open it, and reports the new level.
 //  3. RaiseLevel: all members have reported it, and the cluster uses the level.
 var (
 	// Finalize ends the time in which members can return to an older program.

@@ -16,7 +16,7 @@ type upgrade struct {
 	seen int64
 }
 
-// raiseLevel raises the feature level when every member supports a higher one.
+// raiseLevel raises the feature level when every member supports a higher level.
 func (u *upgrade) raiseLevel() *command {
 	if len(u.cluster.table.GetMembers()) == 0 {
 		return nil

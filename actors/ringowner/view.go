@@ -25,7 +25,7 @@ func (o *owner) view(m *messages.OwnerAsk) *messages.OwnerView {
 		return v
 	}
 	if o.cluster.awaitsReports() {
-		v.Owner = false // it would call members silent whose first report is on its way
+		v.Owner = false // don't mark members silent before their first report
 		return v
 	}
 	v.Epoch, v.Waits, v.Wishes = o.cluster.table.GetEpoch(), o.planner.movesBlocked(), o.planner.advice()

@@ -21,8 +21,8 @@ const (
 	// idleWait is the longest wait for new events, which is also the longest that a watch may
 	// wait.
 	idleWait = 20 * time.Second
-	// The delay after a failed attempt doubles from retryFirst to retryMax. A brief outage costs
-	// about a second, and a long one few attempts.
+	// The delay after a failed attempt doubles from retryFirst to retryMax. A brief outage costs about a
+	// second, and a long outage few attempts.
 	retryFirst = time.Second
 	retryMax   = 5 * time.Minute
 )
@@ -83,8 +83,8 @@ func onLoadDue(v view, m *messages.LoadDueEvents) (*messages.DueEvents, error) {
 	return reply, nil
 }
 
-// onCommitRound stores the result of a round. Of two rounds that started from the same cursor,
-// such as those of an old and a new master, only the first counts.
+// onCommitRound stores the result of a round. Of two rounds that started from the same cursor, such as the
+// rounds of an old and a new master, only the first counts.
 func onCommitRound(tx turn, m *messages.DeliveryRound) (*emptypb.Empty, error) {
 	c := tx.State.GetCursor()
 	if c == nil || c.GetSubscription().GetId() != m.GetSubscriptionId() || c.GetRound() != m.GetRound() {

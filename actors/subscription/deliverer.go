@@ -100,7 +100,7 @@ type worker struct {
 	cursor    *messages.SubscriptionCursor
 	// round is set from its start until its commit is done.
 	round *round
-	// overdue has the overdue post of each actor, until its result is recorded.
+	// overdue holds the overdue post of each actor, until its result is recorded.
 	overdue map[string]*overduePost
 	// loads counts the calls of load. Each cancels what the worker was waiting for.
 	loads uint64

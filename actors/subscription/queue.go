@@ -16,7 +16,7 @@ const (
 	queuedBytesMax = 8 << 20
 )
 
-// queued has the events of all queues of a cursor.
+// queued holds the events of all queues of a cursor.
 var queued = actors.NewBucket[*messages.OutboundEvent]("queued")
 
 // Full reports whether a cursor has stopped reading new events because too many are queued.

@@ -23,7 +23,7 @@ const (
 	errorBytesMax = 200
 )
 
-// round posts a batch of events: those of one actor in order, and several actors at a time.
+// round posts a batch of events: the events of one actor in order, and several actors at a time.
 type round struct {
 	w        *worker
 	to       *messages.Subscription
@@ -40,8 +40,8 @@ type round struct {
 	interrupted, ended bool
 }
 
-// overduePost is a post that its round did not wait for. The round queues its event, and a later
-// one records the result.
+// overduePost is a post that its round did not wait for. The round queues its event, and a later round records
+// the result.
 type overduePost struct {
 	subscription uint64
 	event        string
@@ -49,7 +49,7 @@ type overduePost struct {
 	err          error
 }
 
-// lane has the events of one actor in a round.
+// lane holds the events of one actor in a round.
 type lane struct {
 	change *messages.QueueChange
 	// events are those left to post. queued counts those at the front that came from the actor's
@@ -164,8 +164,8 @@ func (r *round) advance() {
 	r.w.commit(result)
 }
 
-// enqueue has the throttle post the next event of a lane. Rounds that have begun go first, so that
-// each commit covers many events.
+// enqueue asks the throttle to post the next event of a lane. Rounds that have begun go first, so that each
+// commit covers many events.
 func (r *round) enqueue(l *lane) {
 	if len(l.events) == 0 || l.change.GetFailed() != "" || r.interrupted {
 		return

@@ -45,7 +45,7 @@ const (
 	pauseMax = time.Minute
 )
 
-// endpoint identifies a throttle. A new URL starts with a new one.
+// endpoint identifies a throttle. A new URL starts with a new throttle.
 type endpoint struct {
 	subscription uint64
 	url          string

@@ -16,7 +16,7 @@ const (
 
 var skipped = actors.NewBucket[*messages.UndeliveredEvent]("skipped")
 
-// failing returns the selected events among those that block a queue.
+// failing returns the selected events among the events that block a queue.
 func failing(from actors.Reader, c *messages.SubscriptionCursor, m *messages.SelectEvents) []*messages.UndeliveredEvent {
 	var list []*messages.UndeliveredEvent
 	for _, q := range c.GetQueues() {

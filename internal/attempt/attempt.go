@@ -22,10 +22,10 @@ type Attempt struct {
 	Number uint32
 	// Client is the actors.Directory of the task.
 	Client any
-	// Deliver passes a report to the actor, after the earlier ones and before the attempt's result.
-	// It is called on the task's goroutines and must not block. It calls done once, on any
-	// goroutine: with nil when the turn is committed and was not rejected, else with an error, at the
-	// latest when the attempt is canceled or replaced.
+	// Deliver passes a report to the actor, after the earlier reports and before the attempt's result. It is
+	// called on the task's goroutines and must not block. It calls done once, on any goroutine: with nil when
+	// the turn is committed and was not rejected, else with an error, at the latest when the attempt is
+	// canceled or replaced.
 	Deliver func(report []byte, done func(error))
 	// Wait is how the task blocks.
 	Wait Waiter

@@ -17,14 +17,14 @@ const (
 	CodeTimeout = "timeout"
 	// CodePanic is the code of an attempt that panicked.
 	CodePanic = "panic"
-	// messageBytesMax limits the stored text of an error, like that of a rejection.
+	// messageBytesMax limits the stored text of an error, like the message of a rejection.
 	messageBytesMax = 1024
 )
 
 // ErrTimeout is the cause with which the context of an attempt ends at its timeout.
 var ErrTimeout = fmt.Errorf("the attempt ran past the Timeout of its policy: %w", context.DeadlineExceeded)
 
-// WithTimeoutError returns a context whose Err is that of context.WithTimeout if ErrTimeout has ended it.
+// WithTimeoutError returns a context whose Err is the same as with context.WithTimeout if ErrTimeout has ended it.
 func WithTimeoutError(ctx context.Context) context.Context { return timeoutContext{ctx} }
 
 type timeoutContext struct{ context.Context }
@@ -46,7 +46,7 @@ type Error struct {
 	// Permanent rules out a retry.
 	Permanent bool
 	Err       error
-	// Stack is that of a panic. It is logged, and never stored.
+	// Stack is the stack of a panic. It is logged, and never stored.
 	Stack []byte
 }
 

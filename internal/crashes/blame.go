@@ -16,9 +16,9 @@ const sudden = 40 * time.Millisecond
 type Death struct {
 	// Cause says how the process failed; empty: it exited or was killed.
 	Cause string
-	// Label is that of the goroutine that failed, if any.
+	// Label is the label of the goroutine that failed, if any.
 	Label string
-	// Running has the slots, and AliveAt the last argument of Recorder.Alive.
+	// Running lists the slots. AliveAt is the last argument of Recorder.Alive.
 	Running []Running
 	AliveAt int64
 }
@@ -95,7 +95,7 @@ func (g *Guard) suspects(d *Death) (suspects, others []Running) {
 	return others, nil
 }
 
-// charge adds a crash to a record, and to that of its handler if the blame is firm.
+// charge adds a crash to a record, and to the record of its handler if the blame is firm.
 func (g *Guard) charge(r *record, c *messages.Crash) {
 	now := g.cfg.Clock()
 	c.Time, c.Node = r.after(now), g.cfg.Node

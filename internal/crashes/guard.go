@@ -21,7 +21,7 @@ const (
 
 // Recorder keeps what must outlive a process. It need not outlive the machine.
 type Recorder interface {
-	// Label marks the calling goroutine, and those that it starts, in crash reports. Empty removes the mark.
+	// Label marks the calling goroutine, and the goroutines that it starts, in crash reports. Empty removes the mark.
 	Label(label string)
 	// Write notes the work in a slot below Slots. The zero value frees the slot.
 	Write(slot int, work Running)
@@ -48,7 +48,7 @@ type Config struct {
 	Logger        *slog.Logger
 }
 
-// Guard has the crash records of a node, and decides which work runs. It is safe for concurrent use.
+// Guard keeps the crash records of a node, and decides which work runs. It is safe for concurrent use.
 type Guard struct {
 	cfg Config
 	// interest is nil while no turn needs the guard.
@@ -62,11 +62,11 @@ type Guard struct {
 	watchUntil, askUntil int64
 	sweptAt, sentAt      int64
 	watching             bool
-	// slots has the running tasks, and the running turns that began while they were of interest.
+	// slots holds the running tasks, and the running turns that began while they were of interest.
 	slots  []Running
 	free   []int
 	trials map[uint64]trial
-	// lostUntil has the nodes whose links have failed, and until when suspects wait for their reports.
+	// lostUntil maps each node whose link has failed to the time until which suspects wait for its report.
 	lostUntil map[string]int64
 }
 

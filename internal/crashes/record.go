@@ -54,8 +54,8 @@ func (r *record) newest() *messages.Crash {
 	return r.Crashes[len(r.Crashes)-1]
 }
 
-// after returns a time for a new event of the record. It follows the earlier ones, whatever the clocks of
-// their nodes showed.
+// after returns a time for a new event of the record. It follows the record's earlier events, whatever the
+// clocks of their nodes showed.
 func (r *record) after(now int64) int64 {
 	return max(now, 1+max(r.newest().GetTime(), r.ClearedAt, r.ReleasedAt, r.DismissedAt))
 }

@@ -13,7 +13,7 @@ import (
 type Work struct {
 	Type      messages.WorkType
 	Kind, Key string
-	// Method is the handler. Name is that of the timer or task, or the sender of a send.
+	// Method is the handler. Name is the name of the timer or task, or the sender of a send.
 	Method, Name string
 	// Input tells the work from other work of its actor and handler. Only its digest is kept.
 	Input []byte

@@ -34,8 +34,8 @@ func DeclareBucket(bucket string, value proto.Message) {
 	}
 }
 
-// BucketTypes returns the types of the buckets, among those that fit. Kinds may use the same name for
-// different buckets, so it omits a name for which several types fit.
+// BucketTypes returns the types of the buckets, among the declared types that fit. Kinds may use the same name
+// for different buckets, so it omits a name for which several types fit.
 func BucketTypes(fits func(protoreflect.MessageDescriptor) bool) map[string]protoreflect.MessageDescriptor {
 	found, ambiguous := map[string]protoreflect.MessageDescriptor{}, map[string]bool{}
 	for key := range tokens.Range {

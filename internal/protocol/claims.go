@@ -12,7 +12,7 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// This file limits and encodes what a call carries about its caller besides the name.
+// Claims are what a call carries about its caller besides the name. This file limits and encodes them.
 
 const (
 	// ClaimBytesMax limits the names and values of a caller's claims, which travel with each call.

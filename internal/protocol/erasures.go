@@ -11,7 +11,8 @@ import (
 // This file defines the requests and responses of the API for erasures, and decides from the
 // answers of partitions and the reports of nodes whether erasures are complete.
 
-// ErasuresPath takes a Request by POST, and returns the Status by GET. The parameter partition narrows that.
+// ErasuresPath takes an ErasureRequest by POST, and returns the ErasureStatus by GET. The parameter partition
+// limits the status to one partition.
 const ErasuresPath = "/v1/erasures"
 
 // EraseMethod is the method of a call that deletes its actor and erases it too.
@@ -23,7 +24,7 @@ type ErasureRequest struct {
 	Key  string `json:"key"`
 }
 
-// ErasureReceipt is the response to a Request whose erasure is committed.
+// ErasureReceipt is the response to an ErasureRequest whose erasure is committed.
 type ErasureReceipt struct {
 	Partition uint64 `json:"partition"`
 	// Existed is false if the actor had no state: it was deleted earlier, or the key is wrong.
@@ -100,15 +101,15 @@ func timeOf(nanoseconds int64) time.Time {
 	return time.Unix(0, nanoseconds).UTC()
 }
 
-// ErasureWait follows the erasures of a first Status, so that later ones cannot prolong the wait forever. The
+// ErasureWait follows the erasures of a first status, so that later erasures cannot prolong the wait forever. The
 // zero value is ready.
 type ErasureWait struct {
-	// goals has the erasure that each node must purge, by partition. The time is zero while sends
-	// remain, whose delivery needs another purge. Nil: no Status has had all answers.
+	// goals maps a partition to the erasure that each node must purge. The time is zero while sends remain,
+	// whose delivery needs another purge. Nil: no status has had all answers.
 	goals map[uint64]time.Time
 }
 
-// Left returns the part of a newer Status that the wait is for.
+// Left returns the part of a newer status that the wait is for.
 func (w *ErasureWait) Left(s ErasureStatus) ErasureStatus {
 	if w.goals == nil {
 		if len(s.Unanswered) > 0 {

@@ -16,7 +16,7 @@ const (
 	expiryPrefix = "expire after "
 )
 
-// IsExpiry reports whether a change is that of the timer Expiry.
+// IsExpiry reports whether a change concerns the timer ExpiryTimer.
 func IsExpiry(c *messages.TimerChange) bool { return c.GetName() == ExpiryTimer }
 
 // ExpiryMethod returns the method of the timer for a period.

@@ -7,7 +7,7 @@ package protocol
 // hold total. A limit of 0 means none.
 //
 // Three quarters of the pool are open to all users. Of the last quarter, each gets at most a third of what the
-// others have left. The last sixteenth is only for users that hold nothing.
+// other users have left. The last sixteenth is only for users that hold nothing.
 func WithinFairShare(own, total, limit int) bool {
 	switch free := limit - total; {
 	case limit == 0, free > limit/4:

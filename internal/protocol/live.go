@@ -10,8 +10,8 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// This file has what masters and callers share about the long polls of live queries. The
-// message Follow of package messages defines the protocol.
+// This file holds what masters and callers share about the long polls of live queries. The message Follow of
+// package messages defines the protocol.
 
 const (
 	// LiveWaitMax is the longest wait of one long poll. It bounds how long a master keeps the long poll of a
@@ -59,12 +59,12 @@ func LiveWait(c *messages.Call) time.Duration {
 
 // LiveCursor is what a caller remembers between its long polls. The zero value has seen nothing.
 type LiveCursor struct {
-	// Digest and Index are those of the newest value. Index is 0 with Ignored, because the index of a
-	// plain query is only an upper bound.
+	// Digest and Index identify the newest value. Index is 0 with Ignored, because the index of a plain query
+	// is only an upper bound.
 	Digest []byte
 	Index  uint64
-	// Ignored is set if the last long poll was answered like a plain query. The next one must wait for
-	// Pause.
+	// Ignored is set if the last long poll was answered like a plain query. The next long poll must wait for
+	// LivePause.
 	Ignored bool
 }
 
@@ -81,7 +81,7 @@ func (c *LiveCursor) Prepare(call *messages.Call, wait time.Duration) {
 	}
 }
 
-// Advance takes a reply for which IsValue holds, and reports whether it has a new value.
+// Advance takes a reply for which IsLiveValue holds, and reports whether it has a new value.
 func (c *LiveCursor) Advance(r *messages.Reply) (changed bool) {
 	digest, index := r.GetDigest(), r.GetIndex()
 	if c.Ignored = len(digest) == 0; c.Ignored {

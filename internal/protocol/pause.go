@@ -32,7 +32,7 @@ func IsPaused(table *messages.Table, class string) bool {
 	return slices.Contains(table.GetPausedWork().GetClasses(), class)
 }
 
-// CheckPauseClasses returns an error if a name is not that of a class.
+// CheckPauseClasses returns an error if a name is not a class.
 func CheckPauseClasses(names []string) error {
 	for _, name := range names {
 		if !slices.Contains(PauseClasses(), name) {

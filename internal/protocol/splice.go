@@ -11,7 +11,7 @@ import (
 
 // SpliceBuffer is a sequence of its own bytes and shared ones. The zero value is empty.
 type SpliceBuffer struct {
-	// Own has the bytes that are not shared. Appending to it appends to the sequence.
+	// Own holds the bytes that are not shared. Appending to it appends to the sequence.
 	Own []byte
 
 	shared      []insert
@@ -76,7 +76,7 @@ func (b *SpliceBuffer) Reset() {
 	b.Own, b.shared, b.sharedBytes = b.Own[:0], b.shared[:0], 0
 }
 
-// SpliceSender is a link to another node that takes the frames of a RaftBatch as a Buffer.
+// SpliceSender is a link to another node that takes the frames of a RaftBatch as a SpliceBuffer.
 type SpliceSender interface {
 	// SendFrames sends m, with frames as its Frames, from one actor to another. It keeps only the
 	// shared parts of frames after it returns.

@@ -1,10 +1,10 @@
 package protocol
 
-// This file numbers the requests of a session and tracks the lowest one without an answer.
+// This file numbers the requests of a session and tracks the lowest number without an answer.
 //
-// That number is the session's low-water mark. Each request carries it, and the partition may then
-// forget the answers below it. Numbers have no gaps, so a session serves only one partition: with
-// one sequence for all, a partition could not tell a gap from a request that has not arrived yet.
+// That number is the session's low-water mark. Each request carries it, and the partition may then forget the
+// answers below it. Numbers have no gaps, so a session serves only one partition: with one sequence for all
+// partitions, a partition could not tell a gap from a request that has not arrived yet.
 //
 // The Go client and the coordinator both number requests this way.
 

@@ -10,8 +10,8 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// Request is a call on its way through a node. Actors pass it on, and the last one calls
-// Answer. A Request is never reused or copied.
+// Request is a call on its way through a node. Actors pass it on, and the last actor calls Answer. A Request
+// is never reused or copied.
 type Request struct {
 	Call *messages.Call
 	// Partition is set before the request goes to a replica.
@@ -49,7 +49,7 @@ type Trail struct {
 	Own        bool
 	// Listed: the request is in the coordinator's list of local requests.
 	Listed bool
-	// Attempt counts the attempts so far, and Unanswered those that timed out.
+	// Attempt counts the attempts so far, and Unanswered the attempts that timed out.
 	Attempt    uint16
 	Unanswered uint8
 	// Unsure: the outcome of an earlier attempt is unknown.
@@ -60,11 +60,11 @@ type Trail struct {
 	AtReplica     bool
 }
 
-// Rerouted reports whether a reply with this code goes to Redirect. It comes from one replica,
-// and the coordinator may know a better one. After CODE_NOT_MASTER, CODE_UNAVAILABLE and
-// CODE_OVERLOADED, this attempt did not run and never will. After CODE_OUTCOME_UNKNOWN, it may
-// have run or may still run: a master that steps down with a proposed call replies so.
-// CODE_SESSION_EXPIRED may concern a number that the coordinator assigned.
+// Rerouted reports whether a reply with this code goes to Redirect. Such a reply comes from one replica, and
+// the coordinator may know a better replica. After CODE_NOT_MASTER, CODE_UNAVAILABLE and CODE_OVERLOADED, this
+// attempt did not run and never will. After CODE_OUTCOME_UNKNOWN, it may have run or may still run: a master
+// that steps down with a proposed call replies so. CODE_SESSION_EXPIRED may concern a number that the
+// coordinator assigned.
 func Rerouted(code messages.Code) bool {
 	switch code {
 	case messages.Code_CODE_NOT_MASTER, messages.Code_CODE_UNAVAILABLE, messages.Code_CODE_OVERLOADED,

@@ -35,7 +35,7 @@ type mailbox struct {
 	drain func()
 }
 
-// queue has the messages from head on.
+// queue[head:] are the waiting messages.
 type queue struct {
 	messages []any
 	head     int

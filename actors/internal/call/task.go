@@ -12,13 +12,13 @@ type Task struct {
 	// ID is the ID that the task's function sees.
 	ID    string
 	Actor actors.ActorID
-	// Name is the task's name in its behavior, and Label the one that its turn gave it, if any.
+	// Name is the task's name in its behavior, and Label the label that its turn gave it, if any.
 	Name, Label string
 	Partition   uint64
 	// State is one of the constants of package node, such as TaskRunning.
 	State string
-	// Attempt is the number of the newest attempt; 0: none has started. Failures counts those that
-	// failed, and LastError is the error of the last one, or nil. Nobody may change it.
+	// Attempt is the number of the newest attempt; 0: none has started. Failures counts the failed attempts,
+	// and LastError is the error of the last failure, or nil. LastError must not be changed.
 	Attempt, Failures int
 	LastError         *messages.Rejection
 	// Since is when the attempt started, or when the task began to wait on this node.

@@ -35,7 +35,7 @@ type Node interface {
 	PurgeLogs(partition uint64) bool
 	// PurgeFiles removes what was deleted so far from the files, and then calls done on the loop.
 	PurgeFiles(partitions []uint64, done func())
-	// Submit queues a write after those of the replicas.
+	// Submit queues a write after the replicas' writes.
 	Submit(w *rows.Write)
 }
 
@@ -48,17 +48,17 @@ const (
 	repeatAfter = int64(10 * time.Second)
 )
 
-// Tracker has the purges of one node.
+// Tracker tracks the purges of one node.
 type Tracker struct {
 	node          Node
 	self          string
 	clock, steady func() int64
 
-	// own is the node's progress by partition, and saved its row. heard has the others' reports by node ID.
+	// own is the node's progress by partition, and saved its row. heard holds the other nodes' reports by node ID.
 	own   map[uint64]*messages.PartitionPurge
 	saved *messages.Purges
 	heard map[string]*messages.Purges
-	// running has what the purge in progress will have purged; nil: there is none.
+	// running holds what the purge in progress will have purged; nil: there is none.
 	running map[uint64]int64
 	// nextAt and repeatAt are the steady clock's times of the next purge and the next report.
 	nextAt, repeatAt int64
@@ -73,7 +73,7 @@ func New(node Node, self string, clock, steady func() int64) *Tracker {
 	}
 }
 
-// key is that of the node's row with its messages.Purges.
+// key is the key of the node's row with its messages.Purges.
 func key() []byte { return []byte{0x01, 'e'} }
 
 // Load reads the node's progress.

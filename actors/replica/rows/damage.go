@@ -28,7 +28,7 @@ func RowDamage(key []byte, cause string) Damage {
 	return Damage{From: to[:len(key):len(key)], To: to, Cause: cause}
 }
 
-// IsRow reports whether the damage is that of the one row From.
+// IsRow reports whether the damage covers only the row From.
 func (d Damage) IsRow() bool {
 	return len(d.To) == len(d.From)+1 && d.To[len(d.From)] == 0 && bytes.HasPrefix(d.To, d.From)
 }

@@ -9,11 +9,10 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// DecodeEffects decodes a messages.Entry as proto.Unmarshal does, at a quarter of
-// the cost: the turns of an entry share their memory, and bytes refer to data,
-// which must not change. Every slave decodes every turn, so the cost matters. A field or
-// value that this program does not know is an error: without it the effects would differ
-// from those that the master computed. FuzzDecodeEffects compares the two decoders.
+// DecodeEffects decodes a messages.Entry as proto.Unmarshal does, at a quarter of the cost: the turns of an
+// entry share their memory, and bytes refer to data, which must not change. Every slave decodes every turn, so
+// the cost matters. A field or value that this program does not know is an error: without it the effects would
+// differ from the effects that the master computed. FuzzDecodeEffects compares the two decoders.
 func DecodeEffects(data []byte) (*messages.Entry, error) { return new(Decoder).Decode(data) }
 
 // Decoder decodes entries into memory that it reuses, and that therefore stays in the processor's

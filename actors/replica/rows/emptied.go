@@ -7,11 +7,10 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// Emptied returns the applied row of an empty partition that succeeds a lost one. Others
-// remember numbers of its predecessor: receivers those of its sends, watchers positions in its
-// log, and other systems the IDs of its tasks. The new numbers start at the time in
-// microseconds, which no counter has reached. receivers are the partitions that have received
-// sends, sorted.
+// Emptied returns the applied row of an empty partition that succeeds a lost partition. Numbers of the
+// predecessor are still remembered: receivers know the numbers of its sends, watchers know positions in its
+// log, and other systems know the IDs of its tasks. The new numbers start at the time in microseconds, which
+// no counter has reached. receivers are the partitions that have received sends, sorted.
 func Emptied(now time.Time, receivers []uint64) *messages.AppliedRow {
 	start := max(uint64(now.UnixMicro()), emptiedMin)
 	applied := &messages.AppliedRow{Index: start, Term: start, LastWork: start, EventsCutIndex: start}

@@ -29,7 +29,7 @@ func IndexEntryKey(kind string, entry []byte) []byte {
 	return slices.Concat([]byte{rowIndexEntry}, []byte(kind), []byte{0}, entry)
 }
 
-// IsIndexEntry reports whether a key is that of an entry.
+// IsIndexEntry reports whether a key belongs to an index entry.
 func IsIndexEntry(key []byte) bool { return len(key) > 0 && key[0] == rowIndexEntry }
 
 // IndexCovers reports whether the build of an index has reached an actor's key.

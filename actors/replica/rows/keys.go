@@ -137,7 +137,7 @@ func RelativeKey(key []byte) []byte { return key[1+8:] }
 // PartitionOf returns the partition of a row in a space, or the group of a log entry.
 func PartitionOf(key []byte) uint64 { return binary.BigEndian.Uint64(key[1:]) & (1<<PartitionBits - 1) }
 
-// IsSession reports whether a relative key is that of a session.
+// IsSession reports whether a relative key belongs to a session.
 func IsSession(relative []byte) bool { return len(relative) > 0 && relative[0] == rowSession }
 
 // ActorKey is the key of an actor's state.
@@ -159,7 +159,7 @@ func SendSession(source uint64) []byte {
 	return binary.BigEndian.AppendUint64([]byte("send"), source)
 }
 
-// IsSendSession reports whether a session is that of another partition's sends.
+// IsSendSession reports whether a session belongs to another partition's sends.
 func IsSendSession(client string) bool { return len(client) == 12 && client[:4] == "send" }
 
 // BucketPrefix starts the keys of all entries of an actor's buckets.

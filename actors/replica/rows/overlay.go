@@ -10,12 +10,12 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// Overlay has the writes to one actor's buckets that have not reached the store yet. Its zero
-// value is empty. The replica writes it on the loop; a handler that runs past its time limit
-// reads it on another goroutine, hence the lock.
+// Overlay holds the writes to one actor's buckets that have not reached the store yet. Its zero value is
+// empty. The replica writes it on the loop; a handler that runs past its time limit reads it on another
+// goroutine, hence the lock.
 //
-// A value leaves the overlay only when the store has it. A reader that looks here
-// first and then in the store misses nothing.
+// A value leaves the overlay only when the store has it. A reader that looks here first and then in the store
+// misses nothing.
 type Overlay struct {
 	mu     sync.Mutex
 	writes map[string]overlaid // by bucket, zero byte, key

@@ -18,14 +18,13 @@ type Parsed struct {
 	// "index" or "index entry". The last two have the index's ID as Number; an index has
 	// its kind as Name.
 	Sort string
-	// Kind and Key name the actor, if the row belongs to one; Name is that of a bucket or a
-	// timer.
+	// Kind and Key name the actor, if the row belongs to one; Name is the name of a bucket or a timer.
 	Kind, Key, Name string
 	// Client names a session; Stream is set if it is the session of the sends from Source.
 	Client string
 	Stream bool
 	Source uint64
-	// Partition and Number are those of a send; Number is also the ID of a task.
+	// Partition and Number identify a send; Number is also the ID of a task.
 	Partition, Number uint64
 	// At is the position of an event, and Due is when a timer is due.
 	At  *messages.EventPosition

@@ -75,7 +75,7 @@ func Checksum(piece []*messages.Row) uint64 {
 	return d.Sum64()
 }
 
-// RunningChecksum adds a piece's checksum to that of all earlier pieces.
+// RunningChecksum adds a piece's checksum to the checksum of all earlier pieces.
 func RunningChecksum(before, piece uint64) uint64 {
 	both := binary.BigEndian.AppendUint64(make([]byte, 0, 16), before)
 	return xxhash.Sum64(binary.BigEndian.AppendUint64(both, piece))

@@ -6,8 +6,8 @@ import (
 	"math"
 )
 
-// Scope is the rows in which a store may have data of some partitions' actors: those of the partitions
-// in all generations, all logs, and the node's own rows, which name the keys of large values.
+// Scope is the rows in which a store may have data of some partitions' actors: the rows of the partitions in
+// all generations, all logs, and the node's own rows, which name the keys of large values.
 type Scope struct{ Partitions []uint64 }
 
 // Overlaps reports whether the scope has a key from smallest to largest, both included.

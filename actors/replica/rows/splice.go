@@ -2,8 +2,8 @@ package rows
 
 import "google.golang.org/protobuf/encoding/protowire"
 
-// SpliceBytes is the size from which a state or a bucket entry is written as a splice. A pointer to
-// a smaller one would save less than it costs.
+// SpliceBytes is the size from which a state or a bucket entry is written as a splice. A pointer to a smaller
+// value would save less than it costs.
 const SpliceBytes = 1 << 10
 
 // HasLargeTurn reports whether an encoded log entry may have a value of SpliceBytes.

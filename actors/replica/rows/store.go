@@ -60,8 +60,8 @@ const (
 	Delete
 	// DeleteRange removes every row with Key <= k < Value.
 	DeleteRange
-	// Lose gives Key a value that cannot be read, as if the disk had damaged it; see [Damage]. It is for a row whose
-	// new value depends on a damaged one. Only a store that has reported damage gets this operation.
+	// Lose gives Key a value that cannot be read, as if the disk had damaged it; see [Damage]. It is for a row
+	// whose new value depends on a damaged row. Only a store that has reported damage gets this operation.
 	Lose
 )
 

@@ -32,8 +32,8 @@ type Request struct {
 	Failure *messages.Rejection
 }
 
-// Query reports whether the request is a query that needs no log entry. A query that an
-// actor sent has one: its effect is the reply, which is sent exactly once.
+// Query reports whether the request is a query that needs no log entry. A query that an actor sent needs an
+// entry: its effect is the reply, which is sent exactly once.
 func (r *Request) Query() bool { return r.Method != nil && r.Method.Query && r.Delivery == nil }
 
 // NeedsState is false for the turns that run no handler: a deletion, a put or its comparison, and the
@@ -68,7 +68,7 @@ type Turn struct {
 	Request
 	// Span is the span of the request at this replica; nil: it is not traced.
 	Span actors.TraceSpan
-	// Ran is false for the turns after one that panicked, and for those left by Batch.Yield.
+	// Ran is false for the turns after a turn that panicked, and for the turns that Batch.Yield left.
 	Ran     bool
 	Effects actors.Effects
 	Err     error
@@ -92,11 +92,11 @@ type Start struct {
 	Unreadable bool
 }
 
-// Batch is a sequence of turns of one actor. The sender owns it until it is sent and again when
-// it comes back. In between, it owns the turns before Current.
+// Batch is a sequence of turns of one actor. The sender owns it until it is sent and again when it comes back.
+// In between, the sender owns only the turns before Current.
 type Batch struct {
-	// Start activates the actor before the first turn. Nil: it is active, and the effects
-	// of its earlier turns show in its buckets.
+	// Start activates the actor before the first turn. Nil: the actor is already active, and the effects of
+	// its earlier turns show in its buckets.
 	Start *Start
 	Now   time.Time
 	Seed  uint64

@@ -87,9 +87,9 @@ func (c *Costs) slow(kind string, b *Batch) bool {
 // kibibytes is the size of the state that an activation decodes, at least 1.
 func kibibytes(s *Start) int64 { return int64(len(s.Stored.State)>>10) + 1 }
 
-// A worker pays off if a turn takes at least slowTurn, or a batch at least slowBatch. Below that,
-// switching goroutines costs the loop more than it saves. A turn of verySlowTurn is more than what
-// cold caches make of a fast one.
+// A worker pays off if a turn takes at least slowTurn, or a batch at least slowBatch. Below that, switching
+// goroutines costs the loop more than it saves. A turn of verySlowTurn takes longer than a fast turn does with
+// cold caches.
 const (
 	slowTurn     = int64(50 * time.Microsecond)
 	verySlowTurn = 4 * slowTurn
@@ -102,8 +102,8 @@ type Cost struct {
 	count, total atomic.Int64
 	// mean is a moving average without the outliers that the machine causes.
 	mean atomic.Int64
-	// share is the recent share of very slow turns, of fullShare. A method that often has one
-	// runs on workers, even if most of its turns are fast.
+	// share is the recent share of very slow turns, of fullShare. A method that often has such a turn runs on
+	// workers, even if most of its turns are fast.
 	share atomic.Int64
 }
 
@@ -115,8 +115,8 @@ func (c *Cost) Times() (count int64, total time.Duration) {
 	return c.count.Load(), time.Duration(c.total.Load())
 }
 
-// slow reports whether a turn should not run on the loop, because recent turns were slow on
-// average, or more than one in 16 was very slow. A method that never ran could block it, so it counts as slow.
+// slow reports whether a turn should not run on the loop, because recent turns were slow on average, or more
+// than one in 16 was very slow. A method that never ran could block the loop, so it counts as slow.
 func (c *Cost) slow() bool {
 	return c.count.Load() == 0 || c.mean.Load() >= slowTurn || c.share.Load() > fullShare/16
 }

@@ -27,7 +27,8 @@ func (t *Turn) Refusal() *messages.Reply {
 	return reply
 }
 
-// guarded reports whether the actor's user code needs begin now. The engine's own actors never do.
+// guarded reports whether the actor's user code must be announced with begin now. That is never needed for the
+// engine's own actors.
 func (r *Runner) guarded() bool {
 	return r.crashes.Concerns(r.ID.Kind) && !actors.ReservedKind(r.ID.Kind)
 }

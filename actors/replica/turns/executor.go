@@ -15,7 +15,7 @@ import (
 type Config struct {
 	System *actor.ActorSystem
 	Loop   *loop.Loop
-	// Behaviors, Elsewhere, Replies and TaskOptions are those of Runner.
+	// Behaviors, Elsewhere, Replies and TaskOptions are passed to each Runner.
 	Behaviors   map[string]*actors.Behavior
 	Elsewhere   func(kind string) bool
 	Replies     func() *actors.Error
@@ -26,7 +26,7 @@ type Config struct {
 	// Crashes refuses the handlers that crash nodes; it may be nil.
 	Crashes *crashes.Guard
 
-	// free are the executors without a batch, the last used one at the end.
+	// free are the executors without a batch, the most recently used last.
 	free []*actor.PID
 }
 
@@ -37,8 +37,8 @@ const freeMax = 2048
 // instance is an actor from its activation until it is stopped.
 type instance struct {
 	runner Runner
-	// working is set while a batch runs or waits for a worker, and for good once the loop has
-	// continued without one. stopped is set when results are no longer needed.
+	// working is set while a batch runs or waits for a worker, and for good once the loop has continued
+	// without waiting for a handler. stopped is set when results are no longer needed.
 	working, stopped atomic.Bool
 }
 
@@ -88,9 +88,9 @@ func (c *Config) executor() *actor.PID {
 	return c.System.Root.Spawn(actor.PropsFromProducer(func() actor.Actor { return e }, call.OnLoop(c.Loop.User())))
 }
 
-// executor is a Proto.Actor actor that runs user code on the loop, or passes it to a worker. Each
-// batch has one to itself, so a blocking handler delays no other. Activations share executors
-// because starting and stopping one costs more than a typical turn.
+// executor is a Proto.Actor actor that runs user code on the loop, or passes it to a worker. Each batch has
+// its own executor, so a blocking handler delays no other handler. Activations share executors because
+// starting and stopping an executor costs more than a typical turn.
 type executor struct {
 	config *Config
 	// current is the batch that runs, which guest describes to the loop's watchdog.
@@ -107,8 +107,8 @@ func (e *executor) name() string {
 	return b.Turns[b.Current()].Name() + " of " + b.instance.runner.ID.String()
 }
 
-// blocks notes that the running handler blocks the loop: the next one of this method runs
-// on a worker. Any goroutine may call it.
+// blocks notes that the running handler blocks the loop: the next turn of this method runs on a worker. Any
+// goroutine may call it.
 func (e *executor) blocks() {
 	if b := e.current.Load(); b != nil {
 		if cost := e.config.Costs.methods[b.Turns[b.Current()].Method]; cost != nil {

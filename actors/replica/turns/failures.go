@@ -24,9 +24,8 @@ const (
 	failuresMax = 1024
 )
 
-// Failures remembers the handlers that panicked or timed out on a master, for reports and to
-// quarantine requests: one that fails its handler repeatedly is refused for a while. All
-// times but Tick are ticks.
+// Failures remembers the handlers that panicked or timed out on a master, for reports and to quarantine
+// requests: a request that fails its handler repeatedly is refused for a while. All times but Tick are ticks.
 type Failures struct {
 	// Tick is how long a tick is, QuarantineAfter how many failures quarantine a request.
 	Tick            time.Duration

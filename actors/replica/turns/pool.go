@@ -14,18 +14,18 @@ import (
 type Activation struct {
 	ID       actors.ActorID
 	Behavior *actors.Behavior
-	// instance runs its batches; nil before the first one, and after Stop.
+	// instance runs the actor's batches; nil before the first batch, and after Stop.
 	instance *instance
-	// Started is the tick at which it got its newest batch.
+	// Started is the tick at which the actor got its newest batch.
 	Started uint64
 	// turn is the batch's current turn, and waited is how many ticks after Started it began.
 	waited uint64
 	turn   int
 
 	idleSince int64 // nanoseconds of the steady clock
-	// member is the struct that embeds this one; nil while it is in no pool.
+	// member is the struct that embeds this Activation; nil while the actor is in no pool.
 	member any
-	// idle is its list while it is idle, and older and newer are its neighbors there. idleOrder orders
+	// idle is the actor's list while it is idle, and older and newer are its neighbors there. idleOrder orders
 	// the actors of all lists.
 	idle         *idleList
 	idleOrder    uint64
@@ -61,7 +61,7 @@ type Pool[A Member] struct {
 	idled uint64
 }
 
-// idleList has the idle actors whose behaviors have the same IdleAfter, so they expire in its order.
+// idleList holds the idle actors whose behaviors have the same IdleAfter, so they expire in its order.
 type idleList struct {
 	after          time.Duration
 	oldest, newest *Activation

@@ -9,8 +9,8 @@ type maskable interface {
 	Masked() actors.Buckets
 }
 
-// putBuckets lets a put and its comparison see damaged entries as different ones, so that a restore of the actor
-// replaces them. Handlers get an error for such entries.
+// putBuckets lets a put and its comparison see damaged entries as changed entries, so that a restore of the
+// actor replaces them. Handlers get an error for such entries.
 type putBuckets struct {
 	maskable
 	// masks is set during those turns.

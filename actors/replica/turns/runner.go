@@ -29,7 +29,7 @@ type Runner struct {
 
 	crashes *crashes.Guard
 	live    *actors.Activation
-	// buckets are those of live.
+	// buckets are the buckets of the activation in live.
 	buckets putBuckets
 }
 
@@ -50,10 +50,10 @@ func (r *Runner) Run(b *Batch) {
 	if b.Start != nil {
 		began = r.Costs.activated(r.ID.Kind, b.Start, began)
 	}
-	// Sends between two actors take effect in order, so a failed one blocks the later ones.
+	// Sends between two actors take effect in order, so a failed send blocks the later sends.
 	var failed map[actors.ActorID]bool
-	// The sender looked up the commands of timers before the batch. If a turn replaces one for the
-	// same time, it has to look again.
+	// The sender looked up the commands of timers before the batch. If a turn replaces a timer and keeps its
+	// due time, the sender has to look again.
 	var changed []string
 	for i := range b.Turns {
 		t := &b.Turns[i]
@@ -87,8 +87,8 @@ func (r *Runner) Run(b *Batch) {
 	}
 }
 
-// runWithoutState handles a batch whose actor can't be activated. Its turns fail with why, up to
-// the first one that needs no state. That one runs on an empty state and ends the batch.
+// runWithoutState handles a batch whose actor can't be activated. Its turns fail with why, up to the first
+// turn that needs no state. That turn runs on an empty state and ends the batch.
 func (r *Runner) runWithoutState(b *Batch, why error) {
 	b.NotActivated = true
 	for i := range b.Turns {
@@ -178,7 +178,7 @@ func (r *Runner) turn(b *Batch, t *Turn, number uint64) {
 	}
 }
 
-// TooEarly rejects a send that overtook an earlier one between the same actors.
+// TooEarly rejects a send that overtook an earlier send between the same actors.
 func TooEarly(after uint64) *messages.Reply {
 	return &messages.Reply{Code: messages.Code_CODE_TOO_EARLY, Message: fmt.Sprintf("send %d of this stream comes first", after)}
 }

@@ -16,9 +16,9 @@ const (
 	listedBytes   = 256 << 10
 )
 
-// removeBuckets deletes the bucket entries of an actor. It avoids a range deletion if it can: Pebble
-// sorts all those in its memtable again after each new one, and every read passes through them.
-// Both ways leave the same rows, so replicas need not choose alike.
+// removeBuckets deletes the bucket entries of an actor. It avoids a range deletion if it can: Pebble sorts all
+// range deletions in its memtable again after each new one, and every read passes through them. Both ways
+// leave the same rows, so replicas need not make the same choice.
 //
 // No write of rows is pending, so the entries are those in the store and those in c.ops.
 func (c *changes) removeBuckets(id actors.ActorID) {

@@ -22,9 +22,9 @@ type changes struct {
 	group *groupTotals
 	pt    *Partition
 	space uint64
-	// next is the partition's future part of the applied row.
+	// next is the partition's part of the applied row after these changes.
 	next *messages.AppliedRow
-	// states, sessions and tasks are the changed rows of these types. ops has all other operations.
+	// states, sessions and tasks are the changed rows of these types. ops holds all other operations.
 	states   map[actors.ActorID]stateRow
 	sessions map[string]*Session
 	tasks    map[uint64]taskRow
@@ -33,18 +33,18 @@ type changes struct {
 	emitted  []emitted
 	// lostSessions are the changed sessions whose rows are damaged.
 	lostSessions map[string]bool
-	// lastSession is the session of the newest turn: the next one often has the same client.
+	// lastSession is the session of the newest turn: the next turn often has the same client.
 	lastSession *Session
-	// erased has the actors that the entries erase. discarded is set if they delete all stored rows.
+	// erased holds the actors that the entries erase. discarded is set if the entries delete all stored rows.
 	erased    Erased
 	discarded bool
 }
 
-// stateRow is an actor's future row.
+// stateRow is a pending write of an actor's row.
 type stateRow struct {
 	state                    []byte
 	behaviorVersion, version uint64
-	// lost is set if a delta has changed a state that is damaged.
+	// gone is set if the actor is deleted. lost is set if a delta has changed a damaged state.
 	gone, lost bool
 	// splice is set for a large state.
 	splice *rows.Splice
@@ -118,7 +118,7 @@ func (c *changes) state(id actors.ActorID, t *messages.Turn) {
 	c.group.actors += len(c.states) - known
 }
 
-// before is an actor's state before a turn that ships a delta; false if it is damaged.
+// before returns the state to which an actor's next delta applies; false if that state is damaged.
 func (c *changes) before(id actors.ActorID) (*messages.ActorRow, bool) {
 	if s, changed := c.states[id]; changed {
 		return &messages.ActorRow{State: s.state, Version: s.version}, !s.lost

@@ -5,12 +5,12 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// This file gives the entries of a master their time.
+// A master stamps each entry with a time.
 //
-// Sessions expire by replicated time, because a session that ends early lets a request run
-// twice. That time is not what clocks show but what masters measured: an entry records by
-// how much the clock leapt, and sessions age by the rest. Time that no master measured,
-// because all nodes were down, is a leap too.
+// Sessions expire by replicated time, because a session that ends early lets a request run twice. That time is
+// not what clocks show but what masters measured: an entry records by how much the clock jumped (its leap),
+// and sessions age by the entries' time minus all leaps. Time that no master measured, because all nodes were
+// down, is a leap too.
 
 // Clock is the time of a group's partitions on its master. It never goes backwards.
 type Clock struct {
@@ -24,7 +24,7 @@ type Clock struct {
 
 // sessionClock measures the time by which sessions age.
 type sessionClock struct {
-	// time is the session time at the steady clock's time at.
+	// time was the session time when the steady clock showed at.
 	time, at int64
 	// leaps is the sum of all leaps in the log.
 	leaps int64
@@ -38,14 +38,14 @@ func (c *Clock) Now() int64 {
 	return max(c.last, c.partition.Read(c.env.ClusterTime(), c.env.Cfg.Steady()))
 }
 
-// Peek is Now without its effect on later times. A caller that may or may not run, such as one in a loop over
-// a map, needs it to keep simulations repeatable.
+// Peek is Now without its effect on later times. A caller that may or may not run, for example in a loop over
+// a map, needs Peek to keep simulations repeatable.
 func (c *Clock) Peek() int64 {
 	shown := c.partition
 	return max(c.last, shown.Read(c.env.ClusterTime(), c.env.Cfg.Steady()))
 }
 
-// aheadMin is the lead from which Ahead reports. A group makes up a smaller one within a minute.
+// aheadMin is the lead from which Ahead reports. A group makes up a smaller lead within a minute.
 const aheadMin = int64(5e9)
 
 // Ahead returns how far the group's time is ahead of the cluster's clocks; 0: not much, or the

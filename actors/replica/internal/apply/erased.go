@@ -31,7 +31,7 @@ func answerTag(t *messages.Turn) uint32 {
 	return actorTag(t.GetKind(), t.GetKey())
 }
 
-// Erased is a set of erased actors, each with the entry of its newest erasure. The zero value is empty.
+// Erased is a set of erased actors, each with the log index of its newest erasure. The zero value is empty.
 type Erased struct {
 	byID  map[actors.ActorID]uint64
 	byTag map[uint32]uint64
@@ -57,7 +57,7 @@ func (e *Erased) Forget(index uint64) {
 // erasedRejection replaces the message of a rejection. Its code stays, because programs need it.
 const erasedRejection = "the reason was erased with the actor"
 
-// Answer returns what the erasures leave of an answer, which it does not change.
+// Answer returns what remains of an answer after the erasures. It does not change its argument.
 func (e *Erased) Answer(a *Answer) *Answer {
 	if a.Batch != 0 || a.Fenced || a.Erased || a.Index > e.byTag[a.Actor] {
 		return a

@@ -23,8 +23,8 @@ func (c *changes) erase(id actors.ActorID, t *messages.Turn, time int64, index u
 	}
 }
 
-// finishErasures erases the stored answers and the events of the erased actors. It precedes their
-// expiry, which would not remove the rows that it writes.
+// finishErasures erases the stored answers and the events of the erased actors. It must run before expire,
+// because its writes would otherwise bring expired rows back.
 func (g *groupChanges) finishErasures() {
 	for _, c := range g.parts {
 		if c == nil || c.erased.Empty() {

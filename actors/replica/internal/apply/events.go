@@ -65,8 +65,8 @@ const (
 	// eventSweep is the interval, in time measured by masters, at which old events are
 	// removed.
 	eventSweep = int64(60e9)
-	// eventsSwept limits the events removed with one write of rows, besides as many as it
-	// adds. The rest is removed with the next one.
+	// eventsSwept limits the events removed with one write of rows, in addition to as many events as the write
+	// adds. The next write removes the rest.
 	eventsSwept = 10000
 )
 
@@ -77,9 +77,8 @@ type emitted struct {
 	time, measured int64
 }
 
-// eventBounds are the times before which events are too old. A clock that jumps makes no
-// event old: events age by the time that masters measured, and only events without it by
-// the log's time.
+// eventBounds are the times before which events are too old. A clock that jumps makes no event old: events age
+// by the time that masters measured, and only events without a measured time by the log's time.
 type eventBounds struct{ time, measured int64 }
 
 func (b eventBounds) old(time, measured int64) bool {
@@ -89,10 +88,9 @@ func (b eventBounds) old(time, measured int64) bool {
 	return time < b.time
 }
 
-// expireEvents counts the events that the waiting entries add, and removes those that are
-// too old or too many, also among the new ones. Replicas write their rows at different
-// moments, but must have the same rows at the same entry. So the result depends on the log
-// alone: on the number of its events and on its times.
+// expireEvents counts the events that the waiting entries add, and removes the events that are too old or too
+// many, including new events. Replicas write their rows at different moments, but must have the same rows at
+// the same entry. So the result depends on the log alone: on the number of its events and on its times.
 func (c *changes) expireEvents() {
 	limits, next, added := &c.env.Cfg.Limits, c.next, uint64(len(c.emitted))
 	next.Events += added

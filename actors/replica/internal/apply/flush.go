@@ -9,18 +9,25 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// flushProgress tracks the unwritten entries on their way into the store.
+// flushProgress tracks the unwritten entries on their way into the store. It divides State.entries:
+//
+//	entries[:writing]         in the pending write; their indexes are at most Base.Index
+//	entries[:folded]          folded into coming
+//	entries[writing+folded:]  not folded yet
+//
+//	writing == 0 || folded == 0, because Fold waits for a pending write
+//	bytes == sum of EntrySize(e.data) over entries
 type flushProgress struct {
-	// writing counts the first entries, which are in a pending write.
+	// writing counts the entries in the pending write.
 	writing int
-	// coming are the rows that result from the first folded entries; nil: none yet.
+	// coming holds the row changes of the folded entries; nil if there are none.
 	coming *groupChanges
 	folded int
-	// bytes is the size of all entries, unfolded that of the entries that are not folded.
+	// bytes is the size of all entries, and unfolded the size of the entries that are not folded.
 	bytes, unfolded int
 	// patched is the size of the states in the pending write that were computed from deltas.
 	patched int
-	// seen is what was applied when rows were last due, wroteAt the tick of the newest write.
+	// seen is the applied index at the last periodic check of FlushDue. wroteAt is the tick of the newest write.
 	seen, wroteAt uint64
 	// urgent is an entry whose effects the store needs soon; see WriteSoon.
 	urgent uint64
@@ -41,9 +48,9 @@ const (
 // Writing reports whether a write of rows is pending.
 func (s *State) Writing() bool { return s.progress.writing > 0 || s.progress.replacing }
 
-// WriteSoon makes the rows up to the applied entry due at the next tick. A new member gets no
-// snapshot until the rows have its configuration, and a partition whose partial restore was deleted
-// does not serve until the rows show that.
+// WriteSoon makes the rows up to the applied entry due at the next tick. A new member gets no snapshot until
+// the rows have its configuration, and a partition whose partial restore was deleted does not serve until the
+// rows show the deletion.
 func (s *State) WriteSoon() { s.progress.urgent = s.Applied }
 
 // NextIndex is the entry up to which the next write of rows reaches. New groups start from the
@@ -80,8 +87,8 @@ func (s *State) KeepUp() (flush bool) {
 // Close stops counting the unwritten entries toward the node's limit.
 func (s *State) Close() { s.usage.Set(&s.env.Unwritten, 0) }
 
-// Fold adds the waiting entries to the coming rows. It waits while a write is pending: the
-// store may not show that write yet, and the new rows would start from old ones.
+// Fold adds the waiting entries to the coming rows. It waits while a write is pending: the store may not show
+// that write yet, and the new rows would be computed from outdated rows.
 func (s *State) Fold() {
 	p := &s.progress
 	if s.Writing() || p.folded == len(s.entries) {
@@ -137,8 +144,8 @@ func (s *State) UnwrittenKinds(match func(kind string) bool) []string {
 	return kinds
 }
 
-// FlushDue reports whether the rows should be written in this tick. logBytes is the size of the
-// log in memory, which can't be cut before they are.
+// FlushDue reports whether the rows should be written in this tick. logBytes is the size of the log in memory,
+// which can't be cut before the rows are written.
 func (s *State) FlushDue(logBytes int) bool {
 	p, limits := &s.progress, &s.env.Cfg.Limits
 	due := p.bytes > limits.FlushBytes || p.urgent > s.Base.GetIndex()
@@ -150,9 +157,9 @@ func (s *State) FlushDue(logBytes int) bool {
 	return due
 }
 
-// Build returns the rows up to NextIndex, each once, in the order of their keys. term is that of
-// the entry. Their applied row becomes Base, which the caller completes and adds to the write. No
-// other write of rows may be pending.
+// Build returns the rows up to NextIndex, each once, in the order of their keys. term is the term of the entry
+// at NextIndex. Their applied row becomes Base, which the caller completes and adds to the write. No other
+// write of rows may be pending.
 func (s *State) Build(term uint64) []rows.Op {
 	p, replaces := &s.progress, s.ReplacementDue()
 	if replaces {

@@ -19,22 +19,22 @@ type groupChanges struct {
 	// base is the applied row before the changes.
 	base       *messages.AppliedRow
 	partitions []*Partition
-	// parts has the changes by offset; nil for partitions without any.
+	// parts holds the changes by offset; nil for a partition without changes.
 	parts []*changes
 }
 
 // groupTotals is what the changes of all partitions of a group add to.
 type groupTotals struct {
-	// next is the group's future applied row.
+	// next is the group's applied row after the changes.
 	next  *messages.AppliedRow
 	kinds map[string]uint64
 	// actors counts the changed actors.
 	actors int
-	// patched is the size of their states that were computed from deltas, which the entries don't show.
+	// patched is the size of the states that were computed from deltas, which the entries don't show.
 	patched int
-	// entry is the one that is being added.
+	// entry is the log entry that is being added.
 	entry loggedEntry
-	// tagsAnswers is the field of that entry.
+	// tagsAnswers is Entry.TagsAnswers of that entry.
 	tagsAnswers bool
 }
 

@@ -59,10 +59,10 @@ func (pt *Partition) ScanIndex(from, to []byte, visit func(key, value []byte) er
 type IndexSpan struct {
 	store rows.Store
 	space uint64
-	// waiting has the newest unwritten change of each of the sorted keys.
+	// waiting maps each key to its newest unwritten change. keys lists those keys in order.
 	waiting map[string]*messages.IndexChange
 	keys    []string
-	// dropped is set if the store's rows do not count.
+	// dropped is set if an unwritten entry has dropped the index, so the store's rows are ignored.
 	dropped bool
 }
 

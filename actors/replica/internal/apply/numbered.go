@@ -2,8 +2,8 @@ package apply
 
 // Numbered maps the request numbers of a session to values. Its zero value is empty.
 //
-// With many partitions, a session has only a few consecutive numbers at a time, and is rarely in
-// the processor's cache. They fit into near, which needs neither a hash nor other memory.
+// With many partitions, a session has only a few consecutive numbers at a time, and is rarely in the
+// processor's cache. These numbers fit into near, which needs neither a hash nor other memory.
 type Numbered[T any] struct {
 	Count int
 	far   map[uint64]*T

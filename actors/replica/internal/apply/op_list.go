@@ -42,8 +42,8 @@ func (l *opList) removeRange(from, to []byte) {
 	l.ranges = append(l.ranges, listedOp{Op: rows.Op{Kind: rows.DeleteRange, Key: from, Value: to}, order: l.next()})
 }
 
-// removeListed has the effect of removeRange, without a range deletion. stored has all keys of the
-// range that are in the store.
+// removeListed has the effect of removeRange, without a range deletion. stored lists all keys of the range
+// that are in the store.
 func (l *opList) removeListed(from, to []byte, stored [][]byte) {
 	l.removeRange(from, to)
 	l.ranges[len(l.ranges)-1].listed = true
@@ -57,7 +57,7 @@ func (l *opList) appendRanges(ops []rows.Op) []rows.Op {
 	slices.SortFunc(l.ranges, func(a, b listedOp) int {
 		return cmp.Or(bytes.Compare(a.Key, b.Key), bytes.Compare(a.Value, b.Value), cmp.Compare(b.order, a.order))
 	})
-	// The newest of equal ranges is the first, and stays. A listed one does not replace one that is written.
+	// Of equal ranges, the newest sorts first and stays. A listed range does not replace a range that is written.
 	l.ranges = slices.CompactFunc(l.ranges, func(a, b listedOp) bool {
 		return bytes.Equal(a.Key, b.Key) && bytes.Equal(a.Value, b.Value) && a.listed == b.listed
 	})
@@ -69,7 +69,7 @@ func (l *opList) appendRanges(ops []rows.Op) []rows.Op {
 	return ops
 }
 
-// appendPoints appends the last operation on each key, in the order of the keys. It follows appendRanges.
+// appendPoints appends the last operation on each key, in the order of the keys. Call it after appendRanges.
 func (l *opList) appendPoints(ops []rows.Op) []rows.Op {
 	sorted := make([]*listedOp, len(l.points))
 	for i := range l.points {

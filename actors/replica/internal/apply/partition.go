@@ -23,7 +23,7 @@ type Partition struct {
 	Offset uint32
 	// Space is the key space of its rows.
 	Space uint64
-	// Base is its part of the applied row in the store.
+	// Base is the partition's part of the applied row in the store.
 	Base *messages.AppliedRow
 	// Restore is the progress of a restore as applied; nil: there is none.
 	Restore *messages.RestoreProgress
@@ -198,8 +198,8 @@ func (pt *Partition) ScanActorsBack(ask *messages.ListActors, visit ActorVisitor
 	return scanActors(pt.env.Cfg.Store.ScanBack, from, to, true, len(base), visit)
 }
 
-// DescribeContent names one thing that the partition holds, for an error message. It returns an
-// empty string if the partition is empty. Declared schedules that have not run yet don't count.
+// DescribeContent names one row of the partition, for an error message. It returns an empty string if the
+// partition is empty. Declared schedules that have not run yet don't count.
 func (pt *Partition) DescribeContent() (what string, err error) {
 	from, to := rows.SpaceSpan(pt.Space)
 	err = pt.env.Cfg.Store.Scan(from, to, func(key, value []byte) error {
@@ -232,7 +232,7 @@ func (pt *Partition) DescribeContent() (what string, err error) {
 	return what, nil
 }
 
-// Senders returns the partitions whose sends this one has committed.
+// Senders returns the partitions whose sends this partition has received and committed.
 func (pt *Partition) Senders() (*messages.Senders, error) {
 	found := map[uint64]bool{}
 	from := rows.SessionKey(pt.Space, string(rows.SendSession(0)))

@@ -9,9 +9,9 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// Replicas have the same rows at the same entry. So a replica repairs damaged rows with those of another
-// one, in a write of rows that ends at exactly the entry which the other one had written. The result is
-// neither older nor newer than the rows around it, whatever has changed since the damage.
+// Replicas have the same rows at the same entry. So a replica repairs damaged rows with the rows of a peer, in
+// a write that ends at exactly the entry up to which the peer had written its rows. The result is neither
+// older nor newer than the rows around it, whatever has changed since the damage.
 //
 // Until then, the replica writes its rows as usual. A change that depends on a damaged row becomes rows.Lose.
 
@@ -22,8 +22,8 @@ type Replacement struct {
 	Ranges  []*messages.RowRange
 }
 
-// Replace plans a repair, or cancels it with nil. The replacement must be of the same partitions, and of
-// Base's entry or a later one. The caller cancels it before it writes a split.
+// Replace plans a repair, or cancels it with nil. The replacement must be of the same partitions, and its
+// index must be at least Base's. The caller cancels it before it writes a split.
 func (s *State) Replace(r *Replacement) { s.progress.replacement = r }
 
 // Replacement returns the planned repair; nil if there is none.
@@ -87,7 +87,7 @@ func (c *changes) adoptExpiry(group *messages.AppliedRow) rows.Op {
 	return rows.Op{Kind: rows.DeleteRange, Key: from, Value: rows.EventKey(c.space, first.Index, first.Number)}
 }
 
-// withoutLost removes the operations that give up rows which others then replace.
+// withoutLost removes the rows.Lose operations on rows that the replacing operations overwrite.
 func withoutLost(ops, replacing []rows.Op) []rows.Op {
 	replaced := map[string]bool{}
 	for _, op := range replacing {
@@ -98,7 +98,7 @@ func withoutLost(ops, replacing []rows.Op) []rows.Op {
 	return slices.DeleteFunc(ops, func(op rows.Op) bool { return op.Kind == rows.Lose && replaced[string(op.Key)] })
 }
 
-// scanReadable scans the stored rows that are not damaged. The others get their changes with their replacement.
+// scanReadable scans the stored rows that are not damaged. A damaged row gets its changes when it is replaced.
 func (c *changes) scanReadable(from, to []byte, visit func(key, value []byte) error) error {
 	return rows.ScanAround(c.env.Cfg.Store.Scan, from, to, false, visit, rows.Skip)
 }

@@ -50,9 +50,9 @@ func WhileRestoring(table *messages.Table) string {
 		table.GetRestoredBackup())
 }
 
-// Discards reports whether a step deletes a partition's restored state. The result is the same on
-// every replica. An incomplete partition has served no client. A complete one serves clients once
-// the ring's table allows it, which cannot happen after the epoch in which the restore was aborted.
+// Discards reports whether a step deletes a partition's restored state. The result is the same on every
+// replica. An incomplete partition has served no client. A complete partition serves clients once the ring's
+// table allows it, which cannot happen after the epoch in which the restore was aborted.
 func Discards(p *messages.RestoreProgress, s *messages.RestoreStep) bool {
 	return s.GetDiscard() && p != nil && p.GetBackup() == s.GetBackup() && (!p.GetComplete() || p.GetEpoch() < s.GetEpoch())
 }
@@ -143,7 +143,7 @@ func (c *changes) restore(s *messages.RestoreStep, index uint64) {
 		return // void
 	}
 	if s.GetNumber() == 0 {
-		// The partition is empty but for declared schedules. Those of the backup take their place.
+		// The partition is empty but for declared schedules. The backup's timers replace them.
 		c.ops.removeRange(rows.TimerSpan(c.space))
 		c.ops.removeRange(rows.DueSpan(c.space))
 	}
@@ -206,11 +206,11 @@ func restoredSession(client string, row *messages.SessionRow, later int64, index
 	return s
 }
 
-// mergeSession returns the session to store. If a restore merges partitions, it may have brought one
-// with the same name before.
+// mergeSession returns the session to store. If a restore merges partitions, an earlier chunk may have brought
+// a session of the same client.
 //
-// An idempotency key belongs to one actor, so its newest use counts. Numbered requests of two
-// partitions can't be told apart: all their numbers count as confirmed, so that no retry runs.
+// An idempotency key belongs to one actor, so its newest use counts. Numbered requests of two partitions can't
+// be told apart: all their numbers count as confirmed, so that no retry runs.
 func (c *changes) mergeSession(s *Session) *Session {
 	other := c.sessions[s.Client]
 	if other == nil {

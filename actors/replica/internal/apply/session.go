@@ -12,11 +12,15 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// Session has the answers to a client's requests that it may still repeat.
+// Session stores the answers to the requests that a client may still repeat.
 //
-// The idea is that of RIFL (Lee et al., 2015): the answer is stored with the effects, in
-// one entry, and forgotten once the client's own low-water mark confirms that it arrived.
-// Numbers count per client and partition, so a gap always means a pending request.
+// The idea is that of RIFL (Lee et al., 2015): the answer is stored with the effects, in one entry, and
+// forgotten once the client's own low-water mark confirms that it arrived. Numbers count per client and
+// partition, so a gap always means a pending request.
+//
+//	LowWater never decreases
+//	a.Sequence >= LowWater || a.Sequence == 0   for each a in Answers; 0 is an idempotency key
+//	replyBytes == sum of a.bytes() over Answers
 type Session struct {
 	Client string
 	// Touched is the session time of its newest use.
@@ -24,7 +28,7 @@ type Session struct {
 	// LowWater is the oldest request whose answer the client has not confirmed.
 	LowWater uint64
 	Answers  Numbered[Answer]
-	// replyBytes is the size of the replies and rejections in answers.
+	// replyBytes is the size of the replies and rejections in Answers.
 	replyBytes int
 }
 
@@ -42,8 +46,7 @@ type Answer struct {
 	Index     uint64
 	Reply     []byte
 	Rejection *messages.Rejection
-	// Digest identifies the request's bytes. Content identifies its canonical encoding, and is 0 if
-	// that is the same.
+	// Digest identifies the request's bytes. Content identifies its canonical encoding, and is 0 if the two are equal.
 	Digest, Content uint64
 	// Dropped is set if the reply was too large to be stored.
 	Dropped bool
@@ -55,7 +58,7 @@ type Answer struct {
 	Actor uint32
 	// Method is the command that used an idempotency key, which any caller can guess.
 	Method string
-	// Batch is the master's number for the batch that has the answer; 0 once that is committed.
+	// Batch is the number of the master's batch that holds the answer; 0 once the batch is committed.
 	Batch uint64
 }
 
@@ -86,8 +89,8 @@ func (s *Session) Add(t *messages.Turn, time int64, index uint64, replyMax int) 
 	return s.addAs(new(Answer), t, time, index, replyMax)
 }
 
-// addReusing is Add for a session whose answers nothing else refers to. Most requests confirm an
-// earlier answer, and get its memory.
+// addReusing is Add for a session whose answers nothing else refers to. Most requests confirm an earlier
+// answer, and reuse its memory.
 func (s *Session) addReusing(t *messages.Turn, time int64, index uint64, replyMax int) *Answer {
 	a := s.Answers.Get(s.LowWater)
 	if a == nil || s.LowWater == 0 || t.GetRequest().GetLowWater() <= s.LowWater {
@@ -161,8 +164,8 @@ func (s *Session) row() *messages.SessionRow {
 	return row
 }
 
-// StoredSession reads a session's row; nil if there is none. It returns damage as an error, and panics
-// after any other.
+// StoredSession reads a session's row; nil if there is none. It returns damage as an error, and panics after
+// any other error.
 func (pt *Partition) StoredSession(client string) (*Session, error) {
 	key := rows.SessionKey(pt.Space, client)
 	value, found, err := pt.env.Cfg.Store.Get(key)
@@ -183,8 +186,8 @@ func (pt *Partition) StoredSession(client string) (*Session, error) {
 // A sweep reads all sessions, so it runs only every ten minutes.
 const sessionSweep = int64(600e9)
 
-// sessionEnd returns the time, by the log's clock, before which a session must have been
-// used last for its row to be removed: after twice its lifetime no master answers from it.
+// sessionEnd returns a time by the log's clock. The row of a session that was last used before it may be
+// removed: after twice the session's lifetime, no master answers from the row.
 func sessionEnd(l *shared.Limits, now int64) int64 {
 	return now/sessionSweep*sessionSweep - 2*l.SessionTTL
 }

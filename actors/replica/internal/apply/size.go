@@ -11,8 +11,8 @@ type sized interface {
 // sizeTicks is how long an estimate is used: ten seconds by default, because it may read the disk.
 const sizeTicks = 200
 
-// Size estimates the bytes of the group's rows in the store. background runs its first function on
-// another goroutine, and then its second one on the loop.
+// Size estimates the bytes of the group's rows in the store. background runs its first function on another
+// goroutine, and then its second function on the loop.
 func (s *State) Size(background func(read, then func())) (total uint64) {
 	if store, ok := s.env.Cfg.Store.(sized); ok && (s.sizedAt == 0 || s.env.Tick-s.sizedAt >= sizeTicks) {
 		s.estimate(store, background)

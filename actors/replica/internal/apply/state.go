@@ -11,8 +11,17 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// State is the committed state of one group: the rows in the store and, over them, the applied
-// entries that are not written yet.
+// State is the committed state of one group: the rows in the store and, over them, the applied entries that
+// are not written yet.
+//
+//	Stored <= Base.Index <= Applied
+//	Stored < e.Index <= Applied   for each e in entries
+//	served <= len(partitions) == rows.Count(Base)
+//
+// The store has the rows up to Stored, and the rows up to Base.Index are submitted. entries holds every
+// applied entry with effects after Stored, so the rows and entries together are the state at Applied, whether
+// the pending write is done or not. served is less than len(partitions) only while a split is applied and not
+// written. flushProgress tracks the stages of entries.
 type State struct {
 	Unwritten
 	// Base is the applied row of the newest write of rows, which may be pending. Stored is the
@@ -24,8 +33,7 @@ type State struct {
 
 	env     *shared.Env
 	buffers *Buffers
-	// partitions are those of Base. All but the first served ones were moved by splits that are
-	// not written yet.
+	// partitions are the partitions in Base. Splits that are not written yet have moved partitions[served:].
 	partitions []*Partition
 	served     int
 	splits     []*Split
@@ -43,7 +51,7 @@ type State struct {
 
 // Buffers is memory that the groups of a node take turns to use.
 type Buffers struct {
-	// decoder decodes the entries that become rows, and Arena has the bytes of those rows.
+	// decoder decodes the entries that become rows, and Arena holds the bytes of those rows.
 	decoder rows.Decoder
 	Arena   rows.Arena
 }
@@ -74,7 +82,7 @@ func (s *State) Add(term uint64, data []byte, decoded *messages.Entry) (restores
 // Partitions returns the partitions of the group as of the applied entry.
 func (s *State) Partitions() []*Partition { return s.partitions[:s.served] }
 
-// Count is the number of those partitions.
+// Count is the number of partitions that the group serves.
 func (s *State) Count() int { return s.served }
 
 // PartitionAt returns a partition by its number; nil if it is in another group.

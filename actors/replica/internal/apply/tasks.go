@@ -11,7 +11,7 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// taskRow is a task's future row.
+// taskRow is a pending write of a task's row.
 type taskRow struct {
 	// row is nil if the task has ended.
 	row *messages.Work

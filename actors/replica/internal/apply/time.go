@@ -6,8 +6,8 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 )
 
-// LeapMin is the difference between clock and measured time from which an entry records a
-// leap; below it, clocks are only a little fast or slow.
+// LeapMin is the difference between clock and measured time from which an entry records a leap; a smaller
+// difference is ordinary drift.
 const LeapMin = int64(1e9)
 
 // slewShare is the share by which a partition's time slows down while it is ahead of the
@@ -15,11 +15,10 @@ const LeapMin = int64(1e9)
 // after ten.
 const slewShare = 10
 
-// PartitionTime is the time of a partition: handlers see it, entries are stamped with it
-// and timers are due by it. It follows the cluster's time but never goes backwards. If the
-// cluster's time is behind, because it was corrected or the log was written by a node whose
-// clock was ahead, the partition's time runs a little slower until the cluster's has caught
-// up.
+// PartitionTime is the time of a partition: handlers see it, entries are stamped with it and timers are due by
+// it. It follows the cluster's time but never goes backwards. If the cluster's time is behind, because it was
+// corrected or the log was written by a node whose clock was ahead, the partition's time runs a little slower
+// until the cluster's time has caught up.
 type PartitionTime struct {
 	// Shown is the newest time that was read, and At is the steady clock's time of that read.
 	Shown, At int64

@@ -10,16 +10,16 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// Unwritten has the applied entries whose rows are not known to be in the store.
+// Unwritten holds the applied entries whose rows are not known to be in the store.
 //
-// The store may already have some of them: their write is done, but the replica has not been
-// notified. So every read must give the same result whether the store has an entry or not.
+// The store may already have some of the rows: their write is done, but the replica has not been notified. So
+// every read must give the same result whether the store has an entry or not.
 type Unwritten struct {
 	// Applied is the newest applied entry, with or without effects.
 	Applied uint64
 	entries []Entry
 	recent  recency
-	// erased has the actors that the entries up to erasedTo erase.
+	// erased holds the actors that the entries up to erasedTo erase.
 	erased   Erased
 	erasedTo uint64
 }
@@ -37,8 +37,8 @@ const entryOverhead = 120
 // EntrySize is the memory that an entry with this data takes.
 func EntrySize(data []byte) int { return len(data) + entryOverhead }
 
-// Effects returns the decoded entry. It is nil if the entry is void, because it was computed in
-// another term than the one that it was appended in.
+// Effects returns the decoded entry. It is nil if the entry is void, because it was computed in one term and
+// appended in another.
 func (e *Entry) Effects() *messages.Entry { return e.effectsBy(rows.DecodeEffects) }
 
 func (e *Entry) effectsBy(decode func([]byte) (*messages.Entry, error)) *messages.Entry {
@@ -71,10 +71,10 @@ func (u *Unwritten) EachWaiting(visit func(e *messages.Entry, index uint64)) {
 	}
 }
 
-// recency indexes the waiting turns by actor, so that a question about one actor need not
-// read those of all others.
+// recency indexes the waiting turns by actor, so that a question about one actor need not read the turns of
+// all other actors.
 type recency struct {
-	// from and to are the first and last index in it.
+	// from and to are the first and the last log index that turns covers.
 	from, to uint64
 	turns    map[actors.ActorID][]recentTurn
 }

@@ -52,13 +52,12 @@ func (mb *Member) forgetFormerMembers() {
 	}
 }
 
-// persistCommittedChange writes the commit index once it passes a change of the configuration.
-// Otherwise the index is not written: raft finds it again. But a configuration takes effect
-// when its replicas apply it, and only the commit index shows when. A replica that lost
-// it would restart in the earlier configuration, and others that lost it too could elect it
-// while a majority of the new configuration serves. Entries after the change arrive with a
-// newer commit index, in the same write or a later one: a replica that has them also knows
-// the change.
+// persistCommittedChange writes the commit index once it passes a change of the configuration. Normally the
+// commit index is not written, because raft learns it again after a restart. But a configuration takes effect
+// when its replicas apply it, and only the commit index shows when. A replica that lost the commit index would
+// restart in the earlier configuration, and other such replicas could elect it while a majority of the new
+// configuration serves. Entries after the change arrive with a newer commit index, in the same write or a
+// later one: a replica that has them also knows the change.
 func (mb *Member) persistCommittedChange(ops []rows.Op, commit uint64) []rows.Op {
 	passed := 0
 	for passed < len(mb.roster.conf.changes) && mb.roster.conf.changes[passed] <= commit {
@@ -71,14 +70,13 @@ func (mb *Member) persistCommittedChange(ops []rows.Op, commit uint64) []rows.Op
 	return append(ops, mb.raft.log.HardState(commit))
 }
 
-// trimForLearner removes the entries that a message's receiver must not have yet. It returns false
-// if none is left; the message then counts as lost.
+// trimForLearner removes the entries that a message's receiver must not have yet. It returns false if no entry
+// is left; the message then counts as lost.
 //
-// A learner that is about to get a vote must not have entries after that change before it can know
-// that the change is committed. It would have the longest log and reject all other candidates, but
-// consider itself a learner and not stand for election. If one more voter fails, the group could
-// elect no master. The removed entries follow a moment later, with the commit index that covers the
-// change.
+// A learner that is about to get a vote must not have entries after that change before it can know that the
+// change is committed. Such a learner would have the longest log and reject all other candidates, but consider
+// itself a learner and not stand for election. If one more voter fails, the group could elect no master. The
+// removed entries follow a moment later, with the commit index that covers the change.
 func (mb *Member) trimForLearner(m *pb.Message) bool {
 	if !slices.Contains(mb.roster.conf.state.GetLearners(), m.GetTo()) || len(m.GetEntries()) == 0 ||
 		mb.env.Planted("learner-ahead") {

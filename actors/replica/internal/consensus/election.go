@@ -16,7 +16,7 @@ type election struct {
 	transfers *transfers
 	// heardAt is the tick of the newest message from a master.
 	heardAt uint64
-	// heardTime is the steady clock's time of that message, and tickedTime that of the newest tick.
+	// heardTime is the steady clock's time of that message, and tickedTime the time of the newest tick.
 	heardTime, tickedTime int64
 	// standAt is the tick at which to stand for election; 0: not planned.
 	standAt uint64

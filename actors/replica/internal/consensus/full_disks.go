@@ -7,10 +7,10 @@ import (
 	"github.com/ringmaster/ringmaster/actors/ring"
 )
 
-// A node whose disk is nearly full reports that in its frames. While the voters with space
-// are a majority, the group works without the full ones: they get no entries, and a full
-// master transfers its mastership. Otherwise the master rejects whatever adds data, and
-// sends the remaining entries to all replicas, so that deletions still commit.
+// A node whose disk is nearly full reports that in its frames. While the voters with space are a majority, the
+// group works without the full replicas: they get no entries, and a full master transfers its mastership.
+// Otherwise the master rejects whatever adds data, and sends the remaining entries to all replicas, so that
+// deletions still commit.
 
 // diskFull reports whether a replica of the group is on a full disk.
 func (ro *roster) diskFull(id uint64) bool {
@@ -29,7 +29,7 @@ func (ro *roster) majorityHasSpace() bool {
 	return majorityOf(ro.conf.state.GetVoters(), takes) && majorityOf(ro.conf.state.GetVotersOutgoing(), takes)
 }
 
-// skipsForSpace reports whether a replica's disk is full and the group can do without it. Such a
+// skipsForSpace reports whether a replica's disk is full and the group can commit without that replica. Such a
 // replica gets no entries, no snapshots and no mastership.
 func (ro *roster) skipsForSpace(id uint64) bool {
 	return ro.diskFull(id) && (!ro.conf.isVoter(id) || ro.majorityHasSpace())

@@ -16,11 +16,12 @@ type inbox struct {
 // write is one replica's part of a write to the store, with the steps that wait for it.
 type write struct {
 	inbox *inbox
-	// responses are raft's messages that promise its durability.
+	// responses are raft's messages that may leave only once the write is durable.
 	responses []*pb.Message
-	// entries is the newest entry in it, and rows the entry up to which it has rows; 0: none.
+	// entries is the newest log entry in the write. rows is the entry up to which it writes rows. Each is 0 if
+	// there is none.
 	entries, rows uint64
-	// staged is the piece of a snapshot in it; nil if there is none.
+	// staged is the piece of a snapshot in the write; nil if there is none.
 	staged *stagedPiece
 }
 
@@ -76,7 +77,7 @@ func recycle[T any](handled, queued []T) []T {
 	return handled[:0]
 }
 
-// finish does what waited for a write.
+// finish runs the steps that waited for a write.
 func (mb *Member) finish(w *write) {
 	if w.entries > 0 {
 		mb.env.Observe(shared.EventDurable, w.entries, "", "")
@@ -117,9 +118,9 @@ func (mb *Member) step(m *pb.Message) {
 	mb.raft.step(m)
 }
 
-// lostEntries reports whether a master counts on entries that are missing here. A heartbeat's
-// commit index covers only what this replica confirmed. A replica that lost such entries
-// must not confirm or vote again.
+// lostEntries reports whether a master assumes that this replica has entries that are missing here. A
+// heartbeat's commit index covers only what this replica confirmed. A replica that lost such entries must not
+// confirm or vote again.
 func (mb *Member) lostEntries(m *pb.Message) bool {
 	return m.GetCommit() > mb.raft.log.Last && mb.env.Cfg.Forgot != nil &&
 		mb.env.Cfg.Forgot(mb.env.Group.First(), mb.roster.peers.node[m.GetFrom()], mb.raft.log.Last, m.GetCommit())

@@ -14,34 +14,43 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// This file stores the log of one replica, as raft's Storage. The newest entries are in memory,
-// so raft reads them without waiting for the disk. Older ones stay in the store for a while, for
-// slaves that lag.
+// A Log keeps its newest entries in memory, so raft reads them without waiting for the disk. Older entries
+// stay in the store for a while, for slaves that lag.
 //
-// A change takes effect in memory at once, and returns the operations that the caller must write.
-// Only entries whose rows are written are ever cut off, so log and rows together are complete after
-// any crash.
+// A change takes effect in memory at once, and returns the operations that the caller must write. Only entries
+// whose rows are written are ever cut off, so log and rows together are complete after any crash.
 
-// Log is the log of one replica.
+// Log is the log of one replica, and implements raft's Storage. Its entries lie in these ranges:
+//
+//	floor.index <= Start() <= written.Index <= Last
+//
+//	(floor.index, Start()]    only in the store, for slaves that lag and for audits; see Kept
+//	(Start(), Last]           in tail, and in the store or in a pending write
+//	(0, written.Index]        committed, and their effects are in the store's rows
+//
+// The middle inequality is the one that matters after a crash: the rows and the entries after them are always
+// a complete state. Raft may replace entries only above written.Index, so the entries that only the store has
+// never change. A slave that needs an entry at or below floor.index gets a snapshot.
 type Log struct {
 	// Last is the newest entry that was handed to the store.
 	Last uint64
-	// Bytes is the size of the entries in memory. Limits.LogBytes limits it.
+	// Bytes is the size of the entries in tail. It includes replaced entries until the next cut. Cuttable
+	// keeps it near Limits.LogBytes.
 	Bytes int
-	// Kept is what was cut off and remains in the store.
+	// Kept describes the entries that were cut from tail and remain in the store, in parts, oldest first.
 	Kept []*messages.KeptLog
 
 	env  *shared.Env
 	tail *raft.MemoryStorage
 	// floor is the entry after which the store has all entries.
 	floor entryID
-	// term and vote are what the store holds, or soon will.
+	// term and vote are the values in the store, or in a pending write.
 	term, vote uint64
-	// written describes a snapshot taken now: the rows that are written.
+	// written is the index, term and configuration of the rows in the store. A snapshot taken now has this metadata.
 	written *pb.SnapshotMetadata
 }
 
-// LoadLog reads a log. It returns the entries in memory too.
+// LoadLog reads a log. It also returns the entries that it has loaded into memory.
 func LoadLog(env *shared.Env, meta Meta) (*Log, []*pb.Entry, error) {
 	truncated, conf := meta.Truncated, ConfStateOf(meta.Applied)
 	l := &Log{
@@ -71,8 +80,8 @@ func LoadLog(env *shared.Env, meta Meta) (*Log, []*pb.Entry, error) {
 	return l, entries, l.findFloor(entryID{truncated.GetIndex(), truncated.GetTerm()})
 }
 
-// findFloor finds the start of a log that was loaded. The oldest readable kept entry is not served,
-// because the term of the one before it is unknown.
+// findFloor finds the start of a log that was loaded. The oldest readable kept entry is not served, because
+// the term of its predecessor is unknown.
 func (l *Log) findFloor(truncated entryID) error {
 	l.floor = truncated
 	if len(l.Kept) == 0 {
@@ -112,13 +121,12 @@ func (l *Log) HardState(commit uint64) rows.Op {
 	return PutHardState(l.env.Group, l.term, l.vote, commit)
 }
 
-// Append adds entries, which replace those with the same or later indexes.
+// Append adds entries, which replace the entries with the same or later indexes.
 func (l *Log) Append(ops []rows.Op, entries []*pb.Entry) []rows.Op {
 	g, last := l.env.Group, entries[len(entries)-1].GetIndex()
 	if last < l.Last {
 		l.env.Reached("entries of a dead term were removed")
-		// Entries of an earlier term remain after the new ones. Remove them, or a restart
-		// would load them.
+		// Entries of an earlier term remain after the new entries. Remove them, or a restart would load them.
 		ops = append(ops, rows.Op{
 			Kind: rows.DeleteRange, Key: rows.LogKey(g.First(), last+1), Value: rows.LogKey(g.First(), l.Last+1),
 		})
@@ -140,7 +148,7 @@ func (l *Log) remember(entries []*pb.Entry) {
 	}
 }
 
-// RowsWritten records that the store has the rows of an applied row.
+// RowsWritten records that the store has the rows that an applied row describes.
 func (l *Log) RowsWritten(applied *messages.AppliedRow) {
 	l.written = &pb.SnapshotMetadata{
 		Index: new(applied.GetIndex()), Term: new(applied.GetTerm()), ConfState: ConfStateOf(applied),

@@ -37,7 +37,7 @@ func (l *Log) Cut(index uint64, keep int) (ops []rows.Op, deleted uint64) {
 	return l.truncate(index, from, gone)
 }
 
-// Start returns the newest entry that was cut off.
+// Start returns the newest entry that was cut from memory.
 func (l *Log) Start() uint64 {
 	first, _ := l.tail.FirstIndex()
 	return first - 1
@@ -53,8 +53,8 @@ func (l *Log) Trim(keep int) (ops []rows.Op, deleted uint64) {
 	return l.truncate(l.Start(), 1, gone)
 }
 
-// truncate returns the operations that start the log after index, and delete the entries from one to
-// another.
+// truncate returns the operations that start the log after index, and delete the entries in [from, gone] from
+// the store.
 func (l *Log) truncate(index, from, gone uint64) (ops []rows.Op, deleted uint64) {
 	g, goneTerm := l.env.Group.First(), uint64(0)
 	if gone >= from {
@@ -78,9 +78,8 @@ func (l *Log) truncate(index, from, gone uint64) (ops []rows.Op, deleted uint64)
 // as a whole.
 const keptParts = 8
 
-// keep adds the entries from first to cut, with their size in bytes, to the kept ones, of which
-// about limit bytes remain in the store. It returns the range of entries to delete, which is empty
-// if gone is below from.
+// keep adds the entries in [first, cut], whose size is bytes, to Kept, and then trims Kept to about limit
+// bytes. It returns the range of entries to delete, which is empty if gone < from.
 func (l *Log) keep(limit int, first, cut uint64, bytes int) (from, gone uint64) {
 	if limit <= 0 && len(l.Kept) == 0 {
 		return first, cut
@@ -151,7 +150,7 @@ func (l *Log) Has(index uint64) bool {
 	return index > l.floor.index || index == l.floor.index && len(l.Kept) > 0
 }
 
-// Purge deletes the entries up to an index, whose rows must be written, and all that were cut off.
+// Purge deletes the entries up to an index, whose rows must be written, and all entries that were cut from memory.
 func (l *Log) Purge(index uint64) []rows.Op {
 	if index > l.Start() {
 		err := l.tail.Compact(index)

@@ -12,8 +12,9 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// loadLogAround is Load for a log that may be damaged. If the rows have the effects of the damaged entries, the log
-// in memory starts after the rows. The entries before stay in the store until Repair. Other damage is an error.
+// loadLogAround is LoadLog for a log that may be damaged. If the rows have the effects of the damaged entries,
+// the log in memory starts after the rows. The earlier entries stay in the store until Repair. Other damage is
+// an error.
 func loadLogAround(env *shared.Env, meta Meta) (*Log, []*pb.Entry, error) {
 	l, entries, err := LoadLog(env, meta)
 	g, applied := env.Group.First(), meta.Applied.GetIndex()
@@ -24,8 +25,9 @@ func loadLogAround(env *shared.Env, meta Meta) (*Log, []*pb.Entry, error) {
 	return LoadLog(env, meta)
 }
 
-// Repair returns the operations that end damage within the log. It writes the entries in memory again. If
-// older ones are damaged it drops all of those, and a slave that lacks them gets a snapshot.
+// Repair returns the operations that remove damage from the log. It writes the entries in memory again. If
+// older entries are damaged, it drops all entries that are only in the store, and a slave that lacks them gets
+// a snapshot.
 func (l *Log) Repair(d rows.Damage) (ops []rows.Op) {
 	g, first := l.env.Group, l.Start()+1
 	if start, _ := rows.LogSpan(g.First()); len(l.Kept) > 0 && d.Overlaps(start, rows.LogKey(g.First(), first)) {

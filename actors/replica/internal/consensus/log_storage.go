@@ -33,7 +33,7 @@ func (l *Log) Term(index uint64) (uint64, error) {
 	case index == l.floor.index:
 		return l.floor.term, nil
 	}
-	// Terms never decrease, so entries between two of one term have that term too.
+	// Terms never decrease, so entries between two entries of one term have that term too.
 	first, _ := l.tail.FirstIndex()
 	if cut, _ := l.tail.Term(first - 1); cut == l.floor.term {
 		return cut, nil
@@ -68,8 +68,8 @@ func (l *Log) TermOf(index uint64) uint64 {
 	return term
 }
 
-// read returns at least one entry from the store. It panics if the store lacks it. A damaged entry
-// counts as cut off, so raft sends a snapshot instead.
+// read returns at least one entry from the store. It panics if the store lacks the first entry. A damaged
+// entry counts as cut off, so raft sends a snapshot instead.
 func (l *Log) read(from, to, maxBytes uint64) ([]*pb.Entry, error) {
 	var entries []*pb.Entry
 	size := uint64(0)

@@ -26,8 +26,8 @@ type machine struct {
 	role raft.StateType
 	// leading is nil unless this replica is the master.
 	leading *leadership
-	// appliedTerm is the term of the newest entry applied since the replica was loaded;
-	// unsettled are the ReadIndex requests that wait for one of the leader's own term.
+	// appliedTerm is the term of the newest entry applied since the replica was loaded; unsettled are the
+	// ReadIndex requests that wait for an entry of the leader's own term.
 	appliedTerm uint64
 	unsettled   []func()
 	// proposed is the caller's data of the newest proposal, until its entry is appended.
@@ -39,8 +39,8 @@ type leadership struct {
 	term   uint64
 	master Master
 	mode   *shared.Mode
-	// changeAt is the newest split or change of the configuration that was proposed here: until
-	// it is applied there is no other one. commitBefore is what was committed a tick ago.
+	// changeAt is the newest split or configuration change that this master proposed. No other is proposed
+	// until it is applied. commitBefore is the commit index of the previous tick.
 	changeAt, commitBefore uint64
 	progress               moveProgress
 	// moveAt is the tick from which a move may transfer the mastership again. moveTries counts those
@@ -50,18 +50,18 @@ type leadership struct {
 	moveTries, kindTries int
 	// drainUntil is the tick that ends shared.BlockDraining.
 	drainUntil uint64
-	// spareUntil is the tick from which a purge no longer waits for slaves; 0: none lagged at the last one.
+	// spareUntil is the tick from which a purge no longer waits for slaves; 0 if no slave lagged at the last purge.
 	spareUntil uint64
 	following  following
 	proposals  recentProposals
 }
 
-// recentProposals has the ticks of a master's newest proposals, the oldest first.
+// recentProposals lists the ticks of a master's newest proposals, the oldest first.
 type recentProposals [4]uint64
 
 func (r *recentProposals) add(tick uint64) { *r = recentProposals{r[1], r[2], r[3], tick} }
 
-// frequent reports whether all of them are from this tick or the one before.
+// frequent reports whether all recent proposals are from this tick or the previous tick.
 func (r *recentProposals) frequent(tick uint64) bool { return r[0] > 0 && tick-r[0] <= 1 }
 
 // inFlightBytes limits the entries on their way to a slave. When it catches up, heartbeats wait
@@ -114,9 +114,9 @@ func (ma *machine) checkCopied(last *pb.Entry) {
 	ma.proposed = nil
 }
 
-// onceSettled calls ask when raft can tell what is committed. A leader can once an entry of
-// its own term is committed. Raft waits for that, except with a single voter: after a
-// restart that voter would report the commit index on its disk, which may be old.
+// onceSettled calls ask when raft can tell what is committed. A leader can tell once an entry of its own term
+// is committed. Raft waits for such an entry by itself, except with a single voter: after a restart that voter
+// would report the commit index on its disk, which may be old.
 func (ma *machine) onceSettled(ask func()) {
 	if st := ma.BasicStatus(); st.RaftState == raft.StateLeader && ma.appliedTerm != st.HardState.GetTerm() {
 		ma.env.Reached("a new master was asked what is committed before it knew")
@@ -126,7 +126,7 @@ func (ma *machine) onceSettled(ask func()) {
 	ask()
 }
 
-// settled makes the ReadIndex requests that waited.
+// settled runs the ReadIndex requests that onceSettled has queued.
 func (ma *machine) settled() {
 	waiting := ma.unsettled
 	ma.unsettled = nil

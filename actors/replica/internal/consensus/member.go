@@ -14,9 +14,9 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// Master is the work of a group's master, for one term.
+// Master is the role of a group's master, for one term.
 type Master interface {
-	// Committed reports that the entries up to an index are applied. term is that of the last one.
+	// Committed reports that the entries up to an index are applied. term is the term of the entry at that index.
 	Committed(index, term uint64)
 	// Proposed returns the effects of an entry that the master proposed; nil for others.
 	Proposed(index, term uint64) *messages.Entry
@@ -36,7 +36,7 @@ type Master interface {
 	End()
 }
 
-// Reader follows the committed state, in any role.
+// Reader is notified of changes to the committed state, in any role.
 type Reader interface {
 	// Confirmed is the answer to a ReadIndex. It reports whether the Reader had asked.
 	Confirmed(context []byte, index uint64) bool
@@ -155,9 +155,9 @@ func (mb *Member) Load(reader Reader, newMaster func(*shared.Mode) Master) error
 // Loaded reports whether Load has succeeded.
 func (mb *Member) Loaded() bool { return mb.raft.RawNode != nil }
 
-// Muted reports whether the node may remove the replica. It then promises nothing, and messages go
-// to Note instead of Receive, until it is stopped or a table names it again. Work of raft and the
-// store stays queued meanwhile.
+// Muted reports whether the node may remove the replica. A muted replica neither votes nor acknowledges
+// entries, and messages go to Note instead of Receive, until it is stopped or a table names it again. Raft's
+// messages and finished writes stay queued meanwhile.
 func (mb *Member) Muted() bool { return mb.removal.muted }
 
 // Master returns the master of the current term, or nil if this replica does not lead.
@@ -277,7 +277,7 @@ func (mb *Member) TickStorage() {
 // master. The other replicas may not exist yet.
 func (mb *Member) BeginCampaign() { mb.election.campaigns = mb.env.Cfg.Limits.ElectionTicks }
 
-// StandIfCampaigning makes an attempt at once, if BeginCampaign was called.
+// StandIfCampaigning stands for election at once, if BeginCampaign was called.
 func (mb *Member) StandIfCampaigning() { mb.election.campaign() }
 
 // Idle reports whether the member has nothing to do besides heartbeats.

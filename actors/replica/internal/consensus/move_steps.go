@@ -11,10 +11,10 @@ type groupState struct {
 	incoming, outgoing, learners []uint64
 	// want are the replicas the table wants, the preferred master first.
 	want []uint64
-	// node is where each replica lives.
+	// node maps each replica to its node.
 	node map[uint64]string
-	// live are the replicas that answered recently and can be reached; caught are those of them
-	// that have almost the whole log.
+	// live are the replicas that answered recently and can be reached; caught are the live replicas that have
+	// almost the whole log.
 	live, caught map[uint64]bool
 	// reached reports whether a node can be reached.
 	reached func(node string) bool
@@ -47,14 +47,14 @@ type step struct {
 	kind stepKind
 	// id is the replica to add or remove.
 	id uint64
-	// add and remove are the voters that change with stepJoin; candidates those that may
-	// take over with stepTransfer, the best first.
+	// add and remove are the voters that change with stepJoin; candidates are the voters that may take over
+	// with stepTransfer, the best first.
 	add, remove, candidates []uint64
 }
 
-// next decides the next step. After each one the group still works as long as a majority of
-// its voters does, so the sequence may stop anywhere and the table may change: any master
-// continues from the current configuration.
+// next decides the next step. After each step the group still works as long as a majority of its voters does,
+// so the sequence may stop anywhere and the table may change: any master continues from the current
+// configuration.
 func (s *groupState) next() step {
 	if len(s.outgoing) > 0 {
 		return s.nextInJoint()
@@ -97,8 +97,8 @@ func (s *groupState) promotions() (st step) {
 	return st
 }
 
-// nextInJoint leaves the joint configuration. It cannot be canceled: if the table has
-// changed, the steps after it follow the new one.
+// nextInJoint leaves the joint configuration. A joint configuration cannot be canceled. If the table has
+// changed, only the later steps follow the new table.
 func (s *groupState) nextInJoint() step {
 	if slices.Contains(s.incoming, s.self) {
 		return step{kind: stepLeave}
@@ -126,9 +126,9 @@ func (s *groupState) candidates() []uint64 {
 	return ids
 }
 
-// nextMissing adds the replicas that the table wants and no configuration has; missing is
-// false if there are none. Those that have to wait for another replica's removal come last:
-// the others may have to take over from it.
+// nextMissing adds the replicas that the table wants and no configuration has; missing is false if there are
+// none. Replicas that have to wait for a predecessor's removal come last, because the other new replicas may
+// have to take over from that predecessor.
 func (s *groupState) nextMissing() (st step, missing bool) {
 	st = step{kind: stepWait} // the node of a new replica is away
 	before := uint64(0)
@@ -162,9 +162,9 @@ func (s *groupState) predecessor(id uint64) uint64 {
 	return 0
 }
 
-// removePredecessor removes a voter before its successor exists. Until that one has caught up, the
-// group has one voter less. So all other voters must be available, and learners get their
-// votes first: in place of voters that are away and no longer wanted.
+// removePredecessor removes a voter before its successor exists. Until the successor has caught up, the group
+// has one voter less. So all other voters must be available, and learners get their votes first: in place of
+// voters that are away and no longer wanted.
 func (s *groupState) removePredecessor(id uint64) step {
 	if len(s.learners) > 0 {
 		st := s.promotions()

@@ -40,7 +40,7 @@ type moveProgress struct {
 	// witness is an entry that was appended after the configuration was applied here: a
 	// replica that has it knows the configuration. 0: there is none yet.
 	witness uint64
-	// step is the newest step. A group with one is not idle.
+	// step is the newest step. The group is idle only while it is stepNone.
 	step step
 }
 
@@ -205,8 +205,7 @@ func (mv *moves) transfer(candidates []uint64) {
 	}
 }
 
-// addWitness appends an empty entry, unless another one was appended since the
-// configuration was applied.
+// addWitness appends an empty entry, unless an entry was appended since the configuration was applied.
 func (mv *moves) addWitness() {
 	l := mv.raft.leading
 	if l.progress.witness != 0 || mv.transfers.current != nil {
@@ -222,9 +221,9 @@ func (mv *moves) addWitness() {
 	mv.raft.advance()
 }
 
-// majorityKnows reports whether a majority of the voters has the applied configuration. Any group
-// of voters that could elect a master then has one that will not return to an earlier
-// configuration, where votes would be missing.
+// majorityKnows reports whether a majority of the voters has the applied configuration. Any set of voters that
+// could elect a master then includes a voter that will not return to an earlier configuration, where votes
+// would be missing.
 func (mv *moves) majorityKnows() bool {
 	if mv.raft.leading.progress.witness == 0 {
 		return false

@@ -51,14 +51,14 @@ func (mb *Member) HasSuccessor(suits func(node string) bool) bool {
 	return mb.transfers.successor(suits) != 0
 }
 
-// TransferForKind starts a transfer to a node that suits one of the kinds, and returns that node
-// and kind. It returns empty strings if there is no such node, or if it tried a moment ago.
+// TransferForKind starts a transfer to a node that suits one of the kinds, and returns that node and kind. It
+// returns empty strings if there is no such node, or if the last attempt was too recent.
 func (mb *Member) TransferForKind(kinds []string, suits func(node, kind string) bool) (node, kind string) {
 	return mb.transfers.startForKind(kinds, suits)
 }
 
-// Transfer starts a transfer for balance, unless a snapshot is in progress: the next master would
-// restart it, and may lack the entries after it. The ring owner asks again later.
+// Transfer starts a transfer for balance, unless a snapshot is in progress: the next master would restart the
+// snapshot, and may lack the entries after it. The ring owner asks again later.
 func (mb *Member) Transfer(to uint64) {
 	if !mb.sender.busy() {
 		mb.transfers.start(to)

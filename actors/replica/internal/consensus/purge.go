@@ -25,8 +25,8 @@ func (mb *Member) PurgeLog(partition uint64) bool {
 	return true
 }
 
-// sparesSlaves reports whether a master keeps an entry for now, because a slave would need a snapshot
-// without it. It waits for snapshots in progress, and as long as a restart takes for other slaves.
+// sparesSlaves reports whether a master keeps an entry for now, because a slave would otherwise need a
+// snapshot. The master waits for snapshots in progress, and for other slaves as long as a restart takes.
 func (mb *Member) sparesSlaves(index uint64) bool {
 	l := mb.raft.leading
 	if l == nil {

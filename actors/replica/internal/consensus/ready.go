@@ -49,8 +49,8 @@ func (mb *Member) Advance() {
 	}
 }
 
-// roleChanged follows raft's role and term. A master serves one term: when that changes,
-// all its speculation is dropped.
+// roleChanged handles a change of raft's role or term. A master serves one term, so a change ends it and drops
+// all its speculation.
 func (mb *Member) roleChanged(soft *raft.SoftState, hard *pb.HardState) {
 	if soft == nil && hard == nil {
 		return

@@ -21,10 +21,9 @@ type Removable struct {
 
 // removal finds out whether this replica may be removed.
 //
-// A replica that the table no longer names may still be needed: its group may still be
-// moving and count its vote. Only the group's master knows. So the replica asks, and is
-// removed when a master answers that neither the current configuration nor a pending change
-// includes it, and that a majority knows this.
+// A replica that the table no longer names may still be needed: its group may still be moving and count its
+// vote. Only the group's master knows. So the replica asks, and is removed when a master answers that neither
+// the current configuration nor a pending change includes it, and that a majority has that configuration.
 type removal struct {
 	env       *shared.Env
 	state     *apply.State
@@ -33,7 +32,7 @@ type removal struct {
 	transfers *transfers
 	election  *election
 	moves     *moves
-	// muted is set when the node may remove the replica: it promises nothing any longer.
+	// muted is set when the node may remove the replica: the replica no longer votes or acknowledges entries.
 	muted bool
 }
 
@@ -68,8 +67,8 @@ func (rm *removal) ticked() {
 	}
 }
 
-// announce reports that this replica may be removed. Until it is stopped it is mute: any
-// promise it made would be lost with it.
+// announce reports that this replica may be removed. Until it is stopped, the replica is muted, because a vote
+// or an acknowledgement would be lost with its data.
 func (rm *removal) announce() {
 	rm.muted = true
 	rm.env.Observe(shared.EventGone, rm.state.Applied, "", "")
@@ -111,8 +110,8 @@ func (rm *removal) check(c *messages.ReplicaCheck) {
 	})
 }
 
-// catchUpWith brings the group to a newer term if a removed replica has one, because it
-// stood for election before it was cut off. Otherwise no master could ever answer it.
+// catchUpWith brings the group to the newer term of a removed replica, which stood for election before it was
+// cut off. Otherwise that replica would never accept a master's answer.
 func (rm *removal) catchUpWith(c *messages.ReplicaCheck) {
 	if rm.transfers.start(0); rm.transfers.current != nil {
 		rm.env.Wake()

@@ -13,7 +13,7 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// repairer ends the damage that the store has recorded in a replica's log and rows. It needs no master.
+// repairer repairs the damage that the store has recorded in a replica's log and rows. It needs no master.
 //
 // It asks one other voter at a time for the damaged rows, and passes them to apply.State.Replace. So replicas
 // repair each other as long as every row is readable on one of them. It keeps nothing on disk: after a
@@ -27,9 +27,9 @@ type repairer struct {
 
 	// round is the request that is in flight, or whose rows wait for their write; nil if there is none.
 	round *repairRound
-	// turn selects the voter to ask. It stays with one that has supplied rows.
+	// turn selects the voter to ask. It stays with a voter that has supplied rows.
 	turn int
-	// late is set after a response was older than the rows here. Writes of rows then wait for the next one.
+	// late is set after a response was older than the rows here. Writes of rows then wait for the next response.
 	late bool
 	// recorded is the length of the store's list at the last check, which is repeated at the tick checkAt.
 	recorded int
@@ -53,13 +53,13 @@ const (
 	roundTicks = 40
 	// recheckTicks is the interval at which rows are requested that no voter could supply.
 	recheckTicks = 20
-	// stalledWarnTicks is the interval of the log message about them: a minute by default.
+	// stalledWarnTicks is the interval of the log message about stalled repairs: a minute by default.
 	stalledWarnTicks = 1200
 	// rangesPerRound limits a request, far below the elements that a link accepts in a message.
 	rangesPerRound = 1024
 )
 
-// ticked follows the store's list, and takes the next step.
+// ticked compares the repairs with the store's list of damage, and takes the next step.
 func (rp *repairer) ticked() {
 	all := rows.RecordedDamage(rp.env.Cfg.Store)
 	if len(all) == 0 && len(rp.env.Repairs) == 0 && rp.round == nil || rp.env.Planted("damage-forgotten") {
@@ -106,7 +106,7 @@ func (rp *repairer) repairLog(all []rows.Damage) {
 	rp.logWrite = rp.host.Disk.Next()
 }
 
-// follow makes the repairs match the store's list.
+// follow makes the repairs match the store's list of damage.
 func (rp *repairer) follow(all []rows.Damage) {
 	from, to := rp.state.Span(rp.state.Base.GetGeneration())
 	own, before, voters := rows.DamageIn(all, from, to), rp.env.Repairs, rp.voters()
@@ -132,7 +132,7 @@ func (rp *repairer) follow(all []rows.Damage) {
 	}
 }
 
-// voters returns the nodes of the other voters, unless a new disk has replaced theirs.
+// voters returns the nodes of the other voters, except nodes whose disk was replaced.
 func (rp *repairer) voters() (nodes []string) {
 	for _, id := range rp.roster.conf.voters() {
 		if node := rp.roster.peers.node[id]; id != rp.env.ID && ring.MemberState(rp.env.Table(), node).GetReplacedBy() == "" {
@@ -142,7 +142,7 @@ func (rp *repairer) voters() (nodes []string) {
 	return nodes
 }
 
-// sorted returns the repairs that match, those that have waited longest for a request first.
+// sorted returns the repairs that match, the least recently requested first.
 func (rp *repairer) sorted(match func(*shared.Repair) bool) []*shared.Repair {
 	list := slices.DeleteFunc(slices.Collect(maps.Values(rp.env.Repairs)), func(r *shared.Repair) bool { return !match(r) })
 	slices.SortFunc(list, func(a, b *shared.Repair) int {
@@ -234,7 +234,7 @@ func (rp *repairer) fits(m *messages.RepairResponse) bool {
 	})
 }
 
-// allowsFlush reports whether rows may be written now. It cancels a replacement that no longer fits.
+// allowsFlush reports whether rows may be written now. It cancels a replacement that no longer matches the log.
 func (rp *repairer) allowsFlush() bool {
 	if rp.round == nil {
 		return true

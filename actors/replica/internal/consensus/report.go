@@ -62,8 +62,8 @@ func (mb *Member) reportMembers(rep *messages.ReplicaReport) {
 	}
 }
 
-// following tracks the entry that slaves are measured by. due is that entry now. next was committed
-// at the tick at, and becomes due an election timeout later.
+// following delays the commit index against which the slaves are measured. due is the delayed index. next was
+// the commit index at the tick at, and replaces due an election timeout later.
 type following struct {
 	at, due, next uint64
 }

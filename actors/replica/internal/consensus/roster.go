@@ -42,7 +42,7 @@ func newRoster(env *shared.Env, state *apply.State, host *Host) roster {
 	}
 }
 
-// peers is what a replica knows about the others of its group, by replica ID.
+// peers is what a replica knows about the other replicas of its group, by replica ID.
 type peers struct {
 	node map[uint64]string
 	// repliedAt is the tick of the newest answer. Raft's own mark is reset at each check
@@ -62,7 +62,7 @@ type nodeStates struct {
 // configuration is raft's configuration as far as it is applied.
 type configuration struct {
 	state *pb.ConfState
-	// epoch is that of the table which the configuration follows.
+	// epoch is the epoch of the ring table that caused the configuration.
 	epoch uint64
 	// changedAt is the newest change that was applied since the replica was loaded.
 	changedAt uint64
@@ -137,8 +137,8 @@ func (c *configuration) noteChanges(entries []*pb.Entry) {
 // wanted reports whether the table names a replica.
 func (p *placement) wanted(id uint64) bool { return Wanted(p.assignment, id) }
 
-// Wanted reports whether an assignment names a replica, as a current or as a future one. A
-// replica that is to be replaced on its own node does not count: a node has one at a time.
+// Wanted reports whether an assignment names a replica, as a current or a future member. A replica that is to
+// be replaced on its own node does not count: a node has one replica of a group at a time.
 func Wanted(a *messages.Assignment, id uint64) bool {
 	is := func(a *messages.ReplicaAddress) bool { return a.GetReplicaId() == id }
 	if slices.ContainsFunc(a.GetTarget(), is) {
@@ -163,9 +163,9 @@ func (ro *roster) active(id uint64) bool {
 	return ever && ro.env.Tick-at < uint64(ro.env.Cfg.Limits.ElectionTicks)+ro.host.Network.IdleTicks() && !ro.unreachable(id)
 }
 
-// reachesMajority reports whether the links reach a majority of the voters, of both halves if
-// there are two. The links notice a failure sooner than raft. A master without a majority
-// takes no requests, so that callers learn at once that theirs did not run.
+// reachesMajority reports whether the links reach a majority of the voters, of both halves if there are two.
+// The links notice a failure sooner than raft. A master without a majority takes no requests, so that callers
+// learn at once that their requests did not run.
 func (ro *roster) reachesMajority() bool {
 	reached := func(id uint64) bool { return id == ro.env.ID || !ro.unreachable(id) }
 	return majorityOf(ro.conf.state.GetVoters(), reached) && majorityOf(ro.conf.state.GetVotersOutgoing(), reached)
@@ -202,8 +202,8 @@ func (ro *roster) configureFrom(a *messages.AppliedRow, cs *pb.ConfState) {
 	ro.peers.learnAll(a.GetPeers())
 }
 
-// tableChanged takes the newest table, which says where the group should be. It reports whether the
-// table is newer than the last one.
+// tableChanged takes the newest table, which says where the group should be. It reports whether the table is
+// newer than the previous table.
 func (ro *roster) tableChanged(t *messages.Table) bool {
 	a := ring.AssignmentOf(t, ro.env.Group.First())
 	if a == nil || a.GetShared() || t.GetEpoch() <= ro.placement.epoch {

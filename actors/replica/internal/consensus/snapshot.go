@@ -9,28 +9,41 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// A snapshot brings a slave that lags too far behind the log up to date. Neither side holds
-// it in memory.
+// A snapshot brings a slave up to date that needs entries which the master's log no longer has.
 //
-// The master reads the rows of the group from an unchanging view of its store and sends them in
-// pieces: a few at a time, within its node's rate. The slave writes each piece into the next
-// generation of rows (see package rows) and acknowledges it once it is written. Most pieces of a
-// large snapshot go through a rows.Bulk, so that they do not delay other writes. The last piece
-// carries raft's message. If raft accepts it, one synced write makes the new generation live and
-// drops the old one together with the log. A crash before that leaves the old state complete, and
-// rows in the next generation that the next start removes.
+// Raft treats a snapshot as one message that replaces the whole state at once. But a group's rows may be
+// larger than memory, so they must travel in pieces. Writing the pieces over the slave's rows would not work:
+// after a crash or a failed stream, the slave would hold a mixture of two states that matches no log index.
+// Deleting the old rows first would be no better, because the slave has acknowledged entries, and the group
+// may need its copy. Collecting the pieces in a file would write every row twice, and the copy into the store
+// would still need to be atomic.
 //
-// A lost piece is sent again with all pieces after it: they are taken in order. A stream
-// survives broken links and restarts of the slave: its progress is written after its rows,
-// and a restarted slave reports where its store ends. It does not survive its master's
-// term: another master's rows are of another index and cut into different pieces. A stream
-// that makes no progress or is refused fails, and raft starts another one.
+// So every row key includes a generation (see package rows), and the applied row names the generation that is
+// live. The slave keeps its state in that generation, and stages the snapshot in the next:
 //
-// Pieces travel on a separate lane (see cluster/transport), so that heartbeats never wait
-// behind them; their answers, a few bytes each, go with everything else.
+//  1. The master takes an unchanging view of its store. It sends the group's rows in numbered pieces, a few at
+//     a time, within its node's rate. Neither side holds the snapshot in memory.
+//  2. The slave writes each piece into the next generation, and then acknowledges it. Most pieces of a large
+//     snapshot go through a rows.Bulk, so that they do not delay other writes.
+//  3. The last piece carries raft's message, and the count and checksum of all rows.
+//  4. If raft accepts the message, one synced write switches the generation in the applied row, and deletes
+//     the old generation and the log. That write has the same few operations for any number of rows.
+//
+// A crash before step 4 leaves the old state complete. A crash after it leaves the new state complete, because
+// the store applies writes in order. At its next start, the replica resumes or deletes what it finds in the
+// next generation.
+//
+// The slave takes pieces only in order, so the master repeats a lost piece with all later pieces. A stream
+// survives broken links and restarts of the slave: the slave writes its progress after the rows, and reports
+// after a restart where its store ends. A stream does not survive its master's term, because another master's
+// rows belong to another index and are cut into different pieces. A stream that makes no progress or is
+// refused fails, and raft starts a new stream.
+//
+// Pieces travel on a separate lane (see cluster/transport), so that heartbeats never wait behind them.
+// Acknowledgements have only a few bytes, and use the ordinary lane.
 
-// streams counts a node's snapshots in progress, without those whose other end is away, and
-// what may still be sent in this tick.
+// streams counts a node's snapshots in progress, except those whose other end is unreachable. It also holds
+// the node's budget of bytes for this tick.
 type streams struct {
 	sending, receiving int
 	// left is how many bytes may still be sent in the tick refilled. It is negative after a piece
@@ -39,16 +52,16 @@ type streams struct {
 	refilled uint64
 }
 
-// attempt orders the snapshots to a replica: a term has one master, and that master numbers its
-// attempts. So a late piece is never mistaken for a new one.
+// attempt orders the snapshots to a replica: a term has one master, and that master numbers its attempts. So a
+// late piece is never mistaken for a piece of a new attempt.
 type attempt struct{ term, number uint64 }
 
 func (a attempt) before(b attempt) bool {
 	return a.term < b.term || a.term == b.term && a.number < b.number
 }
 
-// receivePiece handles a piece of a snapshot. With the last one it passes raft the message that
-// installs the snapshot. The pieces need not be durable yet: the write that installs them follows theirs.
+// receivePiece handles a piece of a snapshot. With the last one it passes raft the message that installs the
+// snapshot. The pieces need not be durable yet: the write that installs them follows their writes.
 func (mb *Member) receivePiece(c *messages.SnapshotChunk) {
 	if c.GetToReplica() != mb.env.ID || mb.NodeOf(c.GetFromReplica()) == "" || mb.env.Stopped {
 		return
@@ -65,8 +78,7 @@ func (mb *Member) receivePiece(c *messages.SnapshotChunk) {
 	}
 }
 
-// install makes the next generation of the rows live and drops the old one and the log, in
-// one write.
+// install makes the next generation of the rows live and drops the old generation and the log, in one write.
 func (mb *Member) install(ops []rows.Op, s *pb.Snapshot) []rows.Op {
 	in := mb.receiver.incoming
 	meta := s.GetMetadata()

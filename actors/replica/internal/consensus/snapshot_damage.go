@@ -9,8 +9,9 @@ import (
 )
 
 // A snapshot waits until the master's rows are repaired: it would replace the receiver's copy, and a move then
-// removes another one. Only rows that no voter can read travel as lost, so that one of them does not keep a group
-// from getting new replicas. A piece has such a row's key as its value, and no key. Older programs reject it.
+// removes yet another copy. Only rows that no voter can read travel as lost, so that such a row does not keep
+// a group from getting new replicas. A piece has such a row's key as its value, and no key. Older programs
+// reject such a piece.
 
 // damaged reports whether a snapshot has to wait for a repair.
 func (sn *snapshotSender) damaged() bool {
@@ -22,8 +23,8 @@ func (sn *snapshotSender) damaged() bool {
 
 func isLostRow(r *shared.Repair) bool { return r != nil && r.Lost && r.IsRow() }
 
-// findDamage makes the store find all damage from a key on, after a snapshot has met some. Otherwise each damaged
-// row would cost another snapshot.
+// findDamage makes the store find all damage from a key on, after a snapshot has hit a damaged row. Otherwise
+// each damaged row would cost another snapshot.
 func (sn *snapshotSender) findDamage(from []byte) {
 	_, to := sn.state.Span(sn.state.Base.GetGeneration())
 	store := sn.env.Cfg.Store
@@ -52,7 +53,7 @@ func lostKeys(env *shared.Env) map[string]bool {
 type withLostRows struct {
 	rows.Snapshot
 	keys map[string]bool
-	// positions are those of the lost rows among the visited ones.
+	// positions are the indexes of the lost rows among the visited rows.
 	positions []int
 }
 
@@ -72,7 +73,7 @@ func (v *withLostRows) Scan(from, to []byte, visit func(key, value []byte) error
 	})
 }
 
-// mark gives the lost rows of the piece their form.
+// mark encodes the lost rows of a piece: the key moves into the value.
 func (v *withLostRows) mark(piece []*messages.Row) {
 	for _, at := range v.positions {
 		if at < len(piece) { // the last visit may have ended the piece

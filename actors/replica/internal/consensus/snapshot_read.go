@@ -17,7 +17,7 @@ type pieceReader struct {
 	view rows.Snapshot
 	// read reads the piece that starts at a key. It may run on any goroutine.
 	read func(from []byte) pieceRows
-	// ahead has the pieces from the number first on.
+	// ahead holds the pieces that were read ahead. ahead[i] has the number first+i.
 	ahead []pieceRows
 	first uint64
 	// busy is set while the background uses the view, and closed once the view is no longer needed.
@@ -62,8 +62,8 @@ func newPieceReader(env *shared.Env, disk *pass.Disk, view rows.Snapshot, applie
 	}}
 }
 
-// take returns the piece with a number, which starts at a key. False means that it is not ready;
-// the replica then gets piecesRead.
+// take returns the piece with a number, which starts at a key. It returns false if the piece is not read yet;
+// the replica gets piecesRead later.
 func (pr *pieceReader) take(number uint64, from []byte) (pieceRows, bool) {
 	if len(pr.ahead) == 0 || pr.first != number {
 		if pr.busy {

@@ -26,6 +26,8 @@ type snapshotReceiver struct {
 }
 
 // incoming is a snapshot whose pieces go into the next generation of the rows.
+//
+//	written <= next
 type incoming struct {
 	from     uint64
 	index    uint64
@@ -37,14 +39,14 @@ type incoming struct {
 	touched  uint64 // tick of the last piece
 	// lastKey is the key of the newest row, as sent.
 	lastKey []byte
-	// bulk has the newest pieces, which a restart loses; nil: there are none.
+	// bulk holds the newest pieces, which a restart loses; nil if there are none.
 	bulk rows.Bulk
 	// parked is set if no piece arrived for a while, or none since a restart. The snapshot then
 	// waits for its master and does not count toward the limit of the node.
 	parked bool
 	asked  uint64 // tick in which the master was asked to resume
-	// applied is the applied row of the snapshot, once all pieces are here. installed is set if
-	// raft accepted it.
+	// applied is the applied row of the snapshot, once all pieces are here. installed is set if raft accepted
+	// the snapshot.
 	applied   *messages.AppliedRow
 	installed bool
 	// dropped is set if the stream ended before raft got it.
@@ -83,9 +85,9 @@ func (sn *snapshotReceiver) receive(c *messages.SnapshotChunk) *pb.Message {
 	return m
 }
 
-// answerOutOfOrder answers a piece that is not the next one. For an earlier piece, the answer may
-// have been lost. A later piece means that some are missing here: lost with a link, or with
-// writes before a restart that had not reached the disk.
+// answerOutOfOrder answers a piece that is not the expected piece. For an earlier piece, the answer may have
+// been lost. A later piece means that pieces are missing here: lost with a link, or with writes before a
+// restart that had not reached the disk.
 func (sn *snapshotReceiver) answerOutOfOrder(c *messages.SnapshotChunk, in *incoming) {
 	switch {
 	case c.GetNumber() < in.written:
@@ -111,9 +113,8 @@ func (sn *snapshotReceiver) beginIncoming(c *messages.SnapshotChunk) bool {
 	}
 	sn.host.streams.receiving++
 	if sn.newest != (attempt{}) {
-		// Never mix in the remains of another stream. Before the first one, removeLeftovers has
-		// removed them; a needless deletion would keep the store from placing bulks in its last
-		// level.
+		// Never mix in the remains of another stream. Before the first stream, removeLeftovers has cleared the
+		// generation, and a needless deletion would keep the store from placing bulks in its last level.
 		sn.host.Disk.Add(sn.clearStaging(), false, nil)
 	}
 	sn.newest = attemptOf(c)
@@ -200,7 +201,7 @@ func (sn *snapshotReceiver) completed(in *incoming) {
 	sn.host.streams.receiving--
 	if !in.installed {
 		sn.env.Reached("a received snapshot was not needed")
-		// Raft has all of it already, or follows another master.
+		// Raft already has all of the snapshot's entries, or follows another master.
 		sn.host.Disk.Add(sn.clearStaging(), false, nil)
 	}
 }
@@ -229,8 +230,8 @@ func (sn *snapshotReceiver) acknowledge(c *messages.SnapshotChunk, number uint64
 	})
 }
 
-// resumeIncoming continues a snapshot that a restart interrupted: its master may still have
-// it. Other rows in the next generation are removed; no third generation can have rows.
+// resumeIncoming continues a snapshot that a restart interrupted: its master may still have the stream. Other
+// rows in the next generation are removed; no third generation can have rows.
 func (sn *snapshotReceiver) resumeIncoming() error {
 	row, key := &messages.IncomingRow{}, rows.MetaKey(sn.env.Group.First(), rows.MetaIncoming)
 	value, found, err := sn.env.Cfg.Store.Get(key)

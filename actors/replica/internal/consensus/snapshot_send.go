@@ -21,8 +21,8 @@ type snapshotSender struct {
 	host   *Host
 	roster *roster
 	raft   *machine
-	// outgoing are the snapshots in progress to slaves, trailing the slaves that catch up
-	// after one, by replica ID.
+	// outgoing maps a slave's replica ID to its snapshot in progress. trailing holds the slaves that catch up
+	// after a snapshot.
 	outgoing map[uint64]*outgoing
 	trailing map[uint64]*trailing
 	// attempts counts the snapshots started here.
@@ -32,26 +32,29 @@ type snapshotSender struct {
 }
 
 // outgoing is a snapshot on its way to a slave.
+//
+//	acked <= next <= read() == len(marks) - 1
+//	next <= acked + Limits.SnapshotWindow
+//	pieces == 0 || pieces == read()
 type outgoing struct {
 	to      uint64
 	reader  *pieceReader
 	message *pb.Message
 	applied *messages.AppliedRow
 	attempt uint64
-	// marks has the start of each piece that was read, and of the next one, so that a slave whose
-	// store lost some pieces can get them again. A mark takes about 60 bytes.
+	// marks[i] is the start of piece i, up to the first unread piece. A slave whose store lost some pieces can
+	// so get them again. A mark takes about 60 bytes.
 	marks []mark
 	acked uint64 // number of acknowledged pieces
 	next  uint64 // number of the piece that is sent next
-	// pieces is how many pieces there are; 0 while the last one was not read.
+	// pieces is the total number of pieces; 0 until the last piece is read.
 	pieces  uint64
 	began   uint64 // tick
 	touched uint64 // tick of the last progress
 	sent    uint64 // tick of the last piece
 	spent   int    // bytes sent within the tick sent
 	bytes   uint64 // sent, for reports; repeated pieces count again
-	// away is set while the link to the slave is broken. The stream waits for it, and others may
-	// run.
+	// away is set while the link to the slave is broken. The stream waits for the link, and other streams may run.
 	away bool
 }
 
@@ -83,9 +86,9 @@ type trailing struct {
 	touched uint64 // tick of the last progress
 }
 
-// start begins to send what raft wants to send as one message. The index, term and
-// configuration are those of the rows as they are read. needsRows reports that the slave is not a
-// member in those rows, so newer ones must be written first.
+// start begins the stream for raft's snapshot message. It takes the index, term and configuration from the
+// view of the rows. needsRows reports that the slave is not a member in those rows, so newer rows must be
+// written first.
 func (sn *snapshotSender) start(m *pb.Message) (needsRows bool) {
 	if sn.outgoing[m.GetTo()] != nil {
 		return false // already in progress
@@ -106,7 +109,7 @@ func (sn *snapshotSender) start(m *pb.Message) (needsRows bool) {
 		return false
 	}
 	if !slices.Contains(members(ConfStateOf(applied)), m.GetTo()) {
-		// An entry that is not in the rows yet added it, so it would not accept them.
+		// The entry that added the slave is not in the rows yet, so the slave would reject the snapshot.
 		sn.env.CloseView(view)
 		sn.raft.ReportSnapshot(m.GetTo(), raft.SnapshotFailure)
 		return true
@@ -141,7 +144,7 @@ func (sn *snapshotSender) dropOutgoing(to uint64) bool {
 	return true
 }
 
-// failOutgoing ends a snapshot and reports that to raft, which then starts another one.
+// failOutgoing ends a snapshot and reports the failure to raft, which then starts a new snapshot.
 func (sn *snapshotSender) failOutgoing(to uint64) {
 	delete(sn.trailing, to)
 	if sn.dropOutgoing(to) {
@@ -160,8 +163,8 @@ func (sn *snapshotSender) suspendOutgoing(to uint64) {
 	}
 }
 
-// resumeOutgoing continues a snapshot whose link is back. A restarted slave reports where
-// its store ends; one without the snapshot refuses.
+// resumeOutgoing continues a snapshot whose link is back. A restarted slave reports where its store ends; a
+// slave without the snapshot refuses.
 func (sn *snapshotSender) resumeOutgoing(to uint64) {
 	o := sn.outgoing[to]
 	if o == nil {
@@ -181,8 +184,8 @@ func (sn *snapshotSender) resumeOutgoing(to uint64) {
 // millisecond of the node's loop. An answer allows two more, so a window fills soon.
 const piecesAtOnce = 2
 
-// sendPieces sends as many pieces as the window and the node's rate allow. The first one
-// goes alone: a slave that cannot take a snapshot now refuses it.
+// sendPieces sends as many pieces as the window and the node's rate allow. The first piece goes alone, because
+// a slave that cannot take a snapshot now refuses it.
 func (sn *snapshotSender) sendPieces(o *outgoing) {
 	window := uint64(sn.env.Cfg.Limits.SnapshotWindow)
 	if o.acked == 0 {

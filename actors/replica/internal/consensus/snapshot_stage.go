@@ -72,8 +72,8 @@ func (sn *snapshotReceiver) clearStaging() []rows.Op {
 	}
 }
 
-// pieceWritten acknowledges a piece that the store or a bulk has taken. The last one is
-// acknowledged with the installation.
+// pieceWritten acknowledges a piece that the store or a bulk has taken. The last piece is acknowledged with
+// the installation.
 func (sn *snapshotReceiver) pieceWritten(p *stagedPiece) {
 	in := p.of
 	in.written = max(in.written, p.number+1)

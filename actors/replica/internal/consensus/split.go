@@ -16,21 +16,32 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// A group splits when the ring's table starts new groups among its partitions. No row is
-// copied, and the new replicas have the nodes and IDs of the old ones.
+// A group splits when the ring's table starts new groups among its partitions.
 //
-//  1. The master takes no more requests and finishes the pending ones.
-//  2. It drops all speculation and proposes the split entry. No turn runs until the entry
-//     is applied, so later entries have no effects on the moved partitions. If the master
-//     fails, the next one compares the table with what it has applied.
-//  3. Each replica stops serving the moved partitions when it applies the entry. One write
-//     then stores the rows up to the entry and creates the new replicas, whose logs continue
-//     after it. The write needs no sync: every promise of a new replica comes later.
-//  4. The node starts the new replicas. Those on the old master's node stand for election.
+// The new groups could be built like any new replica, from a snapshot and the log after it. But that would
+// copy every row, although the rows are already on the right nodes, and the old and the new group would need a
+// protocol to agree on the moment at which a partition changes hands. Letting each node split when it sees the
+// new table would not work either: nodes see the table at different log indexes, so the replicas of a new
+// group would start from different states.
 //
-// A slave may skip the entry by a snapshot. It then deletes the moved partitions, and its node
-// creates empty replicas for them. A slave that has the entry in its log must not skip it: it may
-// belong to the only majority that has the data of the new groups. See applySplits.
+// So the split is an entry in the old group's log. All replicas divide the same state at the same index. Row
+// keys name the partition and not the group, so no row is copied. The new replicas have the nodes and IDs of
+// the old replicas.
+//
+//  1. The master takes no more requests and finishes the pending requests.
+//  2. It drops all speculation and proposes the split entry. No turn runs until the entry is applied, so later
+//     entries have no effects on the moved partitions. If the master fails, its successor compares the table
+//     with the applied state, and repeats the split if necessary.
+//  3. Each replica stops serving the moved partitions when it applies the entry. One write then stores the
+//     rows up to the entry and creates the new replicas, whose logs continue after it. The write needs no
+//     sync: a crash before it is durable applies the entry again, and any vote or acknowledgement of a new
+//     replica needs a later, synced write.
+//  4. The node starts the new replicas. Those on the old master's node stand for election, in a term above the
+//     old group's terms; see SplitTerms.
+//
+// A slave may skip the entry by a snapshot. It then deletes the moved partitions, and its node creates empty
+// replicas for them. But a slave that has the entry in its log must not skip it: the slave may belong to the
+// only majority that has the data of the new groups. See applySplits.
 
 // Resized reports to the node that a replica has fewer partitions in the store now.
 type Resized struct {
@@ -41,9 +52,9 @@ type Resized struct {
 	Master bool
 }
 
-// SplitTerms separates the terms of a new group from those of the old one: its first term is the
-// next multiple. Routes compare terms, so the old group must never overtake the new one, even on a
-// replica that has missed the split.
+// SplitTerms separates the terms of a new group from the terms of the old group: its first term is the next
+// multiple. Routes compare terms, so the old group must never overtake the new group, even on a replica that
+// has missed the split.
 const SplitTerms = 1_000_000
 
 // AdvanceSplit takes the master's next step.
@@ -135,9 +146,9 @@ func (mb *Member) reportResized(m *Resized) {
 	}))
 }
 
-// applySplits reports whether a snapshot has to wait, because it would skip a split that is in
-// this replica's log. The snapshot proves that the entry is committed, so raft gets that news
-// as if from the sender.
+// applySplits reports whether a snapshot has to wait, because it would skip a split that is in this replica's
+// log. The snapshot proves that the entry is committed, so applySplits gives raft a heartbeat with that commit
+// index, in the sender's name.
 func (mb *Member) applySplits(c *messages.SnapshotChunk) bool {
 	if mb.state.Count() > 1 {
 		mb.Advance() // the log has all entries only when raft has nothing pending

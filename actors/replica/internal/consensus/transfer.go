@@ -17,8 +17,8 @@ type transfers struct {
 	roster  *roster
 	raft    *machine
 	current *transfer // nil if none is in progress
-	// leaving is set while the node must not have masterships: the replica transfers its
-	// own, and stands for election after all others.
+	// leaving is set while the node must not have masterships: the replica transfers its mastership, and
+	// stands for election after all others.
 	leaving bool
 	// retryAt is the tick from which a failed transfer of a leaving replica may be retried.
 	// unfitRetryAt is the same for a master that lacks a kind or disk space.
@@ -41,7 +41,7 @@ const drainTicks = 3
 // kindRetryTicks is how long a master that lacks a kind waits before it asks another slave to take over.
 const kindRetryTicks = 20
 
-// start begins a transfer to a replica; 0 selects the most caught-up one.
+// start begins a transfer to a replica; 0 selects the voter with the longest log.
 func (tr *transfers) start(to uint64) {
 	if tr.raft.leading == nil || tr.current != nil || to == tr.env.ID {
 		return
@@ -121,7 +121,7 @@ func (tr *transfers) advance() {
 // abort ends a transfer that did not succeed: the replica continues to serve.
 func (tr *transfers) abort() {
 	if tr.current.handedToRaft {
-		// A transfer to itself cancels the pending one: raft takes proposals again.
+		// A transfer to itself cancels the pending transfer: raft takes proposals again.
 		tr.raft.TransferLeader(tr.env.ID)
 	}
 	tr.current = nil
@@ -175,7 +175,7 @@ func (tr *transfers) leaveFullDisk() {
 	}
 }
 
-// peerEnds restarts a transfer to a node that is about to end, with another replica.
+// peerEnds aborts a transfer to a node that is about to stop, so that the next attempt can choose another replica.
 func (tr *transfers) peerEnds(node string) {
 	if tr.current != nil && tr.roster.peers.node[tr.current.to] == node {
 		tr.abort()

@@ -21,13 +21,13 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// List has the failing work of one master.
+// List tracks the failing work of one master.
 type List struct {
 	env   *shared.Env
 	state *apply.State
 	// reply answers the request of an operator.
 	reply func(*call.Request, *messages.Reply)
-	// byID has the records by the offset of their partition.
+	// byID maps a partition's offset and an ID to a record.
 	byID    map[uint32]map[string]*Record
 	retries retries
 	// operations wait for the results of their retries and discards.
@@ -47,11 +47,11 @@ type Record struct {
 	Failures int
 	// RetryNow ends the pause before the next attempt.
 	RetryNow func()
-	// Behind returns the later sends that wait for this one; nil for timers and tasks.
+	// Behind returns the later sends that wait for this send; nil for timers and tasks.
 	Behind func() []*Record
 
 	offset uint32
-	// discard makes the attempt after a failed one end the work without a handler.
+	// discard makes the next attempt after a failure end the work without a handler.
 	discard bool
 	waiting []*operation
 }
@@ -169,7 +169,7 @@ func (l *List) RetryLater(r *Record, reply *messages.Reply, attempt func()) {
 // After calls f at the first call of Retry after some ticks.
 func (l *List) After(ticks uint64, f func()) { l.retries.add(l.env.Tick, ticks, f) }
 
-// Ended records the end of some work.
+// Ended records that the work of a record has succeeded or was discarded.
 func (l *List) Ended(r *Record, wasDiscarded bool) {
 	if r == nil {
 		return
@@ -186,7 +186,7 @@ func (l *List) Ended(r *Record, wasDiscarded bool) {
 	}
 }
 
-// HurryTimers ends the pauses of an actor's failing timers, so that removed ones leave the list.
+// HurryTimers ends the pauses of an actor's failing timers, so that removed timers leave the list.
 func (l *List) HurryTimers(offset uint32, id actors.ActorID) {
 	var ids []string
 	for name, r := range l.byID[offset] {

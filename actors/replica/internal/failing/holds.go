@@ -12,13 +12,14 @@ import (
 )
 
 // Package crashes holds work that crashes nodes. A held timer, send or task fails each attempt, and so has a
-// Record. Held calls, activations and handlers have none; the partition of their actor lists them.
+// Record. Held calls, activations and handlers have no Record; the partition of their actor lists them.
 
-// heldPauseMax limits the pause of held work, in ticks: about 13 s. Nothing else tells it that its hold has ended.
+// heldPauseMax limits the pause of held work, in ticks: about 13 s. Only another attempt finds out that the
+// hold has ended.
 const heldPauseMax = 256
 
-// selectedHolds returns the holds without a Record that an operator selects. Only a selection by key or
-// ID includes those that were discarded.
+// selectedHolds returns the holds without a Record that an operator selects. Only a selection by key or ID
+// includes the holds that were discarded.
 func (l *List) selectedHolds(partition uint64, ask *messages.AskFailing) []*messages.FailingWork {
 	exact := (ask.GetKey() != "" || len(ask.GetIds()) > 0) && ask.GetAction() != messages.FailingAction_FAILING_ACTION_DISCARD
 	var list []*messages.FailingWork

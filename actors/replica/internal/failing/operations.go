@@ -18,7 +18,7 @@ const (
 	operationTime = time.Second
 	// listedMax limits the work in one answer.
 	listedMax = 1000
-	// ListedPayloadMax limits the bytes of each request in it.
+	// ListedPayloadMax limits the bytes of each payload in an answer.
 	ListedPayloadMax = 4 << 10
 )
 

@@ -3,11 +3,11 @@ package failing
 // retries are the timers and tasks that a master tries again later.
 type retries struct {
 	at map[uint64][]*retry // by tick
-	// done is the tick up to which they have run.
+	// done is the tick up to which the retries have run.
 	done uint64
 }
 
-// retry is one of them; run is nil once it has run or was replaced.
+// retry is one scheduled attempt; run is nil once it has run or was replaced.
 type retry struct{ run func() }
 
 // add schedules run for some ticks from now, at least one.

@@ -21,7 +21,7 @@ type Master interface {
 	Check(*call.Request)
 }
 
-// Usage is what the live queries of all masters of a node hold.
+// Usage counts the long polls and the memory of the live queries at all masters of a node.
 type Usage struct{ longPolls, bytes int }
 
 // Queries are the live queries at one master.
@@ -55,8 +55,8 @@ type actor struct {
 }
 
 const (
-	// roundsMax limits the running rounds of a group. They are never refused for
-	// Limits.QueuedRequests, but count toward it, so this is far below.
+	// roundsMax limits the running rounds of a group. Rounds are never refused for Limits.QueuedRequests, but
+	// count toward that limit, so roundsMax is far below it.
 	roundsMax = 512
 	// roundsPerActor limits how many queries a command can find ahead of it, and keeps a slow actor
 	// from using all rounds.
@@ -159,7 +159,7 @@ func (qs *Queries) Committed(e *messages.Entry, index uint64) {
 		}
 		for _, q := range a.queries {
 			if len(q.longPolls) > 0 && !q.running && (timers || !q.untilTimers) {
-				qs.schedule(q) // finish does that for a running one
+				qs.schedule(q) // finish schedules a running query
 			}
 		}
 	}
@@ -191,8 +191,8 @@ func (qs *Queries) Tick() {
 	}
 }
 
-// sweep drops the long polls of a query that their coordinator has ended, and starts a round for those
-// whose wait is over.
+// sweep drops the long polls of a query that their coordinator has ended, and starts a round for the long
+// polls whose wait is over.
 func (qs *Queries) sweep(q *query, now int64) {
 	if qs.env.Tick >= q.evaluated+lingerTicks {
 		qs.keepValue(q, nil)
@@ -213,7 +213,7 @@ func (qs *Queries) sweep(q *query, now int64) {
 	}
 }
 
-// Redirect sends all long polls to the next master; node is its node, if that is known. The results of
+// Redirect sends all long polls to the next master; node is that master's node, or empty. The results of
 // running rounds are ignored.
 func (qs *Queries) Redirect(node string) {
 	for _, q := range qs.all {
@@ -234,7 +234,7 @@ func (qs *Queries) forget(q *query) {
 	q.forgotten = true
 }
 
-// hasRoom reports whether the node has memory for what only saves work.
+// hasRoom reports whether the node has memory to cache values and idle queries.
 func (qs *Queries) hasRoom() bool { return qs.usage.bytes < qs.env.Cfg.Limits.LiveBytes/2 }
 
 // keepValue replaces the value that a query keeps; nil drops it.

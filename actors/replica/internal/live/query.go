@@ -11,11 +11,11 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// queryKey has everything that a handler sees of a call.
+// queryKey holds everything that a handler sees of a call.
 type queryKey struct {
 	actor                           actors.ActorID
 	method, payload, caller, claims string
-	// hasClaims tells empty claims from those that an older node has dropped.
+	// hasClaims distinguishes empty claims from claims that an older node has dropped.
 	hasClaims bool
 }
 
@@ -28,20 +28,24 @@ func keyOf(c *messages.Call) queryKey {
 	}
 }
 
-// query is what the long polls with one key share.
+// query is one live query: the state that the long polls with one key share.
+//
+//	its value is current  if index >= actor.changed, or with untilTimers index >= actor.timersChanged
+//	!(due && running)     a query has at most one round, queued or running
+//	p.needsRound <= rounds + 1   for each p in longPolls
 type query struct {
 	key       queryKey
 	actor     *actor
 	longPolls []longPoll
 
-	// digest identifies the newest value, which holds at index. It is nil until there is one.
+	// digest identifies the newest value, which holds at index. It is nil until the first evaluation ends.
 	digest           []byte
 	index            uint64
 	byTime, byCaller bool
 	// untilTimers is set if only a change of the actor's timers can change that value. So the steps of
 	// a workflow's run cost nothing for a caller that waits for its end.
 	untilTimers bool
-	// value is that value, for a short time after the tick at which it was evaluated.
+	// value caches the newest value for lingerTicks after evaluated, the tick of its evaluation.
 	value     *messages.Reply
 	evaluated uint64
 
@@ -49,7 +53,7 @@ type query struct {
 	rounds uint64
 	// used is the tick of the newest answer.
 	used uint64
-	// due is set while it is in actor.due. failed is set if its long polls wait for a failure to pass.
+	// due is set while the query is in actor.due. failed is set if its long polls wait for a failure to pass.
 	due, running, failed, forgotten bool
 }
 
@@ -59,10 +63,10 @@ type longPoll struct {
 	// until is the end of its wait by the steady clock, and ended is set from then on.
 	until int64
 	ended bool
-	// after is the lowest index of a value that it accepts without a majority.
+	// after is the lowest index of a value that the long poll accepts without a majority.
 	after uint64
-	// needsRound is the first round that may answer it, if a majority confirms that round. It is 0 if
-	// the long poll needs no majority.
+	// needsRound is the first round that may answer the long poll, if a majority confirms that round. It is 0
+	// if the long poll needs no majority.
 	needsRound uint64
 }
 

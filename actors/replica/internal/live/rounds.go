@@ -12,11 +12,11 @@ import (
 type round struct {
 	// evaluate runs the handler. confirm asks a majority.
 	evaluate, confirm bool
-	// trace is that of a long poll that waits for its first value.
+	// trace is the trace context of a long poll that waits for its first value.
 	trace *messages.TraceContext
 }
 
-// schedule queues a round for a query. If one runs, its end does that.
+// schedule queues a round for a query. If a round is running, finish queues the next round.
 func (qs *Queries) schedule(q *query) {
 	if q.due || q.running {
 		return
@@ -130,8 +130,8 @@ func (qs *Queries) holdsUntilTimers(q *query, value *messages.Reply) bool {
 	return b != nil && b.Hints().EmptyUntilTimers == q.key.method
 }
 
-// publish answers the long polls that a round has served, and schedules another round if any needs one.
-// value is nil if the query has only its digest.
+// publish answers the long polls that a round has served, and schedules another round if a long poll still
+// needs one. value is nil if the query has only its digest.
 func (qs *Queries) publish(q *query, r round, value *messages.Reply) {
 	again := !q.current()
 	if q.current() {
@@ -159,9 +159,9 @@ func (qs *Queries) publish(q *query, r round, value *messages.Reply) {
 	}
 }
 
-// fail passes the error of a round on to the long polls, except those that need a later round. Parked
-// long polls outlast busy workers, and the back-off after the panics of other handlers: the next sweep
-// retries for them.
+// fail passes the error of a round on to the long polls, except the long polls that need a later round. Parked
+// long polls stay parked through temporary errors (busy workers, or the back-off after other handlers have
+// panicked), and the next sweep retries for them.
 func (qs *Queries) fail(q *query, reply *messages.Reply) {
 	passes := reply.GetCode() == messages.Code_CODE_OVERLOADED ||
 		reply.GetCode() == messages.Code_CODE_FAILED && reply.GetRetryAfterMs() > 0

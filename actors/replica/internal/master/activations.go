@@ -15,22 +15,21 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// activations has the active actors of a group, and the states that the store does not have yet.
+// activations holds the active actors of a group, and the states that the store does not have yet.
 type activations struct {
 	env    *shared.Env
 	state  *apply.State
 	host   *Host
 	ledger *ledger
 	pool   turns.Pool[*activation]
-	// counts has the number of activations of each partition, by offset.
+	// counts is the number of activations in each partition, by offset.
 	counts    []uint64
 	unwritten unwrittenRows
 	// buckets are the writes of turns to buckets that are not in the store yet.
 	buckets map[actors.ActorID]*rows.Overlay
 	// moreExpired is set if the last check for idle actors has reached its limit.
 	moreExpired bool
-	// listed is set while Host.active has these activations, and released is their part of
-	// Host.releasedBytes.
+	// listed is set while Host.active contains these activations. released is their share of Host.releasedBytes.
 	listed   bool
 	released shared.Usage
 }
@@ -48,11 +47,11 @@ type activation struct {
 	pt *apply.Partition
 	// warm is set while the actor is activated, and continues from its own state.
 	warm bool
-	// behindTasks is set while it is in runner.behindTasks.
+	// behindTasks is set while the activation is in runner.behindTasks.
 	behindTasks bool
-	// damaged is set if it was activated without its state, to replace or delete it.
+	// damaged is set if the actor was activated without its state, so that a turn can replace or delete the state.
 	damaged bool
-	// stored is the read of its state in the background, until it is activated.
+	// stored is the background read of the actor's state; nil once the actor is activated.
 	stored  *stateRead
 	version uint64
 	// state and timers are as the newest recorded turn left them.
@@ -68,10 +67,10 @@ type activation struct {
 	warned     bool // of a large state
 	weight     int  // its share of Host.activeBytes
 	cacheBytes int  // the decoded journal of a workflow
-	// unwritten is its state until the store has it; see unwrittenRows.
+	// unwritten keeps the actor's state until the store has it; see unwrittenRows.
 	unwritten unwrittenRow
-	// buckets reads through overlay, which is ownOverlay unless an earlier activation left unwritten
-	// entries. They are fields because each object per actor makes garbage collections slower.
+	// buckets reads through overlay, which is ownOverlay unless an earlier activation left unwritten entries.
+	// They are embedded because each further object per actor makes garbage collections slower.
 	buckets    rows.Buckets
 	overlay    *rows.Overlay
 	ownOverlay rows.Overlay
@@ -121,10 +120,11 @@ func (as *activations) markIdle(a *activation) {
 // block the loop.
 const expiredPerGroup, expiredPerPartition = 256, 32
 
-// passivationTicks is the interval at which idle actors are checked, unless the last check has left some.
+// passivationTicks is the interval at which idle actors are checked, unless the last check left expired actors
+// in memory.
 const passivationTicks = 20
 
-// passivateExpired is called at each tick.
+// passivateExpired passivates the actors that have been idle for Limits.IdleAfter. It is called at each tick.
 func (as *activations) passivateExpired() {
 	as.shrink() // the limit may have fallen
 	if as.env.Tick%passivationTicks != 0 && !as.moreExpired {
@@ -146,7 +146,7 @@ func (as *activations) passivate(a *activation) {
 	as.counts[a.pt.Offset]--
 }
 
-// release stops the actor behind an activation. A batch that it still runs is lost.
+// release stops the actor behind an activation. A batch that is still running is discarded.
 func (as *activations) release(a *activation) {
 	as.host.Turns.Passivate(&a.Activation)
 	a.warm, a.cacheBytes = false, 0
@@ -175,7 +175,7 @@ func (as *activations) actorRow(pt *apply.Partition, id actors.ActorID) (*messag
 	return pt.StoredActor(id)
 }
 
-// unwrittenBuckets has the writes to an actor's buckets until the store has them.
+// unwrittenBuckets returns the overlay that keeps the writes to an actor's buckets until the store has them.
 func (as *activations) unwrittenBuckets(id actors.ActorID) *rows.Overlay {
 	if a := as.pool.Get(id); a != nil {
 		as.buckets[id] = a.overlay
@@ -185,9 +185,9 @@ func (as *activations) unwrittenBuckets(id actors.ActorID) *rows.Overlay {
 	return as.buckets[id]
 }
 
-// standIn returns a placeholder behavior for deleting an actor whose kind this node lacks. It
-// returns the reply missing if the actor does not exist. A deletion runs no handler, and an empty
-// message accepts any state. An erasure needs only that the group once had the kind.
+// standIn returns a placeholder behavior for deleting an actor whose kind this node lacks. It returns the
+// argument missing as the reply if the actor does not exist. A deletion runs no handler, and an empty message
+// accepts any state. An erasure needs only that the group once had the kind.
 func (as *activations) standIn(t *turn, id actors.ActorID, missing *messages.Reply) (*actors.Behavior, *messages.Reply) {
 	if a := as.pool.Get(id); a != nil {
 		return a.Behavior, nil
@@ -209,7 +209,7 @@ func (as *activations) standIn(t *turn, id actors.ActorID, missing *messages.Rep
 	), nil
 }
 
-// backoffOf is how many ticks an actor still backs off.
+// backoffOf is how many ticks an actor still has to back off.
 func (as *activations) backoffOf(id actors.ActorID) uint64 {
 	if a := as.pool.Get(id); a != nil {
 		return a.backoff.Left(as.env.Tick)
@@ -231,7 +231,7 @@ func (as *activations) dropAll() {
 	as.released.Set(&as.host.releasedBytes, 0)
 }
 
-// recall takes the state and the buckets of a turn that is committed and not in the rows.
+// recall loads the state and the bucket writes of a turn that is committed, but not in the rows yet.
 func (as *activations) recall(pt *apply.Partition, t *messages.Turn, index uint64) error {
 	id := actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}
 	if change := t.GetState(); change != nil {

@@ -131,9 +131,9 @@ func (m *Master) admitCall(req *call.Request) {
 	m.runner.enqueue(t, id, b)
 }
 
-// admitQuestion answers a question once a majority has confirmed the master, and everything
-// committed by then is applied. So the answer shows every command that was answered before.
-// If the question gets that far, admitQuestion calls read.
+// admitQuestion answers a question once a majority has confirmed the master, and everything committed by then
+// is applied. So the answer shows every command that was answered before. admitQuestion calls read just before
+// it reads the answer.
 func (m *Master) admitQuestion(req *call.Request, read func()) {
 	m.ledger.started(req)
 	q := req.Call.GetQuestion()

@@ -14,23 +14,21 @@ import (
 
 // backups pauses a master for backups.
 //
-// A backup is a consistent snapshot of all partitions. Its driver pauses the masters of all
-// partitions at the same time.
+// A backup is a consistent snapshot of all partitions. Its driver pauses the masters of all partitions at the
+// same time.
 //
-// A paused master queues requests, and the results of turns; its tasks take no steps. It commits what it
-// had computed, writes the rows and takes a view of the store. Until it is released,
-// nothing changes in the group. Once every master reported that, there is a moment at which all of
-// them are paused, and the views together are the cluster at that moment: a send is in the outbox
-// of one view, or its effect is in another, or both, and then the receiver's session has its
-// number.
+// A paused master queues requests, and the results of turns; its tasks take no steps. It commits what it had
+// computed, writes the rows and takes a view of the store. Until it is released, nothing changes in the group.
+// Once every master has reported its pause, there is a moment at which all of them are paused, and the views
+// together are the cluster at that moment: a send is in the outbox of one view, or its effect is in another
+// view, or both. In the last case the receiver's session has the send's number, and ignores the repetition.
 //
-// A master reports the pause once a majority confirmed, after the view was taken, that it
-// is the master. That is not enough: it may lose its mastership unnoticed, and its
-// successor may serve while the last partitions still prepare. So the release asks a
-// majority again. Only when every release succeeded are the views of one moment.
+// A master reports the pause once a majority confirmed, after the view was taken, that it is the master. That
+// is not enough: it may lose its mastership unnoticed, and its successor may serve while the last partitions
+// still prepare. So the release asks a majority again. Only when every release succeeded are the views of one
+// moment.
 //
-// Requests wait meanwhile, so a pause ends by itself after Limits.HoldTicks; its release
-// then reports that.
+// Requests wait during a pause, so it ends by itself after Limits.HoldTicks. The release then fails with PauseEnded.
 type backups struct {
 	env    *shared.Env
 	state  *apply.State
@@ -79,9 +77,9 @@ func (p *backupPause) find(id string, partition uint64) int {
 	return slices.IndexFunc(p.holds, func(h *hold) bool { return h.pt.Number == partition })
 }
 
-// Hold starts a pause, or adds a partition to it, and calls reply once it is paused. If the master
-// can't pause, Hold returns the reason and never calls reply. most shortens the pause below
-// Limits.HoldTicks, unless it is 0.
+// Hold starts a pause, or adds a partition to it, and calls reply once the partition is paused. If the master
+// can't pause, Hold returns the reason and never calls reply. A positive most shortens the pause below
+// Limits.HoldTicks.
 func (m *Master) Hold(
 	partition uint64, id string, most time.Duration, reply func(*messages.HeldPartition, *rows.View),
 ) (problem string) {
@@ -210,7 +208,7 @@ func (bs *backups) takeView(pt *apply.Partition) *rows.View {
 	return view
 }
 
-// confirm asks a majority whether this is the master, and calls then once.
+// confirm asks a majority whether this replica is still the master. It calls the callback exactly once.
 func (bs *backups) confirm(then func(problem string)) {
 	if bs.env.Planted("backup-unconfirmed") {
 		then("")
@@ -293,7 +291,7 @@ func (bs *backups) drop() {
 	bs.pause.waiting = nil
 	bs.endPause("its master changed")
 	for _, message := range waiting {
-		// Turns among them belong to the dropped speculation.
+		// The results of turns belong to the dropped speculation, and are ignored.
 		if req, ok := message.(*call.Request); ok {
 			reply := bs.ledger.notMaster()
 			reply.Partition, reply.Term = bs.env.PartitionOf(req), bs.ledger.term

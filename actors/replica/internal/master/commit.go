@@ -52,7 +52,7 @@ func (m *Master) openIsDue() bool {
 // Gathering reports whether turns wait for the node's next round.
 func (m *Master) Gathering() bool { return m.pipeline.open.round.Collected > 0 }
 
-// advance lets the log catch up, and reports whether this is still the master.
+// advance lets the log catch up, and reports whether this replica is still the master.
 func (m *Master) advance() bool {
 	m.log.Advance()
 	return !m.mode.Is(shared.BlockEnded)
@@ -118,7 +118,7 @@ func (m *Master) Proposed(index, term uint64) *messages.Entry {
 	return nil
 }
 
-// Committed releases what waited for the entries up to an index. term is that of the last one.
+// Committed releases what waited for the entries up to an index. term is the term of the entry at that index.
 func (m *Master) Committed(index, term uint64) {
 	if m.mode.Is(shared.BlockLoading) {
 		if term == m.ledger.term && m.mode.Allows(shared.ActivityLoad) {
@@ -177,10 +177,10 @@ func (m *Master) startEffects(b *batch) {
 	}
 }
 
-// Confirmed takes the answer to a ReadIndex: what was committed when it was asked.
+// Confirmed takes the answer to a ReadIndex: the commit index at the time of the request.
 func (m *Master) Confirmed(context []byte, index uint64) { m.reads.confirm(context, index) }
 
-// RowsWritten forgets what the store has now, which is everything up to an entry.
+// RowsWritten forgets the unwritten states, timers, tasks and sends up to an entry, because the store has them now.
 func (m *Master) RowsWritten(index uint64) {
 	if m.mode.Is(shared.BlockFlushing) {
 		m.load()

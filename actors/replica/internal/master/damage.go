@@ -28,15 +28,15 @@ func (m *Master) checkReadable(pt *apply.Partition) error {
 	return err
 }
 
-// awaitRepair makes a master wait that cannot read its pending work. It stays the leader, because a repair
-// may need to learn what is committed.
+// awaitRepair makes the master wait because it cannot read its pending work. The replica stays the leader,
+// because a repair may need to learn what is committed.
 func (m *Master) awaitRepair() {
 	m.reset()
 	m.mode.Set(shared.BlockLoading, true)
 	m.reloadAt = m.env.Tick + reloadTicks
 }
 
-// reload continues after awaitRepair.
+// reload tries again to load the pending work, once the pause of awaitRepair is over.
 func (m *Master) reload() {
 	if m.reloadAt != 0 && m.env.Tick >= m.reloadAt && m.mode.Allows(shared.ActivityLoad) {
 		m.load()
@@ -68,8 +68,8 @@ func (rn *runner) activateDamaged(a *activation, run *turnRun, cause error) {
 	run.Start = &turns.Start{Stored: actors.Stored{Timers: a.timers}, Buckets: &a.buckets, Unreadable: true}
 }
 
-// deltaBase returns the state that the next one of an actor may be logged as a difference to. If the actor's row is
-// damaged there is none, so its next turn replaces the row.
+// deltaBase returns the state against which an actor's next state may be logged as a delta. It returns nil if
+// the actor's row is damaged, so that the next turn replaces the row.
 func (rc *recorder) deltaBase(a *activation) []byte {
 	if len(rc.env.Repairs) > 0 && rc.env.Repairs[string(rows.ActorKey(a.pt.Space, a.ID))] != nil {
 		return nil
@@ -105,7 +105,8 @@ func (ix *indexes) removeEntriesOf(id actors.ActorID) {
 	}
 }
 
-// unrepaired returns which damage of a partition no replica is about to repair. Any goroutine may use the result.
+// unrepaired returns a predicate for the damage of a partition that no replica is about to repair. Any
+// goroutine may call the predicate.
 func unrepaired(env *shared.Env, partition uint64) func(rows.Damage) bool {
 	if len(ring.ReplicasOf(env.Table(), partition)) == 1 {
 		return func(rows.Damage) bool { return true }

@@ -30,7 +30,7 @@ type declarations struct {
 	watcher  *timers.ScheduleWatcher
 
 	census *timers.ScheduleCensus
-	// actors are those of this group that have or need such timers.
+	// actors are the group's actors that have or need such timers.
 	actors map[actors.ActorID]*scheduledActor
 }
 
@@ -38,9 +38,9 @@ type declarations struct {
 type scheduledActor struct {
 	id actors.ActorID
 	pt *apply.Partition
-	// planned is the census that its timers follow.
+	// planned is the census for which the actor's timers were last updated.
 	planned *timers.ScheduleCensus
-	// waiting is why a schedule can't start, and warnAt the tick at which to log that, or 0.
+	// waiting is why a schedule can't start, and warnAt the tick at which to log the reason, or 0.
 	waiting string
 	warnAt  uint64
 }
@@ -85,8 +85,8 @@ func (ds *declarations) track(pt *apply.Partition, id actors.ActorID) *scheduled
 	return ds.actors[id]
 }
 
-// update records the changes that an actor's timers need. Its activation has a copy of them, so a
-// batch that runs must end first, and the next one activates the actor again.
+// update records the changes that an actor's timers need. Its activation has a copy of the timers, so a
+// running batch must end first, and the next batch activates the actor again.
 func (ds *declarations) update(s *scheduledActor) {
 	if s.planned == ds.census || !ds.mode.Allows(shared.ActivityBackground) {
 		return
@@ -159,7 +159,7 @@ func (ds *declarations) timersOf(s *scheduledActor) ([]*messages.TimerChange, er
 // is also how a master finds the timers of actors that no program mentions any more.
 func (ds *declarations) hold(id actors.ActorID, t *turn) *messages.Reply {
 	if ds.state.WaitsForRestore() != "" {
-		// Its run would make the partition refuse the backup.
+		// A run of the schedule would fill the partition, which would then refuse the backup.
 		return &messages.Reply{Code: messages.Code_CODE_OVERLOADED, RetryAfterMs: shared.SlowRetryMs}
 	}
 	s := ds.track(t.pt, id)

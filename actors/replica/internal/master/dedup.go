@@ -8,8 +8,36 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// dedup makes numbered requests take effect once. It answers a repetition from the request's
-// session, and tells clients the outcomes of requests that they stopped waiting for.
+// dedup makes numbered requests take effect once. It answers a repetition from the request's session, and
+// tells clients the outcomes of requests that they stopped waiting for.
+//
+// A client that gets no reply can't know whether its command ran, so it must be able to send the command
+// again. A cache of recent replies on the master would not make that safe: retries are most likely after a
+// failover, which loses the cache. So the answer is part of the same log entry as the effects. Every later
+// master has either both or neither.
+//
+// Stored answers must be deleted at some point. Keeping only each client's newest answer would limit a client
+// to one request at a time, and a time limit alone would keep every answer of a busy client for that long.
+// Instead, a client numbers its requests to each partition, and each request carries a low-water mark: the
+// lowest number whose answer the client still needs. The session drops the answers below the mark, so its size
+// follows the client's pending requests. check sorts a request with the number n into one of four cases:
+//
+//	answer to n stored  replay the answer, but not before it is committed
+//	n < LowWater        a late duplicate whose answer has arrived: refuse it
+//	n is running        wait for the answer to the first attempt
+//	otherwise           run the request
+//
+// A repetition must have the digest of the original. Otherwise it is a different request that reuses the
+// number, and gets CODE_CONFLICT. An idempotency key is a session with the single number 0, which no mark
+// passes.
+//
+// A session that is unused for Limits.SessionTTL ends. A request with a mark above 1 proves that its session
+// once existed. If the partition no longer knows that session, an earlier attempt may have run, so the master
+// refuses the request with CODE_SESSION_EXPIRED.
+//
+// A client that gives up needs one more mechanism. "No answer is stored" does not mean that the request will
+// never run, because an attempt may still be in the network. So the master fences the number before it says
+// so; outcome.go explains why that is safe.
 type dedup struct {
 	env      *shared.Env
 	state    *apply.State
@@ -22,8 +50,8 @@ type dedup struct {
 	outcomes []*call.Request
 }
 
-// check looks up a numbered command in its session. False means that it was answered here,
-// or waits for the first attempt's answer.
+// check looks up a numbered command in its session. It returns false if the command must not run: it was
+// answered here, or waits for the first attempt's answer.
 func (d *dedup) check(t *turn) bool {
 	id := d.sessions.knownID(t.pt, t.req.Call.GetRequest(), t.req.Call.GetKeyAlias())
 	t.digest = digestOf(t.req.Call)
@@ -79,7 +107,7 @@ func (d *dedup) check(t *turn) bool {
 	return true
 }
 
-// admitDelivery checks an incoming send. False means that it was answered.
+// admitDelivery reports whether the predecessor of an incoming send has arrived. If not, it answers CODE_TOO_EARLY.
 func (d *dedup) admitDelivery(t *turn, delivery *messages.Delivery) bool {
 	after := delivery.GetAfter()
 	if after == 0 || d.env.Planted("sends-overtake") {
@@ -137,8 +165,8 @@ func conflict() *messages.Reply {
 	}
 }
 
-// repeats reports whether a turn's request is the one with these digests. ofBytes identifies its
-// bytes, and content its canonical encoding; content is 0 if that is the same.
+// repeats reports whether a turn's request is the one with these digests. ofBytes is the digest of its bytes,
+// and content the digest of its canonical encoding, or 0 if the two are equal.
 func (t *turn) repeats(ofBytes, content uint64) bool {
 	if content == 0 {
 		content = ofBytes

@@ -12,8 +12,8 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// This file identifies the content of requests, so that a master can tell a repetition from
-// another request with the same number. Digests are stored in sessions and must never change.
+// A digest identifies the content of a request, so that a master can tell a repetition from another request
+// with the same number. Digests are stored in sessions and must never change.
 
 // digestOf is the digest of a request's bytes.
 func digestOf(c *messages.Call) uint64 { return withPayload(c, c.GetPayload()) }
@@ -29,9 +29,9 @@ func withPayload(c *messages.Call, payload []byte) uint64 {
 	return d.Sum64()
 }
 
-// canonicalPayload is the digest of a request with its payload in canonical form. Protobuf has many
-// encodings for one message: a map's entries come in any order, and other libraries order fields
-// in their own ways. ofBytes is the result of Of, which is returned if it is the same.
+// canonicalPayload is the digest of a request with its payload in canonical form. Protobuf has many encodings
+// for one message: a map's entries come in any order, and other libraries order fields in their own ways.
+// ofBytes is the result of digestOf, which is returned if the payload is already canonical.
 func canonicalPayload(c *messages.Call, method *actors.Method, ofBytes uint64) uint64 {
 	payload := c.GetPayload()
 	if method == nil || len(payload) == 0 || plain(method.Request.Descriptor(), payload) {
@@ -48,9 +48,9 @@ func canonicalPayload(c *messages.Call, method *actors.Method, ofBytes uint64) u
 	return withPayload(c, canonical)
 }
 
-// plain reports whether an encoding is certainly the canonical one: only numbers and strings, each
-// once, in the order of the fields, and none that could be omitted. Most requests are, and need not
-// be decoded for their digest.
+// plain reports whether an encoding is certainly the canonical one: only numbers and strings, each once, in
+// the order of the fields, and none that could be omitted. Most requests are plain, and need not be decoded
+// for their digest.
 func plain(d protoreflect.MessageDescriptor, b []byte) bool {
 	for last := protowire.Number(0); len(b) > 0; {
 		number, kind, n := protowire.ConsumeTag(b)

@@ -23,7 +23,7 @@ func (rc *recorder) recordErasure(a *activation, e *messages.Turn) {
 			e.Sends = append(e.Sends, &messages.Send{Kind: actors.SubscriptionKind, Key: key, Method: forgetMethod})
 		}
 	}
-	// Events are erased up to an entry, so those of the actor's next turn need another one.
+	// Events are erased up to an entry, so the events of the actor's next turn need a later entry.
 	b := rc.pipeline.open
 	b.seal(a.ID)
 	b.erases = true

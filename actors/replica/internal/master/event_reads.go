@@ -15,12 +15,13 @@ type eventReads struct {
 // eventReadCost is about what a full read costs the loop, in turns.
 const eventReadCost = 16
 
-// readsForSubscription reports whether a request is such a read. Only cursors count the events that they pass.
+// readsForSubscription reports whether a request reads events for a subscription. Only cursors count the
+// events that they pass.
 func readsForSubscription(req *call.Request) bool {
 	return req.Call.GetQuestion().GetWatch().GetCountPassed()
 }
 
-// admitEventReads admits as many of those reads as the quota allows.
+// admitEventReads admits as many waiting reads as the quota allows.
 func (m *Master) admitEventReads() {
 	for r := &m.eventReads; len(r.waiting) > 0; {
 		quota := r.quota

@@ -130,7 +130,7 @@ func (f *firing) timersOf(d *timers.Due) ([]*messages.TimerChange, error) {
 	return list, err
 }
 
-// retry fires a timer again after a pause: its turn changed nothing.
+// retry fires a timer again after a pause, because its turn changed nothing.
 func (f *firing) retry(d *timers.Due, reply *messages.Reply) {
 	if d.Failure == nil && failing.Fails(reply) {
 		list, _ := f.timersOf(d) // the record of a damaged timer has no method

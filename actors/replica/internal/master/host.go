@@ -20,7 +20,7 @@ type Host struct {
 
 	programs  programs
 	schedules *timers.ScheduleWatcher
-	// active has the activations of all masters, and activeBytes is about the memory that they take.
+	// active lists the activations of all masters. activeBytes estimates their memory.
 	active      []*activations
 	activeBytes int
 	// releasedBytes is the size of the states of passivated actors that the store does not have yet.
@@ -40,8 +40,8 @@ func NewHost(node *shared.Node) *Host {
 	}}
 }
 
-// Downgrades reports whether a node lacks a kind or a version that this node serves, and that a
-// group has actors of. Such a node gets no mastership for balance.
+// Downgrades reports whether a node lacks a kind or a version that this node serves, and that the group's
+// actors use. Such a node gets no mastership for balance.
 func (h *Host) Downgrades(node string, written []*messages.KindVersion) bool {
 	p := h.programs
 	kinds := p.kindsOf(node)

@@ -31,7 +31,7 @@ func (ix *indexes) stepBudget(factor int) *shared.Budget {
 	return &shared.Budget{Rows: factor * max(whole.Rows/shares, 1), Bytes: factor * max(whole.Bytes/shares, 1)}
 }
 
-// build takes the next step.
+// build queues the next step of an index build.
 func (ix *indexes) build(x *liveIndex) {
 	row, b := x.row, ix.pipeline.queueBatch()
 	states, complete := ix.statesAfter(row.GetKind(), row.GetBuiltTo(), ix.stepBudget(1))
@@ -60,8 +60,8 @@ func (ix *indexes) build(x *liveIndex) {
 	ix.change(b, apply.IndexPut, put.Key, put.Value)
 }
 
-// statesAfter returns the next actors after a key as of the newest recorded turn, and whether
-// they are the last ones. Deleted actors have version 0.
+// statesAfter returns the next actors after a key as of the newest recorded turn, and whether no further
+// actors follow. Deleted actors have version 0.
 func (ix *indexes) statesAfter(kind, after string, left *shared.Budget) (states map[string]*messages.ActorRow, complete bool) {
 	states = map[string]*messages.ActorRow{}
 	last := after
@@ -83,8 +83,8 @@ func (ix *indexes) statesAfter(kind, after string, left *shared.Budget) (states 
 	return states, complete
 }
 
-// scan visits the stored actors after a key, and reports whether the budget covered all. It ends at a
-// damaged actor, so a build waits until that is repaired or deleted.
+// scan visits the stored actors after a key, and reports whether the budget covered all. It ends at a damaged
+// actor, so a build waits until the actor is repaired or deleted.
 func (ix *indexes) scan(kind, after string, left *shared.Budget, visit func(key string, value []byte) error) (complete bool) {
 	err := ix.pt.ScanActors(&messages.ListActors{Kind: kind, After: after}, func(key string, value []byte, damage error) error {
 		if left.Spent() || damage != nil {

@@ -31,7 +31,7 @@ type indexes struct {
 	// missing are the declared indexes that the partition lacks, by kind. They are created once
 	// the kind has an actor, so an empty partition stays empty and accepts a restore.
 	missing map[string][]*index.Index
-	// checked is a behavior that is not in missing. It saves most turns the lookup.
+	// checked caches a behavior whose kind is not in missing. It saves most turns the lookup.
 	checked *actors.Behavior
 	// searched is set once the store was searched for actors of the kinds in missing.
 	searched bool
@@ -99,7 +99,7 @@ func (ix *indexes) record(a *activation, done *actors.Effects) {
 	}
 }
 
-// changeEntry puts or deletes the entry of a state, if it has one.
+// changeEntry puts or deletes the index entry of a state, if the state has one.
 func (ix *indexes) changeEntry(x *liveIndex, b *batch, operation messages.IndexOperation, key string, state []byte) {
 	if entry := index.Entry(x.id, x.row.GetFields(), key, state); entry != nil {
 		ix.change(b, operation, rows.IndexEntryKey(x.row.GetKind(), entry), nil)

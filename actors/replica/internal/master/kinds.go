@@ -14,9 +14,9 @@ import (
 
 // kinds handles the actors that this node's program can't serve.
 //
-// During a rolling upgrade, some nodes have a kind or a behavior version that others lack. A
-// master without one that its group needs transfers its mastership to a replica whose node has it,
-// and has all kinds and versions of this node. Masterships therefore move in one direction only.
+// During a rolling upgrade, some nodes have a kind or a behavior version that others lack. If the master lacks
+// a kind or version that its group needs, it transfers the mastership. The target's node must have the missing
+// kind or version, and all kinds and versions of this node. Masterships therefore move in one direction only.
 type kinds struct {
 	env      *shared.Env
 	state    *apply.State
@@ -27,7 +27,7 @@ type kinds struct {
 	reads    *reads
 	// wanted are the kinds that were called or have schedules here, and that this node does not serve.
 	wanted map[string]bool
-	// refused are those of them whose calls failed, because no other voter could take over.
+	// refused are the wanted kinds whose calls failed, because no other voter could take over.
 	refused []string
 	newer   newerActors
 }
@@ -116,7 +116,7 @@ func (ks *kinds) behaviorOf(pt *apply.Partition, id actors.ActorID) (*actors.Beh
 	return nil, shared.WaitForProgram(shared.NoBehavior(id.Kind))
 }
 
-// haveIt names the nodes that serve a kind.
+// haveIt names the nodes that serve a kind, for an error message.
 func haveIt(nodes []string) string {
 	if len(nodes) == 1 {
 		return nodes[0] + " has it"

@@ -19,14 +19,14 @@ type ledger struct {
 	term uint64
 	// pending counts the unanswered requests, and bytes is their size.
 	pending, bytes int
-	// parts are by offset, including partitions that were split off in this term.
+	// parts is indexed by offset. It includes partitions that were split off in this term.
 	parts []part
 }
 
-// part has the counts of one partition.
+// part counts the requests of one partition.
 type part struct {
 	*apply.Partition
-	// called counts the unanswered requests of clients, caused those of actors, timers and tasks.
+	// called counts the unanswered requests of clients. caused counts the unanswered sends, timers and task steps.
 	called, caused int
 	// turns and queries are counted since the mastership began.
 	turns, queries uint64
@@ -43,7 +43,7 @@ type turn struct {
 	read    *read           // for queries
 	took    time.Duration
 	slow    bool // it ran on a worker
-	// untracedTimers keeps its timers out of its trace.
+	// untracedTimers keeps the turn's timers out of its trace.
 	untracedTimers bool
 }
 
@@ -74,8 +74,8 @@ func (l *ledger) finished(req *call.Request) {
 	*l.counterOf(req)--
 }
 
-// counterOf returns the counter of a request. Each partition has one for clients, and one for
-// what actors, timers and tasks cause: neither must block the other.
+// counterOf returns the counter of a request. Each partition counts the requests of clients apart from sends,
+// timers and tasks, so that neither class can block the other.
 func (l *ledger) counterOf(req *call.Request) *int {
 	part := l.partOf(req)
 	if req.Call.GetCause() != nil {

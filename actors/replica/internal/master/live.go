@@ -52,8 +52,8 @@ func (rs *reads) holdValue(rd *read, g gatedReply, id actors.ActorID, changed *b
 	rs.tryAnswer(rd)
 }
 
-// makeWay precedes a turn of an actor. If a live query has seen the actor's turns in the open batch,
-// this one needs a new entry: otherwise no index would have the query's value.
+// makeWay is called before an actor's turn is recorded. If a live query has seen the actor's turns in the open
+// batch, the new turn needs a new entry. Otherwise no log index would have the query's value.
 func (p *pipeline) makeWay(id actors.ActorID) {
 	if len(p.open.sealed) > 0 && p.open.sealed[id] {
 		p.open.partial = true

@@ -26,7 +26,7 @@ func (m *Master) load() {
 	m.mode.Set(shared.BlockLoading, false)
 	m.clock.Load()
 	if m.mode.Set(shared.BlockRestoring, m.state.WaitsForRestore() != ""); m.mode.Is(shared.BlockRestoring) {
-		// It proposes only chunks, which need nothing but the time. openIfRestored loads again.
+		// A restoring master proposes only chunks, which need nothing but the clock. openIfRestored loads again.
 		m.state.EachWaiting(func(e *messages.Entry, _ uint64) { m.clock.Advance(e) })
 		m.clock.Start()
 		m.log.Announce()

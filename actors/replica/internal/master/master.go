@@ -32,9 +32,8 @@ type Log interface {
 	NoSpace() string
 	// HasSuccessor reports whether a replica on a suitable node could take over.
 	HasSuccessor(suits func(node string) bool) bool
-	// TransferForKind starts a transfer to a node that suits one of the kinds, and returns that
-	// node and kind. It returns empty strings if there is no such node, or if it tried a moment
-	// ago.
+	// TransferForKind starts a transfer to a node that suits one of the kinds, and returns that node and kind.
+	// It returns empty strings if there is no such node, or if the last attempt was too recent.
 	TransferForKind(kinds []string, suits func(node, kind string) bool) (node, kind string)
 }
 
@@ -55,7 +54,7 @@ type Master struct {
 	backups     backups
 	failures    turns.Failures
 	liveQueries *live.Queries
-	// The others are replaced by each reset.
+	// The parts in speculation are replaced by each reset.
 	speculation
 
 	// resumeAt is the entry that ends shared.BlockResetting.
@@ -63,9 +62,9 @@ type Master struct {
 	// stepsAt is the tick from which tasks may take steps again after a refused proposal. A loaded task
 	// is ready at once, so the master would otherwise spin for as long as the log refuses.
 	stepsAt uint64
-	// reloadAt is the tick at which to load again, after damaged rows have prevented that; 0: they have not.
+	// reloadAt is the tick at which to load again, because damaged rows prevented the last load; 0 if they did not.
 	reloadAt uint64
-	// servedAt is the steady clock's time of the newest tick at which it served.
+	// servedAt is the steady clock's time of the newest tick at which the master served.
 	servedAt int64
 }
 
@@ -113,7 +112,7 @@ func (m *Master) Work() {
 	m.Propose()
 }
 
-// Tick ends what has waited too long. StartWork follows it.
+// Tick handles timeouts, and continues what a pause, a reset or damage has delayed. The replica calls StartWork next.
 func (m *Master) Tick() {
 	m.runner.checkSlowActors()
 	m.reads.ticked()

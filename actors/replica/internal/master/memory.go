@@ -49,7 +49,7 @@ func (rn *runner) mayActivate() bool {
 		rn.log.Flush()
 		return false
 	}
-	// Only busy actors can exceed the limit for long. A group without any has no part in that.
+	// Only busy actors can exceed the limit for long, so a group without busy actors need not wait.
 	as.shrink()
 	return host.activeBytes/2 <= rn.env.Within(limits.ActivationBytes) || len(as.pool.Running()) == 0
 }
@@ -62,7 +62,7 @@ const (
 	requestsShare, requestBytesMin = 4, 32 << 20
 )
 
-// refuseForMemory refuses a large request while many nodes together have sent more than this one can hold.
+// refuseForMemory refuses a large request while many nodes together have sent more than this node can hold.
 func (m *Master) refuseForMemory(t *turn) *messages.Reply {
 	if len(t.Payload) < largeRequest {
 		return nil

@@ -13,16 +13,15 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// newerActors tracks the actors that were written by a newer version of their behavior than this
-// node's. That happens during a rolling upgrade and after a rollback. This node's handlers would
-// misread them.
+// newerActors tracks the actors that were written by a newer behavior version than this node runs. That
+// happens during a rolling upgrade and after a rollback. This node's handlers would misread them.
 //
-// The master transfers to a node with a newer version if there is one; see transferForKind.
-// Otherwise it refuses these actors, lets their timers, sends and tasks wait, and serves all others.
+// The master transfers to a node with a newer version if there is one; see transferForKind. Otherwise it
+// refuses these actors, lets their timers, sends and tasks wait, and serves all others.
 type newerActors struct {
 	env   *shared.Env
 	state *apply.State
-	// kinds are those that a newer version ever wrote to in this group, sorted.
+	// kinds are the kinds that a newer version has ever written in this group, sorted.
 	kinds []*newerKind
 }
 
@@ -30,7 +29,7 @@ type newerActors struct {
 // another group since a split.
 type newerKind struct {
 	name string
-	// count and version are the result of the last scan, or of the first one so far.
+	// count and version are the result of the last scan, or the partial result of the first scan.
 	count, version uint64
 	scan           *newerScan // nil: none is in progress
 	// changed is set if an actor was deleted or replaced since the last scan began.
@@ -46,7 +45,7 @@ type newerScan struct {
 // newerPartitionsPerTick limits the partitions with few actors that a scan reads in a tick.
 const newerPartitionsPerTick = 16
 
-// rescanTicks is the shortest interval between two scans, so that one covers many deletions.
+// rescanTicks is the shortest interval between two scans, so that one scan covers many deletions.
 const rescanTicks = 20
 
 // findNewer compares the group's committed data with this node's behaviors.

@@ -10,31 +10,28 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// A client that stopped waiting can ask for the outcome of its request. If the request is
-// known, its answer is returned once it is committed. If it is running, the answer waits.
-// If it is unknown, it is fenced: an entry without a turn takes its number, so that it can
-// never run. The client gets its answer when that entry is committed.
+// A client that stopped waiting can ask for the outcome of its request. If the session knows the request, the
+// master returns its answer once that is committed. If the request is running, the question waits. If the
+// request is unknown, the master fences it: an entry takes its number without running a handler, so that the
+// request can never run. The client gets its answer when that entry is committed.
 //
-// Why a fence is safe: the request and its fence have the same number in the same session
-// of the same partition, so one of them is first in the log. The master of a term has seen
-// everything before it: it runs no turn until all entries of earlier terms are applied, it
-// looks up a number before it runs the turn, and what an older master computes and does not
-// commit is void. If the fence comes first, the request is answered CODE_FENCED; if the
-// request comes first, it is found here.
+// Why a fence is safe: the request and its fence have the same number in the same session of the same
+// partition, so one of them is first in the log. The master of a term has seen all earlier entries: it runs no
+// turn until all entries of earlier terms are applied, it looks up a number before it runs the turn, and what
+// an older master computes and does not commit is void. If the fence comes first, the request is answered
+// CODE_FENCED; if the request comes first, tryOutcome finds its answer.
 //
-// The partition can forget a fence in two ways. The client's own low-water mark may pass the
-// number: then the request is refused as already answered, and does not run either. Or the session
-// ends, at the earliest Limits.SessionTTL after the fence, which counts as a use of the session. A
-// duplicate of the request that is still in flight by then would run. There is none: coordinators
-// send a request only until its deadline, which coordinator.Limits.TimeoutMax keeps far below that
-// time, and a link without progress for minutes is closed. Deduplication of requests relies on the
-// same assumption.
+// The partition can forget a fence in two ways. The client's own low-water mark may pass the number: then the
+// request is refused as already answered, and does not run either. Or the session ends, at the earliest
+// Limits.SessionTTL after the fence, which counts as a use of the session. A duplicate of the request that is
+// still in flight by then would run. No such duplicate exists: coordinators send a request only until its
+// deadline, which coordinator.Limits.TimeoutMax keeps far below that time, and a link without progress for
+// minutes is closed. Deduplication of requests relies on the same assumption.
 //
-// Conversely, a session may have ended before the outcome is requested: the request may
-// have run and been forgotten. A number after the first of its session shows that there was
-// a session; for the first one only the client knows how old the request is
-// (AskOutcome.age_ms). An unknown request that is older than a session's lifetime is not
-// fenced but reported as forgotten.
+// Conversely, a session may have ended before the outcome is requested: the request may have run and been
+// forgotten. A number after the first of its session shows that there was a session; for the first number,
+// only the client knows the request's age (AskOutcome.age_ms). An unknown request that is older than a
+// session's lifetime is not fenced but reported as forgotten.
 
 // askOutcome answers with the outcome of a request, now or when it is committed.
 func (d *dedup) askOutcome(req *call.Request) {
@@ -61,7 +58,8 @@ func (d *dedup) dropOutcomes() {
 	d.outcomes = nil
 }
 
-// tryOutcome answers unless the request runs, or its end is not committed yet.
+// tryOutcome answers a question for an outcome. It returns false while the request runs, or while its answer
+// or fence is uncommitted.
 func (d *dedup) tryOutcome(req *call.Request) bool {
 	ask := req.Call.GetQuestion().GetOutcome()
 	pt := d.ledger.partOf(req).Partition

@@ -12,25 +12,69 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// pipeline has the batches of a master until they are committed.
+// pipeline holds the batches of a master from their first turn until their commit.
+//
+// The simplest master would run a turn, propose its effects, wait for the commit, and only then run the
+// actor's next turn. That is correct, but an actor could then take only one turn per round trip and fsync, and
+// every turn would pay for an entry of its own. So the master runs ahead of its log. An actor continues from
+// its newest recorded state, committed or not, and the effects of many turns share an entry. A batch passes
+// through three stages:
+//
+//	open      collects the effects of turns as their handlers return
+//	queue     closed, and waits until fewer than Limits.RoundsInFlight rounds are in flight
+//	inFlight  proposed, and waits for a majority
+//
+// A slow commit therefore makes the next batch larger, not the next turn later.
+//
+// Running ahead makes each batch depend on all earlier batches: a turn may have read their states, a delta
+// applies only to the version before it, and sends are numbered without gaps. Three rules make that safe:
+//
+//  1. Batches enter the log in the order of their creation. Raft commits a prefix of the log, so a batch never
+//     commits without the batches that it depends on.
+//  2. No effect of a batch is visible before its commit. Replies wait in the batch. Sends, timers and tasks
+//     start in [Master.Committed]. A query waits for the newest batch of its partition; see reads.
+//  3. If a batch can't enter the log, no later batch may. Failing only the refused batch would commit effects
+//     whose causes are missing, so Master.reset drops the whole pipeline. The end of the term does the same,
+//     because another master's entries may come next. As a last guard, each entry records the term that
+//     computed it, and replicas ignore an entry that was appended in another term.
+//
+// After a reset, the callers of batches that were never proposed get CODE_NOT_MASTER: their requests did not
+// run. The callers of batches in flight get CODE_OUTCOME_UNKNOWN, because the next master may still commit
+// those entries. Their retries are deduplicated; see dedup.
+//
+// Invariants, once [Master.Committed] has handled the applied entries:
+//
+//	inFlight, queue, open   is the order of creation, and the order in the log
+//	state.Applied < inFlight[0].index < inFlight[1].index < ...
+//	b.index == 0            for open and for each b in queue
+//	partials == number of b in inFlight with b.partial
+//	len(inFlight) - partials <= Limits.RoundsInFlight
 type pipeline struct {
 	env  *shared.Env
 	term uint64
-	// open collects the effects of turns for the next entry. queue has closed batches that
-	// wait for a free round, inFlight the proposed ones, oldest first.
+	// open is never nil. queue and inFlight are oldest first.
 	open     *batch
 	queue    []*batch
 	inFlight []*batch
-	// partials counts the partial batches in flight. They travel with the next batch and use no round,
-	// or many actors with live queries would leave each round with a few turns.
+	// partials counts the partial batches in flight. They don't count toward Limits.RoundsInFlight. Otherwise
+	// many actors with live queries would leave each round with only a few turns.
 	partials int
-	// newest has the newest uncommitted batch with a turn of each partition, by offset, or nil.
+	// newest maps a partition's offset to the newest uncommitted batch with a turn of that partition, or to nil.
 	newest []*batch
 }
 
-// batch is the effects of many turns that become one entry.
+// batch collects the effects of many turns, which become one log entry. Its fields show its stage:
+//
+//	open or queued  index == 0, entry != nil
+//	in flight       index > 0,  entry != nil
+//	committed       index > 0,  entry == nil, and replies, answers and spans are released
+//
+// Until the commit, a.Batch == number for each a in answers; afterwards a.Batch == 0. Unwritten states,
+// buckets and timers point to the batch or to its index. So they learn their entry when it is proposed, and
+// can be forgotten once the store has the rows up to that entry.
 type batch struct {
-	// number identifies a batch with turns; the first one has 1. Other batches have 0.
+	// number counts the batches that were opened for turns, from 1. It is 0 for a split, a step of a restore
+	// and a step of an index build.
 	number  uint64
 	index   uint64 // 0 until proposed
 	began   int64  // when it was proposed
@@ -40,14 +84,14 @@ type batch struct {
 	replies []gatedReply
 	// spans are recorded after the commit.
 	spans []library.FinishedSpan
-	// otherEffects is set if a turn has any; see apply.HasOtherEffects.
+	// otherEffects is set if a turn has effects besides its state and answer; see apply.HasOtherEffects.
 	otherEffects bool
 	// erases is set if a turn erases its actor.
 	erases bool
-	// urgent is set if a query or the turn of a fast handler waits for it.
+	// urgent is set if a query or the turn of a fast handler waits for the batch.
 	urgent bool
-	// sealed has the actors that must get no further turn in it, and partial is set if that closed it
-	// early; see makeWay.
+	// sealed holds the actors that must get no further turn in this batch. partial is set if such a turn
+	// closed the batch early; see makeWay.
 	sealed  map[actors.ActorID]bool
 	partial bool
 	round   roundTicket
@@ -102,7 +146,7 @@ func (p *pipeline) queueBatch() *batch {
 	return b
 }
 
-// proposed adds a batch to those in flight.
+// proposed appends a batch to inFlight.
 func (p *pipeline) proposed(b *batch) {
 	if p.inFlight = append(p.inFlight, b); b.partial {
 		p.partials++

@@ -12,7 +12,7 @@ import (
 // programs compares the program of this node with those of the others.
 type programs struct{ node *shared.Node }
 
-// kindsOf are the kinds that another node serves; empty: unknown.
+// kindsOf returns the kinds that another node serves; empty if they are unknown.
 func (p programs) kindsOf(node string) []string {
 	if p.node.Cfg.KindsOf == nil || node == p.node.Cfg.NodeID {
 		return nil
@@ -70,15 +70,15 @@ func (p programs) versionOf(node, kind string) uint64 {
 	return p.node.Cfg.VersionOf(node, kind)
 }
 
-// lacks reports whether another node lacks a kind of this one, or has an older version of it.
+// lacks reports whether another node lacks a kind that this node serves, or has an older version of that kind.
 func (p programs) lacks(node string, kinds []string, kind string) bool {
 	version := p.versionOf(node, kind)
 	return !actors.ReservedKind(kind) &&
 		(!slices.Contains(kinds, kind) || version > 0 && version < p.node.Cfg.Behaviors[kind].Version())
 }
 
-// servesMore reports whether a node has a kind or a version of it that this one lacks, and all
-// of its own.
+// servesMore reports whether another node has a kind, or a version of it, that this node lacks, and also
+// everything that this node serves.
 func (p programs) servesMore(node, kind string) bool {
 	kinds := p.kindsOf(node)
 	for own := range p.node.Cfg.Behaviors {

@@ -11,13 +11,13 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// This file encodes the entries that masters propose. It produces the same bytes as
-// proto.Marshal, but encodes ordinary turns without reflection, in one pass, into reused memory.
+// entryEncoder produces the same bytes as proto.Marshal, but encodes ordinary turns without reflection, in one
+// pass, into reused memory.
 
-// keptMax limits the buffer that an Encoder keeps. Only unusually large turns exceed it.
+// keptMax limits the buffer that an entryEncoder keeps. Only unusually large turns exceed it.
 const keptMax = 1 << 20
 
-// entryEncoder encodes entries. The zero value is ready to use.
+// entryEncoder encodes the entries that masters propose. The zero value is ready to use.
 type entryEncoder struct{ buf []byte }
 
 // Encode returns the encoding of an entry, which the next call overwrites. No other goroutine may

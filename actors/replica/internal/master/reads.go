@@ -11,16 +11,35 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// reads makes queries and the errors of commands linearizable; see answerError. A query may be
-// answered when
+// reads makes queries, questions and the errors of commands linearizable; see also answerError.
 //
-//  1. a majority confirmed, after the query arrived, that this replica is the master
-//     (raft's ReadIndex; one check serves all queries that arrived before it), and
-//  2. everything that the query saw is committed.
+// A master can't simply answer from its memory, for two reasons. It may have been cut off and replaced without
+// noticing, and its successor may have acknowledged newer commands: the reply would be stale. And its actors
+// run ahead of the log, so the query may have seen a turn that never commits: the reply would be dirty.
 //
-// At most one check is in flight; queries that arrive meanwhile wait for the next. A
-// check's context is never reused: an answer to an old check must not confirm a new one
-// (etcd issue 20418).
+// A lease would solve the first problem without messages: the slaves promise to elect no other master for some
+// time. But a lease is only as safe as the clocks. A suspended process or virtual machine would wake up and
+// answer under a lease that has ended. Passing each query through the log is safe, but costs an fsync on every
+// replica. So the master uses raft's ReadIndex, which costs one round of heartbeats and no write. A reply
+// leaves when
+//
+//  1. a majority has confirmed, after the query arrived, that this replica is the master, and
+//  2. every batch that the query may have seen is committed.
+//
+// The first condition shows that no successor had committed anything when the query arrived, so the master's
+// state included every acknowledged command. The second shows that the state was real. The handler does not
+// wait for either: it runs during the check, and only its reply is held back. A question runs no handler and
+// reads only committed state, so it runs last, once the confirmed index is applied.
+//
+// One check confirms all reads that arrived before it started. A read that arrives later must not join it,
+// because the majority may have answered before that arrival. So a read moves through three lists:
+//
+//	arrived    waits for the next check
+//	asked      waits for the check in flight; len(asked) > 0 exactly while there is one
+//	confirmed  waits for its handler, or for a commit
+//
+// A check is named by the term and by context, which grows with each check and each repetition. So the answer
+// to an old check can't confirm a new one (etcd issue 20418).
 type reads struct {
 	env      *shared.Env
 	state    *apply.State
@@ -28,11 +47,10 @@ type reads struct {
 	reader   *query.Reader
 	ledger   *ledger
 	pipeline *pipeline
-	// arrived wait for the next check, asked for the result of the current one; confirmed
-	// ones wait for what they saw.
+	// A read is in at most one of these lists. The evaluation of a live query may start in confirmed.
 	arrived, asked, confirmed []*read
 	context                   uint64
-	// askedAt is the tick of the current check, askedTime its time.
+	// askedAt and askedTime are the tick and the time at which the current check was sent.
 	askedAt   uint64
 	askedTime int64
 }
@@ -53,7 +71,7 @@ type read struct {
 	// was committed when raft was asked.
 	ask   func()
 	index uint64
-	// exact is set for the value of a live query: what was applied when it ran.
+	// exact is the applied index at which a live query was evaluated; 0 for other reads.
 	exact uint64
 }
 
@@ -87,7 +105,7 @@ func (rs *reads) holdReply(rd *read, g gatedReply) {
 	rs.tryAnswer(rd)
 }
 
-// startCheck starts a check if something waits and none is in flight.
+// startCheck starts a check if reads wait and no check is in flight.
 func (rs *reads) startCheck() {
 	if len(rs.arrived) == 0 || len(rs.asked) > 0 {
 		return
@@ -109,7 +127,7 @@ func (rs *reads) checkName() []byte {
 	return binary.BigEndian.AppendUint64(b, rs.context)
 }
 
-// confirm takes raft's answer to a check: what was committed when it was asked.
+// confirm takes raft's answer to a check: the commit index at the time of the request.
 func (rs *reads) confirm(context []byte, index uint64) {
 	if !bytes.Equal(context, rs.checkName()) {
 		return
@@ -172,10 +190,10 @@ func (rs *reads) tryAnswer(rd *read) {
 	rs.ledger.answer(rd.gated.req, rd.gated.reply)
 }
 
-// answerError answers a turn with a final error: nothing was changed, and nothing will be.
-// Only the master can say that. A master that was cut off does not know that it has a
-// successor, where the same request may have taken effect. So the answer waits like a
-// query's: for a majority, and for everything that the turn saw.
+// answerError answers a turn with a final error: nothing was changed, and nothing will be. Only the current
+// master can promise that. A master that was cut off does not know that it has a successor, where the same
+// request may have taken effect. So the answer waits like a query's: for a majority, and for everything that
+// the turn saw.
 func (rs *reads) answerError(t *turn, reply *messages.Reply) {
 	if t.req.Call.GetCause() != nil {
 		rs.ledger.abandon(t, reply) // it is retried until a committed entry ends it
@@ -198,8 +216,7 @@ func (rs *reads) ticked() {
 	}
 }
 
-// reset answers the queries that ran. The others are still queued at their actors and
-// answered there.
+// reset redirects the reads that have run. The other reads are still queued at their actors, which redirect them.
 func (rs *reads) reset() {
 	for _, list := range [][]*read{rs.arrived, rs.asked, rs.confirmed} {
 		for _, rd := range list {

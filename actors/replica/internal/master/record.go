@@ -31,7 +31,7 @@ type recorder struct {
 	sets     *timers.Sets
 	outbox   *outbox.Outbox
 	tasks    *tasks.Table
-	// indexes are by offset.
+	// indexes is indexed by the partition's offset.
 	indexes []indexes
 	// warnAt is the tick from which a large state is logged again.
 	warnAt uint64
@@ -112,9 +112,8 @@ func (rc *recorder) recordState(a *activation, done *actors.Effects, e *messages
 	return len(done.State)
 }
 
-// writesState reports whether a turn writes its actor's row. An actor with buckets or timers
-// has a row too, so that lists show it. So does one with tasks, if an older version of its behavior
-// must not run them.
+// writesState reports whether a turn writes its actor's row. An actor with buckets or timers has a row too, so
+// that lists show it. So does an actor with tasks, if an older version of its behavior must not run them.
 func writesState(a *activation, done *actors.Effects) bool {
 	return done.Changed ||
 		a.version == 0 && (len(done.Buckets)+len(done.Timers) > 0 || len(done.Works) > 0 && a.Behavior.Version() > 1)
@@ -262,8 +261,8 @@ func otherEffectsBytes(e *messages.Turn) int {
 	return n + binary.MaxVarintLen64*len(e.GetCanceledTasks())
 }
 
-// traceEffects makes a turn the caller of its timers, and of those sends and tasks that have none.
-// It returns how many bytes the timers add; otherEffectsBytes counts the rest.
+// traceEffects puts a turn's trace context into its timers, and into its sends and tasks that have no context
+// yet. It returns how many bytes the timers add; otherEffectsBytes counts the rest.
 func (rc *recorder) traceEffects(t *turn, e *messages.Turn) int {
 	if len(e.GetSends())+len(e.GetTimers())+len(e.GetWorks()) == 0 || !rc.env.WritesLevel2() {
 		return 0
@@ -280,7 +279,7 @@ func (rc *recorder) traceEffects(t *turn, e *messages.Turn) int {
 		task.Trace = cmp.Or(task.GetTrace(), trace)
 	}
 	for _, c := range e.GetTimers() {
-		// Of a periodic timer, only the first firing belongs to the trace.
+		// Only the first firing of a periodic timer belongs to the trace.
 		if c.GetTimer() != nil && c.GetName() != t.Fired.GetName() && !t.untracedTimers {
 			c.Trace = trace
 			n++

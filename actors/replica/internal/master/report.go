@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	// blockedAfter is how long a master may refuse or delay all calls before it reports that.
+	// blockedAfter is how long a master may refuse or delay all calls before it reports itself as blocked.
 	// Transfers, splits and the pauses of backups are shorter.
 	blockedAfter = 3 * time.Second
 	// overdueAfter is how long a due timer or a send may wait before it is reported.
@@ -103,8 +103,8 @@ func (m *Master) Report(rep *messages.ReplicaReport) {
 	m.tasks.CountByPartition(rep.GetFigures())
 }
 
-// idleWindow is how far away the next timer must be for a master to be idle. An idle node gets its
-// ticks late, by up to a third of that.
+// idleWindow is how far away the next timer must be for a master to be idle. An idle node gets its ticks late,
+// by up to a third of this window.
 const idleWindow = int64(time.Second)
 
 // Idle reports whether the master has nothing to do soon.

@@ -10,20 +10,18 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// A backup is restored through the masters. Its rows are entries of the log like any
-// effects, chunk by chunk: every replica gets them, a snapshot has them, and a new master
-// continues where the last one stopped. The progress is in the applied row, and the driver
-// asks for it.
+// A backup is restored through the masters. Its rows are entries of the log like any effects, chunk by chunk:
+// every replica gets them, a snapshot has them, and a new master continues where its predecessor stopped. The
+// progress is in the applied row, and the driver asks for it.
 //
-// From the first chunk on the group serves no request; see shared.BlockRestoring. It opens when every
-// chunk is in the rows of the store, and this node has a newer table than the one that
-// started the restore, which reports that it ended. The driver changes the table once every
-// partition is complete. So no client sees a partly restored cluster, whichever node fails
-// in between. Then the master loads pending work from the rows, as after any election.
+// From the first chunk on the group serves no request; see shared.BlockRestoring. It serves again when every
+// chunk is in the store's rows, and this node has a later ring table in which the restore has ended. The
+// driver changes the table once every partition is complete. So no client sees a partly restored cluster,
+// whichever node fails in between. Then the master loads pending work from the rows, as after any election.
 //
-// Two things in the rows refer to the old log and are adapted to the new one: the positions
-// of events and the indexes of stored answers. Sessions, which expire by the log's clock,
-// do not age between the backup and its restore.
+// Two things in the rows refer to the old log and are adapted to the new log: the positions of events and the
+// indexes of stored answers. Sessions, which expire by the log's clock, do not age between the backup and its
+// restore.
 
 // openIfRestored makes a restored group serve again.
 func (m *Master) openIfRestored() {

@@ -8,16 +8,16 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 )
 
-// This file decides when the masters of a node propose their open batches.
+// A round is the moment at which the masters of a node propose their open batches.
 //
-// Most of what a round of replication costs (an fsync on each node, a frame to each peer and
-// back) depends neither on the number of its turns nor on the number of groups that take
-// part. So on a loaded node all masters propose together, and the turns of the next round
-// collect meanwhile. A node that is not loaded never waits, and neither does a lone caller.
+// Most of what a round of replication costs (an fsync on each node, a frame to each peer and back) depends
+// neither on the number of its turns nor on the number of groups that take part. So on a loaded node all
+// masters propose together, and the turns of the next round collect meanwhile. A node that is not loaded never
+// waits, and neither does a lone caller.
 //
-// Rounds affect only speed. They are one of three places that batch a write: the node's loop
-// handles more messages in a pass under load, rounds make the entries large, and storage shares one
-// fsync among the writes that wait.
+// Rounds affect only speed. They are one of three places that batch a write: the node's loop handles more
+// messages in a pass under load, rounds make the entries large, and storage shares one fsync among the writes
+// that wait.
 
 // roundScheduler starts the rounds of a node.
 type roundScheduler struct {
@@ -31,7 +31,7 @@ type roundScheduler struct {
 
 // roundTicket is the place of one batch in the next round.
 type roundTicket struct {
-	// Collected counts its turns in that round. released is set once the round has started.
+	// Collected counts the batch's turns in that round. released is set once the round has started.
 	Collected int
 	released  bool
 }
@@ -52,8 +52,8 @@ func newRoundScheduler(node *shared.Node) *roundScheduler {
 	return &roundScheduler{node: node, plan: plan{limits: &node.Cfg.Limits}}
 }
 
-// Join reports whether a batch with that number of turns may be proposed now. If not, its replica
-// is woken when it may. urgent is set if a query or the turn of a fast handler waits for it.
+// Join reports whether a batch with that number of turns may be proposed now. If not, the scheduler wakes the
+// replica when the round starts. urgent is set if a query or the turn of a fast handler waits for the batch.
 func (s *roundScheduler) Join(replica *shared.Env, t *roundTicket, turns int, urgent bool) bool {
 	cfg := &s.node.Cfg
 	if t.released || cfg.After == nil || cfg.Limits.GatherAbove < 0 {

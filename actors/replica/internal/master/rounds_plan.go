@@ -8,13 +8,13 @@ import (
 
 // plan computes when the next round starts.
 //
-// Callers send their next request soon after they get a reply. So the number of turns that were
-// recently pending at a time predicts how many the next round can have, and a round waits for
-// them. It waits for no more than half of them if nothing else is in flight: two rounds that
-// alternate keep disk and processor busy at the same time.
+// Callers send their next request soon after they get a reply. So the number of turns that were recently
+// pending at a time predicts how many the next round can have, and a round waits for them. A round waits for
+// no more than half of those turns if nothing else is in flight: two rounds that alternate keep disk and
+// processor busy at the same time.
 //
-// That doubles the number of entries, and each group adds its own to a round. So a round with many
-// small entries waits for all callers, and for longer.
+// Alternating doubles the number of entries, and each group adds its own entry to a round. So a round with
+// many small entries waits for all callers, and for longer.
 type plan struct {
 	limits *shared.Limits
 	// latency is the recent mean time to commit, in nanoseconds.
@@ -25,7 +25,7 @@ type plan struct {
 	collected, inFlight int
 	// batches counts the groups with collected turns.
 	batches int
-	// since is when the first turn was collected, urgentSince the first urgent one.
+	// since is when the first turn was collected, and urgentSince when the first urgent turn was.
 	since, urgentSince int64
 	urgent             bool
 }
@@ -40,8 +40,8 @@ const (
 	// returnFactor times the latency is how long callers take to return to the workers: one commit
 	// for their last round, and about two for the reply and the next request.
 	returnFactor = 3
-	// drainFactor: a round starts once it has that many turns for each actor that still waits for a
-	// worker. Its callers are then back before the workers run dry.
+	// drainFactor times the number of actors that wait for a worker is enough turns to start a round. Their
+	// callers are then back before the workers become idle.
 	drainFactor = 8
 	// memory is about how many rounds the averages remember. One slow fsync barely moves them, and
 	// a burst of a thousand callers is forgotten within fifty rounds.
@@ -50,7 +50,8 @@ const (
 	latencyMax = int64(time.Second)
 )
 
-// These describe a round with many small entries; compare BenchmarkShrunken before and after a change.
+// These constants define a scattered round, which has many small entries; compare BenchmarkShrunken before and
+// after a change.
 const (
 	// scatteredCallers is the least concurrency. Fewer callers leave the processor idle anyway.
 	scatteredCallers = 32
@@ -88,8 +89,8 @@ func (p *plan) startsAt(backlog int) int64 {
 	case p.urgent:
 		since = p.urgentSince
 	default:
-		// Their next requests would only wait for a worker, and each round takes processor
-		// time from the handlers.
+		// The callers' next requests would only wait for a worker, and each round takes processor time from
+		// the handlers.
 		return since + slowMost
 	}
 	switch {
@@ -103,8 +104,8 @@ func (p *plan) startsAt(backlog int) int64 {
 	return since + min(p.latency, most)
 }
 
-// scattered reports whether many callers are spread over so many groups that the fixed cost of the
-// entries outweighs that of their turns.
+// scattered reports whether many callers are spread over so many groups that the fixed cost of the entries
+// outweighs the cost of their turns.
 func (p *plan) scattered() bool {
 	return p.concurrency >= scatteredCallers && p.batches >= scatteredBatches && p.collected < scatteredTurns*p.batches
 }

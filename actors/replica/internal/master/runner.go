@@ -43,7 +43,7 @@ type runner struct {
 	// loadsLeft is the number of partitions that were not loaded when they last tried to start.
 	behindTasks []*activation
 	loadsLeft   int
-	// closed is set once its speculation is dropped. Results that arrive later do nothing.
+	// closed is set once the master's speculation is dropped. Results that arrive later do nothing.
 	closed bool
 }
 
@@ -245,7 +245,7 @@ func (rn *runner) finished(run *turnRun) {
 	if a.Started < rn.env.Tick && len(a.queue) > 0 {
 		rn.freeQueries(a)
 	}
-	if !run.Detached { // the watchdog may still read that one
+	if !run.Detached { // the watchdog may still read a detached batch
 		rn.host.spareRuns.put(run)
 	}
 	rn.startOrIdle(a)
@@ -284,8 +284,8 @@ func (rn *runner) startOrIdle(a *activation) {
 	}
 }
 
-// recordResult records the effects of a command. Queries and errors change nothing, so their
-// replies only wait for what they saw.
+// recordResult records the effects of a command. Queries and errors change nothing, so their replies only wait
+// for the commit of the state that they saw.
 func (rn *runner) recordResult(a *activation, t *turn, done *turns.Turn) {
 	if rn.env.Observed() {
 		rn.env.ObserveAt(a.pt.Number, shared.EventTurn, 0, a.ID.String(), t.Name())

@@ -9,28 +9,29 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// sessions has the sessions that the master has used, with their uncommitted answers.
+// sessions caches the sessions that the master has used, with their uncommitted answers.
 type sessions struct {
 	env   *shared.Env
 	state *apply.State
 	clock *apply.Clock
 	byID  map[sessionID]*session
-	// erased has the committed erasures that the store does not have yet, by offset.
+	// erased maps a partition's offset to its committed erasures that the store does not have yet.
 	erased map[uint32]*apply.Erased
 }
 
-// session is a client's session on the master: its answers, committed or not, and its pending
-// requests.
+// session is a client's session on the master: its answers, committed or not, and its pending requests.
+//
+// A number is in Answers or in running, never in both: recording a turn moves it from running to Answers.
 type session struct {
 	apply.Session
 	// seen is set once this master has admitted a request of the session.
 	seen    bool
 	running apply.Numbered[turn]
-	// unreadable is set if its row is damaged. Such a session is empty, and is not kept.
+	// unreadable is set if the session's row is damaged. Such a session is empty, and is not kept.
 	unreadable error
 }
 
-// full reports whether a session has as many answers and pending requests as it may.
+// full reports whether the answers and pending requests of a session have reached apply.SessionAnswersMax.
 func (s *session) full() bool { return s.Answers.Count+s.running.Count >= apply.SessionAnswersMax }
 
 // fullReply refuses a request of a full session.
@@ -68,10 +69,11 @@ func (ss *sessions) get(pt *apply.Partition, client []byte) *session {
 	return s
 }
 
-// sessionsMax limits the sessions of a partition in memory, besides those that must stay.
+// sessionsMax limits the sessions of a partition in memory, besides sessions with running requests or
+// unwritten answers.
 const sessionsMax = 4096
 
-// groupSessionsMax limits them for a whole group, which may have hundreds of partitions.
+// groupSessionsMax limits the sessions in memory for a whole group, which may have hundreds of partitions.
 const groupSessionsMax = 16 * sessionsMax
 
 // forget drops sessions that can be read from the store again.
@@ -129,7 +131,7 @@ func (ss *sessions) erase(t *messages.Turn, index uint64) {
 	ss.erased[t.GetOffset()].Add(actorOf(t), index)
 }
 
-// left returns what those erasures leave of an answer.
+// left returns what remains of an answer after the unwritten erasures.
 func (ss *sessions) left(pt *apply.Partition, a *apply.Answer) *apply.Answer {
 	if e := ss.erased[pt.Offset]; e != nil {
 		return e.Answer(a)
@@ -137,7 +139,7 @@ func (ss *sessions) left(pt *apply.Partition, a *apply.Answer) *apply.Answer {
 	return a
 }
 
-// erasuresWritten erases the answers in memory, once the store has done so up to an entry.
+// erasuresWritten erases the answers in memory, once the store has the erasures up to an entry.
 func (ss *sessions) erasuresWritten(index uint64) {
 	if len(ss.erased) == 0 {
 		return

@@ -47,8 +47,8 @@ func (rn *runner) takeFinished(run *turnRun) {
 	}
 }
 
-// returnTurns sends the unfinished turns of all busy actors to the next master. Handlers change
-// nothing outside their batch, so those that still run have no effect.
+// returnTurns sends the unfinished turns of all busy actors to the next master. Handlers change nothing
+// outside their batch, so a handler that still runs has no effect.
 func (rn *runner) returnTurns() {
 	for _, a := range slices.Clone(rn.active.pool.Running()) {
 		rn.env.Reached("a busy actor returned its turns")
@@ -79,9 +79,9 @@ func (rn *runner) isSlow(a *activation) bool {
 	return a != nil && a.running != nil && a.Started < rn.env.Tick
 }
 
-// overtakes reports whether a query must not wait for its actor. An answer from the committed state
-// decodes all unwritten entries. So a live query gives a lone turn one more tick: on a loaded node,
-// many fast turns happen to span one.
+// overtakes reports whether a query must not wait for its actor. An answer from the committed state decodes
+// all unwritten entries. So a live query gives a lone turn one more tick: on a loaded node, many fast turns
+// happen to span a tick.
 func (rn *runner) overtakes(a *activation, query *messages.Call) bool {
 	if !rn.isSlow(a) {
 		return false

@@ -1,6 +1,6 @@
 package master
 
-// spareRuns keeps finished batches for reuse. New ones would not be in the processor's cache.
+// spareRuns keeps finished batches for reuse. New batches would not be in the processor's cache.
 type spareRuns []*turnRun
 
 // spareRunsMax limits the batches that are kept after a burst.

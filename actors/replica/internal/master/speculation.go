@@ -10,8 +10,8 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// speculation has the parts of a master that may depend on uncommitted turns. Each part uses only
-// those above it.
+// speculation holds the parts of a master that may depend on uncommitted turns. Each part uses only the parts
+// declared before it.
 type speculation struct {
 	pipeline *pipeline
 	sessions *sessions
@@ -28,7 +28,7 @@ type speculation struct {
 	eventReads eventReads
 }
 
-// speculate creates those parts, empty.
+// speculate replaces the speculation with empty parts.
 func (m *Master) speculate() {
 	env, state, ledger, s := m.env, m.state, &m.ledger, &m.speculation
 	s.pipeline = newPipeline(env, ledger.term, len(ledger.parts))
@@ -69,8 +69,8 @@ func (m *Master) speculate() {
 	}
 }
 
-// reset drops all speculation. Requests whose effects were never proposed did not run; only
-// the log shows the outcome of the others.
+// reset drops all speculation. Requests whose effects were never proposed did not run; only the log shows the
+// outcome of the proposed requests.
 func (m *Master) reset() {
 	m.ignoreResults()
 	m.liveQueries.Redirect(m.ledger.masterElsewhere())
@@ -110,7 +110,7 @@ func (m *Master) resetUntil(index uint64) {
 	m.mode.Set(shared.BlockResetting, true)
 }
 
-// resume ends that wait once the entry is applied.
+// resume ends the wait of resetUntil once the entry is applied.
 func (m *Master) resume() {
 	if m.mode.Is(shared.BlockResetting) && m.state.Applied >= m.resumeAt {
 		m.mode.Set(shared.BlockResetting, false)

@@ -35,7 +35,7 @@ type stateRead struct {
 type statesRead struct {
 	runner *runner
 	reads  []*stateRead
-	// read counts those that the background has done.
+	// read counts the reads that the background has finished.
 	read int
 }
 

@@ -11,8 +11,8 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// The package subscription delivers events from the node of their partition's master. The master
-// only notifies it, so a cluster without subscriptions polls nothing.
+// The package subscription delivers events from the node of their partition's master. The master notifies the
+// deliverer of each subscription, so a cluster without subscriptions needs no polling.
 
 // commitRound is the method with which the deliverer stores its own progress.
 const commitRound = "CommitRound"
@@ -39,7 +39,7 @@ func announceSubscriptions(env *shared.Env, state *apply.State, unwritten *unwri
 // catalogKey is the key of the only actor of subscriptions that is not a cursor.
 const catalogKey = "catalog"
 
-// subscriptionKeys returns the keys of a partition's stored actors of subscriptions.
+// subscriptionKeys returns the keys of the subscription actors in a partition's rows.
 func subscriptionKeys(pt *apply.Partition) (keys []string, err error) {
 	err = pt.ScanActors(&messages.ListActors{Kind: actors.SubscriptionKind}, func(key string, _ []byte, _ error) error {
 		keys = append(keys, key)
@@ -48,8 +48,8 @@ func subscriptionKeys(pt *apply.Partition) (keys []string, err error) {
 	return keys, err
 }
 
-// subscriptionActors returns the sorted keys of those actors in some partitions, and of the group's
-// unwritten ones.
+// subscriptionActors returns the sorted keys of the subscription actors in some partitions' rows, and in the
+// group's unwritten rows.
 func subscriptionActors(partitions []*apply.Partition, unwritten *unwrittenRows) []string {
 	exists := map[string]bool{}
 	for _, pt := range partitions {

@@ -11,13 +11,13 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// TaskStatus takes the news of an attempt on this node or another one.
+// TaskStatus takes the status of an attempt that runs on any node.
 func (m *Master) TaskStatus(status *messages.AttemptStatus) { m.tasks.Status(status) }
 
-// SelectWaitingTasks offers the open tasks that have no attempt.
+// SelectWaitingTasks offers the open tasks without a running attempt to a selection.
 func (m *Master) SelectWaitingTasks(s *tasks.Selection) { m.tasks.Select(s) }
 
-// CountWaitingTasks adds those tasks to counts.
+// CountWaitingTasks adds the open tasks without a running attempt to counts.
 func (m *Master) CountWaitingTasks(counts call.TaskCounts) { m.tasks.CountWaiting(counts) }
 
 // advanceTasks takes the steps that tasks are ready for.
@@ -47,7 +47,7 @@ func (rn *runner) awaitsTasks(a *activation) bool {
 	return true
 }
 
-// startBehindTasks starts the turns that no longer have to wait for that.
+// startBehindTasks starts the turns that waited until the tasks of their partitions were loaded.
 func (rn *runner) startBehindTasks() {
 	if rn.loadsLeft == rn.tasks.LoadsLeft() {
 		return
@@ -60,7 +60,7 @@ func (rn *runner) startBehindTasks() {
 	}
 }
 
-// takeStep queues the command of a task's step at its actor, or records a step that has none.
+// takeStep queues the command of a task's step at its actor, or records a step without a command.
 func (m *Master) takeStep(s *tasks.Step) {
 	c := s.Request.Call
 	id := actors.ActorID{Kind: c.GetKind(), Key: c.GetKey()}

@@ -19,7 +19,7 @@ type unwrittenRow struct {
 	damage error
 }
 
-// writtenBy reports whether the rows up to an entry include this one.
+// writtenBy reports whether a write of the rows up to an entry includes this row.
 func (u *unwrittenRow) writtenBy(index uint64) bool {
 	if u.batch != nil {
 		return u.batch.index != 0 && u.batch.index <= index
@@ -27,14 +27,14 @@ func (u *unwrittenRow) writtenBy(index uint64) bool {
 	return u.index <= index
 }
 
-// unwrittenRows has a master's states that are newer than the store's rows.
+// unwrittenRows tracks the actor states that are newer than the store's rows.
 //
-// A warm actor continues from its own state, so it needs no entry in a map until it is released.
-// Most are written before that.
+// A warm actor continues from its own state, so its row needs no map entry until the actor is released. Most
+// rows are written before that.
 type unwrittenRows struct {
-	// byActor has the rows of all actors that are not warm. Those of warm ones may be old or missing.
+	// byActor holds the rows of all actors that are not warm. The rows of warm actors may be outdated or missing.
 	byActor map[actors.ActorID]*unwrittenRow
-	// bytes is about the size of their states.
+	// bytes estimates the size of the states in byActor.
 	bytes int
 	// changed are the activations with an unwritten row.
 	changed []*activation

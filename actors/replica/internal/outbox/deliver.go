@@ -174,7 +174,7 @@ type Attempt struct {
 	stream *stream
 	send   *outgoingSend
 	slot   shared.Slot
-	// reread is its share of Outbox.reread.
+	// reread is the attempt's share of Outbox.reread.
 	reread int
 	reply  *messages.Reply
 }

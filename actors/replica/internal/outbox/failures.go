@@ -12,8 +12,8 @@ import (
 // ticks: about 25 s.
 const sendPauseMax = 512
 
-// attemptFailed handles an attempt that failed. Of the sends between two actors, only the oldest one
-// counts as failing; the others wait behind it.
+// attemptFailed handles an attempt that failed. Of the sends between two actors, only the oldest send counts
+// as failing; the later sends wait behind it.
 func (o *Outbox) attemptFailed(st *stream, s *outgoingSend, reply *messages.Reply) {
 	o.env.Wake()
 	if s.after != nil && !s.after.delivered {
@@ -57,8 +57,8 @@ func (o *Outbox) failureOf(st *stream, s *outgoingSend) *failing.Record {
 	return s.failure
 }
 
-// givesUp reports whether a send has failed so often that it ends as rejected. Only one with
-// IfRejected does: its sender handles that. Any other would be lost.
+// givesUp reports whether a send has failed so often that it ends as rejected. Only a send with IfRejected
+// gives up, because its sender handles the rejection. Any other send would be lost.
 func (s *outgoingSend) givesUp(l *shared.Limits) bool {
 	switch {
 	case s.failure == nil || !s.compensated:

@@ -1,14 +1,14 @@
-// Package outbox delivers what the actors of a group send, from the commit of the sending turn
-// until the receiving partition has it.
+// Package outbox delivers what the actors of a group send, from the commit of the sending turn until the
+// receiving partition has it.
 //
 // # Guarantees
 //
-// A committed send takes effect once, and sends between the same two actors take effect in order.
-// A slow or full receiver delays only its own sends.
+// A committed send takes effect once, and sends between the same two actors take effect in order. A slow or
+// full receiver delays only its own sends.
 //
-// The sends from one partition to another are a stream, numbered without gaps in the order of the
-// log. The receiver treats the stream as a session, so it recognizes a repeated delivery. Several
-// sends are in flight at a time; each names the one before it between the same two actors.
+// The sends from one partition to another are a stream, numbered without gaps in the order of the log. The
+// receiver treats the stream as a session, so it recognizes a repeated delivery. Several sends are in flight
+// at a time; the type [Outbox] explains how they stay in order.
 //
 // # Order
 //
@@ -17,7 +17,7 @@
 //  3. [Outbox.Pump] submits them as calls when the node's throttle allows, and an [Attempt] brings each reply back.
 //  4. [Outbox.ReportDelivered] adds the progress to a later entry, which deletes their rows.
 //
-// An Outbox lasts as long as its master's speculation. The next one loads the rows and delivers again
+// An Outbox lasts as long as its master's speculation. The next Outbox loads the rows and delivers again
 // whatever step 4 has not logged.
 package outbox
 
@@ -32,24 +32,52 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// Outbox has the undelivered sends of one master.
+// Outbox holds the undelivered sends of one master.
+//
+// A send must take effect once and in order, although masters on both sides may fail, and calls may be lost,
+// repeated and reordered. Delivering one send at a time would guarantee that, but a stream would then carry
+// only one send per commit of the receiver. Delivering many and letting the receiver take them strictly by
+// number would be faster, but one slow or failing actor would block the sends to all other actors of its
+// partition. So the two guarantees use separate mechanisms.
+//
+// Once: the stream is a session at the receiving partition, and a send's sequence number is its request
+// number. The numbers are in the sender's log, so every later master repeats a send under the same number. The
+// low-water mark is stream.done+1. These sessions never expire, because a send may wait for any length of
+// time.
+//
+// In order: a delivery names its predecessor, which is the previous send between the same two actors, unless
+// the predecessor is known to be delivered. The receiver admits the send only if the predecessor is below the
+// low-water mark, has an answer, or is already queued at the actor. Otherwise it answers CODE_TOO_EARLY, and
+// the outbox holds the send back until the predecessor is delivered. If a queued predecessor fails, the
+// receiver returns the sends behind it in the same way. So the sends between two actors can share one entry of
+// the receiver, and other pairs of actors overtake them freely.
+//
+// The receiver keeps an answer for each delivered send above the low-water mark. To bound these answers,
+// deliveries run at most a window ahead of the oldest undelivered send.
+//
+// For each stream st, whose own invariants are at its type:
+//
+//	st.done + len(st.sends) <= next[st.id]   the difference is the number of uncommitted sends
+//	count == sum of st.undelivered == sum of waiting
+//	st.done > st.reported implies delivered[st.id]
+//	st.throttled == (st is in throttled)
 type Outbox struct {
 	env     *shared.Env
 	state   *apply.State
 	failing *failing.List
 	closed  bool
-	// next is the number of the newest send of each stream, speculation included. streams
-	// has only those with sends whose delivery is not logged yet.
+	// next maps each stream to the number of its newest send, committed or not. streams holds only the streams
+	// with sends whose delivery is not logged yet.
 	next    map[streamID]uint64
 	streams map[streamID]*stream
 	// waiting counts the undelivered sends of each actor.
 	waiting map[actors.ActorID]int
-	// delivered are the streams whose newest delivery is not in an entry yet.
+	// delivered marks the streams whose newest delivery is not in an entry yet.
 	delivered map[streamID]bool
 	since     uint64 // tick at which the first of delivered was added
 	// unknown are the commands that were logged as unsupported by their receivers' nodes.
 	unknown map[string]bool
-	// ready are the streams that may have something to send since the last pump.
+	// ready marks the streams that may have had something to deliver since the last Pump.
 	ready map[streamID]bool
 	// throttled are the streams that wait for the quota, in order.
 	throttled []*stream
@@ -59,7 +87,8 @@ type Outbox struct {
 	prepaid int
 	// count is the number of undelivered sends.
 	count int
-	// unstored are in the order of their entries. reread is the size of the requests in flight that came from rows.
+	// unstored lists the large sends whose rows are not written, in the order of their entries. reread is the
+	// size of the payloads in flight that were read from rows.
 	unstored []unstored
 	reread   int
 }
@@ -73,7 +102,7 @@ func New(env *shared.Env, state *apply.State, failures *failing.List) *Outbox {
 	}
 }
 
-// Close makes the outbox ignore the replies to its attempts.
+// Close makes the outbox ignore the replies to its attempts in flight.
 func (o *Outbox) Close() { o.closed = true }
 
 // Number assigns the sends of a turn to streams.
@@ -181,7 +210,7 @@ func (o *Outbox) add(from uint32, s *messages.Send) *outgoingSend {
 func (o *Outbox) Waiting(id actors.ActorID) int { return o.waiting[id] }
 
 // EachStored visits the committed sends whose rows remain after the entries that ReportDelivered has
-// completed, in no order.
+// completed, in no particular order.
 func (o *Outbox) EachStored(visit func(*messages.Send)) {
 	for _, st := range o.streams {
 		for _, s := range st.sends {
@@ -190,7 +219,7 @@ func (o *Outbox) EachStored(visit func(*messages.Send)) {
 	}
 }
 
-// Idle reports whether every send is delivered, and the log knows that.
+// Idle reports whether every send is delivered, and every delivery is logged.
 func (o *Outbox) Idle() bool {
 	for _, st := range o.streams {
 		if len(st.sends) > 0 {

@@ -10,8 +10,8 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// payloadKept is the size up to which a waiting send keeps its requests in memory. They then cost less than
-// the rest of the send.
+// payloadKept is the size up to which a waiting send keeps its payloads in memory. Such payloads cost less
+// than the rest of the send.
 const payloadKept = 256
 
 // unstored is a large send whose row the store may not have yet, with the entry that brings the row.
@@ -20,12 +20,12 @@ type unstored struct {
 	index uint64
 }
 
-// payloadBytes is the size of the requests in a send.
+// payloadBytes is the size of a send's payload and of its compensation's payload.
 func payloadBytes(s *messages.Send) int {
 	return len(s.GetPayload()) + len(s.GetIfRejected().GetPayload())
 }
 
-// Written drops the requests of the large sends that the store has now, which is everything up to an entry.
+// Written drops the payloads of the large sends up to an entry, because the store has their rows now.
 func (o *Outbox) Written(index uint64) {
 	n := 0
 	for ; n < len(o.unstored) && o.unstored[n].index <= index; n++ {
@@ -35,7 +35,8 @@ func (o *Outbox) Written(index uint64) {
 	o.unstored = o.unstored[n:]
 }
 
-// dropPayloads leaves the requests of a send to its row. It changes a copy, because an attempt may share the original.
+// dropPayloads frees the payloads of a send, which remain in its row. It changes a copy, because an attempt
+// may share the original.
 func (s *outgoingSend) dropPayloads() {
 	whole := s.send
 	s.send, s.onDisk = &messages.Send{
@@ -44,7 +45,7 @@ func (s *outgoingSend) dropPayloads() {
 	}, true
 }
 
-// whole returns a send with its requests. After an error, it returns the send without them.
+// whole returns a send with its payloads. After an error, it returns the send without them.
 func (o *Outbox) whole(st *stream, s *outgoingSend) (*messages.Send, error) {
 	if !s.onDisk {
 		return s.send, nil

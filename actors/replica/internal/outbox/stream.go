@@ -10,7 +10,7 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// streamID has the offset of the sending partition and the number of the receiving one.
+// streamID identifies a stream by the offset of the sending partition and the number of the receiving partition.
 type streamID struct {
 	from uint32
 	to   uint64
@@ -25,28 +25,35 @@ func sortedStreams[V any](m map[streamID]V) []streamID {
 	})
 }
 
-// stream has sends in the order of their numbers.
+// stream holds the committed sends from one partition to another, from the oldest undelivered send on.
+//
+//	reported <= done
+//	sends[i].send.Sequence == done + 1 + i
+//	!sends[0].delivered
+//	undelivered == number of s in sends with !s.delivered
+//	inFlight == sum of inFlightTo <= Limits.SendWindow
+//	inFlightTo[actor] <= Limits.SendsToOne
+//	s.send.Sequence <= done + window()   when an attempt of s starts
 type stream struct {
 	id    streamID
 	sends []*outgoingSend
-	// done is the number up to which all are delivered, reported the one that the log has.
+	// done is the number up to which all sends are delivered. reported is the value of done in the newest entry.
 	done, reported uint64
 	undelivered    uint64
-	// inFlight counts the attempts without an answer, rejected the bytes of the rejections that
-	// the receiver keeps until done passes them.
+	// inFlight counts the attempts without an answer. rejected is the size of the rejections that the receiver
+	// keeps until done passes them.
 	inFlight, rejected int
-	// last is the newest undelivered send of each pair of actors.
+	// last maps each pair of actors to its newest undelivered send.
 	last map[pair]*outgoingSend
 	// inFlightTo counts the sends in flight to each receiver.
 	inFlightTo map[actors.ActorID]int
-	// pausedReceivers is the tick until which a busy receiver gets nothing.
+	// pausedReceivers maps a busy receiver to the tick until which it gets nothing.
 	pausedReceivers map[actors.ActorID]uint64
-	// paused is the tick until which nothing is sent: the way to the partition is full.
+	// paused is the tick until which nothing is sent: the route to the partition is overloaded.
 	paused uint64
-	// lastTried is the number of the send that was tried last. The next one goes first, so that
-	// no send starves.
+	// lastTried is the number of the send that was tried last. The next pump starts after it, so that no send starves.
 	lastTried uint64
-	// throttled is set while it is in Outbox.throttled.
+	// throttled is set while the stream is in Outbox.throttled.
 	throttled bool
 }
 
@@ -56,19 +63,20 @@ type pair struct{ from, to actors.ActorID }
 // outgoingSend is one send on its way.
 type outgoingSend struct {
 	// send has only its actors, method and numbers if onDisk is set; see Outbox.whole. bytes is the size of
-	// its requests, and compensated is set if it has IfRejected.
+	// its payloads, and compensated is set if it has IfRejected.
 	send        *messages.Send
 	bytes       int
 	onDisk      bool
 	compensated bool
 
 	after *outgoingSend // the previous send between the same actors
-	// queued is the tick at which this master got it.
+	// queued is the tick at which this master queued the send.
 	queued    uint64
 	attempts  uint32
 	inFlight  bool
 	delivered bool
-	// waits is set if the receiver needs the one before it first.
+	// waits is set once the send was refused or failed ahead of its predecessor. It is then retried only after
+	// the predecessor is delivered.
 	waits bool
 	// failure is nil until an attempt fails. discard is set if the attempt in flight discards the
 	// send.
@@ -76,7 +84,7 @@ type outgoingSend struct {
 	discard bool
 	// unknown is set if the receiver's node lacks the kind or the method.
 	unknown bool
-	// rejected is its share of stream.rejected.
+	// rejected is the send's share of stream.rejected.
 	rejected int
 	retryAt  uint64
 }

@@ -8,12 +8,12 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 )
 
-// stateAge knows how old the applied state is.
+// stateAge tracks how old the applied state is.
 //
-// A check is raft's ReadIndex: the master returns what was committed, once a majority has confirmed
-// it. When that index is applied here, the state shows every command that was answered before the
-// check started. So the age counts from that start, by this node's own clock. One check serves every
-// request that accepts its age, and at most one is in flight.
+// A check is raft's ReadIndex: the master returns what was committed, once a majority has confirmed it. When
+// that index is applied here, the state shows every command that was answered before the check started. So the
+// age counts from that start, by this node's own clock. One check serves every request that accepts its age,
+// and at most one check is in flight.
 type stateAge struct {
 	env   *shared.Env
 	state *apply.State
@@ -21,23 +21,23 @@ type stateAge struct {
 	// nonce and context name the newest check. The name is never reused, not even after a
 	// restart: a late answer to an old check would make an old state look fresh.
 	nonce, context uint64
-	// asked is when the check in flight started, 0 if there is none; askedAt is its tick.
-	// Once it is confirmed, index is what must be applied.
+	// asked is when the check in flight started, 0 if there is none; askedAt is its tick. Once the check is
+	// confirmed, index is the entry that must be applied.
 	asked       int64
 	askedAt     uint64
 	isConfirmed bool
 	index       uint64
-	// fresh is when the newest check started whose index is applied; 0: none.
+	// fresh is the start time of the newest check whose index is applied; 0 if there is none.
 	fresh int64
 	// clock measures ages; seen is its newest reading.
 	clock ageClock
 	seen  int64
 }
 
-// ageClock never runs slower than real time. A steady clock may: it stops while the machine
-// sleeps, and then the wall clock is further ahead of it than before.
+// ageClock never runs slower than real time. A steady clock does: it stops while the machine sleeps. ageClock
+// detects that by the wall clock's growing lead over the steady clock.
 type ageClock struct {
-	// lead is the wall clock minus the steady one. slept is the sum of its forward jumps.
+	// lead is the wall clock minus the steady clock. slept is the sum of the lead's forward jumps.
 	lead, slept int64
 	read        bool
 }
@@ -89,15 +89,16 @@ func (a *stateAge) startCheck() {
 // checkNameBytes is the length of a check's name.
 const checkNameBytes = 24
 
-// name is longer than that of a master's check, so the two cannot be confused.
+// name returns the name of the newest check. It is longer than the name of a master's check, so the two cannot
+// be confused.
 func (a *stateAge) name() []byte {
 	b := binary.BigEndian.AppendUint64(nil, a.env.ID)
 	b = binary.BigEndian.AppendUint64(b, a.nonce)
 	return binary.BigEndian.AppendUint64(b, a.context)
 }
 
-// ticked gives up on a check whose answer is late, and starts one now and then: after the majority
-// is lost, it is too late to ask.
+// ticked gives up on a check whose answer is late, and starts a check every Limits.AgeTicks: after the
+// majority is lost, it is too late to ask.
 func (a *stateAge) ticked() {
 	if a.asked != 0 && !a.isConfirmed && a.env.Tick-a.askedAt > shared.ReadIndexTicks {
 		a.forgetCheck()

@@ -49,7 +49,7 @@ func newEntryScan(pt *apply.Partition, kind string, matching *index.Selection, d
 	return &entryScan{kind: kind, branches: matching.Branches, descending: descending, span: span, budget: budget}
 }
 
-// count counts entries as far as the budget reaches. If there are more, next is the last counted.
+// count counts entries as far as the budget reaches. If there are more entries, next is the last counted entry.
 func (s *entryScan) count() (n uint64, next []byte, err error) {
 	stopped, err := s.each(&s.branches[0], func(entry []byte, size int) bool {
 		if n > 0 && s.budget.Spent() {
@@ -65,8 +65,8 @@ func (s *entryScan) count() (n uint64, next []byte, err error) {
 	return n, next, err
 }
 
-// first merges the branches, and returns up to limit hits in order. If there are more, next is the
-// position of the last one. Each branch yields a hit even without budget, so a lookup always advances.
+// first merges the branches, and returns up to limit hits in order. If there are more, next is the position of
+// the last hit. Each branch yields a hit even without budget, so a lookup always advances.
 func (s *entryScan) first(limit int) (hits []hit, next []byte, err error) {
 	beyond := func(position []byte) bool { return next != nil && s.compare(position, next) > 0 }
 	for i := range s.branches {

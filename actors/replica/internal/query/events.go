@@ -58,8 +58,8 @@ func (l *eventLog) read(pt *apply.Partition, ask *messages.WatchEvents, onMaster
 	}
 	a := l.newAnswer(ask, apply.PositionOf(rows.RestoredPosition(pt.Restore, ask.GetAfter())))
 	cut := apply.EventsCut(pt.Base)
-	// A master has applied every entry that a position can come from. A later one belongs
-	// to another cluster's log, so the watch starts over.
+	// A master has applied every entry that a position can come from. A later position belongs to another
+	// cluster's log, so the watch starts over.
 	elsewhere := onMaster && a.at.Index > l.state.Applied
 	if elsewhere || cut.After(a.at) {
 		a.at, a.list.Gap = cut, !l.env.Planted("gap-untold")

@@ -31,8 +31,8 @@ type listing struct {
 	limit      int
 	budget     *shared.Budget
 	list       *messages.ActorList
-	// over has the actors that unwritten entries change, by key, with nil for deleted ones. keys
-	// are those not listed yet, in order.
+	// over maps the keys of the actors that unwritten entries change to their list entries, or to nil if they
+	// are deleted. keys are the keys in over that are not listed yet, in order.
 	over map[string]*messages.ListedActor
 	keys []string
 }

@@ -18,8 +18,8 @@ type lookup struct {
 	master Master // may be nil
 }
 
-// IndexCache has the committed row of an index once a lookup has found it ready. That row changes
-// only if the master drops the index, and the cache with it.
+// IndexCache keeps the committed row of an index once a lookup has found it ready. That row changes only if
+// the master drops the index, and then the cache is dropped too.
 type IndexCache struct{ ready *messages.IndexRow }
 
 // findActors lists or counts the actors that match a filter. If the index is not ready, the

@@ -57,7 +57,7 @@ func New(env *shared.Env, state *apply.State, log Log, run *turns.Config) *Reade
 	return r
 }
 
-// SetMaster is called when this replica becomes the master, and with nil when that ends.
+// SetMaster is called when this replica becomes the master, and with nil when the mastership ends.
 func (r *Reader) SetMaster(m Master) {
 	if r.master = m; m == nil {
 		r.events.drop(false)
@@ -104,8 +104,8 @@ func (r *Reader) WithoutMaster(req *call.Request) {
 	req.Answer(reply)
 }
 
-// Answer answers a valid question on the master. It returns nil for a watch that waits for events;
-// the Reader answers that one later.
+// Answer answers a valid question on the master. It returns nil for a watch that waits for events; the Reader
+// answers such a watch later.
 func (r *Reader) Answer(req *call.Request) *messages.Reply { return r.answer(req, false) }
 
 // answer answers from the applied state. anywhere is set if any replica may answer.
@@ -154,7 +154,7 @@ func (r *Reader) answer(req *call.Request, anywhere bool) *messages.Reply {
 	return Encode(answer, r.state.Applied)
 }
 
-// Applied follows newly applied entries.
+// Applied is called after entries were applied.
 func (r *Reader) Applied() {
 	r.readers.applied()
 	if len(r.stale.waiting) > 0 {
@@ -163,22 +163,22 @@ func (r *Reader) Applied() {
 	r.events.applied()
 }
 
-// RowsReplaced follows a snapshot, which replaces all rows.
+// RowsReplaced is called after a snapshot has replaced all rows.
 func (r *Reader) RowsReplaced() {
 	r.readers.dropAll()
 	r.events.applied()
 }
 
-// RowsRestored follows a step of a restore, which changes actors without turns.
+// RowsRestored is called after a step of a restore, which changes actors without turns.
 func (r *Reader) RowsRestored() { r.readers.dropAll() }
 
-// Shrunk follows a split. All watches start again, in the group that has their partition now.
+// Shrunk is called after a split. All watches start again, in the group that has their partition now.
 func (r *Reader) Shrunk() {
 	r.events.drop(true)
 	r.readers.dropAll()
 }
 
-// Tick ends what has waited too long.
+// Tick ends the stale reads, checks and watches that have timed out.
 func (r *Reader) Tick() {
 	r.readers.ticked()
 	r.stale.age.ticked()

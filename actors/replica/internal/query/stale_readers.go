@@ -13,9 +13,9 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// staleReaders are the activations that run queries away from the master. Each one has the
-// committed state of an actor, and is dropped when an entry changes that. Limits.Readers
-// and a part of Limits.ActivationBytes bound them.
+// staleReaders are the activations that run queries away from the master. Each reader holds the committed
+// state of an actor, and is dropped when an entry changes the actor. Limits.Readers and a part of
+// Limits.ActivationBytes bound them.
 type staleReaders struct {
 	env   *shared.Env
 	state *apply.State
@@ -56,7 +56,7 @@ type Batch struct {
 // is redirected to the master.
 const readTries = 3
 
-// readersShare divides Limits.ActivationBytes into what the readers of a node may take besides.
+// readersShare divides Limits.ActivationBytes into what the readers of a node may take in addition.
 const readersShare = 4
 
 // run queues a query at the reader of its actor.
@@ -91,7 +91,7 @@ func (rs *staleReaders) activate(pt *apply.Partition, id actors.ActorID) (*stale
 		return nil, actors.ToReply(rows.ReadError(err))
 	}
 	if row.GetBehaviorVersion() > b.Version() {
-		// The master's node has a version that can read it.
+		// The master's node has a version that can read the state.
 		return nil, &messages.Reply{Code: messages.Code_CODE_NOT_MASTER}
 	}
 	timers, err := pt.Timers(id)
@@ -232,8 +232,7 @@ func (rs *staleReaders) applied() {
 	rs.looked = rs.state.Applied
 }
 
-// drop ends a reader. Its queued queries run on another one; those that run are answered
-// from the state that it has.
+// drop ends a reader. Its queued queries move to a new reader. Its running queries are answered from its old state.
 func (rs *staleReaders) drop(a *staleReader) {
 	rs.pool.Remove(a)
 	rs.bytes -= a.weight

@@ -10,11 +10,11 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// staleReads has the stale reads that wait until the state is fresh enough, and answers them.
+// staleReads queues the stale reads that wait until the state is fresh enough, and answers them.
 //
-// A read runs when the state shows everything that was answered max_lag before the read arrived,
-// and has the entry min_index. If necessary it waits for a check of the age, which needs a master.
-// Without one, only a state that is fresh enough helps.
+// A read runs when the state shows everything that was answered max_lag before the read arrived, and has the
+// entry min_index. If necessary it waits for a check of the age, which needs a master. Without a master, a
+// read runs only if the state is already fresh enough.
 type staleReads struct {
 	env     *shared.Env
 	log     Log
@@ -26,12 +26,11 @@ type staleReads struct {
 type staleRead struct {
 	req    *call.Request
 	method *actors.Method // nil for a question
-	// since is when it arrived, by the clock of ages; until is its deadline, by the steady
-	// clock.
+	// since is when the request arrived, by the ageClock; until is its deadline, by the steady clock.
 	since, until int64
 	// slept is ageClock.slept as of since.
 	slept int64
-	// tries counts how often it ran on a state that changed in the meantime.
+	// tries counts how often the query ran on a state that changed in the meantime.
 	tries int
 }
 
@@ -156,7 +155,7 @@ func (r *Reader) takeStale(req *call.Request) bool {
 	return true
 }
 
-// Work runs the requests that are ready and starts a check for the others.
+// Work runs the requests that are ready and starts a check for the requests that need a fresher state.
 func (r *Reader) Work() {
 	s := &r.stale
 	s.age.settle()

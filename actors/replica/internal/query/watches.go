@@ -27,7 +27,7 @@ type eventLog struct {
 type watch struct {
 	req   *call.Request
 	until int64
-	// anywhere is set if any replica may answer it.
+	// anywhere is set if any replica may answer the watch.
 	anywhere bool
 	// passed counts the unwanted events so far; see messages.WatchEvents.count_passed.
 	passed uint64
@@ -79,8 +79,8 @@ func (l *eventLog) applied() {
 	l.looked = l.state.Applied
 }
 
-// answer answers a watch, if there is something for it among the new events.
-// skipped is set if a snapshot has brought events that were not checked here.
+// answer answers a watch, if the new events include events for it. skipped is set if a snapshot has brought
+// events that were not checked here.
 func (l *eventLog) answer(w *watch, found []*messages.Event, skipped bool) bool {
 	ask := w.req.Call.GetQuestion().GetWatch()
 	a := l.newAnswer(ask, apply.PositionOf(ask.GetAfter()))
@@ -138,8 +138,7 @@ func (l *eventLog) ticked() {
 	})
 }
 
-// drop redirects the watches to another node: all of them, or those that only the master
-// answers.
+// drop redirects the watches to another node: all of them, or only the watches that need the master.
 func (l *eventLog) drop(all bool) {
 	l.keep(func(w *watch) bool {
 		if w.anywhere && !all {

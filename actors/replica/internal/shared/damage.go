@@ -11,7 +11,7 @@ import (
 // Repair is the progress of the repair of one damaged row or range.
 type Repair struct {
 	rows.Damage
-	// Since is the tick at which the replica noticed the damage, and AskedAt that of its newest request.
+	// Since is the tick at which the replica noticed the damage, and AskedAt the tick of its newest request.
 	Since, AskedAt uint64
 	// Lacking are the nodes that cannot read the rows either. Lost is set if those are all other voters.
 	Lacking []string

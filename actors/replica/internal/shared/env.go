@@ -1,6 +1,5 @@
-// Package shared has what all parts of a replica use: the node's configuration, the replica's
-// identity and clock, and the ways to report to logs, traces and simulations. It imports none of
-// those parts.
+// Package shared holds what all parts of a replica use: the node's configuration, the replica's identity and
+// clock, and the ways to report to logs, traces and simulations. It imports none of those parts.
 package shared
 
 import (
@@ -21,13 +20,13 @@ import (
 // Node is what the replicas of one node share.
 type Node struct {
 	Cfg Config
-	// Inbox is the actor that receives for all of them; nil until it has started.
+	// Inbox is the actor that receives the messages for all replicas; nil until it has started.
 	Inbox *actor.PID
 	// Groups is the number of replicas on the node.
 	Groups int
-	// Unwritten is the memory of their committed effects that the store does not have yet.
+	// Unwritten is the memory of the replicas' committed effects that the store does not have yet.
 	Unwritten int
-	// Throttle limits their background work.
+	// Throttle limits the replicas' background work.
 	Throttle Throttle
 }
 
@@ -103,7 +102,7 @@ type Env struct {
 	Stopped bool
 	// Woken is set while a Wakeup is on its way.
 	Woken bool
-	// Repairs are those of the replica's damaged rows, by their first keys.
+	// Repairs maps the first key of each damaged row or range of the replica to its repair.
 	Repairs map[string]*Repair
 }
 

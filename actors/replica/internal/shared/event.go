@@ -50,7 +50,7 @@ func (e *Env) ObserveAt(partition uint64, name string, index uint64, actor, deta
 	}
 }
 
-// ObserveEach reports a step once for each partition from one offset up to another.
+// ObserveEach reports a step once for each partition with an offset in [from, to).
 func (e *Env) ObserveEach(from, to int, name string, index uint64, detail string) {
 	for offset := from; offset < to; offset++ {
 		e.ObserveAt(e.Group.Partition(uint32(offset)), name, index, "", detail)

@@ -12,9 +12,8 @@ type Limits struct {
 	// HeartbeatTicks between two heartbeats of a master; up to twice as many on an idle
 	// node. Default 3.
 	HeartbeatTicks int
-	// RoundsInFlight limits the proposals of a group that wait for their commit;
-	// further turns collect for the next one. Default 2: more rounds only make smaller
-	// ones.
+	// RoundsInFlight limits the proposals of a group that wait for their commit; further turns collect for the
+	// next proposal. Default 2: more rounds only make the entries smaller.
 	RoundsInFlight int
 	// GatherAbove is the time to commit from which a node counts as loaded: then its masters
 	// wait for the next requests of the callers they just answered, so that one round serves

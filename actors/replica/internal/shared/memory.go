@@ -31,8 +31,8 @@ func (u *Usage) Set(total *int, bytes int) {
 	u.bytes = bytes
 }
 
-// Excessive reports whether the total is above a limit, and this replica has at least the mean. So a
-// lone busy group may use the whole limit, and a small one never pays for the others.
+// Excessive reports whether the total is above a limit, and this replica has at least the mean. So a lone busy
+// group may use the whole limit, and a small group never pays for the other groups.
 func (u *Usage) Excessive(n *Node, total, limit int) bool {
 	return total > n.Within(limit) && u.bytes*max(n.Groups, 1) >= total
 }

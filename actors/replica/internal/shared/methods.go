@@ -38,7 +38,7 @@ func NoBehavior(kind string) *messages.Reply {
 	return &messages.Reply{Code: messages.Code_CODE_NOT_FOUND, Message: fmt.Sprintf("no behavior of kind %q on this node", kind)}
 }
 
-// WaitForProgram turns a refusal into one that makes a send, timer or task wait.
+// WaitForProgram turns a refusal into a reply that makes a send, timer or task wait.
 func WaitForProgram(reply *messages.Reply) *messages.Reply {
 	reply.Code, reply.RetryAfterMs, reply.NeedsProgram = messages.Code_CODE_OVERLOADED, SlowRetryMs, true
 	return reply

@@ -1,10 +1,10 @@
 package shared
 
-// This file says what a master may do at the moment.
+// A Mode says what a master may do at the moment.
 //
-// A master is blocked for any number of reasons, and each reason forbids some activities. One table
-// has all of these rules, so callers ask whether an activity is allowed, and need not know which
-// reasons forbid it.
+// A master is blocked for any number of reasons, and each reason forbids some activities. The variable forbids
+// holds all of these rules, so callers ask whether an activity is allowed, and need not know which reasons
+// forbid it.
 
 // Activity is something that a master does.
 type Activity uint16
@@ -13,7 +13,7 @@ type Activity uint16
 const (
 	// ActivityLoad reads the pending work of the group, after which the master is ready.
 	ActivityLoad Activity = 1 << iota
-	// ActivityServe takes a request. A paused master takes only questions; it queues the others.
+	// ActivityServe takes a request. A paused master takes only questions; it queues all other requests.
 	ActivityServe
 	// ActivityBackground fires timers, retries failed work and builds indexes.
 	ActivityBackground
@@ -66,8 +66,8 @@ const (
 	BlockEnded
 )
 
-// forbids has the activities that each reason forbids. No reason but Loading, Resetting and Ended
-// forbids Propose: a transfer, a split and a pause all wait until the pending turns are committed.
+// forbids maps each reason to the activities that it forbids. Only BlockLoading, BlockResetting and BlockEnded
+// forbid ActivityPropose: a transfer, a split and a pause all wait until the pending turns are committed.
 var forbids = [...]Activity{
 	BlockLoading: ActivityServe | ActivityBackground | ActivityPropose | ActivityReconfigure | ActivitySplit |
 		ActivityTransferForKind | ActivityBackup | ActivityRestore,
@@ -88,12 +88,12 @@ var forbids = [...]Activity{
 // Mode is the set of reasons that block one master.
 type Mode struct {
 	reasons uint16
-	// forbidden is the union of what they forbid.
+	// forbidden is the union of the activities that the reasons forbid.
 	forbidden Activity
 	majority  func() bool
 }
 
-// NewMode returns the mode of a new master, which is Loading. It is Isolated whenever majority
+// NewMode returns the mode of a new master, which is BlockLoading. BlockIsolated holds whenever majority
 // returns false.
 func NewMode(majority func() bool) *Mode {
 	m := &Mode{majority: majority}

@@ -2,13 +2,13 @@ package shared
 
 import "time"
 
-// Throttle limits the background work that a node has in progress: timers that fire, sends on their way,
-// steps of tasks and reads of subscriptions. Heartbeats and clients' calls share the loop with that work, so
-// they wait for no more than one window of it, however large the backlog is.
+// Throttle limits the background work that a node has in progress: timers that fire, sends on their way, steps
+// of tasks and reads of subscriptions. Heartbeats and clients' calls share the loop with that work, so they
+// wait for no more than one window of it, however large the backlog is.
 //
-// The window adapts like that of TCP. It grows while work waits and the loop's passes are short, and shrinks
-// after a long pass. A pass is long when the work is expensive or the node is short of CPU time. Slow handlers,
-// disks and links don't shrink the window, because they don't occupy the loop.
+// The window adapts like TCP's congestion window. It grows while work waits and the loop's passes are short,
+// and shrinks after a long pass. A pass is long when the work is expensive or the node is short of CPU time.
+// Slow handlers, disks and links don't shrink the window, because they don't occupy the loop.
 type Throttle struct {
 	window int
 	// period numbers the intervals after which the window is adjusted. The current one began at periodBegan.
@@ -16,7 +16,8 @@ type Throttle struct {
 	periodBegan int64
 	// passBegan is when the current pass began, and longest the duration of this period's longest pass.
 	passBegan, longest int64
-	// full counts the quotas that ran out of slots in this period, and fullBefore those of the previous one.
+	// full counts the quotas that ran out of slots in this period, and fullBefore the same count for the
+	// previous period.
 	full, fullBefore int
 	// passTaken counts the slots that all quotas have taken in this pass.
 	passTaken int
@@ -95,7 +96,7 @@ type Quota struct {
 	taken [slotTicks]int
 	tick  uint64
 	used  int
-	// fullUntil is the period after the newest one in which it ran out.
+	// fullUntil is the period after the newest period in which the quota ran out.
 	fullUntil uint64
 }
 

@@ -11,7 +11,7 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// StartSpan starts a span below that of the caller; nil if the trace is not recorded.
+// StartSpan starts a span below the caller's span; nil if the trace is not recorded.
 func (e *Env) StartSpan(
 	partition uint64, caller *messages.TraceContext, kind actors.SpanKind, name string, attributes ...any,
 ) actors.TraceSpan {

@@ -47,7 +47,7 @@ func (tb *Table) track(t *task) {
 	}
 }
 
-// untrack counts a task as one without an attempt.
+// untrack marks a task as having no attempt.
 func (tb *Table) untrack(t *task) {
 	t.running, t.since = false, tb.Env.Cfg.Clock()
 	tb.recount(t)
@@ -64,8 +64,8 @@ func (tb *Table) pollOf(t *task) *messages.AttemptPoll {
 
 func (tb *Table) poll(t *task) { tb.send(t.state().GetNode(), tb.pollOf(t)) }
 
-// stop ends the attempt in a task's row, after the commit of the step that ends or replaces it. If the
-// message is lost, the attempt ends because nobody polls it.
+// stop ends the attempt in a task's row, after the commit of the step that ends or replaces it. If the message
+// is lost, the attempt ends because no master polls it.
 func (tb *Table) stop(t *task) {
 	if t.state().GetNode() == "" {
 		return
@@ -93,7 +93,8 @@ func (tb *Table) linked(node string) bool {
 	return node == cfg.NodeID || cfg.Linked == nil || cfg.Linked(node)
 }
 
-// Status takes the news of an attempt. It ignores attempts that were replaced, and events that it has.
+// Status takes the status of an attempt. It ignores attempts that were replaced, and events that it has
+// already received.
 func (tb *Table) Status(m *messages.AttemptStatus) {
 	id, e := m.GetAttempt(), m.GetEvent()
 	t := tb.open[taskID{id.GetPartition(), id.GetTask()}]
@@ -121,7 +122,7 @@ func (tb *Table) interrupted(t *task) {
 	tb.wake(t)
 }
 
-// Tick continues to load tasks, polls the attempts, and gives up those whose nodes are silent.
+// Tick continues to load tasks, polls the attempts, and gives up the attempts whose nodes are silent.
 func (tb *Table) Tick() {
 	tb.continueLoad()
 	if len(tb.polled) == 0 {
@@ -131,7 +132,7 @@ func (tb *Table) Tick() {
 	if now-tb.polledAt < int64(pollInterval) {
 		return
 	}
-	// Answers may wait behind this tick if the loop was blocked, so that time is nobody's silence.
+	// Answers may wait behind this tick if the loop was blocked, so the blocked time does not count as silence.
 	blocked := max(now-tb.polledAt-int64(2*pollInterval), 0)
 	tb.polledAt = now
 	tb.polled = slices.DeleteFunc(tb.polled, func(t *task) bool {
@@ -139,8 +140,8 @@ func (tb *Table) Tick() {
 		return !t.polled
 	})
 	for _, t := range tb.polled {
-		// An attempt on this node needs no polls once its end is here. No limit bounds the number of
-		// those: their slots are free, and their commands may be slow or keep failing.
+		// An attempt on this node needs no polls once its last event has arrived. No limit bounds the number
+		// of such attempts: their slots are free, and their commands may be slow or keep failing.
 		if t.event.GetEnd() && t.state().GetNode() == tb.Env.Cfg.NodeID {
 			continue
 		}

@@ -37,7 +37,7 @@ func (tb *Table) CountByPartition(figures []*messages.PartitionFigures) {
 	}
 }
 
-// CountWaiting adds the tasks without an attempt to counts. The pools have the others.
+// CountWaiting adds the tasks without an attempt to counts. The pools count the tasks with an attempt.
 func (tb *Table) CountWaiting(counts call.TaskCounts) {
 	add := func(name taskName, state string, n int) {
 		if n > 0 {

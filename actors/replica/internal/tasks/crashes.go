@@ -5,7 +5,8 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// admit is method for an attempt that is about to start. It also refuses tasks that crash nodes.
+// admit returns the function of an attempt that is about to start, like Table.method. It also refuses tasks
+// that crash nodes.
 func (tb *Table) admit(t *task) (*taskMethod, *messages.Reply) {
 	method, refusal := tb.method(t)
 	guard := tb.Env.Cfg.Crashes

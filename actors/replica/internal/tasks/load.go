@@ -27,8 +27,8 @@ const (
 	rescanTicks = 4
 )
 
-// load is a partition whose stored tasks the master has not all seen. The others can't change meanwhile: they take no
-// steps, and no turn that could cancel them runs.
+// load tracks a partition whose stored tasks the master has not read completely. The unread tasks can't change
+// meanwhile: they take no steps, and no turn that could cancel them runs.
 type load struct {
 	pt *apply.Partition
 	// from and to are the bounds of the rows that are left, and last is the highest ID among them.
@@ -37,15 +37,15 @@ type load struct {
 	// begun is set after the first page, and awaited once a turn waits. No page starts before the tick pausedUntil.
 	begun, awaited bool
 	pausedUntil    uint64
-	// recalled are the IDs among those that unwritten entries change. Recall has read them.
+	// recalled holds the IDs of the stored tasks that unwritten entries change. Recall has already read their rows.
 	recalled map[uint64]bool
 }
 
-// page has the next rows of a load.
+// page holds the next rows of a load.
 type page struct {
 	table *Table
 	load  *load
-	// from is that of the load at the start. complete is set if no row follows.
+	// from is load.from at the start of the read. complete is set if no row follows.
 	from     []byte
 	rows     []*taskRow
 	complete bool
@@ -74,8 +74,8 @@ func (tb *Table) loadOf(pt *apply.Partition) *load {
 	return nil
 }
 
-// Loading reports whether a partition may have tasks that the table does not know yet. Turns that
-// can cancel tasks should wait for that. If one does not, it blocks the loop.
+// Loading reports whether a partition may have tasks that the table does not know yet. Turns that can cancel
+// tasks should wait for the end of the load. Otherwise the load is finished on the loop, and blocks it.
 func (tb *Table) Loading(pt *apply.Partition) bool { return tb.loadOf(pt) != nil }
 
 // Await makes the table read a loading partition before others.
@@ -84,8 +84,8 @@ func (tb *Table) Await(pt *apply.Partition) { tb.loadOf(pt).awaited = true }
 // LoadsLeft is the number of loading partitions.
 func (tb *Table) LoadsLeft() int { return len(tb.loads) }
 
-// Recall takes what a turn did that is committed and not in the rows. index is that of its entry. It fails
-// if the row of a task is damaged.
+// Recall applies the task effects of a turn that is committed, but not in the rows yet. index is the index of
+// the turn's entry. Recall fails if the row of a task is damaged.
 func (tb *Table) Recall(pt *apply.Partition, turn *messages.Turn, index uint64) error {
 	if err := tb.recallRow(pt, attempt.TaskOf(turn.GetCause()), turn.GetCause().GetWork() != nil); err != nil {
 		return err
@@ -114,7 +114,8 @@ func (tb *Table) Recall(pt *apply.Partition, turn *messages.Turn, index uint64) 
 	return nil
 }
 
-// recallRow reads the row of a task that an unwritten entry changes or ends, unless it has. No task has the ID 0.
+// recallRow reads the row of a task that an unwritten entry changes or ends, unless the row was read before.
+// No task has the ID 0.
 func (tb *Table) recallRow(pt *apply.Partition, id uint64, ends bool) error {
 	if id == 0 {
 		return nil
@@ -134,8 +135,8 @@ func (tb *Table) recallRow(pt *apply.Partition, id uint64, ends bool) error {
 	return err
 }
 
-// Start takes over the attempts of the recalled tasks, and reads the first stored ones. The others
-// follow in the background, so that a large backlog does not block the loop.
+// Start takes over the attempts of the recalled tasks, and reads the first stored tasks. The remaining tasks
+// are read in the background, so that a large backlog does not block the loop.
 func (tb *Table) Start() {
 	for _, t := range tb.ready {
 		tb.adopt(t)
@@ -198,7 +199,7 @@ func (tb *Table) finishLoad(pt *apply.Partition) {
 	}
 }
 
-// continueLoad starts to read the next page, if the node has room for that.
+// continueLoad starts to read the next page, unless the node already reads too many pages.
 func (tb *Table) continueLoad() {
 	l, limit := tb.nextLoad(), int32(scansMax)
 	if l == nil || tb.scanning {

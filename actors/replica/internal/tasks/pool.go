@@ -35,18 +35,19 @@ var (
 	errShutdown = errors.New("the task's node is stopping; the task runs again")
 )
 
-// Pool has the attempts of a node.
+// Pool runs the attempts of a node.
 type Pool struct {
 	Slots
 	node *shared.Node
 	runs map[key]*run
-	// functions has the attempts whose functions have not returned, including dropped ones.
+	// functions holds the attempts whose functions have not returned, including dropped attempts.
 	functions map[*run]struct{}
 	// BlockedBytes is the memory of the masters' tasks that wait for another program. Scans counts
 	// the pages of stored tasks that masters read in the background.
 	BlockedBytes int
 	Scans        atomic.Int32
-	// finished wait until no attempt is left, at most until the steady clock reaches finishBy.
+	// finished are the callbacks of Finish. They wait until no attempt is left, at most until the steady clock
+	// reaches finishBy.
 	finished []func()
 	finishBy int64
 }
@@ -82,7 +83,7 @@ func (p *Pool) Receive(message any) bool {
 	return true
 }
 
-// Poll handles the poll of a master on this node or another one.
+// Poll handles the poll of a master on any node.
 func (p *Pool) Poll(m *messages.AttemptPoll) {
 	r := p.runs[keyOf(m.GetAttempt())]
 	switch {
@@ -117,8 +118,8 @@ func (p *Pool) sendNext(r *run) {
 	}
 }
 
-// Detach reports that the master that sent a poll from this node has dropped its tasks. The attempt
-// waits for the next master, unless that one can't know about it.
+// Detach reports that the local master that sent a poll has dropped its tasks. The attempt waits for the next
+// master, unless the log does not record the attempt or handovers are disabled.
 func (p *Pool) Detach(m *messages.AttemptPoll) {
 	r := p.runs[keyOf(m.GetAttempt())]
 	if r == nil || r.term != m.GetTerm() {
@@ -167,7 +168,7 @@ func (p *Pool) cancel(r *run, cause error) {
 	}
 }
 
-// Tick ends the attempts that have run past a time limit, and reports those that make no progress.
+// Tick ends the attempts that have run past a time limit, and reports the tasks that make no progress.
 func (p *Pool) Tick() {
 	now := p.node.Cfg.Steady()
 	for _, r := range p.sorted(func(r *run) bool { return r.timedOut(now) || p.overdue(r, now) != nil }) {

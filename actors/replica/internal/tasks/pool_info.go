@@ -22,7 +22,7 @@ func RowBytes(row *taskRow) int {
 	return len(row.GetPayload()) + len(row.GetIfFailed().GetPayload()) + len(row.GetState().GetCheckpoint())
 }
 
-// each visits the attempts, and the stuck functions of dropped ones, in no order.
+// each visits the attempts, and the stuck functions of dropped attempts, in no particular order.
 func (p *Pool) each(visit func(*run)) {
 	for _, r := range p.runs {
 		visit(r)
@@ -34,7 +34,7 @@ func (p *Pool) each(visit func(*run)) {
 	}
 }
 
-// Each visits the attempts, in no order.
+// Each visits the attempts, in no particular order.
 func (p *Pool) Each(visit func(call.Task)) {
 	p.each(func(r *run) { visit(Describe(r.id.GetPartition(), r.attempt.Row, r.attempt.ID, r.state(), r.since)) })
 }

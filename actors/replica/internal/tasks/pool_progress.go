@@ -21,8 +21,8 @@ const (
 	stalledAfter = 30 * time.Second
 )
 
-// watchFunctions lends the slots of functions that wait for the cluster, takes back those of functions that
-// continue, and reports the functions that ignore their context.
+// watchFunctions lends the slots of functions that wait for the cluster, takes back the slots of functions
+// that continue, and reports the functions that ignore their context.
 func (p *Pool) watchFunctions(now int64) {
 	var changed []*run
 	for r := range p.functions {
@@ -65,7 +65,7 @@ func (p *Pool) logStuck(r *run, now int64) {
 		"actor", row.GetKind()+"/"+row.GetKey(), "task", row.GetName(), "attempt", r.id.GetNumber(), "cause", context.Cause(r.ctx))
 }
 
-// watchQueues reports the tasks that wait without progress, and the end of that.
+// watchQueues reports the tasks that wait without progress, and clears the mark when they continue.
 func (p *Pool) watchQueues(now int64) {
 	for _, q := range p.backlog {
 		if q.waiting.Len() == 0 || p.closed {

@@ -34,27 +34,26 @@ type run struct {
 	cancel  context.CancelCauseFunc
 	slot    *Slot
 	trace   *messages.TraceContext
-	// since is the start by the wall clock. Its other times are by the steady clock.
+	// since is the start by the wall clock. The other times are by the steady clock.
 	since int64
 	// timeoutAt is 0 without a timeout.
 	startedAt, timeoutAt int64
-	// workedAt is the newest tick at which the function did not wait for the cluster. canceledAt is set once its
-	// context has ended, and stuck while it has not returned some time after that.
+	// workedAt is the newest tick at which the function did not wait for the cluster. canceledAt is when its
+	// context ended, or 0. stuck is set while the function is still running stuckAfter later.
 	workedAt, canceledAt int64
 	stuck                bool
 
-	// events are not committed yet, oldest first. sequence is the number of the newest one.
+	// events are the uncommitted events, oldest first. sequence is the number of the newest event.
 	events   []event
 	sequence uint64
 	// endedAt is set once no event can follow.
 	endedAt int64
 
-	// master is the newest poll of the attempt's master, or nil while it has none. term is that of its
-	// last master.
+	// master is the newest poll of the attempt's master, or nil while the attempt has no master. term is the
+	// term of its last master.
 	master *messages.AttemptPoll
 	term   uint64
-	// polledAt is the time of that poll. movedAt is since when the master is not on
-	// this node; 0: it is.
+	// polledAt is the time of that poll. movedAt is when the mastership left this node; 0 while the master is here.
 	polledAt, movedAt int64
 }
 
@@ -198,7 +197,7 @@ func (p *Pool) onReport(m *reported) {
 	}
 }
 
-// add numbers an event, and sends it unless earlier ones are pending.
+// add numbers an event, and sends it unless earlier events are pending.
 func (p *Pool) add(r *run, e event) {
 	r.sequence++
 	if !e.GetEnd() {

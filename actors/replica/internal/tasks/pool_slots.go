@@ -10,7 +10,7 @@ import (
 const (
 	// attemptBytes estimates the memory of an attempt's goroutine, contexts and records.
 	attemptBytes = 16 << 10
-	// requestCopies is how often a running attempt has its request: encoded, and decoded.
+	// requestCopies is the number of copies of a running attempt's request: one encoded, and one decoded.
 	requestCopies = 2
 )
 
@@ -20,7 +20,7 @@ type Slot struct {
 	state slotState
 	// bytes is the memory of its attempt, by estimate.
 	bytes int
-	// place is set while the slot waits, and granted is called when that ends.
+	// place is set while the slot waits, and granted is called when the slot is granted.
 	place   *list.Element
 	granted func()
 }
@@ -29,9 +29,9 @@ type Slot struct {
 type slotState uint8
 
 const (
-	// slotUnused counts toward none: the slot waits, or was released.
+	// slotUnused counts toward no limit: the slot waits, or was released.
 	slotUnused slotState = iota
-	// slotHeld counts toward all.
+	// slotHeld counts toward all limits.
 	slotHeld
 	// slotLent does not count toward the node's limit of attempts. Its function waits for the cluster,
 	// which may have to run other tasks first.
@@ -57,7 +57,7 @@ func (u *usage) add(s *Slot, sign int) {
 	}
 }
 
-// poolQueue has the slots of one task of a behavior.
+// poolQueue holds the slots of one task of a behavior.
 type poolQueue struct {
 	usage
 	method  *taskMethod
@@ -65,7 +65,7 @@ type poolQueue struct {
 	// listed is set while the queue is in Slots.backlog.
 	listed bool
 	// waitingSince is the steady time from which slots have waited without any progress; 0: none waits.
-	// stalled is set once that was logged.
+	// stalled is set once the stall was logged.
 	waitingSince int64
 	stalled      bool
 	// nextStackAt and nextStuckAt are the steady times from which a panic's stack and a stuck function are
@@ -77,17 +77,18 @@ type poolQueue struct {
 // task's own limit. Attempts of one task get their slots in order, and tasks take turns.
 type Slots struct {
 	usage
-	// limit and bytesMax are those of the node; 0: none.
+	// limit and bytesMax are the node's limits of attempts and of their memory; 0 means no limit.
 	limit, bytesMax int
 	queues          map[*taskMethod]*poolQueue
-	// backlog has the queues in which slots may wait, next to be served first.
+	// backlog lists the queues in which slots may wait, in the order in which they are served.
 	backlog []*poolQueue
 	// closed is set once the node starts no more attempts.
 	closed bool
 }
 
-// Reserve returns a slot for an attempt whose row has some bytes. If the slot is not held at once, granted
-// is called when it is. granted must not call Slots. If granted is nil, Reserve returns nil instead of waiting.
+// Reserve returns a slot for an attempt whose row has the given size. If the slot is not held at once, granted
+// is called when it becomes held. granted must not call Slots. If granted is nil, Reserve returns nil instead
+// of waiting.
 func (ss *Slots) Reserve(method *taskMethod, bytes int, granted func()) *Slot {
 	q := ss.queues[method]
 	if q == nil {

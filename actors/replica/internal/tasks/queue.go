@@ -10,14 +10,14 @@ import (
 // entry is what a master keeps in memory of a task that waits for a slot or for its retry. It has 32 bytes
 // and no pointers.
 type entry struct {
-	// hash has that of the actor's key in its upper half, and that of the label in its lower half.
+	// hash combines the hash of the actor's key (upper half) and the hash of the label (lower half).
 	hash uint64
 	id   uint64
 	// due is the time of the retry, by the group's clock; 0: the task is ready.
 	due int64
 	// since is when the task began to wait, in seconds of the wall clock.
 	since uint32
-	// offset is that of the partition, and kib the size of the row.
+	// offset is the partition's offset, and kib the size of the row in KiB.
 	offset, kib uint16
 }
 
@@ -39,13 +39,13 @@ const (
 	blockSpare = 16
 )
 
-// queue has the entries of one task name. They are sorted by hash, so that a turn finds the tasks of its actor. Each
-// block has a summary, so that the oldest ready task needs no second index.
+// queue holds the entries of one task name. The entries are sorted by hash, so that a turn finds the tasks of
+// its actor. Each block has a summary, so that the oldest ready task needs no second index.
 type queue struct {
 	blocks []block
-	// len counts all entries, and ready those without a due time.
+	// len counts all entries, and ready the entries without a due time.
 	len, ready int
-	// nextDue is not after any due time.
+	// nextDue is a lower bound of all due times.
 	nextDue int64
 }
 
@@ -79,7 +79,7 @@ func (b *block) include(e *entry) {
 	}
 }
 
-// find returns the place of an entry, or that at which it belongs. The queue must not be empty.
+// find returns the position of an entry, or the position at which to insert it. The queue must not be empty.
 func (q *queue) find(e entry) (blockAt, at int) {
 	blockAt, _ = slices.BinarySearchFunc(q.blocks[:len(q.blocks)-1], e, func(b block, e entry) int {
 		return compareEntries(b.entries[len(b.entries)-1], e)
@@ -159,7 +159,7 @@ func (q *queue) oldest() entry {
 	return *oldest
 }
 
-// between yields the entries whose hashes are from first to last. The queue must not change meanwhile.
+// between yields the entries whose hashes are in [first, last]. The queue must not change meanwhile.
 func (q *queue) between(first, last uint64) iter.Seq[entry] {
 	return func(yield func(entry) bool) {
 		if q.len == 0 {

@@ -10,10 +10,10 @@ import (
 	"github.com/ringmaster/ringmaster/internal/protocol"
 )
 
-// Selection finds the oldest tasks of a node that match a query. It reads only the rows of those that it lists.
+// Selection finds the oldest tasks of a node that match a query. It reads only the rows of the tasks that it lists.
 type Selection struct {
 	Query call.TaskQuery
-	// Counts has all tasks that match.
+	// Counts counts all tasks that match.
 	Counts call.TaskCounts
 
 	found []candidate
@@ -22,7 +22,7 @@ type Selection struct {
 	newest int64
 }
 
-// candidate is a task that may be listed. Without task, it is an entry of a table.
+// candidate is a task that may be listed. If task is nil, the candidate is a queued entry of a table.
 type candidate struct {
 	since int64
 	task  *call.Task
@@ -53,7 +53,7 @@ func (s *Selection) cut() {
 	s.found = s.found[:min(len(s.found), max(s.Query.Limit, 0))]
 }
 
-// List returns the oldest tasks, oldest first. It ends early once it has read that many bytes of rows.
+// List returns the oldest tasks, oldest first. It ends early once it has read the given number of bytes of rows.
 func (s *Selection) List(bytes int) []call.Task {
 	s.cut()
 	var list []call.Task
@@ -78,7 +78,7 @@ func (s *Selection) List(bytes int) []call.Task {
 	return list
 }
 
-// Select offers the tasks without an attempt. The pools have the others.
+// Select offers the tasks without an attempt. The pools offer the tasks with an attempt.
 func (tb *Table) Select(s *Selection) {
 	for _, t := range tb.open {
 		if t.counted {

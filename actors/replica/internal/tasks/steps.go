@@ -14,7 +14,7 @@ import (
 
 // Step is a turn that a task needs. The master answers its request.
 type Step struct {
-	// Request has the cause and the command. Without a method, no handler runs.
+	// Request carries the cause and the command. Without a method, no handler runs.
 	Request *call.Request
 	// Task and Failure are for the handler.
 	Task    *actors.TaskInfo
@@ -29,8 +29,8 @@ func (tb *Table) wake(t *task) {
 	tb.Env.Wake()
 }
 
-// Advance passes the steps that tasks can take now to take. The master calls it only while it may
-// start work, so that a transfer or a backup waits for no new turn.
+// Advance calls take for each step that a task can take now. The master calls Advance only while it may start
+// background work, so that a transfer or a backup waits for no new turn.
 func (tb *Table) Advance(take func(*Step)) {
 	for len(tb.ready) > 0 {
 		ready := tb.ready
@@ -113,7 +113,7 @@ func (t *task) endCommand() (method string, payload []byte) {
 	return t.row.GetDone(), t.event.GetPayload()
 }
 
-// endStep returns the step that ends a task. Without a command, the log gets the reason.
+// endStep returns the step that ends a task. Without a command, the turn records the reason as its rejection.
 func (tb *Table) endStep(t *task, command string, payload []byte, reason string) *Step {
 	done := &messages.WorkDone{Id: t.row.GetId()}
 	if attempt.Logged(t.row) || tb.Env.WritesLevel3() {
@@ -225,8 +225,8 @@ func (r *refused) Deliver() {
 	switch {
 	case tb.closed || t.ended:
 	case t.event != nil && !t.event.GetEnd() && failing.Fails(r.reply) && !r.reply.GetNeedsProgram():
-		// The task can handle the error. It goes through the log, or a later master could run the
-		// command for a report that the task has given up.
+		// The task's function can handle the error. The error goes through the log, or a later master could
+		// run the command for a report that the function has given up.
 		t.rejection = &messages.Rejection{Code: attempt.CodeError, Message: actors.ErrorText(r.reply.GetMessage(), rejectionBytes)}
 		tb.resume(t)
 	default:

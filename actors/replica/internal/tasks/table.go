@@ -13,7 +13,7 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// The released names of these types say Work for a task.
+// The released names of these types say Work for a task. This package uses these aliases instead.
 type (
 	taskRow    = messages.Work
 	taskMethod = actors.WorkMethod
@@ -30,37 +30,38 @@ type Config struct {
 	Behavior func(*apply.Partition, actors.ActorID) (*actors.Behavior, *messages.Reply)
 }
 
-// Table has the open tasks of a group. It is part of its master's speculation.
+// Table tracks the open tasks of a group. It is part of its master's speculation.
 type Table struct {
 	Config
 	term uint64
-	// lastID has the newest ID of a task, by partition.
+	// lastID maps a partition to the ID of its newest task.
 	lastID map[uint64]uint64
-	// partitions are by offset. loads are those whose stored tasks are not all read, and scanning is set
-	// while a page of those is.
+	// partitions is indexed by offset. loads are the partitions whose stored tasks are not all read. scanning
+	// is set while a page is read in the background.
 	partitions []*apply.Partition
 	loads      []*load
 	scanning   bool
-	// open has the tasks that are in memory. Of most queued tasks, only their lines have an entry.
+	// open holds the tasks that are in memory. Most queued tasks have only an entry in their line.
 	open   map[taskID]*task
 	lines  []*line
 	byName map[taskName]*line
 	// nextLine makes the lines take turns when not all can start a task.
 	nextLine int
-	// unwritten has the queued tasks that stay in memory until their rows are written.
+	// unwritten lists the queued tasks that stay in memory until their rows are written.
 	unwritten []*task
 	// quota limits the queued tasks that start at a time.
 	quota *shared.Quota
-	// waiting counts the tasks without an attempt that are not queued. count is the number of all open tasks, and
-	// openIn that by partition's offset. Metrics and reports read them, so they must not cost a pass over the tasks.
+	// waiting counts the tasks without an attempt that are not queued. count is the number of all open tasks,
+	// and openIn their number by the partition's offset. Metrics and reports read them, so they must not cost
+	// a pass over the tasks.
 	waiting map[taskName]int
 	count   int
 	openIn  map[uint32]int
-	// labeled has the tasks in memory that a turn can still cancel.
+	// labeled maps labels to the tasks in memory that a turn can still cancel.
 	labeled map[taskLabel]*task
 	// ready are the tasks that may be able to take a step.
 	ready []*task
-	// polled has the tasks that are running, and those that were at the last round of polls.
+	// polled lists the tasks that are running, or were running at the last round of polls.
 	polled []*task
 	// polledAt is the time of the newest round of polls, by the steady clock.
 	polledAt int64
@@ -79,10 +80,10 @@ type taskLabel struct {
 // task is an open task in memory.
 type task struct {
 	pt *apply.Partition
-	// row has the committed steps. It is replaced, never changed.
+	// row is the task's row after its committed steps. It is replaced, never changed.
 	row *taskRow
 	uid string
-	// index is that of the newest entry that has changed the row; 0: the row is from the store.
+	// index is the newest log entry that has changed the row; 0 if the row was read from the store.
 	index uint64
 	// since is when the task began to wait, by the wall clock.
 	since int64
@@ -93,14 +94,14 @@ type task struct {
 	// queued is set while the task is in its line, unwritten while it is in Table.unwritten, and counted while
 	// Table.waiting counts it.
 	queued, unwritten, counted bool
-	// blockedBytes is its part of Pool.BlockedBytes.
+	// blockedBytes is the task's share of Pool.BlockedBytes.
 	blockedBytes int
-	// start is its part of Table.quota, until its start is committed.
+	// start is the task's share of Table.quota, until its start is committed.
 	start shared.Slot
 	// slot is for the next attempt.
 	slot *Slot
-	// running is set while the attempt in the row counts as alive. heardAt is the time of the newest
-	// sign of that, by the steady clock.
+	// running is set while the attempt in the row counts as alive. heardAt is the time of the attempt's newest
+	// status, by the steady clock.
 	running bool
 	heardAt int64
 	// polled is set while the task is in Table.polled.
@@ -109,7 +110,8 @@ type task struct {
 	// whose command has failed.
 	event     *messages.AttemptEvent
 	rejection *messages.Rejection
-	// failure is set while a step keeps failing. discarded is set if the pending step is an operator's.
+	// failure is set while a step keeps failing. discarded is set if the pending step discards the task for an
+	// operator.
 	failure   *failing.Record
 	discarded bool
 }
@@ -142,7 +144,7 @@ func (tb *Table) Close() {
 		return
 	}
 	tb.closed = true
-	// Slots that wait leave first, or they would get the held ones.
+	// Waiting slots are released first. Otherwise they would be granted as the held slots are released.
 	for _, l := range tb.lines {
 		if !l.slot.Held() {
 			tb.Pool.Release(l.slot)
@@ -220,8 +222,8 @@ func (tb *Table) cancel(turn *messages.Turn, t *task) {
 	turn.CanceledTasks = append(turn.CanceledTasks, t.row.GetId())
 }
 
-// Record completes a turn that is about to join the open entry: it ends the tasks with the canceled
-// labels, and numbers the new ones.
+// Record completes a turn that is about to join the open entry: it ends the tasks with the canceled labels,
+// and numbers the new tasks.
 func (tb *Table) Record(pt *apply.Partition, turn *messages.Turn, canceled []actors.CanceledTask) {
 	id := actors.ActorID{Kind: turn.GetKind(), Key: turn.GetKey()}
 	if t := tb.open[taskID{pt.Number, turn.GetCause().GetWork().GetId()}]; t != nil {
@@ -242,7 +244,7 @@ func (tb *Table) Record(pt *apply.Partition, turn *messages.Turn, canceled []act
 	}
 }
 
-// CancelAll ends all open tasks of a turn's actor. It follows Record.
+// CancelAll ends all open tasks of a turn's actor. Call it after Record.
 func (tb *Table) CancelAll(pt *apply.Partition, turn *messages.Turn) {
 	tb.finishLoad(pt)
 	id := actors.ActorID{Kind: turn.GetKind(), Key: turn.GetKey()}
@@ -278,7 +280,7 @@ func (tb *Table) create(pt *apply.Partition, id actors.ActorID, row *taskRow) {
 	}
 }
 
-// Committed takes what a committed turn did to tasks. index is that of its entry.
+// Committed applies the task effects of a committed turn. index is the index of the turn's entry.
 func (tb *Table) Committed(pt *apply.Partition, turn *messages.Turn, index uint64) {
 	if t := tb.open[taskID{pt.Number, attempt.TaskOf(turn.GetCause())}]; t != nil {
 		t.index = index

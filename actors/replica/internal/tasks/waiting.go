@@ -21,7 +21,7 @@ const (
 	unwrittenMax = 8192
 	// startBytes limits the rows that one call of Advance reads.
 	startBytes = 2 << 20
-	// blockedShare is the part of Limits.TaskBytes that tasks may add which wait for another program.
+	// blockedShare divides Limits.TaskBytes into the extra memory for tasks that wait for another program.
 	blockedShare = 4
 	// blockedPause is how long such a task stays queued if that memory is full.
 	blockedPause = time.Minute
@@ -32,7 +32,7 @@ const (
 // taskName is a task of a behavior.
 type taskName struct{ kind, name string }
 
-// line has the queued tasks of one name.
+// line holds the queued tasks of one name.
 type line struct {
 	taskName
 	queue
@@ -51,7 +51,7 @@ func (tb *Table) lineOf(row *taskRow) *line {
 	return l
 }
 
-// labelBits are those of entry.hash that depend on the label.
+// labelBits are the bits of entry.hash that depend on the label.
 const labelBits = math.MaxUint32
 
 func hashOf(key, label string) uint64 {
@@ -83,7 +83,7 @@ func (tb *Table) enqueue(t *task, due int64) {
 	}
 }
 
-// dequeue takes a task out of its line, if it is in it.
+// dequeue takes a task out of its line, if the task is queued.
 func (tb *Table) dequeue(t *task) {
 	if t.queued {
 		tb.lineOf(t.row).remove(entryOf(t.pt, t.row, t.since))
@@ -215,7 +215,8 @@ func (tb *Table) mayBlock() bool {
 	return tb.Pool.BlockedBytes < tb.Env.Cfg.Limits.TaskBytes/blockedShare
 }
 
-// block makes a task wait for another program: as failing work, or in its line if the node has too much of that.
+// block makes a task wait for another program: as failing work, or in its line if the node has no memory for
+// more blocked tasks.
 func (tb *Table) block(t *task, refusal *messages.Reply) {
 	if t.failure == nil && !tb.mayBlock() {
 		tb.enqueue(t, tb.Clock.Now()+int64(blockedPause))
@@ -239,7 +240,7 @@ func (tb *Table) Unlisted(visit func(kind string, count int)) {
 	}
 }
 
-// cancelQueued cancels the tasks of a line whose hashes are from first to last, and that match.
+// cancelQueued cancels the tasks of a line whose hashes are in [first, last], and that match.
 func (tb *Table) cancelQueued(pt *apply.Partition, turn *messages.Turn, l *line, first, last uint64, match func(*task) bool) {
 	for _, e := range slices.Collect(l.between(first, last)) {
 		if uint32(e.offset) != pt.Offset {

@@ -61,8 +61,8 @@ const (
 	hintsMax = 4096
 	// scanMin is the fewest rows that one load reads from a partition.
 	scanMin = 16
-	// passedWindows times the throttle's window is how many timers of busy actors and kinds a tick passes in search
-	// of others.
+	// passedWindows times the throttle's window is how many timers of busy actors and kinds a tick skips in
+	// search of other timers.
 	passedWindows = 8
 	// promptMax limits Queue.prompt.
 	promptMax = 1024
@@ -172,8 +172,7 @@ func (q *Queue) refill(now int64) error {
 	return nil
 }
 
-// appendHints appends the stored timers from one position up to another, which is excluded. If there
-// are too many, it returns an earlier end.
+// appendHints appends the stored timers in [from, to). If there are too many, it returns an earlier end.
 func (q *Queue) appendHints(pt *apply.Partition, list []Hint, from, to Hint) ([]Hint, Hint, error) {
 	left, end := q.scan, to
 	err := q.env.Cfg.Store.Scan(from.key(pt), to.key(pt), func(key, _ []byte) error {

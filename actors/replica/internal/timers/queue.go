@@ -12,22 +12,22 @@ import (
 const (
 	// PerKind limits the timers of a kind and partition that fire at a time.
 	PerKind = 256
-	// PerActor limits those of one actor.
+	// PerActor limits the timers of one actor that fire at a time.
 	PerActor = 16
 	// dueMin and dueMax bound Queue.limit. dueMin is more than the timers of one actor.
 	dueMin, dueMax = 2 << 10, 64 << 10
-	// dueShare is the part of Limits.ActivationBytes that each due timer counts for. It takes a third
-	// of that, with its hint.
+	// dueShare is the part of Limits.ActivationBytes that each due timer counts for. A due timer and its hint
+	// take about a third of that.
 	dueShare = 1 << 10
 )
 
-// Queue takes timers from their rows to the moment that their turn is committed. A timer needs
-// a slot of its actor, then one of its kind, so that busy actors and kinds delay no others.
+// Queue takes timers from their rows to the moment that their turn is committed. A timer needs a slot of its
+// actor, then a slot of its kind, so that busy actors and kinds delay no other timers.
 type Queue struct {
 	env   *shared.Env
 	state *apply.State
 	sets  *Sets
-	// near has the hints before the horizon, which is the position from which the next load reads.
+	// near holds the hints before horizon. The next load reads the rows from horizon on.
 	near    hintHeap
 	horizon Hint
 	// scan is the most rows that one load reads from a partition.
@@ -36,20 +36,20 @@ type Queue struct {
 	// outside of due, or 0.
 	now         int64
 	behindSince uint64
-	// prompt has timers that were set meanwhile, so that they need not wait for that backlog.
+	// prompt holds timers that were set during a backlog, so that they need not wait for the backlog.
 	prompt hintHeap
 	// skipped is the first timer that Skip has dropped, or nil. It is loaded again from the tick sweepAt.
 	skipped *Hint
 	sweepAt uint64
-	// due has the timers that are due; queued counts those that are not waiting for a retry.
+	// due holds the timers that are due. queued counts the due timers that are not waiting for a retry.
 	due     map[Hint]*Due
 	queued  int
 	retried int // counts Due.retried
 	byActor slots[actors.ActorID]
 	byKind  slots[string]
-	// ready have both slots.
+	// ready holds the timers that have both slots.
 	ready readyTimers
-	// fired counts those that were taken since the newest tick.
+	// fired counts the timers that were taken from ready since the newest tick.
 	fired int
 }
 
@@ -60,7 +60,7 @@ type Due struct {
 	Failure *failing.Record // nil until its turn fails
 	// again is set if the timer was set for the same time while its turn was pending.
 	again bool
-	// retried is set once a turn of it has changed nothing.
+	// retried is set once a turn of the timer has changed nothing.
 	retried bool
 }
 
@@ -73,7 +73,8 @@ func NewQueue(env *shared.Env, state *apply.State, sets *Sets) *Queue {
 	}
 }
 
-// limit is the most timers that wait for a slot, and separately for a retry. Others stay in their rows.
+// limit is the maximum number of timers that wait for a slot, and also of timers that wait for a retry.
+// Further timers stay in their rows.
 func (q *Queue) limit() int {
 	return min(max(q.env.PerGroup(q.env.Cfg.Limits.ActivationBytes)/dueShare, dueMin), dueMax)
 }
@@ -120,7 +121,7 @@ func (q *Queue) Dequeue(d *Due) {
 // HasReady reports whether a timer has its slots.
 func (q *Queue) HasReady() bool { return q.ready.count > 0 }
 
-// TakeReady returns the next of those timers. The caller fires it.
+// TakeReady returns the next timer that has its slots. The caller fires it.
 func (q *Queue) TakeReady() *Due {
 	d := q.ready.take()
 	d.again = false
@@ -128,8 +129,8 @@ func (q *Queue) TakeReady() *Due {
 	return d
 }
 
-// Skip forgets a dequeued timer whose first turn changed nothing, if too many are being retried. It reports
-// whether it did. The timer keeps its row, and is loaded again later.
+// Skip forgets a dequeued timer whose first turn changed nothing, if too many timers are being retried. It
+// reports whether it forgot the timer. The timer keeps its row, and is loaded again later.
 func (q *Queue) Skip(d *Due) bool {
 	if !d.retried && q.retried < q.limit() {
 		d.retried = true

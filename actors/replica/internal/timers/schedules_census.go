@@ -13,7 +13,7 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// refreshTicks is the interval at which a node reads the declarations of the others again.
+// refreshTicks is the interval at which a node reads the declarations of the other nodes again.
 const refreshTicks = 10
 
 // ScheduleWatcher keeps the census that the masters of a node share.
@@ -86,9 +86,9 @@ func (w *ScheduleWatcher) whyClosed() string {
 
 // ScheduleCensus is what the linked nodes declare, including this one.
 type ScheduleCensus struct {
-	// members counts the members that are linked or may return, linked the former.
+	// members counts the members that are linked or may return. linked counts only the linked members.
 	members, linked int
-	// kinds counts the nodes with each kind, digests those with each form of a schedule.
+	// kinds counts the nodes that serve each kind. digests counts the nodes that declare each form of a schedule.
 	kinds   map[string]int
 	digests map[timerID]map[uint64]int
 	// unplaced is set while the node has no table, and so knows neither members nor partitions.

@@ -9,8 +9,8 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// Plan returns the changes that the timers of an actor need now, by name. own are the timers that this
-// node's program declares, if they began now. waiting is why one of those can't start, or empty.
+// Plan returns the changes that the timers of an actor need now, by name. own are the timers that this node's
+// program declares, if they began now. waiting is why a declared timer can't start, or empty.
 func (c *ScheduleCensus) Plan(actor actors.ActorID, stored, own []*messages.TimerChange, now int64) (changes []*messages.TimerChange, waiting string) {
 	if c.unplaced {
 		return nil, ""
@@ -53,7 +53,7 @@ func start(stored []*messages.TimerChange, next *messages.TimerChange, now int64
 	return []*messages.TimerChange{removal(old), {Name: next.GetName(), Timer: succeeding(old.GetTimer(), next.GetTimer(), now)}}
 }
 
-// succeeding gives next the due time of old, if that is one of its own times or has already come.
+// succeeding gives next the due time of old, if both schedules have the same times, or if old is already due.
 func succeeding(old, next *messages.Timer, now int64) *messages.Timer {
 	if protocol.SameTimes(old, next) || old.GetDue() <= now {
 		next.Due = old.GetDue()

@@ -13,7 +13,7 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// Sets has the timers of each actor as of the master's newest turn, committed or not.
+// Sets tracks the timers of each actor as of the master's newest turn, committed or not.
 type Sets struct {
 	env *shared.Env
 	// newer are the sets that are newer than the store's rows.
@@ -26,9 +26,9 @@ type Sets struct {
 // set is all timers of one actor.
 type set struct {
 	list []*messages.TimerChange // by name
-	// offset is that of the actor's partition.
+	// offset is the offset of the actor's partition.
 	offset uint32
-	// index is the newest entry with a change; 0 until it is proposed.
+	// index points to the log index of the newest change, which is 0 until the change is proposed.
 	index *uint64
 }
 
@@ -96,7 +96,7 @@ func (s *Sets) Change(
 // hasNewer reports whether the rows of an actor's timers are outdated.
 func (s *Sets) hasNewer(id actors.ActorID) bool { return s.newer[id] != nil }
 
-// appendNewer appends the timers of all such actors from one position up to another, in no order.
+// appendNewer appends the timers in [from, to) of all actors whose rows are outdated, in no particular order.
 func (s *Sets) appendNewer(list []Hint, from, to Hint) []Hint {
 	for id, set := range s.newer {
 		for _, c := range set.list {
@@ -108,7 +108,7 @@ func (s *Sets) appendNewer(list []Hint, from, to Hint) []Hint {
 	return list
 }
 
-// isFirst reports whether the actor of a timer that was just committed has no earlier one.
+// isFirst reports whether the actor of a timer that was just committed has no earlier timer.
 func (s *Sets) isFirst(h Hint) bool {
 	set := s.newer[h.Actor]
 	return set != nil && !slices.ContainsFunc(set.list, func(c *messages.TimerChange) bool {

@@ -42,11 +42,11 @@ func (s *slots[K]) free(key K) *Due {
 	return nil
 }
 
-// readyTimers has the timers that wait only for the node's throttle. Kinds take turns, so that the backlog of
-// one does not delay the others.
+// readyTimers holds the timers that wait only for the node's throttle. Kinds take turns, so that the backlog
+// of one kind does not delay the other kinds.
 type readyTimers struct {
 	byKind map[string][]*Due
-	// kinds are those with timers, the next one first.
+	// kinds lists the kinds with ready timers, in the order of their turns.
 	kinds []string
 	count int
 }

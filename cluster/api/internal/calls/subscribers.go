@@ -20,7 +20,7 @@ type Subscribers struct {
 	Callers auth.Callers
 }
 
-// Subscriber is a live query that ends with its client's credentials.
+// Subscriber reads a live query until its client's credentials end.
 type Subscriber struct {
 	*hub.Subscriber
 	caller *access.Identity

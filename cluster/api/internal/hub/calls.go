@@ -38,8 +38,8 @@ func (lq *liveQuery) advance(vr *variant) {
 	}
 }
 
-// retire removes a variant without subscribers. One with a long poll in flight stays for the next subscriber,
-// but frees its value, which no limit counts.
+// retire removes a variant without subscribers. A variant with a long poll in flight stays for the next
+// subscriber, but frees its value, which no limit counts.
 func (lq *liveQuery) retire(vr *variant) {
 	if vr.longPoll == nil {
 		lq.remove(vr)
@@ -105,14 +105,14 @@ func (lq *liveQuery) longPollEnded(vr *variant, call *messages.Call, r *messages
 	vr.longPoll = nil
 	switch {
 	case vr.reading || vr.stale:
-		// The read brings a value that is not older than all others so far.
+		// The read brings a value that is at least as new as this reply.
 	case isTemporary(r):
 		lq.retry(vr, r)
 	case protocol.IsLiveValue(r) && (len(r.GetDigest()) == 0 || r.GetIndex() < call.GetMinIndex()):
 		// The master is of an earlier release, or its log is shorter after a recovery.
 		lq.pause(vr, protocol.LivePause)
 	case protocol.IsLiveValue(r) && r.GetIndex() < vr.cursor.Index:
-		// A read has overtaken it.
+		// A read has overtaken this reply.
 	default:
 		vr.failures, vr.failure = 0, nil
 		lq.accept(vr, r)

@@ -1,19 +1,20 @@
 // Package hub lets the subscribers of a live query on one node share a long poll of its master.
 //
-// A live query is an actor, a method and a request. Its subscribers get their values from variants: one that
-// all callers share, and one for each caller whose value depends on who asks. Subscribers move
-// between the two kinds whenever the handler starts or stops reading its caller.
+// A live query is identified by an actor, a method and a request. A subscriber is one client that reads it.
+// Subscribers get their values from variants of the query: one shared variant for all callers, and a private
+// variant for each caller whose value depends on who asks. Each variant sends its own long polls to the
+// master. Subscribers move between the two kinds whenever the handler starts or stops reading its caller.
 //
 // It guarantees:
 //
-//  1. A value that depends on its caller, and an error of a handler, reach only subscribers with the
-//     name and claims for which the query ran.
-//  2. A subscriber's first value reflects every command that was acknowledged before it joined.
-//     Subscribers that join at the same time share one read.
-//  3. A subscriber never gets an older value after a newer one. It takes values at its own pace and
-//     skips those in between; nothing is queued for it, and nothing waits for it.
-//  4. A variant retries through a failover. After failuresMax failures in a row, its subscribers get the
-//     last error, because another node may reach the master.
+//  1. A value that depends on its caller, and an error of a handler, reach only subscribers with the name and
+//     claims for which the query ran.
+//  2. A subscriber's first value reflects every command that was acknowledged before it joined. Subscribers
+//     that join at the same time share one read.
+//  3. A subscriber never gets an older value after a newer one. It takes values at its own pace and skips the
+//     values in between, so a slow subscriber needs no queue and delays no other subscriber.
+//  4. A variant retries through a failover. After failuresMax failures in a row, its subscribers get the last
+//     error, because another node may reach the master.
 //
 // It assumes that its caller has checked the client's permissions, and that the method is a query.
 package hub
@@ -37,12 +38,12 @@ const (
 	// SubscriberBytes is the heap that a subscriber needs, including its long poll at the master, a plain socket and the
 	// garbage collector's headroom.
 	SubscriberBytes = 24 << 10
-	// MemoryRetry is the pause for a client that finds no memory. It returns with a new connection.
+	// MemoryRetry is the pause for a client that finds no memory. The client returns with a new connection.
 	MemoryRetry = 10 * time.Second
 	// queryBytes is about what a live query costs besides its request.
 	queryBytes = 2 << 10
-	// userRequestBytesMax limits the request that an end user follows. Long polls cannot be canceled, so
-	// at the default rate one user can leave about 850 of them at a master.
+	// userRequestBytesMax limits the request of an end user's live query. Long polls cannot be canceled, so at
+	// the default rate one user can leave about 850 long polls at a master.
 	userRequestBytesMax = 4 << 10
 )
 
@@ -52,7 +53,7 @@ type Config struct {
 	Submit func(call *messages.Call, done func(*messages.Reply))
 	// Max limits the subscribers.
 	Max int
-	// HeapMax limits their memory: SubscriberBytes for each, and what Reserve adds.
+	// HeapMax limits the subscribers' memory: SubscriberBytes for each, and what Reserve adds.
 	HeapMax int
 	// BytesMax limits the memory of all live queries. A live query outlives its subscribers until its long poll
 	// ends, so the limit of subscribers does not bound them.
@@ -62,7 +63,7 @@ type Config struct {
 	Metrics       *Metrics
 }
 
-// Hub has the live queries of one node. Its methods are safe for concurrent use.
+// Hub holds the live queries of one node. Its methods are safe for concurrent use.
 type Hub struct {
 	engine   *engine
 	registry *registry
@@ -77,7 +78,7 @@ type engine struct {
 // queryKey identifies a live query.
 type queryKey struct{ kind, key, method, request string }
 
-// registry finds the live queries and enforces the limits. Its lock is taken after that of a live query.
+// registry finds the live queries and enforces the limits. Its lock is taken after the lock of a live query.
 type registry struct {
 	mu                 sync.Mutex
 	byKey              map[queryKey]*liveQuery
@@ -154,14 +155,14 @@ func (h *Hub) Reserve(bytes int) *actors.Error {
 	return nil
 }
 
-// Release ends the count of Reserve.
+// Release frees memory that Reserve has counted.
 func (h *Hub) Release(bytes int) {
 	h.registry.mu.Lock()
 	defer h.registry.mu.Unlock()
 	h.registry.reserved -= bytes
 }
 
-// fits and outOfMemory need the lock of the live queries.
+// fits and outOfMemory need the registry's lock.
 func (h *Hub) fits(bytes int) bool {
 	return h.registry.subscribers*SubscriberBytes+h.registry.reserved+bytes <= h.engine.HeapMax
 }
@@ -223,7 +224,7 @@ func callerOf(call *messages.Call) caller {
 }
 
 // call returns the query as a call of a caller. It is built from the keys of live query and variant, so
-// handlers cannot see anything that these do not tell apart.
+// handlers cannot see anything that the keys do not distinguish.
 func (q queryKey) call(c caller) *messages.Call {
 	call := &messages.Call{Kind: q.kind, Key: q.key, Method: q.method, Payload: []byte(q.request), Query: true, Caller: c.name}
 	if c.hasClaims {

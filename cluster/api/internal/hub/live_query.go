@@ -46,8 +46,8 @@ func (lq *liveQuery) join(sub *Subscriber, add func(*variant, *Subscriber)) bool
 	return true
 }
 
-// sharedVariant returns the variant of all callers. A new one calls as c: a handler that starts to read
-// its caller must find a real one.
+// sharedVariant returns the variant of all callers. A new variant calls as c, because a handler that starts to
+// read its caller must see a real caller.
 func (lq *liveQuery) sharedVariant(c caller) *variant {
 	if lq.shared == nil {
 		lq.shared = lq.newVariant(c)
@@ -145,8 +145,8 @@ func (lq *liveQuery) accept(vr *variant, r *messages.Reply) {
 	}
 }
 
-// separate gives each caller of the shared variant its own. The variant stays with its caller, unless
-// that already has one.
+// separate gives each caller of the shared variant a private variant. The shared variant becomes the private
+// variant of its own caller, unless that caller already has one.
 func (lq *liveQuery) separate(vr *variant) {
 	keeps := lq.private[vr.caller] == nil
 	var targets []*variant
@@ -206,8 +206,8 @@ func (lq *liveQuery) wake(sub *Subscriber) {
 	}
 }
 
-// unlockAndWake releases the lock and runs the callbacks that are due, unless another goroutine is
-// already at it.
+// unlockAndWake releases the lock and runs the callbacks that are due, unless another goroutine is already
+// running them.
 func (lq *liveQuery) unlockAndWake() {
 	defer lq.mu.Unlock()
 	if lq.waking {

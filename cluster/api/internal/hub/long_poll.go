@@ -10,9 +10,9 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// LongPoll answers a long poll from the variants, as the actor's master would; see messages.Follow. It
-// calls done at most once, possibly before it returns, with a reply that done may keep but not
-// change. done must not block. After cancel, it may not be called.
+// LongPoll answers a client's long poll from the hub, as the actor's master would; see messages.Follow. It
+// calls done at most once, possibly before it returns, with a reply that done may keep but not change. done
+// must not block. After cancel, done may never be called.
 func (h *Hub) LongPoll(call *messages.Call, done func(*messages.Reply)) (cancel func()) {
 	p := &longPoll{id: call.GetId(), digest: protocol.LiveContent(call.GetFollow().GetDigest()), done: done}
 	wait, minIndex := protocol.LiveWait(call), call.GetMinIndex()
@@ -38,7 +38,7 @@ func (h *Hub) LongPoll(call *messages.Call, done func(*messages.Reply)) (cancel 
 	return p.end
 }
 
-// continues reports whether the variant's value is the one that a client has, or a newer one.
+// continues reports whether the variant's value is the value that a client has, or a newer value.
 func (vr *variant) continues(digest []byte, index uint64) bool {
 	if vr.value == nil || vr.stale || vr.cursor.Ignored || index == 0 {
 		return false

@@ -19,7 +19,7 @@ const (
 	active
 )
 
-// Subscriber is one client's live query. One goroutine at a time takes its values; End and Close
+// Subscriber is one client that reads a live query. One goroutine at a time takes its values; End and Close
 // are safe for concurrent use.
 type Subscriber struct {
 	liveQuery *liveQuery
@@ -37,9 +37,8 @@ type Subscriber struct {
 	wake func()
 }
 
-// Take returns the newest value, unless the subscriber has taken an equal one last. Then it returns
-// nothing, and wake is called once when another attempt is due. wake must not block. An error is
-// final.
+// Take returns the newest value, unless the subscriber has already taken an equal value. Then Take returns
+// nothing, and wake is called once when another attempt is due. wake must not block. An error is final.
 func (sub *Subscriber) Take(wake func()) (*Value, *actors.Error) {
 	lq := sub.liveQuery
 	lq.mu.Lock()
@@ -96,7 +95,7 @@ func (sub *Subscriber) End(err *actors.Error) {
 	}
 }
 
-// Close frees the subscriber's place in the hub. It wakes nobody.
+// Close frees the subscriber's place in the hub. It does not call the wake function of Take.
 func (sub *Subscriber) Close() {
 	lq := sub.liveQuery
 	lq.mu.Lock()

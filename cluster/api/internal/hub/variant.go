@@ -9,17 +9,16 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// variant is a sequence of values, and the subscribers that share it. It has at most one read and one
-// long poll in flight.
+// variant is the sequence of values that a live query has for one caller or for all callers, with the
+// subscribers that share it. It has at most one read and one long poll in flight.
 type variant struct {
 	// caller is the client for which the query runs.
 	caller      caller
 	subscribers map[*Subscriber]struct{}
-	// joiners wait for the next read, and batch for the one in flight. Both may include subscribers
-	// that have left.
+	// joiners wait for the next read, and batch for the read in flight. Both may include subscribers that have left.
 	joiners, batch []*Subscriber
 
-	// value is the newest value, and cursor its position. It is nil if there is none.
+	// value is the newest value, and cursor its position. value is nil until the first read.
 	value  *Value
 	cursor protocol.LiveCursor
 	// awaited is set if a subscriber waits for the next value, and stale if only a read can bring it.
@@ -42,8 +41,8 @@ func (vr *variant) add(sub *Subscriber) {
 	vr.joiners = append(vr.joiners, sub)
 }
 
-// adopt takes a subscriber from another variant. It needs a new read, because the value of this variant
-// may be older than its own.
+// adopt takes a subscriber from another variant. The subscriber needs a new read, because this variant's value
+// may be older than the value that it has seen.
 func (vr *variant) adopt(sub *Subscriber) {
 	sub.variant.drop(sub)
 	vr.add(sub)
@@ -63,7 +62,7 @@ func (vr *variant) drop(sub *Subscriber) {
 	sub.variant = nil
 }
 
-// beginRead adds the joiners to the batch, which still has those of a read that failed.
+// beginRead adds the joiners to the batch, which still holds the subscribers of a read that failed.
 func (vr *variant) beginRead() {
 	for _, sub := range vr.joiners {
 		if sub.variant == vr && sub.stage == pending {

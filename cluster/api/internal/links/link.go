@@ -41,7 +41,7 @@ type link struct {
 	// are answered, or immediately if immediate is set.
 	ending, immediate bool
 	closed            bool
-	// polls are the long polls for events in flight, and live those of live queries.
+	// polls are the long polls for events in flight, and live the long polls of live queries.
 	polls map[*longPoll]struct{}
 	live  map[*liveRequest]struct{}
 
