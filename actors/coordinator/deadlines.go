@@ -6,6 +6,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/fault"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/internal/backoff"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 )
 
@@ -98,7 +99,7 @@ func (c *coordinator) expireInFlight() {
 // and replies it carried. The time doubles with each unanswered attempt, up to eight times, since
 // more requests do not help an overloaded node.
 func replyTimeout(r *call.Request) int64 {
-	return int64(waitOf(r)) + replyTimeoutMin<<min(r.Trail.Unanswered, 8)
+	return int64(waitOf(r)) + backoff.Delay(replyTimeoutMin, replyTimeoutMin<<8, r.Trail.Unanswered)
 }
 
 // waitOf is how long a watch or the long poll of a live query may wait for a change.

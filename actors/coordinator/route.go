@@ -1,6 +1,10 @@
 package coordinator
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/ringmaster/ringmaster/internal/backoff"
+)
 
 // Waiting times, in ticks of 50 ms by default.
 const (
@@ -118,7 +122,7 @@ func (r *route) refuse(from, hint string, term, tick uint64) {
 			r.target = hint // unreachable, but its name is known
 		}
 	}
-	r.wait(tick, min(uint64(1)<<min(r.misses, 8), backoffTicksMax))
+	r.wait(tick, backoff.Delay[uint64](1, backoffTicksMax, r.misses))
 	r.misses++
 }
 

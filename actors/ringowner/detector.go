@@ -3,6 +3,7 @@ package ringowner
 import (
 	"time"
 
+	"github.com/ringmaster/ringmaster/internal/backoff"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -121,8 +122,7 @@ func (d *detector) untilStable(id string, urgent bool) time.Duration {
 		c.interruptions--
 		c.forgiveAt = d.now + int64(l.JoinStableMax)
 	}
-	// The shift is capped so that it cannot overflow.
-	needed := min(l.JoinStable<<min(c.interruptions, 16), max(l.JoinStableMax, l.JoinStable))
+	needed := backoff.Delay(l.JoinStable, max(l.JoinStableMax, l.JoinStable), c.interruptions)
 	if urgent {
 		// Missing replicas are a greater risk than an unnecessary move.
 		needed /= 4

@@ -6,6 +6,7 @@ import (
 
 	"github.com/asynkron/protoactor-go/actor"
 
+	"github.com/ringmaster/ringmaster/internal/backoff"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -58,7 +59,7 @@ func (ms *masterships) expire() {
 		}
 		ms.inProgress--
 		tr.started = 0
-		pause := min(limits.Interval<<min(tr.failures, 16), limits.BackoffMax)
+		pause := backoff.Delay(limits.Interval, limits.BackoffMax, min(tr.failures, 16))
 		tr.failures++
 		tr.retryAt = ms.now + int64(pause)
 		ms.observe(Event{Kind: TransferFailed, Partition: g.First(), Node: tr.to})

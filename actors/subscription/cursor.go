@@ -10,6 +10,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/internal/backoff"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -129,7 +130,7 @@ func changeQueue(tx turn, change *messages.QueueChange) {
 		push(tx, e)
 	}
 	if q := startingWith(change.GetFailed()); q != nil {
-		delay := min(retryFirst<<min(q.GetAttempts(), 16), retryMax)
+		delay := backoff.Delay(retryFirst, retryMax, q.GetAttempts())
 		// Up to a fifth less, so that queues that failed together don't retry together.
 		jitter := tx.Rand().Int64N(int64(delay / 5))
 		q.Attempts++

@@ -1,6 +1,10 @@
 package supervisor
 
-import "time"
+import (
+	"time"
+
+	"github.com/ringmaster/ringmaster/internal/backoff"
+)
 
 // Policy controls how often and how fast failed children are restarted. Zero fields mean
 // the defaults.
@@ -51,10 +55,7 @@ func (p Policy) WithDefaults() Policy {
 // in [0, 1) for the jitter; nil: no jitter. The result is never above BackoffMax.
 func (p Policy) Backoff(attempt int, draw func() float64) time.Duration {
 	p = p.WithDefaults()
-	wait := min(p.BackoffMin, p.BackoffMax)
-	for i := 1; i < attempt && wait < p.BackoffMax; i++ {
-		wait = min(2*wait, p.BackoffMax)
-	}
+	wait := backoff.Delay(p.BackoffMin, p.BackoffMax, attempt-1)
 	if draw == nil || p.Jitter < 0 {
 		return wait
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/workflow/internal/journal"
+	"github.com/ringmaster/ringmaster/internal/backoff"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
 
@@ -146,7 +147,7 @@ func (st *steps) finish(position int, e ending) {
 	s.Failure = e.failure
 	switch oversized := st.checkResult(len(e.result)); {
 	case e.failure != nil && compensation:
-		s.DueTime = stamp(st.tx.Now().Add(min(retryMin<<min(s.GetAttempts()-1, 10), undoRetryMax)))
+		s.DueTime = stamp(st.tx.Now().Add(backoff.Delay(retryMin, undoRetryMax, s.GetAttempts()-1)))
 		st.journal.Changed(position)
 	case e.canceled && s.GetCancelSent() && st.tx.State.GetOutcome() != "":
 		st.end(position, journal.Interrupted, st.now, nil)

@@ -18,6 +18,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/client/wire"
+	"github.com/ringmaster/ringmaster/internal/backoff"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -105,10 +106,10 @@ func (p *peer) sweep(now int64) []*operation {
 // run keeps a link to the node until the peer is removed or the client closes.
 func (p *peer) run() {
 	defer p.stop()
-	for pause := redialMin; p.life.Err() == nil; {
+	for retries := 0; p.life.Err() == nil; retries++ {
 		l, err := p.dial()
 		if err == nil {
-			pause = redialMin
+			retries = 0
 			p.failure.Store(nil)
 			p.link.Store(l)
 			p.client.opts.logger.Debug("node connected", "address", p.address)
@@ -124,13 +125,12 @@ func (p *peer) run() {
 			return
 		}
 		p.client.opts.logger.Debug("node not connected", "address", p.address, "cause", err)
-		timer := time.NewTimer(jittered(pause))
+		timer := time.NewTimer(jittered(backoff.Delay(redialMin, redialMax, retries)))
 		select {
 		case <-timer.C:
 		case <-p.life.Done():
 			timer.Stop()
 		}
-		pause = min(2*pause, redialMax)
 	}
 }
 

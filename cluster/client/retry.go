@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringmaster/ringmaster/internal/backoff"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -31,7 +32,7 @@ func (c *Client) retryRefused(op *operation, from *peer, r *messages.Reply) {
 	op.avoid = from
 	first := op.refusals == 0
 	op.refusals++
-	pause := backoff(op.refusals)
+	pause := jittered(backoff.Delay(backoffMin, backoffMax, op.refusals-1))
 	switch r.GetCode() {
 	case messages.Code_CODE_NOT_MASTER:
 		c.learnMaster(op.partition, r.GetMasterNode())
@@ -84,11 +85,6 @@ func (c *Client) park(op *operation, due int64) {
 	if closed {
 		c.expire(op, reasonClosed)
 	}
-}
-
-// backoff is the pause after n refusals.
-func backoff(n int) time.Duration {
-	return jittered(min(backoffMin<<min(n-1, 10), backoffMax))
 }
 
 // jittered varies d by up to half, so that callers do not retry in step.

@@ -6,6 +6,7 @@ import (
 	"net"
 	"time"
 
+	"github.com/ringmaster/ringmaster/internal/backoff"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -25,7 +26,7 @@ type inbound struct {
 
 // accept accepts connections until Close.
 func (t *Transport) accept() {
-	var delay time.Duration
+	failures := 0
 	for {
 		conn, err := t.listener.Accept()
 		if t.ctx.Err() != nil {
@@ -36,12 +37,13 @@ func (t *Transport) accept() {
 		}
 		if err != nil {
 			// Probably out of file descriptors; other connections may release some. net/http uses the same delays.
-			delay = min(max(2*delay, 5*time.Millisecond), time.Second)
+			delay := backoff.Delay(5*time.Millisecond, time.Second, failures)
+			failures++
 			t.config.Logger.Error("cannot accept a link", "cause", err, "retry_in", delay)
 			pause(t.ctx, delay, nil)
 			continue
 		}
-		delay = 0
+		failures = 0
 		t.admit(conn)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/ringmaster/ringmaster/internal/backoff"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -46,7 +47,7 @@ func (l *lane) run() {
 	if l.before != nil {
 		<-l.before
 	}
-	backoff := l.t.config.BackoffMin
+	delay := l.t.config.BackoffMin
 	for l.ctx.Err() == nil {
 		conn, err := l.connect()
 		if err == nil {
@@ -56,13 +57,13 @@ func (l *lane) run() {
 			// After a connection that lasted for a while, reconnect immediately, unless
 			// the other side is silent rather than gone.
 			if time.Since(began) >= l.t.config.Silence && !errors.Is(err, errSilent) {
-				backoff = l.t.config.BackoffMin
+				delay = l.t.config.BackoffMin
 				continue
 			}
 		}
 		l.down(err)
-		pause(l.ctx, backoff/2+rand.N(backoff), l.kick)
-		backoff = min(2*backoff, l.t.config.BackoffMax)
+		pause(l.ctx, delay/2+rand.N(delay), l.kick)
+		delay = backoff.Delay(delay, l.t.config.BackoffMax, 1)
 	}
 	l.refuseAll(DropClosed)
 	if l.kind == Fast && l.peer.isUp() {

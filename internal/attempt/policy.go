@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"time"
+
+	"github.com/ringmaster/ringmaster/internal/backoff"
 )
 
 // Policy has the fields of actors.TaskPolicy, which converts to it.
@@ -53,11 +55,8 @@ func (p Policy) Retries(failures uint32, err error) bool {
 // Delay is the time from the last of that many failures to the next attempt. random is any random
 // number, for the jitter.
 func (p Policy) Delay(failures uint32, random uint64) time.Duration {
-	delay := min(cmp.Or(p.Backoff, backoffDefault), delayMax)
-	limit := min(cmp.Or(p.MaxBackoff, max(delay, maxBackoffDefault)), delayMax)
-	for n := uint32(1); n < failures && delay < limit; n++ {
-		delay *= 2
-	}
-	delay = min(delay, limit)
+	first := min(cmp.Or(p.Backoff, backoffDefault), delayMax)
+	limit := min(cmp.Or(p.MaxBackoff, max(first, maxBackoffDefault)), delayMax)
+	delay := backoff.Delay(first, limit, int64(failures)-1)
 	return delay - time.Duration(random%uint64(delay/2+1))
 }

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 	"unicode"
+
+	"github.com/ringmaster/ringmaster/internal/backoff"
 )
 
 const (
@@ -189,7 +191,7 @@ func (s *ScheduleState) Fail(a Attempt, cause string, now time.Time) error {
 	s.noteFailure(a, cause, now)
 	if s.Wanted <= a.Number { // else an operator asked for another one meanwhile
 		// Waiting as long as the attempt took keeps a slow failure from occupying the nodes.
-		delay := max(min(backoffMin<<min(s.Streak-1, 16), backoffMax), min(s.Elapsed-a.Started.Elapsed, slowBackoffMax))
+		delay := max(backoff.Delay(backoffMin, backoffMax, s.Streak-1), min(s.Elapsed-a.Started.Elapsed, slowBackoffMax))
 		s.Retry = Stamp{now.Add(delay), s.Elapsed + delay}
 	}
 	return nil

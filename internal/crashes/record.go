@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/ringmaster/ringmaster/internal/backoff"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -103,7 +104,7 @@ func (r *record) heldUntil() int64 {
 	if last.GetWeight() == weightWeak {
 		pause = weakPause
 	}
-	return last.GetTime() + int64(min(pause<<(2*min(further, 5)), pauseMax))
+	return last.GetTime() + int64(backoff.Delay(pause, pauseMax, 2*further))
 }
 
 func (r *record) handlerHeldUntil() int64 {
@@ -116,7 +117,7 @@ func (r *record) handlerHeldUntil() int64 {
 	if len(suspects) < handlerSuspects {
 		return 0
 	}
-	return last + int64(min(handlerPause<<(len(suspects)-handlerSuspects), handlerWindow/2))
+	return last + int64(backoff.Delay(handlerPause, handlerWindow/2, len(suspects)-handlerSuspects))
 }
 
 func (r *record) held(now int64) bool { return now < r.heldUntil() }

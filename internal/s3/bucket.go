@@ -23,6 +23,7 @@ import (
 	"github.com/minio/minio-go/v7/pkg/credentials"
 	"github.com/minio/minio-go/v7/pkg/s3utils"
 
+	"github.com/ringmaster/ringmaster/internal/backoff"
 	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
@@ -131,7 +132,7 @@ func (b *Bucket) retry(ctx context.Context, what string, request func() error) e
 		if most == 0 && !b.answered.Load() {
 			most = firstAttempts
 		}
-		pause := min(100*time.Millisecond<<min(attempt-1, 5), b.settings.stall/10)
+		pause := backoff.Delay(100*time.Millisecond, min(3200*time.Millisecond, b.settings.stall/10), attempt-1)
 		if !e.transient || attempt == most || time.Now().Add(pause).After(deadline) {
 			return e
 		}

@@ -4,14 +4,16 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/internal/backoff"
 )
 
 const (
 	// backoffWindow is how long an actor must run without a failure before its count starts
 	// again.
 	backoffWindow = time.Minute
-	// backoffMax is the longest pause.
-	backoffMax = 5 * time.Second
+	// backoffMax and backoffTicksMax both limit a pause.
+	backoffMax      = 5 * time.Second
+	backoffTicksMax = 512
 )
 
 // Backoff delays an actor whose handlers panic or time out. The first failures cause no
@@ -32,7 +34,7 @@ func (b *Backoff) Failed(now uint64, tick time.Duration, free int) {
 	b.failures++
 	b.last = now
 	if over := b.failures - free; over > 0 {
-		b.until = now + uint64(min(1<<min(over, 9), int(backoffMax/tick)))
+		b.until = now + backoff.Delay(1, min(backoffTicksMax, uint64(backoffMax/tick)), over)
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/internal/backoff"
 	"github.com/ringmaster/ringmaster/internal/sched"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -39,8 +40,8 @@ type step struct {
 	next int
 	// reserved is the part of the budget that a read has.
 	reserved int
-	// pause is how long a retry was delayed; 0 for a first attempt.
-	pause time.Duration
+	// failures counts the failed requests in a row before this one.
+	failures int
 }
 
 // answer is the reply to a step.
@@ -127,8 +128,8 @@ func (f *fetcher) advance(ctx context.Context, last step, list *messages.EventLi
 
 // retry polls a partition after a request has failed.
 func (f *fetcher) retry(ctx context.Context, last step) {
-	s := step{slot: last.slot, from: last.from, pause: min(max(2*last.pause, pauseMin), pauseMax)}
-	time.AfterFunc(jitter(s.pause), func() { f.poll(ctx, s) })
+	s := step{slot: last.slot, from: last.from, failures: last.failures + 1}
+	time.AfterFunc(jitter(backoff.Delay(pauseMin, pauseMax, last.failures)), func() { f.poll(ctx, s) })
 }
 
 // startReads sends the reads that there is room for. There is always room for one.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/internal/backoff"
 	"github.com/ringmaster/ringmaster/internal/sched"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -65,8 +66,8 @@ func (r *Reader) Watch(ctx context.Context, w WatchRequest, emit func(*WatchItem
 		w.Wait = WatchWait
 	}
 	f, err := r.open(ctx, w)
-	for pause := pauseMin; w.Patient && err != nil && temporary(err); pause = min(2*pause, pauseMax) {
-		if sched.Sleep(ctx, jitter(pause)) != nil {
+	for retries := 0; w.Patient && err != nil && temporary(err); retries++ {
+		if sched.Sleep(ctx, jitter(backoff.Delay(pauseMin, pauseMax, retries))) != nil {
 			return ctx.Err()
 		}
 		f, err = r.open(ctx, w)
@@ -206,7 +207,7 @@ func (f *feed) handle(ctx context.Context, x *fetcher, a answer, emit func(*Watc
 	case !temporary(err):
 		return err
 	}
-	if x.retry(ctx, a.step); a.pause > 0 {
+	if x.retry(ctx, a.step); a.failures > 0 {
 		return nil // the first failure was reported
 	}
 	return emit(&WatchItem{Partition: partition, Note: fmt.Sprintf("no events from partition %d for now: %s", partition, err), Position: f.position()})

@@ -18,6 +18,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
+	"github.com/ringmaster/ringmaster/internal/backoff"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -62,8 +63,8 @@ const Discarded = "discarded by an operator"
 // idFormat makes the ID of work from its partition and 48 bits of a digest.
 const idFormat = "%d-%012x"
 
-// pauseDoublings limits the pause between attempts to 8,192 ticks, about seven minutes.
-const pauseDoublings = 13
+// pauseMax limits the pause between attempts, in ticks: about seven minutes.
+const pauseMax = 8192
 
 // NewRecord returns the record of some work. number distinguishes it from other work of the same
 // name.
@@ -100,7 +101,7 @@ func (r *Record) Pause() uint64 {
 	if r.discard {
 		return 1
 	}
-	pause := uint64(1) << min(r.Work.GetAttempts(), pauseDoublings)
+	pause := backoff.Delay[uint64](1, pauseMax, r.Work.GetAttempts())
 	if r.Work.GetHold() != 0 {
 		return min(pause, heldPauseMax)
 	}

@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"github.com/ringmaster/ringmaster/internal/backoff"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -146,7 +147,7 @@ func (lq *liveQuery) retry(vr *variant, r *messages.Reply) {
 	if vr.failures >= failuresMax {
 		vr.failures = 0
 	}
-	longest := min(retryFirst<<vr.failures, retryMax)
+	longest := backoff.Delay(retryFirst, retryMax, vr.failures)
 	lq.pause(vr, longest-rand.N(longest/2))
 }
 
