@@ -1,7 +1,6 @@
 package master
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
@@ -91,7 +90,7 @@ func (ds *declarations) update(s *scheduledActor) {
 	if s.planned == ds.census || !ds.mode.Allows(shared.ActivityBackground) {
 		return
 	}
-	stored, err := ds.timersOf(s)
+	stored, err := ds.sets.All(s.pt, s.id)
 	if err != nil {
 		return // a tick after the repair plans them
 	}
@@ -146,15 +145,6 @@ func (ds *declarations) logChanges(id actors.ActorID, changes []*messages.TimerC
 	}
 }
 
-// timersOf returns all timers of an actor. Its only error is damage.
-func (ds *declarations) timersOf(s *scheduledActor) ([]*messages.TimerChange, error) {
-	list, err := ds.sets.Of(s.pt, s.id, true)
-	if err != nil && !rows.IsDamage(err) {
-		panic(fmt.Errorf("group %d: read the timers of %s: %w", ds.env.Group, s.id, err))
-	}
-	return list, err
-}
-
 // hold returns the reply that makes a due timer of a declared schedule wait, or nil if it may fire. This
 // is also how a master finds the timers of actors that no program mentions any more.
 func (ds *declarations) hold(id actors.ActorID, t *turn) *messages.Reply {
@@ -164,7 +154,7 @@ func (ds *declarations) hold(id actors.ActorID, t *turn) *messages.Reply {
 	}
 	s := ds.track(t.pt, id)
 	ds.update(s)
-	stored, err := ds.timersOf(s)
+	stored, err := ds.sets.All(s.pt, s.id)
 	if err != nil {
 		return ds.env.ErrorReply(t.req.Call, rows.ReadError(err))
 	}

@@ -123,11 +123,7 @@ func (f *firing) timersOf(d *timers.Due) ([]*messages.TimerChange, error) {
 	if a := f.active.pool.Get(d.Actor); a != nil && a.warm {
 		return a.timers, nil
 	}
-	list, err := f.sets.Of(f.ledger.parts[d.Offset].Partition, d.Actor, true)
-	if err != nil && !rows.IsDamage(err) {
-		panic(fmt.Errorf("group %d: read the timers of %s: %w", f.env.Group, d.Actor, err))
-	}
-	return list, err
+	return f.sets.All(f.ledger.parts[d.Offset].Partition, d.Actor)
 }
 
 // retry fires a timer again after a pause, because its turn changed nothing.

@@ -2,6 +2,7 @@ package timers
 
 import (
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -68,6 +69,15 @@ func (s *Sets) Of(pt *apply.Partition, id actors.ActorID, sure bool) ([]*message
 		return nil, nil
 	}
 	return pt.StoredTimers(id)
+}
+
+// All returns the timers of an actor that is expected to have some. Its only error is damage; it panics if the store fails.
+func (s *Sets) All(pt *apply.Partition, id actors.ActorID) ([]*messages.TimerChange, error) {
+	list, err := s.Of(pt, id, true)
+	if err != nil && !rows.IsDamage(err) {
+		panic(fmt.Errorf("group %d: read the timers of %s: %w", s.env.Group, id, err))
+	}
+	return list, err
 }
 
 // Recall adds the changes of a turn that is committed and not in the rows.
