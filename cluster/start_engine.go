@@ -107,12 +107,7 @@ func (p *parts) engineConfig(o *opening, l *loop.Loop, awake chan<- struct{}) no
 		Workers: p.workers, Work: sched.Go,
 		TaskTimeout: context.WithTimeoutCause, TasksMax: p.cfg.Works, TaskHandover: p.cfg.TaskHandover,
 		Background: sched.Go,
-		Awake: func() {
-			select {
-			case awake <- struct{}{}:
-			default:
-			}
-		},
+		Awake:      func() { sched.Notify(awake) },
 
 		Expect: uint32(p.cfg.Expect), Partitions: uint32(p.cfg.Partitions), Replication: uint32(p.cfg.Replicas),
 		SharedLogs: !p.cfg.SeparateLogs, Manual: p.cfg.Rebalance == RebalanceManual,

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/cluster/client/wire"
+	"github.com/ringmaster/ringmaster/internal/sched"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -110,7 +111,7 @@ func (l *link) send(op *operation, due int64) bool {
 	case l.peer.client.settling.Load() > 0:
 		l.corked = true
 	default:
-		notify(l.wake)
+		sched.Notify(l.wake)
 	}
 	return true
 }
@@ -135,7 +136,7 @@ func (l *link) uncork() {
 	l.corked = false
 	l.mu.Unlock()
 	if corked {
-		notify(l.wake)
+		sched.Notify(l.wake)
 	}
 }
 
@@ -147,14 +148,6 @@ func (l *link) openFrame() {
 		l.unsent = (*spare)[:0]
 	}
 	l.unsent, l.frame = wire.BeginFrame(l.unsent)
-}
-
-// notify signals a channel unless a signal is pending.
-func notify(c chan struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
 }
 
 // serve reads until the link ends and returns why it did.
@@ -247,7 +240,7 @@ func (l *link) close() {
 	defer l.mu.Unlock()
 	l.closed = true
 	l.conn.Close()
-	notify(l.wake)
+	sched.Notify(l.wake)
 }
 
 // abandon removes all unanswered calls and accepts no more.
@@ -287,5 +280,5 @@ func (l *link) sweep(now int64) []*operation {
 func (l *link) ping() {
 	l.openFrame()
 	l.openFrame() // closes the empty frame; the calls that follow go into this one
-	notify(l.wake)
+	sched.Notify(l.wake)
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/internal/protocol"
+	"github.com/ringmaster/ringmaster/internal/sched"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -69,7 +70,7 @@ func (c *Client) newOperation(call *messages.Call, timeout time.Duration, done f
 	}
 	c.open.Add(1)
 	if c.idle.Load() {
-		notify(c.wake)
+		sched.Notify(c.wake)
 	}
 	return op
 }

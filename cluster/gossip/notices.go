@@ -3,6 +3,8 @@ package gossip
 import (
 	"sync"
 	"time"
+
+	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
 // notice is a copy of a callback's data from memberlist.
@@ -41,10 +43,7 @@ func (m *mailbox) put(n notice) {
 	m.mu.Lock()
 	m.queue = append(m.queue, n)
 	m.mu.Unlock()
-	select {
-	case m.wake <- struct{}{}:
-	default:
-	}
+	sched.Notify(m.wake)
 }
 
 func (m *mailbox) takeAll() []notice {

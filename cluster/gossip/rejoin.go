@@ -11,6 +11,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
 // joinsMax limits the addresses tried per round, because each may take a whole StreamTimeout; the
@@ -52,12 +54,7 @@ func (g *Gossip) pause(d time.Duration) {
 }
 
 // searchNow ends the pause of searchMembers.
-func (g *Gossip) searchNow() {
-	select {
-	case g.rejoin <- struct{}{}:
-	default:
-	}
-}
+func (g *Gossip) searchNow() { sched.Notify(g.rejoin) }
 
 // Join adds addresses, host:port, of nodes to look for.
 func (g *Gossip) Join(addresses ...string) error {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
 // Config configures a Feed.
@@ -134,7 +135,7 @@ func (f *Feed) Changed() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.running {
-		notify(f.changed)
+		sched.Notify(f.changed)
 	}
 }
 
@@ -276,7 +277,7 @@ func (f *Feed) update(ctx context.Context, now time.Time) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if !maps.Equal(revisions, f.collector.revisions) {
-		notify(f.recorded)
+		sched.Notify(f.recorded)
 	}
 	next.History = f.history
 	f.seq++

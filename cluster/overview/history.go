@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
 // History holds the newest events of GET /v1/history, without administrative actions: all viewers
@@ -23,7 +24,7 @@ func (f *Feed) followRingEvents(ctx context.Context) {
 		defer f.mu.Unlock()
 		f.ringEvents = append(f.ringEvents[max(0, len(f.ringEvents)+1-eventsMax):], e.InTimeline())
 		if !more {
-			notify(f.recorded)
+			sched.Notify(f.recorded)
 		}
 	})
 	if err != nil && ctx.Err() == nil {
@@ -45,7 +46,7 @@ func (f *Feed) followHistory(ctx context.Context) {
 		}
 		f.mu.Unlock()
 		if len(events) > 0 {
-			notify(f.changed)
+			sched.Notify(f.changed)
 		}
 		if !pause(ctx, wait, nil) {
 			return
@@ -55,12 +56,5 @@ func (f *Feed) followHistory(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
-	}
-}
-
-func notify(c chan<- struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
 	}
 }

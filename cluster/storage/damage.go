@@ -11,6 +11,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
 // repairFormat is the first format with parity files and lost ranges.
@@ -76,7 +77,7 @@ func (d *findings) found(file, cause string, e *Engine) {
 	if !logged {
 		e.cfg.Logger.Error("found damaged data; check the kernel log for disk errors", "dir", e.cfg.Dir, "cause", cause)
 	}
-	signal(d.wake)
+	sched.Notify(d.wake)
 }
 
 // suspect queues a file for the next step of the check.
@@ -86,7 +87,7 @@ func (d *findings) suspect(name string) {
 	if !slices.Contains(d.suspects, name) {
 		d.suspects = append(d.suspects, name)
 	}
-	signal(d.wake)
+	sched.Notify(d.wake)
 }
 
 func (d *findings) takeSuspects() (names []string) {

@@ -128,7 +128,7 @@ func (w *spaceWatch) measure() (err error) {
 	w.latest.Store(&now)
 	w.logChange(before, &now)
 	if now.Full {
-		signal(w.full)
+		sched.Notify(w.full)
 	}
 	return nil
 }
@@ -155,15 +155,7 @@ func (w *spaceWatch) written(write *rows.Write) {
 	}
 	if w.engine.counts.bytes.Load() >= w.measureAt.Load() {
 		w.measureAt.Store(math.MaxUint64)
-		signal(w.grown)
-	}
-}
-
-// signal wakes the receiver of a channel with room for one signal.
-func signal(c chan<- struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
+		sched.Notify(w.grown)
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/internal/protocol"
+	"github.com/ringmaster/ringmaster/internal/sched"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -164,10 +165,7 @@ func (p *peer) forget() {
 func (p *peer) kick() {
 	for i := range p.lanes {
 		if l := p.lanes[i].Load(); l != nil {
-			select {
-			case l.kick <- struct{}{}:
-			default:
-			}
+			sched.Notify(l.kick)
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/internal/protocol"
+	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
 // chunkSize is the size of a queue's chunks: large enough that a write usually needs only one.
@@ -115,10 +116,7 @@ func (q *queue) push(target, sender string, m proto.Message, frames *protocol.Sp
 	}
 	q.bytes += last.Len() - before
 	if q.count++; q.count == 1 {
-		select {
-		case q.wake <- struct{}{}:
-		default:
-		}
+		sched.Notify(q.wake)
 	}
 	return 0
 }

@@ -125,10 +125,7 @@ func (w *writer) learn(v version) {
 		w.origin = time.Now().Add(-v.Elapsed)
 	}
 	w.known = v
-	select {
-	case w.changed <- struct{}{}:
-	default:
-	}
+	sched.Notify(w.changed)
 }
 
 // state returns the newest known state with the elapsed time of now; nil before the first load.

@@ -9,6 +9,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/client/wire"
 	"github.com/ringmaster/ringmaster/internal/protocol"
+	"github.com/ringmaster/ringmaster/internal/sched"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -120,10 +121,7 @@ func (s *sender) end(a *attempt, r result) {
 	first := len(s.ended) == 1
 	s.mu.Unlock()
 	if first {
-		select {
-		case s.arrived <- struct{}{}:
-		default:
-		}
+		sched.Notify(s.arrived)
 	}
 }
 

@@ -116,7 +116,7 @@ func (q *queue) add(r result) {
 		}
 	}
 	if q.ready = append(q.ready, r); len(q.ready) == 1 {
-		notify(q.added)
+		sched.Notify(q.added)
 	}
 	if q.running--; q.sealed && q.running == 0 {
 		close(q.complete)
@@ -155,7 +155,7 @@ func (q *queue) release(sent []result) {
 		q.weight -= sent[i].weight
 		q.unreserve(sent[i].reserved)
 	}
-	notify(q.freed)
+	sched.Notify(q.freed)
 }
 
 // unreserve returns the room of replies. The caller holds the lock.
@@ -173,12 +173,4 @@ func (q *queue) close() {
 	defer q.mu.Unlock()
 	q.closed, q.ready = true, nil
 	q.unreserve(q.reserved)
-}
-
-// notify signals a channel unless a signal is pending.
-func notify(c chan struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
 }

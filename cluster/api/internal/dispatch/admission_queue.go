@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/internal/sched"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -159,12 +160,7 @@ func (q *AdmissionQueue) start(l *lane, reply *int, cost int, c *messages.Call, 
 	})
 }
 
-func (q *AdmissionQueue) signalFreed() {
-	select {
-	case q.freed <- struct{}{}:
-	default:
-	}
-}
+func (q *AdmissionQueue) signalFreed() { sched.Notify(q.freed) }
 
 // enqueue lets a call wait for three quarters of its timeout. Started later, it would likely end with an
 // unknown outcome.

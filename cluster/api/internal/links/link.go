@@ -11,6 +11,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
 	"github.com/ringmaster/ringmaster/cluster/client/wire"
+	"github.com/ringmaster/ringmaster/internal/sched"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -110,8 +111,8 @@ func (l *link) end(immediate bool, last *messages.Reply) {
 	if l.conn != nil {
 		_ = l.conn.SetReadDeadline(time.Unix(1, 0)) // wakes the reader
 	}
-	notify(l.wake)
-	notify(l.drained)
+	sched.Notify(l.wake)
+	sched.Notify(l.drained)
 }
 
 // abort closes the link immediately.
@@ -123,6 +124,6 @@ func (l *link) abort() {
 	if l.conn != nil {
 		l.conn.Close()
 	}
-	notify(l.wake)
-	notify(l.drained)
+	sched.Notify(l.wake)
+	sched.Notify(l.drained)
 }

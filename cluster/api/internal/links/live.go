@@ -4,6 +4,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
+	"github.com/ringmaster/ringmaster/internal/sched"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -72,5 +73,5 @@ func (l *link) endLive() {
 		p.release()
 		l.ready = append(l.ready, &messages.Reply{Id: p.id, Code: messages.Code_CODE_UNAVAILABLE, Message: "this link ends; continue at another node"})
 	}
-	notify(l.wake)
+	sched.Notify(l.wake)
 }

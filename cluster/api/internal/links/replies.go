@@ -8,6 +8,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
 	"github.com/ringmaster/ringmaster/cluster/client/wire"
+	"github.com/ringmaster/ringmaster/internal/sched"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -59,7 +60,7 @@ func (l *link) reply(r *messages.Reply, reserved int, whileLocked func()) {
 		l.conn.Close()
 	}
 	if first || l.closed || l.ending {
-		notify(l.wake)
+		sched.Notify(l.wake)
 	}
 }
 
@@ -68,7 +69,7 @@ func (l *link) queuePong() {
 	l.mu.Lock()
 	l.pong = true
 	l.mu.Unlock()
-	notify(l.wake)
+	sched.Notify(l.wake)
 }
 
 // write sends queued replies until the link is closed.
@@ -88,7 +89,7 @@ func (l *link) write() {
 		done := l.ending && len(taken) == 0 && (l.immediate || l.calls.Load() == 0)
 		l.closed = closed || done
 		l.mu.Unlock()
-		notify(l.drained)
+		sched.Notify(l.drained)
 		if closed || done {
 			l.release(reserved, size)
 			l.conn.Close()

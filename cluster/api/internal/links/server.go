@@ -160,7 +160,7 @@ func (s *Server) admit(l *link) *httpio.Problem {
 		return httpio.Overloaded(fmt.Sprintf("this node has %d links, its limit (--links-max); use another node, or share clients", len(s.links)))
 	}
 	s.links[l] = struct{}{}
-	notify(s.linked)
+	sched.Notify(s.linked)
 	s.cfg.Open.Inc()
 	return nil
 }
@@ -228,18 +228,10 @@ func (s *Server) watchRoute(ctx context.Context) {
 		idle = len(s.links) == 0
 		if route != last {
 			for l := range s.links {
-				notify(l.wake)
+				sched.Notify(l.wake)
 			}
 		}
 		s.mu.Unlock()
 		last = route
-	}
-}
-
-// notify signals a channel unless a signal is pending.
-func notify(c chan struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
 	}
 }

@@ -11,6 +11,8 @@ import (
 	"os"
 	"sync"
 	"time"
+
+	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
 // Source supplies the events of one stream.
@@ -159,12 +161,7 @@ func (s *responseSink) write(event []byte) error {
 
 func (s *responseSink) arm() {}
 
-func (s *responseSink) wake() {
-	select {
-	case s.woken <- struct{}{}:
-	default:
-	}
-}
+func (s *responseSink) wake() { sched.Notify(s.woken) }
 
 func (s *responseSink) wait() (idle bool, err error) {
 	beat := time.NewTimer(s.heartbeat)

@@ -12,6 +12,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
 // Host is the store as a collector sees it.
@@ -81,14 +82,14 @@ const (
 func NewCollector(w *Writer, host Host) (*Collector, error) {
 	c := &Collector{log: w.log, writer: w, host: host}
 	w.alarm.Store(sweepBytes)
-	signal(w.changed) // an earlier boot may have left dead values
+	sched.Notify(w.changed) // an earlier boot may have left dead values
 	// Checking the probes would delay the start. Until the first sweep, all count as live.
 	_, err := c.survey(context.Background(), false)
 	return c, err
 }
 
 // Hurry starts the next sweep without a pause.
-func (c *Collector) Hurry() { signal(c.writer.grown) }
+func (c *Collector) Hurry() { sched.Notify(c.writer.grown) }
 
 // Run sweeps after writes, until the context ends or the store fails.
 func (c *Collector) Run(ctx context.Context) error {
@@ -167,7 +168,7 @@ func (c *Collector) Sweep(ctx context.Context) (took time.Duration, err error) {
 	}
 	remains, err := c.log.files.release(spares)
 	if again || remains {
-		signal(c.writer.changed)
+		sched.Notify(c.writer.changed)
 	}
 	return took, err
 }

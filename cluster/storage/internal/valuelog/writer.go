@@ -15,6 +15,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
 const (
@@ -94,7 +95,7 @@ func NewWriter(l *Log) *Writer {
 // Separate makes the large values of writes durable, and returns the writes that Pebble gets
 // instead. It does not change its argument.
 func (w *Writer) Separate(writes []*rows.Write) ([]*rows.Write, error) {
-	signal(w.changed)
+	sched.Notify(w.changed)
 	large, required := uint64(0), false
 	for _, write := range writes {
 		for i := range write.Ops {
@@ -110,7 +111,7 @@ func (w *Writer) Separate(writes []*rows.Write) ([]*rows.Write, error) {
 	}
 	separated, appended, err := w.separate(writes, w.GroupBytes)
 	if w.appended.Add(appended) >= w.alarm.Load() {
-		signal(w.grown)
+		sched.Notify(w.grown)
 	}
 	return separated, err
 }
@@ -123,13 +124,6 @@ func largeSize(op *rows.Op) uint64 {
 		return uint64(size)
 	}
 	return 0
-}
-
-func signal(c chan struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
 }
 
 // separate appends the large values that repeat no stored bytes, if their total size reaches least.
