@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"crypto/tls"
 	"errors"
 	"fmt"
@@ -266,7 +267,7 @@ var ErrConfig = errors.New("cluster config")
 // WithDefaults returns the config as [Start] uses it, or the error that Start would return
 // for it. It opens no ports and no data directory.
 func (c Config) WithDefaults() (Config, error) {
-	setDefault(&c.Listen, DefaultListen)
+	c.Listen = cmp.Or(c.Listen, DefaultListen)
 	joins, err := hostport.List(c.Join, true)
 	if err != nil {
 		return c, fmt.Errorf("%w: Join (--join): %w", ErrConfig, err)
@@ -276,27 +277,27 @@ func (c Config) WithDefaults() (Config, error) {
 	if err != nil {
 		return c, fmt.Errorf("%w: Listen (--listen) %q is not host:port: %w", ErrConfig, c.Listen, err)
 	}
-	setDefault(&c.PeerListen, withHost(host, DefaultPeerListen))
-	setDefault(&c.GossipListen, withHost(host, DefaultGossipListen))
+	c.PeerListen = cmp.Or(c.PeerListen, withHost(host, DefaultPeerListen))
+	c.GossipListen = cmp.Or(c.GossipListen, withHost(host, DefaultGossipListen))
 	if c.Expect == 0 && len(c.Join) == 0 {
 		c.Expect = 1
 	}
-	setDefault(&c.Works, 256)
-	setDefault(&c.Workers, 1024)
-	setDefault(&c.Partitions, DefaultPartitions)
-	setDefault(&c.Replicas, DefaultReplicas)
-	setDefault(&c.DrainTimeout, DefaultDrainTimeout)
-	setDefault(&c.DiskCheckInterval, DefaultDiskCheckInterval)
-	setDefault(&c.TaskHandover, DefaultTaskHandover)
-	setDefault(&c.TickInterval, DefaultTickInterval)
-	setDefault(&c.ReplaceAfter, DefaultReplaceAfter)
-	setDefault(&c.JoinStable, DefaultJoinStable)
-	setDefault(&c.RejoinWait, DefaultRejoinWait)
-	setDefault(&c.MovesMax, DefaultMovesMax)
-	setDefault(&c.SplitBytes, DefaultSplitBytes)
-	setDefault(&c.FinalizeAfter, DefaultFinalizeAfter)
-	setDefault(&c.Rebalance, RebalanceAuto)
-	setDefault(&c.Weight, 1)
+	c.Works = cmp.Or(c.Works, 256)
+	c.Workers = cmp.Or(c.Workers, 1024)
+	c.Partitions = cmp.Or(c.Partitions, DefaultPartitions)
+	c.Replicas = cmp.Or(c.Replicas, DefaultReplicas)
+	c.DrainTimeout = cmp.Or(c.DrainTimeout, DefaultDrainTimeout)
+	c.DiskCheckInterval = cmp.Or(c.DiskCheckInterval, DefaultDiskCheckInterval)
+	c.TaskHandover = cmp.Or(c.TaskHandover, DefaultTaskHandover)
+	c.TickInterval = cmp.Or(c.TickInterval, DefaultTickInterval)
+	c.ReplaceAfter = cmp.Or(c.ReplaceAfter, DefaultReplaceAfter)
+	c.JoinStable = cmp.Or(c.JoinStable, DefaultJoinStable)
+	c.RejoinWait = cmp.Or(c.RejoinWait, DefaultRejoinWait)
+	c.MovesMax = cmp.Or(c.MovesMax, DefaultMovesMax)
+	c.SplitBytes = cmp.Or(c.SplitBytes, DefaultSplitBytes)
+	c.FinalizeAfter = cmp.Or(c.FinalizeAfter, DefaultFinalizeAfter)
+	c.Rebalance = cmp.Or(c.Rebalance, RebalanceAuto)
+	c.Weight = cmp.Or(c.Weight, 1)
 	if c.TraceSample == 0 && !c.TraceFromEnvironment {
 		c.TraceSample = DefaultTraceSample
 	}
@@ -310,13 +311,6 @@ func (c Config) WithDefaults() (Config, error) {
 		return c, fmt.Errorf("%w: %w", ErrConfig, err)
 	}
 	return c, nil
-}
-
-func setDefault[T comparable](field *T, value T) {
-	var zero T
-	if *field == zero {
-		*field = value
-	}
 }
 
 func withHost(host, address string) string {

@@ -1,6 +1,10 @@
 package cluster
 
-import "github.com/ringmaster/ringmaster/internal/memory"
+import (
+	"cmp"
+
+	"github.com/ringmaster/ringmaster/internal/memory"
+)
 
 func (c *Config) memoryRequest() memory.Request {
 	return memory.Request{Budget: c.Memory, MemTable: max(c.MemTableBytes, 0), Cache: max(c.CacheBytes, 0)}
@@ -9,18 +13,18 @@ func (c *Config) memoryRequest() memory.Request {
 // sizeParts sets the limits that follow from the memory budget, unless they are set.
 func (c *Config) sizeParts(plan *memory.Plan) {
 	c.MemTableBytes, c.CacheBytes = plan.MemTable, plan.Cache
-	setDefault(&c.ReplicaLimits.ActivationBytes, plan.Activations)
-	setDefault(&c.ReplicaLimits.UnwrittenBytes, plan.Unwritten)
-	setDefault(&c.ReplicaLimits.TaskBytes, plan.Tasks)
+	c.ReplicaLimits.ActivationBytes = cmp.Or(c.ReplicaLimits.ActivationBytes, plan.Activations)
+	c.ReplicaLimits.UnwrittenBytes = cmp.Or(c.ReplicaLimits.UnwrittenBytes, plan.Unwritten)
+	c.ReplicaLimits.TaskBytes = cmp.Or(c.ReplicaLimits.TaskBytes, plan.Tasks)
 	// The store copies a write of half a memtable or more once again, and keeps it until the next flush.
-	setDefault(&c.ReplicaLimits.FlushBytes, min(plan.MemTable/4, 8<<20))
-	setDefault(&c.ReplicaLimits.LiveBytes, plan.LivePolls)
-	setDefault(&c.APILimits.CallBytes, plan.Calls)
-	setDefault(&c.APILimits.BatchBytes, min(2*plan.Calls, 64<<20))
-	setDefault(&c.APILimits.WatchBytes, plan.Watches)
-	setDefault(&c.APILimits.LiveQueries, plan.LiveQueries)
-	setDefault(&c.APILimits.LiveQueryHeap, plan.LiveHeap)
-	setDefault(&c.APILimits.LiveQueryBytes, 2*plan.LivePolls)
+	c.ReplicaLimits.FlushBytes = cmp.Or(c.ReplicaLimits.FlushBytes, min(plan.MemTable/4, 8<<20))
+	c.ReplicaLimits.LiveBytes = cmp.Or(c.ReplicaLimits.LiveBytes, plan.LivePolls)
+	c.APILimits.CallBytes = cmp.Or(c.APILimits.CallBytes, plan.Calls)
+	c.APILimits.BatchBytes = cmp.Or(c.APILimits.BatchBytes, min(2*plan.Calls, 64<<20))
+	c.APILimits.WatchBytes = cmp.Or(c.APILimits.WatchBytes, plan.Watches)
+	c.APILimits.LiveQueries = cmp.Or(c.APILimits.LiveQueries, plan.LiveQueries)
+	c.APILimits.LiveQueryHeap = cmp.Or(c.APILimits.LiveQueryHeap, plan.LiveHeap)
+	c.APILimits.LiveQueryBytes = cmp.Or(c.APILimits.LiveQueryBytes, 2*plan.LivePolls)
 }
 
 // logMemory logs the budget and the sizes that follow from it.

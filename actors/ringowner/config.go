@@ -1,6 +1,7 @@
 package ringowner
 
 import (
+	"cmp"
 	"log/slog"
 	"time"
 
@@ -102,33 +103,27 @@ type Limits struct {
 }
 
 func (l Limits) withDefaults() Limits {
-	setDefault(&l.Interval, time.Second)
-	setDefault(&l.ReportAge, 3*time.Second)
-	setDefault(&l.TransfersMax, 4)
-	setDefault(&l.TransferTimeout, 3*time.Second)
-	setDefault(&l.BackoffMax, time.Minute)
-	setDefault(&l.MovesMax, 4)
-	setDefault(&l.MovesPerNode, 2)
-	setDefault(&l.SplitBytes, 1<<30)
-	setDefault(&l.SplitAfter, 30*time.Second)
-	setDefault(&l.MoveGiveUp, 30*time.Second)
-	setDefault(&l.ReplaceAfter, 5*time.Minute)
-	setDefault(&l.ForgetAfter, 10*time.Second)
-	setDefault(&l.JoinStable, 10*time.Second)
-	setDefault(&l.JoinStableMax, 10*time.Minute)
-	setDefault(&l.FailuresMax, 3)
-	setDefault(&l.FailurePeriod, 10*time.Minute)
-	setDefault(&l.LoadInterval, 30*time.Second)
-	setDefault(&l.Reload, 30*time.Second)
-	setDefault(&l.CallTimeout, 2*time.Second)
+	l.Interval = cmp.Or(max(l.Interval, 0), time.Second)
+	l.ReportAge = cmp.Or(max(l.ReportAge, 0), 3*time.Second)
+	l.TransfersMax = cmp.Or(max(l.TransfersMax, 0), 4)
+	l.TransferTimeout = cmp.Or(max(l.TransferTimeout, 0), 3*time.Second)
+	l.BackoffMax = cmp.Or(max(l.BackoffMax, 0), time.Minute)
+	l.MovesMax = cmp.Or(max(l.MovesMax, 0), 4)
+	l.MovesPerNode = cmp.Or(max(l.MovesPerNode, 0), 2)
+	l.SplitBytes = cmp.Or(max(l.SplitBytes, 0), 1<<30)
+	l.SplitAfter = cmp.Or(max(l.SplitAfter, 0), 30*time.Second)
+	l.MoveGiveUp = cmp.Or(max(l.MoveGiveUp, 0), 30*time.Second)
+	l.ReplaceAfter = cmp.Or(max(l.ReplaceAfter, 0), 5*time.Minute)
+	l.ForgetAfter = cmp.Or(max(l.ForgetAfter, 0), 10*time.Second)
+	l.JoinStable = cmp.Or(max(l.JoinStable, 0), 10*time.Second)
+	l.JoinStableMax = cmp.Or(max(l.JoinStableMax, 0), 10*time.Minute)
+	l.FailuresMax = cmp.Or(max(l.FailuresMax, 0), 3)
+	l.FailurePeriod = cmp.Or(max(l.FailurePeriod, 0), 10*time.Minute)
+	l.LoadInterval = cmp.Or(max(l.LoadInterval, 0), 30*time.Second)
+	l.Reload = cmp.Or(max(l.Reload, 0), 30*time.Second)
+	l.CallTimeout = cmp.Or(max(l.CallTimeout, 0), 2*time.Second)
 	if l.FinalizeAfter == 0 {
 		l.FinalizeAfter = 24 * time.Hour
 	}
 	return l
-}
-
-func setDefault[T ~int | ~int64](field *T, value T) {
-	if *field <= 0 {
-		*field = value
-	}
 }

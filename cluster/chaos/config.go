@@ -1,6 +1,7 @@
 package chaos
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -71,12 +72,12 @@ func (c Config) withDefaults() (Config, error) {
 	if c.Target == nil || len(c.Behaviors) == 0 || c.Duration <= 0 {
 		return c, errors.New("chaos config: Target, Behaviors and Duration are required")
 	}
-	setDefault(&c.Clients, 24)
-	setDefault(&c.Thinking, 5*time.Millisecond)
-	setDefault(&c.Actors, 4)
-	setDefault(&c.OpsPerActor, 200)
-	setDefault(&c.CallTimeout, 5*time.Second)
-	setDefault(&c.Patience, time.Minute)
+	c.Clients = cmp.Or(max(c.Clients, 0), 24)
+	c.Thinking = cmp.Or(max(c.Thinking, 0), 5*time.Millisecond)
+	c.Actors = cmp.Or(max(c.Actors, 0), 4)
+	c.OpsPerActor = cmp.Or(max(c.OpsPerActor, 0), 200)
+	c.CallTimeout = cmp.Or(max(c.CallTimeout, 0), 5*time.Second)
+	c.Patience = cmp.Or(max(c.Patience, 0), time.Minute)
 	if c.Report == nil {
 		c.Report = func(Event) {}
 	}
@@ -112,12 +113,6 @@ func (c Config) withWorkloads() (Config, error) {
 	}
 	c.Clients = max(c.Clients, len(c.Workloads))
 	return c, nil
-}
-
-func setDefault[T int | time.Duration](field *T, value T) {
-	if *field <= 0 {
-		*field = value
-	}
 }
 
 // Event is a fault, a violation or a note.

@@ -1,6 +1,7 @@
 package chaos
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -85,9 +86,9 @@ type process struct {
 
 // StartProcesses starts a cluster. Call Close afterwards, also after an error.
 func StartProcesses(ctx context.Context, cfg ProcessConfig) (*Processes, error) {
-	setDefault(&cfg.Nodes, 5)
-	setDefault(&cfg.Partitions, 16)
-	setDefault(&cfg.Replicas, 3)
+	cfg.Nodes = cmp.Or(max(cfg.Nodes, 0), 5)
+	cfg.Partitions = cmp.Or(max(cfg.Partitions, 0), 16)
+	cfg.Replicas = cmp.Or(max(cfg.Replicas, 0), 3)
 	p := &Processes{cfg: cfg}
 	return p, p.create(ctx)
 }

@@ -1,6 +1,7 @@
 package gossip
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -115,15 +116,15 @@ func (c Config) withDefaults() (Config, error) {
 	if err := c.check(); err != nil {
 		return c, fmt.Errorf("%w: %w", ErrConfig, err)
 	}
-	setDefault(&c.ProbeInterval, 500*time.Millisecond)
-	setDefault(&c.ProbeTimeout, 200*time.Millisecond)
-	setDefault(&c.SuspicionMult, 3)
-	setDefault(&c.GossipInterval, 200*time.Millisecond)
-	setDefault(&c.PushPullInterval, 15*time.Second)
-	setDefault(&c.StreamTimeout, 2*time.Second)
-	setDefault(&c.RejoinInterval, 5*time.Second)
-	setDefault(&c.MembersMax, 1024)
-	setDefault(&c.Forget, 24*time.Hour)
+	c.ProbeInterval = cmp.Or(c.ProbeInterval, 500*time.Millisecond)
+	c.ProbeTimeout = cmp.Or(c.ProbeTimeout, 200*time.Millisecond)
+	c.SuspicionMult = cmp.Or(c.SuspicionMult, 3)
+	c.GossipInterval = cmp.Or(c.GossipInterval, 200*time.Millisecond)
+	c.PushPullInterval = cmp.Or(c.PushPullInterval, 15*time.Second)
+	c.StreamTimeout = cmp.Or(c.StreamTimeout, 2*time.Second)
+	c.RejoinInterval = cmp.Or(c.RejoinInterval, 5*time.Second)
+	c.MembersMax = cmp.Or(c.MembersMax, 1024)
+	c.Forget = cmp.Or(c.Forget, 24*time.Hour)
 	if c.ClusterID == nil {
 		c.ClusterID = func() string { return "" }
 	}
@@ -143,12 +144,6 @@ func (c Config) withDefaults() (Config, error) {
 		c.lookUpHost = net.DefaultResolver.LookupHost
 	}
 	return c, nil
-}
-
-func setDefault[T time.Duration | int](field *T, value T) {
-	if *field == 0 {
-		*field = value
-	}
 }
 
 func (c *Config) check() error {

@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"cmp"
 	"crypto/rand"
 	"io"
 	"log/slog"
@@ -75,12 +76,12 @@ type Config struct {
 }
 
 func (c Config) withDefaults() Config {
-	setDefault(&c.MemTableBytes, DefaultMemTableBytes)
-	setDefault(&c.CacheBytes, DefaultCacheBytes)
-	setDefault(&c.QueueBytesMax, DefaultQueueBytesMax)
-	setDefault(&c.BatchBytesMax, DefaultBatchBytesMax)
-	setDefault(&c.Pipeline, DefaultPipeline)
-	setDefault(&c.CheckInterval, DefaultCheckInterval)
+	c.MemTableBytes = cmp.Or(max(c.MemTableBytes, 0), DefaultMemTableBytes)
+	c.CacheBytes = cmp.Or(max(c.CacheBytes, 0), DefaultCacheBytes)
+	c.QueueBytesMax = cmp.Or(max(c.QueueBytesMax, 0), DefaultQueueBytesMax)
+	c.BatchBytesMax = cmp.Or(max(c.BatchBytesMax, 0), DefaultBatchBytesMax)
+	c.Pipeline = cmp.Or(max(c.Pipeline, 0), DefaultPipeline)
+	c.CheckInterval = cmp.Or(max(c.CheckInterval, 0), DefaultCheckInterval)
 	if c.Logger == nil {
 		c.Logger = slog.Default()
 	}
@@ -91,10 +92,4 @@ func (c Config) withDefaults() Config {
 		c.Random = rand.Reader
 	}
 	return c
-}
-
-func setDefault[T int | time.Duration](v *T, value T) {
-	if *v <= 0 {
-		*v = value
-	}
 }

@@ -1,6 +1,7 @@
 package transport
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -175,17 +176,17 @@ func (c Config) withDefaults() (Config, error) {
 	if err := c.check(); err != nil {
 		return c, fmt.Errorf("transport config: %w", err)
 	}
-	setDefault(&c.Heartbeat, 250*time.Millisecond)
-	setDefault(&c.Silence, time.Second)
-	setDefault(&c.DialTimeout, time.Second)
-	setDefault(&c.HandshakeTimeout, 5*time.Second)
-	setDefault(&c.BackoffMin, 50*time.Millisecond)
-	setDefault(&c.BackoffMax, time.Second)
-	setDefault(&c.QueueBytes, 64<<20)
-	setDefault(&c.FrameBytes, frameBytes)
-	setDefault(&c.ElementsMax, elementsMax)
-	setDefault(&c.PeersMax, 1024)
-	setDefault(&c.ConnectionsMax, 4096)
+	c.Heartbeat = cmp.Or(c.Heartbeat, 250*time.Millisecond)
+	c.Silence = cmp.Or(c.Silence, time.Second)
+	c.DialTimeout = cmp.Or(c.DialTimeout, time.Second)
+	c.HandshakeTimeout = cmp.Or(c.HandshakeTimeout, 5*time.Second)
+	c.BackoffMin = cmp.Or(c.BackoffMin, 50*time.Millisecond)
+	c.BackoffMax = cmp.Or(c.BackoffMax, time.Second)
+	c.QueueBytes = cmp.Or(c.QueueBytes, 64<<20)
+	c.FrameBytes = cmp.Or(c.FrameBytes, frameBytes)
+	c.ElementsMax = cmp.Or(c.ElementsMax, elementsMax)
+	c.PeersMax = cmp.Or(c.PeersMax, 1024)
+	c.ConnectionsMax = cmp.Or(c.ConnectionsMax, 4096)
 	if c.Lane == nil {
 		c.Lane = DefaultLane
 	}
@@ -210,12 +211,6 @@ func (c Config) withDefaults() (Config, error) {
 		return c, fmt.Errorf("transport config: Heartbeat %s must be at most half of Silence %s", c.Heartbeat, c.Silence)
 	}
 	return c, nil
-}
-
-func setDefault[T time.Duration | int](field *T, value T) {
-	if *field == 0 {
-		*field = value
-	}
 }
 
 func (c *Config) check() error {
