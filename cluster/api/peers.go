@@ -2,10 +2,9 @@ package api
 
 import (
 	"context"
-	"encoding/json"
-	"fmt"
-	"io"
 	"net/http"
+
+	"github.com/ringmaster/ringmaster/internal/nodehttp"
 )
 
 // peerBytesMax limits a response of another node.
@@ -20,24 +19,5 @@ type Peers struct {
 
 // Get decodes the JSON at a path of the node with the given address.
 func (p Peers) Get(ctx context.Context, address, path string, into any) error {
-	scheme := "http://"
-	if p.Secure {
-		scheme = "https://"
-	}
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, scheme+address+path, nil)
-	if err != nil {
-		return err
-	}
-	response, err := p.Transport.RoundTrip(request)
-	if err != nil {
-		return err
-	}
-	defer response.Body.Close()
-	if response.StatusCode != http.StatusOK {
-		return fmt.Errorf("%s answers %s", address, response.Status)
-	}
-	if err := json.NewDecoder(io.LimitReader(response.Body, peerBytesMax)).Decode(into); err != nil {
-		return fmt.Errorf("%s: invalid response: %w", address, err)
-	}
-	return nil
+	return nodehttp.Client{Do: p.Transport.RoundTrip, Secure: p.Secure, BytesMax: peerBytesMax}.Get(ctx, address, path, into)
 }

@@ -165,7 +165,7 @@ func (c *backingUp) view() *backups.View {
 	for _, address := range c.p.Addresses() {
 		ctx, cancel := context.WithTimeout(c.ctx, 3*time.Second)
 		v := &backups.View{}
-		err := ask(ctx, http.MethodGet, "http://"+address+backups.Path, nil, v)
+		err := ask(ctx, http.MethodGet, address, backups.Path, nil, v)
 		if cancel(); err == nil {
 			return v
 		}

@@ -1,16 +1,13 @@
 package chaos
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
-	"errors"
-	"fmt"
-	"io"
 	"net/http"
 	"time"
 
 	"github.com/ringmaster/ringmaster/cluster"
+	"github.com/ringmaster/ringmaster/internal/nodehttp"
 )
 
 // Remote is a running cluster whose nodes were started with AllowChaos (--allow-chaos). Its
@@ -28,10 +25,10 @@ func NewRemote(ctx context.Context, addresses []string) (*Remote, error) {
 		var status struct {
 			Name string `json:"name"`
 		}
-		if err := ask(ctx, http.MethodGet, "http://"+address+"/v1/status", nil, &status); err != nil {
+		if err := ask(ctx, http.MethodGet, address, "/v1/status", nil, &status); err != nil {
 			return nil, err
 		}
-		if err := ask(ctx, http.MethodGet, "http://"+address+"/v1/chaos", nil, &cluster.InjectedFaults{}); err != nil {
+		if err := ask(ctx, http.MethodGet, address, "/v1/chaos", nil, &cluster.InjectedFaults{}); err != nil {
 			return nil, err
 		}
 		r.names, r.ports[status.Name] = append(r.names, status.Name), address
@@ -73,7 +70,7 @@ func wholeAt(ctx context.Context, addresses []string) bool {
 			} `json:"members"`
 		}
 		asking, cancel := context.WithTimeout(ctx, time.Second)
-		err := ask(asking, http.MethodGet, "http://"+address+"/v1/rebalance", nil, &view)
+		err := ask(asking, http.MethodGet, address, "/v1/rebalance", nil, &view)
 		cancel()
 		if err != nil {
 			continue
@@ -89,59 +86,18 @@ func wholeAt(ctx context.Context, addresses []string) bool {
 }
 
 func disturbAt(ctx context.Context, address string, u cluster.InjectedFaults) error {
-	return ask(ctx, http.MethodPost, "http://"+address+"/v1/chaos", u, &cluster.InjectedFaults{})
+	return ask(ctx, http.MethodPost, address, "/v1/chaos", u, &cluster.InjectedFaults{})
 }
 
 func readyAt(ctx context.Context, address string) bool {
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+address+"/readyz", nil)
-	if err != nil {
-		return false
-	}
-	response, err := http.DefaultClient.Do(request)
-	if err != nil {
-		return false
-	}
-	response.Body.Close()
-	return response.StatusCode == http.StatusOK
+	return ask(ctx, http.MethodGet, address, "/readyz", nil, nil) == nil
 }
 
 // answerMax limits the size of an answer.
 const answerMax = 16 << 20
 
 // ask sends a JSON request to a node.
-func ask(ctx context.Context, method, url string, question, answer any) error {
-	var body io.Reader
-	if question != nil {
-		text, err := json.Marshal(question)
-		if err != nil {
-			return err
-		}
-		body = bytes.NewReader(text)
-	}
-	request, err := http.NewRequestWithContext(ctx, method, url, body)
-	if err != nil {
-		return err
-	}
-	response, err := http.DefaultClient.Do(request)
-	if err != nil {
-		return err
-	}
-	defer response.Body.Close()
-	text, err := io.ReadAll(io.LimitReader(response.Body, answerMax))
-	if err != nil {
-		return err
-	}
-	if response.StatusCode != http.StatusOK {
-		problem := struct {
-			Message string `json:"message"`
-		}{}
-		if json.Unmarshal(text, &problem) == nil && problem.Message != "" {
-			return errors.New(problem.Message)
-		}
-		return fmt.Errorf("%s %s: %s", method, url, response.Status)
-	}
-	if answer == nil {
-		return nil
-	}
-	return json.Unmarshal(text, answer)
+func ask(ctx context.Context, method, address, path string, question, answer any) error {
+	client := nodehttp.Client{Do: http.DefaultClient.Do, BytesMax: answerMax}
+	return client.JSON(ctx, nodehttp.Request{Method: method, Address: address, Path: path}, question, answer)
 }

@@ -80,8 +80,8 @@ func (s *subscriber) begin(c *caller, deadline time.Time) error {
 	m := delivery.CreateRequest{Kind: "room", URL: "http://" + port.Addr().String(), Secret: s.secret.Text()}
 	for {
 		// An attempt that failed may have created it.
-		err := ask(ctx, http.MethodPost, s.route("create"), m, nil)
-		if err == nil || ask(ctx, http.MethodGet, s.route("show"), nil, nil) == nil {
+		err := s.ask(ctx, http.MethodPost, "create", m)
+		if err == nil || s.ask(ctx, http.MethodGet, "show", nil) == nil {
 			break
 		}
 		if s.bench.pause(100 * time.Millisecond); ctx.Err() != nil {
@@ -96,8 +96,8 @@ func (s *subscriber) begin(c *caller, deadline time.Time) error {
 	return nil
 }
 
-func (s *subscriber) route(action string) string {
-	return "http://" + s.bench.cfg.Target.Addresses()[0] + delivery.Path + "/" + action + "?name=" + s.bench.run
+func (s *subscriber) ask(ctx context.Context, method, action string, body any) error {
+	return ask(ctx, method, s.bench.cfg.Target.Addresses()[0], delivery.Path+"/"+action+"?name="+s.bench.run, body, nil)
 }
 
 // insist repeats a command until it succeeds; nil: it did not before the deadline.

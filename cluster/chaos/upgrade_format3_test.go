@@ -73,7 +73,7 @@ func (u *upgrading) awaitRun(path, what string, holds func(runStatus) bool) (r r
 	u.t.Helper()
 	u.wait(path+" "+what, func() bool {
 		r = runStatus{}
-		return ask(u.ctx, http.MethodGet, "http://"+u.p.Addresses()[0]+"/v1/workflows/"+path, nil, &r) == nil && holds(r)
+		return ask(u.ctx, http.MethodGet, u.p.Addresses()[0], "/v1/workflows/"+path, nil, &r) == nil && holds(r)
 	})
 	return r
 }

@@ -314,7 +314,7 @@ func (u *upgrading) upgrade(method, node, path string) (view struct {
 ) {
 	n, err := u.p.node(node)
 	if err == nil {
-		err = ask(u.ctx, method, "http://"+n.api+path, nil, &view)
+		err = ask(u.ctx, method, n.api, path, nil, &view)
 	}
 	if err != nil {
 		u.t.Logf("%s of %s: %v", path, node, err)
@@ -344,7 +344,7 @@ func (u *upgrading) groups() int {
 	u.t.Helper()
 	var status struct{ Partitions []struct{ Group uint64 } }
 	u.wait("the status", func() bool {
-		return ask(u.ctx, http.MethodGet, "http://"+u.p.Addresses()[0]+"/v1/status", nil, &status) == nil
+		return ask(u.ctx, http.MethodGet, u.p.Addresses()[0], "/v1/status", nil, &status) == nil
 	})
 	groups := map[uint64]bool{}
 	for _, p := range status.Partitions {

@@ -9,7 +9,6 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"net/http"
 	"os"
@@ -19,8 +18,8 @@ import (
 
 	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/certs"
-	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/files"
+	"github.com/ringmaster/ringmaster/internal/nodehttp"
 )
 
 const (
@@ -190,29 +189,21 @@ func rootWith(text []byte, hash string) *x509.Certificate {
 
 // exchange sends one request to the token's node.
 func exchange(ctx context.Context, t *Token, method string, body []byte, trust *tls.Config, into any) error {
-	r, err := http.NewRequestWithContext(ctx, method, "https://"+t.Address+JoinPath, bytes.NewReader(body))
-	if err != nil {
-		return err
-	}
-	r.Header.Set("Content-Type", "application/json")
-	client := &http.Client{Transport: &http.Transport{TLSClientConfig: trust, DisableKeepAlives: true}}
-	resp, err := client.Do(r)
-	if err != nil {
-		return explain(t, err)
-	}
-	defer resp.Body.Close()
-	text, err := io.ReadAll(io.LimitReader(resp.Body, responseMax))
-	if err != nil {
-		return explain(t, err)
-	}
-	if resp.StatusCode == http.StatusOK {
+	once := &http.Client{Transport: &http.Transport{TLSClientConfig: trust, DisableKeepAlives: true}}
+	_, text, err := nodehttp.Client{Do: once.Do, Secure: true, BytesMax: responseMax}.Read(ctx, nodehttp.Request{
+		Method: method, Address: t.Address, Path: JoinPath, Header: map[string]string{"Content-Type": "application/json"}, Body: body,
+	})
+	if err == nil {
 		return json.Unmarshal(text, into)
 	}
-	var p apitypes.Problem
-	if err := json.Unmarshal(text, &p); err != nil {
-		return fmt.Errorf("%s answered with status %d; is it a node of the cluster?", t.Address, resp.StatusCode)
+	e, answered := errors.AsType[*nodehttp.Error](err)
+	switch {
+	case !answered:
+		return explain(t, err)
+	case !json.Valid(e.Body):
+		return fmt.Errorf("%s answered with status %d; is it a node of the cluster?", t.Address, e.StatusCode)
 	}
-	return &api.RouteError{Status: resp.StatusCode, Code: p.Code, Message: t.Address + ": " + p.Message}
+	return &api.RouteError{Status: e.StatusCode, Code: e.Problem.Code, Message: t.Address + ": " + e.Error()}
 }
 
 // explain adds the likely cause to the error of a connection.

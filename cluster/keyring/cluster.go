@@ -1,12 +1,9 @@
 package keyring
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"slices"
 	"strings"
@@ -14,11 +11,14 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/cluster/gossip"
-	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/nodehttp"
 )
 
-// askTimeout limits one request to another member.
-const askTimeout = 5 * time.Second
+const (
+	// askTimeout limits one request to another member, and responseMax its response.
+	askTimeout  = 5 * time.Second
+	responseMax = 1 << 20
+)
 
 // Peer is a member of the cluster.
 type Peer struct {
@@ -188,42 +188,18 @@ func (c *Cluster) askPeer(ctx context.Context, p Peer, change *Request) (Member,
 	}
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
-	method, scheme, body := http.MethodGet, "http", []byte(nil)
-	if c.TLS {
-		scheme = "https"
-	}
+	r := nodehttp.Request{Method: http.MethodGet, Address: p.Address, Path: NodePath}
+	var body any
 	if change != nil {
-		var err error
-		if body, err = json.Marshal(change); err != nil {
-			return Member{}, err
-		}
-		method = http.MethodPost
+		r.Method, body = http.MethodPost, change
 	}
-	r, err := http.NewRequestWithContext(ctx, method, scheme+"://"+p.Address+NodePath, bytes.NewReader(body))
-	if err != nil {
-		return Member{}, err
+	var m Member
+	err := nodehttp.Client{Do: c.Do, Secure: c.TLS, BytesMax: responseMax}.JSON(ctx, r, body, &m)
+	if _, ok := errors.AsType[*nodehttp.NoAnswerError](err); ok {
+		return m, fmt.Errorf("it does not answer: %w", err)
 	}
-	resp, err := c.Do(r)
-	if err != nil {
-		return Member{}, fmt.Errorf("it does not answer: %w", err)
-	}
-	defer resp.Body.Close()
-	return readMember(resp)
-}
-
-func readMember(resp *http.Response) (m Member, err error) {
-	text, err := io.ReadAll(io.LimitReader(resp.Body, 1<<20))
-	switch {
-	case err != nil:
-		return m, fmt.Errorf("its answer ended early: %w", err)
-	case resp.StatusCode == http.StatusNotFound:
+	if e, ok := errors.AsType[*nodehttp.Error](err); ok && e.StatusCode == http.StatusNotFound {
 		return m, errors.New("its version cannot change gossip keys; upgrade it")
-	case resp.StatusCode != http.StatusOK:
-		var p apitypes.Problem
-		if err := json.Unmarshal(text, &p); err != nil {
-			return m, fmt.Errorf("it answered with status %d", resp.StatusCode)
-		}
-		return m, errors.New(p.Message)
 	}
-	return m, json.Unmarshal(text, &m)
+	return m, err
 }

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"net/http"
 	"net/url"
 	"slices"
 	"strconv"
@@ -129,7 +128,7 @@ func (r *partitionReader) read(ctx context.Context) error {
 	if r.skipsDamaged {
 		query.Set("skip_damaged", "true")
 	}
-	body, err := r.o.open(ctx, http.MethodGet, r.address, apitypes.BackupRowsPath+"?"+query.Encode(), nil)
+	body, err := r.o.open(ctx, r.address, apitypes.BackupRowsPath+"?"+query.Encode())
 	if err != nil {
 		return fmt.Errorf("read partition %d: %w", r.partition, err)
 	}
@@ -198,7 +197,8 @@ func (r *partitionReader) findTable(c *messages.BackupChunk) error {
 	return nil
 }
 
-// rateLimiter limits the bytes per second of all readers together.
+// rateLimiter limits the bytes per second of all readers together. A rate.Limiter would need a burst as large as the
+// largest chunk, and would allow that burst after every stall.
 type rateLimiter struct {
 	rate int // below 1: no limit
 

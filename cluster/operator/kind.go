@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"net/url"
 	"strconv"
 	"sync"
@@ -93,7 +92,7 @@ func (o *Operator) readKindOfNodes(ctx context.Context, kind string, s *snapshot
 }
 
 func (o *Operator) readChunks(ctx context.Context, address, path string, partition uint64, limit *rateLimiter, to KindReader) error {
-	body, err := o.open(ctx, http.MethodGet, address, path, nil)
+	body, err := o.open(ctx, address, path)
 	if err != nil {
 		return err
 	}

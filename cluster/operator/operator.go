@@ -1,10 +1,8 @@
 package operator
 
 import (
-	"bytes"
 	"context"
 	"crypto/tls"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -17,6 +15,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/nodehttp"
 )
 
 // Operator makes backups, restores them and recovers partitions, through the nodes' ports
@@ -102,55 +101,47 @@ func rejected(err error) bool {
 	return ok && e.Problem.Rejection != nil
 }
 
-// open sends a request and returns the body of the response, which the caller closes.
-func (o *Operator) open(ctx context.Context, method, address, path string, request proto.Message) (io.ReadCloser, error) {
-	scheme := "http"
-	if o.TLS != nil {
-		scheme = "https"
+func (o *Operator) client() nodehttp.Client {
+	return nodehttp.Client{Do: o.http.Do, Secure: o.TLS != nil, BytesMax: responseBytesMax}
+}
+
+// nodeError converts an error response to a NodeError. It returns other errors unchanged.
+func nodeError(method, path string, err error) error {
+	e, ok := errors.AsType[*nodehttp.Error](err)
+	if !ok {
+		return err
 	}
-	var body io.Reader
-	if request != nil {
-		data, err := proto.Marshal(request)
-		if err != nil {
-			return nil, fmt.Errorf("encode %T: %w", request, err)
-		}
-		body = bytes.NewReader(data)
+	problem := e.Problem
+	if problem.Code == "" {
+		problem.Message = fmt.Sprintf("unexpected answer %s to %s %s; is it a node of this version?", e.Status, method, path)
 	}
-	req, err := http.NewRequestWithContext(ctx, method, scheme+"://"+address+path, body)
+	return &NodeError{Address: e.Address, Problem: problem}
+}
+
+// open requests a stream from one node. The caller closes the stream.
+func (o *Operator) open(ctx context.Context, address, path string) (io.ReadCloser, error) {
+	response, err := o.client().Open(ctx, nodehttp.Request{Method: http.MethodGet, Address: address, Path: path})
 	if err != nil {
-		return nil, err
+		return nil, nodeError(http.MethodGet, path, err)
 	}
-	if request != nil {
-		req.Header.Set("Content-Type", "application/proto")
-	}
-	resp, err := o.http.Do(req)
-	if err != nil {
-		return nil, err
-	}
-	if resp.StatusCode == http.StatusOK {
-		return resp.Body, nil
-	}
-	defer resp.Body.Close()
-	e := &NodeError{Address: address}
-	text, err := io.ReadAll(io.LimitReader(resp.Body, 1<<20))
-	if err != nil || json.Unmarshal(text, &e.Problem) != nil || e.Problem.Code == "" {
-		e.Problem.Message = fmt.Sprintf("unexpected answer %s to %s %s; is it a node of this version?", resp.Status, method, path)
-	}
-	return nil, e
+	return response.Body, nil
 }
 
 // call sends a request to one node and decodes the response.
 func (o *Operator) call(ctx context.Context, method, address, path string, request, response proto.Message) error {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	body, err := o.open(ctx, method, address, path, request)
-	if err != nil {
-		return err
+	r := nodehttp.Request{Method: method, Address: address, Path: path}
+	if request != nil {
+		body, err := proto.Marshal(request)
+		if err != nil {
+			return fmt.Errorf("encode %T: %w", request, err)
+		}
+		r.Header, r.Body = map[string]string{"Content-Type": "application/proto"}, body
 	}
-	defer body.Close()
-	data, err := io.ReadAll(io.LimitReader(body, responseBytesMax))
+	_, data, err := o.client().Read(ctx, r)
 	if err != nil {
-		return fmt.Errorf("%s: incomplete response to %s: %w", address, path, err)
+		return nodeError(method, path, err)
 	}
 	if err := proto.Unmarshal(data, response); err != nil {
 		return fmt.Errorf("%s: invalid response to %s: %w", address, path, err)
@@ -162,14 +153,9 @@ func (o *Operator) call(ctx context.Context, method, address, path string, reque
 func get[T any](ctx context.Context, o *Operator, address, path string) (*T, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	body, err := o.open(ctx, http.MethodGet, address, path, nil)
-	if err != nil {
-		return nil, err
-	}
-	defer body.Close()
 	value := new(T)
-	if err := json.NewDecoder(io.LimitReader(body, responseBytesMax)).Decode(value); err != nil {
-		return nil, fmt.Errorf("%s: invalid response to %s: %w", address, path, err)
+	if err := o.client().Get(ctx, address, path, value); err != nil {
+		return nil, nodeError(http.MethodGet, path, err)
 	}
 	return value, nil
 }

@@ -1,18 +1,16 @@
 package renewal
 
 import (
-	"bytes"
 	"context"
 	"crypto/tls"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"path/filepath"
 	"time"
 
 	"github.com/ringmaster/ringmaster/cluster/certs"
+	"github.com/ringmaster/ringmaster/internal/nodehttp"
 )
 
 // Client renews the certificate of a node.
@@ -57,13 +55,9 @@ func (c *Client) Renew(ctx context.Context) (changed bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	body, err := json.Marshal(&renewRequest{string(request)})
-	if err != nil {
-		return false, err
-	}
 	var got renewResponse
-	if err := c.ask(ctx, http.MethodPost, c.issuer, body, &got); err != nil {
-		return false, err
+	if err := c.ask(ctx, http.MethodPost, c.issuer, &renewRequest{string(request)}, &got); err != nil {
+		return false, fmt.Errorf("renewal at %s: %w", c.issuer, err)
 	}
 	if err := certs.AcceptRenewal(current, c.Name, []byte(got.Certificate), []byte(got.CA), key); err != nil {
 		return false, fmt.Errorf("answer of %s: %w", c.issuer, err)
@@ -85,24 +79,9 @@ func (c *Client) find(ctx context.Context) (*authorityView, error) {
 	return nil, ErrNoIssuer
 }
 
-func (c *Client) ask(ctx context.Context, method, address string, body []byte, into any) error {
+func (c *Client) ask(ctx context.Context, method, address string, body, into any) error {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	r, err := http.NewRequestWithContext(ctx, method, "https://"+address+Path, bytes.NewReader(body))
-	if err != nil {
-		return err
-	}
-	response, err := c.HTTP.RoundTrip(r)
-	if err != nil {
-		return err
-	}
-	defer response.Body.Close()
-	text, err := io.ReadAll(io.LimitReader(response.Body, responseMax))
-	if err != nil {
-		return err
-	}
-	if response.StatusCode != http.StatusOK {
-		return fmt.Errorf("%s answered %s: %.300s", address, response.Status, text)
-	}
-	return json.Unmarshal(text, into)
+	client := nodehttp.Client{Do: c.HTTP.RoundTrip, Secure: true, BytesMax: responseMax}
+	return client.JSON(ctx, nodehttp.Request{Method: method, Address: address, Path: Path}, body, into)
 }

@@ -1,16 +1,12 @@
 package autobackup
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
-	"net/http"
 
-	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/backups"
+	"github.com/ringmaster/ringmaster/internal/nodehttp"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -34,33 +30,10 @@ func (n nodes) up(m *messages.Member) bool {
 
 // ask sends a request with a body in JSON, unless that is nil, and decodes the response.
 func (n nodes) ask(ctx context.Context, m *messages.Member, method, path string, body, into any) error {
-	scheme, text := "http://", []byte(nil)
-	if n.cfg.Peers.Secure {
-		scheme = "https://"
-	}
-	if body != nil {
-		var err error
-		if text, err = json.Marshal(body); err != nil {
-			return err
-		}
-	}
-	request, err := http.NewRequestWithContext(ctx, method, scheme+m.GetApiAddress()+path, bytes.NewReader(text))
-	if err != nil {
-		return err
-	}
-	request.Header.Set("Content-Type", "application/json")
-	response, err := n.cfg.Peers.Transport.RoundTrip(request)
-	if err != nil {
+	client := nodehttp.Client{Do: n.cfg.Peers.Transport.RoundTrip, Secure: n.cfg.Peers.Secure, BytesMax: responseBytesMax}
+	err := client.JSON(ctx, nodehttp.Request{Method: method, Address: m.GetApiAddress(), Path: path}, body, into)
+	if _, ok := errors.AsType[*nodehttp.NoAnswerError](err); ok {
 		return fmt.Errorf("its API at %s does not answer: %w", m.GetApiAddress(), err)
 	}
-	defer response.Body.Close()
-	decoder := json.NewDecoder(io.LimitReader(response.Body, responseBytesMax))
-	if response.StatusCode == http.StatusOK {
-		return decoder.Decode(into)
-	}
-	var problem apitypes.Problem
-	if decoder.Decode(&problem) != nil || problem.Message == "" {
-		return fmt.Errorf("its API at %s answers %s", m.GetApiAddress(), response.Status)
-	}
-	return errors.New(problem.Message)
+	return err
 }

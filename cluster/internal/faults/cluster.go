@@ -1,13 +1,10 @@
 package faults
 
 import (
-	"bytes"
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"net/url"
 	"slices"
@@ -17,6 +14,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/nodehttp"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -162,46 +160,19 @@ func (c *Cluster) faultsOf(ctx context.Context, m *messages.Member, authorizatio
 func (c *Cluster) ask(ctx context.Context, method string, m *messages.Member, path, authorization string, question, answer any) error {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	var body io.Reader
-	if question != nil {
-		text, err := json.Marshal(question)
-		if err != nil {
-			return err
-		}
-		body = bytes.NewReader(text)
-	}
-	scheme := "http"
-	if c.Secure {
-		scheme = "https"
-	}
-	request, err := http.NewRequestWithContext(ctx, method, scheme+"://"+m.GetApiAddress()+path, body)
-	if err != nil {
-		return err
-	}
+	r := nodehttp.Request{Method: method, Address: m.GetApiAddress(), Path: path}
 	if authorization != "" {
-		request.Header.Set("Authorization", authorization)
+		r.Header = map[string]string{"Authorization": authorization}
 	}
-	response, err := c.Others.RoundTrip(request)
-	if err != nil {
+	err := nodehttp.Client{Do: c.Others.RoundTrip, Secure: c.Secure, BytesMax: bytesMax}.JSON(ctx, r, question, answer)
+	if _, ok := errors.AsType[*nodehttp.NoAnswerError](err); ok {
 		return &actors.Error{
 			Code: messages.Code_CODE_UNAVAILABLE, Err: err,
 			Message: fmt.Sprintf("%s does not answer; if its process has stopped, start it again: its data is intact", m.GetName()),
 		}
 	}
-	defer response.Body.Close()
-	text, err := io.ReadAll(io.LimitReader(response.Body, bytesMax))
-	if err != nil {
-		return err
+	if _, ok := errors.AsType[*nodehttp.Error](err); ok {
+		return &actors.Error{Code: messages.Code_CODE_CONFLICT, Message: fmt.Sprintf("%s: %v", m.GetName(), err)}
 	}
-	if response.StatusCode != http.StatusOK {
-		p := apitypes.Problem{}
-		if json.Unmarshal(text, &p) != nil || p.Message == "" {
-			p.Message = response.Status
-		}
-		return &actors.Error{Code: messages.Code_CODE_CONFLICT, Message: fmt.Sprintf("%s: %s", m.GetName(), p.Message)}
-	}
-	if answer == nil {
-		return nil
-	}
-	return json.Unmarshal(text, answer)
+	return err
 }

@@ -6,7 +6,6 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
 	"math/rand/v2"
 	"net/http"
@@ -17,6 +16,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/transport"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/nodehttp"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -162,29 +162,11 @@ func (s *Share) Exchange(ctx context.Context, m *messages.Member) (sent []byte, 
 
 // post sends a file to a member and returns the member's.
 func (s *Share) post(ctx context.Context, to *messages.Member, text []byte) ([]byte, error) {
-	scheme := "http://"
-	if s.tls.Secure() {
-		scheme = "https://"
+	client := nodehttp.Client{Do: s.http.Do, Secure: s.tls.Secure(), BytesMax: accessFileMax}
+	r := nodehttp.Request{Method: http.MethodPost, Address: to.GetApiAddress(), Path: apitypes.AccessFilePath, Body: text}
+	_, theirs, err := client.Read(ctx, r)
+	if e, ok := errors.AsType[*nodehttp.Error](err); ok && e.StatusCode == http.StatusBadRequest {
+		return nil, fmt.Errorf("%w: %.300s", errRejected, e)
 	}
-	request, err := http.NewRequestWithContext(ctx, http.MethodPost, scheme+to.GetApiAddress()+apitypes.AccessFilePath, bytes.NewReader(text))
-	if err != nil {
-		return nil, err
-	}
-	response, err := s.http.Do(request)
-	if err != nil {
-		return nil, err
-	}
-	defer response.Body.Close()
-	theirs, err := io.ReadAll(io.LimitReader(response.Body, accessFileMax+1))
-	switch {
-	case err != nil:
-		return nil, err
-	case response.StatusCode == http.StatusBadRequest:
-		return nil, fmt.Errorf("%w: %.300s", errRejected, theirs)
-	case response.StatusCode != http.StatusOK:
-		return nil, fmt.Errorf("%s: %.200s", response.Status, theirs)
-	case len(theirs) > accessFileMax:
-		return nil, fmt.Errorf("its file has more than %d bytes", accessFileMax)
-	}
-	return theirs, nil
+	return theirs, err
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/nodehttp"
 )
 
 // BundleConfig says what to collect.
@@ -217,26 +218,21 @@ func (b *bundle) collectProfiles(ctx context.Context) {
 		profiles["cpu.pprof"] = fmt.Sprintf("profile?seconds=%d", max(1, int(b.Profile.Seconds())))
 	}
 	for name, path := range profiles {
-		text, err := fetchProfile(ctx, "http://"+b.DebugAddr+"/debug/pprof/"+path, b.Profile+profileGrace)
+		text, err := fetchProfile(ctx, b.DebugAddr, "/debug/pprof/"+path, b.Profile+profileGrace)
 		b.add("profiles/"+name, text, err)
 	}
 }
 
-func fetchProfile(ctx context.Context, url string, limit time.Duration) ([]byte, error) {
+func fetchProfile(ctx context.Context, addr, path string, limit time.Duration) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
-	if err != nil {
-		return nil, err
-	}
-	client := http.Client{Transport: &http.Transport{Proxy: nil, DisableKeepAlives: true}}
-	resp, err := client.Do(req)
+	once := &http.Client{Transport: &http.Transport{Proxy: nil, DisableKeepAlives: true}}
+	client := nodehttp.Client{Do: once.Do, BytesMax: nodeapi.BodyMax}
+	resp, err := client.Open(ctx, nodehttp.Request{Method: http.MethodGet, Address: addr, Path: path})
 	if err != nil {
 		return nil, nodeapi.NetCause(err)
 	}
 	defer resp.Body.Close()
-	if resp.StatusCode != http.StatusOK {
-		return nil, fmt.Errorf("the debug listener answered %s", resp.Status)
-	}
+	// The start of an oversized list of goroutines is still useful.
 	return io.ReadAll(io.LimitReader(resp.Body, nodeapi.BodyMax))
 }

@@ -233,7 +233,7 @@ func (d *doctor) checkEqualSettings(context.Context) Finding {
 }
 
 func (d *doctor) checkServed(ctx context.Context) Finding {
-	if d.Client.Scheme != "https" {
+	if d.Client.Scheme() != "https" {
 		return skipped("the client port has no TLS")
 	}
 	var findings []Finding

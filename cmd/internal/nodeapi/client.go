@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"net/http"
 	"net/http/httptrace"
@@ -16,6 +15,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
+	"github.com/ringmaster/ringmaster/internal/nodehttp"
 )
 
 // answerGrace is added to the timeout, so that the node's own timeout error arrives.
@@ -28,7 +28,7 @@ const BodyMax = 64 << 20
 type Client struct {
 	Remote Remote
 	http   *http.Client
-	Scheme string
+	secure bool
 	// lost, if set, gets the error of each request that was sent but not answered.
 	lost func(addr string, err error)
 }
@@ -45,10 +45,6 @@ func (r *Remote) NewClient() (*Client, error) {
 	if r.Timeout <= 0 {
 		return nil, exit.Errorf(exit.Usage, "--timeout %v must be positive", r.Timeout)
 	}
-	scheme := "http"
-	if c != nil {
-		scheme = "https"
-	}
 	// A machine that is down does not refuse connections. It must not use up the time for
 	// the other nodes.
 	dialer := &net.Dialer{Timeout: r.Timeout / time.Duration(len(r.Addrs))}
@@ -57,42 +53,32 @@ func (r *Remote) NewClient() (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Client{Remote: *r, http: access.Client(transport, token), Scheme: scheme}, nil
+	return &Client{Remote: *r, http: access.Client(transport, token), secure: c != nil}, nil
 }
 
 // Close closes idle connections.
 func (c *Client) Close() { c.http.CloseIdleConnections() }
 
+// Scheme returns "http" or "https".
+func (c *Client) Scheme() string { return c.nodes().Scheme() }
+
+func (c *Client) nodes() nodehttp.Client {
+	return nodehttp.Client{Do: c.http.Do, Secure: c.secure, BytesMax: BodyMax}
+}
+
 // Request sends a request to one node.
 func (c *Client) Request(ctx context.Context, method, addr, path string, body string, headers map[string]string) (http.Header, []byte, error) {
 	var sent atomic.Bool
 	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{WroteHeaders: func() { sent.Store(true) }})
-	req, err := http.NewRequestWithContext(ctx, method, c.Scheme+"://"+addr+path, strings.NewReader(body))
-	if err != nil {
-		return nil, nil, err
+	r := nodehttp.Request{Method: method, Address: addr, Path: path, Header: headers, Body: []byte(body)}
+	header, text, err := c.nodes().Read(ctx, r)
+	if e, answered := errors.AsType[*nodehttp.Error](err); answered {
+		return nil, nil, problemOf(e)
 	}
-	for name, value := range headers {
-		req.Header.Set(name, value)
+	if err != nil && c.lost != nil && sent.Load() {
+		c.lost(addr, err)
 	}
-	unanswered := func(err error) error {
-		if c.lost != nil && sent.Load() {
-			c.lost(addr, err)
-		}
-		return err
-	}
-	resp, err := c.http.Do(req)
-	if err != nil {
-		return nil, nil, unanswered(err)
-	}
-	defer resp.Body.Close()
-	text, err := io.ReadAll(io.LimitReader(resp.Body, BodyMax))
-	if err != nil {
-		return nil, nil, unanswered(fmt.Errorf("%s: the response ended early: %w", addr, err))
-	}
-	if resp.StatusCode == http.StatusOK || resp.StatusCode == http.StatusAccepted {
-		return resp.Header, text, nil
-	}
-	return resp.Header, nil, problemOf(addr, resp, text)
+	return header, text, err
 }
 
 // First tries the nodes in order until one responds. An error response counts as a response.

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"crypto/tls"
 	"crypto/x509"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -17,6 +16,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/certs"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/nodehttp"
 )
 
 // ProblemError is an error response of a node.
@@ -43,12 +43,13 @@ func (e *ProblemError) CommandExitCode() int {
 }
 
 // problemOf converts an unsuccessful response to an error.
-func problemOf(addr string, resp *http.Response, text []byte) *ProblemError {
-	e := &ProblemError{Status: resp.StatusCode}
-	if err := json.Unmarshal(text, &e.Problem); err != nil || e.Code == "" {
-		e.Code, e.Message = apitypes.CodeInternal, fmt.Sprintf("%s answered %s and is not a ringmaster node", addr, resp.Status)
-		if bytes.Contains(text, []byte("to an HTTPS server")) { // as net/http says it
-			e.Message = addr + " requires TLS; add --certs-dir DIR with ca.crt, client.crt and client.key"
+func problemOf(response *nodehttp.Error) *ProblemError {
+	e := &ProblemError{Problem: response.Problem, Status: response.StatusCode}
+	if e.Code == "" {
+		e.Code = apitypes.CodeInternal
+		e.Message = fmt.Sprintf("%s answered %s and is not a ringmaster node", response.Address, response.Status)
+		if bytes.Contains(response.Body, []byte("to an HTTPS server")) { // as net/http says it
+			e.Message = response.Address + " requires TLS; add --certs-dir DIR with ca.crt, client.crt and client.key"
 		}
 	}
 	return e

@@ -32,10 +32,10 @@ func Probe(ctx context.Context, r Remote, path string) error {
 func (c *Client) probeNode(ctx context.Context, addr, path string) error {
 	ctx, cancel := context.WithTimeout(ctx, c.Remote.Timeout)
 	defer cancel()
-	c.Scheme = "http"
+	c.secure = false
 	_, _, err := c.Request(ctx, http.MethodGet, addr, path, "", nil)
 	if problem, answered := errors.AsType[*ProblemError](err); answered && problem.Status == http.StatusBadRequest {
-		c.Scheme = "https" // a TLS port rejects plain HTTP with this status
+		c.secure = true // a TLS port rejects plain HTTP with this status
 		_, _, err = c.Request(ctx, http.MethodGet, addr, path, "", nil)
 	}
 	return err

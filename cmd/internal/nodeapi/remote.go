@@ -95,7 +95,7 @@ func (r *Remote) DashboardURL(ctx context.Context) (string, error) {
 		case !strings.HasPrefix(header.Get("Content-Type"), "text/html"):
 			failed = exit.Errorf(exit.Failed, "the node at %s has no dashboard", addr)
 		default:
-			return c.Scheme + "://" + FriendlyAddr(addr) + "/", nil
+			return c.Scheme() + "://" + FriendlyAddr(addr) + "/", nil
 		}
 	}
 	if none, ok := errors.AsType[*exit.Error](failed); ok {

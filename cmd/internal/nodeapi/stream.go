@@ -16,6 +16,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/nodehttp"
 	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
@@ -142,28 +143,21 @@ func (s *Stream) open(ctx context.Context, addr string) (io.ReadCloser, error) {
 		clear(query)
 	}
 	maps.Copy(query, s.Query)
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, s.Client.Scheme+"://"+addr+s.Path+"?"+query.Encode(), nil)
-	if err != nil {
-		return nil, err
-	}
+	r := nodehttp.Request{Method: http.MethodGet, Address: addr, Path: s.Path + "?" + query.Encode()}
 	if s.Live {
-		req.Header.Set("Last-Event-ID", s.From)
 		// The node's own timeout error has the details, so it must come first.
-		req.Header.Set(apitypes.HeaderRequestTimeout, (s.Client.Remote.Timeout * 9 / 10).String())
+		timeout := s.Client.Remote.Timeout * 9 / 10
+		r.Header = map[string]string{"Last-Event-ID": s.From, apitypes.HeaderRequestTimeout: timeout.String()}
 	}
-	resp, err := s.Client.http.Do(req)
-	if err != nil {
-		return nil, err
-	}
-	if resp.StatusCode == http.StatusOK {
+	resp, err := s.Client.nodes().Open(ctx, r)
+	if err == nil {
 		return resp.Body, nil
 	}
-	defer resp.Body.Close()
-	text, err := io.ReadAll(io.LimitReader(resp.Body, BodyMax))
-	if err != nil {
+	e, answered := errors.AsType[*nodehttp.Error](err)
+	if !answered {
 		return nil, err
 	}
-	p := problemOf(addr, resp, text)
+	p := problemOf(e)
 	if s.Live && p.Status == http.StatusNotFound && strings.HasPrefix(p.Message, "the path of a call is ") {
 		// The error is not final, because another node may be upgraded already.
 		return nil, fmt.Errorf("%s %w", addr, errNoLiveQueries)
