@@ -29,7 +29,7 @@ const (
 type Operations = admin.Operations
 
 // BackupView reads the rows of a partition from a snapshot.
-type BackupView = admin.BackupView
+type BackupView = apitypes.BackupView
 
 // Paths of backups, restores and recoveries.
 const (

@@ -1,5 +1,7 @@
 package apitypes
 
+import "github.com/ringmaster/ringmaster/messages"
+
 // AccessFilePath merges the access file of another node into this node's file, and returns the result unless
 // the two files are now the same.
 const AccessFilePath = "/v1/access/file"
@@ -18,6 +20,14 @@ const (
 	RecoverCopyPath   = "/v1/recover/copy"
 	RecoverPath       = "/v1/recover"
 )
+
+// BackupView reads the rows of a partition from a snapshot. It is not safe for concurrent
+// use.
+type BackupView interface {
+	// Next reads the next chunk; nil after the last one.
+	Next() (*messages.BackupChunk, error)
+	Close() error
+}
 
 // FailingPath lists failing timers, sends and tasks. POST to FailingPath + "/retry" or
 // "/discard" acts on those with the given id parameters, or with all=true on all of them.

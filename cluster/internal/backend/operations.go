@@ -14,9 +14,9 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/actors/ringowner"
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/internal/status"
 	"github.com/ringmaster/ringmaster/cluster/storage"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -31,7 +31,9 @@ type Operations struct {
 }
 
 // Hold implements api.Operations.
-func (o *Operations) Hold(ctx context.Context, partition uint64, id string, most time.Duration) (*messages.HeldPartition, api.BackupView) {
+func (o *Operations) Hold(
+	ctx context.Context, partition uint64, id string, most time.Duration,
+) (*messages.HeldPartition, apitypes.BackupView) {
 	type answer struct {
 		held *messages.HeldPartition
 		view *rows.View

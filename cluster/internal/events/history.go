@@ -1,6 +1,7 @@
 package events
 
 import (
+	"context"
 	"log/slog"
 	"path/filepath"
 	"sync"
@@ -8,7 +9,6 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/access"
-	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/timeline"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -90,10 +90,12 @@ func (r *History) Linked(nodeID string) bool {
 }
 
 // Timeline returns a reader of the whole cluster's history. This node's part also has its start time
-// and the actions in its audit log.
-func (r *History) Timeline(started time.Time, audit *access.AuditLog, peers api.Peers) *timeline.Reader {
+// and the actions in its audit log. get requests JSON from another member.
+func (r *History) Timeline(
+	started time.Time, audit *access.AuditLog, get func(ctx context.Context, address, path string, into any) error,
+) *timeline.Reader {
 	return &timeline.Reader{
-		Masterships: r.Masterships.List, Get: peers.Get,
+		Masterships: r.Masterships.List, Get: get,
 		Own: func() *timeline.Report {
 			return &timeline.Report{Node: r.self.GetName(), Started: started, Observations: r.Journal.List(), Actions: audit.Newest(time.Time{})}
 		},

@@ -27,7 +27,7 @@ import (
 type Operations interface {
 	// Hold pauses the master of a partition, if it is on this node, and returns a view of the
 	// partition, which the caller closes. The view is nil if the answer has a problem.
-	Hold(ctx context.Context, partition uint64, id string, most time.Duration) (*messages.HeldPartition, BackupView)
+	Hold(ctx context.Context, partition uint64, id string, most time.Duration) (*messages.HeldPartition, apitypes.BackupView)
 	// Release ends a pause and reports whether it lasted until now.
 	Release(ctx context.Context, partition uint64, id string) *messages.HeldPartition
 	// Restore passes a chunk to the master of a partition; nil only reads its progress.
@@ -40,14 +40,6 @@ type Operations interface {
 	Recover(ctx context.Context, m *messages.RecoverCopy) error
 	// Recovered records the recovered partitions in the ring's table.
 	Recovered(ctx context.Context, m *messages.RecoverRequest) (*messages.RingChange, error)
-}
-
-// BackupView reads the rows of a partition from a snapshot. It is not safe for concurrent
-// use.
-type BackupView interface {
-	// Next reads the next chunk; nil after the last one.
-	Next() (*messages.BackupChunk, error)
-	Close() error
 }
 
 // Backup serves a node's parts of backups, restores and recoveries.

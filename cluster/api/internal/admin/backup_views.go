@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -33,7 +34,7 @@ type openView struct {
 	kind string
 
 	mu   sync.Mutex
-	view BackupView // nil once it is closed
+	view apitypes.BackupView // nil once it is closed
 	// taken means that a request reads the view; no other can.
 	taken bool
 }
@@ -42,7 +43,7 @@ type openView struct {
 func NewBackupViews(idle time.Duration) *BackupViews { return &BackupViews{idle: idle} }
 
 // put adds a view. It returns false if the attempt has one for the partition already.
-func (b *BackupViews) put(id string, partition uint64, v BackupView, kind string) bool {
+func (b *BackupViews) put(id string, partition uint64, v apitypes.BackupView, kind string) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	name := viewName{id, partition}
