@@ -3,7 +3,6 @@ package bench
 import (
 	"context"
 	"crypto/rand"
-	"encoding/binary"
 	"encoding/hex"
 	mathrand "math/rand/v2"
 	"strconv"
@@ -12,6 +11,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/client"
+	"github.com/ringmaster/ringmaster/internal/load"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -30,11 +30,12 @@ type Config struct {
 // Run is one measurement. Clients have no goroutines: the reply to a command starts
 // the next one.
 type Run struct {
-	*meter
-	cfg    Config
-	load   *Workload
-	client *client.Client
-	keys   []keyState
+	cfg      Config
+	workload *Workload
+	client   *client.Client
+	keys     []keyState
+	// zero is the origin of the times in keys.
+	zero time.Time
 }
 
 // keyState is one actor with the outcomes of its commands.
@@ -57,36 +58,21 @@ func (k *keyState) ended(number, start, now int64, code messages.Code) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.gap = max(k.gap, now-max(start, k.success))
-	switch code {
-	case messages.Code_CODE_OK:
+	switch {
+	case code == messages.Code_CODE_OK:
 		k.acked++
 		k.last = max(k.last, number)
 		k.success = max(k.success, now)
-	case messages.Code_CODE_OUTCOME_UNKNOWN, messages.Code_CODE_SESSION_EXPIRED:
+	case outcomeUnknown(code):
 		k.unknown++
 		k.open = append(k.open, number)
 	}
 }
 
-// caller is one client. It waits for a reply before its next command.
-type caller struct {
-	run   *Run
-	shard *shard
-	rand  *mathrand.PCG
-	index int
-
-	key    *keyState
-	number int64
-	start  int64
-	call   *messages.Call
-	// done is onReply, allocated once.
-	done func(*messages.Reply)
-}
-
 // New prepares a run. It adds keys if the workload needs one for each client.
-func New(cfg Config, load *Workload, c *client.Client) *Run {
-	r := &Run{meter: newMeter(), cfg: cfg, load: load, client: c}
-	if load.exclusive {
+func New(cfg Config, workload *Workload, c *client.Client) *Run {
+	r := &Run{cfg: cfg, workload: workload, client: c, zero: time.Now()}
+	if workload.exclusive {
 		// Each key has one client, so that the last acknowledged value is known.
 		cfg.Keys = max(cfg.Keys, cfg.Clients)
 	}
@@ -107,61 +93,49 @@ func newPrefix() string {
 
 // Measure runs the clients and returns their results.
 func (r *Run) Measure(ctx context.Context) *Report {
-	var seed [8]byte
-	_, _ = rand.Read(seed[:])
-	for i := range r.cfg.Clients {
-		c := &caller{
-			run: r, shard: &r.shards[i%shardCount], index: i,
-			rand: mathrand.NewPCG(binary.BigEndian.Uint64(seed[:]), uint64(i)),
+	report := measure(ctx, r.cfg, func(l *load.Load) {
+		for i := range r.cfg.Clients {
+			l.Chain(func(done func(error)) { r.send(r.chooseKey(i), done) })
 		}
-		c.done = c.onReply
-		r.pending.Add(1)
-		c.next()
-	}
-	report := r.measure(ctx, r.cfg)
-	report.Workload, report.Keys, report.ValueBytes = r.load.Name, len(r.keys), r.load.valueBytes
+	})
+	report.Workload, report.Keys, report.ValueBytes = r.workload.Name, len(r.keys), r.workload.valueBytes
 	for i := range r.keys {
 		report.MaxGapMs = max(report.MaxGapMs, float64(r.keys[i].gap)/1e6)
 	}
 	return report
 }
 
-// next sends the client's next command, or stops the client.
-func (c *caller) next() {
-	r := c.run
-	if r.stopping.Load() {
-		r.pending.Done()
-		return
+// chooseKey returns a random key for the client with an index.
+func (r *Run) chooseKey(index int) *keyState {
+	if !r.workload.exclusive {
+		return &r.keys[mathrand.IntN(len(r.keys))]
 	}
-	if r.load.exclusive {
-		// This client owns the keys index, index+clients, index+2*clients, ...
-		own := (len(r.keys) - c.index + r.cfg.Clients - 1) / r.cfg.Clients
-		c.key = &r.keys[c.index+int(c.rand.Uint64()%uint64(own))*r.cfg.Clients]
-	} else {
-		c.key = &r.keys[c.rand.Uint64()%uint64(len(r.keys))]
-	}
-	c.key.mu.Lock()
-	c.key.issued++
-	c.number = c.key.issued
-	c.key.mu.Unlock()
-	c.start = r.now()
-	// client.Go owns a call until its reply, so each call is a new one.
-	c.call = &messages.Call{
-		Kind: r.load.kind, Key: c.key.name, Method: r.load.command, Payload: r.load.payload(c.number), Query: r.load.reads,
-		TimeoutMs: uint32(r.cfg.Timeout.Milliseconds()),
-	}
-	r.client.Go(c.call, c.done)
+	// This client owns the keys index, index+clients, index+2*clients, ...
+	own := (len(r.keys) - index + r.cfg.Clients - 1) / r.cfg.Clients
+	return &r.keys[index+mathrand.IntN(own)*r.cfg.Clients]
 }
 
-func (c *caller) onReply(reply *messages.Reply) {
-	now, code := c.run.now(), reply.GetCode()
-	c.key.ended(c.number, c.start, now, code)
-	if c.run.cfg.Receipt != nil && code == messages.Code_CODE_OK && !c.run.load.reads {
-		c.run.cfg.Receipt(actors.ReceiptOf(c.call, reply))
+// send starts a key's next command.
+func (r *Run) send(key *keyState, done func(error)) {
+	key.mu.Lock()
+	key.issued++
+	number := key.issued
+	key.mu.Unlock()
+	w, start := r.workload, r.now()
+	call := &messages.Call{
+		Kind: w.kind, Key: key.name, Method: w.command, Payload: w.payload(number), Query: w.reads,
+		TimeoutMs: uint32(r.cfg.Timeout.Milliseconds()),
 	}
-	c.run.record(c.shard, c.start, now, reply)
-	c.next()
+	r.client.Go(call, func(reply *messages.Reply) {
+		key.ended(number, start, r.now(), reply.GetCode())
+		if r.cfg.Receipt != nil && reply.GetCode() == messages.Code_CODE_OK && !w.reads {
+			r.cfg.Receipt(actors.ReceiptOf(call, reply))
+		}
+		done(actors.FromReply(reply))
+	})
 }
+
+func (r *Run) now() int64 { return int64(time.Since(r.zero)) }
 
 // Verify reads back every key that got a command, and adds the results to the report. The
 // workload must be verifiable.
@@ -174,7 +148,7 @@ func (r *Run) Verify(ctx context.Context, report *Report) {
 	for range min(r.cfg.Clients, 256) {
 		readers.Go(func() {
 			for key := range work {
-				lost, duplicated, err := r.load.verify(ctx, r.client, key)
+				lost, duplicated, err := r.workload.verify(ctx, r.client, key)
 				mu.Lock()
 				report.Lost += lost
 				report.Duplicated += duplicated

@@ -10,7 +10,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/workflow"
-	"github.com/ringmaster/ringmaster/messages"
+	"github.com/ringmaster/ringmaster/internal/load"
 )
 
 const (
@@ -38,7 +38,7 @@ func ExecuteWith(c actors.Client) Execute {
 // MeasureWorkflow lets each client execute one run after another, each with a new ID. It returns an
 // error if a first run, which it does not measure, fails.
 func MeasureWorkflow(ctx context.Context, cfg Config, steps int, clients []Execute) (*Report, error) {
-	m, prefix := newMeter(), newPrefix()
+	prefix := newPrefix()
 	execute := func(client Execute, number int64, steps int) (uint32, error) {
 		ctx, cancel := context.WithTimeout(ctx, cfg.Timeout)
 		defer cancel()
@@ -48,26 +48,18 @@ func MeasureWorkflow(ctx context.Context, cfg Config, steps int, clients []Execu
 		return nil, fmt.Errorf("run the workflow of examples/%s, which the nodes must serve: %w", WorkflowKind, err)
 	}
 	var runs, lost, duplicated atomic.Int64
-	for i, client := range clients {
-		m.pending.Go(func() {
-			for !m.stopping.Load() {
-				start := m.now()
+	report := measure(ctx, cfg, func(l *load.Load) {
+		for _, client := range clients {
+			l.Go(func() error {
 				counted, err := execute(client, runs.Add(1), steps)
-				if ctx.Err() != nil {
-					return
-				}
-				reply := &messages.Reply{Code: messages.Code_CODE_OK}
-				if err != nil {
-					reply = actors.ToReply(err)
-				} else {
+				if err == nil {
 					lost.Add(max(int64(steps)-int64(counted), 0))
 					duplicated.Add(max(int64(counted)-int64(steps), 0))
 				}
-				m.record(&m.shards[i%shardCount], start, m.now(), reply)
-			}
-		})
-	}
-	report := m.measure(ctx, cfg)
+				return err
+			})
+		}
+	})
 	report.Workload, report.Steps, report.Keys = Workflow, steps, int(runs.Load())
 	report.Verified, report.Lost, report.Duplicated = int(report.Acknowledged), lost.Load(), duplicated.Load()
 	return report, nil

@@ -220,7 +220,7 @@ var dependencies = []dependency{
 	},
 	{
 		"github.com/HdrHistogram/hdrhistogram-go",
-		[]string{"cmd/internal/bench", "cluster/..."},
+		[]string{"internal/load", "cluster/..."},
 		nil,
 		"latency percentiles without storing every sample",
 	},
