@@ -17,6 +17,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/cluster"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/load"
 )
 
 var (
@@ -48,14 +49,14 @@ func BenchmarkBacklog(b *testing.B) {
 	defer n.starve()()
 	run("resume")
 	var took []time.Duration
-	began, peak, interrupted := time.Now(), 0, false
+	began, peak, interrupted := time.Now(), int64(0), false
 	for rung := 0; rung < *dueTimers; {
 		for range 10 {
 			took = append(took, n.addOne(len(took)))
 			pause(100 * time.Millisecond)
 		}
 		for _, name := range n.Nodes() {
-			peak = max(peak, n.resident(name))
+			peak = max(peak, n.usage(name).Resident)
 		}
 		var terms uint64
 		if rung, terms = n.progress(); terms != before {
@@ -67,10 +68,9 @@ func BenchmarkBacklog(b *testing.B) {
 			interrupted = true
 		}
 	}
-	slices.Sort(took)
 	b.ReportMetric(float64(*dueTimers)/time.Since(began).Seconds(), "timers/s")
-	b.ReportMetric(float64(took[len(took)/2].Milliseconds()), "call-p50-ms")
-	b.ReportMetric(float64(took[len(took)-1].Milliseconds()), "call-max-ms")
+	b.ReportMetric(float64(load.Median(took).Milliseconds()), "call-p50-ms")
+	b.ReportMetric(float64(slices.Max(took).Milliseconds()), "call-max-ms")
 	b.ReportMetric(float64(peak>>20), "peak-MiB")
 }
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/cluster"
+	"github.com/ringmaster/ringmaster/internal/load"
 )
 
 var (
@@ -25,9 +26,9 @@ func compare(b *testing.B, unit string, base, other func() float64) {
 		bases, others = append(bases, base()), append(others, other())
 	}
 	b.Logf("%s of each run: %.0f, base %.0f", unit, others, bases)
-	b.ReportMetric(percentile(bases, 50), "base-"+unit)
-	b.ReportMetric(percentile(others, 50), unit)
-	b.ReportMetric(percentile(others, 50)/percentile(bases, 50), "ratio")
+	b.ReportMetric(load.Median(bases), "base-"+unit)
+	b.ReportMetric(load.Median(others), unit)
+	b.ReportMetric(load.Median(others)/load.Median(bases), "ratio")
 }
 
 // BenchmarkCPU compares the nodes' CPU time per write with that of a single partition.
@@ -35,13 +36,9 @@ func BenchmarkCPU(b *testing.B) {
 	with := func(partitions int) func() float64 {
 		return func() float64 {
 			n := start(b, partitions)
-			l := n.load(*active, 0)
-			before := n.cpu(n.Nodes()...)
-			writes := len(l.measure().took)
-			used := n.cpu(n.Nodes()...) - before
-			l.stop()
+			micros := n.cpuPerWrite()
 			n.check(n.Close())
-			return float64(used.Microseconds()) / float64(writes)
+			return micros
 		}
 	}
 	compare(b, "us/write", with(1), with(cluster.DefaultPartitions))
@@ -53,11 +50,11 @@ func BenchmarkInactive(b *testing.B) {
 		return func() float64 {
 			n := start(b, cluster.DefaultPartitions)
 			n.fill(keys, valueBytes)
-			l := n.load(keys, 0)
-			s := l.measure()
-			l.stop()
+			l, stop := n.write(keys, valueBytes, 0)
+			s := l.Measure(*duration)
+			stop()
 			n.check(n.Close())
-			return s.perSecond
+			return s.PerSecond()
 		}
 	}
 	compare(b, "writes/s", with(*active), with(1_000_000))
@@ -69,13 +66,14 @@ func BenchmarkIdle(b *testing.B) {
 	pause(*warmup)
 	before := map[string]time.Duration{}
 	for _, name := range n.Nodes() {
-		before[name] = n.cpu(name)
+		before[name] = n.usage(name).CPU
 	}
 	period := 3 * *duration
 	pause(period)
-	cpu, memory := time.Duration(0), 0
+	cpu, memory := time.Duration(0), int64(0)
 	for name, used := range before {
-		cpu, memory = max(cpu, n.cpu(name)-used), max(memory, n.resident(name))
+		u := n.usage(name)
+		cpu, memory = max(cpu, u.CPU-used), max(memory, u.Resident)
 	}
 	b.ReportMetric(100*cpu.Seconds()/period.Seconds(), "%core")
 	b.ReportMetric(float64(memory>>20), "MiB")
@@ -90,7 +88,7 @@ func BenchmarkJoin(b *testing.B) {
 		took = append(took, n.grow(time.Minute))
 		n.check(n.Close())
 	}
-	b.ReportMetric(percentile(took, 50).Seconds(), "s")
+	b.ReportMetric(load.Median(took).Seconds(), "s")
 }
 
 // BenchmarkMoves measures calls while two nodes join three that hold much data.
@@ -99,41 +97,36 @@ func BenchmarkMoves(b *testing.B) {
 	count := int(*gigabytes * 1e9 / size)
 	n := start(b, cluster.DefaultPartitions, "--move-rate", *moveRate)
 	n.fill(count, size)
-	l := n.load(*active, *rate)
-	samples := map[string]sample{}
-	samples["before"] = l.during(func() { pause(3 * *duration) })
-	samples["moving"] = l.during(func() { b.ReportMetric(n.grow(time.Hour).Seconds(), "s") })
-	samples["after"] = l.during(func() { pause(3 * *duration) })
-	l.stop()
+	l, stop := n.write(*active, valueBytes, *rate)
+	samples := map[string]load.Sample{}
+	samples["before"] = l.Measure(3 * *duration)
+	samples["moving"] = l.During(func() { b.ReportMetric(n.grow(time.Hour).Seconds(), "s") })
+	samples["after"] = l.Measure(3 * *duration)
+	stop()
 	n.verify(*active, count, size)
-	var course []float64
-	for part := range slices.Chunk(samples["moving"].took, len(samples["moving"].took)/30+1) {
-		course = append(course, sample{took: part}.millis(99))
-	}
-	b.Logf("p99 in ms in the course of the moves: %.0f, before: %.0f", course, samples["before"].millis(99))
 	for name, s := range samples {
-		b.ReportMetric(s.perSecond, name+"-writes/s")
-		b.ReportMetric(s.millis(99), name+"-p99-ms")
-		b.ReportMetric(s.millis(100), name+"-max-ms")
+		b.ReportMetric(s.PerSecond(), name+"-writes/s")
+		b.ReportMetric(s.Millis(99), name+"-p99-ms")
+		b.ReportMetric(s.Millis(100), name+"-max-ms")
 	}
 }
 
 // BenchmarkFailover measures the longest call after each kill -9 of a node.
 func BenchmarkFailover(b *testing.B) {
 	n := start(b, cluster.DefaultPartitions)
-	l := n.load(*active, 0)
+	l, stop := n.write(*active, valueBytes, 0)
 	var longest []float64
 	for i := range *kills {
 		name := n.Nodes()[i%3]
-		s := l.during(func() {
+		s := l.During(func() {
 			n.check(n.Kill(name))
 			pause(2 * time.Second)
 			n.check(n.Start(b.Context(), name))
 			n.until("the node to get its share back", time.Minute, func() bool { return n.whole() && n.balanced() })
 		})
-		longest = append(longest, s.millis(100))
+		longest = append(longest, s.Millis(100))
 	}
-	l.stop()
-	b.ReportMetric(percentile(longest, 50), "p50-ms")
-	b.ReportMetric(percentile(longest, 100), "max-ms")
+	stop()
+	b.ReportMetric(load.Median(longest), "p50-ms")
+	b.ReportMetric(slices.Max(longest), "max-ms")
 }

@@ -4,7 +4,6 @@ import (
 	"flag"
 	"fmt"
 	"io/fs"
-	"math/rand/v2"
 	"path/filepath"
 	"strconv"
 	"sync"
@@ -12,8 +11,6 @@ import (
 	"syscall"
 	"testing"
 	"time"
-
-	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/cluster"
 	"github.com/ringmaster/ringmaster/examples/register"
@@ -36,50 +33,38 @@ func BenchmarkCapacity(b *testing.B) {
 	want := workload{actors: float64(*stored), active: float64(*active), state: float64(*stateBytes), writes: float64(*writeRate)}.estimate()
 	n := start(b, cluster.DefaultPartitions, "--memory", fmt.Sprintf("%.0fMiB", want.memory/mib))
 	peakDisk := n.watchDisk()
-	payload := randomWrites(*stateBytes)
 	began := time.Now()
-	n.create(*stored, payload)
+	n.create(*stored, *stateBytes)
 	created := time.Since(began)
 
-	l := n.loadWith(*active, *writeRate, payload)
-	before := n.cpu(n.Nodes()...)
-	s := l.measure()
-	cores := (n.cpu(n.Nodes()...) - before).Seconds() / duration.Seconds()
-	l.stop()
+	l, stop := n.write(*active, *stateBytes, *writeRate)
+	before := n.cpu()
+	s := l.Measure(*duration)
+	cores := (n.cpu() - before).Seconds() / s.Period.Seconds()
+	stop()
 	n.verifySizes(*stored, *stateBytes)
-	memory := 0
+	var memory int64
 	for _, name := range n.Nodes() {
-		memory = max(memory, n.peakResident(name))
+		memory = max(memory, n.usage(name).Peak)
 	}
 
 	fmt.Printf("Created %d actors of %d bytes in %.0f s. Then %.0f writes/s to %d of them, p99 %.0f ms.\n\n",
-		*stored, *stateBytes, created.Seconds(), s.perSecond, *active, s.millis(99))
+		*stored, *stateBytes, created.Seconds(), s.PerSecond(), *active, s.Millis(99))
 	fmt.Printf("| | estimated | measured |\n|---|---:|---:|\n")
 	fmt.Printf("| peak RSS of a node | %.0f MiB | %d MiB |\n", want.memory/mib, memory/mib)
 	fmt.Printf("| peak size of a data directory | %.0f MiB | %d MiB |\n", want.disk/mib, peakDisk()/mib)
 	fmt.Printf("| cores of all nodes | %.2f | %.2f |\n\n", want.cores, cores)
 }
 
-// randomWrites returns requests whose values neither compress nor resemble each other.
-func randomWrites(size int) func() []byte {
-	text := valueOf(0, 16*mib+size)
-	return func() []byte {
-		from := rand.IntN(len(text) - size)
-		payload, _ := proto.Marshal(&registerpb.WriteRequest{Value: text[from : from+size]})
-		return payload
-	}
-}
-
 // create writes each register once. Unlike fill, it leaves the logs and garbage of real calls.
-func (n *nodes) create(count int, payload func() []byte) {
+func (n *nodes) create(count, size int) {
 	c := n.dial()
 	defer c.Close()
-	inFlight := make(chan struct{}, max(1, min(2048, 4*mib/len(payload()))))
+	inFlight := make(chan struct{}, max(1, min(2048, 4*mib/size)))
 	var failed atomic.Pointer[messages.Reply]
 	for key := 0; key < count && failed.Load() == nil; key++ {
 		inFlight <- struct{}{}
-		call := &messages.Call{Kind: "register", Key: strconv.Itoa(key), Method: "Write", Payload: payload(), TimeoutMs: 30_000}
-		c.Go(call, func(reply *messages.Reply) {
+		c.Go(writeCall(key, size, 30*time.Second), func(reply *messages.Reply) {
 			if reply.GetCode() != messages.Code_CODE_OK {
 				failed.Store(reply)
 			}

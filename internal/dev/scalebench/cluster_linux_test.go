@@ -3,10 +3,7 @@ package scalebench
 import (
 	"encoding/json"
 	"flag"
-	"fmt"
 	"net/http"
-	"os"
-	"path/filepath"
 	"slices"
 	"testing"
 	"time"
@@ -14,6 +11,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster"
 	"github.com/ringmaster/ringmaster/cluster/chaos"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/load"
 )
 
 var program = flag.String("program", "", "the built ringmaster program; without it, the benchmarks are skipped")
@@ -94,30 +92,16 @@ func (n *nodes) grow(limit time.Duration) time.Duration {
 	return time.Since(began)
 }
 
-// cpu returns the CPU time of some nodes so far.
-func (n *nodes) cpu(names ...string) (total time.Duration) {
-	for _, name := range names {
-		threads, err := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/schedstat", n.PID(name)))
-		n.check(err)
-		for _, thread := range threads {
-			var used time.Duration
-			n.scan(thread, &used)
-			total += used
-		}
+func (n *nodes) usage(name string) load.Usage {
+	u, err := load.UsageOf(n.PID(name))
+	n.check(err)
+	return u
+}
+
+// cpu returns the CPU time of all nodes so far.
+func (n *nodes) cpu() (total time.Duration) {
+	for _, name := range n.Nodes() {
+		total += n.usage(name).CPU
 	}
 	return total
-}
-
-// resident returns the memory of a node in bytes.
-func (n *nodes) resident(name string) int {
-	var size, pages int
-	n.scan(fmt.Sprintf("/proc/%d/statm", n.PID(name)), &size, &pages)
-	return pages * os.Getpagesize()
-}
-
-func (n *nodes) scan(path string, into ...any) {
-	text, err := os.ReadFile(path)
-	n.check(err)
-	_, err = fmt.Sscan(string(text), into...)
-	n.check(err)
 }

@@ -1,7 +1,6 @@
 package scalebench
 
 import (
-	"encoding/json"
 	"net/http"
 	"slices"
 	"testing"
@@ -31,24 +30,10 @@ func BenchmarkShrunken(b *testing.B) {
 	b.ReportMetric(float64(shrunken.groups()), "groups")
 }
 
-// cpuPerWrite applies load, and returns the CPU time of all nodes per write in microseconds.
-func (n *nodes) cpuPerWrite() float64 {
-	l := n.load(*active, 0)
-	defer l.stop()
-	before := n.cpu(n.Nodes()...)
-	writes := len(l.measure().took)
-	return float64((n.cpu(n.Nodes()...) - before).Microseconds()) / float64(writes)
-}
-
 // groups counts the groups on the first node, without the system partition.
 func (n *nodes) groups() int {
-	request, err := http.NewRequestWithContext(n.b.Context(), http.MethodGet, "http://"+n.Addresses()[0]+"/v1/status", nil)
-	n.check(err)
-	response, err := http.DefaultClient.Do(request)
-	n.check(err)
-	defer response.Body.Close()
 	var status apitypes.Status
-	n.check(json.NewDecoder(response.Body).Decode(&status))
+	n.request(http.MethodGet, "http://"+n.Addresses()[0]+"/v1/status", "", &status)
 	groups := map[uint64]bool{}
 	for _, p := range status.Partitions {
 		groups[p.Group] = true

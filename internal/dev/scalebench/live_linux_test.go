@@ -6,9 +6,8 @@ import (
 	"flag"
 	"fmt"
 	"net"
-	"os"
+	"slices"
 	"strconv"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -18,6 +17,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/client"
 	"github.com/ringmaster/ringmaster/examples/register"
 	"github.com/ringmaster/ringmaster/examples/register/registerpb"
+	"github.com/ringmaster/ringmaster/internal/load"
 )
 
 var (
@@ -38,29 +38,29 @@ func measureLive(b *testing.B, keys, changes int) {
 	node := n.Nodes()[0]
 	a := n.follow(n.Addresses()[0], keys)
 	defer a.close()
-	b.ReportMetric(float64(n.resident(node))/1e6, "open-MB")
+	b.ReportMetric(float64(n.usage(node).Resident)/1e6, "open-MB")
 
 	c := n.dial()
 	defer c.Close()
 	var writes, arrivals []time.Duration
-	before := n.cpu(node)
+	before := n.usage(node).CPU
 	for i := range changes {
 		write, arrival := a.change(c, i%keys)
 		writes, arrivals = append(writes, write), append(arrivals, arrival)
 	}
-	b.ReportMetric((n.cpu(node)-before).Seconds()*1000/float64(changes), "cpu-ms/change")
-	b.ReportMetric(sample{took: writes}.millis(50), "write-p50-ms")
-	b.ReportMetric(sample{took: arrivals}.millis(50), "arrival-p50-ms")
-	b.ReportMetric(sample{took: arrivals}.millis(100), "arrival-max-ms")
+	b.ReportMetric((n.usage(node).CPU-before).Seconds()*1000/float64(changes), "cpu-ms/change")
+	b.ReportMetric(load.Median(writes).Seconds()*1000, "write-p50-ms")
+	b.ReportMetric(load.Median(arrivals).Seconds()*1000, "arrival-p50-ms")
+	b.ReportMetric(slices.Max(arrivals).Seconds()*1000, "arrival-max-ms")
 
-	l := n.load(keys, *liveRate)
+	l, stop := n.write(keys, valueBytes, *liveRate)
 	events := a.events.Load()
-	loaded := l.measure()
+	loaded := l.Measure(*duration)
 	b.ReportMetric(float64(a.events.Load()-events)/duration.Seconds(), "loaded-events/s")
-	b.ReportMetric(loaded.millis(99), "loaded-write-p99-ms")
-	l.stop()
+	b.ReportMetric(loaded.Millis(99), "loaded-write-p99-ms")
+	stop()
 	a.change(c, 0)
-	b.ReportMetric(float64(n.peakResident(node))/1e6, "peak-MB")
+	b.ReportMetric(float64(n.usage(node).Peak)/1e6, "peak-MB")
 }
 
 // audience is the followers of some registers.
@@ -166,15 +166,4 @@ func (a *audience) close() {
 		conn.Close()
 	}
 	a.reading.Wait()
-}
-
-// peakResident returns the most memory that a node has had, in bytes.
-func (n *nodes) peakResident(name string) int {
-	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", n.PID(name)))
-	n.check(err)
-	_, line, _ := strings.Cut(string(status), "VmHWM:")
-	var kib int
-	_, err = fmt.Sscan(line, &kib)
-	n.check(err)
-	return kib << 10
 }

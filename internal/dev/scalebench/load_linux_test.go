@@ -4,17 +4,16 @@ import (
 	"flag"
 	"math/rand/v2"
 	"runtime/debug"
-	"slices"
 	"strconv"
-	"strings"
-	"sync"
 	"sync/atomic"
 	"time"
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/client"
 	"github.com/ringmaster/ringmaster/examples/register/registerpb"
+	"github.com/ringmaster/ringmaster/internal/load"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -27,115 +26,56 @@ var (
 
 const valueBytes = 64
 
-// load writes to random registers.
-type load struct {
-	nodes   *nodes
-	client  *client.Client
-	keys    int
-	payload func() []byte
-	running sync.WaitGroup
-	stopped atomic.Bool
-
-	mu   sync.Mutex
-	took []time.Duration
-	// problem is the newest error of the failed calls.
-	failed  int
-	problem string
-}
-
 func (n *nodes) dial() *client.Client {
 	c, err := client.Dial(n.b.Context(), n.Addresses())
 	n.check(err)
 	return c
 }
 
-// load starts the callers and warms up. With a rate, calls start at fixed intervals instead,
-// however many are pending.
-func (n *nodes) load(keys, rate int) *load {
-	payload, err := proto.Marshal(&registerpb.WriteRequest{Value: strings.Repeat(".", valueBytes)})
-	n.check(err)
-	return n.loadWith(keys, rate, func() []byte { return payload })
+// writeCall returns a call that writes a random value to a register.
+func writeCall(key, size int, timeout time.Duration) *messages.Call {
+	payload, _ := proto.Marshal(&registerpb.WriteRequest{Value: load.Value(size)})
+	return &messages.Call{
+		Kind: "register", Key: strconv.Itoa(key), Method: "Write", Payload: payload, TimeoutMs: uint32(timeout.Milliseconds()),
+	}
 }
 
-// loadWith is load with other requests.
-func (n *nodes) loadWith(keys, rate int, payload func() []byte) *load {
+// write starts callers that write values of a size to random registers, and warms up. With a rate, calls
+// start at fixed intervals instead. stop ends the load, and fails the benchmark if a call failed.
+func (n *nodes) write(keys, size, rate int) (l *load.Load, stop func()) {
 	debug.SetGCPercent(400) // as in "ringmaster bench"
-	l := &load{nodes: n, client: n.dial(), keys: keys, payload: payload}
+	c := n.dial()
+	var failed atomic.Int64
+	var newest atomic.Pointer[error]
+	l = load.New(n.b.Context(), func(err error) {
+		failed.Add(1)
+		newest.Store(&err)
+	})
+	start := func(done func(error)) {
+		c.Go(writeCall(rand.IntN(keys), size, 5*time.Second), func(reply *messages.Reply) { done(actors.FromReply(reply)) })
+	}
 	if rate > 0 {
-		l.running.Go(func() {
-			for due := time.Now(); !l.stopped.Load(); due = due.Add(time.Second / time.Duration(rate)) {
-				pause(time.Until(due))
-				l.call(due, false)
-			}
-		})
+		l.Pace(rate, start)
 	} else {
 		for range *callers {
-			l.call(time.Now(), true)
+			l.Chain(start)
 		}
 	}
-	pause(*warmup)
-	return l
-}
-
-// call makes one call. With again, its reply starts the next.
-func (l *load) call(began time.Time, again bool) {
-	l.running.Add(1)
-	call := &messages.Call{Kind: "register", Key: strconv.Itoa(rand.IntN(l.keys)), Method: "Write", Payload: l.payload(), TimeoutMs: 5000}
-	l.client.Go(call, func(reply *messages.Reply) {
-		defer l.running.Done()
-		now := time.Now()
-		l.mu.Lock()
-		l.took = append(l.took, now.Sub(began))
-		if reply.GetCode() != messages.Code_CODE_OK {
-			l.failed++
-			l.problem = reply.GetMessage()
+	l.Wait(*warmup)
+	return l, func() {
+		l.Stop(n.b.Context())
+		c.Close()
+		if failed.Load() > 0 {
+			n.b.Errorf("%d calls failed, the last one with: %v", failed.Load(), *newest.Load())
 		}
-		l.mu.Unlock()
-		if again && !l.stopped.Load() {
-			l.call(now, true)
-		}
-	})
-}
-
-// stop ends the load. It fails the benchmark if a call failed.
-func (l *load) stop() {
-	l.stopped.Store(true)
-	l.running.Wait()
-	l.client.Close()
-	if l.failed > 0 {
-		l.nodes.b.Errorf("%d calls failed, the last one with: %s", l.failed, l.problem)
 	}
 }
 
-// sample describes the calls that ended in a period.
-type sample struct {
-	took      []time.Duration
-	perSecond float64
-}
-
-// during returns the calls that end while f runs.
-func (l *load) during(f func()) sample {
-	l.take()
-	began := time.Now()
-	f()
-	took := l.take()
-	return sample{took, float64(len(took)) / time.Since(began).Seconds()}
-}
-
-func (l *load) take() []time.Duration {
-	l.mu.Lock()
-	took := l.took
-	l.took = nil
-	l.mu.Unlock()
-	return took
-}
-
-func (l *load) measure() sample { return l.during(func() { pause(*duration) }) }
-
-// millis returns a percentile of the calls' times.
-func (s sample) millis(p int) float64 { return percentile(s.took, p).Seconds() * 1000 }
-
-func percentile[T time.Duration | float64](all []T, p int) T {
-	slices.Sort(all)
-	return all[(len(all)*p+99)/100-1]
+// cpuPerWrite applies load, and returns the CPU time of all nodes per write in microseconds.
+func (n *nodes) cpuPerWrite() float64 {
+	l, stop := n.write(*active, valueBytes, 0)
+	defer stop()
+	before := n.cpu()
+	s := l.Measure(*duration)
+	return s.MicrosPerCall(n.cpu() - before)
 }
