@@ -1,7 +1,7 @@
 # Requires Go, a C compiler for the race detector, and npm for buf. Other tools run at
 # pinned versions, from the user's cache.
 .DEFAULT_GOAL := all
-.PHONY: all help build builds release image deploy package profile test modules clients chat nats nginx s3 protoactor upgrade race slow long lint ringvet checkpython fix generate reference checkgenerate breaking released cover bench scalebench writebench peerbench fuzz sim seeds plants mistakes reach model dashboard checkdashboard dashboardtest screenshots clean
+.PHONY: all help build builds release image deploy package profile test modules clients chat nats nginx s3 protoactor upgrade race slow long lint ringvet checkpython fix generate reference checkgenerate breaking released cover bench scalebench writebench fuzz sim seeds plants mistakes reach model dashboard checkdashboard dashboardtest screenshots clean
 
 GO            ?= go
 # .ci/golangci-lint has the version.
@@ -197,13 +197,10 @@ bench: ## run the benchmarks
 scalebench: build ## run the benchmarks BENCH of docs/scale.md on real processes, with the flags ARGS
 	$(GO) test ./internal/dev/scalebench -run '^$$' -bench '(?i)$(or $(BENCH),.)' -benchtime 1x -timeout 3h -args -program=$(TMP)/ringmaster $(ARGS)
 
-writebench: build ## compare writes with etcd and Restate, with the flags ARGS; ARGS=-help lists them
-	cd internal/dev/writebench/peers && $(GO) build -o $(TMP)/etcd go.etcd.io/etcd/server/v3 && $(GO) build -o $(TMP)/restate-counter .
+writebench: build ## compare with etcd, Restate and Proto.Actor, with the flags ARGS; ARGS=-help lists them
+	cd internal/dev/writebench/peers && $(GO) build -o $(TMP)/etcd go.etcd.io/etcd/server/v3 && $(GO) build -o $(TMP)/restate-handlers .
 	cd internal/dev/writebench && $(GO) build -mod=mod -o $(TMP)/writebench .
 	@exec $(TMP)/writebench $(ARGS)
-
-peerbench: ## compare slow handlers with Proto.Actor's virtual actors, on three processes each
-	cd internal/dev/peerbench && $(GO) run -mod=mod .
 
 fuzz: ## run each fuzz target for FUZZTIME
 	@for target in $$(grep -rl --include='*_test.go' '^func Fuzz' . | xargs -n1 dirname | sort -u); do \

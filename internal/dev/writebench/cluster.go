@@ -17,6 +17,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/ringmaster/ringmaster/internal/load"
 	"github.com/ringmaster/ringmaster/internal/machine"
 	"github.com/ringmaster/ringmaster/internal/sched"
 )
@@ -83,6 +84,8 @@ func (c *cluster) spawn(name, program string, args ...string) error {
 	cmd.Env = slices.DeleteFunc(os.Environ(), func(v string) bool {
 		return strings.HasPrefix(v, "RINGMASTER_") || strings.HasPrefix(v, "ETCD_") || strings.HasPrefix(v, "RESTATE_")
 	})
+	// Restate links the AWS SDK, which must not look for a cloud's metadata service.
+	cmd.Env = append(cmd.Env, "AWS_EC2_METADATA_DISABLED=true")
 	// Ctrl-C reaches only this program, and the servers don't outlive it even after kill -9.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
 	if err := cmd.Start(); err != nil {
@@ -118,12 +121,17 @@ func (c *cluster) await(ctx context.Context, check func(context.Context) error) 
 	}
 }
 
+// log returns the output of a process so far, or nothing if it cannot be read.
+func (c *cluster) log(name string) string {
+	output, _ := os.ReadFile(filepath.Join(c.dir, name+".log"))
+	return string(output)
+}
+
 // logTails returns the last lines of each log, to explain a failure.
 func (c *cluster) logTails() string {
 	var tails strings.Builder
 	for _, p := range c.processes {
-		log, _ := os.ReadFile(filepath.Join(c.dir, p.name+".log")) // the failure is reported without it
-		lines := slices.Collect(strings.Lines(string(log)))
+		lines := slices.Collect(strings.Lines(c.log(p.name)))
 		for _, line := range lines[max(0, len(lines)-3):] {
 			fmt.Fprintf(&tails, "\n  %s: %.300s", p.name, strings.TrimSpace(line))
 		}
@@ -143,10 +151,10 @@ func (c *cluster) close() error {
 }
 
 // usage returns what each node has used since it started.
-func (c *cluster) usage() ([]usage, error) {
-	var all []usage
+func (c *cluster) usage() ([]load.Usage, error) {
+	var all []load.Usage
 	for _, p := range c.processes[:nodeCount] {
-		u, err := usageOf(p.cmd.Process.Pid)
+		u, err := load.UsageOf(p.cmd.Process.Pid)
 		if err != nil {
 			return nil, fmt.Errorf("%s has ended: %w", p.name, err)
 		}

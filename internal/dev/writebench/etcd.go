@@ -6,6 +6,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -60,18 +61,49 @@ func startEtcd(ctx context.Context, o options, c *cluster) error {
 	})
 }
 
-func writeEtcd(ctx context.Context, addresses []string, callers []*caller) error {
-	var conns []*clientv3.Client
+func dialEtcd(r *run) (conns []*clientv3.Client, err error) {
 	for range connections {
-		conn, err := clientv3.New(clientv3.Config{Endpoints: addresses, Logger: zap.NewNop()})
+		conn, err := clientv3.New(clientv3.Config{Endpoints: r.addresses, Logger: zap.NewNop()})
 		if err != nil {
-			return err
+			return nil, err
 		}
-		defer conn.Close()
+		r.closeLater(func() { conn.Close() })
 		conns = append(conns, conn)
 	}
-	return runBlocking(ctx, callers, func(ctx context.Context, caller, key int, value string) error {
-		_, err := conns[caller%len(conns)].Put(ctx, strconv.Itoa(key), value)
+	return conns, nil
+}
+
+func writeEtcd(r *run) error {
+	conns, err := dialEtcd(r)
+	if err != nil {
+		return err
+	}
+	r.startBlocking(func(ctx context.Context, caller int) error {
+		_, err := conns[caller%len(conns)].Put(ctx, strconv.Itoa(r.randomKey()), r.randomValue())
 		return err
 	})
+	return nil
+}
+
+// readEtcd makes linearizable reads, which are etcd's default.
+func readEtcd(r *run) error {
+	conns, err := dialEtcd(r)
+	if err != nil {
+		return err
+	}
+	err = r.fill(func(ctx context.Context, key int) error {
+		_, err := conns[key%len(conns)].Put(ctx, strconv.Itoa(key), r.randomValue())
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	r.startBlocking(func(ctx context.Context, caller int) error {
+		reply, err := conns[caller%len(conns)].Get(ctx, strconv.Itoa(r.randomKey()))
+		if err == nil && len(reply.Kvs) != 1 {
+			return fmt.Errorf("a read returned %d values", len(reply.Kvs))
+		}
+		return err
+	})
+	return nil
 }

@@ -5,9 +5,12 @@ package main
 import (
 	"bufio"
 	"context"
+	"encoding/json"
 	"fmt"
 	"net"
 	"net/http"
+	"strconv"
+	"sync/atomic"
 )
 
 // An httpConn sends HTTP/1.1 requests one at a time. It needs much less CPU time than an
@@ -18,28 +21,25 @@ type httpConn struct {
 	request   []byte
 }
 
-// withHTTP calls use with connections that are spread across the nodes. They close when the context ends.
-func withHTTP(ctx context.Context, addresses []string, count int, use func([]*httpConn) error) error {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	var conns []*httpConn
+// dialHTTP returns connections that are spread across the nodes.
+func dialHTTP(r *run, count int) (conns []*httpConn, err error) {
 	for i := range count {
-		conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", addresses[i%len(addresses)])
+		conn, err := (&net.Dialer{}).DialContext(r.ctx, "tcp", r.addresses[i%len(r.addresses)])
 		if err != nil {
-			return err
+			return nil, err
 		}
-		context.AfterFunc(ctx, func() { conn.Close() })
+		r.closeLater(func() { conn.Close() })
 		conns = append(conns, &httpConn{Conn: conn, responses: bufio.NewReader(conn)})
 	}
-	return use(conns)
+	return conns, nil
 }
 
-// post returns the body of a successful response.
-func (c *httpConn) post(ctx context.Context, path, contentType string, body []byte) ([]byte, error) {
+// post sends JSON, and returns the body of a successful response.
+func (c *httpConn) post(ctx context.Context, path string, body []byte) ([]byte, error) {
 	deadline, _ := ctx.Deadline()
 	c.SetDeadline(deadline)
-	c.request = fmt.Appendf(c.request[:0], "POST %s HTTP/1.1\r\nHost: %s\r\nContent-Type: %s\r\nContent-Length: %d\r\n\r\n%s",
-		path, c.RemoteAddr(), contentType, len(body), body)
+	c.request = fmt.Appendf(c.request[:0], "POST %s HTTP/1.1\r\nHost: %s\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n%s",
+		path, c.RemoteAddr(), len(body), body)
 	if _, err := c.Write(c.request); err != nil {
 		return nil, err
 	}
@@ -53,13 +53,51 @@ func (c *httpConn) post(ctx context.Context, path, contentType string, body []by
 const addOne = `{"delta":1}`
 
 // addOverHTTP adds to the counters at a path, which has a %d for the key. Each caller has its own connection.
-func addOverHTTP(path string) func(context.Context, []string, []*caller) error {
-	return func(ctx context.Context, addresses []string, callers []*caller) error {
-		return withHTTP(ctx, addresses, len(callers), func(conns []*httpConn) error {
-			return runBlocking(ctx, callers, func(ctx context.Context, caller, key int, _ string) error {
-				_, err := conns[caller].post(ctx, fmt.Sprintf(path, key), "application/json", []byte(addOne))
-				return err
-			})
+func addOverHTTP(path string) func(*run) error {
+	return func(r *run) error {
+		conns, err := dialHTTP(r, r.callers)
+		if err != nil {
+			return err
+		}
+		r.startBlocking(func(ctx context.Context, caller int) error {
+			_, err := conns[caller].post(ctx, fmt.Sprintf(path, r.randomKey()), []byte(addOne))
+			return err
 		})
+		return nil
 	}
+}
+
+// executeOverHTTP runs the workflow at a path, which has a %d for the run's ID. One request starts a new
+// run and waits for its result, which must equal the number of steps. Each caller has its own connection.
+func executeOverHTTP(path string, result func(response []byte) (int, error)) func(*run) error {
+	return func(r *run) error {
+		conns, err := dialHTTP(r, r.callers)
+		if err != nil {
+			return err
+		}
+		var ids atomic.Int64
+		steps := []byte(strconv.Itoa(r.size))
+		r.startBlocking(func(ctx context.Context, caller int) error {
+			response, err := conns[caller].post(ctx, fmt.Sprintf(path, ids.Add(1)), steps)
+			if err != nil {
+				return err
+			}
+			if counted, err := result(response); err != nil || counted != r.size {
+				return fmt.Errorf("a run of %d steps answered %.300s", r.size, response)
+			}
+			return nil
+		})
+		return nil
+	}
+}
+
+func ringmasterResult(response []byte) (int, error) {
+	var view struct{ Result struct{ Value int } }
+	err := json.Unmarshal(response, &view)
+	return view.Result.Value, err
+}
+
+func restateResult(response []byte) (result int, err error) {
+	err = json.Unmarshal(response, &result)
+	return result, err
 }

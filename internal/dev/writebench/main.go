@@ -1,9 +1,10 @@
 //go:build linux
 
-// Writebench measures the durable writes of Ringmaster, etcd and Restate, and prints the tables
-// of docs/scale.md. Each run starts a new cluster of three processes. Run it with "make writebench".
+// Writebench compares Ringmaster with etcd, Restate and Proto.Actor: durable writes, reads, workflows and
+// slow handlers. It prints the tables behind docs/scale.md. Each run starts a new cluster of three
+// processes. Run it with "make writebench".
 //
-// It is a module of its own, so that Ringmaster does not depend on etcd's client.
+// It is a module of its own, so that Ringmaster depends on neither etcd's client nor Proto.Actor's cluster.
 package main
 
 import (
@@ -21,10 +22,14 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"golang.org/x/sys/unix"
 )
 
-const defaultRows = "go/64/256,stream/64/256,routed/64/256,batch/64/256,go/64/1024,grpc/64/256,typed/64/256," +
-	"go/1KiB/256,go/4KiB/256,go/64KiB/64,counter/0/256"
+// defaultRows are those of docs/scale.md.
+const defaultRows = "go/64/1,go/64/256,go/64/1024,go/4KiB/256,go/64KiB/64,read/64/256," +
+	"grpc/64/256,typed/64/256,stream/64/256,routed/64/256,batch/64/256," +
+	"counter/0/256,workflow/3/1,workflow/3/256,busy/1000/64"
 
 // options are the values of the flags.
 type options struct {
@@ -33,15 +38,23 @@ type options struct {
 	warmup, duration time.Duration
 	alone            bool
 	dir              string
-	// The servers, and the program with Restate's handler.
+	// The servers, and the program with Restate's handlers.
 	program, etcd, restate, restateHandler string
 	nodeFlags                              []string
 }
 
 func main() {
-	if err := run(); err != nil {
-		fmt.Fprintln(os.Stderr, "writebench:", err)
-		os.Exit(1)
+	// The program also serves the slow handler, as a node of Ringmaster or a member of Proto.Actor.
+	switch args := os.Args[1:]; {
+	case len(args) > 0 && args[0] == "node":
+		busyNode()
+	case len(args) > 1 && args[0] == "member":
+		protoactorMember(args[1], args[2:])
+	default:
+		if err := compare(); err != nil {
+			fmt.Fprintln(os.Stderr, "writebench:", err)
+			os.Exit(1)
+		}
 	}
 }
 
@@ -49,18 +62,19 @@ func parseFlags() (options, error) {
 	self, err := os.Executable()
 	bin := filepath.Dir(self)
 	var o options
-	flag.StringVar(&o.rows, "rows", defaultRows, "rows as CLIENT/VALUE/CALLERS, separated by commas; the clients are\n"+
+	flag.StringVar(&o.rows, "rows", defaultRows, "rows as CLIENT/SIZE/CALLERS, separated by commas. SIZE is the bytes of a value,\n"+
+		"the steps of a workflow, or the microseconds of a busy handler. The clients are\n"+
 		strings.Join(slices.Sorted(maps.Keys(clients)), ", "))
 	flag.IntVar(&o.runs, "runs", 3, "runs of which the median is reported")
-	flag.IntVar(&o.keys, "keys", 10_000, "keys that the callers write to")
+	flag.IntVar(&o.keys, "keys", 10_000, "keys that the callers use")
 	flag.DurationVar(&o.warmup, "warmup", 2*time.Second, "time under load before a measurement")
-	flag.DurationVar(&o.duration, "duration", 6*time.Second, "length of a measurement")
+	flag.DurationVar(&o.duration, "duration", 4*time.Second, "length of a measurement")
 	flag.BoolVar(&o.alone, "alone", false, "measure only the rows, not what they are compared with")
 	flag.StringVar(&o.dir, "dir", bin, "directory on the disk to measure")
 	flag.StringVar(&o.program, "program", filepath.Join(bin, "ringmaster"), "Ringmaster's program")
 	flag.StringVar(&o.etcd, "etcd", filepath.Join(bin, "etcd"), "etcd's server")
 	flag.StringVar(&o.restate, "restate", "restate-server", "Restate's server; without it, its rows are skipped")
-	flag.StringVar(&o.restateHandler, "restate-handler", filepath.Join(bin, "restate-counter"), "the counter for Restate")
+	flag.StringVar(&o.restateHandler, "restate-handler", filepath.Join(bin, "restate-handlers"), "the counter and the workflow for Restate")
 	flag.Func("node-flags", "`flags` for Ringmaster's nodes, such as \"--memory 512MiB\"", func(s string) error {
 		o.nodeFlags = append(o.nodeFlags, strings.Fields(s)...)
 		return nil
@@ -75,7 +89,19 @@ func parseFlags() (options, error) {
 	return o, errors.Join(err, checkDisk(o.dir))
 }
 
-func run() error {
+// checkDisk rejects a directory in which an fsync costs nothing.
+func checkDisk(dir string) error {
+	var fs unix.Statfs_t
+	if err := unix.Statfs(dir, &fs); err != nil {
+		return fmt.Errorf("-dir %s: %w", dir, err)
+	}
+	if fs.Type == unix.TMPFS_MAGIC {
+		return fmt.Errorf("%s is in memory: name a directory on a disk with -dir", dir)
+	}
+	return nil
+}
+
+func compare() error {
 	o, err := parseFlags()
 	if err != nil {
 		return err
@@ -86,7 +112,7 @@ func run() error {
 	}
 	if _, err := exec.LookPath(o.restate); err != nil {
 		rows = slices.DeleteFunc(rows, func(r row) bool {
-			if r.base.client != restateCounter {
+			if r.base.client == nil || r.base.client.system != restate {
 				return false
 			}
 			fmt.Fprintf(os.Stderr, "skipping %v: %v. Install Restate's server, or name it with -restate.\n", r.job, err)

@@ -3,14 +3,12 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
-	"github.com/ringmaster/ringmaster/internal/sched"
+	"github.com/ringmaster/ringmaster/internal/load"
 )
 
 // A result has the figures of one run.
@@ -18,16 +16,16 @@ type result struct {
 	version              string
 	perSecond            float64
 	p50Millis, p99Millis float64
-	// cpuMicros is the CPU time of all nodes per write.
+	// cpuMicros is the CPU time of all nodes per call.
 	cpuMicros float64
-	// written is the bytes that the worst node wrote per byte of values; 0 without values.
+	// written is the bytes that the worst node wrote per byte of values; 0 unless the calls store values.
 	written float64
 	// peakMiB is the most resident memory that any node had.
 	peakMiB float64
 }
 
 func (r result) String() string {
-	return fmt.Sprintf("%.0f/s, p50 %.1f ms, p99 %.1f ms, CPU %.0f µs, written %.2f, peak %.0f MiB",
+	return fmt.Sprintf("%.0f/s, p50 %.2f ms, p99 %.1f ms, CPU %.0f µs, written %.2f, peak %.0f MiB",
 		r.perSecond, r.p50Millis, r.p99Millis, r.cpuMicros, r.written, r.peakMiB)
 }
 
@@ -47,72 +45,40 @@ func measure(ctx context.Context, o options, j job) (r result, err error) {
 		return r, fmt.Errorf("start %s: %w", j.client.system.name, err)
 	}
 
-	l := newLoad(o.keys, j)
 	ctx, fail := context.WithCancelCause(ctx)
-	defer fail(nil)
-	ended := make(chan error, 1)
-	go func() {
-		err := j.client.write(ctx, c.addresses, l.callers)
-		fail(err)
-		ended <- err
-	}()
-	used, err := observe(ctx, o, c, l)
-	l.phase.Store(stopped)
-	if err = cmp.Or(<-ended, err); err != nil {
+	active := &run{job: j, keys: o.keys, addresses: c.addresses, load: load.New(ctx, fail), ctx: ctx, fail: fail}
+	defer active.close()
+	if err := j.client.start(active); err != nil {
 		return r, err
 	}
-
-	took := l.latencies()
-	if len(took) == 0 {
-		return r, errors.New("no write ended during the measurement: increase -duration")
-	}
-	writes := float64(len(took))
-	r = result{
-		version:   c.version,
-		perSecond: writes / used.period.Seconds(),
-		p50Millis: percentile(took, 50).Seconds() * 1000,
-		p99Millis: percentile(took, 99).Seconds() * 1000,
-		cpuMicros: float64(used.cpu.Microseconds()) / writes,
-		peakMiB:   float64(used.peak) / (1 << 20),
-	}
-	if !j.client.counts {
-		r.written = float64(used.written) / writes / float64(j.valueBytes)
-	}
-	return r, nil
+	return observe(o, c, active)
 }
 
-// A cost is what a cluster used in a period: the CPU time of all nodes, and the bytes of the worst.
-type cost struct {
-	period, cpu   time.Duration
-	written, peak int64
-}
-
-// observe lets the load warm up, and then records its writes and their cost.
-func observe(ctx context.Context, o options, c *cluster, l *load) (cost, error) {
-	if err := sched.Sleep(ctx, o.warmup); err != nil {
-		return cost{}, err
+// observe lets a run warm up, records its calls and their cost, and stops it.
+func observe(o options, c *cluster, r *run) (result, error) {
+	r.load.Wait(o.warmup)
+	before, errBefore := c.usage()
+	s := r.load.Measure(o.duration)
+	after, errAfter := c.usage()
+	r.load.Stop(r.ctx)
+	if err := errors.Join(context.Cause(r.ctx), errBefore, errAfter); err != nil {
+		return result{}, err
 	}
-	before, err := c.usage()
-	if err != nil {
-		return cost{}, err
+	if s.Calls() == 0 {
+		return result{}, errors.New("no call ended during the measurement: increase -duration")
 	}
-	began := time.Now()
-	l.phase.Store(measuring)
-	if err := sched.Sleep(ctx, o.duration); err != nil {
-		return cost{}, err
-	}
-	l.phase.Store(stopped)
-	used := cost{period: time.Since(began)}
-	after, err := c.usage()
+	var cpu time.Duration
+	var written, peak int64
 	for i, u := range after {
-		used.cpu += u.cpu - before[i].cpu
-		used.written = max(used.written, u.written-before[i].written)
-		used.peak = max(used.peak, u.peak)
+		cpu += u.CPU - before[i].CPU
+		written, peak = max(written, u.Written-before[i].Written), max(peak, u.Peak)
 	}
-	return used, err
-}
-
-func percentile[T cmp.Ordered](all []T, p int) T {
-	slices.Sort(all)
-	return all[(len(all)*p+99)/100-1]
+	figures := result{
+		version: c.version, perSecond: s.PerSecond(), p50Millis: s.Millis(50), p99Millis: s.Millis(99),
+		cpuMicros: s.MicrosPerCall(cpu), peakMiB: float64(peak) / (1 << 20),
+	}
+	if r.client.payload == writes {
+		figures.written = float64(written) / float64(s.Calls()) / float64(r.size)
+	}
+	return figures, nil
 }

@@ -57,6 +57,8 @@ func startRestate(ctx context.Context, o options, c *cluster) error {
 	if err := c.spawn("handler", o.restateHandler, handler); err != nil {
 		return err
 	}
+	// After one request has given up, the others don't wait any longer.
+	group, ctx := errgroup.WithContext(ctx)
 	post := func(url, body string) error {
 		return c.await(ctx, func(ctx context.Context) error {
 			_, err := fetch(ctx, url, body)
@@ -67,7 +69,6 @@ func startRestate(ctx context.Context, o options, c *cluster) error {
 		return err
 	}
 	// These many keys very likely reach each of Restate's 24 partitions, through each node.
-	var group errgroup.Group
 	group.SetLimit(32)
 	for key := range 300 {
 		group.Go(func() error {

@@ -9,10 +9,10 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
-	"sync"
 
 	"google.golang.org/protobuf/encoding/protowire"
 
+	"github.com/ringmaster/ringmaster/actors"
 	goclient "github.com/ringmaster/ringmaster/cluster/client"
 	"github.com/ringmaster/ringmaster/examples/register"
 	"github.com/ringmaster/ringmaster/examples/register/registerpb"
@@ -69,62 +69,62 @@ func writeRequest(value string) []byte {
 	return protowire.AppendString(protowire.AppendTag(request, 1, protowire.BytesType), value)
 }
 
+func dialGo(r *run) (*goclient.Client, error) {
+	conn, err := goclient.Dial(r.ctx, r.addresses, goclient.WithTimeout(callTimeout))
+	if err == nil {
+		r.closeLater(conn.Close)
+	}
+	return conn, err
+}
+
 // writeGo uses the Go client as "ringmaster bench" does: each reply starts its caller's next write.
-func writeGo(ctx context.Context, addresses []string, callers []*caller) error {
-	conn, err := goclient.Dial(ctx, addresses, goclient.WithTimeout(callTimeout))
+func writeGo(r *run) error {
+	conn, err := dialGo(r)
 	if err != nil {
 		return err
 	}
-	ended := make(chan error, len(callers))
-	var running sync.WaitGroup
-	defer running.Wait()
-	defer conn.Close()
-	for _, c := range callers {
-		var replied func(*messages.Reply)
-		end := func(err error) {
-			ended <- err
-			running.Done()
-		}
-		write := func() {
-			if key, value, ok := c.next(); ok {
-				conn.Go(&messages.Call{Kind: "register", Key: strconv.Itoa(key), Method: "Write", Payload: writeRequest(value)}, replied)
-			} else {
-				end(nil)
-			}
-		}
-		replied = func(reply *messages.Reply) {
-			if reply.GetCode() != messages.Code_CODE_OK {
-				end(fmt.Errorf("%v: %s", reply.GetCode(), reply.GetMessage()))
-				return
-			}
-			c.done()
-			write()
-		}
-		running.Add(1)
-		write()
-	}
-	for range callers {
-		select {
-		case err := <-ended:
-			if err != nil {
-				return err
-			}
-		case <-ctx.Done():
-			return ctx.Err()
-		}
+	for range r.callers {
+		r.load.Chain(func(done func(error)) {
+			key := strconv.Itoa(r.randomKey())
+			call := &messages.Call{Kind: "register", Key: key, Method: "Write", Payload: writeRequest(r.randomValue())}
+			conn.Go(call, func(reply *messages.Reply) { done(actors.FromReply(reply)) })
+		})
 	}
 	return nil
 }
 
 // writeGoBlocking uses the Go client as most programs do, through a contract.
-func writeGoBlocking(ctx context.Context, addresses []string, callers []*caller) error {
-	conn, err := goclient.Dial(ctx, addresses)
+func writeGoBlocking(r *run) error {
+	conn, err := dialGo(r)
 	if err != nil {
 		return err
 	}
-	defer conn.Close()
-	return runBlocking(ctx, callers, func(ctx context.Context, _, key int, value string) error {
-		_, err := register.Write.Call(ctx, conn, strconv.Itoa(key), &registerpb.WriteRequest{Value: value})
+	r.startBlocking(func(ctx context.Context, _ int) error {
+		return writeRegister(ctx, conn, r.randomKey(), r.randomValue())
+	})
+	return nil
+}
+
+func writeRegister(ctx context.Context, conn *goclient.Client, key int, value string) error {
+	_, err := register.Write.Call(ctx, conn, strconv.Itoa(key), &registerpb.WriteRequest{Value: value})
+	return err
+}
+
+// readGo makes linearizable reads through a contract.
+func readGo(r *run) error {
+	conn, err := dialGo(r)
+	if err != nil {
+		return err
+	}
+	if err := r.fill(func(ctx context.Context, key int) error { return writeRegister(ctx, conn, key, r.randomValue()) }); err != nil {
+		return err
+	}
+	r.startBlocking(func(ctx context.Context, _ int) error {
+		reply, err := register.Read.Call(ctx, conn, strconv.Itoa(r.randomKey()), &registerpb.ReadRequest{})
+		if err == nil && len(reply.GetValue()) != r.size {
+			return fmt.Errorf("a read returned %d bytes", len(reply.GetValue()))
+		}
 		return err
 	})
+	return nil
 }

@@ -3,45 +3,67 @@
 package main
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/ringmaster/ringmaster/actors/workflow"
 )
 
-// A client is one way to write to one system.
-type client struct {
-	name, label string
-	system      *system
-	// write runs the callers until they have no more writes, or a write fails.
-	write func(ctx context.Context, addresses []string, callers []*caller) error
-	// base is the client that this one is compared with.
-	base *client
-	// counts is set if the writes add to a number instead of storing a value.
-	counts bool
+// A payload is what each call does. It gives the size in a row its meaning.
+type payload struct {
+	least, most int
+	// unit names the size in errors, and label describes a call in the tables.
+	unit  string
+	label func(size int) string
 }
 
 var (
-	etcdPut        = &client{name: "etcd", label: "etcd", system: etcd, write: writeEtcd}
-	restateCounter = &client{name: "restate", label: "Restate", system: restate, write: addOverHTTP("/Counter/%d/Add"), counts: true}
-	goClient       = &client{name: "go", label: "Go", system: ringmaster, write: writeGo, base: etcdPut}
+	writes    = &payload{1, 1 << 20, "bytes, such as 64 or 4KiB", bytesLabel}
+	reads     = &payload{1, 1 << 20, "bytes, such as 64 or 4KiB", func(n int) string { return "read of " + bytesLabel(n) }}
+	additions = &payload{0, 0, "bytes, because a counter has no value", func(int) string { return "a counter" }}
+	workflows = &payload{1, workflow.StepsMax, "steps", func(n int) string { return "workflow of " + grouped(n) + " steps" }}
+	computing = &payload{0, 100_000, "microseconds", func(n int) string { return "handler of " + grouped(n) + " µs" }}
+)
 
-	// clients are those that a row can name.
-	clients = byName(
-		etcdPut, goClient,
-		&client{name: "call", label: "Go, a goroutine per caller", system: ringmaster, write: writeGoBlocking, base: etcdPut},
-		&client{name: "grpc", label: "stock gRPC", system: ringmaster, write: writeGRPC, base: etcdPut},
-		&client{name: "typed", label: "stock gRPC, typed service", system: ringmaster, write: writeTyped, base: etcdPut},
-		&client{name: "stream", label: "gRPC stream of calls", system: ringmaster, write: writeStreams(false), base: goClient},
-		&client{name: "routed", label: "gRPC stream of calls, sent to the masters", system: ringmaster, write: writeStreams(true), base: goClient},
-		&client{name: "batch", label: "HTTP batches in JSON", system: ringmaster, write: writeBatches, base: goClient},
-		&client{
-			name: "counter", label: "HTTP/1.1", system: ringmaster, write: addOverHTTP("/v1/actors/counter/%d/Add"),
-			base: restateCounter, counts: true,
-		},
-	)
+// A client is one way to call one system.
+type client struct {
+	name, label string
+	system      *system
+	payload     *payload
+	// start connects, and adds the callers to the run's load.
+	start func(*run) error
+	// base is the client that this one is compared with.
+	base *client
+}
+
+// The clients of the other systems.
+var (
+	etcdPut         = &client{"etcd", "etcd", etcd, writes, writeEtcd, nil}
+	etcdGet         = &client{"etcd-read", "etcd", etcd, reads, readEtcd, nil}
+	restateCounter  = &client{"restate", "Restate", restate, additions, addOverHTTP("/Counter/%d/Add"), nil}
+	restateWorkflow = &client{"restate-workflow", "Restate", restate, workflows, executeOverHTTP("/Steps/%d/Run", restateResult), nil}
+	protoactorBusy  = &client{"protoactor", "Proto.Actor", protoactor, computing, computeOnProtoactor, nil}
+)
+
+var stepsPath = "/v1/workflows/steps/%d?wait=" + callTimeout.String()
+
+// clients are those that a row can name.
+var clients = byName(
+	etcdPut,
+	&client{"go", "Go", ringmaster, writes, writeGo, etcdPut},
+	&client{"call", "Go, a goroutine per caller", ringmaster, writes, writeGoBlocking, etcdPut},
+	&client{"grpc", "stock gRPC", ringmaster, writes, writeGRPC, etcdPut},
+	&client{"typed", "stock gRPC, typed service", ringmaster, writes, writeTyped, etcdPut},
+	&client{"stream", "gRPC stream of calls", ringmaster, writes, writeStreams(false), etcdPut},
+	&client{"routed", "gRPC stream of calls, sent to the masters", ringmaster, writes, writeStreams(true), etcdPut},
+	&client{"batch", "HTTP batches in JSON", ringmaster, writes, writeBatches, etcdPut},
+	&client{"read", "Go, a goroutine per caller", ringmaster, reads, readGo, etcdGet},
+	&client{"counter", "HTTP/1.1", ringmaster, additions, addOverHTTP("/v1/actors/counter/%d/Add"), restateCounter},
+	&client{"workflow", "HTTP/1.1", ringmaster, workflows, executeOverHTTP(stepsPath, ringmasterResult), restateWorkflow},
+	&client{"busy", "Go, a goroutine per caller", busyRingmaster, computing, computeOnRingmaster, protoactorBusy},
 )
 
 func byName(all ...*client) map[string]*client {
@@ -54,16 +76,14 @@ func byName(all ...*client) map[string]*client {
 
 // A job is the load of one run.
 type job struct {
-	client              *client
-	valueBytes, callers int
+	client        *client
+	size, callers int
 }
 
-func (j job) String() string { return fmt.Sprintf("%s/%d/%d", j.client.name, j.valueBytes, j.callers) }
+func (j job) String() string { return fmt.Sprintf("%s/%d/%d", j.client.name, j.size, j.callers) }
 
-// A row compares a job with the same load from another client. Without a comparison, base is zero.
+// A row compares a job with the same load on another system. Without a comparison, base is zero.
 type row struct{ job, base job }
-
-const valueBytesMax = 1 << 20
 
 func parseRows(list string, alone bool) ([]row, error) {
 	var rows []row
@@ -74,7 +94,7 @@ func parseRows(list string, alone bool) ([]row, error) {
 		}
 		r := row{job: j}
 		if j.client.base != nil && !alone {
-			r.base = job{j.client.base, j.valueBytes, j.callers}
+			r.base = job{j.client.base, j.size, j.callers}
 		}
 		rows = append(rows, r)
 	}
@@ -84,23 +104,23 @@ func parseRows(list string, alone bool) ([]row, error) {
 func parseJob(text string) (j job, err error) {
 	parts := strings.Split(text, "/")
 	if len(parts) != 3 {
-		return j, errors.New("want CLIENT/VALUE/CALLERS, such as go/4KiB/256")
+		return j, errors.New("want CLIENT/SIZE/CALLERS, such as go/4KiB/256")
 	}
-	if j.client = clients[parts[0]]; j.client == nil {
+	j.client = clients[parts[0]]
+	if j.client == nil {
 		return j, fmt.Errorf("unknown client %q: -help lists the clients", parts[0])
 	}
-	number, kib := strings.CutSuffix(parts[1], "KiB")
-	size, err := strconv.ParseUint(number, 10, 21)
-	if j.valueBytes = int(size); kib {
-		j.valueBytes <<= 10
+	digits, kib := strings.CutSuffix(parts[1], "KiB")
+	size, err := strconv.ParseUint(digits, 10, 21)
+	j.size = int(size)
+	if kib {
+		j.size <<= 10
 	}
-	switch {
-	case j.client.counts && parts[1] != "0":
-		return j, fmt.Errorf("a counter has no value: write %s/0/%s", parts[0], parts[2])
-	case !j.client.counts && (err != nil || j.valueBytes < 1 || j.valueBytes > valueBytesMax):
-		return j, fmt.Errorf("the value must have 1 to %d bytes, such as 64 or 4KiB", valueBytesMax)
+	if p := j.client.payload; err != nil || j.size < p.least || j.size > p.most {
+		return j, fmt.Errorf("the size must be %d to %d %s", p.least, p.most, p.unit)
 	}
-	if j.callers, err = strconv.Atoi(parts[2]); err != nil || j.callers < 1 {
+	j.callers, err = strconv.Atoi(parts[2])
+	if err != nil || j.callers < 1 {
 		return j, fmt.Errorf("%q is not a positive number of callers", parts[2])
 	}
 	return j, nil

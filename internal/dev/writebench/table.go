@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/ringmaster/ringmaster/internal/load"
 )
 
 // results has the finished runs of each job.
@@ -23,7 +25,8 @@ func printTables(w io.Writer, o options, rows []row, measured results) {
 	if len(rows) == 0 {
 		return
 	}
-	fmt.Fprintf(w, "Medians of %d × %v after a warm-up of %v, with %s keys and %d cores.", o.runs, o.duration, o.warmup, grouped(o.keys), runtime.NumCPU())
+	fmt.Fprintf(w, "Medians of %d × %v after a warm-up of %v, with %s keys and %d cores.",
+		o.runs, o.duration, o.warmup, grouped(o.keys), runtime.NumCPU())
 	if len(o.nodeFlags) > 0 {
 		fmt.Fprintf(w, " Ringmaster runs with `%s`.", strings.Join(o.nodeFlags, " "))
 	}
@@ -47,13 +50,9 @@ func printTables(w io.Writer, o options, rows []row, measured results) {
 func printHeader(w io.Writer, base *client, runs []result) {
 	rates, alignment := "rate", "---"
 	if base != nil {
-		ours, theirs := "Ringmaster", strings.TrimSpace(base.label+" "+runs[0].version)
-		if base.system == ringmaster {
-			ours, theirs = "this client", base.label+" client"
-		}
-		rates, alignment = ours+" | "+theirs+" | ratio", "---|---|---:"
+		rates, alignment = "Ringmaster | "+strings.TrimSpace(base.label+" "+runs[0].version)+" | ratio", "---|---|---:"
 	}
-	fmt.Fprintf(w, "\n| client | value | callers | %s | CPU per write, µs | written per byte | peak RSS, MiB |\n", rates)
+	fmt.Fprintf(w, "\n| client | payload | callers | %s | CPU per call, µs | written per byte | peak RSS, MiB |\n", rates)
 	fmt.Fprintf(w, "|---|---:|---:|%s|---:|---:|---:|\n", alignment)
 }
 
@@ -62,7 +61,7 @@ func printRow(w io.Writer, r row, measured results) {
 	if r.base.client != nil {
 		sides = append(sides, median(measured[r.base]))
 	}
-	cells := []string{r.job.client.label, valueLabel(r.job), grouped(r.job.callers)}
+	cells := []string{r.job.client.label, r.job.client.payload.label(r.job.size), grouped(r.job.callers)}
 	var cpu, written, peak []string
 	for _, s := range sides {
 		latency := "p99 " + rounded(s.p99Millis, 2)
@@ -70,12 +69,14 @@ func printRow(w io.Writer, r row, measured results) {
 			latency = "p50 " + rounded(s.p50Millis, 2)
 		}
 		cells = append(cells, rounded(s.perSecond, 3)+"/s, "+latency+" ms")
-		cpu, written, peak = append(cpu, rounded(s.cpuMicros, 2)), append(written, rounded(s.written, 2)), append(peak, rounded(s.peakMiB, 2))
+		cpu = append(cpu, rounded(s.cpuMicros, 2))
+		written = append(written, rounded(s.written, 2))
+		peak = append(peak, rounded(s.peakMiB, 2))
 	}
 	if len(sides) > 1 {
 		cells = append(cells, rounded(sides[0].perSecond/sides[1].perSecond, 2))
 	}
-	if r.job.client.counts {
+	if r.job.client.payload != writes {
 		written = nil
 	}
 	cells = append(cells, strings.Join(cpu, " / "), strings.Join(written, " / "), strings.Join(peak, " / "))
@@ -89,8 +90,7 @@ func median(runs []result) result {
 		for _, r := range runs {
 			all = append(all, figure(r))
 		}
-		slices.Sort(all)
-		return (all[(len(all)-1)/2] + all[len(all)/2]) / 2
+		return load.Median(all)
 	}
 	return result{
 		perSecond: of(func(r result) float64 { return r.perSecond }),
@@ -102,14 +102,11 @@ func median(runs []result) result {
 	}
 }
 
-func valueLabel(j job) string {
-	switch {
-	case j.client.counts:
-		return "a counter"
-	case j.valueBytes%1024 == 0:
-		return grouped(j.valueBytes/1024) + " KiB"
+func bytesLabel(n int) string {
+	if n%1024 == 0 {
+		return grouped(n/1024) + " KiB"
 	}
-	return grouped(j.valueBytes) + " bytes"
+	return grouped(n) + " bytes"
 }
 
 // rounded returns a number with the given significant digits, or three if it has that many before the point.

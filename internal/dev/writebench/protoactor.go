@@ -1,0 +1,94 @@
+//go:build linux
+
+package main
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"net/netip"
+	"os"
+	"strings"
+
+	"github.com/asynkron/protoactor-go/actor"
+	virtual "github.com/asynkron/protoactor-go/cluster"
+	"github.com/asynkron/protoactor-go/cluster/identitylookup/disthash"
+	"github.com/asynkron/protoactor-go/remote"
+	"google.golang.org/protobuf/types/known/wrapperspb"
+)
+
+var protoactor = &system{name: "Proto.Actor", start: startProtoactor}
+
+// memberReady is what a member prints when it serves.
+const memberReady = "the member is ready"
+
+// fixedMembers is a cluster provider for members whose addresses are known. An address is also its member's ID.
+type fixedMembers []string
+
+func (addresses fixedMembers) StartMember(c *virtual.Cluster) error {
+	var members virtual.Members
+	for _, address := range addresses {
+		at := netip.MustParseAddrPort(address)
+		members = append(members, &virtual.Member{Id: address, Host: at.Addr().String(), Port: int32(at.Port()), Kinds: []string{"busy"}})
+	}
+	c.MemberList.UpdateClusterTopology(members)
+	return nil
+}
+
+func (addresses fixedMembers) StartClient(c *virtual.Cluster) error { return addresses.StartMember(c) }
+
+func (fixedMembers) Shutdown(bool) error { return nil }
+
+func (addresses fixedMembers) cluster(own string, kinds ...*virtual.Kind) *virtual.Cluster {
+	s := actor.NewActorSystem(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger { return slog.New(slog.DiscardHandler) }))
+	s.ID = own
+	at := netip.MustParseAddrPort(own)
+	listen := remote.Configure(at.Addr().String(), int(at.Port()))
+	return virtual.New(s, virtual.Configure("bench", addresses, disthash.New(), listen, virtual.WithKinds(kinds...)))
+}
+
+// protoactorMember runs this program as a member whose virtual actors have the slow handler, and keep no state.
+func protoactorMember(own string, all fixedMembers) {
+	all.cluster(own, virtual.NewKind("busy", actor.PropsFromFunc(func(ctx actor.Context) {
+		if steps, ok := ctx.Message().(number); ok {
+			ctx.Respond(wrapperspb.UInt64(compute(steps.GetValue())))
+		}
+	}))).StartMember()
+	fmt.Println(memberReady)
+	select {}
+}
+
+func startProtoactor(ctx context.Context, _ options, c *cluster) error {
+	self, err := os.Executable()
+	if err != nil {
+		return err
+	}
+	c.addresses = c.listeners(0)
+	for i, address := range c.addresses {
+		if err := c.spawn(nodeNames[i], self, append([]string{"member", address}, c.addresses...)...); err != nil {
+			return err
+		}
+	}
+	return c.await(ctx, func(context.Context) error {
+		for _, name := range nodeNames {
+			if !strings.Contains(c.log(name), memberReady) {
+				return fmt.Errorf("%s is not ready", name)
+			}
+		}
+		return nil
+	})
+}
+
+func computeOnProtoactor(r *run) error {
+	conn := fixedMembers(r.addresses).cluster("127.0.0.1:0")
+	conn.StartClient()
+	r.closeLater(func() { conn.Remote.Shutdown(false) })
+	startBusy(r, func(_ context.Context, key string, steps number) error {
+		reply, err := conn.Request(key, "busy", steps)
+		if _, ok := reply.(number); err == nil && !ok {
+			return fmt.Errorf("%s answered with %T", key, reply)
+		}
+		return err
+	})
+	return nil
+}
