@@ -1,6 +1,6 @@
-// Package attempt has the rules for running tasks: their IDs, when a failed attempt is retried, what
+// Package attempt defines the rules for running tasks: their IDs, when a failed attempt is retried, what
 // its error and its reports change, and what its function finds in its context. The engine and
-// actorstest both follow them. Package actors imports this one, so its types do not appear here.
+// actorstest both follow them. Package actors imports this package, so the types of actors do not appear here.
 package attempt
 
 import (
@@ -53,7 +53,7 @@ func From(ctx context.Context) *Attempt {
 }
 
 // Await marks the attempt in a context, if there is one, as waiting for something that happens in the
-// cluster, until done is called. That may take other tasks.
+// cluster, until done is called. The awaited event may need other tasks to run.
 func Await(ctx context.Context) (done func()) {
 	a := From(ctx)
 	if a == nil {
@@ -63,7 +63,7 @@ func Await(ctx context.Context) (done func()) {
 	return func() { a.awaits.Add(-1) }
 }
 
-// Awaiting reports whether a goroutine of the attempt waits in that way.
+// Awaiting reports whether a goroutine of the attempt waits for the cluster; see [Await].
 func (a *Attempt) Awaiting() bool { return a.awaits.Load() > 0 }
 
 // Report delivers a report, and waits for its turn.

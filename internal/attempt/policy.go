@@ -9,7 +9,7 @@ import (
 	"github.com/ringmaster/ringmaster/internal/backoff"
 )
 
-// Policy has the fields of actors.TaskPolicy, which converts to it.
+// Policy mirrors the fields of actors.TaskPolicy, which converts to Policy.
 type Policy struct {
 	MaxAttempts int
 	Backoff     time.Duration

@@ -8,8 +8,8 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// Logged reports whether the log has every step of a task. Of a task that was created before
-// feature level 3, it has only the end.
+// Logged reports whether the log records every step of a task. For a task that was created before
+// feature level 3, the log records only the end.
 func Logged(row *messages.Work) bool { return row.GetUid() != "" }
 
 // TaskOf returns the ID of the task that caused a turn, or 0.
@@ -18,7 +18,7 @@ func TaskOf(c *messages.Cause) uint64 {
 }
 
 // After returns the row of a task after a turn that the task caused, or nil if that turn ends it.
-// rejection is the turn's. The result shares memory with w, which does not change.
+// rejection is the turn's rejection, if any. The result shares memory with row, which does not change.
 func After(row *messages.Work, cause *messages.Cause, rejection *messages.Rejection) *messages.Work {
 	if cause.GetWork() != nil {
 		return nil

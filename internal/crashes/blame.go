@@ -9,10 +9,10 @@ import (
 )
 
 // sudden is the running time below which a kill from outside would be a rare coincidence. The time is
-// known only to a tick, so this means that the work saw at most one.
+// known only to a tick, so this means that the work ran for at most one tick.
 const sudden = 40 * time.Millisecond
 
-// Death is what a process left that ended without stopping its node, while its machine continued.
+// Death is the evidence left by a process that ended without stopping its node, on a machine that kept running.
 type Death struct {
 	// Cause says how the process failed; empty: it exited or was killed.
 	Cause string

@@ -15,7 +15,7 @@ const (
 	watchTime = 10 * time.Minute
 	// Slots limits the work that is recorded at a time. It exceeds the default limits of workers and tasks.
 	Slots = 8192
-	// retryMs is the pause that refused work is asked for.
+	// retryMs is the retry delay in the reply that refuses work.
 	retryMs = 100
 )
 
@@ -173,8 +173,8 @@ func (g *Guard) Begin(w *Work) Run {
 	return run
 }
 
-// End notes that the work has left its process alive, whatever its result. The goroutine of Begin calls
-// it. It does nothing for the zero value.
+// End notes that the work has left its process alive, whatever its result. The goroutine that called
+// Begin must call End. End does nothing for the zero value.
 func (run Run) End() {
 	g := run.guard
 	if g == nil {

@@ -14,7 +14,7 @@ const refusalMemory = time.Minute
 // Hold is work that does not run now.
 type Hold struct {
 	ID uint64
-	// Work has no Input. The key of a handler is "*".
+	// Work omits Input. If a whole handler is held, Key is "*".
 	Work
 	// Stored is set for a timer, send or task, which its own master lists as failing.
 	Stored bool
@@ -84,7 +84,7 @@ func (g *Guard) changeHold(id uint64, change func(r *record, now int64)) {
 	}
 }
 
-// Erase drops what the records have about an actor.
+// Erase removes an actor's data from the records.
 func (g *Guard) Erase(kind, key string) {
 	if !g.Concerns(kind) {
 		return

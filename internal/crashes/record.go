@@ -25,7 +25,7 @@ const (
 	weakPause, strongPause = 15 * time.Second, 2 * time.Minute
 	pauseMax               = 2 * time.Hour
 	// A handler pauses once handlerSuspects pieces of its work have crashed within handlerWindow. Each
-	// further one doubles the pause.
+	// further suspect doubles the pause.
 	handlerSuspects = 8
 	handlerWindow   = time.Hour
 	handlerPause    = time.Minute
@@ -133,7 +133,7 @@ func (r *record) reason() string {
 	return fmt.Sprintf("held until %s UTC after %s", time.Unix(0, until).UTC().Format(time.TimeOnly), text)
 }
 
-// add adds a crash, unless the record has it.
+// add adds a crash, unless the record already lists it.
 func (r *record) add(c *messages.Crash) (added bool) {
 	i, found := slices.BinarySearchFunc(r.Crashes, c, func(a, b *messages.Crash) int {
 		return cmp.Or(cmp.Compare(a.GetTime(), b.GetTime()), cmp.Compare(a.GetNode(), b.GetNode()))
@@ -162,7 +162,7 @@ func (r *record) describe(w *Work) {
 
 func (r *record) described() bool { return r.Type != messages.WorkType_WORK_TYPE_UNSPECIFIED }
 
-// merge adds what another node knows, and reports whether that was news.
+// merge adds what another node knows, and reports whether any of it was new.
 func (r *record) merge(m *messages.CrashRecord) bool {
 	changed := m.GetClearedAt() > r.ClearedAt || m.GetReleasedAt() > r.ReleasedAt || m.GetDismissedAt() > r.DismissedAt
 	r.ReleasedAt, r.DismissedAt = max(r.ReleasedAt, m.GetReleasedAt()), max(r.DismissedAt, m.GetDismissedAt())

@@ -69,7 +69,7 @@ func (g *Guard) news() *messages.CrashRecords {
 	return &messages.CrashRecords{Records: g.copies(), WatchMs: uint64(max(left.Milliseconds(), 0))}
 }
 
-// Heard takes the news of another node. It accepts nil for both.
+// Heard merges the records of another node. It accepts a nil guard and nil records.
 func (g *Guard) Heard(m *messages.CrashRecords) {
 	if g == nil || m == nil {
 		return

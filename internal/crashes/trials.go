@@ -17,7 +17,7 @@ const (
 	returnTime, newsTime = time.Minute, time.Second
 )
 
-// trial is the time in which a suspect would repeat its crash. At most width suspects have theirs at once.
+// trial is the time in which a suspect would repeat its crash. At most width suspects are on trial at once.
 type trial struct {
 	until int64 // by the steady clock
 	width int

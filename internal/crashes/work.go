@@ -15,7 +15,7 @@ type Work struct {
 	Kind, Key string
 	// Method is the handler. Name is the name of the timer or task, or the sender of a send.
 	Method, Name string
-	// Input tells the work from other work of its actor and handler. Only its digest is kept.
+	// Input distinguishes the work from other work of its actor and handler. Only its digest is kept.
 	Input []byte
 }
 
@@ -44,7 +44,7 @@ func handlerOf(kind, method string) *Work {
 	return &Work{Type: messages.WorkType_WORK_TYPE_HANDLER, Kind: kind, Key: "*", Method: method}
 }
 
-// label has no key, because profiles and bug reports show labels.
+// label omits the actor's key, because profiles and bug reports show labels.
 func (w *Work) label(id uint64) string {
 	return w.Kind + "/" + w.Method + " " + strconv.FormatUint(id, 16)
 }

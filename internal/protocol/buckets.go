@@ -11,8 +11,8 @@ import (
 // tokensMax limits the memory for a program that computes the names of its buckets.
 const tokensMax = 4096
 
-// token has a nil pointer instead of a descriptor, which may not exist yet while variables are
-// initialized.
+// token holds a nil message pointer instead of a descriptor, because the descriptor may not exist yet
+// while variables are initialized.
 type token struct {
 	bucket string
 	value  proto.Message

@@ -12,14 +12,13 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// Claims are what a call carries about its caller besides the name. This file limits and encodes them.
-
 const (
-	// ClaimBytesMax limits the names and values of a caller's claims, which travel with each call.
+	// ClaimBytesMax limits the names and values of a caller's claims: the facts that each call carries
+	// about its caller besides the name.
 	ClaimBytesMax = 4 << 10
 	// SubjectBytesMax limits the name of an end user, which is stored with each turn.
 	SubjectBytesMax = 256
-	// overhead is added to the size of each name and value, so that empty ones count.
+	// overhead is added to the size of each name and value, so that empty strings count.
 	overhead = 4
 )
 

@@ -13,12 +13,6 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// This file identifies the timers of declared schedules and expiries, for the engine and its tests.
-//
-// A declared schedule is stored as an ordinary periodic timer, under a name that handlers can't choose. The
-// timer belongs to the declaration and not to the actor: it can exist without the actor's row, and it outlasts
-// the actor's deletion.
-
 const (
 	// ScheduleTimerPrefix precedes a schedule's name in the name of its timer.
 	ScheduleTimerPrefix = "~declared/"
@@ -30,6 +24,10 @@ const (
 )
 
 // IsScheduleTimer reports whether a timer's name belongs to a declared schedule.
+//
+// A declared schedule is stored as an ordinary periodic timer, under a name that handlers can't choose. The
+// timer belongs to the declaration and not to the actor: it can exist without the actor's row, and it outlasts
+// the actor's deletion.
 func IsScheduleTimer(timer string) bool { return strings.HasPrefix(timer, ScheduleTimerPrefix) }
 
 // ScheduleDigest identifies everything about a timer but its next run.

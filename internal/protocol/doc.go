@@ -1,4 +1,4 @@
-// Package protocol has the rules on which masters, coordinators, clients and test doubles must agree: request
+// Package protocol defines the rules on which masters, coordinators, clients and test doubles must agree: request
 // numbers, IDs of groups and tasks, claims, declared timers, the long polls of live queries, pauses and erasures.
 // Package messages defines the messages that carry them.
 //

@@ -8,9 +8,6 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// This file defines the requests and responses of the API for erasures, and decides from the
-// answers of partitions and the reports of nodes whether erasures are complete.
-
 // ErasuresPath takes an ErasureRequest by POST, and returns the ErasureStatus by GET. The parameter partition
 // limits the status to one partition.
 const ErasuresPath = "/v1/erasures"
@@ -31,7 +28,8 @@ type ErasureReceipt struct {
 	Existed bool `json:"existed"`
 }
 
-// ErasureStatus reports which of the erasures that were committed before the request are not complete.
+// ErasureStatus reports which of the erasures that were committed before the request are not complete,
+// according to the answers of partitions and the reports of nodes.
 type ErasureStatus struct {
 	// Complete is set if all partitions answered, and none is pending.
 	Complete bool `json:"complete"`
@@ -47,7 +45,7 @@ type ErasureStatus struct {
 type ErasurePartition struct {
 	Partition uint64    `json:"partition"`
 	Newest    time.Time `json:"newest"`
-	// SendsSince is the time of the oldest erasure whose actor has undelivered sends; absent: none has.
+	// SendsSince is the time of the oldest erasure whose actor has undelivered sends; absent: no actor has any.
 	SendsSince time.Time `json:"sends_since,omitzero"`
 	// Nodes are the members that have not reported the purge of the newest erasure.
 	Nodes []ErasureNode `json:"nodes"`
@@ -56,9 +54,9 @@ type ErasurePartition struct {
 // ErasureNode is a member that may have erased data of a partition in its files.
 type ErasureNode struct {
 	Name string `json:"name"`
-	// Down is set if the node that answers has no link to it.
+	// Down is set if the node that answers has no link to this member.
 	Down bool `json:"down,omitempty"`
-	// Purged is the time of the newest erasure that it has purged; absent: none is known.
+	// Purged is the time of the newest erasure that the member has purged; absent: none is known.
 	Purged time.Time `json:"purged,omitzero"`
 }
 

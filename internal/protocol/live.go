@@ -10,12 +10,9 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// This file holds what masters and callers share about the long polls of live queries. The message Follow of
-// package messages defines the protocol.
-
 const (
-	// LiveWaitMax is the longest wait of one long poll. It bounds how long a master keeps the long poll of a
-	// caller that has left, and how long a lost reply goes unnoticed.
+	// LiveWaitMax is the longest wait of one long poll. It bounds how long a master keeps the long poll
+	// of a subscriber that has left, and how long a lost reply goes unnoticed.
 	LiveWaitMax = 20 * time.Second
 	// LivePause is the time between two long polls while nodes of an earlier release answer them at once.
 	LivePause = 250 * time.Millisecond
@@ -32,8 +29,9 @@ func IsLiveValue(r *messages.Reply) bool {
 // LiveDigest identifies the value in a reply. Nodes of different releases compare digests, so the
 // function must never change.
 //
-// A value that depends on its caller has one more byte. So a long poll that a node shares among callers
-// is answered when the handler begins to read the caller, even if this caller's reply is the same.
+// A value that depends on its caller has one more byte. So a long poll that a node shares among
+// subscribers is answered when the handler begins to read the caller, even if this subscriber's reply is
+// the same.
 func LiveDigest(r *messages.Reply) []byte {
 	code, message := r.GetRejection().GetCode(), r.GetRejection().GetMessage()
 	head := binary.AppendUvarint(make([]byte, 0, 64), uint64(r.GetCode()))
@@ -57,7 +55,8 @@ func LiveWait(c *messages.Call) time.Duration {
 	return min(time.Duration(c.GetFollow().GetWaitMs())*time.Millisecond, LiveWaitMax)
 }
 
-// LiveCursor is what a caller remembers between its long polls. The zero value has seen nothing.
+// LiveCursor is what the subscriber of a live query remembers between its long polls; messages.Follow
+// defines the protocol. The zero value has seen nothing.
 type LiveCursor struct {
 	// Digest and Index identify the newest value. Index is 0 with Ignored, because the index of a plain query
 	// is only an upper bound.
@@ -81,7 +80,7 @@ func (c *LiveCursor) Prepare(call *messages.Call, wait time.Duration) {
 	}
 }
 
-// Advance takes a reply for which IsLiveValue holds, and reports whether it has a new value.
+// Advance takes a reply for which IsLiveValue holds, and reports whether the reply carries a new value.
 func (c *LiveCursor) Advance(r *messages.Reply) (changed bool) {
 	digest, index := r.GetDigest(), r.GetIndex()
 	if c.Ignored = len(digest) == 0; c.Ignored {

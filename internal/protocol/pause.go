@@ -8,19 +8,16 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// This file names the classes of work that an operator can pause in a whole cluster.
+// The classes of work that an operator can pause in a whole cluster.
 //
-// The pause is part of the ring's table. Every node has it before a restored partition opens, and
-// keeps it across restarts. A pause only keeps work from starting: nothing is dropped or counted
-// as failed.
-
-// The classes. They are stored in the ring's table.
+// The paused classes are stored in the ring's table. Every node knows them before a restored partition opens,
+// and keeps them across restarts. A pause only keeps work from starting: nothing is dropped or counted as failed.
 const (
 	// PauseTimers includes declared schedules, and the sleeps and deadlines of workflows.
 	PauseTimers = "timers"
-	// PauseTasks are new attempts of tasks. Running ones finish.
+	// PauseTasks covers new attempts of tasks. Running attempts finish.
 	PauseTasks = "tasks"
-	// PauseSubscriptions are the posts of all subscriptions.
+	// PauseSubscriptions covers the posts of all subscriptions.
 	PauseSubscriptions = "subscriptions"
 )
 

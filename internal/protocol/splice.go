@@ -6,10 +6,8 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// This file builds byte sequences whose large parts are referenced instead of copied. Log
-// entries reach the sockets of all slaves this way.
-
-// SpliceBuffer is a sequence of its own bytes and shared ones. The zero value is empty.
+// SpliceBuffer is a byte sequence whose large parts are shared by reference instead of copied. Log
+// entries reach the sockets of all slaves this way. The zero value is empty.
 type SpliceBuffer struct {
 	// Own holds the bytes that are not shared. Appending to it appends to the sequence.
 	Own []byte

@@ -8,16 +8,15 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// This file derives the public IDs of tasks, which other systems keep as idempotency keys.
-
-// NewTaskID returns the public ID to store in the task with this number in its partition. A restore makes
-// the partition use numbers again, so the ID includes the time of the turn.
+// NewTaskID returns the public ID to store in the task with this number in its partition. Other systems
+// keep the ID as an idempotency key. A restore makes the partition use numbers again, so the ID
+// includes the time of the turn.
 func NewTaskID(cluster string, partition, number uint64, now int64) string {
 	return uuidOf(fmt.Appendf(nil, "%q %d %d %d", cluster, partition, number, now))
 }
 
-// TaskIDOf returns the public ID of a task's row. For a task that was started before IDs were stored, it
-// derives one, which changes if the task is restored into another cluster.
+// TaskIDOf returns the public ID of a task's row. For a task that was started before IDs were stored,
+// TaskIDOf derives an ID, which changes if the task is restored into another cluster.
 func TaskIDOf(cluster string, partition uint64, row *messages.Work) string {
 	if row.GetUid() != "" {
 		return row.GetUid()

@@ -1,22 +1,20 @@
 package protocol
 
-// This file numbers the requests of a session and tracks the lowest number without an answer.
-//
-// That number is the session's low-water mark. Each request carries it, and the partition may then forget the
-// answers below it. Numbers have no gaps, so a session serves only one partition: with one sequence for all
-// partitions, a partition could not tell a gap from a request that has not arrived yet.
-//
-// The Go client and the coordinator both number requests this way.
-
-// A WindowRequest can have a number. Once Answered returns true, it must keep doing so.
+// A WindowRequest is a request that a [Window] numbers. Once Answered returns true, it must keep doing so.
 type WindowRequest interface{ Answered() bool }
 
 // compactFrom is the number of unused slots from which the requests are moved to the front of
-// their slice. They move only when at least half of it is unused, so the cost per request is constant.
+// their slice. They move only when at least half of the slice is unused, so the cost per request is constant.
 const compactFrom = 64
 
-// A Window holds the requests from the lowest unanswered one to the newest. The zero value starts
-// at number 1. It is not safe for concurrent use.
+// A Window numbers the requests of a session, for the Go client and the coordinator. It holds the requests
+// from the lowest unanswered number to the newest.
+//
+// The lowest unanswered number is the session's low-water mark. Each request carries the mark, and the
+// partition may then forget the answers below it. Numbers have no gaps, so a session serves only one partition:
+// with one sequence for all partitions, a partition could not tell a gap from a request that has not arrived yet.
+//
+// The zero value starts at number 1. A Window is not safe for concurrent use.
 type Window[R WindowRequest] struct {
 	// newest is the number of the newest request.
 	newest uint64
