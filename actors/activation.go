@@ -10,8 +10,8 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// Activation is an actor in memory: its state, and the handlers that run on it. It is used by
-// one goroutine at a time.
+// Activation is an actor in memory: its state, and the handlers that run on it. Only one goroutine at a
+// time may use it.
 //
 // A turn does not copy the state. Between turns:
 //
@@ -31,9 +31,10 @@ type Activation struct {
 	running bool
 	// broken is set if a rollback could not decode the previous state.
 	broken bool
-	// dirty is set if an upgrade has made the state differ from the stored one.
+	// dirty is set if an upgrade has made the state differ from the stored state.
 	dirty bool
-	// exists is set if the actor is stored, and withheld if state is not the stored one; see Stored.
+	// exists is set if the actor is stored, and withheld if the behavior cannot read the stored state;
+	// see Stored.
 	exists, withheld bool
 	// older is set if an older version of the behavior wrote the stored state.
 	older   bool
@@ -58,17 +59,18 @@ type Activation struct {
 	checkTaskUpgrade func() *Error
 	// canceled are the tasks that turns have canceled since the last call of Taken.
 	canceled []CanceledTask
-	// erased is set if one of those turns has erased the actor, which cancels all its tasks.
+	// erased is set if a turn since then has erased the actor, which cancels all its tasks.
 	erased bool
 	// span is the current span of the turn in progress, or nil if it is not traced.
 	span TraceSpan
-	// caller and claims are those of the turn in progress. callerRead is set once it has read them.
+	// caller and claims identify the running request's client. callerRead is set once the handler has
+	// read them.
 	caller     string
 	claims     *messages.CallerClaims
 	callerRead bool
 	// cache belongs to a library; see [library.Turn].
 	cache any
-	// hookPanic is for HookPanic.
+	// hookPanic is the value with which a lifecycle hook last panicked; see HookPanic.
 	hookPanic any
 }
 
@@ -303,8 +305,8 @@ func (a *Activation) encodeReply(m *Method, rep proto.Message) ([]byte, error) {
 	return reply, nil
 }
 
-// rollBack reverts the state and returns err. The message is a new one, because the handler may
-// have kept references into the old one.
+// rollBack reverts the state and returns err. It decodes into a new message, because the handler may
+// have kept references into the old message.
 func (a *Activation) rollBack(err error) error {
 	state := a.behavior.state.New().Interface()
 	if bad := decodePartial(a.last, state); bad != nil {

@@ -30,7 +30,7 @@ type Behavior struct {
 	state   protoreflect.MessageType
 	methods []*Method
 	byName  map[string]*Method
-	// builtins are not among them; see Builtin.
+	// builtins are the admin methods, which methods and byName omit; see Builtin.
 	builtins [3]*Method
 	// served is the descriptor that Serve selected, and service its parsed options.
 	served  protoreflect.ServiceDescriptor
@@ -39,7 +39,7 @@ type Behavior struct {
 	tasks map[string]*WorkMethod
 	// internal are the names given to Internal.
 	internal []string
-	// schedules are those of Schedule, sorted by key and name.
+	// schedules lists the declared schedules, sorted by key and name.
 	schedules []*declaredSchedule
 	// indexed are the fields given to each Index; Define resolves them to indexes.
 	indexed [][]string

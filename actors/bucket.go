@@ -16,7 +16,7 @@ const (
 	// row's key on disk.
 	BucketKeyBytesMax = 512
 	// ValueBytesMax is the default of [MaxValue]: 1 MiB. An entry is read, decoded and
-	// replicated as a whole; split larger ones.
+	// replicated as a whole; split larger values.
 	ValueBytesMax = 1 << 20
 )
 
@@ -27,8 +27,8 @@ const (
 //	var Lines = actors.NewBucket[*pb.Line]("lines")
 //
 // Entries are ordered by the bytes of their keys; see [OrderedKey] for numbers. Reads include
-// the writes of the same turn. Values are copies: a change to one has no effect until it is put
-// again. Tokens are safe for concurrent use.
+// the writes of the same turn. Values are copies: changing a value has no effect until it is put again.
+// Tokens are safe for concurrent use.
 type Bucket[V proto.Message] struct{ name string }
 
 // NewBucket returns the token of a bucket. The name is unique within the kind: 1 to 63 characters
@@ -134,7 +134,7 @@ func (b Bucket[V]) Prefix(from Reader, prefix string) iter.Seq2[string, V] {
 	return b.scan(from, prefix, prefixEnd(prefix), false)
 }
 
-// prefixEnd is the first string after all that start with prefix, or "" if there is none.
+// prefixEnd is the first string after all strings that start with prefix, or "" if there is none.
 func prefixEnd(prefix string) string {
 	end := []byte(prefix)
 	for i := range slices.Backward(end) {

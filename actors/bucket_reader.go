@@ -8,7 +8,7 @@ import (
 )
 
 // bucketReader is a handler's access to its actor's buckets. It looks in three places, in this
-// order: the writes of the turn itself, those of earlier turns that the store does not include yet,
+// order: the writes of the turn itself, the writes of earlier turns that the store does not include yet,
 // and the store.
 type bucketReader struct {
 	activation *Activation
@@ -17,7 +17,7 @@ type bucketReader struct {
 	ended bool
 	// timeRead is set once a query has read the time.
 	timeRead bool
-	// err is the error that ended the reads. unavailable is the same, if the store caused it.
+	// err is the error that ended the reads. unavailable is set too if the store caused the error.
 	err         error
 	unavailable *Error
 }
@@ -75,7 +75,7 @@ func (r *bucketReader) store() Buckets {
 	return r.activation.buckets
 }
 
-// unstored finds an entry among the writes of this turn and of earlier ones that the store lacks.
+// unstored finds an entry among the writes of this turn and the earlier writes that the store lacks.
 func (r *bucketReader) unstored(k entry) (w write, known bool) {
 	if r.turn != nil && r.turn.effects != nil {
 		if w, known = r.turn.effects.writes[k]; known {

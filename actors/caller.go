@@ -2,8 +2,8 @@ package actors
 
 import "slices"
 
-// Caller is the authenticated client whose request a handler serves. The node that accepted the
-// request has verified it; a client cannot choose it.
+// Caller is the authenticated client whose request a handler serves. The node that accepted the request
+// has verified this identity; a client cannot choose it.
 //
 // It is the zero Caller for sends, timers and task results, for clients within a node's process,
 // and on nodes without an access file.
@@ -14,12 +14,12 @@ type Caller struct {
 	// EndUser is set if the client has a ticket, or a grant that is bound to keys. It distinguishes
 	// a user from a backend with the same name.
 	EndUser bool
-	// Claims are the claims of a ticket, or those of an OIDC token that the access file selects.
+	// Claims are the claims of a ticket, or the claims that the access file selects from an OIDC token.
 	// A claim has several values if it is a list, such as groups.
 	Claims map[string][]string
 }
 
-// Claim returns the value of a claim, or "" unless it has exactly one.
+// Claim returns the value of a claim, or "" unless the claim has exactly one value.
 func (c Caller) Claim(name string) string {
 	if values := c.Claims[name]; len(values) == 1 {
 		return values[0]
@@ -27,7 +27,7 @@ func (c Caller) Claim(name string) string {
 	return ""
 }
 
-// HasClaim reports whether a value is among those of a claim.
+// HasClaim reports whether the named claim includes the value.
 func (c Caller) HasClaim(name, value string) bool { return slices.Contains(c.Claims[name], value) }
 
 // Caller is the client that called the command.
@@ -45,8 +45,8 @@ func (v View[S]) Caller() Caller {
 	return v.read.caller()
 }
 
-// caller returns a copy of the running request's caller. Without its claims, the handler fails:
-// it could take a missing claim for a permission.
+// caller returns a copy of the running request's caller. If the request lacks its claims, the handler
+// fails, because it could mistake a missing claim for a permission.
 func (r *bucketReader) caller() Caller {
 	a := r.activation
 	a.callerRead = true

@@ -43,14 +43,14 @@ type Invocation struct {
 	// Trace is the caller's span, or nil if the call is not traced.
 	Trace *messages.TraceContext
 	// Live is set for a step of [Query.Live]. Invoke then waits until the query's reply or rejection
-	// differs from the cursor's, however long that takes, and moves the cursor to the new one.
+	// differs from the cursor's, however long that takes, and then advances the cursor.
 	Live *LiveCursor
 }
 
 // ReadInfo describes the state from which a query was answered.
 type ReadInfo struct {
-	// Lag is the maximum age of the state when the query was answered, including the time that
-	// it waited at the replica. It is 0 without [MaxLag], or if a master answered.
+	// Lag is the maximum age of the state when the query was answered, including the time that the
+	// query waited at the replica. It is 0 without [MaxLag], or if a master answered.
 	Lag time.Duration
 	// Index is the newest log entry of the partition that the state includes.
 	Partition, Index uint64
@@ -63,8 +63,8 @@ type QueryOption func(*Invocation)
 type CommandOption func(*Invocation)
 
 // MaxLag allows a stale read: any replica whose state is at most d old may answer, even while the
-// master is unreachable. The minimum of d is one millisecond. If no replica is that fresh, the
-// query waits for one. The queries of one client never go back in time, whichever replicas answer
+// master is unreachable. The minimum of d is one millisecond. If no replica is that fresh, the query
+// waits until a replica is. The queries of one client never go back in time, whichever replicas answer
 // them.
 func MaxLag(d time.Duration) QueryOption {
 	return func(inv *Invocation) { inv.MaxLag = max(d, time.Millisecond) }
@@ -76,7 +76,7 @@ func WithReadInfo(info *ReadInfo) QueryOption {
 }
 
 // Idempotent gives a command a key of at most 256 bytes. An actor runs a command once per key,
-// however often it arrives and from whichever program or protocol. Double quotes around the key are
+// however often the command arrives and from whichever program or protocol. Double quotes around the key are
 // ignored. Without a key, the client numbers its commands, which makes only its own retries safe.
 func Idempotent(key string) CommandOption {
 	return func(inv *Invocation) { inv.IdempotencyKey = key }
@@ -89,8 +89,8 @@ type Receipt struct {
 	Kind   string `json:"kind,omitempty"`
 	Key    string `json:"key,omitempty"`
 	Method string `json:"method,omitempty"`
-	// Partition and Index identify the log entry. Term is that of the master that answered,
-	// which is the entry's own unless the command was Replayed.
+	// Partition and Index identify the log entry. Term is the answering master's term, which equals the
+	// entry's term unless the command was Replayed.
 	Partition uint64 `json:"partition"`
 	Term      uint64 `json:"term"`
 	Index     uint64 `json:"index"`
@@ -131,8 +131,7 @@ func WithReceipt(r *Receipt) CommandOption {
 // [Delete] and [Watch].
 type Directory interface {
 	Client
-	// ListActors returns one page of the actors of a kind, in the order of their keys unless the
-	// query names another.
+	// ListActors returns one page of the actors of a kind, in key order unless the query selects another order.
 	ListActors(ctx context.Context, q ListQuery) (*ListPage, error)
 	// CountActors counts the actors of a kind whose keys start with prefix.
 	CountActors(ctx context.Context, kind, prefix string) (uint64, error)
@@ -140,7 +139,7 @@ type Directory interface {
 	ReadActor(ctx context.Context, id ActorID) (*messages.ActorState, error)
 	// DeleteActor deletes an actor with its state, buckets and timers.
 	DeleteActor(ctx context.Context, id ActorID) error
-	// Outcome returns the outcome of a request. One that did not run is fenced: it never will.
+	// Outcome returns the outcome of a request. A request that did not run is fenced, so that it never will.
 	Outcome(ctx context.Context, r Request) (*messages.OutcomeOf, error)
 	// WatchEvents returns events as they are committed; see [Watch].
 	WatchEvents(ctx context.Context, kind, key string, from Position) iter.Seq2[Event, error]
@@ -151,7 +150,7 @@ type ListQuery struct {
 	Kind string
 	// Prefix selects the keys that start with it. An empty prefix selects all.
 	Prefix string
-	// After selects the keys that follow this one in the list. With Where, it is the Next of the previous page.
+	// After starts the page after this key. With Where, it is the Next of the previous page.
 	After string
 	// Limit is the maximum number of actors on the page; 0 means 1000, the highest value.
 	Limit int
@@ -174,8 +173,8 @@ type ListPage struct {
 	Actors []*messages.ListedActor
 	// Next is the After of the next page; empty on the last one.
 	Next string
-	// MaxAge is how old the page can be, because partitions answer at different moments: it
-	// reflects every command that was acknowledged this long before it was returned.
+	// MaxAge bounds the age of the page, because partitions answer at different moments. The page
+	// reflects every command that was acknowledged at least MaxAge before the page was returned.
 	MaxAge time.Duration
 	// Total answers a query with CountOnly.
 	Total uint64
@@ -234,8 +233,8 @@ func Delete(ctx context.Context, d Directory, kind, key string) error {
 	return d.DeleteActor(ctx, ActorID{kind, key})
 }
 
-// Position is an opaque place in a stream of events, from which [Watch] can continue. It is
-// valid for the stream that it came from.
+// Position is an opaque place in a stream of events, from which [Watch] can continue. A position is
+// valid only for the stream that it came from.
 type Position string
 
 // Positions that do not come from an event.
@@ -256,8 +255,8 @@ type Event struct {
 	Time time.Time
 	// Position is the place after this event, to continue from.
 	Position Position
-	// Gap is set if this is a notice instead of an event: the events between the previous one and
-	// the next one were deleted before they could be read.
+	// Gap is set if this is a notice instead of an event: events at this place in the stream were
+	// deleted before they could be read.
 	Gap bool
 }
 
@@ -330,12 +329,12 @@ func (r *Request) Number() *messages.RequestID {
 // Outcome resolves a call that ended with [CodeOutcomeUnknown]; r is the error's Request. The
 // answer is final.
 //
-//   - No error: the command took effect, and this is its reply.
-//   - [CodeRejected]: the behavior rejected it.
-//   - [CodeFenced]: it did not run and, from now on, never will.
+//   - No error: the command took effect, and Outcome returns its reply.
+//   - [CodeRejected]: the behavior rejected the command.
+//   - [CodeFenced]: the command did not run and, from now on, never will.
 //   - [CodeSessionExpired]: the call is too old; its outcome is no longer known.
-//   - [CodeOutcomeUnknown], with Committed set: it took effect, but its reply is missing.
-//   - [CodeConflict]: another command used its idempotency key, so it did not run.
+//   - [CodeOutcomeUnknown], with Committed set: the command took effect, but its reply is missing.
+//   - [CodeConflict]: the command did not run, because another command used its idempotency key.
 //
 // After any other error, the outcome is still unknown; ask again.
 func (c Command[Req, Rep]) Outcome(ctx context.Context, d Directory, r *Request) (Rep, error) {

@@ -51,7 +51,7 @@ func scalarType(fd protoreflect.FieldDescriptor) string {
 }
 
 // Nearest returns the candidate that is most similar to a misspelled name, or "" if none is
-// close. Of equally close ones, it returns the first.
+// close. Of equally close candidates, it returns the first.
 func Nearest(name string, candidates []string) string {
 	best, bestDistance := "", len(name)/3+2
 	if len(name) > KindBytesMax {
@@ -94,7 +94,7 @@ func distance(a, b string) int {
 	return old[len(b)]
 }
 
-// suggestion ends a sentence about a wrong name, and suggests a similar one if there is any.
+// suggestion ends a sentence about a wrong name, and suggests a similar name if there is one.
 func suggestion(name string, candidates []string) string {
 	if near := Nearest(name, candidates); near != "" {
 		return fmt.Sprintf(". Did you mean %q?", near)

@@ -1,7 +1,7 @@
 // Package actors is the API for writing actors and calling them.
 //
 // An actor has a kind, a key and a protobuf state, and handles one command at a time. A cluster of
-// nodes replicates its state and runs it on one of them. Actors need not be created: each key
+// nodes replicates its state and runs the actor on one node. Actors need not be created: each key
 // starts with the empty state.
 //
 // # From Define to a running node
@@ -32,7 +32,7 @@
 //		)
 //	}
 //
-// Third, start a node that serves the behavior, with package cluster. This one keeps its data in
+// Third, start a node that serves the behavior, with package cluster. This node keeps its data in
 // memory and lets the system choose its ports. Set Config.Dir to store the data, and Config.Join to
 // add the node to a cluster.
 //
@@ -59,11 +59,10 @@
 //
 // A turn is one command handled by one actor. It is a transaction:
 //
-//  1. The handler sees the state as the previous successful turn left it, and nothing of a
-//     failed one.
+//  1. The handler sees the state as the previous successful turn left it, and no change of a failed turn.
 //  2. Its changes to [Tx.State] and all effects that it requests through its Tx are committed
 //     together, if and only if it returns no error.
-//  3. [Reject] is a durable answer: a caller that repeats the request gets the same one. Any
+//  3. [Reject] is a durable answer: a caller that repeats the request gets the same rejection. Any
 //     other error or a panic is a failure. Rejections and failures change nothing, except that
 //     a timer counts as fired if its turn is rejected.
 //  4. The handler runs on the master of the actor's partition. Its effects are replicated, not
@@ -79,13 +78,13 @@
 //     of actors. [ReplyTo] delivers the reply to the sender, and [IfRejected] handles a
 //     rejection. [Query.Send] queries another actor.
 //   - [Command.Schedule] sets a durable timer, which fires exactly once each time it is due.
-//     [Schedule] declares one that exists from the start.
+//     [Schedule] declares a timer that exists from the start.
 //   - [Bucket.Put] writes an entry of an ordered map on disk, the place for data that grows.
 //     Only the entries that a turn touches are read and replicated, whereas the state is
 //     encoded and compared as a whole.
-//   - [Task.Go] starts work that is slow or has side effects elsewhere. It runs outside of any
-//     turn, at least once, and its result comes back as a command. [DoWith] gives it retries and
-//     a timeout.
+//   - [Task.Go] starts a task: a function that is slow or has external side effects. A task runs
+//     outside of any turn, at least once, and its result comes back as a command. [DoWith] adds retries
+//     and a timeout.
 //   - [Tx.Emit] publishes an event to watchers.
 //   - [Tx.Delete] deletes the actor. [Tx.Erase] also removes its data from all files.
 //
@@ -151,7 +150,7 @@
 // state.
 //
 // [Query.Live] yields a query's reply again whenever it changes, and [Query.WaitUntil] waits for a
-// reply that meets a condition, such as the end of work that a command has started.
+// reply that meets a condition, such as the end of a task that a command has started.
 //
 // # Errors
 //
@@ -168,7 +167,7 @@
 //
 // Programs don't need the rest of this package, which connects behaviors to the engine.
 // [Behavior.Activate] loads an actor into memory, [Activation.Command] and [Activation.Query] run
-// its handlers and return their [Effects], and [Activation.Taken] confirms that those are stored. A
+// its handlers and return their [Effects], and [Activation.Taken] confirms that the effects are stored. A
 // Behavior with its methods and tasks is immutable and safe for concurrent use; an Activation is
 // used by one goroutine at a time.
 package actors

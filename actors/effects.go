@@ -26,7 +26,7 @@ type Buckets interface {
 	// Get returns the value of a key. The caller may keep it.
 	Get(bucket string, key []byte) (value []byte, found bool, err error)
 	// Scan visits the entries with from <= key < to, in ascending order or, with reverse, in
-	// descending order, until visit returns false. An empty to means no upper limit. Key and
+	// descending order, until visit returns false. If to is empty, there is no upper limit. Key and
 	// value are valid during visit only.
 	Scan(bucket string, from, to []byte, reverse bool, visit func(key, value []byte) bool) error
 }
@@ -43,15 +43,15 @@ type Input struct {
 	Seed uint64
 	// From is the actor that sent the request; the zero ActorID if no actor did.
 	From ActorID
-	// CorrelationID is the ID of that send; see [CorrelationID].
+	// CorrelationID is the ID of the sender's send; see [CorrelationID].
 	CorrelationID string
 	// Caller is the name of the client, and Claims the rest of its [Caller]. A name without claims
 	// fails the handlers that ask for their caller.
 	Caller string
 	Claims *messages.CallerClaims
-	// Fired names the timer that is due, if the request is a timer's.
+	// Fired names the timer that is due, if a timer caused the request.
 	Fired *messages.Fired
-	// Task is the task whose result, failure or report the request is, if any.
+	// Task is set if the request is a task's result, failure or report.
 	Task *TaskInfo
 	// Failure is what [Tx.Failure] returns.
 	Failure *messages.Rejection
@@ -78,7 +78,8 @@ type Effects struct {
 	// Stale is set if nothing ran, because the timer or task in Input was canceled or replaced.
 	Stale bool
 	State []byte
-	// Version is the version of the behavior that wrote State, if it is an older one; otherwise 0.
+	// Version is the behavior version that wrote State, if that version is older than the running one;
+	// otherwise 0.
 	Version uint64
 	// Buckets are the entries written or removed, by bucket and key, each once.
 	Buckets []*messages.BucketWrite
@@ -91,12 +92,13 @@ type Effects struct {
 	Events []*messages.Emitted
 	// Works are the started tasks, in order. The replica fills in their IDs.
 	Works []*messages.Work
-	// DependsOnCaller is set if the handler has read its caller, also if it then returned an error.
+	// DependsOnCaller is set if the handler has read its caller, even if it then returned an error.
 	DependsOnCaller bool
 	// DependsOnTime is set if the handler of a query has read the time.
 	DependsOnTime bool
-	// Canceled identifies the tasks of earlier turns that end before Works start, each once. There
-	// may be no such task. Every task in Works with a label is listed, because it replaces its predecessor.
+	// Canceled identifies the tasks of earlier turns that end before Works start, each once. A listed
+	// task need not exist. Every task in Works with a label is listed, because it replaces its
+	// predecessor.
 	Canceled []CanceledTask
 	// Spans is nil except in turns of workflows that belong to a trace. It is for the engine.
 	Spans *library.Spans

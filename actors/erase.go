@@ -2,9 +2,9 @@ package actors
 
 // Erase is [Tx.Delete] for data that must not remain anywhere, such as a person's. It also cancels the
 // actor's tasks, and removes its events, its history and the replies that are stored for retries. The
-// nodes then remove all of it from their files; see docs/operating/data.md.
+// nodes then remove all of this data from their files; see docs/operating/data.md.
 //
-// Sends are still delivered, including those of this turn: use them to tell other actors. The turn
+// Sends are still delivered, including this turn's sends: use them to notify other actors. The turn
 // fails if it also emits an event or starts a task, because both would keep the actor's key. Its reply
 // reaches the caller, but is not kept for a retry. Erase needs feature level 3.
 func (t *turn) Erase() {

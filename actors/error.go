@@ -19,36 +19,37 @@ const (
 
 // Error is the error of a call. Its Code says whether the command ran, and what to do:
 //
-//   - [CodeRejected]: the behavior rejected it, and a retry gets the same answer; see Rejection.
+//   - [CodeRejected]: the behavior rejected the call, and a retry gets the same answer; see Rejection.
 //   - [CodeFailed]: the handler failed, and nothing was changed.
 //   - [CodeInvalid], [CodeNotFound], [CodeConflict]: the call is invalid and did not run.
-//   - [CodeUnavailable], [CodeOverloaded]: it did not run; retry.
-//   - [CodeSessionExpired]: it did not run now, but an earlier attempt may have.
-//   - [CodeFenced]: it did not run and never will, because its outcome was asked for first.
-//   - [CodeForbidden], [CodeUnauthenticated]: the caller lacks a permission or valid credentials.
-//     It did not run.
-//   - [CodeOutcomeUnknown]: it may have run; [Command.Outcome] resolves it. If Committed
-//     is set, it took effect, and only its reply is missing.
+//   - [CodeUnavailable], [CodeOverloaded]: the call did not run; retry.
+//   - [CodeSessionExpired]: this attempt did not run, but an earlier attempt may have.
+//   - [CodeFenced]: the command did not run and never will, because a client asked for its outcome first.
+//   - [CodeForbidden], [CodeUnauthenticated]: the caller lacks a permission or valid credentials. The
+//     call did not run.
+//   - [CodeOutcomeUnknown]: the command may have run; ask [Command.Outcome]. If Committed is set, the
+//     command took effect, and only its reply is missing.
 type Error struct {
 	Code Code
 	// Message is human-readable: the failure, its cause and what to do.
 	Message string
 	// Rejection is set with CodeRejected, and only then.
 	Rejection *messages.Rejection
-	// Partition, Term and Master identify the master that answered, by its node ID. They are
+	// Partition, Term and Master identify the master that answered; Master is its node ID. They are
 	// zero and empty if the call never reached a partition.
 	Partition uint64
 	Term      uint64
 	Master    string
 	// Missing are the names of the unreachable nodes, with CodeUnavailable.
 	Missing []string
-	// RetryAfter is the time to wait before the next attempt, with CodeOverloaded. It is 0 if the
-	// node named none.
+	// RetryAfter is the time to wait before the next attempt, with CodeOverloaded. It is 0 if the node
+	// suggested no delay.
 	RetryAfter time.Duration
 	// Request identifies the call, with CodeOutcomeUnknown, for [Command.Outcome].
 	Request *Request
 	// Committed means, with CodeOutcomeUnknown, that the command took effect, but its reply was
-	// too large to store for a retry, was erased, or cannot be decoded. Don't repeat it as a new request.
+	// too large to store for a retry, was erased, or cannot be decoded. Don't repeat the command as a
+	// new request.
 	Committed bool
 	// Err is the cause, for errors.Is and errors.As. It is not sent to other processes.
 	Err error
@@ -79,9 +80,9 @@ func CodeName(code Code) string {
 }
 
 // Reject returns the error with which a handler rejects a command or query. The caller of a command
-// gets code and text as a durable answer: a retry of the same request gets the same one. The code
-// is for programs, short and stable, such as "insufficient_funds". The text is for humans. They are
-// truncated to 64 and 1,024 bytes.
+// gets code and text as a durable answer: a retry of the same request gets the same rejection. The code
+// is for programs, short and stable, such as "insufficient_funds". The text is for humans. Code and
+// text are truncated to 64 and 1,024 bytes.
 func Reject(code, format string, args ...any) error {
 	return &Error{
 		Code:      messages.Code_CODE_REJECTED,
@@ -89,7 +90,7 @@ func Reject(code, format string, args ...any) error {
 	}
 }
 
-// RejectionOf returns the rejection in err, or nil. Its methods work on nil.
+// RejectionOf returns the rejection in err, or nil. The getters of a nil rejection are safe to call.
 func RejectionOf(err error) *messages.Rejection {
 	var e *Error
 	if !errors.As(err, &e) || e.Code != messages.Code_CODE_REJECTED {

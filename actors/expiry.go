@@ -13,12 +13,13 @@ const (
 	// expiryMin and expiryMax limit the period of [ExpireAfter].
 	expiryMin, expiryMax = time.Second, 100 * 365 * 24 * time.Hour
 	// expirySlackMax limits how much later than necessary the timer is set. Commands within that time
-	// leave it alone.
+	// don't rewrite the timer.
 	expirySlackMax = time.Hour
 )
 
-// ExpireAfter deletes an actor that has handled no command for d, as [Tx.Delete] would. Every command
-// counts that succeeds or is rejected, whether a client, a send, a timer or a task caused it. Queries don't.
+// ExpireAfter deletes an actor that has handled no command for d, as [Tx.Delete] would. Every
+// successful or rejected command counts, whether a client, a send, a timer or a task caused it. Queries
+// don't.
 //
 // The deletion is never early. It is late by up to a sixteenth of d, or an hour if that is less, which
 // saves most commands from writing a timer. d is between a second and a hundred years.
@@ -42,7 +43,7 @@ func (b *Behavior) expiryDue(now time.Time) int64 {
 	return nanos(now.Add(b.expireAfter + min(b.expireAfter/16, expirySlackMax)))
 }
 
-// postponeExpiry adds to the effects of a command whatever keeps its actor for another period.
+// postponeExpiry moves the expiry timer, if necessary, so that a command keeps its actor for another period.
 //
 // A program without expiry removes the timer. Otherwise, the timer would miss that program's commands, and
 // delete the actor too early after the next release.

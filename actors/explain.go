@@ -22,7 +22,7 @@ func explainJSON(m *Method, data []byte, err error) *Error {
 	x := explainer{method: m, data: data, dec: dec}
 	e := x.root()
 	if e == nil {
-		// A syntax error or a bad value, such as a number out of range. err has its position.
+		// A syntax error or a bad value, such as a number out of range. err includes its position.
 		e = invalidf("%s: the request is not valid: %s. %s", m, plainText(err), Describe(m))
 	}
 	e.Message = cut(validText(e.Message), explanationBytesMax)

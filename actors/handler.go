@@ -84,7 +84,7 @@ func newMethod[S, Req, Rep proto.Message](b *Behavior, kind, name string, noHand
 	return m, definedType[S](b.kind, "the state of "+name)
 }
 
-// decodePayload decodes a request. Its depth is limited, because callers choose it.
+// decodePayload decodes a request. It limits the nesting depth, which callers control.
 func decodePayload(m *Method, payload []byte, req proto.Message) error {
 	err := proto.UnmarshalOptions{RecursionLimit: messageDepthMax}.Unmarshal(payload, req)
 	if err == nil {

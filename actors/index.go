@@ -27,7 +27,7 @@ const IndexesMax = 16
 //	actors.Index("email"),
 //	actors.Index("address.country", "age"),
 //
-// A running cluster builds a new index for the actors that it already has.
+// A running cluster builds a new index for its existing actors.
 func Index(field string, more ...string) Option {
 	return option(func(b *Behavior) { b.indexed = append(b.indexed, append([]string{field}, more...)) })
 }
@@ -74,7 +74,7 @@ func (b *Behavior) lookupError(err error) error {
 	return nil
 }
 
-// Lookup checks a query with a filter and converts it to the question for partitions. It is for
+// Lookup checks a query with a filter and converts it to the request that partitions receive. It is for
 // implementations of [Directory]. Its errors are [*Error]s.
 func (q ListQuery) Lookup() (*messages.FindActors, error) {
 	if q.Prefix != "" {
@@ -118,10 +118,10 @@ func (q ListQuery) pageSize() uint32 {
 	return uint32(q.Limit)
 }
 
-// Find iterates over the actors of a kind that match a filter, in the order of the [Index]
-// that answers it. It activates no actor. A filter compares fields with =, !=, <, <=, >, >=,
-// "in" or "starts with", and joins conditions with "and". Each ? stands for one of the values; see
-// [Where]. Fields that are compared with "in" don't count for the order.
+// Find iterates over the actors of a kind that match a filter, in the order of the [Index] that serves
+// the filter. Find activates no actor. A filter compares fields with =, !=, <, <=, >, >=, "in" or
+// "starts with", and joins conditions with "and". Each ? stands for one of the values; see [Where].
+// Fields that are compared with "in" don't count for the order.
 //
 //	actors.Find(ctx, client, "user", "country = ? and age >= ?", country, 18)
 //
@@ -135,9 +135,9 @@ func Find(ctx context.Context, d Directory, kind, filter string, values ...any) 
 	return listPages(ctx, d, ListQuery{Kind: kind, Where: where})
 }
 
-// Where returns a filter for [ListQuery]. If there are values, it replaces each ? with the next
-// one, quoted so that user input cannot change the filter. A value is a string, []byte, bool,
-// number, enum or time.Time. After "in", it can be a slice of them.
+// Where returns a filter for [ListQuery]. If there are values, Where replaces each ? with the next
+// value, quoted so that user input cannot change the filter. A value is a string, []byte, bool, number,
+// enum or time.Time. After "in", a value can also be a slice of these types.
 //
 //	actors.Where("customer = ? and status in ?", customer, []pb.Status{pb.Status_OPEN, pb.Status_PAID})
 func Where(filter string, values ...any) (string, error) {

@@ -9,7 +9,7 @@ import (
 )
 
 // PageBytesMax limits the states on one page of a list: 2 MiB. The page ends before the actor that
-// would exceed it, unless that is its first.
+// would exceed the limit, unless that actor is the first on the page.
 const PageBytesMax = 2 << 20
 
 // StatePage is one page of a list with the actors' states.
@@ -31,8 +31,8 @@ type Listed[S proto.Message] struct {
 	Version uint64
 	// BehaviorVersion is the [Version] of the behavior that wrote State.
 	BehaviorVersion uint64
-	// Outdated is set if the cluster runs a newer version than that. Its [Upgrade] functions have
-	// not converted State; a query of the actor sees their result.
+	// Outdated is set if the cluster runs a version above BehaviorVersion. The [Upgrade] functions have
+	// not converted State; a query of the actor sees the upgraded state.
 	Outdated bool
 }
 

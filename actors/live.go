@@ -12,17 +12,18 @@ import (
 	"github.com/ringmaster/ringmaster/internal/attempt"
 )
 
-// LiveCursor is the reply that the subscriber of a live query has; see [Invocation.Live]. The zero
-// value means that it has none yet.
+// LiveCursor identifies the last reply that the subscriber of a live query received; see
+// [Invocation.Live]. The zero value means no reply yet.
 type LiveCursor struct {
 	// Digest identifies the reply.
 	Digest []byte
-	// Index is the log entry at which the query had that reply; 0 if that is not known.
+	// Index is the log entry at which the query had that reply; 0 if unknown.
 	Index uint64
 }
 
 // Live runs the query as a live query on the actor with this key. It yields the current reply, which reflects
-// every command that was acknowledged before, and then each reply that differs from the last one.
+// every command that was acknowledged before the call, and then each reply that differs from the
+// previous reply.
 //
 //	for status, err := range Status.Live(ctx, client, "order-7", &pb.StatusRequest{}) {
 //		if err != nil {
@@ -64,14 +65,14 @@ func (q Query[Req, Rep]) Live(ctx context.Context, client Client, key string, ms
 }
 
 // WaitUntil returns the first reply of the query for which done is true. It checks the current
-// reply, and then each new one as [Query.Live] yields it, so it needs no polling and cannot miss a
+// reply, and then each new reply as [Query.Live] yields it, so it needs no polling and cannot miss a
 // condition that stays true. A condition that holds only briefly may pass unseen.
 //
 //	order, err := Status.WaitUntil(ctx, client, "order-7", &pb.StatusRequest{},
 //		func(s *pb.Status) bool { return s.Shipped || s.Canceled })
 //
-// While the query rejects, WaitUntil keeps waiting. With an error it returns the last reply, or nil
-// if there was none or a rejection followed it. When the context ends, the error has
+// While the query rejects, WaitUntil keeps waiting. With an error it returns the last reply, or nil if
+// there was no reply or the newest answer was a rejection. When the context ends, the error has
 // [CodeUnavailable] and wraps the context's error. Errors are [*Error]s.
 func (q Query[Req, Rep]) WaitUntil(ctx context.Context, client Client, key string, msg Req, done func(Rep) bool) (last Rep, err error) {
 	var rejection error

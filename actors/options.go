@@ -133,11 +133,11 @@ func (a *Activation) hook(f func(a *Activation)) {
 	f(a)
 }
 
-// Upgrade sets the function that converts a state from the previous version to this one, in place.
-// It runs when an actor is activated whose state an older behavior wrote, once for each version in
-// between, in order. The result is stored with the actor's next successful command. Fields that
-// this version does not know stay in the message's unknown fields. If the upgrade fails, all
-// requests to the actor fail and nothing is changed.
+// Upgrade sets the function that converts a state from the previous version to the given version, in
+// place. When an actor with an older state is activated, the function of each later version runs once,
+// in order. The result is stored with the actor's next successful command. Fields that this version
+// does not know stay in the message's unknown fields. If the upgrade fails, all requests to the actor
+// fail and nothing is changed.
 //
 //	actors.Version(3),
 //	actors.Upgrade(3, func(s *pb.Account) error { s.Currency = "EUR"; return nil }),
@@ -160,7 +160,7 @@ func Upgrade[S proto.Message](version uint64, f func(state S) error) Option {
 	})
 }
 
-// expectation is the state that an option other than a handler works on.
+// expectation is the state type that an option other than a handler expects.
 type expectation struct {
 	option string
 	state  protoreflect.MessageType
@@ -185,7 +185,7 @@ func (b *Behavior) checkOptions() {
 	}
 }
 
-// upgrade converts a stored state to the behavior's version. Version 0 is that of states
+// upgrade converts a stored state to the behavior's version. Version 0 marks a state that was stored
 // without a version.
 func (a *Activation) upgrade(from uint64) (err error) {
 	b := a.behavior
@@ -215,8 +215,8 @@ func (a *Activation) upgrade(from uint64) (err error) {
 	return nil
 }
 
-// Internal makes commands internal whose tokens come from [NewCommand], such as those of another
-// package. For your own tokens, use [NewInternalCommand], which can't be forgotten here.
+// Internal marks commands from [NewCommand] as internal, such as the commands of another package. For
+// your own tokens, use [NewInternalCommand], which needs no option that you could forget.
 func Internal(commands ...interface {
 	Kind() string
 	Name() string

@@ -24,8 +24,8 @@ const (
 	effectBytes = 32
 )
 
-// Turn is a turn in progress: the Tx of any behavior. Sends, timers, tasks and bucket writes
-// require one, so they are possible only during a turn. Only *Tx implements it.
+// Turn is a turn in progress: the Tx of any behavior. Sends, timers, tasks and bucket writes require a
+// Turn, so they are possible only during a turn. Only *Tx implements it.
 type Turn interface{ inTurn() *turn }
 
 // Reader gives access to buckets: a Tx or a View. Only these implement it.
@@ -43,7 +43,7 @@ type pendingEffects struct {
 	canceled []CanceledTask
 	// spans is nil until a library changes the tracing of the turn.
 	spans *library.Spans
-	// moreTimers is the number of timers that the turn adds, less those that it removes.
+	// moreTimers is the number of timers that the turn adds, minus the number that it removes.
 	// lastName is the number in the last generated timer name.
 	moreTimers, lastName int
 	// bytes is the size of all effects, for MaxEffects.
@@ -65,7 +65,7 @@ type write struct {
 	deleted bool
 }
 
-// pending returns the turn's effects, which the first one allocates.
+// pending returns the turn's effects, and allocates them on first use.
 func (t *turn) pending() *pendingEffects {
 	if t.effects == nil {
 		t.effects = &pendingEffects{}
@@ -198,8 +198,8 @@ func (a *Activation) Delete() Effects {
 	return e
 }
 
-// reset makes the activation that of a new actor, and records the deletion in e. Declared
-// schedules continue: changed has the turn's changes of timers, such as the next run of one.
+// reset returns the activation to the state of a new actor, and records the deletion in e. Declared
+// schedules continue: changed holds the turn's timer changes, such as a schedule's next run.
 func (a *Activation) reset(e *Effects, changed map[string]*messages.Timer) {
 	canceled := make(map[string]*messages.Timer, len(a.timers))
 	for name := range a.timers {
@@ -216,7 +216,8 @@ func (a *Activation) reset(e *Effects, changed map[string]*messages.Timer) {
 }
 
 // Taken confirms that the [Buckets] store includes the effects of all turns so far, and that no
-// later request is about a task that they canceled. The activation need not keep either.
+// later request is about a task that they canceled. The activation then drops its recent writes and
+// cancellations.
 func (a *Activation) Taken() {
 	a.dropRecent()
 	a.cleared, a.canceled, a.erased = false, nil, false

@@ -32,7 +32,7 @@ func (b *Behavior) defineBuiltins() {
 }
 
 // put runs a step of storing an actor's data. It writes only what differs, so a step that is
-// repeated changes nothing. Timers and tasks stay as they are: those that ran since the data was
+// repeated changes nothing. Timers and tasks stay as they are: any that ran since the data was
 // saved must not run again.
 func (a *Activation) put(in Input) (Effects, error) {
 	step := &messages.PutStep{}
@@ -124,7 +124,7 @@ func (a *Activation) checkPut(step *messages.PutStep) error {
 
 // withState returns the actor as it would be activated from the state of a step, and that state's
 // deterministic encoding. An older state is stored as it is, so that an export returns it unchanged.
-// It is upgraded here too, to refuse one with which the actor could not be activated.
+// It is upgraded here too, to refuse a state with which the actor could not be activated.
 func (a *Activation) withState(step *messages.PutStep) (next *Activation, state []byte, err error) {
 	b := a.behavior
 	version := cmp.Or(step.GetBehaviorVersion(), b.version)

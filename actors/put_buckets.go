@@ -23,7 +23,7 @@ type bucketLister interface {
 	Names(limit int) ([]string, error)
 }
 
-// bucketDiff finds the writes that make a range of an actor's entries equal to the given ones.
+// bucketDiff finds the writes that make a range of an actor's entries equal to the given entries.
 type bucketDiff struct {
 	// given are the entries after position, which ends the part of the range that is done.
 	given    []*messages.BucketWrite
@@ -32,10 +32,10 @@ type bucketDiff struct {
 	toEnd bool
 
 	writes map[entry]write
-	// bytes is the size of the writes, and discardedBytes that of the values which they replace.
+	// bytes is the size of the writes, and discardedBytes the size of the values that they replace.
 	bytes, discardedBytes int
 	removed, overwritten  int
-	// inserted is set if a new entry precedes a stored one.
+	// inserted is set if a new entry precedes a stored entry.
 	inserted bool
 	// partial is set if the limits have ended the comparison early.
 	partial bool

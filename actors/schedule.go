@@ -36,7 +36,7 @@ func Cron(expression, zone string) SendOption {
 }
 
 // AtMost is [All] with a limit from 1 to 1,000: the timer fires for the newest n missed times,
-// oldest first, and skips earlier ones.
+// oldest first, and skips earlier times.
 func AtMost(n int) DowntimePolicy {
 	return DowntimePolicy{policy: messages.TimerPolicy_TIMER_POLICY_ALL, limited: true, limit: n}
 }

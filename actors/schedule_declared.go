@@ -21,7 +21,7 @@ import (
 //	actors.Schedule(report, "sales", &pb.ReportRequest{}, actors.Cron("0 9 * * MON-FRI", "Europe/Berlin"))
 //
 // [Cron] or [Every] say when, [In] sets the delay before the schedule begins, and [OnDowntime] the
-// policy for missed runs. The schedule has the command's name unless [Named] gives it another one.
+// policy for missed runs. The schedule has the command's name unless [Named] sets another name.
 //
 // Only the declaration controls the schedule. It continues if the actor is deleted, and a turn that
 // tries to cancel or replace it fails. A release that adds, changes or removes the declaration takes

@@ -82,8 +82,8 @@ func (s *sendSpec) sendOnlyOption() string {
 // arrive in the order in which they were sent.
 //
 // If the receiver's handler fails or panics, the command is retried with increasing delays. With
-// [IfRejected], it ends as rejected after eight failures, with the rejection code "failed".
-// Otherwise it is kept until it succeeds or an operator discards it.
+// [IfRejected], the send ends as rejected after eight failures, with the rejection code "failed".
+// Otherwise the send is kept until it succeeds or an operator discards it.
 //
 // An invalid send ends the handler at once and fails the turn: a bad key, more than [SendsMax]
 // sends in one turn, a command that no behavior of the node defines, or conflicting options.
@@ -103,10 +103,9 @@ func (q Query[Req, Rep]) Send(tx Turn, key string, msg Req, options ...SendOptio
 	send[Req, Rep](inTurn(tx, "Send"), method{q.kind, q.name, true}, key, msg, specOf(options))
 }
 
-// Schedule sets a timer of the turn's own actor, as an effect of the turn: the command runs when it
-// is due, exactly once and not earlier, whatever fails in between. [In], [At], [Every] or [Cron]
-// say when; [Named] lets you replace and cancel it; [OnDowntime] sets the policy for missed
-// firings.
+// Schedule sets a timer of the turn's own actor, as an effect of the turn: the command runs when the
+// timer is due, exactly once and not earlier, whatever fails in between. [In], [At], [Every] or [Cron]
+// say when; [Named] lets you replace and cancel the timer; [OnDowntime] sets the policy for missed firings.
 //
 //	Expire.Schedule(tx, &pb.ExpireRequest{}, actors.In(30*time.Second), actors.Named("lease"))
 //
@@ -240,8 +239,8 @@ func methodType(query bool) string {
 }
 
 // Among sets the behaviors of the activation's node, by kind. From then on, a send to a method that
-// its kind does not have fails the turn. If all is set, no other kinds exist, and a send to one
-// fails the turn too.
+// its kind does not have fails the turn. If all is set, no other kinds exist, and a send to an unknown
+// kind fails the turn too.
 func (a *Activation) Among(behaviors map[string]*Behavior, all bool) {
 	a.receivers, a.receiversComplete = behaviors, all
 }
@@ -251,8 +250,8 @@ func (a *Activation) Among(behaviors map[string]*Behavior, all bool) {
 func (a *Activation) Elsewhere(serves func(kind string) bool) { a.servedElsewhere = serves }
 
 // Replies sets the function that decides whether a turn may use [ReplyTo], [CorrelationID],
-// [Cron] and [AtMost] now. It returns nil, or the error that the turn fails with.
-// Without it, they are allowed.
+// [Cron] and [AtMost] now. The function returns nil, or the error that the turn fails with. By default,
+// these options are allowed.
 func (a *Activation) Replies(allowed func() *Error) { a.checkUpgrade = allowed }
 
 // checkReceiver returns an error if the method of another kind is known not to exist.
@@ -292,7 +291,7 @@ func textOf(err error) string {
 // the sender is not notified of a rejection. If the sender was deleted in between, the command
 // finds an empty state.
 //
-// A cluster that is being upgraded from a version without replies allows them once the upgrade
+// A cluster that is being upgraded from a version without replies allows ReplyTo once the upgrade
 // is finalized; until then, the turn fails.
 func ReplyTo[Rep, Ack proto.Message](c Command[Rep, Ack]) SendOption {
 	return sendOption(func(s *sendSpec) {
@@ -300,9 +299,8 @@ func ReplyTo[Rep, Ack proto.Message](c Command[Rep, Ack]) SendOption {
 	})
 }
 
-// IfRejected names the command that the sender gets if the receiver rejects, usually one that
-// reverts what the sending turn did. It is a command of the sender's own kind and takes effect
-// exactly once, like any send.
+// IfRejected names the command that the sender gets if the receiver rejects, usually to revert the
+// sending turn. The command belongs to the sender's kind and takes effect exactly once, like any send.
 func IfRejected[Req, Rep proto.Message](c Command[Req, Rep], msg Req) SendOption {
 	return sendOption(func(s *sendSpec) {
 		payload, err := encode(msg)
@@ -316,9 +314,9 @@ func IfRejected[Req, Rep proto.Message](c Command[Req, Rep], msg Req) SendOption
 // CorrelationIDBytesMax limits a [CorrelationID], which is stored with the send and with the reply.
 const CorrelationIDBytesMax = 128
 
-// CorrelationID gives a send an ID of 1 to 128 bytes, which [Tx.CorrelationID] returns in the turn
-// of the receiver and in that of the reply or rejection. With it, a sender matches replies to its
-// requests. It needs the same version of the cluster as [ReplyTo].
+// CorrelationID gives a send an ID of 1 to 128 bytes, which [Tx.CorrelationID] returns in the
+// receiver's turn and in the turn that handles the reply or rejection. A sender uses the ID to match
+// replies to its requests. The option needs the same cluster version as [ReplyTo].
 func CorrelationID(id string) SendOption {
 	return sendOption(func(s *sendSpec) {
 		s.correlationID = id

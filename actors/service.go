@@ -14,7 +14,7 @@ import (
 	"github.com/ringmaster/ringmaster/messages/actorpb"
 )
 
-// DefaultKeyHeader is the request header with the actor's key, unless a service names another.
+// DefaultKeyHeader is the request header with the actor's key, unless a service names another header.
 const DefaultKeyHeader = "Actor-Key"
 
 // Service is a protobuf service with the options of ringmaster/options.proto.
@@ -25,9 +25,9 @@ type Service struct {
 	Kind string
 	// KeyHeader is the request header with the actor's key.
 	KeyHeader string
-	// Methods are those with a handler, in the order of the proto file.
+	// Methods lists the methods that have a handler, in the order of the proto file.
 	Methods []ServiceMethod
-	// Live are the methods that stream the replies of a query. Each has the name of its query.
+	// Live lists the streaming methods of live queries. Each is named after its query.
 	Live []ServiceMethod
 }
 
@@ -37,7 +37,7 @@ type ServiceMethod struct {
 	// Path is the HTTP path, such as "/shop.CartService/AddItem".
 	Path            string
 	Query, Internal bool
-	// KeyField is the request field with the actor's key, or nil if only the header has it.
+	// KeyField is the request field with the actor's key, or nil if only the header carries the key.
 	KeyField protoreflect.FieldDescriptor
 }
 
@@ -92,7 +92,7 @@ func (b *Behavior) bindService() {
 	b.service = s
 }
 
-// setKey writes the actor's key to the key field of a request, if it has one. Handlers can then
+// setKey writes the actor's key to the request's key field, if there is such a field. Handlers can then
 // trust the field, even if the caller addressed the actor in another way.
 func (m *Method) setKey(req proto.Message, key string) {
 	if m.keyField != nil {
@@ -142,7 +142,7 @@ func ParseService(sd protoreflect.ServiceDescriptor) (*Service, error) {
 	return s, nil
 }
 
-// parseLiveMethod returns the query that a method follows, under the method's path.
+// parseLiveMethod returns the query that a live method streams, with the live method's path.
 func parseLiveMethod(md protoreflect.MethodDescriptor) (ServiceMethod, error) {
 	name := protoOption[string](md, actorpb.E_Live)
 	sd, _ := md.Parent().(protoreflect.ServiceDescriptor)

@@ -16,8 +16,8 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// Task is the token of work that is slow or has side effects outside the cluster: a call to
-// another system, a computation of seconds. A turn starts it with [Task.Go]. It runs outside of
+// Task is the token of a function that is slow or has side effects outside the cluster: a call to
+// another system, a computation of seconds. A turn starts the task with [Task.Go]. The task runs outside of
 // any turn once that turn is committed, and its result comes back as a command.
 //
 //	var Charge = actors.NewTask[*pb.ChargeRequest, *pb.ChargeResult]("order", "Charge")
@@ -41,7 +41,7 @@ func (task Task[Req, Rep]) Name() string { return task.name }
 // String returns kind.Name.
 func (task Task[Req, Rep]) String() string { return task.kind + "." + task.name }
 
-// Taker is any command whose request is an M. [Task.Go] delivers a task's result to one.
+// Taker is any command whose request is an M. [Task.Go] delivers a task's result to a Taker.
 type Taker[M proto.Message] interface {
 	takes(M) (kind, name string)
 }
@@ -66,7 +66,7 @@ type taskSpec struct {
 // LabelBytesMax limits the label of a task, which is stored with it; see [Labeled].
 const LabelBytesMax = 128
 
-// Labeled gives a task a label of 1 to 128 bytes, by which [Task.Cancel] finds it. The label is unique
+// Labeled gives a task a label of 1 to 128 bytes, by which [Task.Cancel] finds the task. The label is unique
 // among an actor's tasks of one token: a new task with the same label cancels its predecessor.
 func Labeled(label string) TaskOption {
 	return taskOption(func(s *taskSpec) {
@@ -77,14 +77,14 @@ func Labeled(label string) TaskOption {
 	})
 }
 
-// OnProgress names the command that takes the task's reports; see [Report]. It is a command of the
+// OnProgress names the command that takes the task's reports; see [Report]. The command belongs to the
 // actor's own kind.
 func OnProgress[Req, Rep proto.Message](c Command[Req, Rep]) TaskOption {
 	return taskOption(func(s *taskSpec) { s.progress = &method{c.kind, c.name, false} })
 }
 
 // IfFailed names the command that the actor gets if the task's last attempt returns an error or
-// panics. There, [Tx.Failure] returns the error. Without IfFailed, the failure is only logged.
+// panics. In that command, [Tx.Failure] returns the error. Without IfFailed, the failure is only logged.
 func IfFailed[Req, Rep proto.Message](c Command[Req, Rep], msg Req) TaskOption {
 	return taskOption(func(s *taskSpec) {
 		payload, err := encode(msg)
@@ -98,8 +98,8 @@ func IfFailed[Req, Rep proto.Message](c Command[Req, Rep], msg Req) TaskOption {
 // Go starts the task as an effect of the turn. done, a command of the actor's own kind, takes
 // the result.
 //
-// While a cluster is being upgraded from a version without [Labeled] and [OnProgress], they fail the
-// turn.
+// While a cluster is being upgraded from a version without [Labeled] and [OnProgress], these options
+// fail the turn.
 func (task Task[Req, Rep]) Go(tx Turn, msg Req, done Taker[Rep], options ...TaskOption) {
 	t := inTurn(tx, "Go")
 	spec := taskSpec{kind: t.actor.Kind}
@@ -131,9 +131,9 @@ func (task Task[Req, Rep]) Go(tx Turn, msg Req, done Taker[Rep], options ...Task
 }
 
 // Cancel cancels the actor's task with this label, as an effect of the turn; see [Labeled]. After
-// the turn, no result, failure or report of the task takes effect, no attempt follows, and the
-// context of a running one ends. What the task has done in other systems remains. If there is no
-// such task, Cancel does nothing.
+// the turn, no result, failure or report of the task takes effect, no attempt follows, and the context
+// of a running attempt ends. What the task has done in other systems remains. If there is no such task,
+// Cancel does nothing.
 func (task Task[Req, Rep]) Cancel(tx Turn, label string) {
 	t := inTurn(tx, "Cancel")
 	var spec taskSpec
@@ -147,7 +147,7 @@ func (task Task[Req, Rep]) Cancel(tx Turn, label string) {
 	t.cancelTask(CanceledTask{task.name, label})
 }
 
-// cancelTask ends a task, whether this turn or an earlier one started it.
+// cancelTask ends a task, whether this turn or an earlier turn started it.
 func (t *turn) cancelTask(c CanceledTask) {
 	t.requireTaskUpgrade()
 	p := t.addEffect(len(c.Name) + len(c.Label))
@@ -246,7 +246,7 @@ type WorkMethod struct {
 	Kind, Name string
 	// Request and Result are the types of its messages.
 	Request, Result protoreflect.MessageType
-	// Policy is the one given to [DoWith].
+	// Policy is the policy given to [DoWith].
 	Policy TaskPolicy
 
 	run func(ctx context.Context, payload []byte) ([]byte, error)
@@ -254,13 +254,14 @@ type WorkMethod struct {
 	method func(name string) (*Method, bool)
 }
 
-// Replace sets another function for the task, from its encoded request to its encoded result.
-// It is for simulations, which must not have side effects. Call it before the behavior is used.
+// Replace replaces the task's function with do, which takes the encoded request and returns the encoded
+// result. Replace is for simulations, which must not have side effects. Call it before the behavior is
+// used.
 func (w *WorkMethod) Replace(do func(ctx context.Context, payload []byte) ([]byte, error)) {
 	w.run = do
 }
 
-// Run runs the task, from its encoded request to its encoded result. A panic becomes an error.
+// Run runs the task on an encoded request and returns the encoded result. A panic becomes an error.
 // Run may be called concurrently.
 func (w *WorkMethod) Run(ctx context.Context, payload []byte) (reply []byte, err error) {
 	defer func() {

@@ -9,20 +9,20 @@ import (
 )
 
 // TaskPolicy says how a task runs; see [DoWith]. The zero value means one attempt without a time
-// limit. The policy is not stored: a new version of the program applies its own to open tasks.
+// limit. The policy is not stored: a new version of the program applies its own policy to open tasks.
 type TaskPolicy struct {
 	// MaxAttempts is how many attempts may fail before the task does; 0 means 1. An attempt that a
 	// failover interrupts does not count. See also [UnlimitedAttempts].
 	MaxAttempts int
 	// Backoff is the delay after the first failed attempt; 0 means one second. It doubles after
-	// each further one. Jitter shortens each delay by up to half.
+	// each further failure. Jitter shortens each delay by up to half.
 	Backoff time.Duration
 	// MaxBackoff limits the delay; 0 means one minute, or Backoff if that is longer.
 	MaxBackoff time.Duration
 	// Timeout ends the context of an attempt after this time; 0 means no limit.
 	Timeout time.Duration
 	// Concurrency is how many attempts of this task run on one node at a time, for all actors
-	// together; 0 means no limit but the task's share of the node's, which is at most three quarters.
+	// together; with 0, only the task's share of the node's limit applies, which is at most three quarters.
 	Concurrency int
 }
 
@@ -40,7 +40,7 @@ const (
 	FailurePanic = attempt.CodePanic
 )
 
-// Permanent marks an error of a task as one that a retry would not fix: the task fails at once.
+// Permanent marks a task's error as not worth a retry: the task fails at once.
 // Rejections, from [Reject] or from a call to an actor, are permanent too. Permanent(nil) is nil.
 func Permanent(err error) error {
 	if err == nil {

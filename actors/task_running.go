@@ -13,14 +13,15 @@ import (
 
 // TaskInfo describes one attempt of a task.
 type TaskInfo struct {
-	// ID identifies the task, as a UUID. All attempts have the same one, on any node and after a
-	// restore, and no other task of any cluster has it. Use it as the idempotency key for other systems.
+	// ID identifies the task, as a UUID. The ID is the same in all attempts, on any node and after a
+	// restore, and unique across all tasks and clusters. Use it as the idempotency key for other
+	// systems.
 	ID string
 	// Actor started the task.
 	Actor ActorID
 	// Name is the name of the task's token, such as "Charge".
 	Name string
-	// Label is the one given with [Labeled], or empty.
+	// Label is the label given with [Labeled], or empty.
 	Label string
 	// Attempt is 1, 2, 3, ... Attempts that a failover interrupted are counted too.
 	Attempt int
@@ -29,7 +30,7 @@ type TaskInfo struct {
 	Client Directory
 }
 
-// RunningTask describes the task whose function was given ctx, or a parent of it. With any other
+// RunningTask describes the task whose function was given ctx or a parent of ctx. With any other
 // context, it returns the zero value.
 func RunningTask(ctx context.Context) TaskInfo {
 	a := attempt.From(ctx)
@@ -43,7 +44,7 @@ func RunningTask(ctx context.Context) TaskInfo {
 	}
 }
 
-// ReportBytesMax is the maximum size of a message for [Report]: 256 KiB. The last one is stored with
+// ReportBytesMax is the maximum size of a message for [Report]: 256 KiB. The last report is stored with
 // its task.
 const ReportBytesMax = 256 << 10
 
@@ -51,7 +52,7 @@ const ReportBytesMax = 256 << 10
 var errNoTask = errors.New("the context is not that of a task; in tests, run the task with actorstest")
 
 // Report sends a task's progress to the command that [OnProgress] names, and stores it for
-// [LastReport] in the same turn. Without OnProgress, it only stores it. Report returns when that
+// [LastReport] in the same turn. Without OnProgress, Report only stores the progress. Report returns when that
 // turn is committed, so an attempt's reports take effect in order, once, and before its result.
 //
 // If the command rejects the report or fails, Report returns that error and stores nothing. If the
@@ -80,7 +81,7 @@ func Report(ctx context.Context, msg proto.Message) error {
 }
 
 // LastReport reads the task's last [Report] that took effect into msg, so that an attempt can resume
-// where an earlier one stopped. If there was none, it leaves msg unchanged and returns false.
+// where an earlier attempt stopped. If there was no report, LastReport leaves msg unchanged and returns false.
 func LastReport(ctx context.Context, msg proto.Message) (found bool, err error) {
 	a := attempt.From(ctx)
 	if a == nil {
@@ -107,11 +108,11 @@ func (t *turn) Task() TaskInfo {
 }
 
 // Failure returns the error of the task's last attempt in the command of [IfFailed], and the
-// receiver's rejection in the command of [IfRejected]. In other turns it returns nil, on which the
-// methods GetCode and GetMessage work too. A task's code is [FailureError], [FailureTimeout],
-// [FailurePanic], or that of the rejection that it returned. The message has at most 1,024 bytes.
+// receiver's rejection in the command of [IfRejected]. In other turns it returns nil, on which GetCode
+// and GetMessage are safe to call. A task's code is [FailureError], [FailureTimeout], [FailurePanic],
+// or the code of the rejection that the task returned. The message has at most 1,024 bytes.
 //
-// It is nil for sends that were rejected before the upgrade to this version was finalized.
+// The result is nil for sends that were rejected before the upgrade to this version was finalized.
 func (t *turn) Failure() *messages.Rejection {
 	t.check("Failure")
 	if t.failure == nil {

@@ -15,8 +15,8 @@ import (
 )
 
 const (
-	// TimersMax is the default of [MaxTimers]: 1,000. All timers of an actor are loaded with
-	// it. For more, keep the times in a bucket, and set one timer for the first.
+	// TimersMax is the default of [MaxTimers]: 1,000. Activating an actor loads all its timers. If you
+	// need more, keep the times in a bucket, and set one timer for the earliest.
 	TimersMax = 1000
 	// TimerNameBytesMax limits the name of a timer, which is part of its row's key on disk.
 	TimerNameBytesMax = 128
@@ -36,7 +36,7 @@ var (
 	// FireOnce fires once for all missed firings. The default.
 	FireOnce = DowntimePolicy{policy: messages.TimerPolicy_TIMER_POLICY_FIRE_ONCE_UNSPECIFIED}
 	// Skip skips missed firings: the timer continues at its next regular time. A firing
-	// is missed once the next one is due or, with [Cron], once it is more than a minute late.
+	// is missed once the next firing is due or, with [Cron], once it is more than a minute late.
 	Skip = DowntimePolicy{policy: messages.TimerPolicy_TIMER_POLICY_SKIP}
 	// All fires for each missed firing, one after the other. [AtMost] sets a limit.
 	All = DowntimePolicy{policy: messages.TimerPolicy_TIMER_POLICY_ALL}
@@ -66,8 +66,8 @@ func Every(d time.Duration) SendOption {
 }
 
 // Named gives a timer a name of at most 128 bytes, unique within its actor. A new timer with
-// the same name replaces it, and [Tx.Cancel] cancels it. A timer without a name can be neither
-// replaced nor canceled.
+// the same name replaces the old timer, and [Tx.Cancel] cancels a timer by its name. A timer without a
+// name can be neither replaced nor canceled.
 func Named(name string) SendOption {
 	return sendOption(func(s *sendSpec) {
 		s.name = name
@@ -89,7 +89,7 @@ func OnDowntime(p DowntimePolicy) SendOption {
 }
 
 // Cancel cancels a timer and reports whether it was set. The timer that caused this turn is no
-// longer set, unless it is periodic. The name of a declared [Schedule] fails the turn.
+// longer set, unless it is periodic. Canceling a declared [Schedule] fails the turn.
 func (t *turn) Cancel(name string) bool {
 	t.check("Cancel")
 	t.refuseDeclared("Cancel", name)
@@ -175,7 +175,7 @@ func nanos(t time.Time) int64 {
 	return max(t.UnixNano(), 1)
 }
 
-// freeName generates a name for a timer without one. It differs from that of the timer that
+// freeName generates a name for an unnamed timer. The name differs from the name of the timer that
 // caused this turn, to distinguish the two in logs.
 func (t *turn) freeName() string {
 	p := t.pending()

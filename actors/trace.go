@@ -6,8 +6,8 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// StartSpan starts a span within the trace of the current turn or query. Spans that start before it
-// ends are its children.
+// StartSpan starts a span within the trace of the current turn or query. Spans that start before this
+// span ends are its children.
 //
 //	span := actors.StartSpan(tx, "parse")
 //	defer span.End()
@@ -80,7 +80,7 @@ type SpanKind uint8
 const (
 	// SpanInternal is a step within a node.
 	SpanInternal SpanKind = iota
-	// SpanClient is a request to another node, and SpanServer the handling of one.
+	// SpanClient is a request to another node, and SpanServer the handling of such a request.
 	SpanClient
 	SpanServer
 	// SpanConsumer is the handling of a send, a timer or a task.

@@ -36,8 +36,8 @@ func (v View[S]) bucketReader() *bucketReader { return v.read }
 // Actor is the actor that the query reads.
 func (v View[S]) Actor() ActorID { return v.actor }
 
-// Now is the time of the query, in UTC. It is the partition's time, as far as the answering node
-// knows it. A live query that calls Now also runs without a change, about every 20 seconds.
+// Now is the time of the query, in UTC. It is the partition's time, as known to the answering node. A
+// live query that calls Now also runs about every 20 seconds, even if the actor does not change.
 func (v View[S]) Now() time.Time {
 	if v.read != nil && !v.read.ended {
 		v.read.timeRead = true
@@ -57,12 +57,12 @@ type turn struct {
 	// from is the actor that sent the command, and fired the timer that is due, if any.
 	from  ActorID
 	fired *messages.Fired
-	// effects is nil until the handler requests one.
+	// effects is nil until the handler requests an effect.
 	effects *pendingEffects
 	read    bucketReader
 	// correlation is the CorrelationID of the send that this turn handles.
 	correlation string
-	// task and failure are those of Input.
+	// task and failure come from Input.Task and Input.Failure.
 	task    *TaskInfo
 	failure *messages.Rejection
 }
@@ -91,8 +91,7 @@ func (t *turn) Actor() ActorID {
 }
 
 // Now is the time of the turn, in UTC. It is constant during a turn, never goes back from one
-// turn of an actor to the next, and is recorded with the effects. Timers are due by the same
-// time.
+// turn of an actor to the next, and is recorded with the effects. Timers use the same clock.
 func (t *turn) Now() time.Time {
 	t.check("Now")
 	return wallTime(t.now)

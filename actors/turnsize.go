@@ -71,7 +71,7 @@ func (a *Activation) checkDeletionSize(name string, more int) error {
 // encodingBytesMax is the maximum size of the tags, lengths and numbers of one effect.
 const encodingBytesMax = 32
 
-// size is the maximum size of the effects in the log, in bytes. Small ones are estimated.
+// size is the maximum size of the effects in the log, in bytes. Small effects are estimated.
 func (p *pendingEffects) size() int {
 	if p == nil {
 		return 0

@@ -50,9 +50,9 @@ func (w *World) RunTask(k *Task) {
 	}
 }
 
-// InterruptTask is RunTask on a node that crashes: after that many reports, the next one is lost and
-// the context ends. The result is lost in any case. The task stays pending, and its next attempt can
-// resume with [actors.LastReport].
+// InterruptTask is RunTask on a node that crashes: after the given number of reports, the next report
+// is lost and the context ends. The result is lost in any case. The task stays pending, and its next
+// attempt can resume with [actors.LastReport].
 func (w *World) InterruptTask(k *Task, reports int) {
 	w.t.Helper()
 	if w.begin(k) {
@@ -60,8 +60,8 @@ func (w *World) InterruptTask(k *Task, reports int) {
 	}
 }
 
-// RunTasks runs all pending tasks to their end, and those that their results start, oldest first.
-// When all of them wait for a retry, time advances to the next one. It does not deliver sends.
+// RunTasks runs all pending tasks to their end, and the tasks that their results start, oldest first.
+// When all tasks wait for a retry, time advances to the next retry. RunTasks does not deliver sends.
 func (w *World) RunTasks() {
 	w.t.Helper()
 	for n := 0; len(w.tasks) > 0; n++ {
@@ -104,8 +104,8 @@ func (w *World) begin(k *Task) bool {
 	return true
 }
 
-// runFunction runs a task's function. If reports is not negative, the report after that many
-// interrupts it.
+// runFunction runs a task's function. If reports is not negative, that many reports succeed, and the
+// next report interrupts the attempt.
 func (w *World) runFunction(k *Task, reports int) ([]byte, error) {
 	method, ok := w.taskMethod(k.Actor.Kind, k.Name)
 	if !ok {
@@ -142,7 +142,7 @@ func (w *World) expireAttempts() {
 	}
 }
 
-// Report makes a report of a task's next attempt, without running the behavior's function. It returns
+// Report reports progress for a task's next attempt, without running the behavior's function. It returns
 // what [actors.Report] would.
 func (w *World) Report(k *Task, msg proto.Message) error {
 	w.t.Helper()
@@ -178,14 +178,14 @@ func (w *World) Fail(k *Task, err error) {
 	if !w.begin(k) {
 		return
 	}
-	// Run classifies the error, as it does that of a function.
+	// Run classifies the error, as it does for a real function.
 	method := actors.WorkMethod{}
 	method.Replace(func(context.Context, []byte) ([]byte, error) { return nil, err })
 	_, err = method.Run(w.t.Context(), nil)
 	w.attemptEnded(k, nil, err)
 }
 
-// TimeOut is Fail with an attempt that runs past the Timeout of its policy. Time advances by that much.
+// TimeOut is Fail with an attempt that runs past the Timeout of its policy. Time advances by the timeout.
 func (w *World) TimeOut(k *Task) {
 	w.t.Helper()
 	timeout := w.policyOf(k).Timeout

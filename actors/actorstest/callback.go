@@ -17,8 +17,8 @@ type callback struct {
 //	w.After(48*time.Hour, func() { Decide.Call(ctx, w, "order-7", approval) })
 //	receipt, err := Checkout.Execute(ctx, w, "order-7", order)
 //
-// f runs on the test's goroutine, after the timers that are due at the same time. It does not run
-// if the wait ends earlier and no more time passes.
+// f runs on the test's goroutine, after the timers that are due at the same time. f does not run if the
+// wait ends earlier and no more time passes.
 func (w *World) After(d time.Duration, f func()) {
 	w.callbacks = append(w.callbacks, callback{w.now.Add(max(d, 0)), f})
 	slices.SortStableFunc(w.callbacks, func(a, b callback) int { return a.due.Compare(b.due) })

@@ -21,7 +21,7 @@ func (w *World) Deploy(behaviors ...*actors.Behavior) {
 	w.lastAction = w.now
 }
 
-// install makes behaviors those of their kinds. caller is for errors.
+// install sets the behavior of each given kind. caller names the calling function in errors.
 func (w *World) install(caller string, behaviors []*actors.Behavior) {
 	w.t.Helper()
 	for i, b := range behaviors {
@@ -47,8 +47,8 @@ func (w *World) install(caller string, behaviors []*actors.Behavior) {
 	}
 }
 
-// declare replaces the timers of the actor's declared schedules. One with the same times stays due
-// when it was.
+// declare replaces the timers of the actor's declared schedules. A schedule whose times are unchanged
+// keeps its due time.
 func (a *actorRecord) declare(schedules []*messages.TimerChange) {
 	var changes []*messages.TimerChange
 	for _, old := range a.stored.Timers {

@@ -58,7 +58,7 @@ func (w *World) DeleteActor(_ context.Context, id actors.ActorID) error {
 	return nil
 }
 
-// Outcome returns that a request was fenced: every call to a World gets its answer, so a
+// Outcome reports every request as fenced: every call to a World gets its answer, so a
 // request with an unknown outcome never ran.
 func (w *World) Outcome(_ context.Context, r actors.Request) (*messages.OutcomeOf, error) {
 	if err := w.knows(r.Kind); err != nil {
@@ -80,7 +80,7 @@ func (w *World) Events() []actors.Event {
 }
 
 // WatchEvents iterates over the events of a kind or an actor that were emitted so far. It does
-// not wait for later ones.
+// not wait for later events.
 func (w *World) WatchEvents(ctx context.Context, kind, key string, from actors.Position) iter.Seq2[actors.Event, error] {
 	return func(yield func(actors.Event, error) bool) {
 		if err := w.knows(kind); err != nil {

@@ -44,12 +44,12 @@
 // # What is missing
 //
 // Outside of Explore, nothing fails on its own. There are no network errors, no failovers and no calls
-// with an unknown outcome. Package cluster/sim runs the same behaviors on whole simulated clusters for
-// that. Turns never overlap and are never slow, so time limits, idle times and back-off do not
-// apply.
+// with an unknown outcome. Package cluster/sim tests these faults, with the same behaviors on whole
+// simulated clusters. Turns never overlap and are never slow, so time limits, idle times and back-off
+// do not apply.
 //
 // There is no operator. A cluster keeps any other send, timer or task result that keeps failing. A
-// World discards it after eight failures and writes that to the test's log.
+// World discards such failing work after eight failures, with a line in the test's log.
 //
 // Time starts at [Start], and only [World.Advance], [World.Downtime], waiting, and the retries and
 // timeouts of tasks change it. Random numbers come from a fixed seed, so a test has the same result

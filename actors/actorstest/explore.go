@@ -50,8 +50,8 @@ const (
 // is also computed twice, and a difference fails the test: the function is not deterministic.
 //
 // Explore stops at the first failure. It prints the faults, the timelines, and the command that repeats
-// only that subtest. For that, the scenario must start the same runs each time, and must not call
-// t.Parallel.
+// only that subtest. For that command to work, the scenario must start the same runs each time, and
+// must not call t.Parallel.
 func Explore(t *testing.T, scenario func(t *testing.T, w *World), behaviors ...*actors.Behavior) {
 	t.Helper()
 	e := &explorer{scenario: scenario, behaviors: behaviors, explored: map[stepCase]bool{}}
@@ -62,11 +62,11 @@ func Explore(t *testing.T, scenario func(t *testing.T, w *World), behaviors ...*
 type explorer struct {
 	scenario  func(t *testing.T, w *World)
 	behaviors []*actors.Behavior
-	// explored are the steps that have got their faults, or will.
+	// explored are the steps whose faults have been tried or are scheduled.
 	explored map[stepCase]bool
 }
 
-// explore runs the scenario with these faults, and then with one more at each step that is new.
+// explore runs the scenario with these faults, and then with one more fault at each new step.
 func (e *explorer) explore(t *testing.T, faults []fault) {
 	t.Helper()
 	failedBefore := t.Failed()

@@ -55,7 +55,7 @@ var errInjected = errors.New("actorstest.Explore failed this attempt")
 type fault struct {
 	kind faultKind
 	step stepID
-	// name is that of its subtest.
+	// name is the name of the fault's subtest.
 	name string
 	// until is the end of a delayResult.
 	until time.Time
@@ -90,7 +90,7 @@ func faultsAt(step *trialStep, name string) []fault {
 	return faults
 }
 
-// hasTask reports whether a task is that of the step.
+// hasTask reports whether a task belongs to the step.
 func (s *trialStep) hasTask(k *Task) bool {
 	return k.Actor == s.id.run && k.row.GetUid() == s.row.GetId()
 }
@@ -119,7 +119,7 @@ func (w *World) injectFaults() {
 	})
 }
 
-// inject injects a fault at a step that has started. It returns false if that is too early.
+// inject injects a fault at a step that has started. It returns false if the fault's moment has not come yet.
 func (w *World) inject(f fault, step *trialStep) bool {
 	task, request, result := first(w.tasks, step.hasTask), first(w.sends, step.hasRequest), first(w.sends, step.hasResult)
 	switch {

@@ -63,7 +63,7 @@ func (w *World) ListActors(_ context.Context, q actors.ListQuery) (*actors.ListP
 	return page, nil
 }
 
-// listPosition returns the actor's position in a list; empty if it is not in it. matching is nil
+// listPosition returns the actor's position in a list; empty if the list omits the actor. matching is nil
 // for a query without a filter.
 func (a *actorRecord) listPosition(q actors.ListQuery, matching *index.Selection) string {
 	key := a.id.Key

@@ -41,7 +41,7 @@ func (w *World) awaitChange(ctx context.Context, inv actors.Invocation) ([]byte,
 }
 
 // giveUp ends a wait that has taken too many steps. A wait for a run also fails the test, because its
-// caller may take the error for the run's.
+// caller may mistake the error for the run's own error.
 func (w *World) giveUp(id actors.ActorID, steps uint64) error {
 	w.t.Helper()
 	problem := fmt.Sprintf("still waiting after %d steps, at %s; do timers or retries run forever?", steps, w.now.Format(time.RFC3339))
@@ -72,8 +72,8 @@ func (w *World) step() bool {
 	return false
 }
 
-// passTime lets time pass until something is due, and reports whether anything ever is. refresh is
-// set if the passing of time is enough.
+// passTime lets time pass until something is due, and reports false if nothing will ever be due.
+// refresh is set for a query that reads the time; then at most protocol.LiveWaitMax passes.
 func (w *World) passTime(refresh bool) bool {
 	due, ok := w.nextDue()
 	if limit := w.now.Add(protocol.LiveWaitMax); refresh && (!ok || limit.Before(due)) {

@@ -13,8 +13,8 @@ import (
 )
 
 // checkReplay computes a run's turn again on a new activation, before its effects are applied, and
-// fails the test if they differ. A run itself compares only the names and targets of steps, so it
-// would not notice a request or a result that depends on the clock or on a map's order.
+// fails the test if the two results differ. A run itself compares only the names and targets of steps,
+// so it would not notice a request or a result that depends on the clock or on a map's order.
 func (w *World) checkReplay(s *actorRecord, in actors.Input, effects actors.Effects) {
 	w.t.Helper()
 	again, err := w.handle(&actorRecord{id: s.id, behavior: s.behavior, stored: s.stored, shelf: s.shelf}, in)

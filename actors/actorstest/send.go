@@ -24,7 +24,7 @@ type Send struct {
 	Method   string
 	// Payload is the message in protobuf's binary form; see Decode.
 	Payload []byte
-	// CorrelationID is the one that the sender gave it; see [actors.CorrelationID].
+	// CorrelationID is the ID that the sender gave the send; see [actors.CorrelationID].
 	CorrelationID string
 	// Failures counts how often the receiver's handler failed.
 	Failures int
@@ -79,11 +79,11 @@ type Delivery struct {
 }
 
 // Sent returns the undelivered sends in the order in which they were sent. Sends to kinds that
-// New was not given stay there until the test ends them with Accept, Reply or Reject; after
-// Complete there are none.
+// New was not given stay in the list until the test ends them with Accept, Reply or Reject; after
+// Complete there are no such sends.
 func (w *World) Sent() []*Send { return slices.Clone(w.sends) }
 
-// Deliver delivers the oldest send, or the one with the fewest failures if some have failed. It
+// Deliver delivers the oldest send, or the send with the fewest failures if some have failed. It
 // returns false if there is nothing to deliver.
 func (w *World) Deliver() (Delivery, bool) {
 	s := w.nextSend()
@@ -157,7 +157,7 @@ func (w *World) remove(s *Send) {
 	w.sends = slices.DeleteFunc(w.sends, func(other *Send) bool { return other == s })
 }
 
-// Settle delivers all sends, and those that result from them, until only sends to kinds that
+// Settle delivers all sends, and the sends that they cause, until only sends to kinds that
 // New was not given are left. Time does not pass, and tasks do not run. Settle fails the test
 // if the sends do not end.
 func (w *World) Settle() {
@@ -198,7 +198,7 @@ func (w *World) Reply(s *Send, reply proto.Message) {
 }
 
 // Reject ends a send as rejected, without running a handler. If the sender used
-// [actors.IfRejected], that command is then sent to it. The rejection's code is "rejected".
+// [actors.IfRejected], the sender then gets that command. The rejection's code is "rejected".
 func (w *World) Reject(s *Send) {
 	w.t.Helper()
 	w.RejectWith(s, "rejected", "")

@@ -59,7 +59,7 @@ func (b *memoryBuckets) clone() memoryBuckets {
 	return memoryBuckets{buckets}
 }
 
-// sizes counts the entries of each bucket, without empty ones.
+// sizes counts the entries of each bucket, and omits empty buckets.
 func (b *memoryBuckets) sizes() []*messages.BucketSize {
 	var sizes []*messages.BucketSize
 	for _, name := range slices.Sorted(maps.Keys(b.buckets)) {

@@ -34,7 +34,7 @@ func (w *World) openRun(id actors.ActorID) *runpb.Info {
 }
 
 // failIfStuck fails the test if the passing of time will not help a run, or a child that it waits
-// for. It reports whether it did.
+// for. It reports whether it failed the test.
 func (w *World) failIfStuck(id actors.ActorID) bool {
 	w.t.Helper()
 	if len(w.callbacks) > 0 {

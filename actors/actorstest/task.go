@@ -18,7 +18,7 @@ type Task struct {
 	ID    uint64
 	Actor actors.ActorID
 	Name  string
-	// Label is the one given with [actors.Labeled], or empty.
+	// Label is the label given with [actors.Labeled], or empty.
 	Label string
 	// Payload is the request in protobuf's binary form; see Decode.
 	Payload []byte
@@ -34,7 +34,7 @@ type Task struct {
 	failures uint32
 	// running is nil unless the task's function runs.
 	running *run
-	// fault is what Explore does to the next attempt, and late a result that it delays until RetryAt.
+	// fault is what Explore does to the next attempt, and late a result that Explore delays until RetryAt.
 	fault fault
 	late  *result
 }
@@ -94,8 +94,8 @@ func (w *World) isPending(k *Task) bool {
 	return false
 }
 
-// end gives a task's result or failure to its actor, as a command. If that command keeps failing, it
-// discards the result. A node would keep it for an operator.
+// end gives a task's result or failure to its actor, as a command. If that command keeps failing, end
+// discards the result. A node would keep the result for an operator.
 func (w *World) end(k *Task, method string, payload []byte, failure *messages.Rejection) {
 	w.tasks = slices.DeleteFunc(w.tasks, func(other *Task) bool { return other == k })
 	if method == "" {

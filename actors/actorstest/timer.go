@@ -17,14 +17,14 @@ type Timer struct {
 	Name   string
 	Due    time.Time
 	Method string
-	// Every is the period; 0: it fires once, or by Cron.
+	// Every is the period; 0 if the timer fires once or follows Cron.
 	Every time.Duration
-	// Cron and Zone are those of [actors.Cron].
+	// Cron and Zone are the arguments of [actors.Cron].
 	Cron, Zone string
 }
 
-// Timers returns the timers of an actor, in the order in which they are due. It omits the one
-// behind [actors.ExpireAfter].
+// Timers returns the timers of an actor, in the order in which they are due. It omits the timer behind
+// [actors.ExpireAfter].
 func (w *World) Timers(id actors.ActorID) []Timer {
 	s := w.subjects[id]
 	if s == nil {
@@ -45,8 +45,8 @@ func (w *World) Timers(id actors.ActorID) []Timer {
 	return timers
 }
 
-// Advance lets time pass. Timers fire when they are due, including those that are set on the
-// way. Advance does not deliver sends or run tasks.
+// Advance lets time pass. Timers fire when they are due, including timers that are set meanwhile.
+// Advance does not deliver sends or run tasks.
 func (w *World) Advance(d time.Duration) {
 	w.t.Helper()
 	end := w.now.Add(d)

@@ -39,14 +39,14 @@ type trial struct {
 // trialStep is what a trial has seen of a step.
 type trialStep struct {
 	id stepID
-	// row is the newest one.
+	// row is the step's newest row in the timeline.
 	row   *runpb.Step
 	ended bool
 	// ran is set once the function of its task has run.
 	ran bool
 	// timeout is the earliest sleep or timeout that was open at the same time, or nil.
 	timeout *runpb.Step
-	// deadline is the run's, or zero.
+	// deadline is the run's deadline, or zero.
 	deadline time.Time
 }
 
@@ -54,7 +54,7 @@ func newTrial(faults []fault) *trial {
 	return &trial{pending: slices.Clone(faults), byID: map[stepID]*trialStep{}}
 }
 
-// observe records a run's timeline after a turn. It is nil if the turn has deleted the run.
+// observe records a run's timeline after a turn. timeline is nil if the turn has deleted the run.
 func (x *trial) observe(run actors.ActorID, timeline *runpb.Timeline) {
 	if timeline != nil && !slices.Contains(x.runs, run) {
 		x.runs = append(x.runs, run)

@@ -26,12 +26,12 @@ type answerKey struct {
 type answer struct {
 	method, payload string
 	reply           *messages.Reply
-	// erased is set if the reply is what an erasure has left, for any request with the key.
+	// erased is set if an erasure has replaced the reply. Any request with the key then gets this reply.
 	erased bool
 }
 
 // Invoke runs one command or query at once; tokens call it. The test decides when the command's
-// sends, timers and tasks take effect, unless it waits for a live query.
+// sends, timers and tasks take effect, except while the test waits for a live query.
 func (w *World) Invoke(ctx context.Context, inv actors.Invocation) ([]byte, error) {
 	if inv.Query && inv.Live != nil {
 		return w.awaitChange(ctx, inv)

@@ -25,9 +25,9 @@ type World struct {
 	subjects  map[actors.ActorID]*actorRecord
 	now       time.Time
 	rand      *rand.Rand
-	// complete: there are no other behaviors; see Complete.
+	// complete is set if the program has no other behaviors; see Complete.
 	complete bool
-	// foreign are the kinds without a behavior that got sends.
+	// foreign holds the kinds that got sends but have no behavior.
 	foreign map[string]bool
 	// running is the actor whose handler runs.
 	running *actorRecord
@@ -39,7 +39,7 @@ type World struct {
 	lastTask uint64
 	// answers are the replies to commands with an idempotency key.
 	answers map[answerKey]answer
-	// fakes are the functions given to Fake, by the tasks' full names.
+	// fakes maps a task's full name to the function given to Fake.
 	fakes map[string]func(ctx context.Context, payload []byte) ([]byte, error)
 	// callbacks are sorted by time.
 	callbacks []callback
@@ -58,7 +58,7 @@ type actorRecord struct {
 	version uint64
 	shelf   memoryBuckets
 	live    *actors.Activation
-	// erasures counts how often it was erased.
+	// erasures counts how often the actor was erased.
 	erasures int
 }
 
@@ -77,7 +77,7 @@ func New(t testing.TB, behaviors ...*actors.Behavior) *World {
 }
 
 // Complete declares that New was given all behaviors of the program. From then on, a send to
-// another kind fails its turn, as on a cluster. Without it, such a send waits for Accept, Reply
+// another kind fails its turn, as on a cluster. Without Complete, such a send waits for Accept, Reply
 // or Reject, which allows tests of a single behavior.
 func (w *World) Complete() {
 	w.complete = true
@@ -165,7 +165,7 @@ func (w *World) record(id actors.ActorID) *actorRecord {
 	return s
 }
 
-// sorted are all actors, by kind and key.
+// sorted returns all actors, sorted by kind and key.
 func (w *World) sorted() []*actorRecord {
 	return slices.SortedFunc(maps.Values(w.subjects), compareActors)
 }

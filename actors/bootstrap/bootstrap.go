@@ -57,10 +57,10 @@ type bootstrap struct {
 
 // shared is common to all incarnations of the actor.
 type shared struct {
-	// incarnations counts the actor's starts. The result of an earlier one's write is ignored.
+	// incarnations counts the actor's starts. The result of an earlier incarnation's write is ignored.
 	incarnations uint64
 	// pending counts the writes of all incarnations. The content of the disk is known
-	// only when there is none.
+	// only when no write is pending.
 	pending int
 }
 
@@ -268,7 +268,7 @@ func (b *bootstrap) complete() bool {
 	return true
 }
 
-// askOutcome asks the plan's other members for its outcome. The proposer knows it, and so does
+// askOutcome asks the plan's other members for its outcome. The proposer knows the outcome, and so does
 // every member of its cluster.
 func (b *bootstrap) askOutcome() {
 	if b.now < b.nextTry {

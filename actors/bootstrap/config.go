@@ -55,9 +55,9 @@ type Config struct {
 	Partitions, Replication uint32
 	// SharedLogs puts the partitions into a few groups, if all N nodes support that.
 	SharedLogs bool
-	// Settle is how long the N lowest nodes must have been stable before the lowest one
-	// proposes. It avoids plans that would be withdrawn when more than N nodes start
-	// together. Default: 200 ms; an Expect of 1 does not wait.
+	// Settle is how long the N lowest nodes must have been stable before the lowest node proposes. It
+	// avoids plans that would be withdrawn when more than N nodes start together. Default: 200 ms; an
+	// Expect of 1 does not wait.
 	Settle time.Duration
 	// Retry is the interval for repeating offers and questions. Default: 500 ms.
 	Retry time.Duration
@@ -100,8 +100,7 @@ const (
 	Proposed EventKind = "proposed"
 	// Accepted: this node accepted the plan of Node.
 	Accepted EventKind = "accepted"
-	// Refused: Node refused this node's plan, or this node refused Node's. Detail has the
-	// reason.
+	// Refused: Node refused this node's plan, or this node refused Node's. Detail gives the reason.
 	Refused EventKind = "refused"
 	// Released: this node deleted a plan of Node.
 	Released EventKind = "released"

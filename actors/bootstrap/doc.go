@@ -5,12 +5,12 @@
 // in this order:
 //
 //  1. The nodes find each other by gossip.
-//  2. The one with the lowest ID stores a plan for the N lowest, and offers it to each of them.
+//  2. The node with the lowest ID stores a plan for the N lowest IDs, and offers it to each of them.
 //  3. Each node stores the plan, and then accepts it.
 //  4. When all N have accepted, the proposer stores its decision, and then informs the others.
 //
-// It guarantees that no node belongs to two clusters, and that a second cluster cannot form among
-// nodes that already have one:
+// It guarantees that no node belongs to two clusters, and that a second cluster cannot form among nodes
+// that already belong to a cluster:
 //
 //  1. A node holds at most one plan at a time, on disk. So of two plans that share a node, at
 //     most one can be held by all of its members.

@@ -94,7 +94,7 @@ func (b *bootstrap) onAnswer(m *messages.BootstrapAnswer) {
 	}
 }
 
-// yieldTo withdraws this node's plan in favor of one by a node with a lower ID.
+// yieldTo withdraws this node's plan in favor of the plan of a node with a lower ID.
 func (b *bootstrap) yieldTo(to string) {
 	b.release("node " + to + ", which has a lower ID, also made a plan")
 }

@@ -90,7 +90,7 @@ func parseFields(expression string) (*syntax.SpecSchedule, error) {
 	return spec, nil
 }
 
-// zones has the *time.Location of each name in use. Loading one reads a file.
+// zones maps each zone name in use to its *time.Location, because loading a zone reads a file.
 var zones sync.Map //nolint:gochecknoglobals // a cache of constants
 
 func loadZone(name string) (*time.Location, error) {
@@ -112,8 +112,8 @@ func loadZone(name string) (*time.Location, error) {
 	return nil, fmt.Errorf("unknown time zone %.60q; use a case-sensitive IANA name, such as America/New_York or UTC", name)
 }
 
-// Expression returns the expression, with single spaces between its fields. A step that selects one
-// value is replaced by it: "*/60 * * * *" becomes "0 * * * *".
+// Expression returns the expression, with single spaces between its fields. A step that selects only
+// one value is replaced by that value: "*/60 * * * *" becomes "0 * * * *".
 func (s *Schedule) Expression() string { return s.expression }
 
 // Zone returns the time zone.
@@ -121,8 +121,8 @@ func (s *Schedule) Zone() *time.Location { return s.zone }
 
 // Next returns the first run after a time, in the schedule's zone.
 //
-// When clocks change, an expression that matches every hour keeps its interval. Any other runs
-// once for a time that occurs twice, at the first occurrence, and once for all times that the
+// When clocks change, an expression that matches every hour keeps its interval. Any other expression
+// runs once for a time that occurs twice, at the first occurrence, and once for all times that the
 // clocks skip, at the moment of the change.
 func (s *Schedule) Next(after time.Time) time.Time {
 	const allHours = 1<<24 - 1

@@ -13,7 +13,7 @@ import (
 type field struct {
 	name      string
 	low, high int
-	// names are those of the values from low on.
+	// names lists the names of the values, starting at low.
 	names []string
 }
 
@@ -62,7 +62,7 @@ func checkFields(expression string) (string, error) {
 			}
 		}
 		checked := strings.Join(items, ",")
-		// A day field that starts with * must match together with the other one.
+		// A day field that starts with * must match together with the other day field.
 		if (first+i == dayField || first+i == weekdayField) && isWildcard(fields[i]) && !isWildcard(checked) &&
 			!isWildcard(fields[dayField+weekdayField-2*first-i]) {
 			return "", fmt.Errorf("%s %.30q: the step selects one value; write %s", f.name, fields[i], checked)

@@ -50,8 +50,8 @@ func addNewer(sum *messages.Backlog, n *messages.NewerActors) {
 	o.Count, o.Written, o.Running = o.GetCount()+n.GetCount(), max(o.GetWritten(), n.GetWritten()), min(o.GetRunning(), n.GetRunning())
 }
 
-// Blocked returns why a master does not serve calls; empty: it does. Older programs report only
-// one reason, in another field.
+// Blocked returns why a master does not serve calls; empty if the master serves calls. Older programs
+// report only one reason, in another field.
 func Blocked(master *messages.ReplicaReport) string {
 	return cmp.Or(master.GetBlocked(), master.GetOutdated())
 }

@@ -11,7 +11,7 @@
 //     metrics all show it, and simulations compare it with the disks.
 //
 // The package is pure. It assumes that its caller, the ring owner, passes only recent reports.
-// The result is as old as they are.
+// The result is as old as those reports.
 //
 // [Judge] first finds each partition's master, by the highest term in the reports. It then
 // assesses each partition by that master's report, and counts for each member the replicas that

@@ -192,7 +192,7 @@ func common(a, b []uint64) int {
 	return n
 }
 
-// survivesAnyLoss reports whether after the loss of any one node another one can be elected: it
+// survivesAnyLoss reports whether after the loss of any one node another node can be elected: that node
 // has to reach a majority itself, without the lost node's help.
 func (as *assessment) survivesAnyLoss(halves [][]uint64, current []uint64, nodes map[uint64]string) bool {
 	for _, lost := range current {
@@ -247,8 +247,7 @@ func (as *assessment) countExpected(a *messages.Assignment, takes map[string]boo
 }
 
 // removable returns the former members whose data nobody needs. Groups follow the table
-// with a delay: while one has a voter that the table does not list, it is unknown where
-// that voter is.
+// with a delay: while a group has a voter that the table does not list, that voter's node is unknown.
 func (as *assessment) removable(masters map[uint64]Master) []string {
 	for _, a := range as.Table.GetAssignments() {
 		m := masters[a.GetPartition()]

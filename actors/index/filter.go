@@ -20,7 +20,7 @@ const (
 	oneOf = "in"
 )
 
-// condition compares a field with a value, or with any number of them for oneOf.
+// condition compares a field with a value, or with any number of values for oneOf.
 type condition struct {
 	field, operator string
 	values          []string

@@ -28,9 +28,9 @@ const (
 	IDBytes = 8
 )
 
-// Index is an index as a behavior declares it. It is constant.
+// Index is an index as a behavior declares it. It is immutable.
 type Index struct {
-	// Name is the names of the fields, separated by commas.
+	// Name lists the field names, separated by commas.
 	Name   string
 	ID     uint64
 	Fields []*messages.IndexField
@@ -64,7 +64,7 @@ func New(state protoreflect.MessageDescriptor, paths ...string) (*Index, error) 
 
 var errRepeated = errors.New("is a list or a map, which cannot be indexed or compared")
 
-// resolve finds a field by a path of proto or JSON names. The returned name has proto names.
+// resolve finds a field by a path of proto or JSON names. The returned path uses proto names.
 func resolve(message protoreflect.MessageDescriptor, path string) (name string, numbers []int32, fd protoreflect.FieldDescriptor, err error) {
 	var names []string
 	for part := range strings.SplitSeq(path, ".") {

@@ -15,10 +15,11 @@ import (
 // conditionsMax limits a Filter, which reads the message once for each condition.
 const conditionsMax = 32
 
-// Filter tests single messages instead of an index, so it can compare any fields. It is constant.
+// Filter tests single messages instead of an index, so it can compare any fields. It is immutable.
 type Filter struct{ comparisons []comparison }
 
-// comparison is a condition whose values have the form of entries; for "starts with", of their start.
+// comparison is a condition whose values are encoded as in entries; for "starts with", as the start of
+// such a value.
 type comparison struct {
 	field    *messages.IndexField
 	operator string

@@ -13,7 +13,7 @@ import (
 )
 
 // RangesMax limits the values after "in", and the ranges of an index that a filter selects. Lists
-// of values multiply the ranges, and != splits each one.
+// of values multiply the ranges, and != splits each range.
 const RangesMax = 100
 
 // merged follows the ID of the index in a position that is not an entry.
@@ -25,12 +25,12 @@ var errForeignCursor = errors.New("the cursor belongs to another filter or index
 // their positions: by the fields that the filter does not fix with = or "in", then by key.
 type Selection struct {
 	Index *Index
-	// Branches has a branch for each combination of the fixed values. A lookup merges them.
+	// Branches holds one branch for each combination of the fixed values. A lookup merges them.
 	// There is at least one.
 	Branches []Branch
 }
 
-// Branch is entries whose positions are in the same order as they are.
+// Branch is a set of entries that sort in the same order as their positions.
 type Branch struct {
 	// Ranges are disjoint and in the order of the lookup.
 	Ranges []Range
@@ -74,7 +74,7 @@ func (x *Index) branches(fields [][]comparison) ([]Branch, error) {
 		return fmt.Errorf(`the filter selects more than %d ranges of the index: lists after "in" multiply them, and != splits each; use fewer values`, RangesMax)
 	}
 	prefixes := [][]byte{Prefix(x.ID)}
-	var open []comparison // those of the last field, unless it is fixed too
+	var open []comparison // the comparisons of the last field, unless that field is fixed too
 	for _, comparisons := range fields {
 		i := slices.IndexFunc(comparisons, func(c comparison) bool { return c.operator == oneOf })
 		if i < 0 {

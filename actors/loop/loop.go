@@ -16,7 +16,7 @@ type Loop struct {
 	queue  []job
 	head   int
 	closed bool
-	// urged is set while the engine's mailboxes have priority; those with user code wait
+	// urged is set while the engine's mailboxes have priority; mailboxes with user code wait
 	// in parked until the pass ends.
 	urged  bool
 	parked []job
@@ -53,9 +53,8 @@ func (l *Loop) AtPassStart(hook func()) { l.starts = append(l.starts, hook) }
 // the loop runs.
 func (l *Loop) AtPassEnd(hook func()) { l.hooks = append(l.hooks, hook) }
 
-// Pace sets a function that Run calls between two passes, with the number of mailboxes in
-// the last one. It may sleep, to collect more work for the next pass. Set it before the
-// loop runs.
+// Pace sets a function that Run calls between two passes, with the number of mailboxes in the last
+// pass. The function may sleep, to collect more work for the next pass. Set it before the loop runs.
 func (l *Loop) Pace(pace func(wakeups int)) { l.pace = pace }
 
 // Schedule queues a mailbox. It implements actor.Dispatcher.
@@ -64,7 +63,7 @@ func (l *Loop) Schedule(run func()) { l.add(job{run: run}) }
 // User returns the dispatcher for actors that run user code.
 func (l *Loop) User() UserDispatcher { return UserDispatcher{l} }
 
-// UserDispatcher runs actors on a loop, after the engine's own if these have priority.
+// UserDispatcher runs actors on a loop, after the engine's actors while those have priority.
 type UserDispatcher struct{ l *Loop }
 
 // Schedule implements actor.Dispatcher.
@@ -175,7 +174,7 @@ func (l *Loop) pass(me uint64, pick func(n int) int) (wakeups int, mine bool) {
 }
 
 // unpark ends the engine's priority with the pass. A priority that was requested too late
-// for this pass applies to the next one.
+// for this pass applies to the next pass.
 func (l *Loop) unpark() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -213,7 +212,7 @@ func (l *Loop) take(pick func(n int) int) job {
 		l.queue, l.head = l.queue[:0], 0
 	} else if l.head >= 4096 && l.head*2 >= len(l.queue) {
 		// A queue that never empties would grow forever. Compacting only when half of it is
-		// unused, and never a short one, keeps the cost per mailbox constant.
+		// unused, and never for a short queue, keeps the cost per mailbox constant.
 		n := copy(l.queue, l.queue[l.head:])
 		clear(l.queue[n:])
 		l.queue, l.head = l.queue[:n], 0

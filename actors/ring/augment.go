@@ -47,14 +47,13 @@ func (m *matching) augment(sources []int, goal func(bin int) bool, start, limit 
 // search is the state of one search for a path.
 type search struct {
 	m *matching
-	// via is how each bin was reached, and cost at which cost; -1: not yet.
+	// via maps each bin to the hop that reached it, and cost to the cost of that path, or -1 if no path has.
 	via  []hop
 	cost []int
 	done []bool
 }
 
-// expand returns the bins that one more hop reaches: same at no additional cost, later at a
-// higher one.
+// expand returns the bins that one more hop reaches: same at no additional cost, later at a higher cost.
 func (s *search) expand(from int) (same, later []int) {
 	m := s.m
 	for _, item := range m.items[from] {

@@ -9,9 +9,9 @@
 //  3. A plan never puts two replicas of a partition on one node, and gives every new replica an
 //     unused ID. [Plan] lists its other rules.
 //
-// It assumes that a table is well formed, as package ringowner keeps it: assignment i is that of
-// partition i, and the partitions of a group have the same replicas. It knows nothing about
-// failures. The caller passes only the members that may hold replicas.
+// It assumes that a table is well formed, as package ringowner keeps it: assignment i belongs to
+// partition i, and the partitions of a group have the same replicas. It knows nothing about failures.
+// The caller passes only the members that may hold replicas.
 //
 // A key is hashed to a position on a circle of 2^64 positions, which is cut into equal slices,
 // one per partition. Partitions are placed by consistent hashing with bounded load: virtual
@@ -22,6 +22,5 @@
 // A plan is made in three steps: how many replicas of each partition each zone gets, which nodes
 // of the zone hold them, and which replica is the preferred master.
 //
-// The placement is stored as a table (messages.Table). This package also has the lookups in that
-// table.
+// The placement is stored as a table (messages.Table). This package also provides the lookups in that table.
 package ring

@@ -13,7 +13,7 @@ type TableFigures struct {
 	// Balance is the highest load of a node divided by the mean, both per unit of weight;
 	// 1 is perfect. 0 if nothing is stored.
 	Balance float64
-	// Nodes has one element per member, in the order of the table. Nodes with replicas
+	// Nodes holds one element per member, in the order of the table. Nodes with replicas
 	// that are not members are left out.
 	Nodes []NodeFigures
 }

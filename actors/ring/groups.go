@@ -10,7 +10,7 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// A group is a run of consecutive partitions that share a log and its replicas. It has the
+// A group is a run of consecutive partitions that share a log and its replicas. Its number is the
 // number of its first partition. The system partition is always alone.
 
 // GroupSizeMax limits the partitions of a group. Its applied row has a counter for each
@@ -72,7 +72,7 @@ func Describe(table *messages.Table, group uint64) string {
 	return fmt.Sprintf("partition %d", group)
 }
 
-// NewSharedTable is NewTable with as few groups as balance the members.
+// NewSharedTable is NewTable with the fewest groups that balance the members.
 func NewSharedTable(clusterID string, members []*messages.Member, partitions, replication uint32) *messages.Table {
 	table := NewTable(clusterID, members, 0, replication)
 	table.PartitionCount, table.NextReplicaId, table.Assignments = partitions, 1, nil

@@ -69,7 +69,7 @@ func (m *matching) run() {
 	m.force()
 }
 
-// trim takes items with more bins than slots from the fullest of their bins.
+// trim removes each item that has more bins than slots from its fullest bins.
 func (m *matching) trim() {
 	for item := range m.on {
 		for len(m.on[item]) > m.slots[item] {
@@ -113,7 +113,7 @@ func (m *matching) fill() {
 }
 
 // next returns the bin for one more replica of an item: the first on the circle that is below its
-// share (or, with fillNeediest, the one furthest below), else the first that can take one.
+// share (or, with fillNeediest, the one furthest below), else the first that has room.
 func (m *matching) next(item int) (bin int, ok bool) {
 	best, most := -1, 0
 	m.visit(item, func(bin int) bool {

@@ -5,7 +5,7 @@ import "slices"
 // placeZones decides how many replicas of each partition each zone has.
 //
 // With the zones filled evenly to some level, a zone of n nodes has between min(level-1,
-// n) and min(level, n) replicas of a partition. The additional ones are distributed over
+// n) and min(level, n) replicas of a partition. The replicas above the minimum are distributed over
 // the zones by weight.
 func (p *planner) placeZones() {
 	least, most := p.zoneBounds()
@@ -112,8 +112,8 @@ func (p *planner) shedFromFullNodes(m *matching, zones []share) {
 	}
 }
 
-// nodeBounds returns the weights of some nodes (all if nil), with the bounds of none and
-// all partitions for each.
+// nodeBounds returns the weights of some nodes (all if nil), and the bounds of each node's load: from
+// no partition to all partitions.
 func (p *planner) nodeBounds(nodes []int) (weights []uint64, lower, upper []int) {
 	for i, n := range p.nodes {
 		if nodes == nil || slices.Contains(nodes, i) {

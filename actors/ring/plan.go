@@ -15,8 +15,7 @@ const loadLimit = 110
 
 // PlanInput is the input of Plan.
 type PlanInput struct {
-	// Members are the nodes that may hold replicas, in any order, without those to be
-	// emptied.
+	// Members are the nodes that may hold replicas, in any order, without the nodes to be emptied.
 	Members []*messages.Member
 	// Present is the current placement; empty for a new ring. Replicas on nodes that are
 	// not in Members are lost, or will be removed.
@@ -32,12 +31,12 @@ type PlanInput struct {
 
 // PlanResult is the placement that Plan computed.
 type PlanResult struct {
-	// Assignments has one element per partition, the system partition first. A partition
+	// Assignments holds one element per partition, the system partition first. A partition
 	// that stays where it is, master included, keeps the order of its replicas.
 	Assignments []*messages.Assignment
 	// NextReplicaID is the first unused replica ID.
 	NextReplicaID uint64
-	// Added counts new replicas, Dropped those to be removed. A replica that moves from
+	// Added counts new replicas, Dropped the replicas to be removed. A replica that moves from
 	// one node to another counts in both.
 	Added, Dropped int
 	// Problems holds a human-readable description of each rule that these members cannot satisfy. The plan is

@@ -14,7 +14,7 @@ import (
 const pointsPerWeight = 16
 
 // maxPointWeight bounds the size of the circle: if a node is heavier, all weights are scaled down
-// so that it has this one.
+// so that the heaviest node has this weight.
 const maxPointWeight = 16
 
 // point is one virtual point of a node on the circle.
@@ -32,7 +32,7 @@ type circle []point
 //
 // k is a second hash of the node, not one number for all. With a common k the nodes would
 // follow each other in the same order all around the circle, and one node would inherit
-// all partitions of a lost one. k is odd, so that a node's points are distinct.
+// all partitions of a lost node. k is odd, so that a node's points are distinct.
 func pointAt(base, offset, step uint64) uint64 {
 	return base + offset*step
 }

@@ -23,8 +23,8 @@ func Transient(err error) bool {
 	}
 }
 
-// Involving adds actors to the error of a check or step. The report then shows their turns, instead
-// of those of all actors that the check read. It returns nil if err is nil.
+// Involving adds actors to the error of a check or step. The report then shows their turns, instead of
+// the turns of all actors that the check read. It returns nil if err is nil.
 func Involving(err error, ids ...actors.ActorID) error {
 	if err == nil {
 		return nil

@@ -42,7 +42,7 @@ func Task[Req, Rep proto.Message](task actors.Task[Req, Rep], do func(ctx contex
 //
 //	Fakes: scenario.TasksOf(Order(bank))
 //
-// The handlers remain those of the program.
+// The program's own handlers still run.
 func TasksOf(behaviors ...*actors.Behavior) []Fake {
 	var fakes []Fake
 	for _, b := range behaviors {

@@ -13,9 +13,9 @@
 //
 // # Rules
 //
-// The functions of one [Run] take turns: another one continues only while this one waits in a call
-// of its client, in [actors.Report] or in Sleep. They need no locks, and must not hold one while they
-// wait, start goroutines or use channels.
+// The functions of one [Run] take turns: a function yields to the others only while it waits in a call
+// of its client, in [actors.Report] or in Sleep. They need no locks. They must not hold a lock while
+// they wait, and must not start goroutines or use channels.
 //
 // A simulation repeats a run many times to shrink a failure. Create all state in [Scenario].New, draw
 // from Rand instead of the global generator, and don't depend on the machine's clock or on the order of a map.
@@ -32,7 +32,7 @@ import (
 
 // Scenario is a test of an application under faults.
 type Scenario struct {
-	// Name selects the scenario on the command line. It has letters, digits, - and _.
+	// Name selects the scenario on the command line. It consists of letters, digits, - and _.
 	Name string
 	// Kinds are the kinds that the scenario needs. Default: all kinds of the program.
 	Kinds []string
@@ -42,23 +42,23 @@ type Scenario struct {
 
 // Env is what a run knows about the cluster that it tests.
 type Env struct {
-	// Prefix starts the key of no existing actor. Start the run's keys with it, so that the run also
-	// works on a cluster or backup with data.
+	// Prefix is a key prefix that no existing actor uses. Start the run's keys with Prefix, so that the
+	// run also works on a cluster or backup with data.
 	Prefix string
 	// Restored is set if the cluster may have other actors. Their tasks reach the fakes, too.
 	Restored bool
-	// Rand has the random numbers of the fakes.
+	// Rand is the source of random numbers for the fakes.
 	Rand *rand.Rand
-	// Sleep lets a fake take time; ctx is that of its task. It returns the context's error.
+	// Sleep lets a fake take time; ctx is the task's context. Sleep returns the context's error.
 	Sleep func(ctx context.Context, d time.Duration) error
 }
 
 // DefaultHorizon is the default of [Run].Horizon.
 const DefaultHorizon = time.Hour
 
-// Run has the parts of one run of a scenario. All are optional.
+// Run holds the parts of one run of a scenario. All are optional.
 type Run struct {
-	// Fakes replace the functions of tasks. A task without one does not run: it gets random results,
+	// Fakes replace the functions of tasks. A task without a fake does not run: it gets random results,
 	// and sometimes fails.
 	Fakes []Fake
 	// Setup runs once, before faults and workloads begin. An error fails the run.
@@ -76,11 +76,11 @@ type Run struct {
 // Workload is one type of client.
 type Workload struct {
 	Name string
-	// Clients is how many run concurrently. Default 1.
+	// Clients is the number of concurrent clients. Default 1.
 	Clients int
-	// Step does one unit of work, such as an order. Each client repeats it, with short pauses, until
-	// the run ends. An error fails the run, unless it is [Transient]. A handler that still fails
-	// after the faults does, too.
+	// Step performs one operation, such as placing an order. Each client repeats it, with short pauses, until
+	// the run ends. An error fails the run, unless it is [Transient]. A handler that still fails after
+	// the faults have ended also fails the run.
 	Step func(c Client) error
 }
 
@@ -90,13 +90,13 @@ type Invariant struct {
 	Name string
 	// Check runs at the end, when the faults are over and no send, task or timer within the horizon
 	// is pending. An error violates the rule; use [Involving] to name its actors. After a [Transient]
-	// error, Check runs again; one that stays violates the rule.
+	// error, Check runs again; a transient error that persists violates the rule.
 	Check func(c Client) error
 	// Always also runs Check repeatedly during the faults. It suits rules about one actor or one fake.
 	// Sums over several actors don't hold while messages are on their way.
 	Always bool
-	// Restored also runs Check on the data of a backup, before [Run].Setup, if a simulation starts
-	// from one. It suits rules that need neither the fakes nor the run's own keys; see [EachActor].
+	// Restored also runs Check on the data of a backup, before [Run].Setup, if a simulation starts from
+	// a backup. It suits rules that need neither the fakes nor the run's own keys; see [EachActor].
 	Restored bool
 }
 
@@ -118,7 +118,7 @@ func EachActor(name, kind string, check func(c Client, key string) error) Invari
 	}}
 }
 
-// Client calls actors. Pass it to the methods of a contract and to functions such as [actors.List].
+// Client calls actors. Pass it to the methods of a token and to functions such as [actors.List].
 // Only Ringmaster implements it, and may add methods.
 type Client interface {
 	actors.Directory

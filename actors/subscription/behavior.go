@@ -29,7 +29,7 @@ var (
 	Undelivered = actors.NewQuery[*emptypb.Empty, *messages.UndeliveredEvents](kind, "Undelivered")
 	// Skip sets failing events aside, so that their actors' later events are delivered.
 	Skip = actors.NewCommand[*messages.SelectEvents, *messages.SelectedEvents](kind, "Skip")
-	// Resend retries failing events now, and queues skipped ones again.
+	// Resend retries failing events now, and queues skipped events again.
 	Resend = actors.NewCommand[*messages.SelectEvents, *messages.SelectedEvents](kind, "Resend")
 
 	configure   = actors.NewInternalCommand[*messages.ConfigureCursor, *emptypb.Empty](kind, "Configure")

@@ -29,7 +29,7 @@ type Environment interface {
 	Steady() time.Duration
 }
 
-// tableSource is an Environment that has the ring's table, in which an operator can pause all
+// tableSource is an Environment that provides the ring's table, in which an operator can pause all
 // subscriptions.
 type tableSource interface{ Table() *messages.Table }
 
@@ -98,7 +98,7 @@ type worker struct {
 	key       string
 	partition uint64
 	cursor    *messages.SubscriptionCursor
-	// round is set from its start until its commit is done.
+	// round is the current round, from its start until its commit is done.
 	round *round
 	// overdue holds the overdue post of each actor, until its result is recorded.
 	overdue map[string]*overduePost

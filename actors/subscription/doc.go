@@ -2,8 +2,8 @@
 // deliver when. It has no I/O of its own, so nodes and the simulator run the same code.
 //
 // Subscriptions are actors of a reserved kind, so they are replicated and included in backups.
-// The catalog has the definitions, and sends each change to the subscription's cursors, one in
-// each partition. A cursor has a position in its partition's events, and a queue for each actor
+// The catalog stores the definitions, and sends each change to the subscription's cursors, one in
+// each partition. A cursor stores a position in its partition's events, and a queue for each actor
 // with undelivered events before that position.
 //
 // It guarantees:

@@ -50,8 +50,8 @@ func onForget(tx turn, erasedAt *wrapperspb.Int64Value) (*emptypb.Empty, error) 
 	return &emptypb.Empty{}, nil
 }
 
-// precedesErasure reports whether an event was emitted before an erasure, by their times. An event of
-// the future is from before a restore that has reset the time.
+// precedesErasure reports whether an event was emitted before an erasure, by their times. An event with
+// a future time predates a restore that has reset the time.
 func precedesErasure(event, erasure, now int64) bool { return event <= erasure || event > now }
 
 // mayQueueErased reports whether a round queues events that it may have read before they were erased.

@@ -30,7 +30,7 @@ type round struct {
 	throttle *throttle
 	result   *messages.DeliveryRound
 	lanes    []*lane
-	// started counts the lanes that were started, waiting those at the throttle, and posts the
+	// started counts the lanes that were started, waiting the lanes at the throttle, and posts the
 	// unanswered posts that are not overdue.
 	started, waiting, posts int
 	// begun is set from the first post on.
@@ -52,7 +52,7 @@ type overduePost struct {
 // lane holds the events of one actor in a round.
 type lane struct {
 	change *messages.QueueChange
-	// events are those left to post. queued counts those at the front that came from the actor's
+	// events lists the events left to post. queued counts the leading events that came from the actor's
 	// queue.
 	events []*messages.OutboundEvent
 	queued int

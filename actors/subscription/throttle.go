@@ -36,7 +36,7 @@ const (
 	windowFirst = 4
 	windowMax   = 32
 	// A post that takes longer than overdueAfter leaves the window and its round, so that it
-	// delays no other actor. unansweredMax limits all posts, including these.
+	// delays no other actor. unansweredMax limits all posts, including overdue posts.
 	overdueAfter  = time.Second
 	unansweredMax = 64
 	// pauseMin and pauseMax limit a pause of all posts. The maximum is short because an operator
@@ -55,7 +55,7 @@ type endpoint struct {
 type throttle struct {
 	env                     Environment
 	window, active, overdue int
-	// waiting are called in order, each when one more post may start.
+	// waiting lists functions that are called in order, each when one more post may start.
 	waiting     []func()
 	pausedUntil time.Duration
 	// limited is the actor whose event was last rate limited, until a post succeeds.
@@ -131,7 +131,7 @@ func (t *throttle) adapt(key string, err error) {
 		t.window = max(t.window/2, 1)
 	}
 	if e.RateLimited {
-		// An endpoint may limit single actors. Two in a row mean that it limits the sender.
+		// An endpoint may limit single actors. Two limited actors in a row mean that it limits the sender.
 		if t.limited != nil && *t.limited != key {
 			t.pause(e.RetryAfter)
 		}

@@ -34,7 +34,7 @@ type Config struct {
 //
 // The embedding makes the actor its own actor.SupervisorStrategy, which protoactor
 // prefers. Children works in the parent's mailbox only. A parent that is restarted begins
-// with new Children, because protoactor has stopped all the old ones by then.
+// with new Children, because protoactor has stopped all the old children by then.
 type Children struct {
 	cfg      Config
 	strategy *Strategy
@@ -48,15 +48,15 @@ type State uint8
 
 // The states of a child.
 const (
-	// Running: it was spawned.
+	// Running: the child was spawned.
 	Running State = iota
-	// Waiting: it failed and will be restarted.
+	// Waiting: the child failed and will be restarted.
 	Waiting
-	// Abandoned: it is no longer restarted.
+	// Abandoned: the child is no longer restarted.
 	Abandoned
-	// InQuarantine: it was stopped on purpose.
+	// InQuarantine: the child was stopped on purpose.
 	InQuarantine
-	// Leaving: it is being stopped and will be removed.
+	// Leaving: the child is being stopped and will be removed.
 	Leaving
 )
 
@@ -229,7 +229,7 @@ func (c *Children) Handle(ctx actor.Context) bool {
 func (c *Children) onFailed(ctx actor.Context, f *Failed) {
 	ch := c.find(f.PID)
 	if ch == nil {
-		// It was not started by Spawn: it is stopped already and cannot be restarted.
+		// Spawn did not start this child: it is stopped already and cannot be restarted.
 		c.strategy.Forget(f.PID)
 		c.giveUp(ctx, f.PID.GetId(), f)
 		return
@@ -262,7 +262,7 @@ func (c *Children) onTerminated(_ actor.Context, m *actor.Terminated) bool {
 	}
 	ch.alive = false
 	if ch.state == Leaving || ch.state == Running && !ch.failed {
-		// It was stopped, or stopped itself. Neither is a failure.
+		// The child was stopped, or stopped itself. Neither is a failure.
 		c.remove(ch)
 	}
 	return true

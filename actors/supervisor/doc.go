@@ -3,7 +3,7 @@
 // It guarantees:
 //
 //  1. A failed child is never resumed or restarted in place. It is stopped completely, with all
-//     its own children, before a new one takes its name.
+//     its own children, before a new child takes its name.
 //  2. A child is restarted at most Policy.Intensity times within Policy.Period, as in Erlang.
 //     Unlike in Erlang, the waits between restarts grow, so that an external problem has time to
 //     disappear.
@@ -13,8 +13,9 @@
 // message to [Children.Handle]. That includes call.Tick, since actors have no timers.
 //
 // After a failure, the [Strategy] counts it, stops the child and sends the parent a [Failed] with
-// the time of the restart. The parent spawns the child again at the first tick after that time at
-// which the old one has ended. If it has not ended within Policy.StopWithin, the parent gives up.
+// the time of the restart. The parent spawns the child again at the first tick after that time at which
+// the old process has ended. If that process has not ended within Policy.StopWithin, the parent gives
+// up.
 //
 // protoactor's own strategies are not used because of three defects: their "exponential" backoff
 // is linear and never ends, a restart that reaches a stopping child revives it, and an escalation

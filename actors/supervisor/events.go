@@ -11,14 +11,14 @@ type EventKind uint8
 
 // The kinds of Event.
 const (
-	// ChildFailed: it failed and is being stopped; it will be restarted at RestartAt.
+	// ChildFailed: the child failed and is being stopped; it will be restarted at RestartAt.
 	ChildFailed EventKind = iota + 1
-	// Restarted: it was spawned again.
+	// Restarted: the child was spawned again.
 	Restarted
-	// GaveUp: it failed too often, or in a way that no restart can fix, and stays
+	// GaveUp: the child failed too often, or in a way that no restart can fix, and stays
 	// stopped.
 	GaveUp
-	// Quarantined: it was stopped on purpose, until it is released.
+	// Quarantined: the child was stopped on purpose, until it is released.
 	Quarantined
 )
 

@@ -10,13 +10,13 @@ import (
 // the defaults.
 type Policy struct {
 	// Intensity is the number of restarts of one child within Period; after the next
-	// failure it stays stopped. Default: 5. Negative: no restarts.
+	// failure the child stays stopped. Default: 5. Negative: no restarts.
 	Intensity int
 	// Period is the length of the sliding window. Default: 30 s. With Intensity 5 this
 	// allows a burst of five failures, but not one every six seconds.
 	Period time.Duration
 	// BackoffMin is the wait before the first restart within a period. It doubles for
-	// each further one. Default: 50 ms, one tick.
+	// each further restart. Default: 50 ms, one tick.
 	BackoffMin time.Duration
 	// BackoffMax limits the wait. Default: 5 s.
 	BackoffMax time.Duration

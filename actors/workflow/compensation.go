@@ -11,12 +11,12 @@ import (
 )
 
 // Compensation reverts a step if the run fails, is canceled or times out. Give it to the step as an
-// option, or to [Run.Compensate]. It is stored in the journal, and retried until it succeeds: also
+// option, or to [Run.Compensate]. It is stored in the journal, and retried until it succeeds, even
 // after a rejection or a permanent error.
 //
-// The compensation of a call or child runs only if that step succeeded. That of a task runs even if
-// the task failed or was canceled, because an attempt may have had its effect. It must then cope
-// with nothing to revert, and with an attempt that is still under way.
+// The compensation of a call or child runs only if that step succeeded. The compensation of a task runs
+// even if the task failed or was canceled, because an attempt may have had its effect. That
+// compensation must therefore cope with nothing to revert, and with an attempt that is still under way.
 type Compensation struct {
 	task              bool
 	kind, key, method string
@@ -30,15 +30,15 @@ func UndoTask[Req, Rep proto.Message](task actors.Task[Req, Rep], msg Req) Compe
 	return Compensation{task: true, kind: task.Kind(), method: task.Name(), request: msg, result: result}
 }
 
-// UndoCall returns a compensation that sends a command to the actor with this key. It takes effect
-// exactly once.
+// UndoCall returns a compensation that sends a command to the actor with this key. The command takes
+// effect exactly once.
 func UndoCall[Req, Rep proto.Message](command actors.Command[Req, Rep], key string, msg Req) Compensation {
 	var result Rep
 	return Compensation{kind: command.Kind(), key: key, method: command.Name(), request: msg, result: result}
 }
 
-// apply stores the compensation with a new step. It checks it now, so that a mistake shows before the
-// step has an effect.
+// apply stores the compensation with a new step. It checks the compensation now, so that a mistake
+// shows before the step has an effect.
 func (u Compensation) apply(c *cursor, s *runpb.Step) {
 	if u.request == nil || s.GetUndo() != nil {
 		c.park(parkedInvalid, s.GetName(), "a step takes one compensation, from workflow.UndoTask or workflow.UndoCall")
@@ -55,7 +55,7 @@ func (u Compensation) apply(c *cursor, s *runpb.Step) {
 }
 
 // nextCompensation returns the step for the latest compensation that has not started, or nil.
-// Compensations are the last rows of the journal, so their number says how many to pass over.
+// Compensations are the last rows of the journal, so their number says how many to skip.
 func nextCompensation(steps []*runpb.Step) *runpb.Step {
 	started := 0
 	for _, s := range slices.Backward(steps) {

@@ -20,7 +20,7 @@ import (
 type definition struct {
 	methods       methods
 	inURL, outURL string
-	// functions are the versions of the function. New runs and rounds use version.
+	// functions maps each version to its function. New runs and rounds use version.
 	functions           map[uint32]function
 	version             uint32
 	deadline, retention time.Duration
@@ -39,8 +39,8 @@ func untyped[In, Out proto.Message](f func(*Run, In) (Out, error)) function {
 	}
 }
 
-// setting is an option of this package. It embeds an Option only to be one, so that Define takes
-// both kinds in one list.
+// setting is an option of this package. It embeds an actors.Option only to implement that interface, so
+// that Define takes the options of both packages in one list.
 type setting struct {
 	actors.Option
 	set func(d *definition)
@@ -49,9 +49,9 @@ type setting struct {
 // LibraryOption makes actors.Define refuse the option.
 func (setting) LibraryOption() {}
 
-// Define returns the behavior that runs a workflow. It takes the options of this package, and those
-// of [actors.Define], such as [actors.DoWith] for the workflow's tasks. It panics on programming
-// errors.
+// Define returns the behavior that runs a workflow. It takes the options of this package, and the
+// options of [actors.Define], such as [actors.DoWith] for the workflow's tasks. It panics on
+// programming errors.
 func Define[In, Out proto.Message](w Workflow[In, Out], run func(r *Run, in In) (Out, error), options ...actors.Option) *actors.Behavior {
 	d := &definition{
 		methods: w.methods, inURL: typeURL[In](), outURL: typeURL[Out](),
@@ -100,7 +100,7 @@ func (d *definition) fail(format string, args ...any) {
 }
 
 // Version sets the version of the function given to [Define]; the default is 1. A run keeps the
-// version that it started with until it ends or continues with a new round. Raise it when you add,
+// version that it started with until it ends or continues with a new round. Raise the version when you add,
 // remove, rename or reorder steps, and give the previous function to [KeepVersion].
 func Version(n uint32) actors.Option {
 	return setting{set: func(d *definition) {
@@ -110,9 +110,9 @@ func Version(n uint32) actors.Option {
 	}}
 }
 
-// KeepVersion adds the function of another version, for the open runs that have it. No run starts
-// with it. It may be newer than [Version]: a release that only keeps the next version makes the one
-// after it safe to roll back.
+// KeepVersion adds the function of another version, for the open runs of that version. No run starts
+// with a kept version. n may be above [Version]: if one release only keeps the next version, the
+// following release is safe to roll back.
 func KeepVersion[In, Out proto.Message](n uint32, run func(r *Run, in In) (Out, error)) actors.Option {
 	return setting{set: func(d *definition) {
 		switch {
@@ -125,9 +125,9 @@ func KeepVersion[In, Out proto.Message](n uint32, run func(r *Run, in In) (Out, 
 	}}
 }
 
-// Deadline limits the time from a run's start to its result, over all its rounds. After it, the run
+// Deadline limits the time from a run's start to its result, over all its rounds. After the deadline, the run
 // compensates and ends with [StatusTimedOut]. Open runs keep the deadline that they started with. By
-// default, there is none.
+// default, there is no deadline.
 func Deadline(d time.Duration) actors.Option {
 	return setting{set: func(def *definition) {
 		if def.deadline = d; d <= 0 {
@@ -136,8 +136,8 @@ func Deadline(d time.Duration) actors.Option {
 	}}
 }
 
-// Retention sets how long a run is kept after its end; the default is [DefaultRetention]. Then it is
-// deleted, and its ID starts a new run. Keep runs for longer than callers repeat a start.
+// Retention sets how long a run is kept after its end; the default is [DefaultRetention]. Then the run
+// is deleted, and its ID starts a new run. Keep runs for longer than callers repeat a start.
 func Retention(d time.Duration) actors.Option {
 	return setting{set: func(def *definition) {
 		if def.retention = d; d < time.Minute {
@@ -159,12 +159,12 @@ func Accept[M proto.Message](s Signal[M]) actors.Option {
 	}}
 }
 
-// schedulePrefix starts the key of the actor that has a schedule's timer.
+// schedulePrefix starts the key of the actor that owns a schedule's timer.
 const schedulePrefix = "schedule:"
 
 // Schedule starts a run with this input at each due time, exactly once in the cluster. It takes the
 // options of [actors.Schedule]. A run's ID is the name and the time, such as
-// nightly-2029-07-02T03:00:00Z. A run starts even if the previous one is still open.
+// nightly-2029-07-02T03:00:00Z. A run starts even if the previous run is still open.
 //
 //	workflow.Schedule("nightly", &pb.ReportRequest{}, actors.Cron("0 3 * * *", "UTC"))
 func Schedule[In proto.Message](name string, in In, options ...actors.SendOption) actors.Option {

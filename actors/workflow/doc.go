@@ -24,7 +24,7 @@
 //
 // # Parking
 //
-// If the function panics, or its steps differ from those in the journal, the run is parked. New
+// If the function panics, or its steps differ from the journal's steps, the run is parked. New
 // steps start only after the journal's last row, so such a turn commits only its input. The run
 // keeps all results and signals that arrive, and continues when the program has code that fits. To
 // change the steps of a workflow with open runs, use [Version] and [KeepVersion].

@@ -17,7 +17,7 @@ import (
 type steps struct {
 	tx      journal.Tx
 	methods methods
-	// behavior has the workflow's tasks.
+	// behavior defines the workflow's tasks.
 	behavior *actors.Behavior
 	journal  *journal.Journal
 	now      *timestamppb.Timestamp
@@ -31,7 +31,7 @@ type steps struct {
 	late bool
 }
 
-// hasRoom reports whether the turn can take another message. If not, the run continues in the next one.
+// hasRoom reports whether the turn can take another message. If not, the run continues in the next turn.
 func (st *steps) hasRoom() bool {
 	room := st.messages < actors.SendsMax && st.bytes < JournalBytesMax
 	st.again = st.again || !room
@@ -47,8 +47,8 @@ type ending struct {
 	canceled bool
 }
 
-// isWork reports whether a step does something outside the run, and so ends by itself.
-func isWork(s *runpb.Step) bool {
+// isExternal reports whether a step does something outside the run, and so ends by itself.
+func isExternal(s *runpb.Step) bool {
 	return s.GetType() == journal.Task || s.GetType() == journal.Call || s.GetType() == journal.Child
 }
 
@@ -68,8 +68,8 @@ func (st *steps) restart(position int) {
 	st.launch(position)
 }
 
-// launch requests a step's effect. A compensation whose task or command the program has lost fails
-// like any other, so that it is retried and an operator can skip it.
+// launch requests a step's effect. A compensation whose task or command the program has lost fails like
+// any other compensation, so that it is retried and an operator can skip it.
 func (st *steps) launch(position int) {
 	s := st.journal.Steps[position]
 	if s.GetCompensates() != "" {
@@ -94,15 +94,16 @@ func (st *steps) launch(position int) {
 		launch := &runpb.Launch{Input: s.GetRequest().GetValue(), Notify: st.methods.childEnded().Name(), StepId: s.GetId()}
 		methods(s.GetKind()).launch().Send(st.tx, s.GetKey(), launch, ifRejected(ended), actors.CorrelationID(s.GetId()))
 	}
-	if isWork(s) {
+	if isExternal(s) {
 		st.messages, st.bytes = st.messages+1, st.bytes+len(s.GetRequest().GetValue())
 	}
 	traceEffect(st.tx, s)
 	st.starting = ""
 }
 
-// rejected is the message of a rejection. It has the field 19000, which no result can have. The reason
-// alone would not do: a receiver leaves it out until its node has learned of feature level 3.
+// rejected is the message of a rejection. It sets field 19000, which no result can have. The
+// rejection's reason is not enough: a receiver omits the reason until its node has learned of feature
+// level 3.
 const rejected = "\xc0\xa3\x09\x01"
 
 func ifRejected(ended actors.Command[raw, raw]) actors.SendOption {
@@ -177,7 +178,7 @@ func (st *steps) checkResult(size int) *runpb.Failure {
 }
 
 // cancel ends an open step with a status. A call cannot be canceled, and a child only gets the
-// request: both stay open until they answer. An operator can give them up all the same. If the turn has
+// request: both stay open until they answer. An operator can still abandon them. If the turn has
 // no room for the request, the child is left as it is.
 func (st *steps) cancel(position int, status string) {
 	s := st.journal.Steps[position]
@@ -227,11 +228,11 @@ func (st *steps) interrupt() (ended bool) {
 }
 
 // closeRound cancels the steps that a function leaves open when it returns, and reports whether all
-// have ended. Work that the function never waited for is not a loser of a race, so it may finish.
+// have ended. A task, call or child that the function never waited for has not lost a race, so it may finish.
 func (st *steps) closeRound(awaited []bool) (ended bool) {
 	ended = true
 	for position, s := range st.journal.Steps {
-		if s.GetStatus() == journal.Open && (awaited[position] || !isWork(s)) {
+		if s.GetStatus() == journal.Open && (awaited[position] || !isExternal(s)) {
 			st.cancel(position, journal.Canceled)
 		}
 		ended = ended && s.GetStatus() != journal.Open
@@ -239,11 +240,11 @@ func (st *steps) closeRound(awaited []bool) (ended bool) {
 	return ended
 }
 
-// lostWork reports whether work was interrupted that closeRound would have let finish. The
-// function's result is then void.
-func (st *steps) lostWork(awaited []bool) bool {
+// lostExternalStep reports whether the run has interrupted a task, call or child that closeRound would let
+// finish. The function's result is then void.
+func (st *steps) lostExternalStep(awaited []bool) bool {
 	for position, s := range st.journal.Steps {
-		if s.GetStatus() == journal.Interrupted && isWork(s) && !awaited[position] {
+		if s.GetStatus() == journal.Interrupted && isExternal(s) && !awaited[position] {
 			return true
 		}
 	}

@@ -26,11 +26,12 @@ const (
 	StatusTimedOut = "timed_out"
 )
 
-// The codes of rejections and of [Error], besides those of tasks and called actors.
+// The codes of rejections and of [Error], besides the codes of tasks and called actors.
 const (
 	// CodeNoRun means that no run has this ID, or that its [Retention] is over.
 	CodeNoRun = "no_run"
-	// CodeAlreadyStarted means that a run with this ID has another input or, for a child, exists.
+	// CodeAlreadyStarted means that a run with this ID was started with another input or, for a child,
+	// already exists.
 	CodeAlreadyStarted = "already_started"
 	// CodeEnded means that the run has ended, is compensating or is past its deadline, and takes no signals.
 	CodeEnded = "ended"
@@ -63,7 +64,7 @@ type Error struct {
 	Status string
 	// Step is the name of the step that failed, if any.
 	Step string
-	// Code is that of the rejection or of the task's failure, or one of this package.
+	// Code is the code of the rejection or of the task's failure, or a code of this package.
 	Code    string
 	Message string
 }

@@ -14,7 +14,7 @@ import (
 // Future is a step that has started. Steps run in parallel until the function waits for them.
 //
 // When the function returns a result, tasks and children that it has never waited for finish first,
-// and their errors are ignored. Those that lost a race are canceled.
+// and their errors are ignored. Tasks and children that lost a race are canceled.
 type Future[T proto.Message] struct{ pending }
 
 // Pending is a [Future] of any type.
@@ -82,7 +82,7 @@ func All(r *Run, futures ...Pending) error {
 }
 
 // First waits until one of the steps has ended, with a result or an error, and returns its index.
-// The others stay open, so the function can wait for them again. The race is a step of its own,
+// The other steps stay open, so the function can wait for them again. The race is a step of its own,
 // which stores the winner.
 //
 //	if workflow.First(r, "race", quote, r.Timer("patience", time.Minute)) == 0 {

@@ -18,7 +18,7 @@ import (
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
 
-// handlers has the commands of a run. Each checks its input, and then lets a turn store it and
+// handlers implements the commands of a run. Each checks its input, and then lets a turn store it and
 // continue the run.
 type handlers struct{ *definition }
 
@@ -143,8 +143,8 @@ func (h handlers) signal(tx journal.Tx, name string, m proto.Message) (*runpb.In
 	return h.reply(tx)
 }
 
-// awaitsSignal reports whether a step would receive the signal at once. A full queue must not keep
-// that one out, or the run could never catch up.
+// awaitsSignal reports whether a step would receive the signal at once. A full queue must not refuse
+// such a signal, or the run could never catch up.
 func awaitsSignal(info *runpb.Info, name string) bool {
 	return info.GetParked() == nil && slices.ContainsFunc(info.GetWaiting(), func(s *runpb.Step) bool {
 		return s.GetType() == journal.Signal && s.GetMethod() == name
@@ -243,7 +243,7 @@ func retried(tx journal.Tx, m *runpb.RetryRequest) (position int, err error) {
 	return 0, actors.Reject(CodeNothingToRetry, "%s is not parked and has no open compensation; to retry a task, name its step", tx.Actor())
 }
 
-// wake takes the run's timer.
+// wake handles the run's timer.
 func (h handlers) wake(tx journal.Tx, _ *emptypb.Empty) (*emptypb.Empty, error) {
 	switch info := tx.State.GetInfo(); {
 	case info == nil:
@@ -255,7 +255,7 @@ func (h handlers) wake(tx journal.Tx, _ *emptypb.Empty) (*emptypb.Empty, error) 
 	return nil, nil
 }
 
-// stepEnded takes the result or failure of a task or call, and the failure of a child's start.
+// stepEnded handles the result or failure of a task or call, and the failure of a child's start.
 func (h handlers) stepEnded(tx journal.Tx, result raw) (*emptypb.Empty, error) {
 	id, e := tx.CorrelationID(), ending{result: bytesOf(result), attempts: 1}
 	if task := tx.Task(); task.ID != "" {

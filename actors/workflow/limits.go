@@ -7,7 +7,7 @@ const (
 	// more uses [Workflow.Continue] or children.
 	StepsMax = 1000
 	// JournalBytesMax limits the journal of one round: 2 MiB. A step counts for its messages and 256
-	// bytes. A run is parked if a new step would exceed it.
+	// bytes. A run is parked if a new step would exceed the limit.
 	JournalBytesMax = 2 << 20
 	// MessageBytesMax limits each input, result, signal and request: 256 KiB.
 	MessageBytesMax = 256 << 10
@@ -21,7 +21,7 @@ const (
 
 const (
 	// resultsBytesMax limits a journal with the results of the steps that had started below
-	// JournalBytesMax. Each turn may decode all of it.
+	// JournalBytesMax. Each turn may decode the whole journal.
 	resultsBytesMax = 8 * JournalBytesMax
 	// effectsBytesMax leaves room for a turn that starts or cancels all steps of a full journal;
 	// see steps.hasRoom.
@@ -35,6 +35,6 @@ const (
 	// idleAfter is short because most runs either end at once or wait for long.
 	idleAfter = 2 * time.Second
 	// retryMin is the first delay before a parked run tries its code or a compensation runs again.
-	// parkedRetryMax and undoRetryMax are the longest ones.
+	// parkedRetryMax and undoRetryMax are the longest delays.
 	retryMin, parkedRetryMax, undoRetryMax = time.Second, 5 * time.Minute, time.Minute
 )

@@ -15,7 +15,7 @@ const listPageSize = 100
 
 // Filter selects runs. The zero value selects all.
 type Filter struct {
-	// Statuses selects the runs with one of them, such as [StatusParked]. Empty: any status.
+	// Statuses selects the runs with any of these statuses, such as [StatusParked]. An empty list selects all.
 	Statuses []string
 	// Since and Before select the runs that started at or after Since, and earlier than Before. A
 	// zero time is no limit.
@@ -23,7 +23,7 @@ type Filter struct {
 }
 
 // List iterates over the runs that match a filter, newest first. It reads one state for each run,
-// and activates none. No run appears twice, but one whose status changes meanwhile may be missing.
+// and activates none. No run appears twice, but a run whose status changes meanwhile may be missing.
 // An error is the last element.
 func (w Workflow[In, Out]) List(ctx context.Context, d actors.Directory, f Filter) iter.Seq2[*runpb.Info, error] {
 	q := runlist.Query{Kind: w.Kind(), Statuses: f.Statuses, Since: f.Since, Before: f.Before, PageSize: listPageSize}

@@ -24,7 +24,7 @@ func pack(m proto.Message) (*anypb.Any, error) {
 	return &anypb.Any{TypeUrl: urlOf(m), Value: data}, err
 }
 
-// unpack decodes a message. It takes no name of a type, so that programs can rename
+// unpack decodes a message. It ignores the stored type name, so that programs can rename
 // messages.
 func unpack[M proto.Message](data []byte) (M, error) {
 	// Replays mostly decode. This takes half the time of protoreflect's New and a reset.
@@ -33,7 +33,7 @@ func unpack[M proto.Message](data []byte) (M, error) {
 }
 
 // raw is a message of any type: an Empty keeps what it decodes as unknown fields, and encodes them
-// again. With it, a run starts steps from stored requests, and one command takes all their results.
+// again. With raw, a run starts steps from stored requests, and one command takes all their results.
 type raw = *emptypb.Empty
 
 func rawOf(a *anypb.Any) raw {

@@ -20,12 +20,13 @@ const (
 	queuedShown   = 20
 )
 
-// queries has the queries of a run.
+// queries implements the queries of a run.
 type queries struct{ *definition }
 
 type view = actors.View[*runpb.Run]
 
-// info returns a run's status. If a release has renamed the result's message, it gets the new name.
+// info returns a run's status. If a release has renamed the result's message, the result gets the new
+// type name.
 func (q queries) info(state *runpb.Run) *runpb.Info {
 	info := state.GetInfo()
 	if result := info.GetResult(); result != nil && result.GetTypeUrl() != q.outURL {
@@ -86,7 +87,7 @@ func (q queries) timeline(v view, m *runpb.TimelineRequest) (*runpb.Timeline, er
 }
 
 // readable returns a message as bytes if it has no JSON form in this program. One such message would
-// otherwise hide the whole timeline, typically that of a parked run.
+// otherwise hide the whole timeline, typically of a parked run.
 func readable(a *anypb.Any) *anypb.Any {
 	if _, err := protojson.Marshal(a); a != nil && err != nil {
 		a, _ = pack(wrapperspb.Bytes(a.GetValue())) // bytes always encode

@@ -13,7 +13,7 @@ import (
 // users. Rejections are meant for callers, so they stay.
 const redacted = "the cause is hidden from end users"
 
-// request is a command or a query. Asking for its caller stops the followers of a live query from
+// request is a command or a query. Asking for its caller stops the subscribers of a live query from
 // sharing one evaluation, so the functions below ask only if there is something to hide.
 type request interface{ Caller() actors.Caller }
 
@@ -48,7 +48,7 @@ func redactSteps(r request, steps []*runpb.Step) {
 
 func hasError(s *runpb.Step) bool { return isError(s.GetFailure()) }
 
-// isError reports whether a failure has the text of an error. That of a timeout quotes the task's error.
+// isError reports whether a failure contains the text of an error. A timeout's failure quotes the task's error.
 func isError(f *runpb.Failure) bool {
 	return f.GetCode() == actors.FailureError || f.GetCode() == actors.FailurePanic || f.GetCode() == actors.FailureTimeout
 }

@@ -24,18 +24,18 @@ type replayed struct {
 	// next is the input of the next round.
 	next, result *anypb.Any
 
-	// awaited tells for each step whether the function has waited for it. blocked are the positions
-	// of those at which it is suspended.
+	// awaited records for each step whether the function has waited for it. blocked are the positions
+	// of the steps at which the function is suspended.
 	awaited []bool
 	blocked []int
 }
 
-// cursor matches the steps of the function with those of the journal. The function has no
+// cursor matches the steps of the function with the rows of the journal. The function has no
 // concurrency, so the same code starts the same steps in the same order. Only after the last row can
 // a step be new: a renamed step therefore never runs beside its predecessor.
 type cursor struct {
 	t *turn
-	// position is that of the next step.
+	// position is the next step's position in the journal.
 	position int
 	// now is the latest end of a step that the function has waited for.
 	now time.Time
@@ -97,7 +97,7 @@ func replay(t *turn) (result replayed) {
 	return c.replayed
 }
 
-// firstOpen returns the name of the first open step, or else of the last one.
+// firstOpen returns the name of the first open step, or else of the last step.
 func firstOpen(j *journal.Journal) (name string) {
 	for _, s := range j.Steps {
 		if name = s.GetName(); s.GetStatus() == journal.Open {
@@ -155,8 +155,8 @@ func (c *cursor) requireEnd(action string) {
 	}
 }
 
-// step returns the position of the function's next step. If the step is new, fill completes it, and
-// it starts.
+// step returns the position of the function's next step. If the step is new, fill completes its row,
+// and the step starts.
 func (c *cursor) step(want target, fill func(s *runpb.Step)) int {
 	c.check()
 	switch j := c.t.journal; {

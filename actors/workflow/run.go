@@ -30,11 +30,11 @@ func (r *Run) state() *runpb.Run {
 // ID is the ID that the run was started with.
 func (r *Run) ID() string { return r.state().GetInfo().GetId() }
 
-// Round is 1, and one more after each [Workflow.Continue].
+// Round starts at 1 and increases with each [Workflow.Continue].
 func (r *Run) Round() int { return int(r.state().GetInfo().GetRound()) }
 
-// Now is the time at which the latest step that the function has waited for ended, or else the start
-// of the round, in UTC. It is the same in every replay.
+// Now is the latest end time of the steps that the function has waited for, or else the start of the
+// round, in UTC. It is the same in every replay.
 func (r *Run) Now() time.Time {
 	r.cursor.check()
 	return r.cursor.now.UTC()
@@ -49,8 +49,8 @@ func (r *Run) Rand() *rand.Rand {
 	return r.rand
 }
 
-// NextStepIs reports whether the run has started its next step before, under this name. It repairs a
-// change that was deployed without a new [Version], and has left two kinds of journals:
+// NextStepIs reports whether the journal already records the function's next step under this name. Use
+// it to repair a change that was deployed without a new [Version] and has left two kinds of journals:
 //
 //	name := "charge"
 //	if r.NextStepIs("charge card") { // runs that the bad release started
@@ -86,8 +86,8 @@ func (r *Run) Sleep(name string, d time.Duration) { r.Timer(name, d).wait() }
 // SleepUntil waits until t. With a time in the past, it returns at once.
 func (r *Run) SleepUntil(name string, t time.Time) { r.timer(name, t).wait() }
 
-// Compensate registers a compensation as a step of its own. It is for one that needs the result of
-// a step; give any other to its step, as an option.
+// Compensate registers a compensation as a step of its own. Use it for a compensation that needs a
+// step's result; pass any other compensation to its step as an option.
 func (r *Run) Compensate(name string, undo Compensation) {
 	r.mark(target{name: name, typ: journal.Compensate}, func(s *runpb.Step) { undo.apply(&r.cursor, s) })
 }

@@ -14,7 +14,7 @@ func (w Workflow[In, Out]) Send(tx actors.Turn, id string, in In, options ...act
 }
 
 // SendAndNotify is [Workflow.Execute] for behaviors: it starts the run as an effect of the turn, and
-// done, a command of the turn's own kind, gets the run's final status exactly once. Read it with
+// done, a command of the turn's own kind, gets the run's final status exactly once. Read the status with
 // [Workflow.Result]. If the start is rejected, that status is [StatusFailed], with the rejection.
 func (w Workflow[In, Out]) SendAndNotify(tx actors.Turn, id string, in In, done actors.Taker[*runpb.Info]) {
 	command, ok := done.(interface {

@@ -20,8 +20,8 @@ type Signal[M proto.Message] struct {
 	actors.Command[M, *runpb.Info]
 }
 
-// NewSignal returns the token of a signal. workflow is the workflow's name, and name that of the
-// signal's command. [Accept] adds it to the workflow.
+// NewSignal returns the token of a signal. workflow is the workflow's name, and name is the name of the
+// signal's command. [Accept] adds the signal to the workflow.
 func NewSignal[M proto.Message](workflow, name string) Signal[M] {
 	return Signal[M]{actors.NewCommand[M, *runpb.Info](workflow, name)}
 }
@@ -33,8 +33,8 @@ func (s Signal[M]) Receive(r *Run, name string, timeout time.Duration) (msg M, o
 	return msg, err == nil
 }
 
-// Next starts a step that ends with the next signal, for [First] and [All]. It takes a signal only
-// while the function waits for it, so after a lost race, the signal goes to a later step.
+// Next starts a step that ends with the next signal, for [First] and [All]. The step takes a signal
+// only while the function waits for the step, so after a lost race, the signal goes to a later step.
 func (s Signal[M]) Next(r *Run, name string) *Future[M] { return s.next(r, name, 0) }
 
 func (s Signal[M]) next(r *Run, name string, timeout time.Duration) *Future[M] {

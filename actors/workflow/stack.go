@@ -9,8 +9,8 @@ import (
 // framesMax limits the calls in the stack of a panic.
 const framesMax = 64
 
-// panicStack returns the calls from the panic in progress up to the workflow's function. The run
-// stores it, so it has nothing that differs between two executions of a turn: no goroutine, no
+// panicStack returns the calls from the panic in progress up to the workflow's function. The run stores
+// the stack, so it contains nothing that differs between two executions of a turn: no goroutine, no
 // arguments, and none of the engine's calls.
 func panicStack() string {
 	callers := make([]uintptr, framesMax)

@@ -26,8 +26,9 @@ func Task[Req, Rep proto.Message](r *Run, name string, task actors.Task[Req, Rep
 	}))
 }
 
-// Call sends a command to the actor with this key. It takes effect exactly once. The step fails if
-// the actor rejects it, or if its handler fails eight times; then it has had no effect.
+// Call sends a command to the actor with this key. The command takes effect exactly once. The step
+// fails if the actor rejects the command, or if the handler fails eight times; then the command has had
+// no effect.
 func Call[Req, Rep proto.Message](r *Run, name string, command actors.Command[Req, Rep], key string, msg Req, options ...StepOption) *Future[Rep] {
 	c := &r.cursor
 	return newFuture[Rep](r, c.step(target{name, journal.Call, command.Kind(), key, command.Name()}, func(s *runpb.Step) {
@@ -44,9 +45,9 @@ func Query[Req, Rep proto.Message](r *Run, name string, query actors.Query[Req, 
 	}))
 }
 
-// Child starts a run of a workflow, and ends with it. The child is canceled with its parent. If a
-// run with this ID exists, the step fails with [CodeAlreadyStarted], so derive the ID from [Run.ID]
-// and, in a loop, [Run.Round].
+// Child starts a run of a workflow, as a step that ends when the child run ends. The child is canceled
+// with its parent. If a run with this ID exists, the step fails with [CodeAlreadyStarted], so derive
+// the ID from [Run.ID] and, in a loop, [Run.Round].
 func Child[In, Out proto.Message](r *Run, name string, w Workflow[In, Out], id string, in In, options ...StepOption) *Future[Out] {
 	c := &r.cursor
 	return newFuture[Out](r, c.step(target{name: name, typ: journal.Child, kind: w.Kind(), key: id}, func(s *runpb.Step) {

@@ -46,7 +46,7 @@ func spanID(s *runpb.Step) [8]byte {
 // traceEffect puts the task or send that the turn has just requested beneath the span of its step.
 func traceEffect(tx journal.Tx, s *runpb.Step) {
 	span := traceOf(tx.State)
-	if span == nil || !isWork(s) {
+	if span == nil || !isExternal(s) {
 		return
 	}
 	id := spanID(s)
@@ -65,7 +65,7 @@ func traceNotification(tx journal.Tx) {
 	}
 }
 
-// traceEnd records the span of a step that has ended. It has none of the step's messages, and no
+// traceEnd records the span of a step that has ended. The span contains none of the step's messages, and no
 // error text. The tracer drops attributes named "key" unless keys are enabled.
 func traceEnd(tx journal.Tx, s *runpb.Step) {
 	parent := traceOf(tx.State)
@@ -93,7 +93,7 @@ func traceEnd(tx journal.Tx, s *runpb.Step) {
 	if s.GetAttempts() > 0 {
 		span.Attributes = append(span.Attributes, "step.attempts", int(s.GetAttempts()))
 	}
-	if isWork(s) { // the timeout of a signal is an ordinary result
+	if isExternal(s) { // the timeout of a signal is an ordinary result
 		span.Failure = s.GetFailure().GetCode()
 	}
 	actors.ForLibrary(tx).Tracing().RecordSpan(span)

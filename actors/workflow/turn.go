@@ -77,7 +77,7 @@ func newTurn(d *definition, tx journal.Tx) *turn {
 // lastTime is the end of the range of timers.
 var lastTime = time.Date(2262, time.January, 1, 0, 0, 0, 0, time.UTC)
 
-// stamp converts a time. It limits it to the range of timers.
+// stamp converts a time, limited to the range of timers.
 func stamp(t time.Time) *timestamppb.Timestamp {
 	if t.After(lastTime) {
 		t = lastTime
@@ -132,7 +132,7 @@ func (t *turn) advance() *runpb.Parked {
 		case r.failure != nil:
 			t.stop(StatusFailed, r.failure)
 			t.state.FunctionEnded = true
-		case r.suspended, t.steps.lostWork(r.awaited):
+		case r.suspended, t.steps.lostExternalStep(r.awaited):
 			t.state.FunctionEnded = true
 		case !t.steps.closeRound(r.awaited):
 			return nil
@@ -167,8 +167,8 @@ func (t *turn) nextRound(input *anypb.Any) {
 	t.state.Info.Round++
 }
 
-// compensate starts the next compensation once the previous one has succeeded, and ends the run
-// after the last one.
+// compensate starts the next compensation once its predecessor has succeeded, and ends the run after
+// the last compensation.
 func (t *turn) compensate() {
 	all := t.journal.Steps
 	last := len(all) - 1
@@ -248,7 +248,7 @@ func (t *turn) save(parked *runpb.Parked) {
 	info.Waiting = t.waiting()
 	t.journal.Save(t.tx)
 	if parked != nil || info.GetEnded() {
-		t.state.Wake = 0 // callers that wait learn of it only if the timer is set, even to the same time
+		t.state.Wake = 0 // waiting callers see this status only if the timer is set, even to the same time
 	}
 	t.setTimer(t.wakeTime())
 }
@@ -258,7 +258,7 @@ func (t *turn) save(parked *runpb.Parked) {
 func (t *turn) waiting() (list []*runpb.Step) {
 	parked := t.state.GetInfo().GetParked() != nil
 	for i, s := range t.journal.Steps {
-		if !t.journal.IsOpen(i) || s.GetType() == journal.First || !isWork(s) && !parked && !slices.Contains(t.blocked, i) {
+		if !t.journal.IsOpen(i) || s.GetType() == journal.First || !isExternal(s) && !parked && !slices.Contains(t.blocked, i) {
 			continue
 		}
 		list = append(list, &runpb.Step{

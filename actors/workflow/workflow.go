@@ -13,7 +13,7 @@ import (
 )
 
 // Workflow is the token of a workflow with an input and a result. It carries no code: callers
-// import the token, and [Define] gives it its function.
+// import the token, and [Define] sets the workflow's function.
 type Workflow[In, Out proto.Message] struct{ methods methods }
 
 // New returns the token of a workflow. Its name is the kind of the runs' actors. In and Out are
@@ -34,7 +34,7 @@ func (w Workflow[In, Out]) start() actors.Command[In, *runpb.Info] {
 
 // Start starts the run with this ID, and returns its status once the start is durable. If the run
 // exists with the same input, Start only returns its status, so it is safe to repeat. With another
-// input, it is rejected with [CodeAlreadyStarted].
+// input, the start is rejected with [CodeAlreadyStarted].
 func (w Workflow[In, Out]) Start(ctx context.Context, client actors.Client, id string, in In) (*runpb.Info, error) {
 	return w.start().Call(ctx, client, id, in)
 }
@@ -89,7 +89,7 @@ func (w Workflow[In, Out]) Result(info *runpb.Info) (Out, error) {
 	return out, nil
 }
 
-// Status returns the status of a run. Without such a run, it is rejected with [CodeNoRun].
+// Status returns the status of a run. If there is no such run, the query is rejected with [CodeNoRun].
 func (w Workflow[In, Out]) Status(ctx context.Context, client actors.Client, id string) (*runpb.Info, error) {
 	return w.methods.status().Call(ctx, client, id, nil)
 }
@@ -129,13 +129,14 @@ func (w Workflow[In, Out]) Timeline(ctx context.Context, client actors.Client, i
 	}
 }
 
-// Cancel makes a run stop and compensate, and returns before it has. A run whose last call is under
-// way may still complete. Cancel leaves a run that has ended as it is. The request may be nil.
+// Cancel makes a run stop and compensate, and returns without waiting for the run's end. A run whose
+// last call is under way may still complete. Cancel does not change a run that has ended. The request
+// may be nil.
 func (w Workflow[In, Out]) Cancel(ctx context.Context, client actors.Client, id string, request *runpb.CancelRequest) (*runpb.Info, error) {
 	return w.methods.cancel().Call(ctx, client, id, request)
 }
 
-// Retry makes a run try now what it would try later: the code of a parked run, a compensation that
+// Retry makes a run retry at once instead of later. It retries the code of a parked run, a compensation that
 // has failed, or the task that the request names. The request may be nil.
 func (w Workflow[In, Out]) Retry(ctx context.Context, client actors.Client, id string, request *runpb.RetryRequest) (*runpb.Info, error) {
 	return w.methods.retry().Call(ctx, client, id, request)

@@ -18,7 +18,7 @@ import (
 // countedIndex marks a position whose number is that n. No log has events at this index.
 const countedIndex = 1
 
-// keepOrigin records the position of an event in it, if its partition has subscriptions.
+// keepOrigin stores an event's position in the event's row, if the partition has subscriptions.
 func (v *View) keepOrigin(e *messages.EventRow, key []byte) {
 	subscribed := slices.ContainsFunc(v.applied.GetKinds(), func(k *messages.KindVersion) bool { return k.GetKind() == actors.SubscriptionKind })
 	if subscribed && e.GetOriginIndex() == 0 {
@@ -53,7 +53,7 @@ func (v *View) convertCursor(row *messages.Row) (err error) {
 	return err
 }
 
-// countedPosition counts the events up to a position. If later ones have expired, it returns
+// countedPosition counts the events up to a position. If later events have expired, it returns
 // the start of the log, where a watch gets a gap.
 func (v *View) countedPosition(at *messages.EventPosition) (*messages.EventPosition, error) {
 	space := Space(v.applied.GetGeneration(), v.partition)

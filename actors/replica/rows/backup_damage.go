@@ -45,7 +45,7 @@ func (v *View) findSkipped() error {
 	return nil
 }
 
-// skippable reports whether damage has only states or bucket entries. A backup without other rows, such as
+// skippable reports whether damage covers only states or bucket entries. A backup without other rows, such as
 // sessions or sends, would repeat or lose the requests of undamaged actors.
 func (v *View) skippable(d Damage) bool {
 	return slices.ContainsFunc([]byte{rowActor, rowBucket}, func(row byte) bool {
@@ -68,7 +68,7 @@ func (v *View) describe(d Damage) error {
 }
 
 // explain describes the error of a read. After damage it reads the remaining rows, so that the store finds
-// all their damage now, instead of one with each attempt.
+// all their damage now, instead of one damaged range per backup attempt.
 func (v *View) explain(err error) error {
 	d, damaged := AsDamage(err)
 	if !damaged {

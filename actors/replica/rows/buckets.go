@@ -34,8 +34,9 @@ func (b *Buckets) key(bucket string, key []byte) []byte {
 // damagedValue stands in for the value of a damaged entry.
 const damagedValue = "\x00the value of this entry is damaged\x00"
 
-// Masked returns the same buckets, whose scans show damaged entries with a placeholder instead of failing. They are
-// for a restore of the actor, which then overwrites or deletes those entries. No handler may get them.
+// Masked returns the same buckets, whose scans show damaged entries with a placeholder instead of
+// failing. These buckets are for a restore of the actor, which then overwrites or deletes those
+// entries. No handler may get them.
 func (b *Buckets) Masked() actors.Buckets {
 	masked := *b
 	masked.masked = true

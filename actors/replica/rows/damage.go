@@ -11,14 +11,15 @@ import (
 // reads all other rows, and accepts all writes.
 //
 // The damage of one row ends with any write that puts or deletes the row. In a damaged range, the store
-// does not know which rows it had. That damage ends where a DeleteRange covers it. Until then, reads fail
-// there even for rows that were put afterwards. A snapshot keeps the damage of its time.
+// does not know which rows the range held. That damage ends where a DeleteRange covers it. Until then,
+// reads fail there even for rows that were put afterwards. A snapshot keeps the damage of its time.
 type Damage struct {
 	// From and To limit the keys: From <= key < To. Callers must not change them.
 	From, To []byte
 	// Cause is human-readable, and names the file.
 	Cause string
-	// Matches reports whether a value has the length and the checksum of the damaged row's; nil: they are unknown.
+	// Matches reports whether a value has the damaged value's length and checksum. It is nil if those
+	// are unknown.
 	Matches func(value []byte) bool
 }
 
@@ -33,13 +34,13 @@ func (d Damage) IsRow() bool {
 	return len(d.To) == len(d.From)+1 && d.To[len(d.From)] == 0 && bytes.HasPrefix(d.To, d.From)
 }
 
-// Overlaps reports whether the damage has a key with from <= key < to. A nil to means no limit.
+// Overlaps reports whether the damage covers a key with from <= key < to. A nil to means no limit.
 func (d Damage) Overlaps(from, to []byte) bool {
 	return bytes.Compare(from, d.To) < 0 && (to == nil || bytes.Compare(d.From, to) < 0)
 }
 
 // DamageError is in the error of a read that needs damaged rows; see [AsDamage]. A scan has visited the
-// rows before the damage. Another one can continue at To, or backwards at From.
+// rows before the damage. Another scan can continue at To, or backwards at From.
 type DamageError struct{ Damage }
 
 // Error implements error.

@@ -15,7 +15,7 @@ type partDecoder struct {
 	tasks   slab[messages.Work]
 	causes  slab[decodedCause]
 	indexes slab[messages.IndexChange]
-	// names are recent names of methods, buckets, tasks and nodes, by a hash.
+	// names caches recent names of methods, buckets, tasks and nodes, by a hash.
 	names [32]string
 }
 
@@ -59,7 +59,7 @@ func (p *partDecoder) name(b []byte) string {
 	return *recent
 }
 
-// errRare ends the decoding of a message that has another than the usual fields.
+// errRare ends the decoding of a message that has an unusual field.
 var errRare = errors.New("a rare field")
 
 // orKnown decodes a message again with protobuf, if its decoding has ended with errRare.

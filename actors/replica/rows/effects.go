@@ -11,8 +11,9 @@ import (
 
 // DecodeEffects decodes a messages.Entry as proto.Unmarshal does, at a quarter of the cost: the turns of an
 // entry share their memory, and bytes refer to data, which must not change. Every slave decodes every turn, so
-// the cost matters. A field or value that this program does not know is an error: without it the effects would
-// differ from the effects that the master computed. FuzzDecodeEffects compares the two decoders.
+// the cost matters. A field or value that this program does not know is an error: ignoring it would
+// make the effects differ from the effects that the master computed. FuzzDecodeEffects compares the two
+// decoders.
 func DecodeEffects(data []byte) (*messages.Entry, error) { return new(Decoder).Decode(data) }
 
 // Decoder decodes entries into memory that it reuses, and that therefore stays in the processor's
@@ -85,8 +86,8 @@ func (d *Decoder) Decode(data []byte) (*messages.Entry, error) {
 	})
 }
 
-// rareTurnFields is the first of the fields of a turn that most turns do not have. Those
-// without a decoder here are left to protobuf.
+// rareTurnFields is the first of the fields of a turn that most turns do not have. Rare fields without
+// a decoder here are left to protobuf.
 const rareTurnFields = 21
 
 func (d *Decoder) decodeTurn(data []byte, last *messages.Turn, s *decodedTurn) error {

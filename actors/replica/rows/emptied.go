@@ -24,7 +24,7 @@ func Emptied(now time.Time, receivers []uint64) *messages.AppliedRow {
 // counter that started at 0.
 const emptiedMin = 1 << 50
 
-// WasEmptied reports whether a partition's applied row descends from one of Emptied, also
+// WasEmptied reports whether a partition's applied row descends from a row that Emptied returned, even
 // through backups.
 func WasEmptied(applied *messages.AppliedRow) bool { return applied.GetLastWork() >= emptiedMin }
 

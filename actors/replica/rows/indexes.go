@@ -16,7 +16,7 @@ import (
 
 // The keys in this file are relative, as they are in the log.
 
-// IndexPrefix starts the keys of the IndexRows of a kind or, without one, of all kinds.
+// IndexPrefix starts the keys of the IndexRows of a kind or, without a kind, of all kinds.
 func IndexPrefix(kind ...string) []byte { return appendNames([]byte{rowIndex}, kind...) }
 
 // IndexKey is the key of an IndexRow.

@@ -40,9 +40,9 @@ import (
 // leave the store's memtable.
 //
 // A space is a generation of a partition's rows: the generation in the upper 16 bits, the
-// partition in the lower 48. The applied row names the live generation. An incoming snapshot
-// fills the next one, piece by piece, and the write that installs it makes that one live; so at
-// most two generations have rows, and the numbers may wrap. Only an incoming snapshot writes
+// partition in the lower 48. The applied row names the live generation. An incoming snapshot fills the
+// next generation, piece by piece, and the write that installs the snapshot makes that generation live;
+// so at most two generations have rows, and the numbers may wrap. Only an incoming snapshot writes
 // outside of the live space.
 const (
 	prefixMeta = 0x02
@@ -120,7 +120,7 @@ func Space(generation uint32, partition uint64) uint64 {
 	return uint64(uint16(generation))<<PartitionBits | partition
 }
 
-// NextGeneration is the generation that a snapshot fills while this one is live.
+// NextGeneration is the generation that a snapshot fills while the given generation is live.
 func NextGeneration(generation uint32) uint32 { return uint32(uint16(generation + 1)) }
 
 // SpaceSpan returns the bounds of all rows of a space.

@@ -25,7 +25,8 @@ type Splice struct {
 	At   int
 	Data []byte
 	// Source may name a row that has the same bytes, in its Data from From on. A store can refer to
-	// them instead of writing them again. The result of a write never depends on it, even if it is wrong.
+	// them instead of writing them again. The result of a write never depends on Source, even if Source
+	// is wrong.
 	Source *Source
 	From   int
 }

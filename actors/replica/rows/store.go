@@ -43,9 +43,9 @@ type Write struct {
 	// Sync asks for durability before Done.
 	Sync bool
 	// Done is called once, in the order of the writes: with nil when the write
-	// is visible to Get and Scan and, if Sync, durable together with every
-	// earlier one; with an error when it is not. After an error the store
-	// accepts nothing more: the node must stop. Done must not block. May be nil.
+	// is visible to Get and Scan and, if Sync, durable together with every earlier write; otherwise
+	// with an error. After an error the store accepts nothing more: the node must stop. Done must not
+	// block. May be nil.
 	Done func(error)
 }
 
@@ -70,6 +70,6 @@ type Op struct {
 	Kind  OpKind
 	Key   []byte
 	Value []byte
-	// Splice completes the value of a put. Only a [Splicer] gets operations that have one.
+	// Splice completes the value of a put. Only a [Splicer] gets operations with a splice.
 	Splice *Splice
 }
