@@ -116,7 +116,7 @@ func errorIDOf(err error, code int) string {
 	if e, ok := errors.AsType[*storage.Error](err); ok {
 		return storageErrorIDs[e.Kind]
 	}
-	if cli.ExplainsBackupErrors(err) {
+	if cli.IsExplainedBackupError(err) {
 		return apitypes.ErrorIDOther // the entries for its exit code are about nodes
 	}
 	for _, known := range knownErrorIDs {

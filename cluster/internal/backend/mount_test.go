@@ -12,7 +12,7 @@ import (
 	"testing"
 )
 
-func mountStatus(h http.Handler, r *http.Request) int {
+func responseStatus(h http.Handler, r *http.Request) int {
 	w := httptest.NewRecorder()
 	h.ServeHTTP(w, r)
 	return w.Code
@@ -40,7 +40,7 @@ func TestRulesOfThePortApply(t *testing.T) {
 	} {
 		h := NewMount(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}), test.port, test.insecure)
 		ctx := context.WithValue(t.Context(), http.LocalAddrContextKey, &net.TCPAddr{IP: net.ParseIP(test.local)})
-		if got := mountStatus(h, httptest.NewRequestWithContext(ctx, http.MethodGet, "/", nil)); got != test.want {
+		if got := responseStatus(h, httptest.NewRequestWithContext(ctx, http.MethodGet, "/", nil)); got != test.want {
 			t.Errorf("%s: got %d, want %d", test.about, got, test.want)
 		}
 	}
@@ -52,10 +52,10 @@ func TestRefuseWaitsAndCloseCancels(t *testing.T) {
 		close(started)
 		<-r.Context().Done()
 	}), nil, false)
-	go mountStatus(h, httptest.NewRequest(http.MethodGet, "/", nil))
+	go responseStatus(h, httptest.NewRequest(http.MethodGet, "/", nil))
 	<-started
 	drained := h.Refuse()
-	if got := mountStatus(h, httptest.NewRequest(http.MethodGet, "/", nil)); got != http.StatusServiceUnavailable {
+	if got := responseStatus(h, httptest.NewRequest(http.MethodGet, "/", nil)); got != http.StatusServiceUnavailable {
 		t.Errorf("a new request: got %d, want 503", got)
 	}
 	select {

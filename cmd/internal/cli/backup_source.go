@@ -130,8 +130,8 @@ func CheckBackupLocation(location string) error {
 	return nil
 }
 
-// ExplainsBackupErrors reports whether an error is one of a store or of keys.
-func ExplainsBackupErrors(err error) bool {
+// IsExplainedBackupError reports whether an error is one of a store or of keys.
+func IsExplainedBackupError(err error) bool {
 	_, store := errors.AsType[*s3.Error](err)
 	return store || errors.Is(err, backups.ErrNoIdentity) || errors.Is(err, backups.ErrWrongIdentity)
 }

@@ -117,8 +117,8 @@ func TakesList(v pflag.Value) bool {
 	return false
 }
 
-// TextFlag writes a value as it may be given to its flag.
-func TextFlag(v pflag.Value) string {
+// FlagText writes a value as it may be given to its flag.
+func FlagText(v pflag.Value) string {
 	if lenient, ok := v.(lenientValue); ok {
 		v = lenient.Value
 	}

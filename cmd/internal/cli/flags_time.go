@@ -27,9 +27,9 @@ var (
 	unitWords    = regexp.MustCompile(`(d)ays?|(h)(?:ou)?rs?|(m)in(?:ute)?s?|(s)ec(?:ond)?s?`)
 )
 
-// TimeFlag reads a point in time as people type it: an age such as 2h or "3 days ago", now, today,
+// ParseTime reads a point in time as people type it: an age such as 2h or "3 days ago", now, today,
 // yesterday, a time of today, or a date with an optional time and zone. The default zone is that of now.
-func TimeFlag(text string, now time.Time) (time.Time, error) {
+func ParseTime(text string, now time.Time) (time.Time, error) {
 	text = strings.ToLower(strings.Join(strings.Fields(unquote(text)), " "))
 	if text == "now" {
 		return now, nil

@@ -26,12 +26,12 @@ func TestTime(t *testing.T) {
 		"2030-01-31T14:30:05-05:00": "2030-01-31 19:30:05",
 		"2030-01-31 14:30:05 +0100": "2030-01-31 13:30:05",
 	} {
-		if got, err := TimeFlag(text, now); err != nil || got.UTC().Format(time.DateTime) != want {
+		if got, err := ParseTime(text, now); err != nil || got.UTC().Format(time.DateTime) != want {
 			t.Errorf("%q: got %v, %v; want %s UTC", text, got.UTC(), err, want)
 		}
 	}
 	for _, text := range []string{"", "5", "01/02/2030", "1.2.2030", "2030-02-30", "25:00", "2:30 pm", "2 months", "14:30 CET", "soon"} {
-		if got, err := TimeFlag(text, now); err == nil {
+		if got, err := ParseTime(text, now); err == nil {
 			t.Errorf("%q: got %v, want an error", text, got)
 		}
 	}

@@ -45,7 +45,7 @@ func ExampleFile(c *cobra.Command, asTOML bool) string {
 
 // exampleValue is the default of a flag in a form that both YAML and TOML accept.
 func exampleValue(f *pflag.Flag) string {
-	text := TextFlag(f.Value)
+	text := FlagText(f.Value)
 	if TakesList(f.Value) {
 		var items []string
 		for item := range strings.SplitSeq(text, ",") {

@@ -38,7 +38,7 @@ func (s SettingSources) Origins(message string) string {
 // SettingValues returns the values of all flags.
 func SettingValues(flags *pflag.FlagSet) map[string]string {
 	values := map[string]string{}
-	flags.VisitAll(func(f *pflag.Flag) { values[f.Name] = TextFlag(f.Value) })
+	flags.VisitAll(func(f *pflag.Flag) { values[f.Name] = FlagText(f.Value) })
 	return values
 }
 
@@ -76,7 +76,7 @@ func ShowSettings(c *cobra.Command, file string, from SettingSources) *SettingsV
 		if f.Name == "help" || f.Name == "config" {
 			return
 		}
-		s := SettingValue{Name: f.Name, Value: TextFlag(f.Value), Source: from[f.Name]}
+		s := SettingValue{Name: f.Name, Value: FlagText(f.Value), Source: from[f.Name]}
 		if s.Source == "" {
 			s.Source = "default"
 		}

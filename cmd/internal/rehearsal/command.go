@@ -96,7 +96,7 @@ func (f *flags) run(ctx context.Context, env *cli.Env, location string) error {
 
 // unreadable explains an error of the scan. Its exit code always differs from the code for a release that breaks something.
 func unreadable(ctx context.Context, location string, err error) error {
-	if ctx.Err() != nil || cli.ExplainsBackupErrors(err) {
+	if ctx.Err() != nil || cli.IsExplainedBackupError(err) {
 		return cli.ExplainBackupError(err)
 	}
 	return exit.Errorf(exit.Failed, "cannot rehearse with the backup %s: %w", location, err)

@@ -130,7 +130,7 @@ func timeFlag(name, text string, now time.Time) (time.Time, error) {
 	if text == "" {
 		return time.Time{}, nil
 	}
-	t, err := cli.TimeFlag(text, now)
+	t, err := cli.ParseTime(text, now)
 	if err != nil {
 		return t, exit.Errorf(exit.Usage, "--%s %q is not a time; %w", name, text, err)
 	}
