@@ -200,7 +200,8 @@ func (a *Activation) finishCommand(m *Method, t *turn, state, rep proto.Message,
 		}
 		t.effects = nil
 		effects := Effects{Rejection: storedRejection(r)}
-		if t.advanceFiredTimer(); t.effects != nil {
+		t.advanceFiredTimer()
+		if t.effects != nil {
 			effects.Timers = a.changeTimers(t.effects.timers)
 		}
 		return effects, nil

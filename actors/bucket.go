@@ -138,7 +138,8 @@ func (b Bucket[V]) Prefix(from Reader, prefix string) iter.Seq2[string, V] {
 func prefixEnd(prefix string) string {
 	end := []byte(prefix)
 	for i := range slices.Backward(end) {
-		if end[i]++; end[i] != 0 {
+		end[i]++
+		if end[i] != 0 {
 			return string(end[:i+1])
 		}
 	}

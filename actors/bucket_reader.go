@@ -54,7 +54,8 @@ func (r *bucketReader) storeFailed(err error, format string, args ...any) {
 		r.fail("%s: %w", what, err)
 	}
 	r.unavailable = &Error{Code: e.Code, Message: what + ": " + e.Message, Err: err}
-	if r.err = r.unavailable; r.turn != nil {
+	r.err = r.unavailable
+	if r.turn != nil {
 		r.turn.refuse(r.unavailable)
 	}
 	panic(abort{r.err})
@@ -78,7 +79,8 @@ func (r *bucketReader) store() Buckets {
 // unstored finds an entry among the writes of this turn and the earlier writes that the store lacks.
 func (r *bucketReader) unstored(k entry) (w write, known bool) {
 	if r.turn != nil && r.turn.effects != nil {
-		if w, known = r.turn.effects.writes[k]; known {
+		w, known = r.turn.effects.writes[k]
+		if known {
 			return w, true
 		}
 	}

@@ -200,7 +200,8 @@ func listPages(ctx context.Context, d Directory, first ListQuery) iter.Seq2[*mes
 					return
 				}
 			}
-			if q.After = page.Next; q.After == "" {
+			q.After = page.Next
+			if q.After == "" {
 				return
 			}
 		}

@@ -46,7 +46,8 @@ func (c *inMemory) Invoke(_ context.Context, inv actors.Invocation) ([]byte, err
 	live, ok := c.actors[inv.Actor]
 	if !ok {
 		var err error
-		if live, err = c.behavior.Activate(inv.Actor, actors.Stored{}, nil); err != nil {
+		live, err = c.behavior.Activate(inv.Actor, actors.Stored{}, nil)
+		if err != nil {
 			return nil, err
 		}
 		c.actors[inv.Actor] = live

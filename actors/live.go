@@ -82,7 +82,8 @@ func (q Query[Req, Rep]) WaitUntil(ctx context.Context, client Client, key strin
 			err = failure
 			break
 		}
-		if last, rejection, answered = rep, failure, true; failure == nil && done(rep) {
+		last, rejection, answered = rep, failure, true
+		if failure == nil && done(rep) {
 			return rep, nil
 		}
 	}

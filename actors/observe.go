@@ -26,7 +26,8 @@ func (b *Behavior) Observed(observe func(*Execution)) *Behavior {
 			x.Input.Method = m
 			defer func() {
 				x.Panic = recover()
-				if observe(x); x.Panic != nil {
+				observe(x)
+				if x.Panic != nil {
 					panic(x.Panic)
 				}
 			}()

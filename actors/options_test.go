@@ -52,7 +52,8 @@ func TestHooks(t *testing.T) {
 	if _, panicked, _ := c.run(actors.Input{}, func(crateTx) error { panic("boom") }); panicked == nil {
 		t.Fatal("the panic was swallowed")
 	}
-	if c.live.Passivate(); len(seen) != 3 {
+	c.live.Passivate()
+	if len(seen) != 3 {
 		t.Errorf("a hook saw the state of a turn that panicked: %q", seen)
 	}
 	newCrate(t).live.Passivate() // no hook, nothing to do

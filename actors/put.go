@@ -46,13 +46,15 @@ func (a *Activation) put(in Input) (Effects, error) {
 	var effects Effects
 	if first {
 		var err error
-		if next, effects.State, err = a.withState(step); err != nil {
+		next, effects.State, err = a.withState(step)
+		if err != nil {
 			return Effects{}, err
 		}
 		result.Created = !a.exists
 		result.StateChanged = !a.exists || a.withheld || a.older && !next.older || !bytes.Equal(a.last, next.last)
 	}
-	if result.StateDigest = digestOf(next.last); !first && !in.Method.Query && (!a.exists || a.withheld || result.GetStateDigest() != step.GetStateDigest()) {
+	result.StateDigest = digestOf(next.last)
+	if !first && !in.Method.Query && (!a.exists || a.withheld || result.GetStateDigest() != step.GetStateDigest()) {
 		return Effects{}, failed(nil, "%s changed while its buckets were stored, so it has only a part of the entries; stop its commands and store it again", a.id)
 	}
 	diff := bucketDiff{given: step.GetEntries(), position: string(step.GetAfter()), toEnd: step.GetToEnd()}
@@ -62,7 +64,8 @@ func (a *Activation) put(in Input) (Effects, error) {
 		return Effects{}, failed(err, "%s: %v", a.id, err)
 	}
 	result.Written, result.Removed = uint32(len(diff.writes)-diff.removed), uint32(diff.removed)
-	if result.Partial = diff.partial; diff.partial || !diff.toEnd {
+	result.Partial = diff.partial
+	if diff.partial || !diff.toEnd {
 		result.Position = []byte(diff.position)
 	}
 	differs := result.GetStateChanged() || len(diff.writes) > 0
@@ -79,7 +82,8 @@ func (a *Activation) put(in Input) (Effects, error) {
 		return Effects{}, err
 	}
 	writes.moveTo(a, &effects)
-	if effects.Reply, effects.Changed = reply, result.GetStateChanged(); !effects.Changed {
+	effects.Reply, effects.Changed = reply, result.GetStateChanged()
+	if !effects.Changed {
 		effects.State = nil
 		return effects, nil
 	}
@@ -129,7 +133,8 @@ func (a *Activation) withState(step *messages.PutStep) (next *Activation, state 
 	b := a.behavior
 	version := cmp.Or(step.GetBehaviorVersion(), b.version)
 	next = &Activation{behavior: b, id: a.id, state: b.state.New().Interface(), encoder: a.encoder, older: version < b.version}
-	if err = decodePartial(step.GetState(), next.state); err == nil {
+	err = decodePartial(step.GetState(), next.state)
+	if err == nil {
 		state, err = a.encoder(next.state, nil)
 	}
 	switch {

@@ -77,7 +77,8 @@ func (d *bucketDiff) open() bool { return !d.partial && (d.toEnd || len(d.given)
 
 // stored takes the next stored entry, and reports whether the comparison continues.
 func (d *bucketDiff) stored(bucket, key string, value []byte) bool {
-	if d.partial = d.removed+d.overwritten >= putDiscardsMax || d.discardedBytes >= putDiscardBytesMax; d.partial {
+	d.partial = d.removed+d.overwritten >= putDiscardsMax || d.discardedBytes >= putDiscardBytesMax
+	if d.partial {
 		return false
 	}
 	position := messages.EntryPosition(bucket, []byte(key))

@@ -24,7 +24,8 @@ func (s *failingStore) Scan(_, _ []byte, visit func(key, value []byte) error) er
 		return errDisk
 	}
 	key := s.found[0]
-	if s.found = s.found[1:]; key == nil {
+	s.found = s.found[1:]
+	if key == nil {
 		return nil
 	}
 	return visit(key, nil)

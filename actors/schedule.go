@@ -70,7 +70,8 @@ func firingOf(timer *messages.Timer, now int64) (f *firing, err error) {
 	}
 	times := series{first: f.due, every: timer.GetEvery()}
 	if timer.GetCron() != "" {
-		if times.cron, err = cron.ParseStored(timer.GetCron(), timer.GetZone()); err != nil {
+		times.cron, err = cron.ParseStored(timer.GetCron(), timer.GetZone())
+		if err != nil {
 			return nil, err
 		}
 	}

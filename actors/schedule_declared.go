@@ -37,7 +37,8 @@ func Schedule[Req, Rep proto.Message](c Command[Req, Rep], key string, msg Req, 
 		}
 		s.name = cmp.Or(s.spec.name, c.name)
 		var err error
-		if s.payload, err = encode(msg); err != nil {
+		s.payload, err = encode(msg)
+		if err != nil {
 			s.spec.err = fmt.Errorf("the message does not encode: %s", plainText(err))
 		}
 		b.schedules = append(b.schedules, s)

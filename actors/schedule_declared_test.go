@@ -50,7 +50,8 @@ func TestDeclaredScheduleRunsWithoutACall(t *testing.T) {
 	} {
 		var runs []time.Duration
 		w := actorstest.New(t, sweeper(&runs, actors.Schedule(sweep, "a", wrapperspb.String(test.request), test.options...)))
-		if w.Advance(5 * h); !slices.Equal(runs, test.want) {
+		w.Advance(5 * h)
+		if !slices.Equal(runs, test.want) {
 			t.Errorf("%s: it ran for %v, want %v", name, runs, test.want)
 		}
 	}
@@ -82,7 +83,8 @@ func TestOnlyTheDeclarationControlsASchedule(t *testing.T) {
 	if timers := w.Timers(id); len(timers) != 1 || timers[0].Name != "Sweep" {
 		t.Errorf("the deleted actor has the timers %v, want only the schedule", timers)
 	}
-	if w.Downtime(150 * time.Minute); !slices.Equal(runs, []time.Duration{time.Hour, 2 * time.Hour}) {
+	w.Downtime(150 * time.Minute)
+	if !slices.Equal(runs, []time.Duration{time.Hour, 2 * time.Hour}) {
 		t.Errorf("it ran for %v, want both missed hours", runs)
 	}
 }

@@ -55,7 +55,8 @@ func Serve(file protoreflect.FileDescriptor, service string) Option {
 		if b.served != nil {
 			programmerError(b.kind, "it already serves %s; a kind has one service", b.served.FullName())
 		}
-		if b.served = file.Services().ByName(protoreflect.Name(service)); b.served == nil {
+		b.served = file.Services().ByName(protoreflect.Name(service))
+		if b.served == nil {
 			programmerError(b.kind, "%s has no service %q", file.Path(), service)
 		}
 	})

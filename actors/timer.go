@@ -59,7 +59,8 @@ func Every(d time.Duration) SendOption {
 		if d < timerPeriodMin {
 			s.err = fmt.Errorf("Every(%v): a period is at least %v", d, timerPeriodMin)
 		}
-		if s.every = d; !s.timed {
+		s.every = d
+		if !s.timed {
 			s.timed, s.after = true, d
 		}
 	})
@@ -232,7 +233,8 @@ func (a *Activation) fire(in Input) (e Effects, run bool, err error) {
 	if timer == nil || timer.GetDue() != in.Fired.GetDue() {
 		return Effects{Stale: true}, false, nil
 	}
-	if a.firing, err = firingOf(timer, in.Now.UnixNano()); err != nil {
+	a.firing, err = firingOf(timer, in.Now.UnixNano())
+	if err != nil {
 		return Effects{}, false, failed(err, "timer %q of %s waits for a master that can read its schedule: %v", name, a.id, err)
 	}
 	if in.Fired.GetGiveUp() || a.firing.skip {

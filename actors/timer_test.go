@@ -116,7 +116,8 @@ func TestFiring(t *testing.T) {
 			return nil
 		}, "t gone was 10s"},
 		{"once, set and canceled", 0, false, func(tx crateTx) error {
-			if _ = again(tx); !tx.Cancel("t") {
+			_ = again(tx)
+			if !tx.Cancel("t") {
 				return errors.New("a timer that was set is not")
 			}
 			return nil

@@ -130,7 +130,8 @@ func (c *crate) run(in actors.Input, handle func(tx crateTx) error) (e actors.Ef
 	c.handle = handle
 	in.Method, _ = c.behavior.Method("Do")
 	defer func() { panicked = recover() }()
-	if e, err = c.live.Command(in); err == nil {
+	e, err = c.live.Command(in)
+	if err == nil {
 		c.untaken = append(c.untaken, e)
 	}
 	return e, nil, err
@@ -292,7 +293,8 @@ func readShelf(t *rapid.T, from actors.Reader, want map[string]string) {
 	}
 	var few []string
 	for k := range shelf.Range(from, "ab", "d") {
-		if few = append(few, k); len(few) == 2 {
+		few = append(few, k)
+		if len(few) == 2 {
 			break
 		}
 	}
@@ -469,7 +471,8 @@ func TestPeriodicTimers(t *testing.T) {
 		if err != nil || ran != test.runs || len(e.Timers) != 1 || e.Timers[0].GetTimer().GetDue() != test.nextDue*second {
 			t.Errorf("%+v: ran %v, %v, %v", test, ran, e.Timers, err)
 		}
-		if e, _, _ = c.run(fired, run); !e.Stale {
+		e, _, _ = c.run(fired, run)
+		if !e.Stale {
 			t.Errorf("%+v: it fires twice: %v", test, e)
 		}
 	}

@@ -14,7 +14,8 @@ func (a *Activation) storeUpgraded(in Input) (e Effects, err error) {
 	}
 	if a.older {
 		// An upgrade may have grown the state beyond its limit.
-		if e.State, err = a.encodeState(in.Method, a.state); err != nil {
+		e.State, err = a.encodeState(in.Method, a.state)
+		if err != nil {
 			return Effects{}, err
 		}
 		e.Changed, a.last, a.dirty, a.older = true, e.State, false, false

@@ -90,7 +90,8 @@ func startWithRoles(t *testing.T, count int) (nodes []*Node, configs []Config) {
 		}
 		owner.write(t, ca)
 		cfg.Expect, cfg.Dir, cfg.AccessFile = count, t.TempDir(), filepath.Join(owner.dir, "access.yaml")
-		if cfg.Certificates, err = certs.NewSource(owner.dir, certs.NodeOwner, nil); err != nil {
+		cfg.Certificates, err = certs.NewSource(owner.dir, certs.NodeOwner, nil)
+		if err != nil {
 			t.Fatal(err)
 		}
 		if err := access.Create(cfg.AccessFile); err != nil {
@@ -251,7 +252,8 @@ func TestProbesWithoutCertificate(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if response.Body.Close(); response.StatusCode != want {
+			response.Body.Close()
+			if response.StatusCode != want {
 				t.Errorf("%s: got %s, want %d", path, response.Status, want)
 			}
 		}

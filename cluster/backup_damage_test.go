@@ -48,7 +48,8 @@ func TestBackupOfNodeWithDamagedActor(t *testing.T) {
 		t.Fatalf("a complete backup: %v", err)
 	}
 	m, err := operatorOf(t, l).Backup(ctx, BackupConfig{Path: path, SkipDamaged: true, Verify: true})
-	if must(err); !slices.Equal(m.GetSkipped(), []string{"register/a"}) {
+	must(err)
+	if !slices.Equal(m.GetSkipped(), []string{"register/a"}) {
 		t.Errorf("skipped %q", m.GetSkipped())
 	}
 	restored := startLocal(t, 1, empty)
@@ -58,7 +59,8 @@ func TestBackupOfNodeWithDamagedActor(t *testing.T) {
 	_, err = operatorOf(t, restored).Restore(ctx, RestoreConfig{Path: path, Partial: true})
 	must(err)
 	got, err := register.Read.Call(ctx, restored.Node("n1").Client(), "b", &registerpb.ReadRequest{})
-	if must(err); got.GetValue() != value("b") {
+	must(err)
+	if got.GetValue() != value("b") {
 		t.Errorf("the other actor has %d bytes", len(got.GetValue()))
 	}
 }

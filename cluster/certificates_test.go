@@ -28,7 +28,8 @@ func issue(t *testing.T, a *certs.Authority, owner, name string) *issued {
 	i := &issued{dir: t.TempDir(), owner: owner, name: name}
 	i.write(t, a)
 	var err error
-	if i.source, err = certs.NewSource(i.dir, owner, nil); err != nil {
+	i.source, err = certs.NewSource(i.dir, owner, nil)
+	if err != nil {
 		t.Fatal(err)
 	}
 	return i
@@ -97,7 +98,8 @@ func TestCACanBeReplacedUnderLoad(t *testing.T) {
 	}
 	load := startCallers(t, dial())
 
-	if ca, err = certs.Rotate(home, certs.Options{}); err != nil {
+	ca, err = certs.Rotate(home, certs.Options{})
+	if err != nil {
 		t.Fatal(err)
 	}
 	owners[2].renew(t, ca)
@@ -113,7 +115,8 @@ func TestCACanBeReplacedUnderLoad(t *testing.T) {
 	mustAdd(t, dial()) // a new connection with an old client certificate
 	app.renew(t, ca)
 
-	if ca, err = certs.FinishRotation(home); err != nil {
+	ca, err = certs.FinishRotation(home)
+	if err != nil {
 		t.Fatal(err)
 	}
 	for _, owner := range append(owners, app) {

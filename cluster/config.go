@@ -330,7 +330,8 @@ func (c *Config) readGossipKeys() error {
 	if err != nil {
 		return err
 	}
-	if c.GossipKeys, err = gossip.ParseKeys(string(text)); err != nil {
+	c.GossipKeys, err = gossip.ParseKeys(string(text))
+	if err != nil {
 		return fmt.Errorf("%s: %w", c.GossipKeyFile, err)
 	}
 	return nil

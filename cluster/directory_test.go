@@ -216,7 +216,8 @@ func TestWatchOutlivesMasters(t *testing.T) {
 		var last error
 		first := true
 		for e, err := range actors.Watch(ctx, c, "feed", "", actors.FromStart) {
-			if last = err; err != nil {
+			last = err
+			if err != nil {
 				break
 			}
 			m, err := e.Message()

@@ -37,7 +37,8 @@ func (w *walk) batchRoute(route string) {
 		if c.GetKind() == "diary" && c.GetKey() == "alice" && strings.Contains(w.kinds, "diary") {
 			want = ""
 		}
-		if w.inspect(route, r.String()); r.GetError().GetCode() != want || strings.Contains(r.String(), "product") {
+		w.inspect(route, r.String())
+		if r.GetError().GetCode() != want || strings.Contains(r.String(), "product") {
 			w.t.Errorf("%s: %v: %v", route, c, r)
 		}
 	}

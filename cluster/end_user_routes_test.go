@@ -172,7 +172,8 @@ func (w *walk) inspect(request, response string) {
 func (w *walk) try(r siteRequest) int {
 	w.t.Helper()
 	status, text := w.do(w.token, r)
-	if w.inspect(r.line+" "+r.body, text); status >= 400 && strings.Contains(text, "product") && !strings.Contains(strings.ToLower(r.line), "product") {
+	w.inspect(r.line+" "+r.body, text)
+	if status >= 400 && strings.Contains(text, "product") && !strings.Contains(strings.ToLower(r.line), "product") {
 		w.t.Errorf("%s lists other kinds: %s", r.line, text)
 	}
 	return status
@@ -274,7 +275,8 @@ func (w *walk) linkRoute(route string) {
 func (w *walk) debugRoute() {
 	request, response := httptest.NewRequest(http.MethodGet, "/debug/pprof/heap", nil), httptest.NewRecorder()
 	request.Header.Set("Authorization", "Bearer "+w.token)
-	if w.Nodes()[0].server.Guarded(access.RouteDebug, http.NotFoundHandler()).ServeHTTP(response, request); response.Code != http.StatusForbidden {
+	w.Nodes()[0].server.Guarded(access.RouteDebug, http.NotFoundHandler()).ServeHTTP(response, request)
+	if response.Code != http.StatusForbidden {
 		w.t.Errorf("the debug listener: status %d", response.Code)
 	}
 }
@@ -288,7 +290,8 @@ func (s *site) othersData() (data string) {
 				Version, State any
 				Turns          []struct{ Index, Result any }
 			}
-			if s.must(json.NewDecoder(response.Body).Decode(&view)); response.StatusCode != http.StatusOK {
+			s.must(json.NewDecoder(response.Body).Decode(&view))
+			if response.StatusCode != http.StatusOK {
 				s.t.Fatalf("%s of %s: %s", path, key, response.Status)
 			}
 			data += fmt.Sprintln(key, view)

@@ -215,7 +215,8 @@ func (r *siteResponse) next() string {
 		for event := ""; ; {
 			line, err := r.in.ReadString('\n')
 			// The first event may only set the time to reconnect.
-			if event += line; line == "\n" && strings.Count(event, "\n") > 2 || err != nil {
+			event += line
+			if line == "\n" && strings.Count(event, "\n") > 2 || err != nil {
 				return event
 			}
 		}

@@ -251,7 +251,8 @@ func TestLimitsOfEndUsers(t *testing.T) {
 			s.expect(alice, r, http.StatusTooManyRequests, "Retry-After")
 		}
 		for _, poll := range []*messages.Call{linkCalls("alice", 8)[access.RouteLinkCall][2], linkCalls("alice", 8)[access.RouteLinkWatch][0]} {
-			if poll.TimeoutMs = 500; !strings.Contains(submitCall(t, link, poll).GetMessage(), "--user-streams") {
+			poll.TimeoutMs = 500
+			if !strings.Contains(submitCall(t, link, poll).GetMessage(), "--user-streams") {
 				t.Errorf("%v was not limited", poll)
 			}
 		}

@@ -63,7 +63,8 @@ func people() *actors.Behavior {
 		}),
 		actors.On(personFail, func(personTx, text) (*emptypb.Empty, error) { return nil, errors.New("it always fails") }),
 		actors.On(personLeave, func(tx personTx, to text) (*emptypb.Empty, error) {
-			if tx.Erase(); to.GetValue() != "" {
+			tx.Erase()
+			if to.GetValue() != "" {
 				personFail.Send(tx, to.GetValue(), wrapperspb.String(tx.State.GetName()))
 			}
 			return &emptypb.Empty{}, nil
@@ -193,7 +194,8 @@ func (e *eraser) inBackup() string {
 		}))
 	}
 	files, err := remains.Find(nil, path, marker)
-	if e.must(err); len(files) > 0 && len(types) == 0 {
+	e.must(err)
+	if len(files) > 0 && len(types) == 0 {
 		e.t.Errorf("the marker is in %v", files)
 	}
 	slices.Sort(types)
@@ -267,7 +269,8 @@ func TestErasureLeavesNoTrace(t *testing.T) {
 			t.Errorf("the retry of another actor's command: %v, %v", reply, err)
 		}
 		for event, err := range actors.Watch(ctx, client, "person", "bob", actors.FromStart) {
-			if e.must(err); event.Gap {
+			e.must(err)
+			if event.Gap {
 				t.Error("a watch has a gap")
 			}
 			break
@@ -275,7 +278,8 @@ func TestErasureLeavesNoTrace(t *testing.T) {
 		for _, key := range []string{small, large, deleted} {
 			var history api.HistoryView
 			e.request(http.MethodGet, "/v1/actors/person/"+key, "", http.StatusNotFound, nil)
-			if e.request(http.MethodGet, "/v1/actors/person/"+key+"/history", "", http.StatusOK, &history); len(history.Turns) > 0 {
+			e.request(http.MethodGet, "/v1/actors/person/"+key+"/history", "", http.StatusOK, &history)
+			if len(history.Turns) > 0 {
 				t.Errorf("the history of %s is %+v", key, history.Turns)
 			}
 		}
@@ -309,12 +313,14 @@ func (e *eraser) checkFiles() {
 	e.must(e.Kill())
 	var dirs []string
 	for _, node := range e.Names() {
-		if dirs = append(dirs, filepath.Join(e.cfg.Dir, node)); len(e.found(node)) > 0 {
+		dirs = append(dirs, filepath.Join(e.cfg.Dir, node))
+		if len(e.found(node)) > 0 {
 			t.Errorf("the marker is in %v", e.found(node))
 		}
 	}
 	report, err := Audit(dirs, e.book.all)
-	if e.must(err); !report.Sound() {
+	e.must(err)
+	if !report.Sound() {
 		t.Errorf("violations %q, open %q", report.Violations, report.Open)
 	}
 }

@@ -109,7 +109,8 @@ func TestListenerSeesOutage(t *testing.T) {
 		for len(unavailable) != count {
 			select {
 			case c := <-changes:
-				if delete(unavailable, c.partition); c.unavailable {
+				delete(unavailable, c.partition)
+				if c.unavailable {
 					unavailable[c.partition] = true
 				}
 			case <-ctx.Done():

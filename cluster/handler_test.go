@@ -31,7 +31,8 @@ func embed(t *testing.T, n *Node, secure *tls.Config) *httptest.Server {
 	mux.Handle("/slash/", http.StripPrefix("/slash/", n.Handler()))
 	server := httptest.NewUnstartedServer(mux)
 	t.Cleanup(server.Close)
-	if server.TLS = secure; secure != nil {
+	server.TLS = secure
+	if secure != nil {
 		server.StartTLS()
 		return server
 	}

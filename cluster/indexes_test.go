@@ -59,7 +59,8 @@ func startProfilesWith(t *testing.T, cfg Config, nodes int, indexes ...actors.Op
 	cfg.ReplicaLimits.LogBytes, cfg.ReplicaLimits.LogBytesMax, cfg.ReplicaLimits.FlushBytes = 200, 400, 200
 	p := &profiles{Local: startLocal(t, nodes, cfg), t: t, dir: cfg.Dir, ages: map[string]int{}}
 	var err error
-	if p.client, err = client.Dial(within(t, patience), p.Addrs()); err != nil {
+	p.client, err = client.Dial(within(t, patience), p.Addrs())
+	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(p.client.Close)
@@ -90,12 +91,14 @@ func (p *profiles) lookup() error {
 		for _, a := range page.Actors {
 			got = append(got, a.GetKey())
 		}
-		if q.After = page.Next; q.After == "" {
+		q.After = page.Next
+		if q.After == "" {
 			break
 		}
 	}
 	want := slices.SortedFunc(maps.Keys(p.ages), func(a, b string) int { return cmp.Or(p.ages[a]-p.ages[b], cmp.Compare(a, b)) })
-	if want = slices.DeleteFunc(want, func(key string) bool { return p.ages[key] < 5 }); !slices.Equal(got, want) {
+	want = slices.DeleteFunc(want, func(key string) bool { return p.ages[key] < 5 })
+	if !slices.Equal(got, want) {
 		p.t.Fatalf("found %v, want %v", got, want)
 	}
 	return nil

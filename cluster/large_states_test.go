@@ -77,7 +77,8 @@ func TestLargeStatesSurvive(t *testing.T) {
 		t.Error("the node has no value files")
 	}
 	report, err := Audit(dirs, book.all)
-	if must(err); !report.Sound() {
+	must(err)
+	if !report.Sound() {
 		t.Errorf("violations %q, open %q", report.Violations, report.Open)
 	}
 

@@ -160,7 +160,8 @@ func TestFollowersShareEvaluationsAndSkipValues(t *testing.T) {
 	}
 	received := 0
 	for got := ""; !strings.HasPrefix(got, fmt.Sprintf(`"%d:`, changes-1)); received++ {
-		if got = streams[2](); got == "" {
+		got = streams[2]()
+		if got == "" {
 			t.Fatal("the stream of the slow client ended")
 		}
 	}
@@ -224,12 +225,14 @@ func followCart(ctx context.Context, addresses []string, tea int32) error {
 		}
 		for err == nil && newest < tea {
 			var cart shoppb.Cart
-			if err = stream.RecvMsg(&cart); err == nil && cart.GetItems()["tea"] < newest {
+			err = stream.RecvMsg(&cart)
+			if err == nil && cart.GetItems()["tea"] < newest {
 				err = fmt.Errorf("%v came after %d", &cart, newest)
 			}
 			newest = max(newest, cart.GetItems()["tea"])
 		}
-		if conn.Close(); status.Code(err) != codes.Unavailable {
+		conn.Close()
+		if status.Code(err) != codes.Unavailable {
 			return err
 		}
 	}

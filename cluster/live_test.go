@@ -266,7 +266,8 @@ func TestTenThousandLiveQueries(t *testing.T) {
 					}
 				})
 			}
-			if done.Wait(); t.Failed() {
+			done.Wait()
+			if t.Failed() {
 				return
 			}
 		}
@@ -301,7 +302,8 @@ func TestNoWaitMissesItsEnd(t *testing.T) {
 				if err == nil {
 					_, err = parcelStatus.WaitUntil(ctx, c, key, nil, func(s *wrapperspb.Int64Value) bool { return s.GetValue() == n })
 				}
-				if finished.Add(1); err != nil {
+				finished.Add(1)
+				if err != nil {
 					t.Errorf("round %d of %s: %v", n, key, err)
 				}
 			}

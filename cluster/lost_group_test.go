@@ -118,7 +118,8 @@ func TestLostGroup(t *testing.T) {
 	plan := func() (p *RecoverPlan) {
 		v.until("the plan is not blocked", func() string {
 			var err error
-			if p, err = o.PlanRecovery(t.Context()); err != nil {
+			p, err = o.PlanRecovery(t.Context())
+			if err != nil {
 				return err.Error()
 			}
 			return strings.Join(p.Obstacles, "; ")

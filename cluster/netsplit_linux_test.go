@@ -61,7 +61,8 @@ func post(client *http.Client, i int, path, body, idempotency string) answer {
 	}
 	defer response.Body.Close()
 	a := answer{status: response.StatusCode}
-	if a.body, err = io.ReadAll(response.Body); err != nil {
+	a.body, err = io.ReadAll(response.Body)
+	if err != nil {
 		return answer{took: time.Since(began)}
 	}
 	a.took = time.Since(began)

@@ -33,7 +33,8 @@ func (p *parts) openAccess() (err error) {
 	if name == "" && p.cfg.Dir != "" {
 		name = filepath.Join(p.cfg.Dir, auditFile)
 	}
-	if p.audit, err = access.OpenAuditLog(name, p.logger); err != nil {
+	p.audit, err = access.OpenAuditLog(name, p.logger)
+	if err != nil {
 		return err
 	}
 	cfg := access.Config{File: p.cfg.AccessFile, OIDCCAFile: p.cfg.OIDCCAFile, Logger: p.logger}
@@ -45,7 +46,8 @@ func (p *parts) openAccess() (err error) {
 		if _, err := access.ReadFile(cfg.File); errors.Is(err, fs.ErrNotExist) {
 			return fmt.Errorf("%w: %w; create it with 'ringmaster access init --access-file %s'", ErrConfig, err, cfg.File)
 		}
-		if p.trust.Token, err = trust.NodeToken(cfg.File); err != nil {
+		p.trust.Token, err = trust.NodeToken(cfg.File)
+		if err != nil {
 			return err
 		}
 		cfg.NodeToken = p.trust.Token

@@ -14,7 +14,8 @@ import (
 )
 
 func (p *parts) openPort() (err error) {
-	if p.port, err = listen(p.cfg.ports()[0]); err != nil {
+	p.port, err = listen(p.cfg.ports()[0])
+	if err != nil {
 		return err
 	}
 	p.self.ApiAddress, err = advertised(p.cfg.Advertise, p.port.Addr())

@@ -7,7 +7,8 @@ func (p *parts) openRecord() (err error) {
 	if p.cfg.DebugRecord == "" || !p.cfg.AllowChaos {
 		return nil
 	}
-	if p.record, err = record.NewWriter(p.cfg.DebugRecord, p.failure.fail); err != nil {
+	p.record, err = record.NewWriter(p.cfg.DebugRecord, p.failure.fail)
+	if err != nil {
 		return err
 	}
 	p.cfg.Behaviors = p.record.Observed(p.cfg.Behaviors)

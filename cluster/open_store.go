@@ -35,7 +35,8 @@ func (p *parts) openStore(o *opening, disk storage.FS) (err error) {
 		return err
 	}
 	p.store = store
-	if o.stored, err = node.StoredTable(store); err != nil {
+	o.stored, err = node.StoredTable(store)
+	if err != nil {
 		return err
 	}
 	p.identify(o.stored)

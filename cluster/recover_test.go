@@ -47,7 +47,8 @@ func TestRecoverFromOneReplica(t *testing.T) {
 	var p *RecoverPlan
 	v.until("the plan names every partition", func() string {
 		var err error
-		if p, err = o.PlanRecovery(t.Context()); err != nil {
+		p, err = o.PlanRecovery(t.Context())
+		if err != nil {
 			return err.Error()
 		}
 		masters := 0

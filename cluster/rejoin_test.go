@@ -248,7 +248,8 @@ func TestRejectedNameIsNotKept(t *testing.T) {
 	}
 	cfg.Name = "ada"
 	if n, err := Start(t.Context(), cfg); err == nil {
-		if err = <-n.Fatal(); !errors.Is(err, gossip.ErrNameTaken) {
+		err = <-n.Fatal()
+		if !errors.Is(err, gossip.ErrNameTaken) {
 			t.Errorf("under a taken name the node ended with %v", err)
 		}
 		_ = n.Kill() // waits until it has ended

@@ -24,7 +24,8 @@ func TestNodesGetNewCertificatesFromTheCA(t *testing.T) {
 	}
 	first := &issued{dir: home, owner: certs.NodeOwner, name: "n1"}
 	first.write(t, ca)
-	if first.source, err = certs.NewSource(home, certs.NodeOwner, nil); err != nil {
+	first.source, err = certs.NewSource(home, certs.NodeOwner, nil)
+	if err != nil {
 		t.Fatal(err)
 	}
 	second := issue(t, ca, certs.NodeOwner, "n2")
@@ -56,13 +57,15 @@ func TestNodesGetNewCertificatesFromTheCA(t *testing.T) {
 		}
 	}
 	renew(false)
-	if ca, err = certs.Rotate(home, certs.Options{}); err != nil {
+	ca, err = certs.Rotate(home, certs.Options{})
+	if err != nil {
 		t.Fatal(err)
 	}
 	renew(true)
 	first.renew(t, ca)
 	renew(false)
-	if ca, err = certs.FinishRotation(home); err != nil {
+	ca, err = certs.FinishRotation(home)
+	if err != nil {
 		t.Fatal(err)
 	}
 	first.renew(t, ca)

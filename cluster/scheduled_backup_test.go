@@ -73,7 +73,8 @@ func (a backupAdmin) until(what string, holds func(*backups.View) bool) (v *back
 	a.t.Helper()
 	(&vault{t: a.t}).until(what, func() string {
 		w := a.serve(http.MethodGet, backups.Path, "")
-		if v = (&backups.View{}); w.Code == http.StatusOK && json.Unmarshal(w.Body.Bytes(), v) == nil && holds(v) {
+		v = (&backups.View{})
+		if w.Code == http.StatusOK && json.Unmarshal(w.Body.Bytes(), v) == nil && holds(v) {
 			return ""
 		}
 		return w.Body.String()

@@ -65,7 +65,8 @@ func awaitRuns(t *testing.T, l *Local, releases ...string) {
 			if _, err := fmt.Sscan(run.GetStringValue(), &due, &release); err != nil || i > 0 && due != last+int64(digestPeriod) {
 				t.Fatalf("run %d is %v, %v after the one before: %v", i, run, time.Duration(due-last), err)
 			}
-			if last = due; i == 0 || release != seen[len(seen)-1] {
+			last = due
+			if i == 0 || release != seen[len(seen)-1] {
 				seen = append(seen, release)
 			}
 		}

@@ -58,7 +58,8 @@ func runTrip(r *workflow.Run, in tripMessage) (tripMessage, error) {
 
 // runLaps has one step in each of n rounds.
 func runLaps(r *workflow.Run, n *wrapperspb.Int32Value) (*wrapperspb.Int32Value, error) {
-	if r.Commit("mark"); r.Round() < int(n.GetValue()) {
+	r.Commit("mark")
+	if r.Round() < int(n.GetValue()) {
 		return laps.Continue(r, n)
 	}
 	return n, nil

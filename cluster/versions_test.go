@@ -80,7 +80,8 @@ func TestMixedVersions(t *testing.T) {
 				if err != nil {
 					t.Fatalf("Add to k%d through %s: %v", k, n.Name(), err)
 				}
-				if acknowledged[k]++; got.GetValue() != acknowledged[k] {
+				acknowledged[k]++
+				if got.GetValue() != acknowledged[k] {
 					t.Fatalf("k%d has %d, and %d were acknowledged", k, got.GetValue(), acknowledged[k])
 				}
 			}

@@ -176,12 +176,14 @@ func (s *site) listRuns(query string) string {
 		s.must(json.NewDecoder(s.open("admin", httpRequest("GET /v1/workflows/review?"+query+"&after="+after, "")).Body).Decode(&page))
 		for _, text := range page.Runs {
 			info := &runpb.Info{}
-			if s.must(protojson.Unmarshal(text, info)); info.GetResult() != nil || info.GetEndTime() == nil {
+			s.must(protojson.Unmarshal(text, info))
+			if info.GetResult() != nil || info.GetEndTime() == nil {
 				s.t.Errorf("a row has a result, or lacks details: %s", text)
 			}
 			ids = append(ids, info.GetId())
 		}
-		if after = page.Next; after == "" {
+		after = page.Next
+		if after == "" {
 			return strings.Join(ids, " ")
 		}
 	}

@@ -145,7 +145,8 @@ func TestRunsOutliveAProgramWithoutTheirWorkflow(t *testing.T) {
 			} else {
 				e.result("call")
 			}
-			if e.result("sleep"); e.result("task") != id {
+			e.result("sleep")
+			if e.result("task") != id {
 				t.Errorf("the task had the ID %s, and now %s", id, e.result("task"))
 			}
 		})

@@ -104,7 +104,8 @@ func TestWorkflowsOverGRPC(t *testing.T) {
 	list := &runpb.ListRunsRequest{Kind: "review", Statuses: []string{"completed"}, Before: timestamppb.New(time.Now().Add(time.Hour)), Limit: 1}
 	for _, want := range []string{"c", "a"} {
 		c.must(c.Invoke(ctx, workflowService+"ListRuns", list, page))
-		if list.After = page.GetNext(); len(page.GetRuns()) != 1 || page.GetRuns()[0].GetId() != want || (list.After == "") != (want == "a") {
+		list.After = page.GetNext()
+		if len(page.GetRuns()) != 1 || page.GetRuns()[0].GetId() != want || (list.After == "") != (want == "a") {
 			t.Errorf("the page with %s: %v", want, page)
 		}
 	}

@@ -30,7 +30,8 @@ func members(options ...actors.Option) *actors.Behavior {
 // upgradeBelow is an upgrade that fails from an age on.
 func upgradeBelow(age int32) actors.Option {
 	return actors.Upgrade(2, func(s *userspb.User) error {
-		if s.Country = "NZ"; s.GetAge() >= age {
+		s.Country = "NZ"
+		if s.GetAge() >= age {
 			return errors.New("too old")
 		}
 		return nil
@@ -55,7 +56,8 @@ func TestActorUpgrade(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if o.addrs = l.Addrs()[0]; l.Ready(t.Context()) != nil {
+		o.addrs = l.Addrs()[0]
+		if l.Ready(t.Context()) != nil {
 			t.Fatal("the node is not ready")
 		}
 	}

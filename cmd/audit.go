@@ -57,7 +57,8 @@ func runAudit(env *cli.Env, dirs []string, receipts string, strict bool, out *cl
 	}
 	var acknowledged []*audit.Receipt
 	if receipts != "" {
-		if acknowledged, err = readReceipts(env, receipts); err != nil {
+		acknowledged, err = readReceipts(env, receipts)
+		if err != nil {
 			return exit.Errorf(exit.Usage, "--receipts %s: %w", receipts, err)
 		}
 	}

@@ -120,7 +120,8 @@ func runBench(ctx context.Context, env *cli.Env, b *benchConfig) (err error) {
 	if err := b.check(); err != nil {
 		return err
 	}
-	if b.load.Timeout = b.remote.Timeout; b.runsWorkflow() {
+	b.load.Timeout = b.remote.Timeout
+	if b.runsWorkflow() {
 		return benchWorkflow(ctx, env, b)
 	}
 	load, err := benchWorkload(env, b)

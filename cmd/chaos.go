@@ -168,7 +168,8 @@ func (cfg *chaosConfig) selectScenarios(env *cli.Env) (err error) {
 	if len(cfg.scenarios) == 0 && len(cfg.Workloads) > 0 {
 		return nil
 	}
-	if cfg.Scenarios, err = scenarios.Select(env.Scenarios, cfg.scenarios, nil, env.Behaviors); err != nil {
+	cfg.Scenarios, err = scenarios.Select(env.Scenarios, cfg.scenarios, nil, env.Behaviors)
+	if err != nil {
 		return err
 	}
 	cfg.OnlyScenarios = len(cfg.scenarios) > 0 && len(cfg.Workloads) == 0 && !slices.Contains(cfg.scenarios, scenarios.Generated)
@@ -192,7 +193,8 @@ func enterNetworks(env *cli.Env, cfg *chaosConfig) error {
 	spaces, err := chaos.MakeNamespaces(hosts)
 	if err == nil {
 		var executable string
-		if executable, err = os.Executable(); err == nil {
+		executable, err = os.Executable()
+		if err == nil {
 			err = spaces.Become(executable, os.Args[1:], append(os.Environ(), routerVariable+"="+spaces.Router()))
 		}
 	}
@@ -205,13 +207,15 @@ func chaosTarget(ctx context.Context, env *cli.Env, cfg *chaosConfig) (end func(
 		cfg.Target, err = chaos.NewRemote(ctx, cfg.addrs)
 		return func(bool) error { return nil }, err
 	}
-	if cfg.processes.Program, err = env.Program.Restartable(ctx, "node"); err != nil {
+	cfg.processes.Program, err = env.Program.Restartable(ctx, "node")
+	if err != nil {
 		return nil, err
 	}
 	cfg.processes.Prefix, cfg.processes.Record, cfg.processes.ForwardTasks = env.Program.Prefix, true, true
 	temporary := cfg.processes.Dir == ""
 	if temporary {
-		if cfg.processes.Dir, err = os.MkdirTemp("", "ringmaster-chaos-"); err != nil {
+		cfg.processes.Dir, err = os.MkdirTemp("", "ringmaster-chaos-")
+		if err != nil {
 			return nil, fmt.Errorf("create a directory for the nodes: %w", err)
 		}
 	}

@@ -53,7 +53,8 @@ states are left out. If nodes are down, the bundle lists what is missing.`,
 			}
 			b.Doctor, b.Version = a.doctorSettings(r, nil), newVersionView()
 			i, err := a.inspect(nil)
-			if b.SettingsErr = err; err == nil {
+			b.SettingsErr = err
+			if err == nil {
 				b.Settings, b.DebugAddr = i.view, cmp.Or(b.DebugAddr, i.node.DebugListen)
 			}
 			v, err := doctor.WriteBundle(c.Context(), name, b)

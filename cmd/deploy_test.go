@@ -35,7 +35,8 @@ func TestDeployedSettingsExist(t *testing.T) {
 		}
 		text, err := os.ReadFile(path)
 		for _, name := range variable.FindAllString(string(text), -1) {
-			if found++; !known[name] {
+			found++
+			if !known[name] {
 				t.Errorf("%s sets %s, but 'node' has no such flag", path, name)
 			}
 		}

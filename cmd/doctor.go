@@ -78,7 +78,8 @@ func (a *app) doctorSettings(r nodeapi.Remote, args []string) doctor.Config {
 	}
 	cfg := n.Config
 	cfg.Insecure = true // a check reports insecure addresses
-	if d.Ports, err = cfg.WithDefaults(); err != nil {
+	d.Ports, err = cfg.WithDefaults()
+	if err != nil {
 		d.SettingsErr = err
 		return d
 	}

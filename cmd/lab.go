@@ -86,7 +86,8 @@ func serveLab(ctx context.Context, env *cli.Env, address string, player *labs.Pl
 	}
 	listener, err := net.Listen("tcp", address)
 	if err != nil {
-		if listener, err = net.Listen("tcp", net.JoinHostPort(host, "0")); err != nil {
+		listener, err = net.Listen("tcp", net.JoinHostPort(host, "0"))
+		if err != nil {
 			return exit.Errorf(exit.Usage, "--listen %s: %w", address, err)
 		}
 	}

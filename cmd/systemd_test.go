@@ -29,7 +29,8 @@ func (s *systemdSocket) await(line string) {
 	for {
 		for len(s.lines) > 0 {
 			next := s.lines[0]
-			if s.lines = s.lines[1:]; next == line {
+			s.lines = s.lines[1:]
+			if next == line {
 				return
 			}
 		}

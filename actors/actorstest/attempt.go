@@ -42,7 +42,8 @@ func (w *World) RunTask(k *Task) {
 		return
 	}
 	r := k.late
-	if k.late = nil; r == nil {
+	k.late = nil
+	if r == nil {
 		r = w.attemptWithFault(k)
 	}
 	if r != nil && slices.Contains(w.tasks, k) {
@@ -98,7 +99,8 @@ func (w *World) begin(k *Task) bool {
 	if !slices.Contains(w.tasks, k) {
 		return false
 	}
-	if k.RetryAt = (time.Time{}); k.late == nil {
+	k.RetryAt = (time.Time{})
+	if k.late == nil {
 		k.Attempts++
 	}
 	return true
@@ -196,7 +198,8 @@ func (w *World) TimeOut(k *Task) {
 	if !w.begin(k) {
 		return
 	}
-	if w.Advance(timeout); slices.Contains(w.tasks, k) {
+	w.Advance(timeout)
+	if slices.Contains(w.tasks, k) {
 		w.attemptEnded(k, nil, attempt.TimedOut(nil))
 	}
 }

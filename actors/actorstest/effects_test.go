@@ -83,7 +83,8 @@ func TestRejectionsAreCompensated(t *testing.T) {
 	b.want("b", 0)
 	// Without IfRejected, a rejection ends the send.
 	b.in("a", func(tx toyTx) { refuse.Send(tx, "b", one(5)) })
-	if b.Settle(); len(b.Sent()) != 0 {
+	b.Settle()
+	if len(b.Sent()) != 0 {
 		t.Errorf("left: %v", sent(b))
 	}
 }
@@ -225,7 +226,8 @@ func TestTimersFireInOrderWhenDue(t *testing.T) {
 	})
 	b.toy.job = note
 	fired = nil
-	if b.Advance(time.Hour); fired != nil {
+	b.Advance(time.Hour)
+	if fired != nil {
 		t.Errorf("after all were canceled or fired: %v", fired)
 	}
 }
@@ -235,15 +237,18 @@ func TestTimersThatSetTimers(t *testing.T) {
 	b := newBench(t)
 	n := 0
 	b.toy.job = func(tx toyTx) {
-		if n++; n < 4 {
+		n++
+		if n < 4 {
 			do.Send(tx, "a", &pb.GetRequest{}, actors.In(second))
 		}
 	}
 	b.in("a", b.toy.job)
-	if b.Advance(2 * second); n != 3 {
+	b.Advance(2 * second)
+	if n != 3 {
 		t.Errorf("ran %d times in 2 s, want 3", n)
 	}
-	if b.Advance(time.Hour); n != 4 {
+	b.Advance(time.Hour)
+	if n != 4 {
 		t.Errorf("ran %d times, want 4", n)
 	}
 }
@@ -283,7 +288,8 @@ func TestFailingTimers(t *testing.T) {
 		t.Errorf("tried %d times, want 8", runs)
 	}
 	b.toy.job = func(toyTx) { runs++ }
-	if b.Advance(second); runs != 9 {
+	b.Advance(second)
+	if runs != 9 {
 		t.Errorf("ran %d times, want once more", runs)
 	}
 }

@@ -36,7 +36,8 @@ func (w *World) erase(s *actorRecord) {
 // erasedAnswer is what a retry gets instead of an erased reply.
 func erasedAnswer(r *messages.Reply) answer {
 	left := refusal(messages.Code_CODE_OUTCOME_UNKNOWN, "the request had already run; its reply was erased with the actor")
-	if left.ReplyDropped = r.GetRejection() == nil; !left.GetReplyDropped() {
+	left.ReplyDropped = r.GetRejection() == nil
+	if !left.GetReplyDropped() {
 		left.Code, left.Rejection = messages.Code_CODE_REJECTED, &messages.Rejection{Code: r.GetRejection().GetCode(), Message: "the reason was erased with the actor"}
 	}
 	return answer{reply: left, erased: true}

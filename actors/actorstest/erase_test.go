@@ -23,7 +23,8 @@ func TestErase(t *testing.T) {
 			return m, nil
 		}),
 		actors.On(leave, func(tx writerTx, m text) (text, error) {
-			if tx.Erase(); m.GetValue() == "emit" {
+			tx.Erase()
+			if m.GetValue() == "emit" {
 				tx.Emit(m)
 			}
 			return &wrapperspb.StringValue{}, nil

@@ -70,7 +70,8 @@ func TestExpiryIsNeitherEarlyNorLate(t *testing.T) {
 				if (err != nil) != (what == "reject" || what == "fail") {
 					r.Fatalf("%s: %v", what, err)
 				}
-				if exists = exists || what == "store" || what == "bucket" || what == "timer"; what != "fail" {
+				exists = exists || what == "store" || what == "bucket" || what == "timer"
+				if what != "fail" {
 					last, longest = w.Now(), period
 				}
 				if basketExists(t, w) != exists {
@@ -83,7 +84,8 @@ func TestExpiryIsNeitherEarlyNorLate(t *testing.T) {
 				}
 			},
 			"deploy": func(r *rapid.T) {
-				if period = periods.Draw(r, "period"); period == 0 {
+				period = periods.Draw(r, "period")
+				if period == 0 {
 					longest = 0
 				} else if longest > 0 {
 					longest = max(longest, period)

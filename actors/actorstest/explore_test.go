@@ -65,7 +65,8 @@ func TestPlantedMistake(t *testing.T) {
 			return nil, nil
 		})
 		id := "order-7"
-		if trials++; mistake == "random ID" {
+		trials++
+		if mistake == "random ID" {
 			id = fmt.Sprint(trials)
 		}
 		_, err := Checkout.Execute(t.Context(), w, id, wrapperspb.Int64(900))

@@ -24,7 +24,8 @@ func (w *World) ListActors(_ context.Context, q actors.ListQuery) (*actors.ListP
 	b, limit := w.behaviors[q.Kind], int(max(ask.GetList().GetLimit(), ask.GetFind().GetLimit()))
 	var matching *index.Selection
 	if q.Where != "" {
-		if matching, err = b.Select(ask.GetFind(), q.Descending); err != nil {
+		matching, err = b.Select(ask.GetFind(), q.Descending)
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -45,8 +46,10 @@ func (w *World) ListActors(_ context.Context, q actors.ListQuery) (*actors.ListP
 	}
 	for i, position := range positions {
 		s := found[position]
-		if stateBytes += len(s.stored.State); i == limit || q.States && i > 0 && stateBytes > actors.PageBytesMax {
-			if page.Next = positions[i-1]; matching != nil {
+		stateBytes += len(s.stored.State)
+		if i == limit || q.States && i > 0 && stateBytes > actors.PageBytesMax {
+			page.Next = positions[i-1]
+			if matching != nil {
 				page.Next = index.Cursor([]byte(page.Next))
 			}
 			break

@@ -94,7 +94,8 @@ func (w *World) nextDue() (due time.Time, ok bool) {
 		}
 	}
 	for _, k := range w.tasks {
-		if consider(k.RetryAt); k.running != nil { // the task itself waits
+		consider(k.RetryAt)
+		if k.running != nil { // the task itself waits
 			consider(k.running.deadline)
 		}
 	}

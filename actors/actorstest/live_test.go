@@ -33,7 +33,8 @@ func pizzeria(t *testing.T) *actorstest.World {
 			return nil, nil
 		}),
 		actors.On(pizzaEnter, func(tx *actors.Tx[stage], next stage) (*emptypb.Empty, error) {
-			switch tx.State = next; next.GetValue() {
+			tx.State = next
+			switch next.GetValue() {
 			case "ordered":
 				pizzaPay.Go(tx, &emptypb.Empty{}, pizzaEnter)
 			case "paid":

@@ -39,14 +39,16 @@ func hoard() *actors.Behavior {
 			key := fmt.Sprint(m.GetDelta() % 7)
 			old, _ := heap.Get(tx, key)
 			heap.Put(tx, key, &pb.Count{Value: old.GetValue() + m.GetDelta()})
-			if tx.State.Value += m.GetDelta(); m.GetDelta()%5 == 0 {
+			tx.State.Value += m.GetDelta()
+			if m.GetDelta()%5 == 0 {
 				return nil, actors.Reject("fifth", "%d", m.GetDelta())
 			}
 			return tell(tx, tx.State, tx.Now()), nil
 		}),
 		actors.On(pick, func(tx hoardTx, m *pb.AddRequest) (*messages.Table, error) {
 			for k := range heap.All(tx) {
-				if heap.Delete(tx, k); tx.Rand().IntN(2) == 0 {
+				heap.Delete(tx, k)
+				if tx.Rand().IntN(2) == 0 {
 					break
 				}
 			}

@@ -123,7 +123,8 @@ func (w *World) deliver(s *Send) error {
 	case actors.CodeRejected:
 		w.rejected(s, reply.GetRejection())
 	default:
-		if s.Failures++; s.Failures >= failuresMax {
+		s.Failures++
+		if s.Failures >= failuresMax {
 			w.t.Logf("%s failed %d times and ends as rejected: %s", s, s.Failures, reply.GetMessage())
 			w.rejected(s, actors.ToReply(actors.Reject("failed", "%s", reply.GetMessage())).GetRejection())
 		}

@@ -141,7 +141,8 @@ func TestFailuresReachTheHandler(t *testing.T) {
 		"#1 (declined: no funds)":                      func(context.Context, *writer) error { return actors.Reject("declined", "no funds") },
 		"#2 (panic: task writer.Write panicked: boom)": func(context.Context, *writer) error { panic("boom") },
 		"#2 (timeout: the attempt timed out (TaskPolicy.Timeout))": func(ctx context.Context, w *writer) error {
-			if w.Advance(time.Minute); !errors.Is(ctx.Err(), context.DeadlineExceeded) {
+			w.Advance(time.Minute)
+			if !errors.Is(ctx.Err(), context.DeadlineExceeded) {
 				t.Errorf("after the timeout, the context has the error %v", ctx.Err())
 			}
 			return ctx.Err()
@@ -244,7 +245,8 @@ func TestTimerCancelsARetry(t *testing.T) {
 	k := w.start()
 	w.do(func(tx writerTx) { writerStop.Schedule(tx, nil, actors.In(time.Minute)) })
 	w.RunTasks()
-	if w.want(); k.Attempts != 1 {
+	w.want()
+	if k.Attempts != 1 {
 		t.Errorf("%d attempts", k.Attempts)
 	}
 }

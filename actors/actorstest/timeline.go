@@ -37,7 +37,8 @@ func (w *World) timeline(s *actorRecord) *runpb.Timeline {
 			return nil
 		}
 		page.Steps = append(all.Steps, page.Steps...)
-		if all = page; all.GetNextOffset() == 0 {
+		all = page
+		if all.GetNextOffset() == 0 {
 			return all
 		}
 	}

@@ -68,7 +68,8 @@ func (x *trial) observe(run actors.ActorID, timeline *runpb.Timeline) {
 			x.steps = append(x.steps, x.byID[id])
 		}
 		if step := x.byID[id]; step != nil {
-			if step.row = row; row.GetStatus() == "open" {
+			step.row = row
+			if row.GetStatus() == "open" {
 				open = append(open, step)
 			}
 		}

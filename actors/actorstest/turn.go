@@ -134,7 +134,8 @@ func (w *World) handle(s *actorRecord, in actors.Input) (effects actors.Effects,
 		if s.version == 0 && len(stored.Timers)+len(s.shelf.sizes()) > 0 {
 			stored.Version = s.behavior.Version() // as in a cluster, the actor exists without a state
 		}
-		if s.live, err = s.behavior.Activate(s.id, stored, &s.shelf); err != nil {
+		s.live, err = s.behavior.Activate(s.id, stored, &s.shelf)
+		if err != nil {
 			return actors.Effects{}, err
 		}
 		s.live.Among(w.behaviors, w.complete)
@@ -169,7 +170,8 @@ func (w *World) handle(s *actorRecord, in actors.Input) (effects actors.Effects,
 // handlerStack is the handler's part of a panic's stack.
 func handlerStack(stack string) string {
 	if _, below, ok := strings.Cut(stack, "\npanic("); ok {
-		if _, below, ok = strings.Cut(below, "\n\t"); ok {
+		_, below, ok = strings.Cut(below, "\n\t")
+		if ok {
 			_, stack, _ = strings.Cut(below, "\n")
 		}
 	}

@@ -337,7 +337,8 @@ func TestShelf(t *testing.T) {
 			up = append(up, k)
 		}
 		for k, v := range rows.Backward(tx, "2", "7") {
-			if down = append(down, k); fmt.Sprint(v.GetValue()) != k {
+			down = append(down, k)
+			if fmt.Sprint(v.GetValue()) != k {
 				t.Errorf("%s has %v", k, v)
 			}
 		}

@@ -253,7 +253,8 @@ func (b *bootstrap) pursuePlan(foreign []string) {
 
 // countTry counts an attempt, and regularly logs what the node is waiting for.
 func (b *bootstrap) countTry(what string) {
-	if b.tries++; b.tries%stuckTries == 0 {
+	b.tries++
+	if b.tries%stuckTries == 0 {
 		b.cfg.Logger.Warn("bootstrap is waiting", "cluster", b.plan.GetClusterId(), "for", what)
 	}
 }

@@ -33,15 +33,18 @@ func TestPollWaitsOnlyInItsFirstAttempt(t *testing.T) {
 	w := newWorld(t, Limits{}, nil)
 	w.master("n2", 1)
 	r := w.call(poll(1))
-	if w.tick(int(20e9 / testTick)); r.Trail.Attempt != 1 || r.Answered() {
+	w.tick(int(20e9 / testTick))
+	if r.Trail.Attempt != 1 || r.Answered() {
 		t.Fatalf("%d attempts and the answers %v during the wait", r.Trail.Attempt, w.answers)
 	}
-	if w.master("n3", 2); r.Trail.Attempt != 2 || r.Call.GetFollow().GetWaitMs() != 0 || len(r.Call.GetFollow().GetDigest()) == 0 {
+	w.master("n3", 2)
+	if r.Trail.Attempt != 2 || r.Call.GetFollow().GetWaitMs() != 0 || len(r.Call.GetFollow().GetDigest()) == 0 {
 		t.Errorf("attempt %d has %v, want the second one without a wait", r.Trail.Attempt, r.Call.GetFollow())
 	}
 	stale := poll(2)
 	stale.MaxLagMs = 1
-	if w.call(stale); len(w.answers[2]) != 1 || w.answers[2][0].GetCode() != messages.Code_CODE_INVALID {
+	w.call(stale)
+	if len(w.answers[2]) != 1 || w.answers[2][0].GetCode() != messages.Code_CODE_INVALID {
 		t.Errorf("a stale poll got %v", w.answers[2])
 	}
 }

@@ -133,7 +133,8 @@ func (r *route) confirmMaster(node, master string, term uint64) bool {
 	if r.open() || term != 0 && term < r.term {
 		return false
 	}
-	if r.target, r.via = node, ""; master != "" && master != node {
+	r.target, r.via = node, ""
+	if master != "" && master != node {
 		r.target, r.via = master, node
 	}
 	return true

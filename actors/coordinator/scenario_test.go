@@ -114,7 +114,8 @@ func (s *scenario) call(t *testing.T, d *datadriven.TestData) {
 		var text string
 		d.ScanArgs(t, "timeout", &text)
 		var err error
-		if timeout, err = time.ParseDuration(text); err != nil {
+		timeout, err = time.ParseDuration(text)
+		if err != nil {
 			d.Fatalf(t, "timeout: %v", err)
 		}
 		c.TimeoutMs = uint32(timeout.Milliseconds())

@@ -83,7 +83,8 @@ func newWorld(tb testing.TB, limits Limits, observe func(Event)) *world {
 		Observe: observe,
 	}, actor.WithDispatcher(w.loop))
 	var err error
-	if w.pid, err = w.system.Root.SpawnNamed(props, Name(testPartition)); err != nil {
+	w.pid, err = w.system.Root.SpawnNamed(props, Name(testPartition))
+	if err != nil {
 		tb.Fatal(err)
 	}
 	w.tick(1)

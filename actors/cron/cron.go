@@ -47,10 +47,12 @@ func Parse(expression, zone string) (*Schedule, error) {
 func ParseStored(expression, zone string) (*Schedule, error) {
 	s := &Schedule{expression: expression}
 	var err error
-	if s.wall, err = parseFields(s.expression); err != nil {
+	s.wall, err = parseFields(s.expression)
+	if err != nil {
 		return nil, fmt.Errorf("cron expression %.60q: %w", s.expression, err)
 	}
-	if s.zone, err = loadZone(strings.TrimSpace(zone)); err != nil {
+	s.zone, err = loadZone(strings.TrimSpace(zone))
+	if err != nil {
 		return nil, err
 	}
 	return s, nil

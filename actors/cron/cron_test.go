@@ -63,7 +63,8 @@ func TestDailyMeansOncePerDay(t *testing.T) {
 			}
 			at := time.Date(2023, 12, 31, 12, 0, 0, 0, s.Zone())
 			for day := 1; day <= 366; day++ {
-				if at = s.Next(at); at.YearDay() != day {
+				at = s.Next(at)
+				if at.YearDay() != day {
 					t.Fatalf("%q in %s: run %d of the year is at %v", s.Expression(), zone, day, at)
 				}
 			}

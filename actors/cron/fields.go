@@ -57,7 +57,8 @@ func checkFields(expression string) (string, error) {
 		f, items := allFields[first+i], strings.Split(fields[i], ",")
 		for j, item := range items {
 			var err error
-			if items[j], err = f.check(item); err != nil {
+			items[j], err = f.check(item)
+			if err != nil {
 				return "", fmt.Errorf("%s %.30q: %w", f.name, fields[i], err)
 			}
 		}

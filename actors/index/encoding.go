@@ -26,7 +26,8 @@ const signBit = 1 << 63
 func locate(f *messages.IndexField, state []byte) (value []byte, hasValue bool) {
 	path := f.GetPath()
 	for _, number := range path[:len(path)-1] {
-		if state, hasValue = wireField(state, number, protowire.BytesType); !hasValue {
+		state, hasValue = wireField(state, number, protowire.BytesType)
+		if !hasValue {
 			return nil, false
 		}
 	}
@@ -42,11 +43,13 @@ func wireField(message []byte, number int32, want protowire.Type) (value []byte,
 			break
 		}
 		message = message[n:]
-		if n = protowire.ConsumeFieldValue(field, wire, message); n < 0 {
+		n = protowire.ConsumeFieldValue(field, wire, message)
+		if n < 0 {
 			break
 		}
 		if int32(field) == number && wire == want {
-			if value = message[:n]; wire == protowire.BytesType {
+			value = message[:n]
+			if wire == protowire.BytesType {
 				value, _ = protowire.ConsumeBytes(value)
 			}
 			return value, true
@@ -115,7 +118,8 @@ const textEnd = "\x00\x01"
 func appendText(b, text []byte) []byte {
 	b = append(b, present)
 	for _, c := range text {
-		if b = append(b, c); c == 0 {
+		b = append(b, c)
+		if c == 0 {
 			b = append(b, 0xff)
 		}
 	}

@@ -87,7 +87,8 @@ func (s *scanner) expected(what string) error {
 }
 
 func (s *scanner) condition() (c condition, err error) {
-	if c.field = s.take(s.wordLength(`=<>!~^:("'`)); c.field == "" {
+	c.field = s.take(s.wordLength(`=<>!~^:("'`))
+	if c.field == "" {
 		return c, s.expected(`a condition such as email = "a@b.c"`)
 	}
 	if s.keyword(oneOf) {
@@ -95,7 +96,8 @@ func (s *scanner) condition() (c condition, err error) {
 		c.values, err = s.list()
 		return c, err
 	}
-	switch c.operator = s.operator(); c.operator {
+	c.operator = s.operator()
+	switch c.operator {
 	case "":
 		return c, s.expected(`=, !=, <, <=, >, >=, "in" or "starts with"`)
 	case "=":

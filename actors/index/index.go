@@ -71,7 +71,8 @@ func resolve(message protoreflect.MessageDescriptor, path string) (name string, 
 		if fd != nil && fd.Kind() != protoreflect.MessageKind {
 			return "", nil, nil, fmt.Errorf("%s is not a message, so it has no field %.80q", fd.Name(), part)
 		}
-		if fd = message.Fields().ByName(protoreflect.Name(part)); fd == nil {
+		fd = message.Fields().ByName(protoreflect.Name(part))
+		if fd == nil {
 			fd = message.Fields().ByJSONName(part)
 		}
 		if fd == nil {

@@ -160,7 +160,8 @@ func (w *world) settled() {
 	quiet := 0
 	w.until("masterships to settle", func() bool {
 		now := w.nodes["N1"].node.Route().GetMasters()
-		if quiet++; !w.mastered() || !slices.Equal(now, masters) {
+		quiet++
+		if !w.mastered() || !slices.Equal(now, masters) {
 			masters, quiet = now, 0
 		}
 		return quiet > 200

@@ -57,7 +57,8 @@ func (r *root) onRecoveryReports(ctx actor.Context, m *recoveryReportsRequest) {
 	reports := make([]*messages.CopyReport, 0, len(r.local.groups))
 	waiting := 1
 	answer := func() {
-		if waiting--; waiting == 0 {
+		waiting--
+		if waiting == 0 {
 			m.reply(reports, nil)
 		}
 	}

@@ -493,7 +493,8 @@ func TestSnapshotOfAnotherMaster(t *testing.T) {
 		if c := chunkOf(message); c != nil && to == "N1" && c.GetPartition() > 0 {
 			switch m := w.nodes["N2"].node.Route().GetMasters(); {
 			case sender == "":
-				if pieces++; pieces > 6 {
+				pieces++
+				if pieces > 6 {
 					sender = m[c.GetPartition()]
 				}
 			case !w.nodes[sender].down:

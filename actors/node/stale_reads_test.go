@@ -114,7 +114,8 @@ func TestStaleReadsWithoutMaster(t *testing.T) {
 	}
 	list := &messages.ActorList{}
 	c := &messages.Call{Id: 1, Partition: p, Question: listOf(""), MaxLagMs: 60000}
-	if answer(w, w.submit(alone, c), list); len(list.GetActors()) != 1 {
+	answer(w, w.submit(alone, c), list)
+	if len(list.GetActors()) != 1 {
 		t.Errorf("the list is %v", list)
 	}
 	for name, c := range map[string]*messages.Call{

@@ -41,7 +41,8 @@ func (r *root) adopt(ctx actor.Context, table *messages.Table) {
 	if fault.Fails(r.cfg.Faults, "node.missTable") {
 		return // as if the message were lost
 	}
-	if r.checkEntry(table); r.identityRejected {
+	r.checkEntry(table)
+	if r.identityRejected {
 		return
 	}
 	value, err := encode(table)

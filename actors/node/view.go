@@ -143,7 +143,8 @@ func (v *view) perPartition(reports []*messages.ReplicaReport) []*messages.Repli
 		common.Others, common.Figures, common.Troubled, common.Backlog = 0, nil, nil, nil
 		for i := range int(report.GetOthers()) + 1 {
 			part := proto.CloneOf(common)
-			if part.Partition += uint64(i); i == 0 {
+			part.Partition += uint64(i)
+			if i == 0 {
 				part.Backlog = report.GetBacklog()
 			}
 			if i < len(report.GetFigures()) {

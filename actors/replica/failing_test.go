@@ -67,7 +67,8 @@ func (j *jobs) behavior(version uint64) *actors.Behavior {
 		on(jobCommand("Send"), func(tx jobTx, m delta) { jobRun.Send(tx, strings.TrimPrefix(tx.Actor().Key, "to-"), m) }),
 		on(jobCommand("Start"), func(tx jobTx, m delta) { jobTask.Go(tx, m, jobRun) }),
 		on(again, func(tx jobTx, m delta) {
-			if tx.State.Value++; tx.State.GetValue() < m.GetDelta() {
+			tx.State.Value++
+			if tx.State.GetValue() < m.GetDelta() {
 				again.Schedule(tx, m, actors.At(time.Unix(1, 0)), actors.Named("t"))
 			}
 		}),
@@ -77,7 +78,8 @@ func (j *jobs) behavior(version uint64) *actors.Behavior {
 // deploy gives a running node a version of the behavior; 0 removes it.
 func (j *jobs) deploy(id string, version uint64) {
 	cfg := &j.nodes[id].host.node.Cfg
-	if delete(cfg.Behaviors, "job"); version > 0 {
+	delete(cfg.Behaviors, "job")
+	if version > 0 {
 		cfg.Behaviors["job"] = j.behavior(version)
 	}
 	cfg.Work = func(run func()) { run() }
@@ -165,7 +167,8 @@ func TestFailingWorkIsKeptUntilItIsRetried(t *testing.T) {
 	if got := j.failing(&messages.AskFailing{Action: messages.FailingAction_FAILING_ACTION_RETRY}); got.GetSucceeded() != 3 || got.GetTotal() != 0 {
 		t.Errorf("a retry after the fix: %v", got)
 	}
-	if j.ticks(100); j.value("x") != 111 || j.backlog() != nil {
+	j.ticks(100)
+	if j.value("x") != 111 || j.backlog() != nil {
 		t.Errorf("the value is %d, want 111; backlog %v", j.value("x"), j.backlog())
 	}
 }
@@ -185,7 +188,8 @@ func TestDiscardedWorkNeverRuns(t *testing.T) {
 	j.broken["x"] = false
 	j.ticks(40)
 	j.restart("A", 1)
-	if j.ticks(100); j.value("x") != 0 || j.backlog() != nil {
+	j.ticks(100)
+	if j.value("x") != 0 || j.backlog() != nil {
 		t.Errorf("the value is %d, want 0; backlog %v", j.value("x"), j.backlog())
 	}
 }
@@ -196,7 +200,8 @@ func TestCanceledTimerLeavesTheList(t *testing.T) {
 	j.do(jobCall("x", "Timer", 1))
 	j.ticks(300)
 	j.do(jobCall("x", "Cancel", 0))
-	if j.ticks(3); j.backlog() != nil {
+	j.ticks(3)
+	if j.backlog() != nil {
 		t.Errorf("backlog: %v", j.backlog())
 	}
 }
@@ -289,7 +294,8 @@ func TestWorkOfARemovedKindCanBeDiscarded(t *testing.T) {
 	j.broken["x"] = false
 	j.ticks(40)
 	j.restart("A", 1)
-	if j.ticks(100); j.value("x") != 0 {
+	j.ticks(100)
+	if j.value("x") != 0 {
 		t.Errorf("the value is %d", j.value("x"))
 	}
 }
@@ -321,7 +327,8 @@ func TestMasterReportsWhyItDoesNotServe(t *testing.T) {
 		return false
 	}
 	j.try(jobCall("x", "Run", 1))
-	if j.ticks(100); !strings.Contains(r.report(true).GetBlocked(), "can't commit") {
+	j.ticks(100)
+	if !strings.Contains(r.report(true).GetBlocked(), "can't commit") {
 		t.Errorf("got %q", r.report(true).GetBlocked())
 	}
 }

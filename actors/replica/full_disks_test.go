@@ -33,7 +33,8 @@ func TestWorkWaitsForSpace(t *testing.T) {
 	}
 
 	j.setDiskFull(false)
-	if j.ticks(100); j.value("x") != 101 || j.backlog() != nil || len(tasks) != 1 {
+	j.ticks(100)
+	if j.value("x") != 101 || j.backlog() != nil || len(tasks) != 1 {
 		t.Errorf("with space, the value is %d, want 101; backlog %v; the task ran %d times", j.value("x"), j.backlog(), len(tasks))
 	}
 }
@@ -77,7 +78,8 @@ func TestIndexBuildWaitsForSpace(t *testing.T) {
 		return list.GetIndexes()[0]
 	}
 	j.until("the index exists", func() bool { return status().GetBuilt() > 0 })
-	if j.ticks(200); status().GetReady() {
+	j.ticks(200)
+	if status().GetReady() {
 		t.Error("the index was built on a full disk")
 	}
 	j.setDiskFull(false)

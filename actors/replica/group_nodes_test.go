@@ -151,7 +151,8 @@ func (n *groupNode) resized(m *Resized) {
 	}
 	for _, row := range slices.Backward(m.Created) {
 		n.g.note("%s has a replica of group %d", n.id, row.GetPartition())
-		if n.spawn(row); m.Master {
+		n.spawn(row)
+		if m.Master {
 			n.system.Root.Send(n.splitOff[row.GetPartition()], &Campaign{})
 		}
 	}

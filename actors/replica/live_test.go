@@ -26,7 +26,8 @@ func (g *testGroup) park(wait time.Duration) (*protocol.LiveCursor, func() *mess
 	at := &protocol.LiveCursor{}
 	at.Advance(g.do(pollOf(at, 0)))
 	reply := g.try(pollOf(at, wait))
-	if g.ticks(2); reply() != nil {
+	g.ticks(2)
+	if reply() != nil {
 		g.t.Fatalf("the poll did not wait: %v", reply())
 	}
 	return at, reply
@@ -42,7 +43,8 @@ func TestPollIsAnsweredByACommit(t *testing.T) {
 	g := newGroup(t, 3, 3, Limits{})
 	g.add("x")
 	at, reply := g.park(protocol.LiveWaitMax)
-	if g.add("y"); reply() != nil || g.master().master().Pending() > 0 {
+	g.add("y")
+	if reply() != nil || g.master().master().Pending() > 0 {
 		t.Fatalf("got %v and %d pending requests after a change of another actor", reply(), g.master().master().Pending())
 	}
 	g.add("x")
@@ -101,7 +103,8 @@ func TestPollsLeaveAFormerMaster(t *testing.T) {
 			g.add("x")
 			_, reply := g.park(protocol.LiveWaitMax)
 			depose(g)
-			if g.ticks(60); reply().GetCode() != messages.Code_CODE_NOT_MASTER {
+			g.ticks(60)
+			if reply().GetCode() != messages.Code_CODE_NOT_MASTER {
 				t.Errorf("got %v, want a redirect", reply())
 			}
 		})
@@ -147,7 +150,8 @@ func TestFollowedActorsShareARound(t *testing.T) {
 	for master.state.Applied == before {
 		g.pass()
 	}
-	if node.loop.Drain(nil); master.member.LastIndex() < before+followed {
+	node.loop.Drain(nil)
+	if master.member.LastIndex() < before+followed {
 		t.Errorf("%d entries are proposed after the first commit, want one for each of %d actors", master.member.LastIndex()-before, followed)
 	}
 	for i, reply := range replies {

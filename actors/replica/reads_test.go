@@ -16,7 +16,8 @@ func TestQueryIndexIsNotBelowThatOfASlave(t *testing.T) {
 	withoutMastersDisk := func() {
 		for range 20 {
 			for _, id := range g.order {
-				if g.nodes[id].loop.Drain(nil); id != master.host.node.Cfg.NodeID {
+				g.nodes[id].loop.Drain(nil)
+				if id != master.host.node.Cfg.NodeID {
 					g.nodes[id].disk.Sync()
 				}
 			}

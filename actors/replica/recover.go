@@ -114,7 +114,8 @@ func (h *Host) recovery(row *messages.ReplicaRow, m *messages.RecoverCopy) (*mes
 		from, to := rows.GroupSpan(applied.GetGeneration(), p+uint64(kept), rows.Count(applied)-kept)
 		w.Ops, applied.Others = append(w.Ops, rows.Op{Kind: rows.DeleteRange, Key: from, Value: to}), applied.GetOthers()[:kept-1]
 	}
-	if alone.Others = uint32(len(applied.GetOthers())); alone.GetOthers() > 0 && h.node.Cfg.Table != nil {
+	alone.Others = uint32(len(applied.GetOthers()))
+	if alone.GetOthers() > 0 && h.node.Cfg.Table != nil {
 		// Nodes may remember terms of groups whose split this replica has missed.
 		term += consensus.SplitTerms * uint64(max(0, rows.Count(applied)-len(ring.Group(h.node.Cfg.Table(), p))))
 	}

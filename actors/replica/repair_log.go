@@ -57,7 +57,8 @@ func (r *Replica) whileAwaitingEntry(message any) {
 	e := r.entry
 	switch m := message.(type) {
 	case *call.Tick:
-		if r.env.Tick = m.Number; !e.writing && r.env.Tick-e.AskedAt >= entryAskTicks {
+		r.env.Tick = m.Number
+		if !e.writing && r.env.Tick-e.AskedAt >= entryAskTicks {
 			r.askForEntry()
 		}
 	case *messages.RepairResponse:

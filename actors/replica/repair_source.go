@@ -89,7 +89,8 @@ func (r *rangeReader) read(wanted *messages.RowRange) error {
 	from, to := apply.Bounds(r.response.GetApplied().GetGeneration(), wanted)
 	part := &messages.RowRange{Partition: wanted.GetPartition(), From: wanted.GetFrom()}
 	end := func(key []byte) {
-		if part.To = key; bytes.Compare(part.GetFrom(), key) < 0 {
+		part.To = key
+		if bytes.Compare(part.GetFrom(), key) < 0 {
 			r.response.Ranges, r.rows = append(r.response.Ranges, part), r.rows-1
 		}
 	}
@@ -106,7 +107,8 @@ func (r *rangeReader) read(wanted *messages.RowRange) error {
 		if bytes.Compare(d.From, from) > 0 {
 			end(rows.RelativeKey(d.From))
 		}
-		if part = nil; bytes.Compare(d.To, to) < 0 {
+		part = nil
+		if bytes.Compare(d.To, to) < 0 {
 			part = &messages.RowRange{Partition: wanted.GetPartition(), From: rows.RelativeKey(d.To)}
 		}
 		return nil

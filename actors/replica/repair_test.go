@@ -291,7 +291,8 @@ func TestBackupSkipsDamagedActor(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if indexes.Add(row.GetKey(), parsed); parsed.Sort != "event" {
+			indexes.Add(row.GetKey(), parsed)
+			if parsed.Sort != "event" {
 				owned[parsed.Key]++
 			}
 		}

@@ -89,7 +89,8 @@ func TestTheLimitCountsSingleTurns(t *testing.T) {
 	w := newTickedWorkers(t, 1, Limits{TurnTicks: 10})
 	replies := w.queue("x", slices.Repeat([]int64{4}, 20)...)
 	for i, reply := range replies {
-		if w.run(4); reply().GetCode() != messages.Code_CODE_OK {
+		w.run(4)
+		if reply().GetCode() != messages.Code_CODE_OK {
 			t.Fatalf("call %d right after its turn: %v", i, reply())
 		}
 	}
@@ -101,10 +102,12 @@ func TestTheLimitCountsSingleTurns(t *testing.T) {
 func TestTurnsBeforeAHungOneAreAnswered(t *testing.T) {
 	w := newTickedWorkers(t, 1, Limits{TurnTicks: 10})
 	replies := w.queue("x", 1, 0, 20, 0)
-	if w.run(3); replies[1]().GetCode() != messages.Code_CODE_OK || replies[2]() != nil {
+	w.run(3)
+	if replies[1]().GetCode() != messages.Code_CODE_OK || replies[2]() != nil {
 		t.Fatalf("while a turn hangs: %v, %v", replies[1](), replies[2]())
 	}
-	if w.run(20); replies[2]().GetCode() != messages.Code_CODE_FAILED || replies[3]().GetCode() != messages.Code_CODE_OK {
+	w.run(20)
+	if replies[2]().GetCode() != messages.Code_CODE_FAILED || replies[3]().GetCode() != messages.Code_CODE_OK {
 		t.Errorf("after the limit: %v, %v", replies[2](), replies[3]())
 	}
 }
@@ -115,7 +118,8 @@ func TestBusyActorDoesNotBlockATransfer(t *testing.T) {
 	r := w.master()
 	replies := w.queue("x", 15, 15, 15)
 	r.member.Transfer(0)
-	if w.run(5); w.master() == nil || w.master() == r {
+	w.run(5)
+	if w.master() == nil || w.master() == r {
 		t.Fatalf("the mastership has not moved: %s", w.describe())
 	}
 	for i, reply := range replies {
@@ -170,7 +174,8 @@ func TestTimerReplacedInItsBatch(t *testing.T) {
 		}))
 	w.queue("x", 30)
 	w.queue("x", 30, 0) // the timer becomes due while the first of these runs
-	if w.run(80); !slices.Equal(rang, []int64{0}) {
+	w.run(80)
+	if !slices.Equal(rang, []int64{0}) {
 		t.Errorf("the timer ran with %v, want the request of its replacement", rang)
 	}
 }

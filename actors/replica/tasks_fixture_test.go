@@ -186,7 +186,8 @@ func (o *orders) restart(id string) {
 // resumeAll lets each attempt on a running node continue until it waits.
 func (o *orders) resumeAll() {
 	o.spawned = slices.DeleteFunc(o.spawned, func(a *testAttempt) bool {
-		if o.current = a; !o.nodes[a.node].up {
+		o.current = a
+		if !o.nodes[a.node].up {
 			return true
 		}
 		_, alive := a.resume()
@@ -243,7 +244,8 @@ func (o *orders) notesIn(r *Replica, key string) string {
 func (o *orders) expect(key, want string, attempts int) {
 	o.t.Helper()
 	o.await("all tasks end", func() bool { return o.master() != nil && o.master().report(true).GetWorksOpen() == 0 })
-	if o.wait(12 * time.Second); o.notes(key) != want || len(o.attempts) != attempts || o.listed() != "" {
+	o.wait(12 * time.Second)
+	if o.notes(key) != want || len(o.attempts) != attempts || o.listed() != "" {
 		o.t.Fatalf("got %q after %d attempts, want %q after %d; still listed: %q", o.notes(key), len(o.attempts), want, attempts, o.listed())
 	}
 }

@@ -74,7 +74,8 @@ func TestWaitingTasksStayOnDisk(t *testing.T) {
 		if restarts > 0 {
 			o.restartAll()
 		}
-		if o.wait(7 * time.Second); o.count(call.TaskRunning) != 2 || o.count(call.TaskWaiting) != count-2 {
+		o.wait(7 * time.Second)
+		if o.count(call.TaskRunning) != 2 || o.count(call.TaskWaiting) != count-2 {
 			t.Fatalf("tasks: %s; want two requests to fill the memory", o.listed())
 		}
 		held := o.liveBytes() - before
@@ -133,7 +134,8 @@ func TestSelectionOfWaitingTasks(t *testing.T) {
 			total += n
 		}
 		for _, task := range list {
-			if keys += " " + task.Actor.Key; task.Label != "x" || task.ID == "" {
+			keys += " " + task.Actor.Key
+			if task.Label != "x" || task.ID == "" {
 				t.Errorf("incomplete task: %+v", task)
 			}
 		}
@@ -151,7 +153,8 @@ func TestResultsThatNoCommandTakesCannotPileUp(t *testing.T) {
 		done++
 	}
 	const want = "[{order Charge the task's share of the memory for attempts (--memory) is in use (attempts: 12 with an uncommitted result)}]"
-	if o.wait(31 * time.Second); o.stalls() != want {
+	o.wait(31 * time.Second)
+	if o.stalls() != want {
 		t.Errorf("stalled: %s, want %s", o.stalls(), want)
 	}
 	o.do(orderCall("m", "Mail"))
@@ -180,15 +183,18 @@ func TestStuckAttemptsAreReported(t *testing.T) {
 	o := oneNode(t, 0, actors.TaskPolicy{Timeout: time.Second, Concurrency: 2})
 	o.startMany("Charge", 3, 0)
 	const want = "[{order Charge the task's Concurrency of 2 is in use (attempts: 2 stuck)}]"
-	if o.wait(10 * time.Second); o.count(call.TaskStuck) != 2 || o.stalls() != "[]" {
+	o.wait(10 * time.Second)
+	if o.count(call.TaskStuck) != 2 || o.stalls() != "[]" {
 		t.Errorf("%d stuck attempts, want 2; stalled too early: %s", o.count(call.TaskStuck), o.stalls())
 	}
-	if o.wait(21 * time.Second); o.stalls() != want {
+	o.wait(21 * time.Second)
+	if o.stalls() != want {
 		t.Errorf("stalled: %s, want %s", o.stalls(), want)
 	}
 	o.attempt(1).fail(context.Canceled)
 	o.attempt(3).finish("done")
-	if o.wait(time.Second); o.count(call.TaskStuck) != 1 || o.stalls() != "[]" || o.notes("2") != "done@1" {
+	o.wait(time.Second)
+	if o.count(call.TaskStuck) != 1 || o.stalls() != "[]" || o.notes("2") != "done@1" {
 		t.Errorf("after one function returned: %d stuck, stalled %s, notes %q", o.count(call.TaskStuck), o.stalls(), o.notes("2"))
 	}
 }
@@ -198,7 +204,8 @@ func TestAttemptThatWaitsForTheClusterKeepsItsConcurrency(t *testing.T) {
 	o.startMany("Charge", 2, 0)
 	defer attempt.Await(o.attempt(1).ctx)()
 	const want = "[{order Charge the task's Concurrency of 1 is in use (attempts: 1 waiting for actors or workflows)}]"
-	if o.wait(31 * time.Second); o.stalls() != want {
+	o.wait(31 * time.Second)
+	if o.stalls() != want {
 		t.Errorf("stalled: %s, want %s", o.stalls(), want)
 	}
 }
@@ -222,7 +229,8 @@ func TestWaitingTasksWithDamagedRows(t *testing.T) {
 		for n := range 3 {
 			o.attempt(n + 1).finish("done")
 		}
-		if o.expect("1", "done@1", 3); o.notes("2") != "" || o.masterNode() != node {
+		o.expect("1", "done@1", 3)
+		if o.notes("2") != "" || o.masterNode() != node {
 			t.Errorf("the canceled task noted %q; the master is on %s, want %s", o.notes("2"), o.masterNode(), node)
 		}
 	}
@@ -255,7 +263,8 @@ func TestBacklogOfTasksStartsInSteps(t *testing.T) {
 		proto.Unmarshal(data, e)
 		first = cmp.Or(first, len(e.GetTurns())) // later steps grow while the loop has time
 		for _, turn := range e.GetTurns() {
-			if started++; turn.GetKey() == "m" {
+			started++
+			if turn.GetKey() == "m" {
 				mailAt = started
 			}
 		}
@@ -277,7 +286,8 @@ func TestTasksAreLoadedInTheBackground(t *testing.T) {
 	o.nodes["A"].host.node.Cfg.Background = func(f func()) { reads = append(reads, f) }
 	o.await("a master", func() bool { return o.master() != nil })
 	reply := o.try(orderCall("39", "Cancel"))
-	if o.wait(time.Second); reply() != nil {
+	o.wait(time.Second)
+	if reply() != nil {
 		t.Fatalf("a cancellation ran before its task was loaded: %v", reply())
 	}
 	o.await("the cancellation", func() bool {

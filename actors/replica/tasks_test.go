@@ -77,7 +77,8 @@ func TestRefusedProposalsAreRepeatedOncePerTick(t *testing.T) {
 		refused++
 		return true
 	}
-	if o.wait(time.Second); refused == 0 || refused > 21 {
+	o.wait(time.Second)
+	if refused == 0 || refused > 21 {
 		t.Errorf("%d proposals were refused in 20 ticks", refused)
 	}
 	o.fails = nil
@@ -96,10 +97,12 @@ func TestTimeoutEndsAnAttemptThatIgnoresIt(t *testing.T) {
 	o := threeNodes(t, actors.TaskPolicy{MaxAttempts: 2, Timeout: 3 * time.Second, Concurrency: 1})
 	o.do(orderCall("a", "Charge"))
 	first := o.attempt(1)
-	if o.wait(2900 * time.Millisecond); first.ctx.Err() != nil {
+	o.wait(2900 * time.Millisecond)
+	if first.ctx.Err() != nil {
 		t.Fatal("the context ended early")
 	}
-	if o.wait(10 * time.Second); !errors.Is(first.ctx.Err(), context.DeadlineExceeded) || o.listed() != "waiting" {
+	o.wait(10 * time.Second)
+	if !errors.Is(first.ctx.Err(), context.DeadlineExceeded) || o.listed() != "waiting" {
 		t.Fatalf("context: %v, tasks: %q; want a timeout, and a retry that waits for the function's slot", first.ctx.Err(), o.listed())
 	}
 	first.finish("late")
@@ -118,11 +121,13 @@ func TestWaitingTasksMoveWithTheMastership(t *testing.T) {
 		o.do(orderCall(fmt.Sprint(i), "Charge"))
 	}
 	o.do(orderCall("m", "Mail"))
-	if o.wait(time.Second); o.listed() != "running running running waiting waiting waiting" || len(o.spawned) != 3 { //nolint:dupword // a list of values
+	o.wait(time.Second)
+	if o.listed() != "running running running waiting waiting waiting" || len(o.spawned) != 3 { //nolint:dupword // a list of values
 		t.Fatalf("tasks: %q, functions: %d; want two charges and the mail to run", o.listed(), len(o.spawned))
 	}
 	o.transfer("")
-	if o.wait(time.Second); o.listed() != "finishing finishing finishing running running waiting" { //nolint:dupword // a list of values
+	o.wait(time.Second)
+	if o.listed() != "finishing finishing finishing running running waiting" { //nolint:dupword // a list of values
 		t.Fatalf("tasks after the transfer: %q", o.listed())
 	}
 	for n := range 6 {
@@ -299,11 +304,13 @@ func TestEndedAttemptsAreNotPolled(t *testing.T) {
 			next(c, to, envelope)
 		}
 	})
-	if o.wait(30 * time.Second); statuses > 0 || len(o.attempts) > 1 {
+	o.wait(30 * time.Second)
+	if statuses > 0 || len(o.attempts) > 1 {
 		t.Errorf("while its result waited, the task caused %d messages and had %d attempts", statuses, len(o.attempts))
 	}
 	o.transfer("")
-	if o.wait(30 * time.Second); o.listed() != "finishing" || len(o.attempts) > 1 {
+	o.wait(30 * time.Second)
+	if o.listed() != "finishing" || len(o.attempts) > 1 {
 		t.Errorf("after a transfer: %q, with %d attempts", o.listed(), len(o.attempts))
 	}
 }
@@ -320,7 +327,8 @@ func TestOutcomeAfterTheNodeClosedIsIgnored(t *testing.T) {
 			o.transfer("")
 			o.wait(time.Second)
 		}
-		if cancel(); first.ctx.Err() == nil {
+		cancel()
+		if first.ctx.Err() == nil {
 			t.Error("the attempt's context has not ended")
 		}
 		first.fail(errors.New("the client was closed"))
@@ -373,7 +381,8 @@ func TestCancellation(t *testing.T) {
 			a.report("late")
 			o.await("its context ends", func() bool { return a.ctx.Err() != nil })
 			a.finish("late")
-			if o.expect("a", "", 1); o.master().report(true).GetBacklog() != nil {
+			o.expect("a", "", 1)
+			if o.master().report(true).GetBacklog() != nil {
 				t.Error("the canceled task is still failing work")
 			}
 			o.restartAll()
@@ -428,7 +437,8 @@ func TestStoppingNodeFinishesItsAttempts(t *testing.T) {
 	o.do(orderCall("a", "Mail"))
 	o.transfer("")
 	second := o.attempt(2)
-	if o.wait(time.Minute); finished || second.node == first.node {
+	o.wait(time.Minute)
+	if finished || second.node == first.node {
 		t.Fatalf("finished: %v; the second task runs on %s, the first on %s", finished, second.node, first.node)
 	}
 	first.finish("first")

@@ -54,7 +54,8 @@ func (s *sizes) update(nodes int) {
 	}
 	for ; pieces > 1; pieces-- {
 		if starts := cuts(partitions, pieces); len(partitions)+len(starts) <= groupsPerNode*nodes {
-			if s.starts = starts; len(before.starts) > 0 {
+			s.starts = starts
+			if len(before.starts) > 0 {
 				s.since = before.since
 			}
 			return

@@ -140,7 +140,8 @@ func TestBriefExcessSplitsNothing(t *testing.T) {
 			t.Errorf("moves wait for %q, want the split", waits)
 		}
 		c.partitionBytes = each(11 * mebibyte)
-		if splits += c.seconds(1); splits > 0 || c.movesBlocked() != "" {
+		splits += c.seconds(1)
+		if splits > 0 || c.movesBlocked() != "" {
 			t.Fatalf("%d splits, and moves wait for %q", splits, c.movesBlocked())
 		}
 	}
@@ -167,7 +168,8 @@ func TestSplitsBySizeWait(t *testing.T) {
 		if advice := strings.Join(c.advice(), "\n"); !strings.Contains(advice, test.advice) {
 			t.Errorf("%s: the advice is %q, want %q", test.name, advice, test.advice)
 		}
-		if test.set(c, false); c.seconds(70) != 1 {
+		test.set(c, false)
+		if c.seconds(70) != 1 {
 			t.Errorf("%s: the groups did not split once afterwards", test.name)
 		}
 	}

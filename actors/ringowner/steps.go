@@ -163,7 +163,8 @@ func (p *planner) allWaitFor(steps []step) (silent string) {
 		if s.reorder {
 			continue
 		}
-		if silent = p.waitsFor(s); silent == "" {
+		silent = p.waitsFor(s)
+		if silent == "" {
 			break
 		}
 	}

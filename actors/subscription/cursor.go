@@ -75,7 +75,8 @@ func onLoadDue(v view, m *messages.LoadDueEvents) (*messages.DueEvents, error) {
 		}
 		for i := range min(share, q.GetLength()) {
 			e := peek(v, q, i)
-			if bytes += proto.Size(e); bytes > dueBytesMax && len(reply.GetEvents()) > 0 {
+			bytes += proto.Size(e)
+			if bytes > dueBytesMax && len(reply.GetEvents()) > 0 {
 				return reply, nil
 			}
 			reply.Events = append(reply.Events, e)

@@ -110,7 +110,8 @@ func TestLimits(t *testing.T) {
 		for i := range queuesMax {
 			changes = append(changes, failure(strconv.Itoa(i), "1"))
 		}
-		if f.commit(changes...); !Full(f.due().GetCursor()) {
+		f.commit(changes...)
+		if !Full(f.due().GetCursor()) {
 			t.Fatal("the cursor is not full")
 		}
 		run(f, Skip, cursorKey, &messages.SelectEvents{Failing: true})

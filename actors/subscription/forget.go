@@ -43,7 +43,8 @@ func onForget(tx turn, erasedAt *wrapperspb.Int64Value) (*emptypb.Empty, error) 
 			removeSkipped(tx, key, u)
 		}
 	}
-	if c.Erased = append(c.Erased, keyTag(id.Key)); len(c.GetErased()) > erasedMax {
+	c.Erased = append(c.Erased, keyTag(id.Key))
+	if len(c.GetErased()) > erasedMax {
 		c.Round++ // a round in progress no longer counts
 		c.Erased = nil
 	}

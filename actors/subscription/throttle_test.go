@@ -156,7 +156,8 @@ func TestManyHangingPostsLeaveRoom(t *testing.T) {
 		n.emit(1, fmt.Sprint(i))
 	}
 	n.emit(1, "a")
-	if n.pass(5 * time.Second); !slices.Contains(n.posts, "a") {
+	n.pass(5 * time.Second)
+	if !slices.Contains(n.posts, "a") {
 		t.Errorf("posted %q, want a too", n.posts)
 	}
 }
@@ -168,7 +169,8 @@ func TestBacklogIsPaced(t *testing.T) {
 		for i := range partitions * each {
 			n.emit(uint64(i%partitions+1), fmt.Sprint(i))
 		}
-		if n.pass(latency / 20); n.peak != windowFirst {
+		n.pass(latency / 20)
+		if n.peak != windowFirst {
 			t.Errorf("%d posts at the start, want %d", n.peak, windowFirst)
 		}
 		n.pass(15 * latency)
@@ -200,7 +202,8 @@ func TestRetryAfter(t *testing.T) {
 	n.pass(28 * time.Second)
 	n.wantPosts("x a x y") // two actors in a row stop all posts
 	clear(limited)
-	if n.pass(5 * time.Second); n.due().GetCursor().GetDelivered() != 4 {
+	n.pass(5 * time.Second)
+	if n.due().GetCursor().GetDelivered() != 4 {
 		t.Errorf("posted %q, want all events delivered", n.posts)
 	}
 }

@@ -62,7 +62,8 @@ func newHarness(t *testing.T, cfg Config) *harness {
 		return n.parent
 	}, actor.WithDispatcher(n.loop))
 	var err error
-	if n.pid, err = n.system.Root.SpawnNamed(props, "node"); err != nil {
+	n.pid, err = n.system.Root.SpawnNamed(props, "node")
+	if err != nil {
 		t.Fatal(err)
 	}
 	n.loop.Drain(nil)

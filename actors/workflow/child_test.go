@@ -17,7 +17,8 @@ func parentOf(child function) function {
 
 func TestChildReturnsItsResult(t *testing.T) {
 	f := started(t, parentOf(func(r *workflow.Run, in Text) (Text, error) {
-		if r.Sleep("nap", day); r.Round() < 3 {
+		r.Sleep("nap", day)
+		if r.Round() < 3 {
 			return flow.Continue(r, say(in.GetValue()+"+"))
 		}
 		return in, nil

@@ -104,7 +104,8 @@ func (d *definition) fail(format string, args ...any) {
 // remove, rename or reorder steps, and give the previous function to [KeepVersion].
 func Version(n uint32) actors.Option {
 	return setting{set: func(d *definition) {
-		if d.version = n; n == 0 {
+		d.version = n
+		if n == 0 {
 			d.fail("versions start at 1")
 		}
 	}}
@@ -130,7 +131,8 @@ func KeepVersion[In, Out proto.Message](n uint32, run func(r *Run, in In) (Out, 
 // default, there is no deadline.
 func Deadline(d time.Duration) actors.Option {
 	return setting{set: func(def *definition) {
-		if def.deadline = d; d <= 0 {
+		def.deadline = d
+		if d <= 0 {
 			def.fail("Deadline(%v) is not a positive duration", d)
 		}
 	}}
@@ -140,7 +142,8 @@ func Deadline(d time.Duration) actors.Option {
 // is deleted, and its ID starts a new run. Keep runs for longer than callers repeat a start.
 func Retention(d time.Duration) actors.Option {
 	return setting{set: func(def *definition) {
-		if def.retention = d; d < time.Minute {
+		def.retention = d
+		if d < time.Minute {
 			def.fail("Retention(%v) is less than a minute; callers that wait could miss the result", d)
 		}
 	}}

@@ -92,12 +92,14 @@ func (e *Error) Unwrap() error { return actors.Reject(e.Code, "%s", e.Message) }
 func failureOf(err error) *runpb.Failure {
 	code, message, step := actors.FailureError, err.Error(), ""
 	if e, ok := errors.AsType[*Error](err); ok {
-		if code, step = e.Code, e.Step; message == e.Error() {
+		code, step = e.Code, e.Step
+		if message == e.Error() {
 			message = e.Message
 		}
 	} else if e, ok := errors.AsType[*actors.Error](err); ok && actors.RejectionOf(e) != nil {
 		r := actors.RejectionOf(e)
-		if code = r.GetCode(); message == e.Error() {
+		code = r.GetCode()
+		if message == e.Error() {
 			message = r.GetMessage()
 		}
 	}

@@ -61,7 +61,8 @@ func undoCall(name string) workflow.Compensation {
 func tasks(names ...string) function {
 	return func(r *workflow.Run, _ Text) (out Text, err error) {
 		for _, name := range names {
-			if out, err = task(r, name, undoTask(name)).Get(); err != nil {
+			out, err = task(r, name, undoTask(name)).Get()
+			if err != nil {
 				break
 			}
 		}

@@ -50,7 +50,8 @@ func (f *Future[T]) Get() (T, error) {
 func (f *Future[T]) Cancel() {
 	c := &f.r.cursor
 	if s := f.row(); s.GetStatus() == journal.Open && s.GetType() != journal.Call && !s.GetCancelSent() {
-		if c.requireEnd("cancels a step"); s.GetType() == journal.Child && !c.t.steps.hasRoom() {
+		c.requireEnd("cancels a step")
+		if s.GetType() == journal.Child && !c.t.steps.hasRoom() {
 			c.suspend()
 		}
 		c.t.steps.cancel(f.position, journal.Canceled)
@@ -180,7 +181,8 @@ func (p pending) endTime() (at *timestamppb.Timestamp, key string, signal *runpb
 	case s.GetStatus() != journal.Open:
 		return s.GetEndTime(), "", nil
 	case s.GetType() == journal.Signal:
-		if key, signal = journal.Oldest(t.tx, s.GetMethod()); signal != nil && (due == nil || !before(due, signal.GetTime())) {
+		key, signal = journal.Oldest(t.tx, s.GetMethod())
+		if signal != nil && (due == nil || !before(due, signal.GetTime())) {
 			return signal.GetTime(), key, signal
 		}
 	}

@@ -69,7 +69,8 @@ func TestEarliestStepWinsALateRace(t *testing.T) {
 		})
 		f.start()
 		for _, step := range order {
-			switch f.Advance(time.Second); step {
+			f.Advance(time.Second)
+			switch step {
 			case "s":
 				f.signal(ping, "x")
 			case "t":
@@ -152,7 +153,8 @@ func TestWaitingListsWhatHoldsTheRun(t *testing.T) {
 	})
 	var names []string
 	for _, step := range f.info().GetWaiting() {
-		if names = append(names, step.GetName()); step.GetRequest() != nil {
+		names = append(names, step.GetName())
+		if step.GetRequest() != nil {
 			t.Errorf("the status has the request of %q", step.GetName())
 		}
 	}

@@ -194,7 +194,8 @@ func (w *driver) expect(id string) (completed bool) {
 		}
 		for _, a := range b.actions {
 			ended, succeeded := w.expectAction(a)
-			if completed = completed && ended && (succeeded || b.tolerant); a.undo && (succeeded || a.kind == "task") {
+			completed = completed && ended && (succeeded || b.tolerant)
+			if a.undo && (succeeded || a.kind == "task") {
 				undos = append(undos, "undo "+a.name)
 			}
 		}
@@ -208,7 +209,8 @@ func (w *driver) expect(id string) (completed bool) {
 			completed = false
 		}
 	}
-	if slices.Reverse(undos); completed {
+	slices.Reverse(undos)
+	if completed {
 		undos = nil
 	}
 	own := func(effect string) bool {
@@ -270,7 +272,8 @@ func runSeed(t *testing.T, seed uint64) (status string) {
 	for _, id := range slices.Sorted(maps.Keys(w.programs)) {
 		for _, b := range w.programs[id] {
 			for _, a := range b.actions {
-				if w.failures["undo "+a.name] = w.rng.IntN(5) / 3; a.fails {
+				w.failures["undo "+a.name] = w.rng.IntN(5) / 3
+				if a.fails {
 					w.failures[a.name] = 1
 				}
 			}
@@ -283,7 +286,8 @@ func runSeed(t *testing.T, seed uint64) (status string) {
 				w.begun[m.GetValue()] = true
 			}
 		}
-		if w.act(seed%2 == 1); n == 10_000 {
+		w.act(seed%2 == 1)
+		if n == 10_000 {
 			t.Fatalf("the run does not end: %v", w.timeline())
 		}
 	}

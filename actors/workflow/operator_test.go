@@ -21,7 +21,8 @@ func TestCancellationEndsAParentWhoseChildWasDeleted(t *testing.T) {
 		f := started(t, parentOf(func(r *workflow.Run, _ Text) (Text, error) { return ping.Next(r, "wait").Get() }))
 		f.run("before")
 		f.Settle()
-		if f.delete("child"); replaced {
+		f.delete("child")
+		if replaced {
 			f.must(flow.Start(t.Context(), f, "child", say("in")))
 		}
 		f.cancel()

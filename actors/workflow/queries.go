@@ -65,7 +65,8 @@ func (q queries) timeline(v view, m *runpb.TimelineRequest) (*runpb.Timeline, er
 	}
 	for _, s := range journal.Queued(v) {
 		s.Message = nil
-		if page.Queued = append(page.Queued, s); len(page.GetQueued()) == queuedShown {
+		page.Queued = append(page.Queued, s)
+		if len(page.GetQueued()) == queuedShown {
 			break
 		}
 	}

@@ -100,7 +100,8 @@ func replay(t *turn) (result replayed) {
 // firstOpen returns the name of the first open step, or else of the last step.
 func firstOpen(j *journal.Journal) (name string) {
 	for _, s := range j.Steps {
-		if name = s.GetName(); s.GetStatus() == journal.Open {
+		name = s.GetName()
+		if s.GetStatus() == journal.Open {
 			break
 		}
 	}

@@ -13,7 +13,8 @@ func TestThousandsOfRoundsDoNotGrow(t *testing.T) {
 	const rounds = 2000
 	f := started(t, func(r *workflow.Run, in Text) (Text, error) {
 		task(r, "a", undoTask("a")).Get()
-		if ping.Receive(r, "pause", time.Hour); r.Round() == rounds {
+		ping.Receive(r, "pause", time.Hour)
+		if r.Round() == rounds {
 			return in, nil
 		}
 		return flow.Continue(r, in)
@@ -101,7 +102,8 @@ func TestDeadlineCoversAllRounds(t *testing.T) {
 func TestNextRoundHasTheCurrentVersion(t *testing.T) {
 	version := func(name string) function {
 		return func(r *workflow.Run, in Text) (Text, error) {
-			if task(r, name).Get(); r.Round() == 3 {
+			task(r, name).Get()
+			if r.Round() == 3 {
 				return in, nil
 			}
 			return flow.Continue(r, in)

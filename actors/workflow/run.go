@@ -74,7 +74,8 @@ func (r *Run) Timer(name string, d time.Duration) *Future[*emptypb.Empty] {
 func (r *Run) timer(name string, due time.Time) *Future[*emptypb.Empty] {
 	c := &r.cursor
 	return newFuture[*emptypb.Empty](r, c.step(target{name: name, typ: journal.Sleep}, func(s *runpb.Step) {
-		if s.DueTime = stamp(due); due.Before(c.t.tx.Now()) {
+		s.DueTime = stamp(due)
+		if due.Before(c.t.tx.Now()) {
 			s.DueTime = c.t.now
 		}
 	}))
@@ -115,7 +116,8 @@ func (r *Run) mark(want target, fill func(s *runpb.Step)) {
 // signals that no step has received. The round's compensations will not run.
 func (w Workflow[In, Out]) Continue(r *Run, in In) (Out, error) {
 	c := &r.cursor
-	if c.check(); w.methods != c.t.def.methods {
+	c.check()
+	if w.methods != c.t.def.methods {
 		c.park(parkedInvalid, c.lastName(), "a run of %s cannot continue as %s; start that workflow with workflow.Child", c.t.def.methods, w)
 	}
 	var none Out

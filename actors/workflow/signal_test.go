@@ -18,7 +18,8 @@ func receive(timeouts ...time.Duration) function {
 		text := ""
 		for i, timeout := range timeouts {
 			m, ok := ping.Receive(r, fmt.Sprint("signal ", i), timeout)
-			if text += m.GetValue(); !ok {
+			text += m.GetValue()
+			if !ok {
 				text += "-"
 			}
 		}

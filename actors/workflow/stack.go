@@ -20,7 +20,8 @@ func panicStack() string {
 	var calls []string
 	for panicking := false; more; {
 		var f runtime.Frame
-		if f, more = frames.Next(); f.Function == entry {
+		f, more = frames.Next()
+		if f.Function == entry {
 			calls = calls[:max(len(calls)-1, 0)] // the closure of untyped
 			break
 		}

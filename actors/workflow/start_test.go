@@ -176,7 +176,8 @@ func TestWatchersAreLimited(t *testing.T) {
 	f.Settle()
 	f.wantEffects("100 learns failed too_large")
 	f.run("a")
-	if f.Settle(); len(f.effects) != 102 {
+	f.Settle()
+	if len(f.effects) != 102 {
 		t.Errorf("the effects are %q", f.effects)
 	}
 }

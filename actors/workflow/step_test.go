@@ -208,7 +208,8 @@ func TestNowAndRandAreTheSameInEveryReplay(t *testing.T) {
 func TestRunsAndRoundsHaveTheirOwnRandomNumbers(t *testing.T) {
 	seen := map[uint64]bool{}
 	f := newFixture(t, func(r *workflow.Run, in Text) (Text, error) {
-		if seen[r.Rand().Uint64()] = true; r.Round() == 1 {
+		seen[r.Rand().Uint64()] = true
+		if r.Round() == 1 {
 			return flow.Continue(r, in)
 		}
 		return in, nil

@@ -50,7 +50,8 @@ func traceEffect(tx journal.Tx, s *runpb.Step) {
 		return
 	}
 	id := spanID(s)
-	if span.SpanId = id[:]; s.GetType() == journal.Task {
+	span.SpanId = id[:]
+	if s.GetType() == journal.Task {
 		actors.ForLibrary(tx).Tracing().TraceTask(span)
 	} else {
 		actors.ForLibrary(tx).Tracing().TraceSend(span)

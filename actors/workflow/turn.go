@@ -39,7 +39,8 @@ func takeTurn(d *definition, tx journal.Tx, store func(t *turn)) {
 	err := engine.Try(func() {
 		store(t)
 		t.checkDeadline()
-		if parked = t.advance(); parked == nil {
+		parked = t.advance()
+		if parked == nil {
 			t.save(nil)
 		}
 	})
@@ -143,7 +144,8 @@ func (t *turn) advance() *runpb.Parked {
 			return nil
 		default:
 			// Rounds that never wait must not make an endless turn, or outlast a cancellation.
-			if t.nextRound(r.next); continued && t.stopping() {
+			t.nextRound(r.next)
+			if continued && t.stopping() {
 				t.state.FunctionEnded = true
 			} else if continued {
 				t.steps.again = true

@@ -47,7 +47,8 @@ func TestRunWithEveryKindOfStep(t *testing.T) {
 	w := actorstest.New(t,
 		workflow.Define(trip, plan, workflow.Accept(confirm), actors.Do(book, func(_ context.Context, m text) (text, error) { return record(m) })),
 		workflow.Define(leg, func(r *workflow.Run, in text) (text, error) {
-			if r.Sleep("fly", time.Hour); r.Round() < 3 {
+			r.Sleep("fly", time.Hour)
+			if r.Round() < 3 {
 				return leg.Continue(r, in)
 			}
 			return in, nil

@@ -185,7 +185,8 @@ func (a *AuditLog) Record(e Entry) {
 		if e.Time.Sub(a.at) >= time.Second {
 			a.at, a.rejected = e.Time, 0
 		}
-		if a.rejected++; a.rejected > rejectionsMax {
+		a.rejected++
+		if a.rejected > rejectionsMax {
 			a.omitted++
 			return
 		}

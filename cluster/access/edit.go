@@ -90,7 +90,8 @@ func edit(name string, change func(*editor) error) error {
 func edited(text []byte, change func(*editor) error) ([]byte, error) {
 	e := &editor{}
 	var err error
-	if e.file, err = Parse(text); err != nil {
+	e.file, err = Parse(text)
+	if err != nil {
 		return nil, err
 	}
 	var document yaml.Node
@@ -100,7 +101,8 @@ func edited(text []byte, change func(*editor) error) ([]byte, error) {
 	if len(document.Content) == 0 {
 		document = yaml.Node{Kind: yaml.DocumentNode, Content: []*yaml.Node{{Kind: yaml.MappingNode}}, HeadComment: document.HeadComment}
 	}
-	if e.root = document.Content[0]; e.root.Kind != yaml.MappingNode {
+	e.root = document.Content[0]
+	if e.root.Kind != yaml.MappingNode {
 		e.root = &yaml.Node{Kind: yaml.MappingNode}
 		document.Content[0] = e.root
 	}

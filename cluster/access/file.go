@@ -201,7 +201,8 @@ func readable(err error, text []byte) error {
 	if !ok {
 		number := 0
 		for line := range bytes.Lines(text) {
-			if number++; line[0] == '\t' {
+			number++
+			if line[0] == '\t' {
 				return fmt.Errorf("line %d begins with a tab; YAML needs spaces there", number)
 			}
 		}

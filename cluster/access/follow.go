@@ -51,7 +51,8 @@ func (f *follower) check() {
 	if i.HeaderText() != f.identity.HeaderText() {
 		f.changed(i)
 	}
-	if f.identity = i; f.expiry != nil {
+	f.identity = i
+	if f.expiry != nil {
 		f.expiry.Stop()
 	}
 	if !i.expires.IsZero() {
@@ -62,7 +63,8 @@ func (f *follower) check() {
 func (f *follower) stop() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.stopped = true; f.expiry != nil {
+	f.stopped = true
+	if f.expiry != nil {
 		f.expiry.Stop()
 	}
 }

@@ -73,7 +73,8 @@ func (i *issuer) verify(ctx context.Context, keyID, token string) (*Identity, er
 	}
 	verified, err := keys.verify(ctx, i.issuer, keyID, token)
 	if errors.Is(err, errUnknownKey) {
-		if keys, err = i.current(ctx, true); err != nil {
+		keys, err = i.current(ctx, true)
+		if err != nil {
 			return nil, err
 		}
 		verified, err = keys.verify(ctx, i.issuer, keyID, token)
@@ -116,7 +117,8 @@ func (i *issuer) identity(token *oidc.IDToken) (*Identity, error) {
 				identity.User = userID(i.issuer, token.Subject)
 				identity.bindKeys(g.Keys, func(claim string) string { return textOf(claimAt(claims, claim)) })
 			}
-			if identity.Claims, err = selectClaims(claims, e.Claims); err != nil {
+			identity.Claims, err = selectClaims(claims, e.Claims)
+			if err != nil {
 				return nil, fmt.Errorf("token of %s: the selected %w", i.issuer, err)
 			}
 			return identity, nil
@@ -214,7 +216,8 @@ func valuesOf(claims map[string]any, path string) []string {
 	var texts []string
 	switch c := claimAt(claims, path).(type) {
 	case string:
-		if texts = []string{c}; isScope(path) {
+		texts = []string{c}
+		if isScope(path) {
 			texts = append(texts, strings.Fields(c)...)
 		}
 	case []any:

@@ -132,7 +132,8 @@ func (p *Policy) Reload() (changed bool, err error) {
 	defer p.mu.Unlock()
 	defer files.Lock(p.cfg.File)()
 	broken := p.store.unusable != nil
-	if p.store.read(); p.store.unusable != nil && p.rules.Load() == nil {
+	p.store.read()
+	if p.store.unusable != nil && p.rules.Load() == nil {
 		return false, p.store.unusable
 	}
 	return p.apply() || broken && p.store.unusable == nil, p.store.unusable
@@ -192,9 +193,11 @@ func (p *Policy) Adopt(text []byte) (adopted bool, err error) {
 	defer p.mu.Unlock()
 	defer files.Lock(p.cfg.File)()
 	// The file may have an edit that the policy has not noticed yet.
-	if p.store.read(); p.store.current.history != nil {
+	p.store.read()
+	if p.store.current.history != nil {
 		var merged *version
-		if merged, err = p.store.current.merge(theirs); err == nil {
+		merged, err = p.store.current.merge(theirs)
+		if err == nil {
 			p.store.current = merged
 		} else {
 			err = fmt.Errorf("cannot merge the access file of another node: %w", err)

@@ -154,7 +154,8 @@ func (p *provider) start() {
 		p.tried, p.failure = p.policy.now(), err
 		switch {
 		case err == nil:
-			if p.fetched = p.tried; before == nil || before.digest != keys.digest {
+			p.fetched = p.tried
+			if before == nil || before.digest != keys.digest {
 				p.keys = keys
 			}
 		case p.tried.Sub(p.fetched) >= keysKept:

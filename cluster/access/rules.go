@@ -59,7 +59,8 @@ func Rules() []Rule { return slices.Clone(rules) }
 // RuleOf returns the rule of a route. A route without a rule needs the role admin, so that a
 // forgotten row protects too much rather than too little.
 func RuleOf(route string) (r Rule, ok bool) {
-	if r, ok = byRoute[route]; !ok {
+	r, ok = byRoute[route]
+	if !ok {
 		r = Rule{Route: route, Needs: everything}
 	}
 	return r, ok

@@ -67,16 +67,19 @@ func (s *store) read() {
 	// Stat the file first, so that a change during the read is noticed later.
 	var err error
 	var text []byte
-	if s.stat, err = os.Stat(s.name); err == nil {
+	s.stat, err = os.Stat(s.name)
+	if err == nil {
 		text, err = files.ReadText(s.name)
 	}
 	if err == nil && (s.current == nil || !bytes.Equal(text, s.seen)) {
 		var next *version
-		if next, err = s.after(text); err == nil {
+		next, err = s.after(text)
+		if err == nil {
 			s.current, s.seen = next, text
 		}
 	}
-	if s.unusable = nil; err != nil {
+	s.unusable = nil
+	if err != nil {
 		s.unusable = fmt.Errorf("access file %s: %w", s.name, err)
 	}
 }
@@ -124,7 +127,8 @@ func (s *store) write() {
 	if err == nil && !bytes.Equal(text, s.saved) {
 		err = files.Replace(s.stateFile, text, 0o600)
 	}
-	if s.unsaved = nil; err != nil {
+	s.unsaved = nil
+	if err != nil {
 		s.unsaved = fmt.Errorf("cannot store the history of the access file: %w", err)
 		return
 	}

@@ -25,7 +25,8 @@ func parseVersion(text []byte) (*version, error) {
 	}
 	v := &version{text: withoutHistory(text), file: f}
 	if f.Revision > 0 {
-		if v.history = historyIn(text, f); v.history == nil {
+		v.history = historyIn(text, f)
+		if v.history == nil {
 			v.history = newHistory(f)
 		}
 	}
@@ -60,10 +61,12 @@ func resolve(h *history, a, b *version) (*version, error) {
 	// Programs without histories take only a file with a higher revision.
 	if !sameRules(a.file, want) || tie && !sameRules(b.file, want) {
 		var err error
-		if next.text, err = edited(a.text, func(e *editor) error { return e.replace(want) }); err != nil {
+		next.text, err = edited(a.text, func(e *editor) error { return e.replace(want) })
+		if err != nil {
 			return nil, err
 		}
-		if next.file, err = Parse(next.text); err != nil {
+		next.file, err = Parse(next.text)
+		if err != nil {
 			return nil, err
 		}
 	}

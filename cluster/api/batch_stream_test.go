@@ -223,7 +223,8 @@ func TestStreamSplitsLargeResults(t *testing.T) {
 	n := start(t)
 	var finish []func(*messages.Reply)
 	n.engine.setHold(func(_ *messages.Call, done func(*messages.Reply)) bool {
-		if finish = append(finish, done); len(finish) == 50 {
+		finish = append(finish, done)
+		if len(finish) == 50 {
 			for _, done := range finish {
 				done(&messages.Reply{Code: messages.Code_CODE_OK, Payload: make([]byte, 100<<10)})
 			}

@@ -81,7 +81,8 @@ func TestListActors(t *testing.T) {
 				}
 			}
 			pages++
-			if after = page.Next; after == "" {
+			after = page.Next
+			if after == "" {
 				break
 			}
 		}

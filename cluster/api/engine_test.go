@@ -107,7 +107,8 @@ func (e *engine) Submit(c *messages.Call, done func(*messages.Reply)) {
 	e.mu.Unlock()
 	finish := func(r *messages.Reply) {
 		r.Id, r.MasterNode = c.GetId(), "01NODE"
-		if r.Partition = c.GetPartition(); c.GetQuestion() == nil {
+		r.Partition = c.GetPartition()
+		if c.GetQuestion() == nil {
 			r.Partition = ring.Partition(c.GetKind(), c.GetKey(), 8)
 		}
 		if c.GetMaxLagMs() > 0 {

@@ -104,7 +104,8 @@ func TestGRPCAndPlainRequestsShareAConnection(t *testing.T) {
 			t.Fatal(err)
 		}
 		body, _ := io.ReadAll(response.Body)
-		if response.Body.Close(); !strings.Contains(string(body), want) {
+		response.Body.Close()
+		if !strings.Contains(string(body), want) {
 			t.Errorf("got %s, want %s", body, want)
 		}
 	}

@@ -21,7 +21,8 @@ const (
 // binaryGRPCWeb returns a request of the text mode in binary form; nil for other requests.
 func binaryGRPCWeb(r *http.Request) *http.Request {
 	codec, ok := strings.CutPrefix(strings.ToLower(r.Header.Get("Content-Type")), grpcWebText)
-	if codec, _, _ = strings.Cut(codec, ";"); !ok || r.Method != http.MethodPost || codec != "" && codec[0] != '+' {
+	codec, _, _ = strings.Cut(codec, ";")
+	if !ok || r.Method != http.MethodPost || codec != "" && codec[0] != '+' {
 		return nil
 	}
 	binary := r.Clone(r.Context())
@@ -114,7 +115,8 @@ func (w *base64Writer) WriteHeader(status int) {
 
 // Write implements io.Writer.
 func (w *base64Writer) Write(p []byte) (int, error) {
-	if w.begin(); !w.encodes {
+	w.begin()
+	if !w.encodes {
 		return w.ResponseWriter.Write(p)
 	}
 	if w.encoder == nil {
@@ -134,7 +136,8 @@ func (w *base64Writer) FlushError() error {
 
 // finish writes the last bytes with their padding.
 func (w *base64Writer) finish() {
-	if w.begin(); w.encoder != nil {
+	w.begin()
+	if w.encoder != nil {
 		_ = w.encoder.Close() // fails only if the client is gone
 		w.encoder = nil
 	}

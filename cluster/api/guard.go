@@ -59,7 +59,8 @@ func (g *guard) serve(w http.ResponseWriter, r *http.Request, m httpio.Match, ad
 	}
 	var other access.Rule
 	if m.OperatorRoute != "" {
-		if other, _ = access.RuleOf(m.OperatorRoute); c.Allows(other.Needs, on.Kind, on.Method) {
+		other, _ = access.RuleOf(m.OperatorRoute)
+		if c.Allows(other.Needs, on.Kind, on.Method) {
 			rule = other
 		}
 	}

@@ -63,7 +63,8 @@ func (l *testLink) send(calls ...*messages.Call) {
 	buf, at := wire.BeginFrame(nil)
 	for _, c := range calls {
 		var err error
-		if buf, err = wire.AppendCall(buf, c); err != nil {
+		buf, err = wire.AppendCall(buf, c)
+		if err != nil {
 			l.t.Fatal(err)
 		}
 	}

@@ -73,7 +73,8 @@ func reserveBody(r *http.Request, uploads *dispatch.Uploads, limits *Limits, e h
 // Read implements io.Reader.
 func (b *reservedBody) Read(p []byte) (n int, err error) {
 	if b.upload == nil && b.read >= h2.FreeBytes {
-		if b.upload, err = b.uploads.Reserve(b.ctx, b.client.User, b.expected()); err != nil {
+		b.upload, err = b.uploads.Reserve(b.ctx, b.client.User, b.expected())
+		if err != nil {
 			return 0, err
 		}
 		b.upload.Arrived(b.read)

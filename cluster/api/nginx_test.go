@@ -77,7 +77,8 @@ func startNginx(t *testing.T, node string) string {
 	}()
 	t.Cleanup(func() {
 		proxy.Process.Kill()
-		if <-running.Done(); output.Len() > 0 {
+		<-running.Done()
+		if output.Len() > 0 {
 			t.Errorf("nginx reports:\n%.4000s", &output)
 		}
 	})

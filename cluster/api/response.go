@@ -74,7 +74,8 @@ func (w *limitedWriter) Write(p []byte) (int, error) {
 	if len(p) > smallWrite && !httpio.OpensStream(w.request) {
 		return w.writeLarge(p)
 	}
-	if w.written += len(p); w.written > bufferedBytes && w.request.ProtoMajor == 1 && w.ownPort() {
+	w.written += len(p)
+	if w.written > bufferedBytes && w.request.ProtoMajor == 1 && w.ownPort() {
 		w.renew()
 	}
 	return w.ResponseWriter.Write(p)

@@ -42,7 +42,8 @@ func startGuarded(t *testing.T, changes ...func(*api.Config)) *guardedNode {
 	g := &guardedNode{file: filepath.Join(dir, "access.yaml"), audit: filepath.Join(dir, "audit.log")}
 	g.rules(t, "caller")
 	var err error
-	if g.policy, err = access.New(access.Config{File: g.file}); err != nil {
+	g.policy, err = access.New(access.Config{File: g.file})
+	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(g.policy.Close)

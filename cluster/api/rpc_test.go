@@ -137,20 +137,24 @@ func TestViews(t *testing.T) {
 		}
 	}
 	var ring api.RingView
-	if got = n.do(http.MethodGet, "/v1/ring", ""); json.Unmarshal([]byte(got.body), &ring) != nil || len(ring.Partitions) != 9 ||
+	got = n.do(http.MethodGet, "/v1/ring", "")
+	if json.Unmarshal([]byte(got.body), &ring) != nil || len(ring.Partitions) != 9 ||
 		ring.Partitions[8].To != "ffffffffffffffff" || ring.Nodes[0].Masters != 8 {
 		t.Errorf("ring: %s", got.body)
 	}
 	var kinds api.KindsView
-	if got = n.do(http.MethodGet, "/v1/kinds", ""); json.Unmarshal([]byte(got.body), &kinds) != nil || kinds.Node != "n1" ||
+	got = n.do(http.MethodGet, "/v1/kinds", "")
+	if json.Unmarshal([]byte(got.body), &kinds) != nil || kinds.Node != "n1" ||
 		len(kinds.Kinds) != 3 || kinds.Kinds[0].Methods[0].Request != "AddRequest { int64 delta }" {
 		t.Errorf("kinds: %s", got.body)
 	}
 	var members api.MembersView
-	if got = n.do(http.MethodGet, "/v1/members", ""); json.Unmarshal([]byte(got.body), &members) != nil || members.Members[0].Name != "n1" {
+	got = n.do(http.MethodGet, "/v1/members", "")
+	if json.Unmarshal([]byte(got.body), &members) != nil || members.Members[0].Name != "n1" {
 		t.Errorf("members: %s", got.body)
 	}
-	if got = n.do(http.MethodGet, "/", ""); got.status != 200 || !strings.Contains(got.body, "/v1/status") {
+	got = n.do(http.MethodGet, "/", "")
+	if got.status != 200 || !strings.Contains(got.body, "/v1/status") {
 		t.Errorf("index: %+v", got)
 	}
 }

@@ -22,7 +22,8 @@ func withTicketInHeader(r *http.Request) (*http.Request, *httpio.Problem) {
 	var found, kept []string
 	for parameter := range strings.SplitSeq(r.URL.RawQuery, "&") {
 		name, value, _ := strings.Cut(parameter, "=")
-		if name, _ = url.QueryUnescape(name); strings.EqualFold(name, ticketParameter) {
+		name, _ = url.QueryUnescape(name)
+		if strings.EqualFold(name, ticketParameter) {
 			found = append(found, value)
 		} else {
 			kept = append(kept, parameter)

@@ -16,7 +16,8 @@ func arrange(groups map[uint64]*group) []*group {
 	var all []*group
 	for _, p := range slices.Sorted(maps.Keys(groups)) {
 		g := groups[p]
-		if g.choose(); len(g.replicas) == 0 {
+		g.choose()
+		if len(g.replicas) == 0 {
 			continue
 		}
 		g.count = math.MaxInt

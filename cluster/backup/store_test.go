@@ -45,7 +45,8 @@ func TestDamageInAStoreIsFound(t *testing.T) {
 				flipped := bytes.Clone(whole)
 				flipped[len(whole)-2] ^= 1
 				for what, changed := range map[string][]byte{"changed": flipped, "truncated": whole[:len(whole)-2]} {
-					if s.Put(key, changed); read() == nil {
+					s.Put(key, changed)
+					if read() == nil {
 						t.Errorf("%s is %s unnoticed", key, what)
 					}
 				}

@@ -71,7 +71,8 @@ func handshake(t *testing.T, client, server *tls.Config, name string) (clientErr
 		if err == nil {
 			defer conn.Close()
 			s := tls.Server(conn, server)
-			if err = s.Handshake(); err == nil {
+			err = s.Handshake()
+			if err == nil {
 				_, err = s.Write([]byte("x"))
 			}
 		}
@@ -359,7 +360,8 @@ func TestRotationAcceptsOldAndNewInAnyOrder(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if a, err = Open(home); err != nil || a.Rotating() || !a.cert.Equal(finished.cert) {
+	a, err = Open(home)
+	if err != nil || a.Rotating() || !a.cert.Equal(finished.cert) {
 		t.Fatalf("Open after the change: %v", err)
 	}
 	after := nodeDir(t, a, "n1")

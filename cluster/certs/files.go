@@ -56,7 +56,8 @@ type loaded struct {
 func load(dir, owner string) (*loaded, error) {
 	l := &loaded{files: make(map[string][]byte)}
 	var err error
-	if l.roots, err = l.certificates(filepath.Join(dir, CAFile)); err != nil {
+	l.roots, err = l.certificates(filepath.Join(dir, CAFile))
+	if err != nil {
 		return nil, err
 	}
 	pool := x509.NewCertPool()
@@ -97,7 +98,8 @@ func (l *loaded) pair(dir, owner string) (*tls.Certificate, error) {
 
 // match reads certificates and a key, and finds the certificate of the key.
 func (l *loaded) match(certFile, keyFile string) (chain []*x509.Certificate, key crypto.Signer, leaf int, err error) {
-	if chain, err = l.certificates(certFile); err != nil {
+	chain, err = l.certificates(certFile)
+	if err != nil {
 		return nil, nil, 0, err
 	}
 	// With newSuffix, a replacement of the two files was interrupted; see Pair.Write.
@@ -107,7 +109,8 @@ func (l *loaded) match(certFile, keyFile string) (chain []*x509.Certificate, key
 			err = cmp.Or(err, keyErr)
 			continue
 		}
-		if leaf = leafOf(chain, next); leaf >= 0 {
+		leaf = leafOf(chain, next)
+		if leaf >= 0 {
 			return chain, next, leaf, nil
 		}
 		err = fmt.Errorf("%s is not the key of a certificate in %s; copy both files from the same place", keyFile, certFile)
@@ -160,7 +163,8 @@ func parseCertificates(file string, text []byte) ([]*x509.Certificate, error) {
 	var damaged error
 	for rest := plain(text); ; {
 		var block *pem.Block
-		if block, rest = pem.Decode(rest); block == nil {
+		block, rest = pem.Decode(rest)
+		if block == nil {
 			break
 		}
 		if block.Type != "CERTIFICATE" {
@@ -192,7 +196,8 @@ func parseKey(file string, text []byte) (crypto.Signer, error) {
 	var other string
 	for rest := plain(text); ; {
 		var block *pem.Block
-		if block, rest = pem.Decode(rest); block == nil {
+		block, rest = pem.Decode(rest)
+		if block == nil {
 			break
 		}
 		if !strings.HasSuffix(block.Type, "PRIVATE KEY") {

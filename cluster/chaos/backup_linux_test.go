@@ -166,7 +166,8 @@ func (c *backingUp) view() *backups.View {
 		ctx, cancel := context.WithTimeout(c.ctx, 3*time.Second)
 		v := &backups.View{}
 		err := ask(ctx, http.MethodGet, address, backups.Path, nil, v)
-		if cancel(); err == nil {
+		cancel()
+		if err == nil {
 			return v
 		}
 	}

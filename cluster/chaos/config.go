@@ -82,7 +82,8 @@ func (c Config) withDefaults() (Config, error) {
 		c.Report = func(Event) {}
 	}
 	var err error
-	if c.hints, err = explore.ParseHints(c.Behaviors, c.Hints); err != nil {
+	c.hints, err = explore.ParseHints(c.Behaviors, c.Hints)
+	if err != nil {
 		return c, err
 	}
 	allowed := allowedFaults(c.Target)

@@ -99,7 +99,8 @@ func historyOf(t *testing.T, b *actors.Behavior, lines string) []*consistency.Op
 			}
 			delete(open, client)
 			reply, err := endOf(t, op.Method, strings.TrimSpace(ended))
-			if settle(op, reply, err); op.Outcome != consistency.Unknown {
+			settle(op, reply, err)
+			if op.Outcome != consistency.Unknown {
 				op.Return = now
 			}
 			continue

@@ -53,7 +53,8 @@ func TestFollowersMustReachTheFinalState(t *testing.T) {
 		f.last[0] = &followed{Request: query}
 		f.update(t.Context(), f.last[0])
 		f.finish()
-		if v.end(); !slices.Equal(v.violations, test.want) {
+		v.end()
+		if !slices.Equal(v.violations, test.want) {
 			t.Errorf("%s: violations %q, want %q", name, v.violations, test.want)
 		}
 	}

@@ -139,7 +139,8 @@ func (p *plan) addScenario(cfg Config, s scenario.Scenario) error {
 	if len(trial.Workloads) == 0 {
 		own := cfg
 		own.Behaviors = behaviors
-		if own, err = own.withWorkloads(); err != nil {
+		own, err = own.withWorkloads()
+		if err != nil {
 			p.skip(s.Name, "it has no workloads, and "+err.Error())
 			return nil //nolint:nilerr // the other parts can run
 		}

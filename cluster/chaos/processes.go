@@ -108,7 +108,8 @@ func (p *Processes) add(ctx context.Context) error {
 	} else {
 		for _, address := range []*string{&n.api, &n.peer, &n.gossip} {
 			var err error
-			if *address, err = p.freePort(ctx); err != nil {
+			*address, err = p.freePort(ctx)
+			if err != nil {
 				return err
 			}
 		}

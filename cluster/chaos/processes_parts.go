@@ -21,7 +21,8 @@ const tasksFile = "tasks"
 // create starts a new cluster.
 func (p *Processes) create(ctx context.Context) (err error) {
 	_, err = os.Stat(filepath.Join(p.cfg.Dir, nodeName(1), "data"))
-	if p.hadData = err == nil; p.hadData && p.cfg.ForwardTasks {
+	p.hadData = err == nil
+	if p.hadData && p.cfg.ForwardTasks {
 		if err := p.moveAside("earlier"); err != nil {
 			return fmt.Errorf("move the data of an earlier run aside: %w", err)
 		}
@@ -40,7 +41,8 @@ func (p *Processes) create(ctx context.Context) (err error) {
 		if p.cfg.Namespaces != nil {
 			ip = routerAddress
 		}
-		if p.tasks, err = scenarios.ListenForTasks(ctx, ip, filepath.Join(p.cfg.Dir, tasksFile)); err != nil {
+		p.tasks, err = scenarios.ListenForTasks(ctx, ip, filepath.Join(p.cfg.Dir, tasksFile))
+		if err != nil {
 			return fmt.Errorf("listen for the tasks of the nodes: %w", err)
 		}
 	}
@@ -57,7 +59,8 @@ func (p *Processes) moveAside(earlier string) error {
 	kept, err := os.MkdirTemp(p.cfg.Dir, earlier+"-")
 	for i := 1; err == nil; i++ {
 		dir := filepath.Join(p.cfg.Dir, nodeName(i))
-		if _, err = os.Stat(dir); errors.Is(err, fs.ErrNotExist) {
+		_, err = os.Stat(dir)
+		if errors.Is(err, fs.ErrNotExist) {
 			return nil
 		}
 		err = os.Rename(dir, filepath.Join(kept, nodeName(i)))
@@ -89,7 +92,8 @@ func (p *Processes) renew(ctx context.Context, earlier string) error {
 // closeTasks cancels the attempts of tasks.
 func (p *Processes) closeTasks() error {
 	host := p.tasks
-	if p.tasks = nil; host == nil {
+	p.tasks = nil
+	if host == nil {
 		return nil
 	}
 	return errors.Join(host.Close(), os.Remove(filepath.Join(p.cfg.Dir, tasksFile)))

@@ -215,7 +215,8 @@ func (p *page) effects() {
 				outages = append(outages, e.Outage)
 			}
 		}
-		if slices.Sort(outages); len(outages) > 0 {
+		slices.Sort(outages)
+		if len(outages) > 0 {
 			p.Effects = append(p.Effects, effect{l.Name, l.About, p.Faults[l.Name], outages[len(outages)/2], outages[len(outages)-1]})
 		}
 	}

@@ -103,7 +103,8 @@ func (r *run) result() *Result {
 			res.Clients, least = r.driver.Clients(), 0
 		}
 	}
-	if res.Excerpts = j.excerpts; len(res.Excerpts) == 0 && len(j.waited.Ops) > 0 {
+	res.Excerpts = j.excerpts
+	if len(res.Excerpts) == 0 && len(j.waited.Ops) > 0 {
 		res.Excerpts = []Excerpt{j.waited}
 	}
 	slices.SortStableFunc(res.Events, func(a, b Event) int { return int(a.At - b.At) })

@@ -115,7 +115,8 @@ func (r *run) settle(workloads *driver.Crew) (end settled) {
 		case !done:
 			r.tell("note", "the run ends the steps that still wait")
 			workloads.Dismiss()
-			if since = time.Now(); !r.await(workloads) {
+			since = time.Now()
+			if !r.await(workloads) {
 				r.noVerdict = "the code of the scenario blocks; it may wait only in its client, in actors.Report and in Sleep"
 				return end
 			}

@@ -62,7 +62,8 @@ func TestSubscriberFindsWrongDeliveries(t *testing.T) {
 		for _, id := range test.deliveries {
 			s.receive(id, roomPost{"hall", uint64(id[0] - '0')})
 		}
-		if v.end(); len(v.violations) != test.violations {
+		v.end()
+		if len(v.violations) != test.violations {
 			t.Errorf("%s: violations %q, want %d", name, v.violations, test.violations)
 		}
 	}

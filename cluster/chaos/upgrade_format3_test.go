@@ -41,7 +41,8 @@ func (u *upgrading) checkValues() {
 	for version := 1; version <= u.valueVersion; version++ {
 		for i := range upgradeActors {
 			var register struct{ Value string }
-			if u.must(fmt.Sprintf("register/v%d-%d/Read", i, version), `{}`, &register); register.Value != largeValue(i, version) {
+			u.must(fmt.Sprintf("register/v%d-%d/Read", i, version), `{}`, &register)
+			if register.Value != largeValue(i, version) {
 				u.t.Errorf("register v%d-%d has %d bytes that start with %.20q", i, version, len(register.Value), register.Value)
 			}
 		}

@@ -325,7 +325,8 @@ func TestClientReportsOutcomes(t *testing.T) {
 	}
 	ended, cancel := context.WithCancel(t.Context())
 	cancel()
-	if _, err = addOne(ended, c, "b"); !errors.Is(err, context.Canceled) || actors.CodeOf(err) != messages.Code_CODE_UNAVAILABLE {
+	_, err = addOne(ended, c, "b")
+	if !errors.Is(err, context.Canceled) || actors.CodeOf(err) != messages.Code_CODE_UNAVAILABLE {
 		t.Errorf("canceled before: %v", err)
 	}
 }

@@ -81,7 +81,8 @@ func TestClientSuspectsSilentNodes(t *testing.T) {
 		t.Errorf("it gave up %d calls a second time", len(late))
 	}
 	l.heard.Store(suspected + 2)
-	if l.sweep(suspected + 3); !silent.healthy() {
+	l.sweep(suspected + 3)
+	if !silent.healthy() {
 		t.Error("a node that answered is still suspected")
 	}
 }
@@ -100,7 +101,8 @@ func serveOnce(l net.Listener, route *messages.Route) {
 			continue
 		}
 		frame, at := wire.BeginFrame([]byte("HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: " + wire.LinkProtocol + "\r\n\r\n"))
-		if frame, err = wire.AppendRoute(frame, route); err != nil {
+		frame, err = wire.AppendRoute(frame, route)
+		if err != nil {
 			break
 		}
 		wire.EndFrame(frame, at)

@@ -33,7 +33,8 @@ func (c *Client) awaitChange(ctx context.Context, query *messages.Call, cursor *
 			return nil, err
 		}
 		changed := at.Advance(reply)
-		if cursor.Digest, cursor.Index = at.Digest, at.Index; changed {
+		cursor.Digest, cursor.Index = at.Digest, at.Index
+		if changed {
 			return reply.GetPayload(), err
 		}
 	}

@@ -220,7 +220,8 @@ func (c stepCache) step(b *actors.Behavior, actor actors.ActorID, state string, 
 	}
 	after := decodeState(state)
 	s := after.Run(b, actor, op)
-	if s.state = state; s.changed {
+	s.state = state
+	if s.changed {
 		s.state = after.encode()
 	}
 	c[key] = s

@@ -41,7 +41,8 @@ func TestResponsesControlTheRate(t *testing.T) {
 		if !ok {
 			t.Fatalf("%+v: got %v", test, err)
 		}
-		if test.want.Message = got.Message; *got != test.want {
+		test.want.Message = got.Message
+		if *got != test.want {
 			t.Errorf("%+v: got %+v", test, *got)
 		}
 	}

@@ -132,7 +132,8 @@ func secretOf(text string) (secret webhook.Secret, generated string, err error) 
 		secret = webhook.NewSecret()
 		return secret, secret.Text(), nil
 	}
-	if secret, err = webhook.ParseSecret(text); err != nil {
+	secret, err = webhook.ParseSecret(text)
+	if err != nil {
 		return nil, "", invalid("%v", err)
 	}
 	return secret, "", nil
@@ -143,7 +144,8 @@ func (s *Service) checkKind(kind string) error {
 	for _, b := range s.engine.Kinds() {
 		kinds = append(kinds, b.Kind())
 	}
-	if slices.Sort(kinds); !slices.Contains(kinds, kind) {
+	slices.Sort(kinds)
+	if !slices.Contains(kinds, kind) {
 		return notFound("there is no kind %.80q; this node has %s", kind, strings.Join(kinds, ", "))
 	}
 	return nil

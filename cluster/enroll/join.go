@@ -146,7 +146,8 @@ func pendingRequest(dir string) (request, key []byte, err error) {
 	file := filepath.Join(dir, pendingFile)
 	text, err := os.ReadFile(file)
 	if errors.Is(err, fs.ErrNotExist) {
-		if request, key, err = certs.Request("new node"); err != nil {
+		request, key, err = certs.Request("new node")
+		if err != nil {
 			return nil, nil, err
 		}
 		return request, key, files.Replace(file, append(bytes.Clone(request), key...), 0o600)
@@ -178,7 +179,8 @@ func fetchCA(ctx context.Context, t *Token) (*x509.Certificate, error) {
 func rootWith(text []byte, hash string) *x509.Certificate {
 	for {
 		var block *pem.Block
-		if block, text = pem.Decode(text); block == nil {
+		block, text = pem.Decode(text)
+		if block == nil {
 			return nil
 		}
 		if c, err := x509.ParseCertificate(block.Bytes); err == nil && certs.Hash(c) == hash {

@@ -138,7 +138,8 @@ func (s *store) use(id, secret string, u use, sign func(earlier string) (name st
 	if at >= 0 {
 		earlier = r.UsedBy[at].Name
 	}
-	if u.Name, err = sign(earlier); err != nil {
+	u.Name, err = sign(earlier)
+	if err != nil {
 		return err
 	}
 	if at >= 0 {

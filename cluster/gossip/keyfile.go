@@ -62,7 +62,8 @@ func keyLength(n int) bool { return n == 16 || n == 24 || n == 32 }
 func ParseKeys(text string) ([][]byte, error) {
 	var keys [][]byte
 	for line := range strings.Lines(text) {
-		if line = strings.TrimSpace(line); line == "" || strings.HasPrefix(line, "#") {
+		line = strings.TrimSpace(line)
+		if line == "" || strings.HasPrefix(line, "#") {
 			continue
 		}
 		key, err := DecodeKey(line)

@@ -30,7 +30,8 @@ func listen(bind string, logger logLogger) (*memberlist.NetTransport, error) {
 	}
 	ip := "0.0.0.0"
 	if host != "" {
-		if ip, err = lookUp(host); err != nil {
+		ip, err = lookUp(host)
+		if err != nil {
 			return nil, fmt.Errorf("%w on %s: %w; set --gossip-listen", ErrListen, bind, err)
 		}
 	}
@@ -71,7 +72,8 @@ func advertised(advertise string, t *memberlist.NetTransport) (host string, port
 		if err != nil {
 			return "", 0, fmt.Errorf("advertise %q for gossip: the port is not a number from 0 to 65535; set --advertise", advertise)
 		}
-		if host = h; n != 0 {
+		host = h
+		if n != 0 {
 			port = int(n)
 		}
 	}

@@ -218,7 +218,8 @@ func (c *simCluster) start(join ...string) *Gossip {
 	g.directory = newDirectory(self, config.Forget, time.Now)
 	mc := g.memberlistConfig(host, e.address.Port, memberlistLog{config.Logger, &g.logLimit}.asLogger())
 	mc.Transport = e
-	if g.list, err = memberlist.Create(mc); err != nil {
+	g.list, err = memberlist.Create(mc)
+	if err != nil {
 		c.t.Fatal(err)
 	}
 	g.running.Go(g.dispatch)

@@ -76,7 +76,8 @@ func (c *Cluster) Change(ctx context.Context, change string, m *Request) (*View,
 	if err != nil {
 		return nil, err
 	}
-	if members, err = c.ask(ctx, order); err != nil {
+	members, err = c.ask(ctx, order)
+	if err != nil {
 		return nil, err
 	}
 	v := &View{Node: selfOf(members), Key: id, Members: members}

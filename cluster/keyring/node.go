@@ -134,7 +134,8 @@ func (n *Node) change(edit func(keys [][]byte) ([][]byte, error)) error {
 	}
 	if n.file != "" && !n.stored(next) {
 		text := gossip.FormatKeys(next)
-		if n.unwritable = files.Replace(n.file, text, 0o600); n.unwritable == nil {
+		n.unwritable = files.Replace(n.file, text, 0o600)
+		if n.unwritable == nil {
 			n.text = text
 		} else {
 			n.logger.Error("cannot store the gossip keys; a restart brings back the old ones", "file", n.file, "error", n.unwritable)

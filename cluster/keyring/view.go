@@ -100,7 +100,8 @@ func (n *Node) apply(m *Request) error {
 	switch m.Change {
 	case Add:
 		var key []byte
-		if key, err = gossip.DecodeKey(m.Key); err == nil {
+		key, err = gossip.DecodeKey(m.Key)
+		if err == nil {
 			err = n.Add(key)
 		}
 	case Use:

@@ -150,7 +150,8 @@ func (o *Operator) backupOnce(ctx context.Context, cfg BackupConfig, w *backup.W
 	if err == nil {
 		o.Say("paused %d partitions on %d nodes for %.1f ms; reading the data", len(t.status.Partitions)-len(t.status.LostPartitions), len(masters), float64(s.paused.Microseconds())/1000)
 		var m *messages.BackupManifest
-		if m, err = o.read(ctx, cfg, s, w); err == nil {
+		m, err = o.read(ctx, cfg, s, w)
+		if err == nil {
 			return m, nil
 		}
 	}
@@ -222,7 +223,8 @@ func (o *Operator) eachMaster(ctx context.Context, fail func(), s *snapshot, sen
 			mu.Lock()
 			defer mu.Unlock()
 			if err != nil {
-				if fail(); len(errs) == 0 || !errors.Is(err, context.Canceled) {
+				fail()
+				if len(errs) == 0 || !errors.Is(err, context.Canceled) {
 					errs = append(errs, err)
 				}
 				return
@@ -232,7 +234,8 @@ func (o *Operator) eachMaster(ctx context.Context, fail func(), s *snapshot, sen
 					good++
 					continue
 				}
-				if fail(); len(errs) < problemsMax {
+				fail()
+				if len(errs) < problemsMax {
 					errs = append(errs, fmt.Errorf("partition %d: %s", p.GetPartition(), p.GetProblem()))
 				}
 			}

@@ -20,7 +20,8 @@ func refusedKindAlerts(b *apitypes.Backlog, views map[string]*apitypes.Status) [
 			}
 		}
 		where := ""
-		if slices.Sort(without); len(without) > 0 {
+		slices.Sort(without)
+		if len(without) > 0 {
 			where = " on " + english.List(without, 5)
 		}
 		alerts = append(alerts, apitypes.Alert{

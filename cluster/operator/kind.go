@@ -56,13 +56,15 @@ func (o *Operator) readKindOnce(ctx context.Context, kind string, cfg BackupConf
 		return time.Time{}, err
 	}
 	s := &snapshot{id: randomID(), topology: t, exported: kind}
-	if s.masters, err = t.byMaster(); err != nil {
+	s.masters, err = t.byMaster()
+	if err != nil {
 		return time.Time{}, err
 	}
 	if err := to.Begin(t.status.LostPartitions); err != nil {
 		return time.Time{}, readerError{err}
 	}
-	if err = o.take(ctx, cfg, s); err == nil {
+	err = o.take(ctx, cfg, s)
+	if err == nil {
 		err = o.readKindOfNodes(ctx, kind, s, &rateLimiter{rate: cfg.Rate}, to)
 	}
 	if err != nil {

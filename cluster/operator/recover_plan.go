@@ -291,7 +291,8 @@ func (p *RecoverPlan) chooseNumbers(answered map[string]*messages.CopyReports) {
 			p.epoch = max(p.epoch, c.GetTableEpoch())
 		}
 	}
-	if p.epoch = max(p.epoch, p.Table.GetEpoch()); p.epoch == p.Table.GetEpoch() {
+	p.epoch = max(p.epoch, p.Table.GetEpoch())
+	if p.epoch == p.Table.GetEpoch() {
 		p.epoch += epochMargin
 	}
 	p.nextID += replicaMargin

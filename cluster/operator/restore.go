@@ -163,7 +163,8 @@ func (r *restore) checkEmpty(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if r.out.Paused = table.GetPausedWork().GetClasses(); r.cfg.Paused {
+	r.out.Paused = table.GetPausedWork().GetClasses()
+	if r.cfg.Paused {
 		r.out.Paused = protocol.PauseClasses()
 	}
 	closed := table.GetRestoring() != 0

@@ -22,7 +22,8 @@ func (r *restore) planPartitions(ctx context.Context, survey *repartition.Survey
 	if err != nil {
 		return fmt.Errorf("%w; or create a cluster with --partitions %d, like the backup", err, own)
 	}
-	if r.plan, err = survey.Plan(uint32(r.count)); err != nil {
+	r.plan, err = survey.Plan(uint32(r.count))
+	if err != nil {
 		return fmt.Errorf("cannot restore into %d partitions: %w; create a cluster with --partitions %d, like the backup", r.count, err, own)
 	}
 	return nil

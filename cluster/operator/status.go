@@ -165,7 +165,8 @@ func (c *ClusterStatus) mergeMembers(first, newest *apitypes.Status, views map[s
 			continue
 		}
 		c.Nodes++
-		if m.State, up[m.Name] = c.memberState(&m, views); up[m.Name] {
+		m.State, up[m.Name] = c.memberState(&m, views)
+		if up[m.Name] {
 			c.NodesUp++
 		}
 		c.Members = append(c.Members, m)

@@ -176,7 +176,8 @@ func (c *collector) askOne(mem *member, address string, now time.Time, done chan
 	err := c.cfg.Others.Get(ctx, address, api.DashboardNodePath, report)
 	mem.mu.Lock()
 	defer mem.mu.Unlock()
-	if mem.failed = err != nil || report.Status == nil; !mem.failed {
+	mem.failed = err != nil || report.Status == nil
+	if !mem.failed {
 		mem.report, mem.reported = report, now
 	}
 }

@@ -356,7 +356,8 @@ func (f *Feed) Report(ctx context.Context) (*apitypes.NodeReport, error) {
 
 func (cfg *Config) report(status *apitypes.Status) *apitypes.NodeReport {
 	r := &apitypes.NodeReport{Status: status, Calls: cfg.Calls(), Revision: cfg.Revision()}
-	if r.Fsync, r.MemoryBytes = cfg.Usage(); cfg.Tasks != nil {
+	r.Fsync, r.MemoryBytes = cfg.Usage()
+	if cfg.Tasks != nil {
 		r.Tasks = cfg.Tasks()
 	}
 	return r

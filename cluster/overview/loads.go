@@ -24,7 +24,8 @@ func (h *loads) add(l Load) {
 	if n := len(h.exact); n > 0 && l.Time.Sub(h.exact[n-1].Time) > loadStep {
 		// The dashboard had no viewers, so the load is the mean over the whole gap. A chart shows it as a flat line.
 		start := l
-		if start.Time = h.exact[n-1].Time.Add(period); l.Time.Sub(start.Time) > loadsKept {
+		start.Time = h.exact[n-1].Time.Add(period)
+		if l.Time.Sub(start.Time) > loadsKept {
 			start.Time = l.Time.Add(-loadsKept)
 		}
 		h.exact = append(h.exact, start)

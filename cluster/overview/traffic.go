@@ -200,7 +200,8 @@ func (t *traffic) methods(merged *operator.ClusterStatus, now time.Time) []Metho
 func (m *Method) add(c *apitypes.CallStats, rate callRate, seconds float64) {
 	var all callRate
 	for result, count := range c.Results {
-		if all.add(result, count); result != resultOK && result != attemptOK {
+		all.add(result, count)
+		if result != resultOK && result != attemptOK {
 			m.Errors[result] += count
 		}
 	}
@@ -211,7 +212,8 @@ func (m *Method) add(c *apitypes.CallStats, rate callRate, seconds float64) {
 	if m.Source == sourceTask { // a failed attempt may be retried
 		return
 	}
-	if m.Failed += all.failed; seconds > 0 {
+	m.Failed += all.failed
+	if seconds > 0 {
 		m.FailedPerSec += float64(rate.failed) / seconds
 	}
 }

@@ -89,7 +89,8 @@ func (c *Client) checkLookup(partition uint64, b *actors.Behavior, x *index.Inde
 				partition, reply.GetIndex(), least)
 		}
 		c.env.compareLookup(partition, reply.GetIndex(), ask, matching, found)
-		if ask.After = found.GetNext(); len(ask.GetAfter()) == 0 {
+		ask.After = found.GetNext()
+		if len(ask.GetAfter()) == 0 {
 			return
 		}
 	}

@@ -264,7 +264,8 @@ func (c *Client) settle(wait time.Duration, query bool, doubt *bool) *messages.R
 			c.answers = c.answers[1:]
 			c.heard = reply
 			if r := c.env.rollout; r != nil && r.Explain(c.request, reply) {
-				if c.acked++; *doubt || len(c.inFlight) > 0 && !query {
+				c.acked++
+				if *doubt || len(c.inFlight) > 0 && !query {
 					return &messages.Reply{Code: messages.Code_CODE_OUTCOME_UNKNOWN, Message: reply.GetMessage()}
 				}
 				return reply

@@ -41,7 +41,8 @@ func TestClientAnswersLikeActorstest(t *testing.T) {
 		note(actors.CountWhere(ctx, d, "user", "country != FR"))
 		for q := (actors.ListQuery{Kind: "user", Where: "country in (NZ, AU)", Limit: 3, Descending: true, States: true}); ; {
 			page, err := d.ListActors(ctx, q)
-			if note(page, err); err != nil || page.Next == "" {
+			note(page, err)
+			if err != nil || page.Next == "" {
 				break
 			}
 			q.After = page.Next
@@ -54,7 +55,8 @@ func TestClientAnswersLikeActorstest(t *testing.T) {
 		positions := []actors.Position{actors.FromStart, actors.FromNow, "nowhere"}
 		for ; len(positions) > 0; positions = positions[1:] {
 			for e, err := range actors.Watch(ctx, d, "room", "", positions[0]) {
-				if note(e.Actor, err); err == nil {
+				note(e.Actor, err)
+				if err == nil {
 					positions = append(positions, e.Position)
 				}
 			}
@@ -80,7 +82,8 @@ func TestOutcomesAndWatchesUnderFaults(t *testing.T) {
 		w.Go(func(c *sim.Client) {
 			for e, err := range actors.Watch(c.Context(), c, "room", "r", actors.FromNow) {
 				var post roompb.Post
-				if seen++; err != nil || e.Decode(&post) != nil || post.GetNumber() != seen {
+				seen++
+				if err != nil || e.Decode(&post) != nil || post.GetNumber() != seen {
 					w.Fail("event %d is %v, %v", seen, &post, err)
 				}
 			}

@@ -42,8 +42,10 @@ func (c *Client) ListActors(_ context.Context, q actors.ListQuery) (*actors.List
 	}
 	stateBytes := uint64(0)
 	for i, f := range found {
-		if stateBytes += f.GetActor().GetStateBytes(); i == limit || q.States && i > 0 && stateBytes > actors.PageBytesMax {
-			if page.Next = found[i-1].GetActor().GetKey(); q.Where != "" {
+		stateBytes += f.GetActor().GetStateBytes()
+		if i == limit || q.States && i > 0 && stateBytes > actors.PageBytesMax {
+			page.Next = found[i-1].GetActor().GetKey()
+			if q.Where != "" {
 				page.Next = index.Cursor(found[i-1].GetPosition())
 			}
 			break

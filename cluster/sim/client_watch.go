@@ -36,7 +36,8 @@ func (c *Client) WatchEvents(ctx context.Context, kind, key string, from actors.
 			if follows && scenario.Transient(err) {
 				err = nil
 			}
-			switch err = cmp.Or(err, ctx.Err()); {
+			err = cmp.Or(err, ctx.Err())
+			switch {
 			case err != nil || more:
 			case follows && c.Running():
 				c.Sleep(watchPause)

@@ -117,7 +117,8 @@ func (r *crashRun) run() {
 	for _, key := range bystanders {
 		held = held && r.eventually("the task of "+key+" succeeds", func() bool { return r.finished(c, key) })
 	}
-	if r.fixed = true; !held {
+	r.fixed = true
+	if !held {
 		return
 	}
 	r.eventually(r.site+" succeeds after the fix", func() bool {
@@ -139,7 +140,8 @@ func (r *crashRun) crash(p *launch.Process) bool {
 	if !r.report {
 		most += 8
 	}
-	if r.crashes++; r.crashes > most {
+	r.crashes++
+	if r.crashes > most {
 		r.journal.Violate("work that crashes its node is held", "%s has crashed nodes %d times", r.site, r.crashes)
 		r.fixed = true
 	}

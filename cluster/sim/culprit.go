@@ -110,7 +110,8 @@ func nameIn(text, name string) int {
 		if i < 0 {
 			break
 		}
-		if i += from; delimits(i-1) && delimits(i+len(name)) {
+		i += from
+		if delimits(i-1) && delimits(i+len(name)) {
 			return i
 		}
 		from = i + 1

@@ -50,7 +50,8 @@ func TestDeploy(t *testing.T, cfg Config) {
 			t.Skip("an earlier seed has failed")
 		}
 		cfg := cfg
-		if cfg.Seed, cfg.seeds = seeded.Seed, seeded.seeds; !cfg.Faults.Swarm && cfg.Faults.Every == nil {
+		cfg.Seed, cfg.seeds = seeded.Seed, seeded.seeds
+		if !cfg.Faults.Swarm && cfg.Faults.Every == nil {
 			cfg.Faults.Swarm = true
 		}
 		failed = !Test(t, cfg, nil).OK()

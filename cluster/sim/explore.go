@@ -29,7 +29,8 @@ func Explore(c *Client) {
 	}
 	for c.Running() {
 		for _, t := range env.committed.Ordered()[env.explored:] {
-			if env.explorer.Committed(t.Actor, t.Message); env.previousExplorer != nil {
+			env.explorer.Committed(t.Actor, t.Message)
+			if env.previousExplorer != nil {
 				env.previousExplorer.Committed(t.Actor, t.Message)
 			}
 			env.explored++
@@ -80,7 +81,8 @@ func (env *clientEnv) startExplorer() {
 		Behaviors: env.cfg.Behaviors, Rand: env.fleet.Random.Requests, Actors: env.cfg.Actors, RequestsMax: env.cfg.OpsMax,
 		Keys: env.restoredKeys, Hints: env.cfg.hints, Coverage: env.committed.Coverage,
 	}
-	if env.explorer = explore.New(cfg); env.rollout != nil {
+	env.explorer = explore.New(cfg)
+	if env.rollout != nil {
 		cfg.Behaviors, cfg.Coverage = env.cfg.Previous, coverage.New()
 		env.previousExplorer = explore.New(cfg)
 	}
@@ -101,7 +103,8 @@ func (c *Client) perform(s journal.ScriptStep) ([]byte, error) {
 func (c *Client) play() {
 	for _, s := range c.env.cfg.script {
 		if s.Client == c.index {
-			if c.Sleep(s.At - c.env.scheduler.Elapsed()); c.Running() {
+			c.Sleep(s.At - c.env.scheduler.Elapsed())
+			if c.Running() {
 				_, _ = c.perform(s) // the history has the outcome
 			}
 		}

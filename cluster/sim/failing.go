@@ -21,7 +21,8 @@ func (s *settler) noteFailing(v *messages.ClusterHealth) {
 // operate is Sleep for the operator. It takes longer if there is work to discard.
 func (s *settler) operate(d time.Duration) {
 	for until := s.scheduler.Now() + int64(d); s.scheduler.Now() < until; {
-		if s.director.Sleep(min(time.Second, time.Duration(until-s.scheduler.Now()))); s.failingReported {
+		s.director.Sleep(min(time.Second, time.Duration(until-s.scheduler.Now())))
+		if s.failingReported {
 			s.failingReported = false
 			s.discardFailing()
 		}

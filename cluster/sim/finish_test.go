@@ -20,7 +20,8 @@ func TestBacklogOfSendsIsNoStall(t *testing.T) {
 	receive := actors.NewCommand[nothing, nothing]("feed", "Receive")
 	feed := actors.Define("feed",
 		actors.On(publish, func(tx *actors.Tx[number], _ nothing) (nothing, error) {
-			if tx.State.Value++; tx.State.GetValue() == 1 {
+			tx.State.Value++
+			if tx.State.GetValue() == 1 {
 				for i := range 250 {
 					receive.Send(tx, fmt.Sprint("reader-", i), nil)
 				}

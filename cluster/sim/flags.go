@@ -98,7 +98,8 @@ func (f *Flags) Apply(cfg Config) Config {
 	setGiven(&cfg.Requests, f.Requests)
 	setGiven(&cfg.Duration, f.Duration)
 	setGiven(&cfg.Clients, f.Clients)
-	if setGiven(&cfg.Nodes, f.Nodes); cfg.Nodes > 0 {
+	setGiven(&cfg.Nodes, f.Nodes)
+	if cfg.Nodes > 0 {
 		cfg.Replicas = min(cfg.Replicas, cfg.Nodes)
 	}
 	return cfg

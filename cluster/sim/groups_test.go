@@ -140,7 +140,8 @@ func TestCrashAtEachSplitStep(t *testing.T) {
 					crash.Nth = int(seed % 3)
 				}
 				cfg, body := stageSplit(seed, func(w *World) { w.AddCrashPoint(crash) })
-				if Test(t, cfg, body); !crash.Fired() {
+				Test(t, cfg, body)
+				if !crash.Fired() {
 					t.Error("no node reached the step")
 				}
 			})

@@ -91,7 +91,8 @@ func TestOldCopyWithRemovedReplicas(t *testing.T) {
 			w.SlowLink(i, 0, time.Second) // the replicas campaign before the answer arrives
 			w.Start(i)
 		}
-		if w.Sleep(15 * time.Second); w.NodeID(0) == id {
+		w.Sleep(15 * time.Second)
+		if w.NodeID(0) == id {
 			w.Fail("the copy was not detected")
 		}
 		w.Heal()

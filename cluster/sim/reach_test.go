@@ -128,7 +128,8 @@ func TestEverythingIsReached(t *testing.T) {
 			}
 			before := len(sum.missing())
 			r := run()
-			if sum.add(r); !r.OK() {
+			sum.add(r)
+			if !r.OK() {
 				t.Errorf("%s", r)
 			}
 			if left := len(sum.missing()); left < before {

@@ -68,7 +68,8 @@ func (o *boxOffice) hall() *actors.Behavior {
 				return nil, actors.Reject("closed", "the hall is not open")
 			}
 			tx.State.Taken[tx.From().Key] = uint64(m.GetQuantity())
-			if tx.State.Asked++; o.visitors != nil {
+			tx.State.Asked++
+			if o.visitors != nil {
 				*o.visitors++
 				tx.State.Told = *o.visitors
 			}
@@ -112,7 +113,8 @@ func (o *boxOffice) ticket() *actors.Behavior {
 		actors.On(ticketCancel, cancel), actors.On(ticketExpire, cancel),
 		actors.On(ticketRefunded, func(tx tx, _ *pb.Receipt) (none, error) {
 			tx.State.Stage = pb.Stage_STAGE_CANCELED
-			if tx.Cancel("expiry"); !o.keepsSeat {
+			tx.Cancel("expiry")
+			if !o.keepsSeat {
 				hallRelease.Send(tx, tx.State.GetItem(), nil)
 			}
 			return nil, nil

@@ -213,7 +213,8 @@ step "think": sleep for 2s
 func TestViolationShowsTheFieldThatDiffers(t *testing.T) {
 	r := (&boxOffice{visitors: new(uint64)}).failure(t, nil, func(_ *sim.World, c *sim.Client) { buy(c, firstTicket.Key, 5) })
 	head, fields, _ := strings.Cut(r.Violations[0], "\n")
-	if mustContain(t, head, "handlers are deterministic", "Hold of hall/main"); fields != "    state.told: 2 -> 3" {
+	mustContain(t, head, "handlers are deterministic", "Hold of hall/main")
+	if fields != "    state.told: 2 -> 3" {
 		t.Errorf("the differences are %q", fields)
 	}
 	written(t, r)

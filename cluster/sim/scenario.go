@@ -51,7 +51,8 @@ func (w *World) startScenario() (err error) {
 		env.Prefix, env.Restored = fmt.Sprintf("sim%06x-", xxhash.Sum64String(fmt.Sprint(b.Manifest().GetId()))>>40), true
 	}
 	s := &scenarioRun{w: w}
-	if s.Run, err = scenarios.Start(*w.cfg.Scenario, env, w.cfg.bothReleases()); err != nil {
+	s.Run, err = scenarios.Start(*w.cfg.Scenario, env, w.cfg.bothReleases())
+	if err != nil {
 		return err
 	}
 	s.fakes = scenarios.Tasks(s.Fakes, s.fakePanicked)
@@ -61,7 +62,8 @@ func (w *World) startScenario() (err error) {
 		for i := range clients {
 			c := w.clients.add(nil)
 			// As with the Go client, it is up to a step to ask for the outcome of a command.
-			if c.asks = false; c.style == plain {
+			c.asks = false
+			if c.style == plain {
 				c.style = numbered
 			}
 			clients[i] = c

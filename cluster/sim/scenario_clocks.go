@@ -27,7 +27,8 @@ func (s *scenarioRun) jump() {
 		return
 	}
 	for {
-		if c.Sleep(time.Duration(r.ExpFloat64() * float64(jumpEvery))); s.w.faults.Over() {
+		c.Sleep(time.Duration(r.ExpFloat64() * float64(jumpEvery)))
+		if s.w.faults.Over() {
 			return
 		}
 		if waits := s.waits(true); len(waits) > 0 {

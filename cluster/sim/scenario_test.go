@@ -22,7 +22,8 @@ func steady(c *Client) {
 	for c.Running() {
 		// The history has it, whatever comes of it.
 		_, _ = counter.Add.Call(c.Context(), c, key, &counterpb.AddRequest{Delta: 1})
-		if c.Sleep(10 * time.Millisecond); c.env.faults.Over() {
+		c.Sleep(10 * time.Millisecond)
+		if c.env.faults.Over() {
 			c.Sleep(200 * time.Millisecond)
 		}
 	}

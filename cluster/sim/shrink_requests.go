@@ -10,7 +10,8 @@ import (
 // possible.
 func (s *shrinker) fewerRequests() {
 	cfg, best := s.cfg, s.best
-	if s.reduceScript(); s.cfg.script == nil {
+	s.reduceScript()
+	if s.cfg.script == nil {
 		s.cfg, s.best = cfg, best
 	}
 	s.cfg.unscripted = cfg.repeat()
@@ -20,7 +21,8 @@ func (s *shrinker) reduceScript() {
 	own := slices.ContainsFunc(s.best.script, func(step journal.ScriptStep) bool { return step.Number > 0 })
 	if own && !s.cfg.stableChoices {
 		stable := s.cfg
-		if stable.stableChoices = true; !s.fails(stable) {
+		stable.stableChoices = true
+		if !s.fails(stable) {
 			return
 		}
 	}

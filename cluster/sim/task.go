@@ -120,7 +120,8 @@ func (t *taskClient) Outcome(ctx context.Context, r actors.Request) (*messages.O
 func (t *taskClient) WatchEvents(ctx context.Context, kind, key string, from actors.Position) iter.Seq2[actors.Event, error] {
 	return func(yield func(actors.Event, error) bool) {
 		for e, err := range t.client().WatchEvents(ctx, kind, key, from) {
-			if t.tasks.Yield(0); !yield(e, err) {
+			t.tasks.Yield(0)
+			if !yield(e, err) {
 				return
 			}
 		}

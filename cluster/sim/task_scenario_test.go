@@ -158,12 +158,14 @@ func TestCancelReachesAnotherNode(t *testing.T) {
 		w.Sleep(9 * time.Second)
 		old := w.MasterOf(1)
 		w.Retire(old)
-		if w.Sleep(3 * time.Second); len(attempts) != 1 || attempts[0]() != nil || w.MasterOf(1) == old {
+		w.Sleep(3 * time.Second)
+		if len(attempts) != 1 || attempts[0]() != nil || w.MasterOf(1) == old {
 			w.Fail("after the transfer, %d attempts have started; the master is %d, and was %d", len(attempts), w.MasterOf(1), old)
 			return
 		}
 		call("Stop")
-		if w.Sleep(time.Second); attempts[0]() == nil || w.Running(old) {
+		w.Sleep(time.Second)
+		if attempts[0]() == nil || w.Running(old) {
 			w.Fail("after the cancellation, the context has the error %v; the old master runs: %v", attempts[0](), w.Running(old))
 		}
 		w.Start(old)
@@ -175,7 +177,8 @@ func TestCancelReachesAnotherNode(t *testing.T) {
 func TestRetryFollowsTheClock(t *testing.T) {
 	attempts := 0
 	b := patient(func(context.Context) error {
-		if attempts++; attempts == 1 {
+		attempts++
+		if attempts == 1 {
 			return errors.New("later")
 		}
 		return nil
@@ -185,7 +188,8 @@ func TestRetryFollowsTheClock(t *testing.T) {
 		w.Sleep(3 * time.Second)
 		c := w.Client()
 		_, _ = c.Invoke(c.Context(), actors.Invocation{Actor: actors.ActorID{Kind: "patient", Key: "p"}, Method: "Begin"}) // attempts shows the outcome
-		if w.Sleep(10 * time.Second); attempts != 1 {
+		w.Sleep(10 * time.Second)
+		if attempts != 1 {
 			w.Fail("%d attempts before the backoff has passed", attempts)
 		}
 		w.fleet.Clocks.Advance(time.Hour)

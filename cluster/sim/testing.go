@@ -60,7 +60,8 @@ func Test(t *testing.T, cfg Config, body func(w *World)) *Result {
 	small := r
 	if !shrunkBefore.Swap(true) {
 		var why string
-		if small, why = smallest(cfg, body, r); why != "" {
+		small, why = smallest(cfg, body, r)
+		if why != "" {
 			t.Logf("not shrunk: %s", why)
 		}
 	}
@@ -108,7 +109,8 @@ func smallest(cfg Config, body func(w *World), failed *Result) (small *Result, w
 	case len(second.violated) != len(failed.violated):
 		return failed, "a second run violates other guarantees: the test's body keeps state between runs"
 	}
-	if _, small = shrink(cfg, body, shrinkRuns, launchNode, shrinkTime); small.OK() {
+	_, small = shrink(cfg, body, shrinkRuns, launchNode, shrinkTime)
+	if small.OK() {
 		return failed, "the smaller run fails only sometimes"
 	}
 	return small, ""

@@ -112,7 +112,8 @@ func (r *Result) calls(suspects, involved []actors.ActorID) (events []*causes.Ev
 		case aboutAnswers:
 			rank = causes.Minor
 		}
-		if counts[rank]++; counts[rank] > callsShown {
+		counts[rank]++
+		if counts[rank] > callsShown {
 			continue
 		}
 		e := &causes.Event{At: time.Duration(op.CallTime), Actor: op.Actor.String(), Text: operationText(op), Call: true, Violation: unexplained, Rank: rank}

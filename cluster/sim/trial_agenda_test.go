@@ -33,7 +33,8 @@ func agenda() *actors.Behavior {
 			return tx.State, nil
 		}),
 		actors.On(agendaNext, func(tx countTx, m *counterpb.AddRequest) (*counterpb.Count, error) {
-			if tx.State.Value--; tx.State.GetValue() > 0 {
+			tx.State.Value--
+			if tx.State.GetValue() > 0 {
 				agendaNext.Schedule(tx, m, actors.At(tx.Due()), actors.Named("first"))
 			}
 			return nil, nil

@@ -70,7 +70,8 @@ func stageBacklog(seed uint64) (Config, func(w *World)) {
 		masterships := len(w.fleet.Ring.Masters.List)
 		for done := 0; done < sleepers && w.Now() < due+time.Minute; w.Sleep(100 * time.Millisecond) {
 			asked := w.Now()
-			if addOne(c, fmt.Sprint("bystander", asked%8)); w.Now()-asked > 2*time.Second {
+			addOne(c, fmt.Sprint("bystander", asked%8))
+			if w.Now()-asked > 2*time.Second {
 				w.Fail("a call to another actor took %v during a backlog", w.Now()-asked)
 			}
 			for ; done < sleepers; done++ {

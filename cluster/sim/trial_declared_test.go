@@ -68,7 +68,8 @@ func declaredTrial() trial {
 func (w *World) switchingRoutines(c *Client) {
 	for release := uint32(2); !w.faults.Over(); release = 3 - release {
 		for _, node := range c.rng.Perm(len(w.fleet.Hosts)) {
-			if c.Sleep(virtual.Between(c.rng, time.Second, 5*time.Second)); !w.faults.Over() && w.Running(node) {
+			c.Sleep(virtual.Between(c.rng, time.Second, 5*time.Second))
+			if !w.faults.Over() && w.Running(node) {
 				w.deploy(routines(release))
 				w.Crash(node)
 				w.Start(node)
@@ -146,7 +147,8 @@ func TestDeclaredScheduleInRollingUpgrade(t *testing.T) {
 		want = append(want, time.Second)
 		expect("one node has the kind")
 		before := len(w.committed.Turns()[id])
-		if w.Sleep(5 * time.Second); len(w.committed.Turns()[id]) == before {
+		w.Sleep(5 * time.Second)
+		if len(w.committed.Turns()[id]) == before {
 			w.Fail("the schedule does not run")
 		}
 		restart(0, every(time.Second))

@@ -50,7 +50,8 @@ func diary() *actors.Behavior {
 			return m, nil
 		}),
 		actors.On(diaryBurn, func(tx diaryTx, to diaryText) (*emptypb.Empty, error) {
-			if tx.Erase(); to.GetValue() != "" {
+			tx.Erase()
+			if to.GetValue() != "" {
 				diaryNote.Send(tx, to.GetValue(), secret)
 			}
 			return &emptypb.Empty{}, nil
@@ -90,7 +91,8 @@ func stageErasures(seed uint64) (Config, func(w *World)) {
 			var err error
 			for range 60 {
 				c.Sleep(2 * time.Second)
-				if err = w.diariesPurged(); err == nil {
+				err = w.diariesPurged()
+				if err == nil {
 					break
 				}
 			}

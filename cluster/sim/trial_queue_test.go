@@ -103,7 +103,8 @@ func stageQueues(seed uint64) (Config, func(w *World)) {
 		_, _ = clerkOrder.Call(c.Context(), c, "boss", burst)
 		for deadline := began + 2*clerkBurst*clerkTurn; w.Now() < deadline; w.Sleep(clerkTurn) {
 			asked := w.Now()
-			if addOne(c, "bystander"); w.Now()-asked > clerkTurn/2 {
+			addOne(c, "bystander")
+			if w.Now()-asked > clerkTurn/2 {
 				w.Fail("a call to another actor took %v", w.Now()-asked)
 			}
 		}

@@ -66,7 +66,8 @@ func entriesOf(from actors.Reader, s *trialpb.Shelf, m *trialpb.RangeRequest) *t
 		scan = items.Backward
 	}
 	for _, e := range scan(from, m.GetLow(), m.GetHigh()) {
-		if found.Entries = append(found.Entries, e); m.GetLimit() > 0 && len(found.GetEntries()) >= int(m.GetLimit()) {
+		found.Entries = append(found.Entries, e)
+		if m.GetLimit() > 0 && len(found.GetEntries()) >= int(m.GetLimit()) {
 			break
 		}
 	}

@@ -90,7 +90,8 @@ func takePart(tx tellerTx, m *trialpb.Part) (*trialpb.Nothing, error) {
 		return nil, errors.New("not this part")
 	}
 	if s := storyOf(tx, m); s != nil {
-		if s.Told++; m.GetNumber() != s.GetTold() {
+		s.Told++
+		if m.GetNumber() != s.GetTold() {
 			tellerFault(tx, "part %d of story %d arrives in place %d", m.GetNumber(), s.GetNumber(), s.GetTold())
 		}
 	}
@@ -132,7 +133,8 @@ func (r *tellerRuns) tell(ctx context.Context, s *trialpb.Story) (*trialpb.Part,
 	task := actors.RunningTask(ctx)
 	env := task.Client.(*taskClient).pool.env
 	journal, this := env.journal, tellerAttempt{env, task.ID, task.Attempt}
-	if r.running[task.Client]++; r.running[task.Client] > tellerPolicy.Concurrency {
+	r.running[task.Client]++
+	if r.running[task.Client] > tellerPolicy.Concurrency {
 		journal.Violate("a task's concurrency is limited", "a node runs %d attempts", r.running[task.Client])
 	}
 	defer func() { r.running[task.Client]-- }()

@@ -145,7 +145,8 @@ type tableFile struct {
 
 // Write appends to the file.
 func (f *tableFile) Write(p []byte) error {
-	if f.buffer = append(f.buffer, p...); len(f.buffer) < tableSyncBytes {
+	f.buffer = append(f.buffer, p...)
+	if len(f.buffer) < tableSyncBytes {
 		return nil
 	}
 	return f.flush()

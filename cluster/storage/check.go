@@ -80,7 +80,8 @@ func (e *Engine) checkStep(ctx context.Context, pace func(bytes int) error) (pas
 		if err := e.checkFile(name, false, pace); err != nil {
 			return err
 		}
-		if c.pending = c.pending[1:]; c.bytes.Load()-c.savedAt < progressBytes {
+		c.pending = c.pending[1:]
+		if c.bytes.Load()-c.savedAt < progressBytes {
 			return nil
 		}
 		c.saved, c.savedAt = true, c.bytes.Load()
@@ -104,7 +105,8 @@ func (e *Engine) checking(ctx context.Context, part func() error) (err error) {
 	if err := e.Err(); err != nil {
 		return err
 	}
-	if err = part(); err == nil {
+	err = part()
+	if err == nil {
 		err = e.saveDamagedValues()
 	}
 	if err != nil && ctx.Err() == nil {
@@ -193,7 +195,8 @@ func (c *checker) run(ctx context.Context) {
 		c.limiter.SetLimit(rate.Limit(max(checkRateMin, 2*float64(e.fileBytes())/e.cfg.CheckInterval.Seconds())))
 		for ended := false; !ended; {
 			var err error
-			if ended, err = e.checkStep(ctx, func(bytes int) error { return c.pace(ctx, bytes) }); err != nil {
+			ended, err = e.checkStep(ctx, func(bytes int) error { return c.pace(ctx, bytes) })
+			if err != nil {
 				return
 			}
 		}

@@ -87,7 +87,8 @@ func (e *Engine) recordTable(name string, damaged bool) error {
 	e.values.writer.Lock()
 	defer e.values.writer.Unlock()
 	next := e.damage.tables.get()
-	if next.Tables = slices.DeleteFunc(slices.Clone(next.Tables), func(n string) bool { return n == name }); damaged {
+	next.Tables = slices.DeleteFunc(slices.Clone(next.Tables), func(n string) bool { return n == name })
+	if damaged {
 		next.Tables = append(next.Tables, name)
 		e.damage.found(name, name+" is damaged beyond repair", e)
 	}
@@ -127,7 +128,8 @@ func (e *Engine) cutOut(name string) (remains bool, err error) {
 			continue
 		}
 		r := lostRange{Cause: name + " is damaged"}
-		if r.From, r.To = e.damagedKeys(table); r.From == nil {
+		r.From, r.To = e.damagedKeys(table)
+		if r.From == nil {
 			continue
 		}
 		if e.readOnly || e.identity.format() < repairFormat || !replicated(r.From) {

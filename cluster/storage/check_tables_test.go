@@ -105,7 +105,8 @@ func TestParityRepairsTables(t *testing.T) {
 					must(t, s.engine.db.Compact(t.Context(), []byte("k"), []byte("l"), false))
 				}
 				wantRows(t, s, 1)
-				if wantDamage(t, s); s.Metrics().RepairedFiles != 1 {
+				wantDamage(t, s)
+				if s.Metrics().RepairedFiles != 1 {
 					t.Errorf("%d repairs are counted", s.Metrics().RepairedFiles)
 				}
 			})

@@ -61,7 +61,8 @@ func (e *Engine) apply(batch *pebble.Batch, writes []*rows.Write, sync bool) (nu
 		return 0, e.failure.fail("add a write", err)
 	}
 	e.counts.committed(writes)
-	if number, err = e.applyLast(batch, sync); err != nil {
+	number, err = e.applyLast(batch, sync)
+	if err != nil {
 		return 0, err
 	}
 	return number, e.endDamage(writes, next)
@@ -75,7 +76,8 @@ func (e *Engine) applyLast(batch *pebble.Batch, sync bool) (number uint64, err e
 	if batch.Empty() && !e.unsynced {
 		return 0, nil // every earlier write has its own sync
 	}
-	if number, err = e.numbers.mark(batch); err != nil {
+	number, err = e.numbers.mark(batch)
+	if err != nil {
 		return 0, e.failure.fail("write to the log", err)
 	}
 	e.counts.bytes.Add(uint64(batch.Len()))

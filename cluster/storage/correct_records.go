@@ -52,7 +52,8 @@ func correctChunk(block []byte, at int, log uint32) bool {
 	b := block[at:]
 	// A header says which bytes the checksum covers, so its bits must be tried one by one.
 	for bit := range 8 * min(len(b), syncHeader) {
-		if b[bit/8] ^= 1 << (bit % 8); intactBytes(block, log) > at {
+		b[bit/8] ^= 1 << (bit % 8)
+		if intactBytes(block, log) > at {
 			return true
 		}
 		b[bit/8] ^= 1 << (bit % 8)

@@ -113,7 +113,8 @@ func (e *Engine) metDamage(path string) {
 // addDamage adds the changes of the records to the batch of some writes. It returns the next version of the
 // tables' damage, for endDamage. The caller holds the lock of the values' writer.
 func (e *Engine) addDamage(batch *pebble.Batch, writes []*rows.Write) (next *tableDamage, err error) {
-	if next = e.damage.tables.after(writes); next != nil {
+	next = e.damage.tables.after(writes)
+	if next != nil {
 		err = next.save(batch)
 	}
 	return next, errors.Join(err, e.damage.values.save(batch))
@@ -149,7 +150,8 @@ func (e *Engine) saveDamage(next *tableDamage) error {
 	if err == nil && !batch.Empty() {
 		err = batch.Commit(pebble.Sync)
 	}
-	if err = cmp.Or(err, e.Err()); err != nil {
+	err = cmp.Or(err, e.Err())
+	if err != nil {
 		return err // Pebble's log may still use the batch
 	}
 	if next != nil {

@@ -50,7 +50,8 @@ func (all storeFiles) with(t *testing.T, changed string, content []byte) FS {
 	}
 	for name, data := range all {
 		if name == changed {
-			if data = content; data == nil {
+			data = content
+			if data == nil {
 				continue
 			}
 		}

@@ -51,7 +51,8 @@ func wantDamage(t *testing.T, s rows.DamageRecorder, keys ...string) {
 	t.Helper()
 	var got []string
 	for _, d := range s.Damage() {
-		if got = append(got, string(d.From)); !d.IsRow() {
+		got = append(got, string(d.From))
+		if !d.IsRow() {
 			t.Errorf("a range is damaged: %q to %q", d.From, d.To)
 		}
 	}

@@ -101,7 +101,8 @@ func (e *Engine) start() (err error) {
 		return explain(e.failure.fs, e.cfg.Dir, "list the directory", err)
 	}
 	e.hadTables = slices.ContainsFunc(names, func(name string) bool { return strings.HasSuffix(name, ".sst") })
-	if e.marks.manifest, err = e.verify(); err != nil {
+	e.marks.manifest, err = e.verify()
+	if err != nil {
 		return explain(e.failure.fs, e.cfg.Dir, "verify the store", err)
 	}
 	e.dropBallast() // the recovery may need its space
@@ -110,7 +111,8 @@ func (e *Engine) start() (err error) {
 	}
 	e.opts = e.options()
 	e.removeDamagedOptions()
-	if e.db, err = pebble.Open(e.cfg.Dir, e.opts); err != nil {
+	e.db, err = pebble.Open(e.cfg.Dir, e.opts)
+	if err != nil {
 		return e.failure.fail("open the store", err)
 	}
 	if err := e.failure.err(); err != nil {

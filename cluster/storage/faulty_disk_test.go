@@ -51,7 +51,8 @@ func TestFaultyDiskEndsTheStore(t *testing.T) {
 			}
 			_ = store.Close() // it returns the failure again
 			disk.Set(DiskFaults{})
-			if store, err = Open(cfg); err != nil {
+			store, err = Open(cfg)
+			if err != nil {
 				t.Fatal(err)
 			}
 			defer store.Close()

@@ -66,7 +66,8 @@ func sections(levels [][]pebble.SSTableInfo, size uint64) []section {
 // mostGarbage returns the section with the most garbage, and the garbage of all.
 func mostGarbage(all []section) (most section, total uint64) {
 	for _, s := range all {
-		if total += s.garbage(); s.garbage() > most.garbage() {
+		total += s.garbage()
+		if s.garbage() > most.garbage() {
 			most = s
 		}
 	}

@@ -44,7 +44,8 @@ func (r *logRecycler) Create(name string, category vfs.DiskWriteCategory) (vfs.F
 
 // Remove implements vfs.FS. A log becomes the spare, unless the spare is larger.
 func (r *logRecycler) Remove(name string) error {
-	if name = r.exchange(name); name == "" {
+	name = r.exchange(name)
+	if name == "" {
 		return nil
 	}
 	return r.FS.Remove(name)

@@ -36,7 +36,8 @@ func (f *paddedLog) Preallocate(_, _ int64) error { return nil }
 // SyncData implements vfs.File.
 func (f *paddedLog) SyncData() error {
 	if added := f.end - f.synced; added > 0 && added <= smallSync {
-		if f.smallSyncs++; f.smallSyncs > unpaddedSyncs && f.end > f.size {
+		f.smallSyncs++
+		if f.smallSyncs > unpaddedSyncs && f.end > f.size {
 			if _, err := f.WriteAt(padding[:], f.end); err != nil {
 				return err
 			}

@@ -116,7 +116,8 @@ func (p *purge) run(ctx context.Context) (err error) {
 		return err
 	}
 	for again := true; again; {
-		if again, err = p.purgeTables(ctx); err != nil {
+		again, err = p.purgeTables(ctx)
+		if err != nil {
 			return err
 		}
 	}
@@ -141,7 +142,8 @@ func (p *purge) pause(ctx context.Context) error {
 func (p *purge) await(ctx context.Context, holds func() (bool, error)) error {
 	for {
 		ok, err := holds()
-		if p.resumed = time.Now(); ok || err != nil {
+		p.resumed = time.Now()
+		if ok || err != nil {
 			return err
 		}
 		if err := p.pause(ctx); err != nil {
@@ -190,7 +192,8 @@ func (p *purge) replaceLogs(ctx context.Context, doomed []string) error {
 	return p.await(ctx, func() (bool, error) {
 		e.logs.forget() // a log that filled up during the flush must not stay as the spare
 		levels, err := e.db.SSTables()
-		if err = errors.Join(err, e.values.collector.Release()); err != nil {
+		err = errors.Join(err, e.values.collector.Release())
+		if err != nil {
 			return false, err
 		}
 		live := map[string]bool{}

@@ -26,18 +26,21 @@ func (e *Engine) replaceManifest(ctx context.Context, pause func() error) error 
 	current := old
 	for err == nil && current == old {
 		// The manifest records two keys for each table.
-		if err = cmp.Or(e.fillManifest(ctx, max(manifestBytes-size, 0)/(2*fillerTables)), pause()); err == nil {
+		err = cmp.Or(e.fillManifest(ctx, max(manifestBytes-size, 0)/(2*fillerTables)), pause())
+		if err == nil {
 			current, size, err = e.manifest()
 		}
 	}
 	// The file that names the new manifest must be durable before the old one is deleted.
-	if err = cmp.Or(err, e.syncDirectory()); err != nil {
+	err = cmp.Or(err, e.syncDirectory())
+	if err != nil {
 		return err
 	}
 	names, err := e.failure.fs.List(e.cfg.Dir)
 	for _, name := range names {
 		if number, ok := manifestNumber(name); ok && number < current && err == nil {
-			if err = e.opts.FS.Remove(e.opts.FS.PathJoin(e.cfg.Dir, name)); errors.Is(err, fs.ErrNotExist) {
+			err = e.opts.FS.Remove(e.opts.FS.PathJoin(e.cfg.Dir, name))
+			if errors.Is(err, fs.ErrNotExist) {
 				err = nil
 			}
 		}

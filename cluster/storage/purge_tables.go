@@ -38,7 +38,8 @@ func (p *purge) purgeTables(ctx context.Context) (again bool, err error) {
 			continue
 		}
 		deleted, err := p.purgeSection(ctx, s, newest)
-		if err = cmp.Or(err, p.pause(ctx)); err != nil {
+		err = cmp.Or(err, p.pause(ctx))
+		if err != nil {
 			return false, err
 		}
 		again = again || deleted
@@ -131,7 +132,8 @@ func (p *purge) touch(table pebble.SSTableInfo) (deleted bool, err error) {
 		value, err = it.ValueAndErr()
 		key, value = bytes.Clone(it.Key()), bytes.Clone(value)
 	}
-	if err = cmp.Or(errors.Join(err, it.Close()), e.Err()); err != nil {
+	err = cmp.Or(errors.Join(err, it.Close()), e.Err())
+	if err != nil {
 		return false, err
 	}
 	if key == nil {

@@ -199,7 +199,8 @@ func TestPowerLossDuringPurgesKeepsWrites(t *testing.T) {
 				n, err := h.prefix(func(from, to []byte, visit func(k, v []byte) error) error {
 					return s.Scan(inScope(from), inScope(to), func(k, v []byte) error { return visit(k[len(inScope(nil)):], v) })
 				})
-				if must(t, err); n < loss.acknowledged {
+				must(t, err)
+				if n < loss.acknowledged {
 					t.Fatalf("%d writes survived, but %d were durable", n, loss.acknowledged)
 				}
 				must(t, s.Close())
@@ -260,7 +261,8 @@ func (h *replicaHistory) purged(t *testing.T, rng *rand.Rand) (losses []powerLos
 		ops = slices.Clone(ops)
 		for i := range ops {
 			op := &ops[i]
-			if op.Key = inScope(op.Key); op.Kind == rows.DeleteRange {
+			op.Key = inScope(op.Key)
+			if op.Kind == rows.DeleteRange {
 				op.Value = inScope(op.Value)
 			}
 			if op.Splice != nil && op.Splice.Source != nil {
@@ -269,7 +271,8 @@ func (h *replicaHistory) purged(t *testing.T, rng *rand.Rand) (losses []powerLos
 			}
 		}
 		sync := rng.IntN(4) == 0
-		if must(t, write(t, s, sync, ops...)); sync {
+		must(t, write(t, s, sync, ops...))
+		if sync {
 			durable.Store(int64(n + 1))
 		}
 		switch n % 60 {

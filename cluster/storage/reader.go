@@ -43,7 +43,8 @@ func (r *Reader) open(fsys FS) (err error) {
 	if err != nil {
 		return explain(fsys, dir, "recognize the store", err)
 	}
-	if e.lock, err = pebble.LockDirectory(dir, fsys); err != nil {
+	e.lock, err = pebble.LockDirectory(dir, fsys)
+	if err != nil {
 		return explainLock(fsys, dir, err)
 	}
 	if _, err := e.verify(); err != nil {
@@ -51,7 +52,8 @@ func (r *Reader) open(fsys FS) (err error) {
 	}
 	e.opts = e.options()
 	e.opts.ReadOnly = true
-	if e.db, err = pebble.Open(dir, e.opts); err != nil {
+	e.db, err = pebble.Open(dir, e.opts)
+	if err != nil {
 		return explain(fsys, dir, "open the store", err)
 	}
 	if err := e.openValues(); err != nil {
@@ -64,7 +66,8 @@ func (r *Reader) open(fsys FS) (err error) {
 	case !known:
 		return &Error{Kind: NotOurs, Dir: dir, What: "the directory has the store of another program", Next: "use the data directory of a node"}
 	}
-	if r.id, err = e.known(row); err != nil {
+	r.id, err = e.known(row)
+	if err != nil {
 		return err
 	}
 	return e.loadDamagedValues()

@@ -75,7 +75,8 @@ func TestDeletedRowsReturnTheirSpace(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				cfg := Config{FS: Memory(), MemTableBytes: 8 << 20}
 				s := open(t, cfg)
-				if fill(t, s); test.settled {
+				fill(t, s)
+				if test.settled {
 					pass(t, time.Minute)
 				}
 				view := s.Snapshot()

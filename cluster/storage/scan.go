@@ -103,18 +103,21 @@ func (e *Engine) visitAll(s *rowScan, it *pebble.Iterator) error {
 	var buffer []byte
 	for valid := first(); valid; valid = next() {
 		value, err := it.ValueAndErr()
-		if err = cmp.Or(err, e.failure.halted()); err != nil {
+		err = cmp.Or(err, e.failure.halted())
+		if err != nil {
 			return err
 		}
 		if e.values.log.IsPointer(value) {
-			if buffer, s.result = e.readValue(it.Key(), value, buffer); s.result != nil {
+			buffer, s.result = e.readValue(it.Key(), value, buffer)
+			if s.result != nil {
 				return nil
 			}
 			value = buffer
 		}
 		s.last, s.visited, s.visiting = append(s.last[:0], it.Key()...), true, true
 		s.result = s.visit(it.Key(), value)
-		if s.visiting = false; s.result != nil {
+		s.visiting = false
+		if s.result != nil {
 			return nil
 		}
 	}

@@ -23,7 +23,8 @@ func SetAside(fsys FS, from, to string) error {
 		return explainLock(fsys, from, err)
 	}
 	err = fsys.Rename(from, to)
-	if err = errors.Join(err, lock.Close()); err != nil {
+	err = errors.Join(err, lock.Close())
+	if err != nil {
 		return explain(fsys, from, "set the store aside", err)
 	}
 	if err := syncDir(fsys, fsys.PathDir(to)); err != nil {

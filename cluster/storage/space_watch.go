@@ -122,7 +122,8 @@ func (w *spaceWatch) measure() (err error) {
 	if size != w.ballast {
 		w.held = e.resizeBallast(w.ballast, size)
 	}
-	if w.ballast = size; !now.Full && size > 0 && size < u.ballastMax() {
+	w.ballast = size
+	if !now.Full && size > 0 && size < u.ballastMax() {
 		w.measureAt.Store(logged + ballastStep)
 	}
 	w.latest.Store(&now)

@@ -22,7 +22,8 @@ type values struct {
 // openValues follows the opening of Pebble, and precedes the first read of a row.
 func (e *Engine) openValues() (err error) {
 	v := &e.values
-	if v.log, err = valuelog.Open(e.db, e.failure.fs, e.cfg.Dir); err == nil {
+	v.log, err = valuelog.Open(e.db, e.failure.fs, e.cfg.Dir)
+	if err == nil {
 		v.writer = valuelog.NewWriter(v.log)
 		v.writer.FileBytes = cmp.Or(uint64(max(e.cfg.ValueFileBytes, 0)), v.writer.FileBytes)
 		v.writer.GroupBytes = cmp.Or(uint64(max(e.cfg.ValueGroupBytes, 0)), v.writer.GroupBytes)
@@ -99,7 +100,8 @@ func (e *Engine) collectValues() (stop func()) {
 		defer close(done)
 		var err error
 		defer e.failure.guard(&err)
-		if err = e.aroundDamage(func() error { return e.values.collector.Run(ctx) }); err != nil {
+		err = e.aroundDamage(func() error { return e.values.collector.Run(ctx) })
+		if err != nil {
 			_ = e.failure.fail("collect value files", err)
 		}
 	}()

@@ -70,7 +70,8 @@ func newReplicaHistory(rng *rand.Rand, length int) *replicaHistory {
 func (h *replicaHistory) prefix(scan func(from, to []byte, visit func(k, v []byte) error) error) (n int, err error) {
 	got := map[string]string{}
 	err = scan([]byte("k"), []byte("l"), func(k, v []byte) error {
-		if got[string(k)] = string(v); string(k) == "kn" {
+		got[string(k)] = string(v)
+		if string(k) == "kn" {
 			n = int(binary.BigEndian.Uint32(v))
 		}
 		return nil
@@ -105,7 +106,8 @@ func testPowerLosses(t *testing.T, first, end uint64) {
 				for _, loss := range h.live(t, disk, from, 60*round, rng) {
 					s := open(t, Config{FS: loss.disk.FS(), MemTableBytes: 1 << 20})
 					n, err := h.prefix(s.Scan)
-					if must(t, err); n < loss.acknowledged {
+					must(t, err)
+					if n < loss.acknowledged {
 						t.Fatalf("%d writes survived, but %d were durable", n, loss.acknowledged)
 					}
 					must(t, s.Close())

@@ -24,7 +24,8 @@ func (e *Engine) verify() (mark, error) {
 	}
 	name := fsys.PathBase(found.ManifestFilename)
 	var manifest mark
-	if manifest.number, _ = manifestNumber(name); manifest.number == marked.number {
+	manifest.number, _ = manifestNumber(name)
+	if manifest.number == marked.number {
 		manifest = marked
 	}
 	intact, err := e.verifyOrCorrect(name, 0, manifest.length)
@@ -79,7 +80,8 @@ func verifyFile(fsys FS, dir, name string, log uint32, synced uint64) (intact ui
 		return 0, err
 	}
 	scan, err := scanRecords(f, log)
-	switch err = errors.Join(err, f.Close()); {
+	err = errors.Join(err, f.Close())
+	switch {
 	case err != nil:
 		return 0, err
 	case scan.intact < synced:

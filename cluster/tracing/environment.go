@@ -67,7 +67,8 @@ func (e environment) exporters() []string {
 // applies only if traces were asked for.
 func (e environment) endpoint(grpc, wanted bool) (endpoint string, exact bool) {
 	for i, name := range []string{"OTEL_EXPORTER_OTLP_TRACES_ENDPOINT", "OTEL_EXPORTER_OTLP_ENDPOINT"} {
-		if endpoint = e.get(name); endpoint == "" {
+		endpoint = e.get(name)
+		if endpoint == "" {
 			continue
 		}
 		if grpc && !strings.Contains(endpoint, "://") &&

@@ -55,7 +55,8 @@ func TestEnvironment(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got = fmt.Sprint(target, " ", cfg.Sample); cfg.grpc {
+			got = fmt.Sprint(target, " ", cfg.Sample)
+			if cfg.grpc {
 				got += " grpc"
 			}
 		}

@@ -178,7 +178,8 @@ func (t *Tracer) Extract(h http.Header) *messages.TraceContext {
 	// The list may be split over several headers, of which the propagator would read the first.
 	var members []string
 	for member := range strings.SplitSeq(strings.Join(h["Tracestate"], ","), ",") {
-		if member = strings.Trim(member, " \t"); member != "" {
+		member = strings.Trim(member, " \t")
+		if member != "" {
 			members = append(members, member)
 		}
 	}

@@ -41,7 +41,8 @@ func countElements(d protoreflect.MessageDescriptor, b []byte, left *int, depth 
 	}
 	fields := d.Fields()
 	for len(b) > 0 {
-		if *left--; *left < 0 {
+		*left--
+		if *left < 0 {
 			return fmt.Errorf("too many elements")
 		}
 		number, kind, n := protowire.ConsumeTag(b)
@@ -50,7 +51,8 @@ func countElements(d protoreflect.MessageDescriptor, b []byte, left *int, depth 
 		}
 		b = b[n:]
 		if kind != protowire.BytesType {
-			if n = protowire.ConsumeFieldValue(number, kind, b); n < 0 {
+			n = protowire.ConsumeFieldValue(number, kind, b)
+			if n < 0 {
 				return protowire.ParseError(n)
 			}
 			b = b[n:]

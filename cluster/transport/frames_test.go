@@ -56,7 +56,8 @@ func TestSharedBytesCountForTheLimits(t *testing.T) {
 		}
 	}
 	chunk := q.chunks[0]
-	if q.clear(0); q.queued() != 0 || chunk.Len() != 0 {
+	q.clear(0)
+	if q.queued() != 0 || chunk.Len() != 0 {
 		t.Errorf("the cleared queue counts %d bytes, and its chunk has %d", q.queued(), chunk.Len())
 	}
 }

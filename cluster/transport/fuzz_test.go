@@ -28,7 +28,8 @@ func FuzzFrame(f *testing.F) {
 			if err != nil {
 				break
 			}
-			if total += len(body); len(body) >= most || total > len(b) {
+			total += len(body)
+			if len(body) >= most || total > len(b) {
 				t.Fatalf("record of %d bytes, %d in all, out of %d", len(body), total, len(b))
 			}
 		}

@@ -17,7 +17,8 @@ type stalledConn struct {
 func (*stalledConn) SetReadDeadline(time.Time) error { return nil }
 
 func (c *stalledConn) Read(b []byte) (int, error) {
-	if c.expired--; c.expired >= 0 {
+	c.expired--
+	if c.expired >= 0 {
 		return 0, os.ErrDeadlineExceeded
 	}
 	return copy(b, "ack"), nil

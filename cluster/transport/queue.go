@@ -115,7 +115,8 @@ func (q *queue) push(target, sender string, m proto.Message, frames *protocol.Sp
 		return DropInvalid
 	}
 	q.bytes += last.Len() - before
-	if q.count++; q.count == 1 {
+	q.count++
+	if q.count == 1 {
 		sched.Notify(q.wake)
 	}
 	return 0
@@ -149,7 +150,8 @@ func appendEnvelope(chunk *protocol.SpliceBuffer, header []byte, m proto.Message
 	if err != nil || len(b) != end {
 		return false
 	}
-	if chunk.Own = b; frames != nil {
+	chunk.Own = b
+	if frames != nil {
 		chunk.Append(frames)
 	}
 	return true

@@ -57,7 +57,8 @@ func (r *recordReader) next() (kind byte, body []byte, err error) {
 	}
 	var record []byte
 	if int(length) <= r.r.Size() {
-		if record, err = r.r.Peek(int(length)); err == nil {
+		record, err = r.r.Peek(int(length))
+		if err == nil {
 			r.unread = int(length)
 		}
 	} else {

@@ -58,7 +58,8 @@ func (f *file) yamlSetting(key, value *yaml.Node) {
 		s.List, items = true, value.Content
 	}
 	for _, item := range items {
-		switch item = resolved(item); {
+		item = resolved(item)
+		switch {
 		case item.Tag == "!!null":
 		case !strings.HasPrefix(item.Tag, "!!") || item.Tag == "!!binary":
 			f.problem(item.Line, key.Value, "%s has the tag %s, which is not supported; write the value itself", key.Value, item.Tag)

@@ -88,7 +88,8 @@ func Generate(ctx context.Context, root fs.FS, module string, sources ...string)
 			continue
 		}
 		file.Name, file.Notes = ServiceFile(file.Name), nil
-		if file.Content, err = services[f].Content(); err != nil {
+		file.Content, err = services[f].Content()
+		if err != nil {
 			return nil, fmt.Errorf("generate code for the services of %s: %w", f.Desc.Path(), err)
 		}
 		files = append(files, file)

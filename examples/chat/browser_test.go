@@ -152,7 +152,8 @@ func newNodes(t *testing.T, origin, mockURL string) *nodes {
 	addr := func(offset int) string { return fmt.Sprint("127.0.0.1:", first+offset) }
 	n, dir := &nodes{t: t, mockURL: mockURL}, t.TempDir()
 	accessFile := filepath.Join(dir, "access.yaml")
-	if n.token, err = createAccessFile(accessFile); err != nil {
+	n.token, err = createAccessFile(accessFile)
+	if err != nil {
 		t.Fatal(err)
 	}
 	for i := range n.args {
@@ -165,7 +166,8 @@ func newNodes(t *testing.T, origin, mockURL string) *nodes {
 		}
 		n.start(i)
 		t.Cleanup(func() {
-			if n.kill(i); t.Failed() {
+			n.kill(i)
+			if t.Failed() {
 				t.Logf("log of %s:\n%s", name, &n.logs[i])
 			}
 		})

@@ -56,7 +56,8 @@ func behaviors(mockAddr string) []*actors.Behavior {
 func run(command func(ctx context.Context, args []string) error, args []string) {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	err := command(ctx, args)
-	if stop(); err != nil {
+	stop()
+	if err != nil {
 		fmt.Fprintln(os.Stderr, "chat:", err)
 		os.Exit(1)
 	}

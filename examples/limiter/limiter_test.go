@@ -77,7 +77,8 @@ func TestRetryAfter(t *testing.T) {
 				t.Fatalf("rate %g: got %v, %v after the time it named", rate, got, err)
 			}
 			for got.GetAllowed() { // tokens from rounding up
-				if got, err = limiter.Allow.Call(t.Context(), g.world, "k", &pb.AllowRequest{}); err != nil {
+				got, err = limiter.Allow.Call(t.Context(), g.world, "k", &pb.AllowRequest{})
+				if err != nil {
 					t.Fatal(err)
 				}
 			}

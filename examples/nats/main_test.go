@@ -37,7 +37,8 @@ func TestEventsReachJetStream(t *testing.T) {
 	defer a.js.Conn().Close()
 	var requests atomic.Int64
 	endpoint := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if a.ServeHTTP(w, r); requests.Add(1) == 2 {
+		a.ServeHTTP(w, r)
+		if requests.Add(1) == 2 {
 			panic(http.ErrAbortHandler)
 		}
 	}))

@@ -25,7 +25,8 @@ func TestScreenOfUnshippedOrders(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if w.Advance(time.Minute); i%3 < 2 {
+		w.Advance(time.Minute)
+		if i%3 < 2 {
 			want = slices.Insert(want, 0, 100+i)
 		}
 	}

@@ -25,7 +25,8 @@ type grain struct {
 
 func (g *grain) Init(ctx cluster.GrainContext) {
 	var err error
-	if g.state, err = g.store.Load(ctx.Identity()); err != nil {
+	g.state, err = g.store.Load(ctx.Identity())
+	if err != nil {
 		panic(err)
 	}
 }

@@ -83,7 +83,8 @@ func history(v actors.View[*pb.Room], m *pb.HistoryRequest) (*pb.HistoryReply, e
 	limit = min(limit, pageMax)
 	reply := &pb.HistoryReply{}
 	for _, post := range posts.Range(v, actors.OrderedKey(m.GetAfter()+1), "") {
-		if reply.More = len(reply.Posts) == limit; reply.More {
+		reply.More = len(reply.Posts) == limit
+		if reply.More {
 			break
 		}
 		reply.Posts = append(reply.Posts, post)

@@ -69,7 +69,8 @@ func TestClients(t *testing.T) {
 			got := run(t, test.command[0], test.command[1:]...)
 			// A slow node may retry a first attempt itself.
 			got = strings.ReplaceAll(got, "command: 2 replayed", "command: 2 new")
-			if got = regexp.MustCompile(`lag \d+ms`).ReplaceAllString(got, "lag 0ms"); got != test.want {
+			got = regexp.MustCompile(`lag \d+ms`).ReplaceAllString(got, "lag 0ms")
+			if got != test.want {
 				t.Errorf("got:\n%swant:\n%s", got, test.want)
 			}
 		})

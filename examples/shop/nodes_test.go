@@ -39,7 +39,8 @@ func startNodes(t *testing.T, program, origin string) *nodes {
 			t.Fatal(err)
 		}
 		t.Cleanup(func() {
-			if c.Wait(); t.Failed() {
+			c.Wait()
+			if t.Failed() {
 				t.Logf("log of %s:\n%s", name, &log)
 			}
 		})

@@ -30,7 +30,8 @@ func run(r *workflow.Run, steps number) (sum number, err error) {
 		return nil, actors.Reject(workflow.CodeTooLarge, "a run has at most %d steps", workflow.StepsMax)
 	}
 	for i := range int(steps.GetValue()) {
-		if sum, err = workflow.Task(r, "step "+strconv.Itoa(i+1), increment, sum).Get(); err != nil {
+		sum, err = workflow.Task(r, "step "+strconv.Itoa(i+1), increment, sum).Get()
+		if err != nil {
 			return nil, err
 		}
 	}

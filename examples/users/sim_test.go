@@ -58,7 +58,8 @@ func holdsClaim(c *sim.Client) error {
 	}
 	claim, errClaim := users.Owner.Call(c.Context(), c, before.GetEmail(), &pb.Empty{})
 	after, err := users.Get.Call(c.Context(), c, key, &pb.Empty{})
-	if err = errors.Join(errClaim, err); err == nil && after.GetEmailChanges() == before.GetEmailChanges() && claim.GetOwner() != key {
+	err = errors.Join(errClaim, err)
+	if err == nil && after.GetEmailChanges() == before.GetEmailChanges() && claim.GetOwner() != key {
 		return fmt.Errorf("%s has %s, which belongs to %q", key, before.GetEmail(), claim.GetOwner())
 	}
 	return err

@@ -27,7 +27,8 @@ func (l *Ledger) Charge(_ context.Context, order string, cents int64) (bool, err
 		return paid, nil
 	}
 	paid := !l.canceled[order] && cents <= l.limit
-	if l.answers[order] = paid; paid {
+	l.answers[order] = paid
+	if paid {
 		l.Paid[order] = cents
 	}
 	return paid, nil

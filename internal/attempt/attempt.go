@@ -74,7 +74,8 @@ func (a *Attempt) Report(ctx context.Context, report []byte) error {
 	var refused error
 	err := a.Wait.Wait(ctx, func(wake func()) {
 		a.Deliver(report, func(err error) {
-			if refused = err; err == nil {
+			refused = err
+			if err == nil {
 				a.reported.Store(&report)
 			}
 			wake()

@@ -76,7 +76,8 @@ func Failure(err error) *messages.Rejection {
 	if e, ok := errors.AsType[*Error](err); ok {
 		code, text = e.Code, cmp.Or(e.Message, text)
 	}
-	if text = strings.ToValidUTF8(text, "\uFFFD"); len(text) > messageBytesMax {
+	text = strings.ToValidUTF8(text, "\uFFFD")
+	if len(text) > messageBytesMax {
 		text = strings.ToValidUTF8(text[:messageBytesMax], "")
 	}
 	return &messages.Rejection{Code: code, Message: text}

@@ -273,7 +273,8 @@ func TestEveryInterruptionIsVisible(t *testing.T) {
 			mu.Lock()
 			defer mu.Unlock()
 			s.Store.ServeHTTP(w, r) // the response leaves when this function returns
-			if seen = append(seen, states(t, s.Location("shop"))); seen[len(seen)-1] == "b:complete" {
+			seen = append(seen, states(t, s.Location("shop")))
+			if seen[len(seen)-1] == "b:complete" {
 				wantContent(t, s.Location("shop/b"), "rows", s3test.Identity)
 			}
 			return true
@@ -298,7 +299,8 @@ func TestDamageIsListed(t *testing.T) {
 	s.Put("changed/"+ManifestName, append(s.Get("changed/"+ManifestName), ' '))
 	s.Put("sealed/"+FileName(1)+".age", s.Get("sealed/" + FileName(1) + ".age")[:100])
 	entries, err := List(t.Context(), s.Location(""))
-	if check(t, err); len(entries) != 4 {
+	check(t, err)
+	if len(entries) != 4 {
 		t.Fatalf("%+v", entries)
 	}
 	for _, e := range entries {

@@ -84,7 +84,8 @@ func Create(ctx context.Context, location string, recipients []string) (*Draft, 
 		return nil, fmt.Errorf("%s has the name of an incomplete backup; choose another one", p)
 	}
 	d := &Draft{location: p.String(), files: map[string]storedSum{}}
-	if d.recipients, err = parseRecipients(recipients); err != nil {
+	d.recipients, err = parseRecipients(recipients)
+	if err != nil {
 		return nil, err
 	}
 	if len(d.recipients) > 0 {
@@ -206,7 +207,8 @@ func (d *Draft) Commit(m *messages.BackupManifest) error {
 		return err
 	}
 	if len(d.recipients) > 0 {
-		if names, err = d.writeSummary(m); err != nil {
+		names, err = d.writeSummary(m)
+		if err != nil {
 			return err
 		}
 	}

@@ -60,10 +60,12 @@ func (f *Files) load(identities []age.Identity) (err error) {
 	if err != nil {
 		return err
 	}
-	if f.identities = identities; len(identities) == 0 {
+	f.identities = identities
+	if len(identities) == 0 {
 		return ErrNoIdentity
 	}
-	if f.Manifest, f.Sums, err = readManifest(f.Open); err != nil {
+	f.Manifest, f.Sums, err = readManifest(f.Open)
+	if err != nil {
 		return err
 	}
 	if want := summaryOf(f.Manifest); sum.ID != want.ID || sum.Cluster != want.Cluster || !sum.Time.Equal(want.Time) {

@@ -56,7 +56,8 @@ func parseIdentities(texts []string) ([]age.Identity, error) {
 	var all []age.Identity
 	for _, text := range texts {
 		parsed, err := age.ParseIdentities(strings.NewReader(text))
-		switch text = strings.TrimSpace(text); {
+		text = strings.TrimSpace(text)
+		switch {
 		case err == nil:
 			all = append(all, parsed...)
 		case strings.HasPrefix(text, "age1"):

@@ -127,10 +127,12 @@ func Join(location, name string) string {
 
 // connect parses a location, and opens its bucket if it has one. The caller calls done.
 func connect(location string) (p place, bucket *s3.Bucket, done func(), err error) {
-	if p, err = parse(location); err != nil || !p.remote() {
+	p, err = parse(location)
+	if err != nil || !p.remote() {
 		return p, nil, func() {}, err
 	}
-	if bucket, err = s3.Open(p.bucket); err != nil {
+	bucket, err = s3.Open(p.bucket)
+	if err != nil {
 		return p, nil, nil, err
 	}
 	return p, bucket, bucket.Close, nil

@@ -104,7 +104,8 @@ func (s *Schedule) Complete(now time.Time) error {
 // runsOften reports whether the schedule runs more than KeepMax times in a period.
 func (s *Schedule) runsOften(from, to time.Time) bool {
 	for range KeepMax + 1 {
-		if from = s.next(from); from.After(to) {
+		from = s.next(from)
+		if from.After(to) {
 			return false
 		}
 	}

@@ -62,7 +62,8 @@ func (w *world) backUp(r Result) {
 func (w *world) sweep(missing ...uint64) {
 	inv := Inventory{Unavailable: map[Place]string{}}
 	for _, b := range w.Backups {
-		if inv.Unavailable[b.Place] = ""; slices.Contains(missing, b.Number) {
+		inv.Unavailable[b.Place] = ""
+		if slices.Contains(missing, b.Number) {
 			inv.Unavailable[b.Place] = "gone"
 		}
 	}
@@ -152,11 +153,13 @@ func TestSupersededAttemptCannotCount(t *testing.T) {
 		}
 		// Its writer may still add files.
 		deleted := Inventory{Deleted: map[Place]bool{old.Place: true}}
-		if w.Reconcile(deleted); len(w.Garbage) != 1 || w.Garbage[0].Place != old.Place {
+		w.Reconcile(deleted)
+		if len(w.Garbage) != 1 || w.Garbage[0].Place != old.Place {
 			t.Errorf("%s: the garbage is %v", name, w.Garbage)
 		}
 		w.pass(DefaultTimeLimit)
-		if w.Reconcile(deleted); len(w.Garbage) != 0 {
+		w.Reconcile(deleted)
+		if len(w.Garbage) != 0 {
 			t.Errorf("%s: after the time limit, the garbage is %v", name, w.Garbage)
 		}
 	}
@@ -172,7 +175,8 @@ func TestRetriesBackOff(t *testing.T) {
 			t.Fatal(err)
 		}
 		delay := w.view().NextRun.Sub(w.now)
-		if w.pass(delay - 1); w.Due(w.now.Add(day)) {
+		w.pass(delay - 1)
+		if w.Due(w.now.Add(day)) {
 			t.Fatalf("an attempt is due before its delay of %v", delay)
 		}
 		w.pass(1)
@@ -275,13 +279,16 @@ func TestClockJumps(t *testing.T) {
 func TestOverdue(t *testing.T) {
 	w := newWorld(t, Schedule{Location: "/b", Cron: "@daily"})
 	w.backUp(Result{})
-	if w.pass(23*time.Hour + 49*time.Minute); w.view().Overdue {
+	w.pass(23*time.Hour + 49*time.Minute)
+	if w.view().Overdue {
 		t.Error("overdue 59 minutes after its time")
 	}
-	if w.pass(2 * time.Minute); !w.view().Overdue {
+	w.pass(2 * time.Minute)
+	if !w.view().Overdue {
 		t.Error("not overdue 61 minutes after its time")
 	}
-	if w.begin("n1"); w.view().Overdue {
+	w.begin("n1")
+	if w.view().Overdue {
 		t.Error("overdue during its first attempt")
 	}
 }

@@ -56,7 +56,8 @@ func startSeaweedFS(t *testing.T) {
 	}()
 	t.Cleanup(func() {
 		server.Process.Kill()
-		if <-ended; t.Failed() {
+		<-ended
+		if t.Failed() {
 			t.Log(output.String())
 		}
 	})
@@ -65,7 +66,8 @@ func startSeaweedFS(t *testing.T) {
 	check(t, err)
 	for {
 		client.MakeBucket(ctx, s3test.Bucket, minio.MakeBucketOptions{}) // the probe fails if this never succeeds
-		if err = Probe(ctx, "s3://"+s3test.Bucket); err == nil {
+		err = Probe(ctx, "s3://"+s3test.Bucket)
+		if err == nil {
 			return
 		}
 		if sched.Sleep(ctx, 100*time.Millisecond) != nil {

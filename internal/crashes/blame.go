@@ -99,7 +99,8 @@ func (g *Guard) suspects(d *Death) (suspects, others []Running) {
 func (g *Guard) charge(r *record, c *messages.Crash) {
 	now := g.cfg.Clock()
 	c.Time, c.Node = r.after(now), g.cfg.Node
-	if r.add(c); r.held(now) && r.described() {
+	r.add(c)
+	if r.held(now) && r.described() {
 		g.logHold(r)
 	}
 	if r.Kind == "" || c.GetWeight() != weightNamed && !r.held(now) {

@@ -192,14 +192,16 @@ func (run Run) End() {
 }
 
 func (g *Guard) write(slot int, work Running) {
-	if g.slots[slot] = work; g.watching && slot < Slots {
+	g.slots[slot] = work
+	if g.watching && slot < Slots {
 		g.cfg.Recorder.Write(slot, work)
 	}
 }
 
 // watch records all work until a time of the steady clock.
 func (g *Guard) watch(until int64) {
-	if g.watchUntil = max(g.watchUntil, until); g.watching {
+	g.watchUntil = max(g.watchUntil, until)
+	if g.watching {
 		return
 	}
 	g.watching = true

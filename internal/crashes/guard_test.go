@@ -107,7 +107,8 @@ func TestCrashesUntilWorkIsHeld(t *testing.T) {
 			if n.Admit(task("other")) != nil || n.Admit(call("other")) != nil {
 				t.Error("other work of the actor is refused")
 			}
-			if n.start(nil); n.Admit(tc.work).GetHold() == 0 {
+			n.start(nil)
+			if n.Admit(tc.work).GetHold() == 0 {
 				t.Fatal("a restart ended the hold")
 			}
 			if tc.pause == 0 {
@@ -118,7 +119,8 @@ func TestCrashesUntilWorkIsHeld(t *testing.T) {
 			if got := n.crashesOf(tc.work, end); got != 1 {
 				t.Fatalf("held again after %d crashes, want 1", got)
 			}
-			if n.pass(3 * tc.pause); n.Admit(tc.work) == nil {
+			n.pass(3 * tc.pause)
+			if n.Admit(tc.work) == nil {
 				t.Error("the second pause is not longer")
 			}
 		})
@@ -135,7 +137,8 @@ func TestNothingIsRecordedNormally(t *testing.T) {
 	n.kill()
 	n.try(call("interrupted"))
 	n.kill()
-	if n.pass(watchTime + time.Second); n.Concerns("job") || n.alive != 0 {
+	n.pass(watchTime + time.Second)
+	if n.Concerns("job") || n.alive != 0 {
 		t.Error("the node still watches")
 	}
 }
@@ -188,7 +191,8 @@ func TestOnlyTheCauseIsHeld(t *testing.T) {
 				n.kill()
 				crashes++
 			}
-			if n.pass(50 * time.Millisecond); crashes > 15 || tick > 20_000 {
+			n.pass(50 * time.Millisecond)
+			if crashes > 15 || tick > 20_000 {
 				t.Fatalf("exit after %d ticks: not held after %d crashes and %d ticks", after, crashes, tick)
 			}
 		}
@@ -224,7 +228,8 @@ func TestHandlerPausesAfterManyCrashes(t *testing.T) {
 	if n.Admit(call("new")).GetHold() == 0 || n.Admit(task("x")) != nil {
 		t.Errorf("want only the handler held; holds: %+v", n.Holds())
 	}
-	if n.pass(handlerPause); n.Admit(call("new")) != nil {
+	n.pass(handlerPause)
+	if n.Admit(call("new")) != nil {
 		t.Error("the handler is held after its pause")
 	}
 }
@@ -243,7 +248,8 @@ func TestNodesShareRecords(t *testing.T) {
 	}
 	a.Heard(c.Tick())
 	c.Release(hold)
-	if c.Heard(a.News()); c.Admit(w) != nil {
+	c.Heard(a.News())
+	if c.Admit(w) != nil {
 		t.Error("an older record undid the retry")
 	}
 	run, _ := c.try(w)
@@ -251,7 +257,8 @@ func TestNodesShareRecords(t *testing.T) {
 	c.pass(settleTime)
 	c.pass(2 * namedMemory)
 	c.Heard(a.News())
-	if a.Heard(c.News()); a.Admit(w) != nil || c.Admit(w) != nil {
+	a.Heard(c.News())
+	if a.Admit(w) != nil || c.Admit(w) != nil {
 		t.Error("a node that was away holds the task again")
 	}
 }
@@ -281,10 +288,12 @@ func TestRetryWithoutFixCrashesOneNode(t *testing.T) {
 	a.try(w)
 	a.crash()
 	b.LinkChanged("a", true)
-	if b.pass(returnTime / 2); b.Admit(w) == nil || b.Admit(task("other")) != nil {
+	b.pass(returnTime / 2)
+	if b.Admit(w) == nil || b.Admit(task("other")) != nil {
 		t.Error("want only the suspect to wait for the failed node")
 	}
-	if b.pass(returnTime); b.Admit(w) != nil {
+	b.pass(returnTime)
+	if b.Admit(w) != nil {
 		t.Error("the suspect still waits for a node that does not return")
 	}
 }

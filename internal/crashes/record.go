@@ -93,7 +93,8 @@ func (r *record) heldUntil() int64 {
 	var total uint32
 	further := -1
 	for _, c := range r.Crashes {
-		if total += c.GetWeight(); total >= weightHeld && c.GetWeight() > 0 {
+		total += c.GetWeight()
+		if total >= weightHeld && c.GetWeight() > 0 {
 			further++
 		}
 	}

@@ -41,7 +41,8 @@ func (g *Guard) Tick() *messages.CrashRecords {
 		g.sweptAt = now
 		g.sweep()
 	}
-	if g.save(); !g.unsent && now-g.sentAt < int64(repeatInterval) {
+	g.save()
+	if !g.unsent && now-g.sentAt < int64(repeatInterval) {
 		return nil
 	}
 	g.unsent, g.sentAt = false, now

@@ -21,7 +21,8 @@ func copyOwner(f *os.File, from fs.FileInfo, mode fs.FileMode) error {
 	if !ok || !known || has.Uid == want.Uid && has.Gid == want.Gid {
 		return nil
 	}
-	if err = f.Chown(int(want.Uid), int(want.Gid)); err == nil {
+	err = f.Chown(int(want.Uid), int(want.Gid))
+	if err == nil {
 		return nil
 	}
 	sameGroup := f.Chown(-1, int(want.Gid)) == nil

@@ -43,7 +43,8 @@ func ReplaceLike(name, like string, content []byte, mode fs.FileMode) (err error
 	if err == nil {
 		_, err = f.Write(content)
 	}
-	if err = errors.Join(err, f.Chmod(mode), f.Sync(), f.Close()); err != nil {
+	err = errors.Join(err, f.Chmod(mode), f.Sync(), f.Close())
+	if err != nil {
 		return err
 	}
 	if err := os.Rename(f.Name(), name); err != nil {
@@ -65,10 +66,12 @@ func Create(name string, write func(io.Writer) error) (err error) {
 			_ = os.Remove(f.Name()) // after a rename there is nothing to remove
 		}
 	}()
-	if err = write(f); err == nil {
+	err = write(f)
+	if err == nil {
 		err = f.Sync()
 	}
-	if err = errors.Join(err, f.Close()); err != nil {
+	err = errors.Join(err, f.Close())
+	if err != nil {
 		return err
 	}
 	if err := os.Rename(f.Name(), name); err != nil {

@@ -35,7 +35,8 @@ func ClaimPorts(ctx context.Context) (first int, release func(), err error) {
 		free := true
 		for port := first; free && port < first+PortsPerBlock; port++ {
 			var l net.Listener
-			if l, err = listen(port); err == nil {
+			l, err = listen(port)
+			if err == nil {
 				err = l.Close()
 			}
 			free = err == nil

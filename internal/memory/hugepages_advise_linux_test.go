@@ -34,7 +34,8 @@ func TestLaterAllocationsAreAdvised(t *testing.T) {
 	}
 	advise(64 << 20)
 	var stats runtime.MemStats
-	if runtime.ReadMemStats(&stats); stats.HeapSys-stats.HeapReleased > 16<<20 {
+	runtime.ReadMemStats(&stats)
+	if stats.HeapSys-stats.HeapReleased > 16<<20 {
 		t.Errorf("the heap keeps %d bytes after the advice", stats.HeapSys-stats.HeapReleased)
 	}
 	if !advised(t, make([]byte, 16<<20)) {

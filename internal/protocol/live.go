@@ -83,7 +83,8 @@ func (c *LiveCursor) Prepare(call *messages.Call, wait time.Duration) {
 // Advance takes a reply for which IsLiveValue holds, and reports whether the reply carries a new value.
 func (c *LiveCursor) Advance(r *messages.Reply) (changed bool) {
 	digest, index := r.GetDigest(), r.GetIndex()
-	if c.Ignored = len(digest) == 0; c.Ignored {
+	c.Ignored = len(digest) == 0
+	if c.Ignored {
 		digest, index = LiveDigest(r), 0
 	}
 	changed = !r.GetUnchanged() && !bytes.Equal(LiveContent(digest), LiveContent(c.Digest))

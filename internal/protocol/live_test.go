@@ -38,7 +38,8 @@ func TestCursorComparesRepliesOfEarlierReleases(t *testing.T) {
 		t.Fatalf("want no change and no pause, got %+v", c)
 	}
 	call := &messages.Call{}
-	if c.Prepare(call, time.Hour); call.GetMinIndex() != 7 || LiveWait(call) != LiveWaitMax {
+	c.Prepare(call, time.Hour)
+	if call.GetMinIndex() != 7 || LiveWait(call) != LiveWaitMax {
 		t.Errorf("the next poll is %v", call)
 	}
 }

@@ -23,7 +23,8 @@ func TestIDs(t *testing.T) {
 		}
 		seen[id] = true
 	}
-	if row.Uid = "stored"; TaskIDOf("d", 9, row) != "stored" {
+	row.Uid = "stored"
+	if TaskIDOf("d", 9, row) != "stored" {
 		t.Error("the stored ID is not used")
 	}
 }

@@ -69,7 +69,8 @@ func (c *conversion) run() error {
 		more = false
 		for old := c.sources.first; old <= c.sources.last; old++ {
 			last := c.lastRound(c.survey.sources[old])
-			if more = more || last > c.round; last < c.round {
+			more = more || last > c.round
+			if last < c.round {
 				continue
 			}
 			if err := c.read(old); err != nil {

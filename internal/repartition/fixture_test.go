@@ -102,7 +102,8 @@ func (m *memory) convert(t *testing.T, count uint32) (*memory, *Report) {
 				if c.GetNumber() != next[p] {
 					return fmt.Errorf("partition %d gets chunk %d, want %d", p, c.GetNumber(), next[p])
 				}
-				if next[p]++; c.GetLast() {
+				next[p]++
+				if c.GetLast() {
 					out.applied[p] = c.GetApplied()
 					done++
 				}
@@ -110,7 +111,8 @@ func (m *memory) convert(t *testing.T, count uint32) (*memory, *Report) {
 				return nil
 			}))
 		}
-		if report = plan.Report(); err != nil || done != int(count) {
+		report = plan.Report()
+		if err != nil || done != int(count) {
 			t.Fatalf("%d of %d partitions are complete: %v", done, count, err)
 		}
 	}

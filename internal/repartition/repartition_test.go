@@ -134,7 +134,8 @@ func TestSessionsReachTheirActors(t *testing.T) {
 		out, report := m.convert(t, to)
 		found, copies := 0, uint64(0)
 		out.each("session", func(p uint64, _ *messages.Row, row *rows.Parsed) {
-			if copies++; out.of(actors.ActorID{Kind: "user", Key: row.Client}) == p {
+			copies++
+			if out.of(actors.ActorID{Kind: "user", Key: row.Client}) == p {
 				found++
 			}
 		})
@@ -272,7 +273,8 @@ func TestRepeatedEventsAreCounted(t *testing.T) {
 		got, gaps := unreadOf(t, out)
 		repeated := 0
 		for name, texts := range want {
-			if repeated += len(got[name]) - len(texts); slices.ContainsFunc(texts, func(s string) bool { return !slices.Contains(got[name], s) }) {
+			repeated += len(got[name]) - len(texts)
+			if slices.ContainsFunc(texts, func(s string) bool { return !slices.Contains(got[name], s) }) {
 				t.Errorf("subscription %s misses an event", name)
 			}
 		}

@@ -49,7 +49,8 @@ func TestRewind(t *testing.T) {
 	for _, sort := range []string{"timer", "due"} {
 		count := 0
 		out.each(sort, func(_ uint64, _ *messages.Row, p *rows.Parsed) {
-			if count++; p.Due != timers[p.Name].want {
+			count++
+			if p.Due != timers[p.Name].want {
 				t.Errorf("the %s row of %q is due %v after the backup", sort, p.Name, time.Duration(p.Due-date))
 			}
 		})

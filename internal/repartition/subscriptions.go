@@ -94,7 +94,8 @@ func (c *conversion) lastRound(s *source) (round int) {
 
 func (c *conversion) event(_ *messages.Row, p *rows.Parsed) error {
 	notes := c.survey.sources[c.old]
-	if c.events++; c.eventRound(notes, p.Kind, c.events) != c.round || p.Kind == "" { // an erased event has no actor
+	c.events++
+	if c.eventRound(notes, p.Kind, c.events) != c.round || p.Kind == "" { // an erased event has no actor
 		return nil
 	}
 	t, err := c.targetOf(p.Kind, p.Key)
@@ -137,7 +138,8 @@ func (c *conversion) catalog(p *rows.Parsed) error {
 	catalog.Partitions = c.to
 	row, _ := p.Value.(*messages.ActorRow)
 	var err error
-	if row.State, err = encode(&messages.SubscriptionState{Catalog: catalog}); err != nil {
+	row.State, err = encode(&messages.SubscriptionState{Catalog: catalog})
+	if err != nil {
 		return err
 	}
 	return c.near[0].put(rows.ActorKey(0, actors.ActorID{Kind: p.Kind, Key: p.Key}), row)

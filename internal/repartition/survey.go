@@ -86,7 +86,8 @@ func (s *source) add(row *messages.Row) error {
 	}
 	switch v := p.Value.(type) {
 	case *messages.ActorRow:
-		if s.kinds[p.Kind] = true; p.Kind == actors.SubscriptionKind {
+		s.kinds[p.Kind] = true
+		if p.Kind == actors.SubscriptionKind {
 			return s.addSubscription(v)
 		}
 	case *messages.SessionRow:

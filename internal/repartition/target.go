@@ -83,7 +83,8 @@ func encode(m proto.Message) ([]byte, error) {
 
 func (t *target) add(row *messages.Row) error {
 	t.buffer = append(t.buffer, row)
-	if t.bytes += len(row.GetKey()) + len(row.GetValue()) + rowOverhead; t.bytes < t.chunkBytes {
+	t.bytes += len(row.GetKey()) + len(row.GetValue()) + rowOverhead
+	if t.bytes < t.chunkBytes {
 		return nil
 	}
 	return t.flush()

@@ -142,10 +142,12 @@ func (q Query) Entries(ctx context.Context, lookup Lookup) iter.Seq2[Entry, erro
 		last, ranges, err := q.ranges()
 		for err == nil {
 			var newest *statusRange
-			if newest, err = advance(ctx, lookup, ranges, last); newest == nil {
+			newest, err = advance(ctx, lookup, ranges, last)
+			if newest == nil {
 				break
 			}
-			if last = newest.entries[0]; !yield(last, nil) {
+			last = newest.entries[0]
+			if !yield(last, nil) {
 				return
 			}
 		}
@@ -161,7 +163,8 @@ func (q Query) ranges() (after Entry, ranges []*statusRange, err error) {
 	if err != nil {
 		return Entry{}, nil, err
 	}
-	if after, err = parseCursor(q.After); err != nil {
+	after, err = parseCursor(q.After)
+	if err != nil {
 		return Entry{}, nil, err
 	}
 	from, to := after.reverseStart, int64(math.MaxInt64)

@@ -49,7 +49,8 @@ func (w runs) list(q runlist.Query, limit int) (ids []string, cursor string) {
 		if err != nil {
 			w.t.Fatal(err)
 		}
-		if ids, cursor = append(ids, e.ID), e.Cursor(); len(ids) == limit {
+		ids, cursor = append(ids, e.ID), e.Cursor()
+		if len(ids) == limit {
 			break
 		}
 	}
@@ -94,7 +95,8 @@ func TestPagesWithEqualStartTimes(t *testing.T) {
 		var got []string
 		for q := (runlist.Query{PageSize: size}); len(got) <= len(want); {
 			var ids []string
-			if ids, q.After = w.list(q, size); len(ids) == 0 {
+			ids, q.After = w.list(q, size)
+			if len(ids) == 0 {
 				break
 			}
 			got = append(got, ids...)
@@ -113,7 +115,8 @@ func TestRunThatEndsDuringAListAppearsOnce(t *testing.T) {
 	w.put("d", "running", 1)
 	var got []string
 	for e, err := range (runlist.Query{Kind: "job", PageSize: 1}).Entries(t.Context(), w.ListActors) {
-		if got = append(got, e.ID+" "+e.Status); err != nil {
+		got = append(got, e.ID+" "+e.Status)
+		if err != nil {
 			t.Fatal(err)
 		}
 		w.put("b", "completed", 3)

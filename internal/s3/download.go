@@ -36,7 +36,8 @@ func (d *download) Read(p []byte) (n int, err error) {
 				return err
 			}
 		}
-		if n, err = d.body.Read(p); err == nil {
+		n, err = d.body.Read(p)
+		if err == nil {
 			return nil
 		}
 		_ = d.Close() // the read has failed or ended

@@ -59,7 +59,8 @@ func (p *process) Retrieve() (credentials.Value, error) {
 	if json.Unmarshal(out, &keys) != nil || keys.Version != 1 || keys.AccessKeyID == "" || keys.SecretAccessKey == "" {
 		return credentials.Value{}, errors.New(`credential_process must print JSON with "Version": 1, AccessKeyId and SecretAccessKey`)
 	}
-	if p.renewAt = keys.Expiration; !p.renewAt.IsZero() {
+	p.renewAt = keys.Expiration
+	if !p.renewAt.IsZero() {
 		p.renewAt = p.renewAt.Add(-max(0, time.Until(p.renewAt)/5))
 	}
 	return staticKeys(keys.AccessKeyID, keys.SecretAccessKey, keys.SessionToken).Value, nil

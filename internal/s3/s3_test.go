@@ -236,7 +236,8 @@ func TestInvalidEndpoints(t *testing.T) {
 	for _, endpoint := range []string{"127.0.0.1:1", "http://127.0.0.1:1/backups", "http://me:hunter2@127.0.0.1:1"} {
 		s3test.Setenv(t, s3test.Env(endpoint))
 		_, err := Open(s3test.Bucket)
-		if wantError(t, err, Misconfigured, "invalid AWS_ENDPOINT_URL"); err != nil && strings.Contains(err.Error(), "hunter2") {
+		wantError(t, err, Misconfigured, "invalid AWS_ENDPOINT_URL")
+		if err != nil && strings.Contains(err.Error(), "hunter2") {
 			t.Errorf("the error has the password: %v", err)
 		}
 	}

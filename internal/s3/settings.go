@@ -47,7 +47,8 @@ func readSettings() (*settings, error) {
 		return nil, err
 	}
 	if text := variable("AWS_MAX_ATTEMPTS"); text != "" {
-		if s.attempts, err = strconv.Atoi(text); err != nil || s.attempts < 1 {
+		s.attempts, err = strconv.Atoi(text)
+		if err != nil || s.attempts < 1 {
 			return nil, fmt.Errorf("AWS_MAX_ATTEMPTS is %.20q, not a positive number", text)
 		}
 	}
@@ -56,7 +57,8 @@ func readSettings() (*settings, error) {
 		if err != nil {
 			return nil, fmt.Errorf("read AWS_CA_BUNDLE: %w", err)
 		}
-		if s.roots = x509.NewCertPool(); !s.roots.AppendCertsFromPEM(text) {
+		s.roots = x509.NewCertPool()
+		if !s.roots.AppendCertsFromPEM(text) {
 			return nil, fmt.Errorf("AWS_CA_BUNDLE: %s has no certificate in PEM format", file)
 		}
 	}
@@ -114,7 +116,8 @@ func (s serverSide) Type() encrypt.Type {
 
 // Marshal implements encrypt.ServerSide.
 func (s serverSide) Marshal(h http.Header) {
-	if h.Set(encrypt.SseGenericHeader, s.algorithm); s.key != "" {
+	h.Set(encrypt.SseGenericHeader, s.algorithm)
+	if s.key != "" {
 		h.Set(encrypt.SseKmsKeyID, s.key)
 	}
 }

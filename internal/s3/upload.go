@@ -94,7 +94,8 @@ func (u *Upload) sendPart() error {
 	return b.retry(u.ctx, what, func() (err error) {
 		if u.id == "" {
 			options := minio.PutObjectOptions{ServerSideEncryption: b.settings.encryption}
-			if u.id, err = b.client.Load().NewMultipartUpload(u.ctx, b.name, u.key, options); err != nil {
+			u.id, err = b.client.Load().NewMultipartUpload(u.ctx, b.name, u.key, options)
+			if err != nil {
 				return err
 			}
 		}

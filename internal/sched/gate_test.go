@@ -16,7 +16,8 @@ func TestRequestsStartInOrderAsPlacesBecomeFree(t *testing.T) {
 			g.Enter(func(done func()) { started <- request{i, done} })
 		}
 		for i := range 5 {
-			if synctest.Wait(); len(started) != 2 {
+			synctest.Wait()
+			if len(started) != 2 {
 				t.Fatalf("%d requests are in flight, want 2", len(started))
 			}
 			r := <-started

@@ -182,7 +182,8 @@ func (c *comparison) types(from, to protoreflect.Descriptor) (known bool) {
 	case from.FullName() == to.FullName():
 		return true
 	default:
-		if from, to = c.before[from.FullName()], c.after[to.FullName()]; from == nil || to == nil {
+		from, to = c.before[from.FullName()], c.after[to.FullName()]
+		if from == nil || to == nil {
 			return false
 		}
 	}

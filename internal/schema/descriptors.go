@@ -46,7 +46,8 @@ func OfKind(b *actors.Behavior) (*Kind, error) {
 		k.Buckets[bucket] = string(md.FullName())
 	}
 	var err error
-	if k.Files, err = files.encode(); err != nil {
+	k.Files, err = files.encode()
+	if err != nil {
 		return nil, fmt.Errorf("encode the descriptors of %s: %w", b.Kind(), err)
 	}
 	return k, nil

@@ -38,7 +38,8 @@ func Describe(behaviors []*actors.Behavior) (*messages.ProgramDescription, error
 		}
 	}
 	var err error
-	if program.Files, err = all.encode(); err != nil {
+	program.Files, err = all.encode()
+	if err != nil {
 		return nil, fmt.Errorf("encode the descriptors of the program: %w", err)
 	}
 	return program, nil

@@ -65,7 +65,8 @@ type printer struct {
 // fit returns the most detailed text that has at most a number of bytes.
 func fit(types Resolver, most int, format func(printer) string) (text string) {
 	for _, p := range []printer{{types, most, 12, 6}, {types, 40, 4, 4}, {types, 24, 2, 3}, {types, 16, 1, 3}, {types, 16, 0, 2}} {
-		if text = format(p); len(text) <= most {
+		text = format(p)
+		if len(text) <= most {
 			break
 		}
 	}
@@ -84,7 +85,8 @@ func (p printer) message(m protoreflect.Message) string {
 	if text := timeText(m); text != "" {
 		return text
 	}
-	if p.depth--; p.depth < 0 {
+	p.depth--
+	if p.depth < 0 {
 		return "{...}"
 	}
 	var parts []string

@@ -46,7 +46,8 @@ func (q *queue) len() int { return len(q.messages) - q.head }
 func (q *queue) pop() any {
 	message := q.messages[q.head]
 	q.messages[q.head] = nil
-	if q.head++; q.head >= q.len() {
+	q.head++
+	if q.head >= q.len() {
 		n := copy(q.messages, q.messages[q.head:])
 		clear(q.messages[q.head:])
 		q.messages, q.head = q.messages[:n], 0

@@ -42,7 +42,8 @@ func TestMailboxKeepsOrderAcrossPanics(t *testing.T) {
 		case *actor.Started:
 			starts++
 		case int:
-			if received++; m != received || starts != 1+(m-1)/400 {
+			received++
+			if m != received || starts != 1+(m-1)/400 {
 				t.Errorf("message %d is number %d, after %d starts", received, m, starts)
 			}
 			for range min(1+m%2, count-sent) {

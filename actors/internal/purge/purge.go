@@ -138,7 +138,8 @@ func (t *Tracker) Tick(isMember func(node string) bool) *messages.Purges {
 	if t.running == nil && t.steady() >= t.nextAt {
 		t.start(newest)
 	}
-	if t.save(); t.steady() < t.repeatAt {
+	t.save()
+	if t.steady() < t.repeatAt {
 		return nil
 	}
 	t.repeatAt = t.steady() + repeatAfter
@@ -202,7 +203,8 @@ func (t *Tracker) start(newest map[uint64]int64) {
 		t.node.EachErasure(func(partition uint64, e *messages.Erasures) { waiting[partition] = len(e.GetSends()) > 0 })
 		for number, target := range t.running {
 			p := t.own[number]
-			if p.Purged = target; !waiting[number] && target >= newest[number] {
+			p.Purged = target
+			if !waiting[number] && target >= newest[number] {
 				p.Since = startedAt // for erasures that arrived meanwhile
 			}
 		}

@@ -78,7 +78,8 @@ func (v *View) Next() (*messages.BackupChunk, error) {
 	c.Rows = piece
 	c.Checksum = Checksum(c.GetRows())
 	v.rows, v.checksum = v.rows+uint64(len(piece)), RunningChecksum(v.checksum, c.GetChecksum())
-	if v.spans[0][0] = next; next == nil {
+	v.spans[0][0] = next
+	if next == nil {
 		v.spans = v.spans[1:]
 	}
 	if len(v.spans) == 0 {

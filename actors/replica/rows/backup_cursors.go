@@ -32,7 +32,8 @@ func (v *View) convertCursor(row *messages.Row) (err error) {
 		return nil
 	}
 	actor, state := &messages.ActorRow{}, &messages.SubscriptionState{}
-	if err = proto.Unmarshal(row.GetValue(), actor); err == nil {
+	err = proto.Unmarshal(row.GetValue(), actor)
+	if err == nil {
 		err = proto.Unmarshal(actor.GetState(), state)
 	}
 	if err != nil {
@@ -43,10 +44,12 @@ func (v *View) convertCursor(row *messages.Row) (err error) {
 		return nil
 	}
 	c.StartClusterId = ""
-	if c.After, err = v.countedPosition(RestoredPosition(v.applied.GetRestore(), c.GetAfter())); err != nil {
+	c.After, err = v.countedPosition(RestoredPosition(v.applied.GetRestore(), c.GetAfter()))
+	if err != nil {
 		return err
 	}
-	if actor.State, err = proto.Marshal(state); err != nil {
+	actor.State, err = proto.Marshal(state)
+	if err != nil {
 		return err
 	}
 	row.Value, err = proto.Marshal(actor)

@@ -43,7 +43,8 @@ func FindDamage(scan ScanFunc, from, to []byte) (found []Damage, err error) {
 	for err = ErrStop; errors.Is(err, ErrStop); {
 		size := 0
 		err = ScanAround(scan, from, to, false, func(key, value []byte) error {
-			if size += len(key) + len(value); size < searchBytes {
+			size += len(key) + len(value)
+			if size < searchBytes {
 				return nil
 			}
 			from = append(bytes.Clone(key), 0)

@@ -79,7 +79,8 @@ func FuzzDecodeEffects(f *testing.F) {
 		err := proto.Unmarshal(b, want)
 		if err == nil {
 			// What a program writes: each field once, in order.
-			if b, err = (proto.MarshalOptions{Deterministic: true}).Marshal(want); err != nil {
+			b, err = (proto.MarshalOptions{Deterministic: true}).Marshal(want)
+			if err != nil {
 				return
 			}
 		}

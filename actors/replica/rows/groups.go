@@ -57,7 +57,8 @@ func SplitOf(group *messages.AppliedRow, partition uint64) *messages.LogSplit {
 // HasSplit reports whether an encoded entry splits its log.
 func HasSplit(data []byte) (has bool) {
 	_ = eachField(data, func(tag, _ uint64, _ []byte) error { // decoding reports errors
-		if has = tag>>3 == 7; has || tag == 3<<3|length {
+		has = tag>>3 == 7
+		if has || tag == 3<<3|length {
 			return ErrStop
 		}
 		return nil

@@ -43,7 +43,8 @@ func Parse(row *messages.Row) (*Parsed, error) {
 	}
 	p, err := parseKey(key[0], key[1:])
 	if err == nil && p.Value != nil {
-		if err = (proto.UnmarshalOptions{RecursionLimit: chunkDepth}).Unmarshal(row.GetValue(), p.Value); err == nil {
+		err = (proto.UnmarshalOptions{RecursionLimit: chunkDepth}).Unmarshal(row.GetValue(), p.Value)
+		if err == nil {
 			err = p.check()
 		}
 	}
@@ -81,7 +82,8 @@ func parseKey(rowType byte, key []byte) (*Parsed, error) {
 		return p, p.names(string(key[8:]), &p.Name)
 	case rowSession:
 		p.Sort, p.Value, p.Client = "session", &messages.SessionRow{}, string(key)
-		if p.Stream = IsSendSession(p.Client); p.Stream {
+		p.Stream = IsSendSession(p.Client)
+		if p.Stream {
 			p.Source = binary.BigEndian.Uint64(key[4:])
 		}
 		return p, nil

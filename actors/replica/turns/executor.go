@@ -63,7 +63,8 @@ func (c *Config) Run(a *Activation, m Message, replica *actor.PID) {
 // It is called on the loop.
 func (c *Config) Passivate(a *Activation) {
 	in := a.instance
-	if a.Stop(); in != nil && a.Behavior.HasOnPassivate() {
+	a.Stop()
+	if in != nil && a.Behavior.HasOnPassivate() {
 		c.System.Root.Send(c.executor(), passivation{in})
 	}
 }

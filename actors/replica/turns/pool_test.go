@@ -88,7 +88,8 @@ func TestBackoffDoubles(t *testing.T) {
 		t.Errorf("pauses of %v ticks, want %v", pauses, want)
 	}
 	now += uint64(2 * time.Minute / tick)
-	if b.Failed(now, tick, 3); b.Left(now) != 0 {
+	b.Failed(now, tick, 3)
+	if b.Left(now) != 0 {
 		t.Error("an old failure still counts")
 	}
 }

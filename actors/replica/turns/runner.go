@@ -149,7 +149,8 @@ func (r *Runner) turn(b *Batch, t *Turn, number uint64) {
 		}
 	}()
 	if t.Method == nil && t.Fired == nil {
-		if t.Err = r.live.Deletable(); t.Err == nil && t.Erase {
+		t.Err = r.live.Deletable()
+		if t.Err == nil && t.Erase {
 			t.Effects = r.live.Erase()
 		} else if t.Err == nil {
 			t.Effects = r.live.Delete()
@@ -158,7 +159,8 @@ func (r *Runner) turn(b *Batch, t *Turn, number uint64) {
 	}
 	if r.guarded() && !t.Fired.GetGiveUp() {
 		var run crashes.Run
-		if run, t.Err = r.begin(t.work()); t.Err != nil {
+		run, t.Err = r.begin(t.work())
+		if t.Err != nil {
 			return
 		}
 		defer run.End()

@@ -75,7 +75,8 @@ func DefaultToJSON(h http.Header) {
 func (e *Endpoint) serve(ctx context.Context, in *connect.Request[rawMessage]) (*connect.Response[rawMessage], error) {
 	out := connect.NewResponse(&rawMessage{})
 	var err error
-	if out.Msg.data, err = e.run(ctx, in.Msg, in.Header(), out.Header()); err != nil {
+	out.Msg.data, err = e.run(ctx, in.Msg, in.Header(), out.Header())
+	if err != nil {
 		return nil, err
 	}
 	return out, nil

@@ -81,10 +81,12 @@ func (b *backlog) readAll(t *testing.T, r *Reader, resume <-chan struct{}) {
 		if resume != nil {
 			<-resume
 		}
-		if newest[i.Partition]++; newest[i.Partition] != i.Event.GetTime() {
+		newest[i.Partition]++
+		if newest[i.Partition] != i.Event.GetTime() {
 			return errors.New("an event is out of order")
 		}
-		if left--; left == 0 {
+		left--
+		if left == 0 {
 			return complete
 		}
 		return nil
@@ -105,7 +107,8 @@ func TestWatchFromThePastAsksFewPartitionsAtOnce(t *testing.T) {
 			return &messages.Reply{Code: actors.CodeUnavailable}
 		}}
 		go r.Watch(ctx, WatchRequest{Kind: "k", From: actors.FromStart}, func(*WatchItem) error { return nil })
-		if synctest.Wait(); len(asked) != probesMax {
+		synctest.Wait()
+		if len(asked) != probesMax {
 			t.Errorf("%d partitions were asked at once, want %d", len(asked), probesMax)
 		}
 		for range 64 {

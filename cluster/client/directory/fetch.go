@@ -119,7 +119,8 @@ func (f *fetcher) advance(ctx context.Context, last step, list *messages.EventLi
 		f.poll(ctx, s)
 		return
 	}
-	if s.size = sched.SmallReadBytes; last.size > 0 {
+	s.size = sched.SmallReadBytes
+	if last.size > 0 {
 		s.size = largeRead
 	}
 	f.waiting = append(f.waiting, s)
@@ -136,7 +137,8 @@ func (f *fetcher) retry(ctx context.Context, last step) {
 func (f *fetcher) startReads(ctx context.Context) {
 	for len(f.waiting) > 0 && f.reads < readsMax {
 		s := f.waiting[0]
-		if s.size = max(s.size, s.next); f.reads > 0 && f.held+s.size > readAhead {
+		s.size = max(s.size, s.next)
+		if f.reads > 0 && f.held+s.size > readAhead {
 			return
 		}
 		if f.reader.Budget.Reserve(s.size) {

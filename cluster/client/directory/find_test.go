@@ -53,7 +53,8 @@ func TestFindFillsPagesFromSkewedPartitions(t *testing.T) {
 			if err != nil || !slices.EqualFunc(page.Actors, want, func(a *messages.ListedActor, key string) bool { return a.GetKey() == key }) {
 				t.Fatalf("got %v, %v; want %v", page, err, want)
 			}
-			if q.After = page.Next; page.MaxAge < 8*time.Second {
+			q.After = page.Next
+			if page.MaxAge < 8*time.Second {
 				t.Fatalf("the age %v is below the lag of a partition", page.MaxAge)
 			}
 		}

@@ -67,10 +67,12 @@ func (g *gathering) collect(ctx context.Context, cancel func()) (found []*messag
 		if err := eachPartition(uint64(len(open)), func(i uint64) error { return g.read(ctx, open[i]) }, cancel); err != nil {
 			return nil, err
 		}
-		if found, err = g.merge(); err != nil {
+		found, err = g.merge()
+		if err != nil {
 			return nil, err
 		}
-		if open, err = g.widen(found); len(open) == 0 {
+		open, err = g.widen(found)
+		if len(open) == 0 {
 			return found, err
 		}
 	}
@@ -213,7 +215,8 @@ func (g *gathering) compare(a, b []byte) int {
 func (g *gathering) cut(found []*messages.FoundActor) (n int, full bool) {
 	size := uint64(0)
 	for i, f := range found[:min(len(found), g.limit)] {
-		if size += f.GetActor().GetStateBytes(); g.question.page.GetStates() && i > 0 && size > actors.PageBytesMax {
+		size += f.GetActor().GetStateBytes()
+		if g.question.page.GetStates() && i > 0 && size > actors.PageBytesMax {
 			return i, true
 		}
 	}

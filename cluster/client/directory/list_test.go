@@ -31,7 +31,8 @@ func TestListReadsLittleMoreThanItsPages(t *testing.T) {
 		r := &Reader{Partitions: func() uint32 { return partitions }, Ask: func(_ context.Context, c *messages.Call) *messages.Reply {
 			ask, list := c.GetQuestion().GetList(), &messages.ActorList{}
 			for _, key := range keys[c.GetPartition()-1] {
-				if list.More = len(list.GetActors()) == int(ask.GetLimit()); list.GetMore() {
+				list.More = len(list.GetActors()) == int(ask.GetLimit())
+				if list.GetMore() {
 					break
 				}
 				if key > ask.GetAfter() {

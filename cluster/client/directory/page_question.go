@@ -48,7 +48,8 @@ func (q *pageQuestion) ask(ctx context.Context, partition uint64, want portion) 
 		found.Actors = append(found.Actors, &messages.FoundActor{Position: []byte(a.GetKey()), Actor: a})
 	}
 	if list.GetMore() {
-		if found.Next = []byte(list.GetNextAfter()); len(found.GetNext()) == 0 {
+		found.Next = []byte(list.GetNextAfter())
+		if len(found.GetNext()) == 0 {
 			return nil, 0, bug(partition, "has more actors but no key to continue from")
 		}
 	}

@@ -35,7 +35,8 @@ func (s *statePartitions) reader() *Reader {
 			if after != "" && (key == after || (key < after) != page.GetDescending()) {
 				continue
 			}
-			if list.More = len(list.GetActors()) == min(3, int(page.GetList().GetLimit())); list.GetMore() {
+			list.More = len(list.GetActors()) == min(3, int(page.GetList().GetLimit()))
+			if list.GetMore() {
 				break
 			}
 			a := &messages.ListedActor{Key: key, StateBytes: uint64(s.sizes[key])}

@@ -207,7 +207,8 @@ func (f *feed) handle(ctx context.Context, x *fetcher, a answer, emit func(*Watc
 	case !temporary(err):
 		return err
 	}
-	if x.retry(ctx, a.step); a.failures > 0 {
+	x.retry(ctx, a.step)
+	if a.failures > 0 {
 		return nil // the first failure was reported
 	}
 	return emit(&WatchItem{Partition: partition, Note: fmt.Sprintf("no events from partition %d for now: %s", partition, err), Position: f.position()})

@@ -39,7 +39,8 @@ func (d *callDecoder) decode(b []byte) (*messages.Call, error) {
 			payload = f.bytes()
 		case 6<<3 | delimited:
 			repeated := c.Request != nil // protobuf merges it
-			if c.Request = decodeRequestID(f.bytes()); c.Request == nil || repeated {
+			c.Request = decodeRequestID(f.bytes())
+			if c.Request == nil || repeated {
 				f.giveUp()
 			}
 		case 7<<3 | varint:

@@ -91,7 +91,8 @@ func DecodeCalls(body []byte, visit func(*messages.Call)) error {
 		if field != fieldCalls {
 			return nil
 		}
-		if count++; count > callsPerFrameMax {
+		count++
+		if count > callsPerFrameMax {
 			return fmt.Errorf("the frame has more than %d calls", callsPerFrameMax)
 		}
 		c, err := calls.decode(value)
@@ -135,7 +136,8 @@ func eachField(body []byte, visit func(field protowire.Number, value []byte) err
 		}
 		body = body[n:]
 		if wireType != protowire.BytesType {
-			if n = protowire.ConsumeFieldValue(field, wireType, body); n < 0 {
+			n = protowire.ConsumeFieldValue(field, wireType, body)
+			if n < 0 {
 				return malformed(n)
 			}
 			body = body[n:]

@@ -117,7 +117,8 @@ func (s *Service) set(ctx context.Context, r request) (*backups.View, error) {
 		return nil, err
 	}
 	var err error
-	if m.Location, err = cleanLocation(m.Location); err != nil {
+	m.Location, err = cleanLocation(m.Location)
+	if err != nil {
 		return nil, invalid(err)
 	}
 	if err := errors.Join(m.Complete(time.Now()), backups.CheckRecipients(m.Recipients)); err != nil {
@@ -147,7 +148,8 @@ func (s *Service) set(ctx context.Context, r request) (*backups.View, error) {
 
 // cleanLocation checks a location, and returns it in one spelling.
 func cleanLocation(location string) (string, error) {
-	if location = strings.TrimSpace(location); location == "" {
+	location = strings.TrimSpace(location)
+	if location == "" {
 		return "", errors.New("a schedule needs a location: a directory, or s3://bucket/prefix")
 	}
 	switch err := backups.Check(location); {
@@ -212,7 +214,8 @@ func (s *Service) checkOwn(ctx context.Context, r request) (checkResponse, error
 	if err != nil {
 		return checkResponse{}, err
 	}
-	if m.Location, err = cleanLocation(m.Location); err != nil {
+	m.Location, err = cleanLocation(m.Location)
+	if err != nil {
 		return checkResponse{}, invalid(err)
 	}
 	return s.files.check(ctx, m), nil

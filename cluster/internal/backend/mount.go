@@ -60,14 +60,16 @@ func (h *Mount) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	defer context.AfterFunc(h.closed, cancel)()
 	r = r.WithContext(ctx)
 	var err error
-	if r.TLS, err = verify(h.tls, r.TLS); err != nil {
+	r.TLS, err = verify(h.tls, r.TLS)
+	if err != nil {
 		refuse(w, http.StatusUnauthorized, apitypes.CodeUnauthenticated, "this cluster needs a valid client certificate")
 		return
 	}
 	// http.StripPrefix leaves no leading slash if its prefix ends with one.
 	if !strings.HasPrefix(r.URL.Path, "/") {
 		u := *r.URL
-		if u.Path = "/" + u.Path; u.RawPath != "" {
+		u.Path = "/" + u.Path
+		if u.RawPath != "" {
 			u.RawPath = "/" + u.RawPath
 		}
 		r.URL = &u
@@ -105,7 +107,8 @@ func (h *Mount) begin() bool {
 func (h *Mount) end() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.inFlight--; h.draining && h.inFlight == 0 {
+	h.inFlight--
+	if h.draining && h.inFlight == 0 {
 		close(h.drained)
 	}
 }

@@ -43,7 +43,8 @@ func handshake(c *tls.Config, state *tls.ConnectionState) error {
 	case c.ClientAuth == tls.NoClientCert:
 		state.PeerCertificates = nil
 	case c.ClientAuth >= tls.VerifyClientCertIfGiven && len(state.PeerCertificates) > 0:
-		if state.VerifiedChains = chains(c, state.PeerCertificates); state.VerifiedChains == nil {
+		state.VerifiedChains = chains(c, state.PeerCertificates)
+		if state.VerifiedChains == nil {
 			state.PeerCertificates = nil
 		}
 	}

@@ -113,7 +113,8 @@ type historyReader struct {
 func (h *historyReader) visit(ctx context.Context) func(key, value []byte) error {
 	return func(key, value []byte) error {
 		index := rows.LogIndex(key)
-		if h.bytes += len(value); len(h.page.Turns) >= h.limit || h.bytes > historyBytesMax {
+		h.bytes += len(value)
+		if len(h.page.Turns) >= h.limit || h.bytes > historyBytesMax {
 			h.page.Next = index + 1
 			return rows.ErrStop
 		}

@@ -184,7 +184,8 @@ func (f *Injector) serve(w http.ResponseWriter, r *http.Request) {
 		if err == nil && !errors.Is(body.Decode(&struct{}{}), io.EOF) {
 			err = errors.New("unexpected data after the JSON object")
 		}
-		if err = cmp.Or(err, next.check()); err != nil {
+		err = cmp.Or(err, next.check())
+		if err != nil {
 			w.WriteHeader(http.StatusBadRequest)
 			writeJSON(w, map[string]string{"code": "invalid", "message": "invalid faults: " + err.Error()})
 			return

@@ -9,11 +9,13 @@ func TestSkewedClock(t *testing.T) {
 	now := int64(1_000_000_000)
 	c := NewSkewedClock(func() int64 { return now }, -time.Second, 500_000)
 	for _, step := range []struct{ pass, want int64 }{{0, 0}, {1000, 1500}, {1000, 3000}} {
-		if now += step.pass; c.Now() != step.want {
+		now += step.pass
+		if c.Now() != step.want {
 			t.Errorf("at %d the clock reads %d; want %d", now, c.Now(), step.want)
 		}
 	}
-	if c.Set(0, 0); c.Now() != now {
+	c.Set(0, 0)
+	if c.Now() != now {
 		t.Errorf("without skew the clock reads %d at %d", c.Now(), now)
 	}
 }

@@ -134,7 +134,8 @@ func Sign(token string, t Ticket, now time.Time) (text string, expires time.Time
 		Subject: t.Subject, IssuedAt: *jwt.NewNumericDate(now), Expiry: *jwt.NewNumericDate(now.Add(cmp.Or(t.Lifetime, LifetimeDefault))),
 		Kind: t.Actor.Kind, Key: t.Actor.Key, Methods: t.Methods, ReadState: t.ReadState, Claims: t.Claims,
 	}
-	if text, err = jwt.Signed(signer).Claims(&p).Serialize(); err != nil {
+	text, err = jwt.Signed(signer).Claims(&p).Serialize()
+	if err != nil {
 		return "", time.Time{}, fmt.Errorf("sign the ticket: %w", err)
 	}
 	return text, p.Expiry.Time(), nil

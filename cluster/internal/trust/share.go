@@ -122,7 +122,8 @@ func (s *Share) offer(ctx context.Context, compare bool) {
 				s.rejected[id] = true
 				s.logger.Warn("a member rejects the access file, and misses its edits and revocations; upgrade it", "member", m.GetName(), "error", err)
 			}
-			if delete(s.sent, id); err == nil {
+			delete(s.sent, id)
+			if err == nil {
 				s.sent[id] = sha256.Sum256(sent)
 			}
 		})
@@ -154,7 +155,8 @@ func (s *Share) Exchange(ctx context.Context, m *messages.Member) (sent []byte, 
 	if _, err := s.policy.Adopt(theirs); err != nil {
 		return nil, err
 	}
-	if sent, _ = s.policy.Shared(); !bytes.Equal(sent, theirs) {
+	sent, _ = s.policy.Shared()
+	if !bytes.Equal(sent, theirs) {
 		_, err = s.post(ctx, m, sent)
 	}
 	return sent, err

@@ -143,7 +143,8 @@ func listText(p *term.Page, list *apitypes.ListView) {
 			}
 		}
 		if l.ListedState != nil {
-			if row = append(row, term.Printable(cmp.Or(string(l.State), l.Note))); l.Outdated {
+			row = append(row, term.Printable(cmp.Or(string(l.State), l.Note)))
+			if l.Outdated {
 				outdated++
 			}
 		}

@@ -62,7 +62,8 @@ down, both continue at the next address of --addr.`,
 			}
 			body := ""
 			if len(args) == 3 {
-				if body, err = env.RequestBody(args[2]); err != nil {
+				body, err = env.RequestBody(args[2])
+				if err != nil {
 					return err
 				}
 			}

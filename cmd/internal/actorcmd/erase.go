@@ -113,7 +113,8 @@ func (ec *erasureCommand) erase(ctx context.Context, actor protocol.ErasureReque
 	if err := json.Unmarshal(response, &result.ErasureReceipt); err != nil {
 		return fmt.Errorf("this version of ringmaster cannot read the response: %w", err)
 	}
-	if ec.partition = result.Partition; !result.Existed {
+	ec.partition = result.Partition
+	if !result.Existed {
 		ec.env.Say("%s had no state: it was deleted earlier, or the key is wrong", name)
 	}
 	if wait {
@@ -216,7 +217,8 @@ func (ec *erasureCommand) await(ctx context.Context, nodes *nodeapi.Client) (pro
 		now := reported
 		switch code := exit.Code(err); {
 		case err == nil:
-			if s = wait.Left(s); s.Complete {
+			s = wait.Left(s)
+			if s.Complete {
 				return s, nil
 			}
 			now = awaited(&s)
@@ -229,7 +231,8 @@ func (ec *erasureCommand) await(ctx context.Context, nodes *nodeapi.Client) (pro
 		if now != reported {
 			ec.env.Say("waiting for %s", now)
 		}
-		if reported = now; sched.Sleep(ctx, erasurePoll) == nil {
+		reported = now
+		if sched.Sleep(ctx, erasurePoll) == nil {
 			continue
 		}
 		code, why := exit.Failed, "interrupted"

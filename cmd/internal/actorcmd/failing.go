@@ -60,7 +60,8 @@ func actorQuery(args []string) url.Values {
 		return query
 	}
 	kind, key, named := strings.Cut(args[0], "/")
-	if query.Set("kind", kind); named {
+	query.Set("kind", kind)
+	if named {
 		query.Set("key", key)
 	}
 	return query

@@ -94,12 +94,14 @@ func (l *liveCall) handle(name, _, data string) error {
 	switch name {
 	case apitypes.EventRejected:
 		var p apitypes.Problem
-		if l.failure = json.Unmarshal([]byte(data), &p); p.Rejection != nil {
+		l.failure = json.Unmarshal([]byte(data), &p)
+		if p.Rejection != nil {
 			l.last = fmt.Sprintf("rejected with %q: %q", p.Rejection.Code, p.Rejection.Message)
 			l.env.Say("%s; waiting for a change", l.last)
 		}
 	case "", apitypes.EventDone:
-		if l.last, l.met = data, name == apitypes.EventDone; l.all {
+		l.last, l.met = data, name == apitypes.EventDone
+		if l.all {
 			l.failure = l.print(data)
 		} else if l.met {
 			l.failure = printReply(l.env, l.out, []byte(data))

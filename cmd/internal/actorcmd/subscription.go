@@ -83,7 +83,8 @@ func subscriptionUpdateCommand(env *cli.Env) *cobra.Command {
 	var m delivery.UpdateRequest
 	var secretFile string
 	c := changesSubscription(env, "updated", func() (_ any, err error) {
-		if m.Secret, err = secretText(secretFile); err == nil && m == (delivery.UpdateRequest{}) {
+		m.Secret, err = secretText(secretFile)
+		if err == nil && m == (delivery.UpdateRequest{}) {
 			err = exit.Errorf(exit.Usage, "nothing to change; use --url, --secret-file or --new-secret")
 		}
 		return &m, err

@@ -180,12 +180,14 @@ func (u *upgrader) run(ctx context.Context, nodes actors.Directory) error {
 	progress := u.env.Progress()
 	defer progress.Clear()
 	for a, err := range actors.List(ctx, nodes, kind, "") {
-		if err = cmp.Or(err, ctx.Err()); err != nil {
+		err = cmp.Or(err, ctx.Err())
+		if err != nil {
 			return cmp.Or(calls.Wait(), err)
 		}
 		older := max(a.GetBehaviorVersion(), 1) < version
 		u.mu.Lock()
-		if u.result.Actors++; older {
+		u.result.Actors++
+		if older {
 			u.result.Older++
 		}
 		progress.Update(fmt.Sprintf("%s of about %s actors; %s upgraded, %d failed", term.Thousands(int64(u.result.Actors)),
@@ -213,7 +215,8 @@ func (u *upgrader) upgrade(ctx context.Context, nodes actors.Client, key string)
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if e, ok := errors.AsType[*actors.Error](err); ok && e.Code == actors.CodeFailed {
-		if u.result.Failed++; u.result.Failed <= upgradeFailuresShown {
+		u.result.Failed++
+		if u.result.Failed <= upgradeFailuresShown {
 			u.result.Failures = append(u.result.Failures, upgradeFailure{key, e.Message})
 		}
 		return nil

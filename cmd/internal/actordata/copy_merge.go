@@ -34,7 +34,8 @@ func (c *KindCopy) Actors() iter.Seq2[CopiedActor, error] {
 		}
 		for heap.Init(&open); len(open) > 0; {
 			a, err := open[0].take()
-			if a.Kind = c.kind; !yield(a, err) || err != nil {
+			a.Kind = c.kind
+			if !yield(a, err) || err != nil {
 				return
 			}
 			if open[0].key() == "" {
@@ -102,7 +103,8 @@ func cut(parts []part, size int64) (head, tail []part) {
 	for size > 0 {
 		n := min(size, parts[0].size)
 		head, size = append(head, part{parts[0].offset, n}), size-n
-		if parts[0].offset, parts[0].size = parts[0].offset+n, parts[0].size-n; parts[0].size == 0 {
+		parts[0].offset, parts[0].size = parts[0].offset+n, parts[0].size-n
+		if parts[0].size == 0 {
 			parts = parts[1:]
 		}
 	}
@@ -127,7 +129,8 @@ func newRecords(file io.ReaderAt, parts []part) *records {
 
 func (r *records) next() error {
 	key, err := r.field()
-	if r.key = string(key); errors.Is(err, io.EOF) {
+	r.key = string(key)
+	if errors.Is(err, io.EOF) {
 		return nil
 	}
 	for i := 0; i < len(r.fields) && err == nil; i++ {

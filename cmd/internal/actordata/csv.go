@@ -142,7 +142,8 @@ func (c *CSV) Parse(row []string) (Actor, error) {
 	if len(object) > 1 || state.binary == nil {
 		state.json = append(object, '}')
 	}
-	if a.State, err = c.types.fromText(c.types.State, state); err != nil {
+	a.State, err = c.types.fromText(c.types.State, state)
+	if err != nil {
 		return a, fmt.Errorf("state: %w", err)
 	}
 	return a, nil
@@ -216,7 +217,8 @@ func cellText(cell string) (string, error) {
 // appendValue appends the JSON of a cell.
 func appendValue(object []byte, fd protoreflect.FieldDescriptor, cell string) ([]byte, error) {
 	if isJSON(fd) {
-		if cell = strings.TrimPrefix(cell, "'"); strings.EqualFold(cell, "true") || strings.EqualFold(cell, "false") {
+		cell = strings.TrimPrefix(cell, "'")
+		if strings.EqualFold(cell, "true") || strings.EqualFold(cell, "false") {
 			cell = strings.ToLower(cell)
 		}
 		if !json.Valid([]byte(cell)) {

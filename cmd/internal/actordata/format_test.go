@@ -121,7 +121,8 @@ func TestLinesOfEntries(t *testing.T) {
 		`"removed","entry_base64":"/w==","value_base64":""}`:                                                  {Bucket: "removed", Key: []byte{0xff}},
 	} {
 		line, _ := types.AppendEntry(nil, "lobby", e)
-		if want = `{"kind":"room","key":"lobby","bucket":` + want + "\n"; string(line) != want {
+		want = `{"kind":"room","key":"lobby","bucket":` + want + "\n"
+		if string(line) != want {
 			t.Errorf("got %swant %s", line, want)
 		}
 		if got, err := types.ParseLine(line); err != nil || !proto.Equal(got.Entry, e) {

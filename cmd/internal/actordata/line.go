@@ -142,7 +142,8 @@ func (t *Types) ParseLine(line []byte) (Line, error) {
 	switch {
 	case hasState && f.Bucket == "" && !hasValue:
 		parsed.Actor.Version, parsed.Actor.Entries = f.Version, int(f.Entries)
-		if parsed.Actor.State, err = t.fromText(t.State, text{f.State, f.StateBase64}); err != nil {
+		parsed.Actor.State, err = t.fromText(t.State, text{f.State, f.StateBase64})
+		if err != nil {
 			err = fmt.Errorf("state: %w", err)
 		}
 	case !hasState && f.Bucket != "" && hasValue:
@@ -178,7 +179,8 @@ func (t *Types) parseEntry(f *lineFields) (*Entry, error) {
 	if f.Value != nil {
 		// The program's own type comes first, because the message may have been renamed.
 		var ok bool
-		if mt, ok = t.message(t.described.Buckets[f.Bucket]); !ok {
+		mt, ok = t.message(t.described.Buckets[f.Bucket])
+		if !ok {
 			mt, ok = t.message(f.Type)
 		}
 		if !ok {
@@ -186,7 +188,8 @@ func (t *Types) parseEntry(f *lineFields) (*Entry, error) {
 		}
 	}
 	var err error
-	if e.Value, err = t.fromText(mt, text{f.Value, f.ValueBase64}); err != nil {
+	e.Value, err = t.fromText(mt, text{f.Value, f.ValueBase64})
+	if err != nil {
 		return nil, fmt.Errorf("value: %w", err)
 	}
 	return e, nil

@@ -75,7 +75,8 @@ func Put(ctx context.Context, c actors.Client, a Actor, entries iter.Seq2[*Entry
 	count := 0
 	if entries != nil {
 		for e, err := range entries {
-			if count++; err == nil && count <= a.Entries {
+			count++
+			if err == nil && count <= a.Entries {
 				err = p.add(ctx, e)
 			}
 			if err != nil || p.result.Outcome == Exists {
@@ -143,7 +144,8 @@ func (p *putter) flush(ctx context.Context) error {
 		p.step = &messages.PutStep{
 			Replace: p.options.Replace, ToEnd: p.step.GetToEnd(), StateDigest: new(result.GetStateDigest()), After: result.GetPosition(), Entries: left,
 		}
-		if p.bytes = 0; !result.GetPartial() {
+		p.bytes = 0
+		if !result.GetPartial() {
 			return nil
 		}
 	}

@@ -34,7 +34,8 @@ type oneActor struct {
 func newActor() *oneActor { return &oneActor{behavior: room.Behavior(), entries: map[string]string{}} }
 
 func (o *oneActor) Invoke(_ context.Context, inv actors.Invocation) ([]byte, error) {
-	if o.calls++; o.before != nil {
+	o.calls++
+	if o.before != nil {
 		if err := o.before(o.calls); err != nil {
 			return nil, err
 		}
@@ -54,7 +55,8 @@ func (o *oneActor) Invoke(_ context.Context, inv actors.Invocation) ([]byte, err
 	}
 	for _, w := range effects.Buckets {
 		position := messages.EntryPosition(w.GetBucket(), w.GetKey())
-		if o.entries[position] = string(w.GetValue()); w.GetDeleted() {
+		o.entries[position] = string(w.GetValue())
+		if w.GetDeleted() {
 			delete(o.entries, position)
 		}
 	}

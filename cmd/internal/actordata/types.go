@@ -87,7 +87,8 @@ func newTypes(described *schema.Kind, own *actors.Behavior) (*Types, error) {
 		t.generated = err == nil && bytes.Equal(mine.Files, described.Files)
 	}
 	var ok bool
-	if t.State, ok = t.message(described.State); !ok {
+	t.State, ok = t.message(described.State)
+	if !ok {
 		return nil, fmt.Errorf("invalid descriptors of %s: they lack the state, %s", described.Kind, described.State)
 	}
 	return t, nil

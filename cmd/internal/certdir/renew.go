@@ -89,7 +89,8 @@ func (d *Dir) FinishCA(confirm func(issuer string) error) (string, error) {
 	if err := confirm(issuer); err != nil {
 		return "", err
 	}
-	if authority, err = certs.FinishRotation(d.Path); err != nil {
+	authority, err = certs.FinishRotation(d.Path)
+	if err != nil {
 		return "", err
 	}
 	for _, pair := range pairs {

@@ -60,7 +60,8 @@ func MakeLenient(c *cobra.Command) {
 // setDuration accepts the durations of the HTTP API, and negative ones if allowed.
 func setDuration(v pflag.Value, text string, negative bool) error {
 	rest, below := strings.CutPrefix(strings.TrimSpace(text), "-")
-	if below = below && negative; !below {
+	below = below && negative
+	if !below {
 		rest = text
 	}
 	d, err := apitypes.ParseDuration(rest)
@@ -75,7 +76,8 @@ func setDuration(v pflag.Value, text string, negative bool) error {
 
 // setBool also accepts the words of YAML files and service managers.
 func setBool(v pflag.Value, text string) error {
-	switch text = strings.ToLower(unquote(text)); text {
+	text = strings.ToLower(unquote(text))
+	switch text {
 	case "yes", "on":
 		text = "true"
 	case "no", "off":

@@ -85,7 +85,8 @@ func setPaths(v pflag.Value, text string) error {
 	paths := list.GetSlice()
 	for i := range paths {
 		var err error
-		if paths[i], err = expandPath(paths[i]); err != nil {
+		paths[i], err = expandPath(paths[i])
+		if err != nil {
 			return err
 		}
 	}

@@ -119,7 +119,8 @@ func (s byteSize) Set(text string) error {
 	if parts[2] != "" {
 		n *= math.Pow(thousand, float64(strings.Index("kmgt", parts[2])+1))
 	}
-	if n = math.Ceil(n / float64(s.unit)); n*float64(s.unit) > math.MaxInt64/2 {
+	n = math.Ceil(n / float64(s.unit))
+	if n*float64(s.unit) > math.MaxInt64/2 {
 		return errors.New("size is too large")
 	}
 	*s.to = int(n) * s.unit

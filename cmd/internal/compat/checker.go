@@ -170,7 +170,8 @@ func (v *visit) state(k *kindRoles, state []byte, version uint64) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	for _, t := range counted {
-		if t.upgraded++; version < k.old.GetVersion() {
+		t.upgraded++
+		if version < k.old.GetVersion() {
 			t.overdue++
 		}
 	}

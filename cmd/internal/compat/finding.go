@@ -50,7 +50,8 @@ func (k *kindRoles) finding(key Key, t *tally) Finding {
 	}
 	stored := 0
 	for in, n := range t.byPlace {
-		if stored += n; n > 0 {
+		stored += n
+		if n > 0 {
 			counts = append(counts, english.Count(n, placeNouns[in]))
 		}
 	}
@@ -66,7 +67,8 @@ func (k *kindRoles) finding(key Key, t *tally) Finding {
 	case incompatible:
 		f.Breaks = true
 	case replaced:
-		if f.Breaks = !k.raisesVersion() || t.upgraded < stored; !f.Breaks {
+		f.Breaks = !k.raisesVersion() || t.upgraded < stored
+		if !f.Breaks {
 			f.Advice = "Make sure that the upgrade function moves the values."
 		}
 	case removed:

@@ -36,7 +36,8 @@ func valuesOf(data []byte) iter.Seq[value] {
 				v.content, _ = protowire.ConsumeGroup(number, v.content)
 			default:
 			}
-			if data = data[tag+size:]; !yield(v) {
+			data = data[tag+size:]
+			if !yield(v) {
 				return
 			}
 		}

@@ -71,7 +71,8 @@ func WriteBundle(ctx context.Context, name string, cfg BundleConfig) (*BundleSum
 	if err == nil {
 		_, err = f.Write(text)
 	}
-	if err = errors.Join(err, ctx.Err(), f.Close()); err != nil {
+	err = errors.Join(err, ctx.Err(), f.Close())
+	if err != nil {
 		return nil, errors.Join(err, os.Remove(name))
 	}
 	return &BundleSummary{File: name, Bytes: len(text), Files: slices.Sorted(maps.Keys(b.files)), Missing: b.missing}, nil

@@ -68,7 +68,8 @@ func (d *doctor) checkPort(ctx context.Context, flag, address string, udp bool) 
 		l.Close()
 		if udp {
 			var packets net.PacketConn
-			if packets, err = lc.ListenPacket(ctx, "udp", address); err == nil {
+			packets, err = lc.ListenPacket(ctx, "udp", address)
+			if err == nil {
 				err = packets.Close()
 			}
 		}

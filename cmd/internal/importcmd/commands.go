@@ -52,17 +52,20 @@ func (j *job) openCommands(ctx context.Context, reading rowfile.Options) (*sourc
 	cfg.Request, cfg.Resolver, cfg.Key = request, types.Resolver(), cmp.Or(cfg.Key, keyField(request.Descriptor()), "key")
 	cfg.Nulls, cfg.Legacy = reading.Nulls, reading.Legacy
 	c := &commands{kind: o.kind, method: o.method}
-	if c.mapper, err = rowfile.NewMapper(cfg); err != nil {
+	c.mapper, err = rowfile.NewMapper(cfg)
+	if err != nil {
 		return nil, exit.With(exit.Usage, err)
 	}
 	reading.IsColumn = c.mapper.IsColumn
-	if reading, err = in.survey(ctx, reading); err == nil && !reading.Legacy {
+	reading, err = in.survey(ctx, reading)
+	if err == nil && !reading.Legacy {
 		err = c.survey(ctx, in, reading)
 	}
 	if err != nil {
 		return nil, err
 	}
-	if c.file, err = rowfile.Open(in.rows(ctx), reading); err == nil && reading.Legacy {
+	c.file, err = rowfile.Open(in.rows(ctx), reading)
+	if err == nil && reading.Legacy {
 		err = c.useHeader(c.file, note)
 	}
 	if err != nil {
@@ -153,7 +156,8 @@ func (c *commands) next() (importer.Row, error) {
 		}
 		return row, fmt.Errorf("line %d does not fit %s.%s:\n  %w\n  %s", read.Line, c.kind, c.method, err, rowfile.Advice)
 	}
-	if c.past = true; err != nil {
+	c.past = true
+	if err != nil {
 		row.Problem = err.Error()
 	}
 	row.Actor.Kind, row.Bytes = c.kind, row.Bytes+len(row.Payload)

@@ -46,7 +46,8 @@ func (e *exported) open(ctx context.Context, reading rowfile.Options) (*source, 
 	if err != nil {
 		return nil, err
 	}
-	if e.file, err = rowfile.Open(e.in.rows(ctx), reading); err != nil {
+	e.file, err = rowfile.Open(e.in.rows(ctx), reading)
+	if err != nil {
 		return nil, e.in.invalid(err)
 	}
 	s := &source{target: actorsTarget(e.storer.options.Replace), file: e.file, next: e.nextActor}
@@ -58,7 +59,8 @@ func (e *exported) open(ctx context.Context, reading rowfile.Options) (*source, 
 	case e.kind == "":
 		return nil, e.in.invalid(errors.New("an export in CSV does not name its kind; use: ringmaster import FILE KIND"))
 	}
-	if e.types, err = e.fetch(e.kind); err != nil {
+	e.types, err = e.fetch(e.kind)
+	if err != nil {
 		return nil, err
 	}
 	e.table, err = e.types.CSV(e.file.Header)
@@ -176,11 +178,13 @@ func (e *exported) nextLine() (l exportLine, err error) {
 		e.ahead = nil
 		return *ahead, e.aheadErr
 	}
-	if l.Row, err = e.file.Next(); err != nil || l.Problem != "" {
+	l.Row, err = e.file.Next()
+	if err != nil || l.Problem != "" {
 		return l, e.in.invalid(err)
 	}
 	if e.types != nil {
-		if l.parsed, err = e.types.ParseLine(l.JSON); err == nil {
+		l.parsed, err = e.types.ParseLine(l.JSON)
+		if err == nil {
 			return l, nil
 		}
 	}
@@ -193,7 +197,8 @@ func (e *exported) nextLine() (l exportLine, err error) {
 		return l, e.in.invalid(fmt.Errorf("line %d has the kind %.80q, not %s; omit KIND", l.Line, kind, e.kind))
 	default:
 		if e.kinds[kind] == nil {
-			if e.kinds[kind], err = e.fetch(kind); err != nil {
+			e.kinds[kind], err = e.fetch(kind)
+			if err != nil {
 				return l, fmt.Errorf("line %d: %w", l.Line, err)
 			}
 		}

@@ -167,7 +167,8 @@ func (o *options) parse(flags *pflag.FlagSet, args []string) (err error) {
 		o.repeat += " " + term.Quote(word)
 	}
 	if o.zone != "" {
-		if o.mapping.Zone, err = time.LoadLocation(o.zone); err != nil {
+		o.mapping.Zone, err = time.LoadLocation(o.zone)
+		if err != nil {
 			return exit.Errorf(exit.Usage, "--time-zone: %w; use a name such as UTC or Europe/Berlin", err)
 		}
 	}
@@ -188,7 +189,8 @@ func (o *options) parseFormat(flags *pflag.FlagSet) (err error) {
 		}
 	}
 	if o.encoding != "" {
-		if o.reading.Encoding, err = rowfile.ParseEncoding(o.encoding); err != nil {
+		o.reading.Encoding, err = rowfile.ParseEncoding(o.encoding)
+		if err != nil {
 			return exit.Errorf(exit.Usage, "--encoding: %w", err)
 		}
 	}

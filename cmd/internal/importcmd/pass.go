@@ -47,7 +47,8 @@ func (in *input) ahead(ctx context.Context) io.Reader {
 // rows returns the reader for the import itself. For a stream, call it only once.
 func (in *input) rows(ctx context.Context) io.Reader {
 	from := io.MultiReader(bytes.NewReader(in.sample), in.stream)
-	if in.sample, in.read = nil, new(atomic.Int64); in.section != nil {
+	in.sample, in.read = nil, new(atomic.Int64)
+	if in.section != nil {
 		from = io.NewSectionReader(in.section, 0, in.size)
 	}
 	return &pass{ctx, from, in.read}
@@ -75,7 +76,8 @@ func (in *input) takeSample(ctx context.Context) {
 		}
 		select {
 		case c := <-chunks:
-			if in.sample = append(in.sample, c.data...); c.err != nil {
+			in.sample = append(in.sample, c.data...)
+			if c.err != nil {
 				in.stream, in.sampleEnd = failing{c.err}, c.err
 				return
 			}

@@ -191,7 +191,8 @@ func (r *reporter) summarize(j *importer.Journal, finished bool, unknown []impor
 func (r *reporter) text(p *term.Page, s *summary) {
 	var counts []string
 	for _, outcome := range slices.Sorted(maps.Keys(s.Counts)) {
-		if counts = append(counts, term.Thousands(s.Counts[outcome])+" "+outcome); s.DryRun && outcome != importer.Valid {
+		counts = append(counts, term.Thousands(s.Counts[outcome])+" "+outcome)
+		if s.DryRun && outcome != importer.Valid {
 			counts[len(counts)-1] = term.Thousands(s.Counts[outcome]) + " would be " + outcome
 		}
 	}

@@ -113,7 +113,8 @@ func (j *job) hasLegacyJournal(ctx context.Context) bool {
 
 func (j *job) open(ctx context.Context, legacy bool) (*source, error) {
 	reading := j.o.reading
-	if reading.Note, reading.Legacy = j.report.note, legacy; legacy {
+	reading.Note, reading.Legacy = j.report.note, legacy
+	if legacy {
 		j.report.note("an older version of ringmaster began this import, so its rules for reading the file apply; " +
 			"--dry-run shows what this version finds")
 	}

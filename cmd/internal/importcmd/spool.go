@@ -22,11 +22,13 @@ type spool struct {
 }
 
 func (s *spool) add(line []byte) (err error) {
-	if s.tail = append(append(s.tail, line...), '\n'); len(s.tail) < spoolMemory {
+	s.tail = append(append(s.tail, line...), '\n')
+	if len(s.tail) < spoolMemory {
 		return nil
 	}
 	if s.file == nil {
-		if s.file, err = os.CreateTemp("", "ringmaster-import-"); err != nil {
+		s.file, err = os.CreateTemp("", "ringmaster-import-")
+		if err != nil {
 			return err
 		}
 		_ = os.Remove(s.file.Name()) // so a crash leaves no data behind; on Windows, close removes it

@@ -24,7 +24,8 @@ func (b *backlog) full() bool { return len(b.tasks) >= backlogRows || b.bytes >=
 
 func (b *backlog) add(t *task) {
 	b.tasks, b.bytes = append(b.tasks, t), b.bytes+t.Bytes
-	if t.settled = t.settled || t.Problem != ""; t.settled {
+	t.settled = t.settled || t.Problem != ""
+	if t.settled {
 		return
 	}
 	if before := b.newest[t.Actor]; before != nil {
@@ -51,7 +52,8 @@ func (b *backlog) putBack(t *task) { b.waited = append(b.waited, t) }
 
 // settle ends a row that was taken.
 func (b *backlog) settle(t *task) {
-	if t.settled = true; t.next != nil {
+	t.settled = true
+	if t.next != nil {
 		b.waited, t.next = append(b.waited, t.next), nil
 	} else {
 		delete(b.newest, t.Actor)

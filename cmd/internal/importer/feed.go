@@ -50,7 +50,8 @@ func feed(ctx context.Context, next func() (Row, error)) <-chan batch {
 			b.tasks = make([]task, 0, batchRows)
 			for size := 0; len(b.tasks) < batchRows && size < batchBytes && ctx.Err() == nil; index++ {
 				var row Row
-				if row, b.err = next(); b.err != nil {
+				row, b.err = next()
+				if b.err != nil {
 					break
 				}
 				content = appendContent(content[:0], &row)

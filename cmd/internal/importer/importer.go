@@ -125,7 +125,8 @@ func (e *JournalError) Unwrap() error { return e.Err }
 func Run(ctx context.Context, cfg Config) (unknown []Finding, err error) {
 	r := newRun(ctx, cfg)
 	defer r.close()
-	if err = r.resume(ctx); err == nil {
+	err = r.resume(ctx)
+	if err == nil {
 		err = r.loop(ctx)
 	}
 	return r.unknown(), err

@@ -97,7 +97,8 @@ func (j *job) run(ctx context.Context, change func(*Config)) ([]Finding, error) 
 		Cluster: j.client, Journal: opened, Concurrency: 4, InDoubt: Stop, Now: time.Now, BadFile: func() string { return "bad" },
 		OnBad: func(Finding) {}, OnProgress: func(*Progress) {},
 		Next: func() (Row, error) {
-			if i++; i == len(texts) {
+			i++
+			if i == len(texts) {
 				return Row{}, io.EOF
 			}
 			row := Row{Line: int64(i + 1), Actor: actors.ActorID{Kind: "log", Key: j.key(i)}, Method: "Append"}
@@ -153,7 +154,8 @@ type crashing struct {
 }
 
 func (c *crashing) GoFirst(call *messages.Call, done func(*messages.Reply)) {
-	switch c.left--; {
+	c.left--
+	switch {
 	case c.left >= 0:
 		c.Client.GoFirst(call, done)
 		return
@@ -169,7 +171,8 @@ func (j *job) crash(commands int, change func(*Config)) (late *messages.Call) {
 	saved := j.dir + ".saved"
 	c := &crashing{Client: j.client, left: commands, crash: func() { must(j.t, os.CopyFS(saved, os.DirFS(j.dir))) }}
 	_, err := j.run(j.t.Context(), func(cfg *Config) {
-		if cfg.Cluster = c; change != nil {
+		cfg.Cluster = c
+		if change != nil {
 			change(cfg)
 		}
 	})
@@ -212,13 +215,15 @@ func testCrashes(t *testing.T, j *job) {
 		for _, call := range delayed {
 			j.deliver(call)
 		}
-		if crashes, delayed = crashes+1, nil; random.IntN(2) == 0 {
+		crashes, delayed = crashes+1, nil
+		if random.IntN(2) == 0 {
 			j.deliver(late)
 		} else {
 			delayed = append(delayed, late)
 		}
 	}
-	if j.check(); crashes < 30 {
+	j.check()
+	if crashes < 30 {
 		t.Errorf("only %d crashes", crashes)
 	}
 }
@@ -240,7 +245,8 @@ func testCancels(t *testing.T, j *job) {
 		unknown, err = j.run(ctx, func(cfg *Config) {
 			cfg.Cluster = intercepted{j.client, func(_ *messages.Call, r *messages.Reply) *messages.Reply { cancel(); return r }}
 		})
-		if cancel(); len(unknown) > 0 || err != nil && !errors.Is(err, context.Canceled) {
+		cancel()
+		if len(unknown) > 0 || err != nil && !errors.Is(err, context.Canceled) {
 			t.Fatalf("a canceled import left %v unknown: %v", unknown, err)
 		}
 	}

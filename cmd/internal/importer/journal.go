@@ -61,7 +61,8 @@ func OpenJournal(dir, target, clusterID string) (_ *Journal, err error) {
 		return nil, err
 	}
 	j := &Journal{prefix: prefixOf(target), Path: pathOf(dir, target, clusterID)}
-	if j.unlock, err = files.TryLock(filepath.Join(dir, url.QueryEscape(target)+".lock")); err != nil {
+	j.unlock, err = files.TryLock(filepath.Join(dir, url.QueryEscape(target)+".lock"))
+	if err != nil {
 		return nil, err
 	}
 	j.State, err = read(j.Path)
@@ -154,7 +155,8 @@ func (j *Journal) Commit(r *JournalRecord) error {
 		return err
 	}
 	j.State.apply(r)
-	if j.appended += len(line); j.appended < growthMax && r.Progress.Finished.IsZero() {
+	j.appended += len(line)
+	if j.appended < growthMax && r.Progress.Finished.IsZero() {
 		return nil
 	}
 	if err := j.publish(); err != nil {

@@ -96,7 +96,8 @@ func (s *JournalState) apply(r *JournalRecord) {
 	s.Progress = r.Progress
 	s.Counts = maps.Clone(r.Progress.Counts)
 	settle := func(row int64, reason string) {
-		if delete(s.Sent, row); row >= s.Done {
+		delete(s.Sent, row)
+		if row >= s.Done {
 			s.Settled[row] = reason
 		}
 	}

@@ -127,7 +127,8 @@ func (r *run) pass(ctx context.Context) error {
 func (r *run) conclude(a *attempt) {
 	r.inFlight--
 	t, fate := a.task, a.result.fate
-	if a.recorded = fate != unknown && fate != forgotten; a.recorded {
+	a.recorded = fate != unknown && fate != forgotten
+	if a.recorded {
 		r.ledger.record(t.index, a.result)
 	}
 	switch {
@@ -151,7 +152,8 @@ func (r *run) prepare() (attempts []attempt) {
 		if t == nil {
 			break
 		}
-		if r.ledger.see(t); r.cfg.DryRun && !r.cfg.Steps {
+		r.ledger.see(t)
+		if r.cfg.DryRun && !r.cfg.Steps {
 			r.ledger.record(t.index, result{fate: applied, text: Valid})
 			r.backlog.settle(t)
 			continue

@@ -174,7 +174,8 @@ func TestHealthReportOverridesNodes(t *testing.T) {
 		h.CanLose = 0
 	})
 	kinds := withHealth(func(v *apitypes.Status, _ *apitypes.HealthStatus) {
-		if v.Kinds = []string{"cart"}; v.Name == "n3" {
+		v.Kinds = []string{"cart"}
+		if v.Name == "n3" {
 			v.Kinds = []string{"cart", "coupon"}
 		}
 	})

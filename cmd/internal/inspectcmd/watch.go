@@ -76,11 +76,13 @@ which a later watch can resume with --from.`,
 			if w.limit < 0 {
 				return exit.Errorf(exit.Usage, "--limit %d must not be negative; 0 means no limit", w.limit)
 			}
-			if stream.Client, err = r.NewClient(); err != nil {
+			stream.Client, err = r.NewClient()
+			if err != nil {
 				return err
 			}
 			defer stream.Client.Close()
-			if stream.Path = "/v1/actors/" + url.PathEscape(kind) + "/watch"; key != "" {
+			stream.Path = "/v1/actors/" + url.PathEscape(kind) + "/watch"
+			if key != "" {
 				stream.Path = nodeapi.ActorPath(kind, key) + "/watch"
 			}
 			return stream.Run(c.Context())
@@ -109,7 +111,8 @@ func (w *watcher) print(name, position, data string) error {
 	if err := w.write(l); err != nil || name == apitypes.EventGap {
 		return err
 	}
-	if w.seen++; w.seen == w.limit {
+	w.seen++
+	if w.seen == w.limit {
 		return nodeapi.ErrStop
 	}
 	return nil

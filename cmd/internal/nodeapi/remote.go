@@ -39,7 +39,8 @@ func (r *Remote) Token() (string, error) {
 		if err != nil {
 			return "", exit.Errorf(exit.Usage, "--token-file: %w", err)
 		}
-		if text, from = string(file), "--token-file "+r.TokenFile; strings.TrimSpace(text) == "" {
+		text, from = string(file), "--token-file "+r.TokenFile
+		if strings.TrimSpace(text) == "" {
 			return "", exit.Errorf(exit.Usage, "%s is empty", from)
 		}
 	}

@@ -72,7 +72,8 @@ func (r RunReader) Each(ctx context.Context, q RunQuery, visit func(*RunPage) er
 		if q.Limit > 0 {
 			size = min(size, q.Limit-seen)
 		}
-		if query.Set("limit", strconv.Itoa(size)); after != "" {
+		query.Set("limit", strconv.Itoa(size))
+		if after != "" {
 			query.Set("after", after)
 		}
 		page, err := get[RunPage](ctx, r, kindPath(q.Kind), query)
@@ -122,7 +123,8 @@ func (r RunReader) Timeline(ctx context.Context, run RunRef) (*RunTimeline, erro
 		default:
 			all.Steps = append(all.Steps, p.Steps...)
 		}
-		if offset = p.NextOffset; offset == 0 {
+		offset = p.NextOffset
+		if offset == 0 {
 			return &all, nil
 		}
 	}

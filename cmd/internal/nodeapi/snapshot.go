@@ -25,10 +25,12 @@ type Snapshot struct {
 // TakeSnapshot reads the status of all nodes.
 func TakeSnapshot(ctx context.Context, r Remote) *Snapshot {
 	s := &Snapshot{}
-	if s.Client, s.Err = r.NewClient(); s.Err != nil {
+	s.Client, s.Err = r.NewClient()
+	if s.Err != nil {
 		return s
 	}
-	if s.First, s.Views, s.Err = s.Client.NodeViews(ctx); s.Err == nil {
+	s.First, s.Views, s.Err = s.Client.NodeViews(ctx)
+	if s.Err == nil {
 		s.Status = operator.Merge(s.First, s.Views)
 	}
 	return s

@@ -59,7 +59,8 @@ func (s *Settings) join(ctx context.Context, t *term.Terminal) error {
 	listen := joined.Listen
 	if listen == "" || !isFree(ctx, listen) {
 		// Nodes that started at the same time may have chosen the same ports.
-		if listen, err = freeAddress(ctx, token.Address); err != nil {
+		listen, err = freeAddress(ctx, token.Address)
+		if err != nil {
 			return err
 		}
 	}

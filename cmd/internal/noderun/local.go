@@ -38,7 +38,8 @@ func StartLocal(ctx context.Context, t *term.Terminal, nodes int, cfg cluster.Co
 		if err == nil {
 			cfg.Listen = net.JoinHostPort(host, strconv.Itoa(port))
 			var local *cluster.Local
-			if local, err = cluster.StartLocal(ctx, nodes, cfg); err == nil && port != first {
+			local, err = cluster.StartLocal(ctx, nodes, cfg)
+			if err == nil && port != first {
 				t.Say("%v; using the ports from %d", taken, port)
 			}
 			if !errors.Is(err, syscall.EADDRINUSE) {

@@ -60,7 +60,8 @@ func Run(ctx context.Context, t *term.Terminal, cfg *Settings) error {
 				// No peer was reachable at startup. One has reported since that the data is
 				// stale, so the node restarts as a new one.
 				_ = n.Kill() // waits until it has ended
-				if n, err = startNode(ctx, cfg.Config); err != nil {
+				n, err = startNode(ctx, cfg.Config)
+				if err != nil {
 					return startError(ctx, err)
 				}
 				service.Watch(n)

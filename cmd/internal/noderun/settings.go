@@ -79,7 +79,8 @@ func (s *Settings) Complete(log io.Writer) (err error) {
 	if err := s.checkFlags(); err != nil {
 		return err
 	}
-	if s.Logger, err = s.Log.Logger(log); err != nil {
+	s.Logger, err = s.Log.Logger(log)
+	if err != nil {
 		return err
 	}
 	if s.TaskHandover == 0 {
@@ -135,7 +136,8 @@ func liveQueriesFor(openFiles uint64) int {
 // openCertificates reads the node's certificates. The node notices new ones; SIGHUP also
 // reports what is wrong with them.
 func (s *Settings) openCertificates() (err error) {
-	if s.Certificates, err = certs.NewSource(s.CertsDir, certs.NodeOwner, s.Logger); err != nil {
+	s.Certificates, err = certs.NewSource(s.CertsDir, certs.NodeOwner, s.Logger)
+	if err != nil {
 		return certdir.LoadError(err, certs.NodeOwner)
 	}
 	s.OnReload("certificates", func(context.Context, *cluster.Node) (string, error) {

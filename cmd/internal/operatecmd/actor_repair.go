@@ -70,7 +70,8 @@ func (p *repair) run(ctx context.Context, data *actordata.KindCopy) (err error) 
 		for len(running) >= repairsMax || size > repairBytesMax {
 			finishOldest()
 		}
-		if err = cmp.Or(err, listErr); err != nil {
+		err = cmp.Or(err, listErr)
+		if err != nil {
 			break
 		}
 		done := make(chan repaired, 1)
@@ -99,7 +100,8 @@ func (p *repair) allActors(ctx context.Context, data *actordata.KindCopy) iter.S
 				break
 			}
 			for ; more && (saved.Key <= key || savedErr != nil); saved, savedErr, more = next() {
-				if found = saved.Key == key; !yield(saved, savedErr) || savedErr != nil {
+				found = saved.Key == key
+				if !yield(saved, savedErr) || savedErr != nil {
 					return
 				}
 			}
@@ -116,7 +118,8 @@ func (p *repair) allActors(ctx context.Context, data *actordata.KindCopy) iter.S
 func (p *repair) one(ctx context.Context, a actordata.CopiedActor) repaired {
 	r, id := repaired{key: a.Key, bytes: len(a.State)}, actors.ActorID{Kind: a.Kind, Key: a.Key}
 	if a.Buckets == nil {
-		if r.action, r.detail = kept, "not in the backup"; p.deleteNew {
+		r.action, r.detail = kept, "not in the backup"
+		if p.deleteNew {
 			r.action = deleted
 		}
 		if p.deleteNew && !p.dryRun {
@@ -165,7 +168,8 @@ func (p *repair) record(r repaired) error {
 		}
 		r.action, r.detail = failed, term.Printable(r.err.Error())
 	}
-	if p.counts[r.action]++; r.action == unchanged {
+	p.counts[r.action]++
+	if r.action == unchanged {
 		p.progress.Update(term.Quantity(p.counts[unchanged], "actor") + " unchanged so far")
 		return nil
 	}

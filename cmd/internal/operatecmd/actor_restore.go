@@ -117,7 +117,8 @@ func (r *actorRestore) run(ctx context.Context) error {
 	err = p.run(ctx, data)
 	page := r.env.Page()
 	page.Linef("%s", p.summary(backupTimeText(m)))
-	if err = errors.Join(err, r.env.Write(page)); err != nil && !p.dryRun {
+	err = errors.Join(err, r.env.Write(page))
+	if err != nil && !p.dryRun {
 		return fmt.Errorf("%w\n  the restore is incomplete; run the same command again to continue", err)
 	}
 	return cmp.Or(err, r.advise(p, data.Totals()))

@@ -63,7 +63,8 @@ that leaves out damaged actors with --skip-damaged.`,
 			"  ringmaster backup create s3://backups/shop/monday --recipient age1...",
 		Args: cli.Between(1, 1, "one location"),
 		RunE: func(c *cobra.Command, args []string) (err error) {
-			if cfg.Recipients, err = to.Keys(); err != nil {
+			cfg.Recipients, err = to.Keys()
+			if err != nil {
 				return err
 			}
 			cfg.Path, cfg.Rate = args[0], rate

@@ -52,7 +52,8 @@ of them. Timers, tasks and undelivered sends are not exported.`,
 		Example: "  ringmaster export account\n  ringmaster export account accounts.jsonl.gz\n  ringmaster export account accounts.csv --backup monday.tar",
 		Args:    cli.Between(1, 2, "KIND [FILE]"),
 		RunE: func(c *cobra.Command, args []string) error {
-			if e.kind = args[0]; len(args) == 2 && args[1] != "-" {
+			e.kind = args[0]
+			if len(args) == 2 && args[1] != "-" {
 				e.file = args[1]
 			}
 			if c.Flags().Changed("backup") && e.backup == "" {
@@ -81,9 +82,11 @@ of them. Timers, tasks and undelivered sends are not exported.`,
 
 // check finds the mistakes that need no data, and chooses the format.
 func (e *export) check() error {
-	switch e.format = strings.ToLower(e.format); e.format {
+	e.format = strings.ToLower(e.format)
+	switch e.format {
 	case "":
-		if e.format = "jsonl"; strings.HasSuffix(strings.TrimSuffix(strings.ToLower(e.file), ".gz"), ".csv") {
+		e.format = "jsonl"
+		if strings.HasSuffix(strings.TrimSuffix(strings.ToLower(e.file), ".gz"), ".csv") {
 			e.format = "csv"
 		}
 	case "jsonl", "csv":

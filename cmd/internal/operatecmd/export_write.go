@@ -46,7 +46,8 @@ func (w *exportWriter) write(ctx context.Context, out io.Writer, format string, 
 		}
 		return rows.Write(row)
 	})
-	if rows.Flush(); err != nil {
+	rows.Flush()
+	if err != nil {
 		return err
 	}
 	return rows.Error()
@@ -68,7 +69,8 @@ func (w *exportWriter) each(ctx context.Context, data *actordata.KindCopy, write
 		if err := write(a); err != nil {
 			return err
 		}
-		if w.actors++; w.actors%256 == 0 {
+		w.actors++
+		if w.actors%256 == 0 {
 			w.progress.Update(fmt.Sprintf("wrote %s of %s actors", term.Thousands(int64(w.actors)), term.Thousands(int64(data.Totals().Actors))))
 		}
 		if ctx.Err() != nil {
@@ -80,7 +82,8 @@ func (w *exportWriter) each(ctx context.Context, data *actordata.KindCopy, write
 
 func (w *exportWriter) writeLines(ctx context.Context, out io.Writer, a actordata.CopiedActor) error {
 	put := func(line []byte, binary bool) error {
-		if w.line = line; binary {
+		w.line = line
+		if binary {
 			w.binary++
 		}
 		if ctx.Err() != nil {

@@ -202,7 +202,8 @@ func (mc *memberCommand) progress(ctx context.Context, c *nodeapi.Client, view *
 		return text, !counted, nil
 	}
 	m := &status.Members[at]
-	if mc.address = m.APIAddress; m.Standing == "" {
+	mc.address = m.APIAddress
+	if m.Standing == "" {
 		return "", false, fmt.Errorf("%s of %s: %w", mc.decision, member, errReverted)
 	}
 	if mc.decision == "drain" {

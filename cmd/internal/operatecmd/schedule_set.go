@@ -148,7 +148,8 @@ func (f *setFlags) apply(s *backups.Schedule) error {
 		s.Keep, s.MaxAgeMillis = f.keep, f.maxAge.Milliseconds()
 	}
 	if f.given("rate") {
-		if s.Rate = f.rate; f.rate == 0 {
+		s.Rate = f.rate
+		if f.rate == 0 {
 			s.Rate = -1
 		}
 	}

@@ -37,7 +37,8 @@ func Plan(ctx context.Context, cfg TreeConfig, paths []string) (*CodeUpdate, err
 		first = cfg.Roots[0]
 	}
 	var err error
-	if cfg.Dir, cfg.Module, err = scaffold.FindModule(first); err == nil && cfg.Module == "" {
+	cfg.Dir, cfg.Module, err = scaffold.FindModule(first)
+	if err == nil && cfg.Module == "" {
 		cfg.Dir, err = filepath.Abs(first)
 	}
 	if err != nil {

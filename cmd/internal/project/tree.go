@@ -164,7 +164,8 @@ func (t *Tree) choose(paths []string) ([]*file, error) {
 		}
 		locations := []string{location}
 		if info.IsDir() {
-			if locations, err = walk(location, ignoredByGo); err != nil {
+			locations, err = walk(location, ignoredByGo)
+			if err != nil {
 				return nil, err
 			}
 		}

@@ -62,7 +62,8 @@ func (s *simulation) run(ctx context.Context, env *cli.Env, source *backup.Reade
 	job := &s.driver.Job
 	job.Backup, job.IdentityFiles = source.Location(), identityFiles
 	env.Say("taking a sample of up to %s", counted(job.SampleSize, "actor"))
-	if job.Sample, err = simdriver.TakeSample(ctx, source, env.Behaviors, job.SampleSize); err != nil {
+	job.Sample, err = simdriver.TakeSample(ctx, source, env.Behaviors, job.SampleSize)
+	if err != nil {
 		return unreadable(ctx, source.Location(), err)
 	}
 	env.Say("simulating %s with %s", counted(s.seeds, "seed"), counted(job.Sample.Actors, "actor"))

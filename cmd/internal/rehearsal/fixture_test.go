@@ -125,7 +125,8 @@ func (a *fixtureActor) turn(method string, request proto.Message, in actors.Inpu
 	in.Method, _ = a.behavior.Method(method)
 	in.Payload, in.Now = f.encode(request), fixtureTime
 	e, err := a.activation.Command(in)
-	if f.check(err); e.Rejection != nil {
+	f.check(err)
+	if e.Rejection != nil {
 		f.t.Fatalf("%s of %s: %v", method, id, e.Rejection)
 	}
 	if e.Changed {
@@ -165,7 +166,8 @@ func (f *fixture) Chunks(partition uint64, visit func(*messages.BackupChunk) err
 			c.Rows, size = append(c.Rows, row), size+len(row.GetKey())+len(row.GetValue())
 		}
 		c.Checksum = rows.Checksum(c.GetRows())
-		if sum = rows.RunningChecksum(sum, c.GetChecksum()); len(keys) == 0 {
+		sum = rows.RunningChecksum(sum, c.GetChecksum())
+		if len(keys) == 0 {
 			c.Last, c.TotalRows, c.TotalChecksum, c.Applied = true, total, sum, f.applied(partition)
 		}
 		if err := visit(c); err != nil || c.GetLast() {

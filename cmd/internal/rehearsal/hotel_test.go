@@ -99,7 +99,8 @@ func (h hotel) behaviors() []*actors.Behavior {
 
 // openRoom stores a room. A room with a remark gets one of each kind of pending work.
 func openRoom(tx roomTx, m *pb.Room) (*pb.None, error) {
-	if tx.State = m; m.GetRemark() != "" {
+	tx.State = m
+	if m.GetRemark() != "" {
 		roomStays.Put(tx, "a", &pb.Stay{Nights: 2})
 		roomStays.Put(tx, "b", &pb.Stay{Nights: 3})
 		roomRemind.Schedule(tx, &pb.Reminder{Text: "inspect"}, actors.In(1000*time.Hour), actors.Named("inspection"))
@@ -191,7 +192,8 @@ func hotelBackup(t *testing.T) backup.Source {
 	book := func(id string, days int32, waitsAt string) {
 		must(booking.Start(ctx, c, id, &pb.Trip{Room: "1", Days: days, Mode: id}))
 		for info, err := range booking.Follow(ctx, c, id) {
-			if must(info, err); info.GetParked() != nil || len(info.GetWaiting()) > 0 && info.GetWaiting()[0].GetName() == waitsAt {
+			must(info, err)
+			if info.GetParked() != nil || len(info.GetWaiting()) > 0 && info.GetWaiting()[0].GetName() == waitsAt {
 				return
 			}
 		}

@@ -48,7 +48,8 @@ func TestNotificationsOfRuns(t *testing.T) {
 				}
 			}
 		}
-		if slices.Sort(got); !slices.Equal(got, test.want) {
+		slices.Sort(got)
+		if !slices.Equal(got, test.want) {
 			t.Errorf("%s: the release breaks %v, want %v", name, got, test.want)
 		}
 	}

@@ -159,7 +159,8 @@ func (p *partition) assemble(ctx context.Context, owner string, state *messages.
 		}
 	}
 	if p.timers.owner == owner {
-		if a.Timers, err = p.takeTimers(); err != nil {
+		a.Timers, err = p.takeTimers()
+		if err != nil {
 			return err
 		}
 	}
@@ -171,7 +172,8 @@ func (p *partition) assemble(ctx context.Context, owner string, state *messages.
 		a.Tasks = append(a.Tasks, decodeAgain(value, &messages.Work{}))
 		p.openBytes += len(value)
 	}
-	if p.open = append(p.open, a); len(p.open) >= batchActors || p.openBytes >= batchBytes {
+	p.open = append(p.open, a)
+	if len(p.open) >= batchActors || p.openBytes >= batchBytes {
 		p.flush(ctx)
 	}
 	return nil

@@ -51,7 +51,8 @@ func describeEdited(t *testing.T, m *messages.BackupManifest, edits ...string) *
 			set.File[i] = protodesc.ToFileDescriptorProto(schema.ParseCode(code[0].Content).Proto)
 		}
 	}
-	if d.Files, err = proto.Marshal(set); err != nil {
+	d.Files, err = proto.Marshal(set)
+	if err != nil {
 		t.Fatal(err)
 	}
 	p, err := schema.Load(d)

@@ -113,7 +113,8 @@ func (c *runCheck) record(a *Actor, problems []*replayProblem) {
 			c.groups[key] = &runGroup{}
 		}
 		g := c.groups[key]
-		if g.steps.Add(p.Step); !slices.Contains(counted, g) {
+		g.steps.Add(p.Step)
+		if !slices.Contains(counted, g) {
 			counted = append(counted, g)
 			g.add(Example{a.ID.Key, p.Detail})
 		}

@@ -38,7 +38,8 @@ func (p replayProgram) Replay(r *storedRun) (*replayProblem, error) {
 		going := proto.CloneOf(r.State)
 		going.Outcome, going.Info.Deadline = "", nil
 		var err error
-		if stored.State, err = proto.Marshal(going); err != nil {
+		stored.State, err = proto.Marshal(going)
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -78,7 +79,8 @@ func (r *storedRun) parkedAt(parked *runpb.Parked) *replayProblem {
 	switch version := r.State.GetInfo().GetVersion(); parked.GetCode() {
 	case "mismatch":
 		problem.reason, problem.Advice = "the function does not fit their journals", newVersion
-		if problem.Mismatch = !strings.Contains(reason, " does not decode as "); !problem.Mismatch {
+		problem.Mismatch = !strings.Contains(reason, " does not decode as ")
+		if !problem.Mismatch {
 			problem.reason, problem.Advice = "a stored message does not decode", "Restore the numbers and types of its fields."
 		}
 	case "unknown_version":

@@ -43,7 +43,8 @@ func readRun(id actors.ActorID, stored actors.Stored, buckets actors.Buckets) (*
 		return r, nil
 	}
 	var err error
-	if r.Steps, err = readBucket[runpb.Step](buckets, stepsBucket); err == nil && r.State.GetSignalsQueued() > 0 {
+	r.Steps, err = readBucket[runpb.Step](buckets, stepsBucket)
+	if err == nil && r.State.GetSignalsQueued() > 0 {
 		r.Signals, err = readBucket[runpb.Signal](buckets, signalsBucket)
 	}
 	return r, err

@@ -15,7 +15,8 @@ type Simulation struct {
 
 // AddSimulation adds a simulation, and a finding if it failed.
 func (r *Report) AddSimulation(s *Simulation) {
-	if r.Simulation = s; s.Result == nil || s.Result.Failure == nil {
+	r.Simulation = s
+	if s.Result == nil || s.Result.Failure == nil {
 		return
 	}
 	f := s.Result.Failure

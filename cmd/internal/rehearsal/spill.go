@@ -76,10 +76,12 @@ func (t *spillTable) write(data []byte) (err error) {
 	if t.file == nil {
 		key := make([]byte, 32)
 		rand.Read(key)
-		if t.cipher, err = aes.NewCipher(key); err != nil {
+		t.cipher, err = aes.NewCipher(key)
+		if err != nil {
 			return err
 		}
-		if t.file, err = os.CreateTemp("", ".ringmaster-rows-*"); err != nil {
+		t.file, err = os.CreateTemp("", ".ringmaster-rows-*")
+		if err != nil {
 			return err
 		}
 		_ = os.Remove(t.file.Name()) // Windows refuses, so Close tries again

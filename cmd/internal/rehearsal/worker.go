@@ -99,7 +99,8 @@ func (w *worker) limit(a *Actor, hangs Problem, f func()) (panicked any) {
 		panicked = recover()
 		w.mu.Lock()
 		defer w.mu.Unlock()
-		if w.running = nil; w.abandoned {
+		w.running = nil
+		if w.abandoned {
 			runtime.Goexit()
 		}
 	}()
@@ -113,7 +114,8 @@ func (w *worker) abandonIfHung() *batch {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	a := w.running
-	if w.elapsed += watchInterval; a == nil || w.elapsed <= turnLimit(a) {
+	w.elapsed += watchInterval
+	if a == nil || w.elapsed <= turnLimit(a) {
 		return nil
 	}
 	w.abandoned = true

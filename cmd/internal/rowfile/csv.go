@@ -126,8 +126,10 @@ func (r *Reader) split() (Row, error) {
 	for rest, more, joined := first.text, true, false; more; {
 		quoted, isQuoted := strings.CutPrefix(strings.TrimLeft(rest, " "), `"`)
 		var cell, plain string
-		if isQuoted = isQuoted && r.options.Quoting != NoQuoting; isQuoted {
-			if cell, rest, err = r.unquote(quoted, &row, &joined); err != nil {
+		isQuoted = isQuoted && r.options.Quoting != NoQuoting
+		if isQuoted {
+			cell, rest, err = r.unquote(quoted, &row, &joined)
+			if err != nil {
 				return Row{}, err
 			}
 			// The survey of a stream has not seen this line.

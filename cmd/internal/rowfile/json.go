@@ -102,7 +102,8 @@ func (s *jsonStream) next() (line int64, value []byte, err error) {
 		case c == '{' || c == '[':
 			depth++
 		case c == '}' || c == ']':
-			if depth--; depth <= 0 {
+			depth--
+			if depth <= 0 {
 				return line, append(value, c), nil
 			}
 		}

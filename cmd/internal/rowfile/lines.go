@@ -69,7 +69,8 @@ func (l *lines) readLine() (line, error) {
 		return line{}, l.err
 	case errors.Is(err, io.EOF):
 		l.err = io.EOF
-		if text = bytes.TrimSuffix(text, []byte("\x1a")); len(text) == 0 { // DOS ends files with Ctrl-Z
+		text = bytes.TrimSuffix(text, []byte("\x1a"))
+		if len(text) == 0 { // DOS ends files with Ctrl-Z
 			return line{}, io.EOF
 		}
 		l.unended = true

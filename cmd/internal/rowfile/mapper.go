@@ -118,7 +118,8 @@ func NewMapper(cfg MapperConfig) (*Mapper, error) {
 		request: cfg.Request.New(), columns: map[protoreflect.FieldDescriptor]*conventions{},
 	}
 	for name, field := range cfg.Fields {
-		if m.fields[fold(name)] = find(cfg.Request.Descriptor(), field); m.fields[fold(name)] == nil {
+		m.fields[fold(name)] = find(cfg.Request.Descriptor(), field)
+		if m.fields[fold(name)] == nil {
 			return nil, fmt.Errorf("--map %q: %s has no field %q; %s", name+"="+field, cfg.Request.Descriptor().Name(), field, m.suggest(field))
 		}
 	}
@@ -204,7 +205,8 @@ func (m *Mapper) column(name string) column {
 	if m.ignored[folded] {
 		return c
 	}
-	if c.field = m.fields[folded]; c.field == nil {
+	c.field = m.fields[folded]
+	if c.field == nil {
 		c.field = find(m.cfg.Request.Descriptor(), name)
 	}
 	c.unknown = c.field == nil && !c.isKey

@@ -39,7 +39,8 @@ func (m *Mapper) number(field protoreflect.FieldDescriptor, text string, from or
 	kind := scalarKind(field)
 	whole := kind != protoreflect.DoubleKind && kind != protoreflect.FloatKind
 	if !isDigits(strings.TrimPrefix(text, "-")) {
-		if text, err = m.plainNumber(m.conventionsOf(field), text, whole, from); err != nil {
+		text, err = m.plainNumber(m.conventionsOf(field), text, whole, from)
+		if err != nil {
 			return value, err
 		}
 	}
@@ -84,7 +85,8 @@ func (m *Mapper) plainNumber(c *conventions, text string, whole bool, from origi
 	case whole && checkRounded(text) != nil:
 		return "", checkRounded(text)
 	default:
-		if plain, err = m.withoutSeparators(c, typographic.Replace(text), whole); err != nil {
+		plain, err = m.withoutSeparators(c, typographic.Replace(text), whole)
+		if err != nil {
 			return "", err
 		}
 	}
@@ -142,7 +144,8 @@ func (m *Mapper) withoutSeparators(c *conventions, text string, whole bool) (str
 		}
 		return "", ambiguous(fmt.Sprint("decimal ", hasPoint), advice, point, comma)
 	}
-	if c.decimal.assumed = separator; separator == ',' {
+	c.decimal.assumed = separator
+	if separator == ',' {
 		return comma, nil
 	}
 	return point, nil

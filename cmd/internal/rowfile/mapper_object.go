@@ -42,7 +42,8 @@ func (m *Mapper) addMembers(o *object, prefix, text string) error {
 		name = prefix + name
 		c, cached := m.byName[name]
 		if !cached {
-			if c = m.column(strings.Clone(name)); len(m.byName) < namesMax && len(name) < 256 {
+			c = m.column(strings.Clone(name))
+			if len(m.byName) < namesMax && len(name) < 256 {
 				m.byName[c.name] = c
 			}
 		}

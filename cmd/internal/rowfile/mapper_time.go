@@ -72,7 +72,8 @@ var (
 func (m *Mapper) time(field protoreflect.FieldDescriptor, text string) (time.Time, error) {
 	t, zoned, ok := parseISO(text)
 	c := m.conventionsOf(field)
-	switch c.dated = c.dated || ok; {
+	c.dated = c.dated || ok
+	switch {
 	case ok && zoned:
 		return t, nil
 	case ok:
@@ -143,7 +144,8 @@ func (m *Mapper) writtenTime(c *conventions, text string) (time.Time, error) {
 	}
 	a, separator, b, last, clock := p[1], p[2], p[3], p[4], p[5:]
 	dotted, order := separator[0] == '.', m.cfg.Order
-	switch c.dated = c.dated || len(a) == 4 || len(last) == 4; {
+	c.dated = c.dated || len(a) == 4 || len(last) == 4
+	switch {
 	case len(a) == 4 && isDigits(a):
 		order = YearFirst
 	case len(last) != 4 && order == "":
@@ -154,7 +156,8 @@ func (m *Mapper) writtenTime(c *conventions, text string) (time.Time, error) {
 		order = DayFirst
 	case order == "" || order == YearFirst && len(last) == 4:
 		var err error
-		if order, err = m.dateOrder(c, a, b, last, dotted); err != nil {
+		order, err = m.dateOrder(c, a, b, last, dotted)
+		if err != nil {
 			return time.Time{}, err
 		}
 	}
@@ -265,7 +268,8 @@ func (m *Mapper) numericTime(c *conventions, text string) (time.Time, error) {
 				return time.Time{}, err
 			}
 		}
-		if unit = c.unit.only(); unit == compactDate {
+		unit = c.unit.only()
+		if unit == compactDate {
 			return m.writtenTime(c, text)
 		} else if unit == "" || m.survey != nil {
 			return time.Time{}, c.unclear("unit",
@@ -284,7 +288,8 @@ func (m *Mapper) numericTime(c *conventions, text string) (time.Time, error) {
 		return t, nil
 	}
 	// Day 25569 is 1970-01-01. Before March 1900, spreadsheets disagree with each other.
-	if t = t.AddDate(0, 0, -25569).Round(time.Second); t.Before(time.Date(1900, time.March, 1, 0, 0, 0, 0, time.UTC)) {
+	t = t.AddDate(0, 0, -25569).Round(time.Second)
+	if t.Before(time.Date(1900, time.March, 1, 0, 0, 0, 0, time.UTC)) {
 		return t, errors.New("is not a spreadsheet's date after February 1900")
 	}
 	return m.inZone(t)

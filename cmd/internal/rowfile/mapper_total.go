@@ -68,7 +68,8 @@ func (m *Mapper) IsTotal(cells []string) bool {
 	}
 	for i, amount := range m.amounts {
 		t := &m.totals[i]
-		if t.gaps = t.gaps || cells[i] == ""; amount != 0 {
+		t.gaps = t.gaps || cells[i] == ""
+		if amount != 0 {
 			t.sum, t.summands = t.sum+amount, t.summands+1
 		}
 	}

@@ -175,7 +175,8 @@ func (r *Reader) splitEscaped(l line) (Row, error) {
 			case `\.`:
 				cell = []byte(raw)
 			}
-			if r.addCell(&row, string(cell), quoted || len(cell) < i-start); atEnd {
+			r.addCell(&row, string(cell), quoted || len(cell) < i-start)
+			if atEnd {
 				return row, nil
 			}
 			cell, start, quoted = cell[:0], i+1, false

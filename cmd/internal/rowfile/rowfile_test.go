@@ -26,7 +26,8 @@ func readWith(text string, o Options) (r *Reader, rows []Row, err error) {
 	}
 	for err == nil {
 		var row Row
-		if row, err = r.Next(); err == nil {
+		row, err = r.Next()
+		if err == nil {
 			rows = append(rows, row)
 		}
 	}

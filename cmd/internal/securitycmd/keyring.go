@@ -127,7 +127,8 @@ func (k *keyringChange) run(ctx context.Context, in io.Reader, key string) error
 		return err
 	}
 	result := keyringResult{}
-	if result.View, err = nodeapi.Send[keyring.View](ctx, c, http.MethodPost, keyring.Path+"/"+k.change, string(body)); err != nil {
+	result.View, err = nodeapi.Send[keyring.View](ctx, c, http.MethodPost, keyring.Path+"/"+k.change, string(body))
+	if err != nil {
 		return err
 	}
 	if !result.Complete || slices.ContainsFunc(result.Members, func(m keyring.Member) bool { return m.NotStored != "" }) {

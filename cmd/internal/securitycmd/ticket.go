@@ -44,7 +44,8 @@ ticket never allows more than that token, and ends when it is revoked.`,
 		Args: cli.Between(1, 1, "the actor, as KIND/KEY"),
 		RunE: func(c *cobra.Command, args []string) error {
 			var found bool
-			if t.Kind, t.Key, found = strings.Cut(args[0], "/"); !found {
+			t.Kind, t.Key, found = strings.Cut(args[0], "/")
+			if !found {
 				return exit.Errorf(exit.Usage, "%.80q is not an actor; write KIND/KEY, such as counter/alice", args[0])
 			}
 			for _, claim := range claims {

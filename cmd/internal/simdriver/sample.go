@@ -52,7 +52,8 @@ func TakeSample(ctx context.Context, from repartition.Source, behaviors []*actor
 			break
 		}
 		var err error
-		if keys, err = e.copy(ctx, keys); err != nil {
+		keys, err = e.copy(ctx, keys)
+		if err != nil {
 			return nil, err
 		}
 	}

@@ -116,7 +116,8 @@ func (e *excerpt) find(ctx context.Context, keys map[string]bool) (map[actors.Ac
 			return
 		}
 		size := len(row.GetKey()) + len(row.GetValue())
-		if a.bytes, total = a.bytes+size, total+size; a.bytes > actorBytesMax || total > bytesMax || !e.served.has(kind, p) {
+		a.bytes, total = a.bytes+size, total+size
+		if a.bytes > actorBytesMax || total > bytesMax || !e.served.has(kind, p) {
 			total -= a.bytes
 			*a = copied{dropped: true}
 			return

@@ -82,7 +82,8 @@ func take(t *testing.T, m memory, size int) (*Sample, map[string]bool) {
 	}
 	has := map[string]bool{}
 	err = eachRow(t.Context(), s, func(p uint64, _ *messages.Row, row *rows.Parsed) {
-		if has[row.Sort+" "+row.Kind+"/"+row.Key] = true; ring.Partition(row.Kind, row.Key, partitions) != p {
+		has[row.Sort+" "+row.Kind+"/"+row.Key] = true
+		if ring.Partition(row.Kind, row.Key, partitions) != p {
 			t.Errorf("%s/%s is in partition %d", row.Kind, row.Key, p)
 		}
 	}, nil)

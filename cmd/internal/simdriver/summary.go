@@ -154,7 +154,8 @@ func (s *Summary) compare(r *result) {
 func (s *Summary) match(r *result) {
 	id := runID{r.Seed, r.Scenario}
 	first := s.traces[id]
-	if s.traces[id] = r; first == nil || first.Lost || r.Lost {
+	s.traces[id] = r
+	if first == nil || first.Lost || r.Lost {
 		return
 	}
 	s.repeated[r.Seed] = true
@@ -173,7 +174,8 @@ func (s *Summary) end(wall time.Duration) {
 		s.Speed = s.passed.Seconds() / s.spent.Seconds()
 	}
 	s.Invariants, s.Coverage.Evidence = s.Coverage.Checked(), nil
-	switch s.Missing = s.Coverage.Missing(); {
+	s.Missing = s.Coverage.Missing()
+	switch {
 	case s.Failure != nil:
 		s.Verdict = "broken"
 	case len(s.Missing) > 0:

@@ -21,7 +21,8 @@ func TestLowestFailingSeedIsReported(t *testing.T) {
 	if id, more := next(); more {
 		t.Errorf("seed %d starts after a failure", id.seed)
 	}
-	if s.end(time.Second); s.Verdict != "broken" || s.Failure.Seed != 2 {
+	s.end(time.Second)
+	if s.Verdict != "broken" || s.Failure.Seed != 2 {
 		t.Errorf("verdict %s, failure %+v; want seed 2", s.Verdict, s.Failure)
 	}
 }

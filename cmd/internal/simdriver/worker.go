@@ -63,7 +63,8 @@ type worker struct {
 func startWorker(ctx context.Context, command []string) (_ *worker, err error) {
 	w := &worker{process: exec.CommandContext(ctx, command[0], command[1:]...), stderr: &headWriter{}}
 	w.process.Stderr = w.stderr
-	if w.in, err = w.process.StdinPipe(); err != nil {
+	w.in, err = w.process.StdinPipe()
+	if err != nil {
 		return nil, err
 	}
 	out, err := w.process.StdoutPipe()
@@ -75,7 +76,8 @@ func startWorker(ctx context.Context, command []string) (_ *worker, err error) {
 		return nil, fmt.Errorf("start a simulation process: %w", err)
 	}
 	for line := ""; !strings.HasSuffix(line, workerReady); {
-		if line, err = w.out.ReadString('\n'); err != nil {
+		line, err = w.out.ReadString('\n')
+		if err != nil {
 			w.end()
 			return nil, fmt.Errorf("a simulation process ended before its first run: %s: %s", w.process.ProcessState, w.stderr)
 		}

@@ -48,7 +48,8 @@ func (h *Hints) Rewrite(text string) string {
 		} else {
 			out.WriteString(text[done:at[3]] + h.Name + text[at[4]:end])
 		}
-		if done = end; command.Flags().Lookup("addr") != nil && !namesNodes(text[end:]) && !strings.HasPrefix(text[end:], h.reach) {
+		done = end
+		if command.Flags().Lookup("addr") != nil && !namesNodes(text[end:]) && !strings.HasPrefix(text[end:], h.reach) {
 			out.WriteString(h.reach)
 		}
 	}

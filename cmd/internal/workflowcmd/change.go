@@ -83,11 +83,13 @@ With --wait, it continues as 'ringmaster workflow wait'.`,
 		Args: cli.Between(1, 2, "KIND/ID [JSON|@FILE|-]"),
 		RunE: func(c *cobra.Command, args []string) error {
 			run, err := nodeapi.ParseRunRef(args[0])
-			if err = errors.Join(err, v.Out.Check()); err != nil {
+			err = errors.Join(err, v.Out.Check())
+			if err != nil {
 				return err
 			}
 			ch := &change{run: run, ifUnknown: safeToRepeat}
-			if ch.body, err = requestOf(env, args[1:]); err != nil {
+			ch.body, err = requestOf(env, args[1:])
+			if err != nil {
 				return err
 			}
 			nodes, err := v.Remote.NewClient()
@@ -134,7 +136,8 @@ step receives it. Each command sends a new signal, unless it repeats an
 			return onRun(c, env, &v, args[0], func(ctx context.Context, r nodeapi.RunReader, run nodeapi.RunRef) (_ *cli.Result, err error) {
 				ch := &change{run: run, path: "/signal/" + url.PathEscape(args[1]), key: cmp.Or(key, rand.Text())}
 				ch.ifUnknown = "to send it at most once, repeat the command with --idempotency-key " + nodeapi.RunArgument(ch.key)
-				if ch.body, err = requestOf(env, args[2:]); err != nil {
+				ch.body, err = requestOf(env, args[2:])
+				if err != nil {
 					return nil, err
 				}
 				return ch.show(ctx, r.Nodes, "sent "+args[1]+"; ")

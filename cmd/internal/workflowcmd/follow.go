@@ -33,7 +33,8 @@ wait continues at the next address of --addr.`,
 		Args:    cli.Between(1, 1, oneRun),
 		RunE: func(c *cobra.Command, args []string) error {
 			run, err := nodeapi.ParseRunRef(args[0])
-			if err = errors.Join(err, v.Out.Check()); err != nil {
+			err = errors.Join(err, v.Out.Check())
+			if err != nil {
 				return err
 			}
 			return waitFor(c, env, &v, run)
@@ -59,12 +60,14 @@ func follow(ctx context.Context, env *cli.Env, remote nodeapi.Remote, run nodeap
 		switch name {
 		case apitypes.EventRejected:
 			p := &nodeapi.ProblemError{}
-			if failure = json.Unmarshal([]byte(data), &p.Problem); failure == nil {
+			failure = json.Unmarshal([]byte(data), &p.Problem)
+			if failure == nil {
 				failure = p
 			}
 		case "", apitypes.EventDone:
 			last = &nodeapi.RunInfo{}
-			if failure = json.Unmarshal([]byte(data), last); failure == nil {
+			failure = json.Unmarshal([]byte(data), last)
+			if failure == nil {
 				failure = changed(last)
 			}
 		}
@@ -80,7 +83,8 @@ func follow(ctx context.Context, env *cli.Env, remote nodeapi.Remote, run nodeap
 // followRun prints each change of a run.
 func followRun(ctx context.Context, env *cli.Env, v *cli.View, arg string) error {
 	run, err := nodeapi.ParseRunRef(arg)
-	if err = errors.Join(err, v.Out.Check()); err != nil {
+	err = errors.Join(err, v.Out.Check())
+	if err != nil {
 		return err
 	}
 	format, printed := v.Out.Format, ""
@@ -93,7 +97,8 @@ func followRun(ctx context.Context, env *cli.Env, v *cli.View, arg string) error
 			return err
 		}
 		prefix := ""
-		switch printed = string(text); format {
+		printed = string(text)
+		switch format {
 		case "table", "wide":
 			prefix = time.Now().Format("15:04:05.000  ")
 		case "yaml":

@@ -64,7 +64,8 @@ Times without a zone are local.`,
 				if len(args) == 0 {
 					return listWorkflows(ctx, nodeapi.RunReader{Nodes: nodes}, q)
 				}
-				if q.Kind, err = kindOf(args[0]); err != nil {
+				q.Kind, err = kindOf(args[0])
+				if err != nil {
 					return nil, err
 				}
 				page, err := nodeapi.RunReader{Nodes: nodes}.List(ctx, q)
@@ -114,10 +115,12 @@ func (f *listFlags) query(now time.Time) (nodeapi.RunQuery, error) {
 		q.Statuses = append(q.Statuses, status)
 	}
 	var err error
-	if q.Since, err = timeFlag("since", f.since, now); err != nil {
+	q.Since, err = timeFlag("since", f.since, now)
+	if err != nil {
 		return q, err
 	}
-	if q.Before, err = timeFlag("before", f.before, now); err != nil {
+	q.Before, err = timeFlag("before", f.before, now)
+	if err != nil {
 		return q, err
 	}
 	if !q.Before.IsZero() && !q.Since.Before(q.Before) {
@@ -146,7 +149,8 @@ func listWorkflows(ctx context.Context, r nodeapi.RunReader, q nodeapi.RunQuery)
 	result := &cli.Result{Value: view, Names: func() []string { return names }, Text: func(p *term.Page) { workflowsText(p, &view) }}
 	for i := range view.Workflows {
 		w := &view.Workflows[i]
-		if names = append(names, w.Kind); w.CountError != "" {
+		names = append(names, w.Kind)
+		if w.CountError != "" {
 			result.Err = exit.Errorf(exit.Unavailable, "cannot count the runs of %s: %s", w.Kind, w.CountError)
 		}
 	}

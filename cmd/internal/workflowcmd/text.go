@@ -42,7 +42,8 @@ func dateTime(t time.Time) string { return t.Local().Format(time.DateTime) }
 
 // duration formats d with enough precision to tell steps apart: 3ms, 1.2s, 5m, 30d.
 func duration(d time.Duration) string {
-	switch d = max(d, 0); {
+	d = max(d, 0)
+	switch {
 	case d < time.Second:
 		return fmt.Sprintf("%dms", d.Milliseconds())
 	case d < 10*time.Second:

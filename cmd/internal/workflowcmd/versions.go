@@ -61,7 +61,8 @@ func countVersions(ctx context.Context, r nodeapi.RunReader, kind string) ([]ver
 			}
 			use := found[info.Version]
 			use.Version, use.Oldest, use.OldestStart = info.Version, info.ID, info.StartTime
-			if use.Open++; info.Status == workflow.StatusParked {
+			use.Open++
+			if info.Status == workflow.StatusParked {
 				use.Parked++
 			}
 			found[info.Version] = use

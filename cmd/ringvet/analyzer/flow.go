@@ -104,7 +104,8 @@ func (c *check) flowIn(u *unit, tree ast.Node) flow {
 	for n := range ast.Preorder(tree) {
 		if call, ok := n.(*ast.CallExpr); ok {
 			f := c.flowOfCall(u, call)
-			if all.Draws = all.Draws || f.Draws; all.Waits == "" {
+			all.Draws = all.Draws || f.Draws
+			if all.Waits == "" {
 				all.Waits = f.Waits
 			}
 		}

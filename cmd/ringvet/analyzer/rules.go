@@ -46,8 +46,8 @@ const (
 // A scope is a kind of code that has rules.
 type scope struct {
 	// noun names it in messages.
-	noun string
-	rules      map[ruleName]rule
+	noun  string
+	rules map[ruleName]rule
 }
 
 // inTurns is the scope of handlers.

@@ -104,7 +104,8 @@ func (c *check) findUnits() {
 			default:
 				return true
 			}
-			if c.addUnit(u); u.scope != nil {
+			c.addUnit(u)
+			if u.scope != nil {
 				inTurn = n.End()
 			}
 			return true

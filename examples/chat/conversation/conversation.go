@@ -61,7 +61,8 @@ func ask(tx *actors.Tx[*pb.Conversation], m *pb.AskRequest) (*pb.ExchangeRef, er
 	case running(newest(tx)):
 		return nil, actors.Reject("busy", "Wait for the current answer, or stop it.")
 	}
-	if tx.State.Newest++; tx.State.Newest == 1 {
+	tx.State.Newest++
+	if tx.State.Newest == 1 {
 		user, id, _ := strings.Cut(tx.Actor().Key, "/")
 		addEntry.Send(tx, user, &pb.Entry{Id: id, Title: title(question)})
 	}
@@ -128,7 +129,8 @@ func update(tx *actors.Tx[*pb.Conversation], status pb.Status, change func(*pb.E
 func read(v actors.View[*pb.Conversation], m *pb.ReadRequest) (*pb.ReadReply, error) {
 	reply := &pb.ReadReply{}
 	for _, x := range exchanges.Range(v, key(m.GetFrom()), "") {
-		if reply.Exchanges = append(reply.Exchanges, x); len(reply.Exchanges) == pageMax {
+		reply.Exchanges = append(reply.Exchanges, x)
+		if len(reply.Exchanges) == pageMax {
 			break
 		}
 	}

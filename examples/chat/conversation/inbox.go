@@ -32,7 +32,8 @@ func add(tx *actors.Tx[*pb.Inbox], m *pb.Entry) (*pb.Empty, error) {
 func list(v actors.View[*pb.Inbox], _ *pb.Empty) (*pb.ListReply, error) {
 	reply := &pb.ListReply{}
 	for _, e := range entries.Backward(v, "", "") {
-		if reply.Entries = append(reply.Entries, e); len(reply.Entries) == listMax {
+		reply.Entries = append(reply.Entries, e)
+		if len(reply.Entries) == listMax {
 			break
 		}
 	}

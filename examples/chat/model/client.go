@@ -124,7 +124,8 @@ func parse(lines string) (text string, done bool, err error) {
 		if !isData {
 			continue
 		}
-		if done = strings.TrimSpace(data) == "[DONE]"; done {
+		done = strings.TrimSpace(data) == "[DONE]"
+		if done {
 			break
 		}
 		var c chunk

@@ -51,13 +51,15 @@ func (m *Mock) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Type", "text/event-stream")
 	offset := 0
 	for i, word := range strings.SplitAfter(MockAnswer(question), " ") {
-		if offset += len(word); offset <= len(written) {
+		offset += len(word)
+		if offset <= len(written) {
 			continue
 		}
 		if i == flakyWords && written == "" && strings.Contains(question, "flaky") {
 			return
 		}
-		if m.pause(r.Context(), i); r.Context().Err() != nil {
+		m.pause(r.Context(), i)
+		if r.Context().Err() != nil {
 			return
 		}
 		data, _ := json.Marshal(chunk{Choices: []choice{{message{Content: word}}}}) // strings always encode

@@ -29,7 +29,8 @@ func TestTicketsNameOnlyTheUsersActors(t *testing.T) {
 		r, w := httptest.NewRequest(http.MethodPost, test.path, nil), httptest.NewRecorder()
 		r.AddCookie(&http.Cookie{Name: "chat-user", Value: test.user})
 		r.Header.Set("Sec-Fetch-Site", test.site)
-		if backend.ServeHTTP(w, r); w.Code != test.status || !strings.Contains(w.Body.String(), test.want) {
+		backend.ServeHTTP(w, r)
+		if w.Code != test.status || !strings.Contains(w.Body.String(), test.want) {
 			t.Errorf("%+v: %d %s", test, w.Code, w.Body)
 		}
 	}

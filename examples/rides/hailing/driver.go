@@ -47,7 +47,8 @@ func onWork(tx *actors.Tx[*pb.Driver], m *pb.Shift) (*pb.Driver, error) {
 	if tx.State.City != "" {
 		quit.Send(tx, tx.State.City, empty)
 	}
-	if tx.State.City = m.City; m.City != "" {
+	tx.State.City = m.City
+	if m.City != "" {
 		join.Send(tx, m.City, empty)
 	}
 	return tx.State, nil

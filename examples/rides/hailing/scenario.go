@@ -92,7 +92,8 @@ func (t *town) ride(c scenario.Client) error {
 
 // press sends a command after a pause, except one time in skip. If it succeeds, the trip must end in the stage.
 func (o *order) press(c scenario.Client, button actors.Command[*pb.Empty, *pb.Trip], stage pb.Stage, skip int) error {
-	if c.Sleep(time.Duration(c.Rand().Int64N(int64(500 * time.Millisecond)))); c.Rand().IntN(skip) == 0 {
+	c.Sleep(time.Duration(c.Rand().Int64N(int64(500 * time.Millisecond))))
+	if c.Rand().IntN(skip) == 0 {
 		return nil
 	}
 	_, err := button.Call(c.Context(), c, o.id, empty)
@@ -114,7 +115,8 @@ func (t *town) changeShift(c scenario.Client) error {
 
 // refund returns up to the whole fare of a recent ride.
 func (t *town) refund(c scenario.Client) error {
-	if c.Sleep(200 * time.Millisecond); len(t.orders) == 0 {
+	c.Sleep(200 * time.Millisecond)
+	if len(t.orders) == 0 {
 		return nil
 	}
 	recent := t.recent()

@@ -66,7 +66,8 @@ func commonFlags(root *help) []flagHelp {
 	var common []flagHelp
 	for _, h := range all {
 		for _, f := range h.flags {
-			if uses[f]++; uses[f] == len(all)/4 {
+			uses[f]++
+			if uses[f] == len(all)/4 {
 				common = append(common, f)
 			}
 		}

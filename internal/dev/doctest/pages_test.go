@@ -55,7 +55,8 @@ func consoleCommands(page, text string) []command {
 		switch {
 		case inFile:
 			last := &all[len(all)-1]
-			if inFile = line != "```"; !inFile {
+			inFile = line != "```"
+			if !inFile {
 				line = endOfFile
 			}
 			last.text += "\n" + line

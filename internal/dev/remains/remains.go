@@ -40,11 +40,13 @@ func Find(fsys vfs.FS, dir, marker string) (paths []string, err error) {
 			found = []string{path}
 		default:
 			var has bool
-			if has, failed = fileHas(fsys, path, []byte(marker)); has {
+			has, failed = fileHas(fsys, path, []byte(marker))
+			if has {
 				found = []string{path}
 			}
 		}
-		if paths = append(paths, found...); failed != nil && !errors.Is(failed, fs.ErrNotExist) {
+		paths = append(paths, found...)
+		if failed != nil && !errors.Is(failed, fs.ErrNotExist) {
 			err = errors.Join(err, fmt.Errorf("%s: %w", path, failed))
 		}
 	}
@@ -57,7 +59,8 @@ func fileHas(fsys vfs.FS, path string, marker []byte) (bool, error) {
 		return false, err
 	}
 	data, err := io.ReadAll(f)
-	if err = errors.Join(err, f.Close()); err != nil || bytes.Contains(data, marker) {
+	err = errors.Join(err, f.Close())
+	if err != nil || bytes.Contains(data, marker) {
 		return err == nil, err
 	}
 	name := fsys.PathBase(path)
@@ -104,7 +107,8 @@ func tableHas(data, marker []byte) (has bool, err error) {
 		value, _, err = kv.Value(nil)
 		has = bytes.Contains(kv.K.UserKey, marker) || bytes.Contains(value, marker)
 	}
-	if err = errors.Join(err, points.Close()); has || err != nil {
+	err = errors.Join(err, points.Close())
+	if has || err != nil {
 		return has, err
 	}
 	ranges, err := table.NewRawRangeDelIter(context.Background(), sstable.NoFragmentTransforms, sstable.NoReadEnv)

@@ -59,7 +59,8 @@ func BenchmarkBacklog(b *testing.B) {
 			peak = max(peak, n.usage(name).Resident)
 		}
 		var terms uint64
-		if rung, terms = n.progress(); terms != before {
+		rung, terms = n.progress()
+		if terms != before {
 			b.Fatalf("a master changed after %v and %d timers", time.Since(began), rung)
 		}
 		if !interrupted && rung > *dueTimers/10 {

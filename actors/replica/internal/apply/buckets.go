@@ -27,7 +27,8 @@ func (c *changes) removeBuckets(id actors.ActorID) {
 	var stored [][]byte
 	size := 0
 	err := c.env.Cfg.Store.Scan(from, to, func(key, value []byte) error {
-		if size += len(key) + len(value); len(stored) == listedEntries || size > listedBytes {
+		size += len(key) + len(value)
+		if len(stored) == listedEntries || size > listedBytes {
 			return rows.ErrStop
 		}
 		stored = append(stored, bytes.Clone(key))

@@ -139,7 +139,8 @@ func (c *changes) session(t *messages.Turn, time int64, index uint64) *Answer {
 	s := c.sessions[client]
 	if s == nil {
 		var err error
-		if s, err = c.pt.StoredSession(client); s != nil {
+		s, err = c.pt.StoredSession(client)
+		if s != nil {
 			s.Erase(&c.erased)
 		} else if err != nil {
 			c.loseSession(client)

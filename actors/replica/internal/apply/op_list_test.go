@@ -61,7 +61,8 @@ func TestOpListHasTheEffectOfAllOperations(t *testing.T) {
 		}
 		before := ""
 		for _, o := range l.appendPoints(l.appendRanges(nil)) {
-			if got.apply(o); o.Kind == rows.DeleteRange {
+			got.apply(o)
+			if o.Kind == rows.DeleteRange {
 				continue
 			}
 			if string(o.Key) <= before {

@@ -64,7 +64,8 @@ func (pt *Partition) Actor(id actors.ActorID) (*messages.ActorRow, error) {
 	var row *messages.ActorRow
 	if len(turns) == 0 || turns[0].GetState().GetDelta() != nil {
 		var err error
-		if row, err = pt.StoredActor(id); err != nil {
+		row, err = pt.StoredActor(id)
+		if err != nil {
 			return nil, err
 		}
 		turns = slices.DeleteFunc(turns, func(t *messages.Turn) bool { return t.GetVersion() <= row.GetVersion() })

@@ -49,7 +49,8 @@ func (pt *Partition) RangeOf(d rows.Damage) *messages.RowRange {
 // Bounds returns the keys of a range in one generation of the rows.
 func Bounds(generation uint32, r *messages.RowRange) (from, to []byte) {
 	space := rows.Space(generation, r.GetPartition())
-	if _, to = rows.SpaceSpan(space); len(r.GetTo()) > 0 {
+	_, to = rows.SpaceSpan(space)
+	if len(r.GetTo()) > 0 {
 		to = rows.Key(space, r.GetTo())
 	}
 	return rows.Key(space, r.GetFrom()), to

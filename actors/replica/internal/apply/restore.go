@@ -215,7 +215,8 @@ func (c *changes) mergeSession(s *Session) *Session {
 	other := c.sessions[s.Client]
 	if other == nil {
 		var err error
-		if other, err = c.pt.StoredSession(s.Client); err != nil {
+		other, err = c.pt.StoredSession(s.Client)
+		if err != nil {
 			c.loseSession(s.Client)
 		}
 	}

@@ -43,7 +43,8 @@ func (mb *Member) Deliver(from string, m *pb.Message) {
 	}
 	// A message for another replica on this node, past or future, still shows where the
 	// group is. This replica may have to ask there whether it can be removed.
-	if mb.Learn(m.GetFrom(), from); m.GetTo() != mb.env.ID || mb.NodeOf(m.GetFrom()) == "" {
+	mb.Learn(m.GetFrom(), from)
+	if m.GetTo() != mb.env.ID || mb.NodeOf(m.GetFrom()) == "" {
 		return // an unknown sender cannot be answered
 	}
 	mb.inbox.messages = append(mb.inbox.messages, m)

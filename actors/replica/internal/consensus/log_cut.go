@@ -59,7 +59,8 @@ func (l *Log) truncate(index, from, gone uint64) (ops []rows.Op, deleted uint64)
 	g, goneTerm := l.env.Group.First(), uint64(0)
 	if gone >= from {
 		var err error
-		if goneTerm, err = l.Term(gone); err != nil { // the entry is damaged, so the log can't start after it
+		goneTerm, err = l.Term(gone)
+		if err != nil { // the entry is damaged, so the log can't start after it
 			l.Kept, gone, goneTerm = nil, index, l.TermOf(index)
 		}
 	}

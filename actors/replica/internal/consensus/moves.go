@@ -197,7 +197,8 @@ func (mv *moves) transfer(candidates []uint64) {
 		}
 		l.moveAt = mv.env.Tick + mv.env.Cfg.Limits.TransferPauseTicks
 		mv.env.At("replica.before-transfer")
-		if mv.transfers.start(id); mv.transfers.current != nil {
+		mv.transfers.start(id)
+		if mv.transfers.current != nil {
 			mv.env.Observe(shared.EventMove, mv.raft.log.Last, "", "transfer")
 			mv.env.Wake()
 		}
@@ -211,7 +212,8 @@ func (mv *moves) addWitness() {
 	if l.progress.witness != 0 || mv.transfers.current != nil {
 		return
 	}
-	if mv.raft.advance(); mv.raft.leading != l {
+	mv.raft.advance()
+	if mv.raft.leading != l {
 		return
 	}
 	if err := mv.raft.Propose(nil); err != nil {

@@ -17,7 +17,8 @@ func (mb *Member) Propose(data []byte) (index uint64, err error) {
 	}
 	index, mb.raft.proposed = mb.raft.log.Last+1, data
 	l := mb.raft.leading
-	if l.proposals.add(mb.env.Tick); l.progress.witness == 0 && mb.state.Applied >= l.changeAt {
+	l.proposals.add(mb.env.Tick)
+	if l.progress.witness == 0 && mb.state.Applied >= l.changeAt {
 		l.progress.witness = index
 	}
 	return index, nil

@@ -113,7 +113,8 @@ func (rm *removal) check(c *messages.ReplicaCheck) {
 // catchUpWith brings the group to the newer term of a removed replica, which stood for election before it was
 // cut off. Otherwise that replica would never accept a master's answer.
 func (rm *removal) catchUpWith(c *messages.ReplicaCheck) {
-	if rm.transfers.start(0); rm.transfers.current != nil {
+	rm.transfers.start(0)
+	if rm.transfers.current != nil {
 		rm.env.Wake()
 		return
 	}

@@ -116,7 +116,8 @@ func (rp *repairer) follow(all []rows.Damage) {
 		from, to := rows.SpaceSpan(pt.Space)
 		for _, d := range rows.DamageIn(own, from, to) {
 			r := before[string(d.From)]
-			if delete(before, string(d.From)); r == nil {
+			delete(before, string(d.From))
+			if r == nil {
 				r, found = &shared.Repair{Since: rp.env.Tick}, append(found, d)
 			}
 			r.Damage, r.Lost = d, !slices.ContainsFunc(voters, func(node string) bool { return !slices.Contains(r.Lacking, node) })

@@ -89,7 +89,8 @@ func (pr *pieceReader) readAhead(from []byte, count int) {
 			pieces, from = append(pieces, piece), piece.next
 		}
 	}, func() {
-		if pr.busy = false; pr.closed {
+		pr.busy = false
+		if pr.closed {
 			pr.close()
 			return
 		}
@@ -100,7 +101,8 @@ func (pr *pieceReader) readAhead(from []byte, count int) {
 
 // close releases the view, as soon as the background is done with it.
 func (pr *pieceReader) close() {
-	if pr.closed = true; !pr.busy {
+	pr.closed = true
+	if !pr.busy {
 		pr.env.CloseView(pr.view)
 	}
 }

@@ -263,7 +263,8 @@ func (sn *snapshotSender) piece(o *outgoing, read pieceRows) (c *messages.Snapsh
 	if read.next == nil {
 		o.pieces = o.next + 1
 		c.Last, c.Applied, c.TotalRows, c.TotalChecksum = true, o.applied, after.rows, after.checksum
-		if c.RaftMessage, err = proto.Marshal(o.message); err != nil {
+		c.RaftMessage, err = proto.Marshal(o.message)
+		if err != nil {
 			return nil, err
 		}
 	}

@@ -91,7 +91,8 @@ func TestIncomingRefusesDamage(t *testing.T) {
 			var m *pb.Message
 			var err error
 			for _, c := range stream {
-				if m, err = in.take(c, 2); err != nil {
+				m, err = in.take(c, 2)
+				if err != nil {
 					break
 				}
 			}

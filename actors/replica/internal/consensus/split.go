@@ -78,7 +78,8 @@ func (mb *Member) AdvanceSplit() {
 	if l.master.Pending() > 0 && mb.env.Tick < l.drainUntil && !undrained {
 		return
 	}
-	if mb.Advance(); mb.raft.leading != l { // log.Last is exact only when raft has nothing pending
+	mb.Advance()
+	if mb.raft.leading != l { // log.Last is exact only when raft has nothing pending
 		return
 	}
 	var starts []uint64

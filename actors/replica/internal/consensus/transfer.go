@@ -158,7 +158,8 @@ func (tr *transfers) startForKind(kinds []string, suits func(node, kind string) 
 		}
 		tr.raft.leading.kindTries++
 		tr.unfitRetryAt = tr.env.Tick + kindRetryTicks
-		if tr.start(id); tr.current != nil {
+		tr.start(id)
+		if tr.current != nil {
 			tr.env.Wake()
 			return tr.roster.peers.node[id], kind
 		}

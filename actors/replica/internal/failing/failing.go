@@ -125,7 +125,8 @@ func Fails(reply *messages.Reply) bool {
 // Failed records a failed attempt.
 func (l *List) Failed(r *Record, reply *messages.Reply) {
 	w := r.Work
-	if w.Attempts++; w.GetAttempts() == 1 {
+	w.Attempts++
+	if w.GetAttempts() == 1 {
 		if l.byID == nil {
 			l.byID = map[uint32]map[string]*Record{}
 		}
@@ -137,7 +138,8 @@ func (l *List) Failed(r *Record, reply *messages.Reply) {
 	w.Reason, w.NeedsProgram = actors.ErrorText(cmp.Or(reply.GetMessage(), "failed"), turns.ReasonBytes), reply.GetNeedsProgram()
 	w.Hold = reply.GetHold()
 	if !w.GetNeedsProgram() {
-		if r.Failures++; r.Failures == l.env.Cfg.Limits.SendFailures {
+		r.Failures++
+		if r.Failures == l.env.Cfg.Limits.SendFailures {
 			l.env.Logger.Warn("a timer, send or task keeps failing; see 'ringmaster failing'",
 				"id", w.GetId(), "actor", w.GetKind()+"/"+w.GetKey(), "method", w.GetMethod(), "reason", w.GetReason())
 		}

@@ -154,7 +154,8 @@ func (qs *Queries) Committed(e *messages.Entry, index uint64) {
 		if a == nil || a.changed == index && (!timers || a.timersChanged == index) {
 			continue
 		}
-		if a.changed = index; timers {
+		a.changed = index
+		if timers {
 			a.timersChanged = index
 		}
 		for _, q := range a.queries {
@@ -182,7 +183,8 @@ func (qs *Queries) Tick() {
 		return true
 	})
 	for a := range shrunk {
-		if a.queries = slices.DeleteFunc(a.queries, func(q *query) bool { return q.forgotten }); len(a.queries) == 0 {
+		a.queries = slices.DeleteFunc(a.queries, func(q *query) bool { return q.forgotten })
+		if len(a.queries) == 0 {
 			delete(qs.actors, a.id)
 		}
 	}

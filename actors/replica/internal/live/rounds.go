@@ -97,7 +97,8 @@ func (qs *Queries) finish(q *query, r round, reply *messages.Reply) {
 	q.running = false
 	q.actor.running--
 	qs.running--
-	if qs.markReady(q.actor); len(qs.ready) > 0 {
+	qs.markReady(q.actor)
+	if len(qs.ready) > 0 {
 		qs.env.Wake()
 	}
 	switch {
@@ -111,7 +112,8 @@ func (qs *Queries) finish(q *query, r round, reply *messages.Reply) {
 		if qs.env.Planted("live-wakeup-lost") {
 			q.actor.changed = min(q.actor.changed, q.index)
 		}
-		if qs.keepValue(q, nil); qs.hasRoom() {
+		qs.keepValue(q, nil)
+		if qs.hasRoom() {
 			qs.keepValue(q, reply)
 		}
 		qs.publish(q, r, reply)

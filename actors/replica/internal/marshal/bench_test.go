@@ -42,7 +42,8 @@ func BenchmarkEncode(b *testing.B) {
 				var err error
 				for n := 0; b.Loop(); n++ {
 					c.change(n)
-					if previous, err = encode(c.state, previous); err != nil {
+					previous, err = encode(c.state, previous)
+					if err != nil {
 						b.Fatal(err)
 					}
 				}

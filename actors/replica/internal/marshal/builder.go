@@ -153,7 +153,8 @@ func (b builder) field(fd protoreflect.FieldDescriptor, t reflect.Type) (f field
 		}
 		t = t.Elem()
 	}
-	switch f.value, ok = b.value(fd, t); {
+	f.value, ok = b.value(fd, t)
+	switch {
 	case f.shape == packed:
 		f.tag = protowire.EncodeTag(fd.Number(), protowire.BytesType)
 	case f.shape == implicit && f.kind == uint64Kind:

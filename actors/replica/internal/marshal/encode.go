@@ -92,7 +92,8 @@ func validStrings(values []largeValue, previous []byte) bool {
 func equalParts(parts [][]byte, whole []byte) bool {
 	for _, part := range parts {
 		var ok bool
-		if whole, ok = bytes.CutPrefix(whole, part); !ok {
+		whole, ok = bytes.CutPrefix(whole, part)
+		if !ok {
 			return false
 		}
 	}

@@ -147,7 +147,8 @@ func TestUnchangedStateReturnsPrevious(t *testing.T) {
 	kept := bytes.Clone(changed)
 	m.PlainBytes[7]++
 	m.ToInt64["a"]++
-	if check(t, m, changed); !bytes.Equal(changed, kept) {
+	check(t, m, changed)
+	if !bytes.Equal(changed, kept) {
 		t.Error("an encoding shares memory with the state, or with a later encoding")
 	}
 }

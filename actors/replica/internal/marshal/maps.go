@@ -109,7 +109,8 @@ func (t *typedMap[K, V]) collectKnown(entries []entry[K, V], m map[K]V, previous
 			e.previous = value
 		}
 		var found bool
-		if e.value, found = m[e.key]; found && (n == 0 || entries[n-1].key < e.key) {
+		e.value, found = m[e.key]
+		if found && (n == 0 || entries[n-1].key < e.key) {
 			n++
 		}
 	}
@@ -126,7 +127,8 @@ func collectAdded[K cmp.Ordered, V any](entries []entry[K, V], known int, m map[
 			continue
 		}
 		entries[n] = entry[K, V]{key: key, value: value}
-		if n++; n == len(entries) {
+		n++
+		if n == len(entries) {
 			break
 		}
 	}

@@ -54,7 +54,8 @@ func readKey(entry []byte, key *value, p unsafe.Pointer) (rest []byte) {
 	}
 	var number uint64
 	var n int
-	switch entry = entry[1:]; key.kind {
+	entry = entry[1:]
+	switch key.kind {
 	case fixed32Kind:
 		var short uint32
 		short, n = protowire.ConsumeFixed32(entry)

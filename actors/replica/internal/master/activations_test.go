@@ -18,7 +18,8 @@ func TestActorsReturnWithTheirNewestState(t *testing.T) {
 				continue
 			}
 			key := fmt.Sprint("k", rng.IntN(4))
-			if want[key]++; f.call(command(key, "Add", 1, 0)).value() != want[key] {
+			want[key]++
+			if f.call(command(key, "Add", 1, 0)).value() != want[key] {
 				t.Fatalf("seed %d: %s is not %d", seed, key, want[key])
 			}
 		}

@@ -76,7 +76,8 @@ func (a *alarms) arm(key string, in time.Duration) {
 // armAll sets timers for the same instant. The rows have the first two thirds of them.
 func (a *alarms) armAll(count int) {
 	for i := range count {
-		if a.arm(fmt.Sprint(i), 0); i == count*2/3 {
+		a.arm(fmt.Sprint(i), 0)
+		if i == count*2/3 {
 			a.flush()
 		}
 	}
@@ -88,7 +89,8 @@ func (a *alarms) due() int { return len(slices.Collect(a.firing.queue.DueBefore(
 // drain ticks until count timers have rung once each.
 func (a *alarms) drain(count int) {
 	for ticks := 0; len(a.rung) < count; ticks++ {
-		if a.ticks(1); ticks > 2000 {
+		a.ticks(1)
+		if ticks > 2000 {
 			a.t.Fatalf("%d of %d timers rang", len(a.rung), count)
 		}
 	}
@@ -105,12 +107,14 @@ func TestBacklogOfTimersStaysInTheRows(t *testing.T) {
 	a := newAlarms(t)
 	a.armAll(count)
 	a.log.holdEntries = true
-	if a.ticks(3); len(a.rung) != firstWindow || a.due() > count*3/4 {
+	a.ticks(3)
+	if len(a.rung) != firstWindow || a.due() > count*3/4 {
 		t.Fatalf("without a commit, %d timers fired and %d are loaded; want %d, and a part of all", len(a.rung), a.due(), firstWindow)
 	}
 	a.log.holdEntries = false
 	a.arm("prompt", time.Millisecond)
-	if a.ticks(2); a.rung["prompt"] != 1 || len(a.rung) > count/2 {
+	a.ticks(2)
+	if a.rung["prompt"] != 1 || len(a.rung) > count/2 {
 		t.Fatalf("a new timer rang %d times, after %d of the backlog; want once, before most of them", a.rung["prompt"], len(a.rung))
 	}
 	a.elect()
@@ -123,7 +127,8 @@ func TestBacklogOfFailingTimersStaysInTheRows(t *testing.T) {
 	a := newAlarms(t)
 	a.armAll(count)
 	a.broken = true
-	if a.ticks(40); a.due() != dueLimit {
+	a.ticks(40)
+	if a.due() != dueLimit {
 		t.Fatalf("%d failing timers are in memory, want %d", a.due(), dueLimit)
 	}
 	a.broken = false
@@ -135,10 +140,12 @@ func TestBacklogOfTimersIsReported(t *testing.T) {
 	a := newAlarms(t)
 	a.armAll(count)
 	a.log.holdEntries = true
-	if a.ticks(1 + int(overdueAfter/a.env.Cfg.Limits.Tick)); a.backlog() != nil {
+	a.ticks(1 + int(overdueAfter/a.env.Cfg.Limits.Tick))
+	if a.backlog() != nil {
 		t.Fatalf("reported too early: %v", a.backlog())
 	}
-	if a.ticks(1); a.backlog().GetOverdueTimers() != count {
+	a.ticks(1)
+	if a.backlog().GetOverdueTimers() != count {
 		t.Fatalf("got %v, want %d overdue timers", a.backlog(), count)
 	}
 }
@@ -180,10 +187,12 @@ func TestSendsOfClientsNeedNoSlot(t *testing.T) {
 	}
 	f.delivered = nil
 	f.elect()
-	if f.passes(); len(f.delivered) != firstWindow {
+	f.passes()
+	if len(f.delivered) != firstWindow {
 		t.Fatalf("a new master has %d sends in flight, want %d", len(f.delivered), firstWindow)
 	}
-	if f.ticks(40); len(f.delivered) != count {
+	f.ticks(40)
+	if len(f.delivered) != count {
 		t.Fatalf("%d of %d sends are in flight after their slots expired", len(f.delivered), count)
 	}
 }

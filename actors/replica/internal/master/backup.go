@@ -118,7 +118,8 @@ func (m *Master) Release(partition uint64, id string, reply func(problem string)
 		bs.endPause(early)
 		reply(early)
 	default:
-		if bs.pause.holds = slices.Delete(bs.pause.holds, at, at+1); len(bs.pause.holds) == 0 {
+		bs.pause.holds = slices.Delete(bs.pause.holds, at, at+1)
+		if len(bs.pause.holds) == 0 {
 			bs.endPause("")
 		}
 		bs.confirm(reply)
@@ -187,7 +188,8 @@ func (bs *backups) takeViews() {
 		if h.view != nil {
 			continue
 		}
-		if h.view = bs.takeView(h.pt); h.view == nil {
+		h.view = bs.takeView(h.pt)
+		if h.view == nil {
 			return
 		}
 		bs.env.At("replica.holdView")

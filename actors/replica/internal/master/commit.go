@@ -72,7 +72,8 @@ func (m *Master) proposeBatch(b *batch) bool {
 	data, err := m.host.entries.Encode(b.entry)
 	shared.Invariant(err == nil, "marshal an entry: %v", err)
 	m.env.At("replica.propose")
-	if b.index, err = m.log.Propose(data); err != nil {
+	b.index, err = m.log.Propose(data)
+	if err != nil {
 		m.env.Reached("raft refused a proposal")
 		m.env.Logger.Info("raft dropped a proposal; returning its requests for retry", "error", err)
 		m.pipeline.queue = append([]*batch{b}, m.pipeline.queue...)

@@ -15,11 +15,13 @@ func TestRepliesAndSendsWaitForTheCommit(t *testing.T) {
 	f.log.holdEntries = true
 	first, second := f.call(command("x", "Add", 2, 1)), f.call(command("x", "Add", 3, 2))
 	retry, sent := f.call(command("x", "Add", 2, 1)), f.call(command("x", "Pass", 1, 3))
-	if f.ticks(5); first.Reply != nil || second.Reply != nil || retry.Reply != nil || sent.Reply != nil || len(f.delivered) > 0 {
+	f.ticks(5)
+	if first.Reply != nil || second.Reply != nil || retry.Reply != nil || sent.Reply != nil || len(f.delivered) > 0 {
 		t.Fatalf("before the commit: replies %v, %v, %v and %v; %d sends", first, second, retry, sent, len(f.delivered))
 	}
 	f.log.holdEntries = false
-	if f.passes(); first.value() != 2 || second.value() != 5 || retry.value() != 2 || !retry.GetReplayed() ||
+	f.passes()
+	if first.value() != 2 || second.value() != 5 || retry.value() != 2 || !retry.GetReplayed() ||
 		len(f.delivered) != 1 {
 		t.Errorf("after the commit: replies %v, %v and %v; %d sends", first, second, retry, len(f.delivered))
 	}
@@ -38,7 +40,8 @@ func TestQueryWaitsForTheMajorityAndForWhatItSaw(t *testing.T) {
 			t.Errorf("answered %v without the %s", got, last)
 		}
 		f.log.holdChecks, f.log.holdEntries = false, false
-		if f.passes(); got.value() != 2 {
+		f.passes()
+		if got.value() != 2 {
 			t.Errorf("with the %s: %v, want 2", last, got)
 		}
 	}
@@ -79,7 +82,8 @@ func TestEndOfTermJustBeforeAProposalAnswersItsRequests(t *testing.T) {
 		f.End()
 	}
 	f.log.onAdvance = onAdvance
-	if f.passes(); got.GetCode() != messages.Code_CODE_NOT_MASTER || f.Pending() != 0 {
+	f.passes()
+	if got.GetCode() != messages.Code_CODE_NOT_MASTER || f.Pending() != 0 {
 		t.Errorf("got %v, with %d pending requests; want a redirect and none", got.Reply, f.Pending())
 	}
 }
@@ -94,7 +98,8 @@ func TestResultsAfterAPanicInEndRunNoTurn(t *testing.T) {
 		f.End()
 	}()
 	f.env.Cfg.Observe = nil
-	if f.passes(); !f.pipeline.empty() {
+	f.passes()
+	if !f.pipeline.empty() {
 		t.Error("an ended master recorded a turn")
 	}
 }
@@ -108,7 +113,8 @@ func TestRestoredMasterLoadsOnceAfterAReset(t *testing.T) {
 	f.resetUntil(f.state.Applied + 1)
 	f.ticks(1)
 	f.log.entries = append(f.log.entries, nil)
-	if f.passes(); f.outbox.Count() != 1 || !f.mode.Allows(shared.ActivityServe) {
+	f.passes()
+	if f.outbox.Count() != 1 || !f.mode.Allows(shared.ActivityServe) {
 		t.Errorf("%d sends are pending, want 1; the master serves: %v", f.outbox.Count(), f.mode.Allows(shared.ActivityServe))
 	}
 }
@@ -126,7 +132,8 @@ func TestRefusedProposalWaitsForEarlierOnes(t *testing.T) {
 		t.Errorf("got %v, %v and %v", earlier, refused, early)
 	}
 	f.log.holdEntries = false
-	if f.passes(); f.call(getOf("x")).value() != 1 {
+	f.passes()
+	if f.call(getOf("x")).value() != 1 {
 		t.Errorf("got %v, want only the earlier command", f.call(getOf("x")))
 	}
 }

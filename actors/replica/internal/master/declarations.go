@@ -70,7 +70,8 @@ func (ds *declarations) ticked() {
 	slices.SortFunc(ready, rows.CompareActors)
 	for _, id := range ready {
 		s := ds.actors[id]
-		if ds.update(s); s.warnAt != 0 && s.warnAt <= ds.env.Tick {
+		ds.update(s)
+		if s.warnAt != 0 && s.warnAt <= ds.env.Tick {
 			s.warnAt = 0
 			ds.env.Logger.Warn("a declared schedule has not started", "actor", id.String(), "reason", s.waiting)
 		}
@@ -117,7 +118,8 @@ func (ds *declarations) update(s *scheduledActor) {
 		}
 		ds.active.release(a)
 	}
-	if s.planned = ds.census; len(changes) > 0 {
+	s.planned = ds.census
+	if len(changes) > 0 {
 		ds.record(s, stored, changes)
 	}
 }

@@ -152,7 +152,8 @@ type timerEnded struct {
 func (e *timerEnded) Deliver() {
 	f, d := e.firing, e.timer
 	defer f.env.Wake()
-	if f.env.At("replica.timerEnded"); f.runner.closed {
+	f.env.At("replica.timerEnded")
+	if f.runner.closed {
 		f.env.Reached("a timer's turn ended after its mastership")
 		return
 	}

@@ -140,12 +140,14 @@ func (f *fixture) passes() {
 			f.Confirmed(context, f.state.Applied)
 		}
 		for _, data := range entries {
-			if f.state.Applied++; data != nil {
+			f.state.Applied++
+			if data != nil {
 				f.state.Add(f.env.Term, data, nil)
 			}
 			f.Committed(f.state.Applied, f.env.Term)
 		}
-		if busy = len(checks)+len(entries) > 0; busy {
+		busy = len(checks)+len(entries) > 0
+		if busy {
 			f.env.Wake()
 		}
 	}

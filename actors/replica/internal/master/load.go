@@ -15,17 +15,20 @@ import (
 func (m *Master) load() {
 	m.mode.Set(shared.BlockLoading, true)
 	m.reloadAt = 0
-	if m.mode.Set(shared.BlockFlushing, m.state.Writing()); m.state.Writing() {
+	m.mode.Set(shared.BlockFlushing, m.state.Writing())
+	if m.state.Writing() {
 		m.env.Reached("a new master waited for a write of rows")
 		return // RowsWritten tries again
 	}
-	if m.kinds.newer = findNewer(m.env, m.state); len(m.kinds.newer.kinds) > 0 && m.env.Planted("rollback-stops-group") {
+	m.kinds.newer = findNewer(m.env, m.state)
+	if len(m.kinds.newer.kinds) > 0 && m.env.Planted("rollback-stops-group") {
 		return
 	}
 	m.env.At("replica.becomeMaster")
 	m.mode.Set(shared.BlockLoading, false)
 	m.clock.Load()
-	if m.mode.Set(shared.BlockRestoring, m.state.WaitsForRestore() != ""); m.mode.Is(shared.BlockRestoring) {
+	m.mode.Set(shared.BlockRestoring, m.state.WaitsForRestore() != "")
+	if m.mode.Is(shared.BlockRestoring) {
 		// A restoring master proposes only chunks, which need nothing but the clock. openIfRestored loads again.
 		m.state.EachWaiting(func(e *messages.Entry, _ uint64) { m.clock.Advance(e) })
 		m.clock.Start()

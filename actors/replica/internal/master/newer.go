@@ -131,7 +131,8 @@ func (n *newerActors) scanPage(k *newerKind) int {
 		}
 	}
 	k.count, k.version = max(k.count, s.count), max(k.version, s.version)
-	if s.after = list.GetNextAfter(); !list.GetMore() {
+	s.after = list.GetNextAfter()
+	if !list.GetMore() {
 		s.offset++
 	}
 	if s.offset >= len(n.state.Partitions()) {

@@ -148,7 +148,8 @@ func (p *pipeline) queueBatch() *batch {
 
 // proposed appends a batch to inFlight.
 func (p *pipeline) proposed(b *batch) {
-	if p.inFlight = append(p.inFlight, b); b.partial {
+	p.inFlight = append(p.inFlight, b)
+	if b.partial {
 		p.partials++
 	}
 }
@@ -156,7 +157,8 @@ func (p *pipeline) proposed(b *batch) {
 // committed removes the oldest batch in flight.
 func (p *pipeline) committed() *batch {
 	b := p.inFlight[0]
-	if p.inFlight, b.sealed = p.inFlight[1:], nil; b.partial {
+	p.inFlight, b.sealed = p.inFlight[1:], nil
+	if b.partial {
 		p.partials--
 	}
 	return b

@@ -32,7 +32,8 @@ func (enc *entryEncoder) Encode(e *messages.Entry) (b []byte, err error) {
 			continue
 		}
 		b = protowire.AppendVarint(b, uint64(proto.Size(t)))
-		if b, err = (proto.MarshalOptions{UseCachedSize: true}).MarshalAppend(b, t); err != nil {
+		b, err = (proto.MarshalOptions{UseCachedSize: true}).MarshalAppend(b, t)
+		if err != nil {
 			return nil, err
 		}
 	}

@@ -178,7 +178,8 @@ func (rs *reads) tryAnswer(rd *read) {
 	// A slave with a faster disk may have applied more, and shown that index to the caller.
 	rd.gated.reply.Index = max(rs.state.Applied, rd.index)
 	if rd.exact > 0 {
-		if rd.gated.reply.Index = rd.exact; rd.saw != nil {
+		rd.gated.reply.Index = rd.exact
+		if rd.saw != nil {
 			rd.gated.reply.Index = max(rd.exact, rd.saw.index)
 		}
 	}

@@ -268,7 +268,8 @@ func (rc *recorder) traceEffects(t *turn, e *messages.Turn) int {
 		return 0
 	}
 	trace := t.req.Span.Context()
-	if trace.Hops++; trace.GetHops() > library.HopsMax {
+	trace.Hops++
+	if trace.GetHops() > library.HopsMax {
 		return 0
 	}
 	n := 0

@@ -45,7 +45,8 @@ func (m *Master) Restore(partition uint64, step *messages.RestoreStep, reply fun
 	p := pt.Restore
 	if step == nil {
 		var err error
-		if state.Senders, err = pt.Senders(); err == nil && p == nil {
+		state.Senders, err = pt.Senders()
+		if err == nil && p == nil {
 			state.Holds, err = pt.DescribeContent()
 		}
 		if state.GetHolds() != "" && m.host.schedules.MayHaveRun() {

@@ -57,7 +57,8 @@ func TestRoundStart(t *testing.T) {
 func TestRoundsForgetBurst(t *testing.T) {
 	p := plan{limits: new(shared.WithDefaults(shared.Limits{})), latency: int64(5 * time.Millisecond), concurrency: 1000}
 	for range 50 {
-		if p.collect(1, true, 0); p.startsAt(0) == 0 {
+		p.collect(1, true, 0)
+		if p.startsAt(0) == 0 {
 			return
 		}
 		p.start()

@@ -80,7 +80,8 @@ func (rn *runner) start(a *activation) {
 		return
 	}
 	if left := a.backoff.Left(rn.env.Tick); left > 0 {
-		if rn.refuseBackingOff(a, left); len(a.queue) == 0 {
+		rn.refuseBackingOff(a, left)
+		if len(a.queue) == 0 {
 			rn.active.markIdle(a)
 			return
 		}
@@ -121,7 +122,8 @@ func (rn *runner) start(a *activation) {
 // turns that can't run.
 func (rn *runner) activate(a *activation, run *turnRun) {
 	row, err := rn.takeState(a)
-	if a.damaged = false; rows.IsDamage(err) {
+	a.damaged = false
+	if rows.IsDamage(err) {
 		rn.activateDamaged(a, run, err)
 		return
 	}

@@ -150,7 +150,8 @@ func (ss *sessions) erasuresWritten(index uint64) {
 		}
 	}
 	for offset, e := range ss.erased {
-		if e.Forget(index); e.Empty() {
+		e.Forget(index)
+		if e.Empty() {
 			delete(ss.erased, offset)
 		}
 	}

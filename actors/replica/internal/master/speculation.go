@@ -91,7 +91,8 @@ func (m *Master) reset() {
 	m.dedup.dropOutcomes()
 	m.failing.DropOperations(m.ledger.redirect)
 	unwritten := m.active.unwritten
-	if m.speculate(); m.env.Planted("keep-speculation") {
+	m.speculate()
+	if m.env.Planted("keep-speculation") {
 		m.active.unwritten = unwritten
 	}
 }

@@ -32,7 +32,8 @@ func (o *Outbox) Pump() {
 	}
 	for _, p := range sortedStreams(o.ready) {
 		if st := o.streams[p]; st != nil && !st.throttled {
-			if st.throttled = len(o.throttled) > 0 && o.prepaid == 0 || !o.pump(st); st.throttled {
+			st.throttled = len(o.throttled) > 0 && o.prepaid == 0 || !o.pump(st)
+			if st.throttled {
 				o.throttled = append(o.throttled, st)
 			}
 		}
@@ -132,7 +133,8 @@ func (o *Outbox) deliver(st *stream, s *outgoingSend, slot shared.Slot) {
 		o.attemptFailed(st, s, actors.ToReply(rows.ReadError(err)))
 		return
 	}
-	if s.inFlight = true; s.onDisk {
+	s.inFlight = true
+	if s.onDisk {
 		attempt.reread = s.bytes
 		o.reread += s.bytes
 	}
@@ -147,7 +149,8 @@ func (o *Outbox) deliver(st *stream, s *outgoingSend, slot shared.Slot) {
 	if s.after != nil && !s.after.delivered {
 		d.After = s.after.send.GetSequence()
 	}
-	if s.discard = s.failure.Discarding(); s.discard {
+	s.discard = s.failure.Discarding()
+	if s.discard {
 		d.GiveUp = failing.Discarded
 	} else if s.givesUp(&o.env.Cfg.Limits) {
 		d.GiveUp = s.failure.Reason()
@@ -182,7 +185,8 @@ type Attempt struct {
 // Deliver handles the reply.
 func (a *Attempt) Deliver() {
 	o := a.outbox
-	if o.env.At("replica.sendEnded"); o.closed {
+	o.env.At("replica.sendEnded")
+	if o.closed {
 		o.env.Reached("a delivery ended after its mastership")
 		return
 	}
@@ -197,7 +201,8 @@ func (o *Outbox) attemptEnded(st *stream, s *outgoingSend, reply *messages.Reply
 	s.inFlight = false
 	st.inFlight--
 	o.ready[st.id] = true
-	if st.inFlightTo[to]--; st.inFlightTo[to] <= 0 {
+	st.inFlightTo[to]--
+	if st.inFlightTo[to] <= 0 {
 		delete(st.inFlightTo, to)
 	}
 	if failing.Fails(reply) {

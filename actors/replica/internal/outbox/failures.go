@@ -20,7 +20,8 @@ func (o *Outbox) attemptFailed(st *stream, s *outgoingSend, reply *messages.Repl
 		s.waits = true
 		return
 	}
-	if s.unknown = reply.GetCode() == messages.Code_CODE_NOT_FOUND; s.unknown {
+	s.unknown = reply.GetCode() == messages.Code_CODE_NOT_FOUND
+	if s.unknown {
 		o.logUnknown(s, reply)
 	}
 	f := o.failureOf(st, s)

@@ -170,7 +170,8 @@ func (o *Outbox) logged(st *stream, sequence uint64) {
 
 // Committed queues the sends of a turn whose entry was just committed.
 func (o *Outbox) Committed(t *messages.Turn, index uint64) {
-	if o.addTurn(t, index); t.GetCause() == nil {
+	o.addTurn(t, index)
+	if t.GetCause() == nil {
 		o.prepaid += len(t.GetSends())
 	}
 }
@@ -250,7 +251,8 @@ func (o *Outbox) markDelivered(st *stream, s *outgoingSend) {
 	if st.last[p] == s {
 		delete(st.last, p)
 	}
-	if o.waiting[p.from]--; o.waiting[p.from] <= 0 {
+	o.waiting[p.from]--
+	if o.waiting[p.from] <= 0 {
 		delete(o.waiting, p.from)
 	}
 }

@@ -170,7 +170,8 @@ func (r *reader) entries(after uint64) []*pb.Entry {
 		f := &all[i]
 		f.term, f.index, f.kind = r.uvarint(), after+1+uint64(i), pb.EntryType(r.byte())
 		f.e.Term, f.e.Index, f.e.Type = &f.term, &f.index, &f.kind
-		if f.e.Data = r.bytes(); len(f.e.Data) > 0 && len(f.e.Data) < r.whole/copyShare {
+		f.e.Data = r.bytes()
+		if len(f.e.Data) > 0 && len(f.e.Data) < r.whole/copyShare {
 			f.e.Data = bytes.Clone(f.e.Data)
 		}
 		entries[i] = &f.e

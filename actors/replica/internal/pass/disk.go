@@ -107,7 +107,8 @@ func join(ops []rows.Op) {
 
 // SubmitBulk submits a bulk after the writes of this pass so far.
 func (d *Disk) SubmitBulk(b rows.Bulk) {
-	if d.Submit(); d.failed {
+	d.Submit()
+	if d.failed {
 		b.Discard()
 		return
 	}

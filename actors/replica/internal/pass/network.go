@@ -67,7 +67,8 @@ func (n *Network) Send(g protocol.GroupID, node string, m *pb.Message) {
 		n.sendFrame(p) // a large message goes alone: with others it could be too large for the link
 	}
 	p.due = p.due || !n.Idle || m.GetType() != pb.MsgHeartbeatResp || len(m.GetContext()) > 0
-	if spliceMessage(&p.frame, g, m, shareFrom); p.frame.Len() > frameMax {
+	spliceMessage(&p.frame, g, m, shareFrom)
+	if p.frame.Len() > frameMax {
 		n.sendFrame(p)
 	}
 }
@@ -96,7 +97,8 @@ func (n *Network) sendFrame(p *peer) {
 	if !n.node.Fails("replica.loseFrame") {
 		n.transmit(p)
 	}
-	if p.frame.Reset(); cap(p.frame.Own) > frameKeptMax {
+	p.frame.Reset()
+	if cap(p.frame.Own) > frameKeptMax {
 		p.frame.Own = nil
 	}
 }
@@ -130,7 +132,8 @@ func (n *Network) peer(node string) *peer {
 // Receive calls deliver for each message of a frame. A frame that cannot be read to its end is
 // dropped from there on.
 func (n *Network) Receive(from string, m *messages.RaftBatch, deliver func(protocol.GroupID, *pb.Message)) {
-	if n.HeardAt = n.node.Cfg.Steady(); m.GetDiskFull() {
+	n.HeardAt = n.node.Cfg.Steady()
+	if m.GetDiskFull() {
 		n.full[from] = true
 	} else {
 		delete(n.full, from)

@@ -65,7 +65,8 @@ func (l lookup) findIn(
 ) (found *messages.FoundActors, err error) {
 	ask := page.GetFind()
 	found = &messages.FoundActors{}
-	if found.Index, err = l.declaredIndex(pt, ask.GetKind(), matching.Index); err != nil || !found.GetIndex().GetReady() {
+	found.Index, err = l.declaredIndex(pt, ask.GetKind(), matching.Index)
+	if err != nil || !found.GetIndex().GetReady() {
 		return found, err
 	}
 	scan := newEntryScan(pt, ask.GetKind(), matching, page.GetDescending(), left.entries)

@@ -61,7 +61,8 @@ func (tb *table) set(key string, values *[3]int) {
 		})
 	}
 	before := tb.records[key].row
-	if delete(tb.records, key); before != nil {
+	delete(tb.records, key)
+	if before != nil {
 		change(apply.IndexDelete, before)
 	}
 	turn := &messages.Turn{Kind: "k", Key: key, State: &messages.StateChange{Change: &messages.StateChange_Deleted{Deleted: true}}}
@@ -178,7 +179,8 @@ func (tb *table) check(q actors.ListQuery, want []string) {
 	for answers, more := 0, true; more; answers++ {
 		var listed []*messages.ListedActor
 		var count uint64
-		if listed, count, more = tb.ask(page); len(listed) > q.Limit || answers > 200 {
+		listed, count, more = tb.ask(page)
+		if len(listed) > q.Limit || answers > 200 {
 			tb.t.Fatalf("%+v: answer %d has %d actors", q, answers, len(listed))
 		}
 		total += count

@@ -59,7 +59,8 @@ func New(env *shared.Env, state *apply.State, log Log, run *turns.Config) *Reade
 
 // SetMaster is called when this replica becomes the master, and with nil when the mastership ends.
 func (r *Reader) SetMaster(m Master) {
-	if r.master = m; m == nil {
+	r.master = m
+	if m == nil {
 		r.events.drop(false)
 	}
 }
@@ -132,7 +133,8 @@ func (r *Reader) answer(req *call.Request, anywhere bool) *messages.Reply {
 	case q.GetRead() != nil:
 		id := actors.ActorID{Kind: q.GetRead().GetKind(), Key: q.GetRead().GetKey()}
 		var state *messages.ActorState
-		if state, err = readActor(pt, id, r.env.Budget()); err == nil && r.master != nil && !anywhere {
+		state, err = readActor(pt, id, r.env.Budget())
+		if err == nil && r.master != nil && !anywhere {
 			state.Sends = r.master.PendingSends(pt, id)
 		}
 		answer = state

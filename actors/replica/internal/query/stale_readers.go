@@ -72,7 +72,8 @@ func (rs *staleReaders) run(rd *staleRead) {
 	a := rs.pool.Get(id)
 	if a == nil {
 		var problem *messages.Reply
-		if a, problem = rs.activate(pt, id); problem != nil {
+		a, problem = rs.activate(pt, id)
+		if problem != nil {
 			rs.stale.answer(rd, problem, 0, 0)
 			return
 		}

@@ -91,7 +91,8 @@ func (l *eventLog) answer(w *watch, found []*messages.Event, skipped bool) bool 
 	}
 	full := false
 	for _, e := range found {
-		if full = a.take(apply.PositionOf(e.GetPosition()), e.GetEvent()) != nil; full {
+		full = a.take(apply.PositionOf(e.GetPosition()), e.GetEvent()) != nil
+		if full {
 			break
 		}
 	}

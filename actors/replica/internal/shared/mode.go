@@ -103,7 +103,8 @@ func NewMode(majority func() bool) *Mode {
 
 // Set adds a reason, or removes it.
 func (m *Mode) Set(reason BlockReason, holds bool) {
-	if m.reasons &^= 1 << reason; holds {
+	m.reasons &^= 1 << reason
+	if holds {
 		m.reasons |= 1 << reason
 	}
 	m.forbidden = 0

@@ -14,7 +14,8 @@ func TestReasonsAddUp(t *testing.T) {
 	if m.Allows(ActivityServe) || !m.Allows(ActivitySplit) || !m.Is(BlockDraining) || m.Is(BlockTransferring) {
 		t.Error("the end of one reason ended another one")
 	}
-	if m.Set(BlockDraining, false); !m.Allows(ActivityServe) {
+	m.Set(BlockDraining, false)
+	if !m.Allows(ActivityServe) {
 		t.Error("a master without reasons does not serve")
 	}
 }
@@ -26,7 +27,8 @@ func TestIsolationFollowsTheLinks(t *testing.T) {
 	if m.Allows(ActivityServe) || !m.Allows(ActivityPropose) || !m.Is(BlockIsolated) {
 		t.Error("an isolated master must refuse requests, and still propose what it has")
 	}
-	if reached = true; !m.Allows(ActivityServe) || m.Is(BlockIsolated) {
+	reached = true
+	if !m.Allows(ActivityServe) || m.Is(BlockIsolated) {
 		t.Error("the master stays isolated")
 	}
 }

@@ -131,7 +131,8 @@ func (q *Quota) TakeMany(count int) (Slot, bool) {
 
 // TakeFew is Take for work that yields to another backlog: it gets only the smallest quota.
 func (q *Quota) TakeFew() (Slot, bool) {
-	if q.expire(); q.used >= quotaMin {
+	q.expire()
+	if q.used >= quotaMin {
 		return Slot{}, false
 	}
 	return q.Take()

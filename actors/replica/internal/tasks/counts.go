@@ -12,7 +12,8 @@ func (tb *Table) recount(t *task) {
 	if waiting == t.counted {
 		return
 	}
-	if t.counted = waiting; waiting {
+	t.counted = waiting
+	if waiting {
 		tb.waiting[nameOf(t.row)]++
 	} else {
 		tb.waiting[nameOf(t.row)]--

@@ -235,7 +235,8 @@ func (p *page) scan(store rows.Store, budget *shared.Budget) {
 			return rows.Corrupt("task", key, err)
 		}
 		p.rows = append(p.rows, row)
-		if budget.Spend(len(value)); budget.Spent() {
+		budget.Spend(len(value))
+		if budget.Spent() {
 			return rows.ErrStop
 		}
 		return nil
@@ -251,7 +252,8 @@ func (p *page) Deliver() {
 	if tb.closed {
 		return
 	}
-	if tb.scanning = false; tb.Loading(p.load.pt) && bytes.Equal(p.load.from, p.from) {
+	tb.scanning = false
+	if tb.Loading(p.load.pt) && bytes.Equal(p.load.from, p.from) {
 		tb.takePage(p)
 	}
 	tb.continueLoad()
@@ -275,7 +277,8 @@ func (tb *Table) takePage(p *page) {
 			tb.lineOf(row).add(entryOf(l.pt, row, now))
 		}
 	}
-	if l.begun = true; len(p.rows) > 0 {
+	l.begun = true
+	if len(p.rows) > 0 {
 		l.from = keyAfter(l.pt, p.rows[len(p.rows)-1].GetId())
 	}
 	if damaged {

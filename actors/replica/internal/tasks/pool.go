@@ -163,7 +163,8 @@ func (p *Pool) drop(r *run, cause error) {
 
 // cancel ends the context of an attempt.
 func (p *Pool) cancel(r *run, cause error) {
-	if r.cancel(cause); r.canceledAt == 0 {
+	r.cancel(cause)
+	if r.canceledAt == 0 {
 		r.canceledAt = p.node.Cfg.Steady()
 	}
 }
@@ -174,7 +175,8 @@ func (p *Pool) Tick() {
 	for _, r := range p.sorted(func(r *run) bool { return r.timedOut(now) || p.overdue(r, now) != nil }) {
 		if r.timedOut(now) {
 			p.node.Reached("an attempt ran past its timeout")
-			if p.cancel(r, attempt.ErrTimeout); now-r.timeoutAt >= int64(timeoutGrace) {
+			p.cancel(r, attempt.ErrTimeout)
+			if now-r.timeoutAt >= int64(timeoutGrace) {
 				p.add(r, r.end(nil, attempt.TimedOut(nil)))
 			}
 		}

@@ -13,7 +13,8 @@ func TestSlotsAreSharedBetweenTasks(t *testing.T) {
 	slots, granted := map[string]*Slot{}, []string(nil)
 	for name := range strings.FieldsSeq("a1 a2 a3 a4 b1 b2 b3 b4 c1 c2") {
 		grant := func() { granted = append(granted, name) }
-		if slots[name] = ss.Reserve(methods[name[0]], 0, grant); slots[name].Held() {
+		slots[name] = ss.Reserve(methods[name[0]], 0, grant)
+		if slots[name].Held() {
 			grant()
 		}
 	}

@@ -89,7 +89,8 @@ func (q *queue) find(e entry) (blockAt, at int) {
 }
 
 func (q *queue) add(e entry) {
-	if q.len++; e.due == 0 {
+	q.len++
+	if e.due == 0 {
 		q.ready++
 	} else {
 		q.nextDue = min(q.nextDue, e.due)
@@ -114,10 +115,12 @@ func (q *queue) add(e entry) {
 func (q *queue) remove(e entry) {
 	blockAt, at := q.find(e)
 	b := &q.blocks[blockAt]
-	if q.len--; b.entries[at].due == 0 {
+	q.len--
+	if b.entries[at].due == 0 {
 		q.ready--
 	}
-	switch b.entries = slices.Delete(b.entries, at, at+1); {
+	b.entries = slices.Delete(b.entries, at, at+1)
+	switch {
 	case len(b.entries) == 0:
 		q.blocks = slices.Delete(q.blocks, blockAt, blockAt+1)
 	case cap(b.entries)-len(b.entries) > 2*blockSpare:

@@ -33,7 +33,8 @@ func TestQueueMatchesAList(t *testing.T) {
 			if e.due > now {
 				continue
 			}
-			if ready++; oldest == nil || e.olderThan(oldest) {
+			ready++
+			if oldest == nil || e.olderThan(oldest) {
 				oldest = e
 			}
 		}

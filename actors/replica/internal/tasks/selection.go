@@ -42,7 +42,8 @@ func (s *Selection) offer(c candidate) {
 	if s.Query.Limit <= 0 || s.full && c.since >= s.newest {
 		return
 	}
-	if s.found = append(s.found, c); len(s.found)/2 >= s.Query.Limit {
+	s.found = append(s.found, c)
+	if len(s.found)/2 >= s.Query.Limit {
 		s.cut()
 		s.full, s.newest = true, s.found[len(s.found)-1].since
 	}

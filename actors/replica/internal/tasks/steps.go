@@ -71,7 +71,8 @@ func (tb *Table) next(t *task) *Step {
 		tb.block(t, refusal)
 		return nil
 	}
-	if tb.setBlocked(t, 0); !tb.reserve(t, method) {
+	tb.setBlocked(t, 0)
+	if !tb.reserve(t, method) {
 		tb.enqueue(t, 0)
 		return nil
 	}
@@ -120,7 +121,8 @@ func (tb *Table) endStep(t *task, command string, payload []byte, reason string)
 		done.Attempt, done.Error = t.state().GetAttempt(), t.event.GetFailure()
 	}
 	s := t.step(&messages.Cause{Cause: &messages.Cause_Work{Work: done}}, command, payload)
-	if s.Failure = t.event.GetFailure(); command == "" {
+	s.Failure = t.event.GetFailure()
+	if command == "" {
 		s.Rejection = &messages.Rejection{Code: attempt.CodeError, Message: reason}
 	}
 	return s
@@ -187,7 +189,8 @@ func (tb *Table) stepCommitted(t *task, step *messages.Cause, rejection *message
 	if step.GetUpdate() != nil {
 		tb.stop(t)
 	}
-	switch t.row = row; {
+	t.row = row
+	switch {
 	case step.GetUpdate().GetNode() != "":
 		tb.launch(t)
 	case t.running:

@@ -155,7 +155,8 @@ func (tb *Table) Close() {
 	}
 	var holders []*task
 	for _, t := range tb.open {
-		if tb.setBlocked(t, 0); t.slot != nil {
+		tb.setBlocked(t, 0)
+		if t.slot != nil {
 			holders = append(holders, t)
 		}
 	}
@@ -185,7 +186,8 @@ func (tb *Table) add(pt *apply.Partition, row *taskRow) *task {
 
 // remember keeps a task in memory, until forget.
 func (tb *Table) remember(t *task) {
-	if tb.open[t.id()] = t; t.row.GetLabel() != "" {
+	tb.open[t.id()] = t
+	if t.row.GetLabel() != "" {
 		tb.labeled[t.label()] = t
 	}
 }
@@ -294,7 +296,8 @@ func (tb *Table) Committed(pt *apply.Partition, turn *messages.Turn, index uint6
 	}
 	for _, row := range turn.GetWorks() {
 		t := tb.open[taskID{pt.Number, row.GetId()}]
-		if t.busy, t.index = false, index; t.state().GetNode() != "" {
+		t.busy, t.index = false, index
+		if t.state().GetNode() != "" {
 			tb.launch(t)
 		} else {
 			tb.wake(t)

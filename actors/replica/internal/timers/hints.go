@@ -149,7 +149,8 @@ func (q *Queue) refill(now int64) error {
 	var found []Hint
 	for _, pt := range q.state.Partitions() {
 		var err error
-		if found, to, err = q.appendHints(pt, found, from, to); err != nil {
+		found, to, err = q.appendHints(pt, found, from, to)
+		if err != nil {
 			return err
 		}
 	}

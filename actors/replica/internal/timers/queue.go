@@ -154,7 +154,8 @@ func (q *Queue) Done(d *Due) {
 	if d.retried {
 		q.retried--
 	}
-	if delete(q.due, d.Hint); d.again {
+	delete(q.due, d.Hint)
+	if d.again {
 		q.becameDue(d.Hint)
 	}
 }

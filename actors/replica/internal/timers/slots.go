@@ -36,7 +36,8 @@ func (s *slots[K]) free(key K) *Due {
 		u.waiting[0], u.waiting = nil, u.waiting[1:]
 		return next
 	}
-	if u.holding--; u.holding == 0 {
+	u.holding--
+	if u.holding == 0 {
 		delete(s.users, key)
 	}
 	return nil

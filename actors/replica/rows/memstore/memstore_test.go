@@ -46,7 +46,8 @@ func TestCrashLosesNewestWrites(t *testing.T) {
 			}
 			now := contents(r)
 			puts := slices.ContainsFunc(w.Ops, func(o rows.Op) bool { return o.Kind == rows.Put })
-			if unsynced++; sync {
+			unsynced++
+			if sync {
 				unsynced, history = 0, []string{now}
 			} else if puts || now != history[len(history)-1] {
 				history = append(history, now)

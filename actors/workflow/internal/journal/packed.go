@@ -50,7 +50,8 @@ func (j *Journal) packEnd(position int) {
 		return
 	}
 	step.end = s.GetEndTime().AsTime().UnixNano()
-	if step.large = len(result) > packedResultMax; !step.large {
+	step.large = len(result) > packedResultMax
+	if !step.large {
 		step.result = [2]int32{int32(len(p.data)), int32(len(p.data) + len(result))}
 		p.data = append(p.data, result...)
 	}

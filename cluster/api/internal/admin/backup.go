@@ -117,7 +117,8 @@ func (b *Backup) readOperation(
 	}
 	// Backup chunks have their own limit, because they may be larger than calls.
 	body, p := httpio.ReadBody(w, r, b.ChunkBytes)
-	if asJSON = kind == "application/json"; asJSON && p == nil {
+	asJSON = kind == "application/json"
+	if asJSON && p == nil {
 		body, p = httpio.DecodeJSONText(body)
 	}
 	if p != nil {

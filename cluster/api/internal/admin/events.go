@@ -154,10 +154,12 @@ func parseEventFilter(r *http.Request) (*eventFilter, *httpio.Problem) {
 	if text := values.Get("type"); text != "" {
 		f.types = strings.Split(text, ",")
 	}
-	if f.since, p = httpio.TimeParameter(values, "since"); p != nil {
+	f.since, p = httpio.TimeParameter(values, "since")
+	if p != nil {
 		return nil, p
 	}
-	if f.until, p = httpio.TimeParameter(values, "until"); p != nil {
+	f.until, p = httpio.TimeParameter(values, "until")
+	if p != nil {
 		return nil, p
 	}
 	if text := values.Get("partition"); text != "" {

@@ -117,7 +117,8 @@ func (f *Failing) askAll(
 				Question:  &messages.Question{Question: &messages.Question_Failing{Failing: ask}},
 				Partition: partition, Query: true, TimeoutMs: uint32(max(timeout.Milliseconds(), 1)),
 			})
-			if problems[i] = actors.FromReply(reply); problems[i] == nil {
+			problems[i] = actors.FromReply(reply)
+			if problems[i] == nil {
 				problems[i] = proto.Unmarshal(reply.GetPayload(), &lists[i])
 			}
 		})

@@ -129,7 +129,8 @@ func (h *healthWatcher) update() bool {
 	now, _ := h.checker.Check(h.life, &grpchealth.CheckRequest{}) // fails only for an unknown service
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.running = len(h.watches) > 0; !h.running {
+	h.running = len(h.watches) > 0
+	if !h.running {
 		h.last = nil
 		return false
 	}

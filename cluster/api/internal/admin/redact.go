@@ -71,7 +71,8 @@ func redactUpdate(c *auth.Caller, update []byte) ([]byte, error) {
 		reason, _ := f["reason"].(string)
 		f["reason"] = failureReason(c, actor, reason)
 	}
-	if fields["failing"], err = json.Marshal(failing); err != nil {
+	fields["failing"], err = json.Marshal(failing)
+	if err != nil {
 		return nil, err
 	}
 	data, err = json.Marshal(fields)

@@ -181,7 +181,8 @@ func parseTaskQuery(r *http.Request, further ...string) (apitypes.TaskQuery, url
 		return q, nil, httpio.Invalid("%s", httpio.Unknown("state", q.State, "tasks can be", states).Message)
 	}
 	var err error
-	if q.Limit, err = strconv.Atoi(cmp.Or(values.Get("limit"), strconv.Itoa(httpio.PageSizeDefault))); err != nil || q.Limit < 0 || q.Limit > directory.ListLimitMax {
+	q.Limit, err = strconv.Atoi(cmp.Or(values.Get("limit"), strconv.Itoa(httpio.PageSizeDefault)))
+	if err != nil || q.Limit < 0 || q.Limit > directory.ListLimitMax {
 		return q, nil, httpio.Invalid("limit is %.20q; use 0 to %d", values.Get("limit"), directory.ListLimitMax)
 	}
 	return q, values, nil

@@ -123,7 +123,8 @@ func readTicket(w http.ResponseWriter, r *http.Request) (*tickets.Ticket, *httpi
 		t.Claims[name] = values
 	}
 	if in.Lifetime != "" {
-		if t.Lifetime, err = apitypes.ParseDuration(in.Lifetime); err != nil || t.Lifetime == 0 {
+		t.Lifetime, err = apitypes.ParseDuration(in.Lifetime)
+		if err != nil || t.Lifetime == 0 {
 			return nil, httpio.Invalid("the lifetime %.40q is not a duration such as 15m", in.Lifetime)
 		}
 	}

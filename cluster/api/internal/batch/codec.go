@@ -68,7 +68,8 @@ func countBinary(data []byte) (count int) {
 		if n < 0 {
 			break
 		}
-		if data = data[n:]; field == callsField {
+		data = data[n:]
+		if field == callsField {
 			count++
 		}
 	}

@@ -36,7 +36,8 @@ func (s *Server) serveJSON(w http.ResponseWriter, r *http.Request) {
 	}
 	response := apitypes.BatchView{Results: make([]apitypes.BatchResult, len(results))}
 	for i := range results {
-		if response.Results[i] = s.viewOf(&results[i], &list[i]); response.Results[i].Error != nil {
+		response.Results[i] = s.viewOf(&results[i], &list[i])
+		if response.Results[i].Error != nil {
 			response.Failed++
 		}
 	}
@@ -134,7 +135,8 @@ func (s *Server) checkJSON(caller *access.Identity, in *apitypes.BatchCall) (che
 		return c, httpio.NotFound(s.cfg.Kinds.Unknown(in.Kind))
 	}
 	var err error
-	if c.call.Payload, err = c.method.DecodeJSON(in.Request); err != nil {
+	c.call.Payload, err = c.method.DecodeJSON(in.Request)
+	if err != nil {
 		return c, httpio.ProblemOf(err, s.cfg.Names)
 	}
 	return c, nil
@@ -146,7 +148,8 @@ func (s *Server) viewOf(r *result, in *apitypes.BatchCall) apitypes.BatchResult 
 	p := s.failure(r)
 	if p == nil && !in.Delete {
 		var err error
-		if v.Reply, err = calls.ReplyJSON(r.method, r.reply.GetPayload()); err != nil {
+		v.Reply, err = calls.ReplyJSON(r.method, r.reply.GetPayload())
+		if err != nil {
 			p = httpio.ProblemOf(err, s.cfg.Names)
 		}
 	}

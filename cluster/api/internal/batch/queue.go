@@ -95,7 +95,8 @@ func (q *queue) expect(weight int) {
 func (q *queue) seal() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if q.sealed = true; q.running == 0 {
+	q.sealed = true
+	if q.running == 0 {
 		close(q.complete)
 	}
 }
@@ -115,10 +116,12 @@ func (q *queue) add(r result) {
 			q.dropped.Inc()
 		}
 	}
-	if q.ready = append(q.ready, r); len(q.ready) == 1 {
+	q.ready = append(q.ready, r)
+	if len(q.ready) == 1 {
 		sched.Notify(q.added)
 	}
-	if q.running--; q.sealed && q.running == 0 {
+	q.running--
+	if q.sealed && q.running == 0 {
 		close(q.complete)
 	}
 }

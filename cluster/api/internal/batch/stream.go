@@ -178,7 +178,8 @@ func (s *Server) send(ctx context.Context, conn *bidiStream, q *queue) error {
 func fitting(results []result) int {
 	total := 0
 	for i := range results {
-		if total += resultBytes + size(results[i].reply); total > messageBytes && i > 0 {
+		total += resultBytes + size(results[i].reply)
+		if total > messageBytes && i > 0 {
 			return i
 		}
 	}

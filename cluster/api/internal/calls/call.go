@@ -20,7 +20,8 @@ func (a *Actors) serveCall(w http.ResponseWriter, r *http.Request, path *actorPa
 		p.Write(w)
 		return
 	}
-	if call.Payload, p = a.readPayload(w, r, m); p != nil {
+	call.Payload, p = a.readPayload(w, r, m)
+	if p != nil {
 		p.Write(w)
 		return
 	}

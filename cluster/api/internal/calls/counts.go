@@ -36,7 +36,8 @@ const (
 func (d *Descriptions) serveCounts(w http.ResponseWriter, r *http.Request) {
 	values, invalid := httpio.ParseQuery(r, "kind", "prefix")
 	timeout, p := d.Parser.Timeouts.OfHeader(r.Header)
-	if p = cmp.Or(invalid, p); p != nil {
+	p = cmp.Or(invalid, p)
+	if p != nil {
 		p.Write(w)
 		return
 	}
@@ -65,7 +66,8 @@ func (d *Descriptions) serveCounts(w http.ResponseWriter, r *http.Request) {
 			c := &view.Counts[i]
 			s := &sample{reader: d.Reader, kind: c.Kind, prefix: values.Get("prefix"), timeout: timeout}
 			var err error
-			if c.Count, c.Precision, err = s.count(ctx); err != nil {
+			c.Count, c.Precision, err = s.count(ctx)
+			if err != nil {
 				cancel(err)
 			}
 		})

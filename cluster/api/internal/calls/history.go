@@ -84,12 +84,14 @@ func historyPage(r *http.Request) (before uint64, limit int, p *httpio.Problem) 
 	limit = historyDefault
 	var err error
 	if text := values.Get("limit"); text != "" {
-		if limit, err = strconv.Atoi(text); err != nil || limit < 1 || limit > historyMax {
+		limit, err = strconv.Atoi(text)
+		if err != nil || limit < 1 || limit > historyMax {
 			return 0, 0, httpio.Invalid("limit=%.20q is not a number from 1 to %d", text, historyMax)
 		}
 	}
 	if text := values.Get("before"); text != "" {
-		if before, err = strconv.ParseUint(text, 10, 64); err != nil || before == 0 {
+		before, err = strconv.ParseUint(text, 10, 64)
+		if err != nil || before == 0 {
 			return 0, 0, httpio.Invalid("before=%.20q is not the index of a log entry", text)
 		}
 	}
@@ -138,7 +140,8 @@ func turnView(k *dispatch.Kind, t *apitypes.LoggedTurn) apitypes.TurnView {
 		v.Cause = "task"
 	case *messages.Cause_Update:
 		u := cause.Update
-		if v.Cause, v.Message = "task", fmt.Sprintf("attempt %d starts", u.GetAttempt()); u.GetNode() == "" {
+		v.Cause, v.Message = "task", fmt.Sprintf("attempt %d starts", u.GetAttempt())
+		if u.GetNode() == "" {
 			v.Message = fmt.Sprintf("attempt %d failed and will be retried: %s", u.GetAttempt(), u.GetLastError().GetMessage())
 		}
 	default:

@@ -54,7 +54,8 @@ func listQuery(kind string, values url.Values) (q actors.ListQuery, p *httpio.Pr
 	q = actors.ListQuery{Kind: kind, Prefix: values.Get("prefix"), Where: values.Get("where"), After: values.Get("after"), Limit: httpio.PageSizeDefault}
 	if text := values.Get("limit"); text != "" {
 		var err error
-		if q.Limit, err = strconv.Atoi(text); err != nil || q.Limit < 1 || q.Limit > directory.ListLimitMax {
+		q.Limit, err = strconv.Atoi(text)
+		if err != nil || q.Limit < 1 || q.Limit > directory.ListLimitMax {
 			return q, httpio.Invalid("limit=%.20q is not a number from 1 to %d", text, directory.ListLimitMax)
 		}
 	}
@@ -65,7 +66,8 @@ func listQuery(kind string, values url.Values) (q actors.ListQuery, p *httpio.Pr
 	default:
 		return q, httpio.Invalid("order=%.20q is neither asc nor desc; the keys, or the index of the filter, decide what is sorted", order)
 	}
-	if q.CountOnly, p = boolParameter(values, "count"); p == nil {
+	q.CountOnly, p = boolParameter(values, "count")
+	if p == nil {
 		q.States, p = boolParameter(values, "states")
 	}
 	return q, p

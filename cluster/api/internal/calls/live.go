@@ -40,7 +40,8 @@ func (a *Actors) push(w http.ResponseWriter, r *http.Request, events *liveEvents
 		return
 	}
 	var err *actors.Error
-	if events.subscriber, err = a.Subscribers.open(r.Context(), events.method, call, streams.TakesOver(r)); err != nil {
+	events.subscriber, err = a.Subscribers.open(r.Context(), events.method, call, streams.TakesOver(r))
+	if err != nil {
 		// The idle connections of refused browsers would take the memory that the limit saves.
 		if c := streams.ConnectionOf(r.Context()); err.RetryAfter >= hub.MemoryRetry && c != nil && !c.HasStreams() {
 			w.Header().Set("Connection", "close")
@@ -49,7 +50,8 @@ func (a *Actors) push(w http.ResponseWriter, r *http.Request, events *liveEvents
 		return
 	}
 	// The status waits for the first value, so that a query that fails gets an ordinary error.
-	if events.first, err = events.subscriber.First(r.Context(), timeout); err != nil {
+	events.first, err = events.subscriber.First(r.Context(), timeout)
+	if err != nil {
 		events.Close()
 		httpio.Error(w, err, a.Names)
 		return
@@ -117,9 +119,11 @@ type liveEvents struct {
 // Take implements [streams.Source].
 func (e *liveEvents) Take(wake func()) (event []byte, last bool) {
 	v := e.first
-	if e.first = nil; v == nil || e.firstIsKnown && !meets(v, e.until) {
+	e.first = nil
+	if v == nil || e.firstIsKnown && !meets(v, e.until) {
 		var err *actors.Error
-		if v, err = e.subscriber.Take(wake); err != nil {
+		v, err = e.subscriber.Take(wake)
+		if err != nil {
 			return e.problem(apitypes.EventProblem, err), true
 		}
 	}

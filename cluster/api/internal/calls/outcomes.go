@@ -65,7 +65,8 @@ func (o *Outcomes) serve(w http.ResponseWriter, r *http.Request, path *actorPath
 	var m *dispatch.Method
 	if name := values.Get("method"); name != "" {
 		var u *httpio.UnknownName
-		if m, u = o.Kinds.Find(id.Kind, name); u != nil {
+		m, u = o.Kinds.Find(id.Kind, name)
+		if u != nil {
 			return httpio.NotFound(u)
 		}
 		if m.Query {
@@ -74,7 +75,8 @@ func (o *Outcomes) serve(w http.ResponseWriter, r *http.Request, path *actorPath
 	}
 	var age time.Duration
 	if text := values.Get("age"); text != "" {
-		if age, err = apitypes.ParseDuration(text); err != nil {
+		age, err = apitypes.ParseDuration(text)
+		if err != nil {
 			return httpio.Invalid("age=%.40q: %v", text, err)
 		}
 	}

@@ -82,10 +82,12 @@ func (ps Parser) requestHeaders(h http.Header, call *messages.Call) *httpio.Prob
 func (ps Parser) readRequest(
 	r *http.Request, parameters ...string,
 ) (read directory.Freshness, timeout time.Duration, values map[string][]string, p *httpio.Problem) {
-	if values, p = httpio.ParseQuery(r, parameters...); p != nil {
+	values, p = httpio.ParseQuery(r, parameters...)
+	if p != nil {
 		return
 	}
-	if read, p = httpio.ParseFreshness(r.Header); p != nil {
+	read, p = httpio.ParseFreshness(r.Header)
+	if p != nil {
 		return
 	}
 	timeout, p = ps.Timeouts.OfHeader(r.Header)

@@ -58,7 +58,8 @@ func (a *Actors) serveWait(w http.ResponseWriter, r *http.Request, m *dispatch.M
 	var body []byte
 	if v.Reply.GetCode() == messages.Code_CODE_OK {
 		var invalid error
-		if body, invalid = valueJSON(m, v); invalid != nil {
+		body, invalid = valueJSON(m, v)
+		if invalid != nil {
 			httpio.PartitionProblem(invalid, v.Reply.GetPartition(), a.Names).Write(w)
 			return
 		}
@@ -69,7 +70,8 @@ func (a *Actors) serveWait(w http.ResponseWriter, r *http.Request, m *dispatch.M
 	}
 	p = httpio.NewProblem(http.StatusGatewayTimeout, apitypes.CodeConditionNotMet, fmt.Sprintf(
 		"no reply of %s met %.200q within %v; wait again, or raise %s", m, values.Get(untilName), timeout, apitypes.HeaderRequestTimeout))
-	if p.LastReply = body; body == nil {
+	p.LastReply = body
+	if body == nil {
 		p.Rejection = httpio.ProblemOf(actors.FromReply(v.Reply), a.Names).Rejection
 	}
 	p.Write(w)

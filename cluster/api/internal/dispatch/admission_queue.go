@@ -212,7 +212,8 @@ func (q *AdmissionQueue) startWaiting() bool {
 	defer q.mu.Unlock()
 	for i, skipped := q.next, 0; skipped < lanes; i = (i + 1) % lanes {
 		l := &q.lanes[i]
-		if skipped++; len(l.queue) == 0 {
+		skipped++
+		if len(l.queue) == 0 {
 			continue
 		}
 		w := l.queue[0]

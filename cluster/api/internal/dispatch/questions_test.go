@@ -35,7 +35,8 @@ func TestEngineGetsFewReadsAtOnce(t *testing.T) {
 			for range sent {
 				qs.SubmitPaced(&messages.Call{Question: question, TimeoutMs: 1}, func() bool { return false }, func(r *messages.Reply) { replies <- r })
 			}
-			if synctest.Wait(); len(e.calls) != want {
+			synctest.Wait()
+			if len(e.calls) != want {
 				t.Errorf("%v: the engine got %d, want %d", question, len(e.calls), want)
 			}
 			for len(e.calls) > 0 {

@@ -40,7 +40,8 @@ func newEncoder() encoder { return encoder{entries: map[string]entry{}, limit: h
 
 // resize applies the client's limit for its table.
 func (e *encoder) resize(limit uint32) {
-	if limit = min(limit, headerTableBytes); limit != e.limit {
+	limit = min(limit, headerTableBytes)
+	if limit != e.limit {
 		clear(e.entries)
 		e.used, e.limit, e.resized = 0, limit, true
 	}

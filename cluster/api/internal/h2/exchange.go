@@ -31,7 +31,8 @@ func newExchange(ctx context.Context, c *conn, id uint32, r *http.Request, h htt
 	st.id, st.missing, st.inflow.open, st.changed.L = id, r.ContentLength, firstWindow, &c.mu
 	e.body = body{c, st}
 	e.response = response{conn: c, stream: st, head: r.Method == http.MethodHead}
-	if st.received = r.Body == http.NoBody; !st.received {
+	st.received = r.Body == http.NoBody
+	if !st.received {
 		r.Body = &e.body
 	}
 	if httpguts.HeaderValuesContainsToken(r.Header["Expect"], "100-continue") {

@@ -128,7 +128,8 @@ func FuzzFrames(f *testing.F) {
 				t.Errorf("a client that does not read keeps its connection: %v", err)
 			}
 			client.Close()
-			if all.Wait(); log.Len() > 0 {
+			all.Wait()
+			if log.Len() > 0 {
 				t.Error(&log)
 			}
 		})

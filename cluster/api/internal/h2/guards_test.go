@@ -99,7 +99,8 @@ func TestManyCancellationsFailNoOtherRequest(t *testing.T) {
 		p.request(id, false)
 		p.WriteRSTStream(id, http2.ErrCodeCancel)
 		p.WritePing(false, [8]byte{})
-		if got = p.next(); got == "EOF" {
+		got = p.next()
+		if got == "EOF" {
 			t.Fatalf("the connection ended at stream %d", id)
 		}
 	}
@@ -232,7 +233,8 @@ func TestRequestsWaitWhileTheClientAcceptsNoData(t *testing.T) {
 	p.request(3, true)
 	p.request(5, false)
 	p.expect("HEADERS 5 200 end", "RST_STREAM 5 NO_ERROR")
-	if p.sync(); started.Load() != 2 {
+	p.sync()
+	if started.Load() != 2 {
 		t.Errorf("%d handlers have started, want 2", started.Load())
 	}
 	p.WriteRSTStream(1, http2.ErrCodeCancel)

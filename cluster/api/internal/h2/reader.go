@@ -314,11 +314,13 @@ func (r *reader) onWindowUpdate(st *stream, f *http2.WindowUpdateFrame) error {
 	c := r.conn
 	switch {
 	case f.StreamID == 0:
-		if c.sendWindow += int64(f.Increment); c.sendWindow > maxWindow {
+		c.sendWindow += int64(f.Increment)
+		if c.sendWindow > maxWindow {
 			return http2.ConnectionError(http2.ErrCodeFlowControl)
 		}
 	case st != nil:
-		if st.sendCredit += int64(f.Increment); c.streamWindow(st) > maxWindow {
+		st.sendCredit += int64(f.Increment)
+		if c.streamWindow(st) > maxWindow {
 			return streamError(st.id, http2.ErrCodeFlowControl)
 		}
 	}

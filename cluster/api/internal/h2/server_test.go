@@ -46,7 +46,8 @@ func newSite(t *testing.T, cfg *Config, secure bool, h http.HandlerFunc) *site {
 		s.h2 = Install(s.Config, *cfg)
 		t.Cleanup(s.h2.Close)
 	}
-	if s.EnableHTTP2 = secure; secure {
+	s.EnableHTTP2 = secure
+	if secure {
 		s.StartTLS()
 		s.client = s.Client()
 		return s
@@ -217,7 +218,8 @@ func TestHTTP1StaysWithNetHTTP(t *testing.T) {
 	s := newSite(t, &patient, false, echo)
 	s.client = s.Client()
 	r := s.do(t, http.MethodGet, "/", nil)
-	if r.Body.Close(); r.Proto != "HTTP/1.1" || r.StatusCode != http.StatusOK {
+	r.Body.Close()
+	if r.Proto != "HTTP/1.1" || r.StatusCode != http.StatusOK {
 		t.Errorf("got %s %s", r.Proto, r.Status)
 	}
 }

@@ -24,7 +24,8 @@ func ReadBody(w http.ResponseWriter, r *http.Request, limit int) ([]byte, *Probl
 	switch encoding := strings.ToLower(strings.TrimSpace(r.Header.Get("Content-Encoding"))); encoding {
 	case "", "identity":
 	case "gzip", "x-gzip":
-		if body, err = gzip.NewReader(body); err != nil {
+		body, err = gzip.NewReader(body)
+		if err != nil {
 			return nil, unreadable(w, err, limit)
 		}
 	default:

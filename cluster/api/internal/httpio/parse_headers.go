@@ -57,7 +57,8 @@ func ParseFreshness(h http.Header) (directory.Freshness, *Problem) {
 	var read directory.Freshness
 	text := h.Get(apitypes.HeaderRead)
 	mode, rest, _ := strings.Cut(text, ";")
-	switch mode = strings.TrimSpace(mode); {
+	mode = strings.TrimSpace(mode)
+	switch {
 	case text == "" || mode == "linearizable" && rest == "":
 		return read, nil
 	case mode != "stale":
@@ -69,7 +70,8 @@ func ParseFreshness(h http.Header) (directory.Freshness, *Problem) {
 		switch name {
 		case "max-lag":
 			var lag time.Duration
-			if lag, err = apitypes.ParseDuration(value); err == nil && (lag <= 0 || lag > staleMax) {
+			lag, err = apitypes.ParseDuration(value)
+			if err == nil && (lag <= 0 || lag > staleMax) {
 				err = fmt.Errorf("it is not between 1ms and %v", staleMax)
 			}
 			read.MaxLagMillis = uint32(max(lag.Milliseconds(), 1))

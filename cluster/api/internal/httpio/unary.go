@@ -157,7 +157,8 @@ func readMessage(body io.Reader, maxBytes int) (read []byte, ok bool) {
 	for total := prefixBytes + int(size); len(read) <= total; {
 		read = slices.Grow(read, min(total+1-len(read), growBytes))
 		n, err := body.Read(read[len(read):cap(read)])
-		if read = read[:len(read)+n]; err != nil {
+		read = read[:len(read)+n]
+		if err != nil {
 			return read, err == io.EOF && len(read) == total
 		}
 	}

@@ -51,7 +51,8 @@ func TestUsualCalls(t *testing.T) {
 		for _, arrives := range []func(io.Reader) io.Reader{iotest.HalfReader, iotest.DataErrReader} {
 			w, passed := serve(echo, arrives(strings.NewReader(body)), "Note", "n", "Grpc-Accept-Encoding", "gzip")
 			r := w.Result()
-			if r.Body.Close(); passed != nil || w.Body.String() != body || r.Header.Get("Note") != "n" || r.Trailer.Get("Grpc-Status") != "0" {
+			r.Body.Close()
+			if passed != nil || w.Body.String() != body || r.Header.Get("Note") != "n" || r.Trailer.Get("Grpc-Status") != "0" {
 				t.Errorf("%d bytes: got %d bytes, %v, %v", size, w.Body.Len(), r.Header, r.Trailer)
 			}
 		}
@@ -104,7 +105,8 @@ func TestTimeout(t *testing.T) {
 func TestPanicBecomesAnError(t *testing.T) {
 	w, _ := serve(func(context.Context, []byte, http.Header, http.Header) ([]byte, error) { panic("bug") }, strings.NewReader(framed("")))
 	r := w.Result()
-	if r.Body.Close(); r.Trailer.Get("Grpc-Status") != "2" || r.Trailer.Get("Grpc-Message") != "/S/M bug" {
+	r.Body.Close()
+	if r.Trailer.Get("Grpc-Status") != "2" || r.Trailer.Get("Grpc-Message") != "/S/M bug" {
 		t.Errorf("got %v", r.Trailer)
 	}
 }

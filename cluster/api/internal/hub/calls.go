@@ -94,7 +94,8 @@ func (lq *liveQuery) wasRead(vr *variant, _ *messages.Call, r *messages.Reply) {
 	if !bytes.Equal(r.GetDigest(), vr.cursor.Digest) {
 		vr.longPoll = nil // it is about to end, or waits at a former master
 	}
-	if lq.accept(vr, r); vr.cursor.Ignored {
+	lq.accept(vr, r)
+	if vr.cursor.Ignored {
 		lq.pause(vr, protocol.LivePause)
 	}
 }

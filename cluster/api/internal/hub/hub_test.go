@@ -328,7 +328,8 @@ func TestEndUserCannotSubscribeToLargeRequests(t *testing.T) {
 			t.Errorf("a stream: %v", err)
 		}
 		var reply *messages.Reply
-		if b.LongPoll(c, func(r *messages.Reply) { reply = r }); reply.GetCode() != messages.Code_CODE_INVALID {
+		b.LongPoll(c, func(r *messages.Reply) { reply = r })
+		if reply.GetCode() != messages.Code_CODE_INVALID {
 			t.Errorf("a poll: %v", reply)
 		}
 		b.expect()
@@ -346,7 +347,8 @@ func TestAbandonedVariantFreesItsValue(t *testing.T) {
 		vr := ann.variant
 		ann.Close()
 		pass(linger)
-		if b.expect(); vr.value != nil {
+		b.expect()
+		if vr.value != nil {
 			t.Error("the value stays until the poll ends")
 		}
 		bob := b.subscribe("bob")

@@ -121,7 +121,8 @@ func (lq *liveQuery) accept(vr *variant, r *messages.Reply) {
 	// A panic loses the information whether the handler has read its caller.
 	private := r.GetDependsOnCaller() || !protocol.IsLiveValue(r)
 	if private && lq.shared == vr {
-		if lq.separate(vr); vr.removed {
+		lq.separate(vr)
+		if vr.removed {
 			return
 		}
 	}
@@ -219,7 +220,8 @@ func (lq *liveQuery) unlockAndWake() {
 		lq.wakes = nil
 		lq.mu.Unlock()
 		for i, wake := range wakes {
-			if wake(); i%wakeBatch == wakeBatch-1 {
+			wake()
+			if i%wakeBatch == wakeBatch-1 {
 				lq.engine.yielder.Yield()
 			}
 		}

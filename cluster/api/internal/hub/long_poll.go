@@ -64,7 +64,8 @@ func (p *longPoll) check() {
 		return
 	}
 	p.answered.Do(func() {
-		if p.end(); err != nil {
+		p.end()
+		if err != nil {
 			p.fail(err)
 		} else {
 			p.done(p.reply(v))

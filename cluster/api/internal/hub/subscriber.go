@@ -44,7 +44,8 @@ func (sub *Subscriber) Take(wake func()) (*Value, *actors.Error) {
 	lq.mu.Lock()
 	defer lq.mu.Unlock()
 	vr := sub.variant
-	switch sub.wake = nil; {
+	sub.wake = nil
+	switch {
 	case vr == nil:
 		return nil, sub.err
 	case sub.stage != active:

@@ -88,11 +88,13 @@ func (vr *variant) confirm() []*Subscriber {
 
 // update takes a reply that is a value, and reports whether the value has changed.
 func (vr *variant) update(r *messages.Reply) (changed bool) {
-	if changed = vr.cursor.Advance(r) || vr.value == nil; changed {
+	changed = vr.cursor.Advance(r) || vr.value == nil
+	if changed {
 		vr.value, vr.awaited = &Value{Reply: r, forms: &forms{}}, false
 	} else {
 		same := *vr.value // subscribers read the old one without the lock
-		if vr.value = &same; !r.GetUnchanged() {
+		vr.value = &same
+		if !r.GetUnchanged() {
 			vr.value.Reply = r
 		} else if r.GetTerm() != same.Reply.GetTerm() { // clients learn the master from a reply
 			same.Reply = proto.CloneOf(same.Reply)

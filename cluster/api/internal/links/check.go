@@ -29,11 +29,13 @@ func (l *link) check(c *messages.Call, caller *access.Identity) (*dispatch.Metho
 		problem = httpio.InvalidReply(httpio.TooLarge(l.cfg.Limits.PayloadBytes).Message)
 	case c.GetQuestion() != nil:
 		// The errors of invalid questions list all kinds, which end users must not learn.
-		if problem = checkQuestion(l.cfg.Kinds, l.partitions(), c); problem == nil || caller.EndUser() {
+		problem = checkQuestion(l.cfg.Kinds, l.partitions(), c)
+		if problem == nil || caller.EndUser() {
 			problem = cmp.Or(permitQuestion(caller, c), problem)
 		}
 	default:
-		if problem = permit(caller, access.RouteLinkCall, c.GetKind(), c.GetKey(), dispatch.MethodOf(c)); problem != nil {
+		problem = permit(caller, access.RouteLinkCall, c.GetKind(), c.GetKey(), dispatch.MethodOf(c))
+		if problem != nil {
 			break
 		}
 		m, problem = checkMethod(l.cfg.Kinds, c)

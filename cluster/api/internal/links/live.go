@@ -36,7 +36,8 @@ func (l *link) submitLive(c *messages.Call, caller *access.Identity) {
 	cancel := l.cfg.Hub.LongPoll(c, func(r *messages.Reply) { l.answerLive(p, caller, r) })
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if p.cancel = cancel; l.ending || l.closed {
+	p.cancel = cancel
+	if l.ending || l.closed {
 		l.endLive()
 	}
 }

@@ -35,7 +35,8 @@ func (l *link) submitQuestion(c *messages.Call, caller *access.Identity) {
 		l.answer(withID(httpio.OverloadedReply(problem), p.id), 0)
 		return
 	}
-	if p.release = release; !l.beginPoll(p) {
+	p.release = release
+	if !l.beginPoll(p) {
 		release()
 		l.answer(endReply(p.id), 0)
 		return

@@ -140,24 +140,28 @@ func sendFrames(send func([]byte) error, buf []byte, route *messages.Route, repl
 	buf, _ = wire.BeginFrame(buf[:0])
 	var err error
 	if route != nil {
-		if buf, err = wire.AppendRoute(buf, route); err != nil {
+		buf, err = wire.AppendRoute(buf, route)
+		if err != nil {
 			return buf, err
 		}
 	}
 	for i, r := range replies {
 		if len(buf) > replyFrameBytes {
 			wire.EndFrame(buf, 0)
-			if err = send(buf); err != nil {
+			err = send(buf)
+			if err != nil {
 				return buf, err
 			}
 			buf, _ = wire.BeginFrame(buf[:0])
 		}
 		replies[i] = nil
 		before := len(buf)
-		if buf, err = wire.AppendReply(buf, r); err == nil {
+		buf, err = wire.AppendReply(buf, r)
+		if err == nil {
 			continue
 		}
-		if buf, err = wire.AppendReply(buf[:before], withValidText(r)); err != nil {
+		buf, err = wire.AppendReply(buf[:before], withValidText(r))
+		if err != nil {
 			return buf, err
 		}
 	}

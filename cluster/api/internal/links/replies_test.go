@@ -25,7 +25,8 @@ func TestLargeRepliesReuseOneSmallBuffer(t *testing.T) {
 	got, routes := 0, 0
 	for frames := wire.NewFrameReader(&sent, 2*replyFrameBytes); err == nil; {
 		var body []byte
-		if body, err = frames.Next(); err != nil {
+		body, err = frames.Next()
+		if err != nil {
 			break
 		}
 		err = wire.DecodeReplies(body, func(r *messages.Reply) {

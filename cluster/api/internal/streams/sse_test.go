@@ -36,11 +36,13 @@ func TestStreamsTakeTurnsAtEncodingButNotAtWriting(t *testing.T) {
 			}
 			go stream.emit(&directory.WatchItem{Event: &messages.EventRow{}})
 		}
-		if synctest.Wait(); len(encoding) != slots {
+		synctest.Wait()
+		if len(encoding) != slots {
 			t.Errorf("%d streams encode at once, want %d", len(encoding), slots)
 		}
 		close(encoded)
-		if synctest.Wait(); len(encoding) != 3*slots {
+		synctest.Wait()
+		if len(encoding) != 3*slots {
 			t.Errorf("%d of %d streams got their turn while clients stall", len(encoding), 3*slots)
 		}
 	})

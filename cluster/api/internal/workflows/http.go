@@ -58,7 +58,8 @@ func (h *HTTP) Match(r *http.Request, rest string) httpio.Match {
 	parts := strings.Split(rest, "/")
 	for i := range parts {
 		var err error
-		if parts[i], err = url.PathUnescape(parts[i]); err != nil {
+		parts[i], err = url.PathUnescape(parts[i])
+		if err != nil {
 			return httpio.MatchRejected(httpio.Invalid("invalid percent-encoding in the path: %v", err))
 		}
 	}

@@ -27,7 +27,8 @@ func (h *HTTP) serveWorkflows(w http.ResponseWriter, r *http.Request) {
 func (h *HTTP) workflows(r *http.Request) (*apitypes.WorkflowsView, *httpio.Problem) {
 	values, invalid := httpio.ParseQuery(r, "kind", "count", "status")
 	timeout, p := h.Parser.Timeouts.OfHeader(r.Header)
-	if p = cmp.Or(invalid, p); p != nil {
+	p = cmp.Or(invalid, p)
+	if p != nil {
 		return nil, p
 	}
 	count, err := strconv.ParseBool(cmp.Or(values.Get("count"), "false"))
@@ -66,7 +67,8 @@ func (h *HTTP) workflows(r *http.Request) (*apitypes.WorkflowsView, *httpio.Prob
 func (h *HTTP) serveRuns(w http.ResponseWriter, r *http.Request, wf *workflow) {
 	q, limit, invalid := parseList(r, wf)
 	timeout, p := h.Parser.Timeouts.OfHeader(r.Header)
-	if p = cmp.Or(invalid, p); p != nil {
+	p = cmp.Or(invalid, p)
+	if p != nil {
 		p.Write(w)
 		return
 	}
@@ -77,7 +79,8 @@ func (h *HTTP) serveRuns(w http.ResponseWriter, r *http.Request, wf *workflow) {
 	}
 	view := apitypes.RunsView{Kind: wf.kind, Runs: make([]json.RawMessage, len(page.GetRuns())), Next: page.GetNext()}
 	for i, info := range page.GetRuns() {
-		if view.Runs[i], err = jsonOf(info); err != nil {
+		view.Runs[i], err = jsonOf(info)
+		if err != nil {
 			noJSON(err).Write(w)
 			return
 		}
@@ -91,10 +94,12 @@ func parseList(r *http.Request, wf *workflow) (q runlist.Query, limit int, p *ht
 		return q, 0, p
 	}
 	q = runlist.Query{Kind: wf.kind, Statuses: statusesOf(values), After: values.Get("after")}
-	if q.Since, p = httpio.TimeParameter(values, "since"); p != nil {
+	q.Since, p = httpio.TimeParameter(values, "since")
+	if p != nil {
 		return q, 0, p
 	}
-	if q.Before, p = httpio.TimeParameter(values, "before"); p != nil {
+	q.Before, p = httpio.TimeParameter(values, "before")
+	if p != nil {
 		return q, 0, p
 	}
 	limit, err := strconv.Atoi(cmp.Or(values.Get("limit"), strconv.Itoa(httpio.PageSizeDefault)))

@@ -86,7 +86,8 @@ func parseWait(r *http.Request, q *request) (given bool, p *httpio.Problem) {
 		return false, p
 	}
 	var err error
-	if q.wait, err = apitypes.ParseDuration(values.Get(httpio.WaitName)); err != nil {
+	q.wait, err = apitypes.ParseDuration(values.Get(httpio.WaitName))
+	if err != nil {
 		return true, httpio.Invalid("%s=%.20q: %v", httpio.WaitName, values.Get(httpio.WaitName), err)
 	}
 	return true, nil
@@ -110,7 +111,8 @@ func (h *HTTP) readPayload(w http.ResponseWriter, r *http.Request, q *request) *
 		return httpio.Invalid("the body is empty; send the message there as JSON, or {} for one without fields. %s", actors.Describe(m.Method))
 	}
 	var err error
-	if q.call.Payload, err = m.DecodeJSON(body); err != nil {
+	q.call.Payload, err = m.DecodeJSON(body)
+	if err != nil {
 		return httpio.ProblemOf(err, h.Names)
 	}
 	return nil

@@ -44,7 +44,8 @@ func partitions(t *testing.T, ready bool, questions *int, runs ...uint64) *Lists
 			var parts []*messages.FoundActors
 			for _, n := range runs[c.GetPartition()-1:][:ask.GetOthers()+1] {
 				part := &messages.FoundActors{Count: min(n-position, budget)}
-				if parts, budget = append(parts, part), budget-part.GetCount(); position+part.GetCount() < n {
+				parts, budget = append(parts, part), budget-part.GetCount()
+				if position+part.GetCount() < n {
 					part.Next, position = []byte("more"), position+part.GetCount()
 					break
 				}

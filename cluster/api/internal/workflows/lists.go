@@ -65,7 +65,8 @@ func (ls *Lists) page(ctx context.Context, q runlist.Query, limit int, timeout t
 	}
 	err := each(len(entries), func(i int) error {
 		state, _, err := ls.Reader.Actor(ctx, actors.ActorID{Kind: q.Kind, Key: entries[i].ID}, directory.Freshness{}, timeout)
-		if page.Runs[i], err = q.Current(entries[i], state, err); page.Runs[i] != nil {
+		page.Runs[i], err = q.Current(entries[i], state, err)
+		if page.Runs[i] != nil {
 			page.Runs[i].Result = nil // a thousand results could have 256 MiB
 		}
 		return err
@@ -87,7 +88,8 @@ func (ls *Lists) addCounts(ctx context.Context, v *apitypes.WorkflowView, status
 	}
 	v.Counts = map[string]uint64{}
 	for i, status := range statuses {
-		if v.Counts[status] = min(counts[i], countMax); counts[i] > countMax {
+		v.Counts[status] = min(counts[i], countMax)
+		if counts[i] > countMax {
 			v.More = append(v.More, status)
 		}
 	}
@@ -117,7 +119,8 @@ func (ls *Lists) count(ctx context.Context, kind, status string, timeout time.Du
 			return 0, fmt.Errorf("the index of %s is not ready; see 'ringmaster indexes'", kind)
 		}
 		for _, part := range slices.Insert(found.GetOthers(), 0, found) {
-			if count, after = count+part.GetCount(), part.GetNext(); len(after) > 0 {
+			count, after = count+part.GetCount(), part.GetNext()
+			if len(after) > 0 {
 				break
 			}
 			partition++

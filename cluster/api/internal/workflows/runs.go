@@ -71,7 +71,8 @@ func (q *request) statusCall(payload []byte) *messages.Call {
 // headers of the call in out. Its errors are *actors.Errors.
 func (rs *Runs) do(ctx context.Context, q *request, in, out http.Header, reply proto.Message) error {
 	c := rs.Callers.Of(ctx)
-	if q.needs = cmp.Or(c.Needs, access.Call); q.wait > 0 {
+	q.needs = cmp.Or(c.Needs, access.Call)
+	if q.wait > 0 {
 		// Before the start, so that a denial means that nothing ran.
 		if id := (actors.ActorID{Kind: q.call.GetKind(), Key: q.call.GetKey()}); !c.AllowsActor(q.needs, id, statusName) {
 			return httpio.ErrorOf(auth.ForbiddenReply(c.Identity, q.needs, id, statusName))

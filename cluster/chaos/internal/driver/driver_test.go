@@ -76,7 +76,8 @@ func TestOutcomes(t *testing.T) {
 	// first fails n times with err.
 	first := func(n int, err error) check {
 		return func(scenario.Client) error {
-			if n--; n >= 0 {
+			n--
+			if n >= 0 {
 				return err
 			}
 			return nil
@@ -136,7 +137,8 @@ func TestSleepEndsAfterTheNodesHaveFollowedAJump(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, began := &Clock{}, time.Now()
 		time.AfterFunc(time.Second, func() { c.Advance(time.Hour, 2*time.Second) })
-		if _ = c.Sleep(t.Context(), time.Hour); time.Since(began) != 3*time.Second {
+		_ = c.Sleep(t.Context(), time.Hour)
+		if time.Since(began) != 3*time.Second {
 			t.Errorf("the sleep took %v of virtual time, want 3s", time.Since(began))
 		}
 	})

@@ -47,12 +47,14 @@ func (w *worker) record(err error, called []actors.ActorID, recovered bool) {
 	d := w.d
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if w.transient, w.since = err, time.Now(); err == nil {
+	w.transient, w.since = err, time.Now()
+	if err == nil {
 		d.counts.Steps[d.cfg.Scenario.Name+"/"+w.load.Name]++
 		w.late = 0
 		return
 	}
-	if w.called = slices.Clone(called); recovered {
+	w.called = slices.Clone(called)
+	if recovered {
 		w.late++
 	}
 }

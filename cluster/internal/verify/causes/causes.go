@@ -98,7 +98,8 @@ func (t *Trail) raise(turn *committed.Turn, rank Rank) bool {
 	if old, known := t.ranks[turn]; known && old >= rank {
 		return false
 	}
-	if t.ranks[turn] = rank; !t.isSuspect[turn.Actor] && !slices.Contains(t.others, turn.Actor) {
+	t.ranks[turn] = rank
+	if !t.isSuspect[turn.Actor] && !slices.Contains(t.others, turn.Actor) {
 		t.others = append(t.others, turn.Actor)
 	}
 	return true
@@ -152,7 +153,8 @@ func (t *Trail) rankSuspects() (leads []*committed.Turn) {
 			case focused || !changes:
 				rank = Unrelated
 			}
-			if t.raise(turn, rank); !focused || !t.busy[id] || rank == Essential {
+			t.raise(turn, rank)
+			if !focused || !t.busy[id] || rank == Essential {
 				leads = append(leads, turn)
 			}
 			seen[turn.Method] = seen[turn.Method] || changes

@@ -29,7 +29,8 @@ func Printable(text string) string {
 func Wrap(text string) string {
 	lines := strings.Split(text, "\n")
 	for i, line := range lines {
-		if lines[i] = Printable(strings.ReplaceAll(line, "\t", "    ")); len(lines[i]) > lineMax {
+		lines[i] = Printable(strings.ReplaceAll(line, "\t", "    "))
+		if len(lines[i]) > lineMax {
 			lines[i] = strings.Join(pieces(lines[i]), "\n    ")
 		}
 	}

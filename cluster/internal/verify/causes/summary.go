@@ -35,7 +35,8 @@ func (t *Trail) ChangedBy() (text []string) {
 		line := byKind[id.Kind]
 		if own || line == nil {
 			line = &summaryLine{counts: map[string]int{}}
-			if lines = append(lines, line); !own {
+			lines = append(lines, line)
+			if !own {
 				byKind[id.Kind] = line
 			}
 		}
@@ -95,7 +96,8 @@ func (l *summaryLine) add(id actors.ActorID, names []string) {
 		l.actors = append(l.actors, id)
 	}
 	for _, name := range names {
-		if l.counts[name]++; l.counts[name] == 1 {
+		l.counts[name]++
+		if l.counts[name] == 1 {
 			l.names = append(l.names, name)
 		}
 	}

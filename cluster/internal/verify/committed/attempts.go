@@ -26,7 +26,8 @@ func (l *Log) Attempted(task actors.TaskInfo, request []byte) (end func(result [
 	}
 	l.attempts = append(l.attempts, a)
 	return func(result []byte, err error) {
-		if a.Ended, a.Result, a.Err = l.World.Now(), result, err; err == nil {
+		a.Ended, a.Result, a.Err = l.World.Now(), result, err
+		if err == nil {
 			l.Returned(task, result)
 		}
 	}

@@ -46,7 +46,8 @@ func (l *Log) checkSchedule(b *actors.Behavior, before *consistency.ActorState, 
 // wrongRenewal describes why a timer that fired by now cannot continue as next; empty: it can.
 func wrongRenewal(old, next *messages.Timer, now int64) string {
 	same := proto.CloneOf(old)
-	if same.Due = next.GetDue(); !proto.Equal(same, next) {
+	same.Due = next.GetDue()
+	if !proto.Equal(same, next) {
 		return "the schedule changed"
 	}
 	step := stepOf(old)

@@ -86,7 +86,8 @@ func (l *Log) taskReported(r *Turn, report *messages.TaskReport) {
 		l.World.Violate("a task's reports reach their command", "%s stores a report without %s", r.Place(), record.task.GetOnProgress())
 	}
 	state := proto.CloneOf(before)
-	if state.Reports, state.ReportRejection = report.GetNumber(), r.Message.GetRejection(); state.GetReportRejection() == nil {
+	state.Reports, state.ReportRejection = report.GetNumber(), r.Message.GetRejection()
+	if state.GetReportRejection() == nil {
 		state.Checkpoint = append([]byte{}, report.GetPayload()...)
 	}
 	record.setState(state)

@@ -80,11 +80,13 @@ func (e *Explorer) newActor(k *kind) *actor {
 		return e.actor(id)
 	}
 	if hinted := e.Hints.keys[k.name]; len(hinted) > 0 && e.oneIn(4) {
-		if id.Key = oneOf(e.Rand, hinted); e.actor(id).requests < e.RequestsMax {
+		id.Key = oneOf(e.Rand, hinted)
+		if e.actor(id).requests < e.RequestsMax {
 			return e.actor(id)
 		}
 	}
-	if id.Key = "a" + strconv.Itoa(k.created); k.workflow {
+	id.Key = "a" + strconv.Itoa(k.created)
+	if k.workflow {
 		id.Key = k.name + "-" + strconv.Itoa(k.created) // the ID of a child may be that of its parent
 	}
 	k.created++
@@ -112,7 +114,8 @@ func (e *Explorer) pick() (*kind, *actor) {
 			if a == e.promising && a.idle < 2 && a.energy > 0 {
 				weight *= len(k.active)
 			}
-			if total += weight; e.Rand.IntN(total) < weight {
+			total += weight
+			if e.Rand.IntN(total) < weight {
 				chosen, slot = k, i
 			}
 		}

@@ -118,7 +118,8 @@ func (e *Explorer) Next(now time.Time) (Request, bool) {
 	changes := best.changed
 	consider := func(m *method) {
 		t := e.try(a, m, e.candidate(a, m))
-		if changes = changes || t.changed; t.score > best.score {
+		changes = changes || t.changed
+		if t.score > best.score {
 			best = t
 		}
 	}
@@ -164,11 +165,13 @@ func (e *Explorer) candidate(a *actor, m *method) protoreflect.Message {
 func (e *Explorer) choose(a *actor, t *trial) {
 	a.last = Request{a.id, t.method.Method, t.payload}
 	for _, f := range t.features {
-		if e.reached[f]++; e.reached[f] <= rareMax && t.changed {
+		e.reached[f]++
+		if e.reached[f] <= rareMax && t.changed {
 			a.energy, e.promising = energyMax, a
 		}
 	}
-	if a.idle++; t.changed {
+	a.idle++
+	if t.changed {
 		a.idle = 0
 		if _, drawn := a.avoids[t.method]; !drawn {
 			a.avoids[t.method] = e.oneIn(3)

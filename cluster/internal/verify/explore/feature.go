@@ -92,7 +92,8 @@ func (f feature) withStage(m protoreflect.Message) feature {
 		case protoreflect.Message:
 			f = f.with(uint64(i)).withStage(v)
 		case string:
-			if f = f.with(uint64(i)); slices.Contains([]protoreflect.Name{"status", "state", "stage", "phase"}, d.Name()) {
+			f = f.with(uint64(i))
+			if slices.Contains([]protoreflect.Name{"status", "state", "stage", "phase"}, d.Name()) {
 				f = f.withText(v)
 			}
 		case bool, protoreflect.List, protoreflect.Map:

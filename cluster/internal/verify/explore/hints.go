@@ -57,7 +57,8 @@ func (h Hints) add(behaviors []*actors.Behavior, hint string) error {
 		if message == nil || message.Fields().Len() == 0 {
 			return fmt.Errorf("%s has no fields", path)
 		}
-		if f, err = find("field", name, all(message.Fields().Len(), message.Fields().Get), nameOf); err != nil {
+		f, err = find("field", name, all(message.Fields().Len(), message.Fields().Get), nameOf)
+		if err != nil {
 			return err
 		}
 		path, message = path+"."+nameOf(f), f.Message()

@@ -98,7 +98,8 @@ func (s sample[T]) draw(r *rand.Rand, path string) (value T, ok bool) {
 		name, matches := path[strings.LastIndexByte(path, '.'):], 0
 		for _, v := range s {
 			if strings.HasSuffix(v.path, name) {
-				if matches++; r.IntN(matches) == 0 {
+				matches++
+				if r.IntN(matches) == 0 {
 					value = v.value
 				}
 			}

@@ -71,7 +71,8 @@ func (e *Explorer) try(a *actor, m *method, request protoreflect.Message) *trial
 	m.accepted = m.accepted || t.accepted
 	// Validations often share a code, and differ in their text.
 	reason := cmp.Or(s.Rejection.GetMessage(), s.ahead.reason)
-	if outcome = outcome.withText(wording(reason)); !m.outcomes[outcome] && (len(m.corpus) < corpusMax || t.accepted) {
+	outcome = outcome.withText(wording(reason))
+	if !m.outcomes[outcome] && (len(m.corpus) < corpusMax || t.accepted) {
 		m.outcomes[outcome] = true
 		m.corpus = append(m.corpus, request)
 		m.quoted.addWords(e.Rand, reason)

@@ -153,7 +153,8 @@ func (e *Explorer) runAhead(a *actor, in actors.Input) step {
 			workflows.Expect(e.Coverage, a.id.Kind, row)
 			sorts = append(sorts, row.GetType()+" "+row.GetKind()+" "+row.GetMethod()+" "+row.GetStatus())
 		}
-		if info = workflows.State(state).GetInfo(); info.GetRound() != round || info.GetStatus() != workflows.Running || len(info.GetWaiting()) == 0 {
+		info = workflows.State(state).GetInfo()
+		if info.GetRound() != round || info.GetStatus() != workflows.Running || len(info.GetWaiting()) == 0 {
 			break
 		}
 		if len(info.GetWaiting()) > 1 && info.GetSteps() > wideSteps {
@@ -208,7 +209,8 @@ func (e *Explorer) answer(from actors.ActorID, state *consistency.ActorState, s 
 		return nil, failed
 	}
 	in.From, in.Payload = from, steps[i].GetRequest().GetValue()
-	if in.Method, _ = b.Method(s.GetMethod()); in.Method == nil {
+	in.Method, _ = b.Method(s.GetMethod())
+	if in.Method == nil {
 		return nil, failed
 	}
 	to := e.actor(actors.ActorID{Kind: s.GetKind(), Key: s.GetKey()})

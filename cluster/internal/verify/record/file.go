@@ -61,7 +61,8 @@ func (w *Writer) Write(e Event) {
 	numbers(c, &now)
 	e.fields(c)
 	_, err := w.file.Write(frame(c.data))
-	if err = cmp.Or(c.err, err); err != nil && !errors.Is(err, os.ErrClosed) { // a task may outlive its node
+	err = cmp.Or(c.err, err)
+	if err != nil && !errors.Is(err, os.ErrClosed) { // a task may outlive its node
 		w.failed(fmt.Errorf("write the record of the chaos run: %w", err))
 	}
 }
@@ -132,7 +133,8 @@ func decode(body []byte, visit func(Event, time.Time)) error {
 		return fmt.Errorf("the record of the chaos run has an event of the unknown type %d", body[0])
 	}
 	numbers(c, &at)
-	if e.fields(c); c.err != nil {
+	e.fields(c)
+	if c.err != nil {
 		return fmt.Errorf("the record of the chaos run has an invalid event: %w", c.err)
 	}
 	visit(e, time.Unix(0, at))

@@ -12,7 +12,8 @@ import (
 // returns; "" if there is none. It may call handler several times.
 func LeakedGoroutine(handler func()) string {
 	before := runtime.NumGoroutine()
-	if handler(); runtime.NumGoroutine() <= before {
+	handler()
+	if runtime.NumGoroutine() <= before {
 		return ""
 	}
 	// Other code may have started it. Stack traces name the parent of each goroutine.

@@ -78,7 +78,8 @@ func (c *checker) checkRuns(ids []actors.ActorID) {
 		}
 		r := c.read(id)
 		if r.info.GetRound() > 1 {
-			if c.Note(hasRounds(id.Kind)); r.info.GetStatus() == workflows.Completed {
+			c.Note(hasRounds(id.Kind))
+			if r.info.GetStatus() == workflows.Completed {
 				c.Note(endsAfterRounds(id.Kind))
 			}
 		}
@@ -163,7 +164,8 @@ func (c *checker) expectsTimer(id actors.ActorID, seen map[actors.ActorID]bool) 
 		}
 		other := t.Origin.Actor
 		if !c.isWorkflow(other.Kind) {
-			if seen[other] = true; c.log.HasOneTimeTimer(other) {
+			seen[other] = true
+			if c.log.HasOneTimeTimer(other) {
 				return true
 			}
 		} else if t.Method == workflows.Launch && (c.log.HasOneTimeTimer(other) || c.expectsTimer(other, seen)) {
@@ -194,7 +196,8 @@ func (c *checker) checkLoop(r run) {
 		now = now.Add(time.Second)
 		in := actors.Input{CorrelationID: s.GetId()}
 		if due := s.GetDueTime(); due != nil {
-			if method = workflows.Wake; due.AsTime().After(now) {
+			method = workflows.Wake
+			if due.AsTime().After(now) {
 				now = due.AsTime()
 			}
 		} else if answer := answers[target(s)]; answer == nil || s.GetType() == workflows.Child {
@@ -205,7 +208,8 @@ func (c *checker) checkLoop(r run) {
 				in.Failure = &messages.Rejection{Code: failure.GetCode(), Message: failure.GetMessage()}
 			}
 		}
-		if in.Now = now; ahead.run(method, in).GetState() == nil {
+		in.Now = now
+		if ahead.run(method, in).GetState() == nil {
 			return
 		}
 		info = workflows.State(ahead.stored).GetInfo()

@@ -32,7 +32,8 @@ func (r *run) checkSignals(c *change) *violation {
 		if hidden < 0 || !slices.Equal(accepted[taken:], kept) || !slices.Equal(slices.Sorted(slices.Values(accepted[hidden:taken])), got) {
 			return violated(guaranteeSignal, "has the signals %s %x; after %s, it has received %x and queued %x", m.Name, accepted, c.Method, got, kept)
 		}
-		if r.signals[m.Name] = kept; taken > 0 {
+		r.signals[m.Name] = kept
+		if taken > 0 {
 			r.log.Coverage.Effects[signalEffect(c.Actor.Kind, m.Name)] += taken
 		}
 	}

@@ -108,7 +108,8 @@ func (c *stateCheck) takeRun(t *committed.Turn, s *actorState, next *actors.Beha
 		return nil
 	}
 	if parked == nil {
-		if parked = c.replay(t, &s.ActorState, next); parked == nil {
+		parked = c.replay(t, &s.ActorState, next)
+		if parked == nil {
 			return nil
 		}
 	}

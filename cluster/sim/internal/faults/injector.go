@@ -100,7 +100,8 @@ func (in *Injector) Stop() {
 		h.Slowness, h.Disk.Slowness, h.Drift, h.PointFault, h.Failing = 1, 1, 0, nil, nil
 		h.Disk.Repair()
 		h.Resume()
-		if h.Disk.Full = false; h.Disk.Failed() || h.Disk.Broken {
+		h.Disk.Full = false
+		if h.Disk.Failed() || h.Disk.Broken {
 			h.Crash("killed with a broken disk")
 		}
 		if h.Draining {

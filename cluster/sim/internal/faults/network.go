@@ -125,14 +125,16 @@ func injectFlapping(f *Fault) (string, func()) {
 	open := f.cutAll(linksBetween(node, others))
 	cut := true
 	f.again(every, &on, func(int) {
-		if cut = !cut; cut {
+		cut = !cut
+		if cut {
 			open = f.cutAll(linksBetween(node, others))
 		} else {
 			open()
 		}
 	})
 	return fmt.Sprintf("node %d and nodes %v, every %v", node[0], others, every), func() {
-		if on = false; cut {
+		on = false
+		if cut {
 			open()
 		}
 	}

@@ -85,7 +85,8 @@ func (s *Launcher) Start(h *machine.Host, l *machine.Life) (machine.Program, err
 	if s.ReleaseOf != nil {
 		release = s.ReleaseOf(h)
 	}
-	if l.Behaviors = s.Behaviors; release == committed.PreviousRelease {
+	l.Behaviors = s.Behaviors
+	if release == committed.PreviousRelease {
 		l.Behaviors = s.Previous
 	}
 	who, err := h.Identities(l)
@@ -159,7 +160,8 @@ func (s *Launcher) observer(h *machine.Host, l *machine.Life, release committed.
 		Replica: func(e replica.Event) {
 			if alive() {
 				s.fleet.Journal.Probes["replica: "+e.Name]++
-				if s.replicaEvent(h, e); e.Name == replica.EventMaster {
+				s.replicaEvent(h, e)
+				if e.Name == replica.EventMaster {
 					s.committed.Elected(e.Partition, e.Term, release)
 				}
 				if !routineEvents[e.Name] {

@@ -85,7 +85,8 @@ func (t *Tasks) wait(ctx context.Context, start func(wake func())) error {
 		}
 	}
 	t.h.After(t.l, contextPoll, poll)
-	if p.Await(-1); woken {
+	p.Await(-1)
+	if woken {
 		return nil
 	}
 	return ctx.Err()

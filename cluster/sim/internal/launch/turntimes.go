@@ -32,7 +32,8 @@ func newTurnTimes(cfg Config, env *machine.Env) *TurnTimes {
 
 // Set makes each command of a kind take between half of d and d; with 0, no time.
 func (t *TurnTimes) Set(kind string, d time.Duration) {
-	if t.times[kind] = d; d <= 0 {
+	t.times[kind] = d
+	if d <= 0 {
 		delete(t.times, kind)
 	}
 }

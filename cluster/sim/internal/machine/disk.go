@@ -133,7 +133,8 @@ func (d *Disk) Open(boot uint64) (rows.Store, error) {
 	if err != nil {
 		return nil, err
 	}
-	if d.number = 0; found {
+	d.number = 0
+	if found {
 		d.number = binary.BigEndian.Uint64(value)
 	}
 	d.found, d.boot = d.number, boot
@@ -227,7 +228,8 @@ func (d *Disk) acknowledge(sync bool) {
 			d.queue = append([]*rows.Write(nil), d.queue[d.batch:]...)
 			d.batch, d.durable = 0, 0
 			var err error
-			if d.failed = d.failed || d.Broken || d.Full; d.failed {
+			d.failed = d.failed || d.Broken || d.Full
+			if d.failed {
 				err = errDiskBroken
 			} else {
 				err = d.engine.Commit(d.numbered(done, sync), sync)

@@ -57,7 +57,8 @@ func (p *points) Here(point string) {
 		return
 	}
 	h.step()
-	if h.env.Points.Passed[point]++; h.env.Points.Passed[point] == 1 && isMovePoint(point) {
+	h.env.Points.Passed[point]++
+	if h.env.Points.Passed[point] == 1 && isMovePoint(point) {
 		h.env.Points.moves[point] = true
 	}
 	if h.env.Points.moves[point] {
@@ -67,7 +68,8 @@ func (p *points) Here(point string) {
 	if t == nil || t.Point != point {
 		return
 	}
-	if t.Countdown--; t.Countdown > 0 {
+	t.Countdown--
+	if t.Countdown > 0 {
 		return
 	}
 	h.PointFault = nil

@@ -26,7 +26,8 @@ func TestManyLimitsAreRandom(t *testing.T) {
 			drawn++
 		}
 	}
-	if t.Logf("%d settings are drawn", drawn); drawn < 40 {
+	t.Logf("%d settings are drawn", drawn)
+	if drawn < 40 {
 		t.Errorf("%d limits are random, want at least 40", drawn)
 	}
 }

@@ -23,7 +23,8 @@ func CorrectBit(data []byte, sum uint32) bool {
 	// The effect of a bit on the CRC depends only on its distance from the end.
 	effect := uint32(1)
 	for bit := 8*len(data) - 1; bit >= 0; bit-- {
-		if effect = effect>>1 ^ crc32.Castagnoli*(effect&1); effect == difference {
+		effect = effect>>1 ^ crc32.Castagnoli*(effect&1)
+		if effect == difference {
 			data[bit/8] ^= 1 << (bit % 8)
 			return true
 		}

@@ -45,7 +45,8 @@ func (e *encoder) Write(p []byte) (int, error) {
 			continue
 		}
 		take := min(len(p), sectorBytes-len(e.partial))
-		if e.partial, p = append(e.partial, p[:take]...), p[take:]; len(e.partial) == sectorBytes {
+		e.partial, p = append(e.partial, p[:take]...), p[take:]
+		if len(e.partial) == sectorBytes {
 			e.add(e.partial)
 			e.partial = e.partial[:0]
 		}
@@ -106,7 +107,8 @@ func restore(table io.ReaderAt, length int64, file []byte) map[int64][]byte {
 		copy(sector, found)
 		switch {
 		case !correct(sector, index):
-			if lost[index] = bytes.Clone(sector); len(lost) == lostMax {
+			lost[index] = bytes.Clone(sector)
+			if len(lost) == lostMax {
 				return nil
 			}
 		case !bytes.Equal(sector, found):
@@ -116,7 +118,8 @@ func restore(table io.ReaderAt, length int64, file []byte) map[int64][]byte {
 	}
 	// Each group of xor now holds the errors of its lost sectors.
 	for index, sector := range lost {
-		if xorInto(sector, group(xor, index)); correct(sector, index) {
+		xorInto(sector, group(xor, index))
+		if correct(sector, index) {
 			restored[index] = sector
 		}
 	}

@@ -261,7 +261,8 @@ func (r *reader) ReadAt(b []byte, offset int64) (int, error) {
 	if err == nil {
 		return n, nil
 	}
-	if r.fs.repair(r.path); r.fs.repairs.Load() != repairs { // perhaps by another reader
+	r.fs.repair(r.path)
+	if r.fs.repairs.Load() != repairs { // perhaps by another reader
 		n, err = r.File.ReadAt(b, offset)
 	}
 	if errors.Is(err, syscall.EIO) && r.fs.enabled() {

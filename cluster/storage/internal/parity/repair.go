@@ -46,7 +46,8 @@ func (p *FS) Check(table string, verify func() error, pace func(bytes int) error
 			return nil
 		}
 		// A table that is intact now, and was not repaired meanwhile, was intact when its parity was computed.
-		if err = verify(); err == nil && computed != nil && p.repairs.Load() == repairs {
+		err = verify()
+		if err == nil && computed != nil && p.repairs.Load() == repairs {
 			p.writeParity(table, computed)
 		}
 		if err == nil || repaired {
@@ -118,7 +119,8 @@ func (p *FS) repair(table string) {
 		return
 	}
 	err := p.rewrite(table, source, restored, size, length)
-	if p.repairs.Add(1); err == nil && (len(restored) > 0 || p.endsIntact(table)) {
+	p.repairs.Add(1)
+	if err == nil && (len(restored) > 0 || p.endsIntact(table)) {
 		p.host.Repaired(table)
 	}
 }
@@ -145,7 +147,8 @@ func (p *FS) rewrite(table string, source io.ReaderAt, restored map[int64][]byte
 		}
 		_, err = f.WriteAt(page[:end-at], at)
 	}
-	if err = errors.Join(err, f.SyncData(), f.Close()); err != nil || size > 0 {
+	err = errors.Join(err, f.SyncData(), f.Close())
+	if err != nil || size > 0 {
 		return err
 	}
 	dir, err := p.OpenDir(p.PathDir(table))

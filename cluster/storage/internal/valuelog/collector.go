@@ -138,7 +138,8 @@ func (c *Collector) Sweep(ctx context.Context) (took time.Duration, err error) {
 
 	start := time.Now()
 	all, err := c.survey(ctx, true)
-	if took = time.Since(start); err != nil {
+	took = time.Since(start)
+	if err != nil {
 		return took, err
 	}
 	var size, live uint64
@@ -221,7 +222,8 @@ func (c *Collector) empty(ctx context.Context, f *file, discard bool) (outcome, 
 	if err == nil {
 		err = batch.Commit(pebble.Sync)
 	}
-	if err = cmp.Or(err, c.host.Err()); err != nil {
+	err = cmp.Or(err, c.host.Err())
+	if err != nil {
 		return lacksRoom, err // Pebble's log may still use the batch
 	}
 	c.log.files.retire(f)
@@ -272,7 +274,8 @@ func (c *Collector) rewrite(references []reference, values map[string]movedValue
 	moved := &rows.Write{}
 	for _, r := range references {
 		v, found := values[string(r.key)]
-		if delete(values, string(r.key)); !found {
+		delete(values, string(r.key))
+		if !found {
 			continue
 		}
 		if err := c.log.ifStored(r.key, func(stored []byte) error {

@@ -112,7 +112,8 @@ func (c *Collector) Check(name string, pace func(bytes int) error) error {
 		if damage, ok := errors.AsType[*DamageError](err); ok {
 			err = c.host.Damaged(r.key, damage)
 		}
-		if err = cmp.Or(err, pace(int(r.length))); err != nil {
+		err = cmp.Or(err, pace(int(r.length)))
+		if err != nil {
 			return err
 		}
 	}

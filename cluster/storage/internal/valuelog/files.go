@@ -133,11 +133,13 @@ func (s *files) create() (_ *file, writer vfs.File, err error) {
 			return nil, nil, err
 		}
 	}
-	if writer, err = s.fs.OpenReadWrite(s.path(number), vfs.WriteCategoryUnspecified); err != nil {
+	writer, err = s.fs.OpenReadWrite(s.path(number), vfs.WriteCategoryUnspecified)
+	if err != nil {
 		return nil, nil, err
 	}
 	var f *file
-	if err = s.syncDirectory(); err == nil {
+	err = s.syncDirectory()
+	if err == nil {
 		f, err = s.add(number)
 	}
 	if err != nil {

@@ -35,7 +35,8 @@ func (l *Log) Unpin(p Pin) {
 	s := &l.files
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.readers[p]--; s.readers[p] == 0 {
+	s.readers[p]--
+	if s.readers[p] == 0 {
 		delete(s.readers, p)
 	}
 }

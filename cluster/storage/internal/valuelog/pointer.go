@@ -54,7 +54,8 @@ func decodePointer(stored []byte) (p pointer, err error) {
 func readNumbers(b []byte, into ...*uint64) (rest []byte, err error) {
 	for _, number := range into {
 		var n int
-		if *number, n = binary.Uvarint(b); n <= 0 {
+		*number, n = binary.Uvarint(b)
+		if n <= 0 {
 			return nil, errMalformed
 		}
 		b = b[n:]

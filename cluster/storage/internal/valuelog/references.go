@@ -39,7 +39,8 @@ func readReferences(db *pebble.DB, row byte, file uint64) (all []reference, err 
 	err = scan(db, rowKey(row, file), rowKey(row, file+1), func(_, list []byte) (err error) {
 		for list = bytes.Clone(list); len(list) > 0; {
 			r, size := reference{span: span{file: file}}, uint64(0)
-			if list, err = readNumbers(list, &r.offset, &r.length, &size); err != nil || size > uint64(len(list)) {
+			list, err = readNumbers(list, &r.offset, &r.length, &size)
+			if err != nil || size > uint64(len(list)) {
 				return corrupt(file, "has a malformed list of references")
 			}
 			r.key, list = list[:size], list[size:]
@@ -58,7 +59,8 @@ func scan(db *pebble.DB, from, to []byte, visit func(key, value []byte) error) e
 	}
 	for it.First(); it.Valid() && err == nil; it.Next() {
 		var value []byte
-		if value, err = it.ValueAndErr(); err == nil {
+		value, err = it.ValueAndErr()
+		if err == nil {
 			err = visit(it.Key(), value)
 		}
 	}
@@ -81,7 +83,8 @@ func inUse(db *pebble.DB, m *mark, references []reference) (_ []reference, err e
 			return true
 		}
 		var stored []byte
-		if stored, err = it.ValueAndErr(); err != nil || !m.starts(stored) {
+		stored, err = it.ValueAndErr()
+		if err != nil || !m.starts(stored) {
 			return true
 		}
 		var p pointer

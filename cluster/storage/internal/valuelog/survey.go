@@ -45,7 +45,8 @@ func (c *Collector) survey(ctx context.Context, check bool) ([]usage, error) {
 			}
 		}
 		u.live = min(uint64(len(live))*cellBytes, u.size)
-		if all = append(all, u); ctx.Err() != nil {
+		all = append(all, u)
+		if ctx.Err() != nil {
 			return nil, ctx.Err()
 		}
 	}

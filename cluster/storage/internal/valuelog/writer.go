@@ -187,7 +187,8 @@ func (w *Writer) share(op *rows.Op) (err error) {
 	}
 	source, known := w.sources[s.Source]
 	if !known {
-		if source, err = w.find(s.Source); err != nil {
+		source, err = w.find(s.Source)
+		if err != nil {
 			return err
 		}
 		w.sources[s.Source] = source
@@ -236,7 +237,8 @@ func (w *Writer) write(parts ...[]byte) (target span, err error) {
 		}
 	}
 	if w.current == nil {
-		if w.current, w.handle, err = w.log.files.create(); err != nil {
+		w.current, w.handle, err = w.log.files.create()
+		if err != nil {
 			return target, err
 		}
 		w.end, w.limit = 0, max(min(w.log.Bytes()/fileShare, fileBytesMax), w.FileBytes, w.current.size.Load())

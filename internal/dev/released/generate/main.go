@@ -202,7 +202,8 @@ func (w *writer) members(params, name string, named *types.Named) {
 		if m.Obj().Exported() {
 			w.value(m.Type(), "v."+m.Obj().Name())
 		}
-		if implementable = implementable && m.Obj().Exported() && writable(m.Type(), map[types.Type]bool{}); implementable {
+		implementable = implementable && m.Obj().Exported() && writable(m.Type(), map[types.Type]bool{})
+		if implementable {
 			signatures = append(signatures, m.Obj().Name()+strings.TrimPrefix(types.TypeString(m.Type(), w.qualify), "func"))
 		}
 	}

@@ -62,7 +62,8 @@ func accept(tx *actors.Tx[*pb.Course], m *pb.Person) (*pb.None, error) {
 }
 
 func onLapse(tx *actors.Tx[*pb.Course], m *pb.Person) (*pb.None, error) {
-	if remove(&tx.State.Offered, m.Name); !plant.Is("missing compensation: course.Lapse") {
+	remove(&tx.State.Offered, m.Name)
+	if !plant.Is("missing compensation: course.Lapse") {
 		offer(tx)
 	}
 	return nil, nil

@@ -57,7 +57,8 @@ func move(tx *actors.Tx[*pb.Match], m *pb.Move) (*pb.None, error) {
 		g.Winner = g.Players[turn]
 		won.Send(tx, g.Winner, &pb.None{})
 	}
-	if g.Over = g.Winner != "" || len(g.Moves) == 9; !g.Over {
+	g.Over = g.Winner != "" || len(g.Moves) == 9
+	if !g.Over {
 		forfeit.Schedule(tx, &pb.None{}, actors.In(time.Minute), actors.Named("move"))
 	} else if !plant.Is("timer not canceled: match.Move") {
 		tx.Cancel("move")

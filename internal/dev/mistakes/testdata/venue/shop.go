@@ -104,7 +104,8 @@ func place(tx *actors.Tx[*pb.Purchase], m *pb.Cart) (*pb.None, error) {
 func onHeld(tx *actors.Tx[*pb.Purchase], m *pb.Price) (*pb.None, error) {
 	p := tx.State
 	p.Total += m.Cents
-	if p.Waiting--; p.Waiting == 0 && (p.Status == "holding" || plant.Is("assumed order: purchase.Held")) {
+	p.Waiting--
+	if p.Waiting == 0 && (p.Status == "holding" || plant.Is("assumed order: purchase.Held")) {
 		p.Status = "payable"
 		timeout.Schedule(tx, &pb.None{}, actors.In(15*time.Minute), actors.Named("payment"))
 	}
@@ -113,7 +114,8 @@ func onHeld(tx *actors.Tx[*pb.Purchase], m *pb.Price) (*pb.None, error) {
 
 func onSoldOut(tx *actors.Tx[*pb.Purchase], _ *pb.None) (*pb.None, error) {
 	tx.State.Waiting--
-	if tx.State.Status = "sold out"; !plant.Is("missing compensation: purchase.SoldOut") {
+	tx.State.Status = "sold out"
+	if !plant.Is("missing compensation: purchase.SoldOut") {
 		settleAll(tx, false)
 	}
 	return nil, nil
@@ -139,7 +141,8 @@ func pay(tx *actors.Tx[*pb.Purchase], m *pb.Price) (*pb.None, error) {
 }
 
 func onTimeout(tx *actors.Tx[*pb.Purchase], _ *pb.None) (*pb.None, error) {
-	if tx.State.Status = "expired"; !plant.Is("missing compensation: purchase.Timeout") {
+	tx.State.Status = "expired"
+	if !plant.Is("missing compensation: purchase.Timeout") {
 		settleAll(tx, false)
 	}
 	return nil, nil
