@@ -254,7 +254,8 @@ func (a *Activation) commit(m *Method, t *turn, state, rep proto.Message) (Effec
 
 func (a *Activation) encodeState(m *Method, state proto.Message) ([]byte, error) {
 	if !state.ProtoReflect().IsValid() {
-		return nil, failed(nil, "%s of %s: the handler set tx.State to nil; use an empty message, or tx.Delete to end the actor", m.Name, a.id)
+		return nil, failed(nil, "%s of %s: the handler set tx.State to nil; use an empty message, or tx.Delete to end the actor",
+			m.Name, a.id)
 	}
 	next, err := a.encoder(state, a.last)
 	if err == nil {
@@ -264,7 +265,8 @@ func (a *Activation) encodeState(m *Method, state proto.Message) ([]byte, error)
 		return nil, failed(err, "%s of %s: the new state does not encode: %s", m.Name, a.id, plainText(err))
 	}
 	if limit := a.behavior.stateBytesMax; len(next) > limit {
-		return nil, failed(nil, "%s of %s: the new state would have %d bytes, more than the %d that actors.MaxState allows; keep growing data in buckets (actors.NewBucket)",
+		return nil, failed(nil, "%s of %s: the new state would have %d bytes, "+
+			"more than the %d that actors.MaxState allows; keep growing data in buckets (actors.NewBucket)",
 			m.Name, a.id, len(next), limit)
 	}
 	return next, nil
@@ -273,7 +275,8 @@ func (a *Activation) encodeState(m *Method, state proto.Message) ([]byte, error)
 // finishQuery ends a query, and fails it if it changed the state.
 func (a *Activation) finishQuery(m *Method, rep proto.Message, err error) (Effects, error) {
 	if !a.unchanged() {
-		return Effects{}, a.rollBack(failed(err, "%s of %s: the query's handler changed the state; make it a command, or change a copy", m.Name, a.id))
+		return Effects{}, a.rollBack(failed(err, "%s of %s: the query's handler changed the state; make it a command, or change a copy",
+			m.Name, a.id))
 	}
 	if err == nil {
 		reply, err := a.encodeReply(m, rep)

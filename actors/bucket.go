@@ -71,7 +71,8 @@ func (b Bucket[V]) Put(tx Turn, key string, value V) {
 		t.fail("bucket %q: the value of %q does not encode: %s", b.name, key, plainText(err))
 	}
 	if limit := t.activation.behavior.valueBytesMax; len(data) > limit {
-		t.fail("bucket %q: the value of %q would have %d bytes, more than the %d that actors.MaxValue allows; split it into several entries", b.name, key, len(data), limit)
+		t.fail("bucket %q: the value of %q would have %d bytes, more than the %d that actors.MaxValue allows; "+
+			"split it into several entries", b.name, key, len(data), limit)
 	}
 	t.write(b.name, key, write{value: data})
 }

@@ -208,7 +208,8 @@ func TestBucketReadErrors(t *testing.T) {
 			}
 			check := func(what string, err error) {
 				t.Helper()
-				if actors.CodeOf(err) != code || !strings.Contains(fmt.Sprint(err), test.want) || !strings.Contains(fmt.Sprint(err), "crate/box") {
+				if actors.CodeOf(err) != code || !strings.Contains(fmt.Sprint(err), test.want) ||
+					!strings.Contains(fmt.Sprint(err), "crate/box") {
 					t.Errorf("%s: got %v, want %v with %q", what, err, code, test.want)
 				}
 				if test.port.err != nil && !errors.Is(err, cause) {

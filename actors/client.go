@@ -365,14 +365,22 @@ func OutcomeError(o *messages.OutcomeOf) error {
 		if !o.GetReplyDropped() {
 			return nil
 		}
-		return &Error{Code: messages.Code_CODE_OUTCOME_UNKNOWN, Committed: true, Message: "the command took effect; its reply was too large to be kept, or was erased: read the actor"}
+		return &Error{
+			Code: messages.Code_CODE_OUTCOME_UNKNOWN, Committed: true,
+			Message: "the command took effect; its reply was too large to be kept, or was erased: read the actor",
+		}
 	case messages.OutcomeState_OUTCOME_STATE_REJECTED:
 		return &Error{Code: messages.Code_CODE_REJECTED, Rejection: o.GetRejection()}
 	case messages.OutcomeState_OUTCOME_STATE_FENCED:
 		return &Error{Code: messages.Code_CODE_FENCED, Message: "it did not run and never will; retry with a new number or key"}
 	case messages.OutcomeState_OUTCOME_STATE_FORGOTTEN:
-		return &Error{Code: messages.Code_CODE_SESSION_EXPIRED, Message: "the call is too old, and its outcome is no longer known: read the actor"}
+		return &Error{
+			Code: messages.Code_CODE_SESSION_EXPIRED, Message: "the call is too old, and its outcome is no longer known: read the actor",
+		}
 	case messages.OutcomeState_OUTCOME_STATE_UNSPECIFIED:
 	}
-	return &Error{Code: messages.Code_CODE_FAILED, Message: fmt.Sprintf("the outcome %v is not one that this version of ringmaster knows; upgrade the client", o.GetState())}
+	return &Error{
+		Code:    messages.Code_CODE_FAILED,
+		Message: fmt.Sprintf("the outcome %v is not one that this version of ringmaster knows; upgrade the client", o.GetState()),
+	}
 }

@@ -33,12 +33,18 @@ func TestWhatCompiles(t *testing.T) {
 		{"a send of a query", `Get.Send(tx, "k", &emptypb.Empty{}, actors.ReplyTo(Add))`, ""},
 		{"a reply to a query", `Get.Send(tx, "k", &emptypb.Empty{}, actors.ReplyTo(Get))`, "does not match"},
 		{"a compensation", `Add.Send(tx, "k", &wrapperspb.Int64Value{}, actors.IfRejected(Undo, &emptypb.Empty{}))`, ""},
-		{"a compensation with another message", `Add.Send(tx, "k", &wrapperspb.Int64Value{}, actors.IfRejected(Undo, &wrapperspb.Int64Value{}))`, "does not match inferred type"},
+		{
+			"a compensation with another message", `Add.Send(tx, "k", &wrapperspb.Int64Value{}, ` +
+				`actors.IfRejected(Undo, &wrapperspb.Int64Value{}))`, "does not match inferred type",
+		},
 		{"a task", `Fetch.Go(tx, &emptypb.Empty{}, Add)`, ""},
 		{"a task whose result fits no command", `Fetch.Go(tx, &emptypb.Empty{}, Undo)`, "does not implement actors.Taker"},
 		{"a task by a client", `Fetch.Go(client, &emptypb.Empty{}, Add)`, "does not implement actors.Turn"},
 		{"a task whose result goes to a query", `Fetch.Go(tx, &emptypb.Empty{}, Get)`, "does not implement actors.Taker"},
-		{"a task's failure as a send's rejection", `Add.Send(tx, "k", &wrapperspb.Int64Value{}, actors.IfFailed(Undo, nil))`, "does not implement actors.SendOption"},
+		{
+			"a task's failure as a send's rejection", `Add.Send(tx, "k", &wrapperspb.Int64Value{}, actors.IfFailed(Undo, nil))`,
+			"does not implement actors.SendOption",
+		},
 		{"a time for a task", `Fetch.Go(tx, &emptypb.Empty{}, Add, actors.In(0))`, "does not implement actors.TaskOption"},
 		{"a task of another request", `Fetch.Go(tx, &wrapperspb.Int64Value{}, Add)`, "cannot use &wrapperspb.Int64Value{}"},
 		{"a call without a client", `_, _ = Add.Call(ctx, view, "k", &wrapperspb.Int64Value{})`, "does not implement actors.Client"},
@@ -47,7 +53,10 @@ func TestWhatCompiles(t *testing.T) {
 		{"a bucket written by a query", `Shelf.Put(view, "k", &emptypb.Empty{})`, "does not implement actors.Turn"},
 		{"a bucket written with another message", `Shelf.Put(tx, "k", &wrapperspb.Int64Value{})`, "cannot use &wrapperspb.Int64Value{}"},
 		{"a turn of one's own making", `var mine actors.Turn = struct{}{}; _ = mine`, "does not implement actors.Turn"},
-		{"a handler for another state", `_ = actors.Define("k", actors.On(Add, func(tx *actors.Tx[int], m *wrapperspb.Int64Value) (*emptypb.Empty, error) { return nil, nil }))`, "does not satisfy proto.Message"},
+		{
+			"a handler for another state", `_ = actors.Define("k", actors.On(Add, func(tx *actors.Tx[int], ` +
+				`m *wrapperspb.Int64Value) (*emptypb.Empty, error) { return nil, nil }))`, "does not satisfy proto.Message",
+		},
 	} {
 		err := check(test.code)
 		switch {
@@ -90,7 +99,8 @@ func _(ctx context.Context, client actors.Client, tx *actors.Tx[*emptypb.Empty],
 func typeChecker(t *testing.T) func(code string) error {
 	t.Helper()
 	list := exec.Command("go", "list", "-export", "-deps", "-json=ImportPath,Export",
-		"github.com/ringmaster/ringmaster/actors", "google.golang.org/protobuf/types/known/emptypb", "google.golang.org/protobuf/types/known/wrapperspb")
+		"github.com/ringmaster/ringmaster/actors", "google.golang.org/protobuf/types/known/emptypb",
+		"google.golang.org/protobuf/types/known/wrapperspb")
 	list.Stderr = os.Stderr
 	out, err := list.Output()
 	if err != nil {

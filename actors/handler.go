@@ -21,7 +21,11 @@ func On[S, Req, Rep proto.Message](c Command[Req, Rep], handle func(tx *Tx[S], m
 				return Effects{}, err
 			}
 			m.setKey(req, a.id.Key)
-			tx := &Tx[S]{State: a.state.(S), turn: turn{actor: a.id, now: in.Now, seed: in.Seed, activation: a, from: in.From, correlation: in.CorrelationID, fired: in.Fired}}
+			tx := &Tx[S]{
+				State: a.state.(S), turn: turn{
+					actor: a.id, now: in.Now, seed: in.Seed, activation: a, from: in.From, correlation: in.CorrelationID, fired: in.Fired,
+				},
+			}
 			tx.task, tx.failure = in.Task, in.Failure
 			defer func() {
 				tx.end()

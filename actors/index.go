@@ -67,7 +67,10 @@ func (b *Behavior) Select(ask *messages.FindActors, descending bool) (*index.Sel
 func (b *Behavior) lookupError(err error) error {
 	switch {
 	case errors.Is(err, index.ErrNoIndex):
-		return &Error{Code: CodeNotFound, Message: fmt.Sprintf("%s: %v. A new index works once every node runs the program that declares it", b.kind, err)}
+		return &Error{
+			Code:    CodeNotFound,
+			Message: fmt.Sprintf("%s: %v. A new index works once every node runs the program that declares it", b.kind, err),
+		}
 	case err != nil:
 		return invalidf("%v", err)
 	}

@@ -107,7 +107,8 @@ func TestDecodeJSONExplainsFaults(t *testing.T) {
 		{"{\n  \"paid\": true,\n  \"xyzzy\": 1\n}", `shop.Place has no field "xyzzy" (line 3:3). ` + orderText},
 		{
 			`{"items":[{},{"sku":"é","unitprice":1}]}`,
-			`shop.Place: items[1] has no field "unitprice" (line 1:25). Did you mean "unitPrice"? Item { string sku; double unitPrice; Size size }`,
+			`shop.Place: items[1] has no field "unitprice" (line 1:25). ` +
+				`Did you mean "unitPrice"? Item { string sku; double unitPrice; Size size }`,
 		},
 		{`{"byName":{"a \"b\"":{"zku":1}}}`, `shop.Place: byName["a \"b\""] has no field "zku" (line 1:23). Did you mean "sku"?`},
 		{`{"again":{"again":{"first":{"id":1}}}}`, `shop.Place: again.again.first has no field "id" (line 1:29). Item {`},
@@ -204,15 +205,18 @@ func TestEncodeJSON(t *testing.T) {
 			t.Errorf("got %s, %v, want %s", got, err, test.want)
 		}
 	}
-	if _, err := methodOf(&messages.Member{}).EncodeJSON([]byte{0xff}); err == nil || !strings.Contains(err.Error(), "not a ringmaster.Member") {
+	if _, err := methodOf(&messages.Member{}).EncodeJSON([]byte{0xff}); err == nil ||
+		!strings.Contains(err.Error(), "not a ringmaster.Member") {
 		t.Errorf("got %v for bytes that are no message", err)
 	}
 }
 
 func TestJSONRoundTrip(t *testing.T) {
 	method := orderMethod(t)
-	body := `{"items":[{"sku":"a","unitPrice":0.1,"size":"SIZE_LARGE"}],"byName":{"b":{"sku":"c","unitPrice":0,"size":"SIZE_UNSPECIFIED"}},` +
-		`"paid":true,"note":"AAE=","at":"2024-05-01T12:00:00Z","extra":{"k":[1,null]},"giftFor":"","lines":[-1],"first":null,"nothing":null,"again":null}`
+	body := `{"items":[{"sku":"a","unitPrice":0.1,"size":"SIZE_LARGE"}],` +
+		`"byName":{"b":{"sku":"c","unitPrice":0,"size":"SIZE_UNSPECIFIED"}},` +
+		`"paid":true,"note":"AAE=","at":"2024-05-01T12:00:00Z","extra":{"k":[1,null]},` +
+		`"giftFor":"","lines":[-1],"first":null,"nothing":null,"again":null}`
 	payload, err := method.DecodeJSON([]byte(body))
 	if err != nil {
 		t.Fatal(err)
@@ -232,7 +236,8 @@ func TestDescribe(t *testing.T) {
 	}
 	for want, m := range map[string]proto.Message{
 		"GetTableRequest {}": &messages.GetTableRequest{},
-		"BootstrapAnswer { string nodeId; string clusterId; bool accepted; string reason; string plan; string heldProposer }": &messages.BootstrapAnswer{},
+		"BootstrapAnswer { string nodeId; string clusterId; bool accepted; string reason; " +
+			"string plan; string heldProposer }": &messages.BootstrapAnswer{},
 	} {
 		if got := actors.DescribeMessage(m.ProtoReflect().Descriptor()); got != want {
 			t.Errorf("got %s, want %s", got, want)

@@ -55,7 +55,9 @@ func (q Query[Req, Rep]) Live(ctx context.Context, client Client, key string, ms
 				yield(none, err)
 				return
 			case bytes.Equal(before, cursor.Digest):
-				yield(none, invalidf("%s: the client (%T) or one of its interceptors does not support live queries: it ignored Invocation.Live", q, client))
+				yield(none, invalidf(
+					"%s: the client (%T) or one of its interceptors does not support live queries: it ignored Invocation.Live", q, client,
+				))
 				return
 			case !yield(rep, err):
 				return

@@ -144,7 +144,8 @@ func (a *Activation) hook(f func(a *Activation)) {
 func Upgrade[S proto.Message](version uint64, f func(state S) error) Option {
 	return option(func(b *Behavior) {
 		if f == nil || version < 2 || b.upgrades[version] != nil {
-			programmerError(b.kind, "Upgrade(%d): each version from 2 on can have one function, which converts the state of the previous version", version)
+			programmerError(b.kind,
+				"Upgrade(%d): each version from 2 on can have one function, which converts the state of the previous version", version)
 		}
 		b.expectState(fmt.Sprintf("Upgrade(%d)", version), definedType[S](b.kind, "the state of an upgrade"))
 		if b.upgrades == nil {
@@ -153,7 +154,8 @@ func Upgrade[S proto.Message](version uint64, f func(state S) error) Option {
 		b.upgrades[version] = func(state proto.Message) error {
 			s, ok := state.(S)
 			if !ok {
-				return fmt.Errorf("the upgrade to version %d works on another message than the state, a %s", version, state.ProtoReflect().Descriptor().FullName())
+				return fmt.Errorf("the upgrade to version %d works on another message than the state, a %s",
+					version, state.ProtoReflect().Descriptor().FullName())
 			}
 			return f(s)
 		}
@@ -180,7 +182,8 @@ func (b *Behavior) checkOptions() {
 	}
 	for _, version := range slices.Sorted(maps.Keys(b.upgrades)) {
 		if version > b.version {
-			programmerError(b.kind, "there is an upgrade to version %d, and the behavior has version %d; add actors.Version(%d)", version, b.version, version)
+			programmerError(b.kind, "there is an upgrade to version %d, and the behavior has version %d; add actors.Version(%d)",
+				version, b.version, version)
 		}
 	}
 }

@@ -118,12 +118,18 @@ func TestInvalidOptions(t *testing.T) {
 			return []actors.Option{actors.Version(2), u, u}
 		}, "each version"},
 		{"nil upgrade", func() []actors.Option { return []actors.Option{actors.Upgrade[value](2, nil)} }, "each version"},
-		{"nil task function", func() []actors.Option { return []actors.Option{actors.Do(fetch, nil)} }, "function of task crate.Fetch is nil"},
+		{
+			"nil task function", func() []actors.Option { return []actors.Option{actors.Do(fetch, nil)} },
+			"function of task crate.Fetch is nil",
+		},
 		{"task twice", func() []actors.Option { return []actors.Option{actors.Do(fetch, do), actors.Do(fetch, do)} }, "defined twice"},
 		{"task of another kind", func() []actors.Option { return []actors.Option{task("shed", "Fetch")} }, "belongs to another kind"},
 		{"task without a name", func() []actors.Option { return []actors.Option{task("crate", "")} }, "is not a task's name"},
 		{"task with an interface as result", func() []actors.Option {
-			return []actors.Option{actors.Do(actors.NewTask[value, proto.Message]("crate", "Any"), func(context.Context, value) (proto.Message, error) { return nil, nil })}
+			return []actors.Option{
+				actors.Do(actors.NewTask[value, proto.Message]("crate", "Any"),
+					func(context.Context, value) (proto.Message, error) { return nil, nil }),
+			}
 		}, "the result of Any is an interface"},
 	} {
 		wantPanic(t, test.name, test.want, func() { newCrate(t, test.options()...) })
@@ -221,7 +227,8 @@ func TestErrorDocumentsAllCodes(t *testing.T) {
 	comment = comment[strings.LastIndex(comment, "\n\n"):]
 	for number, name := range messages.Code_name {
 		code := messages.Code(number)
-		inner := code == actors.CodeUnspecified || code == actors.CodeOK || code == messages.Code_CODE_NOT_MASTER || code == messages.Code_CODE_TOO_EARLY
+		inner := code == actors.CodeUnspecified || code == actors.CodeOK ||
+			code == messages.Code_CODE_NOT_MASTER || code == messages.Code_CODE_TOO_EARLY
 		constant := ""
 		for word := range strings.SplitSeq(name, "_") {
 			constant += word[:1] + strings.ToLower(word[1:])

@@ -79,7 +79,8 @@ func (t *turn) addEffect(bytes int) *pendingEffects {
 	p := t.pending()
 	p.bytes += bytes + effectBytes
 	if limit := t.activation.behavior.effectsBytesMax; p.bytes > limit {
-		t.fail("the turn's sends, timers, bucket writes, events and tasks have %d bytes, more than the %d that actors.MaxEffects allows", p.bytes, limit)
+		t.fail("the turn's sends, timers, bucket writes, events and tasks have %d bytes, more than the %d that actors.MaxEffects allows",
+			p.bytes, limit)
 	}
 	return p
 }
@@ -88,7 +89,8 @@ func (t *turn) addEffect(bytes int) *pendingEffects {
 func (t *turn) addMessage(bytes int) *pendingEffects {
 	p := t.addEffect(bytes)
 	if len(p.sends)+len(p.events)+len(p.tasks) >= SendsMax {
-		t.fail("the turn has too many sends, events and tasks; the limit is %d. Split it into several turns, each of which sends the next to its own actor", SendsMax)
+		t.fail("the turn has too many sends, events and tasks; the limit is %d. "+
+			"Split it into several turns, each of which sends the next to its own actor", SendsMax)
 	}
 	return p
 }
@@ -106,10 +108,12 @@ func (t *turn) checkEffects(m *Method) error {
 		return failed(p.err, "%s of %s: %v", m.Name, a.id, p.err)
 	}
 	if p.erased && len(p.events)+len(p.tasks) > 0 {
-		return failed(nil, "%s of %s: a turn that calls tx.Erase cannot emit events or start tasks, which would keep the actor's key; send to another actor that does", m.Name, a.id)
+		return failed(nil, "%s of %s: a turn that calls tx.Erase cannot emit events or start tasks, "+
+			"which would keep the actor's key; send to another actor that does", m.Name, a.id)
 	}
 	if n, limit := t.timerCount(), a.behavior.timersMax; n > limit && p.moreTimers > 0 && !p.deleted {
-		return failed(nil, "%s of %s: the actor would have %d timers, more than the %d that actors.MaxTimers allows", m.Name, a.id, n, limit)
+		return failed(nil, "%s of %s: the actor would have %d timers, more than the %d that actors.MaxTimers allows",
+			m.Name, a.id, n, limit)
 	}
 	return nil
 }

@@ -55,7 +55,8 @@ func (a *Activation) put(in Input) (Effects, error) {
 	}
 	result.StateDigest = digestOf(next.last)
 	if !first && !in.Method.Query && (!a.exists || a.withheld || result.GetStateDigest() != step.GetStateDigest()) {
-		return Effects{}, failed(nil, "%s changed while its buckets were stored, so it has only a part of the entries; stop its commands and store it again", a.id)
+		return Effects{}, failed(nil,
+			"%s changed while its buckets were stored, so it has only a part of the entries; stop its commands and store it again", a.id)
 	}
 	diff := bucketDiff{given: step.GetEntries(), position: string(step.GetAfter()), toEnd: step.GetToEnd()}
 	if err := diff.compare(a); CodeOf(err) == CodeUnavailable {
@@ -104,7 +105,8 @@ func (a *Activation) checkPut(step *messages.PutStep) error {
 	case b.hints.NoPut != "":
 		return invalidf("actors of kind %s cannot be imported or restored one by one: %s", b.kind, b.hints.NoPut)
 	case version > b.version:
-		return invalidf("%s: version %d of its behavior wrote the given state, but its master runs version %d; deploy a program with version %[2]d or later",
+		return invalidf("%s: version %d of its behavior wrote the given state, "+
+			"but its master runs version %d; deploy a program with version %[2]d or later",
 			a.id, version, b.version)
 	}
 	last := string(step.GetAfter())
@@ -114,7 +116,8 @@ func (a *Activation) checkPut(step *messages.PutStep) error {
 		case ValidateKind(e.GetBucket()) != nil:
 			return invalidf("%s: %.80q is not the name of a bucket: use a-z, 0-9, _ and -, and start with a letter", a.id, e.GetBucket())
 		case len(e.GetKey()) == 0 || len(e.GetKey()) > BucketKeyBytesMax:
-			return invalidf("%s: bucket %q: a key has 1 to %d bytes, and this one %d", a.id, e.GetBucket(), BucketKeyBytesMax, len(e.GetKey()))
+			return invalidf("%s: bucket %q: a key has 1 to %d bytes, and this one %d",
+				a.id, e.GetBucket(), BucketKeyBytesMax, len(e.GetKey()))
 		case len(e.GetValue()) > b.valueBytesMax:
 			return invalidf("%s: bucket %q: the value of %q has %d bytes, more than the %d that actors.MaxValue allows",
 				a.id, e.GetBucket(), e.GetKey(), len(e.GetValue()), b.valueBytesMax)
@@ -141,7 +144,8 @@ func (a *Activation) withState(step *messages.PutStep) (next *Activation, state 
 	case err != nil:
 		return nil, nil, invalidf("%s: the given state is not a %s: %s", a.id, b.state.Descriptor().FullName(), plainText(err))
 	case len(state) > b.stateBytesMax:
-		return nil, nil, invalidf("%s: the given state has %d bytes, more than the %d that actors.MaxState allows", a.id, len(state), b.stateBytesMax)
+		return nil, nil, invalidf("%s: the given state has %d bytes, more than the %d that actors.MaxState allows",
+			a.id, len(state), b.stateBytesMax)
 	}
 	next.last = state
 	return next, state, next.upgrade(version)

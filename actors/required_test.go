@@ -17,8 +17,12 @@ func TestStateWithRequiredFields(t *testing.T) {
 		text  = *wrapperspb.StringValue
 	)
 	b := actors.Define("strict",
-		actors.Read(actors.NewQuery[text, text]("strict", "Get"), func(actors.View[state], text) (text, error) { return wrapperspb.String(""), nil }),
-		actors.On(actors.NewCommand[text, text]("strict", "Forget"), func(*actors.Tx[state], text) (text, error) { return wrapperspb.String(""), nil }),
+		actors.Read(actors.NewQuery[text, text]("strict", "Get"), func(actors.View[state], text) (text, error) {
+			return wrapperspb.String(""), nil
+		}),
+		actors.On(actors.NewCommand[text, text]("strict", "Forget"), func(*actors.Tx[state], text) (text, error) {
+			return wrapperspb.String(""), nil
+		}),
 		actors.On(actors.NewCommand[text, text]("strict", "Set"), func(tx *actors.Tx[state], m text) (text, error) {
 			tx.State.NamePart, tx.State.IsExtension = new("a"), new(true)
 			return m, nil

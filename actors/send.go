@@ -171,7 +171,8 @@ func (t *turn) checkSend(to method, key string, s *sendSpec) error {
 	case err != nil:
 		return errors.New(textOf(err))
 	case s.timed && receiver != t.actor:
-		return fmt.Errorf("a timer belongs to the actor that sets it, and this one is from %s for %s; send a command now, and let the receiver set the timer", t.actor, receiver)
+		return fmt.Errorf("a timer belongs to the actor that sets it, and this one is from %s for %s; "+
+			"send a command now, and let the receiver set the timer", t.actor, receiver)
 	case s.cron != nil && s.every > 0:
 		return errors.New("a timer repeats by Cron or by Every, not both")
 	case s.timed && s.sendOnlyOption() != "":
@@ -194,7 +195,8 @@ func (t *turn) checkReply(reply protoreflect.MessageDescriptor, s *sendSpec) err
 	case s.replyKind != t.actor.Kind:
 		return fmt.Errorf("ReplyTo goes to the sender, a %s, and names a command of kind %s", t.actor.Kind, s.replyKind)
 	case s.replyType != reply:
-		return fmt.Errorf("the reply is a %s, and ReplyTo names %s.%s, which takes a %s", reply.FullName(), s.replyKind, s.replyTo, s.replyType.FullName())
+		return fmt.Errorf("the reply is a %s, and ReplyTo names %s.%s, which takes a %s",
+			reply.FullName(), s.replyKind, s.replyTo, s.replyType.FullName())
 	}
 	return t.checkMethod(method{s.replyKind, s.replyTo, false})
 }
@@ -264,10 +266,12 @@ func (a *Activation) checkReceiver(to method) error {
 		return nil
 	}
 	if b == nil {
-		return fmt.Errorf("no behavior of kind %s is defined; run it on every node that runs %s%s", to.kind, a.behavior.kind, suggestion(to.kind, slices.Sorted(maps.Keys(a.receivers))))
+		return fmt.Errorf("no behavior of kind %s is defined; run it on every node that runs %s%s",
+			to.kind, a.behavior.kind, suggestion(to.kind, slices.Sorted(maps.Keys(a.receivers))))
 	}
 	if m := b.byName[to.name]; m == nil || m.Query != to.query {
-		return fmt.Errorf("the behavior of kind %s has no %s %s; add one with actors.%s", to.kind, methodType(to.query), to.name, to.option())
+		return fmt.Errorf("the behavior of kind %s has no %s %s; add one with actors.%s",
+			to.kind, methodType(to.query), to.name, to.option())
 	}
 	return nil
 }

@@ -48,7 +48,10 @@ func TestEffects(t *testing.T) {
 	one, two := encoded(t, text("1")), encoded(t, text("2"))
 	want := actors.Effects{
 		Sends: []*messages.Send{
-			{Kind: "shed", Key: "b", Method: "Do", Payload: one, IfRejected: &messages.Compensation{Method: "Do", Payload: encoded(t, text("undo"))}},
+			{
+				Kind: "shed", Key: "b", Method: "Do", Payload: one,
+				IfRejected: &messages.Compensation{Method: "Do", Payload: encoded(t, text("undo"))},
+			},
 			{Kind: "shed", Key: "a", Method: "Do", Payload: two},
 			{Kind: "crate", Key: "box", Method: "Do"},
 		},
@@ -234,9 +237,18 @@ func TestInvalidTasks(t *testing.T) {
 		{"no command", func(tx crateTx) { fetch.Go(tx, nil, nil) }, "done is nil"},
 		{"a command of another kind", func(tx crateTx) { fetch.Go(tx, nil, other) }, "takes commands of kind crate"},
 		{"a command without handler", func(tx crateTx) { fetch.Go(tx, nil, missing) }, "no handler for crate.Missing"},
-		{"a failure for another kind", func(tx crateTx) { fetch.Go(tx, nil, doIt, actors.IfFailed(other, nil)) }, "takes commands of kind crate"},
-		{"a failure without handler", func(tx crateTx) { fetch.Go(tx, nil, doIt, actors.IfFailed(missing, nil)) }, "no handler for crate.Missing"},
-		{"a failure that is no text", func(tx crateTx) { fetch.Go(tx, nil, doIt, actors.IfFailed(doIt, text("\xff"))) }, "IfFailed(crate.Do) does not encode"},
+		{
+			"a failure for another kind", func(tx crateTx) { fetch.Go(tx, nil, doIt, actors.IfFailed(other, nil)) },
+			"takes commands of kind crate",
+		},
+		{
+			"a failure without handler", func(tx crateTx) { fetch.Go(tx, nil, doIt, actors.IfFailed(missing, nil)) },
+			"no handler for crate.Missing",
+		},
+		{
+			"a failure that is no text", func(tx crateTx) { fetch.Go(tx, nil, doIt, actors.IfFailed(doIt, text("\xff"))) },
+			"IfFailed(crate.Do) does not encode",
+		},
 		{"a request that is no text", func(tx crateTx) { fetch.Go(tx, text("\xff"), doIt) }, "does not encode"},
 	} {
 		_, panicked, err := newCrate(t, actors.Do(fetch, do)).run(actors.Input{}, func(tx crateTx) error { test.ask(tx); return nil })
@@ -249,9 +261,10 @@ func TestInvalidTasks(t *testing.T) {
 // A send to a method that no behavior has fails the turn.
 func TestSendsToUndefinedMethods(t *testing.T) {
 	c := newCrate(t)
-	shed := actors.Define("shed", actors.On(other, func(*actors.Tx[*wrapperspb.Int64Value], *wrapperspb.StringValue) (*wrapperspb.Int64Value, error) {
-		return nil, nil
-	}))
+	shed := actors.Define("shed",
+		actors.On(other, func(*actors.Tx[*wrapperspb.Int64Value], *wrapperspb.StringValue) (*wrapperspb.Int64Value, error) {
+			return nil, nil
+		}))
 	c.live.Among(map[string]*actors.Behavior{"crate": c.behavior, "shed": shed}, true)
 	c.live.Elsewhere(func(kind string) bool { return kind == "attic" })
 	for _, test := range []struct{ kind, method, want string }{

@@ -50,7 +50,8 @@ type ServiceMethod struct {
 func Serve(file protoreflect.FileDescriptor, service string) Option {
 	return option(func(b *Behavior) {
 		if file == nil {
-			programmerError(b.kind, "the proto file of %s is not initialized yet; define the behavior in a function, not in a package variable", service)
+			programmerError(b.kind,
+				"the proto file of %s is not initialized yet; define the behavior in a function, not in a package variable", service)
 		}
 		if b.served != nil {
 			programmerError(b.kind, "it already serves %s; a kind has one service", b.served.FullName())
@@ -83,7 +84,8 @@ func (b *Behavior) bindService() {
 		case m == nil:
 			programmerError(b.kind, "%s has no handler", md.FullName())
 		case m.Request.Descriptor() != md.Input() || m.Reply.Descriptor() != md.Output():
-			programmerError(b.kind, "%s takes %s and returns %s, but its handler does not", md.FullName(), md.Input().FullName(), md.Output().FullName())
+			programmerError(b.kind, "%s takes %s and returns %s, but its handler does not",
+				md.FullName(), md.Input().FullName(), md.Output().FullName())
 		case m.Query != declared.Query:
 			programmerError(b.kind, "the handler of %s needs option (ringmaster.actor.query) = %t", md.FullName(), m.Query)
 		}
@@ -149,7 +151,8 @@ func parseLiveMethod(md protoreflect.MethodDescriptor) (ServiceMethod, error) {
 	sd, _ := md.Parent().(protoreflect.ServiceDescriptor)
 	query := sd.Methods().ByName(protoreflect.Name(name))
 	if query == nil || query.IsStreamingServer() {
-		return ServiceMethod{}, declarationError(md, "option (ringmaster.actor.live) must name a query of %s, and %q is none", sd.Name(), name)
+		return ServiceMethod{}, declarationError(md, "option (ringmaster.actor.live) must name a query of %s, and %q is none",
+			sd.Name(), name)
 	}
 	m, err := parseServiceMethod(query)
 	switch {
@@ -157,7 +160,8 @@ func parseLiveMethod(md protoreflect.MethodDescriptor) (ServiceMethod, error) {
 	case !m.Query:
 		err = declarationError(md, "%s is a command; only queries can be followed", name)
 	case md.IsStreamingClient() || !md.IsStreamingServer() || md.Input() != query.Input() || md.Output() != query.Output():
-		err = declarationError(md, "it follows %s, so declare it as rpc %s(%s) returns (stream %s)", name, md.Name(), query.Input().Name(), query.Output().Name())
+		err = declarationError(md, "it follows %s, so declare it as rpc %s(%s) returns (stream %s)",
+			name, md.Name(), query.Input().Name(), query.Output().Name())
 	case protoOption[bool](md, actorpb.E_Internal):
 		err = declarationError(md, "a live query cannot be internal")
 	}
@@ -181,7 +185,8 @@ func parseServiceMethod(md protoreflect.MethodDescriptor) (ServiceMethod, error)
 	case !validMethod(m.Name):
 		return m, declarationError(md, "a method's name starts with a letter and has at most %d characters", KindBytesMax)
 	case md.IsStreamingClient() || md.IsStreamingServer():
-		return m, declarationError(md, "methods of actors cannot stream; follow a query with option (ringmaster.actor.live), emit events, or exclude the service with option (ringmaster.actor.ignore) = true")
+		return m, declarationError(md, "methods of actors cannot stream; follow a query with option (ringmaster.actor.live), "+
+			"emit events, or exclude the service with option (ringmaster.actor.ignore) = true")
 	case m.Query && m.Internal:
 		return m, declarationError(md, "a query cannot be internal")
 	}
@@ -218,7 +223,8 @@ func defaultKind(service string) string {
 	name := []rune(cmp.Or(strings.TrimSuffix(service, "Service"), service))
 	var kind strings.Builder
 	for i, r := range name {
-		if i > 0 && unicode.IsUpper(r) && name[i-1] != '_' && (!unicode.IsUpper(name[i-1]) || i+1 < len(name) && unicode.IsLower(name[i+1])) {
+		if i > 0 && unicode.IsUpper(r) && name[i-1] != '_' &&
+			(!unicode.IsUpper(name[i-1]) || i+1 < len(name) && unicode.IsLower(name[i+1])) {
 			kind.WriteByte('_')
 		}
 		kind.WriteRune(unicode.ToLower(r))

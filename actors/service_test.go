@@ -12,7 +12,8 @@ import (
 )
 
 func productCommand[Req proto.Message](name string) actors.Option {
-	return actors.On(actors.NewCommand[Req, *shoppb.Sales]("product", name), func(*actors.Tx[*shoppb.Sales], Req) (*shoppb.Sales, error) { return nil, nil })
+	return actors.On(actors.NewCommand[Req, *shoppb.Sales]("product", name),
+		func(*actors.Tx[*shoppb.Sales], Req) (*shoppb.Sales, error) { return nil, nil })
 }
 
 func TestServeWithHandWrittenTokens(t *testing.T) {

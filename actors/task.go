@@ -266,7 +266,9 @@ func (w *WorkMethod) Replace(do func(ctx context.Context, payload []byte) ([]byt
 func (w *WorkMethod) Run(ctx context.Context, payload []byte) (reply []byte, err error) {
 	defer func() {
 		if p := recover(); p != nil {
-			err = &attempt.Error{Code: attempt.CodePanic, Err: fmt.Errorf("task %s.%s panicked: %v", w.Kind, w.Name, p), Stack: debug.Stack()}
+			err = &attempt.Error{
+				Code: attempt.CodePanic, Err: fmt.Errorf("task %s.%s panicked: %v", w.Kind, w.Name, p), Stack: debug.Stack(),
+			}
 		}
 	}()
 	if a := attempt.From(ctx); a != nil && w.method != nil {

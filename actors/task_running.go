@@ -75,7 +75,8 @@ func Report(ctx context.Context, msg proto.Message) error {
 	case err != nil:
 		return Permanent(fmt.Errorf("actors.Report: the message does not encode: %s", plainText(err)))
 	case len(payload) > ReportBytesMax:
-		return Permanent(fmt.Errorf("actors.Report: the message has %d bytes, more than the limit of %d; report only what is new", len(payload), ReportBytesMax))
+		return Permanent(fmt.Errorf("actors.Report: the message has %d bytes, more than the limit of %d; report only what is new",
+			len(payload), ReportBytesMax))
 	}
 	return a.Report(ctx, payload)
 }
@@ -92,7 +93,8 @@ func LastReport(ctx context.Context, msg proto.Message) (found bool, err error) 
 		return false, nil
 	}
 	if err := proto.Unmarshal(payload, msg); err != nil {
-		return false, fmt.Errorf("actors.LastReport: the report is not a %s: %s", msg.ProtoReflect().Descriptor().FullName(), plainText(err))
+		return false, fmt.Errorf("actors.LastReport: the report is not a %s: %s",
+			msg.ProtoReflect().Descriptor().FullName(), plainText(err))
 	}
 	return true, nil
 }

@@ -72,8 +72,10 @@ func Every(d time.Duration) SendOption {
 func Named(name string) SendOption {
 	return sendOption(func(s *sendSpec) {
 		s.name = name
-		if name == "" || len(name) > TimerNameBytesMax || strings.HasPrefix(name, "~") || strings.ContainsRune(name, 0) || !utf8.ValidString(name) {
-			s.err = fmt.Errorf("Named(%.40q): a timer's name is 1 to %d bytes of UTF-8, without zero bytes, and does not start with ~", name, TimerNameBytesMax)
+		if name == "" || len(name) > TimerNameBytesMax || strings.HasPrefix(name, "~") ||
+			strings.ContainsRune(name, 0) || !utf8.ValidString(name) {
+			s.err = fmt.Errorf("Named(%.40q): a timer's name is 1 to %d bytes of UTF-8, without zero bytes, and does not start with ~",
+				name, TimerNameBytesMax)
 		}
 	})
 }

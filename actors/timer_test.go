@@ -73,7 +73,8 @@ func TestTimerCarriesItsCommand(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := &messages.TimerChange{Name: "n", Timer: &messages.Timer{
-		Due: int64(11 * time.Second), Method: "Do", Payload: payload, Every: int64(time.Second), Policy: messages.TimerPolicy_TIMER_POLICY_SKIP,
+		Due: int64(11 * time.Second), Method: "Do", Payload: payload,
+		Every: int64(time.Second), Policy: messages.TimerPolicy_TIMER_POLICY_SKIP,
 	}}
 	if len(e.Timers) != 1 || !proto.Equal(e.Timers[0], want) {
 		t.Errorf("got %v, want %v", e.Timers, want)
@@ -132,7 +133,10 @@ func TestFiring(t *testing.T) {
 			}
 			return nil
 		}, "t gone was 10s"},
-		{"deleted", 4 * time.Second, false, func(tx crateTx) error { tx.Cancel("t"); tx.Delete(); return nil }, "other gone was 1h0m0s, t gone was 10s"},
+		{
+			"deleted", 4 * time.Second, false, func(tx crateTx) error { tx.Cancel("t"); tx.Delete(); return nil },
+			"other gone was 1h0m0s, t gone was 10s",
+		},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			c := newCrate(t)
@@ -174,7 +178,9 @@ func TestFiring(t *testing.T) {
 func TestFiringOfMissingTimer(t *testing.T) {
 	c := newCrate(t)
 	c.mustRun(t, actors.Input{Now: time.Unix(0, 0)}, set(actors.In(10*time.Second), actors.Named("t")))
-	for _, fired := range []*messages.Fired{{Name: "t", Due: 9}, {Name: "u", Due: int64(10 * time.Second)}, {Name: "t", Due: 9, GiveUp: true}, {}} {
+	for _, fired := range []*messages.Fired{
+		{Name: "t", Due: 9}, {Name: "u", Due: int64(10 * time.Second)}, {Name: "t", Due: 9, GiveUp: true}, {},
+	} {
 		e := c.mustRun(t, actors.Input{Now: at10s, Fired: fired}, func(crateTx) error { t.Error("the handler ran"); return nil })
 		if !e.Stale || len(e.Timers) != 0 {
 			t.Errorf("%v: got %+v, want Stale and nothing else", fired, e)
@@ -186,8 +192,10 @@ func TestFiringOfMissingTimer(t *testing.T) {
 func TestPeriodOverflow(t *testing.T) {
 	for _, policy := range []actors.DowntimePolicy{actors.FireOnce, actors.All} {
 		c := newCrate(t)
-		c.mustRun(t, actors.Input{Now: time.Unix(0, 0)}, set(actors.At(at10s), actors.Every(math.MaxInt64), actors.Named("t"), actors.OnDowntime(policy)))
-		e := c.mustRun(t, actors.Input{Now: at10s, Fired: &messages.Fired{Name: "t", Due: int64(10 * time.Second)}}, func(crateTx) error { return nil })
+		c.mustRun(t, actors.Input{Now: time.Unix(0, 0)},
+			set(actors.At(at10s), actors.Every(math.MaxInt64), actors.Named("t"), actors.OnDowntime(policy)))
+		e := c.mustRun(t,
+			actors.Input{Now: at10s, Fired: &messages.Fired{Name: "t", Due: int64(10 * time.Second)}}, func(crateTx) error { return nil })
 		if got := changes(e.Timers); got != "t gone was 10s" {
 			t.Errorf("%v: got %s, want it gone", policy, got)
 		}
@@ -213,7 +221,8 @@ func TestMaxTimers(t *testing.T) {
 	c.mustRun(t, actors.Input{}, named("c", "-a"))
 	c.mustRun(t, actors.Input{}, named("a", "-a", "b"))
 	fired := actors.Input{Now: at10s, Fired: &messages.Fired{Name: "b", Due: at10s.UnixNano()}}
-	if _, _, err := c.run(fired, named("d", "e")); actors.CodeOf(err) != messages.Code_CODE_FAILED || !strings.Contains(err.Error(), "3 timers, more than the 2") {
+	if _, _, err := c.run(fired, named("d", "e")); actors.CodeOf(err) != messages.Code_CODE_FAILED ||
+		!strings.Contains(err.Error(), "3 timers, more than the 2") {
 		t.Errorf("three timers: got %v, want a failure", err)
 	}
 	c.mustRun(t, fired, named("d")) // replaces the one that fires
@@ -254,7 +263,8 @@ func TestDeletionWithManyTimers(t *testing.T) {
 	remove := func(tx crateTx) error { tx.Delete(); return nil }
 	_, _, byHandler := c.run(actors.Input{}, remove)
 	for _, err := range []error{byHandler, c.live.Deletable()} {
-		if want := fmt.Sprintf("to cancel the actor's %d timers", most+10); actors.CodeOf(err) != messages.Code_CODE_FAILED || !strings.Contains(err.Error(), want) {
+		want := fmt.Sprintf("to cancel the actor's %d timers", most+10)
+		if actors.CodeOf(err) != messages.Code_CODE_FAILED || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want a failure with %q", err, want)
 		}
 	}

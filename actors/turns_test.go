@@ -48,9 +48,10 @@ type stored struct {
 
 func newCrate(t interface{ Fatal(...any) }, options ...actors.Option) *crate {
 	c := &crate{stored: stored{entries: map[string]string{}, timers: map[string]*messages.TimerChange{}}}
-	c.behavior = actors.Define("crate", append(options, actors.On(doIt, func(tx crateTx, _ *wrapperspb.StringValue) (*wrapperspb.Int64Value, error) {
-		return &wrapperspb.Int64Value{Value: tx.State.GetValue()}, c.handle(tx)
-	}))...)
+	c.behavior = actors.Define("crate",
+		append(options, actors.On(doIt, func(tx crateTx, _ *wrapperspb.StringValue) (*wrapperspb.Int64Value, error) {
+			return &wrapperspb.Int64Value{Value: tx.State.GetValue()}, c.handle(tx)
+		}))...)
 	c.activate(t)
 	return c
 }
@@ -359,11 +360,21 @@ func TestInvalidEffects(t *testing.T) {
 		want string
 	}{
 		{"an empty key", func(tx crateTx) { other.Send(tx, "", nil) }, "the key is empty"},
-		{"a timer of another actor", func(tx crateTx) { other.Send(tx, "x", nil, actors.In(time.Second)) }, "a timer belongs to the actor that sets it"},
+		{
+			"a timer of another actor", func(tx crateTx) { other.Send(tx, "x", nil, actors.In(time.Second)) },
+			"a timer belongs to the actor that sets it",
+		},
 		{"a name without a time", func(tx crateTx) { other.Send(tx, "x", nil, actors.Named("n")) }, "Named is for timers; add actors.In"},
 		{"a period of nothing", func(tx crateTx) { doIt.Send(tx, "box", nil, actors.Every(0)) }, "a period is at least"},
-		{"a name of the engine's", func(tx crateTx) { doIt.Send(tx, "box", nil, actors.In(0), actors.Named("~1")) }, "does not start with ~"},
-		{"a foreign compensation", func(tx crateTx) { doIt.Send(tx, "x", nil, actors.IfRejected(other, nil)) }, "names a command of kind shed"},
+		{
+			"a name of the engine's", func(tx crateTx) {
+				doIt.Send(tx, "box", nil, actors.In(0), actors.Named("~1"))
+			}, "does not start with ~",
+		},
+		{
+			"a foreign compensation", func(tx crateTx) { doIt.Send(tx, "x", nil, actors.IfRejected(other, nil)) },
+			"names a command of kind shed",
+		},
 		{"an entry without a key", func(tx crateTx) { shelf.Put(tx, "", nil) }, "a key has 1 to 512 bytes"},
 		{"too many sends", func(tx crateTx) {
 			for range actors.SendsMax + 1 {
@@ -379,10 +390,20 @@ func TestInvalidEffects(t *testing.T) {
 			shelf.Put(tx, "k", &wrapperspb.StringValue{Value: strings.Repeat("x", actors.ValueBytesMax)})
 		}, "actors.MaxValue"},
 		{"an entry with a long key", func(tx crateTx) { shelf.Delete(tx, strings.Repeat("k", 513)) }, "and this one 513"},
-		{"a period without In", func(tx crateTx) { other.Send(tx, "x", nil, actors.Every(time.Hour)) }, "a timer belongs to the actor that sets it"},
-		{"a policy without a time", func(tx crateTx) { doIt.Send(tx, "box", nil, actors.OnDowntime(actors.Skip)) }, "OnDowntime is for timers"},
+		{
+			"a period without In", func(tx crateTx) { other.Send(tx, "x", nil, actors.Every(time.Hour)) },
+			"a timer belongs to the actor that sets it",
+		},
+		{
+			"a policy without a time", func(tx crateTx) { doIt.Send(tx, "box", nil, actors.OnDowntime(actors.Skip)) },
+			"OnDowntime is for timers",
+		},
 		{"a name that is no text", func(tx crateTx) { doIt.Send(tx, "box", nil, actors.In(0), actors.Named("\xff")) }, "of UTF-8"},
-		{"a long name", func(tx crateTx) { doIt.Send(tx, "box", nil, actors.In(0), actors.Named(strings.Repeat("n", 129))) }, "1 to 128 bytes"},
+		{
+			"a long name", func(tx crateTx) {
+				doIt.Send(tx, "box", nil, actors.In(0), actors.Named(strings.Repeat("n", 129)))
+			}, "1 to 128 bytes",
+		},
 		{"a timer with IfRejected", func(tx crateTx) {
 			doIt.Send(tx, "box", nil, actors.In(0), actors.IfRejected(doIt, nil))
 		}, "a timer has no IfRejected"},
@@ -390,15 +411,27 @@ func TestInvalidEffects(t *testing.T) {
 			doIt.Send(tx, "box", nil, actors.In(0), actors.ReplyTo(counted))
 		}, "a timer has no ReplyTo"},
 		{"a timer without a time", func(tx crateTx) { doIt.Schedule(tx, nil, actors.Named("n")) }, "it has no time; add actors.In"},
-		{"a timer of another kind", func(tx crateTx) { other.Schedule(tx, nil, actors.In(0)) }, "a timer belongs to the actor that sets it"},
+		{
+			"a timer of another kind", func(tx crateTx) { other.Schedule(tx, nil, actors.In(0)) },
+			"a timer belongs to the actor that sets it",
+		},
 		{"a reply to another kind", func(tx crateTx) { other.Send(tx, "x", nil, actors.ReplyTo(other)) }, "names a command of kind shed"},
-		{"a reply of another type", func(tx crateTx) { other.Send(tx, "x", nil, actors.ReplyTo(doIt)) }, "the reply is a google.protobuf.Int64Value, and ReplyTo names crate.Do, which takes a google.protobuf.StringValue"},
-		{"a reply to a missing command", func(tx crateTx) { other.Send(tx, "x", nil, actors.ReplyTo(counted)) }, "no handler for crate.Counted"},
+		{
+			"a reply of another type", func(tx crateTx) { other.Send(tx, "x", nil, actors.ReplyTo(doIt)) },
+			"the reply is a google.protobuf.Int64Value, and ReplyTo names crate.Do, which takes a google.protobuf.StringValue",
+		},
+		{
+			"a reply to a missing command", func(tx crateTx) { other.Send(tx, "x", nil, actors.ReplyTo(counted)) },
+			"no handler for crate.Counted",
+		},
 		{"a query without ReplyTo", func(tx crateTx) { look.Send(tx, "x", nil) }, "name the command that takes it with actors.ReplyTo"},
 		{"an empty correlation ID", func(tx crateTx) { other.Send(tx, "x", nil, actors.CorrelationID("")) }, "1 to 128 bytes of UTF-8"},
 		{"a command of its own that is not there", func(tx crateTx) { missing.Send(tx, "x", nil) }, "no handler for crate.Missing"},
 		{"a timer of one", func(tx crateTx) { missing.Send(tx, "box", nil, actors.In(0)) }, "no handler for crate.Missing"},
-		{"a compensation by one", func(tx crateTx) { other.Send(tx, "x", nil, actors.IfRejected(missing, nil)) }, "no handler for crate.Missing"},
+		{
+			"a compensation by one", func(tx crateTx) { other.Send(tx, "x", nil, actors.IfRejected(missing, nil)) },
+			"no handler for crate.Missing",
+		},
 		{"a query as a command", func(tx crateTx) {
 			actors.NewCommand[*wrapperspb.StringValue, *wrapperspb.Int64Value]("crate", "Look").Send(tx, "x", nil)
 		}, "crate.Look is a query"},
@@ -425,7 +458,11 @@ func TestInvalidEffects(t *testing.T) {
 		{"a nil event", func(tx crateTx) { tx.Emit(nil) }, "Emit of a nil message"},
 	} {
 		c := newCrate(t, actors.MaxTimers(3), actors.Read(look, nothing))
-		e, panicked, err := c.run(actors.Input{Now: time.Unix(1, 0)}, func(tx crateTx) error { tx.State.Value = 7; test.do(tx); return nil })
+		e, panicked, err := c.run(actors.Input{Now: time.Unix(1, 0)}, func(tx crateTx) error {
+			tx.State.Value = 7
+			test.do(tx)
+			return nil
+		})
 		if panicked != nil || actors.CodeOf(err) != messages.Code_CODE_FAILED || !bytes.Contains([]byte(err.Error()), []byte(test.want)) {
 			t.Errorf("%s: %v, %v, %v; want something about %q", test.name, e, err, panicked, test.want)
 			continue
@@ -515,9 +552,10 @@ func TestUpgrade(t *testing.T) {
 		t.Fatal(err)
 	}
 	define := func(options ...actors.Option) *actors.Behavior {
-		return actors.Define("crate", append(options, actors.On(doIt, func(tx crateTx, _ *wrapperspb.StringValue) (*wrapperspb.Int64Value, error) {
-			return tx.State, nil
-		}))...)
+		return actors.Define("crate",
+			append(options, actors.On(doIt, func(tx crateTx, _ *wrapperspb.StringValue) (*wrapperspb.Int64Value, error) {
+				return tx.State, nil
+			}))...)
 	}
 	times := func(n int64) func(*wrapperspb.Int64Value) error {
 		return func(s *wrapperspb.Int64Value) error { s.Value *= n; return nil }

@@ -26,8 +26,9 @@ func (b *Behavior) Warnings() []string {
 		bytes  int
 	}{{"MaxState", b.stateBytesMax}, {"MaxReply", b.replyBytesMax}, {"MaxValue", b.valueBytesMax}, {"MaxEffects", b.effectsBytesMax}} {
 		if o.bytes > TurnBytesMax {
-			list = append(list, fmt.Sprintf("actors.%s(%d) of %s exceeds the size of a turn: turns above %d bytes fail (actors.TurnBytesMax)",
-				o.option, o.bytes, b.kind, TurnBytesMax))
+			list = append(list,
+				fmt.Sprintf("actors.%s(%d) of %s exceeds the size of a turn: turns above %d bytes fail (actors.TurnBytesMax)",
+					o.option, o.bytes, b.kind, TurnBytesMax))
 		}
 	}
 	return list
@@ -42,7 +43,8 @@ func (a *Activation) checkSize(m *Method, state, reply int, p *pendingEffects) e
 	if state+reply+effects <= TurnBytesMax {
 		return nil
 	}
-	return failed(nil, "%s of %s: the turn has %d bytes (state %d, reply %d, effects %d), more than the %d that one turn can replicate; keep growing data in buckets (actors.NewBucket), or split the work into several turns",
+	return failed(nil, "%s of %s: the turn has %d bytes (state %d, reply %d, effects %d), more than the %d that one turn can replicate; "+
+		"keep growing data in buckets (actors.NewBucket), or split the work into several turns",
 		m.Name, a.id, state+reply+effects, state, reply, effects, TurnBytesMax)
 }
 
@@ -64,7 +66,8 @@ func (a *Activation) checkDeletionSize(name string, more int) error {
 	if timers+more <= TurnBytesMax {
 		return nil
 	}
-	return failed(nil, "%s of %s: the turn has %d bytes, %d of them to cancel the actor's %d timers, more than the %d that one turn can replicate; cancel timers first (tx.Cancel), in several turns",
+	return failed(nil, "%s of %s: the turn has %d bytes, %d of them to cancel the actor's %d timers, "+
+		"more than the %d that one turn can replicate; cancel timers first (tx.Cancel), in several turns",
 		name, a.id, timers+more, timers, len(a.timers), TurnBytesMax)
 }
 

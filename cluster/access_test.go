@@ -49,7 +49,8 @@ func TestNodesShareAccessFile(t *testing.T) {
 		await(t, "the nodes to be ready", n.Ready())
 	}
 	secret, hash := access.NewToken()
-	if err := access.PutToken(files[0], access.Token{Name: "web", Hash: hash, Grant: access.Grant{Roles: access.RoleList{access.RoleCaller}}}); err != nil {
+	if err := access.PutToken(files[0],
+		access.Token{Name: "web", Hash: hash, Grant: access.Grant{Roles: access.RoleList{access.RoleCaller}}}); err != nil {
 		t.Fatal(err)
 	}
 	secure := a.node("client")
@@ -129,7 +130,8 @@ func TestRevocationsInACluster(t *testing.T) {
 	nodes, configs := startWithRoles(t, 3)
 	add := func(file, name string) {
 		t.Helper()
-		if err := access.AddToken(file, access.Token{Name: name, Hash: access.HashOf(name), Grant: access.Grant{ReadState: true}}); err != nil {
+		err := access.AddToken(file, access.Token{Name: name, Hash: access.HashOf(name), Grant: access.Grant{ReadState: true}})
+		if err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -159,7 +161,8 @@ func TestRevocationsInACluster(t *testing.T) {
 	waitFor(t, "the links to end", func() bool {
 		return !nodes[0].members.Linked(id) && !nodes[1].members.Linked(id) && !nodes[2].members.Linked(nodes[0].ID())
 	})
-	if _, err := trust.NewShare(nodes[0].trust, nodes[0].members.Others, nodes[0].logger).Exchange(t.Context(), nodes[2].self); !errors.Is(err, transport.ErrCertificateRevoked) {
+	if _, err := trust.NewShare(nodes[0].trust, nodes[0].members.Others, nodes[0].logger).Exchange(t.Context(),
+		nodes[2].self); !errors.Is(err, transport.ErrCertificateRevoked) {
 		t.Errorf("an exchange with the revoked node: %v", err)
 	}
 	awaitAccessAlert(t, nodes[0], "certificate_revoked", true)
@@ -176,7 +179,8 @@ func TestRevokedNameCannotJoin(t *testing.T) {
 	revoke(t, nodes[0], "n2")
 	others := nodes[0].trust.Transport()
 	defer others.CloseIdleConnections()
-	response, err := (&http.Client{Transport: others}).Post("https://"+nodes[0].Addr()+enroll.TokensPath, "application/json", strings.NewReader(`{"ttl_ms":600000,"uses":1}`))
+	response, err := (&http.Client{Transport: others}).Post("https://"+nodes[0].Addr()+enroll.TokensPath,
+		"application/json", strings.NewReader(`{"ttl_ms":600000,"uses":1}`))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -190,7 +194,8 @@ func TestRevokedNameCannotJoin(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, name := range []string{"n2", "N2"} {
-		if _, err := enroll.Join(t.Context(), token, enroll.Options{Dir: t.TempDir(), Name: name}); err == nil || !strings.Contains(err.Error(), "revoked in the access file") {
+		_, err := enroll.Join(t.Context(), token, enroll.Options{Dir: t.TempDir(), Name: name})
+		if err == nil || !strings.Contains(err.Error(), "revoked in the access file") {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -244,9 +249,12 @@ func TestProbesWithoutCertificate(t *testing.T) {
 	for _, cfg := range []Config{fromFiles, fixed} {
 		n := startNode(t, cfg)
 		await(t, "the node to be ready", n.Ready())
-		stranger := &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: n.trust.CurrentAPI().RootCAs}, DisableKeepAlives: true}}
+		stranger := &http.Client{
+			Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: n.trust.CurrentAPI().RootCAs}, DisableKeepAlives: true},
+		}
 		for path, want := range map[string]int{
-			"/healthz": 200, "/readyz": 200, "/readyz?verbose": 401, "/": 401, "/assets/a.js": 401, "/v1/status": 401, "/v1/join": 401, "/v1/link": 401, "/v1/actors/counter/a": 401,
+			"/healthz": 200, "/readyz": 200, "/readyz?verbose": 401, "/": 401, "/assets/a.js": 401,
+			"/v1/status": 401, "/v1/join": 401, "/v1/link": 401, "/v1/actors/counter/a": 401,
 		} {
 			response, err := stranger.Get("https://" + n.Addr() + path)
 			if err != nil {

@@ -16,7 +16,8 @@ func listen(p port) (net.Listener, error) {
 			p.field, p.flag, p.address, p.flag, err)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%s (%s) %s: not an address of this machine; choose one with %s: %w", p.field, p.flag, p.address, p.flag, err)
+		return nil, fmt.Errorf("%s (%s) %s: not an address of this machine; choose one with %s: %w",
+			p.field, p.flag, p.address, p.flag, err)
 	}
 	return opened, nil
 }
@@ -25,7 +26,8 @@ func listen(p port) (net.Listener, error) {
 func checkAdvertise(advertise string) error {
 	_, _, noPort := net.SplitHostPort(advertise)
 	if noPort == nil || strings.ContainsAny(advertise, "/ ") || net.ParseIP(strings.Trim(advertise, "[]")).IsUnspecified() {
-		return fmt.Errorf("Advertise (--advertise) is %q; it must be a host name or IP address at which others reach this node, without a scheme or port", advertise)
+		return fmt.Errorf("Advertise (--advertise) is %q; "+
+			"it must be a host name or IP address at which others reach this node, without a scheme or port", advertise)
 	}
 	return nil
 }

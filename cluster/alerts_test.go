@@ -27,7 +27,8 @@ func TestStoppedCoordinatorLowersTheVerdict(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if named := strings.Contains(strings.Join(s.Cluster.Reasons, ""), step.event.Who); s.Cluster.Word != step.word || named != (step.word == api.Degraded) {
+		named := strings.Contains(strings.Join(s.Cluster.Reasons, ""), step.event.Who)
+		if s.Cluster.Word != step.word || named != (step.word == api.Degraded) {
 			t.Errorf("after %s %s: %+v, want %s", step.event.Who, step.event.Kind, s.Cluster, step.word)
 		}
 	}

@@ -29,7 +29,8 @@ func TestAuditLogRecordsAccessToStoredData(t *testing.T) {
 		{"POST " + api.BackupHoldPath + "?kind=diary", `{"id":"a","partitions":[1],"hold_ms":1}`},
 		{"DELETE " + diaries + "bob", ""},
 	} {
-		if status, text := s.do("admin", httpRequest(request[0], request[1], "Content-Type", "application/json")); status >= http.StatusBadRequest {
+		status, text := s.do("admin", httpRequest(request[0], request[1], "Content-Type", "application/json"))
+		if status >= http.StatusBadRequest {
 			t.Fatalf("%s: %d %s", request[0], status, text)
 		}
 	}

@@ -64,7 +64,8 @@ func killedCluster(t *testing.T, limits replica.Limits, receipts int) ([]string,
 	// Actors without later calls: their rows are in the store when the nodes die.
 	for i := range 8 {
 		var r actors.Receipt
-		if _, err := counter.Add.Call(t.Context(), c, fmt.Sprintf("quiet-%d", i), &counterpb.AddRequest{Delta: 7}, actors.Idempotent("once"), actors.WithReceipt(&r)); err != nil {
+		if _, err := counter.Add.Call(t.Context(), c, fmt.Sprintf("quiet-%d", i),
+			&counterpb.AddRequest{Delta: 7}, actors.Idempotent("once"), actors.WithReceipt(&r)); err != nil {
 			t.Fatal(err)
 		}
 		book.add(r)
@@ -85,7 +86,8 @@ func killedCluster(t *testing.T, limits replica.Limits, receipts int) ([]string,
 				var err error
 				if i%4 == 0 {
 					// A rejection has a receipt too.
-					_, err = bank.Transfer.Call(t.Context(), c, account(w%4), &bankpb.TransferRequest{To: account(i % 4), Amount: int64(i % 3 * vaultDeposit)}, actors.WithReceipt(&r))
+					_, err = bank.Transfer.Call(t.Context(), c, account(w%4),
+						&bankpb.TransferRequest{To: account(i % 4), Amount: int64(i % 3 * vaultDeposit)}, actors.WithReceipt(&r))
 				} else {
 					_, err = counter.Add.Call(t.Context(), c, fmt.Sprint(i%16), &counterpb.AddRequest{Delta: 1}, actors.WithReceipt(&r))
 				}
@@ -265,8 +267,14 @@ func TestAuditFindsCorruption(t *testing.T) {
 				return []rows.Op{{Kind: rows.Delete, Key: logRow(mine.Partition, mine.Index)}}
 			})
 		}},
-		{"a state changed on one node", "differ: the actor counter/", func(d *disks) { d.corrupt(2, func(s *storage.Store) []rows.Op { return changedState(t, s, mine) }) }},
-		{"a state changed on every node", "differs from the state that entry", everywhere(func(s *storage.Store) []rows.Op { return changedState(t, s, mine) })},
+		{
+			"a state changed on one node", "differ: the actor counter/",
+			func(d *disks) { d.corrupt(2, func(s *storage.Store) []rows.Op { return changedState(t, s, mine) }) },
+		},
+		{
+			"a state changed on every node", "differs from the state that entry",
+			everywhere(func(s *storage.Store) []rows.Op { return changedState(t, s, mine) }),
+		},
 		{"a session forgotten on one node", "has the session", func(d *disks) {
 			d.corrupt(0, func(s *storage.Store) (ops []rows.Op) {
 				partitionRows(t, s, mine.Partition, 'd', func(key, _ []byte) bool {
@@ -344,7 +352,8 @@ func TestReceipts(t *testing.T) {
 	if second.Index <= first.Index || second.Version != 2 || second.Partition != first.Partition {
 		t.Errorf("the second receipt: %+v, and the first one was %+v", second, first)
 	}
-	lines := fmt.Sprintf(`{"partition":%d,"term":%d,"index":%d,"kind":"counter","key":"a","idempotency_key":"one"}`+"\n\n"+`{"partition":%d,"term":%d,"index":%d}`,
+	lines := fmt.Sprintf(`{"partition":%d,"term":%d,"index":%d,"kind":"counter","key":"a","idempotency_key":"one"}`+
+		"\n\n"+`{"partition":%d,"term":%d,"index":%d}`,
 		first.Partition, first.Term, first.Index, second.Partition, second.Term, second.Index)
 	read, err := ReadReceipts(strings.NewReader(lines))
 	if err != nil || len(read) != 2 || string(read[0].Client) != string(first.Client) {
@@ -353,7 +362,10 @@ func TestReceipts(t *testing.T) {
 	if cut, err := ReadReceipts(strings.NewReader(lines + "\n" + `{"partition":1,"te`)); err != nil || len(cut) != 2 {
 		t.Errorf("a file whose last line is cut short: %d receipts, %v", len(cut), err)
 	}
-	for _, bad := range []string{`{"partition":1}`, `{"partition":1,"te`, `{"index":1,"term":1,"idempotency_key":"x"}`, `{"index":1,"term":1,"what":1}`, `no`, "{\"index\":1,\"term\":1,\"key\":\"gr\xf6n\"}"} {
+	for _, bad := range []string{
+		`{"partition":1}`, `{"partition":1,"te`, `{"index":1,"term":1,"idempotency_key":"x"}`,
+		`{"index":1,"term":1,"what":1}`, `no`, "{\"index\":1,\"term\":1,\"key\":\"gr\xf6n\"}",
+	} {
 		if _, err := ReadReceipts(strings.NewReader(bad)); err == nil {
 			t.Errorf("%s was taken for a receipt", bad)
 		}

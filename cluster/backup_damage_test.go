@@ -44,7 +44,8 @@ func TestBackupOfNodeWithDamagedActor(t *testing.T) {
 
 	l = startLocal(t, 1, cfg)
 	path := filepath.Join(t.TempDir(), "backup")
-	if _, err := operatorOf(t, l).Backup(ctx, BackupConfig{Path: path, Attempts: 2}); err == nil || !strings.Contains(err.Error(), "register/a") {
+	if _, err := operatorOf(t, l).Backup(ctx, BackupConfig{Path: path, Attempts: 2}); err == nil ||
+		!strings.Contains(err.Error(), "register/a") {
 		t.Fatalf("a complete backup: %v", err)
 	}
 	m, err := operatorOf(t, l).Backup(ctx, BackupConfig{Path: path, SkipDamaged: true, Verify: true})
@@ -53,7 +54,8 @@ func TestBackupOfNodeWithDamagedActor(t *testing.T) {
 		t.Errorf("skipped %q", m.GetSkipped())
 	}
 	restored := startLocal(t, 1, empty)
-	if _, err := operatorOf(t, restored).Restore(ctx, RestoreConfig{Path: path}); err == nil || !strings.Contains(err.Error(), "--partial") {
+	if _, err := operatorOf(t, restored).Restore(ctx, RestoreConfig{Path: path}); err == nil ||
+		!strings.Contains(err.Error(), "--partial") {
 		t.Fatalf("a restore that wants all actors: %v", err)
 	}
 	_, err = operatorOf(t, restored).Restore(ctx, RestoreConfig{Path: path, Partial: true})

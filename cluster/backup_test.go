@@ -61,7 +61,8 @@ func (v *vault) fill(c *Client) {
 		if _, err := bank.Open.Call(ctx, c, account(i), &bankpb.OpenRequest{Deposit: vaultDeposit}); err != nil {
 			v.t.Fatal(err)
 		}
-		if _, err := counter.Add.Call(ctx, c, account(i), &counterpb.AddRequest{Delta: 1}, actors.Idempotent("first "+account(i))); err != nil {
+		if _, err := counter.Add.Call(ctx, c, account(i), &counterpb.AddRequest{Delta: 1},
+			actors.Idempotent("first "+account(i))); err != nil {
 			v.t.Fatal(err)
 		}
 		if _, err := checks.SetAlarm.Call(ctx, c, account(i), &checkspb.SetRequest{Name: "soon", InMs: 2000}); err != nil {
@@ -83,7 +84,8 @@ func (v *vault) load(c *Client, workers int) {
 			rng := rand.New(rand.NewPCG(uint64(w), 1))
 			for ctx.Err() == nil {
 				if w%2 == 0 {
-					_, _ = bank.Transfer.Call(ctx, c, account(rng.IntN(vaultAccounts)), &bankpb.TransferRequest{To: account(rng.IntN(vaultAccounts)), Amount: 1 + rng.Int64N(100)})
+					_, _ = bank.Transfer.Call(ctx, c, account(rng.IntN(vaultAccounts)),
+						&bankpb.TransferRequest{To: account(rng.IntN(vaultAccounts)), Amount: 1 + rng.Int64N(100)})
 				} else {
 					_, _ = checks.Pass.Call(ctx, c, relay(rng.IntN(vaultRelays)), &checkspb.PassRequest{To: relay(rng.IntN(vaultRelays))})
 				}
@@ -217,7 +219,8 @@ func TestBackupUnderLoad(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		t.Logf("held %v, %d attempts, longest time without an answer %v", time.Duration(m.GetHeld()), m.GetAttempts(), time.Duration(v.worst.Load()))
+		t.Logf("held %v, %d attempts, longest time without an answer %v",
+			time.Duration(m.GetHeld()), m.GetAttempts(), time.Duration(v.worst.Load()))
 	}
 	v.end()
 	for _, test := range []struct {
@@ -252,7 +255,10 @@ func simulate(t *testing.T, path string) {
 		t.Fatal(err)
 	}
 	defer r.Close()
-	cfg := sim.Config{Nodes: 4, Behaviors: vaultConfig(t).Behaviors, Backup: r, Duration: 10 * time.Second, Clients: 4, Workload: sim.RandomCalls, Faults: sim.Swarm()}
+	cfg := sim.Config{
+		Nodes: 4, Behaviors: vaultConfig(t).Behaviors, Backup: r, Duration: 10 * time.Second,
+		Clients: 4, Workload: sim.RandomCalls, Faults: sim.Swarm(),
+	}
 	for seed := range uint64(3) {
 		cfg.Seed = seed + 1
 		result := sim.Test(t, cfg, nil)
@@ -278,7 +284,9 @@ func verified(t *testing.T, path string) *backup.Report {
 		t.Fatal(err)
 	}
 	defer r.Close()
-	if programs := r.Manifest().GetPrograms(); !slices.ContainsFunc(programs, func(p *messages.ProgramDescription) bool { return len(p.GetKinds()) > 0 }) {
+	if programs := r.Manifest().GetPrograms(); !slices.ContainsFunc(programs, func(p *messages.ProgramDescription) bool {
+		return len(p.GetKinds()) > 0
+	}) {
 		t.Errorf("the backup describes no program: %v", programs)
 	}
 	report, err := backup.Verify(r)
@@ -318,7 +326,8 @@ func TestRestoreOverDataIsRejected(t *testing.T) {
 	}
 	answers(1)
 	for _, check := range []bool{true, false} {
-		if _, err := o.Restore(ctx, RestoreConfig{Path: path, Check: check}); err == nil || !strings.Contains(err.Error(), "the cluster is not empty: partition") {
+		_, err := o.Restore(ctx, RestoreConfig{Path: path, Check: check})
+		if err == nil || !strings.Contains(err.Error(), "the cluster is not empty: partition") {
 			t.Errorf("restore over data, only to check: %t: %v", check, err)
 		}
 	}

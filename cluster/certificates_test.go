@@ -89,7 +89,8 @@ func TestCACanBeReplacedUnderLoad(t *testing.T) {
 	}
 	app := issue(t, ca, certs.ClientOwner, "app")
 	dial := func() *client.Client {
-		c, err := client.Dial(t.Context(), []string{nodes[0].Addr(), nodes[1].Addr(), nodes[2].Addr()}, client.WithCurrentTLS(app.source.Config))
+		c, err := client.Dial(t.Context(), []string{nodes[0].Addr(), nodes[1].Addr(), nodes[2].Addr()},
+			client.WithCurrentTLS(app.source.Config))
 		if err != nil {
 			t.Fatal(err)
 		}

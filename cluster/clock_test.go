@@ -79,7 +79,8 @@ func TestRestoreResetsTheTime(t *testing.T) {
 	setClock(`{}`)
 	waitFor(t, "the verdict to report the time", func() bool {
 		s, err := from.Nodes()[0].status.Status(t.Context())
-		return err == nil && s.Cluster.Word == api.Degraded && strings.Contains(strings.Join(s.Cluster.Reasons, ""), "ahead of the nodes' clocks")
+		return err == nil && s.Cluster.Word == api.Degraded &&
+			strings.Contains(strings.Join(s.Cluster.Reasons, ""), "ahead of the nodes' clocks")
 	})
 	path := backupOf(t, from)
 	for _, partitions := range []int{cfg.Partitions, cfg.Partitions + 1} {

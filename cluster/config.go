@@ -396,7 +396,8 @@ func (c Config) check() error {
 		return fmt.Errorf("Rebalance (--rebalance) is %q; it must be %q or %q", c.Rebalance, RebalanceAuto, RebalanceManual)
 	}
 	if c.DebugClockDrift <= -1_000_000 || c.DebugClockDrift > 1_000_000 {
-		return fmt.Errorf("DebugClockDrift (--debug-clock-drift) is %d millionths; it must be above -1000000, where time would stand still, and at most 1000000", c.DebugClockDrift)
+		return fmt.Errorf("DebugClockDrift (--debug-clock-drift) is %d millionths; "+
+			"it must be above -1000000, where time would stand still, and at most 1000000", c.DebugClockDrift)
 	}
 	if c.TickInterval > time.Second {
 		return fmt.Errorf("TickInterval is %v; it must be at most 1s, because a failover takes about twenty ticks", c.TickInterval)
@@ -410,7 +411,8 @@ func (c Config) check() error {
 		}
 	}
 	if c.AccessFile != "" && c.Certificates == nil && c.APITLS == nil && c.exposed() {
-		return errors.New("AccessFile (--access-file) needs certificates (APITLS, --certs-dir) unless the node is on loopback: tokens would cross the network in clear text")
+		return errors.New("AccessFile (--access-file) needs certificates (APITLS, " +
+			"--certs-dir) unless the node is on loopback: tokens would cross the network in clear text")
 	}
 	if err := checkAdvertise(c.Advertise); err != nil {
 		return err

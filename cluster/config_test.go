@@ -16,7 +16,8 @@ func TestZeroConfigIsOneNodeOnLoopback(t *testing.T) {
 		t.Errorf("listens on %s, %s, %s", c.Listen, c.PeerListen, c.GossipListen)
 	}
 	if c.Expect != 1 || c.Partitions != 256 || c.Replicas != 3 || c.DrainTimeout != 30*time.Second || c.FinalizeAfter != 24*time.Hour {
-		t.Errorf("Expect %d, Partitions %d, Replicas %d, DrainTimeout %v, FinalizeAfter %v", c.Expect, c.Partitions, c.Replicas, c.DrainTimeout, c.FinalizeAfter)
+		t.Errorf("Expect %d, Partitions %d, Replicas %d, DrainTimeout %v, FinalizeAfter %v",
+			c.Expect, c.Partitions, c.Replicas, c.DrainTimeout, c.FinalizeAfter)
 	}
 	joining, err := Config{Join: []string{"127.0.0.1:7422"}, Listen: "[::1]:0"}.WithDefaults()
 	if err != nil {

@@ -144,7 +144,8 @@ func TestOutcomesOfRequests(t *testing.T) {
 			t.Errorf("outcome of what never came: %v", err)
 		}
 	}
-	if _, err := say.Call(ctx, c, "a", &pb.AddRequest{Delta: 9}, actors.Idempotent("three")); actors.CodeOf(err) != messages.Code_CODE_FENCED {
+	if _, err := say.Call(ctx, c, "a", &pb.AddRequest{Delta: 9},
+		actors.Idempotent("three")); actors.CodeOf(err) != messages.Code_CODE_FENCED {
 		t.Errorf("the fenced command: %v", err)
 	}
 	old := named("a", "four")
@@ -196,7 +197,8 @@ func TestStaleQueriesGoForward(t *testing.T) {
 	if err := l.Kill("n2", "n3"); err != nil {
 		t.Fatal(err)
 	}
-	if got, err := counter.Get.Call(ctx, local, "a", &pb.GetRequest{}, actors.MaxLag(time.Hour), actors.WithReadInfo(&info)); err != nil || got.GetValue() != 60 {
+	if got, err := counter.Get.Call(ctx, local, "a", &pb.GetRequest{}, actors.MaxLag(time.Hour),
+		actors.WithReadInfo(&info)); err != nil || got.GetValue() != 60 {
 		t.Errorf("one node is left: %v, %v", got, err)
 	}
 }

@@ -95,7 +95,8 @@ func TestDisksFillUpAndSpaceReturns(t *testing.T) {
 	if err := actors.Delete(ctx, n1.Client(), "counter", "deleted"); err != nil {
 		t.Errorf("a deletion on full disks: %v", err)
 	}
-	if status, reply := httpCall(t, n1, "kept", "Add", `{"delta":1}`, ""); status != http.StatusTooManyRequests || reply["explain"] != api.ErrorIDDiskNearlyFull {
+	status, reply := httpCall(t, n1, "kept", "Add", `{"delta":1}`, "")
+	if status != http.StatusTooManyRequests || reply["explain"] != api.ErrorIDDiskNearlyFull {
 		t.Errorf("a command on full disks: %d %v", status, reply)
 	}
 	if got, err := counter.Get.Call(ctx, n1.Client(), "kept", &counterpb.GetRequest{}); err != nil || got.GetValue() != 2 {

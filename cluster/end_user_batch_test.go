@@ -21,10 +21,12 @@ const (
 func (w *walk) batchRoute(route string) {
 	calls := []*batchpb.Call{{Kind: "diar", Key: "alice", Method: "Read"}, {Kind: "ring", Key: "table", Method: "Read"}}
 	for _, key := range append([]string{""}, othersKeys...) {
-		calls = append(calls, &batchpb.Call{Kind: "diary", Key: key, Method: "Read"}, &batchpb.Call{Kind: "diary", Key: key, Method: "Write"},
+		calls = append(calls, &batchpb.Call{Kind: "diary", Key: key, Method: "Read"},
+			&batchpb.Call{Kind: "diary", Key: key, Method: "Write"},
 			&batchpb.Call{Kind: "diary", Key: key, Delete: true})
 	}
-	calls = append(calls, &batchpb.Call{Kind: "diary", Key: "alice", Method: "Read"}, &batchpb.Call{Kind: "diary", Key: "alice", Method: "Write"})
+	calls = append(calls, &batchpb.Call{Kind: "diary", Key: "alice", Method: "Read"},
+		&batchpb.Call{Kind: "diary", Key: "alice", Method: "Write"})
 	for i, c := range calls {
 		c.Id = uint64(i)
 	}
@@ -71,7 +73,8 @@ func (w *walk) streamResults(calls []*batchpb.Call) (results []*batchpb.Result) 
 	transport.Protocols.SetUnencryptedHTTP2(true)
 	defer transport.CloseIdleConnections()
 	address := fmt.Sprint("http://", w.Addrs()[0], strings.TrimPrefix(batchStreamRoute, "POST "))
-	stream := connect.NewClient[batchpb.StreamRequest, batchpb.StreamResponse](&http.Client{Transport: transport}, address).CallBidiStream(within(w.t, patience))
+	stream := connect.NewClient[batchpb.StreamRequest, batchpb.StreamResponse](&http.Client{Transport: transport},
+		address).CallBidiStream(within(w.t, patience))
 	defer stream.CloseResponse()
 	stream.RequestHeader().Set("Authorization", "Bearer "+w.token)
 	w.must(stream.Send(&batchpb.StreamRequest{Calls: calls}))

@@ -77,10 +77,13 @@ func actorRequests(key string) map[string][]siteRequest {
 		"POST /v1/outcome/{kind}/{key}":             {httpRequest("POST /v1/outcome/"+path, "", "Idempotency-Key", "first")},
 		"POST /{service}/{method}": {
 			rpcRequest("/shop.CartService/GetCart", customer), streamRequest("/shop.CartService/LiveCart", customer),
-			rpcRequest("/shop.CartService/AddItem", fmt.Sprintf(`{"customer":%q,"product":"tea","quantity":1}`, key), "Idempotency-Key", "tea"),
+			rpcRequest("/shop.CartService/AddItem", fmt.Sprintf(`{"customer":%q,"product":"tea","quantity":1}`, key),
+				"Idempotency-Key", "tea"),
 			rpcRequest("/shop.CartService/AddItem", customer, "Idempotency-Key", "tea", "Outcome", "resolve"),
 		},
-		"POST " + service + "Invoke":  {rpcRequest(service+"Invoke", named(`,"method":"Read"`)), rpcRequest(service+"Invoke", named(`,"method":"Write"`))},
+		"POST " + service + "Invoke": {
+			rpcRequest(service+"Invoke", named(`,"method":"Read"`)), rpcRequest(service+"Invoke", named(`,"method":"Write"`)),
+		},
 		"POST " + service + "Live":    {streamRequest(service+"Live", named(`,"method":"Read"`))},
 		"POST " + service + "Delete":  {rpcRequest(service+"Delete", named(""))},
 		"POST " + service + "Outcome": {rpcRequest(service+"Outcome", named(`,"idempotencyKey":"first"`))},
@@ -110,7 +113,8 @@ func oddRequests() (list []siteRequest) {
 		rpcRequest("/shop.CartService/GetCart", `{"customer":"alice"}`, "Actor-Key", "bob"),
 		rpcRequest("/shop.CartServic%65/GetCart", `{"customer":"bob"}`),
 		rpcRequest("/shop.ProductService/GetSales", `{}`, "Product-Id", "alice"),
-		rpcRequest("/ringmaster.ActorService/Read", `{"kind":"diary"}`), rpcRequest("/ringmaster.ActorService/Read", `{"kind":"diar","key":"alice"}`),
+		rpcRequest("/ringmaster.ActorService/Read", `{"kind":"diary"}`),
+		rpcRequest("/ringmaster.ActorService/Read", `{"kind":"diar","key":"alice"}`),
 		streamRequest("/ringmaster.ActorService/Watch", `{"kind":"diary","from":"start"}`),
 	)
 }
@@ -134,13 +138,17 @@ func linkCalls(key string, partitions uint32) map[string][]*messages.Call {
 			ask(&messages.Question{Question: &messages.Question_Failing{Failing: &messages.AskFailing{}}}),
 			ask(&messages.Question{Question: &messages.Question_Erasures{Erasures: &messages.AskErasures{}}}),
 		},
-		access.RouteLinkWatch: {ask(&messages.Question{Question: &messages.Question_Watch{Watch: &messages.WatchEvents{Kind: "diary", Key: key}}})},
+		access.RouteLinkWatch: {
+			ask(&messages.Question{Question: &messages.Question_Watch{Watch: &messages.WatchEvents{Kind: "diary", Key: key}}}),
+		},
 		access.RouteLinkList: {
 			ask(&messages.Question{Question: &messages.Question_List{List: &messages.ListActors{Kind: "diary", Prefix: key}}}),
 			ask(&messages.Question{Question: &messages.Question_Indexes{Indexes: &messages.ListIndexes{Kind: "diar"}}}),
 		},
 		access.RouteLinkOutcome: {
-			ask(&messages.Question{Question: &messages.Question_Outcome{Outcome: &messages.AskOutcome{Request: wire.KeyRequestID("diary", key, "first")}}}),
+			ask(&messages.Question{
+				Question: &messages.Question_Outcome{Outcome: &messages.AskOutcome{Request: wire.KeyRequestID("diary", key, "first")}},
+			}),
 		},
 	}
 }
@@ -204,7 +212,8 @@ func (w *walk) route(route string) bool {
 		w.try(httpRequest(route, ""))
 	case slices.Contains(strings.Fields(closedPaths), path):
 		path = strings.NewReplacer("{kind}", "diary", "{name}", "n2", "{decision}", "drain", "{fault}", "pause").Replace(path)
-		r := httpRequest(method+" "+path, `{"kind":"diary","key":"alice","methods":["Read"],"subject":"bob"}`, "Content-Type", "application/json")
+		r := httpRequest(method+" "+path,
+			`{"kind":"diary","key":"alice","methods":["Read"],"subject":"bob"}`, "Content-Type", "application/json")
 		if status := w.try(r); status != http.StatusForbidden {
 			w.t.Errorf("%s: status %d", r.line, status)
 		}
@@ -285,7 +294,8 @@ func (w *walk) debugRoute() {
 func (s *site) othersData() (data string) {
 	for _, key := range append([]string{hiddenKey}, othersKeys...) {
 		for _, path := range []string{"diary/%s", "diary/%s/history", "cart/%s", "cart/%s/history"} {
-			response := s.open("admin", httpRequest("GET /v1/actors/"+fmt.Sprintf(path, strings.ReplaceAll(url.PathEscape(key), "watch", "%77atch")), ""))
+			response := s.open("admin",
+				httpRequest("GET /v1/actors/"+fmt.Sprintf(path, strings.ReplaceAll(url.PathEscape(key), "watch", "%77atch")), ""))
 			var view struct {
 				Version, State any
 				Turns          []struct{ Index, Result any }
@@ -305,13 +315,17 @@ func TestEndUsersOnEveryRoute(t *testing.T) {
 	testkit.Slow(t)
 	s := startSite(t, 2, func(c *Config) { c.AllowChaos = true })
 	for _, key := range append([]string{hiddenKey}, othersKeys...) {
-		_, err := diaryWrite.Call(within(t, patience), s.Nodes()[0].Client(), key, wrapperspb.String(secretText), actors.Idempotent("first"))
+		_, err := diaryWrite.Call(within(t, patience), s.Nodes()[0].Client(),
+			key, wrapperspb.String(secretText), actors.Idempotent("first"))
 		s.must(err)
-		s.expect("admin", rpcRequest("/shop.CartService/AddItem", fmt.Sprintf(`{"customer":%q,"product":%q,"quantity":1}`, key, secretText)), http.StatusOK, secretText)
+		s.expect("admin", rpcRequest("/shop.CartService/AddItem", fmt.Sprintf(`{"customer":%q,"product":%q,"quantity":1}`,
+			key, secretText)), http.StatusOK, secretText)
 	}
 	before := s.othersData()
 	ticketFor := func(kind string, methods ...string) string {
-		text, err := ticket.Issue("admin", ticket.Ticket{Actor: actors.ActorID{Kind: kind, Key: "alice"}, Methods: methods, ReadState: true, Subject: "alice"})
+		text, err := ticket.Issue("admin", ticket.Ticket{
+			Actor: actors.ActorID{Kind: kind, Key: "alice"}, Methods: methods, ReadState: true, Subject: "alice",
+		})
 		s.must(err)
 		return text
 	}
@@ -323,7 +337,8 @@ func TestEndUsersOnEveryRoute(t *testing.T) {
 		w.site, w.link = s, s.dial(w.token)
 		for _, rule := range access.Rules() {
 			if !w.route(rule.Route) {
-				t.Errorf("this test does not know the route %q; add it to closedPaths, or its requests to actorRequests or runRequests", rule.Route)
+				t.Errorf("this test does not know the route %q; add it to closedPaths, or its requests to actorRequests or runRequests",
+					rule.Route)
 			}
 		}
 	}

@@ -55,7 +55,8 @@ func (w *walk) runRoute(route string) {
 		_, err := review.Start(within(w.t, patience), w.Nodes()[0].Client(), "alice", wrapperspb.String("own"))
 		w.must(err)
 		status, text := w.do(w.token, r)
-		reached := status < http.StatusMultipleChoices || status == http.StatusUnprocessableEntity || strings.Contains(text, "failed_precondition")
+		reached := status < http.StatusMultipleChoices || status == http.StatusUnprocessableEntity ||
+			strings.Contains(text, "failed_precondition")
 		if reached != strings.Contains(w.kinds, "review") || !reached && status != http.StatusForbidden {
 			w.t.Errorf("%s %q: status %d for her own run: %s", r.line, r.body, status, text)
 		}

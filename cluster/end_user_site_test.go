@@ -103,14 +103,18 @@ func startSite(t *testing.T, nodes int, change func(*Config)) *site {
 		url := "http://" + r.Host
 		w.Header().Set("Content-Type", "application/json")
 		_ = json.NewEncoder(w).Encode(map[string]any{ // both the discovery document and the key set
-			"issuer": url, "jwks_uri": url, "id_token_signing_alg_values_supported": []string{"ES256"}, "keys": []jose.JSONWebKey{{Key: key.Public()}},
+			"issuer": url, "jwks_uri": url, "id_token_signing_alg_values_supported": []string{"ES256"},
+			"keys": []jose.JSONWebKey{{Key: key.Public()}},
 		})
 	}))
 	t.Cleanup(s.issuer.Close)
-	rules := fmt.Sprintf(siteRules, access.HashOf("admin"), access.TicketKeyOf("admin"), access.HashOf("backend"), access.TicketKeyOf("backend"), s.issuer.URL)
+	rules := fmt.Sprintf(siteRules, access.HashOf("admin"), access.TicketKeyOf("admin"),
+		access.HashOf("backend"), access.TicketKeyOf("backend"), s.issuer.URL)
 	s.must(os.WriteFile(s.file, []byte(rules), 0o600))
 	cfg := testConfig(t)
-	cfg.AccessFile, cfg.Behaviors, cfg.APILimits.UserRate = s.file, []*actors.Behavior{shop.Cart(), shop.Product(), diary(), reviewBehavior()}, 1e6
+	cfg.AccessFile, cfg.Behaviors, cfg.APILimits.UserRate = s.file, []*actors.Behavior{
+		shop.Cart(), shop.Product(), diary(), reviewBehavior(),
+	}, 1e6
 	if change != nil {
 		change(&cfg)
 	}
@@ -139,7 +143,8 @@ func (s *site) login(subject string, more map[string]any) string {
 func (s *site) ticket(subject, key string, lifetime time.Duration) string {
 	s.t.Helper()
 	text, err := ticket.Issue("backend", ticket.Ticket{
-		Actor: actors.ActorID{Kind: "diary", Key: key}, Methods: []string{"Write", "Read", "Who", "Fail"}, Subject: subject, Lifetime: lifetime,
+		Actor:   actors.ActorID{Kind: "diary", Key: key},
+		Methods: []string{"Write", "Read", "Who", "Fail"}, Subject: subject, Lifetime: lifetime,
 	})
 	s.must(err)
 	return text

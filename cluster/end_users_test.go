@@ -62,7 +62,8 @@ func TestHandlersSeeTheirCaller(t *testing.T) {
 		}
 	}
 	forged := &messages.CallerClaims{Claims: []*messages.CallerClaim{{Name: "org", Values: []string{"other"}}}}
-	reply := submitCall(t, s.dial(alice), &messages.Call{Kind: "diary", Key: "shared", Method: "Who", Query: true, Caller: "admin", Claims: forged})
+	reply := submitCall(t, s.dial(alice),
+		&messages.Call{Kind: "diary", Key: "shared", Method: "Who", Query: true, Caller: "admin", Claims: forged})
 	if !bytes.Contains(reply.GetPayload(), []byte(want)) {
 		t.Errorf("over a link: %v", reply)
 	}
@@ -145,23 +146,28 @@ func TestEndUsersHaveTheirOwnRequestIDs(t *testing.T) {
 	s.expect(bob, write("3"), http.StatusOK, `backend:x bob:x "`)
 	s.expect(s.ticket("bob", "shared", time.Hour), write("3"), http.StatusOK, `backend:x bob:x "`)
 	links := []*client.Client{s.dial(s.login("alice", map[string]any{"org": "new"})), s.dial(bob)}
-	if got, err := diaryWrite.Call(t.Context(), links[0], "shared", wrapperspb.String("x"), actors.Idempotent("1")); got.GetValue() != "alice:x " {
+	if got, err := diaryWrite.Call(t.Context(), links[0], "shared", wrapperspb.String("x"),
+		actors.Idempotent("1")); got.GetValue() != "alice:x " {
 		t.Errorf("a retry over a link: %v, %v", got, err)
 	}
 
 	// A known session is of no use to another user either.
 	session := bytes.Repeat([]byte{7}, 16)
 	call := func(sequence uint64) *messages.Call {
-		return &messages.Call{Kind: "diary", Key: "shared", Method: "Write", Request: &messages.RequestID{Client: session, Sequence: sequence, LowWater: 1}}
+		return &messages.Call{
+			Kind: "diary", Key: "shared", Method: "Write", Request: &messages.RequestID{Client: session, Sequence: sequence, LowWater: 1},
+		}
 	}
 	state := func(c *client.Client, sequence uint64) messages.OutcomeState {
-		o, err := c.Outcome(t.Context(), actors.Request{Kind: "diary", Key: "shared", Client: session, Sequence: sequence, LowWater: 1, Made: time.Now()})
+		o, err := c.Outcome(t.Context(),
+			actors.Request{Kind: "diary", Key: "shared", Client: session, Sequence: sequence, LowWater: 1, Made: time.Now()})
 		s.must(err)
 		return o.GetState()
 	}
 	submitCall(t, links[0], call(1))
 	got := fmt.Sprint(state(links[1], 1), state(links[1], 2), submitCall(t, links[0], call(2)).GetCode(), state(links[0], 1))
-	if want := "OUTCOME_STATE_FENCED OUTCOME_STATE_FENCED CODE_OK OUTCOME_STATE_COMMITTED"; got != want { //nolint:dupword // a list of values
+	//nolint:dupword // a list of values
+	if want := "OUTCOME_STATE_FENCED OUTCOME_STATE_FENCED CODE_OK OUTCOME_STATE_COMMITTED"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }
@@ -184,7 +190,8 @@ func TestTicketsOverHTTP(t *testing.T) {
 	s.must(s.Restart(t.Context(), "n1"))
 	ready(t, s.Local)
 	for node := range 3 {
-		live := httpRequest("GET "+diaries+"a%2F1/Who/live?ticket="+issued.Ticket+"&request=%22%22", "", "Accept", "text/event-stream", "Origin", "http://localhost:8080")
+		live := httpRequest("GET "+diaries+"a%2F1/Who/live?ticket="+issued.Ticket+"&request=%22%22",
+			"", "Accept", "text/event-stream", "Origin", "http://localhost:8080")
 		live.node = node
 		s.expect("", live, http.StatusOK, "{alice true map[groups:[a b] org:[acme]]}")
 		s.expect("", live, http.StatusOK, "Access-Control-Allow-Origin:[http://localhost:8080]")
@@ -201,7 +208,8 @@ func TestTicketsOverHTTP(t *testing.T) {
 	s.expect("admin", httpRequest("POST "+diaries+"alice/Who?ticket=42", `""`), http.StatusOK, "admin")
 	s.expect("", httpRequest("POST "+diaries+"alice/Who?ticket=admin", `""`), http.StatusUnauthorized, "")
 	s.expect("admin", httpRequest("GET /v1/access?ticket="+issued.Ticket, ""), http.StatusBadRequest, "only one")
-	s.reload(access.AddToken(s.file, access.Token{Name: "web", Hash: access.HashOf("web"), Grant: access.Grant{Roles: access.RoleList{"caller"}}}))
+	s.reload(access.AddToken(s.file,
+		access.Token{Name: "web", Hash: access.HashOf("web"), Grant: access.Grant{Roles: access.RoleList{"caller"}}}))
 	s.expect("web", issue(""), http.StatusForbidden, "--tickets")
 }
 
@@ -250,7 +258,9 @@ func TestLimitsOfEndUsers(t *testing.T) {
 			s.expect(alice, r, http.StatusTooManyRequests, "--user-streams")
 			s.expect(alice, r, http.StatusTooManyRequests, "Retry-After")
 		}
-		for _, poll := range []*messages.Call{linkCalls("alice", 8)[access.RouteLinkCall][2], linkCalls("alice", 8)[access.RouteLinkWatch][0]} {
+		for _, poll := range []*messages.Call{
+			linkCalls("alice", 8)[access.RouteLinkCall][2], linkCalls("alice", 8)[access.RouteLinkWatch][0],
+		} {
 			poll.TimeoutMs = 500
 			if !strings.Contains(submitCall(t, link, poll).GetMessage(), "--user-streams") {
 				t.Errorf("%v was not limited", poll)
@@ -283,7 +293,8 @@ func TestLimitsOfEndUsers(t *testing.T) {
 		for range 10 {
 			s.expect("backend", httpRequest("POST "+diaries+"alice/Read", `""`), http.StatusOK, "")
 		}
-		if _, text := s.do("admin", httpRequest("GET /metrics", "")); strings.Contains(text, `limited_total{limit="rate"} 0`) || !strings.Contains(text, `limited_total{limit="rate"}`) {
+		if _, text := s.do("admin", httpRequest("GET /metrics", "")); strings.Contains(text, `limited_total{limit="rate"} 0`) ||
+			!strings.Contains(text, `limited_total{limit="rate"}`) {
 			t.Error("the metric has not counted the rejections")
 		}
 	})
@@ -294,7 +305,8 @@ func TestStreamsEndWithTheirCredentials(t *testing.T) {
 	s := startSite(t, 1, func(c *Config) { c.APILimits.UserStreams = 100 })
 	issue := func(subject string, lifetime time.Duration) string {
 		text, err := ticket.Issue("admin", ticket.Ticket{
-			Actor: actors.ActorID{Kind: "diary", Key: "alice"}, Methods: []string{"Read"}, ReadState: true, Subject: subject, Lifetime: lifetime,
+			Actor: actors.ActorID{Kind: "diary", Key: "alice"}, Methods: []string{"Read"},
+			ReadState: true, Subject: subject, Lifetime: lifetime,
 		})
 		s.must(err)
 		return text
@@ -305,7 +317,10 @@ func TestStreamsEndWithTheirCredentials(t *testing.T) {
 		want  string
 	}{
 		{func() string { return issue("carol", 4*time.Second) }, func() {}, "has expired"},
-		{func() string { return s.login("alice", map[string]any{"groups": "members"}) }, func() { s.reload(access.RevokeUser(s.file, "alice")) }, "was revoked"},
+		{
+			func() string { return s.login("alice", map[string]any{"groups": "members"}) },
+			func() { s.reload(access.RevokeUser(s.file, "alice")) }, "was revoked",
+		},
 		{func() string { return issue("bob", 0) }, func() { _, err := access.Revoke(s.file, "admin"); s.reload(err) }, "was revoked"},
 	} {
 		token, ends := test.token(), make(chan string, 10)
@@ -362,18 +377,23 @@ func TestTicketsAreNeverRecorded(t *testing.T) {
 		c.Dir, c.TraceEndpoint, c.TraceSample, c.TraceKeys = dir, traces.server.URL, 1, true
 		c.Logger = slog.New(slog.NewTextHandler(log, &slog.HandlerOptions{Level: slog.LevelDebug}))
 	})
-	good, err := ticket.Issue("admin", ticket.Ticket{Actor: actors.ActorID{Kind: "diary", Key: "a"}, Methods: []string{"Write", "Fail"}, ReadState: true, Subject: "alice"})
+	good, err := ticket.Issue("admin", ticket.Ticket{
+		Actor: actors.ActorID{Kind: "diary", Key: "a"}, Methods: []string{"Write", "Fail"}, ReadState: true, Subject: "alice",
+	})
 	s.must(err)
 	parts := strings.Split(good, ".")
 	recorded := map[string]string{}
 	for _, text := range []string{good[:len(good)-4] + "AAAA", "x" + good, good + "&ticket=" + good, good} {
 		for _, line := range []string{
 			"POST " + diaries + "a/Write?", "POST " + diaries + "a/Fail?", "POST " + diaries + "b/Write?", "GET " + diaries + "a/history?",
-			"GET " + diaries + "a/history?limit=%zz&", "GET " + diaries + "a/watch?from=x&", "POST /v1/members/n1/drain?", "GET /v1/nothing?", "GET /assets?",
+			"GET " + diaries + "a/history?limit=%zz&", "GET " + diaries + "a/watch?from=x&",
+			"POST /v1/members/n1/drain?", "GET /v1/nothing?", "GET /assets?",
 			"GET /assets/?", "GET /?",
 		} {
 			for i, name := range []string{"ticket=", "%74icket="} { // history is forwarded from one of the nodes
-				_, response := s.do("", siteRequest{line: line + name + text, body: `"x"`, headers: []string{"Accept", "text/html"}, node: i})
+				_, response := s.do("", siteRequest{
+					line: line + name + text, body: `"x"`, headers: []string{"Accept", "text/html"}, node: i,
+				})
 				recorded["responses"] += response
 			}
 		}

@@ -214,9 +214,12 @@ func TestErasureLeavesNoTrace(t *testing.T) {
 	t.Parallel()
 	e, ctx := startEraser(t, 3, func(*Config) {}), t.Context()
 	client := e.Node("n1").Client()
-	down := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusInternalServerError) }))
+	down := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.WriteHeader(http.StatusInternalServerError)
+	}))
 	defer down.Close()
-	e.request(http.MethodPost, delivery.Path+"/create?name=crm", fmt.Sprintf(`{"kind":"person","url":%q,"secret":%q}`, down.URL, webhook.NewSecret().Text()), http.StatusOK, nil)
+	e.request(http.MethodPost, delivery.Path+"/create?name=crm",
+		fmt.Sprintf(`{"kind":"person","url":%q,"secret":%q}`, down.URL, webhook.NewSecret().Text()), http.StatusOK, nil)
 	small, large, deleted := "small-"+marker, "large-"+marker, "deleted-"+marker
 	for key, bytes := range map[string]int{small: 0, large: 100 << 10, deleted: 0, "bob": 100 << 10} {
 		for round := range 2 {
@@ -259,7 +262,8 @@ func TestErasureLeavesNoTrace(t *testing.T) {
 	checkGone := func() {
 		t.Helper()
 		var missing *actors.Error
-		if _, err := e.save(large, large+"0", 100<<10); !errors.As(err, &missing) || !missing.Committed || !strings.Contains(missing.Message, "erased") {
+		if _, err := e.save(large, large+"0", 100<<10); !errors.As(err, &missing) ||
+			!missing.Committed || !strings.Contains(missing.Message, "erased") {
 			t.Errorf("the retry of an erased command: %v", err)
 		}
 		if r := actors.RejectionOf(refuse()); r.GetCode() != "refused" || !strings.Contains(r.GetMessage(), "erased") {
@@ -286,7 +290,9 @@ func TestErasureLeavesNoTrace(t *testing.T) {
 	}
 	checkGone()
 	e.awaitPending("down n3")
-	for _, path := range []string{api.FailingPath, api.TasksPath + "?node=n1", api.TasksPath + "?node=n2", delivery.Path + "/show?name=crm"} {
+	for _, path := range []string{
+		api.FailingPath, api.TasksPath + "?node=n1", api.TasksPath + "?node=n2", delivery.Path + "/show?name=crm",
+	} {
 		if text := e.request(http.MethodGet, path, "", http.StatusOK, nil); strings.Contains(text, marker) {
 			t.Errorf("GET %s: %s", path, text)
 		}

@@ -73,7 +73,8 @@ func TestOperatorHandlesFailingWork(t *testing.T) {
 		return listed.Total == 1 && failing(http.MethodGet, "?kind=order").Total == 2
 	})
 	w := listed.Work[0]
-	if w.Type != "timer" || w.Actor != "order/a" || w.Method != "Charge" || string(w.Request) != `"paid"` || !strings.Contains(w.Reason, "unknown currency") {
+	if w.Type != "timer" || w.Actor != "order/a" || w.Method != "Charge" ||
+		string(w.Request) != `"paid"` || !strings.Contains(w.Reason, "unknown currency") {
 		t.Errorf("listed: %+v", w)
 	}
 	for _, query := range []string{"", "?id=x", "?id=9999-000000000000", "?all=true&id=" + w.ID, "?all=true&kind="} {

@@ -48,7 +48,8 @@ func (b *bitFlips) write(key int) {
 	round := b.acked[key].Load() + 1
 	request := &registerpb.WriteRequest{Value: flipValue(key, round)}
 	for b.t.Context().Err() == nil {
-		_, err := register.Write.Call(b.t.Context(), b.Nodes()[int(round)%3].Client(), fmt.Sprint(key), request, actors.Idempotent(fmt.Sprint(key, ".", round)))
+		_, err := register.Write.Call(b.t.Context(), b.Nodes()[int(round)%3].Client(),
+			fmt.Sprint(key), request, actors.Idempotent(fmt.Sprint(key, ".", round)))
 		if err == nil {
 			b.acked[key].Store(round)
 			b.writes.Add(1)

@@ -35,7 +35,8 @@ func splitAt(t *testing.T, n *Node, starts ...uint64) {
 		table := n.engine.Table()
 		if ring.AssignmentOf(table, starts[0]).GetShared() {
 			// It is rejected if the table has changed.
-			_, _ = n.operations().ChangeTable(t.Context(), ringowner.Split.Name(), &messages.SplitRequest{Epoch: table.GetEpoch(), Starts: starts})
+			_, _ = n.operations().ChangeTable(t.Context(), ringowner.Split.Name(),
+				&messages.SplitRequest{Epoch: table.GetEpoch(), Starts: starts})
 			return false
 		}
 		return !slices.ContainsFunc(table.GetAssignments(), (*messages.Assignment).GetSplitting)

@@ -82,7 +82,8 @@ func TestHandlerServesTheAPI(t *testing.T) {
 		if status, text := fetch(t, server.Client(), base+"/v1/actors/counter/a%2Fb/Add", `{"delta":1}`); status != 200 {
 			t.Errorf("a call under %q: %d %s", prefix, status, text)
 		}
-		if status, text := fetch(t, server.Client(), base+"/", "", "Accept", "text/html"); status != 200 || !strings.Contains(text, `src="./assets/`) {
+		if status, text := fetch(t, server.Client(), base+"/", "", "Accept", "text/html"); status != 200 ||
+			!strings.Contains(text, `src="./assets/`) {
 			t.Errorf("the dashboard under %q: %d %.300s", prefix, status, text)
 		}
 		if status, _ := fetch(t, server.Client(), base+"/assets/licenses.txt", ""); status != 200 {
@@ -92,8 +93,10 @@ func TestHandlerServesTheAPI(t *testing.T) {
 			t.Errorf("a call of another site's page under %q: %d", prefix, status)
 		}
 		for _, protocol := range []connect.ClientOption{connect.WithGRPC(), connect.WithProtoJSON()} {
-			read := connect.NewClient[messages.ReadRequest, messages.ReadResponse](&http.Client{Transport: h2c}, base+"/ringmaster.ActorService/Read", protocol)
-			if _, err := read.CallUnary(within(t, patience), connect.NewRequest(&messages.ReadRequest{Kind: "counter", Key: "a/b"})); err != nil {
+			read := connect.NewClient[messages.ReadRequest, messages.ReadResponse](&http.Client{Transport: h2c},
+				base+"/ringmaster.ActorService/Read", protocol)
+			_, err := read.CallUnary(within(t, patience), connect.NewRequest(&messages.ReadRequest{Kind: "counter", Key: "a/b"}))
+			if err != nil {
 				t.Errorf("an RPC under %q: %v", prefix, err)
 			}
 		}
@@ -209,7 +212,8 @@ func TestHandlerKeepsAccessControl(t *testing.T) {
 		t.Fatal(err)
 	}
 	secret, hash := access.NewToken()
-	if err := access.PutToken(cfg.AccessFile, access.Token{Name: "web", Hash: hash, Grant: access.Grant{Roles: access.RoleList{access.RoleCaller}}}); err != nil {
+	if err := access.PutToken(cfg.AccessFile,
+		access.Token{Name: "web", Hash: hash, Grant: access.Grant{Roles: access.RoleList{access.RoleCaller}}}); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := nodes[0].ReloadAccess(); err != nil {
@@ -239,7 +243,10 @@ func TestHandlerKeepsAccessControl(t *testing.T) {
 		{"a caller's token", admin, plain + call, secret, 200},
 		{"a caller that administers", admin, plain + administer, secret, 403},
 		{"a certificate", admin, secure + call, "", 200},
-		{"the node's TLS configuration", admin, embed(t, nodes[0], cfg.Certificates.Server(tls.VerifyClientCertIfGiven)).URL + call, "", 200},
+		{
+			"the node's TLS configuration", admin,
+			embed(t, nodes[0], cfg.Certificates.Server(tls.VerifyClientCertIfGiven)).URL + call, "", 200,
+		},
 		{"a foreign certificate", outsider, secure + call, "", 401},
 		{"a foreign certificate and a token", outsider, secure + call, secret, 200},
 		{"no roles, no certificate", admin, openPlain + call, "", 401},

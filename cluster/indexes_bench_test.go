@@ -160,7 +160,8 @@ func (x *indexBench) rowsOf(space uint64, members []int, withIndex bool) (ops []
 		x.check(err)
 		id := actors.ActorID{Kind: "lookup", Key: benchKey(i)}
 		ops = append(ops, rows.PutMessage(rows.ActorKey(space, id), &messages.ActorRow{State: state, Version: 1, BehaviorVersion: 1}))
-		entries = append(entries, rows.Op{Key: rows.Key(space, rows.IndexEntryKey(id.Kind, index.Entry(email.ID, email.Fields, id.Key, state)))})
+		entries = append(entries,
+			rows.Op{Key: rows.Key(space, rows.IndexEntryKey(id.Kind, index.Entry(email.ID, email.Fields, id.Key, state)))})
 	}
 	if !withIndex {
 		return ops
@@ -173,7 +174,8 @@ func (x *indexBench) rowsOf(space uint64, members []int, withIndex bool) (ops []
 // BenchmarkIndexLookup measures linearizable lookups of random values by a client over TCP.
 func BenchmarkIndexLookup(b *testing.B) {
 	x := startIndexBench(b, DefaultPartitions, cmp.Or(*indexDir, b.TempDir()))
-	if _, err := x.Nodes()[0].Client().ReadActor(b.Context(), actors.ActorID{Kind: "lookup", Key: benchKey(*indexedActors - 1)}); actors.CodeOf(err) == actors.CodeNotFound {
+	if _, err := x.Nodes()[0].Client().ReadActor(b.Context(),
+		actors.ActorID{Kind: "lookup", Key: benchKey(*indexedActors - 1)}); actors.CodeOf(err) == actors.CodeNotFound {
 		x.fill(true)
 	}
 	c, err := client.Dial(b.Context(), x.Addrs())

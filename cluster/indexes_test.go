@@ -31,10 +31,11 @@ func setProfile(kind string) actors.Command[*userspb.User, *userspb.Empty] {
 
 // profile is a behavior whose state is its last request.
 func profile(kind string, indexes ...actors.Option) *actors.Behavior {
-	return actors.Define(kind, append(indexes, actors.On(setProfile(kind), func(tx *actors.Tx[*userspb.User], m *userspb.User) (*userspb.Empty, error) {
-		tx.State = m
-		return nil, nil
-	}))...)
+	return actors.Define(kind,
+		append(indexes, actors.On(setProfile(kind), func(tx *actors.Tx[*userspb.User], m *userspb.User) (*userspb.Empty, error) {
+			tx.State = m
+			return nil, nil
+		}))...)
 }
 
 // profiles is a cluster, and the ages that its actors should have.
@@ -238,10 +239,12 @@ func TestFindOverGRPC(t *testing.T) {
 	find := connect.NewClient[messages.FindRequest, messages.FindResponse](
 		&http.Client{Transport: transport}, "http://"+p.Addrs()[0]+"/ringmaster.ActorService/Find", connect.WithGRPC())
 	request := &messages.FindRequest{Kind: "profile", Where: "age = 1", Count: true, MaxLagMs: uint32(time.Minute.Milliseconds())}
-	if got, err := find.CallUnary(within(t, patience), connect.NewRequest(request)); err != nil || got.Msg.GetCount() != 3 || got.Msg.GetMaxAgeMs() == 0 {
+	if got, err := find.CallUnary(within(t, patience), connect.NewRequest(request)); err != nil ||
+		got.Msg.GetCount() != 3 || got.Msg.GetMaxAgeMs() == 0 {
 		t.Errorf("got %v, %v; want 3 actors and an age", got, err)
 	}
-	if _, err := find.CallUnary(within(t, patience), connect.NewRequest(&messages.FindRequest{Kind: "profile"})); connect.CodeOf(err) != connect.CodeInvalidArgument {
+	if _, err := find.CallUnary(within(t, patience),
+		connect.NewRequest(&messages.FindRequest{Kind: "profile"})); connect.CodeOf(err) != connect.CodeInvalidArgument {
 		t.Errorf("without a filter: %v", err)
 	}
 }

@@ -120,7 +120,8 @@ func TestInvalidFaultsAreRejected(t *testing.T) {
 	cfg.AllowChaos = true
 	n := startNode(t, cfg)
 	for _, body := range []string{
-		``, `{`, `[]`, `{} {}`, `{"typo":1}`, `{"links":[{}]}`, `{"links":[{"to":"n2","loss_percent":101}]}`, `{"links":[{"to":"n2","delay_ms":-1}]}`,
+		``, `{`, `[]`, `{} {}`, `{"typo":1}`, `{"links":[{}]}`,
+		`{"links":[{"to":"n2","loss_percent":101}]}`, `{"links":[{"to":"n2","delay_ms":-1}]}`,
 		`{"links":[{"to":"n2","plane":"x"}]}`, `{"disk_slow_ms":60001}`, `{"clock_drift_ppm":-1000000}`, `{"for_ms":-1}`,
 	} {
 		status, answer := chaosRequest(t, n, http.MethodPost, body)

@@ -43,7 +43,8 @@ func TestIdempotencyKeyInBothSpellings(t *testing.T) {
 			t.Errorf("outcome of another method: %v", err)
 		}
 	}
-	if _, err := remote.Outcome(ctx, actors.Request{Kind: "feed", Key: "c", Client: wire.KeyRequestID("feed", "c", "k").GetClient()}); err != nil {
+	if _, err := remote.Outcome(ctx,
+		actors.Request{Kind: "feed", Key: "c", Client: wire.KeyRequestID("feed", "c", "k").GetClient()}); err != nil {
 		t.Fatal(err)
 	}
 	_, err := say.Call(ctx, remote, "c", five, actors.Idempotent(`"k"`))

@@ -19,10 +19,11 @@ import (
 func TestUpgradeAddsAKind(t *testing.T) {
 	t.Parallel()
 	redeem := actors.NewCommand[*wrapperspb.Int64Value, *wrapperspb.Int64Value]("coupon", "Redeem")
-	coupon := actors.Define("coupon", actors.On(redeem, func(tx *actors.Tx[*wrapperspb.Int64Value], m *wrapperspb.Int64Value) (*wrapperspb.Int64Value, error) {
-		tx.State.Value += m.GetValue()
-		return tx.State, nil
-	}))
+	coupon := actors.Define("coupon",
+		actors.On(redeem, func(tx *actors.Tx[*wrapperspb.Int64Value], m *wrapperspb.Int64Value) (*wrapperspb.Int64Value, error) {
+			tx.State.Value += m.GetValue()
+			return tx.State, nil
+		}))
 	cfg := testConfig(t)
 	cfg.Behaviors = []*actors.Behavior{aged(1, nil)}
 	l := startLocal(t, 3, cfg)

@@ -116,7 +116,8 @@ func TestUpgradeToLevel4(t *testing.T) {
 	testkit.Slow(t)
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "level4")
-	if m, err := operatorOf(t, startLocal(t, 1, testConfig(t))).Backup(t.Context(), BackupConfig{Path: path}); err != nil || m.GetFormat() != 4 {
+	if m, err := operatorOf(t, startLocal(t, 1, testConfig(t))).Backup(t.Context(),
+		BackupConfig{Path: path}); err != nil || m.GetFormat() != 4 {
 		t.Fatalf("the backup of a new cluster has format %d, want 4: %v", m.GetFormat(), err)
 	}
 	for _, old := range []uint32{ring.FirstLevel, ring.Level2, ring.Level3} {
@@ -148,11 +149,13 @@ func TestUpgradeToLevel4(t *testing.T) {
 				t.Errorf("before finalizing, %s uses level %d and its store has level %d, want %d", n.Name(), used, marked, old)
 			}
 		}
-		if _, err := operatorOf(t, l).Restore(t.Context(), RestoreConfig{Path: path}); err == nil || !strings.Contains(err.Error(), "upgrade finalize") {
+		if _, err := operatorOf(t, l).Restore(t.Context(), RestoreConfig{Path: path}); err == nil ||
+			!strings.Contains(err.Error(), "upgrade finalize") {
 			t.Errorf("restore at level %d: %v", old, err)
 		}
 		waitFor(t, "level 4", func() bool {
-			request, _ := http.NewRequestWithContext(within(t, patience), http.MethodPost, "http://"+l.Addrs()[0]+api.FinalizePath, http.NoBody)
+			request, _ := http.NewRequestWithContext(within(t, patience),
+				http.MethodPost, "http://"+l.Addrs()[0]+api.FinalizePath, http.NoBody)
 			request.Close = true
 			response, err := http.DefaultClient.Do(request)
 			return err == nil && response.Body.Close() == nil && ring.Allows(newest(l.Nodes()), ring.Level4)

@@ -31,7 +31,8 @@ type lister func(context.Context, actors.ListQuery) (*actors.ListPage, error)
 func httpLister(t *testing.T, web *http.Client, addr string) lister {
 	return func(_ context.Context, q actors.ListQuery) (*actors.ListPage, error) {
 		query := url.Values{
-			"prefix": {q.Prefix}, "after": {q.After}, "limit": {fmt.Sprint(q.Limit)}, "states": {fmt.Sprint(q.States)}, "count": {fmt.Sprint(q.CountOnly)},
+			"prefix": {q.Prefix}, "after": {q.After}, "limit": {fmt.Sprint(q.Limit)},
+			"states": {fmt.Sprint(q.States)}, "count": {fmt.Sprint(q.CountOnly)},
 			"order": {map[bool]string{false: "asc", true: "desc"}[q.Descending]},
 		}
 		if q.Where != "" {
@@ -51,7 +52,9 @@ func httpLister(t *testing.T, web *http.Client, addr string) lister {
 		}
 		page := &actors.ListPage{Next: view.Next, Total: view.Count}
 		for _, l := range view.Actors {
-			a, state := &messages.ListedActor{Key: l.Key, Version: l.Version, StateBytes: l.StateBytes, BehaviorVersion: l.BehaviorVersion}, &userspb.User{}
+			a, state := &messages.ListedActor{
+				Key: l.Key, Version: l.Version, StateBytes: l.StateBytes, BehaviorVersion: l.BehaviorVersion,
+			}, &userspb.User{}
 			if l.IndexedValues != nil {
 				a.Values = l.Values
 			}
@@ -69,10 +72,12 @@ func httpLister(t *testing.T, web *http.Client, addr string) lister {
 }
 
 func grpcLister(web *http.Client, addr string) lister {
-	search := connect.NewClient[messages.SearchRequest, messages.SearchResponse](web, "http://"+addr+"/ringmaster.ActorService/Search", connect.WithGRPC())
+	search := connect.NewClient[messages.SearchRequest, messages.SearchResponse](web,
+		"http://"+addr+"/ringmaster.ActorService/Search", connect.WithGRPC())
 	return func(ctx context.Context, q actors.ListQuery) (*actors.ListPage, error) {
 		got, err := search.CallUnary(ctx, connect.NewRequest(&messages.SearchRequest{
-			Kind: q.Kind, Prefix: q.Prefix, Where: q.Where, After: q.After, Limit: uint32(q.Limit), Descending: q.Descending, States: q.States, Count: q.CountOnly,
+			Kind: q.Kind, Prefix: q.Prefix, Where: q.Where, After: q.After, Limit: uint32(q.Limit),
+			Descending: q.Descending, States: q.States, Count: q.CountOnly,
 		}))
 		if err != nil {
 			return nil, err
@@ -87,7 +92,8 @@ func (p *profiles) listers() map[string]lister {
 	p.t.Cleanup(transport.CloseIdleConnections)
 	web, addr := &http.Client{Transport: transport}, p.Addrs()[0]
 	return map[string]lister{
-		"link": p.client.ListActors, "embedded": p.Nodes()[0].Client().ListActors, "HTTP": httpLister(p.t, web, addr), "gRPC": grpcLister(web, addr),
+		"link": p.client.ListActors, "embedded": p.Nodes()[0].Client().ListActors,
+		"HTTP": httpLister(p.t, web, addr), "gRPC": grpcLister(web, addr),
 	}
 }
 
@@ -124,7 +130,9 @@ func TestAllClientsListAlike(t *testing.T) {
 		}
 	}
 	for i := range 60 {
-		set(fmt.Sprint("p", i), &userspb.User{Country: []string{"AU", "FR", "NZ"}[rng.IntN(3)], Age: rng.Int32N(9), PendingEmail: strings.Repeat("x", rng.IntN(3000))})
+		set(fmt.Sprint("p", i), &userspb.User{
+			Country: []string{"AU", "FR", "NZ"}[rng.IntN(3)], Age: rng.Int32N(9), PendingEmail: strings.Repeat("x", rng.IntN(3000)),
+		})
 	}
 	waitFor(t, "the index", func() bool {
 		_, err := actors.CountWhere(within(t, patience), p.client, "profile", "country = NZ")
@@ -223,10 +231,12 @@ func TestListedStatesNeedThePermissionToReadThem(t *testing.T) {
 	s.expect("admin", search, http.StatusOK, "google.protobuf.StringValue")
 	s.expect("viewer", search, http.StatusForbidden, "")
 	link := s.dial("viewer")
-	if page, err := link.ListActors(within(t, patience), actors.ListQuery{Kind: "diary", Descending: true}); err != nil || len(page.Actors) != 1 || page.Actors[0].GetState() != nil {
+	if page, err := link.ListActors(within(t, patience), actors.ListQuery{Kind: "diary", Descending: true}); err != nil ||
+		len(page.Actors) != 1 || page.Actors[0].GetState() != nil {
 		t.Errorf("a list over a link: %v, %v", page, err)
 	}
-	if page, err := link.ListActors(within(t, patience), actors.ListQuery{Kind: "diary", States: true}); actors.CodeOf(err) != messages.Code_CODE_FORBIDDEN {
+	if page, err := link.ListActors(within(t, patience),
+		actors.ListQuery{Kind: "diary", States: true}); actors.CodeOf(err) != messages.Code_CODE_FORBIDDEN {
 		t.Errorf("states over a link: %v, %v", page, err)
 	}
 }

@@ -184,7 +184,8 @@ func TestLiveRepliesStayWithTheirCallers(t *testing.T) {
 	secrets := map[string]string{}
 	for _, name := range []string{"ann", "bob", "eve"} {
 		secret, hash := access.NewToken()
-		if err := access.PutToken(cfg.AccessFile, access.Token{Name: name, Hash: hash, Grant: access.Grant{Roles: access.RoleList{access.RoleCaller}}}); err != nil {
+		if err := access.PutToken(cfg.AccessFile,
+			access.Token{Name: name, Hash: hash, Grant: access.Grant{Roles: access.RoleList{access.RoleCaller}}}); err != nil {
 			t.Fatal(err)
 		}
 		secrets[name] = secret
@@ -283,14 +284,16 @@ func TestLiveQueriesAndWaitsSurviveFailovers(t *testing.T) {
 		}
 		expectLive(t, fmt.Sprintf(`"%d"`, value), streams[round%len(streams)])
 		waitFor(t, "tea in the cart", func() bool {
-			_, err := carts.AddItem(ctx, &shoppb.AddItemRequest{Customer: "c", Product: "tea", Quantity: 1}, actors.Idempotent(strconv.Itoa(round)))
+			_, err := carts.AddItem(ctx, &shoppb.AddItemRequest{Customer: "c", Product: "tea", Quantity: 1},
+				actors.Idempotent(strconv.Itoa(round)))
 			return err == nil
 		})
 	}
 }
 
 func waitOverHTTP(ctx context.Context, web *http.Client, address, key string, value int) error {
-	request, err := http.NewRequestWithContext(ctx, http.MethodPost, fmt.Sprintf("http://%s/v1/actors/counter/%s/Get?until=value=%d", address, key, value), nil)
+	request, err := http.NewRequestWithContext(ctx, http.MethodPost,
+		fmt.Sprintf("http://%s/v1/actors/counter/%s/Get?until=value=%d", address, key, value), nil)
 	if err != nil {
 		return err
 	}

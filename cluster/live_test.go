@@ -168,7 +168,8 @@ func TestWaitUntilEnds(t *testing.T) {
 
 	ctx, cancel := context.WithCancel(t.Context())
 	last, err := parcelStatus.WaitUntil(ctx, c, "a", nil, func(*wrapperspb.Int64Value) bool { cancel(); return false })
-	if last.GetValue() != 7 || !errors.Is(err, context.Canceled) || !strings.Contains(err.Error(), "Status of parcel/a has not met the condition") {
+	if last.GetValue() != 7 || !errors.Is(err, context.Canceled) ||
+		!strings.Contains(err.Error(), "Status of parcel/a has not met the condition") {
 		t.Errorf("canceled: got %v, %v", last, err)
 	}
 	unknown := actors.NewQuery[*emptypb.Empty, *wrapperspb.Int64Value]("parcel", "Missing")

@@ -65,7 +65,8 @@ func StartLocal(ctx context.Context, n int, cfg Config) (*Local, error) {
 		case err != nil:
 			return nil, fmt.Errorf("Dir (--data-dir): %w", err)
 		case n < held:
-			return nil, fmt.Errorf("cannot start %d nodes: %s holds the data of %d nodes; start all %d, or choose another directory", n, cfg.Dir, held, held)
+			return nil, fmt.Errorf("cannot start %d nodes: %s holds the data of %d nodes; start all %d, or choose another directory",
+				n, cfg.Dir, held, held)
 		}
 	}
 	l := &Local{}

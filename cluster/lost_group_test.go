@@ -90,7 +90,8 @@ func TestLostGroup(t *testing.T) {
 			from, to string
 			amount   int64
 		}{{gone, kept, 5}, {gone, kept, 5}, {kept, gone, 1}} {
-			if _, err := bank.Transfer.Call(within(t, patience), n.Client(), step.from, &bankpb.TransferRequest{To: step.to, Amount: step.amount}); err != nil {
+			if _, err := bank.Transfer.Call(within(t, patience), n.Client(), step.from,
+				&bankpb.TransferRequest{To: step.to, Amount: step.amount}); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -134,10 +135,12 @@ func TestLostGroup(t *testing.T) {
 		t.Fatal(err)
 	}
 	waitFor(t, "the alert", func() bool { return reportsAlert(t, left, "partitions_lost") })
-	if got := httpText(t, http.MethodGet, left, "/v1/actors/account"); !strings.HasPrefix(got, "503") || !strings.Contains(got, "--partial") {
+	if got := httpText(t, http.MethodGet, left, "/v1/actors/account"); !strings.HasPrefix(got, "503") ||
+		!strings.Contains(got, "--partial") {
 		t.Errorf("a list of all accounts: %s", got)
 	}
-	if got := httpText(t, http.MethodGet, left, "/v1/actors/account?partial=true"); !strings.Contains(got, `"`+kept+`"`) || !strings.Contains(got, ring.Ranges(lost)) {
+	if got := httpText(t, http.MethodGet, left, "/v1/actors/account?partial=true"); !strings.Contains(got, `"`+kept+`"`) ||
+		!strings.Contains(got, ring.Ranges(lost)) {
 		t.Errorf("a partial list: %s", got)
 	}
 	partial := filepath.Join(t.TempDir(), "partial")
@@ -163,7 +166,8 @@ func TestLostGroup(t *testing.T) {
 	}
 
 	fresh := startLocal(t, 1, func() Config { c := vaultConfig(t); c.Partitions = cfg.Partitions; return c }())
-	if _, err := operatorOf(t, fresh).Restore(t.Context(), RestoreConfig{Path: partial}); err == nil || !strings.Contains(err.Error(), "--partial") {
+	if _, err := operatorOf(t, fresh).Restore(t.Context(), RestoreConfig{Path: partial}); err == nil ||
+		!strings.Contains(err.Error(), "--partial") {
 		t.Fatalf("the restore of a partial backup: %v", err)
 	}
 	if _, err := operatorOf(t, fresh).Restore(t.Context(), RestoreConfig{Path: partial, Partial: true}); err != nil {

@@ -42,7 +42,8 @@ func TestCallsSucceedWithLittleMemory(t *testing.T) {
 		callers.Go(func() {
 			key := strconv.Itoa(i)
 			if i%4 == 0 {
-				resp, err := http.Post("http://"+n.Addr()+"/v1/actors/register/"+key+"/Write", "application/json", strings.NewReader(`{"value":"`+large+`"}`))
+				resp, err := http.Post("http://"+n.Addr()+"/v1/actors/register/"+key+"/Write",
+					"application/json", strings.NewReader(`{"value":"`+large+`"}`))
 				if err != nil {
 					t.Error(err)
 					return

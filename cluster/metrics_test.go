@@ -21,7 +21,8 @@ func TestMetricsAreShownAndWellNamed(t *testing.T) {
 		`ringmaster_build_info{go="go1.`, `ringmaster_fsync_duration_seconds_count`, `ringmaster_fsync_batch_writes_bucket`,
 		`ringmaster_members{state="alive"} 1`, `ringmaster_links{state="up"} 0`, `ringmaster_calls_total`,
 		`ringmaster_ring_epoch `, `ringmaster_moves_under_way 0`, `ringmaster_member_standings{standing="drained"} 0`,
-		`ringmaster_replicas{role="master"} `, `ringmaster_partitions_under_replicated `, `ringmaster_failure_tolerance_nodes 0`, `ringmaster_missing_replicas 0`, `ringmaster_ring_owner_events_total{event="activated"} 1`,
+		`ringmaster_replicas{role="master"} `, `ringmaster_partitions_under_replicated `, `ringmaster_failure_tolerance_nodes 0`,
+		`ringmaster_missing_replicas 0`, `ringmaster_ring_owner_events_total{event="activated"} 1`,
 	} {
 		waitFor(t, "/metrics to show "+want, func() bool { return strings.Contains(httpText(t, http.MethodGet, n, "/metrics"), want) })
 	}

@@ -185,7 +185,8 @@ func TestDashboardsAndRulesMatchTheMetrics(t *testing.T) {
 	}
 
 	for expr, want := range map[string]int{
-		`ringmaster_nothing`: 1, `ringmaster_members{shade="red"}`: 1, `sum by (job, zone) (ringmaster_members{state="failed"})`: 1, `up`: 0,
+		`ringmaster_nothing`: 1, `ringmaster_members{shade="red"}`: 1,
+		`sum by (job, zone) (ringmaster_members{state="failed"})`: 1, `up`: 0,
 	} {
 		if got := (query{"", expr, ""}).problems(metrics); len(got) != want {
 			t.Errorf("%s has the problems %q in %q", expr, got, slices.Collect(maps.Keys(metrics)))

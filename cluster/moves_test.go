@@ -96,7 +96,8 @@ func (l *traffic) end(client *Client) {
 		got, err := counter.Get.Call(ctx, client, key, &counterpb.GetRequest{})
 		cancel()
 		if err != nil || got.GetValue() < l.sure[key] || got.GetValue() > l.sure[key]+l.maybe[key] {
-			l.t.Errorf("%s is %d, %v; %d calls were acknowledged and %d have an unknown outcome", key, got.GetValue(), err, l.sure[key], l.maybe[key])
+			l.t.Errorf("%s is %d, %v; %d calls were acknowledged and %d have an unknown outcome",
+				key, got.GetValue(), err, l.sure[key], l.maybe[key])
 		}
 		total += l.sure[key]
 	}
@@ -198,7 +199,8 @@ func TestThreeToFourToThree(t *testing.T) {
 	eventuallySettled(t, "four nodes", 3, append(l.Nodes(), fourth)...)
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
-	if _, err := l.Node("n2").backend().Stand(ctx, &messages.StandRequest{Node: "n4", State: messages.StandingState_STANDING_STATE_LEAVING, Reason: "test"}); err != nil {
+	if _, err := l.Node("n2").backend().Stand(ctx,
+		&messages.StandRequest{Node: "n4", State: messages.StandingState_STANDING_STATE_LEAVING, Reason: "test"}); err != nil {
 		t.Fatal(err)
 	}
 	eventuallySettled(t, "three nodes again", 3, l.Nodes()...)

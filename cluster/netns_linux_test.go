@@ -141,7 +141,8 @@ func inRouter(t *testing.T) (lab, bool) {
 	l := makeLab(t)
 	ctx, cancel := context.WithTimeout(t.Context(), 8*time.Minute)
 	defer cancel()
-	child := exec.CommandContext(ctx, "ip", "netns", "exec", l.router, os.Args[0], "-test.run", "^"+t.Name()+"$", "-test.v", "-test.timeout", "7m")
+	child := exec.CommandContext(ctx, "ip", "netns", "exec", l.router, os.Args[0],
+		"-test.run", "^"+t.Name()+"$", "-test.v", "-test.timeout", "7m")
 	child.Env = append(os.Environ(), routerVariable+"="+l.router)
 	child.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGTERM}
 	child.Cancel = func() error { return child.Process.Signal(syscall.SIGTERM) }

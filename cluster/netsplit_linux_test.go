@@ -278,7 +278,8 @@ func (s split) probe(t *testing.T, probes map[uint64]string) {
 	served, refused, slowest, said := 0, 0, time.Duration(0), ""
 	each(probes, 2*refuseWithin, func(i int, p uint64, a answer) {
 		if wrong := s.misplaced(i, copies[p], a); wrong != "" {
-			t.Errorf("partition %d (copies on %v) at n%d: %s: %d %s %q after %v", p, copies[p], i, wrong, a.status, a.problem.Code, a.problem.Message, a.took)
+			t.Errorf("partition %d (copies on %v) at n%d: %s: %d %s %q after %v",
+				p, copies[p], i, wrong, a.status, a.problem.Code, a.problem.Message, a.took)
 		}
 		if a.served() {
 			served++

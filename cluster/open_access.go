@@ -62,7 +62,8 @@ func checkNoRoles(dir string) error {
 	file := filepath.Join(dir, accessHistoryFile)
 	if _, err := os.Stat(file); dir != "" && err == nil {
 		return fmt.Errorf("%w: this node had an access file and has none now, so it would accept revoked clients; "+
-			"copy access.yaml from another node to --certs-dir, or set AccessFile (--access-file). To turn roles off, delete %s", ErrConfig, file)
+			"copy access.yaml from another node to --certs-dir, or set AccessFile (--access-file). To turn roles off, delete %s",
+			ErrConfig, file)
 	}
 	return nil
 }

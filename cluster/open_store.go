@@ -61,7 +61,8 @@ func (p *parts) identify(table *messages.Table) {
 	}
 	p.logger = p.logger.With("node", name)
 	if cert := p.trust.Certificate(); cert != nil && cert.VerifyHostname(id.GetNodeId()) != nil && cert.VerifyHostname(name) != nil {
-		p.logger.Warn("the certificate is not valid for this node's name, so other nodes will reject it; set --name to a name in the certificate, or create one with 'ringmaster certs node'",
+		p.logger.Warn("the certificate is not valid for this node's name, so other nodes will reject it; "+
+			"set --name to a name in the certificate, or create one with 'ringmaster certs node'",
 			"certificate", cert.Subject.String(), "names", cert.DNSNames)
 	}
 }

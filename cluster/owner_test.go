@@ -37,7 +37,8 @@ func TestQuestionsToTheRingOwnerOutlastItsTransfer(t *testing.T) {
 	owner := func() string { return nodes[0].engine.Route().GetMasters()[ring.SystemPartition] }
 	var first string
 	waitFor(t, "a ring owner", func() bool { first = owner(); return first != "" })
-	if _, err := nodes[0].backend().Stand(ctx, &messages.StandRequest{Node: first, State: messages.StandingState_STANDING_STATE_DRAINED}); err != nil {
+	if _, err := nodes[0].backend().Stand(ctx,
+		&messages.StandRequest{Node: first, State: messages.StandingState_STANDING_STATE_DRAINED}); err != nil {
 		t.Fatal(err)
 	}
 	waitFor(t, "another ring owner", func() bool { now := owner(); return now != "" && now != first })

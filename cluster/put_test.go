@@ -30,7 +30,8 @@ func putStep(t *testing.T, c actors.Client, method, actor, idempotencyKey string
 	kind, key, _ := strings.Cut(actor, "/")
 	payload, _ := proto.Marshal(step)
 	reply, err := c.Invoke(within(t, patience), actors.Invocation{
-		Actor: actors.ActorID{Kind: kind, Key: key}, Method: method, Query: method == messages.MethodCompare, Payload: payload, IdempotencyKey: idempotencyKey,
+		Actor: actors.ActorID{Kind: kind, Key: key}, Method: method,
+		Query: method == messages.MethodCompare, Payload: payload, IdempotencyKey: idempotencyKey,
 	})
 	result := &messages.PutResult{}
 	return result, errors.Join(err, proto.Unmarshal(reply, result))
@@ -49,7 +50,9 @@ func TestPutIsAnOrdinaryTurn(t *testing.T) {
 	testkit.Slow(t)
 	t.Parallel()
 	cfg := testConfig(t)
-	cfg.Dir, cfg.Behaviors = t.TempDir(), []*actors.Behavior{feed(), aged(2, &atomic.Int64{}), profile("profile", actors.Index("age")), reviewBehavior()}
+	cfg.Dir, cfg.Behaviors = t.TempDir(), []*actors.Behavior{
+		feed(), aged(2, &atomic.Int64{}), profile("profile", actors.Index("age")), reviewBehavior(),
+	}
 	p := &profiles{Local: startLocal(t, 1, cfg), t: t, dir: cfg.Dir, ages: map[string]int{}}
 	p.client = dialParcels(t, p.Addrs())
 	c, ctx := p.client, within(t, patience)
@@ -58,7 +61,8 @@ func TestPutIsAnOrdinaryTurn(t *testing.T) {
 		for i := range 12 {
 			key := fmt.Sprint("u", i)
 			p.ages[key] = (i + 7*round) % 11
-			if got := mustPut(t, c, "profile/"+key, replacing(&userspb.User{Age: int32(p.ages[key])}, 0)); got.GetCreated() != (round == 0) {
+			got := mustPut(t, c, "profile/"+key, replacing(&userspb.User{Age: int32(p.ages[key])}, 0))
+			if got.GetCreated() != (round == 0) {
 				t.Errorf("%s in round %d: %v", key, round, got)
 			}
 		}
@@ -71,7 +75,8 @@ func TestPutIsAnOrdinaryTurn(t *testing.T) {
 	step := replacing(&pb.Counter{Value: 40}, 0)
 	step.Entries = []*messages.BucketWrite{{Bucket: "numbers", Key: []byte("9")}}
 	for range 2 {
-		if got, err := putStep(t, c, messages.MethodPut, "feed/f", "once", step); err != nil || got.GetWritten() != 1 || got.GetRemoved() != 2 {
+		if got, err := putStep(t, c, messages.MethodPut, "feed/f", "once", step); err != nil ||
+			got.GetWritten() != 1 || got.GetRemoved() != 2 {
 			t.Fatalf("got %v, %v", got, err)
 		}
 		if stored, err := c.ReadActor(ctx, actors.ActorID{Kind: "feed", Key: "f"}); err != nil || len(stored.GetTimers()) != 1 {
@@ -79,7 +84,8 @@ func TestPutIsAnOrdinaryTurn(t *testing.T) {
 		}
 		tell(t, c, "f", 5)
 	}
-	if state, stored, err := actors.Inspect[*pb.Counter](ctx, c, "feed", "f"); err != nil || state.GetValue() != 50 || stored.GetBuckets()[0].GetEntries() != 2 {
+	if state, stored, err := actors.Inspect[*pb.Counter](ctx, c, "feed", "f"); err != nil ||
+		state.GetValue() != 50 || stored.GetBuckets()[0].GetEntries() != 2 {
 		t.Errorf("got %v, %v", stored, err)
 	}
 
@@ -92,7 +98,8 @@ func TestPutIsAnOrdinaryTurn(t *testing.T) {
 	if got, err := next(); err != nil || got.GetValue() != 7 {
 		t.Errorf("the live query got %v, %v", got, err)
 	}
-	if state, stored, err := actors.Inspect[*wrapperspb.Int64Value](ctx, c, "aged", "a"); err != nil || state.GetValue() != 7 || stored.GetBehaviorVersion() != 1 {
+	if state, stored, err := actors.Inspect[*wrapperspb.Int64Value](ctx, c, "aged", "a"); err != nil ||
+		state.GetValue() != 7 || stored.GetBehaviorVersion() != 1 {
 		t.Errorf("got %v, %v", stored, err)
 	}
 	if got, err := agedAdd.Call(ctx, c, "a", wrapperspb.Int64(1)); err != nil || got.GetValue() != 8 {
@@ -100,7 +107,8 @@ func TestPutIsAnOrdinaryTurn(t *testing.T) {
 	}
 
 	for actor, want := range map[string]string{"aged/a": "deploy a program with version 3", "review/c": "a run of a workflow"} {
-		if _, err := putStep(t, c, messages.MethodPut, actor, "", replacing(nil, 3)); actors.CodeOf(err) != actors.CodeInvalid || !strings.Contains(err.Error(), want) {
+		_, err := putStep(t, c, messages.MethodPut, actor, "", replacing(nil, 3))
+		if actors.CodeOf(err) != actors.CodeInvalid || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", actor, err, want)
 		}
 	}
@@ -136,13 +144,16 @@ func TestOnlyAdminsPut(t *testing.T) {
 	testkit.Slow(t)
 	s := startSite(t, 1, nil)
 	step := replacing(wrapperspb.String("rewritten"), 0)
-	for _, token := range []string{"backend", s.login("alice", nil), s.login("alice", map[string]any{"groups": []string{"members"}}), s.ticket("alice", "alice", 0)} {
+	for _, token := range []string{
+		"backend", s.login("alice", nil), s.login("alice", map[string]any{"groups": []string{"members"}}), s.ticket("alice", "alice", 0),
+	} {
 		link := s.dial(token)
 		for _, method := range []string{messages.MethodPut, messages.MethodCompare} {
 			if _, err := putStep(t, link, method, "diary/alice", "", step); actors.CodeOf(err) != actors.CodeForbidden {
 				t.Errorf("%s over a link: %v", method, err)
 			}
-			if status, text := s.do(token, httpRequest("POST "+diaries+"alice/"+method, "{}")); status != http.StatusForbidden && status != http.StatusNotFound {
+			status, text := s.do(token, httpRequest("POST "+diaries+"alice/"+method, "{}"))
+			if status != http.StatusForbidden && status != http.StatusNotFound {
 				t.Errorf("%s over HTTP: %d %s", method, status, text)
 			}
 		}
@@ -159,7 +170,8 @@ func TestPutWaitsForFinalizedUpgrade(t *testing.T) {
 	cfg.level = new(uint32(ring.Level2))
 	n := startNode(t, cfg)
 	await(t, "the node to be ready", n.Ready())
-	if _, err := putStep(t, n.Client(), messages.MethodPut, "counter/a", "", replacing(nil, 0)); err == nil || !strings.Contains(err.Error(), "upgrade finalize") {
+	_, err := putStep(t, n.Client(), messages.MethodPut, "counter/a", "", replacing(nil, 0))
+	if err == nil || !strings.Contains(err.Error(), "upgrade finalize") {
 		t.Errorf("got %v", err)
 	}
 }

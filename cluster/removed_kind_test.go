@@ -53,7 +53,8 @@ func TestRemovedKind(t *testing.T) {
 
 	restored := start(aged(1, nil))
 	o := operatorOf(t, restored)
-	if _, err := o.Restore(t.Context(), RestoreConfig{Path: before, Check: true}); err == nil || !strings.Contains(err.Error(), "--without-kind parcel") {
+	if _, err := o.Restore(t.Context(), RestoreConfig{Path: before, Check: true}); err == nil ||
+		!strings.Contains(err.Error(), "--without-kind parcel") {
 		t.Errorf("a backup of a program that has the kind: %v", err)
 	}
 	if _, err := o.Restore(t.Context(), RestoreConfig{Path: before, Check: true, WithoutKinds: []string{"parcel"}}); err != nil {
@@ -75,7 +76,8 @@ func TestRemovedKind(t *testing.T) {
 			{http.MethodDelete, "parcel/old", "200", "deleted"},
 			{http.MethodGet, "parcel/old", "404", "there is no kind"}, // its timer is gone too
 		} {
-			if got := httpText(t, step.method, n, "/v1/actors/"+step.path); !strings.HasPrefix(got, step.status) || !strings.Contains(got, step.text) {
+			got := httpText(t, step.method, n, "/v1/actors/"+step.path)
+			if !strings.HasPrefix(got, step.status) || !strings.Contains(got, step.text) {
 				t.Errorf("%s %s: %s; want %s with %s", step.method, step.path, got, step.status, step.text)
 			}
 		}

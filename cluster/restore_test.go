@@ -80,7 +80,8 @@ func repartitionVault(t *testing.T, path string) {
 		first := in.chunks[2][0]
 		raw, _ := proto.Marshal(first)
 		v.until("the first chunk", func() string {
-			return n.Restore(t.Context(), 2, &messages.RestoreStep{Backup: id, Epoch: change.GetEpoch(), Partition: 2, Chunk: raw, Last: first.GetLast()}).GetProblem()
+			return n.Restore(t.Context(), 2,
+				&messages.RestoreStep{Backup: id, Epoch: change.GetEpoch(), Partition: 2, Chunk: raw, Last: first.GetLast()}).GetProblem()
 		})
 		o := operatorOf(t, to)
 		r, err := o.Restore(t.Context(), RestoreConfig{Path: path})
@@ -142,7 +143,8 @@ func TestRetriesAfterAMergeDoNotRun(t *testing.T) {
 	}
 	for _, key := range keys {
 		code := add(to, key)
-		if n, err := counter.Get.Call(t.Context(), to.Nodes()[0].Client(), key, nil); code != messages.Code_CODE_SESSION_EXPIRED || n.GetValue() != 1 {
+		n, err := counter.Get.Call(t.Context(), to.Nodes()[0].Client(), key, nil)
+		if code != messages.Code_CODE_SESSION_EXPIRED || n.GetValue() != 1 {
 			t.Errorf("the retry returns %v, and %s is %v, %v", code, key, n, err)
 		}
 	}
@@ -171,7 +173,8 @@ func TestPausedRestoreOfWorkflows(t *testing.T) {
 	c, cfg := &chores{t: t, attempts: make(chan string, 100)}, testConfig(t)
 	cfg.Behaviors, cfg.Partitions = []*actors.Behavior{c.desk(), c.workflow()}, 3
 	c.Local = startLocal(t, 3, cfg)
-	if r, err := operatorOf(t, c.Local).Restore(t.Context(), RestoreConfig{Path: path, Paused: true}); err != nil || r.Tasks == 0 || len(r.Paused) != 3 {
+	if r, err := operatorOf(t, c.Local).Restore(t.Context(), RestoreConfig{Path: path, Paused: true}); err != nil ||
+		r.Tasks == 0 || len(r.Paused) != 3 {
 		t.Fatalf("%+v, %v", r, err)
 	}
 	if err := errors.Join(c.Kill("n2"), c.Restart(t.Context(), "n2")); err != nil {
@@ -180,7 +183,8 @@ func TestPausedRestoreOfWorkflows(t *testing.T) {
 	ready(t, c.Local)
 	c.start("new")
 	awaitSample(t, c.Node("n2"), `ringmaster_work_paused{work="tasks"} 1`)
-	if got := (subscriber{c.Local, t}).request(http.MethodGet, "/readyz?verbose", "", http.StatusOK); !strings.Contains(got, "timers, tasks and subscriptions are paused; run 'ringmaster resume'") {
+	if got := (subscriber{c.Local, t}).request(http.MethodGet, "/readyz?verbose", "", http.StatusOK); !strings.Contains(got,
+		"timers, tasks and subscriptions are paused; run 'ringmaster resume'") {
 		t.Errorf("the readiness is %s", got)
 	}
 	steps := func(run string) int {
@@ -222,7 +226,9 @@ func TestSubscriptionsInOtherPartitions(t *testing.T) {
 	for _, room := range rooms {
 		s.post(room, "12")
 	}
-	failing := s.await("deliveries", func(v *delivery.Status) bool { return v.Delivered == 12 && v.Failing == 1 && v.Queued == 2 }).Events[0].ID
+	failing := s.await("deliveries", func(v *delivery.Status) bool {
+		return v.Delivered == 12 && v.Failing == 1 && v.Queued == 2
+	}).Events[0].ID
 	s.do("skip", failing)
 	changeWork(t, s.Local, api.PauseWorkPath, "subscriptions")
 	for _, room := range rooms {
@@ -252,5 +258,6 @@ func TestSubscriptionsInOtherPartitions(t *testing.T) {
 		in.await(t, room, "1234") // 3 came again, with the same ID
 	}
 	in.await(t, "bad", "qp")
-	more.await("no earlier event to be sent again", func(v *delivery.Status) bool { return v.Delivered == 26 && v.Gaps == 0 && v.Queued == 0 })
+	more.await("no earlier event to be sent again",
+		func(v *delivery.Status) bool { return v.Delivered == 26 && v.Gaps == 0 && v.Queued == 0 })
 }

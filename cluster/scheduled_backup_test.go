@@ -102,9 +102,10 @@ func (a backupAdmin) stores(location string, count int, others ...string) {
 			want = append(want, b.Name)
 		}
 		entries, err := backups.List(a.t.Context(), location)
-		return err == nil && len(v.Backups) == count && len(entries) == len(want) && !slices.ContainsFunc(entries, func(e backups.Entry) bool {
-			return e.State != backups.Complete || !slices.Contains(want, e.Name)
-		})
+		return err == nil && len(v.Backups) == count && len(entries) == len(want) &&
+			!slices.ContainsFunc(entries, func(e backups.Entry) bool {
+				return e.State != backups.Complete || !slices.Contains(want, e.Name)
+			})
 	})
 }
 
@@ -165,7 +166,8 @@ func TestScheduledBackupsSurviveFailures(t *testing.T) {
 
 	admin := backupAdmin{t, l.Nodes()[0]}
 	store.SetFault(s3test.Reject(http.StatusForbidden, "AccessDenied"))
-	admin.refuses(http.MethodPost, backups.SchedulePath, fmt.Sprintf(`{"location":%q,%s}`, location, yearly), http.StatusUnprocessableEntity, "n1, n2, n3 cannot write")
+	admin.refuses(http.MethodPost, backups.SchedulePath, fmt.Sprintf(`{"location":%q,%s}`, location, yearly),
+		http.StatusUnprocessableEntity, "n1, n2, n3 cannot write")
 	store.SetFault(nil)
 	admin.good(admin.set(location, fmt.Sprintf(`%s,"keep":2,"recipients":[%q]`, yearly, s3test.Recipient)))
 
@@ -180,7 +182,9 @@ func TestScheduledBackupsSurviveFailures(t *testing.T) {
 	})
 	asked := admin.run()
 	await(t, "the upload", hanging)
-	writer := admin.until("the progress shows", func(v *backups.View) bool { return v.Running != nil && v.Running.Phase == "writing" }).Running.Node
+	writer := admin.until("the progress shows", func(v *backups.View) bool {
+		return v.Running != nil && v.Running.Phase == "writing"
+	}).Running.Node
 	admin.n = l.Nodes()[slices.IndexFunc(l.Nodes(), func(n *Node) bool { return n.Name() != writer })]
 	v.load(admin.n.Client(), 2)
 	defer v.end()
@@ -188,7 +192,8 @@ func TestScheduledBackupsSurviveFailures(t *testing.T) {
 		t.Fatal(err)
 	}
 	after := admin.good(asked)
-	if after.LastGood.Node == writer || !slices.ContainsFunc(after.Failures, func(f backups.Failure) bool { return strings.HasPrefix(f.Cause, "interrupted: "+writer) }) {
+	if after.LastGood.Node == writer ||
+		!slices.ContainsFunc(after.Failures, func(f backups.Failure) bool { return strings.HasPrefix(f.Cause, "interrupted: "+writer) }) {
 		t.Errorf("after the kill of %s: %+v", writer, after)
 	}
 	admin.stores(location, 2, "by-hand")
@@ -219,7 +224,8 @@ func TestScheduledBackupsSurviveFailures(t *testing.T) {
 		t.Fatal(err)
 	}
 	restored := startLocal(t, 1, cfg)
-	if _, err := operatorOf(t, restored).Restore(t.Context(), RestoreConfig{Path: newest.URL, Identities: []string{s3test.Identity}}); err != nil {
+	if _, err := operatorOf(t, restored).Restore(t.Context(),
+		RestoreConfig{Path: newest.URL, Identities: []string{s3test.Identity}}); err != nil {
 		t.Fatal(err)
 	}
 	v.check(restored.Nodes()[0].Client())

@@ -217,7 +217,8 @@ func TestTooManyDeclaredSchedules(t *testing.T) {
 	if _, err := (Config{Behaviors: []*actors.Behavior{digest(schedules[:500:500]...)}}).WithDefaults(); err != nil {
 		t.Error(err)
 	}
-	if _, err := (Config{Behaviors: []*actors.Behavior{digest(schedules...)}}).WithDefaults(); err == nil || !strings.Contains(err.Error(), "1000 schedules") {
+	if _, err := (Config{Behaviors: []*actors.Behavior{digest(schedules...)}}).WithDefaults(); err == nil ||
+		!strings.Contains(err.Error(), "1000 schedules") {
 		t.Errorf("got %v, want an error about the schedules", err)
 	}
 }

@@ -96,7 +96,8 @@ func TestSnapshotIsNotHeldInMemory(t *testing.T) {
 	installed := time.Since(began)
 	waitFor(t, "a write since the restart", func() bool { return busy.count() > 0 })
 	stop()
-	t.Logf("%d MiB installed after %v; the heap of all nodes grew from %d MiB to %d MiB at most", *archiveMiB, installed, before>>20, peak>>20)
+	t.Logf("%d MiB installed after %v; the heap of all nodes grew from %d MiB to %d MiB at most",
+		*archiveMiB, installed, before>>20, peak>>20)
 	t.Logf("writes before: %s; meanwhile: %s", quiet, busy)
 	if grown := int64(peak) - int64(before); grown > snapshotHeapMax {
 		t.Errorf("the heap grew by %d MiB during a snapshot of %d MiB", grown>>20, *archiveMiB)

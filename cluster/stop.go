@@ -37,7 +37,8 @@ func (n *Node) Drain(ctx context.Context) error {
 	case <-n.failure.happened:
 		return fmt.Errorf("node %s stopped before all masterships were transferred: %w", n.Name(), n.failure.get())
 	case <-ctx.Done():
-		return fmt.Errorf("node %s: not all masterships were transferred (--drain-timeout is %v): %w; other nodes will elect masters without it",
+		return fmt.Errorf("node %s: not all masterships were transferred (--drain-timeout is %v): "+
+			"%w; other nodes will elect masters without it",
 			n.Name(), n.cfg.DrainTimeout, ctx.Err())
 	}
 }

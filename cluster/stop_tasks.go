@@ -27,7 +27,8 @@ func (p *parts) awaitTasks(ctx context.Context, finished <-chan struct{}) {
 			return // an engine that does not answer commits no results
 		}
 		if running > 0 {
-			p.logger.Info("waiting for running tasks before stopping", "running", running, "names", names, "task_handover", p.cfg.TaskHandover)
+			p.logger.Info("waiting for running tasks before stopping",
+				"running", running, "names", names, "task_handover", p.cfg.TaskHandover)
 		}
 		select {
 		case <-next.C:

@@ -102,7 +102,8 @@ func TestClosingNodeInterruptsItsTasks(t *testing.T) {
 					return nil
 				}
 				close(started)
-				_, err := counter.Get.WaitUntil(context.WithoutCancel(ctx), task.Client, "c", nil, func(*counterpb.Count) bool { return false })
+				_, err := counter.Get.WaitUntil(context.WithoutCancel(ctx),
+					task.Client, "c", nil, func(*counterpb.Count) bool { return false })
 				interrupted <- ctx.Err()
 				return actors.Permanent(err)
 			}))

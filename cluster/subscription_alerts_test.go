@@ -24,7 +24,8 @@ func subscribeIdle(t *testing.T, n *Node) {
 		n.server.ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), method, "http://localhost"+path, strings.NewReader(body)))
 		return w
 	}
-	if w := serve(http.MethodPost, delivery.Path+"/create?name=idle", `{"kind":"counter","url":"`+newInbox(t).URL+`"}`); w.Code != http.StatusOK {
+	if w := serve(http.MethodPost, delivery.Path+"/create?name=idle",
+		`{"kind":"counter","url":"`+newInbox(t).URL+`"}`); w.Code != http.StatusOK {
 		t.Fatal(w.Body)
 	}
 	waitFor(t, "the subscription's metrics", func() bool {

@@ -97,7 +97,8 @@ func startSubscriber(t *testing.T, change func(*Config)) subscriber {
 func (s subscriber) request(method, path, body string, want int) string {
 	s.t.Helper()
 	w := httptest.NewRecorder()
-	s.Nodes()[0].server.ServeHTTP(w, httptest.NewRequestWithContext(s.t.Context(), method, "http://localhost"+path, strings.NewReader(body)))
+	s.Nodes()[0].server.ServeHTTP(w,
+		httptest.NewRequestWithContext(s.t.Context(), method, "http://localhost"+path, strings.NewReader(body)))
 	if w.Code != want {
 		s.t.Fatalf("%s %s %s: status %d, want %d: %s", method, path, body, w.Code, want, w.Body)
 	}
@@ -111,7 +112,8 @@ func (s subscriber) do(action, event string) {
 
 func (s subscriber) create(in *inbox, want int) string {
 	s.t.Helper()
-	return s.request(http.MethodPost, delivery.Path+"/create?name=chat", fmt.Sprintf(`{"kind":"room","url":"%s/?token=hidden","secret":%q}`, in.URL, in.secret.Text()), want)
+	return s.request(http.MethodPost, delivery.Path+"/create?name=chat",
+		fmt.Sprintf(`{"kind":"room","url":"%s/?token=hidden","secret":%q}`, in.URL, in.secret.Text()), want)
 }
 
 // post posts each letter of a text.
@@ -272,7 +274,8 @@ func TestSubscriptionRoutes(t *testing.T) {
 	for _, path := range []string{delivery.Path, delivery.Path + "/show?name=Chat", "/v1/audit"} {
 		shown += s.request(http.MethodGet, path, "", http.StatusOK)
 	}
-	if strings.Contains(shown, strings.TrimPrefix(in.secret.Text(), "whsec_")) || strings.Contains(shown, "hidden") || !strings.Contains(shown, "create subscription") {
+	if strings.Contains(shown, strings.TrimPrefix(in.secret.Text(), "whsec_")) ||
+		strings.Contains(shown, "hidden") || !strings.Contains(shown, "create subscription") {
 		t.Errorf("want an audit entry and no secrets: %s", shown)
 	}
 	s.request(http.MethodGet, "/v1/actors/"+actors.SubscriptionKind+"/"+subscription.CatalogKey, "", http.StatusNotFound)
@@ -282,7 +285,9 @@ func TestSubscriptionRoutes(t *testing.T) {
 		}
 	}
 	host := in.Listener.Addr().String()
-	for _, address := range []string{"", host, "ftp://" + host, "http://a:b@" + host, in.URL + "00", in.URL + "/" + strings.Repeat("x", 2048)} {
+	for _, address := range []string{
+		"", host, "ftp://" + host, "http://a:b@" + host, in.URL + "00", in.URL + "/" + strings.Repeat("x", 2048),
+	} {
 		s.request(http.MethodPost, delivery.Path+"/update?name=chat", fmt.Sprintf(`{"url":%q}`, address), http.StatusBadRequest)
 	}
 	s.request(http.MethodPost, delivery.Path+"/skip?name=chat&event=9-1", "", http.StatusNotFound)

@@ -55,9 +55,10 @@ func errand(ended chan<- string, do func(ctx context.Context) error) *actors.Beh
 			ended <- strings.TrimSpace(fmt.Sprint(tx.Task().Attempt, " ", tx.Failure().GetCode(), " ", tx.Failure().GetMessage()))
 			return nil, nil
 		}),
-		actors.DoWith(errandTask, actors.TaskPolicy{MaxAttempts: 2, Backoff: time.Millisecond}, func(ctx context.Context, _ empty) (empty, error) {
-			return nil, do(ctx)
-		}),
+		actors.DoWith(errandTask,
+			actors.TaskPolicy{MaxAttempts: 2, Backoff: time.Millisecond}, func(ctx context.Context, _ empty) (empty, error) {
+				return nil, do(ctx)
+			}),
 	)
 }
 
@@ -151,7 +152,8 @@ func TestFailuresBeforeLevel3(t *testing.T) {
 	await(t, "the node to be ready", n.Ready())
 	wantErrand(t, n, errandRun, ended, "2 panic task errand.Task panicked: resumed")
 	wantErrand(t, n, errandAsk, ended, "0")
-	if _, err := errandStop.Call(t.Context(), n.Client(), "e", nil); err == nil || !strings.Contains(err.Error(), "ringmaster upgrade finalize") {
+	_, err := errandStop.Call(t.Context(), n.Client(), "e", nil)
+	if err == nil || !strings.Contains(err.Error(), "ringmaster upgrade finalize") {
 		t.Errorf("a cancellation: %v", err)
 	}
 }
@@ -171,7 +173,8 @@ func TestTaskPanicIsLoggedWithItsStack(t *testing.T) {
 	await(t, "the node to be ready", n.Ready())
 	wantErrand(t, n, errandRun, ended, "2 panic task errand.Task panicked: boom")
 	text, err := os.ReadFile(path)
-	if stacks := regexp.MustCompile(`msg="task panicked".* actor=errand/e .*task_client_test.go`).FindAll(text, -1); err != nil || len(stacks) != 1 {
+	stacks := regexp.MustCompile(`msg="task panicked".* actor=errand/e .*task_client_test.go`).FindAll(text, -1)
+	if err != nil || len(stacks) != 1 {
 		t.Errorf("two panics logged %d stacks, want 1: %v\n%s", len(stacks), err, text)
 	}
 }

@@ -157,7 +157,8 @@ func TestRestoredTaskResumes(t *testing.T) {
 		return err == nil && open == 0
 	})
 	for l, want := range map[*Local]string{from: "attempt 1 failed and will be retried: busy", to: "attempt 3 starts"} {
-		if _, history := fetch(t, http.DefaultClient, "http://"+l.Node("n1").Addr()+"/v1/actors/render/a/history", ""); !strings.Contains(history, want) {
+		_, history := fetch(t, http.DefaultClient, "http://"+l.Node("n1").Addr()+"/v1/actors/render/a/history", "")
+		if !strings.Contains(history, want) {
 			t.Errorf("the history lacks %q: %s", want, history)
 		}
 	}

@@ -164,7 +164,8 @@ func TestTraceOfARequest(t *testing.T) {
 	waitFor(t, "feature level 2 and the preferred masters", func() bool { return settledMasters(n1) && settledMasters(n2) })
 	key, other := keyMasteredBy(t, n2, "parcel"), keyMasteredBy(t, n1, "parcel")
 
-	tracer, err := tracing.Start(t.Context(), tracing.Config{Endpoint: traces.server.URL, Sample: 1, Name: "client", Logger: slog.New(slog.DiscardHandler)})
+	tracer, err := tracing.Start(t.Context(),
+		tracing.Config{Endpoint: traces.server.URL, Sample: 1, Name: "client", Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		t.Fatal(err)
 	}

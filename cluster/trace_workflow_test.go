@@ -74,19 +74,22 @@ func startTrips(t *testing.T, nodes int, traces *traceReceiver) (*Local, *client
 	cfg.Behaviors = []*actors.Behavior{
 		workflow.Define(laps, runLaps),
 		workflow.Define(trip, runTrip, workflow.Accept(tripConfirm),
-			actors.DoWith(tripPay, actors.TaskPolicy{MaxAttempts: 2, Backoff: time.Millisecond}, func(ctx context.Context, m tripMessage) (tripMessage, error) {
-				if actors.RunningTask(ctx).Attempt == 1 {
-					return nil, errors.New(tripSecret)
-				}
-				return m, nil
-			})),
+			actors.DoWith(tripPay, actors.TaskPolicy{MaxAttempts: 2, Backoff: time.Millisecond},
+				func(ctx context.Context, m tripMessage) (tripMessage, error) {
+					if actors.RunningTask(ctx).Attempt == 1 {
+						return nil, errors.New(tripSecret)
+					}
+					return m, nil
+				})),
 		actors.Define("seats",
 			actors.On(seatsHold, func(_ tx, m tripMessage) (tripMessage, error) { return m, nil }),
 			actors.On(seatsRefuse, func(tx, tripMessage) (tripMessage, error) { return nil, actors.Reject("full", tripSecret) })),
 	}
 	l := startLocal(t, nodes, cfg)
 	waitFor(t, "feature level 3 and the preferred masters", func() bool {
-		return !slices.ContainsFunc(l.Nodes(), func(n *Node) bool { return !settledMasters(n) || !ring.Allows(n.engine.Table(), ring.Level3) })
+		return !slices.ContainsFunc(l.Nodes(), func(n *Node) bool {
+			return !settledMasters(n) || !ring.Allows(n.engine.Table(), ring.Level3)
+		})
 	})
 	tracer, err := tracing.Start(t.Context(), tracing.Config{Endpoint: traces.server.URL, Sample: 1, Name: "client"})
 	if err != nil {
@@ -178,7 +181,8 @@ func TestTraceOfAWorkflow(t *testing.T) {
 
 	want := []string{
 		"step board > turn seats.Refuse",
-		"step board: workflow=trip round=2 step.type=call step.status=failed step.target=seats.Refuse step.code=full, in turn trip.Start (error)",
+		"step board: workflow=trip round=2 step.type=call step.status=failed step.target=seats.Refuse step.code=full, " +
+			"in turn trip.Start (error)",
 		"step confirm: workflow=trip round=2 step.type=signal step.status=done step.target=Confirm, in turn trip.Start",
 		"step hold > turn seats.Hold",
 		"step hold: workflow=trip round=2 step.type=call step.status=done step.target=seats.Hold, in turn trip.Start",
@@ -192,7 +196,8 @@ func TestTraceOfAWorkflow(t *testing.T) {
 		"step pay: workflow=trip round=1 step.type=task step.status=done step.target=Pay step.attempts=2, in turn trip.Start",
 		"step race: workflow=trip round=2 step.type=first step.status=done step.winner=confirm, in turn trip.Start",
 		"step undo hold > turn seats.Hold",
-		"step undo hold: workflow=trip round=2 step.type=call step.status=done step.target=seats.Hold step.compensates=hold step.attempts=1, in turn trip.Start",
+		"step undo hold: workflow=trip round=2 step.type=call step.status=done " +
+			"step.target=seats.Hold step.compensates=hold step.attempts=1, in turn trip.Start",
 	}
 	if diff := cmp.Diff(want, traces.stepTree()); diff != "" {
 		t.Errorf("steps (-want +got):\n%s", diff)
@@ -211,7 +216,8 @@ func TestTraceOfAWorkflow(t *testing.T) {
 	}
 	for _, step := range timeline.GetSteps() {
 		s := byName["step "+step.GetName()]
-		if int64(s.GetStartTimeUnixNano()) != step.GetStartTime().AsTime().UnixNano() || int64(s.GetEndTimeUnixNano()) != step.GetEndTime().AsTime().UnixNano() {
+		if int64(s.GetStartTimeUnixNano()) != step.GetStartTime().AsTime().UnixNano() ||
+			int64(s.GetEndTimeUnixNano()) != step.GetEndTime().AsTime().UnixNano() {
 			t.Errorf("the span %v does not have the times of its step %v", s, step)
 		}
 	}

@@ -138,14 +138,16 @@ func TestWorkflowsOverHTTP(t *testing.T) {
 		s.expect("admin", httpRequest(step.line, step.body), step.status, step.part)
 	}
 	for query, want := range map[string]string{
-		"limit=1": "watch c/live b a", "limit=3&since=1h": "watch c/live b a", "status=completed,failed&limit=2": "c/live b a", "before=1h": "", "status=open": "",
+		"limit=1": "watch c/live b a", "limit=3&since=1h": "watch c/live b a",
+		"status=completed,failed&limit=2": "c/live b a", "before=1h": "", "status=open": "",
 	} {
 		if got := s.listRuns(query); got != want {
 			t.Errorf("%s: got %q, want %q", query, got, want)
 		}
 	}
 	var ids []string
-	for info, err := range review.List(within(t, patience), s.dial("admin"), workflow.Filter{Statuses: []string{workflow.StatusCompleted}}) {
+	for info, err := range review.List(within(t, patience), s.dial("admin"),
+		workflow.Filter{Statuses: []string{workflow.StatusCompleted}}) {
 		s.must(err)
 		result, err := review.Result(info)
 		s.must(err)
@@ -193,7 +195,8 @@ func TestPermissionsForRuns(t *testing.T) {
 	testkit.Slow(t)
 	s := startSite(t, 1, nil)
 	for name, grant := range map[string]access.Grant{
-		"viewer": {Roles: []string{"viewer"}}, "support": {Roles: []string{"viewer"}, ReadState: true}, "operator": {Roles: []string{"operator"}},
+		"viewer": {Roles: []string{"viewer"}}, "support": {Roles: []string{"viewer"}, ReadState: true},
+		"operator": {Roles: []string{"operator"}},
 		"starter":  {Roles: []string{"caller"}, Methods: []string{"Start"}},
 		"neighbor": {Roles: []string{"operator"}, Kinds: []string{"diary"}, ReadState: true},
 	} {
@@ -204,7 +207,8 @@ func TestPermissionsForRuns(t *testing.T) {
 	s.expect("starter", httpRequest("POST "+reviews+"p", `"panic"`), 202, "")
 	s.awaitRun("p", `"status":"parked"`)
 	s.expect("admin", httpRequest("POST "+reviews+"e?wait=1m", `"error"`), 422, secretText)
-	s.expect("viewer", httpRequest("GET "+reviews+"p/timeline", ""), 403, "needs permission to read actor states (read_state), or the role caller")
+	s.expect("viewer", httpRequest("GET "+reviews+"p/timeline", ""), 403,
+		"needs permission to read actor states (read_state), or the role caller")
 	s.expect("viewer", httpRequest("POST "+reviews+"p/cancel", ""), 403, "needs the role operator, or the role caller")
 	s.expect("neighbor", httpRequest("GET "+reviews+"p", ""), 403, `not only diary"`)
 	for _, test := range []struct{ line, allowed, seeCause string }{

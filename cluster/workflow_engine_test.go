@@ -132,7 +132,9 @@ func TestRunsOutliveAProgramWithoutTheirWorkflow(t *testing.T) {
 			e.must(nil, e.Kill("n1"))
 			e.open.Store(true)
 			e.deploy(e.desk())
-			waitFor(t, "the work of all runs to fail", func() bool { return strings.Count(e.failing(http.MethodGet, "?kind=chore"), `"chore/`) >= 3 })
+			waitFor(t, "the work of all runs to fail", func() bool {
+				return strings.Count(e.failing(http.MethodGet, "?kind=chore"), `"chore/`) >= 3
+			})
 			if discard {
 				waitFor(t, "the work to be discarded", func() bool {
 					e.failing(http.MethodPost, "/discard?all=true&kind=chore")
@@ -249,7 +251,8 @@ func TestRoundsAndRetriesReuseALabel(t *testing.T) {
 	e := &chores{Local: startLocal(t, 3, cfg), t: t}
 	e.start("loop")
 	for range rounds {
-		if _, err := chore.Retry(within(t, patience), e.client(), "loop", &runpb.RetryRequest{Step: "work"}); actors.RejectionOf(err) == nil {
+		_, err := chore.Retry(within(t, patience), e.client(), "loop", &runpb.RetryRequest{Step: "work"})
+		if actors.RejectionOf(err) == nil {
 			e.must(nil, err)
 		}
 	}
@@ -266,10 +269,13 @@ func TestForceEndsARunWhoseFunctionHangs(t *testing.T) {
 		workflow.Task(r, "work", choreWork, in, workflow.UndoTask(choreWork, in)).Get()
 		<-release
 		return in, nil
-	}, actors.TurnLimit(300*time.Millisecond), actors.Do(choreWork, func(_ context.Context, m choreText) (choreText, error) { return m, nil }))}
+	}, actors.TurnLimit(300*time.Millisecond),
+		actors.Do(choreWork, func(_ context.Context, m choreText) (choreText, error) { return m, nil }))}
 	e := &chores{Local: startLocal(t, 1, cfg), t: t}
 	e.start("hangs")
-	waitFor(t, "the result to be failing work", func() bool { return strings.Contains(e.failing(http.MethodGet, "?kind=chore"), "timed out") })
+	waitFor(t, "the result to be failing work", func() bool {
+		return strings.Contains(e.failing(http.MethodGet, "?kind=chore"), "timed out")
+	})
 	waitFor(t, "the cancellation", func() bool {
 		_, err := chore.Cancel(within(t, patience), e.client(), "hangs", &runpb.CancelRequest{Force: true})
 		return err == nil

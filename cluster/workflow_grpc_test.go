@@ -73,7 +73,8 @@ func (c runClient) expect(ctx context.Context, method string, request proto.Mess
 func TestWorkflowsOverGRPC(t *testing.T) {
 	testkit.Slow(t)
 	c, ctx := startRunClient(t), within(t, 2*patience)
-	if info := c.expect(ctx, "StartRun", c.start("a", "quick", time.Minute), "completed"); !proto.Equal(info.GetResult(), c.pack(wrapperspb.String("fine"))) {
+	if info := c.expect(ctx, "StartRun", c.start("a", "quick", time.Minute),
+		"completed"); !proto.Equal(info.GetResult(), c.pack(wrapperspb.String("fine"))) {
 		t.Errorf("the result: %v", info)
 	}
 	c.expect(ctx, "StartRun", c.start("b", "spam", time.Minute), "failed")
@@ -86,7 +87,9 @@ func TestWorkflowsOverGRPC(t *testing.T) {
 	c.must(err)
 	info := &runpb.Info{}
 	c.must(errors.Join(stream.SendMsg(&runpb.FollowRunRequest{Kind: "review", Id: "c"}), stream.CloseSend(), stream.RecvMsg(info)))
-	signal := &runpb.SignalRunRequest{Kind: "review", Id: "c", Name: "Decide", Message: c.pack(wrapperspb.String("yes")), IdempotencyKey: "once"}
+	signal := &runpb.SignalRunRequest{
+		Kind: "review", Id: "c", Name: "Decide", Message: c.pack(wrapperspb.String("yes")), IdempotencyKey: "once",
+	}
 	c.expect(ctx, "SignalRun", signal, "")
 	for err == nil {
 		err = stream.RecvMsg(info)
@@ -101,7 +104,9 @@ func TestWorkflowsOverGRPC(t *testing.T) {
 	if steps := timeline.GetSteps(); len(steps) != 1 || !proto.Equal(steps[0].GetResult(), signal.GetMessage()) {
 		t.Errorf("the timeline: %v", timeline)
 	}
-	list := &runpb.ListRunsRequest{Kind: "review", Statuses: []string{"completed"}, Before: timestamppb.New(time.Now().Add(time.Hour)), Limit: 1}
+	list := &runpb.ListRunsRequest{
+		Kind: "review", Statuses: []string{"completed"}, Before: timestamppb.New(time.Now().Add(time.Hour)), Limit: 1,
+	}
 	for _, want := range []string{"c", "a"} {
 		c.must(c.Invoke(ctx, workflowService+"ListRuns", list, page))
 		list.After = page.GetNext()
@@ -126,13 +131,17 @@ func (c runClient) checkErrors(ctx context.Context) {
 		{"StartRun", c.start("", "text", 0), codes.InvalidArgument, "", "empty"},
 		{"StartRun", c.start("e", "text", -time.Second), codes.InvalidArgument, "", "below zero"},
 		{"StartRun", &runpb.StartRunRequest{Kind: "review", Id: "e"}, codes.InvalidArgument, "", "has no message"},
-		{"StartRun", &runpb.StartRunRequest{Kind: "review", Id: "e", Input: c.pack(wrapperspb.Bytes(nil))}, codes.InvalidArgument, "", "takes a google.protobuf.StringValue"},
+		{
+			"StartRun", &runpb.StartRunRequest{Kind: "review", Id: "e", Input: c.pack(wrapperspb.Bytes(nil))},
+			codes.InvalidArgument, "", "takes a google.protobuf.StringValue",
+		},
 		{"GetRun", &runpb.GetRunRequest{Kind: "reviews", Id: "a"}, codes.NotFound, "", `Did you mean "review"`},
 		{"SignalRun", &runpb.SignalRunRequest{Kind: "review", Id: "a", Name: "Cancel"}, codes.NotFound, "", "review has Decide"},
 	} {
 		var trailer metadata.MD
 		err := c.Invoke(ctx, workflowService+test.method, test.request, &runpb.Info{}, grpc.Trailer(&trailer))
-		if status.Code(err) != test.code || strings.Join(trailer.Get("actor-rejection"), "") != test.rejection || !strings.Contains(err.Error(), test.part) {
+		if status.Code(err) != test.code || strings.Join(trailer.Get("actor-rejection"), "") != test.rejection ||
+			!strings.Contains(err.Error(), test.part) {
 			c.t.Errorf("%s %v: %v, %v", test.method, test.request, err, trailer)
 		}
 	}
@@ -145,10 +154,14 @@ func (c runClient) checkReflection(ctx context.Context) {
 	c.must(stream.Send(&reflectionpb.ServerReflectionRequest{MessageRequest: &reflectionpb.ServerReflectionRequest_ListServices{}}))
 	services, err := stream.Recv()
 	c.must(err)
-	c.must(stream.Send(&reflectionpb.ServerReflectionRequest{MessageRequest: &reflectionpb.ServerReflectionRequest_FileContainingSymbol{FileContainingSymbol: name}}))
+	c.must(stream.Send(&reflectionpb.ServerReflectionRequest{
+		MessageRequest: &reflectionpb.ServerReflectionRequest_FileContainingSymbol{FileContainingSymbol: name},
+	}))
 	files, err := stream.Recv()
 	c.must(err)
-	if !slices.ContainsFunc(services.GetListServicesResponse().GetService(), func(s *reflectionpb.ServiceResponse) bool { return s.GetName() == name }) ||
+	if !slices.ContainsFunc(services.GetListServicesResponse().GetService(), func(s *reflectionpb.ServiceResponse) bool {
+		return s.GetName() == name
+	}) ||
 		len(files.GetFileDescriptorResponse().GetFileDescriptorProto()) == 0 {
 		c.t.Errorf("reflection: %v, %v", services, files)
 	}

@@ -37,5 +37,6 @@ func TestMetricCountsParkedRuns(t *testing.T) {
 ringmaster_workflow_runs{kind="panicky",status="compensating"} 0
 ringmaster_workflow_runs{kind="panicky",status="parked"} 2
 `
-	waitFor(t, "/metrics to count two parked runs", func() bool { return strings.Contains(httpText(t, http.MethodGet, n, "/metrics"), want) })
+	waitFor(t, "/metrics to count two parked runs",
+		func() bool { return strings.Contains(httpText(t, http.MethodGet, n, "/metrics"), want) })
 }

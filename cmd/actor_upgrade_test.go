@@ -94,7 +94,8 @@ func TestActorUpgrade(t *testing.T) {
 	expect("actor upgrade membr --yes", cmd.ExitNotFound, `Did you mean "member"?`)
 	expect("actor upgrade member", cmd.ExitUsage, "older versions of the behavior can't serve", "--yes")
 	expect("actor upgrade member --dry-run", cmd.ExitOK, "would upgrade 50 of 50 actors to version 2")
-	expect("actor upgrade member --yes", cmd.ExitFailed, "upgraded 49 of 50 actors to version 2", "member/m50: its state cannot be upgraded to version 2: too old")
+	expect("actor upgrade member --yes", cmd.ExitFailed, "upgraded 49 of 50 actors to version 2",
+		"member/m50: its state cannot be upgraded to version 2: too old")
 	expect("actors member --count --where country=NZ", cmd.ExitOK, "49")
 
 	deploy(members(actors.Version(2), upgradeBelow(100), actors.ExpireAfter(time.Hour)))

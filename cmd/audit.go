@@ -110,7 +110,8 @@ func auditText(p *term.Page, r *audit.Report) {
 	p.Linef("  log        %s commands in %s entries, each applied once", term.Thousands(int64(r.Turns)), term.Thousands(int64(r.Entries)))
 	if r.Receipts > 0 {
 		p.Linef("  receipts   %s: %s by entry, %s by session, %s by version, %s covered", term.Thousands(int64(r.Receipts)),
-			term.Thousands(int64(r.ByEntry)), term.Thousands(int64(r.BySession)), term.Thousands(int64(r.ByVersion)), term.Thousands(int64(r.Covered)))
+			term.Thousands(int64(r.ByEntry)), term.Thousands(int64(r.BySession)),
+			term.Thousands(int64(r.ByVersion)), term.Thousands(int64(r.Covered)))
 	} else {
 		p.Linef("  receipts   none given; --receipts checks acknowledged commands")
 	}

@@ -79,7 +79,8 @@ does not verify the data.`,
 	f.IntVar(&b.load.Keys, "keys", 10_000, "number of actors to call")
 	f.StringVar(&b.receipts, "receipts", "", "write receipts of acknowledged commands to this file, for 'ringmaster audit'")
 	f.Var(cli.SizeFlag(&b.valueBytes, 1), "value-bytes", "size of a register's value")
-	_ = c.RegisterFlagCompletionFunc("workload", cobra.FixedCompletions([]string{"counter", "register", bench.Workflow}, cobra.ShellCompDirectiveNoFileComp))
+	_ = c.RegisterFlagCompletionFunc("workload",
+		cobra.FixedCompletions([]string{"counter", "register", bench.Workflow}, cobra.ShellCompDirectiveNoFileComp))
 	return c
 }
 
@@ -133,7 +134,8 @@ func runBench(ctx context.Context, env *cli.Env, b *benchConfig) (err error) {
 		return err
 	}
 	defer c.Close()
-	env.Say("%s: %s, %s, %v after %v of warm-up", load.Name, term.Quantity(b.load.Clients, "client"), term.Quantity(b.load.Keys, "key"), b.load.Duration, b.load.Warmup)
+	env.Say("%s: %s, %s, %v after %v of warm-up",
+		load.Name, term.Quantity(b.load.Clients, "client"), term.Quantity(b.load.Keys, "key"), b.load.Duration, b.load.Warmup)
 	file, err := bench.CreateReceipts(b.receipts)
 	if err != nil {
 		return err
@@ -150,7 +152,9 @@ func runBench(ctx context.Context, env *cli.Env, b *benchConfig) (err error) {
 		env.Say("verifying %s", term.Quantity(report.Keys, "key"))
 		run.Verify(context.WithoutCancel(ctx), report)
 	}
-	if err := env.Print(&b.out, report, func(p *term.Page) { benchText(p, report) }, func() []string { return []string{load.Name} }); err != nil {
+	if err := env.Print(&b.out, report, func(p *term.Page) { benchText(p, report) }, func() []string {
+		return []string{load.Name}
+	}); err != nil {
 		return err
 	}
 	switch {
@@ -169,7 +173,8 @@ func benchText(p *term.Page, r *bench.Report) {
 	p.Linef("  throughput  %s ops/s", term.Thousands(int64(r.OpsPerS)))
 	p.Linef("  latency     p50 %.2f ms   p99 %.2f ms   p99.9 %.2f ms   max %.1f ms", r.P50Ms, r.P99Ms, r.P999Ms, r.MaxMs)
 	p.Linef("  outage      %.0f ms at most for one key", r.MaxGapMs)
-	p.Linef("  results     %s acknowledged   %d errors, %d of them with unknown outcome", term.Thousands(r.Acknowledged), r.Errors, r.Unknown)
+	p.Linef("  results     %s acknowledged   %d errors, %d of them with unknown outcome",
+		term.Thousands(r.Acknowledged), r.Errors, r.Unknown)
 	switch {
 	case r.Lost > 0 || r.Duplicated > 0:
 		p.Linef("  verified    %s keys: %s", term.Thousands(int64(r.Verified)),
@@ -196,7 +201,8 @@ func benchWorkload(env *cli.Env, b *benchConfig) (*bench.Workload, error) {
 	}
 	behavior := env.Behavior(b.kind)
 	if behavior == nil {
-		return nil, exit.Errorf(exit.Usage, "--actor %s: this program does not define the kind; run 'bench' of the program that does", b.kind)
+		return nil, exit.Errorf(exit.Usage, "--actor %s: this program does not define the kind; run 'bench' of the program that does",
+			b.kind)
 	}
 	m, ok := behavior.Method(b.method)
 	if !ok || m.Internal {

@@ -45,7 +45,9 @@ func benchWorkflow(ctx context.Context, env *cli.Env, b *benchConfig) error {
 		return err
 	}
 	report.HTTP = b.http
-	if err := env.Print(&b.out, report, func(p *term.Page) { benchWorkflowText(p, report) }, func() []string { return []string{report.Workload} }); err != nil {
+	if err := env.Print(&b.out, report, func(p *term.Page) {
+		benchWorkflowText(p, report)
+	}, func() []string { return []string{report.Workload} }); err != nil {
 		return err
 	}
 	switch {
@@ -83,7 +85,8 @@ func benchWorkflowText(p *term.Page, r *bench.Report) {
 	if r.HTTP {
 		protocol = "HTTP"
 	}
-	p.Linef("%s   %s   %s   %s   %.1f s", r.Workload, term.Quantity(r.Steps, "step"), term.Quantity(r.Clients, "client"), protocol, r.DurationS)
+	p.Linef("%s   %s   %s   %s   %.1f s",
+		r.Workload, term.Quantity(r.Steps, "step"), term.Quantity(r.Clients, "client"), protocol, r.DurationS)
 	p.Linef("  throughput  %s runs/s   %s steps/s", term.Thousands(int64(r.OpsPerS)), term.Thousands(int64(r.OpsPerS*float64(r.Steps))))
 	p.Linef("  latency     p50 %.2f ms   p99 %.2f ms   p99.9 %.2f ms   max %.1f ms", r.P50Ms, r.P99Ms, r.P999Ms, r.MaxMs)
 	p.Linef("  results     %s completed   %s", term.Thousands(r.Acknowledged), term.Quantity(int(r.Errors), "error"))

@@ -78,7 +78,8 @@ The seed determines the faults. Exits with 8 if the data is wrong.`,
 	f.Uint64Var(&cfg.Seed, "seed", 0, "seed for the faults; default: random")
 	f.StringSliceVar(&cfg.Workloads, "workload", nil, "workloads to run (see --list); default: all")
 	f.StringArrayVar(&cfg.Hints, "hint", nil, "value to try, as kind.Method.field=value, or kind=key for an actor; repeatable")
-	f.StringSliceVar(&cfg.scenarios, "scenario", nil, "scenarios to run (see --list); 'generated': the workloads; default: all, or none with --workload")
+	f.StringSliceVar(&cfg.scenarios, "scenario", nil,
+		"scenarios to run (see --list); 'generated': the workloads; default: all, or none with --workload")
 	f.BoolVar(&cfg.Tasks, "tasks", false, "run the tasks that have no fake instead of making up their results")
 	f.StringSliceVar(&cfg.Faults, "fault", nil, "faults to inject (see --list); default: all")
 	f.IntVar(&cfg.Clients, "clients", 24, "number of concurrent clients; scenarios with workloads have their own")
@@ -86,7 +87,8 @@ The seed determines the faults. Exits with 8 if the data is wrong.`,
 	f.IntVar(&cfg.Actors, "actors", 4, "actors of each workload in use at the same time")
 	f.StringVar(&cfg.report, "report", "", "file for the HTML report; default: chaos-SEED.html; '-': none")
 	f.StringVar(&cfg.receipts, "receipts", "", "write receipts of acknowledged commands to this file, for 'ringmaster audit'")
-	f.BoolVar(&cfg.networks, "networks", false, "run each node in its own network namespace, so that the kernel drops packets; needs root, ip and nft")
+	f.BoolVar(&cfg.networks, "networks", false,
+		"run each node in its own network namespace, so that the kernel drops packets; needs root, ip and nft")
 	f.BoolVar(&cfg.list, "list", false, "list scenarios, workloads and faults")
 	strictFlag(c, &cfg.strict)
 	cfg.out.AddFlags(c)
@@ -150,7 +152,9 @@ func runChaos(ctx context.Context, env *cli.Env, cfg *chaosConfig) (err error) {
 	if err := chaosReport(env, cfg, result); err != nil {
 		return err
 	}
-	if err := env.Print(&cfg.out, result, func(p *term.Page) { chaosText(p, result, cfg) }, func() []string { return []string{result.Verdict()} }); err != nil {
+	if err := env.Print(&cfg.out, result, func(p *term.Page) {
+		chaosText(p, result, cfg)
+	}, func() []string { return []string{result.Verdict()} }); err != nil {
 		return err
 	}
 	sound = result.Sound
@@ -236,11 +240,15 @@ func chaosTarget(ctx context.Context, env *cli.Env, cfg *chaosConfig) (end func(
 
 // command returns the command that repeats the run.
 func (cfg *chaosConfig) command() string {
-	parts := []string{term.DefaultProgram + " chaos", fmt.Sprintf("--seed %d --duration %v --clients %d --thinking %v --actors %d", cfg.Seed, cfg.Duration, cfg.Clients, cfg.Thinking, cfg.Actors)}
+	parts := []string{
+		term.DefaultProgram + " chaos", fmt.Sprintf("--seed %d --duration %v --clients %d --thinking %v --actors %d",
+			cfg.Seed, cfg.Duration, cfg.Clients, cfg.Thinking, cfg.Actors),
+	}
 	if len(cfg.addrs) > 0 {
 		parts = append(parts, "--addr "+term.Quote(strings.Join(cfg.addrs, ",")))
 	} else {
-		parts = append(parts, fmt.Sprintf("--nodes %d --partitions %d --replicas %d", cfg.processes.Nodes, cfg.processes.Partitions, cfg.processes.Replicas))
+		parts = append(parts,
+			fmt.Sprintf("--nodes %d --partitions %d --replicas %d", cfg.processes.Nodes, cfg.processes.Partitions, cfg.processes.Replicas))
 	}
 	if cfg.networks {
 		parts = append(parts, "--networks")
@@ -289,7 +297,8 @@ func chaosText(p *term.Page, r *chaos.Result, cfg *chaosConfig) {
 		tint = term.Yellow
 	}
 	p.Linef("%s", p.Paint(tint, r.Verdict()))
-	p.Linef("  calls    %s succeeded   %s refused   %s unknown   p50 %.1f ms   p99 %.1f ms", term.Thousands(int64(r.Acked)), term.Thousands(int64(r.Refused)),
+	p.Linef("  calls    %s succeeded   %s refused   %s unknown   p50 %.1f ms   p99 %.1f ms",
+		term.Thousands(int64(r.Acked)), term.Thousands(int64(r.Refused)),
 		term.Thousands(int64(r.Unknown)), r.P50Ms, r.P99Ms)
 	p.Linef("  verified %s operations on %s actors; %s", term.Thousands(int64(r.JudgedOps)), term.Thousands(int64(r.Judged)), chaosLoad(r))
 	if r.Replayed > 0 {
@@ -319,7 +328,8 @@ func chaosText(p *term.Page, r *chaos.Result, cfg *chaosConfig) {
 	switch {
 	case len(r.Failures) > 0: // a failure ends the run, so most of the program may not have run
 	case len(r.Scenarios) == 0 && cfg.hasScenarios:
-		p.Paragraphs(r.Coverage.Table(), []string{"No invariant of the application was checked, because none of its scenarios ran."}, r.Coverage.Findings())
+		p.Paragraphs(r.Coverage.Table(),
+			[]string{"No invariant of the application was checked, because none of its scenarios ran."}, r.Coverage.Findings())
 	default:
 		coverageText(p, r.Coverage)
 	}

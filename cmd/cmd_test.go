@@ -56,7 +56,10 @@ func TestScriptsThatTakeLong(t *testing.T) {
 }
 
 // longScripts simulate clusters, put them under load, or move their replicas.
-var longScripts = []string{"backup", "backup_store", "chaos", "chaos_scenario", "end_users", "import", "join", "manual", "operate", "sim", "subcommand_restart", "tasks", "workflow"}
+var longScripts = []string{
+	"backup", "backup_store", "chaos", "chaos_scenario", "end_users", "import",
+	"join", "manual", "operate", "sim", "subcommand_restart", "tasks", "workflow",
+}
 
 // runScripts runs the long scripts, or all others.
 func runScripts(t *testing.T, long bool) {

@@ -66,7 +66,8 @@ states are left out. If nodes are down, the bundle lists what is missing.`,
 	}
 	cli.RemoteFlags(c, &r, cli.ViewTimeout, "time limit for each answer of a node")
 	f := c.Flags()
-	f.Var(cli.ListenFlag(&b.DebugAddr), "debug-addr", "--debug-listen address of a node on this machine, for profiles; default: from --config")
+	f.Var(cli.ListenFlag(&b.DebugAddr),
+		"debug-addr", "--debug-listen address of a node on this machine, for profiles; default: from --config")
 	f.DurationVar(&b.Profile, "profile", 3*time.Second, "duration of the CPU profile; 0: none")
 	f.StringVar(&b.LogFile, "log-file", "", "log of a node, to include its newest lines")
 	out.AddFlags(c)

@@ -46,7 +46,8 @@ func TestDeployedSettingsExist(t *testing.T) {
 		t.Fatalf("%d variables, %v", found, err)
 	}
 	var out bytes.Buffer
-	if code := cmd.Run(t.Context(), []string{"config", "check", deployDir + "/systemd/node.yaml"}, cmd.Streams{Out: &out, Err: &out}); code != cmd.ExitOK {
+	if code := cmd.Run(t.Context(), []string{"config", "check", deployDir + "/systemd/node.yaml"},
+		cmd.Streams{Out: &out, Err: &out}); code != cmd.ExitOK {
 		t.Errorf("the settings of the package are invalid: %s", &out)
 	}
 }

@@ -52,7 +52,8 @@ func TestDevRetriesOnOtherPorts(t *testing.T) {
 	}
 	defer taken.Close()
 	code, out, errs := devRun(t, "--listen", "127.0.0.1:"+strconv.Itoa(first), "--nodes", "1", "--partitions", "1")
-	if want := "using the ports from " + strconv.Itoa(first+100); code != cmd.ExitOK || !strings.Contains(errs, want) || !strings.Contains(out, "Ready") {
+	want := "using the ports from " + strconv.Itoa(first+100)
+	if code != cmd.ExitOK || !strings.Contains(errs, want) || !strings.Contains(out, "Ready") {
 		t.Errorf("exit code %d, want 0 and %q\n%s%s", code, want, out, errs)
 	}
 }
@@ -63,7 +64,8 @@ func TestDevStartsAllNodesOfADirectory(t *testing.T) {
 	start := func(args ...string) (int, string, string) {
 		return devRun(t, append([]string{"--listen", "127.0.0.1:0", "--data-dir", dir}, args...)...)
 	}
-	if code, out, errs := start("--nodes", "4", "--partitions", "2"); code != cmd.ExitOK || !strings.Contains(out, "4 nodes, 2 partitions, 3 replicas each") {
+	if code, out, errs := start("--nodes", "4", "--partitions", "2"); code != cmd.ExitOK ||
+		!strings.Contains(out, "4 nodes, 2 partitions, 3 replicas each") {
 		t.Fatalf("exit code %d\n%s%s", code, out, errs)
 	}
 	code, out, errs := start("--nodes", "1")
@@ -71,7 +73,8 @@ func TestDevStartsAllNodesOfADirectory(t *testing.T) {
 		t.Errorf("one node of four: exit code %d, want %d, no banner, and the number to give\n%s%s", code, cmd.ExitUsage, out, errs)
 	}
 	code, out, errs = start("--partitions", "16")
-	if code != cmd.ExitOK || !strings.Contains(out, "4 nodes, 2 partitions, 3 replicas each") || !strings.Contains(errs, "--partitions 16 has no effect") {
+	if code != cmd.ExitOK || !strings.Contains(out, "4 nodes, 2 partitions, 3 replicas each") ||
+		!strings.Contains(errs, "--partitions 16 has no effect") {
 		t.Errorf("another number of partitions: exit code %d\n%s%s", code, out, errs)
 	}
 }

@@ -71,8 +71,10 @@ func (a *app) report(ctx context.Context, ran *cobra.Command, err error) int {
 
 // storageErrorIDs maps the kinds of storage.Error to error IDs.
 var storageErrorIDs = map[storage.Kind]string{
-	storage.Failed: apitypes.ErrorIDDisk, storage.InUse: apitypes.ErrorIDDirectoryInUse, storage.Unreadable: apitypes.ErrorIDDirectoryAccess,
-	storage.NotOurs: apitypes.ErrorIDForeignDirectory, storage.Corrupt: apitypes.ErrorIDCorruptData, storage.TooNew: apitypes.ErrorIDNewerData,
+	storage.Failed: apitypes.ErrorIDDisk, storage.InUse: apitypes.ErrorIDDirectoryInUse,
+	storage.Unreadable: apitypes.ErrorIDDirectoryAccess,
+	storage.NotOurs:    apitypes.ErrorIDForeignDirectory,
+	storage.Corrupt:    apitypes.ErrorIDCorruptData, storage.TooNew: apitypes.ErrorIDNewerData,
 	storage.DiskFull: apitypes.ErrorIDDiskFull,
 }
 
@@ -102,7 +104,8 @@ var exitErrorIDs = map[int]string{
 // errorIDOf returns the ID of an error; code is its exit code.
 func errorIDOf(err error, code int) string {
 	if p, ok := errors.AsType[*nodeapi.ProblemError](err); ok {
-		if p.Explain == apitypes.ErrorIDIndexNotReady || p.Explain == apitypes.ErrorIDReplyMissing || p.Explain == apitypes.ErrorIDDiskNearlyFull {
+		if p.Explain == apitypes.ErrorIDIndexNotReady || p.Explain == apitypes.ErrorIDReplyMissing ||
+			p.Explain == apitypes.ErrorIDDiskNearlyFull {
 			return p.Explain
 		}
 		return apitypes.ErrorID(p.Code, len(p.Missing) > 0)

@@ -17,9 +17,10 @@ import (
 func explainCommand(env *cli.Env) *cobra.Command {
 	var out cli.Output
 	c := &cobra.Command{
-		Use:     "explain [ID]",
-		Short:   "Explain an error ID, such as RM-0204",
-		Long:    "Explains an error, its causes and its fixes. Every error message has an ID.\nWithout an ID, lists all errors. Works offline.",
+		Use:   "explain [ID]",
+		Short: "Explain an error ID, such as RM-0204",
+		Long: "Explains an error, its causes and its fixes. " +
+			"Every error message has an ID.\nWithout an ID, lists all errors. Works offline.",
 		Example: "  ringmaster explain RM-0204\n  ringmaster explain",
 		Args:    cli.Between(0, 1, "at most one error ID"),
 		RunE: func(_ *cobra.Command, args []string) error {

@@ -43,7 +43,10 @@ func TestEveryErrorIsExplained(t *testing.T) {
 	see("index", errorIDOf(&nodeapi.ProblemError{Problem: apitypes.Problem{Explain: apitypes.ErrorIDIndexNotReady}}, ExitUnavailable))
 	see("reply", errorIDOf(&nodeapi.ProblemError{Problem: apitypes.Problem{Explain: apitypes.ErrorIDReplyMissing}}, ExitDeadline))
 	see("space", errorIDOf(actors.ErrDiskFull, ExitFailed))
-	for _, code := range []string{apitypes.CodeMethodNotAllowed, apitypes.CodeTooLarge, apitypes.CodeNotReady, apitypes.CodeInternal, apitypes.CodeForbidden, apitypes.CodeConditionNotMet, apitypes.CodeRunFailed} {
+	for _, code := range []string{
+		apitypes.CodeMethodNotAllowed, apitypes.CodeTooLarge, apitypes.CodeNotReady, apitypes.CodeInternal,
+		apitypes.CodeForbidden, apitypes.CodeConditionNotMet, apitypes.CodeRunFailed,
+	} {
 		see(code, errorIDOf(&nodeapi.ProblemError{Problem: apitypes.Problem{Code: code}}, ExitFailed))
 	}
 	for _, e := range apitypes.ErrorCatalog() {

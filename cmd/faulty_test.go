@@ -39,21 +39,24 @@ func lyingRegister(bug string) *actors.Behavior {
 			}
 			return &registerpb.WriteReply{Version: version}, nil
 		}),
-		actors.On(register.CompareAndSwap, func(tx *actors.Tx[*registerpb.Register], m *registerpb.CompareAndSwapRequest) (*registerpb.CompareAndSwapReply, error) {
-			swapped := tx.State.GetValue() == m.GetExpected()
-			if swapped {
-				tx.State.Value = m.GetValue()
-				tx.State.Version++
-			}
-			return &registerpb.CompareAndSwapReply{Swapped: swapped, Value: tx.State.GetValue()}, nil
-		}),
+		actors.On(register.CompareAndSwap,
+			func(tx *actors.Tx[*registerpb.Register], m *registerpb.CompareAndSwapRequest) (*registerpb.CompareAndSwapReply, error) {
+				swapped := tx.State.GetValue() == m.GetExpected()
+				if swapped {
+					tx.State.Value = m.GetValue()
+					tx.State.Version++
+				}
+				return &registerpb.CompareAndSwapReply{Swapped: swapped, Value: tx.State.GetValue()}, nil
+			}),
 		actors.Read(register.Read, func(v actors.View[*registerpb.Register], _ *registerpb.ReadRequest) (*registerpb.ReadReply, error) {
 			mu.Lock()
 			defer mu.Unlock()
 			if before := old[v.Actor()]; bug == "stale" && before != nil && rarely() {
 				return before, nil
 			}
-			old[v.Actor()] = &registerpb.ReadReply{Value: v.State.GetValue(), Version: v.State.GetVersion(), Found: v.State.GetVersion() > 0}
+			old[v.Actor()] = &registerpb.ReadReply{
+				Value: v.State.GetValue(), Version: v.State.GetVersion(), Found: v.State.GetVersion() > 0,
+			}
 			return old[v.Actor()], nil
 		}),
 	)

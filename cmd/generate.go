@@ -35,10 +35,12 @@ ringmaster/options.proto, a copy goes to the root, for the tools of other
 languages.
 
 It rejects changes after which stored data would be misread.`,
-		Example: "  ringmaster generate\n  ringmaster generate shop.proto\n  ringmaster generate --root api -I ../googleapis\n  ringmaster generate --check",
-		RunE:    func(c *cobra.Command, args []string) error { return runGenerate(c.Context(), env, &g, args) },
+		Example: "  ringmaster generate\n  ringmaster generate shop.proto\n  ringmaster " +
+			"generate --root api -I ../googleapis\n  ringmaster generate --check",
+		RunE: func(c *cobra.Command, args []string) error { return runGenerate(c.Context(), env, &g, args) },
 	}
-	c.Flags().StringArrayVar(&g.Roots, "root", nil, "`directory` with proto files, at which their names start; repeatable; default: the working directory")
+	c.Flags().StringArrayVar(&g.Roots, "root", nil,
+		"`directory` with proto files, at which their names start; repeatable; default: the working directory")
 	c.Flags().StringArrayVarP(&g.ImportDirs, "proto-path", "I", nil, "another `directory` for imports; repeatable")
 	c.Flags().BoolVar(&g.check, "check", false, "write nothing; exit with 8 if generated code is out of date")
 	return c

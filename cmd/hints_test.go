@@ -43,7 +43,10 @@ func TestSuggestedCommandsCanBePasted(t *testing.T) {
 		{"ringmaster node recommission n2", "bin/shop node recommission" + reach + " n2"},
 		{"start one: ringmaster dev", "start one: bin/shop dev"},
 		{"ringmaster recover apply --addr n1:1 --confirm x", "bin/shop recover apply --addr n1:1 --confirm x"},
-		{"ringmaster members, or ringmaster call counter/a Get", "bin/shop members" + reach + ", or bin/shop call" + reach + " counter/a Get"},
+		{
+			"ringmaster members, or ringmaster call counter/a Get",
+			"bin/shop members" + reach + ", or bin/shop call" + reach + " counter/a Get",
+		},
 		{"this version of ringmaster reads /var/lib/ringmaster status", "this version of ringmaster reads /var/lib/ringmaster status"},
 		{"nothing to run", "nothing to run"},
 	} {

@@ -91,7 +91,9 @@ func serveLab(ctx context.Context, env *cli.Env, address string, player *labs.Pl
 			return exit.Errorf(exit.Usage, "--listen %s: %w", address, err)
 		}
 	}
-	server := &http.Server{Handler: player, ReadHeaderTimeout: 5 * time.Second, BaseContext: func(net.Listener) context.Context { return ctx }}
+	server := &http.Server{
+		Handler: player, ReadHeaderTimeout: 5 * time.Second, BaseContext: func(net.Listener) context.Context { return ctx },
+	}
 	ended := make(chan error, 1)
 	go func() { ended <- server.Serve(listener) }()
 	fmt.Fprintf(env.Out, "Dashboard  http://%s/ring\nCtrl-C ends the lab.\n\n", listener.Addr())

@@ -22,7 +22,8 @@ func TestNewProjectPasses(t *testing.T) {
 	t.Chdir(t.TempDir())
 	started := time.Now()
 	var out, errs bytes.Buffer
-	if code := cmd.Run(t.Context(), []string{"new", "my-shop", "--kind", "basket"}, cmd.Streams{Out: &out, Err: &errs}); code != cmd.ExitOK {
+	code := cmd.Run(t.Context(), []string{"new", "my-shop", "--kind", "basket"}, cmd.Streams{Out: &out, Err: &errs})
+	if code != cmd.ExitOK {
 		t.Fatalf("exit code %d: %s", code, errs.String())
 	}
 	t.Chdir("my-shop")

@@ -37,7 +37,9 @@ changed. The commands below manage the nodes of a running cluster.`,
 			n.Given = c.Flags().Changed
 			if a.configFile != "" {
 				started := cli.SettingValues(c.Flags())
-				n.OnReload("configuration file", func(context.Context, *cluster.Node) (string, error) { return a.reloadSettings(&n, started) })
+				n.OnReload("configuration file", func(context.Context, *cluster.Node) (string, error) {
+					return a.reloadSettings(&n, started)
+				})
 			}
 			a.completeNode(&n)
 			return noderun.Run(c.Context(), &a.Terminal, &n)

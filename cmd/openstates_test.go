@@ -51,7 +51,8 @@ func (o *operator) interrupted(when string, args ...string) (code int, out, said
 	defer interrupt()
 	var stdout bytes.Buffer
 	stderr := &listener{text: when, heard: interrupt}
-	code = cmd.Run(ctx, append(args, "--addr", o.addrs), cmd.Streams{In: strings.NewReader(""), Out: &stdout, Err: stderr}, counter.Behavior())
+	code = cmd.Run(ctx, append(args, "--addr", o.addrs),
+		cmd.Streams{In: strings.NewReader(""), Out: &stdout, Err: stderr}, counter.Behavior())
 	// Suggested commands contain the --addr of this command.
 	plain := strings.NewReplacer(" --addr "+o.addrs, "")
 	return code, plain.Replace(stdout.String()), plain.Replace(stderr.String())

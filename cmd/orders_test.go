@@ -277,7 +277,8 @@ func (s *store) park(orders []*order, code string) {
 func (s *store) chargedCarelessly(o *order) bool {
 	timeline, err := purchase.Timeline(s.ctx, s.client, o.id)
 	s.must(err)
-	return !timeline.GetInfo().GetEnded() && slices.ContainsFunc(timeline.GetSteps(), func(step *runpb.Step) bool { return step.GetName() == carelessStep })
+	return !timeline.GetInfo().GetEnded() &&
+		slices.ContainsFunc(timeline.GetSteps(), func(step *runpb.Step) bool { return step.GetName() == carelessStep })
 }
 
 // outcome describes how an order ended.
@@ -309,7 +310,8 @@ func (o *order) check(a cardAccount) error {
 		return errors.New("it was charged, but neither shipped nor refunded")
 	case status == workflow.StatusCanceled && !o.canceled:
 		return errors.New("nobody canceled it")
-	case status != workflow.StatusCanceled && !slices.Contains([]string{"reserve", "charge", "capture", carelessStep}, o.end.GetFailure().GetStep()):
+	case status != workflow.StatusCanceled &&
+		!slices.Contains([]string{"reserve", "charge", "capture", carelessStep}, o.end.GetFailure().GetStep()):
 		return errors.New("neither the stock nor the payment made it fail")
 	}
 	return nil

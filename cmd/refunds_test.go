@@ -102,7 +102,8 @@ func (b *bookings) refund(ctx context.Context, _ *wrapperspb.StringValue) (*wrap
 func (b *bookings) step(c scenario.Client) error {
 	b.count++
 	key, none := fmt.Sprint(b.env.Prefix, b.count), &emptypb.Empty{}
-	who, err := book.Call(c.Context(), c.As(actors.Caller{Name: "ann@", EndUser: true, Claims: map[string][]string{"team": {"red"}}}), key, none)
+	who, err := book.Call(c.Context(),
+		c.As(actors.Caller{Name: "ann@", EndUser: true, Claims: map[string][]string{"team": {"red"}}}), key, none)
 	switch {
 	case err != nil:
 		return err
@@ -120,7 +121,9 @@ func (b *bookings) step(c scenario.Client) error {
 		}
 		break
 	}
-	_, err = bookingStory.WaitUntil(c.Context(), c, key, none, func(s *wrapperspb.StringValue) bool { return strings.Contains(s.GetValue(), "refunded") })
+	_, err = bookingStory.WaitUntil(c.Context(), c, key, none, func(s *wrapperspb.StringValue) bool {
+		return strings.Contains(s.GetValue(), "refunded")
+	})
 	return err
 }
 
@@ -138,13 +141,16 @@ func (b *bookings) refundedOnce(c scenario.Client) error {
 
 // refunds is a program with a scenario.
 func refunds() {
-	cmd.Program{Behaviors: []*actors.Behavior{booking()}, Scenarios: []scenario.Scenario{{Name: "bookings", New: func(env scenario.Env) scenario.Run {
-		b := &bookings{env: env, refunded: map[string]map[string]bool{}, slow: os.Getenv("BUG") == ""}
-		return scenario.Run{
-			Fakes:      []scenario.Fake{scenario.Task(refund, b.refund)},
-			Setup:      b.step,
-			Workloads:  []scenario.Workload{{Name: "guests", Clients: 2, Step: b.step}},
-			Invariants: []scenario.Invariant{{Name: "each booking is refunded once", Check: b.refundedOnce}},
-		}
-	}}}}.Main()
+	cmd.Program{
+		Behaviors: []*actors.Behavior{booking()},
+		Scenarios: []scenario.Scenario{{Name: "bookings", New: func(env scenario.Env) scenario.Run {
+			b := &bookings{env: env, refunded: map[string]map[string]bool{}, slow: os.Getenv("BUG") == ""}
+			return scenario.Run{
+				Fakes:      []scenario.Fake{scenario.Task(refund, b.refund)},
+				Setup:      b.step,
+				Workloads:  []scenario.Workload{{Name: "guests", Clients: 2, Step: b.step}},
+				Invariants: []scenario.Invariant{{Name: "each booking is refunded once", Check: b.refundedOnce}},
+			}
+		}}},
+	}.Main()
 }

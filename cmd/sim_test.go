@@ -66,7 +66,12 @@ func tested() {
 		return scenario.Scenario{Name: name, Kinds: []string{kind}, New: func(scenario.Env) scenario.Run { return run }}
 	}
 	cmd.Program{Behaviors: []*actors.Behavior{counter.Behavior(), register.Behavior()}, Scenarios: []scenario.Scenario{
-		of("adding", "counter", scenario.Run{Workloads: []scenario.Workload{{Name: "adders", Step: add}}, Invariants: []scenario.Invariant{{Name: "it stays zero", Check: zero}}}),
-		of("writing", "register", scenario.Run{Invariants: []scenario.Invariant{{Name: "nothing is wrong", Check: func(scenario.Client) error { return nil }}}}),
+		of("adding", "counter", scenario.Run{
+			Workloads:  []scenario.Workload{{Name: "adders", Step: add}},
+			Invariants: []scenario.Invariant{{Name: "it stays zero", Check: zero}},
+		}),
+		of("writing", "register", scenario.Run{
+			Invariants: []scenario.Invariant{{Name: "nothing is wrong", Check: func(scenario.Client) error { return nil }}},
+		}),
 	}}.Main()
 }

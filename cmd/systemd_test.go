@@ -60,7 +60,8 @@ func TestSystemdNotifications(t *testing.T) {
 	exited := make(chan int, 1)
 	go func() {
 		exited <- cmd.Run(ctx, []string{
-			"node", "--in-memory", "--listen", "127.0.0.1:0", "--peer-listen", "127.0.0.1:0", "--gossip-listen", "127.0.0.1:0", "--log-level", "error",
+			"node", "--in-memory", "--listen", "127.0.0.1:0", "--peer-listen",
+			"127.0.0.1:0", "--gossip-listen", "127.0.0.1:0", "--log-level", "error",
 		}, cmd.Streams{Out: io.Discard, Err: io.Discard}, counter.Behavior())
 	}()
 	service := systemdSocket{t: t, conn: conn}

@@ -188,7 +188,8 @@ func (s *shop) pay(count int) {
 // tasks returns the list of the first node that answers.
 func (s *shop) tasks(query url.Values) (view apitypes.TasksView) {
 	for _, address := range s.Addresses() {
-		request, err := http.NewRequestWithContext(s.ctx, http.MethodGet, "http://"+address+apitypes.TasksPath+"?"+query.Encode(), http.NoBody)
+		request, err := http.NewRequestWithContext(s.ctx, http.MethodGet,
+			"http://"+address+apitypes.TasksPath+"?"+query.Encode(), http.NoBody)
 		s.must(err)
 		if response, err := http.DefaultClient.Do(request); err == nil {
 			defer response.Body.Close()
@@ -333,7 +334,8 @@ func TestDecommissionWaitsForTasks(t *testing.T) {
 	progress, err := os.Create(filepath.Join(s.dir, "progress"))
 	s.must(err)
 	defer progress.Close()
-	command := exec.CommandContext(s.ctx, "ringmaster-payments", "node", "decommission", node, "--wait", "--addr", strings.Join(s.Addresses(), ","))
+	command := exec.CommandContext(s.ctx, "ringmaster-payments", "node", "decommission", node,
+		"--wait", "--addr", strings.Join(s.Addresses(), ","))
 	command.Stdout, command.Stderr = progress, progress
 	s.must(command.Start())
 	var text []byte

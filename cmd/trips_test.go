@@ -53,12 +53,13 @@ func tripWith(first string) func(*workflow.Run, *wrapperspb.StringValue) (*count
 func trips() {
 	options := []actors.Option{
 		workflow.Accept(tripAnswer),
-		actors.DoWith(tripBook, actors.TaskPolicy{MaxAttempts: 9, Backoff: time.Hour}, func(_ context.Context, m *wrapperspb.StringValue) (*wrapperspb.StringValue, error) {
-			if m.GetValue() == "full" {
-				return nil, errors.New(hostile)
-			}
-			return wrapperspb.String("booked"), nil
-		}),
+		actors.DoWith(tripBook, actors.TaskPolicy{MaxAttempts: 9, Backoff: time.Hour},
+			func(_ context.Context, m *wrapperspb.StringValue) (*wrapperspb.StringValue, error) {
+				if m.GetValue() == "full" {
+					return nil, errors.New(hostile)
+				}
+				return wrapperspb.String("booked"), nil
+			}),
 		actors.Do(tripUnbook, func(_ context.Context, m *wrapperspb.StringValue) (*emptypb.Empty, error) {
 			if m.GetValue() == "final" {
 				return nil, errors.New("no refunds")
@@ -70,7 +71,8 @@ func trips() {
 	case "careless":
 		cmd.Main(workflow.Define(trip, tripWith("train"), options...))
 	case "careful":
-		cmd.Main(workflow.Define(trip, tripWith("train"), append(options, workflow.Version(2), workflow.KeepVersion(1, tripWith("flight")))...))
+		cmd.Main(workflow.Define(trip, tripWith("train"),
+			append(options, workflow.Version(2), workflow.KeepVersion(1, tripWith("flight")))...))
 	default:
 		cmd.Main(workflow.Define(trip, tripWith("flight"), options...))
 	}

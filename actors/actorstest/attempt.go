@@ -68,7 +68,8 @@ func (w *World) RunTasks() {
 	for n := 0; len(w.tasks) > 0; n++ {
 		next := slices.MinFunc(w.tasks, func(a, b *Task) int { return cmp.Compare(w.waitOf(a), w.waitOf(b)) })
 		if n >= deliveriesMax {
-			w.t.Fatalf("actorstest: RunTasks: still not done after %d tasks, now at %s; does its result start it again, or is it retried forever?", n, next)
+			w.t.Fatalf("actorstest: RunTasks: still not done after %d tasks, now at %s; "+
+				"does its result start it again, or is it retried forever?", n, next)
 			return
 		}
 		if wait := w.waitOf(next); wait > 0 {

@@ -31,5 +31,7 @@ func inputOf(ctx context.Context, m *actors.Method, payload []byte) (in actors.I
 	if caller.EndUser {
 		user = caller.Name
 	}
-	return actors.Input{Method: m, Payload: payload, Caller: caller.Name, Claims: protocol.EncodeClaims(caller.EndUser, caller.Claims)}, user
+	return actors.Input{
+		Method: m, Payload: payload, Caller: caller.Name, Claims: protocol.EncodeClaims(caller.EndUser, caller.Claims),
+	}, user
 }

@@ -33,7 +33,8 @@ func (w *World) ReadActor(_ context.Context, id actors.ActorID) (*messages.Actor
 	}
 	s := w.subjects[id]
 	if s == nil || s.version == 0 && len(s.stored.Timers) == 0 && len(s.shelf.sizes()) == 0 {
-		return nil, actors.FromReply(refusal(messages.Code_CODE_NOT_FOUND, "%s does not exist: no command has changed it yet, or it was deleted", id))
+		return nil, actors.FromReply(refusal(messages.Code_CODE_NOT_FOUND,
+			"%s does not exist: no command has changed it yet, or it was deleted", id))
 	}
 	return &messages.ActorState{
 		State: slices.Clone(s.stored.State), Version: s.version, BehaviorVersion: s.stored.Version,
@@ -51,9 +52,12 @@ func (w *World) DeleteActor(_ context.Context, id actors.ActorID) error {
 	}
 	s := w.record(id)
 	if w.running != nil {
-		return actors.FromReply(refusal(messages.Code_CODE_INVALID, "%s cannot be deleted by the handler of another actor, %s; use tx.Delete in a handler of its own", id, w.running.id))
+		return actors.FromReply(refusal(messages.Code_CODE_INVALID,
+			"%s cannot be deleted by the handler of another actor, %s; use tx.Delete in a handler of its own", id, w.running.id))
 	}
-	schedules := slices.DeleteFunc(slices.Clone(s.stored.Timers), func(c *messages.TimerChange) bool { return !protocol.IsScheduleTimer(c.GetName()) })
+	schedules := slices.DeleteFunc(slices.Clone(s.stored.Timers), func(c *messages.TimerChange) bool {
+		return !protocol.IsScheduleTimer(c.GetName())
+	})
 	s.stored, s.version, s.shelf, s.live = actors.Stored{Timers: schedules}, 0, memoryBuckets{}, nil
 	return nil
 }

@@ -213,7 +213,8 @@ func TestTimersFireInOrderWhenDue(t *testing.T) {
 		t.Errorf("too early: %v", fired)
 	}
 	b.Advance(4 * second)
-	if diff := cmp.Diff([]firing{{"b", 2 * second}, {"d", 2 * second}, {"c", 3 * second}, {"d", 4 * second}, {"a", 5 * second}}, fired, cmp.AllowUnexported(firing{})); diff != "" {
+	if diff := cmp.Diff([]firing{{"b", 2 * second}, {"d", 2 * second}, {"c", 3 * second}, {"d", 4 * second}, {"a", 5 * second}},
+		fired, cmp.AllowUnexported(firing{})); diff != "" {
 		t.Errorf("fired (-want +got):\n%s", diff)
 	}
 	if got := b.Now(); !got.Equal(actorstest.Start.Add(5 * second)) {
@@ -386,7 +387,8 @@ func TestComplete(t *testing.T) {
 		t.Helper()
 		b.toy.job = func(tx toyTx) { to.Send(tx, "b", one(1)) }
 		_, err := do.Call(t.Context(), b, "a", &pb.GetRequest{})
-		if want == "" && err != nil || want != "" && (actors.CodeOf(err) != messages.Code_CODE_FAILED || !strings.Contains(err.Error(), want)) {
+		if want == "" && err != nil ||
+			want != "" && (actors.CodeOf(err) != messages.Code_CODE_FAILED || !strings.Contains(err.Error(), want)) {
 			t.Errorf("a send to %v: got %v, want %q", to, err, want)
 		}
 	}

@@ -56,7 +56,8 @@ func TestErase(t *testing.T) {
 		}
 	}
 	count, _ := w.CountActors(ctx, "member", "")
-	if events, tasks := w.Events(), w.Tasks(); count != 1 || len(events) != 1 || len(tasks) != 1 || events[0].Actor.Key != "carol" || tasks[0].Actor.Key != "carol" {
+	if events, tasks := w.Events(), w.Tasks(); count != 1 || len(events) != 1 ||
+		len(tasks) != 1 || events[0].Actor.Key != "carol" || tasks[0].Actor.Key != "carol" {
 		t.Errorf("%d actors, the events %v and the tasks %v remain", count, events, tasks)
 	}
 }

@@ -93,7 +93,8 @@ func TestExpiryIsNeitherEarlyNorLate(t *testing.T) {
 				w.Deploy(basket(period))
 			},
 			"wait": func(r *rapid.T) {
-				w.Advance(rapid.SampledFrom([]time.Duration{time.Second, 59 * time.Second, 15 * time.Minute, 47 * time.Minute}).Draw(r, "time"))
+				w.Advance(rapid.SampledFrom([]time.Duration{time.Second, 59 * time.Second, 15 * time.Minute, 47 * time.Minute}).Draw(r,
+					"time"))
 				idle, found := w.Now().Sub(last), basketExists(t, w)
 				if exists && !found && (period == 0 || idle < period) || found && longest > 0 && idle >= longest+longest/16 {
 					r.Fatalf("after %v without a command and with a period of %v, the actor exists: %v", idle, period, found)

@@ -103,7 +103,8 @@ func (e *explorer) try(t *testing.T, faults []fault) *trial {
 	returned = true
 	for _, f := range faults {
 		if w.trial.byID[f.step] == nil && !t.Failed() {
-			t.Errorf("actorstest.Explore: this time, %s did not reach step %q; the scenario must start the same runs each time, with new fakes and no random IDs", f.step.run, f.step.name)
+			t.Errorf("actorstest.Explore: this time, %s did not reach step %q; "+
+				"the scenario must start the same runs each time, with new fakes and no random IDs", f.step.run, f.step.name)
 		}
 	}
 	return w.trial

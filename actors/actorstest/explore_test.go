@@ -125,7 +125,9 @@ func TestExploreFindsMistakes(t *testing.T) {
 		return string(out)
 	}
 	for mistake, want := range map[string][]string{
-		"charge without a key":  {"paid 1800 for 1", "repeat charge: the task ran, its result was lost", `"charge"`, "done after 2 attempts"},
+		"charge without a key": {
+			"paid 1800 for 1", "repeat charge: the task ran, its result was lost", `"charge"`, "done after 2 attempts",
+		},
 		"missing compensation":  {"paid 0 for 1", "fail before charge: ", "checkout/order-7: failed"},
 		"late compensation":     {"paid 900 for 0", "fail after charge: "},
 		"refund of nothing":     {"paid -900 for 0", "fail before charge: "},
@@ -185,7 +187,8 @@ func TestExploreInjectsEachFault(t *testing.T) {
 			return nil, nil
 		})
 		_, err := Checkout.Execute(t.Context(), w, "o", nil)
-		outcome := fmt.Sprint(charges, " ", actorstest.State[Cents](w, tea).GetValue(), " ", w.Now().Sub(actorstest.Start).Truncate(time.Minute), " ", actors.RejectionOf(err).GetCode())
+		outcome := fmt.Sprint(charges, " ", actorstest.State[Cents](w, tea).GetValue(), " ",
+			w.Now().Sub(actorstest.Start).Truncate(time.Minute), " ", actors.RejectionOf(err).GetCode())
 		_, name, _ := strings.Cut(t.Name(), "/")
 		if name == "" {
 			plain = activations
@@ -218,7 +221,8 @@ func TestExploreInjectsEachFault(t *testing.T) {
 		"cancel_before_pay_of_checkout_a_b": "[o] 1 0s canceled",
 	} {
 		if got[name] != want {
-			t.Errorf("%s: got charges, stock, time and code %q, want %q; the trials were %v", name, got[name], want, slices.Sorted(maps.Keys(got)))
+			t.Errorf("%s: got charges, stock, time and code %q, want %q; the trials were %v",
+				name, got[name], want, slices.Sorted(maps.Keys(got)))
 		}
 	}
 }

@@ -169,7 +169,8 @@ func (w *World) cancelRun(id actors.ActorID) {
 // attemptWithFault runs an attempt that has begun. It returns nil if the result is lost or late.
 func (w *World) attemptWithFault(k *Task) *result {
 	f := k.fault
-	if fails := f.kind == failBefore || f.kind == failAfter; !fails || k.Attempts >= unlimitedFailures && w.policyOf(k).MaxAttempts == attempt.Unlimited {
+	fails := f.kind == failBefore || f.kind == failAfter
+	if !fails || k.Attempts >= unlimitedFailures && w.policyOf(k).MaxAttempts == attempt.Unlimited {
 		k.fault = fault{}
 	}
 	if f.kind == failBefore {

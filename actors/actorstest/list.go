@@ -54,7 +54,9 @@ func (w *World) ListActors(_ context.Context, q actors.ListQuery) (*actors.ListP
 			}
 			break
 		}
-		a := &messages.ListedActor{Key: s.id.Key, Version: s.version, StateBytes: uint64(len(s.stored.State)), BehaviorVersion: s.stored.Version}
+		a := &messages.ListedActor{
+			Key: s.id.Key, Version: s.version, StateBytes: uint64(len(s.stored.State)), BehaviorVersion: s.stored.Version,
+		}
 		if matching != nil {
 			a.Values = matching.Index.Values(s.stored.State)
 		}

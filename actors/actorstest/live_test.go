@@ -80,19 +80,23 @@ func TestLiveQueriesAdvanceTheWorld(t *testing.T) {
 func TestWaitUntilStopsAtItsCondition(t *testing.T) {
 	w := pizzeria(t)
 	is := func(want string) func(stage) bool { return func(s stage) bool { return s.GetValue() == want } }
-	if last, err := pizzaStage.WaitUntil(t.Context(), w, "a", nil, is("paid")); last != nil || !strings.Contains(err.Error(), "no such order") {
+	if last, err := pizzaStage.WaitUntil(t.Context(), w, "a", nil, is("paid")); last != nil ||
+		!strings.Contains(err.Error(), "no such order") {
 		t.Errorf("before the order: got %v, %v; want an error with the rejection", last, err)
 	}
-	if _, err := pizzaLate.WaitUntil(t.Context(), w, "a", nil, (*wrapperspb.BoolValue).GetValue); err != nil || w.Now().Sub(actorstest.Start) != time.Minute {
+	if _, err := pizzaLate.WaitUntil(t.Context(), w, "a", nil, (*wrapperspb.BoolValue).GetValue); err != nil ||
+		w.Now().Sub(actorstest.Start) != time.Minute {
 		t.Errorf("a reply that depends on the time: %v at %v", err, w.Now())
 	}
 	if _, err := pizzaOrder.Call(t.Context(), w, "a", nil); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := pizzaStage.WaitUntil(t.Context(), w, "a", nil, is("paid")); err != nil || len(w.Timers(actors.ActorID{Kind: "pizza", Key: "a"})) != 1 {
+	if _, err := pizzaStage.WaitUntil(t.Context(), w, "a", nil, is("paid")); err != nil ||
+		len(w.Timers(actors.ActorID{Kind: "pizza", Key: "a"})) != 1 {
 		t.Errorf("got %v, want the paid pizza with its timer", err)
 	}
-	if last, err := pizzaStage.WaitUntil(t.Context(), w, "a", nil, is("eaten")); last.GetValue() != "baked" || actors.CodeOf(err) != actors.CodeUnavailable {
+	if last, err := pizzaStage.WaitUntil(t.Context(), w, "a", nil, is("eaten")); last.GetValue() != "baked" ||
+		actors.CodeOf(err) != actors.CodeUnavailable {
 		t.Errorf("got %v, %v; want the last reply and an error", last, err)
 	}
 }

@@ -27,7 +27,8 @@ func (w *World) checkReplay(s *actorRecord, in actors.Input, effects actors.Effe
 		return
 	}
 	w.t.Fatalf("actorstest: the function of %s is not deterministic. Two executions had the same inputs, and %s\n"+
-		"Use r.Now and r.Rand, sort the keys of maps, and move I/O and shared variables into tasks. ringvet finds such code.", s.id, differenceText(a, b))
+		"Use r.Now and r.Rand, sort the keys of maps, and move I/O and shared variables into tasks. ringvet finds such code.",
+		s.id, differenceText(a, b))
 }
 
 // timelineAfter returns the timeline that a run would have with these effects.
@@ -51,5 +52,6 @@ func differenceText(a, b *runpb.Timeline) string {
 		}
 	}
 	return fmt.Sprintf("they differ in the result, the error or the next round's input:\n%s\n%s",
-		jsonText(&runpb.Timeline{Info: a.GetInfo(), Input: a.GetInput()}), jsonText(&runpb.Timeline{Info: b.GetInfo(), Input: b.GetInput()}))
+		jsonText(&runpb.Timeline{Info: a.GetInfo(), Input: a.GetInput()}),
+		jsonText(&runpb.Timeline{Info: b.GetInfo(), Input: b.GetInput()}))
 }

@@ -150,7 +150,8 @@ func (w *World) rejected(s *Send, why *messages.Rejection) {
 
 // answer sends a command back to the sender.
 func (w *World) answer(s *Send, method string, payload []byte, rejection *messages.Rejection) {
-	w.sends = append(w.sends, &Send{From: s.To, To: s.From, Method: method, Payload: payload, CorrelationID: s.CorrelationID, rejection: rejection, world: w})
+	w.sends = append(w.sends,
+		&Send{From: s.To, To: s.From, Method: method, Payload: payload, CorrelationID: s.CorrelationID, rejection: rejection, world: w})
 	w.injectFaults()
 }
 
@@ -169,7 +170,8 @@ func (w *World) Settle() {
 			return
 		}
 		if n >= deliveriesMax {
-			w.t.Fatalf("actorstest: Settle: still not done after %d deliveries, now at %s; do these actors send to each other forever?", n, d.Send)
+			w.t.Fatalf("actorstest: Settle: still not done after %d deliveries, now at %s; do these actors send to each other forever?",
+				n, d.Send)
 			return
 		}
 	}

@@ -54,7 +54,8 @@ func (w *World) failIfStuck(id actors.ActorID) bool {
 		return false
 	}
 	last := runs[len(runs)-1]
-	w.failWait(runs, fmt.Sprintf("%s waits forever for %s. Use World.After to send a signal or a reply during the wait", last, w.waitingText(last)))
+	w.failWait(runs,
+		fmt.Sprintf("%s waits forever for %s. Use World.After to send a signal or a reply during the wait", last, w.waitingText(last)))
 	return true
 }
 
@@ -86,7 +87,8 @@ func (w *World) problemOf(id actors.ActorID) string {
 	}
 	for _, step := range info.GetWaiting() {
 		if step.GetAttempts() >= attemptsMax {
-			return fmt.Sprintf("step %q of %s has failed %d times: %s", step.GetName(), id, step.GetAttempts(), step.GetFailure().GetMessage())
+			return fmt.Sprintf("step %q of %s has failed %d times: %s",
+				step.GetName(), id, step.GetAttempts(), step.GetFailure().GetMessage())
 		}
 	}
 	for _, k := range w.tasks {

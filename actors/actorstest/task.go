@@ -41,7 +41,10 @@ type Task struct {
 
 // info describes the task and its newest attempt to handlers.
 func (t *Task) info() *actors.TaskInfo {
-	return &actors.TaskInfo{ID: cmp.Or(t.row.GetUid(), protocol.NewTaskID("actorstest", 0, t.ID, 0)), Actor: t.Actor, Name: t.Name, Label: t.Label, Attempt: t.Attempts}
+	return &actors.TaskInfo{
+		ID:    cmp.Or(t.row.GetUid(), protocol.NewTaskID("actorstest", 0, t.ID, 0)),
+		Actor: t.Actor, Name: t.Name, Label: t.Label, Attempt: t.Attempts,
+	}
 }
 
 // Decode reads the request.
@@ -66,7 +69,8 @@ func (w *World) changeTasks(id actors.ActorID, e actors.Effects) {
 		w.lastTask++
 		row := proto.CloneOf(m)
 		row.Kind, row.Key = id.Kind, id.Key
-		w.tasks = append(w.tasks, &Task{ID: w.lastTask, Actor: id, Name: m.GetName(), Label: m.GetLabel(), Payload: m.GetPayload(), row: row})
+		w.tasks = append(w.tasks,
+			&Task{ID: w.lastTask, Actor: id, Name: m.GetName(), Label: m.GetLabel(), Payload: m.GetPayload(), row: row})
 	}
 }
 

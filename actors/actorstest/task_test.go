@@ -105,10 +105,11 @@ func (w *writer) want(turns ...string) {
 func TestRetriesBackOff(t *testing.T) {
 	var starts []time.Time
 	var infos []actors.TaskInfo
-	w := newWriter(t, actors.TaskPolicy{MaxAttempts: 5, Backoff: 10 * time.Second, MaxBackoff: 40 * time.Second}, func(ctx context.Context, w *writer) error {
-		starts, infos = append(starts, w.Now()), append(infos, actors.RunningTask(ctx))
-		return fmt.Errorf("error %d", len(starts))
-	})
+	w := newWriter(t, actors.TaskPolicy{MaxAttempts: 5, Backoff: 10 * time.Second, MaxBackoff: 40 * time.Second},
+		func(ctx context.Context, w *writer) error {
+			starts, infos = append(starts, w.Now()), append(infos, actors.RunningTask(ctx))
+			return fmt.Errorf("error %d", len(starts))
+		})
 	k := w.start()
 	w.RunTask(k)
 	if k.Attempts != 1 || k.LastError.GetMessage() != "error 1" || !k.RetryAt.After(w.Now()) {
@@ -122,7 +123,9 @@ func TestRetriesBackOff(t *testing.T) {
 		}
 	}
 	for i, info := range infos {
-		want := actors.TaskInfo{ID: w.ids[0], Actor: actors.ActorID{Kind: "writer", Key: "ann"}, Name: "Write", Label: "story", Attempt: i + 1, Client: w.World}
+		want := actors.TaskInfo{
+			ID: w.ids[0], Actor: actors.ActorID{Kind: "writer", Key: "ann"}, Name: "Write", Label: "story", Attempt: i + 1, Client: w.World,
+		}
 		if info != want {
 			t.Errorf("attempt %d sees %+v, want %+v", i+1, info, want)
 		}
@@ -138,7 +141,9 @@ func TestFailuresReachTheHandler(t *testing.T) {
 		"#1 (failed: charge: card declined)": func(context.Context, *writer) error {
 			return fmt.Errorf("charge: %w", actors.Permanent(errors.New("card declined")))
 		},
-		"#1 (declined: no funds)":                      func(context.Context, *writer) error { return actors.Reject("declined", "no funds") },
+		"#1 (declined: no funds)": func(context.Context, *writer) error {
+			return actors.Reject("declined", "no funds")
+		},
 		"#2 (panic: task writer.Write panicked: boom)": func(context.Context, *writer) error { panic("boom") },
 		"#2 (timeout: the attempt timed out (TaskPolicy.Timeout))": func(ctx context.Context, w *writer) error {
 			w.Advance(time.Minute)
@@ -210,7 +215,8 @@ func TestRefusedReportsAreNotStored(t *testing.T) {
 				t.Errorf("Report: %v, want %s", err, want)
 			}
 		}
-		if err := actors.Report(ctx, wrapperspb.Bool(true)); err == nil || !strings.Contains(err.Error(), "writer.Progress, which takes a google.protobuf.StringValue") {
+		if err := actors.Report(ctx, wrapperspb.Bool(true)); err == nil ||
+			!strings.Contains(err.Error(), "writer.Progress, which takes a google.protobuf.StringValue") {
 			t.Errorf("a report of another type: %v", err)
 		}
 		if found, err := actors.LastReport(ctx, &last); found || err != nil {
@@ -241,7 +247,9 @@ func TestCancelEndsARunningTask(t *testing.T) {
 }
 
 func TestTimerCancelsARetry(t *testing.T) {
-	w := newWriter(t, actors.TaskPolicy{MaxAttempts: 3, Backoff: time.Hour}, func(context.Context, *writer) error { return errors.New("down") })
+	w := newWriter(t, actors.TaskPolicy{MaxAttempts: 3, Backoff: time.Hour}, func(context.Context, *writer) error {
+		return errors.New("down")
+	})
 	k := w.start()
 	w.do(func(tx writerTx) { writerStop.Schedule(tx, nil, actors.In(time.Minute)) })
 	w.RunTasks()

@@ -34,7 +34,10 @@ func (w *World) Timers(id actors.ActorID) []Timer {
 	timers := make([]Timer, len(own))
 	for i, c := range own {
 		t := c.GetTimer()
-		timers[i] = Timer{Name: c.GetName(), Due: time.Unix(0, t.GetDue()).UTC(), Method: t.GetMethod(), Every: time.Duration(t.GetEvery()), Cron: t.GetCron(), Zone: t.GetZone()}
+		timers[i] = Timer{
+			Name: c.GetName(), Due: time.Unix(0, t.GetDue()).UTC(), Method: t.GetMethod(),
+			Every: time.Duration(t.GetEvery()), Cron: t.GetCron(), Zone: t.GetZone(),
+		}
 		if name, ok := strings.CutPrefix(c.GetName(), protocol.ScheduleTimerPrefix); ok {
 			timers[i].Name = name
 		} else if strings.HasPrefix(name, "~") {
@@ -90,7 +93,8 @@ func (w *World) fireUntil(end time.Time, onTime bool) {
 			return
 		}
 		if n >= deliveriesMax {
-			w.t.Fatalf("actorstest: timers fired %d times, and timer %q of %s is due next; advance by less, or check whether it sets itself forever", n, next.GetName(), s.id)
+			w.t.Fatalf("actorstest: timers fired %d times, and timer %q of %s is due next; "+
+				"advance by less, or check whether it sets itself forever", n, next.GetName(), s.id)
 			return
 		}
 		if due := time.Unix(0, next.GetTimer().GetDue()).UTC(); onTime && due.After(w.now) {

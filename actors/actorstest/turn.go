@@ -61,7 +61,8 @@ func (w *World) invoke(ctx context.Context, inv actors.Invocation) *messages.Rep
 	key := answerKey{inv.Actor, inv.IdempotencyKey, user}
 	if known, ok := w.answers[key]; ok {
 		if !known.erased && (known.method != inv.Method || known.payload != string(inv.Payload)) {
-			return refusal(messages.Code_CODE_CONFLICT, "the request number or idempotency key was already used for another request; use a new one")
+			return refusal(messages.Code_CODE_CONFLICT,
+				"the request number or idempotency key was already used for another request; use a new one")
 		}
 		return known.reply
 	}
@@ -104,7 +105,8 @@ func (w *World) method(id actors.ActorID, name string) (*actorRecord, *actors.Me
 // run runs one turn or query of an actor and applies its effects.
 func (w *World) run(s *actorRecord, in actors.Input) *messages.Reply {
 	if w.running != nil {
-		return refusal(messages.Code_CODE_INVALID, "%s was called by a handler of %s: a handler must not wait for another actor; use Send with actors.ReplyTo", s.id, w.running.id)
+		return refusal(messages.Code_CODE_INVALID,
+			"%s was called by a handler of %s: a handler must not wait for another actor; use Send with actors.ReplyTo", s.id, w.running.id)
 	}
 	in.Now, in.Seed = w.now, w.rand.Uint64()
 	effects, err := w.handle(s, in)

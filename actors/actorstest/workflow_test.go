@@ -72,7 +72,8 @@ func TestFakeBelongsToItsWorld(t *testing.T) {
 			t.Errorf("got %v, %v, want %q", got, err, want)
 		}
 	}
-	fails(t, "no behavior of this World has the task checkout.Charge", func(b *bench) { actorstest.Fake(b.World, charge, newBank().Charge) })
+	fails(t, "no behavior of this World has the task checkout.Charge",
+		func(b *bench) { actorstest.Fake(b.World, charge, newBank().Charge) })
 }
 
 // renamed is a checkout whose first step has another name.
@@ -135,15 +136,25 @@ func TestWaitForAStuckRunFailsTheTest(t *testing.T) {
 		behaviors []*actors.Behavior
 		want      []string
 	}{
-		"parked":          {[]*actors.Behavior{define(panics)}, []string{`checkout/order-7 is parked at step "nap" (panic)`, "out of tea", "workflow_test.go"}},
-		"parked at once":  {[]*actors.Behavior{define(panicsAtOnce)}, []string{"checkout/order-7 is parked (panic)"}},
-		"parked child":    {[]*actors.Behavior{asChild(panics)}, []string{"checkout/part is parked", "checkout/order-7: running"}},
-		"signal":          {[]*actors.Behavior{define(waitForever)}, []string{`checkout/order-7 waits forever for step "approval" (signal Approve)`}},
+		"parked": {
+			[]*actors.Behavior{define(panics)},
+			[]string{`checkout/order-7 is parked at step "nap" (panic)`, "out of tea", "workflow_test.go"},
+		},
+		"parked at once": {[]*actors.Behavior{define(panicsAtOnce)}, []string{"checkout/order-7 is parked (panic)"}},
+		"parked child":   {[]*actors.Behavior{asChild(panics)}, []string{"checkout/part is parked", "checkout/order-7: running"}},
+		"signal": {
+			[]*actors.Behavior{define(waitForever)}, []string{`checkout/order-7 waits forever for step "approval" (signal Approve)`},
+		},
 		"signal of child": {[]*actors.Behavior{asChild(waitForever)}, []string{`checkout/part waits forever for step "approval"`}},
 		"other timers":    {[]*actors.Behavior{define(waitForever), monthly}, []string{`waits forever for step "approval"`}},
-		"unknown kind":    {[]*actors.Behavior{define(checkout)}, []string{`step "reserve" (call stock/tea Change), whose kind "stock" New was not given`}},
-		"compensation":    {[]*actors.Behavior{define(checkout), stock()}, []string{`step "undo charge" of checkout/order-7 has failed 2000 times: the bank is closed`}},
-		"task":            {[]*actors.Behavior{endless}, []string{"the task checkout/order-7 Charge has failed 2000 times: 503"}},
+		"unknown kind": {
+			[]*actors.Behavior{define(checkout)}, []string{`step "reserve" (call stock/tea Change), whose kind "stock" New was not given`},
+		},
+		"compensation": {
+			[]*actors.Behavior{define(checkout), stock()},
+			[]string{`step "undo charge" of checkout/order-7 has failed 2000 times: the bank is closed`},
+		},
+		"task": {[]*actors.Behavior{endless}, []string{"the task checkout/order-7 Charge has failed 2000 times: 503"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			defer func() {

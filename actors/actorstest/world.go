@@ -94,7 +94,8 @@ func (w *World) noteForeign(from actors.ActorID, kind string) {
 		return
 	}
 	w.foreign[kind] = true
-	w.t.Logf("actorstest: %s sends to kind %q, which New was not given. On a cluster without it, the turn fails; call World.Complete to test that", from, kind)
+	w.t.Logf("actorstest: %s sends to kind %q, which New was not given. "+
+		"On a cluster without it, the turn fails; call World.Complete to test that", from, kind)
 }
 
 // Seed sets the seed of tx.Rand for the following turns. The default is 1.

@@ -34,13 +34,31 @@ func TestCallsAndTheirErrors(t *testing.T) {
 		code messages.Code
 		text string
 	}{
-		{"rejected", func() (*pb.Count, error) { return refuse.Call(ctx, b, "a", one(3)) }, messages.Code_CODE_REJECTED, "rejected (no): not 3"},
-		{"failed", func() (*pb.Count, error) { return fail.Call(ctx, b, "a", one(3)) }, messages.Code_CODE_FAILED, "failed: Fail of toy/a: out of order"},
-		{"panicked", func() (*pb.Count, error) { return boom.Call(ctx, b, "a", one(3)) }, messages.Code_CODE_FAILED, "failed: Boom of toy/a panicked: boom; nothing was changed"},
-		{"kind", func() (*pb.Count, error) { return nobody.Call(ctx, b, "a", one(3)) }, messages.Code_CODE_NOT_FOUND, `no behavior of kind "nobody"`},
-		{"method", func() (*pb.Count, error) { return noMethod.Call(ctx, b, "a", one(3)) }, messages.Code_CODE_NOT_FOUND, `toy has no method "Ad"`},
+		{
+			"rejected", func() (*pb.Count, error) { return refuse.Call(ctx, b, "a", one(3)) },
+			messages.Code_CODE_REJECTED, "rejected (no): not 3",
+		},
+		{
+			"failed", func() (*pb.Count, error) { return fail.Call(ctx, b, "a", one(3)) },
+			messages.Code_CODE_FAILED, "failed: Fail of toy/a: out of order",
+		},
+		{
+			"panicked", func() (*pb.Count, error) { return boom.Call(ctx, b, "a", one(3)) },
+			messages.Code_CODE_FAILED, "failed: Boom of toy/a panicked: boom; nothing was changed",
+		},
+		{
+			"kind", func() (*pb.Count, error) { return nobody.Call(ctx, b, "a", one(3)) },
+			messages.Code_CODE_NOT_FOUND, `no behavior of kind "nobody"`,
+		},
+		{
+			"method", func() (*pb.Count, error) { return noMethod.Call(ctx, b, "a", one(3)) },
+			messages.Code_CODE_NOT_FOUND, `toy has no method "Ad"`,
+		},
 		{"key", func() (*pb.Count, error) { return add.Call(ctx, b, "", one(3)) }, messages.Code_CODE_INVALID, "the key is empty"},
-		{"context", func() (*pb.Count, error) { return add.Call(ended, b, "a", one(3)) }, messages.Code_CODE_UNAVAILABLE, "context canceled"},
+		{
+			"context", func() (*pb.Count, error) { return add.Call(ended, b, "a", one(3)) },
+			messages.Code_CODE_UNAVAILABLE, "context canceled",
+		},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			reply, err := test.call()

@@ -221,7 +221,8 @@ func (w *world) checkForm(n *simNode, plan *messages.BootstrapPlan) {
 	for _, m := range plan.Table.Members {
 		for _, other := range w.nodes {
 			if other.member.NodeId == m.NodeId && !proto.Equal(other.disk.Plan, plan) {
-				w.t.Fatalf("%s formed %s while %s holds the plan %q", n.member.Name, plan.ClusterId, other.member.Name, other.disk.GetPlan().GetClusterId())
+				w.t.Fatalf("%s formed %s while %s holds the plan %q",
+					n.member.Name, plan.ClusterId, other.member.Name, other.disk.GetPlan().GetClusterId())
 			}
 		}
 	}

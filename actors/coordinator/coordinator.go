@@ -139,7 +139,8 @@ func (c *coordinator) onRequest(r *call.Request) {
 	c.current = r
 	if n := len(r.Call.GetPayload()); n > actors.TurnBytesMax {
 		c.fail(r, &messages.Reply{Code: messages.Code_CODE_INVALID, Message: fmt.Sprintf(
-			"the request to %s.%s has %d bytes, the limit is %d; it did not run", r.Call.GetKind(), r.Call.GetMethod(), n, actors.TurnBytesMax)})
+			"the request to %s.%s has %d bytes, the limit is %d; it did not run",
+			r.Call.GetKind(), r.Call.GetMethod(), n, actors.TurnBytesMax)})
 		c.current = nil
 		return
 	}

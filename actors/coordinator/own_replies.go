@@ -118,7 +118,8 @@ func (c *coordinator) masterProblem() (why string, missing []string, lost bool) 
 	majority := replicas/2 + 1
 	switch {
 	case gone > 0 && replicas > 0 && replicas-gone < majority:
-		return fmt.Sprintf("no majority: %d of %d replicas are unreachable (%s); restart %s. If their disks are lost, run: ringmaster recover plan",
+		return fmt.Sprintf("no majority: %d of %d replicas are unreachable (%s); "+
+			"restart %s. If their disks are lost, run: ringmaster recover plan",
 			gone, replicas, names, pronoun(majority-(replicas-gone), gone)), missing, true
 	case gone > 0 && !c.route.open():
 		return fmt.Sprintf("%s is unreachable; electing a new master, retry", names), missing, false

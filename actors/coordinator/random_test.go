@@ -112,7 +112,8 @@ func (p *schedule) observe(e Event) {
 	for _, other := range p.w.requests {
 		o := other.Call.GetRequest()
 		if !other.Answered() && other.Trail.Own && string(o.GetClient()) == string(id.GetClient()) && o.GetSequence() < id.GetLowWater() {
-			p.t.Errorf("seed %d: low-water mark %d of request %d passed the unanswered %d", p.seed, id.GetLowWater(), e.Request, o.GetSequence())
+			p.t.Errorf("seed %d: low-water mark %d of request %d passed the unanswered %d",
+				p.seed, id.GetLowWater(), e.Request, o.GetSequence())
 		}
 	}
 }

@@ -70,7 +70,9 @@ func (l *link) Stop(*actor.PID)                   {}
 func newWorld(tb testing.TB, limits Limits, observe func(Event)) *world {
 	w := &world{
 		tb: tb, loop: loop.New(),
-		system:   actor.NewActorSystem(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger { return slog.New(slog.DiscardHandler) })),
+		system: actor.NewActorSystem(actor.WithLoggerFactory(func(*actor.ActorSystem) *slog.Logger {
+			return slog.New(slog.DiscardHandler)
+		})),
 		requests: map[uint64]*call.Request{}, answers: map[uint64][]*messages.Reply{},
 	}
 	w.system.ProcessRegistry.Address = "n1"

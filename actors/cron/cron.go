@@ -75,7 +75,8 @@ func parseFields(expression string) (*syntax.SpecSchedule, error) {
 		syntax.Descriptor | syntax.Extended | syntax.DowOrDom | syntax.StepWildcard | syntax.StrictDays
 	parsed, err := syntax.MustNewParser(dialect).WithMaxSearchYears(searchYears).Parse(expression)
 	if number, ok := errors.AsType[*strconv.NumError](err); ok {
-		return nil, fmt.Errorf("%q does not fit its field; use numbers, or three letters for months and weekdays, such as JAN or MON", number.Num)
+		return nil, fmt.Errorf("%q does not fit its field; use numbers, or three letters for months and weekdays, such as JAN or MON",
+			number.Num)
 	}
 	if err != nil {
 		return nil, err

@@ -28,7 +28,10 @@ func TestNext(t *testing.T) {
 		{"several skipped times", "0,30 2,3 * * *", "Europe/Berlin", "2025-03-30T00:00Z 2025-03-30T03:00+02:00 2025-03-30T03:30+02:00"},
 		{"repeated time", "30 2 * * *", "Europe/Berlin", "2025-10-25T02:30+02:00 2025-10-26T02:30+02:00 2025-10-27T02:30+01:00"},
 		{"hourly in spring", "30 * * * *", "Europe/Berlin", "2025-03-30T01:30+01:00 2025-03-30T03:30+02:00"},
-		{"hourly in fall", "30 * * * *", "Europe/Berlin", "2025-10-26T01:30+02:00 2025-10-26T02:30+02:00 2025-10-26T02:30+01:00 2025-10-26T03:30+01:00"},
+		{
+			"hourly in fall", "30 * * * *", "Europe/Berlin",
+			"2025-10-26T01:30+02:00 2025-10-26T02:30+02:00 2025-10-26T02:30+01:00 2025-10-26T03:30+01:00",
+		},
 		{"skipped midnight", "@daily", "America/Sao_Paulo", "2018-11-03T00:00-03:00 2018-11-04T01:00-02:00 2018-11-05T00:00-02:00"},
 		{"change of half an hour", "15 2 * * *", "Australia/Lord_Howe", "2025-10-04T02:15+10:30 2025-10-05T02:30+11:00"},
 		{"skipped day", "0 9 * * *", "Pacific/Apia", "2011-12-29T09:00-10:00 2011-12-31T00:00+14:00 2011-12-31T09:00+14:00"},
@@ -55,7 +58,9 @@ func TestNext(t *testing.T) {
 }
 
 func TestDailyMeansOncePerDay(t *testing.T) {
-	for _, zone := range []string{"America/New_York", "America/Havana", "Europe/Dublin", "Africa/Casablanca", "Pacific/Chatham", "Antarctica/Troll"} {
+	for _, zone := range []string{
+		"America/New_York", "America/Havana", "Europe/Dublin", "Africa/Casablanca", "Pacific/Chatham", "Antarctica/Troll",
+	} {
 		for _, clock := range []string{"0 0", "0 1", "59 1", "0 2", "50 2", "0 3"} {
 			s, err := cron.Parse(clock+" * * *", zone)
 			if err != nil {

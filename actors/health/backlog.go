@@ -42,7 +42,9 @@ func union(a, b []string) []string {
 }
 
 func addNewer(sum *messages.Backlog, n *messages.NewerActors) {
-	i, found := slices.BinarySearchFunc(sum.GetNewer(), n.GetKind(), func(o *messages.NewerActors, kind string) int { return cmp.Compare(o.GetKind(), kind) })
+	i, found := slices.BinarySearchFunc(sum.GetNewer(), n.GetKind(), func(o *messages.NewerActors, kind string) int {
+		return cmp.Compare(o.GetKind(), kind)
+	})
 	if !found {
 		sum.Newer = slices.Insert(sum.GetNewer(), i, &messages.NewerActors{Kind: n.GetKind(), Running: n.GetRunning()})
 	}

@@ -125,7 +125,9 @@ func (as *assessment) capacity() int {
 
 // partition assesses one partition by its master's report.
 func (as *assessment) partition(a *messages.Assignment, m Master, wanted int) *messages.PartitionHealth {
-	p := &messages.PartitionHealth{Partition: a.GetPartition(), Master: m.Node, Wanted: uint32(wanted), CanLose: -1, Blocked: Blocked(m.Report)}
+	p := &messages.PartitionHealth{
+		Partition: a.GetPartition(), Master: m.Node, Wanted: uint32(wanted), CanLose: -1, Blocked: Blocked(m.Report),
+	}
 	nodes := map[uint64]string{}
 	for _, r := range slices.Concat(a.GetTarget(), a.GetReplicas()) {
 		nodes[r.GetReplicaId()] = r.GetNodeId()
@@ -218,7 +220,8 @@ func (as *assessment) survivesAnyLoss(halves [][]uint64, current []uint64, nodes
 // voters. Replicas that it is about to lose or receive do not count.
 func (as *assessment) countMissing(a *messages.Assignment, voters, current []uint64) {
 	for _, r := range a.GetReplicas() {
-		stays := len(a.GetTarget()) == 0 || slices.ContainsFunc(a.GetTarget(), func(t *messages.ReplicaAddress) bool { return t.GetReplicaId() == r.GetReplicaId() })
+		stays := len(a.GetTarget()) == 0 ||
+			slices.ContainsFunc(a.GetTarget(), func(t *messages.ReplicaAddress) bool { return t.GetReplicaId() == r.GetReplicaId() })
 		has := slices.Contains(voters, r.GetReplicaId()) && slices.Contains(current, r.GetReplicaId())
 		if h := as.member[r.GetNodeId()]; h != nil && stays && !has {
 			h.Missing++
@@ -255,7 +258,9 @@ func (as *assessment) removable(masters map[uint64]Master) []string {
 			return nil
 		}
 		for _, id := range slices.Concat(m.Report.GetVoters(), m.Report.GetOutgoing()) {
-			if !slices.ContainsFunc(slices.Concat(a.GetReplicas(), a.GetTarget()), func(r *messages.ReplicaAddress) bool { return r.GetReplicaId() == id }) {
+			if !slices.ContainsFunc(slices.Concat(a.GetReplicas(), a.GetTarget()), func(r *messages.ReplicaAddress) bool {
+				return r.GetReplicaId() == id
+			}) {
 				return nil
 			}
 		}

@@ -51,7 +51,8 @@ func master(in *Input, p int, voters, outgoing, current string) {
 	report.Replicas = slices.DeleteFunc(report.Replicas, func(r *messages.ReplicaReport) bool { return r.GetPartition() == uint64(p) })
 	id := idOf(p, rune(voters[0]))
 	report.Replicas = append(report.Replicas, &messages.ReplicaReport{
-		Partition: uint64(p), ReplicaId: id, Master: id, Term: 3, Voters: ids(p, voters), Outgoing: ids(p, outgoing), Current: ids(p, current),
+		Partition: uint64(p), ReplicaId: id, Master: id, Term: 3,
+		Voters: ids(p, voters), Outgoing: ids(p, outgoing), Current: ids(p, current),
 	})
 }
 

@@ -65,7 +65,9 @@ func New(state protoreflect.MessageDescriptor, paths ...string) (*Index, error) 
 var errRepeated = errors.New("is a list or a map, which cannot be indexed or compared")
 
 // resolve finds a field by a path of proto or JSON names. The returned path uses proto names.
-func resolve(message protoreflect.MessageDescriptor, path string) (name string, numbers []int32, fd protoreflect.FieldDescriptor, err error) {
+func resolve(
+	message protoreflect.MessageDescriptor, path string,
+) (name string, numbers []int32, fd protoreflect.FieldDescriptor, err error) {
 	var names []string
 	for part := range strings.SplitSeq(path, ".") {
 		if fd != nil && fd.Kind() != protoreflect.MessageKind {

@@ -33,7 +33,9 @@ var stateType = func() protoreflect.MessageDescriptor {
 		field {name: "seen_at" number: 21 type: TYPE_MESSAGE type_name: ".google.protobuf.Timestamp"}
 		field {name: "inner" number: 22 type: TYPE_MESSAGE type_name: ".State"}
 		field {name: "tags" number: 23 type: TYPE_STRING label: LABEL_REPEATED}`
-	for i, name := range strings.Fields("string bytes bool int32 int64 sint32 sint64 sfixed32 sfixed64 uint32 uint64 fixed32 fixed64 float double") {
+	for i, name := range strings.Fields(
+		"string bytes bool int32 int64 sint32 sint64 sfixed32 sfixed64 uint32 uint64 fixed32 fixed64 float double",
+	) {
 		fields += fmt.Sprintf(" field {name: %q number: %d type: TYPE_%s}", name, i+1, strings.ToUpper(name))
 	}
 	file := &descriptorpb.FileDescriptorProto{}
@@ -64,7 +66,8 @@ func TestEveryTypeKeepsItsOrder(t *testing.T) {
 		"uint64 fixed64":        `0 1 9223372036854775808 18446744073709551615`,
 		"float double":          `"-Infinity" -2.5 -0.1 0 0.1 1e+30 "Infinity"`,
 		"enum":                  `-1 "RED" "BLUE" 7`,
-		"seenAt":                `"0001-01-01T00:00:00Z" "1969-12-31T23:59:59.5Z" "1970-01-01T00:00:00Z" "2030-01-01T01:00:00+02:00" "2030-01-01T00:00:00Z"`,
+		"seenAt": `"0001-01-01T00:00:00Z" "1969-12-31T23:59:59.5Z" ` +
+			`"1970-01-01T00:00:00Z" "2030-01-01T01:00:00+02:00" "2030-01-01T00:00:00Z"`,
 	} {
 		for field := range strings.FieldsSeq(fields) {
 			checkOrder(t, field, strings.Fields(ascending))

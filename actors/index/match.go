@@ -40,7 +40,9 @@ func NewFilter(message protoreflect.MessageDescriptor, filter string) (*Filter, 
 	for _, c := range conditions {
 		x, err := New(message, c.field)
 		if errors.Is(err, errRepeated) {
-			return nil, fmt.Errorf("%w; let the query return a single field for the condition, such as a count, or follow it and check each reply", err)
+			return nil, fmt.Errorf(
+				"%w; let the query return a single field for the condition, such as a count, or follow it and check each reply", err,
+			)
 		}
 		if err != nil {
 			return nil, fmt.Errorf("%w; the fields of %s are %s", err, message.FullName(), fieldNames(message))

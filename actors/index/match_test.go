@@ -35,7 +35,8 @@ func TestFilterMatchesOneMessage(t *testing.T) {
 	for filter, want := range map[string]string{
 		"": "ends too early", "cod = 1": "are (id, code,", "code = PAID": "CODE_OK", "missing = x": "is a list",
 		"rejection = x": "name one of its fields", "index !== 1": "=, !=, <", "index starts with 1": "not a string",
-		"missing.name = x": "let the query return a single field", strings.Repeat("id = 0 and ", 32) + "id = 0": "33 conditions; the limit is 32",
+		"missing.name = x":                           "let the query return a single field",
+		strings.Repeat("id = 0 and ", 32) + "id = 0": "33 conditions; the limit is 32",
 	} {
 		if _, err := index.NewFilter(reply.ProtoReflect().Descriptor(), filter); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", filter, err, want)

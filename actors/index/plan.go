@@ -81,7 +81,8 @@ func describe(indexes []*Index) string {
 	for i, x := range indexes {
 		names[i] = "(" + x.Name + ")"
 	}
-	return "the kind has indexes on " + strings.Join(names, ", ") + `; compare the first fields of one, and all but the last of them with = or "in"`
+	return "the kind has indexes on " + strings.Join(names, ", ") +
+		`; compare the first fields of one, and all but the last of them with = or "in"`
 }
 
 // fits reports whether the index can find the matching entries without reading others.

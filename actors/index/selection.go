@@ -71,7 +71,8 @@ func Select(state protoreflect.MessageDescriptor, indexes []*Index, ask *message
 // branches returns the branches for the comparisons of the first fields, in ascending order.
 func (x *Index) branches(fields [][]comparison) ([]Branch, error) {
 	tooMany := func() error {
-		return fmt.Errorf(`the filter selects more than %d ranges of the index: lists after "in" multiply them, and != splits each; use fewer values`, RangesMax)
+		return fmt.Errorf(`the filter selects more than %d ranges of the index: `+
+			`lists after "in" multiply them, and != splits each; use fewer values`, RangesMax)
 	}
 	prefixes := [][]byte{Prefix(x.ID)}
 	var open []comparison // the comparisons of the last field, unless that field is fixed too

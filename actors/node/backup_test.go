@@ -26,7 +26,8 @@ type stillness struct {
 
 func (w *world) hold(p uint64) *stillness {
 	s := &stillness{}
-	w.nodes[w.masterOf(p)].node.Hold(p, &replica.Hold{ID: "one", Reply: func(h *messages.HeldPartition, v *rows.View) { s.held, s.view = h, v }})
+	w.nodes[w.masterOf(p)].node.Hold(p,
+		&replica.Hold{ID: "one", Reply: func(h *messages.HeldPartition, v *rows.View) { s.held, s.view = h, v }})
 	w.settle()
 	return s
 }
@@ -211,7 +212,8 @@ func (w *world) restoring(at string, m *messages.RestoreRequest) uint64 {
 	if err != nil {
 		w.t.Fatal(err)
 	}
-	r := w.await(w.submit(at, &messages.Call{Kind: ring.SystemKind, Key: ring.TableKey, Method: ringowner.Restore.Name(), Payload: payload}))
+	r := w.await(w.submit(at,
+		&messages.Call{Kind: ring.SystemKind, Key: ring.TableKey, Method: ringowner.Restore.Name(), Payload: payload}))
 	change := &messages.RingChange{}
 	if err := proto.Unmarshal(r.GetPayload(), change); err != nil || r.GetCode() != messages.Code_CODE_OK {
 		w.t.Fatalf("Restore %v: %v", m, r)
@@ -249,7 +251,9 @@ func stepOf(c *messages.BackupChunk, epoch uint64) *messages.RestoreStep {
 	if err != nil {
 		panic(err)
 	}
-	return &messages.RestoreStep{Backup: "b1", Epoch: epoch, Number: c.GetNumber(), Chunk: data, Last: c.GetLast(), Partition: c.GetPartition()}
+	return &messages.RestoreStep{
+		Backup: "b1", Epoch: epoch, Number: c.GetNumber(), Chunk: data, Last: c.GetLast(), Partition: c.GetPartition(),
+	}
 }
 
 // TestRestore restores a backup into another cluster, while a node dies. No client is
@@ -259,7 +263,8 @@ func TestRestore(t *testing.T) {
 	from := newWorld(t, 3, replica.Limits{SnapshotChunkBytes: 120})
 	from.until("masters", from.mastered)
 	for i := range 30 {
-		from.call("N1", fmt.Sprintf("k%d", i), "Add", &counterpb.AddRequest{Delta: int64(i)}, &messages.RequestID{Client: fmt.Appendf(nil, "0123456789abcd%02d", i), Sequence: 1, LowWater: 1})
+		from.call("N1", fmt.Sprintf("k%d", i), "Add", &counterpb.AddRequest{Delta: int64(i)},
+			&messages.RequestID{Client: fmt.Appendf(nil, "0123456789abcd%02d", i), Sequence: 1, LowWater: 1})
 	}
 	day := int64(24 * time.Hour)
 	from.ahead = map[string]int64{"N1": day, "N2": day, "N3": day}
@@ -287,7 +292,8 @@ func TestRestore(t *testing.T) {
 					t.Fatalf("partition %d, chunk %d: %v", p, i, s)
 				}
 			}
-			if r := to.await(addTo("N3", to, "k3")); r.GetCode() != messages.Code_CODE_UNAVAILABLE || !strings.Contains(r.GetMessage(), "b1") {
+			if r := to.await(addTo("N3", to, "k3")); r.GetCode() != messages.Code_CODE_UNAVAILABLE ||
+				!strings.Contains(r.GetMessage(), "b1") {
 				t.Fatalf("during the restore a command returned %v", r)
 			}
 		}
@@ -304,7 +310,8 @@ func TestRestore(t *testing.T) {
 		if got := to.count("N2", key); got != int64(i) {
 			t.Errorf("%s is %d, want %d", key, got, i)
 		}
-		again := to.call("N1", key, "Add", &counterpb.AddRequest{Delta: int64(i)}, &messages.RequestID{Client: fmt.Appendf(nil, "0123456789abcd%02d", i), Sequence: 1, LowWater: 1})
+		again := to.call("N1", key, "Add", &counterpb.AddRequest{Delta: int64(i)},
+			&messages.RequestID{Client: fmt.Appendf(nil, "0123456789abcd%02d", i), Sequence: 1, LowWater: 1})
 		if to.value(again) != int64(i) || !again.GetReplayed() {
 			t.Errorf("the repeated command on %s returned %v", key, again)
 		}

@@ -46,7 +46,9 @@ func benchmarkEngine(b *testing.B, flying int) {
 		open[p] = append(open[p], sequences[p])
 		id := &messages.RequestID{Client: []byte("0123456789abcdef"), Sequence: sequences[p], LowWater: open[p][0]}
 		at := cmp.Or(w.nodes["N1"].node.Route().GetMasters()[p], "N1") // none is known during a transfer
-		w.nodes[at].node.Submit(&messages.Call{Kind: "counter", Key: key, Method: "Add", Payload: payload, Request: id}, func(r *messages.Reply) {
+		w.nodes[at].node.Submit(&messages.Call{
+			Kind: "counter", Key: key, Method: "Add", Payload: payload, Request: id,
+		}, func(r *messages.Reply) {
 			if r.GetCode() != messages.Code_CODE_OK {
 				b.Errorf("reply %v", r)
 			}

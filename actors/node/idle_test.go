@@ -41,7 +41,8 @@ func TestTransferStartsAtAnyTick(t *testing.T) {
 		for _, id := range w.order {
 			w.nodes[id].node.Tick()
 		}
-		w.nodes[from].system.Root.Send(actor.NewPID(from, ringowner.NodeName), &messages.TransferMastership{Partition: p, ToReplica: to.GetReplicaId()})
+		w.nodes[from].system.Root.Send(actor.NewPID(from, ringowner.NodeName),
+			&messages.TransferMastership{Partition: p, ToReplica: to.GetReplicaId()})
 		w.settle()
 		w.ticks(1)
 		if got := w.masterOf(p); got != to.GetNodeId() {

@@ -36,7 +36,8 @@ type localReplicas struct {
 
 func newLocalReplicas() *localReplicas {
 	return &localReplicas{
-		rows: map[protocol.GroupID]*messages.ReplicaRow{}, creating: map[protocol.GroupID]*messages.ReplicaRow{}, removing: map[protocol.GroupID]uint64{}, removedIDs: map[protocol.GroupID]uint64{},
+		rows: map[protocol.GroupID]*messages.ReplicaRow{}, creating: map[protocol.GroupID]*messages.ReplicaRow{},
+		removing: map[protocol.GroupID]uint64{}, removedIDs: map[protocol.GroupID]uint64{},
 		failures: map[protocol.GroupID]string{}, recoveries: map[protocol.GroupID]*recovery{},
 	}
 }
@@ -105,7 +106,8 @@ func (l *localReplicas) missingReports(v *view) []*messages.ReplicaReport {
 		switch {
 		case wanted == 0 || l.rows[g].GetReplicaId() >= wanted:
 		case l.rows[g] != nil:
-			list = append(list, &messages.ReplicaReport{Partition: g.First(), Others: othersOf(v.table, g), ReplicaId: wanted, Role: RoleWaiting})
+			list = append(list,
+				&messages.ReplicaReport{Partition: g.First(), Others: othersOf(v.table, g), ReplicaId: wanted, Role: RoleWaiting})
 		case l.removedIDs[g] >= wanted:
 			list = append(list, &messages.ReplicaReport{
 				Partition: g.First(), Others: othersOf(v.table, g), ReplicaId: wanted, Role: RoleRemoved,

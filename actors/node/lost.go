@@ -25,7 +25,8 @@ func (r *root) createEmpty(m *recoverRequest) {
 	default:
 		r.cfg.Logger.Warn("creating an empty replica of a group whose data is lost", "group", g.First(), "replica", id)
 		row := &messages.ReplicaRow{
-			Partition: g.First(), ReplicaId: id, Others: othersOf(r.table, g), Peers: []*messages.ReplicaAddress{{ReplicaId: id, NodeId: r.nodeID}},
+			Partition: g.First(), ReplicaId: id, Others: othersOf(r.table, g),
+			Peers: []*messages.ReplicaAddress{{ReplicaId: id, NodeId: r.nodeID}},
 		}
 		r.local.creating[g] = row
 		w := replica.CreateEmpty(row, m.ask.GetEmpty(), m.ask.GetEpoch())

@@ -15,7 +15,8 @@ func (r *root) onMaster(ctx actor.Context, m *call.MasterChanged) {
 	a := &messages.MasterAnnounce{}
 	for p := m.Partition; p <= m.Partition+uint64(m.Others); p++ {
 		before := r.masterOf(p)
-		if r.learnMaster(ctx, &call.MasterChanged{Partition: p, Node: m.Node, Term: m.Term}) && m.Node == r.nodeID && before.node != r.nodeID {
+		if r.learnMaster(ctx, &call.MasterChanged{Partition: p, Node: m.Node, Term: m.Term}) &&
+			m.Node == r.nodeID && before.node != r.nodeID {
 			a.Masters = append(a.Masters, &messages.Mastership{Partition: p, Term: m.Term})
 		}
 	}

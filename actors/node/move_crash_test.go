@@ -20,7 +20,9 @@ func TestCrashesDuringMove(t *testing.T) {
 	for _, victim := range []string{"N4", "N1"} {
 		for moment := range 24 {
 			for _, keep := range []bool{false, true} {
-				t.Run(fmt.Sprintf("%s at %d keep %t", victim, moment, keep), func(t *testing.T) { crashWhileMoving(t, victim, moment, keep) })
+				t.Run(fmt.Sprintf("%s at %d keep %t", victim, moment, keep), func(t *testing.T) {
+					crashWhileMoving(t, victim, moment, keep)
+				})
 			}
 		}
 	}

@@ -184,7 +184,9 @@ func FormWrite(plan *messages.BootstrapPlan, nodeID string) ([]rows.Op, error) {
 			continue
 		}
 		id, _ := ring.ReplicaOn(table, p, nodeID)
-		row := &messages.ReplicaRow{Partition: p, ReplicaId: id, Peers: ring.ReplicasOf(table, p), Others: othersOf(table, protocol.GroupID(p))}
+		row := &messages.ReplicaRow{
+			Partition: p, ReplicaId: id, Peers: ring.ReplicasOf(table, p), Others: othersOf(table, protocol.GroupID(p)),
+		}
 		var system []*messages.Row
 		if p == ring.SystemPartition {
 			system = append(system, rows.ActorStateRow(ring.SystemKind, ring.TableKey, state))

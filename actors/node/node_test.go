@@ -213,9 +213,13 @@ func (w *world) start(id string, n int) {
 	disk := m.disk
 	node, err := Start(Config{
 		System: m.system, Loop: m.loop, Store: m.disk, Identities: m.disk,
-		Self:   &messages.Member{NodeId: id, Name: disk.identity.GetName(), Boot: disk.identity.GetBoot(), StoreId: disk.identity.GetStoreId(), Level: cmp.Or(w.levels[id], Level)},
+		Self: &messages.Member{
+			NodeId: id, Name: disk.identity.GetName(), Boot: disk.identity.GetBoot(),
+			StoreId: disk.identity.GetStoreId(), Level: cmp.Or(w.levels[id], Level),
+		},
 		Synced: disk.synced, SyncedAtStart: disk.synced() - 1,
-		Behaviors: []*actors.Behavior{counter(), diary()}, Clock: func() int64 { return w.now + w.ahead[id] }, Steady: func() int64 { return w.now }, Seed: uint64(len(w.order)) + uint64(w.now) + uint64(id[1]),
+		Behaviors: []*actors.Behavior{counter(), diary()}, Clock: func() int64 { return w.now + w.ahead[id] },
+		Steady: func() int64 { return w.now }, Seed: uint64(len(w.order)) + uint64(w.now) + uint64(id[1]),
 		Faults: w, ReplicaLimits: w.limits, Expect: uint32(n), Partitions: w.parts, Replication: 3, Logger: slog.New(slog.DiscardHandler),
 		Fatal: func(err error) {
 			if w.fatal == nil {
@@ -289,7 +293,9 @@ func (w *world) call(at, key, method string, m proto.Message, id *messages.Reque
 		w.t.Fatal(err)
 	}
 	var reply *messages.Reply
-	w.nodes[at].node.Submit(&messages.Call{Id: 1, Kind: "counter", Key: key, Method: method, Payload: payload, Request: id, Query: method == "Get"},
+	w.nodes[at].node.Submit(&messages.Call{
+		Id: 1, Kind: "counter", Key: key, Method: method, Payload: payload, Request: id, Query: method == "Get",
+	},
 		func(r *messages.Reply) { reply = r })
 	w.settle()
 	w.until("a reply", func() bool { return reply != nil })
@@ -495,7 +501,8 @@ func TestExpiredSessionsAreRemoved(t *testing.T) {
 	w := newWorld(t, 3, replica.Limits{FlushTicks: 2, SessionTTL: 60e9})
 	w.until("a formed cluster with a master for each partition", w.mastered)
 	add := func(client string, sequence uint64) *messages.Reply {
-		return w.call("N1", "alice", "Add", &counterpb.AddRequest{Delta: 1}, &messages.RequestID{Client: []byte(client), Sequence: sequence, LowWater: 1})
+		return w.call("N1", "alice", "Add", &counterpb.AddRequest{Delta: 1},
+			&messages.RequestID{Client: []byte(client), Sequence: sequence, LowWater: 1})
 	}
 	sessions := func() (n int) {
 		for key := range w.nodes["N2"].disk.All() {

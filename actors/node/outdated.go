@@ -30,13 +30,16 @@ func (e *OldCopyError) Error() string {
 		return e.Reason
 	}
 	if e.Reason != "" {
-		return fmt.Sprintf("the data directory is an outdated copy: %s (reported by %s); start this node with an empty data directory to join as a new node", e.Reason, e.Witness)
+		return fmt.Sprintf("the data directory is an outdated copy: %s (reported by %s); "+
+			"start this node with an empty data directory to join as a new node", e.Reason, e.Witness)
 	}
 	if e.Former != "" {
-		return fmt.Sprintf("%s reports that this node was removed from the cluster (%s); start it with an empty data directory to join as a new node", e.Witness, e.Former)
+		return fmt.Sprintf("%s reports that this node was removed from the cluster (%s); "+
+			"start it with an empty data directory to join as a new node", e.Witness, e.Former)
 	}
 	return fmt.Sprintf("the data directory is an outdated copy: it has synced write %d of boot %d, but %s has seen write %d of boot %d; "+
-		"if it is not a copy, its disk has lost synced writes; start this node with an empty data directory to join as a new node", e.Synced, e.Boot, e.Witness, e.KnownSynced, e.KnownBoot)
+		"if it is not a copy, its disk has lost synced writes; start this node with an empty data directory to join as a new node",
+		e.Synced, e.Boot, e.Witness, e.KnownSynced, e.KnownBoot)
 }
 
 // rejectIdentity stops this node and retires its identity. It stores the reason first. Otherwise the next

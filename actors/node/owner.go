@@ -80,7 +80,8 @@ func (q *ownerQuestions) expire() {
 	for _, id := range slices.Sorted(maps.Keys(q.pending)) {
 		if ask := q.pending[id]; q.clock.number >= ask.expires {
 			delete(q.pending, id)
-			ask.reply(nil, fmt.Errorf("the ring owner, %s, did not answer within %d s; retry", q.view.nameOf(q.view.owner()), ownerTimeoutSeconds))
+			ask.reply(nil,
+				fmt.Errorf("the ring owner, %s, did not answer within %d s; retry", q.view.nameOf(q.view.owner()), ownerTimeoutSeconds))
 		}
 	}
 }

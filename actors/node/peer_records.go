@@ -72,7 +72,8 @@ func (p *peerRecords) save() {
 	row := &messages.Acquaintances{}
 	for _, node := range slices.Sorted(maps.Keys(p.byNode)) {
 		m := p.byNode[node]
-		row.Members = append(row.Members, &messages.Acquaintance{NodeId: node, Boot: m.boot, Life: m.processID, Synced: m.synced, Before: m.before})
+		row.Members = append(row.Members,
+			&messages.Acquaintance{NodeId: node, Boot: m.boot, Life: m.processID, Synced: m.synced, Before: m.before})
 	}
 	value, err := encode(row)
 	if err != nil {
@@ -139,10 +140,12 @@ func (p *peerRecords) warnOutdated(node string, m *peerRecord) {
 		return
 	}
 	m.warned = max(p.clock.number, 1)
-	p.logger.Warn("dropping frames of a node with outdated data", "peer", p.view.nameOf(node), "known_boot", m.boot, "known_write", m.synced)
+	p.logger.Warn("dropping frames of a node with outdated data",
+		"peer", p.view.nameOf(node), "known_boot", m.boot, "known_write", m.synced)
 	self := actor.NewPID(p.view.nodeID, ringowner.NodeName)
 	p.sender.RequestWithCustomSender(actor.NewPID(node, ringowner.NodeName), &messages.MemoryAnswer{
-		StoreId: ring.MemberByID(p.view.table, node).GetStoreId(), Boot: m.boot, Synced: m.synced, Life: m.processID, Epoch: p.view.table.GetEpoch(),
+		StoreId: ring.MemberByID(p.view.table, node).GetStoreId(), Boot: m.boot,
+		Synced: m.synced, Life: m.processID, Epoch: p.view.table.GetEpoch(),
 	}, self)
 }
 

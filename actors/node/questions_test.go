@@ -188,7 +188,9 @@ func TestDirectory(t *testing.T) {
 				t.Errorf("k03 is %v", state)
 			}
 			for _, key := range []string{"k03", "k07"} {
-				if r := w.await(w.submit("N3", &messages.Call{Id: 1, Kind: "diary", Key: key, Delete: true})); r.GetCode() != messages.Code_CODE_OK {
+				if r := w.await(w.submit("N3", &messages.Call{
+					Id: 1, Kind: "diary", Key: key, Delete: true,
+				})); r.GetCode() != messages.Code_CODE_OK {
 					t.Fatalf("delete: %v", r)
 				}
 				want = slices.DeleteFunc(want, func(k string) bool { return k == key })
@@ -200,7 +202,8 @@ func TestDirectory(t *testing.T) {
 				}
 			}
 			w.note("N2", "k03")
-			if state := answer(w, w.ask("N2", w.partition("k03"), readOf("k03")), &messages.ActorState{}); state.GetVersion() != 1 || state.GetBuckets()[0].GetEntries() != 1 {
+			if state := answer(w, w.ask("N2", w.partition("k03"), readOf("k03")), &messages.ActorState{}); state.GetVersion() != 1 ||
+				state.GetBuckets()[0].GetEntries() != 1 {
 				t.Errorf("k03 was recreated as %v", state)
 			}
 		})
@@ -210,10 +213,12 @@ func TestDirectory(t *testing.T) {
 func TestInvalidQuestions(t *testing.T) {
 	w := assembled(t, replica.Limits{})
 	for name, c := range map[string]*messages.Call{
-		"no such partition":     {Partition: 5, Question: listOf("")},
-		"an actor too":          {Partition: 1, Kind: "diary", Key: "a", Question: listOf("")},
-		"empty":                 {Partition: 1, Question: &messages.Question{}},
-		"no kind":               {Partition: 1, Question: &messages.Question{Question: &messages.Question_List{List: &messages.ListActors{}}}},
+		"no such partition": {Partition: 5, Question: listOf("")},
+		"an actor too":      {Partition: 1, Kind: "diary", Key: "a", Question: listOf("")},
+		"empty":             {Partition: 1, Question: &messages.Question{}},
+		"no kind": {
+			Partition: 1, Question: &messages.Question{Question: &messages.Question_List{List: &messages.ListActors{}}},
+		},
 		"a zero byte":           {Partition: 1, Question: listOf("a\x00")},
 		"no key":                {Partition: 1, Question: readOf("")},
 		"outcome of no request": {Partition: 1, Question: outcomeOf(nil)},
@@ -301,8 +306,10 @@ func TestWatch(t *testing.T) {
 	w.await(w.submit("N1", &messages.Call{Id: 1, Kind: "diary", Key: "a", Method: "Note", Payload: payload}))
 	// A position of another cluster's log, beyond the end of this one.
 	far := &messages.EventPosition{Index: list.GetNext().GetIndex() + 1_000_000}
-	if all := answer(w, w.ask("N1", p, watchOf(&messages.WatchEvents{After: far, WaitMs: 5000})), &messages.EventList{}); !all.GetGap() || len(all.GetEvents()) != len(list.GetEvents()) {
-		w.t.Errorf("beyond the end of the log: gap %v, %d events; want a gap and all %d", all.GetGap(), len(all.GetEvents()), len(list.GetEvents()))
+	all := answer(w, w.ask("N1", p, watchOf(&messages.WatchEvents{After: far, WaitMs: 5000})), &messages.EventList{})
+	if !all.GetGap() || len(all.GetEvents()) != len(list.GetEvents()) {
+		w.t.Errorf("beyond the end of the log: gap %v, %d events; want a gap and all %d",
+			all.GetGap(), len(all.GetEvents()), len(list.GetEvents()))
 	}
 	again := answer(w, w.ask("N1", p, watchOf(&messages.WatchEvents{After: list.GetNext()})), &messages.EventList{})
 	if len(again.GetEvents()) != 0 {
@@ -381,10 +388,12 @@ func TestOutcome(t *testing.T) {
 	refused.Payload, _ = proto.Marshal(&counterpb.AddRequest{Delta: -1})
 	w.await(w.submit("N1", noteCall("a", id("c", 1))))
 	w.await(w.submit("N1", refused))
-	if out := outcome("N2", id("c", 1)); out.GetState() != messages.OutcomeState_OUTCOME_STATE_COMMITTED || len(out.GetReply()) == 0 || out.GetIndex() == 0 {
+	if out := outcome("N2", id("c", 1)); out.GetState() != messages.OutcomeState_OUTCOME_STATE_COMMITTED ||
+		len(out.GetReply()) == 0 || out.GetIndex() == 0 {
 		t.Errorf("committed request: %v", out)
 	}
-	if out := outcome("N3", id("c", 2)); out.GetState() != messages.OutcomeState_OUTCOME_STATE_REJECTED || out.GetRejection().GetCode() != "negative" {
+	if out := outcome("N3", id("c", 2)); out.GetState() != messages.OutcomeState_OUTCOME_STATE_REJECTED ||
+		out.GetRejection().GetCode() != "negative" {
 		t.Errorf("rejected request: %v", out)
 	}
 	// The question arrives while the request runs, and before it.
@@ -400,7 +409,8 @@ func TestOutcome(t *testing.T) {
 		}
 		out, code := answer(w, asked, &messages.OutcomeOf{}), w.await(ran).GetCode()
 		switch {
-		case first && (code != messages.Code_CODE_OK || out.GetState() != messages.OutcomeState_OUTCOME_STATE_COMMITTED || out.GetIndex() != ran.GetIndex()):
+		case first && (code != messages.Code_CODE_OK ||
+			out.GetState() != messages.OutcomeState_OUTCOME_STATE_COMMITTED || out.GetIndex() != ran.GetIndex()):
 			t.Errorf("asked during the request: %v, and %v", out, ran.Reply)
 		case !first && (code != messages.Code_CODE_FENCED || out.GetState() != messages.OutcomeState_OUTCOME_STATE_FENCED):
 			t.Errorf("asked before the request: %v, and %v", out, ran.Reply)
@@ -460,7 +470,8 @@ func TestForgottenOutcomes(t *testing.T) {
 	for n := uint64(1); n <= 3; n++ {
 		w.await(w.submit("N1", noteCall("a", &messages.RequestID{Client: client, Sequence: n, LowWater: n})))
 	}
-	if got := ask(&messages.RequestID{Client: client, Sequence: 2, LowWater: 2}, 0); got != messages.OutcomeState_OUTCOME_STATE_FORGOTTEN && got != messages.OutcomeState_OUTCOME_STATE_COMMITTED {
+	if got := ask(&messages.RequestID{Client: client, Sequence: 2, LowWater: 2}, 0); got != messages.OutcomeState_OUTCOME_STATE_FORGOTTEN &&
+		got != messages.OutcomeState_OUTCOME_STATE_COMMITTED {
 		t.Errorf("reply that the client has received: %s", got)
 	}
 	// After sessions have expired, their remaining rows are still correct, and old
@@ -469,13 +480,16 @@ func TestForgottenOutcomes(t *testing.T) {
 	w.now += 61e9
 	w.note("N1", "a")
 	w.ticks(5)
-	if got := ask(&messages.RequestID{Client: client, Sequence: 3, LowWater: 1}, 61000); got != messages.OutcomeState_OUTCOME_STATE_COMMITTED {
+	if got := ask(&messages.RequestID{Client: client, Sequence: 3, LowWater: 1},
+		61000); got != messages.OutcomeState_OUTCOME_STATE_COMMITTED {
 		t.Errorf("expired session: %s", got)
 	}
-	if got := ask(&messages.RequestID{Client: []byte("fedcba9876543210"), Sequence: 1, LowWater: 1}, 61000); got != messages.OutcomeState_OUTCOME_STATE_FORGOTTEN {
+	if got := ask(&messages.RequestID{Client: []byte("fedcba9876543210"), Sequence: 1, LowWater: 1},
+		61000); got != messages.OutcomeState_OUTCOME_STATE_FORGOTTEN {
 		t.Errorf("request older than the session retention: %s", got)
 	}
-	if got := ask(&messages.RequestID{Client: []byte("fedcba9876543210"), Sequence: 1, LowWater: 1}, 59000); got != messages.OutcomeState_OUTCOME_STATE_FENCED {
+	if got := ask(&messages.RequestID{Client: []byte("fedcba9876543210"), Sequence: 1, LowWater: 1},
+		59000); got != messages.OutcomeState_OUTCOME_STATE_FENCED {
 		t.Errorf("newer request: %s", got)
 	}
 }

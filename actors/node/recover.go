@@ -143,7 +143,8 @@ func (r *root) onRecoverable(ctx actor.Context, m *recoverable) {
 		r.endRecovery(g, fmt.Errorf("group %d has a master, replica %d, and needs no recovery", g, c.GetMaster()))
 		return
 	case c.GetLastIndex() != ask.GetLastIndex() || c.GetLastTerm() != ask.GetLastTerm():
-		r.endRecovery(g, fmt.Errorf("group %d: the replica now ends with entry %d of term %d; create a new plan", g, c.GetLastIndex(), c.GetLastTerm()))
+		r.endRecovery(g,
+			fmt.Errorf("group %d: the replica now ends with entry %d of term %d; create a new plan", g, c.GetLastIndex(), c.GetLastTerm()))
 		return
 	}
 	m.recovery.ended = true

@@ -135,7 +135,9 @@ func (r *root) onRecordReply(ctx actor.Context, m *messages.MemoryAnswer) {
 	boot := r.cfg.Self.GetBoot()
 	newer := m.GetSynced() > r.cfg.SyncedAtStart && m.GetLife() != r.processID
 	if m.GetFormer() != "" || m.GetBoot() > boot || newer {
-		r.rejectIdentity(&OldCopyError{Witness: r.nameOf(from.GetAddress()), KnownBoot: m.GetBoot(), KnownSynced: m.GetSynced(), Former: m.GetFormer()})
+		r.rejectIdentity(&OldCopyError{
+			Witness: r.nameOf(from.GetAddress()), KnownBoot: m.GetBoot(), KnownSynced: m.GetSynced(), Former: m.GetFormer(),
+		})
 		return
 	}
 	if r.isClone(m.GetRegisteredBoot(), m.GetRegisteredLife()) {

@@ -151,7 +151,8 @@ func TestReplicaMoves(t *testing.T) {
 	w.up("N1")
 	w.until("masters everywhere", w.mastered)
 	w.decree(func(table *messages.Table) {
-		table.Assignments[p].Target = append(slices.Clone(table.Assignments[p].GetReplicas()), &messages.ReplicaAddress{NodeId: "N1", ReplicaId: old})
+		table.Assignments[p].Target = append(slices.Clone(table.Assignments[p].GetReplicas()),
+			&messages.ReplicaAddress{NodeId: "N1", ReplicaId: old})
 	})
 	w.ticks(60)
 	if got := w.holds("N1")[p]; got != 0 {

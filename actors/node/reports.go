@@ -40,12 +40,14 @@ func (c *reportCollector) gather(ctx actor.Context, totals bool, then func([]*me
 	for _, g := range c.local.groups {
 		id, others := c.local.rows[g].GetReplicaId(), c.local.rows[g].GetOthers()
 		if why, failed := c.local.failures[g]; failed {
-			c.reports = append(c.reports, &messages.ReplicaReport{Partition: g.First(), Others: others, ReplicaId: id, Role: RoleStopped, Failure: why})
+			c.reports = append(c.reports,
+				&messages.ReplicaReport{Partition: g.First(), Others: others, ReplicaId: id, Role: RoleStopped, Failure: why})
 			continue
 		}
 		pid, ok := c.children.PID(replicaName(g))
 		if !ok {
-			c.reports = append(c.reports, &messages.ReplicaReport{Partition: g.First(), Others: others, ReplicaId: id, Role: RoleRestarting})
+			c.reports = append(c.reports,
+				&messages.ReplicaReport{Partition: g.First(), Others: others, ReplicaId: id, Role: RoleRestarting})
 			continue
 		}
 		c.waiting++
@@ -83,7 +85,9 @@ func (c *reportCollector) finish() {
 func (r *root) startReport(ctx actor.Context) {
 	system, self := r.cfg.System.Root, ctx.Self()
 	r.reports.gather(ctx, true, func(reports []*messages.ReplicaReport) {
-		report := &messages.NodeReport{Member: r.cfg.Self, Epoch: r.table.GetEpoch(), Replicas: reports, Draining: r.draining, Unreachable: r.unreachable()}
+		report := &messages.NodeReport{
+			Member: r.cfg.Self, Epoch: r.table.GetEpoch(), Replicas: reports, Draining: r.draining, Unreachable: r.unreachable(),
+		}
 		report.Damage = r.host.DamageReport()
 		owner := r.owner()
 		reached := slices.DeleteFunc(r.others(), func(node string) bool { return !r.up[node] })

@@ -38,7 +38,8 @@ func TestAbortedRestore(t *testing.T) {
 	}
 	for p := uint64(1); p <= uint64(to.parts); p++ {
 		for range 2 { // the command may be repeated
-			if s := to.step(&messages.RestoreStep{Backup: "b1", Epoch: aborted, Partition: p, Discard: true}); s.GetRefused() != "" || s.GetProgress() != nil {
+			s := to.step(&messages.RestoreStep{Backup: "b1", Epoch: aborted, Partition: p, Discard: true})
+			if s.GetRefused() != "" || s.GetProgress() != nil {
 				t.Fatalf("partition %d after the deletion: %v", p, s)
 			}
 		}

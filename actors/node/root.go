@@ -103,9 +103,12 @@ func newRoot(cfg Config, gateway *gateway, behaviors map[string]*actors.Behavior
 	}
 
 	r.host = replica.NewHost(replica.Config{
-		System: cfg.System, Loop: cfg.Loop, NodeID: cfg.Self.GetNodeId(), Store: cfg.Store, Clock: cfg.Clock, Steady: cfg.Steady, ClusterTime: cfg.ClusterTime, After: cfg.After,
-		PartitionOf: r.partitionOf, Submit: gateway.submit, Work: cfg.Work, TaskWait: cfg.TaskWait, Background: cfg.Background, Workers: cfg.Workers, Table: gateway.table.Load,
-		Rand: rng, Behaviors: behaviors, KindsOf: cfg.KindsOf, VersionOf: cfg.VersionOf, Faults: cfg.Faults, Logger: cfg.Logger, Observe: cfg.Observer.Replica, Applied: cfg.Observer.Applied, Tracer: cfg.Tracer, Panicked: cfg.Observer.Panicked,
+		System: cfg.System, Loop: cfg.Loop, NodeID: cfg.Self.GetNodeId(), Store: cfg.Store,
+		Clock: cfg.Clock, Steady: cfg.Steady, ClusterTime: cfg.ClusterTime, After: cfg.After,
+		PartitionOf: r.partitionOf, Submit: gateway.submit, Work: cfg.Work, TaskWait: cfg.TaskWait,
+		Background: cfg.Background, Workers: cfg.Workers, Table: gateway.table.Load,
+		Rand: rng, Behaviors: behaviors, KindsOf: cfg.KindsOf, VersionOf: cfg.VersionOf, Faults: cfg.Faults, Logger: cfg.Logger,
+		Observe: cfg.Observer.Replica, Applied: cfg.Observer.Applied, Tracer: cfg.Tracer, Panicked: cfg.Observer.Panicked,
 		Subscription: cfg.Observer.Subscription,
 		Parent:       actor.NewPID(cfg.Self.GetNodeId(), ringowner.NodeName), Fatal: cfg.Fatal, Limits: cfg.ReplicaLimits,
 		TaskClient: cfg.TaskClient, TaskContext: cfg.TaskContext, TaskTimeout: cfg.TaskTimeout,
@@ -243,8 +246,11 @@ func (r *root) start(ctx actor.Context) {
 	}
 	system, self := r.cfg.System.Root, ctx.Self()
 	r.spawn(ctx, bootstrap.Name, r.props(bootstrap.Producer(bootstrap.Config{
-		Self: r.cfg.Self, Ports: ports{nodeID: r.nodeID, identities: r.cfg.Identities, rng: r.rng, notify: func(f *formed) { system.Send(self, f) }}, Expect: r.cfg.Expect, Partitions: r.cfg.Partitions,
-		Replication: r.cfg.Replication, SharedLogs: r.cfg.SharedLogs, Faults: r.cfg.Faults, Observe: r.cfg.Observer.Bootstrap, Logger: r.cfg.Logger,
+		Self: r.cfg.Self, Ports: ports{
+			nodeID: r.nodeID, identities: r.cfg.Identities, rng: r.rng, notify: func(f *formed) { system.Send(self, f) },
+		}, Expect: r.cfg.Expect, Partitions: r.cfg.Partitions,
+		Replication: r.cfg.Replication, SharedLogs: r.cfg.SharedLogs,
+		Faults: r.cfg.Faults, Observe: r.cfg.Observer.Bootstrap, Logger: r.cfg.Logger,
 	})))
 }
 

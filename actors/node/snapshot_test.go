@@ -147,7 +147,8 @@ func TestSnapshotCrashAtEveryWrite(t *testing.T) {
 				partly++
 			}
 			stayed := now.applied.GetIndex() == before[p].applied.GetIndex()
-			if stayed && (!maps.Equal(now.rows, before[p].rows) || now.log < before[p].log) || now.truncated.GetIndex() > now.applied.GetIndex() {
+			if stayed && (!maps.Equal(now.rows, before[p].rows) || now.log < before[p].log) ||
+				now.truncated.GetIndex() > now.applied.GetIndex() {
 				t.Errorf("write %d: partition %d lost a part of the old state: %d of %d rows, %d of %d entries",
 					n, p, len(now.rows), len(before[p].rows), now.log, before[p].log)
 			}
@@ -159,7 +160,8 @@ func TestSnapshotCrashAtEveryWrite(t *testing.T) {
 		}
 		w.until(fmt.Sprintf("N1 to equal N2 after a crash at write %d", n), func() bool { return w.equal(t) })
 		if !crashed {
-			t.Logf("%d writes; after the crashes %d partitions were old, %d of them with a partial snapshot, and %d new", n-1, old, partly, switched)
+			t.Logf("%d writes; after the crashes %d partitions were old, %d of them with a partial snapshot, and %d new",
+				n-1, old, partly, switched)
 			break
 		}
 	}

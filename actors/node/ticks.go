@@ -91,7 +91,8 @@ func (r *root) isIdle() bool {
 	if r.gateway.called.Swap(false) {
 		r.calledAt = r.clock.number
 	}
-	return r.table != nil && r.clock.number-r.calledAt > r.clock.perSecond && !r.draining && !r.ended && r.health.asked == 0 && !r.checking() && !r.local.changing() &&
+	return r.table != nil && r.clock.number-r.calledAt > r.clock.perSecond && !r.draining &&
+		!r.ended && r.health.asked == 0 && !r.checking() && !r.local.changing() &&
 		r.host.Resting()
 }
 

@@ -57,7 +57,9 @@ func TestUpgradeNodeByNode(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	w.nodes["N2"].node.Submit(&messages.Call{Kind: ring.SystemKind, Key: ring.TableKey, Method: ringowner.Finalize.Name(), Payload: payload}, func(r *messages.Reply) {
+	w.nodes["N2"].node.Submit(&messages.Call{
+		Kind: ring.SystemKind, Key: ring.TableKey, Method: ringowner.Finalize.Name(), Payload: payload,
+	}, func(r *messages.Reply) {
 		if r.GetCode() != messages.Code_CODE_OK {
 			t.Errorf("finalize: %v", r)
 		}

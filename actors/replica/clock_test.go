@@ -196,7 +196,8 @@ func TestMasterWithAnUncheckedClock(t *testing.T) {
 		}
 	}
 	acquire := func(owner string, ttl time.Duration) bool {
-		return ask(g, "lock", "Acquire", &lockpb.AcquireRequest{Owner: owner, TtlMs: ttl.Milliseconds()}, &lockpb.AcquireReply{}).GetGranted()
+		return ask(g, "lock", "Acquire", &lockpb.AcquireRequest{Owner: owner, TtlMs: ttl.Milliseconds()},
+			&lockpb.AcquireReply{}).GetGranted()
 	}
 	if !acquire("ann", time.Minute) {
 		t.Fatal("a free lock is not granted")

@@ -119,7 +119,9 @@ func (j *jobs) value(key string) int64 {
 
 func (j *jobs) failing(ask *messages.AskFailing) *messages.FailingList {
 	ask.Limit = 100
-	reply := j.do(&messages.Call{Question: &messages.Question{Question: &messages.Question_Failing{Failing: ask}}, Partition: groupPartition})
+	reply := j.do(&messages.Call{
+		Question: &messages.Question{Question: &messages.Question_Failing{Failing: ask}}, Partition: groupPartition,
+	})
 	list := &messages.FailingList{}
 	if err := proto.Unmarshal(reply.GetPayload(), list); err != nil {
 		j.t.Fatal(err)
@@ -158,13 +160,15 @@ func TestFailingWorkIsKeptUntilItIsRetried(t *testing.T) {
 	j.untilAllFail()
 	for _, w := range before.GetWork() {
 		got := j.failing(&messages.AskFailing{Ids: []string{w.GetId()}, Action: messages.FailingAction_FAILING_ACTION_RETRY})
-		if got.GetFailed() != 1 || got.GetTotal() != 1 || !strings.Contains(got.GetWork()[0].GetReason(), "out of order") || got.GetWork()[0].GetMethod() != "Run" {
+		if got.GetFailed() != 1 || got.GetTotal() != 1 ||
+			!strings.Contains(got.GetWork()[0].GetReason(), "out of order") || got.GetWork()[0].GetMethod() != "Run" {
 			t.Errorf("a retry of %v on the next master: %v", w, got)
 		}
 	}
 
 	j.broken["x"] = false
-	if got := j.failing(&messages.AskFailing{Action: messages.FailingAction_FAILING_ACTION_RETRY}); got.GetSucceeded() != 3 || got.GetTotal() != 0 {
+	if got := j.failing(&messages.AskFailing{Action: messages.FailingAction_FAILING_ACTION_RETRY}); got.GetSucceeded() != 3 ||
+		got.GetTotal() != 0 {
 		t.Errorf("a retry after the fix: %v", got)
 	}
 	j.ticks(100)
@@ -182,7 +186,9 @@ func TestDiscardedWorkNeverRuns(t *testing.T) {
 	if got := j.failing(&messages.AskFailing{Key: "y", Action: messages.FailingAction_FAILING_ACTION_DISCARD}); got.GetDiscarded() != 0 {
 		t.Errorf("discarding the work of another actor: %v", got)
 	}
-	if got := j.failing(&messages.AskFailing{Kind: "job", Action: messages.FailingAction_FAILING_ACTION_DISCARD}); got.GetDiscarded() != 4 || got.GetTotal() != 0 {
+	if got := j.failing(&messages.AskFailing{
+		Kind: "job", Action: messages.FailingAction_FAILING_ACTION_DISCARD,
+	}); got.GetDiscarded() != 4 || got.GetTotal() != 0 {
 		t.Errorf("discarding three, and the send behind one: %v", got)
 	}
 	j.broken["x"] = false
@@ -246,13 +252,15 @@ func TestRollbackRefusesOnlyNewerActors(t *testing.T) {
 	j.do(jobCall("old", "Run", 1))
 	for _, c := range []*messages.Call{jobCall("new", "Run", 1), jobCall("timed", "Run", 1), jobCall("new", "OnlyInVersion2", 1)} {
 		got := askMaster(j.testGroup, c)
-		if text := got.GetMessage(); got.GetCode() != messages.Code_CODE_FAILED || !strings.Contains(text, "version 2") || !strings.Contains(text, "version 1") {
+		if text := got.GetMessage(); got.GetCode() != messages.Code_CODE_FAILED ||
+			!strings.Contains(text, "version 2") || !strings.Contains(text, "version 1") {
 			t.Errorf("%s of %s: %v", c.GetMethod(), c.GetKey(), got)
 		}
 	}
 	j.ticks(1000)
 	want := &messages.NewerActors{Kind: "job", Written: 2, Running: 1, Count: 2}
-	if b := j.backlog(); len(b.GetNewer()) != 1 || !proto.Equal(b.GetNewer()[0], want) || b.GetFailingTimers() != 2 || b.GetFailingSends() != 1 || b.GetFailingTasks() != 1 {
+	if b := j.backlog(); len(b.GetNewer()) != 1 || !proto.Equal(b.GetNewer()[0], want) ||
+		b.GetFailingTimers() != 2 || b.GetFailingSends() != 1 || b.GetFailingTasks() != 1 {
 		t.Errorf("backlog: %v", b)
 	}
 	j.do(&messages.Call{Kind: "job", Key: "timed", Delete: true})

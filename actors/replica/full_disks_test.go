@@ -48,7 +48,8 @@ func TestListsAndDiscardsNeedNoSpace(t *testing.T) {
 
 	ask := &messages.Question{Question: &messages.Question_List{List: &messages.ListActors{Kind: "job"}}}
 	list := &messages.ActorList{}
-	if err := proto.Unmarshal(j.do(&messages.Call{Question: ask, Partition: groupPartition}).GetPayload(), list); err != nil || len(list.GetActors()) == 0 {
+	err := proto.Unmarshal(j.do(&messages.Call{Question: ask, Partition: groupPartition}).GetPayload(), list)
+	if err != nil || len(list.GetActors()) == 0 {
 		t.Errorf("a list on a full disk: %v, %v", list, err)
 	}
 	if got := j.failing(&messages.AskFailing{Action: messages.FailingAction_FAILING_ACTION_DISCARD}); got.GetDiscarded() != 3 {
@@ -71,7 +72,9 @@ func TestIndexBuildWaitsForSpace(t *testing.T) {
 		actors.On(jobRun, func(jobTx, delta) (*counterpb.Count, error) { return &counterpb.Count{}, nil }))
 	j.setDiskFull(true)
 	status := func() *messages.IndexStatus {
-		ask, list := &messages.Question{Question: &messages.Question_Indexes{Indexes: &messages.ListIndexes{Kind: "job"}}}, &messages.IndexList{}
+		ask, list := &messages.Question{
+			Question: &messages.Question_Indexes{Indexes: &messages.ListIndexes{Kind: "job"}},
+		}, &messages.IndexList{}
 		if err := proto.Unmarshal(j.do(&messages.Call{Question: ask, Partition: groupPartition}).GetPayload(), list); err != nil {
 			t.Fatal(err)
 		}

@@ -80,7 +80,8 @@ func newGroupOf(t rapid.TB, partitions, nodes, voters int, limits Limits) *testG
 	seedRaft(uint64(nodes))
 	g := &testGroup{
 		t: t, now: 1e18, nodes: map[string]*groupNode{}, limits: limits, masters: map[[2]uint64]string{},
-		steps: map[string]int{}, cuts: map[string]bool{}, added: map[string]int64{}, ahead: map[string]int64{}, unchecked: map[string]bool{}, homes: map[string]string{},
+		steps: map[string]int{}, cuts: map[string]bool{}, added: map[string]int64{},
+		ahead: map[string]int64{}, unchecked: map[string]bool{}, homes: map[string]string{},
 	}
 	for i := range nodes {
 		id := string(rune('A' + i))
@@ -91,12 +92,15 @@ func newGroupOf(t rapid.TB, partitions, nodes, voters int, limits Limits) *testG
 		{}, {Partition: groupPartition, Replicas: g.addresses(voters)},
 	}, NextReplicaId: 100}
 	for p := range uint64(partitions - 1) {
-		g.table.Assignments = append(g.table.Assignments, &messages.Assignment{Partition: groupPartition + 1 + p, Replicas: g.addresses(voters), Shared: true})
+		g.table.Assignments = append(g.table.Assignments,
+			&messages.Assignment{Partition: groupPartition + 1 + p, Replicas: g.addresses(voters), Shared: true})
 	}
 	g.remember()
 	for i, a := range g.assignment().GetReplicas() {
 		n := g.nodes[g.order[i]]
-		row := &messages.ReplicaRow{Partition: groupPartition, ReplicaId: a.GetReplicaId(), Peers: g.assignment().GetReplicas(), Others: uint32(partitions - 1)}
+		row := &messages.ReplicaRow{
+			Partition: groupPartition, ReplicaId: a.GetReplicaId(), Peers: g.assignment().GetReplicas(), Others: uint32(partitions - 1),
+		}
 		n.disk.Submit(Create(row, nil))
 		n.disk.Sync()
 	}
@@ -189,7 +193,8 @@ type link struct {
 func (l link) SendUserMessage(pid *actor.PID, message any) {
 	g := l.from.g
 	to := g.nodes[l.to]
-	if to == nil || !to.up || !l.from.up || l.from.life != l.fromLife || g.cuts[l.from.id+">"+l.to] || g.lost != nil && g.lost(l.from.id, l.to, message) {
+	if to == nil || !to.up || !l.from.up || l.from.life != l.fromLife ||
+		g.cuts[l.from.id+">"+l.to] || g.lost != nil && g.lost(l.from.id, l.to, message) {
 		return
 	}
 	if process, ok := to.system.ProcessRegistry.GetLocal(pid.GetId()); ok {
@@ -239,8 +244,10 @@ func (g *testGroup) start(id string) {
 		Clock: func() int64 { return g.now + g.ahead[id] }, Steady: func() int64 { return g.now },
 		ClusterTime: func() (int64, bool) { return g.now + g.ahead[id], !g.unchecked[id] },
 		Rand:        rand.New(rand.NewPCG(uint64(id[0]), uint64(n.life))),
-		Behaviors:   map[string]*actors.Behavior{"counter": counter, "lock": lock.Behavior(), "limiter": limiter.Behavior(), "clock": clockBehavior(), "doc": docBehavior()},
-		Faults:      n, Logger: slog.New(slog.DiscardHandler), Observe: func(e Event) { g.observe(n, e) },
+		Behaviors: map[string]*actors.Behavior{
+			"counter": counter, "lock": lock.Behavior(), "limiter": limiter.Behavior(), "clock": clockBehavior(), "doc": docBehavior(),
+		},
+		Faults: n, Logger: slog.New(slog.DiscardHandler), Observe: func(e Event) { g.observe(n, e) },
 		PartitionOf: func(string, string) uint64 { return groupPartition }, Parent: n.parent,
 		Fatal: func(err error) { g.t.Errorf("node %s: %v", id, err) }, Limits: g.limits,
 		Table: func() *messages.Table { return n.table },

@@ -42,7 +42,8 @@ func NewHost(cfg Config) *Host {
 	node := shared.NewNode(cfg)
 	h := &Host{
 		node: node, members: consensus.NewHost(node),
-		present: map[protocol.GroupID]*Replica{}, replicas: map[protocol.GroupID]*Replica{}, ended: map[protocol.GroupID]*messages.AppliedRow{},
+		present: map[protocol.GroupID]*Replica{}, replicas: map[protocol.GroupID]*Replica{},
+		ended: map[protocol.GroupID]*messages.AppliedRow{},
 	}
 	h.masters = master.NewHost(node)
 	return h

@@ -115,7 +115,11 @@ func TestKindOfOtherNodes(t *testing.T) {
 		t.Errorf("the master reports the refused kinds %q, want coupon", refused())
 	}
 	call.Request = &messages.RequestID{Client: rows.SendSession(2), Sequence: 1, LowWater: 1}
-	call.Cause = &messages.Cause{Cause: &messages.Cause_Delivery{Delivery: &messages.Delivery{Source: 2, Sequence: 1, LowWater: 1, FromKind: "counter", FromKey: "y"}}}
+	call.Cause = &messages.Cause{
+		Cause: &messages.Cause_Delivery{
+			Delivery: &messages.Delivery{Source: 2, Sequence: 1, LowWater: 1, FromKind: "counter", FromKey: "y"},
+		},
+	}
 	if got := askMaster(g, call); got.GetCode() != messages.Code_CODE_OVERLOADED || got.GetRetryAfterMs() == 0 {
 		t.Errorf("a send got %v, and has to wait", got)
 	}

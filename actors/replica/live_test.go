@@ -152,7 +152,8 @@ func TestFollowedActorsShareARound(t *testing.T) {
 	}
 	node.loop.Drain(nil)
 	if master.member.LastIndex() < before+followed {
-		t.Errorf("%d entries are proposed after the first commit, want one for each of %d actors", master.member.LastIndex()-before, followed)
+		t.Errorf("%d entries are proposed after the first commit, want one for each of %d actors",
+			master.member.LastIndex()-before, followed)
 	}
 	for i, reply := range replies {
 		if got := g.answerOf(reply); got.GetIndex() != before+2+uint64(i) || !bytes.Equal(got.GetPayload(), []byte{1 << 3, 1}) {

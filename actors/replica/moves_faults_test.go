@@ -71,8 +71,10 @@ func TestMovesWithDeaths(t *testing.T) {
 			}
 			run("", "", 0)
 			for _, point := range []string{
-				"replica.before-learner", "replica.after-learner", "replica.before-join", "replica.after-join", "replica.before-leave", "replica.after-leave",
-				"replica.before-transfer", "replica.configurationApplied", "replica.beforeGone", "replica.mayGo", "replica.beforeRemove", "replica.afterRemove",
+				"replica.before-learner", "replica.after-learner", "replica.before-join",
+				"replica.after-join", "replica.before-leave", "replica.after-leave",
+				"replica.before-transfer", "replica.configurationApplied", "replica.beforeGone",
+				"replica.mayGo", "replica.beforeRemove", "replica.afterRemove",
 				"replica.snapshotInstall", "replica.snapshotStaged",
 			} {
 				if !points[point] {

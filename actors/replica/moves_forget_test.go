@@ -104,7 +104,10 @@ func learnerAhead(t *failing, defect string) {
 		if r := g.master(); detail == "join" && change == 0 {
 			// Requests arrive during the change.
 			change = r.member.LastIndex() + 1
-			g.try(&messages.Call{Kind: "counter", Key: "k", Method: "Add", Request: &messages.RequestID{Client: []byte("fedcba9876543210"), Sequence: 1, LowWater: 1}})
+			g.try(&messages.Call{
+				Kind: "counter", Key: "k", Method: "Add",
+				Request: &messages.RequestID{Client: []byte("fedcba9876543210"), Sequence: 1, LowWater: 1},
+			})
 		}
 	}
 	g.lost = func(from, to string, message any) bool {

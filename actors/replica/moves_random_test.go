@@ -88,7 +88,9 @@ func randomMoves(t rapid.TB, d drawn, defect string) {
 
 func (g *testGroup) randomMove(d drawn) {
 	nodes := slices.Clone(g.order)
-	rand.New(rand.NewPCG(uint64(d.number("where", 0, 1000)), 0)).Shuffle(len(nodes), func(i, j int) { nodes[i], nodes[j] = nodes[j], nodes[i] })
+	rand.New(rand.NewPCG(uint64(d.number("where", 0, 1000)), 0)).Shuffle(len(nodes), func(i, j int) {
+		nodes[i], nodes[j] = nodes[j], nodes[i]
+	})
 	if to := nodes[:d.number("copies", 1, min(4, len(nodes)))]; g.master() != nil {
 		g.move(to...)
 	}

@@ -99,8 +99,9 @@ func (h *Host) recovery(row *messages.ReplicaRow, m *messages.RecoverCopy) (*mes
 	case err != nil:
 		return nil, nil, err
 	case lastIndex != m.GetLastIndex() || lastTerm != m.GetLastTerm():
-		return nil, nil, fmt.Errorf("group %d: the replica ends with entry %d of term %d, but the plan expects %d of term %d; create a new plan",
-			p, lastIndex, lastTerm, m.GetLastIndex(), m.GetLastTerm())
+		return nil, nil,
+			fmt.Errorf("group %d: the replica ends with entry %d of term %d, but the plan expects %d of term %d; create a new plan",
+				p, lastIndex, lastTerm, m.GetLastIndex(), m.GetLastTerm())
 	case applied.GetIndex() == 0:
 		return nil, nil, fmt.Errorf("group %d: the replica on this node never received data", p)
 	}

@@ -99,7 +99,10 @@ func TestRecoveryKeepsPartOfAGroup(t *testing.T) {
 	n.disk = memstore.New()
 	n.disk.Edit(append(Create(row, nil).Ops,
 		rows.Op{Kind: rows.Put, Key: rows.Key(rows.Space(0, groupPartition+1), stored.GetKey()), Value: stored.GetValue()},
-		rows.Op{Kind: rows.Put, Key: rows.LogKey(groupPartition, originIndex+1), Value: rows.EncodeLogEntry(originTerm, byte(pb.EntryNormal), effects.Value)},
+		rows.Op{
+			Kind: rows.Put, Key: rows.LogKey(groupPartition, originIndex+1),
+			Value: rows.EncodeLogEntry(originTerm, byte(pb.EntryNormal), effects.Value),
+		},
 	)...)
 
 	alone, w, err := NewHost(Config{Store: n.disk, NodeID: "A"}).recovery(row, &messages.RecoverCopy{

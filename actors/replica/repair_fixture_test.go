@@ -165,7 +165,8 @@ func (g *docGroup) wantRepaired() {
 	want, events := g.rowsOf(g.masterNode()), g.master().state.Base.GetEvents()
 	for _, id := range g.running() {
 		if got := g.rowsOf(id); !maps.EqualFunc(got, want, bytes.Equal) || g.replica(id).state.Base.GetEvents() != events {
-			g.t.Fatalf("the rows of %s differ from the master's:\n%q\n%q", id, slices.Sorted(maps.Keys(got)), slices.Sorted(maps.Keys(want)))
+			g.t.Fatalf("the rows of %s differ from the master's:\n%q\n%q",
+				id, slices.Sorted(maps.Keys(got)), slices.Sorted(maps.Keys(want)))
 		}
 	}
 }

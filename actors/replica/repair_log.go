@@ -35,7 +35,8 @@ func (r *Replica) awaitEntry(d rows.Damage) {
 	}
 	r.entry = &entryRepair{Repair: shared.Repair{Damage: d, Since: r.env.Tick}}
 	r.env.Repairs = map[string]*shared.Repair{string(d.From): &r.entry.Repair}
-	r.env.Logger.Warn("a replica cannot start with a damaged log entry (RM-0108); asking other replicas for it", "data", d.Subject(), "cause", d.Cause)
+	r.env.Logger.Warn("a replica cannot start with a damaged log entry (RM-0108); asking other replicas for it",
+		"data", d.Subject(), "cause", d.Cause)
 	r.askForEntry()
 }
 
@@ -73,7 +74,8 @@ func (r *Replica) whileAwaitingEntry(message any) {
 				}
 			}))
 		case m.GetHasMaster() && r.env.Tick-e.Since > entryWaitTicks:
-			panic(fmt.Errorf("%s is damaged on disk (%s), and no other replica has supplied it; %w", e.Subject(), e.Cause, call.ErrReplaceReplica))
+			panic(fmt.Errorf("%s is damaged on disk (%s), and no other replica has supplied it; %w",
+				e.Subject(), e.Cause, call.ErrReplaceReplica))
 		}
 	default:
 		r.answerUnready(m, "loading")

@@ -243,7 +243,9 @@ func TestActorWithoutGoodCopy(t *testing.T) {
 				}
 				g.write("b")
 				list := &messages.ActorList{}
-				reply := g.once(&messages.Call{Question: &messages.Question{Question: &messages.Question_List{List: &messages.ListActors{Kind: "doc"}}}})
+				reply := g.once(&messages.Call{
+					Question: &messages.Question{Question: &messages.Question_List{List: &messages.ListActors{Kind: "doc"}}},
+				})
 				if err := proto.Unmarshal(reply.GetPayload(), list); err != nil || len(list.GetActors()) != 3 {
 					t.Errorf("the list has %v, want all three keys (%v, %v)", list, reply, err)
 				}
@@ -271,7 +273,8 @@ func TestActiveActorReplacesItsDamagedRow(t *testing.T) {
 func TestBackupSkipsDamagedActor(t *testing.T) {
 	g := newDocGroup(t, 1, 1, docLimits)
 	g.damageState("A", "b")
-	if _, err := g.backUp(false); err == nil || !strings.Contains(err.Error(), "doc/b") || !strings.Contains(err.Error(), "--skip-damaged") {
+	if _, err := g.backUp(false); err == nil || !strings.Contains(err.Error(), "doc/b") ||
+		!strings.Contains(err.Error(), "--skip-damaged") {
 		t.Errorf("without skipping: %v", err)
 	}
 	chunks, err := g.backUp(true)

@@ -24,7 +24,10 @@ func TestRepetitionsInOtherEncodings(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			g := newGroup(t, 1, 1, Limits{})
 			g.until("a master", func() bool { return g.master() != nil })
-			c := &messages.Call{Kind: "counter", Key: "x", Method: "Add", IdempotencyKey: true, Request: &messages.RequestID{Client: []byte("0123456789abcdef")}}
+			c := &messages.Call{
+				Kind: "counter", Key: "x", Method: "Add", IdempotencyKey: true,
+				Request: &messages.RequestID{Client: []byte("0123456789abcdef")},
+			}
 			for i, payload := range [][]byte{test.first, test.second, test.second} {
 				want := messages.Code_CODE_OK
 				if i > 0 {

@@ -246,7 +246,8 @@ func (o *orders) expect(key, want string, attempts int) {
 	o.await("all tasks end", func() bool { return o.master() != nil && o.master().report(true).GetWorksOpen() == 0 })
 	o.wait(12 * time.Second)
 	if o.notes(key) != want || len(o.attempts) != attempts || o.listed() != "" {
-		o.t.Fatalf("got %q after %d attempts, want %q after %d; still listed: %q", o.notes(key), len(o.attempts), want, attempts, o.listed())
+		o.t.Fatalf("got %q after %d attempts, want %q after %d; still listed: %q",
+			o.notes(key), len(o.attempts), want, attempts, o.listed())
 	}
 }
 

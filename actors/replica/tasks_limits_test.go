@@ -152,7 +152,8 @@ func TestResultsThatNoCommandTakesCannotPileUp(t *testing.T) {
 		o.attempt(done + 1).finish("broken")
 		done++
 	}
-	const want = "[{order Charge the task's share of the memory for attempts (--memory) is in use (attempts: 12 with an uncommitted result)}]"
+	const want = "[{order Charge the task's share of the memory for attempts (--memory) is in use (attempts: " +
+		"12 with an uncommitted result)}]"
 	o.wait(31 * time.Second)
 	if o.stalls() != want {
 		t.Errorf("stalled: %s, want %s", o.stalls(), want)

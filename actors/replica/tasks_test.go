@@ -250,7 +250,8 @@ func TestHandoverHasALimit(t *testing.T) {
 		first := o.attempt(1)
 		o.nodes[first.node].host.node.Cfg.TaskHandover = limit
 		o.transfer("")
-		if took := o.await("a second attempt", func() bool { return len(o.attempts) == 2 }); (took-limit).Abs() > time.Second || first.ctx.Err() == nil {
+		took := o.await("a second attempt", func() bool { return len(o.attempts) == 2 })
+		if (took-limit).Abs() > time.Second || first.ctx.Err() == nil {
 			t.Errorf("limit %v: the task restarted after %v of virtual time; first context: %v", limit, took, first.ctx.Err())
 		}
 		first.fail(first.ctx.Err())

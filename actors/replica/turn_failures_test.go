@@ -31,13 +31,15 @@ func TestTextsOfFailuresCanBeSent(t *testing.T) {
 	for i := range 2 * turns.ReportedMax {
 		for j, method := range []string{"Explode", "Fail"} {
 			got := askMaster(g, command(t, fmt.Sprint("x", i), method, 1, uint64(2*i+j+1)))
-			if _, err := proto.Marshal(got); err != nil || got.GetCode() != messages.Code_CODE_FAILED || proto.Size(got) > 2*actors.ErrorTextBytesMax {
+			if _, err := proto.Marshal(got); err != nil || got.GetCode() != messages.Code_CODE_FAILED ||
+				proto.Size(got) > 2*actors.ErrorTextBytesMax {
 				t.Fatalf("%s: an answer of %d bytes, %v", method, proto.Size(got), err)
 			}
 		}
 	}
 	report := g.master().report(false)
-	if _, err := proto.Marshal(report); err != nil || len(report.GetTroubled()) != turns.ReportedMax || proto.Size(report) > turns.ReportedMax*512 {
+	if _, err := proto.Marshal(report); err != nil ||
+		len(report.GetTroubled()) != turns.ReportedMax || proto.Size(report) > turns.ReportedMax*512 {
 		t.Errorf("a report of %d bytes with %d actors, %v", proto.Size(report), len(report.GetTroubled()), err)
 	}
 }

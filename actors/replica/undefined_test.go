@@ -21,7 +21,8 @@ func TestSendToAnUndefinedKind(t *testing.T) {
 		}))
 	g.until("a master", func() bool { return g.master() != nil })
 	got := askMaster(g, command(t, "x", "Add", 1, 1))
-	if want := "no behavior of kind stock is defined"; got.GetCode() != messages.Code_CODE_FAILED || !strings.Contains(got.GetMessage(), want) {
+	want := "no behavior of kind stock is defined"
+	if got.GetCode() != messages.Code_CODE_FAILED || !strings.Contains(got.GetMessage(), want) {
 		t.Errorf("got %v, want a failure with %q", got, want)
 	}
 }

@@ -29,7 +29,8 @@ func TestGroupsOfGrowingClusters(t *testing.T) {
 				table.Assignments[p].Shared = false
 			}
 			if got := len(Groups(table)) - 1; got != test.groups[i] || len(Splits(table, all)) > 0 {
-				t.Errorf("%d partitions on %v nodes: %d groups and further splits at %v, want %d", test.partitions, test.nodes[:i+1], got, Splits(table, all), test.groups[i])
+				t.Errorf("%d partitions on %v nodes: %d groups and further splits at %v, want %d",
+					test.partitions, test.nodes[:i+1], got, Splits(table, all), test.groups[i])
 			}
 			table.Assignments = PlanOf(table, all).Assignments
 			masters := map[string]int{}

@@ -68,7 +68,9 @@ func bruteForce(in PlanInput) int {
 func TestPlanAgainstBruteForce(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		all := members(rapid.IntRange(1, 6).Draw(t, "nodes"), nil, nil)
-		in := PlanInput{Partitions: rapid.Uint32Range(0, 6).Draw(t, "partitions"), Replication: rapid.Uint32Range(1, 4).Draw(t, "replication")}
+		in := PlanInput{
+			Partitions: rapid.Uint32Range(0, 6).Draw(t, "partitions"), Replication: rapid.Uint32Range(1, 4).Draw(t, "replication"),
+		}
 		id := uint64(1)
 		copies := rapid.IntRange(0, min(len(all), int(in.Replication))).Draw(t, "copies")
 		for partition := range in.Partitions + 1 {

@@ -229,7 +229,8 @@ func checkWeights(t rapid.TB, in PlanInput, out PlanResult) {
 	for _, m := range in.Members {
 		mean := float64(total) * float64(max(m.Weight, 1)) / float64(weight)
 		if float64(replicas[m.NodeId]) > 1.1*mean+1 && len(out.Problems) == 0 {
-			t.Fatalf("node %s holds %d replicas, the mean by weight is %.1f, and no problem is reported", m.NodeId, replicas[m.NodeId], mean)
+			t.Fatalf("node %s holds %d replicas, the mean by weight is %.1f, and no problem is reported",
+				m.NodeId, replicas[m.NodeId], mean)
 		}
 	}
 }
@@ -363,7 +364,9 @@ func BenchmarkPlanLargeJoin(b *testing.B) {
 	all := members(1001, func(i int) string { return fmt.Sprint("z", i%3) }, nil)
 	first := Plan(PlanInput{Members: all[:1000], Partitions: 100_000, Replication: 3})
 	for b.Loop() {
-		out := Plan(PlanInput{Members: all, Present: first.Assignments, Partitions: 100_000, Replication: 3, NextReplicaID: first.NextReplicaID})
+		out := Plan(PlanInput{
+			Members: all, Present: first.Assignments, Partitions: 100_000, Replication: 3, NextReplicaID: first.NextReplicaID,
+		})
 		b.ReportMetric(float64(out.Added), "moves")
 	}
 }
@@ -372,7 +375,9 @@ func BenchmarkPlanLargeLoss(b *testing.B) {
 	all := members(1000, nil, nil)
 	first := Plan(PlanInput{Members: all, Partitions: 100_000, Replication: 3})
 	for b.Loop() {
-		out := Plan(PlanInput{Members: all[1:], Present: first.Assignments, Partitions: 100_000, Replication: 3, NextReplicaID: first.NextReplicaID})
+		out := Plan(PlanInput{
+			Members: all[1:], Present: first.Assignments, Partitions: 100_000, Replication: 3, NextReplicaID: first.NextReplicaID,
+		})
 		b.ReportMetric(float64(out.Added), "moves")
 	}
 }

@@ -41,7 +41,8 @@ func PlanOf(table *messages.Table, members []*messages.Member) PlanResult {
 // like a single partition.
 func PlanFrom(table *messages.Table, members []*messages.Member, present func(*messages.Assignment) []*messages.ReplicaAddress) PlanResult {
 	in := PlanInput{
-		Members: members, Partitions: table.GetPartitionCount(), Replication: table.GetReplicationFactor(), NextReplicaID: table.GetNextReplicaId(),
+		Members: members, Partitions: table.GetPartitionCount(),
+		Replication: table.GetReplicationFactor(), NextReplicaID: table.GetNextReplicaId(),
 	}
 	groups := Groups(table)
 	for _, a := range groups {

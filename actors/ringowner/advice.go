@@ -25,16 +25,19 @@ func (p *planner) advice() []string {
 		switch s.GetState() {
 		case messages.StandingState_STANDING_STATE_LEAVING:
 			if holders < wanted {
-				all = append(all, fmt.Sprintf("%s cannot leave: %d replicas need as many nodes, and %d remain; add a node, or keep this one: ringmaster node recommission %s",
+				all = append(all, fmt.Sprintf("%s cannot leave: %d replicas need as many nodes, "+
+					"and %d remain; add a node, or keep this one: ringmaster node recommission %s",
 					name, wanted, holders, ring.Quoted(name)))
 			}
 		case messages.StandingState_STANDING_STATE_DEAD:
 			if holders < wanted {
-				all = append(all, fmt.Sprintf("the replicas of %s cannot be rebuilt: %d replicas need as many nodes, and %d remain; add a node, or restart %s",
+				all = append(all, fmt.Sprintf("the replicas of %s cannot be rebuilt: "+
+					"%d replicas need as many nodes, and %d remain; add a node, or restart %s",
 					name, wanted, holders, name))
 			}
 		case messages.StandingState_STANDING_STATE_QUARANTINED:
-			all = append(all, fmt.Sprintf("%s receives no more replicas: %s; fix it, then run: ringmaster node recommission %s", name, s.GetReason(), ring.Quoted(name)))
+			all = append(all, fmt.Sprintf("%s receives no more replicas: %s; fix it, then run: ringmaster node recommission %s",
+				name, s.GetReason(), ring.Quoted(name)))
 		case messages.StandingState_STANDING_STATE_UNSPECIFIED, messages.StandingState_STANDING_STATE_DRAINED:
 		}
 	}

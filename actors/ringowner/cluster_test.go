@@ -154,10 +154,13 @@ func (c *cluster) reportOf(id string) *messages.NodeReport {
 	r := &messages.NodeReport{Member: n.member, Epoch: n.epoch, Draining: n.draining}
 	for _, g := range c.groups {
 		for _, replica := range slices.Concat(g.voters, g.outgoing, g.learners) {
-			if g.on[replica] != id || slices.ContainsFunc(r.Replicas, func(o *messages.ReplicaReport) bool { return o.ReplicaId == replica }) {
+			if g.on[replica] != id ||
+				slices.ContainsFunc(r.Replicas, func(o *messages.ReplicaReport) bool { return o.ReplicaId == replica }) {
 				continue
 			}
-			rep := &messages.ReplicaReport{Partition: g.partition, ReplicaId: replica, Term: g.term, Master: g.master, Failure: g.failed[replica], Bytes: c.bytes}
+			rep := &messages.ReplicaReport{
+				Partition: g.partition, ReplicaId: replica, Term: g.term, Master: g.master, Failure: g.failed[replica], Bytes: c.bytes,
+			}
 			if replica == g.master {
 				rep.Voters, rep.Outgoing, rep.Learners, rep.TableEpoch = g.voters, g.outgoing, g.learners, g.epoch
 				rep.Turns = g.turns
@@ -179,7 +182,8 @@ func (c *cluster) seconds(n int) {
 		c.now += int64(time.Second)
 		for _, id := range slices.Sorted(maps.Keys(c.nodes)) {
 			for _, ask := range c.nodes[id].asks {
-				if g := c.groups[ask.Partition]; slices.Contains(g.voters, ask.ToReplica) && c.up(g.on[ask.ToReplica]) && len(g.outgoing) == 0 {
+				if g := c.groups[ask.Partition]; slices.Contains(g.voters, ask.ToReplica) &&
+					c.up(g.on[ask.ToReplica]) && len(g.outgoing) == 0 {
 					g.master = ask.ToReplica
 					g.term++
 				}
@@ -267,7 +271,8 @@ func (c *cluster) whole() bool {
 		lowM, highM = min(lowM, masters[m.NodeId]), max(highM, masters[m.NodeId])
 	}
 	for _, s := range table.Standings {
-		if copies[s.NodeId] > 0 && (s.State == messages.StandingState_STANDING_STATE_DEAD || s.State == messages.StandingState_STANDING_STATE_LEAVING) {
+		if copies[s.NodeId] > 0 &&
+			(s.State == messages.StandingState_STANDING_STATE_DEAD || s.State == messages.StandingState_STANDING_STATE_LEAVING) {
 			return false
 		}
 	}
@@ -283,7 +288,8 @@ func (c *cluster) state() string {
 	for _, a := range table.Assignments {
 		if len(a.Target) > 0 {
 			g := c.groups[a.Partition]
-			text += fmt.Sprintf("\n%d: %v -> %v (%s); group %v out %v learn %v master %d", a.Partition, a.Replicas, a.Target, a.Reason, g.voters, g.outgoing, g.learners, g.master)
+			text += fmt.Sprintf("\n%d: %v -> %v (%s); group %v out %v learn %v master %d",
+				a.Partition, a.Replicas, a.Target, a.Reason, g.voters, g.outgoing, g.learners, g.master)
 		}
 	}
 	for _, e := range c.events[max(0, len(c.events)-20):] {
@@ -337,7 +343,8 @@ func TestFailedReplicaIsRebuiltElsewhere(t *testing.T) {
 	from := g.on[bad]
 	g.failed[bad] = "its log cannot be read"
 	c.seconds(60)
-	if slices.Contains(g.voters, bad) || len(g.voters) != 3 || slices.ContainsFunc(g.voters, func(id uint64) bool { return g.on[id] == from }) {
+	if slices.Contains(g.voters, bad) || len(g.voters) != 3 ||
+		slices.ContainsFunc(g.voters, func(id uint64) bool { return g.on[id] == from }) {
 		t.Errorf("replica %d on %s failed; the group is %v on %v", bad, from, g.voters, g.on)
 	}
 }
@@ -405,7 +412,9 @@ func TestManualMovesWait(t *testing.T) {
 	if again := c.ask(); again.PlanId != view.PlanId {
 		t.Errorf("the same plan has IDs %s and %s", view.PlanId, again.PlanId)
 	}
-	c.ring.change("Approve", &messages.ApproveRequest{Epoch: view.Epoch, Plan: &messages.ApprovedPlan{Id: view.PlanId, Assignments: view.Plan}})
+	c.ring.change("Approve", &messages.ApproveRequest{
+		Epoch: view.Epoch, Plan: &messages.ApprovedPlan{Id: view.PlanId, Assignments: view.Plan},
+	})
 	c.settled(300)
 	c.seconds(10)
 	if c.ring.table().Approved != nil {
@@ -507,7 +516,9 @@ func anything(t *testing.T, seed uint64) {
 			next++
 		case 1:
 			if len(up) > 2 && len(c.ring.table().Standings) == 0 {
-				c.ring.change("Stand", &messages.StandRequest{Node: up[rng.IntN(len(up))], State: messages.StandingState_STANDING_STATE_LEAVING})
+				c.ring.change("Stand", &messages.StandRequest{
+					Node: up[rng.IntN(len(up))], State: messages.StandingState_STANDING_STATE_LEAVING,
+				})
 			}
 		case 2, 3:
 			if len(up) > 2 && len(down) == 0 {
@@ -528,7 +539,8 @@ func anything(t *testing.T, seed uint64) {
 		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(c.nodes)) {
-		if ring.MemberByID(c.ring.table(), id) == nil && slices.ContainsFunc(c.ring.table().Former, func(f *messages.FormerMember) bool { return f.NodeId == id }) {
+		if ring.MemberByID(c.ring.table(), id) == nil &&
+			slices.ContainsFunc(c.ring.table().Former, func(f *messages.FormerMember) bool { return f.NodeId == id }) {
 			delete(c.nodes, id)
 			continue
 		}

@@ -56,7 +56,8 @@ func TestDeadNodeThatReturnsLate(t *testing.T) {
 	}
 	c.nodes["d"].down = false
 	c.seconds(120)
-	if got := ring.MemberState(c.ring.table(), "d").GetState(); got != messages.StandingState_STANDING_STATE_UNSPECIFIED || replicasOn(c.ring.table(), "d") == 0 {
+	got := ring.MemberState(c.ring.table(), "d").GetState()
+	if got != messages.StandingState_STANDING_STATE_UNSPECIFIED || replicasOn(c.ring.table(), "d") == 0 {
 		t.Errorf("d is back in state %v with %d replicas", got, replicasOn(c.ring.table(), "d"))
 	}
 	c.settled(60)

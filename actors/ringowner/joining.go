@@ -26,7 +26,8 @@ func joining(p *planner, ms *membership) []*messages.JoiningNode {
 		}
 		n := &messages.JoiningNode{
 			NodeId: id, Name: c.reports[id].GetMember().GetName(), Registered: ring.MemberByID(c.table, id) != nil,
-			WaitedMs: uint64((c.now - c.contactOf(id).firstAt) / 1e6), NormalMs: uint64((c.cfg.Limits.JoinStable + joinPatience).Milliseconds()),
+			WaitedMs: uint64((c.now - c.contactOf(id).firstAt) / 1e6),
+			NormalMs: uint64((c.cfg.Limits.JoinStable + joinPatience).Milliseconds()),
 		}
 		switch stable := c.stableIn(id) == 0; {
 		case !n.GetRegistered() && ms.rejections[id] != "":

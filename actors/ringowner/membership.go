@@ -185,7 +185,9 @@ func (ms *membership) isUnused(id string) bool {
 			return false
 		}
 		for _, vote := range slices.Concat(m.GetVoters(), m.GetOutgoing()) {
-			if !slices.ContainsFunc(slices.Concat(a.GetReplicas(), a.GetTarget()), func(r *messages.ReplicaAddress) bool { return r.GetReplicaId() == vote }) {
+			if !slices.ContainsFunc(slices.Concat(a.GetReplicas(), a.GetTarget()), func(r *messages.ReplicaAddress) bool {
+				return r.GetReplicaId() == vote
+			}) {
 				return false
 			}
 		}

@@ -70,7 +70,8 @@ func (mv *mover) cancelMoves() *command {
 	request := &messages.MoveRequest{Epoch: mv.cluster.table.GetEpoch(), NextReplicaId: mv.cluster.table.GetNextReplicaId()}
 	for _, a := range mv.cluster.groups {
 		if reason := mv.cancelReason(a, masters[protocol.GroupOf(a)]); reason != "" {
-			request.Assignments = append(request.Assignments, &messages.Assignment{Partition: a.GetPartition(), Replicas: a.GetReplicas(), Reason: reason})
+			request.Assignments = append(request.Assignments,
+				&messages.Assignment{Partition: a.GetPartition(), Replicas: a.GetReplicas(), Reason: reason})
 		}
 	}
 	if len(request.GetAssignments()) == 0 {
@@ -99,7 +100,8 @@ func (mv *mover) cancelReason(a *messages.Assignment, m master) string {
 		case excluded(state):
 			return fmt.Sprintf("its destination %s is %s", mv.cluster.name(id), stateNames[state])
 		case mv.cluster.silentFor(id) > mv.cfg.Limits.MoveGiveUp:
-			return fmt.Sprintf("its destination %s has not reported for %v", mv.cluster.name(id), mv.cluster.silentFor(id).Round(time.Second))
+			return fmt.Sprintf("its destination %s has not reported for %v",
+				mv.cluster.name(id), mv.cluster.silentFor(id).Round(time.Second))
 		case mv.cluster.failureOf(a, r) != "":
 			return fmt.Sprintf("the new replica on %s failed: %s", mv.cluster.name(id), mv.cluster.failureOf(a, r))
 		}

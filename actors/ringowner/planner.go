@@ -84,7 +84,10 @@ func (p *planner) plan() *goal {
 		return p.goal
 	}
 	result := p.planFor(holders)
-	g := &goal{basis: basis.String(), problems: result.Problems, splits: ring.Splits(p.cluster.table, holders), nodes: make([][]string, len(result.Assignments))}
+	g := &goal{
+		basis: basis.String(), problems: result.Problems, splits: ring.Splits(p.cluster.table, holders),
+		nodes: make([][]string, len(result.Assignments)),
+	}
 	for i, a := range result.Assignments {
 		for _, r := range a.GetReplicas() {
 			g.nodes[i] = append(g.nodes[i], r.GetNodeId())

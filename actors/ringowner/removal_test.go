@@ -25,7 +25,9 @@ func stranded(t *testing.T) (*cluster, *fakeGroup) {
 		}
 	}
 	table := c.ring.table()
-	there, request := table.Assignments[g.partition].Target[0], &messages.MoveRequest{Epoch: table.Epoch, NextReplicaId: table.NextReplicaId}
+	there, request := table.Assignments[g.partition].Target[0], &messages.MoveRequest{
+		Epoch: table.Epoch, NextReplicaId: table.NextReplicaId,
+	}
 	for _, a := range table.Assignments {
 		if len(a.Target) > 0 {
 			request.Assignments = append(request.Assignments, &messages.Assignment{Partition: a.Partition, Replicas: a.Replicas})

@@ -109,7 +109,8 @@ func TestPauseWork(t *testing.T) {
 	} {
 		before := proto.CloneOf(m.table())
 		epoch := m.change(step.method, step.request)
-		if got := strings.Join(m.table().GetPausedWork().GetClasses(), " "); got != step.want || (epoch > before.GetEpoch()) == proto.Equal(before, m.table()) {
+		got := strings.Join(m.table().GetPausedWork().GetClasses(), " ")
+		if got != step.want || (epoch > before.GetEpoch()) == proto.Equal(before, m.table()) {
 			t.Errorf("step %d: %q is paused at epoch %d, want %q", i, got, epoch, step.want)
 		}
 	}

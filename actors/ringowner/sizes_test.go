@@ -44,7 +44,9 @@ func (c *sizedCluster) report() {
 		}
 		report := &messages.NodeReport{Member: m, Epoch: table.GetEpoch()}
 		for _, a := range c.cluster.groups {
-			up := slices.DeleteFunc(slices.Clone(a.GetReplicas()), func(r *messages.ReplicaAddress) bool { return c.isSilent(r.GetNodeId()) })
+			up := slices.DeleteFunc(slices.Clone(a.GetReplicas()), func(r *messages.ReplicaAddress) bool {
+				return c.isSilent(r.GetNodeId())
+			})
 			first, group := up[0], ring.Group(table, a.GetPartition())
 			if first.GetNodeId() != m.GetNodeId() {
 				continue

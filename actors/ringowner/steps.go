@@ -179,7 +179,9 @@ func (p *planner) replaceFailed(a *messages.Assignment) (step, bool) {
 		if why == "" || len(a.GetReplicas()) == 1 {
 			continue // the only replica cannot be rebuilt from itself
 		}
-		s := step{group: protocol.GroupOf(a), nodes: nodesOf(a.GetReplicas()), urgency: urgentFailed, repair: true, renew: map[string]bool{}}
+		s := step{
+			group: protocol.GroupOf(a), nodes: nodesOf(a.GetReplicas()), urgency: urgentFailed, repair: true, renew: map[string]bool{},
+		}
 		to := p.spareNode(a)
 		if to == "" {
 			to = r.GetNodeId()

@@ -98,8 +98,10 @@ func register(tx *actors.Tx[*messages.Table], m *messages.RegisterMemberRequest)
 		return nil, actors.Reject(RejectInvalid, "a member needs a node ID and a name; node ID %q, name %q",
 			member.GetNodeId(), member.GetName())
 	}
-	if i := slices.IndexFunc(table.GetFormer(), func(f *messages.FormerMember) bool { return f.GetNodeId() == member.GetNodeId() }); i >= 0 {
-		return nil, actors.Reject(RejectFormer, "node %s was removed from this cluster: %s; start it with an empty data directory to join as a new node",
+	i := slices.IndexFunc(table.GetFormer(), func(f *messages.FormerMember) bool { return f.GetNodeId() == member.GetNodeId() })
+	if i >= 0 {
+		return nil, actors.Reject(RejectFormer,
+			"node %s was removed from this cluster: %s; start it with an empty data directory to join as a new node",
 			member.GetNodeId(), table.GetFormer()[i].GetReason())
 	}
 	if err := supports(table, member); err != nil {
@@ -167,7 +169,8 @@ func checkEpoch(table *messages.Table, epoch uint64) error {
 		return err
 	}
 	if epoch != table.GetEpoch() {
-		return actors.Reject(RejectStaleEpoch, "the table is at epoch %d, but the plan is for epoch %d; plan again", table.GetEpoch(), epoch)
+		return actors.Reject(RejectStaleEpoch, "the table is at epoch %d, but the plan is for epoch %d; plan again",
+			table.GetEpoch(), epoch)
 	}
 	return nil
 }

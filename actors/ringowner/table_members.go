@@ -113,7 +113,8 @@ func remove(tx *actors.Tx[*messages.Table], m *messages.RemoveRequest) (*message
 	}
 	id := member.GetNodeId()
 	if n := replicasOn(table, id); n > 0 {
-		return nil, actors.Reject(RejectHolds, "%s has %d replicas, or is about to receive them; decommission it first", member.GetName(), n)
+		return nil, actors.Reject(RejectHolds, "%s has %d replicas, or is about to receive them; decommission it first",
+			member.GetName(), n)
 	}
 	if len(table.GetMembers()) == 1 {
 		return nil, actors.Reject(RejectInvalid, "%s is the only member", member.GetName())
@@ -124,7 +125,8 @@ func remove(tx *actors.Tx[*messages.Table], m *messages.RemoveRequest) (*message
 	}
 	setBlank(table, id, false)
 	if !ring.IsFormer(table, id) {
-		table.Former = append(table.Former, &messages.FormerMember{NodeId: id, Name: member.GetName(), Since: tx.Now().UnixNano(), Reason: m.GetReason()})
+		table.Former = append(table.Former,
+			&messages.FormerMember{NodeId: id, Name: member.GetName(), Since: tx.Now().UnixNano(), Reason: m.GetReason()})
 	}
 	if over := len(table.Former) - formerMax; over > 0 {
 		table.Former = slices.Delete(table.Former, 0, over)

@@ -109,7 +109,8 @@ func checkMoves(table *messages.Table, m *messages.MoveRequest) error {
 	for _, a := range m.GetAssignments() {
 		p := a.GetPartition()
 		if p >= uint64(len(table.GetAssignments())) || seen[p] {
-			return actors.Reject(RejectInvalid, "partition %d does not exist or is listed twice; the cluster has 0 to %d", p, len(table.GetAssignments())-1)
+			return actors.Reject(RejectInvalid, "partition %d does not exist or is listed twice; the cluster has 0 to %d",
+				p, len(table.GetAssignments())-1)
 		}
 		seen[p] = true
 		old := table.GetAssignments()[p]
@@ -126,7 +127,9 @@ func checkMoves(table *messages.Table, m *messages.MoveRequest) error {
 	return nil
 }
 
-func checkTarget(table *messages.Table, old *messages.Assignment, target []*messages.ReplicaAddress, next uint64, fresh map[uint64]bool) error {
+func checkTarget(
+	table *messages.Table, old *messages.Assignment, target []*messages.ReplicaAddress, next uint64, fresh map[uint64]bool,
+) error {
 	p, nodes := old.GetPartition(), map[string]bool{}
 	for _, r := range target {
 		id, node := r.GetReplicaId(), r.GetNodeId()
@@ -157,7 +160,8 @@ func settle(tx *actors.Tx[*messages.Table], m *messages.SettleRequest) (*message
 	for _, a := range m.GetAssignments() {
 		p := a.GetPartition()
 		if p >= uint64(len(table.GetAssignments())) {
-			return nil, actors.Reject(RejectInvalid, "partition %d does not exist; the cluster has 0 to %d", p, len(table.GetAssignments())-1)
+			return nil, actors.Reject(RejectInvalid, "partition %d does not exist; the cluster has 0 to %d",
+				p, len(table.GetAssignments())-1)
 		}
 		now := table.GetAssignments()[p]
 		if now.GetShared() || len(now.GetTarget()) == 0 || !sameReplicas(sortedReplicas(now.GetTarget()), sortedReplicas(a.GetReplicas())) {
@@ -165,7 +169,8 @@ func settle(tx *actors.Tx[*messages.Table], m *messages.SettleRequest) (*message
 		}
 		took := tx.Now().UnixNano() - now.GetSince()
 		assign(table, &messages.Assignment{Partition: p, Replicas: now.GetTarget()})
-		emit(tx, PartitionThere, "", new(protocol.GroupOf(now)), "%s finished moving after %.1f s", ring.Describe(table, p), float64(took)/1e9)
+		emit(tx, PartitionThere, "", new(protocol.GroupOf(now)), "%s finished moving after %.1f s",
+			ring.Describe(table, p), float64(took)/1e9)
 		changed = true
 	}
 	if !changed {
@@ -189,17 +194,20 @@ func approve(tx *actors.Tx[*messages.Table], m *messages.ApproveRequest) (*messa
 		table.Approved = nil
 		return advance(table), nil
 	case m.GetEpoch() != table.GetEpoch():
-		return nil, actors.Reject(RejectStaleEpoch, "the table is at epoch %d, but the plan is for epoch %d; plan again", table.GetEpoch(), m.GetEpoch())
+		return nil, actors.Reject(RejectStaleEpoch, "the table is at epoch %d, but the plan is for epoch %d; plan again",
+			table.GetEpoch(), m.GetEpoch())
 	case plan.GetId() == "":
 		return nil, actors.Reject(RejectInvalid, "a plan needs an ID")
 	}
 	for _, a := range plan.GetAssignments() {
 		if a.GetPartition() >= uint64(len(table.GetAssignments())) || len(a.GetTarget()) == 0 {
-			return nil, actors.Reject(RejectInvalid, "the plan has no target for partition %d, or the partition does not exist", a.GetPartition())
+			return nil, actors.Reject(RejectInvalid, "the plan has no target for partition %d, or the partition does not exist",
+				a.GetPartition())
 		}
 		for _, r := range a.GetTarget() {
 			if ring.MemberByID(table, r.GetNodeId()) == nil {
-				return nil, actors.Reject(RejectInvalid, "the plan moves partition %d to node %q, which is not a member", a.GetPartition(), r.GetNodeId())
+				return nil, actors.Reject(RejectInvalid, "the plan moves partition %d to node %q, which is not a member",
+					a.GetPartition(), r.GetNodeId())
 			}
 		}
 	}
@@ -224,5 +232,7 @@ func sameReplicas(a, b []*messages.ReplicaAddress) bool {
 
 // sameNodes compares the nodes, in any order.
 func sameNodes(a, b []*messages.ReplicaAddress) bool {
-	return slices.EqualFunc(sortedReplicas(a), sortedReplicas(b), func(x, y *messages.ReplicaAddress) bool { return x.GetNodeId() == y.GetNodeId() })
+	return slices.EqualFunc(sortedReplicas(a), sortedReplicas(b), func(x, y *messages.ReplicaAddress) bool {
+		return x.GetNodeId() == y.GetNodeId()
+	})
 }

@@ -34,10 +34,12 @@ func recordRecovery(tx *actors.Tx[*messages.Table], m *messages.RecoverRequest) 
 	}
 	for _, a := range m.GetAssignments() {
 		if a.GetPartition() >= uint64(len(table.GetAssignments())) || len(a.GetReplicas()) != 1 {
-			return nil, actors.Reject(RejectInvalid, "partition %d: a recovered partition has exactly one replica, not %d", a.GetPartition(), len(a.GetReplicas()))
+			return nil, actors.Reject(RejectInvalid, "partition %d: a recovered partition has exactly one replica, not %d",
+				a.GetPartition(), len(a.GetReplicas()))
 		}
 		if left := a.GetReplicas()[0].GetNodeId(); lost[left] || ring.MemberByID(table, left) == nil {
-			return nil, actors.Reject(RejectInvalid, "partition %d: node %s, which has the remaining replica, is lost or not a member", a.GetPartition(), left)
+			return nil, actors.Reject(RejectInvalid, "partition %d: node %s, which has the remaining replica, is lost or not a member",
+				a.GetPartition(), left)
 		}
 	}
 	for _, a := range m.GetAssignments() {
@@ -92,7 +94,9 @@ func markLost(table *messages.Table, node, reason string, now int64) {
 		table.Members = slices.DeleteFunc(table.GetMembers(), func(m *messages.Member) bool { return m.GetNodeId() == node })
 		return
 	}
-	table.Standings = append(table.Standings, &messages.Standing{NodeId: node, State: messages.StandingState_STANDING_STATE_DEAD, Since: now, Reason: reason, ReplacedBy: replacedBy})
+	table.Standings = append(table.Standings, &messages.Standing{
+		NodeId: node, State: messages.StandingState_STANDING_STATE_DEAD, Since: now, Reason: reason, ReplacedBy: replacedBy,
+	})
 	slices.SortFunc(table.Standings, func(a, b *messages.Standing) int {
 		switch {
 		case a.GetNodeId() < b.GetNodeId():

@@ -33,7 +33,8 @@ func restore(tx *actors.Tx[*messages.Table], m *messages.RestoreRequest) (*messa
 	case m.GetAbort():
 		return abortRestore(tx, m)
 	case table.GetRestoreAborted():
-		return nil, actors.Reject(RejectRestored, "the restore of backup %s is being aborted; run 'ringmaster restore --abort' to complete the abort", table.GetRestoredBackup())
+		return nil, actors.Reject(RejectRestored,
+			"the restore of backup %s is being aborted; run 'ringmaster restore --abort' to complete the abort", table.GetRestoredBackup())
 	case !m.GetDone() && table.GetRestoredBackup() == "":
 		table.Restoring, table.RestoredBackup = tx.Now().UnixNano(), m.GetBackup()
 		pauseForRestore(tx, m)
@@ -52,9 +53,11 @@ func restore(tx *actors.Tx[*messages.Table], m *messages.RestoreRequest) (*messa
 	case m.GetDone():
 		return nil, actors.Reject(RejectInvalid, "no restore of backup %s has started in this cluster", m.GetBackup())
 	case table.GetRestoring() != 0:
-		return nil, actors.Reject(RejectRestored, "another backup, %s, is being restored; run its restore again to complete it, or abort it with 'ringmaster restore --abort'", table.GetRestoredBackup())
+		return nil, actors.Reject(RejectRestored, "another backup, %s, is being restored; "+
+			"run its restore again to complete it, or abort it with 'ringmaster restore --abort'", table.GetRestoredBackup())
 	}
-	return nil, actors.Reject(RejectRestored, "backup %s was already restored into this cluster; restore into a new cluster", table.GetRestoredBackup())
+	return nil, actors.Reject(RejectRestored, "backup %s was already restored into this cluster; restore into a new cluster",
+		table.GetRestoredBackup())
 }
 
 // abortRestore aborts a restore, in two steps if partitions already contain data of the backup. The first step
@@ -77,8 +80,9 @@ func abortRestore(tx *actors.Tx[*messages.Table], m *messages.RestoreRequest) (*
 	case table.GetRestoreAborted():
 		return &messages.RingChange{Epoch: table.GetEpoch()}, nil
 	case !ring.Allows(table, ring.Level2): // older programs cannot delete the data
-		return nil, actors.Reject(RejectLevel, "partitions contain a part of backup %s and cannot delete it before the upgrade of the cluster is finalized: "+
-			"run 'ringmaster upgrade finalize' and abort again, or run the restore again to complete it", m.GetBackup())
+		return nil, actors.Reject(RejectLevel,
+			"partitions contain a part of backup %s and cannot delete it before the upgrade of the cluster is finalized: "+
+				"run 'ringmaster upgrade finalize' and abort again, or run the restore again to complete it", m.GetBackup())
 	}
 	table.RestoreAborted = true
 	return advance(table), nil

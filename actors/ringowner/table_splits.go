@@ -20,7 +20,8 @@ func split(tx *actors.Tx[*messages.Table], m *messages.SplitRequest) (*messages.
 	}
 	for _, p := range m.GetStarts() {
 		if a := ring.AssignmentOf(table, p); !a.GetShared() || a.GetSplitting() || len(a.GetTarget()) > 0 {
-			return nil, actors.Reject(RejectInvalid, "partition %d cannot start a group: it already does, or its group is moving or splitting", p)
+			return nil, actors.Reject(RejectInvalid,
+				"partition %d cannot start a group: it already does, or its group is moving or splitting", p)
 		}
 	}
 	mark := func(partition uint64, splitting bool) {

@@ -198,7 +198,9 @@ func TestMoveAndSettle(t *testing.T) {
 	}
 	// An arrival elsewhere than at the target does not count.
 	first := request.Assignments[0]
-	if got := m.change("Settle", &messages.SettleRequest{Assignments: []*messages.Assignment{{Partition: first.Partition, Replicas: first.Replicas}}}); got != request.Epoch {
+	if got := m.change("Settle", &messages.SettleRequest{
+		Assignments: []*messages.Assignment{{Partition: first.Partition, Replicas: first.Replicas}},
+	}); got != request.Epoch {
 		t.Errorf("settling at another place changed the epoch to %d", got)
 	}
 	settled := &messages.SettleRequest{}
@@ -319,7 +321,8 @@ func TestReplacementTakesTheName(t *testing.T) {
 	if got := ring.MemberState(table, "b").GetReplacedBy(); got != "fresh-one" {
 		t.Errorf("b was replaced by %q", got)
 	}
-	if old := ring.MemberByID(table, "b"); old.GetName() != "name-b-b" || ring.MemberState(table, "b").GetState() != messages.StandingState_STANDING_STATE_DEAD {
+	if old := ring.MemberByID(table, "b"); old.GetName() != "name-b-b" ||
+		ring.MemberState(table, "b").GetState() != messages.StandingState_STANDING_STATE_DEAD {
 		t.Errorf("the replaced member has name %q and state %v", old.GetName(), ring.MemberState(table, "b").GetState())
 	}
 }
@@ -337,7 +340,9 @@ func TestLevel(t *testing.T) {
 
 func TestApprove(t *testing.T) {
 	m := newMemory(t, ring.NewTable("cluster", nodes("a", "b"), 4, 2))
-	plan := &messages.ApprovedPlan{Id: "p", Assignments: []*messages.Assignment{{Partition: 1, Target: []*messages.ReplicaAddress{{NodeId: "a"}}}}}
+	plan := &messages.ApprovedPlan{
+		Id: "p", Assignments: []*messages.Assignment{{Partition: 1, Target: []*messages.ReplicaAddress{{NodeId: "a"}}}},
+	}
 	m.refuse("Approve", &messages.ApproveRequest{Epoch: 7, Plan: plan}, RejectStaleEpoch)
 	m.change("Approve", &messages.ApproveRequest{Epoch: 1, Plan: plan})
 	if got := m.change("Approve", &messages.ApproveRequest{Epoch: 1, Plan: plan}); got != 2 {
@@ -348,9 +353,13 @@ func TestApprove(t *testing.T) {
 		t.Error("the table still has the plan")
 	}
 	for _, a := range []*messages.Assignment{
-		{Partition: 5, Target: plan.Assignments[0].Target}, {Partition: 1}, {Partition: 1, Target: []*messages.ReplicaAddress{{NodeId: "z"}}},
+		{Partition: 5, Target: plan.Assignments[0].Target},
+		{Partition: 1},
+		{Partition: 1, Target: []*messages.ReplicaAddress{{NodeId: "z"}}},
 	} {
-		m.refuse("Approve", &messages.ApproveRequest{Epoch: 3, Plan: &messages.ApprovedPlan{Id: "q", Assignments: []*messages.Assignment{a}}}, RejectInvalid)
+		m.refuse("Approve", &messages.ApproveRequest{
+			Epoch: 3, Plan: &messages.ApprovedPlan{Id: "q", Assignments: []*messages.Assignment{a}},
+		}, RejectInvalid)
 	}
 	m.refuse("Approve", &messages.ApproveRequest{Epoch: 3, Plan: &messages.ApprovedPlan{Assignments: plan.Assignments}}, RejectInvalid)
 }

@@ -34,7 +34,8 @@ func finalize(tx *actors.Tx[*messages.Table], m *messages.FinalizeUpgradeRequest
 	}
 	for _, o := range table.GetMembers() {
 		if newest := ring.NewestLevel(o); newest < level {
-			return nil, actors.Reject(RejectOldProgram, "%s runs version %s, which supports feature level %d, not %d; upgrade or decommission it",
+			return nil, actors.Reject(RejectOldProgram,
+				"%s runs version %s, which supports feature level %d, not %d; upgrade or decommission it",
 				o.GetName(), o.GetVersion(), newest, level)
 		}
 	}
@@ -42,7 +43,8 @@ func finalize(tx *actors.Tx[*messages.Table], m *messages.FinalizeUpgradeRequest
 		return &messages.RingChange{Epoch: table.GetEpoch()}, nil
 	}
 	table.Upgrade = &messages.Upgrade{Finalized: level}
-	emit(tx, UpgradeFinalized, "", nil, "the upgrade to feature level %d is finalized; older programs can no longer open the data: %s", level, m.GetReason())
+	emit(tx, UpgradeFinalized, "", nil, "the upgrade to feature level %d is finalized; older programs can no longer open the data: %s",
+		level, m.GetReason())
 	return advance(table), nil
 }
 
@@ -61,7 +63,8 @@ func awaitUpgrade(tx *actors.Tx[*messages.Table], m *messages.AwaitUpgradeReques
 // supports rejects a member whose program cannot read the cluster's data.
 func supports(table *messages.Table, member *messages.Member) error {
 	if newest, needed := ring.NewestLevel(member), ring.LevelNeeded(table); newest < needed {
-		return actors.Reject(RejectOldProgram, "%s runs version %s, which supports feature level %d, but the cluster's upgrade to level %d is finalized; start it with a newer program",
+		return actors.Reject(RejectOldProgram, "%s runs version %s, which supports feature level %d, "+
+			"but the cluster's upgrade to level %d is finalized; start it with a newer program",
 			member.GetName(), member.GetVersion(), newest, needed)
 	}
 	return nil

@@ -72,7 +72,9 @@ func newWorldWith(t testing.TB, table *messages.Table, tune func(*Config)) *worl
 	if tune != nil {
 		tune(&cfg)
 	}
-	w.pid = w.system.Root.Spawn(actor.PropsFromProducer(func() actor.Actor { return watched{Producer(cfg)(), t} }, actor.WithDispatcher(w.loop)))
+	w.pid = w.system.Root.Spawn(actor.PropsFromProducer(func() actor.Actor {
+		return watched{Producer(cfg)(), t}
+	}, actor.WithDispatcher(w.loop)))
 	t.Cleanup(func() {
 		w.system.Root.Stop(w.pid)
 		w.loop.Drain(nil)

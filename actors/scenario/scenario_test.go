@@ -33,7 +33,8 @@ func TestTransient(t *testing.T) {
 func TestInvolvedActorsAddUp(t *testing.T) {
 	a, b, cause := actors.ActorID{Kind: "order", Key: "a"}, actors.ActorID{Kind: "order", Key: "b"}, errors.New("wrong")
 	err := scenario.Involving(fmt.Errorf("check: %w", scenario.Involving(cause, a)), b)
-	if got := scenario.Involved(err); !slices.Equal(got, []actors.ActorID{a, b}) || !errors.Is(err, cause) || err.Error() != "check: wrong" {
+	if got := scenario.Involved(err); !slices.Equal(got, []actors.ActorID{a, b}) ||
+		!errors.Is(err, cause) || err.Error() != "check: wrong" {
 		t.Errorf("got %v in %v", got, err)
 	}
 	if scenario.Involving(nil, a) != nil || scenario.Involved(cause) != nil {
@@ -56,7 +57,8 @@ func TestFakesRunTheirFunctions(t *testing.T) {
 		return data
 	}
 	for _, f := range append(scenario.TasksOf(b), scenario.Task(Charge, double)) {
-		if got, err := f.Run(t.Context(), encode(3)); f.Kind != "order" || f.Task != "Charge" || err != nil || !slices.Equal(got, encode(6)) {
+		if got, err := f.Run(t.Context(), encode(3)); f.Kind != "order" ||
+			f.Task != "Charge" || err != nil || !slices.Equal(got, encode(6)) {
 			t.Errorf("%s.%s returned %x, %v", f.Kind, f.Task, got, err)
 		}
 		if _, err := f.Run(t.Context(), encode(11)); !errors.Is(err, declined) {

@@ -30,7 +30,8 @@ func onCreate(tx turn, m *messages.CreateSubscription) (*messages.Subscription, 
 	}
 	c, s := tx.State.GetCatalog(), m.GetSubscription()
 	if _, err := Find(c, s.GetName()); err == nil {
-		return nil, actors.Reject(RejectExists, "subscription %s already exists; if you lack its secret, run 'ringmaster subscription update %[1]s --new-secret'", s.GetName())
+		return nil, actors.Reject(RejectExists,
+			"subscription %s already exists; if you lack its secret, run 'ringmaster subscription update %[1]s --new-secret'", s.GetName())
 	}
 	if len(c.GetSubscriptions()) >= subscriptionsMax {
 		return nil, actors.Reject(RejectTooMany, "the cluster has %d subscriptions, the limit; delete one", subscriptionsMax)

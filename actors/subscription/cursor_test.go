@@ -27,7 +27,9 @@ func newFixture(t *testing.T) fixture {
 }
 
 func creation(name string) *messages.CreateSubscription {
-	return &messages.CreateSubscription{Subscription: &messages.Subscription{Name: name, ClusterId: "first"}, Starts: []*messages.EventPosition{{Index: 7}}}
+	return &messages.CreateSubscription{
+		Subscription: &messages.Subscription{Name: name, ClusterId: "first"}, Starts: []*messages.EventPosition{{Index: 7}},
+	}
 }
 
 func run[M, R proto.Message](f fixture, c actors.Command[M, R], key string, m M) {

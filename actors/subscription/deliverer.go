@@ -165,14 +165,15 @@ func (w *worker) read(due *messages.DueEvents) {
 		watch.WaitMs, w.overloaded = 0, false
 	}
 	list := &messages.EventList{}
-	w.call(&messages.Call{Partition: w.partition, Question: &messages.Question{Question: &messages.Question_Watch{Watch: watch}}}, list, func() {
-		// The cursor moves past events of other kinds, too: their expiry would look like a gap.
-		if w.allPaused() || len(due.GetEvents())+len(list.GetEvents()) == 0 && list.GetPassed() == 0 && !list.GetGap() {
-			w.load()
-			return
-		}
-		w.startRound(due, list)
-	})
+	w.call(&messages.Call{Partition: w.partition, Question: &messages.Question{Question: &messages.Question_Watch{Watch: watch}}},
+		list, func() {
+			// The cursor moves past events of other kinds, too: their expiry would look like a gap.
+			if w.allPaused() || len(due.GetEvents())+len(list.GetEvents()) == 0 && list.GetPassed() == 0 && !list.GetGap() {
+				w.load()
+				return
+			}
+			w.startRound(due, list)
+		})
 }
 
 // commit stores the result of a round, and starts the next one.
@@ -202,7 +203,8 @@ func (w *worker) commit(result *messages.DeliveryRound) {
 // pauseGone pauses a subscription whose endpoint wants no more events. If the call fails, the
 // event's next attempt repeats it.
 func (w *worker) pauseGone(s *messages.Subscription) {
-	payload, _ := proto.Marshal(&messages.UpdateSubscription{Name: s.GetName(), ClusterId: new(""), GoneUrl: s.GetUrl()}) // its strings are valid UTF-8: they were decoded
+	// Its strings are valid UTF-8: they were decoded.
+	payload, _ := proto.Marshal(&messages.UpdateSubscription{Name: s.GetName(), ClusterId: new(""), GoneUrl: s.GetUrl()})
 	c := &messages.Call{Kind: kind, Key: CatalogKey, Method: Update.Name(), Payload: payload, TimeoutMs: uint32(callTimeout.Milliseconds())}
 	w.env.Submit(c, func(r *messages.Reply) {
 		if r.GetCode() == messages.Code_CODE_OK {

@@ -68,7 +68,9 @@ func (n *virtualNode) Submit(c *messages.Call, done func(*messages.Reply)) {
 		}
 		payload, err = proto.Marshal(list)
 	} else {
-		payload, err = n.Invoke(n.t.Context(), actors.Invocation{Actor: actors.ActorID{Kind: kind, Key: c.GetKey()}, Method: c.GetMethod(), Payload: c.GetPayload(), Query: c.GetQuery()})
+		payload, err = n.Invoke(n.t.Context(), actors.Invocation{
+			Actor: actors.ActorID{Kind: kind, Key: c.GetKey()}, Method: c.GetMethod(), Payload: c.GetPayload(), Query: c.GetQuery(),
+		})
 		n.Settle()
 	}
 	reply := actors.ToReply(err)

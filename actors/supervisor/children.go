@@ -105,7 +105,9 @@ func NewChildren(cfg Config) Children {
 }
 
 // HandleFailure implements actor.SupervisorStrategy.
-func (c *Children) HandleFailure(system *actor.ActorSystem, parent actor.Supervisor, who *actor.PID, rs *actor.RestartStatistics, reason, message any) {
+func (c *Children) HandleFailure(
+	system *actor.ActorSystem, parent actor.Supervisor, who *actor.PID, rs *actor.RestartStatistics, reason, message any,
+) {
 	if ch := c.find(who); ch != nil {
 		ch.failed = true
 	}

@@ -78,7 +78,8 @@ func TestBackoffJitterStaysWithinItsFraction(t *testing.T) {
 		got := p.Backoff(attempt, func() float64 { return drawn })
 		spread := time.Duration(float64(plain)*p.Jitter) + 1
 		if got < plain-spread || got > plain+spread || got > p.BackoffMax || got < 0 {
-			t.Fatalf("attempt %d waits %v with jitter and %v without; the spread is %v, the cap %v", attempt, got, plain, spread, p.BackoffMax)
+			t.Fatalf("attempt %d waits %v with jitter and %v without; the spread is %v, the cap %v",
+				attempt, got, plain, spread, p.BackoffMax)
 		}
 	})
 }

@@ -49,7 +49,9 @@ func (s *Strategy) Advance(now int64) { s.now = max(s.now, now) }
 func (s *Strategy) Forget(pid *actor.PID) { delete(s.budgets, pid.GetId()) }
 
 // HandleFailure implements actor.SupervisorStrategy. The parent gets a *Failed.
-func (s *Strategy) HandleFailure(system *actor.ActorSystem, parent actor.Supervisor, child *actor.PID, _ *actor.RestartStatistics, reason, _ any) {
+func (s *Strategy) HandleFailure(
+	system *actor.ActorSystem, parent actor.Supervisor, child *actor.PID, _ *actor.RestartStatistics, reason, _ any,
+) {
 	failed := s.react(child, reason)
 	parent.StopChildren(child)
 	if self, ok := parent.(interface{ Self() *actor.PID }); ok {

@@ -43,7 +43,9 @@ func (u Compensation) apply(c *cursor, s *runpb.Step) {
 	if u.request == nil || s.GetUndo() != nil {
 		c.park(parkedInvalid, s.GetName(), "a step takes one compensation, from workflow.UndoTask or workflow.UndoCall")
 	}
-	s.Undo = &runpb.Action{Method: u.method, Request: c.encode(s.GetName(), "the request of the compensation", u.request), ResultType: urlOf(u.result)}
+	s.Undo = &runpb.Action{
+		Method: u.method, Request: c.encode(s.GetName(), "the request of the compensation", u.request), ResultType: urlOf(u.result),
+	}
 	if u.task {
 		c.checkTask(s.GetName(), u.kind, u.method)
 		return
@@ -71,7 +73,8 @@ func nextCompensation(steps []*runpb.Step) *runpb.Step {
 			undo := s.GetUndo()
 			next := &runpb.Step{
 				Name: "undo " + s.GetName(), Compensates: s.GetName(), Type: journal.Call,
-				Kind: undo.GetKind(), Key: undo.GetKey(), Method: undo.GetMethod(), Request: undo.GetRequest(), ResultType: undo.GetResultType(),
+				Kind: undo.GetKind(), Key: undo.GetKey(), Method: undo.GetMethod(),
+				Request: undo.GetRequest(), ResultType: undo.GetResultType(),
 			}
 			if undo.GetKind() == "" {
 				next.Type = journal.Task

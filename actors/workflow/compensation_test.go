@@ -68,7 +68,8 @@ func TestCompensationIsRetriedWithOneIDUntilItSucceeds(t *testing.T) {
 	f.After(30*time.Second, func() {
 		f.Restart()
 		step := f.cancel().GetWaiting()[0]
-		if step.GetName() != "undo b" || step.GetAttempts() != 5 || step.GetFailure().GetMessage() != "out of order" || step.GetDueTime() == nil {
+		if step.GetName() != "undo b" || step.GetAttempts() != 5 ||
+			step.GetFailure().GetMessage() != "out of order" || step.GetDueTime() == nil {
 			t.Errorf("the run waits for %v", step)
 		}
 	})
@@ -166,7 +167,8 @@ func TestCompensationThatCannotStartFailsLikeAnyOther(t *testing.T) {
 		wantFailure := func(info *runpb.Info, attempts uint32, message string) {
 			t.Helper()
 			step := info.GetWaiting()[0]
-			if info.GetStatus() != workflow.StatusCompensating || step.GetAttempts() != attempts || !strings.Contains(step.GetFailure().GetMessage(), message) {
+			if info.GetStatus() != workflow.StatusCompensating || step.GetAttempts() != attempts ||
+				!strings.Contains(step.GetFailure().GetMessage(), message) {
 				t.Errorf("got %v, want %d attempts that failed with %q", info, attempts, message)
 			}
 		}

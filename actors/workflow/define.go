@@ -59,7 +59,8 @@ func Define[In, Out proto.Message](w Workflow[In, Out], run func(r *Run, in In) 
 	}
 	d.options = append(handlers{d}.options(),
 		actors.On(w.start(), func(tx journal.Tx, in In) (*runpb.Info, error) { return handlers{d}.start(tx, in) }),
-		actors.Index("info.status", "reverse_start"), actors.IdleAfter(idleAfter), actors.MaxEffects(effectsBytesMax), actors.MaxReply(replyBytesMax))
+		actors.Index("info.status", "reverse_start"), actors.IdleAfter(idleAfter),
+		actors.MaxEffects(effectsBytesMax), actors.MaxReply(replyBytesMax))
 	for i, o := range options {
 		switch o := o.(type) {
 		case nil:
@@ -89,7 +90,9 @@ func Define[In, Out proto.Message](w Workflow[In, Out], run func(r *Run, in In) 
 		NoPut:            "a run of a workflow depends on its timers, tasks and messages; only 'ringmaster restore' brings those back",
 		TimersNeedState:  func(key string) bool { return !strings.HasPrefix(key, schedulePrefix) },
 		EmptyUntilTimers: d.methods.status().Name(), // see turn.save
-		Workflow:         &library.Workflow{Version: d.version, Versions: slices.Sorted(maps.Keys(d.functions)), Result: result.ProtoReflect().Type()},
+		Workflow: &library.Workflow{
+			Version: d.version, Versions: slices.Sorted(maps.Keys(d.functions)), Result: result.ProtoReflect().Type(),
+		},
 	}
 	return d.behavior
 }
@@ -182,6 +185,7 @@ func Schedule[In proto.Message](name string, in In, options ...actors.SendOption
 			d.fail("Schedule(%q): %s", name, tooLarge("the input", len(input.GetValue())))
 		}
 		tick := &runpb.Launch{Input: input.GetValue(), Schedule: name}
-		d.options = append(d.options, actors.Schedule(d.methods.tick(), schedulePrefix+name, tick, append(slices.Clip(options), actors.Named(name))...))
+		d.options = append(d.options,
+			actors.Schedule(d.methods.tick(), schedulePrefix+name, tick, append(slices.Clip(options), actors.Named(name))...))
 	}}
 }

@@ -172,7 +172,11 @@ func (st *steps) checkResult(size int) *runpb.Failure {
 	case size > MessageBytesMax:
 		return &runpb.Failure{Code: CodeTooLarge, Message: tooLarge("the result", size)}
 	case size > 0 && st.journal.Bytes+size > resultsBytesMax:
-		return &runpb.Failure{Code: CodeTooLarge, Message: fmt.Sprintf("with this result, the journal would have more than %d bytes; return less, or use child workflows", resultsBytesMax)}
+		return &runpb.Failure{
+			Code: CodeTooLarge, Message: fmt.Sprintf(
+				"with this result, the journal would have more than %d bytes; return less, or use child workflows", resultsBytesMax,
+			),
+		}
 	}
 	return nil
 }

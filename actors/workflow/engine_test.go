@@ -37,7 +37,8 @@ func TestRejectionWithoutAReasonFailsTheStep(t *testing.T) {
 	take := turnsOf(t, func(r *workflow.Run, _ Text) (Text, error) { return call(r, "a").Get() })
 	effects, _ := take("Start", actors.Input{})
 	send := effects.Sends[0]
-	_, info := take(send.GetIfRejected().GetMethod(), actors.Input{Payload: send.GetIfRejected().GetPayload(), CorrelationID: send.GetCorrelationId()})
+	_, info := take(send.GetIfRejected().GetMethod(),
+		actors.Input{Payload: send.GetIfRejected().GetPayload(), CorrelationID: send.GetCorrelationId()})
 	if info.GetStatus() != workflow.StatusFailed || info.GetFailure().GetStep() != "a" {
 		t.Errorf("after the rejection, the run is %v", info)
 	}

@@ -118,6 +118,7 @@ func noRun(id actors.ActorID) error {
 }
 
 func tooLarge(what string, size int) string {
-	return fmt.Sprintf("%s has %d bytes, more than the %d that workflow.MessageBytesMax allows; keep large data in an actor or another store, and pass its key",
+	return fmt.Sprintf("%s has %d bytes, more than the %d that workflow.MessageBytesMax allows; "+
+		"keep large data in an actor or another store, and pass its key",
 		what, size, MessageBytesMax)
 }

@@ -229,7 +229,8 @@ func (p pending) makeRoom(size int) {
 		c.suspend(p.position)
 	}
 	if size > 0 && c.t.journal.Bytes+size > resultsBytesMax {
-		c.park(CodeTooLarge, p.row().GetName(), "with this signal, the journal would have more than %d bytes. Start a new round with Continue", resultsBytesMax)
+		c.park(CodeTooLarge, p.row().GetName(),
+			"with this signal, the journal would have more than %d bytes. Start a new round with Continue", resultsBytesMax)
 	}
 	c.t.steps.bytes += size
 }

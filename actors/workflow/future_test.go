@@ -61,7 +61,9 @@ func TestFailureWinsARace(t *testing.T) {
 }
 
 func TestEarliestStepWinsALateRace(t *testing.T) {
-	for want, order := range map[string][]string{"0": {"a", "b", "s", "t"}, "1": {"b", "t", "s", "a"}, "2": {"s", "a", "b", "t"}, "3": {"t", "s", "b", "a"}} {
+	for want, order := range map[string][]string{
+		"0": {"a", "b", "s", "t"}, "1": {"b", "t", "s", "a"}, "2": {"s", "a", "b", "t"}, "3": {"t", "s", "b", "a"},
+	} {
 		f := newFixture(t, func(r *workflow.Run, _ Text) (Text, error) {
 			a, b, s, timer := task(r, "a"), task(r, "b"), ping.Next(r, "s"), r.Timer("t", time.Hour)
 			r.Sleep("busy", day)
@@ -103,7 +105,8 @@ func TestResultCancelsLosersAndWaitsForOtherWork(t *testing.T) {
 		task(r, "unawaited failure")
 		r.Timer("unawaited timer", day)
 		ping.Next(r, "unawaited signal")
-		workflow.First(r, "race", task(r, "winner"), task(r, "task", undoTask("task")), call(r, "call"), workflow.Child(r, "child", flow, "child", in))
+		workflow.First(r, "race", task(r, "winner"), task(r, "task", undoTask("task")),
+			call(r, "call"), workflow.Child(r, "child", flow, "child", in))
 		return in, nil
 	}, tasks("part")))
 	f.failures["unawaited failure"] = 1

@@ -137,7 +137,8 @@ func (h handlers) signal(tx journal.Tx, name string, m proto.Message) (*runpb.In
 	case len(message.GetValue()) > MessageBytesMax:
 		return nil, actors.Reject(CodeTooLarge, "%s", tooLarge("the signal", len(message.GetValue())))
 	case s.GetSignalsQueued() >= SignalsMax && !awaitsSignal(s.GetInfo(), name):
-		return nil, actors.Reject(CodeTooManySignals, "%s has %d signals that no step has received; try again when it has caught up", tx.Actor(), SignalsMax)
+		return nil, actors.Reject(CodeTooManySignals, "%s has %d signals that no step has received; try again when it has caught up",
+			tx.Actor(), SignalsMax)
 	}
 	takeTurn(h.definition, tx, func(t *turn) { journal.Enqueue(tx, &runpb.Signal{Name: name, Message: message, Time: t.now}) })
 	return h.reply(tx)
@@ -213,7 +214,8 @@ func (h handlers) retry(tx journal.Tx, m *runpb.RetryRequest) (*runpb.Info, erro
 func retried(tx journal.Tx, m *runpb.RetryRequest) (position int, err error) {
 	info := tx.State.GetInfo()
 	if info.GetEnded() {
-		return 0, actors.Reject(CodeNothingToRetry, "%s has ended as %s; to run it again, start a run with another ID", tx.Actor(), info.GetStatus())
+		return 0, actors.Reject(CodeNothingToRetry, "%s has ended as %s; to run it again, start a run with another ID",
+			tx.Actor(), info.GetStatus())
 	}
 	if info.GetParked() != nil && m.GetStep() == "" && !m.GetSkip() {
 		return -1, nil
@@ -223,13 +225,15 @@ func retried(tx journal.Tx, m *runpb.RetryRequest) (position int, err error) {
 		switch {
 		case s.GetStatus() != journal.Open, m.GetStep() != s.GetName() && (m.GetStep() != "" || !compensation):
 		case m.GetSkip() && !compensation && s.GetType() == journal.Call && !tx.State.GetForced():
-			return 0, actors.Reject(CodeNothingToRetry, "step %q is a call, so it can be skipped only after a forced cancellation", s.GetName())
+			return 0, actors.Reject(CodeNothingToRetry, "step %q is a call, so it can be skipped only after a forced cancellation",
+				s.GetName())
 		case m.GetSkip() && !compensation && s.GetType() != journal.Call:
 			return 0, actors.Reject(CodeNothingToRetry, "step %q is not a compensation, so it cannot be skipped", s.GetName())
 		case m.GetSkip(), s.GetType() == journal.Task, compensation && s.GetDueTime() != nil:
 			return i, nil
 		default:
-			return 0, actors.Reject(CodeNothingToRetry, "step %q is an open %s; only tasks and failed compensations can be retried", s.GetName(), s.GetType())
+			return 0, actors.Reject(CodeNothingToRetry, "step %q is an open %s; only tasks and failed compensations can be retried",
+				s.GetName(), s.GetType())
 		}
 	}
 	switch {
@@ -264,7 +268,9 @@ func (h handlers) stepEnded(tx journal.Tx, result raw) (*emptypb.Empty, error) {
 	if f := tx.Failure(); f != nil {
 		e.failure = &runpb.Failure{Code: f.GetCode(), Message: storedText(f.GetMessage())}
 	} else if string(e.result) == rejected {
-		e.failure = &runpb.Failure{Code: actors.FailureError, Message: "the receiver rejected the request; its reason was lost during an upgrade"}
+		e.failure = &runpb.Failure{
+			Code: actors.FailureError, Message: "the receiver rejected the request; its reason was lost during an upgrade",
+		}
 	}
 	h.endStep(tx, id, e)
 	return nil, nil

@@ -24,7 +24,8 @@ func TestLargestMessagesFitEverywhere(t *testing.T) {
 		return ping.Next(r, "signal").Get()
 	})
 	_, err := flow.Start(t.Context(), f, "top", say(large))
-	wantRejection(t, err, workflow.CodeTooLarge, "the input has 262148 bytes, more than the 262144 that workflow.MessageBytesMax allows; keep large data in")
+	wantRejection(t, err, workflow.CodeTooLarge,
+		"the input has 262148 bytes, more than the 262144 that workflow.MessageBytesMax allows; keep large data in")
 	f.must(flow.Start(t.Context(), f, "top", say(largest)))
 	f.signal(ping, largest)
 	f.Finish(f.Tasks()[0], say(largest))
@@ -59,7 +60,8 @@ func TestOneStepTooManyParksTheRun(t *testing.T) {
 }
 
 func TestFullJournalIsCompensated(t *testing.T) {
-	f := started(t, fanOut(workflow.StepsMax, func(r *workflow.Run, name string) *workflow.Future[Text] { return task(r, name, undoTask(name)) }))
+	f := started(t,
+		fanOut(workflow.StepsMax, func(r *workflow.Run, name string) *workflow.Future[Text] { return task(r, name, undoTask(name)) }))
 	if info := f.info(); len(f.Tasks()) != workflow.StepsMax || len(info.GetWaiting()) != 10 {
 		t.Fatalf("%d tasks are open, and the status lists %d", len(f.Tasks()), len(info.GetWaiting()))
 	}

@@ -50,7 +50,10 @@ func (p programs) generate(rng *rand.Rand, id string, depth int) {
 			then: pick(rng, "", "", "", "", "", "compensate", "compensate", "compensate", "commit", "continue", "continue", "fail"),
 		}
 		for j := range 1 + rng.IntN(3) {
-			a := action{kind: pick(rng, "task", "task", "call", "call", "child"), name: fmt.Sprint(b.name, ".", j), fails: rng.IntN(12) == 0, undo: rng.IntN(4) > 0}
+			a := action{
+				kind: pick(rng, "task", "task", "call", "call", "child"),
+				name: fmt.Sprint(b.name, ".", j), fails: rng.IntN(12) == 0, undo: rng.IntN(4) > 0,
+			}
 			if a.kind == "child" && (depth == 2 || b.tolerant) {
 				a.kind = "task"
 			} else if a.kind == "child" {

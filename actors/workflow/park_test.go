@@ -28,7 +28,9 @@ func steps(take func(r *workflow.Run)) function {
 // original waits for an input of each type at once.
 var original = family(func(r *workflow.Run, in Text) (Text, error) {
 	task(r, "charge").Get()
-	futures := []*workflow.Future[Text]{call(r, "call"), task(r, "task"), workflow.Child(r, "child", flow, "child", in), ping.Next(r, "signal")}
+	futures := []*workflow.Future[Text]{
+		call(r, "call"), task(r, "task"), workflow.Child(r, "child", flow, "child", in), ping.Next(r, "signal"),
+	}
 	r.Sleep("nap", time.Minute)
 	text := ""
 	for _, future := range futures {
@@ -42,7 +44,9 @@ func TestParkedRunStartsNothingAndLosesNoInput(t *testing.T) {
 	// same takes the steps of original.
 	same := func(r *workflow.Run) []workflow.Pending {
 		task(r, "charge").Get()
-		return []workflow.Pending{call(r, "call"), task(r, "task"), workflow.Child(r, "child", flow, "child", nil), ping.Next(r, "signal"), r.Timer("nap", 0)}
+		return []workflow.Pending{
+			call(r, "call"), task(r, "task"), workflow.Child(r, "child", flow, "child", nil), ping.Next(r, "signal"), r.Timer("nap", 0),
+		}
 	}
 	then := func(mistake func(r *workflow.Run)) function {
 		return steps(func(r *workflow.Run) {
@@ -57,15 +61,22 @@ func TestParkedRunStartsNothingAndLosesNoInput(t *testing.T) {
 		run                function
 		code, step, reason string
 	}{
-		"renamed":  {tasks("pay"), "mismatch", "charge", `step 1 of the journal is "charge" (task Work), but the function has "pay" (task Work) there. ` + advice},
+		"renamed": {
+			tasks("pay"), "mismatch", "charge",
+			`step 1 of the journal is "charge" (task Work), but the function has "pay" (task Work) there. ` + advice,
+		},
 		"inserted": {tasks("check", "charge"), "mismatch", "charge", `has "check" (task Work) there`},
 		"removed":  {steps(func(r *workflow.Run) { call(r, "call") }), "mismatch", "charge", `has "call" (call ledger/book Record) there`},
 		"reordered": {
-			steps(func(r *workflow.Run) { task(r, "charge"); task(r, "task"); call(r, "call") }), "mismatch", "call", "step 2 of the journal",
+			steps(func(r *workflow.Run) { task(r, "charge"); task(r, "task"); call(r, "call") }),
+			"mismatch", "call", "step 2 of the journal",
 		},
-		"other type": {steps(func(r *workflow.Run) { call(r, "charge") }), "mismatch", "charge", `has "charge" (call ledger/book Record) there`},
+		"other type": {
+			steps(func(r *workflow.Run) { call(r, "charge") }), "mismatch", "charge", `has "charge" (call ledger/book Record) there`,
+		},
 		"other key": {
-			steps(func(r *workflow.Run) { task(r, "charge"); workflow.Call(r, "call", record, "other", nil) }), "mismatch", "call", "ledger/other",
+			steps(func(r *workflow.Run) { task(r, "charge"); workflow.Call(r, "call", record, "other", nil) }),
+			"mismatch", "call", "ledger/other",
 		},
 		"returns early":   {tasks("charge"), "mismatch", "call", "the function returns before it"},
 		"fails early":     {failAfter(func(r *workflow.Run) { task(r, "charge") }), "mismatch", "call", "the function returns before it"},
@@ -75,32 +86,63 @@ func TestParkedRunStartsNothingAndLosesNoInput(t *testing.T) {
 				workflow.Task(r, "charge", actors.NewTask[Text, *runpb.Run]("flow", "Work"), nil).Get()
 			}), "mismatch", "charge", "the stored google.protobuf.StringValue does not decode as ringmaster.workflow.Run",
 		},
-		"panic":        {then(func(*workflow.Run) { panic("a bug") }), "panic", "must not be sent", "the function panicked: a bug"},
-		"nil error":    {func(r *workflow.Run, _ Text) (Text, error) { same(r); return nil, (*workflow.Error)(nil) }, "panic", "nap", "nil pointer"},
+		"panic": {then(func(*workflow.Run) { panic("a bug") }), "panic", "must not be sent", "the function panicked: a bug"},
+		"nil error": {
+			func(r *workflow.Run, _ Text) (Text, error) { same(r); return nil, (*workflow.Error)(nil) }, "panic", "nap", "nil pointer",
+		},
 		"duplicate":    {then(func(r *workflow.Run) { r.Commit("task") }), "duplicate_step", "task", `two steps are named "task"`},
 		"empty name":   {then(func(r *workflow.Run) { task(r, "") }), "invalid", "", `the name of step 9, "", is not 1 to 120 bytes`},
 		"long name":    {then(func(r *workflow.Run) { task(r, strings.Repeat("n", 121)) }), "invalid", "", "is not 1 to 120 bytes"},
 		"name of junk": {then(func(r *workflow.Run) { task(r, "a\n\xff") }), "invalid", "", `"a\n\xff"`},
 		"empty race":   {then(func(r *workflow.Run) { workflow.First(r, "x") }), "invalid", "x", "First needs at least one step"},
-		"foreign task": {then(func(r *workflow.Run) { workflow.Task(r, "x", foreign, nil) }), "invalid", "x", "ledger.Work is not a task of workflow flow"},
-		"foreign undo": {then(func(r *workflow.Run) { task(r, "x", workflow.UndoTask(foreign, nil)) }), "invalid", "x", "ledger.Work is not a task"},
-		"zero undo":    {then(func(r *workflow.Run) { r.Compensate("x", workflow.Compensation{}) }), "invalid", "x", "a step takes one compensation"},
-		"two undos":    {then(func(r *workflow.Run) { task(r, "x", undoTask("1"), undoTask("2")) }), "invalid", "x", "a step takes one compensation"},
-		"undo's key":   {then(func(r *workflow.Run) { task(r, "x", workflow.UndoCall(record, "", nil)) }), "invalid", "x", "the compensation ledger.Record"},
-		"empty key":    {then(func(r *workflow.Run) { workflow.Call(r, "x", record, "", nil) }), "invalid", "x", "key"},
-		"unknown kind": {then(func(r *workflow.Run) { workflow.Child(r, "x", workflow.New[Text, Text]("absent"), "k", nil) }), "invalid", "x", "absent"},
-		"no workflow":  {then(func(r *workflow.Run) { workflow.Child(r, "x", workflow.New[Text, Text]("ledger"), "k", nil) }), "invalid", "x", "ledger"},
+		"foreign task": {
+			then(func(r *workflow.Run) { workflow.Task(r, "x", foreign, nil) }),
+			"invalid", "x", "ledger.Work is not a task of workflow flow",
+		},
+		"foreign undo": {
+			then(func(r *workflow.Run) { task(r, "x", workflow.UndoTask(foreign, nil)) }), "invalid", "x", "ledger.Work is not a task",
+		},
+		"zero undo": {
+			then(func(r *workflow.Run) { r.Compensate("x", workflow.Compensation{}) }), "invalid", "x", "a step takes one compensation",
+		},
+		"two undos": {
+			then(func(r *workflow.Run) { task(r, "x", undoTask("1"), undoTask("2")) }), "invalid", "x", "a step takes one compensation",
+		},
+		"undo's key": {
+			then(func(r *workflow.Run) { task(r, "x", workflow.UndoCall(record, "", nil)) }),
+			"invalid", "x", "the compensation ledger.Record",
+		},
+		"empty key": {then(func(r *workflow.Run) { workflow.Call(r, "x", record, "", nil) }), "invalid", "x", "key"},
+		"unknown kind": {
+			then(func(r *workflow.Run) { workflow.Child(r, "x", workflow.New[Text, Text]("absent"), "k", nil) }), "invalid", "x", "absent",
+		},
+		"no workflow": {
+			then(func(r *workflow.Run) { workflow.Child(r, "x", workflow.New[Text, Text]("ledger"), "k", nil) }), "invalid", "x", "ledger",
+		},
 		"signal": {
-			then(func(r *workflow.Run) { workflow.NewSignal[Text]("flow", "Other").Next(r, "x") }), "invalid", "x", "does not accept the signal flow.Other",
+			then(func(r *workflow.Run) { workflow.NewSignal[Text]("flow", "Other").Next(r, "x") }),
+			"invalid", "x", "does not accept the signal flow.Other",
 		},
 		"other workflow": {
-			then(func(r *workflow.Run) { workflow.New[Text, Text]("other").Continue(r, nil) }), "invalid", "must not be sent", "cannot continue as other",
+			then(func(r *workflow.Run) { workflow.New[Text, Text]("other").Continue(r, nil) }),
+			"invalid", "must not be sent", "cannot continue as other",
 		},
-		"bad request":   {then(func(r *workflow.Run) { workflow.Task(r, "x", job, say("\xff")) }), "invalid", "x", "the request does not encode"},
-		"large request": {then(func(r *workflow.Run) { workflow.Task(r, "x", job, say(large)) }), "too_large", "x", "the request has 262148 bytes"},
-		"large undo":    {then(func(r *workflow.Run) { task(r, "x", undoTask(large)) }), "too_large", "x", "the request of the compensation has"},
-		"large input":   {then(func(r *workflow.Run) { flow.Continue(r, say(large)) }), "too_large", "must not be sent", "the input of the next round has"},
-		"large result":  {func(r *workflow.Run, _ Text) (Text, error) { same(r); return say(large), nil }, "too_large", "nap", "the run's result has"},
+		"bad request": {
+			then(func(r *workflow.Run) { workflow.Task(r, "x", job, say("\xff")) }), "invalid", "x", "the request does not encode",
+		},
+		"large request": {
+			then(func(r *workflow.Run) { workflow.Task(r, "x", job, say(large)) }), "too_large", "x", "the request has 262148 bytes",
+		},
+		"large undo": {
+			then(func(r *workflow.Run) { task(r, "x", undoTask(large)) }), "too_large", "x", "the request of the compensation has",
+		},
+		"large input": {
+			then(func(r *workflow.Run) { flow.Continue(r, say(large)) }),
+			"too_large", "must not be sent", "the input of the next round has",
+		},
+		"large result": {
+			func(r *workflow.Run, _ Text) (Text, error) { same(r); return say(large), nil }, "too_large", "nap", "the run's result has",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := started(t, original)
@@ -180,7 +222,8 @@ func TestUpgradeAndRollback(t *testing.T) {
 
 	f.deploy(v1)
 	f.RunTasks()
-	f.wantParked("unknown_version", "check", "the run has version 2, and this program has [1]. Deploy one with workflow.KeepVersion(2, ...)")
+	f.wantParked("unknown_version", "check",
+		"the run has version 2, and this program has [1]. Deploy one with workflow.KeepVersion(2, ...)")
 	f.deploy(v1, workflow.KeepVersion(2, v2))
 	f.wantEnd("pay!", "charge", "check", "ship", "pay")
 }
@@ -191,7 +234,8 @@ func TestParkedRunTriesAgainLessAndLessOften(t *testing.T) {
 	wantRetry := func(want time.Duration) {
 		t.Helper()
 		p, timers := f.info().GetParked(), f.Timers(top)
-		if at := p.GetRetryTime().AsTime(); at.Sub(f.Now()) != want || len(timers) != 1 || timers[0].Due != at || p.GetSince().AsTime() != since {
+		if at := p.GetRetryTime().AsTime(); at.Sub(f.Now()) != want ||
+			len(timers) != 1 || timers[0].Due != at || p.GetSince().AsTime() != since {
 			t.Errorf("at %v, the run is parked with %v and the timers %v; want a retry in %v", f.Now(), p, timers, want)
 		}
 	}

@@ -42,7 +42,8 @@ func (q queries) status(v view, m *runpb.StatusRequest) (*runpb.Info, error) {
 		return nil, noRun(v.Actor())
 	case m.GetEndedOnly() && info.GetParked() != nil: // without its times, which change with each try
 		p := info.GetParked()
-		return visibleInfo(v, &runpb.Info{Status: StatusParked, Parked: &runpb.Parked{Code: p.GetCode(), Reason: p.GetReason(), Step: p.GetStep()}}), nil
+		return visibleInfo(v,
+			&runpb.Info{Status: StatusParked, Parked: &runpb.Parked{Code: p.GetCode(), Reason: p.GetReason(), Step: p.GetStep()}}), nil
 	case m.GetEndedOnly() && !info.GetEnded():
 		return nil, nil
 	}

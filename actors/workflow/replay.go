@@ -77,7 +77,8 @@ func replay(t *turn) (result replayed) {
 	version := t.state.GetInfo().GetVersion()
 	f := t.def.functions[version]
 	if f == nil {
-		return replayed{parked: parkedf(parkedVersion, firstOpen(t.journal), "the run has version %d, and this program has %v. Deploy one with workflow.KeepVersion(%d, ...)",
+		return replayed{parked: parkedf(parkedVersion, firstOpen(t.journal),
+			"the run has version %d, and this program has %v. Deploy one with workflow.KeepVersion(%d, ...)",
 			version, slices.Sorted(maps.Keys(t.def.functions)), version)}
 	}
 	r := &Run{cursor: cursor{t: t, now: t.state.GetRoundTime().AsTime()}}
@@ -152,7 +153,8 @@ func (c *cursor) suspend(blocked ...int) {
 func (c *cursor) requireEnd(action string) {
 	if rows := c.t.journal.Steps; c.position < len(rows) {
 		s := rows[c.position]
-		c.park(parkedMismatch, s.GetName(), "step %d of the journal is %v, but the function %s before it. %s", c.position+1, targetOf(s), action, restoreAdvice)
+		c.park(parkedMismatch, s.GetName(), "step %d of the journal is %v, but the function %s before it. %s",
+			c.position+1, targetOf(s), action, restoreAdvice)
 	}
 }
 
@@ -171,7 +173,8 @@ func (c *cursor) step(want target, fill func(s *runpb.Step)) int {
 		c.position = j.Named(want.name)
 	default:
 		have := targetOf(j.Steps[c.position])
-		c.park(parkedMismatch, have.name, "step %d of the journal is %v, but the function has %v there. %s", c.position+1, have, want, restoreAdvice)
+		c.park(parkedMismatch, have.name, "step %d of the journal is %v, but the function has %v there. %s",
+			c.position+1, have, want, restoreAdvice)
 	}
 	c.position++
 	return c.position - 1
@@ -184,18 +187,21 @@ func (c *cursor) add(want target, fill func(s *runpb.Step)) {
 	case c.t.stopping() && !bookkeeping:
 		c.suspend()
 	case len(want.name) > NameBytesMax || actors.ValidateKey(want.name) != nil:
-		c.park(parkedInvalid, "", "the name of step %d, %.40q, is not 1 to %d bytes of printable UTF-8", c.position+1, want.name, NameBytesMax)
+		c.park(parkedInvalid, "", "the name of step %d, %.40q, is not 1 to %d bytes of printable UTF-8",
+			c.position+1, want.name, NameBytesMax)
 	case j.Named(want.name) >= 0:
 		c.park(parkedDuplicate, want.name, "two steps are named %q. Give each its own name; in a loop, add the index", want.name)
 	case len(j.Steps) >= StepsMax:
-		c.park(CodeTooLarge, want.name, "the journal is full: a round has at most %d steps (workflow.StepsMax). Start a new round with Continue, or use child workflows", StepsMax)
+		c.park(CodeTooLarge, want.name, "the journal is full: a round has at most %d steps (workflow.StepsMax). "+
+			"Start a new round with Continue, or use child workflows", StepsMax)
 	case !bookkeeping && !c.t.steps.hasRoom():
 		c.suspend()
 	}
 	s := &runpb.Step{Name: want.name, Type: want.typ, Kind: want.kind, Key: want.key, Method: want.method}
 	fill(s)
 	if size := j.Bytes + journal.Size(s); size > JournalBytesMax && !c.t.stopping() {
-		c.park(CodeTooLarge, want.name, "the journal would have %d bytes, more than the %d that workflow.JournalBytesMax allows. Start a new round with Continue, or use child workflows", size, JournalBytesMax)
+		c.park(CodeTooLarge, want.name, "the journal would have %d bytes, more than the %d that workflow.JournalBytesMax allows. "+
+			"Start a new round with Continue, or use child workflows", size, JournalBytesMax)
 	}
 	c.t.steps.start(s)
 	c.awaited = append(c.awaited, false)
@@ -217,7 +223,8 @@ func (c *cursor) encode(step, what string, m proto.Message) *anypb.Any {
 func decode[M proto.Message](r *Run, step string, a *anypb.Any) M {
 	m, err := unpack[M](a.GetValue())
 	if err != nil {
-		r.cursor.park(parkedMismatch, step, "the stored %s does not decode as %s. %s", a.MessageName(), m.ProtoReflect().Descriptor().FullName(), restoreAdvice)
+		r.cursor.park(parkedMismatch, step, "the stored %s does not decode as %s. %s",
+			a.MessageName(), m.ProtoReflect().Descriptor().FullName(), restoreAdvice)
 	}
 	return m
 }

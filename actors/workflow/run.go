@@ -118,7 +118,8 @@ func (w Workflow[In, Out]) Continue(r *Run, in In) (Out, error) {
 	c := &r.cursor
 	c.check()
 	if w.methods != c.t.def.methods {
-		c.park(parkedInvalid, c.lastName(), "a run of %s cannot continue as %s; start that workflow with workflow.Child", c.t.def.methods, w)
+		c.park(parkedInvalid, c.lastName(), "a run of %s cannot continue as %s; start that workflow with workflow.Child",
+			c.t.def.methods, w)
 	}
 	var none Out
 	return none, &continueError{c.encode(c.lastName(), "the input of the next round", in)}

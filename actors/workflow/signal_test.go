@@ -32,7 +32,8 @@ func TestEarlySignalsAreReceivedInOrder(t *testing.T) {
 	f := started(t, receive(make([]time.Duration, len(letters))...))
 	f.signal(pong, "other")
 	f.signal(ping, strings.Split(letters, "")...)
-	if timeline := f.timeline(); timeline.GetQueuedCount() != 13 || len(timeline.GetQueued()) != 13 || timeline.GetQueued()[0].GetMessage() != nil {
+	if timeline := f.timeline(); timeline.GetQueuedCount() != 13 ||
+		len(timeline.GetQueued()) != 13 || timeline.GetQueued()[0].GetMessage() != nil {
 		t.Errorf("the timeline has %d signals: %v", timeline.GetQueuedCount(), timeline.GetQueued())
 	}
 	f.Restart()
@@ -104,7 +105,8 @@ func TestRejectedSignals(t *testing.T) {
 	}
 	wantRejection(t, send("early"), workflow.CodeNoRun, `flow has no run "top"`)
 	f.start()
-	wantRejection(t, send(large), workflow.CodeTooLarge, "the signal has 262148 bytes, more than the 262144 that workflow.MessageBytesMax allows")
+	wantRejection(t, send(large), workflow.CodeTooLarge,
+		"the signal has 262148 bytes, more than the 262144 that workflow.MessageBytesMax allows")
 	f.cancel()
 	wantRejection(t, send("late"), workflow.CodeEnded, "its status is compensating")
 	f.wantEnd(endCanceled, "undo a")

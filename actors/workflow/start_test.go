@@ -78,7 +78,8 @@ func TestEndOfAWaitDoesNotCancelTheRun(t *testing.T) {
 func TestClientsCannotEndSteps(t *testing.T) {
 	f := started(t, tasks("a"))
 	for _, method := range []string{"Launch", "Tick", "Wake", "StepEnded", "ChildEnded", "CancelChild"} {
-		if _, err := f.Invoke(t.Context(), actors.Invocation{Actor: top, Method: method}); err == nil || !strings.Contains(err.Error(), "is internal") {
+		_, err := f.Invoke(t.Context(), actors.Invocation{Actor: top, Method: method})
+		if err == nil || !strings.Contains(err.Error(), "is internal") {
 			t.Errorf("%s: got %v", method, err)
 		}
 	}
@@ -115,7 +116,8 @@ func TestLateResultsDoNotReachANewRunWithTheSameID(t *testing.T) {
 	run := family(func(r *workflow.Run, in Text) (Text, error) {
 		text := ""
 		for _, future := range []*workflow.Future[Text]{
-			workflow.Call(r, "call", record, "book", in), workflow.Task(r, in.GetValue(), job, in), workflow.Child(r, "child", flow, in.GetValue(), in),
+			workflow.Call(r, "call", record, "book", in), workflow.Task(r, in.GetValue(), job, in),
+			workflow.Child(r, "child", flow, in.GetValue(), in),
 		} {
 			text += outcome(future.Get())
 		}
@@ -199,7 +201,8 @@ func TestNotificationGoesToACommandOfTheSender(t *testing.T) {
 func TestScheduleStartsARunAtEachTime(t *testing.T) {
 	f := newFixture(t, func(r *workflow.Run, in Text) (Text, error) {
 		return call(r, r.ID()+" "+in.GetValue()).Get()
-	}, workflow.Schedule("nightly", say("sales"), actors.Cron("0 3 * * *", "Europe/Berlin")), workflow.Schedule("often", say("stock"), actors.Every(30*time.Hour)))
+	}, workflow.Schedule("nightly", say("sales"), actors.Cron("0 3 * * *", "Europe/Berlin")),
+		workflow.Schedule("often", say("stock"), actors.Every(30*time.Hour)))
 	f.Advance(2 * day)
 	f.Settle()
 	f.wantEffects("nightly-2029-07-03T01:00:00Z sales", "often-2029-07-03T18:00:00Z stock", "nightly-2029-07-04T01:00:00Z sales")

@@ -29,7 +29,9 @@ func Task[Req, Rep proto.Message](r *Run, name string, task actors.Task[Req, Rep
 // Call sends a command to the actor with this key. The command takes effect exactly once. The step
 // fails if the actor rejects the command, or if the handler fails eight times; then the command has had
 // no effect.
-func Call[Req, Rep proto.Message](r *Run, name string, command actors.Command[Req, Rep], key string, msg Req, options ...StepOption) *Future[Rep] {
+func Call[Req, Rep proto.Message](
+	r *Run, name string, command actors.Command[Req, Rep], key string, msg Req, options ...StepOption,
+) *Future[Rep] {
 	c := &r.cursor
 	return newFuture[Rep](r, c.step(target{name, journal.Call, command.Kind(), key, command.Name()}, func(s *runpb.Step) {
 		c.fill(s, msg, typeURL[Rep](), options)
@@ -67,6 +69,7 @@ func (c *cursor) fill(s *runpb.Step, request proto.Message, resultType string, o
 func (c *cursor) checkTask(step, kind, name string) {
 	b := c.t.def.behavior
 	if _, ok := b.Work(name); !ok || kind != b.Kind() {
-		c.park(parkedInvalid, step, "%s.%s is not a task of workflow %s. Create its token with that kind, and pass actors.Do to workflow.Define", kind, name, b.Kind())
+		c.park(parkedInvalid, step, "%s.%s is not a task of workflow %s. Create its token with that kind, "+
+			"and pass actors.Do to workflow.Define", kind, name, b.Kind())
 	}
 }

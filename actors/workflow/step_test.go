@@ -57,10 +57,16 @@ func TestFailuresOfTasks(t *testing.T) {
 		want     workflow.Error
 		attempts uint32
 	}{
-		"error":     {func(*fixture) error { return errors.New("503") }, workflow.Error{Code: "failed", Message: "503"}, 3},
-		"permanent": {func(*fixture) error { return actors.Permanent(errors.New("400")) }, workflow.Error{Code: "failed", Message: "400"}, 1},
-		"rejection": {func(*fixture) error { return actors.Reject("declined", "100%% sure") }, workflow.Error{Code: "declined", Message: "100% sure"}, 1},
-		"panic":     {func(*fixture) error { panic("oops") }, workflow.Error{Code: "panic", Message: "task flow.Flaky panicked: oops"}, 3},
+		"error": {func(*fixture) error { return errors.New("503") }, workflow.Error{Code: "failed", Message: "503"}, 3},
+		"permanent": {
+			func(*fixture) error { return actors.Permanent(errors.New("400")) }, workflow.Error{Code: "failed", Message: "400"}, 1,
+		},
+		"rejection": {
+			func(*fixture) error { return actors.Reject("declined", "100%% sure") },
+			workflow.Error{Code: "declined", Message: "100% sure"},
+			1,
+		},
+		"panic": {func(*fixture) error { panic("oops") }, workflow.Error{Code: "panic", Message: "task flow.Flaky panicked: oops"}, 3},
 		"timeout": {
 			func(f *fixture) error { f.Advance(time.Minute); return context.DeadlineExceeded },
 			workflow.Error{Code: "timeout", Message: "the attempt timed out (TaskPolicy.Timeout)"},
@@ -70,7 +76,9 @@ func TestFailuresOfTasks(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			var f *fixture
 			f = newFixture(t, func(r *workflow.Run, in Text) (Text, error) { return workflow.Task(r, "a", flaky, in).Get() },
-				actors.DoWith(flaky, actors.TaskPolicy{MaxAttempts: 3, Timeout: time.Second}, func(context.Context, Text) (Text, error) { return nil, c.fail(f) }))
+				actors.DoWith(flaky, actors.TaskPolicy{MaxAttempts: 3, Timeout: time.Second}, func(context.Context, Text) (Text, error) {
+					return nil, c.fail(f)
+				}))
 			_, err := flow.Execute(t.Context(), f, "top", nil)
 			c.want.Status, c.want.Step = workflow.StatusFailed, "a"
 			if e, _ := errors.AsType[*workflow.Error](err); e == nil || *e != c.want {
@@ -86,10 +94,14 @@ func TestFailuresOfTasks(t *testing.T) {
 
 func TestErrorsOfTheFunction(t *testing.T) {
 	for want, wrap := range map[string]func(stepErr error) error{
-		`the run failed: step "a": refused: not now`:                             func(err error) error { return err },
-		`the run failed: step "a": refused: booking: step "a": refused: not now`: func(err error) error { return fmt.Errorf("booking: %w", err) },
-		"the run failed: sold_out: no seats":                                     func(error) error { return actors.Reject("sold_out", "no seats") },
-		"the run failed: not \uFFFD UTF-8":                                       func(error) error { return errors.New("not \xff UTF-8") },
+		`the run failed: step "a": refused: not now`: func(err error) error { return err },
+		`the run failed: step "a": refused: booking: step "a": refused: not now`: func(err error) error {
+			return fmt.Errorf("booking: %w", err)
+		},
+		"the run failed: sold_out: no seats": func(error) error {
+			return actors.Reject("sold_out", "no seats")
+		},
+		"the run failed: not \uFFFD UTF-8": func(error) error { return errors.New("not \xff UTF-8") },
 	} {
 		f := newFixture(t, func(r *workflow.Run, _ Text) (Text, error) {
 			_, err := call(r, "a").Get()

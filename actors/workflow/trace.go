@@ -85,7 +85,10 @@ func traceEnd(tx journal.Tx, s *runpb.Step) {
 		target = s.GetKind() + "." + s.GetMethod()
 	}
 	for _, a := range [][2]string{
-		{"step.target", target}, {"step.compensates", s.GetCompensates()}, {"step.winner", s.GetWinner()}, {"step.code", s.GetFailure().GetCode()},
+		{"step.target", target},
+		{"step.compensates", s.GetCompensates()},
+		{"step.winner", s.GetWinner()},
+		{"step.code", s.GetFailure().GetCode()},
 	} {
 		if a[1] != "" {
 			span.Attributes = append(span.Attributes, a[0], a[1])

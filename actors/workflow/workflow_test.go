@@ -45,7 +45,8 @@ func TestRunWithEveryKindOfStep(t *testing.T) {
 		return hotel.Get()
 	}
 	w := actorstest.New(t,
-		workflow.Define(trip, plan, workflow.Accept(confirm), actors.Do(book, func(_ context.Context, m text) (text, error) { return record(m) })),
+		workflow.Define(trip, plan, workflow.Accept(confirm),
+			actors.Do(book, func(_ context.Context, m text) (text, error) { return record(m) })),
 		workflow.Define(leg, func(r *workflow.Run, in text) (text, error) {
 			r.Sleep("fly", time.Hour)
 			if r.Round() < 3 {
@@ -56,7 +57,8 @@ func TestRunWithEveryKindOfStep(t *testing.T) {
 		actors.Define("diary", actors.On(note, func(_ *actors.Tx[text], m text) (text, error) { return record(m) })))
 
 	_, err := trip.Execute(t.Context(), w, "a", say("Oslo"))
-	if e, _ := errors.AsType[*workflow.Error](err); e == nil || *e != (workflow.Error{Status: workflow.StatusFailed, Code: "unconfirmed", Message: "nobody confirmed"}) {
+	e, _ := errors.AsType[*workflow.Error](err)
+	if e == nil || *e != (workflow.Error{Status: workflow.StatusFailed, Code: "unconfirmed", Message: "nobody confirmed"}) {
 		t.Errorf("without a signal: %v", err)
 	}
 	if want := []string{"hotel", "note", "no note", "no hotel"}; !slices.Equal(done, want) {

@@ -198,9 +198,11 @@ func (a *AuditLog) Record(e Entry) {
 	a.remember(e)
 	switch {
 	case e.Result == ResultRejected:
-		a.logger.Warn("request rejected", "identity", e.Identity, "address", e.Address, "action", e.Action, "target", e.Target, "cause", e.Cause)
+		a.logger.Warn("request rejected",
+			"identity", e.Identity, "address", e.Address, "action", e.Action, "target", e.Target, "cause", e.Cause)
 	case a.file == nil:
-		a.logger.Info("administrative action", "identity", e.Identity, "address", e.Address, "action", e.Action, "target", e.Target, "result", e.Result)
+		a.logger.Info("administrative action",
+			"identity", e.Identity, "address", e.Address, "action", e.Action, "target", e.Target, "result", e.Result)
 	}
 	if a.file == nil {
 		return

@@ -47,7 +47,8 @@ func TestAuditLog(t *testing.T) {
 	}
 	a.Record(access.Entry{Time: begin.Add(2 * time.Second), Action: "GET /", Result: access.ResultRejected})
 	entries := readAudit(t, name)
-	if len(entries) != 12 || !strings.HasPrefix(entries[0].Identity, "eve\"}\n{") || len(entries[0].Identity) > 300 || entries[11].Omitted != 90 {
+	if len(entries) != 12 || !strings.HasPrefix(entries[0].Identity, "eve\"}\n{") ||
+		len(entries[0].Identity) > 300 || entries[11].Omitted != 90 {
 		t.Errorf("got %d entries, the last %+v", len(entries), entries[len(entries)-1])
 	}
 	again, err := access.OpenAuditLog(name, slog.New(slog.DiscardHandler))
@@ -56,7 +57,8 @@ func TestAuditLog(t *testing.T) {
 	}
 	defer again.Close()
 	for _, log := range []*access.AuditLog{a, again} {
-		if newest := log.Newest(time.Time{}); len(newest) != 1 || newest[0] != entries[0] || len(log.Newest(time.Now().Add(time.Hour))) != 0 {
+		if newest := log.Newest(time.Time{}); len(newest) != 1 ||
+			newest[0] != entries[0] || len(log.Newest(time.Now().Add(time.Hour))) != 0 {
 			t.Errorf("newest actions: %+v, want only %+v", newest, entries[0])
 		}
 	}

@@ -24,12 +24,15 @@ func TestEdit(t *testing.T) {
 		t.Fatal(err)
 	}
 	// As an editor on Windows saves it, with a comment of its user.
-	text = []byte("\ufeff" + strings.ReplaceAll(string(text)+"# our CA\ncertificates:\n  - name: grafana # the board\n    role: viewer\n", "\n", "\r\n"))
+	text = []byte("\ufeff" +
+		strings.ReplaceAll(string(text)+"# our CA\ncertificates:\n  - name: grafana # the board\n    role: viewer\n", "\n", "\r\n"))
 	if err := os.WriteFile(file, text, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	secret, hash := access.NewToken()
-	if err := access.PutToken(file, access.Token{Name: "web", Hash: hash, Grant: access.Grant{Roles: access.RoleList{"caller"}, Kinds: []string{"counter"}}}); err != nil {
+	if err := access.PutToken(file, access.Token{
+		Name: "web", Hash: hash, Grant: access.Grant{Roles: access.RoleList{"caller"}, Kinds: []string{"counter"}},
+	}); err != nil {
 		t.Fatal(err)
 	}
 	for name, want := range map[string]string{"web": "token", "alice": "certificate"} {
@@ -41,7 +44,8 @@ func TestEdit(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if f.Revision != 4 || len(f.Tokens) != 1 || !f.Tokens[0].Revoked || f.Tokens[0].Kinds[0] != "counter" || len(f.Certificates) != 2 || !f.Certificates[1].Revoked {
+	if f.Revision != 4 || len(f.Tokens) != 1 || !f.Tokens[0].Revoked ||
+		f.Tokens[0].Kinds[0] != "counter" || len(f.Certificates) != 2 || !f.Certificates[1].Revoked {
 		t.Errorf("got %+v", f)
 	}
 	text, err = os.ReadFile(file)

@@ -141,7 +141,8 @@ func (h *Hash) UnmarshalYAML(n *yaml.Node) error {
 	raw, err := hex.DecodeString(text)
 	if !found || err != nil || len(raw) != len(h) {
 		// The value could be a secret, so the error does not repeat it.
-		return fmt.Errorf("line %d: the hash of a token is %s and 64 hex digits; create tokens with 'ringmaster access token'", n.Line, hashPrefix)
+		return fmt.Errorf("line %d: the hash of a token is %s and 64 hex digits; create tokens with 'ringmaster access token'",
+			n.Line, hashPrefix)
 	}
 	copy(h[:], raw)
 	return nil

@@ -41,7 +41,9 @@ func checkPattern(pattern string, anyClaim bool) error {
 		switch {
 		case segment == anyRest && i == len(segments)-1:
 		case strings.Contains(text, anyRest):
-			return errors.New(`* must be the whole last segment, as in "{sub}/*"; otherwise the keys of one user could begin like those of another`)
+			return errors.New(
+				`* must be the whole last segment, as in "{sub}/*"; otherwise the keys of one user could begin like those of another`,
+			)
 		case strings.ContainsAny(text, "{}") || found && claim == "":
 			return errors.New(`each segment between slashes has at most one claim in braces, as in "{org}/{sub}"`)
 		case found && !anyClaim && claim != subjectClaim:

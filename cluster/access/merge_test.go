@@ -64,7 +64,8 @@ func (m *member) text() string {
 func (m *member) edit(oldNew ...string) { m.write(strings.NewReplacer(oldNew...).Replace(m.text())) }
 
 func (m *member) add(name, secret string) {
-	m.must(nil, access.AddToken(m.file, access.Token{Name: name, Hash: access.HashOf(secret), Grant: access.Grant{Roles: access.RoleList{"caller"}}}))
+	m.must(nil, access.AddToken(m.file,
+		access.Token{Name: name, Hash: access.HashOf(secret), Grant: access.Grant{Roles: access.RoleList{"caller"}}}))
 }
 
 func (m *member) accepts(secret string) bool {
@@ -107,7 +108,8 @@ func settle(t *testing.T, all []*member, valid map[string]bool) {
 
 var (
 	leakedLine = `  - {name: leaked, hash: "` + hash("leaked") + `", role: admin}` + "\n"
-	startFile  = "# ours\nrevision: 1\ntokens:\n" + leakedLine + `  - {name: web, hash: "` + hash("web") + `", role: admin} # the shop` + "\n"
+	startFile  = "# ours\nrevision: 1\ntokens:\n" + leakedLine +
+		`  - {name: web, hash: "` + hash("web") + `", role: admin} # the shop` + "\n"
 )
 
 func TestWithdrawalSurvivesOtherEdits(t *testing.T) {
@@ -129,7 +131,8 @@ func TestWithdrawalSurvivesOtherEdits(t *testing.T) {
 			}
 			all[0].start()
 			settle(t, all, map[string]bool{"leaked": false, "web": true, "a": true, "c": true})
-			if text := all[2].text(); !strings.Contains(text, "# ours") || !strings.Contains(text, "# the shop") || strings.Contains(text, "history") {
+			if text := all[2].text(); !strings.Contains(text, "# ours") ||
+				!strings.Contains(text, "# the shop") || strings.Contains(text, "history") {
 				t.Errorf("the comments have changed:\n%s", text)
 			}
 		})
@@ -149,13 +152,15 @@ oidc:
       - {value: sre, role: admin}
 `)
 	all[0].edit("      - {value: interns, role: admin}\n", "", "alice, role: admin", "alice, role: viewer")
-	all[1].edit("{value: sre,", "{value: dev, role: caller}\n      - {value: sre,", "alice, role: admin", "alice, role: admin, kinds: [cart]", "revision: 1", "revision: 9")
+	all[1].edit("{value: sre,", "{value: dev, role: caller}\n      - {value: sre,",
+		"alice, role: admin", "alice, role: admin, kinds: [cart]", "revision: 1", "revision: 9")
 	settle(t, all, nil)
 	for _, m := range all {
 		f, err := access.ReadFile(m.file)
 		m.must(nil, err)
 		got := fmt.Sprint(f.Certificates, f.OIDC[0].Grants)
-		if want := "[{revoked {[admin] [] [] [] false} false} {alice {[viewer] [cart] [] [] false} false}] [{dev {[caller] [] [] [] false}} {sre {[admin] [] [] [] false}}]"; got != want { //nolint:dupword // the values of two fields
+		if want := "[{revoked {[admin] [] [] [] false} false} {alice {[viewer] [cart] [] [] false} false}] [{dev {[caller] " +
+			"[] [] [] false}} {sre {[admin] [] [] [] false}}]"; got != want { //nolint:dupword // the values of two fields
 			t.Errorf("got  %s\nwant %s", got, want)
 		}
 	}
@@ -263,7 +268,8 @@ func TestConcurrentCommands(t *testing.T) {
 		name := fmt.Sprint("t", i)
 		valid[name], valid["other"+name] = true, true
 		commands.Go(func() {
-			errs[i] = access.AddToken(all[0].file, access.Token{Name: name, Hash: access.HashOf(name), Grant: access.Grant{ReadState: true}})
+			errs[i] = access.AddToken(all[0].file,
+				access.Token{Name: name, Hash: access.HashOf(name), Grant: access.Grant{ReadState: true}})
 		})
 		all[1].add("other"+name, "other"+name)
 		all[0].takes(all[1])

@@ -68,7 +68,14 @@ func startProvider(t *testing.T, serve func(http.Handler) *httptest.Server) *pro
 		if err != nil {
 			t.Error(err)
 		}
-		return map[string]any{"keys": []map[string]string{{"kty": "EC", "crv": "P-256", "kid": "1", "alg": "ES256", "use": "sig", "x": base64Text(public[1:33]), "y": base64Text(public[33:])}}}
+		return map[string]any{
+			"keys": []map[string]string{
+				{
+					"kty": "EC", "crv": "P-256", "kid": "1", "alg": "ES256", "use": "sig",
+					"x": base64Text(public[1:33]), "y": base64Text(public[33:]),
+				},
+			},
+		}
 	})
 	p.server = serve(mux)
 	t.Cleanup(p.server.Close)
@@ -81,7 +88,9 @@ func base64Text(raw []byte) string { return base64.RawURLEncoding.EncodeToString
 // sign returns a token with claims, signed by a key of the provider or another one.
 func (p *provider) sign(key *ecdsa.PrivateKey, claims map[string]any) string {
 	p.t.Helper()
-	all := map[string]any{"iss": p.url, "aud": "ringmaster", "sub": "42", "email": "alice@example.com", "exp": time.Now().Add(time.Hour).Unix()}
+	all := map[string]any{
+		"iss": p.url, "aud": "ringmaster", "sub": "42", "email": "alice@example.com", "exp": time.Now().Add(time.Hour).Unix(),
+	}
 	maps.Copy(all, claims)
 	body, err := json.Marshal(all)
 	if err != nil {
@@ -150,7 +159,8 @@ func TestOIDCClaims(t *testing.T) {
 		{"ringmaster", "email", "root@example.com"},
 		{"cli", "team", "sre"},
 	} {
-		text += "  - {issuer: '" + issuer.url + "', name: email, audience: " + e[0] + ", claim: '" + e[1] + "', grants: [{value: " + e[2] + ", role: admin}]}\n"
+		text += "  - {issuer: '" + issuer.url + "', name: email, audience: " + e[0] +
+			", claim: '" + e[1] + "', grants: [{value: " + e[2] + ", role: admin}]}\n"
 	}
 	p := newPolicy(t, text)
 	for text, admin := range map[string]bool{
@@ -185,7 +195,9 @@ func (p *provider) trusting(caFile string) (*policy, func(time.Duration)) {
 	var passed atomic.Int64
 	start := time.Now()
 	var err error
-	rules.Policy, err = access.NewWithClock(access.Config{File: rules.file, OIDCCAFile: caFile}, func() time.Time { return start.Add(time.Duration(passed.Load())) })
+	rules.Policy, err = access.NewWithClock(access.Config{File: rules.file, OIDCCAFile: caFile}, func() time.Time {
+		return start.Add(time.Duration(passed.Load()))
+	})
 	if err != nil {
 		p.t.Fatal(err)
 	}
@@ -235,7 +247,12 @@ func TestOIDCIssuerDown(t *testing.T) {
 		down  bool
 		after time.Duration
 		want  error
-	}{{true, 0, access.ErrIssuerUnavailable}, {false, 5 * time.Second, nil}, {true, time.Minute, nil}, {true, time.Hour, access.ErrIssuerUnavailable}} {
+	}{
+		{true, 0, access.ErrIssuerUnavailable},
+		{false, 5 * time.Second, nil},
+		{true, time.Minute, nil},
+		{true, time.Hour, access.ErrIssuerUnavailable},
+	} {
 		issuer.down.Store(step.down)
 		pass(step.after)
 		if _, err := p.token(token); !errors.Is(err, step.want) || (len(p.IssuerProblems()) > 0) != step.down {
@@ -279,7 +296,8 @@ func TestOIDCPrivateCA(t *testing.T) {
 	if _, err := p.token(token); err == nil || !strings.Contains(err.Error(), "--oidc-ca-file") {
 		t.Errorf("without the CA: %v", err)
 	}
-	if err := os.WriteFile(file, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: issuer.server.Certificate().Raw}), 0o600); err != nil {
+	if err := os.WriteFile(file,
+		pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: issuer.server.Certificate().Raw}), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	p, _ = issuer.trusting(file)

@@ -148,7 +148,8 @@ func (p *Policy) apply() (changed bool) {
 		problem = fmt.Errorf("the previous rules stay in force: %w", problem)
 	}
 	// The texts of failed writes differ in the names of temporary files.
-	if old := p.problem.Swap(&problem); problem != nil && (old == nil || *old == nil || s.unusable != nil && (*old).Error() != problem.Error()) {
+	if old := p.problem.Swap(&problem); problem != nil &&
+		(old == nil || *old == nil || s.unusable != nil && (*old).Error() != problem.Error()) {
 		p.cfg.Logger.Error("the access file needs attention", "error", problem)
 	}
 	if before != nil && before.version == s.current {
@@ -160,7 +161,8 @@ func (p *Policy) apply() (changed bool) {
 	}
 	if before != nil {
 		if revision := s.current.file.Revision; revision > 0 && revision < before.file.Revision {
-			p.cfg.Logger.Warn("the access file has a lower revision than before, so it counts as an old copy and the other nodes keep their rules; to edit it, increase the revision",
+			p.cfg.Logger.Warn("the access file has a lower revision than before, "+
+				"so it counts as an old copy and the other nodes keep their rules; to edit it, increase the revision",
 				"file", p.cfg.File, "before", before.file.Revision)
 		}
 		p.notifyFollowers()

@@ -98,7 +98,8 @@ tokens:
 		t.Errorf("dash: %+v, %v", dash, err)
 	}
 	for secret, want := range map[string]error{
-		"old-secret": access.ErrExpired, "lost-secret": access.ErrRevoked, "another-secret": access.ErrUnknownToken, "": access.ErrNoCredentials,
+		"old-secret": access.ErrExpired, "lost-secret": access.ErrRevoked,
+		"another-secret": access.ErrUnknownToken, "": access.ErrNoCredentials,
 	} {
 		if i, err := p.token(secret); !errors.Is(err, want) || secret != "" && strings.Contains(err.Error(), secret) {
 			t.Errorf("%s: got %+v, %v; want %v", secret, i, err, want)
@@ -159,14 +160,16 @@ func TestForwardedIdentity(t *testing.T) {
 		return &x509.Certificate{Subject: pkix.Name{CommonName: name}, SerialNumber: big.NewInt(1), NotAfter: time.Now().Add(time.Hour)}
 	}
 	i, err := p.Authenticate(t.Context(), access.Credentials{Certificate: cert("n1"), Forwarded: true, Behalf: web.HeaderText()})
-	if err != nil || i.Name != "web" || !i.Allows(access.Call, "counter", "Add") || i.Allows(access.Call, "counter", "Get") || i.Has(access.View) {
+	if err != nil || i.Name != "web" || !i.Allows(access.Call, "counter", "Add") ||
+		i.Allows(access.Call, "counter", "Get") || i.Has(access.View) {
 		t.Errorf("through a node: %+v, %v", i, err)
 	}
 	if i, err := p.Authenticate(t.Context(), access.Credentials{Certificate: cert("n1"), Forwarded: true}); err == nil {
 		t.Errorf("a node that sends no identity: %+v", i)
 	}
 	admin := `{"name":"root","roles":["admin"]}`
-	if i, err := p.Authenticate(t.Context(), access.Credentials{Certificate: cert("mallory"), Forwarded: true, Behalf: admin}); err != nil || i.Has(access.Describe) {
+	if i, err := p.Authenticate(t.Context(),
+		access.Credentials{Certificate: cert("mallory"), Forwarded: true, Behalf: admin}); err != nil || i.Has(access.Describe) {
 		t.Errorf("a client that claims another identity: %+v, %v", i, err)
 	}
 }

@@ -76,7 +76,8 @@ func (k *keySet) verify(ctx context.Context, issuer, keyID, token string) (*oidc
 			candidates.PublicKeys = append(candidates.PublicKeys, key.Key)
 		}
 	}
-	verified, err := oidc.NewVerifier(issuer, candidates, &oidc.Config{SkipClientIDCheck: true, SupportedSigningAlgs: k.algorithms}).Verify(ctx, token)
+	verified, err := oidc.NewVerifier(issuer, candidates,
+		&oidc.Config{SkipClientIDCheck: true, SupportedSigningAlgs: k.algorithms}).Verify(ctx, token)
 	if candidates.failed {
 		return nil, errUnknownKey
 	}
@@ -188,7 +189,8 @@ func (p *provider) fetch() (*keySet, error) {
 		return nil, err
 	}
 	client := &http.Client{Transport: &http.Transport{
-		Proxy: http.ProxyFromEnvironment, DisableKeepAlives: true, TLSClientConfig: &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12},
+		Proxy: http.ProxyFromEnvironment, DisableKeepAlives: true,
+		TLSClientConfig: &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12},
 	}}
 	found, err := oidc.NewProvider(oidc.ClientContext(ctx, client), p.issuer)
 	if _, unknown := errors.AsType[x509.UnknownAuthorityError](err); unknown {

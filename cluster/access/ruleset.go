@@ -102,7 +102,8 @@ func (r *ruleSet) checkCertificate(cert *x509.Certificate) error {
 	for i := range r.certificates {
 		c := &r.certificates[i]
 		// Nodes compare DNS names in any letter case.
-		if c.Revoked && (c.matches(cert) || slices.ContainsFunc(cert.DNSNames, func(name string) bool { return strings.EqualFold(name, c.Name) })) {
+		if c.Revoked &&
+			(c.matches(cert) || slices.ContainsFunc(cert.DNSNames, func(name string) bool { return strings.EqualFold(name, c.Name) })) {
 			return ErrRevoked
 		}
 	}

@@ -117,7 +117,8 @@ func (s *store) write() {
 		if err := files.Replace(s.name, s.current.text, 0o600); err == nil {
 			s.seen = s.current.text
 		} else if f, wrong := Parse(s.seen); wrong != nil || !sameRules(f, s.current.file) {
-			s.unwritten = fmt.Errorf("%s lacks edits that are in force (revision %d), and cannot be updated: %w", s.name, s.current.file.Revision, err)
+			s.unwritten = fmt.Errorf("%s lacks edits that are in force (revision %d), and cannot be updated: %w",
+				s.name, s.current.file.Revision, err)
 		}
 	}
 	if s.stateFile == "" || s.current.history == nil && s.saved == nil {

@@ -39,7 +39,8 @@ func (r *ruleSet) ticket(text, key string) (*Identity, error) {
 	}
 	token := r.ticketIssuers[key]
 	if token == nil {
-		return nil, errors.New("ticket: no token in the access file has its key; create the issuer with 'ringmaster access token --tickets'")
+		return nil,
+			errors.New("ticket: no token in the access file has its key; create the issuer with 'ringmaster access token --tickets'")
 	}
 	issuer, err := token.authenticate()
 	if err != nil {

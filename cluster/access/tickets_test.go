@@ -15,13 +15,16 @@ import (
 
 // issuerToken is an access file whose token "backend" issues tickets.
 func issuerToken(rights string) string {
-	return `tokens: [{name: backend, hash: "` + hash("backend") + `", ticket_key: "` + access.TicketKeyOf("backend") + `", ` + rights + "}]\n"
+	return `tokens: [{name: backend, hash: "` + hash("backend") +
+		`", ticket_key: "` + access.TicketKeyOf("backend") + `", ` + rights + "}]\n"
 }
 
 // issue returns a ticket of alice for chat/1.
 func issue(t *testing.T, token string, at time.Time, change func(*tickets.Ticket)) string {
 	t.Helper()
-	ticket := tickets.Ticket{Actor: chat("1"), Methods: []string{"Say", "Get"}, Subject: "alice", Claims: map[string][]string{"org": {"acme"}}}
+	ticket := tickets.Ticket{
+		Actor: chat("1"), Methods: []string{"Say", "Get"}, Subject: "alice", Claims: map[string][]string{"org": {"acme"}},
+	}
 	if change != nil {
 		change(&ticket)
 	}
@@ -66,7 +69,8 @@ func TestTicketIsWithinItsIssuersRights(t *testing.T) {
 	if err := p.reload(issuerToken("role: caller")); err != nil {
 		t.Fatal(err)
 	}
-	if i, err := p.token(issue(t, "backend", time.Now(), func(t *tickets.Ticket) { t.Actor.Key = "*" })); err != nil || i.AllowsActor(access.Call, chat("1"), "Get") {
+	if i, err := p.token(issue(t, "backend", time.Now(), func(t *tickets.Ticket) { t.Actor.Key = "*" })); err != nil ||
+		i.AllowsActor(access.Call, chat("1"), "Get") {
 		t.Errorf("a ticket for *: %+v, %v", i, err)
 	}
 }
@@ -87,11 +91,13 @@ func TestInvalidTickets(t *testing.T) {
 		"unsigned":          base64Text([]byte(strings.Replace(string(header), "EdDSA", "none", 1))) + "." + good[1] + ".",
 	} {
 		_, err := p.token(ticket)
-		if err == nil || strings.Contains(err.Error(), strings.Split(ticket, ".")[1]) || (name == "expired") != errors.Is(err, access.ErrExpired) {
+		if err == nil || strings.Contains(err.Error(), strings.Split(ticket, ".")[1]) ||
+			(name == "expired") != errors.Is(err, access.ErrExpired) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	if _, _, err := tickets.Sign(strings.Join(good, "."), tickets.Ticket{Actor: chat("1"), Methods: []string{"Get"}, Subject: "a"}, now); err == nil {
+	if _, _, err := tickets.Sign(strings.Join(good, "."),
+		tickets.Ticket{Actor: chat("1"), Methods: []string{"Get"}, Subject: "a"}, now); err == nil {
 		t.Error("a ticket has signed a ticket")
 	}
 }

@@ -25,9 +25,11 @@ func chat(key string) actors.ActorID { return actors.ActorID{Kind: "chat", Key: 
 
 func TestKeysOfUsers(t *testing.T) {
 	issuer := newProvider(t)
-	p := newPolicy(t, oidcRules(issuer, `grants: [{role: user, kinds: [chat], keys: ["{sub}", "{sub}/*", "org/{org.id}/wall", "by-{email}", lobby]}]`))
+	p := newPolicy(t,
+		oidcRules(issuer, `grants: [{role: user, kinds: [chat], keys: ["{sub}", "{sub}/*", "org/{org.id}/wall", "by-{email}", lobby]}]`))
 	all := []string{
-		"", "alice", "Alice", "alice ", "alice/", "alice/1", "alice/1/2", "alice2", "alice2/1", "/1", "*", "*/1", "{email}", "lobby", "lobby/1",
+		"", "alice", "Alice", "alice ", "alice/", "alice/1", "alice/1/2",
+		"alice2", "alice2/1", "/1", "*", "*/1", "{email}", "lobby", "lobby/1",
 		"org/9007199254740993/wall", "org/9007199254740992/wall", "org//wall", "org/a/wall", "by-alice@example.com", "by-",
 	}
 	for _, test := range []struct {
@@ -55,7 +57,8 @@ func TestKeysOfUsers(t *testing.T) {
 			t.Errorf("%v has the keys %q, want %s", test.claims, got, test.want)
 		}
 		if i.Allows(access.Call, "chat", "Say") || i.AllowsActor(access.Call, chat("lobby"), "(delete)") ||
-			i.AllowsActor(access.ReadState, chat("lobby"), "") || i.AllowsActor(access.Call, actors.ActorID{Kind: "bank", Key: "lobby"}, "Say") {
+			i.AllowsActor(access.ReadState, chat("lobby"), "") ||
+			i.AllowsActor(access.Call, actors.ActorID{Kind: "bank", Key: "lobby"}, "Say") {
 			t.Errorf("%v may do more than call its chats", test.claims)
 		}
 	}
@@ -106,7 +109,8 @@ func TestMistakesInGrantsOfUsers(t *testing.T) {
 		`role: viewer, ticket_key: "` + access.TicketKeyOf("a") + `"`:                         "needs the role caller",
 		`role: user, kinds: [chat], keys: [a], ticket_key: "` + access.TicketKeyOf("a") + `"`: "needs the role caller",
 	} {
-		if _, err := access.Parse([]byte(`tokens: [{name: a, hash: "` + hash("a") + `", ` + grant + `}]`)); err == nil || !strings.Contains(err.Error(), want) {
+		_, err := access.Parse([]byte(`tokens: [{name: a, hash: "` + hash("a") + `", ` + grant + `}]`))
+		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", grant, err, want)
 		}
 	}
@@ -115,7 +119,10 @@ func TestMistakesInGrantsOfUsers(t *testing.T) {
 func TestSelectedClaims(t *testing.T) {
 	issuer := newProvider(t)
 	p := newPolicy(t, oidcRules(issuer, `claims: [email, groups, org.id, paid, scope, absent], grants: [{value: staff, role: caller}]`))
-	claims := map[string]any{"groups": []string{"staff", "eu"}, "org": map[string]any{"id": 7}, "paid": true, "scope": "a b", "phone": "1", "email_verified": false}
+	claims := map[string]any{
+		"groups": []string{"staff", "eu"}, "org": map[string]any{"id": 7},
+		"paid": true, "scope": "a b", "phone": "1", "email_verified": false,
+	}
 	i, err := p.token(issuer.sign(issuer.key, claims))
 	if err != nil {
 		t.Fatal(err)
@@ -140,7 +147,8 @@ func TestForwardedUser(t *testing.T) {
 		t.Fatal(err)
 	}
 	i, err := p.Authenticate(t.Context(), access.Credentials{Certificate: cert("n1"), Forwarded: true, Behalf: lamp.HeaderText()})
-	if err != nil || i.User != lamp.User || !i.AllowsActor(access.ReadState, chat("lamp"), "") || i.AllowsActor(access.ReadState, chat("other"), "") {
+	if err != nil || i.User != lamp.User || !i.AllowsActor(access.ReadState, chat("lamp"), "") ||
+		i.AllowsActor(access.ReadState, chat("other"), "") {
 		t.Errorf("got %+v, %v", i, err)
 	}
 	// These are the fields from which earlier releases derive rights.
@@ -155,7 +163,8 @@ func TestForwardedUser(t *testing.T) {
 
 func TestRevokedUsersStayRevoked(t *testing.T) {
 	issuer := newProvider(t)
-	all := members(t, 2, "revision: 1\n"+issuerToken("role: caller")+oidcRules(issuer, `name: email, grants: [{role: user, kinds: [chat], keys: ["{sub}"]}]`))
+	all := members(t, 2, "revision: 1\n"+issuerToken("role: caller")+
+		oidcRules(issuer, `name: email, grants: [{role: user, kinds: [chat], keys: ["{sub}"]}]`))
 	byTicket, bySubject := issue(t, "backend", time.Now(), nil), issuer.sign(issuer.key, map[string]any{"sub": "alice"})
 	byName, other := issuer.sign(issuer.key, map[string]any{"email": "alice"}), issuer.sign(issuer.key, nil)
 	all[0].must(nil, access.RevokeUser(all[0].file, "alice"))
@@ -186,7 +195,8 @@ func TestMergeNeverUnbindsAUser(t *testing.T) {
 			all[1].edit(test.start, test.second, "revision: 1", "revision: "+revisions[1])
 			settle(t, all, nil)
 			for _, m := range all {
-				if i, err := m.Authenticate(t.Context(), access.Credentials{Token: "a"}); err == nil && i.AllowsActor(access.Call, chat("b"), "Say") {
+				i, err := m.Authenticate(t.Context(), access.Credentials{Token: "a"})
+				if err == nil && i.AllowsActor(access.Call, chat("b"), "Say") {
 					t.Errorf("%+v, revisions %v:\n%s", test, revisions, m.text())
 				}
 			}

@@ -29,7 +29,8 @@ type callStream struct {
 
 func (n *node) callStream(headers ...string) *callStream {
 	ctx, cancel := context.WithCancel(n.t.Context())
-	c := connect.NewClient[batchpb.StreamRequest, batchpb.StreamResponse](n.h2c(), "http://"+n.addr+batchService+"Stream", connect.WithGRPC())
+	c := connect.NewClient[batchpb.StreamRequest, batchpb.StreamResponse](n.h2c(),
+		"http://"+n.addr+batchService+"Stream", connect.WithGRPC())
 	s := &callStream{BidiStreamForClient: c.CallBidiStream(ctx), t: n.t}
 	s.cancel = func() {
 		cancel()

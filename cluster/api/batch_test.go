@@ -89,11 +89,14 @@ func TestBatchAnswersLikeSingleCalls(t *testing.T) {
 		}
 	}
 	// An idempotency key is the same in every protocol.
-	if got := together.do(http.MethodPost, "/v1/actors/counter/a/Add", `{"delta":1}`, "Idempotency-Key", "k"); got.header.Get(api.HeaderReplayed) == "" {
+	if got := together.do(http.MethodPost,
+		"/v1/actors/counter/a/Add", `{"delta":1}`, "Idempotency-Key", "k"); got.header.Get(api.HeaderReplayed) == "" {
 		t.Errorf("a single retry: %+v", got)
 	}
 	metrics := together.do(http.MethodGet, "/metrics", "").body
-	for _, want := range []string{`ringmaster_calls_total{code="rejected",kind="counter",method="Add"} 1`, "ringmaster_batch_calls_sum 11"} {
+	for _, want := range []string{
+		`ringmaster_calls_total{code="rejected",kind="counter",method="Add"} 1`, "ringmaster_batch_calls_sum 11",
+	} {
 		if !strings.Contains(metrics, want) {
 			t.Errorf("the metrics lack %s", want)
 		}
@@ -222,8 +225,10 @@ func TestBatchDropsRepliesWithoutRoom(t *testing.T) {
 func TestBatchChecksEachCall(t *testing.T) {
 	g := startGuarded(t, func(c *api.Config) { c.Limits.UserRate = 2 })
 	calls := []string{
-		`{"kind":"counter","key":"a","method":"Add"}`, `{"kind":"counter","key":"b","method":"Add"}`, `{"kind":"counter","key":"a","method":"Get"}`,
-		`{"kind":"counter","key":"a","delete":true}`, `{"kind":"register","key":"a","method":"Add"}`, `{"kind":"nothing","key":"a","method":"Add"}`,
+		`{"kind":"counter","key":"a","method":"Add"}`, `{"kind":"counter","key":"b","method":"Add"}`,
+		`{"kind":"counter","key":"a","method":"Get"}`,
+		`{"kind":"counter","key":"a","delete":true}`, `{"kind":"register","key":"a","method":"Add"}`,
+		`{"kind":"nothing","key":"a","method":"Add"}`,
 	}
 	if got, want := statuses(g.batch(calls, "Authorization", "Bearer web")), []int{200, 200, 403, 403, 403, 403}; !slices.Equal(got, want) {
 		t.Errorf("a token for counter.Add: got %v, want %v", got, want)
@@ -246,7 +251,8 @@ func TestBatchChecksEachCall(t *testing.T) {
 // aliceTicket makes the token "caller" an issuer, and returns its ticket for Add of counter/a.
 func (g *guardedNode) aliceTicket(t *testing.T, lifetime time.Duration) string {
 	t.Helper()
-	g.reload(t, fmt.Sprintf("tokens: [{name: caller, role: caller, hash: %q, ticket_key: %q}]", access.HashOf("caller"), access.TicketKeyOf("caller")))
+	g.reload(t, fmt.Sprintf("tokens: [{name: caller, role: caller, hash: %q, ticket_key: %q}]",
+		access.HashOf("caller"), access.TicketKeyOf("caller")))
 	text, err := ticket.Issue("caller", ticket.Ticket{
 		Actor: actors.ActorID{Kind: "counter", Key: "a"}, Methods: []string{"Add"}, Subject: "alice", Lifetime: lifetime,
 	})
@@ -274,7 +280,8 @@ func (headerTracer) Inject(c *messages.TraceContext, h http.Header) {
 func TestBatchPassesSpansOn(t *testing.T) {
 	n := start(t, func(c *api.Config) { c.Tracer = headerTracer{} })
 	r := n.batch([]string{
-		`{"kind":"counter","key":"a","method":"Get"}`, `{"kind":"counter","key":"a","method":"Get","traceparent":"own","tracestate":" state"}`,
+		`{"kind":"counter","key":"a","method":"Get"}`,
+		`{"kind":"counter","key":"a","method":"Get","traceparent":"own","tracestate":" state"}`,
 	}, "Traceparent", "shared").Results
 	if r[0].Traceparent != "shared" || r[1].Traceparent != "own state" || string(n.engine.asked[1].GetTrace().GetTraceId()) != "own" {
 		t.Errorf("got %+v", r)

@@ -38,7 +38,9 @@ func withBodyTimeout(w http.ResponseWriter, r *http.Request, limits *Limits, e h
 	if b, ok := r.Body.(arriving); ok && b.Arrived() { // usual with package h2
 		return r
 	}
-	b := &timedBody{ReadCloser: r.Body, control: http.NewResponseController(w), timeout: limits.BodyTimeout, step: limits.BodyBytes, rpc: e.RPC}
+	b := &timedBody{
+		ReadCloser: r.Body, control: http.NewResponseController(w), timeout: limits.BodyTimeout, step: limits.BodyBytes, rpc: e.RPC,
+	}
 	if e.Streams {
 		b.timeout, b.step = limits.IdleTimeout, 1
 	}

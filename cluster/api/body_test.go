@@ -50,7 +50,11 @@ func TestBodyEncodings(t *testing.T) {
 		{"gzip that is not said", "Add", packed(t, one), nil, 400, "Content-Encoding: gzip"},
 		{"said gzip", "Add", one, []string{"Content-Encoding", "gzip"}, 400, "the body is not gzip"},
 		{"half of gzip", "Add", packed(t, one)[:20], []string{"Content-Encoding", "gzip"}, 400, "did not arrive"},
-		{"gzip that unpacks to more than the limit", "Add", packed(t, strings.Repeat(" ", 10001)), []string{"Content-Encoding", "gzip"}, 413, "10000 bytes"},
+		{
+			"gzip that unpacks to more than the limit", "Add", packed(t, strings.Repeat(" ", 10001)),
+			[]string{"Content-Encoding", "gzip"},
+			413, "10000 bytes",
+		},
 		{"brotli", "Add", "x", []string{"Content-Encoding", "br"}, 415, "gzip"},
 		{"nothing, for a query", "Get", "", []string{"Content-Type", "application/json"}, 200, `"0"`},
 		{"nothing, and nothing said about it", "Add", "", nil, 200, `"0"`},
@@ -74,7 +78,8 @@ func TestParseDuration(t *testing.T) {
 		}
 	}
 	for text, want := range map[string]string{
-		"500": "500ms or 500s", "1.5": "1.5ms or 1.5s", "-5s": "below zero", "-5": "such as", "soon": "such as", "": "such as", "NaN": "such as", "1e999s": "such as",
+		"500": "500ms or 500s", "1.5": "1.5ms or 1.5s", "-5s": "below zero", "-5": "such as",
+		"soon": "such as", "": "such as", "NaN": "such as", "1e999s": "such as",
 	} {
 		if got, err := api.ParseDuration(text); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: got %v, %v; want an error with %q", text, got, err, want)
@@ -211,7 +216,8 @@ func TestUnreadWatchEnds(t *testing.T) {
 		if protocol == "grpc" {
 			client, options = n.h2c(), append(options, connect.WithGRPC())
 		}
-		c := connect.NewClient[messages.WatchRequest, messages.WatchResponse](client, "http://"+n.addr+"/ringmaster.ActorService/Watch", options...)
+		c := connect.NewClient[messages.WatchRequest, messages.WatchResponse](client,
+			"http://"+n.addr+"/ringmaster.ActorService/Watch", options...)
 		stream, err := c.CallServerStream(t.Context(), connect.NewRequest(&messages.WatchRequest{Kind: "counter", Key: "a", From: "start"}))
 		if err != nil {
 			t.Fatal(err)

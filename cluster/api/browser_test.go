@@ -33,7 +33,8 @@ func TestEventSourceReconnectsAfterTemporaryProblems(t *testing.T) {
 		body, _ := io.ReadAll(response.Body)
 		response.Body.Close()
 		want := regexp.MustCompile(`^retry: 1\d{3}\nevent: problem\ndata: {"code":"` + code + `".*}\n\n$`)
-		if response.StatusCode != http.StatusOK || !strings.HasPrefix(response.Header.Get("Content-Type"), "text/event-stream") || !want.Match(body) {
+		if response.StatusCode != http.StatusOK ||
+			!strings.HasPrefix(response.Header.Get("Content-Type"), "text/event-stream") || !want.Match(body) {
 			t.Errorf("%s: got %d %q", code, response.StatusCode, body)
 		}
 	}
@@ -46,7 +47,8 @@ func TestEventSourceReconnectsWhileItsQueryFails(t *testing.T) {
 	n := start(t)
 	n.alwaysReply(&messages.Reply{Code: actors.CodeFailed, Message: "division by zero"})
 	want := regexp.MustCompile(`^retry: 3\d{3}\nevent: problem\ndata: {"code":"failed".*division by zero.*}$`)
-	if got := n.do(http.MethodGet, livePath, "", "Accept", "text/event-stream"); got.status != http.StatusOK || !want.MatchString(got.body) {
+	if got := n.do(http.MethodGet, livePath, "", "Accept", "text/event-stream"); got.status != http.StatusOK ||
+		!want.MatchString(got.body) {
 		t.Errorf("got %+v", got)
 	}
 	if got := n.do(http.MethodGet, livePath, ""); got.status != http.StatusInternalServerError {
@@ -71,7 +73,8 @@ func TestPagesOfAProxy(t *testing.T) {
 		{"http://localhost:8080", "localhost:9090", http.StatusForbidden},
 		{"http://other.example", "other.example", http.StatusForbidden},
 	} {
-		if got := n.do(http.MethodPost, "/v1/actors/counter/a/Add", `{}`, "Origin", test.origin, "X-Forwarded-Host", test.forwarded); got.status != test.want {
+		got := n.do(http.MethodPost, "/v1/actors/counter/a/Add", `{}`, "Origin", test.origin, "X-Forwarded-Host", test.forwarded)
+		if got.status != test.want {
 			t.Errorf("%+v: got %d %s", test, got.status, got.body)
 		}
 	}
@@ -83,7 +86,8 @@ func textFrame(t *testing.T, m proto.Message) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return base64.StdEncoding.EncodeToString(binary.BigEndian.AppendUint32([]byte{0}, uint32(len(payload)))) + base64.StdEncoding.EncodeToString(payload)
+	return base64.StdEncoding.EncodeToString(binary.BigEndian.AppendUint32([]byte{0}, uint32(len(payload)))) +
+		base64.StdEncoding.EncodeToString(payload)
 }
 
 // readText decodes a response of the text mode until it contains want.

@@ -197,12 +197,14 @@ func (c *crossOrigin) refuses(r *http.Request, changes bool) string {
 	}
 	switch {
 	case origin != "" && changes && !isOriginOf(origin, r.Host) && !c.ofProxy(r, origin):
-		return notAllowedOrigin(origin) + ". If the page comes from a proxy in front of this node, let the proxy pass the header Host with its port"
+		return notAllowedOrigin(origin) +
+			". If the page comes from a proxy in front of this node, let the proxy pass the header Host with its port"
 	case c.knownHost(r):
 	case origin != "" && changes:
 		return notAllowedOrigin(origin) + "; the domain of another site could point to this node"
 	case !changes && fromBrowser(r) && overLoopback(r):
-		return fmt.Sprintf("%.100q is not known as a name of this machine; use localhost, or start the node with --allow-origin http://%.100s", r.Host, r.Host)
+		return fmt.Sprintf("%.100q is not known as a name of this machine; use localhost, "+
+			"or start the node with --allow-origin http://%.100s", r.Host, r.Host)
 	}
 	return ""
 }

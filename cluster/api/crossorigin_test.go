@@ -151,7 +151,8 @@ func TestAllowedOrigins(t *testing.T) {
 			t.Errorf("preflight: %s is %q, want %q", name, got.header.Get(name), want)
 		}
 	}
-	if got := preflight("https://evil.example"); got.status != http.StatusForbidden || got.header.Get("Access-Control-Allow-Origin") != "" ||
+	if got := preflight("https://evil.example"); got.status != http.StatusForbidden ||
+		got.header.Get("Access-Control-Allow-Origin") != "" ||
 		!strings.Contains(got.body, "--allow-origin https://evil.example") {
 		t.Errorf("preflight of another page: %+v", got)
 	}
@@ -172,17 +173,21 @@ func TestAllowedOrigins(t *testing.T) {
 
 func TestParseOrigin(t *testing.T) {
 	for text, want := range map[string]string{
-		"https://app.example": "https://app.example", " HTTPS://App.Example:443/ ": "https://app.example", "http://localhost:5173": "http://localhost:5173",
-		"http://[::1]:80": "http://[::1]", "https://app.example:80": "https://app.example:80", "capacitor://localhost": "capacitor://localhost",
+		"https://app.example": "https://app.example", " HTTPS://App.Example:443/ ": "https://app.example",
+		"http://localhost:5173": "http://localhost:5173",
+		"http://[::1]:80":       "http://[::1]", "https://app.example:80": "https://app.example:80",
+		"capacitor://localhost": "capacitor://localhost",
 	} {
 		if got, err := api.ParseOrigin(text); err != nil || got != want {
 			t.Errorf("%q: got %q, %v; want %q", text, got, err, want)
 		}
 	}
 	for text, want := range map[string]string{
-		"*": "any web page", "https://*.example": "any web page", "app.example": "scheme", "localhost:5173": "scheme", "null": "scheme", "": "scheme",
-		"https://": "scheme", "https://app.example/shop": "write https://app.example", "https://a:b@app.example": "write https://app.example",
-		"https://käse.example": "xn--", "https://app.example:99999": "port",
+		"*": "any web page", "https://*.example": "any web page", "app.example": "scheme",
+		"localhost:5173": "scheme", "null": "scheme", "": "scheme",
+		"https://": "scheme", "https://app.example/shop": "write https://app.example",
+		"https://a:b@app.example": "write https://app.example",
+		"https://käse.example":    "xn--", "https://app.example:99999": "port",
 	} {
 		if got, err := api.ParseOrigin(text); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: got %q, %v; want an error with %q", text, got, err, want)

@@ -26,11 +26,15 @@ func TestReadActor(t *testing.T) {
 	n := start(t)
 	n.add("alice", "3")
 	got := n.do(http.MethodGet, "/v1/actors/counter/alice", "")
-	want := `{"kind":"counter","key":"alice","partition":` + got.header.Get(api.HeaderPartition) + `,"version":1,"behavior_version":1,"state_bytes":2,` +
-		`"state":{"value":"3"},"timers":[{"name":"t","due":"2023-11-14T22:13:20Z","method":"Add","every":"1m0s","policy":"skip","request":{"delta":"5"}}],` +
+	want := `{"kind":"counter","key":"alice","partition":` + got.header.Get(api.HeaderPartition) +
+		`,"version":1,"behavior_version":1,"state_bytes":2,` +
+		`"state":{"value":"3"},"timers":[{"name":"t","due":"2023-11-14T22:13:20Z",` +
+		`"method":"Add","every":"1m0s","policy":"skip","request":{"delta":"5"}}],` +
 		`"buckets":[{"bucket":"b","entries":1000,"more":true}],` +
-		`"sends":[{"to":"register/a/b","method":"Write","since":"2023-11-14T22:13:20Z","attempts":3,"error":"it panicked"}],"sends_total":101}`
-	if got.status != 200 || got.body != want || got.header.Get(api.HeaderVersion) != "1" || got.header.Get(api.HeaderNode) != "n1" || got.header.Get(api.HeaderLag) != "" {
+		`"sends":[{"to":"register/a/b","method":"Write","since":"2023-11-14T22:13:20Z",` +
+		`"attempts":3,"error":"it panicked"}],"sends_total":101}`
+	if got.status != 200 || got.body != want || got.header.Get(api.HeaderVersion) != "1" ||
+		got.header.Get(api.HeaderNode) != "n1" || got.header.Get(api.HeaderLag) != "" {
 		t.Errorf("got %d %s %v\nwant %s", got.status, got.body, got.header, want)
 	}
 	if got := n.do(http.MethodGet, "/v1/actors/counter/bob", ""); got.status != 404 || n.problem(got).Code != "not_found" {
@@ -93,16 +97,19 @@ func TestListActors(t *testing.T) {
 	if got := n.do(http.MethodGet, "/v1/actors/counter?count=true", "").body; got != `{"kind":"counter","prefix":"","count":38}` {
 		t.Errorf("count: %s", got)
 	}
-	if got := n.do(http.MethodGet, "/v1/actors/counter/?count=1&prefix=o", "", "Read", "stale; max-lag=1s"); got.body != `{"kind":"counter","prefix":"o","count":1}` || got.header.Get(api.HeaderLag) != "12ms" {
+	if got := n.do(http.MethodGet, "/v1/actors/counter/?count=1&prefix=o", "", "Read",
+		"stale; max-lag=1s"); got.body != `{"kind":"counter","prefix":"o","count":1}` || got.header.Get(api.HeaderLag) != "12ms" {
 		t.Errorf("count of a prefix: %+v", got)
 	}
 	if got := n.do(http.MethodGet, "/v1/actors/register", "").body; got != `{"kind":"register","actors":[],"next":""}` {
 		t.Errorf("none: %s", got)
 	}
-	if got := n.do(http.MethodGet, "/v1/counts", "").body; !strings.Contains(got, `{"kind":"counter","count":38,"precision":"exact"}`) || !strings.Contains(got, `"register","count":0,`) {
+	if got := n.do(http.MethodGet, "/v1/counts", "").body; !strings.Contains(got, `{"kind":"counter","count":38,"precision":"exact"}`) ||
+		!strings.Contains(got, `"register","count":0,`) {
 		t.Errorf("counts: %s", got)
 	}
-	if got := n.do(http.MethodGet, "/v1/counts?kind=counter&prefix=o", "").body; got != `{"counts":[{"kind":"counter","count":1,"precision":"exact"}]}` {
+	if got := n.do(http.MethodGet,
+		"/v1/counts?kind=counter&prefix=o", "").body; got != `{"counts":[{"kind":"counter","count":1,"precision":"exact"}]}` {
 		t.Errorf("counts of a prefix: %s", got)
 	}
 	// The list fails if one partition does not answer.
@@ -133,7 +140,8 @@ func TestDeleteActor(t *testing.T) {
 		t.Errorf("the actor still exists: %+v", got)
 	}
 	n.add("alice", "1")
-	if got := n.do(http.MethodDelete, "/v1/actors/counter/alice", "", "Idempotency-Key", "d1"); got.header.Get(api.HeaderReplayed) != "true" {
+	if got := n.do(http.MethodDelete,
+		"/v1/actors/counter/alice", "", "Idempotency-Key", "d1"); got.header.Get(api.HeaderReplayed) != "true" {
 		t.Errorf("again: %+v", got)
 	}
 	if got := n.do(http.MethodPost, "/v1/actors/counter/alice/Get", ""); got.body != `{"value":"1"}` {
@@ -223,7 +231,8 @@ func TestInvalidDirectoryRequests(t *testing.T) {
 	} {
 		got := n.do(test.method, test.path, "", test.headers...)
 		if p := n.problem(got); got.status != test.status || !strings.Contains(p.Message, test.says) {
-			t.Errorf("%s: %s %s: got %d %s, want %d with %q", test.name, test.method, test.path, got.status, got.body, test.status, test.says)
+			t.Errorf("%s: %s %s: got %d %s, want %d with %q",
+				test.name, test.method, test.path, got.status, got.body, test.status, test.says)
 		}
 		if test.status == http.StatusMethodNotAllowed && got.header.Get("Allow") == "" {
 			t.Errorf("%s: no Allow header", test.name)
@@ -246,12 +255,16 @@ func TestDirectoryOverRPC(t *testing.T) {
 	}
 	read := connect.NewClient[messages.ReadRequest, messages.ReadResponse](h2c, "http://"+n.addr+service+"Read", connect.WithGRPC())
 	actor, err := read.CallUnary(t.Context(), connect.NewRequest(&messages.ReadRequest{Kind: "counter", Key: "k1"}))
-	if err != nil || string(actor.Msg.GetActor().GetState()) != "\x08\x01" || !strings.HasSuffix(actor.Msg.GetStateType(), ".Counter") || actor.Msg.GetNode() != "n1" {
+	if err != nil || string(actor.Msg.GetActor().GetState()) != "\x08\x01" ||
+		!strings.HasSuffix(actor.Msg.GetStateType(), ".Counter") || actor.Msg.GetNode() != "n1" {
 		t.Errorf("read: %v %v", actor, err)
 	}
-	outcome := connect.NewClient[messages.OutcomeRequest, messages.OutcomeResponse](h2c, "http://"+n.addr+service+"Outcome", connect.WithGRPC())
-	became, err := outcome.CallUnary(t.Context(), connect.NewRequest(&messages.OutcomeRequest{Kind: "counter", Key: "k1", IdempotencyKey: "key"}))
-	if err != nil || became.Msg.GetState() != messages.OutcomeState_OUTCOME_STATE_COMMITTED || string(became.Msg.GetPayload()) != "\x08\x01" {
+	outcome := connect.NewClient[messages.OutcomeRequest, messages.OutcomeResponse](h2c,
+		"http://"+n.addr+service+"Outcome", connect.WithGRPC())
+	became, err := outcome.CallUnary(t.Context(),
+		connect.NewRequest(&messages.OutcomeRequest{Kind: "counter", Key: "k1", IdempotencyKey: "key"}))
+	if err != nil || became.Msg.GetState() != messages.OutcomeState_OUTCOME_STATE_COMMITTED ||
+		string(became.Msg.GetPayload()) != "\x08\x01" {
 		t.Errorf("outcome: %v %v", became, err)
 	}
 	remove := connect.NewClient[messages.DeleteRequest, messages.DeleteResponse](h2c, "http://"+n.addr+service+"Delete", connect.WithGRPC())
@@ -266,11 +279,13 @@ func TestDirectoryOverRPC(t *testing.T) {
 		t.Errorf("read what is gone: %v", err)
 	}
 	for what, err := range map[string]error{
-		"kind":    second(list.CallUnary(t.Context(), connect.NewRequest(&messages.ListRequest{Kind: "conter"}))),
-		"limit":   second(list.CallUnary(t.Context(), connect.NewRequest(&messages.ListRequest{Kind: "counter", Limit: 1001}))),
-		"key":     second(read.CallUnary(t.Context(), connect.NewRequest(&messages.ReadRequest{Kind: "counter"}))),
-		"number":  second(outcome.CallUnary(t.Context(), connect.NewRequest(&messages.OutcomeRequest{Kind: "counter", Key: "k"}))),
-		"session": second(outcome.CallUnary(t.Context(), connect.NewRequest(&messages.OutcomeRequest{Kind: "counter", Key: "k", Session: []byte("send\x00\x00\x00\x00\x00\x00\x00\x01"), Sequence: 1}))),
+		"kind":   second(list.CallUnary(t.Context(), connect.NewRequest(&messages.ListRequest{Kind: "conter"}))),
+		"limit":  second(list.CallUnary(t.Context(), connect.NewRequest(&messages.ListRequest{Kind: "counter", Limit: 1001}))),
+		"key":    second(read.CallUnary(t.Context(), connect.NewRequest(&messages.ReadRequest{Kind: "counter"}))),
+		"number": second(outcome.CallUnary(t.Context(), connect.NewRequest(&messages.OutcomeRequest{Kind: "counter", Key: "k"}))),
+		"session": second(outcome.CallUnary(t.Context(), connect.NewRequest(&messages.OutcomeRequest{
+			Kind: "counter", Key: "k", Session: []byte("send\x00\x00\x00\x00\x00\x00\x00\x01"), Sequence: 1,
+		}))),
 	} {
 		want := connect.CodeInvalidArgument
 		if what == "kind" {
@@ -288,7 +303,9 @@ func second[T any](_ T, err error) error { return err }
 // nor the request ID of one.
 func TestClientsCannotSendForActors(t *testing.T) {
 	n := start(t)
-	cause := &messages.Cause{Cause: &messages.Cause_Delivery{Delivery: &messages.Delivery{Source: 1, Sequence: 1, FromKind: "bank", FromKey: "rich"}}}
+	cause := &messages.Cause{
+		Cause: &messages.Cause_Delivery{Delivery: &messages.Delivery{Source: 1, Sequence: 1, FromKind: "bank", FromKey: "rich"}},
+	}
 	stream := append([]byte("send"), 0, 0, 0, 0, 0, 0, 0, 1)
 	l := n.link()
 	for name, c := range map[string]*messages.Call{
@@ -296,7 +313,10 @@ func TestClientsCannotSendForActors(t *testing.T) {
 		"cause of a query":  {Kind: "counter", Key: "a", Method: "Get", Query: true, Cause: cause},
 		"cause of a delete": {Kind: "counter", Key: "a", Delete: true, Cause: cause},
 		"empty cause":       {Kind: "counter", Key: "a", Method: "Add", Cause: &messages.Cause{}},
-		"fired":             {Kind: "counter", Key: "a", Method: "Add", Cause: &messages.Cause{Cause: &messages.Cause_Fired{Fired: &messages.Fired{Name: "t"}}}},
+		"fired": {
+			Kind: "counter", Key: "a", Method: "Add",
+			Cause: &messages.Cause{Cause: &messages.Cause_Fired{Fired: &messages.Fired{Name: "t"}}},
+		},
 		"a stream's number": {Kind: "counter", Key: "a", Method: "Add", Request: &messages.RequestID{Client: stream, Sequence: 1}},
 		"cause of a question": {Partition: 1, Cause: cause, Question: &messages.Question{
 			Question: &messages.Question_Read{Read: &messages.ReadActor{Kind: "counter", Key: "a"}},
@@ -310,8 +330,11 @@ func TestClientsCannotSendForActors(t *testing.T) {
 		"no such partition": {Partition: 9, Question: &messages.Question{
 			Question: &messages.Question_List{List: &messages.ListActors{Kind: "counter"}},
 		}},
-		"empty question":     {Partition: 1, Question: &messages.Question{}},
-		"question and actor": {Partition: 1, Kind: "counter", Key: "a", Question: &messages.Question{Question: &messages.Question_List{List: &messages.ListActors{Kind: "counter"}}}},
+		"empty question": {Partition: 1, Question: &messages.Question{}},
+		"question and actor": {
+			Partition: 1, Kind: "counter", Key: "a",
+			Question: &messages.Question{Question: &messages.Question_List{List: &messages.ListActors{Kind: "counter"}}},
+		},
 		"delete of a method": {Kind: "counter", Key: "a", Method: "Add", Delete: true},
 		"stale command":      {Kind: "counter", Key: "a", Method: "Add", MaxLagMs: 10},
 	} {
@@ -320,8 +343,10 @@ func TestClientsCannotSendForActors(t *testing.T) {
 		}
 	}
 	for name, c := range map[string]*messages.Call{
-		"question about the ring": {Partition: 1, Question: &messages.Question{Question: &messages.Question_List{List: &messages.ListActors{Kind: "ring"}}}},
-		"delete of the table":     {Kind: "ring", Key: "table", Delete: true},
+		"question about the ring": {
+			Partition: 1, Question: &messages.Question{Question: &messages.Question_List{List: &messages.ListActors{Kind: "ring"}}},
+		},
+		"delete of the table": {Kind: "ring", Key: "table", Delete: true},
 	} {
 		if r := l.ask(c); r.GetCode() != messages.Code_CODE_NOT_FOUND {
 			t.Errorf("%s: %v", name, r)
@@ -332,8 +357,10 @@ func TestClientsCannotSendForActors(t *testing.T) {
 	if len(n.engine.asked) > 0 {
 		t.Errorf("the engine got %v", n.engine.asked)
 	}
-	_, err := connect.NewClient[messages.InvokeRequest, messages.InvokeResponse](n.client, "http://"+n.addr+"/ringmaster.ActorService/Invoke").
-		CallUnary(context.WithoutCancel(t.Context()), connect.NewRequest(&messages.InvokeRequest{Kind: "counter", Key: "a", Method: "Add", Session: stream, Sequence: 1}))
+	_, err := connect.NewClient[messages.InvokeRequest, messages.InvokeResponse](n.client,
+		"http://"+n.addr+"/ringmaster.ActorService/Invoke").
+		CallUnary(context.WithoutCancel(t.Context()),
+			connect.NewRequest(&messages.InvokeRequest{Kind: "counter", Key: "a", Method: "Add", Session: stream, Sequence: 1}))
 	if connect.CodeOf(err) != connect.CodeInvalidArgument {
 		t.Errorf("a send's request ID over Connect: %v", err)
 	}
@@ -353,7 +380,8 @@ func TestRPCMessagesHaveNoCause(t *testing.T) {
 	for i := range file.Messages().Len() {
 		md := file.Messages().Get(i)
 		for j := range md.Fields().Len() {
-			if f := md.Fields().Get(j); f.Message() != nil && slices.Contains([]string{"Cause", "Call", "Turn", "Delivery"}, string(f.Message().Name())) {
+			if f := md.Fields().Get(j); f.Message() != nil &&
+				slices.Contains([]string{"Cause", "Call", "Turn", "Delivery"}, string(f.Message().Name())) {
 				t.Errorf("%s.%s lets a client set a cause", md.Name(), f.Name())
 			}
 		}

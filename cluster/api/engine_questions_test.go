@@ -34,7 +34,8 @@ func (e *engine) answer(partition uint64, q *messages.Question) *messages.Reply 
 				return answerOf(&messages.ActorState{
 					State: state, Version: e.versions[id], BehaviorVersion: 1,
 					Timers: []*messages.TimerChange{{Name: "t", Timer: &messages.Timer{
-						Due: 1700000000e9, Method: "Add", Payload: []byte{8, 5}, Every: 60e9, Policy: messages.TimerPolicy_TIMER_POLICY_SKIP,
+						Due: 1700000000e9, Method: "Add", Payload: []byte{8, 5},
+						Every: 60e9, Policy: messages.TimerPolicy_TIMER_POLICY_SKIP,
 					}}},
 					Buckets: []*messages.BucketSize{{Bucket: "b", Entries: 1000, More: true}},
 					Sends: &messages.PendingSends{Total: 101, Sends: []*messages.PendingSend{{
@@ -57,9 +58,13 @@ func (e *engine) answer(partition uint64, q *messages.Question) *messages.Reply 
 	case s.fenced:
 		return answerOf(&messages.OutcomeOf{State: messages.OutcomeState_OUTCOME_STATE_FENCED})
 	case s.reply.GetRejection() != nil:
-		return answerOf(&messages.OutcomeOf{State: messages.OutcomeState_OUTCOME_STATE_REJECTED, Rejection: s.reply.GetRejection(), Method: s.method})
+		return answerOf(&messages.OutcomeOf{
+			State: messages.OutcomeState_OUTCOME_STATE_REJECTED, Rejection: s.reply.GetRejection(), Method: s.method,
+		})
 	}
-	return answerOf(&messages.OutcomeOf{State: messages.OutcomeState_OUTCOME_STATE_COMMITTED, Reply: s.reply.GetPayload(), Index: s.reply.GetIndex(), Method: s.method})
+	return answerOf(&messages.OutcomeOf{
+		State: messages.OutcomeState_OUTCOME_STATE_COMMITTED, Reply: s.reply.GetPayload(), Index: s.reply.GetIndex(), Method: s.method,
+	})
 }
 
 // list returns at most two actors at a time, like a partition with a small budget.
@@ -67,8 +72,10 @@ func (e *engine) list(partition uint64, ask *messages.ListActors) *messages.Acto
 	const budget = 2
 	all := &messages.ActorList{}
 	for id, state := range e.states {
-		if id.Kind == ask.GetKind() && strings.HasPrefix(id.Key, ask.GetPrefix()) && id.Key > ask.GetAfter() && ring.Partition(id.Kind, id.Key, 8) == partition {
-			all.Actors = append(all.Actors, &messages.ListedActor{Key: id.Key, Version: e.versions[id], StateBytes: uint64(len(state)), BehaviorVersion: 1})
+		if id.Kind == ask.GetKind() && strings.HasPrefix(id.Key, ask.GetPrefix()) &&
+			id.Key > ask.GetAfter() && ring.Partition(id.Kind, id.Key, 8) == partition {
+			all.Actors = append(all.Actors,
+				&messages.ListedActor{Key: id.Key, Version: e.versions[id], StateBytes: uint64(len(state)), BehaviorVersion: 1})
 		}
 	}
 	slices.SortFunc(all.Actors, func(a, b *messages.ListedActor) int { return cmp.Compare(a.GetKey(), b.GetKey()) })
@@ -98,7 +105,9 @@ type feeds struct {
 func partition(kind, key string) uint64 { return ring.Partition(kind, key, 8) }
 
 func newFeeds() feeds {
-	return feeds{events: map[uint64][]*messages.Event{}, cut: map[uint64]uint64{}, waiting: map[uint64][]func(){}, polled: make(chan struct{}, 1)}
+	return feeds{
+		events: map[uint64][]*messages.Event{}, cut: map[uint64]uint64{}, waiting: map[uint64][]func(){}, polled: make(chan struct{}, 1),
+	}
 }
 
 // awaitWatch blocks until a long poll waits for events of a partition.
@@ -157,7 +166,8 @@ func (f *feeds) after(partition uint64, w *messages.WatchEvents) *messages.Event
 		from, list.Gap = cut, true
 	}
 	for _, e := range f.events[partition] {
-		if e.GetPosition().GetIndex() > from && e.GetEvent().GetKind() == w.GetKind() && (w.GetKey() == "" || e.GetEvent().GetKey() == w.GetKey()) {
+		if e.GetPosition().GetIndex() > from && e.GetEvent().GetKind() == w.GetKind() &&
+			(w.GetKey() == "" || e.GetEvent().GetKey() == w.GetKey()) {
 			list.Events = append(list.Events, e)
 		}
 	}

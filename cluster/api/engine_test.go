@@ -50,12 +50,15 @@ type stored struct {
 func newEngine(behaviors ...*actors.Behavior) *engine {
 	self := &messages.Member{NodeId: "01NODE", Name: "n1", ApiAddress: "127.0.0.1:1"}
 	e := &engine{
-		behaviors:  behaviors,
-		ringEngine: &ringEngine{table: ring.NewTable("01CLUSTER", []*messages.Member{self}, 8, 1), view: &messages.OwnerView{NodeId: "01NODE", Owner: true, Epoch: 1}},
-		states:     make(map[actors.ActorID][]byte),
-		done:       make(map[string]*stored),
-		versions:   make(map[actors.ActorID]uint64),
-		feeds:      newFeeds(),
+		behaviors: behaviors,
+		ringEngine: &ringEngine{
+			table: ring.NewTable("01CLUSTER", []*messages.Member{self}, 8, 1),
+			view:  &messages.OwnerView{NodeId: "01NODE", Owner: true, Epoch: 1},
+		},
+		states:   make(map[actors.ActorID][]byte),
+		done:     make(map[string]*stored),
+		versions: make(map[actors.ActorID]uint64),
+		feeds:    newFeeds(),
 	}
 	route := &messages.Route{ClusterId: "01CLUSTER", Epoch: 1, PartitionCount: 8, Members: []*messages.Member{self}, NodeId: "01NODE"}
 	for range 9 {
@@ -138,7 +141,9 @@ func (e *engine) run(c *messages.Call) *messages.Reply {
 			if !bytes.Equal(s.payload, c.GetPayload()) {
 				return &messages.Reply{Code: messages.Code_CODE_CONFLICT, Message: "another request has this number"}
 			}
-			return &messages.Reply{Code: s.reply.GetCode(), Payload: s.reply.GetPayload(), Rejection: s.reply.GetRejection(), Replayed: true}
+			return &messages.Reply{
+				Code: s.reply.GetCode(), Payload: s.reply.GetPayload(), Rejection: s.reply.GetRejection(), Replayed: true,
+			}
 		}
 	}
 	r := e.turn(c)

@@ -14,9 +14,12 @@ func Routes(s *Server) []string {
 	names := []string{
 		access.RouteKnown, access.RouteForward, access.RouteReadyVerbose, access.RouteDebug,
 		access.RouteLinkCall, access.RouteLinkList, access.RouteLinkRead, access.RouteLinkWatch, access.RouteLinkOutcome,
-		httpio.RouteList, httpio.RouteFind, httpio.RouteListStates, httpio.RouteRead, httpio.RouteDelete, httpio.RouteWatchKind, httpio.RouteWatch, httpio.RouteHistory, httpio.RouteCall,
-		httpio.RouteLive, httpio.RouteOutcome, httpio.RouteService, httpio.RouteDecisionPreview, httpio.RouteFault, httpio.RouteFaultPreview,
-		httpio.RouteListRuns, httpio.RouteStartRun, httpio.RouteGetRun, httpio.RouteGetTimeline, httpio.RouteFollowRun, httpio.RouteSignalRun, httpio.RouteCancelRun,
+		httpio.RouteList, httpio.RouteFind, httpio.RouteListStates, httpio.RouteRead, httpio.RouteDelete,
+		httpio.RouteWatchKind, httpio.RouteWatch, httpio.RouteHistory, httpio.RouteCall,
+		httpio.RouteLive, httpio.RouteOutcome, httpio.RouteService,
+		httpio.RouteDecisionPreview, httpio.RouteFault, httpio.RouteFaultPreview,
+		httpio.RouteListRuns, httpio.RouteStartRun, httpio.RouteGetRun, httpio.RouteGetTimeline,
+		httpio.RouteFollowRun, httpio.RouteSignalRun, httpio.RouteCancelRun,
 		httpio.RouteRetryRun, routes.InspectRun, routes.OperatorCancelRun, routes.OperatorRetryRun,
 	}
 	for path, e := range s.router.endpoints {

@@ -45,7 +45,8 @@ func TestStockGRPCClient(t *testing.T) {
 			defer cancel()
 
 			var invoked messages.InvokeResponse
-			err := c.Invoke(ctx, invokeRPCPath, &messages.InvokeRequest{Kind: "counter", Key: "a", Method: "Add", Payload: []byte{8, 5}}, &invoked, option)
+			err := c.Invoke(ctx, invokeRPCPath,
+				&messages.InvokeRequest{Kind: "counter", Key: "a", Method: "Add", Payload: []byte{8, 5}}, &invoked, option)
 			if err != nil || string(invoked.GetPayload()) != "\x08\x05" || invoked.GetNode() != "n1" {
 				t.Errorf("Invoke: %v, %v", &invoked, err)
 			}
@@ -57,14 +58,17 @@ func TestStockGRPCClient(t *testing.T) {
 			for _, replayed := range [][]string{nil, {"true"}} {
 				var cart shoppb.Cart
 				var header metadata.MD
-				err := c.Invoke(keyed, addItemPath, &shoppb.AddItemRequest{Customer: "c", Product: "tea", Quantity: 2}, &cart, option, grpc.Header(&header))
-				if err != nil || cart.GetItems()["tea"] != 2 || !slices.Equal(header["actor-replayed"], replayed) || !slices.Equal(header["actor-node"], []string{"n1"}) {
+				err := c.Invoke(keyed, addItemPath, &shoppb.AddItemRequest{Customer: "c", Product: "tea", Quantity: 2},
+					&cart, option, grpc.Header(&header))
+				if err != nil || cart.GetItems()["tea"] != 2 || !slices.Equal(header["actor-replayed"], replayed) ||
+					!slices.Equal(header["actor-node"], []string{"n1"}) {
 					t.Errorf("AddItem: %v, %v, %v", &cart, header, err)
 				}
 			}
 
 			var trailer metadata.MD
-			err = c.Invoke(ctx, "/shop.CartService/Checkout", &shoppb.CheckoutRequest{Customer: "nobody"}, &shoppb.Order{}, option, grpc.Trailer(&trailer))
+			err = c.Invoke(ctx, "/shop.CartService/Checkout", &shoppb.CheckoutRequest{Customer: "nobody"},
+				&shoppb.Order{}, option, grpc.Trailer(&trailer))
 			s := status.Convert(err)
 			if s.Code() != codes.FailedPrecondition || len(s.Details()) != 1 || len(trailer["actor-partition"]) != 1 ||
 				!slices.Equal(trailer["actor-code"], []string{"rejected"}) {
@@ -75,7 +79,9 @@ func TestStockGRPCClient(t *testing.T) {
 			}
 
 			for _, path := range []string{invokeRPCPath, addItemPath} {
-				for want, request := range map[codes.Code]string{codes.InvalidArgument: "\xff", codes.ResourceExhausted: strings.Repeat("x", 20_000)} {
+				for want, request := range map[codes.Code]string{
+					codes.InvalidArgument: "\xff", codes.ResourceExhausted: strings.Repeat("x", 20_000),
+				} {
 					if err := c.Invoke(ctx, path, wrapperspb.Bytes([]byte(request)), &invoked, option); status.Code(err) != want {
 						t.Errorf("%s: got %v, want %v", path, err, want)
 					}
@@ -95,10 +101,12 @@ func TestGRPCAndPlainRequestsShareAConnection(t *testing.T) {
 	})
 	invoke := connect.NewClient[messages.InvokeRequest, messages.InvokeResponse](client, "http://"+n.addr+invokeRPCPath, connect.WithGRPC())
 	for _, want := range []string{`"2"`, `"4"`} {
-		if _, err := invoke.CallUnary(ctx, connect.NewRequest(&messages.InvokeRequest{Kind: "counter", Key: "a", Method: "Add", Payload: []byte{8, 1}})); err != nil {
+		if _, err := invoke.CallUnary(ctx,
+			connect.NewRequest(&messages.InvokeRequest{Kind: "counter", Key: "a", Method: "Add", Payload: []byte{8, 1}})); err != nil {
 			t.Fatal(err)
 		}
-		r, _ := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+n.addr+"/v1/actors/counter/a/Add", strings.NewReader(`{"delta":1}`))
+		r, _ := http.NewRequestWithContext(ctx, http.MethodPost,
+			"http://"+n.addr+"/v1/actors/counter/a/Add", strings.NewReader(`{"delta":1}`))
 		response, err := client.Do(r)
 		if err != nil {
 			t.Fatal(err)

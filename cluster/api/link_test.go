@@ -44,7 +44,8 @@ func (n *node) linkWith(headers string) *testLink {
 	if err := conn.SetDeadline(time.Now().Add(20 * time.Second)); err != nil {
 		n.t.Fatal(err)
 	}
-	if _, err := io.WriteString(conn, "GET /v1/link HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: ringmaster-link/1\r\n"+headers+"\r\n"); err != nil {
+	if _, err := io.WriteString(conn,
+		"GET /v1/link HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: ringmaster-link/1\r\n"+headers+"\r\n"); err != nil {
 		n.t.Fatal(err)
 	}
 	in := bufio.NewReader(conn)
@@ -328,7 +329,9 @@ func TestNumberOfLinksIsLimited(t *testing.T) {
 
 // FuzzPath requests arbitrary paths. The server always answers and never panics.
 func FuzzPath(f *testing.F) {
-	for _, seed := range []string{"/v1/actors/counter/a/Add", "/v1/actors/%zz/a/b", "/v1/actors//////", "/../v1/actors", "/v1/actors/counter/%00/Get", "/"} {
+	for _, seed := range []string{
+		"/v1/actors/counter/a/Add", "/v1/actors/%zz/a/b", "/v1/actors//////", "/../v1/actors", "/v1/actors/counter/%00/Get", "/",
+	} {
 		f.Add(seed, `{"delta":1}`)
 	}
 	s, err := api.New(api.Config{Engine: newEngine(counter.Behavior())})

@@ -158,7 +158,8 @@ func TestWaitTimesOutWithTheLastReply(t *testing.T) {
 		done(&messages.Reply{Code: messages.Code_CODE_UNAVAILABLE, Message: "no master"})
 		return true
 	})
-	if got := n.do("POST", "/v1/actors/counter/b/Get?until=value>1", "", api.HeaderRequestTimeout, "100ms"); got.status != http.StatusServiceUnavailable {
+	if got := n.do("POST", "/v1/actors/counter/b/Get?until=value>1", "", api.HeaderRequestTimeout,
+		"100ms"); got.status != http.StatusServiceUnavailable {
 		t.Errorf("without a master: %d %s", got.status, got.body)
 	}
 }
@@ -167,12 +168,14 @@ func TestLimitOfLiveQueries(t *testing.T) {
 	n := start(t, func(c *api.Config) { c.Limits.LiveQueries, c.Limits.Heartbeat = 1, time.Hour })
 	first := live(t, n.client, "http://"+n.addr+livePath)
 	for path, method := range map[string]string{livePath: "GET", "/v1/actors/counter/a/Get?until=value=0": "POST"} {
-		if got := n.do(method, path, ""); got.status != http.StatusTooManyRequests || got.header.Get("Retry-After") != "1" || !strings.Contains(got.body, "--live-queries") {
+		if got := n.do(method, path, ""); got.status != http.StatusTooManyRequests ||
+			got.header.Get("Retry-After") != "1" || !strings.Contains(got.body, "--live-queries") {
 			t.Errorf("%s: %+v", path, got)
 		}
 	}
 	live(t, n.client, "http://"+n.addr+livePath, "Accept", "text/event-stream").expect(api.EventProblem, `"code":"overloaded"`)
-	if got := n.do("GET", "/metrics", "").body; !strings.Contains(got, "\nringmaster_live_queries 1\n") || !strings.Contains(got, "\nringmaster_live_rejected_total 3\n") {
+	if got := n.do("GET", "/metrics", "").body; !strings.Contains(got, "\nringmaster_live_queries 1\n") ||
+		!strings.Contains(got, "\nringmaster_live_rejected_total 3\n") {
 		t.Errorf("metrics: %s", got)
 	}
 	// The node notices a disconnect without writing.
@@ -213,15 +216,18 @@ func TestLiveQueryOverEveryProtocol(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			n := start(t, withShop, func(c *api.Config) { c.Limits.Heartbeat = 10 * time.Millisecond })
-			typed, err := connect.NewClient[shoppb.GetCartRequest, shoppb.Cart](n.h2c(), "http://"+n.addr+"/shop.CartService/LiveCart", protocol).
+			typed, err := connect.NewClient[shoppb.GetCartRequest, shoppb.Cart](n.h2c(),
+				"http://"+n.addr+"/shop.CartService/LiveCart", protocol).
 				CallServerStream(t.Context(), connect.NewRequest(&shoppb.GetCartRequest{Customer: "c1"}))
 			if err != nil {
 				t.Fatal(err)
 			}
 			defer typed.Close()
 			open := func(method string) *connect.ServerStreamForClient[messages.LiveResponse] {
-				stream, err := connect.NewClient[messages.LiveRequest, messages.LiveResponse](n.h2c(), "http://"+n.addr+liveRPCPath, protocol).
-					CallServerStream(t.Context(), connect.NewRequest(&messages.LiveRequest{Kind: "counter", Key: "a", Method: method, KeepAlive: true}))
+				stream, err := connect.NewClient[messages.LiveRequest, messages.LiveResponse](n.h2c(),
+					"http://"+n.addr+liveRPCPath, protocol).
+					CallServerStream(t.Context(),
+						connect.NewRequest(&messages.LiveRequest{Kind: "counter", Key: "a", Method: method, KeepAlive: true}))
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -252,7 +258,8 @@ func TestLiveQueryOverEveryProtocol(t *testing.T) {
 			go n.server.Shutdown(t.Context())
 			for generic.Receive() {
 			}
-			if typed.Receive() || connect.CodeOf(typed.Err()) != connect.CodeUnavailable || connect.CodeOf(generic.Err()) != connect.CodeUnavailable {
+			if typed.Receive() || connect.CodeOf(typed.Err()) != connect.CodeUnavailable ||
+				connect.CodeOf(generic.Err()) != connect.CodeUnavailable {
 				t.Errorf("at the shutdown: %v and %v", typed.Err(), generic.Err())
 			}
 		})

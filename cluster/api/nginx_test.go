@@ -126,8 +126,11 @@ func TestBehindNginx(t *testing.T) {
 		if err != nil || stream.RecvMsg(&value) != nil {
 			t.Fatalf("the stream has no first value: %v", err)
 		}
-		transport := &http.Transport{DialContext: func(context.Context, string, string) (net.Conn, error) { return net.Dial("unix", dir+"/http") }}
-		events := live(t, &http.Client{Transport: transport}, "http://localhost/rm/v1/actors/counter/a%2Fb/Get/live", "Authorization", "Bearer admin")
+		transport := &http.Transport{
+			DialContext: func(context.Context, string, string) (net.Conn, error) { return net.Dial("unix", dir+"/http") },
+		}
+		events := live(t, &http.Client{Transport: transport}, "http://localhost/rm/v1/actors/counter/a%2Fb/Get/live",
+			"Authorization", "Bearer admin")
 		events.expect("", `{"value":"0"}`)
 		g.do(http.MethodPost, "/v1/actors/counter/a%2Fb/Add", `{"delta":7}`, "Authorization", "Bearer admin")
 		events.expect("", `{"value":"7"}`)

@@ -27,12 +27,14 @@ func TestKindsOfOtherNodes(t *testing.T) {
 		return true
 	})
 	c := connect.NewClient[messages.InvokeRequest, messages.InvokeResponse](n.client, "http://"+n.addr+"/ringmaster.ActorService/Invoke")
-	got, err := c.CallUnary(t.Context(), connect.NewRequest(&messages.InvokeRequest{Kind: "coupon", Key: "a", Method: "Redeem", Payload: []byte("x")}))
+	got, err := c.CallUnary(t.Context(),
+		connect.NewRequest(&messages.InvokeRequest{Kind: "coupon", Key: "a", Method: "Redeem", Payload: []byte("x")}))
 	if err != nil || string(got.Msg.GetPayload()) != "done" {
 		t.Errorf("Invoke: %v, %v", got, err)
 	}
 	l := n.link()
-	l.send(&messages.Call{Id: 1, Kind: "coupon", Key: "a", Method: "Look", Query: true}, &messages.Call{Id: 2, Kind: "coupon", Key: "a", Delete: true},
+	l.send(&messages.Call{Id: 1, Kind: "coupon", Key: "a", Method: "Look", Query: true},
+		&messages.Call{Id: 2, Kind: "coupon", Key: "a", Delete: true},
 		&messages.Call{Id: 3, Kind: "cupon", Key: "a", Method: "Look"})
 	replies := l.receive(3)
 	for id, want := range map[uint64]messages.Code{1: messages.Code_CODE_OK, 2: messages.Code_CODE_OK, 3: messages.Code_CODE_NOT_FOUND} {

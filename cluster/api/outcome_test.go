@@ -37,20 +37,28 @@ func (n *node) dial() *client.Client {
 
 func TestCommittedCommandWithoutReply(t *testing.T) {
 	for name, reply := range map[string]*messages.Reply{
-		"undecodable":                  {Code: actors.CodeOK, Index: 7, Payload: []byte{0xff}},
-		"dropped":                      {Code: actors.CodeOK, Index: 7, Replayed: true, ReplyDropped: true},
-		"dropped by the last release":  {Code: actors.CodeOK, Index: 7, Replayed: true, Message: "the request had already run; its reply was too large to be stored for retries"},
-		"dropped by the first release": {Code: actors.CodeOK, Index: 7, Replayed: true, Message: "the request was done before; its reply was too large to be kept for a retry"},
+		"undecodable": {Code: actors.CodeOK, Index: 7, Payload: []byte{0xff}},
+		"dropped":     {Code: actors.CodeOK, Index: 7, Replayed: true, ReplyDropped: true},
+		"dropped by the last release": {
+			Code: actors.CodeOK, Index: 7, Replayed: true,
+			Message: "the request had already run; its reply was too large to be stored for retries",
+		},
+		"dropped by the first release": {
+			Code: actors.CodeOK, Index: 7, Replayed: true,
+			Message: "the request was done before; its reply was too large to be kept for a retry",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			n := start(t, withShop)
 			n.alwaysReply(reply)
 			got := n.do("POST", "/v1/actors/cart/c1/AddItem", oneTea)
-			if p := n.problem(got); p.Code != "outcome_unknown" || !p.Committed || p.Explain != api.ErrorIDReplyMissing || got.header.Get(api.HeaderIndex) != "7" {
+			if p := n.problem(got); p.Code != "outcome_unknown" || !p.Committed ||
+				p.Explain != api.ErrorIDReplyMissing || got.header.Get(api.HeaderIndex) != "7" {
 				t.Errorf("HTTP: %+v", got)
 			}
 			for _, protocol := range []connect.ClientOption{connect.WithSendGzip(), connect.WithGRPC(), connect.WithGRPCWeb()} {
-				_, h := callCart(n, connect.WithClientOptions(protocol, connect.WithProtoJSON()), addItemPath, &shoppb.AddItemRequest{Customer: "c1"})
+				_, h := callCart(n, connect.WithClientOptions(protocol, connect.WithProtoJSON()),
+					addItemPath, &shoppb.AddItemRequest{Customer: "c1"})
 				if h.Get(api.HeaderCode) != "outcome_unknown" || h.Get(api.HeaderCommitted) != "true" || h.Get(api.HeaderIndex) != "7" {
 					t.Errorf("service: %v", h)
 				}
@@ -68,7 +76,8 @@ func TestQueryWithoutReplyFails(t *testing.T) {
 	n := start(t, withShop)
 	n.alwaysReply(&messages.Reply{Code: actors.CodeOK, Payload: []byte{0xff}})
 	for _, path := range []string{"/v1/actors/cart/c1/GetCart", getCartPath} {
-		if got := n.do("POST", path, `{"customer":"c1"}`); !strings.Contains(got.body, "failed") || got.header.Get(api.HeaderCommitted) != "" {
+		got := n.do("POST", path, `{"customer":"c1"}`)
+		if !strings.Contains(got.body, "failed") || got.header.Get(api.HeaderCommitted) != "" {
 			t.Errorf("%s: %+v", path, got)
 		}
 	}
@@ -85,7 +94,8 @@ func TestLinkKeepsResultOfUnencodableReply(t *testing.T) {
 func TestPanicDoesNotClaimThatNothingChanged(t *testing.T) {
 	n := start(t, withShop)
 	n.engine.setHold(func(*messages.Call, func(*messages.Reply)) bool { panic("planted") })
-	if got := n.do("POST", addItemPath, oneTea); !strings.Contains(got.body, `"code":"unknown"`) || got.header.Get(api.HeaderCode) != api.CodeInternal {
+	got := n.do("POST", addItemPath, oneTea)
+	if !strings.Contains(got.body, `"code":"unknown"`) || got.header.Get(api.HeaderCode) != api.CodeInternal {
 		t.Errorf("got %+v", got)
 	}
 }
@@ -97,7 +107,8 @@ func TestOutcomeBelongsToItsMethod(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, method := range []string{"AddItem", "Checkout", "GetCart"} {
-		rules = append(rules, "  - {name: "+strings.ToLower(method)+", hash: \""+access.HashOf(method).String()+"\", role: caller, kinds: [cart], methods: ["+method+"]}\n"...)
+		rules = append(rules, "  - {name: "+strings.ToLower(method)+", hash: \""+
+			access.HashOf(method).String()+"\", role: caller, kinds: [cart], methods: ["+method+"]}\n"...)
 	}
 	if err := os.WriteFile(g.file, rules, 0o600); err != nil {
 		t.Fatal(err)
@@ -107,7 +118,8 @@ func TestOutcomeBelongsToItsMethod(t *testing.T) {
 	}
 	n := start(t, withShop, func(c *api.Config) { c.Access = g.policy })
 	post := func(token, path, body string, headers ...string) answer {
-		return n.do("POST", path, body, append(headers, "Authorization", "Bearer "+token, api.HeaderIdempotencyKey, "z", "Content-Type", "application/json")...)
+		return n.do("POST", path, body,
+			append(headers, "Authorization", "Bearer "+token, api.HeaderIdempotencyKey, "z", "Content-Type", "application/json")...)
 	}
 	post("caller", addItemPath, oneTea)
 	const (

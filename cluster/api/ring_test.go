@@ -33,7 +33,8 @@ func startRing(t *testing.T) *node {
 		Members: []*messages.OwnerMember{{NodeId: "01n4", SettlesMs: 4000}},
 	}
 	for _, p := range []uint64{2, 3} {
-		r.view.Plan = append(r.view.Plan, &messages.Assignment{Partition: p, Replicas: ring.ReplicasOf(r.table, p), Target: swapped(r.table, p), Reason: "n4 joined"})
+		r.view.Plan = append(r.view.Plan,
+			&messages.Assignment{Partition: p, Replicas: ring.ReplicasOf(r.table, p), Target: swapped(r.table, p), Reason: "n4 joined"})
 	}
 	return n
 }
@@ -63,7 +64,8 @@ func TestRebalanceShowsMoves(t *testing.T) {
 		t.Fatalf("%+v", got)
 	}
 	m := got.Moves[0]
-	if diff := cmp.Diff([]string{"n4"}, m.Added); diff != "" || len(m.Removed) != 1 || m.Percent != 25 || m.Step != "catching up" || m.Since.IsZero() {
+	diff := cmp.Diff([]string{"n4"}, m.Added)
+	if diff != "" || len(m.Removed) != 1 || m.Percent != 25 || m.Step != "catching up" || m.Since.IsZero() {
 		t.Errorf("move %+v %s", m, diff)
 	}
 	if got.Members[0].Name != "n4" || got.Members[0].SettlesMillis != 4000 {
@@ -91,7 +93,8 @@ func TestPlanIsApplied(t *testing.T) {
 	if applied.Moving != 2 || applied.Already || len(n.engine.approved) != 1 || len(n.engine.approved[0].GetPlan().GetAssignments()) != 2 {
 		t.Errorf("%+v", applied)
 	}
-	if again := decode[api.ApplyView](t, n.do(http.MethodPost, "/v1/rebalance/apply?plan=p1", "")); !again.Already || len(n.engine.approved) != 1 {
+	again := decode[api.ApplyView](t, n.do(http.MethodPost, "/v1/rebalance/apply?plan=p1", ""))
+	if !again.Already || len(n.engine.approved) != 1 {
 		t.Errorf("applied twice: %+v", again)
 	}
 }
@@ -146,7 +149,8 @@ func TestDecisionsAboutMembers(t *testing.T) {
 		return decode[api.StandView](t, n.do(http.MethodPost, "/v1/members/"+node+"/"+decision+"?reason=new%20disk", ""))
 	}
 	drained := stand("n2", "drain")
-	if drained.Standing != api.StandingDrained || !drained.Changed || drained.Member != "n2" || !strings.Contains(drained.Message, "undrain") {
+	if drained.Standing != api.StandingDrained || !drained.Changed ||
+		drained.Member != "n2" || !strings.Contains(drained.Message, "undrain") {
 		t.Errorf("drain: %+v", drained)
 	}
 	if got := n.engine.stood[0]; got.GetNode() != "01n2" || got.GetReason() != "new disk" {
@@ -178,10 +182,12 @@ func TestDecisionsAboutMembers(t *testing.T) {
 	if back := stand("n3", "recommission"); !back.Changed || back.Standing != "" {
 		t.Errorf("recommission: %+v", back)
 	}
-	if a := n.do(http.MethodGet, "/v1/members/n1/drain", ""); a.status != http.StatusOK || !strings.Contains(a.body, `"command":"ringmaster node drain n1"`) {
+	if a := n.do(http.MethodGet, "/v1/members/n1/drain", ""); a.status != http.StatusOK ||
+		!strings.Contains(a.body, `"command":"ringmaster node drain n1"`) {
 		t.Errorf("GET describes the consequences: %d %s", a.status, a.body)
 	}
-	if a := n.do(http.MethodDelete, "/v1/members/n1/drain", ""); a.status != http.StatusMethodNotAllowed || a.header.Get("Allow") != "GET, POST" {
+	if a := n.do(http.MethodDelete, "/v1/members/n1/drain", ""); a.status != http.StatusMethodNotAllowed ||
+		a.header.Get("Allow") != "GET, POST" {
 		t.Errorf("DELETE: %d %v", a.status, a.header)
 	}
 }
@@ -205,7 +211,8 @@ func TestDecisionsUseTheNewestTable(t *testing.T) {
 func TestFormerMembersAreExplained(t *testing.T) {
 	n := startRing(t)
 	n.engine.table.Former = []*messages.FormerMember{{NodeId: "01n7", Name: "n7", Reason: "decommissioned"}}
-	if p := n.problem(n.do(http.MethodPost, "/v1/members/n7/drain", "")); !strings.Contains(p.Message, "no longer a member: decommissioned") {
+	p := n.problem(n.do(http.MethodPost, "/v1/members/n7/drain", ""))
+	if !strings.Contains(p.Message, "no longer a member: decommissioned") {
 		t.Error(p.Message)
 	}
 }
@@ -216,7 +223,8 @@ func TestFutureMembersAreExplained(t *testing.T) {
 	n.engine.view = func(s *api.Status) {
 		s.Members = append(s.Members, api.MemberStatus{Name: "n5", State: "alive"}, api.MemberStatus{Name: "n6", State: "failed"})
 	}
-	if a := n.do(http.MethodPost, "/v1/members/n5/drain", ""); a.status != http.StatusServiceUnavailable || !strings.Contains(a.body, "not a member yet") {
+	if a := n.do(http.MethodPost, "/v1/members/n5/drain", ""); a.status != http.StatusServiceUnavailable ||
+		!strings.Contains(a.body, "not a member yet") {
 		t.Errorf("n5: %d %s", a.status, a.body)
 	}
 	if a := n.do(http.MethodPost, "/v1/members/n6/drain", ""); a.status != http.StatusNotFound {
@@ -229,7 +237,8 @@ func TestErrorsOfTheRingOwner(t *testing.T) {
 	n := startRing(t)
 	n.engine.err = actors.Reject("impossible", "3 copies are wanted, and 2 nodes would be left; add a node first")
 	a := n.do(http.MethodPost, "/v1/members/n1/decommission", "")
-	if p := n.problem(a); a.status != http.StatusUnprocessableEntity || p.Rejection.Code != "impossible" || !strings.Contains(p.Message, "add a node first") {
+	if p := n.problem(a); a.status != http.StatusUnprocessableEntity ||
+		p.Rejection.Code != "impossible" || !strings.Contains(p.Message, "add a node first") {
 		t.Errorf("%d %+v", a.status, p)
 	}
 	n.engine.err = &actors.Error{Code: messages.Code_CODE_UNAVAILABLE, Message: "the ring has no owner now"}
@@ -266,7 +275,8 @@ func TestRingEventsOfNodeAndPartition(t *testing.T) {
 		n.engine.feeds.emit(ring.SystemKind, ring.TableKey, "ringmaster.RingEvent", payload)
 	}
 	for query, want := range map[string]string{
-		"": "abcde", "node=n2": "bcd", "partition=7": "ab", "partition=0": "c", "node=n2&partition=7": "b", "node=n3": "", "partition=8": "",
+		"": "abcde", "node=n2": "bcd", "partition=7": "ab", "partition=0": "c",
+		"node=n2&partition=7": "b", "node=n3": "", "partition=8": "",
 		"until=2000-01-01T00:00:00Z": "",
 	} {
 		got := ""

@@ -117,12 +117,14 @@ func TestRolesOverHTTP(t *testing.T) {
 		}
 	}
 	for _, header := range []string{"Basic YTpi", "admin", "Bearer", "Bearer admin x"} {
-		if got := g.do("GET", "/v1/status", "", "Authorization", header); got.status != http.StatusUnauthorized || strings.Contains(got.body, "admin") {
+		got := g.do("GET", "/v1/status", "", "Authorization", header)
+		if got.status != http.StatusUnauthorized || strings.Contains(got.body, "admin") {
 			t.Errorf("Authorization: %s: %+v", header, got)
 		}
 	}
 	log, err := os.ReadFile(g.audit)
-	if err != nil || !strings.Contains(string(log), `"identity":"operator","address":"127.0.0.1:`) || !strings.Contains(string(log), `"action":"drain","target":"n9"`) {
+	if err != nil || !strings.Contains(string(log), `"identity":"operator","address":"127.0.0.1:`) ||
+		!strings.Contains(string(log), `"action":"drain","target":"n9"`) {
 		t.Errorf("audit log: %v\n%s", err, log)
 	}
 	if got := g.do("GET", "/v1/audit", "", "Authorization", "Bearer viewer"); got.status != http.StatusForbidden {
@@ -144,7 +146,8 @@ func TestAuditWithoutRoles(t *testing.T) {
 	n := start(t, func(c *api.Config) { c.Audit = log })
 	n.do("POST", "/v1/members/n9/drain", "")
 	got := decode[api.AuditView](t, n.do("GET", "/v1/audit", ""))
-	if len(got.Entries) != 1 || got.Entries[0].Action != "drain" || got.Entries[0].Target != "n9" || got.Entries[0].Result != access.ResultFailed {
+	if len(got.Entries) != 1 || got.Entries[0].Action != "drain" ||
+		got.Entries[0].Target != "n9" || got.Entries[0].Result != access.ResultFailed {
 		t.Errorf("got %+v", got)
 	}
 }
@@ -152,7 +155,8 @@ func TestAuditWithoutRoles(t *testing.T) {
 func TestRolesOverRPC(t *testing.T) {
 	g := startGuarded(t)
 	for _, protocol := range []connect.ClientOption{connect.WithGRPCWeb(), connect.WithProtoJSON()} {
-		c := connect.NewClient[messages.InvokeRequest, messages.InvokeResponse](g.client, "http://"+g.addr+"/ringmaster.ActorService/Invoke", protocol)
+		c := connect.NewClient[messages.InvokeRequest, messages.InvokeResponse](g.client,
+			"http://"+g.addr+"/ringmaster.ActorService/Invoke", protocol)
 		for _, test := range []struct {
 			token, kind, method string
 			want                connect.Code
@@ -165,7 +169,8 @@ func TestRolesOverRPC(t *testing.T) {
 		} {
 			request := connect.NewRequest(&messages.InvokeRequest{Kind: test.kind, Key: "a", Method: test.method})
 			request.Header().Set("Authorization", "Bearer "+test.token)
-			if _, err := c.CallUnary(t.Context(), request); (err == nil) != (test.want == 0) || err != nil && connect.CodeOf(err) != test.want {
+			_, err := c.CallUnary(t.Context(), request)
+			if (err == nil) != (test.want == 0) || err != nil && connect.CodeOf(err) != test.want {
 				t.Errorf("%s, %s.%s: got %v, want %v", test.token, test.kind, test.method, err, test.want)
 			}
 		}

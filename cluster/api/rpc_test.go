@@ -217,7 +217,9 @@ func TestTLS(t *testing.T) {
 	certificate := httptest.NewUnstartedServer(nil)
 	certificate.StartTLS()
 	defer certificate.Close()
-	s, err := api.New(api.Config{Engine: newEngine(), TLS: &tls.Config{MinVersion: tls.VersionTLS13, Certificates: certificate.TLS.Certificates}})
+	s, err := api.New(api.Config{
+		Engine: newEngine(), TLS: &tls.Config{MinVersion: tls.VersionTLS13, Certificates: certificate.TLS.Certificates},
+	})
 	if err != nil {
 		t.Fatal(err)
 	}

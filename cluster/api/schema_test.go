@@ -17,7 +17,8 @@ func TestSchemaIsComplete(t *testing.T) {
 	}
 	for _, k := range kinds.Kinds {
 		var s api.SchemaView
-		if err := json.Unmarshal([]byte(n.do(http.MethodGet, "/v1/schema?kind="+k.Kind, "").body), &s); err != nil || len(s.Methods) != len(k.Methods) {
+		err := json.Unmarshal([]byte(n.do(http.MethodGet, "/v1/schema?kind="+k.Kind, "").body), &s)
+		if err != nil || len(s.Methods) != len(k.Methods) {
 			t.Fatalf("%s: %d of %d methods, %v", k.Kind, len(s.Methods), len(k.Methods), err)
 		}
 		for name, m := range s.Messages {

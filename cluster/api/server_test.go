@@ -175,18 +175,33 @@ func TestInvalidCalls(t *testing.T) {
 		{"wrong type", "POST", "/v1/actors/counter/a/Add", `{"delta":"two"}`, nil, 400, "invalid", "delta"},
 		{"trailing data", "POST", "/v1/actors/counter/a/Add", `{"delta":1}{}`, nil, 400, "invalid", "extra data"},
 		{"no JSON", "POST", "/v1/actors/counter/a/Add", `delta=1`, nil, 400, "invalid", ""},
-		{"too large", "POST", "/v1/actors/counter/a/Add", `{"delta":` + strings.Repeat(" ", 1000) + `1}`, nil, 413, "too_large", "1000 bytes"},
+		{
+			"too large", "POST", "/v1/actors/counter/a/Add",
+			`{"delta":` + strings.Repeat(" ", 1000) + `1}`, nil, 413, "too_large", "1000 bytes",
+		},
 		{"GET", "GET", "/v1/actors/counter/a/Add", "", nil, 405, "method_not_allowed", "use POST"},
 		{"PUT", "PUT", "/v1/actors/counter/a/Add", "{}", nil, 405, "method_not_allowed", "use POST"},
 		{"empty idempotency key", "POST", "/v1/actors/counter/a/Add", "{}", []string{"Idempotency-Key", ""}, 400, "invalid", "1 to 256"},
-		{"long idempotency key", "POST", "/v1/actors/counter/a/Add", "{}", []string{"Idempotency-Key", strings.Repeat("k", 257)}, 400, "invalid", "257 bytes"},
-		{"two idempotency keys", "POST", "/v1/actors/counter/a/Add", "{}", []string{"Idempotency-Key", "a", "Idempotency-Key", "b"}, 400, "invalid", "2 times"},
+		{
+			"long idempotency key", "POST", "/v1/actors/counter/a/Add", "{}",
+			[]string{"Idempotency-Key", strings.Repeat("k", 257)},
+			400, "invalid", "257 bytes",
+		},
+		{
+			"two idempotency keys", "POST", "/v1/actors/counter/a/Add", "{}",
+			[]string{"Idempotency-Key", "a", "Idempotency-Key", "b"},
+			400, "invalid", "2 times",
+		},
 		{"bad timeout", "POST", "/v1/actors/counter/a/Add", "{}", []string{"Request-Timeout", "soon"}, 400, "invalid", "duration"},
 		{"nothing there", "GET", "/v1/statsu", "", nil, 404, "not_found", "/v1/status"},
 		{"POST to a view", "POST", "/v1/status", "", nil, 405, "method_not_allowed", "GET"},
 		{"link without upgrade", "GET", "/v1/link", "", nil, 426, "invalid", "Upgrade"},
 		{"Invoke by GET", "GET", "/ringmaster.ActorService/Invoke", "", nil, 405, "method_not_allowed", "POST"},
-		{"Invoke as a form", "POST", "/ringmaster.ActorService/Invoke", "a=b", []string{"Content-Type", "text/plain"}, 415, "invalid", "application/json"},
+		{
+			"Invoke as a form", "POST", "/ringmaster.ActorService/Invoke", "a=b",
+			[]string{"Content-Type", "text/plain"},
+			415, "invalid", "application/json",
+		},
 		{"rejected", "POST", "/v1/actors/counter/max/Add", `{"delta":"9223372036854775807"}`, nil, 200, "", ""},
 		{"rejected", "POST", "/v1/actors/counter/max/Add", `{"delta":1}`, nil, 422, "rejected", "64 bits"},
 		{"failed", "POST", "/v1/actors/faulty/a/Fail", `{}`, nil, 500, "failed", "unexpected EOF"},
@@ -260,12 +275,19 @@ func TestHTTPStatusOfReplies(t *testing.T) {
 		code       string
 		retryAfter string
 	}{
-		{&messages.Reply{Code: messages.Code_CODE_UNAVAILABLE, Message: "no majority", Missing: []string{"n2", "n3"}, RetryAfterMs: 1200}, 503, "unavailable", "2"},
+		{
+			&messages.Reply{
+				Code: messages.Code_CODE_UNAVAILABLE, Message: "no majority", Missing: []string{"n2", "n3"}, RetryAfterMs: 1200,
+			}, 503, "unavailable", "2",
+		},
 		{&messages.Reply{Code: messages.Code_CODE_OVERLOADED, Message: "busy", RetryAfterMs: 100}, 429, "overloaded", "1"},
 		{&messages.Reply{Code: messages.Code_CODE_OUTCOME_UNKNOWN, Message: "who knows"}, 504, "outcome_unknown", ""},
 		{&messages.Reply{Code: messages.Code_CODE_FAILED, Message: "handler panicked"}, 500, "failed", ""},
 		{&messages.Reply{Code: messages.Code_CODE_SESSION_EXPIRED, Message: "gone"}, 409, "session_expired", ""},
-		{&messages.Reply{Code: messages.Code_CODE_OK, Replayed: true, Message: "done before; the reply was too large to keep"}, 504, "outcome_unknown", ""},
+		{
+			&messages.Reply{Code: messages.Code_CODE_OK, Replayed: true, Message: "done before; the reply was too large to keep"},
+			504, "outcome_unknown", "",
+		},
 	} {
 		n.engine.hold = func(_ *messages.Call, done func(*messages.Reply)) bool {
 			done(test.reply)
@@ -357,7 +379,8 @@ func TestInternalMethodsAreNotSuggested(t *testing.T) {
 		"/v1/actors/lock/a<b":     "written %2F; lock has Acquire, Release, Holder",
 	} {
 		got := n.do(http.MethodPost, path, "{}")
-		if p := n.problem(got); got.status != http.StatusNotFound || !strings.HasSuffix(p.Message, want) || len(p.Known) != 3 || p.DidYouMean != "" {
+		if p := n.problem(got); got.status != http.StatusNotFound ||
+			!strings.HasSuffix(p.Message, want) || len(p.Known) != 3 || p.DidYouMean != "" {
 			t.Errorf("%s: got %+v, want %q", path, p, want)
 		}
 	}

@@ -88,7 +88,9 @@ func echoWithH2(l net.Listener) (stop func()) {
 		}
 		return proto.Marshal(&v)
 	}
-	s := &http.Server{Handler: httpio.UnaryHandler(echo, echoWithConnect(), httpio.UnaryOptions{MaxBytes: 1 << 20}), ReadHeaderTimeout: time.Minute}
+	s := &http.Server{
+		Handler: httpio.UnaryHandler(echo, echoWithConnect(), httpio.UnaryOptions{MaxBytes: 1 << 20}), ReadHeaderTimeout: time.Minute,
+	}
 	conns := h2.Install(s, h2.Config{
 		Logger: slog.New(slog.DiscardHandler), HeaderBytes: 64 << 10,
 		PrefaceTimeout: time.Minute, IdleTimeout: time.Minute, WriteTimeout: time.Minute, GoAwayTimeout: time.Minute,

@@ -40,7 +40,8 @@ func (e *engine) newestCall() *messages.Call {
 }
 
 var serviceProtocols = map[string]connect.ClientOption{
-	"Connect": connect.WithSendGzip(), "Connect JSON": connect.WithProtoJSON(), "gRPC": connect.WithGRPC(), "gRPC-Web": connect.WithGRPCWeb(),
+	"Connect": connect.WithSendGzip(), "Connect JSON": connect.WithProtoJSON(),
+	"gRPC": connect.WithGRPC(), "gRPC-Web": connect.WithGRPCWeb(),
 }
 
 // callCart returns the quantity of tea in the reply, and the headers of the reply or error.
@@ -80,12 +81,14 @@ func TestServiceOverEveryProtocol(t *testing.T) {
 				if step.outcome != "" {
 					headers = append(headers, api.HeaderOutcome, step.outcome)
 				}
-				got, h := callCart(n, protocol, addItemPath, &shoppb.AddItemRequest{Customer: "c1", Product: "tea", Quantity: step.quantity}, headers...)
+				got, h := callCart(n, protocol, addItemPath,
+					&shoppb.AddItemRequest{Customer: "c1", Product: "tea", Quantity: step.quantity}, headers...)
 				if got != step.want || h.Get(step.header) != step.value {
 					t.Errorf("%+v: got %d, %v", step, got, h)
 				}
 			}
-			got, h := callCart(n, protocol, getCartPath, &shoppb.GetCartRequest{}, "Actor-Key", "c%31", api.HeaderRead, "stale; max-lag=2s; min-index=1")
+			got, h := callCart(n, protocol, getCartPath, &shoppb.GetCartRequest{}, "Actor-Key", "c%31",
+				api.HeaderRead, "stale; max-lag=2s; min-index=1")
 			c := n.engine.newestCall()
 			if got != 2 || h.Get(api.HeaderLag) != "12ms" || c.MaxLagMs != 2000 || c.MinIndex != 1 {
 				t.Errorf("stale read: got %d, %v from %v", got, h, c)
@@ -109,7 +112,8 @@ func TestServiceRetryInAnotherEncoding(t *testing.T) {
 		"application/x-www-form-urlencoded": "\xef\xbb\xbf" + oneTea + "\r\n",
 		"Application/JSON;charset=UTF-8":    oneTea,
 	} {
-		if got := n.do("POST", addItemPath, body, api.HeaderIdempotencyKey, "a", "Content-Type", contentType); got.status != 200 || got.header.Get(api.HeaderReplayed) == "" {
+		got := n.do("POST", addItemPath, body, api.HeaderIdempotencyKey, "a", "Content-Type", contentType)
+		if got.status != 200 || got.header.Get(api.HeaderReplayed) == "" {
 			t.Errorf("%s: %+v", contentType, got)
 		}
 	}
@@ -181,7 +185,8 @@ func TestRolesOverServices(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	rules = append(rules, "  - {name: reader, hash: \""+access.HashOf("reader").String()+"\", role: caller, kinds: [cart], methods: [GetCart]}\n"...)
+	rules = append(rules,
+		"  - {name: reader, hash: \""+access.HashOf("reader").String()+"\", role: caller, kinds: [cart], methods: [GetCart]}\n"...)
 	if err := os.WriteFile(g.file, rules, 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -198,7 +203,8 @@ func TestRolesOverServices(t *testing.T) {
 			{"viewer", getCartPath, "forbidden"},
 			{"nobody", getCartPath, "unauthenticated"},
 		} {
-			if _, h := callCart(n, protocol, test.path, &shoppb.GetCartRequest{Customer: "c1"}, "Authorization", "Bearer "+test.token); h.Get(api.HeaderCode) != test.want {
+			_, h := callCart(n, protocol, test.path, &shoppb.GetCartRequest{Customer: "c1"}, "Authorization", "Bearer "+test.token)
+			if h.Get(api.HeaderCode) != test.want {
 				t.Errorf("%s, %+v: got %v", name, test, h)
 			}
 		}
@@ -236,7 +242,8 @@ func TestServiceCallsAreTracedAndCounted(t *testing.T) {
 		if got.header.Get("Tracestate") != "a=1" || len(tracer.spans) == 0 || <-tracer.spans != "a=1 cart.AddItem" {
 			t.Fatalf("%s: the call is not traced: %+v", code, got)
 		}
-		if want := `ringmaster_calls_total{code="` + code + `",kind="cart",method="AddItem"} 1`; !strings.Contains(n.do("GET", "/metrics", "").body, want) {
+		want := `ringmaster_calls_total{code="` + code + `",kind="cart",method="AddItem"} 1`
+		if !strings.Contains(n.do("GET", "/metrics", "").body, want) {
 			t.Errorf("the metrics lack %s", want)
 		}
 	}
@@ -253,7 +260,8 @@ func TestServiceDiscovery(t *testing.T) {
 		t.Errorf("got %d files, %v; want shop.proto and its two imports", len(files), err)
 	}
 	for service, want := range map[string]string{"shop.CartService": "STATUS_SERVING", "shop.Cart": "not_found"} {
-		if got := n.do("POST", "/grpc.health.v1.Health/Check", `{"service":"`+service+`"}`, "Content-Type", "application/json"); !strings.Contains(got.body, want) {
+		got := n.do("POST", "/grpc.health.v1.Health/Check", `{"service":"`+service+`"}`, "Content-Type", "application/json")
+		if !strings.Contains(got.body, want) {
 			t.Errorf("health of %s: %s", service, got.body)
 		}
 	}
@@ -261,7 +269,10 @@ func TestServiceDiscovery(t *testing.T) {
 		t.Errorf("an unknown method over gRPC: %v", h)
 	}
 	document := n.do("GET", "/openapi.json", "").body
-	for text, want := range map[string]bool{addItemPath: true, `"Product-Id"`: true, "/v1/actors/counter/{key}/Add": true, `"/v1/actors/cart":{"get"`: true, "RecordSale": false, "bearer": false} {
+	for text, want := range map[string]bool{
+		addItemPath: true, `"Product-Id"`: true, "/v1/actors/counter/{key}/Add": true,
+		`"/v1/actors/cart":{"get"`: true, "RecordSale": false, "bearer": false,
+	} {
 		if strings.Contains(document, text) != want {
 			t.Errorf("the document has %s: %t", text, !want)
 		}

@@ -55,7 +55,8 @@ func (n *node) begin(token, path, body string, length int) net.Conn {
 		n.t.Fatal(err)
 	}
 	n.t.Cleanup(func() { conn.Close() })
-	fmt.Fprintf(conn, "POST %s HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer %s\r\nRequest-Timeout: 2m\r\nContent-Length: %d\r\n\r\n%s", path, token, length, body)
+	fmt.Fprintf(conn, "POST %s HTTP/1.1\r\nHost: localhost\r\nAuthorization: "+
+		"Bearer %s\r\nRequest-Timeout: 2m\r\nContent-Length: %d\r\n\r\n%s", path, token, length, body)
 	return conn
 }
 
@@ -79,7 +80,8 @@ func (n *node) awaitGuardedMetric(line string) {
 func (n *node) othersAreServed() {
 	n.t.Helper()
 	for _, token := range []string{"bob", "backend"} {
-		if got := n.as(token, http.MethodPost, "/v1/actors/register/b/Write", `{"value":"`+strings.Repeat("x", 100_000)+`"}`); got.status != http.StatusOK {
+		got := n.as(token, http.MethodPost, "/v1/actors/register/b/Write", `{"value":"`+strings.Repeat("x", 100_000)+`"}`)
+		if got.status != http.StatusOK {
 			n.t.Errorf("%s: %d %s", token, got.status, got.body)
 		}
 	}
@@ -203,7 +205,8 @@ func TestUserWhoReadsNothingIsRejected(t *testing.T) {
 		n := startWithUsers(t, limits)
 		n.replyHugely()
 		body := n.unread("HTTP/1.1", "alice")
-		if got := n.as("alice", http.MethodGet, "/v1/access", ""); got.status != http.StatusTooManyRequests || !strings.Contains(got.body, rejected) {
+		if got := n.as("alice", http.MethodGet, "/v1/access", ""); got.status != http.StatusTooManyRequests ||
+			!strings.Contains(got.body, rejected) {
 			t.Errorf("got %d %s", got.status, got.body)
 		}
 		if got := n.as("bob", http.MethodGet, "/v1/access", ""); got.status != http.StatusOK {
@@ -235,7 +238,8 @@ func TestLiveQueriesPayForTheirConnections(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer response.Body.Close()
-	if text, _ := io.ReadAll(response.Body); response.StatusCode != http.StatusTooManyRequests || !strings.Contains(string(text), "--memory") {
+	if text, _ := io.ReadAll(response.Body); response.StatusCode != http.StatusTooManyRequests ||
+		!strings.Contains(string(text), "--memory") {
 		t.Errorf("another connection: %d %s", response.StatusCode, text)
 	}
 	open = append(open, live(t, shared, url))

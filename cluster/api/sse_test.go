@@ -192,7 +192,8 @@ func TestWatchUnknownTypesAndGaps(t *testing.T) {
 	if got := w.event(); got.name != api.EventGap || !strings.Contains(got.data, "were deleted") || got.id == "" {
 		t.Errorf("gap: %+v", got)
 	}
-	if got := w.event(); got.name != "chat.Said" || !strings.Contains(got.data, `"payload":"AwQ=","note":"this node does not know the type chat.Said`) {
+	if got := w.event(); got.name != "chat.Said" ||
+		!strings.Contains(got.data, `"payload":"AwQ=","note":"this node does not know the type chat.Said`) {
 		t.Errorf("unknown type: %+v", got)
 	}
 }
@@ -267,7 +268,8 @@ func TestShutdownEndsWatches(t *testing.T) {
 	// The node has the poll once it has answered a later call.
 	l.send(&messages.Call{Id: 6, Kind: "counter", Key: "a", Method: "Get"})
 	l.receive(1)
-	client := connect.NewClient[messages.WatchRequest, messages.WatchResponse](n.h2c(), "http://"+n.addr+"/ringmaster.ActorService/Watch", connect.WithGRPC())
+	client := connect.NewClient[messages.WatchRequest, messages.WatchResponse](n.h2c(),
+		"http://"+n.addr+"/ringmaster.ActorService/Watch", connect.WithGRPC())
 	stream, err := client.CallServerStream(t.Context(), connect.NewRequest(&messages.WatchRequest{Kind: "counter", Key: "a"}))
 	if err != nil {
 		t.Fatal(err)

@@ -43,7 +43,8 @@ func withTicketInHeader(r *http.Request) (*http.Request, *httpio.Problem) {
 		if r.Method != http.MethodGet && len(found) == 1 {
 			return r, nil // calls ignore unknown parameters, and an application may have its own tickets
 		}
-		return r, httpio.Invalid("the parameter ticket is not a ticket; send other tokens in the header Authorization, because proxies log URLs")
+		return r,
+			httpio.Invalid("the parameter ticket is not a ticket; send other tokens in the header Authorization, because proxies log URLs")
 	}
 	if len(found) > 1 || r.Header["Authorization"] != nil {
 		return r, httpio.Invalid("the request has a ticket and further credentials; send only one")

@@ -111,7 +111,8 @@ func rpcOptions(bodyBytes int, logger *slog.Logger) []connect.HandlerOption {
 func rpcPanicked(logger *slog.Logger, path string, cause any) error {
 	logger.Error("request handler panicked", "path", path, "cause", cause)
 	// INTERNAL is the status of a failed handler, which promises that nothing changed.
-	e := connect.NewError(connect.CodeUnknown, errors.New("this node failed while it handled the request, which may have run; its log has the details"))
+	e := connect.NewError(connect.CodeUnknown,
+		errors.New("this node failed while it handled the request, which may have run; its log has the details"))
 	e.Meta().Set(HeaderCode, CodeInternal)
 	e.Meta().Set(HeaderExplain, ErrorIDInternal)
 	return e

@@ -81,7 +81,10 @@ const defaultSessionTTL = int64(3600e9)
 // report.
 func Run(cfg Config) (*Report, error) {
 	cfg.SessionTTL = cmp.Or(cfg.SessionTTL, defaultSessionTTL)
-	r := &Report{Violations: []string{}, Open: []string{}, Notes: []string{}, Missing: []string{}, Coverage: coverage.New(), Receipts: len(cfg.Receipts)}
+	r := &Report{
+		Violations: []string{}, Open: []string{}, Notes: []string{},
+		Missing: []string{}, Coverage: coverage.New(), Receipts: len(cfg.Receipts),
+	}
 	groups, err := gather(&cfg, r)
 	if err != nil {
 		return nil, err
@@ -105,7 +108,8 @@ func Run(cfg Config) (*Report, error) {
 		r.Partitions += g.count
 	}
 	if n := r.ByVersion + r.Covered; n > 0 {
-		add(&r.Missing, "%d of %d receipts were not checked for duplicates: their log entries are deleted; run the nodes with --keep-log", n, r.Receipts)
+		add(&r.Missing, "%d of %d receipts were not checked for duplicates: their log entries are deleted; run the nodes with --keep-log",
+			n, r.Receipts)
 	}
 	return r, nil
 }

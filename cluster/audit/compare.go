@@ -60,7 +60,8 @@ func (g *group) compareWithLog(r *rowReader) error {
 		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Key, b.Key))
 	}) {
 		if c := left[id]; !c.gone {
-			g.report.violate("partition %d: entry %d made version %d of %s/%s, but the actor has no row", c.partition, c.index, c.version, id.Kind, id.Key)
+			g.report.violate("partition %d: entry %d made version %d of %s/%s, but the actor has no row",
+				c.partition, c.index, c.version, id.Kind, id.Key)
 		}
 	}
 	g.byVersion(slices.Concat(slices.Collect(maps.Values(waiting))...), versions)
@@ -96,7 +97,8 @@ func (g *group) state(id actors.ActorID, row *messages.ActorRow, c *change) {
 	case c.gone:
 		g.report.violate("partition %d: entry %d deleted %s/%s, but it has a row", c.partition, c.index, id.Kind, id.Key)
 	case row.GetVersion() != c.version:
-		g.report.violate("partition %d: entry %d made version %d of %s/%s, but its row has version %d", c.partition, c.index, c.version, id.Kind, id.Key, row.GetVersion())
+		g.report.violate("partition %d: entry %d made version %d of %s/%s, but its row has version %d",
+			c.partition, c.index, c.version, id.Kind, id.Key, row.GetVersion())
 	case len(c.whole) > 0 && !bytes.Equal(c.whole, row.GetState()):
 		g.report.violate("partition %d: the row of %s/%s differs from the state that entry %d wrote", c.partition, id.Kind, id.Key, c.index)
 	}
@@ -108,10 +110,12 @@ func (g *group) answer(id request, a *messages.Answer, waiting map[request][]*Re
 	index := a.GetIndex()
 	if e := g.log.at(index); e != nil && !g.turns.restored[index] {
 		if where, known := g.ledger.requests[id]; !known || where.index != index {
-			g.report.violate("partition %d: request %d of %x was answered by entry %d according to its session, but the entry does not have it", id.partition, id.sequence, id.client, index)
+			g.report.violate("partition %d: request %d of %x was answered by entry %d according to its session, "+
+				"but the entry does not have it", id.partition, id.sequence, id.client, index)
 		}
 	} else if where, again := g.ledger.requests[id]; again && where.index > index && where.index <= g.committed {
-		g.report.violate("partition %d: TWICE: request %d of %x took effect in entry %d and in entry %d", id.partition, id.sequence, id.client, index, where.index)
+		g.report.violate("partition %d: TWICE: request %d of %x took effect in entry %d and in entry %d",
+			id.partition, id.sequence, id.client, index, where.index)
 	}
 	for _, r := range waiting[id] {
 		if r.Index != index || a.GetFenced() {

@@ -49,7 +49,8 @@ func (g *group) choose() {
 		return
 	}
 	newest := slices.MaxFunc(g.replicas, func(a, b *storedReplica) int {
-		return cmp.Or(cmp.Compare(a.Applied.GetTableEpoch(), b.Applied.GetTableEpoch()), cmp.Compare(a.Applied.GetIndex(), b.Applied.GetIndex()))
+		return cmp.Or(cmp.Compare(a.Applied.GetTableEpoch(), b.Applied.GetTableEpoch()),
+			cmp.Compare(a.Applied.GetIndex(), b.Applied.GetIndex()))
 	}).Applied
 	g.voters, g.outgoing = newest.GetVoters(), newest.GetVotersOutgoing()
 	members := slices.Concat(g.voters, g.outgoing, newest.GetLearners(), newest.GetLearnersNext())
@@ -130,7 +131,8 @@ func (g *group) readRows() error {
 	for _, c := range g.replicas {
 		entries, err := g.log.between(c.Applied.GetIndex(), g.committed)
 		if err != nil {
-			add(&g.report.Notes, "%s: skipped the replica of partition %d, which ends with entry %d: %v", c.node, g.partition, c.Applied.GetIndex(), err)
+			add(&g.report.Notes, "%s: skipped the replica of partition %d, which ends with entry %d: %v",
+				c.node, g.partition, c.Applied.GetIndex(), err)
 			continue
 		}
 		r := g.newRowReader(c, entries)
@@ -159,7 +161,8 @@ func (g *group) compareReplicas(a, b *rowReader) error {
 	defer a.stop()
 	defer b.stop()
 	differ := func(format string, args ...any) error {
-		g.report.violate("partition %d: at entry %d the replicas on %s and %s differ: %s", g.partition, g.committed, a.of.node, b.of.node, fmt.Sprintf(format, args...))
+		g.report.violate("partition %d: at entry %d the replicas on %s and %s differ: %s",
+			g.partition, g.committed, a.of.node, b.of.node, fmt.Sprintf(format, args...))
 		return errDiffers
 	}
 	x, y := a.next(), b.next()
@@ -209,7 +212,8 @@ func (g *group) expired(r *row, a, b *rowReader) bool {
 	case *messages.EventRow:
 		for _, c := range []*rowReader{a, b} {
 			cut, err := rows.PartOf(c.of.Applied, int(r.partition-g.partition))
-			if err == nil && cmp.Or(cmp.Compare(parsed.At.GetIndex(), cut.GetEventsCutIndex()), cmp.Compare(parsed.At.GetNumber(), cut.GetEventsCutNumber())) <= 0 {
+			if err == nil && cmp.Or(cmp.Compare(parsed.At.GetIndex(), cut.GetEventsCutIndex()),
+				cmp.Compare(parsed.At.GetNumber(), cut.GetEventsCutNumber())) <= 0 {
 				return true
 			}
 		}

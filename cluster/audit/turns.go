@@ -119,7 +119,9 @@ func (g *group) change(t *messages.Turn, e *replica.ShelvedEntry) {
 		g.report.violate("partition %d: entry %d makes version %d of %s/%s, and entry %d made version %d",
 			g.partitionOf(t), e.Index, t.GetVersion(), id.Kind, id.Key, last.index, last.version)
 	}
-	g.turns.newest[id] = &change{partition: g.partitionOf(t), index: e.Index, version: t.GetVersion(), gone: gone, whole: t.GetState().GetWhole()}
+	g.turns.newest[id] = &change{
+		partition: g.partitionOf(t), index: e.Index, version: t.GetVersion(), gone: gone, whole: t.GetState().GetWhole(),
+	}
 	if e.Index <= g.committed && g.covers(g.partitionOf(t)) {
 		g.turns.settled[id] = g.turns.newest[id]
 	}
@@ -150,7 +152,8 @@ func (g *group) receipt(r *Receipt, e *replica.ShelvedEntry) {
 // isOf reports whether a receipt matches a turn.
 func (r *Receipt) isOf(t *messages.Turn) bool {
 	switch {
-	case t.GetFenced() || r.Kind != "" && r.Kind != t.GetKind() || r.Key != "" && r.Key != t.GetKey() || r.Method != "" && r.Method != t.GetMethod():
+	case t.GetFenced() || r.Kind != "" && r.Kind != t.GetKind() ||
+		r.Key != "" && r.Key != t.GetKey() || r.Method != "" && r.Method != t.GetMethod():
 		return false
 	case len(r.Client) > 0:
 		return bytes.Equal(r.Client, t.GetRequest().GetClient()) && r.Sequence == t.GetRequest().GetSequence()

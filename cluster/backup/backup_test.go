@@ -46,7 +46,9 @@ func sum(rows []*messages.Row) uint64 {
 
 // chunkOf is the only chunk of a partition.
 func chunkOf(partition uint64, applied *messages.AppliedRow, rows ...*messages.Row) *messages.BackupChunk {
-	c := &messages.BackupChunk{Partition: partition, Rows: rows, Checksum: sum(rows), Last: true, Applied: applied, TotalRows: uint64(len(rows))}
+	c := &messages.BackupChunk{
+		Partition: partition, Rows: rows, Checksum: sum(rows), Last: true, Applied: applied, TotalRows: uint64(len(rows)),
+	}
 	both := binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(nil, 0), c.GetChecksum())
 	c.TotalChecksum = xxhash.Sum64(both)
 	return c
@@ -63,7 +65,10 @@ func keyIn(partition uint64) string {
 
 func sendRow(t testing.TB, to, number uint64) *messages.Row {
 	key := binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64([]byte("o"), to), number)
-	return &messages.Row{Key: key, Value: marshal(t, &messages.Send{Partition: to, Sequence: number, Kind: "counter", Key: keyIn(to), FromKind: "counter", FromKey: "x"})}
+	return &messages.Row{
+		Key: key, Value: marshal(t,
+			&messages.Send{Partition: to, Sequence: number, Kind: "counter", Key: keyIn(to), FromKind: "counter", FromKey: "x"}),
+	}
 }
 
 func streamRow(t testing.TB, from, low uint64, answers ...uint64) *messages.Row {
@@ -214,7 +219,10 @@ func TestVerifyFindsInconsistency(t *testing.T) {
 			s[2] = chunkOf(2, s[2].GetApplied(), streamRow(t, 1, 3))
 		}},
 		{"lost by the thousand", "is lost", func(s memorySource) { s[1] = chunkOf(1, sent(2, 1<<62)) }},
-		{"the stream is missing", "send 1 of partition 1 to partition 2 is lost", func(s memorySource) { s[2] = chunkOf(2, s[2].GetApplied()) }},
+		{
+			"the stream is missing", "send 1 of partition 1 to partition 2 is lost",
+			func(s memorySource) { s[2] = chunkOf(2, s[2].GetApplied()) },
+		},
 		{"an actor of another partition", "belongs to partition 1", func(s memorySource) {
 			s[2] = chunkOf(2, s[2].GetApplied(), streamRow(t, 1, 2, 2, 4), actorRow(t, keyIn(1)))
 		}},
@@ -323,7 +331,8 @@ func TestHostileBackups(t *testing.T) {
 		"a name twice":       archive(func(h *tar.Header) { h.Name = rows }),
 		"a number too large": archive(func(h *tar.Header) { h.Name = strings.ReplaceAll(h.Name, "00001", "99999") }),
 		"a link in a directory": directory(func(dir string) {
-			if err := errors.Join(os.Rename(filepath.Join(dir, rows), dir+".rows"), os.Symlink(dir+".rows", filepath.Join(dir, rows))); err != nil {
+			err := errors.Join(os.Rename(filepath.Join(dir, rows), dir+".rows"), os.Symlink(dir+".rows", filepath.Join(dir, rows)))
+			if err != nil {
 				t.Fatal(err)
 			}
 		}),

@@ -66,7 +66,8 @@ func (r *Reader) checkManifest() error {
 		return fmt.Errorf("invalid %s: format %d, id %q, %d partitions", manifestName, m.GetFormat(), m.GetId(), n)
 	}
 	if len(m.GetFiles()) != int(n)+1 || r.files.Partitions() != int(n)+1 {
-		return fmt.Errorf("%d partition files found, but %s lists %d for %d partitions", r.files.Partitions(), manifestName, len(m.GetFiles()), n+1)
+		return fmt.Errorf("%d partition files found, but %s lists %d for %d partitions",
+			r.files.Partitions(), manifestName, len(m.GetFiles()), n+1)
 	}
 	for p, f := range m.GetFiles() {
 		name := backups.FileName(uint64(p))
@@ -142,7 +143,8 @@ func (r *Reader) RawChunks(partition uint64, visit func(raw []byte, c *messages.
 			return fileError(f, err)
 		}
 		if err == nil || check.Rows() != f.GetRows() || check.Chunks() != f.GetChunks() {
-			return fmt.Errorf("%s has at least %d rows in %d chunks, but %s lists %d in %d", f.GetName(), check.Rows(), check.Chunks(), manifestName, f.GetRows(), f.GetChunks())
+			return fmt.Errorf("%s has at least %d rows in %d chunks, but %s lists %d in %d",
+				f.GetName(), check.Rows(), check.Chunks(), manifestName, f.GetRows(), f.GetChunks())
 		}
 		return nil
 	})

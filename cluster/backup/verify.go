@@ -135,7 +135,8 @@ func (v *verification) row(p uint64, row *rows.Parsed) {
 	r.Rows++
 	owner := row.Kind != "" && row.Sort != "send"
 	if owner && ring.Partition(row.Kind, row.Key, v.count) != p && row.Kind != actors.SystemKind {
-		r.problem("partition %d: the %s of %s/%s belongs to partition %d", p, row.Sort, row.Kind, row.Key, ring.Partition(row.Kind, row.Key, v.count))
+		r.problem("partition %d: the %s of %s/%s belongs to partition %d",
+			p, row.Sort, row.Kind, row.Key, ring.Partition(row.Kind, row.Key, v.count))
 	}
 	switch value := row.Value.(type) {
 	case *messages.ActorRow:
@@ -156,7 +157,8 @@ func (v *verification) row(p uint64, row *rows.Parsed) {
 	case *messages.Send:
 		r.Sends++
 		if to := ring.Partition(value.GetKind(), value.GetKey(), v.count); to != row.Partition {
-			r.problem("partition %d: send %d to partition %d is for %s/%s of partition %d", p, row.Number, row.Partition, value.GetKind(), value.GetKey(), to)
+			r.problem("partition %d: send %d to partition %d is for %s/%s of partition %d",
+				p, row.Number, row.Partition, value.GetKind(), value.GetKey(), to)
 		}
 		v.waiting[route{p, row.Partition}] = append(v.waiting[route{p, row.Partition}], row.Number)
 	case nil:
@@ -178,7 +180,9 @@ func (v *verification) sends() {
 	for r := range v.streams {
 		routes[r] = true
 	}
-	sorted := slices.SortedFunc(maps.Keys(routes), func(a, b route) int { return cmp.Or(cmp.Compare(a.from, b.from), cmp.Compare(a.to, b.to)) })
+	sorted := slices.SortedFunc(maps.Keys(routes), func(a, b route) int {
+		return cmp.Or(cmp.Compare(a.from, b.from), cmp.Compare(a.to, b.to))
+	})
 	for _, r := range sorted {
 		v.route(r)
 	}
@@ -196,7 +200,8 @@ func (v *verification) route(r route) {
 	}
 	low := max(stream.GetLowWater(), 1)
 	if got := max(top, low-1); got > newest {
-		v.report.problem("partition %d received send %d of partition %d, which had sent %d: their states are from different times", r.to, got, r.from, newest)
+		v.report.problem("partition %d received send %d of partition %d, which had sent %d: their states are from different times",
+			r.to, got, r.from, newest)
 		return
 	}
 	// next is the first number from the mark on that was not found yet.
@@ -225,7 +230,8 @@ func (v *verification) arrived(r route, received map[uint64]bool, next, until ui
 	}
 	for ; next < until; next++ {
 		if !received[next] {
-			v.report.problem("send %d of partition %d to partition %d is lost: it is neither in the outbox nor received", next, r.from, r.to)
+			v.report.problem("send %d of partition %d to partition %d is lost: it is neither in the outbox nor received",
+				next, r.from, r.to)
 			return until // report each gap once, however wide it is
 		}
 	}

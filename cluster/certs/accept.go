@@ -49,7 +49,9 @@ func AcceptRenewal(current *tls.Config, name string, certificate, ca, key []byte
 		return err
 	}
 	verify := func(pool *x509.CertPool) ([][]*x509.Certificate, error) {
-		return leaf.Verify(x509.VerifyOptions{Roots: pool, Intermediates: between, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}})
+		return leaf.Verify(x509.VerifyOptions{
+			Roots: pool, Intermediates: between, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
+		})
 	}
 	if _, err := verify(next); err != nil {
 		return fmt.Errorf("the renewed certificate is not valid with the new ca.crt: %w", err)
@@ -60,7 +62,8 @@ func AcceptRenewal(current *tls.Config, name string, certificate, ca, key []byte
 	}
 	for _, root := range roots {
 		known := func(c *x509.Certificate) bool { return samePublicKey(c.PublicKey, root.PublicKey) }
-		if !trusts(current, root) && !slices.ContainsFunc(vouched, func(chain []*x509.Certificate) bool { return slices.ContainsFunc(chain[1:], known) }) {
+		if !trusts(current, root) &&
+			!slices.ContainsFunc(vouched, func(chain []*x509.Certificate) bool { return slices.ContainsFunc(chain[1:], known) }) {
 			return fmt.Errorf("the new ca.crt has a CA that no current one vouches for: %s", root.Subject)
 		}
 	}

@@ -150,7 +150,8 @@ func Rotate(dir string, o Options) (*Authority, error) {
 		return nil, ErrRotating
 	}
 	if old.cert.MaxPathLenZero {
-		return nil, fmt.Errorf("the CA %q must not issue certificates of other CAs (path length 0), which a change without interruption needs", old.cert.Subject.CommonName)
+		return nil, fmt.Errorf("the CA %q must not issue certificates of other CAs (path length 0), "+
+			"which a change without interruption needs", old.cert.Subject.CommonName)
 	}
 	a, err := newAuthority(o)
 	if err != nil {
@@ -348,7 +349,8 @@ func nodeTemplate(name string, hosts []string, lifetime time.Duration) (*x509.Ce
 			continue
 		}
 		if !validHost(host) {
-			return nil, fmt.Errorf("%q cannot be in a certificate: a node name or host has letters, digits, dots, hyphens and underscores", host)
+			return nil, fmt.Errorf("%q cannot be in a certificate: a node name or host has letters, digits, dots, hyphens and underscores",
+				host)
 		}
 		if !slices.Contains(c.DNSNames, host) {
 			c.DNSNames = append(c.DNSNames, host)
@@ -360,7 +362,8 @@ func nodeTemplate(name string, hosts []string, lifetime time.Duration) (*x509.Ce
 // validHost reports whether a certificate for the name is accepted for it.
 func validHost(name string) bool {
 	name = strings.TrimPrefix(name, "*.")
-	return name != "" && !strings.HasPrefix(name, ".") && strings.Trim(name, "-.0123456789_abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ") == ""
+	return name != "" && !strings.HasPrefix(name, ".") &&
+		strings.Trim(name, "-.0123456789_abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ") == ""
 }
 
 func expiry(lifetime time.Duration) time.Time {
@@ -385,7 +388,8 @@ func (a *Authority) pair(template *x509.Certificate) (*Pair, error) {
 
 func (a *Authority) issue(template *x509.Certificate, public crypto.PublicKey) ([]byte, error) {
 	if time.Now().After(a.cert.NotAfter) {
-		return nil, fmt.Errorf("the CA %q expired on %s; create a new one with 'ringmaster certs renew --ca'", a.cert.Subject.CommonName, a.cert.NotAfter.Format(time.DateOnly))
+		return nil, fmt.Errorf("the CA %q expired on %s; create a new one with 'ringmaster certs renew --ca'",
+			a.cert.Subject.CommonName, a.cert.NotAfter.Format(time.DateOnly))
 	}
 	if template.NotAfter.After(a.cert.NotAfter) {
 		template.NotAfter = a.cert.NotAfter

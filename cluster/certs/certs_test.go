@@ -332,7 +332,8 @@ func TestInterruptedWriteLeavesAMatchingPair(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := errors.Join(WriteFile(filepath.Join(dir, "node.key.new"), pair.Key), WriteFile(filepath.Join(dir, "node.crt"), pair.Certificate)); err != nil {
+	if err := errors.Join(WriteFile(filepath.Join(dir, "node.key.new"), pair.Key),
+		WriteFile(filepath.Join(dir, "node.crt"), pair.Certificate)); err != nil {
 		t.Fatal(err)
 	}
 	if leaf := mustLoad(t, dir, NodeOwner).Certificates[0].Leaf; leaf.Subject.CommonName != "n2" {

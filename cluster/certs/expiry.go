@@ -35,7 +35,9 @@ func Expiries(c *tls.Config) []Expiry {
 		return nil
 	}
 	list := []Expiry{expiryOf("node", leaf)}
-	chains, err := leaf.Verify(x509.VerifyOptions{Roots: c.RootCAs, Intermediates: between, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}})
+	chains, err := leaf.Verify(x509.VerifyOptions{
+		Roots: c.RootCAs, Intermediates: between, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny},
+	})
 	if err != nil {
 		return list
 	}

@@ -94,7 +94,8 @@ func backupToOwnDisks(t *testing.T, program string) {
 	const location = "/proc/self/cwd/backups"
 	wrapper := filepath.Join(t.TempDir(), "node")
 	// The fifth argument is the data directory.
-	if err := os.WriteFile(wrapper, fmt.Appendf(nil, "#!/bin/sh\ncd \"$(dirname \"$5\")\" && exec %q \"$@\"\n", program), 0o700); err != nil {
+	if err := os.WriteFile(wrapper,
+		fmt.Appendf(nil, "#!/bin/sh\ncd \"$(dirname \"$5\")\" && exec %q \"$@\"\n", program), 0o700); err != nil {
 		t.Fatal(err)
 	}
 	c := startBackingUp(t, wrapper, program)
@@ -135,7 +136,8 @@ func startBackingUp(t *testing.T, node, program string) *backingUp {
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute)
 	t.Cleanup(cancel)
 	// No node is replaced, however slow the machine is.
-	p, err := StartProcesses(ctx, ProcessConfig{Program: node, Dir: t.TempDir(), Nodes: 3, Partitions: 8, Flags: []string{"--replace-after", "1h"}})
+	p, err := StartProcesses(ctx,
+		ProcessConfig{Program: node, Dir: t.TempDir(), Nodes: 3, Partitions: 8, Flags: []string{"--replace-after", "1h"}})
 	t.Cleanup(func() { _ = p.Close() }) // the test has destroyed some clusters
 	c := &backingUp{&upgrading{t: t, ctx: ctx, p: p}, program}
 	c.do(err)
@@ -242,7 +244,8 @@ func (c *backingUp) pay() *payments {
 	for i := range backupPayers {
 		payers.Go(func() {
 			for ctx.Err() == nil {
-				if err := c.call(fmt.Sprintf("account/payer%d/Transfer", i), fmt.Sprintf(`{"to":"payee%d","amount":1}`, i), &struct{}{}); err != nil {
+				err := c.call(fmt.Sprintf("account/payer%d/Transfer", i), fmt.Sprintf(`{"to":"payee%d","amount":1}`, i), &struct{}{})
+				if err != nil {
 					c.t.Error(err)
 					return
 				}

@@ -216,7 +216,8 @@ func scaleKill(r *run, rng *rand.Rand, _ time.Duration) (string, func() error, e
 		return "", nil, err
 	}
 	others := slices.DeleteFunc(r.nodes(), func(n string) bool { return n == name })
-	victim, after, down := pick(rng, others, 1)[0], time.Duration(rng.IntN(4000))*time.Millisecond, time.Duration(rng.IntN(3000))*time.Millisecond
+	victim, after, down := pick(rng, others, 1)[0], time.Duration(rng.IntN(4000))*time.Millisecond,
+		time.Duration(rng.IntN(3000))*time.Millisecond
 	return fmt.Sprintf("%s, and %s is killed after %.1f s", text, victim, after.Seconds()), func() error {
 		killed := make(chan error, 1)
 		go func() {
@@ -304,7 +305,8 @@ func pair(r *run, rng *rand.Rand, length time.Duration) (string, func() error, e
 	if len(two) < 2 {
 		return "", nil, nil
 	}
-	end, err := r.disturb(map[string]cluster.InjectedFaults{two[0]: {Links: links(drop, two[1])}, two[1]: {Links: links(drop, two[0])}}, length)
+	end, err := r.disturb(map[string]cluster.InjectedFaults{two[0]: {Links: links(drop, two[1])}, two[1]: {Links: links(drop, two[0])}},
+		length)
 	return strings.Join(two, " and ") + " are disconnected", end, err
 }
 
@@ -317,13 +319,16 @@ func (r *run) everywhere(u cluster.InjectedFaults, length time.Duration) (func()
 }
 
 func gossipLost(r *run, _ *rand.Rand, length time.Duration) (string, func() error, error) {
-	end, err := r.everywhere(cluster.InjectedFaults{Links: links(func(l *cluster.LinkFault) { l.Drop, l.Plane = true, "gossip" }, "*")}, length)
+	end, err := r.everywhere(cluster.InjectedFaults{Links: links(func(l *cluster.LinkFault) { l.Drop, l.Plane = true, "gossip" }, "*")},
+		length)
 	return "all gossip is lost", end, err
 }
 
 func slowLinks(r *run, rng *rand.Rand, length time.Duration) (string, func() error, error) {
 	to, delay := pick(rng, r.nodes(), 1)[0], 5+rng.Int64N(300)
-	end, err := r.everywhere(cluster.InjectedFaults{Links: links(func(l *cluster.LinkFault) { l.DelayMs, l.JitterMs = delay, delay/2 }, to)}, length)
+	end, err := r.everywhere(cluster.InjectedFaults{
+		Links: links(func(l *cluster.LinkFault) { l.DelayMs, l.JitterMs = delay, delay/2 }, to),
+	}, length)
 	return fmt.Sprintf("messages to %s are delayed by %d to %d ms", to, delay, delay+delay/2), end, err
 }
 

@@ -35,7 +35,9 @@ func TestFollowersMustReachTheFinalState(t *testing.T) {
 		Method: &actors.Method{Name: "Get", Reply: new(wrapperspb.Int64Value).ProtoReflect().Type()},
 	}
 	stuck := func(value string) []string {
-		return []string{"a live query reaches the final state: Get of meter/a stays at {value:" + value + "}, but the query answers {value:3}"}
+		return []string{
+			"a live query reaches the final state: Get of meter/a stays at {value:" + value + "}, but the query answers {value:3}",
+		}
 	}
 	for name, test := range map[string]struct {
 		answers scriptedAnswers

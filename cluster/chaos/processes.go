@@ -275,7 +275,8 @@ func (p *Processes) flags(n *process) []string {
 		flags = append(flags, "--chaos-record", p.recordFile())
 	}
 	if p.cfg.ForwardTasks {
-		flags = append(flags, "--chaos-tasks", filepath.Join(p.cfg.Dir, tasksFile), "--debug-clock-offset", time.Duration(n.aheadAtStart.Load()).String())
+		flags = append(flags, "--chaos-tasks", filepath.Join(p.cfg.Dir, tasksFile),
+			"--debug-clock-offset", time.Duration(n.aheadAtStart.Load()).String())
 	}
 	if p.cfg.Namespaces != nil {
 		flags = append(flags, "--insecure") // nobody else is in these networks

@@ -85,7 +85,8 @@ func length(d time.Duration) string {
 func (r *Result) Verdict() string {
 	switch {
 	case len(r.Failures) > 0:
-		return fmt.Sprintf("%s: %s of scenario %s failed", english.Count(len(r.Violations), "violation"), r.Failures[0].Rule, r.Failures[0].Scenario)
+		return fmt.Sprintf("%s: %s of scenario %s failed",
+			english.Count(len(r.Violations), "violation"), r.Failures[0].Rule, r.Failures[0].Scenario)
 	case len(r.Violations) > 0:
 		return english.Count(len(r.Violations), "violation") + ": " + causeOf(r.Violations)
 	case r.NoVerdict != "":
@@ -151,7 +152,8 @@ func (r *Result) checked() []string {
 		all = append(all, strings.Join(kinds, ", ")+": random requests, linearizable")
 	}
 	if r.Replayed > 0 {
-		all = append(all, fmt.Sprintf("the log: %s turns replayed, with their sends, timers and tasks; %s updates of live queries and %s stored states compared",
+		all = append(all, fmt.Sprintf("the log: %s turns replayed, with their sends, "+
+			"timers and tasks; %s updates of live queries and %s stored states compared",
 			grouped(r.Replayed), grouped(r.LiveUpdates), grouped(r.StoredStates)))
 	}
 	return all
@@ -199,7 +201,8 @@ func (p *page) gaps() {
 		var while []string
 		for _, e := range p.Events {
 			// A fault may still have an effect shortly after its end.
-			if _, fault := p.Faults[e.Kind]; fault && e.At < o.From+o.For && e.At+e.For+time.Second > o.From && !slices.Contains(while, e.Kind) {
+			if _, fault := p.Faults[e.Kind]; fault && e.At < o.From+o.For &&
+				e.At+e.For+time.Second > o.From && !slices.Contains(while, e.Kind) {
 				while = append(while, e.Kind)
 			}
 		}

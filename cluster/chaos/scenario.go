@@ -101,7 +101,9 @@ func (r *run) reportScenario() {
 			failure.Actors = append(failure.Actors, id.String())
 		}
 		r.failures = append(r.failures, failure)
-		lines := []string{causes.Wrap(fmt.Sprintf("%s of scenario %s failed: %s", f.Rule, failure.Scenario, strings.ReplaceAll(f.Error, "\n", "\n    ")))}
+		lines := []string{
+			causes.Wrap(fmt.Sprintf("%s of scenario %s failed: %s", f.Rule, failure.Scenario, strings.ReplaceAll(f.Error, "\n", "\n    "))),
+		}
 		if len(f.Actors) > 0 {
 			lines = append(lines, causes.Wrap("actors: "+strings.Join(failure.Actors, ", ")))
 			lines = append(lines, r.turnsOf(f.Actors[:min(len(f.Actors), actorsShown)], turnLinesMax)...)

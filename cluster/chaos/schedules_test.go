@@ -3,7 +3,8 @@ package chaos
 import "testing"
 
 func TestRunsThatPoliciesAllow(t *testing.T) {
-	all, limited, once, skip := schedule{missed: "all"}, schedule{missed: "all", missedMax: 2}, schedule{missed: "fire_once"}, schedule{missed: "skip"}
+	all, limited, once, skip := schedule{missed: "all"}, schedule{missed: "all", missedMax: 2},
+		schedule{missed: "fire_once"}, schedule{missed: "skip"}
 	for name, c := range map[string]struct {
 		schedule
 		right, wrong []scheduleRun

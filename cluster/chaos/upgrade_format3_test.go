@@ -32,7 +32,8 @@ func (u *upgrading) writeValues() {
 	u.t.Helper()
 	u.valueVersion++
 	for i := range upgradeActors {
-		u.must(fmt.Sprintf("register/v%d-%d/Write", i, u.valueVersion), fmt.Sprintf(`{"value":%q}`, largeValue(i, u.valueVersion)), &struct{}{})
+		u.must(fmt.Sprintf("register/v%d-%d/Write", i, u.valueVersion),
+			fmt.Sprintf(`{"value":%q}`, largeValue(i, u.valueVersion)), &struct{}{})
 	}
 }
 

@@ -185,7 +185,8 @@ func (u *upgrading) call(path, body string, into any) error {
 	number := u.calls.Add(1)
 	for attempt := int(number); ; attempt++ {
 		addresses := u.p.Addresses()
-		request, err := http.NewRequestWithContext(u.ctx, http.MethodPost, "http://"+addresses[attempt%len(addresses)]+"/v1/actors/"+path, strings.NewReader(body))
+		request, err := http.NewRequestWithContext(u.ctx, http.MethodPost,
+			"http://"+addresses[attempt%len(addresses)]+"/v1/actors/"+path, strings.NewReader(body))
 		if err != nil {
 			return err
 		}
@@ -240,7 +241,8 @@ func (u *upgrading) load() {
 				err := u.call(fmt.Sprintf("counter/c%d/Add", i), `{"delta":1}`, &struct{}{})
 				if err == nil {
 					u.added[i]++
-					err = u.call(fmt.Sprintf("account/a%d/Transfer", i), fmt.Sprintf(`{"to":"a%d","amount":1}`, (i+1)%upgradeActors), &struct{}{})
+					err = u.call(fmt.Sprintf("account/a%d/Transfer", i),
+						fmt.Sprintf(`{"to":"a%d","amount":1}`, (i+1)%upgradeActors), &struct{}{})
 				}
 				if err == nil {
 					err = u.call(fmt.Sprintf("lock/l%d/Acquire", i), fmt.Sprintf(`{"owner":"o%d","ttl_ms":200}`, turn), &lock)

@@ -27,7 +27,9 @@ func (e *echoEngine) Status(context.Context) (*apitypes.Status, error) {
 }
 func (e *echoEngine) Kinds() []*actors.Behavior { return e.kinds }
 func (e *echoEngine) Submit(c *messages.Call, done func(*messages.Reply)) {
-	done(&messages.Reply{Id: c.GetId(), Code: messages.Code_CODE_OK, Payload: c.GetPayload(), MasterNode: "a", Partition: 3, Term: 4, Index: 1000})
+	done(&messages.Reply{
+		Id: c.GetId(), Code: messages.Code_CODE_OK, Payload: c.GetPayload(), MasterNode: "a", Partition: 3, Term: 4, Index: 1000,
+	})
 }
 
 // BenchmarkClient measures the processor time of one call in client and server together,
@@ -37,7 +39,9 @@ func BenchmarkClient(b *testing.B) {
 	if err != nil {
 		b.Fatal(err)
 	}
-	route := &messages.Route{ClusterId: "c", PartitionCount: 64, NodeId: "a", Members: []*messages.Member{{NodeId: "a", ApiAddress: l.Addr().String()}}}
+	route := &messages.Route{
+		ClusterId: "c", PartitionCount: 64, NodeId: "a", Members: []*messages.Member{{NodeId: "a", ApiAddress: l.Addr().String()}},
+	}
 	for range 65 {
 		route.Masters = append(route.Masters, "a")
 	}

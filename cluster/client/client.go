@@ -166,7 +166,9 @@ func (c *Client) Invoke(ctx context.Context, inv actors.Invocation) ([]byte, err
 
 func (c *Client) invoke(ctx context.Context, inv actors.Invocation) ([]byte, error) {
 	if err := ctx.Err(); err != nil {
-		return nil, &actors.Error{Code: messages.Code_CODE_UNAVAILABLE, Message: "the context ended before the call; the call did not run", Err: err}
+		return nil, &actors.Error{
+			Code: messages.Code_CODE_UNAVAILABLE, Message: "the context ended before the call; the call did not run", Err: err,
+		}
 	}
 	call := &messages.Call{
 		Kind: inv.Actor.Kind, Key: inv.Actor.Key, Method: inv.Method, Payload: inv.Payload, Query: inv.Query, Trace: inv.Trace,
@@ -183,7 +185,10 @@ func (c *Client) invoke(ctx context.Context, inv actors.Invocation) ([]byte, err
 	}
 	if key := inv.IdempotencyKey; key != "" && !inv.Query {
 		if len(wire.BareKey(key)) > idempotencyKeyMax {
-			return nil, &actors.Error{Code: messages.Code_CODE_INVALID, Message: fmt.Sprintf("the idempotency key has %d bytes, the limit is %d", len(key), idempotencyKeyMax)}
+			return nil, &actors.Error{
+				Code:    messages.Code_CODE_INVALID,
+				Message: fmt.Sprintf("the idempotency key has %d bytes, the limit is %d", len(key), idempotencyKeyMax),
+			}
 		}
 		call.Request, call.IdempotencyKey = wire.KeyRequestID(call.GetKind(), call.GetKey(), key), true
 		call.KeyAlias = wire.KeyAlias(call.GetKind(), call.GetKey(), key)

@@ -391,7 +391,8 @@ func TestOutcomeOfALostReply(t *testing.T) {
 	w.nodes[0].on(func(*messages.Call) *messages.Reply { return noReply })
 	_, err := addOne(within(t, time.Second), c, "a")
 	unknown, ok := errors.AsType[*actors.Error](err)
-	if !ok || unknown.Request == nil || unknown.Request.Kind != "counter" || unknown.Request.Method != "Add" || unknown.Request.Made.IsZero() {
+	if !ok || unknown.Request == nil || unknown.Request.Kind != "counter" ||
+		unknown.Request.Method != "Add" || unknown.Request.Made.IsZero() {
 		t.Fatalf("no reply: %v", err)
 	}
 	asked := make(chan *messages.Call, 1)

@@ -13,13 +13,15 @@ import (
 // Invalid addresses fail immediately: the context here has no deadline.
 func TestDialRefusesAddresses(t *testing.T) {
 	for address, want := range map[string]string{
-		"n1": "write n1:PORT", "n1:": "port", "n1:99999": "port", "http://n1:7420/v1": "path", "https://n1:7420": "certificates", "": "no address", " , ": "no address",
+		"n1": "write n1:PORT", "n1:": "port", "n1:99999": "port", "http://n1:7420/v1": "path",
+		"https://n1:7420": "certificates", "": "no address", " , ": "no address",
 	} {
 		if _, err := Dial(t.Context(), []string{address}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: got %v, want an error with %q", address, err, want)
 		}
 	}
-	if _, err := Dial(t.Context(), []string{"127.0.0.1:1"}, WithTimeout(-time.Second)); err == nil || !strings.Contains(err.Error(), "-1s") {
+	if _, err := Dial(t.Context(), []string{"127.0.0.1:1"}, WithTimeout(-time.Second)); err == nil ||
+		!strings.Contains(err.Error(), "-1s") {
 		t.Errorf("a negative timeout: %v", err)
 	}
 }

@@ -174,7 +174,9 @@ func (c *Client) awaitReady(ctx context.Context) error {
 		case <-c.ready:
 		case <-ticker.C:
 		case <-ctx.Done():
-			return &actors.Error{Code: messages.Code_CODE_UNAVAILABLE, Message: "the request timed out; no node belongs to a cluster yet", Err: ctx.Err()}
+			return &actors.Error{
+				Code: messages.Code_CODE_UNAVAILABLE, Message: "the request timed out; no node belongs to a cluster yet", Err: ctx.Err(),
+			}
 		case <-c.life.Done():
 			return &actors.Error{Code: messages.Code_CODE_UNAVAILABLE, Message: reasonClosed}
 		}

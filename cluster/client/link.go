@@ -102,7 +102,8 @@ func (l *link) send(op *operation, due int64) bool {
 		l.unsent = l.unsent[:before]
 		l.inflight.take(id)
 		// Nothing was sent. The caller passed a string that is not valid UTF-8.
-		go l.peer.client.settle(op, l.peer, &messages.Reply{Code: messages.Code_CODE_INVALID, Message: "cannot encode the call: " + err.Error()})
+		go l.peer.client.settle(op, l.peer,
+			&messages.Reply{Code: messages.Code_CODE_INVALID, Message: "cannot encode the call: " + err.Error()})
 		return true
 	}
 	l.unsent = out

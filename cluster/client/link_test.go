@@ -100,7 +100,9 @@ func serveOnce(l net.Listener, route *messages.Route) {
 		if len(held) > 1 {
 			continue
 		}
-		frame, at := wire.BeginFrame([]byte("HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: " + wire.LinkProtocol + "\r\n\r\n"))
+		frame, at := wire.BeginFrame(
+			[]byte("HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: " + wire.LinkProtocol + "\r\n\r\n"),
+		)
 		frame, err = wire.AppendRoute(frame, route)
 		if err != nil {
 			break

@@ -93,7 +93,8 @@ func TestLiveQueryEnds(t *testing.T) {
 		},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			if _, err := waitForever(t, &scriptedNode{answer: answer}, time.Hour); actors.CodeOf(err) != want || errors.Is(err, context.Canceled) {
+			_, err := waitForever(t, &scriptedNode{answer: answer}, time.Hour)
+			if actors.CodeOf(err) != want || errors.Is(err, context.Canceled) {
 				t.Errorf("got %v, want %v", err, want)
 			}
 		})

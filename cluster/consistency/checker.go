@@ -48,7 +48,9 @@ type stepKey struct {
 
 // NewChecker returns a checker for actors of the given behaviors.
 func NewChecker(behaviors ...*actors.Behavior) *Checker {
-	c := &Checker{Timeout: 20 * time.Second, behaviors: map[string]*actors.Behavior{}, initial: map[actors.ActorID]string{}, steps: stepCache{}}
+	c := &Checker{
+		Timeout: 20 * time.Second, behaviors: map[string]*actors.Behavior{}, initial: map[actors.ActorID]string{}, steps: stepCache{},
+	}
 	for _, b := range behaviors {
 		c.behaviors[b.Kind()] = b
 	}
@@ -211,7 +213,9 @@ func equalReplies(m *actors.Method, a, b []byte) bool {
 
 // step runs one operation on an encoded state.
 func (c stepCache) step(b *actors.Behavior, actor actors.ActorID, state string, op *Op) Step {
-	key := stepKey{method: op.Method, key: actor.Key, state: state, payload: string(op.Payload), cause: op.Cause, caller: op.Caller, claims: op.Claims}
+	key := stepKey{
+		method: op.Method, key: actor.Key, state: state, payload: string(op.Payload), cause: op.Cause, caller: op.Caller, claims: op.Claims,
+	}
 	if s, known := c[key]; known {
 		return s
 	}

@@ -38,7 +38,10 @@ func get(call, done, value int64) operation {
 }
 
 func write(value string, call, done int64, version uint64) operation {
-	return operation{method: "Write", request: &registerpb.WriteRequest{Value: value}, call: call, done: done, reply: &registerpb.WriteReply{Version: version}}
+	return operation{
+		method: "Write", request: &registerpb.WriteRequest{Value: value},
+		call: call, done: done, reply: &registerpb.WriteReply{Version: version},
+	}
 }
 
 func read(value string, version uint64, call, done int64) operation {
@@ -72,18 +75,44 @@ func TestChecker(t *testing.T) {
 		{"counter: unknown add happens late", []operation{add(5, 1, 0, 0), get(2, 3, 0), get(4, 5, 5)}, true},
 		{"counter: unknown add happened and disappears", []operation{add(5, 1, 0, 0), get(2, 3, 5), get(4, 5, 0)}, false},
 		{"counter: unknown add happened twice", []operation{add(5, 1, 0, 0), get(2, 3, 10)}, false},
-		{"counter: refused add did not happen", []operation{{method: "Add", request: &counterpb.AddRequest{Delta: 1}, call: 1, done: 2, refused: true}, get(3, 4, 0)}, true},
-		{"counter: refused add happened", []operation{{method: "Add", request: &counterpb.AddRequest{Delta: 1}, call: 1, done: 2, refused: true}, get(3, 4, 1)}, false},
-		{"counter: overflow is rejected", []operation{add(1<<62, 1, 2, 1<<62), {method: "Add", request: &counterpb.AddRequest{Delta: 1 << 62}, call: 3, done: 4, rejected: "overflow"}, get(5, 6, 1<<62)}, true},
-		{"counter: rejected without a reason", []operation{{method: "Add", request: &counterpb.AddRequest{Delta: 1}, call: 3, done: 4, rejected: "overflow"}}, false},
+		{
+			"counter: refused add did not happen",
+			[]operation{{method: "Add", request: &counterpb.AddRequest{Delta: 1}, call: 1, done: 2, refused: true}, get(3, 4, 0)},
+			true,
+		},
+		{
+			"counter: refused add happened", []operation{
+				{method: "Add", request: &counterpb.AddRequest{Delta: 1}, call: 1, done: 2, refused: true}, get(3, 4, 1),
+			}, false,
+		},
+		{
+			"counter: overflow is rejected", []operation{
+				add(1<<62, 1, 2, 1<<62), {
+					method: "Add", request: &counterpb.AddRequest{Delta: 1 << 62}, call: 3, done: 4, rejected: "overflow",
+				}, get(5, 6, 1<<62),
+			}, true,
+		},
+		{
+			"counter: rejected without a reason",
+			[]operation{{method: "Add", request: &counterpb.AddRequest{Delta: 1}, call: 3, done: 4, rejected: "overflow"}},
+			false,
+		},
 		{"counter: stale read", []operation{add(1, 1, 2, 1), add(1, 3, 4, 2), get(5, 6, 1)}, false},
 		{"counter: a read during the add may see either", []operation{add(1, 1, 10, 1), get(2, 3, 0), get(4, 5, 1)}, true},
 		{"counter: a read during the add may not go back", []operation{add(1, 1, 10, 1), get(2, 3, 1), get(4, 5, 0)}, false},
 		{"register: write, read", []operation{read("", 0, 1, 2), write("a", 3, 4, 1), read("a", 1, 5, 6)}, true},
 		{"register: version skips", []operation{write("a", 1, 2, 1), write("b", 3, 4, 3)}, false},
 		{"register: swap", []operation{write("a", 1, 2, 1), swap("a", "b", 3, 4, true, "b"), read("b", 2, 5, 6)}, true},
-		{"register: two swaps of one value", []operation{write("a", 1, 2, 1), swap("a", "b", 3, 10, true, "b"), swap("a", "c", 4, 9, true, "c")}, false},
-		{"register: swap that lost saw what it lost to", []operation{write("a", 1, 2, 1), swap("a", "b", 3, 10, true, "b"), swap("a", "c", 4, 9, false, "b")}, true},
+		{
+			"register: two swaps of one value",
+			[]operation{write("a", 1, 2, 1), swap("a", "b", 3, 10, true, "b"), swap("a", "c", 4, 9, true, "c")},
+			false,
+		},
+		{
+			"register: swap that lost saw what it lost to",
+			[]operation{write("a", 1, 2, 1), swap("a", "b", 3, 10, true, "b"), swap("a", "c", 4, 9, false, "b")},
+			true,
+		},
 		{"register: old value after a new one", []operation{write("a", 1, 2, 1), write("b", 3, 4, 2), read("a", 1, 5, 6)}, false},
 		{"register: read from the future", []operation{read("a", 1, 1, 2), write("a", 3, 4, 1)}, false},
 	}

@@ -168,7 +168,11 @@ func (s *ActorState) bucketsText() string {
 func (s *ActorState) Apply(t *messages.Turn) bool {
 	change := t.GetState()
 	if change.GetDeleted() {
-		*s = ActorState{Timers: slices.DeleteFunc(slices.Clone(s.Timers), func(c *messages.TimerChange) bool { return !protocol.IsScheduleTimer(c.GetName()) })}
+		*s = ActorState{
+			Timers: slices.DeleteFunc(slices.Clone(s.Timers), func(c *messages.TimerChange) bool {
+				return !protocol.IsScheduleTimer(c.GetName())
+			}),
+		}
 		s.changeTimers(t.GetTimers())
 		return true
 	}
@@ -332,6 +336,7 @@ func (op *Op) timers(s *ActorState) []*messages.TimerChange {
 func (op *Op) timerSet(s *ActorState) bool {
 	f := op.Cause.GetFired()
 	return f == nil || slices.ContainsFunc(op.timers(s), func(t *messages.TimerChange) bool {
-		return t.GetName() == f.GetName() && t.GetTimer().GetMethod() == op.Method.Name && bytes.Equal(t.GetTimer().GetPayload(), op.Payload)
+		return t.GetName() == f.GetName() && t.GetTimer().GetMethod() == op.Method.Name &&
+			bytes.Equal(t.GetTimer().GetPayload(), op.Payload)
 	})
 }

@@ -55,7 +55,8 @@ type Method struct {
 func New(behaviors ...*actors.Behavior) *Report {
 	r := &Report{
 		Methods: map[string]*Method{}, Effects: map[string]int{}, Unchecked: map[string]string{}, Warnings: map[string]int{},
-		Invariants: map[string]int{}, Steps: map[string]int{}, MadeUp: map[string]int{}, Plans: map[string]int{}, WarningDetails: []Warning{},
+		Invariants: map[string]int{}, Steps: map[string]int{}, MadeUp: map[string]int{},
+		Plans: map[string]int{}, WarningDetails: []Warning{},
 	}
 	for _, b := range behaviors {
 		for _, m := range b.Methods() {

@@ -125,14 +125,16 @@ func (r *Report) warningLines() (lines []string) {
 	}
 	for _, text := range sorted(r.Warnings) {
 		var w Warning
-		if i, ok := slices.BinarySearchFunc(r.WarningDetails, text, func(w Warning, text string) int { return cmp.Compare(w.Text, text) }); ok {
+		i, ok := slices.BinarySearchFunc(r.WarningDetails, text, func(w Warning, text string) int { return cmp.Compare(w.Text, text) })
+		if ok {
 			w = r.WarningDetails[i]
 		}
 		add(fmt.Sprintf("%s (%dx)", printable(text), r.Warnings[text]), w)
 	}
 	for _, name := range sorted(r.Methods) {
 		if m := r.Methods[name]; m.Error != "" {
-			add(name+" failed: "+printable(schema.Clip(m.Error, errorMax)), Warning{Actor: m.ErrorActor, Fix: "Fix the handler, or return actors.Reject if the request is at fault."})
+			add(name+" failed: "+printable(schema.Clip(m.Error, errorMax)),
+				Warning{Actor: m.ErrorActor, Fix: "Fix the handler, or return actors.Reject if the request is at fault."})
 		}
 	}
 	return lines

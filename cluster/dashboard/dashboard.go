@@ -98,7 +98,8 @@ func unpack(packed []byte) ([]byte, error) {
 // policy allows the page to run only its own files and to send requests only to members.
 func policy(styles string, origins func() []string) string {
 	var b strings.Builder
-	b.WriteString("default-src 'none'; script-src 'self'; style-src " + styles + "; img-src 'self' data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; connect-src 'self'")
+	b.WriteString("default-src 'none'; script-src 'self'; style-src " + styles +
+		"; img-src 'self' data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; connect-src 'self'")
 	if origins == nil {
 		return b.String()
 	}

@@ -38,7 +38,8 @@ func TestPageAndItsFiles(t *testing.T) {
 	}
 	for _, file := range files {
 		plain := get(t, h, file[1], "")
-		if caching := plain.header.Get("Cache-Control"); plain.status != http.StatusOK || !strings.Contains(caching, "immutable") || len(plain.body) < 1000 {
+		caching := plain.header.Get("Cache-Control")
+		if plain.status != http.StatusOK || !strings.Contains(caching, "immutable") || len(plain.body) < 1000 {
 			t.Errorf("%s: status %d, %d bytes, Cache-Control %q", file[1], plain.status, len(plain.body), caching)
 		}
 		packed := get(t, h, file[1], "br, gzip")

@@ -30,7 +30,8 @@ func (v *Verdict) insertInto(page []byte) []byte {
 		reasons.WriteString("<li>" + html.EscapeString(reason) + "</li>")
 	}
 	return bytes.Replace(page, []byte(verdictMark), fmt.Appendf(nil,
-		`<section class="verdict %[1]s" aria-label="Cluster health"><div><p class="word"><span class="status %[1]s"><svg class="mark"></svg>%s</span></p>`+
+		`<section class="verdict %[1]s" aria-label="Cluster health"><div><p `+
+			`class="word"><span class="status %[1]s"><svg class="mark"></svg>%s</span></p>`+
 			`<p class="headline" elementtiming="verdict">%s</p><ul>%s</ul></div></section>`,
 		levels[v.Word], html.EscapeString(v.Word), html.EscapeString(v.Headline), &reasons), 1)
 }
@@ -52,5 +53,6 @@ func inlineStyles(page []byte) (inlined []byte, source string, err error) {
 		return nil, "", err
 	}
 	sum := sha256.Sum256(css)
-	return bytes.Replace(page, link[0], fmt.Appendf(nil, "<style>%s</style>", css), 1), "'sha256-" + base64.StdEncoding.EncodeToString(sum[:]) + "'", nil
+	return bytes.Replace(page, link[0], fmt.Appendf(nil, "<style>%s</style>", css),
+		1), "'sha256-" + base64.StdEncoding.EncodeToString(sum[:]) + "'", nil
 }

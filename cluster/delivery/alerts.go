@@ -35,16 +35,25 @@ func alertOf(d Definition, c *messages.SubscriptionCursor) (a apitypes.Alert, ok
 	case d.Gone:
 		a = apitypes.Alert{
 			Name: "subscription_gone", Message: "is paused because its endpoint answered 410 Gone; its unread events can expire",
-			Fix: fmt.Sprintf("fix the endpoint or set another --url with 'ringmaster subscription update %s', then run '%s'; or delete the subscription", d.Name, resume),
+			Fix: fmt.Sprintf("fix the endpoint or set another --url with 'ringmaster subscription update %s', "+
+				"then run '%s'; or delete the subscription", d.Name, resume),
 		}
 	case d.AllPaused:
 		return a, false // the status has the pause as an open state
 	case d.Paused:
-		a = apitypes.Alert{Name: "subscription_paused", Message: "is paused; its unread events can expire", Fix: "run '" + resume + "', or delete the subscription"}
+		a = apitypes.Alert{
+			Name: "subscription_paused", Message: "is paused; its unread events can expire",
+			Fix: "run '" + resume + "', or delete the subscription",
+		}
 	case subscription.Full(c):
-		a = apitypes.Alert{Name: "subscription_stalled", Message: "is stalled: its endpoint fails or is too slow, and its unread events can expire", Fix: show}
+		a = apitypes.Alert{
+			Name:    "subscription_stalled",
+			Message: "is stalled: its endpoint fails or is too slow, and its unread events can expire", Fix: show,
+		}
 	case slices.ContainsFunc(c.GetQueues(), func(q *messages.EventQueue) bool { return q.GetAttempts() >= alertAttempts }):
-		a = apitypes.Alert{Name: "subscription_failing", Message: "has events that keep failing and block their actors' later events", Fix: show}
+		a = apitypes.Alert{
+			Name: "subscription_failing", Message: "has events that keep failing and block their actors' later events", Fix: show,
+		}
 	default:
 		return a, false
 	}

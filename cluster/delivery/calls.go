@@ -35,7 +35,8 @@ func (c caller) call(ctx context.Context, call *messages.Call) ([]byte, error) {
 }
 
 func (c caller) events(ctx context.Context, partition uint64, watch *messages.WatchEvents) (*messages.EventList, error) {
-	payload, err := c.call(ctx, &messages.Call{Partition: partition, Question: &messages.Question{Question: &messages.Question_Watch{Watch: watch}}})
+	payload, err := c.call(ctx,
+		&messages.Call{Partition: partition, Question: &messages.Question{Question: &messages.Question_Watch{Watch: watch}}})
 	if err != nil {
 		return nil, err
 	}

@@ -24,7 +24,10 @@ func TestResponsesControlTheRate(t *testing.T) {
 		{429, "30", subscription.EndpointError{RetryAfter: 30 * time.Second, RateLimited: true}},
 		{429, "-1", subscription.EndpointError{RateLimited: true}},
 		{429, "99999999999999999999999", subscription.EndpointError{RetryAfter: retryAfterMax, RateLimited: true}},
-		{503, "Sun, 06 Nov 1994 08:51:00 GMT", subscription.EndpointError{RetryAfter: 2 * time.Minute, RateLimited: true, Overloaded: true}},
+		{
+			503, "Sun, 06 Nov 1994 08:51:00 GMT",
+			subscription.EndpointError{RetryAfter: 2 * time.Minute, RateLimited: true, Overloaded: true},
+		},
 		{503, "Sun, 06 Nov 1994 08:00:00 GMT", subscription.EndpointError{Overloaded: true}},
 		{502, "", subscription.EndpointError{Overloaded: true}},
 		{500, "5", subscription.EndpointError{RetryAfter: 5 * time.Second}},
@@ -35,7 +38,8 @@ func TestResponsesControlTheRate(t *testing.T) {
 			w.Header().Set("Retry-After", test.retryAfter)
 			w.WriteHeader(test.status)
 		}))
-		err := post(t.Context(), server.Client().Transport, &messages.Subscription{Url: server.URL}, &messages.OutboundEvent{Event: &messages.EventRow{}})
+		err := post(t.Context(), server.Client().Transport, &messages.Subscription{Url: server.URL},
+			&messages.OutboundEvent{Event: &messages.EventRow{}})
 		server.Close()
 		got, ok := errors.AsType[*subscription.EndpointError](err)
 		if !ok {
@@ -67,7 +71,8 @@ func TestDeadHTTP2ConnectionIsReplaced(t *testing.T) {
 			return lossyConn{near, dead}, nil
 		}
 		attempt := func() error {
-			return post(t.Context(), transport, &messages.Subscription{Url: "http://endpoint"}, &messages.OutboundEvent{Event: &messages.EventRow{}})
+			return post(t.Context(), transport, &messages.Subscription{Url: "http://endpoint"},
+				&messages.OutboundEvent{Event: &messages.EventRow{}})
 		}
 		if err := attempt(); err != nil {
 			t.Fatal(err)

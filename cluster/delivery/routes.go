@@ -51,7 +51,10 @@ type request struct {
 func (s *Service) named(serve func(context.Context, *request) (any, error)) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		query := r.URL.Query()
-		req := &request{name: normal(query.Get("name")), event: normal(query.Get("event")), decode: func(into any) error { return api.ReadJSON(w, r, into) }}
+		req := &request{
+			name: normal(query.Get("name")), event: normal(query.Get("event")),
+			decode: func(into any) error { return api.ReadJSON(w, r, into) },
+		}
 		// A new cluster reaches its feature level a moment after it is ready.
 		poll(r.Context(), func(context.Context) bool { return !finalizing(s.engine.Table()) })
 		if err := cmp.Or(checkName(req.name), checkLevel(s.engine.Table())); err != nil {
@@ -84,7 +87,8 @@ func rejected(message string) error {
 
 func checkName(name string) error {
 	if actors.ValidateKind(name) != nil {
-		return invalid("invalid subscription name %.80q: use 1 to %d of a-z, 0-9, _ and -, and start with a letter", name, actors.KindBytesMax)
+		return invalid("invalid subscription name %.80q: use 1 to %d of a-z, 0-9, _ and -, and start with a letter",
+			name, actors.KindBytesMax)
 	}
 	return nil
 }
@@ -102,7 +106,10 @@ func checkLevel(table *messages.Table) error {
 	case ring.Allows(table, ring.Level2):
 		return nil
 	case finalizing(table):
-		return &api.RouteError{Status: http.StatusServiceUnavailable, Code: apitypes.CodeNotReady, Message: "the nodes are preparing their stores for subscriptions; retry when all are up, or see 'ringmaster upgrade status'"}
+		return &api.RouteError{
+			Status: http.StatusServiceUnavailable, Code: apitypes.CodeNotReady, Message: "the nodes are preparing " +
+				"their stores for subscriptions; retry when all are up, or see 'ringmaster upgrade status'",
+		}
 	}
 	return rejected("subscriptions need a finalized upgrade: once every node runs the new version, run 'ringmaster upgrade finalize'")
 }
@@ -179,7 +186,9 @@ func (s *Service) create(ctx context.Context, r *request) (any, error) {
 		return nil, err
 	}
 	created, err := subscription.Create.Call(ctx, caller{s.engine}, subscription.CatalogKey, &messages.CreateSubscription{
-		Starts: starts, Subscription: &messages.Subscription{Name: r.name, Kind: kind, Url: address, Secret: secret, ClusterId: s.engine.Route().GetClusterId()},
+		Starts: starts, Subscription: &messages.Subscription{
+			Name: r.name, Kind: kind, Url: address, Secret: secret, ClusterId: s.engine.Route().GetClusterId(),
+		},
 	})
 	v := s.definition(created)
 	v.Secret = generated
@@ -269,7 +278,9 @@ func (s *Service) resend(ctx context.Context, r *request) (any, error) {
 }
 
 // selectEvents runs a command on the cursors that may have the request's events.
-func (s *Service) selectEvents(ctx context.Context, r *request, command actors.Command[*messages.SelectEvents, *messages.SelectedEvents], eligible string) (any, error) {
+func (s *Service) selectEvents(
+	ctx context.Context, r *request, command actors.Command[*messages.SelectEvents, *messages.SelectedEvents], eligible string,
+) (any, error) {
 	if _, err := s.find(ctx, r.name); err != nil {
 		return nil, err
 	}

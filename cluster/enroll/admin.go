@@ -123,7 +123,8 @@ func (s *Server) withoutKey() string {
 		join = info.Gossip[0]
 	}
 	if !s.Secure {
-		return "this cluster has no certificates, so it needs no join token. Start a new node with: ringmaster node --data-dir ringmaster-data --join " + join
+		return "this cluster has no certificates, so it needs no join token. " +
+			"Start a new node with: ringmaster node --data-dir ringmaster-data --join " + join
 	}
 	return manualSteps + join
 }
@@ -136,12 +137,14 @@ func (s *Server) serveCreate(_ *http.Request, body []byte) (any, error) {
 	ttl := time.Duration(m.TTLMillis) * time.Millisecond
 	switch {
 	case ttl <= 0 || ttl > ttlMax:
-		return nil, failure(http.StatusBadRequest, "invalid", "the time to live is %v; it must be positive and at most %v", ttl, apitypes.FormatDuration(ttlMax))
+		return nil, failure(http.StatusBadRequest, "invalid", "the time to live is %v; it must be positive and at most %v",
+			ttl, apitypes.FormatDuration(ttlMax))
 	case m.Uses < 1 || m.Uses > usesMax:
 		return nil, failure(http.StatusBadRequest, "invalid", "the number of uses is %d; it must be between 1 and %d", m.Uses, usesMax)
 	case !s.Open:
-		return nil, failure(http.StatusConflict, "conflict", "the nodes accept only clients with a certificate, which a new node does not have yet. "+
-			"Turn on roles: create access.yaml in the --certs-dir of each node with 'ringmaster access init', and restart the nodes")
+		return nil, failure(http.StatusConflict,
+			"conflict", "the nodes accept only clients with a certificate, which a new node does not have yet. "+
+				"Turn on roles: create access.yaml in the --certs-dir of each node with 'ringmaster access init', and restart the nodes")
 	}
 	authority, err := certs.Open(s.Dir)
 	if err != nil {

@@ -25,7 +25,9 @@ func TestTokenAdmits(t *testing.T) {
 	s := &store{dir: t.TempDir()}
 	now := time.Now()
 	token := newToken("127.0.0.1:7420", "")
-	if err := s.write(&record{ID: token.ID, SecretHash: hashOf(token.Secret), Created: now, Expires: now.Add(time.Hour), Uses: 1}); err != nil {
+	if err := s.write(&record{
+		ID: token.ID, SecretHash: hashOf(token.Secret), Created: now, Expires: now.Add(time.Hour), Uses: 1,
+	}); err != nil {
 		t.Fatal(err)
 	}
 	for _, step := range []struct {
@@ -48,7 +50,8 @@ func TestTokenAdmits(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		err := s.use(step.id, step.secret, use{KeyHash: step.key, Time: now.Add(step.at)}, func(string) (string, error) { return "n2", nil })
+		err := s.use(step.id, step.secret,
+			use{KeyHash: step.key, Time: now.Add(step.at)}, func(string) (string, error) { return "n2", nil })
 		if (err == nil) != (step.want == "") || err != nil && !strings.Contains(err.Error(), step.want) {
 			t.Errorf("%s: got %v, want %q", step.about, err, step.want)
 		}

@@ -67,7 +67,8 @@ func ReadJoined(o Options, t *Token) (*Joined, error) {
 		return nil, fmt.Errorf("%s: %w", filepath.Join(o.Dir, joinedFile), err)
 	}
 	if o.Name != "" && o.Name != j.Name {
-		return nil, fmt.Errorf("this node joined as %s, and its certificate is for that name: remove --name, or use an empty --data-dir for another node", j.Name)
+		return nil, fmt.Errorf("this node joined as %s, and its certificate is for that name: "+
+			"remove --name, or use an empty --data-dir for another node", j.Name)
 	}
 	if t.ID == j.TokenID || t.CAHash == j.CAHash {
 		return j, nil
@@ -172,7 +173,8 @@ func fetchCA(ctx context.Context, t *Token) (*x509.Certificate, error) {
 	if ca := rootWith([]byte(got.CA), t.CAHash); ca != nil {
 		return ca, nil
 	}
-	return nil, fmt.Errorf("the node at %s belongs to another cluster than the join token, or its CA was replaced since, so the token was not sent; create another one there with 'ringmaster join-token'", t.Address)
+	return nil, fmt.Errorf("the node at %s belongs to another cluster than the join token, or its CA was replaced since, "+
+		"so the token was not sent; create another one there with 'ringmaster join-token'", t.Address)
 }
 
 // rootWith returns the certificate with a hash from PEM text, or nil.
@@ -215,7 +217,8 @@ func explain(t *Token, err error) error {
 	case strings.Contains(text, "certificate required"), strings.Contains(text, "bad certificate"):
 		next = "the node accepts only clients with a certificate; create the new node's certificate with 'ringmaster certs node'"
 	case strings.Contains(text, "not "+"valid for"), strings.Contains(text, "doesn't contain any IP SANs"):
-		next = "the node's certificate lacks this address; replace it with 'ringmaster certs renew', or set --advertise to a name that it has"
+		next = "the node's certificate lacks this address; " +
+			"replace it with 'ringmaster certs renew', or set --advertise to a name that it has"
 	case strings.Contains(text, "HTTP response to HTTPS"):
 		next = "the node uses no certificates"
 	}

@@ -173,14 +173,15 @@ func (s *Server) join(r *http.Request, m *joinRequest) (*joinResponse, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	response := &joinResponse{}
-	err = s.tokens().use(m.ID, m.Secret, use{KeyHash: keyHash, Time: time.Now().UTC(), Address: r.RemoteAddr}, func(earlier string) (string, error) {
-		var err error
-		response, err = s.admit(authority, r, m, earlier)
-		if err == nil {
-			name = response.Name
-		}
-		return name, err
-	})
+	err = s.tokens().use(m.ID, m.Secret,
+		use{KeyHash: keyHash, Time: time.Now().UTC(), Address: r.RemoteAddr}, func(earlier string) (string, error) {
+			var err error
+			response, err = s.admit(authority, r, m, earlier)
+			if err == nil {
+				name = response.Name
+			}
+			return name, err
+		})
 	if rejected, is := errors.AsType[*rejection](err); is {
 		record(access.ResultRejected, rejected.error)
 		return nil, failure(http.StatusForbidden, apitypes.CodeForbidden,
@@ -214,11 +215,13 @@ func (s *Server) admit(authority *certs.Authority, r *http.Request, m *joinReque
 	if block, _ := pem.Decode(certificate); block != nil {
 		if cert, err := x509.ParseCertificate(block.Bytes); err == nil && s.revoked(cert) {
 			return nil, failure(http.StatusForbidden, apitypes.CodeForbidden,
-				"the name %s or one of its hosts is revoked in the access file; choose another --name, or remove the entry that 'ringmaster access list' shows", name)
+				"the name %s or one of its hosts is revoked in the access file; choose another --name, "+
+					"or remove the entry that 'ringmaster access list' shows", name)
 		}
 	}
 	response := &joinResponse{
-		Name: name, Certificate: string(certificate), CA: string(authority.Roots()), GossipKeys: string(gossip.FormatKeys(info.GossipKeys)), Join: info.Gossip,
+		Name: name, Certificate: string(certificate), CA: string(authority.Roots()),
+		GossipKeys: string(gossip.FormatKeys(info.GossipKeys)), Join: info.Gossip,
 	}
 	if s.Policy != nil {
 		text, _ := s.Policy.Shared()
@@ -262,7 +265,8 @@ func (s *Server) freeName(members []MemberInfo) string {
 		}
 	}
 	for i := 1; ; i++ {
-		if name := "n" + strconv.Itoa(i); !taken[name] && !s.revoked(&x509.Certificate{DNSNames: []string{name}, SerialNumber: big.NewInt(-1)}) {
+		if name := "n" + strconv.Itoa(i); !taken[name] &&
+			!s.revoked(&x509.Certificate{DNSNames: []string{name}, SerialNumber: big.NewInt(-1)}) {
 			return name
 		}
 	}
@@ -277,7 +281,8 @@ func hostsOf(ctx context.Context, members []MemberInfo, name string, hosts []str
 	for _, host := range hosts {
 		other := slices.ContainsFunc(members, func(m MemberInfo) bool {
 			at, _, _ := net.SplitHostPort(m.Address)
-			return m.Name != name && (strings.EqualFold(m.Name, host) || m.NodeID == host || m.Running && strings.EqualFold(at, host) && !onMachine(ctx, at, from))
+			return m.Name != name && (strings.EqualFold(m.Name, host) || m.NodeID == host ||
+				m.Running && strings.EqualFold(at, host) && !onMachine(ctx, at, from))
 		})
 		if !other && !strings.Contains(host, "*") {
 			allowed = append(allowed, host)

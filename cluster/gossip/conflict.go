@@ -37,8 +37,9 @@ func (g *Gossip) resolveConflicts() {
 	g.duplicates = nil
 	g.mu.Unlock()
 	for _, m := range rivals {
-		g.resolveConflict(&m, yields(&self, &m), fmt.Errorf("%w: %q belongs to node %s at %s, which started first; choose another --name for this node, %s",
-			ErrNameTaken, m.Name, m.NodeID, m.GossipAddress, self.NodeID))
+		g.resolveConflict(&m, yields(&self, &m),
+			fmt.Errorf("%w: %q belongs to node %s at %s, which started first; choose another --name for this node, %s",
+				ErrNameTaken, m.Name, m.NodeID, m.GossipAddress, self.NodeID))
 	}
 	for _, m := range doubts {
 		older := m.Boot > self.Boot || m.Boot == self.Boot && yields(&self, &m)
@@ -58,7 +59,8 @@ func (g *Gossip) resolveConflict(m *Member, yield bool, err error) {
 	g.resolved[key] = true
 	g.mu.Unlock()
 	if !yield {
-		g.config.Logger.Warn("another process uses this node's name or ID; it must stop", "peer", m.NodeID, "name", m.Name, "address", m.GossipAddress)
+		g.config.Logger.Warn("another process uses this node's name or ID; it must stop",
+			"peer", m.NodeID, "name", m.Name, "address", m.GossipAddress)
 		return
 	}
 	g.mailbox.put(notice{kind: noticeConflictError, record: record{Member: *m}, err: err})

@@ -34,7 +34,9 @@ func (g goodbye) Name() string { return g.name }
 // newGoodbyes returns the queue of announcements that this node passes on. Each is sent
 // as often as the largest cluster needs, because they are rare and small.
 func newGoodbyes(membersMax int) *memberlist.TransmitLimitedQueue {
-	return &memberlist.TransmitLimitedQueue{NumNodes: func() int { return membersMax }, RetransmitMult: memberlist.DefaultLANConfig().RetransmitMult}
+	return &memberlist.TransmitLimitedQueue{
+		NumNodes: func() int { return membersMax }, RetransmitMult: memberlist.DefaultLANConfig().RetransmitMult,
+	}
 }
 
 // encodeDepartures encodes departures for a full synchronization.

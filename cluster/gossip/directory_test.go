@@ -115,7 +115,10 @@ func TestClockDifference(t *testing.T) {
 		ahead, want time.Duration
 		known       bool
 	}{
-		{time.Minute, 0, false}, {time.Millisecond, time.Millisecond, true}, {time.Minute, time.Millisecond, true}, {time.Minute, time.Minute, true},
+		{time.Minute, 0, false},
+		{time.Millisecond, time.Millisecond, true},
+		{time.Minute, time.Millisecond, true},
+		{time.Minute, time.Minute, true},
 	} {
 		d.answered(notice{record: member("a", 1), ahead: &step.ahead})
 		if m := d.members["a"]; m.ClockAhead != step.want || m.ClockKnown != step.known {

@@ -47,7 +47,9 @@ func FuzzMeta(f *testing.F) {
 // FuzzStreamHello decodes the first bytes of unknown nodes' streams.
 func FuzzStreamHello(f *testing.F) {
 	var b bytes.Buffer
-	if err := writeMessage(&b, &messages.GossipHello{Protocol: 1, Instance: make([]byte, instanceSize), Nonce: make([]byte, nonceSize), Proof: []byte("p")}); err != nil {
+	if err := writeMessage(&b, &messages.GossipHello{
+		Protocol: 1, Instance: make([]byte, instanceSize), Nonce: make([]byte, nonceSize), Proof: []byte("p"),
+	}); err != nil {
 		f.Fatal(err)
 	}
 	f.Add(b.Bytes())

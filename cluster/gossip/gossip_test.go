@@ -179,7 +179,8 @@ func TestOtherClusterIsRefused(t *testing.T) {
 	n2.cluster.Store("c2")
 	n2.start(t, c)
 	e := n2.awaitKind(t, Trouble, "")
-	if !errors.Is(e.Err, ErrOtherCluster) || !strings.Contains(e.Err.Error(), "cluster c1") || !strings.Contains(e.Err.Error(), n1.Address()) {
+	if !errors.Is(e.Err, ErrOtherCluster) || !strings.Contains(e.Err.Error(), "cluster c1") ||
+		!strings.Contains(e.Err.Error(), n1.Address()) {
 		t.Errorf("error %v", e.Err)
 	}
 	// Nor through a third node without a cluster.
@@ -309,7 +310,9 @@ func TestConfigErrors(t *testing.T) {
 // Invalid streams are refused and have no effect.
 func TestInvalidStreams(t *testing.T) {
 	n1 := startNode(t, "n1")
-	for _, garbage := range []string{"GET / HTTP/1.1\r\n\r\n", "RMGO\xff\xff", "RMGO\x00\x03\xff\xff\xff", "RMGO\x00\x00", strings.Repeat("\x00", 100)} {
+	for _, garbage := range []string{
+		"GET / HTTP/1.1\r\n\r\n", "RMGO\xff\xff", "RMGO\x00\x03\xff\xff\xff", "RMGO\x00\x00", strings.Repeat("\x00", 100),
+	} {
 		conn, err := net.Dial("tcp", n1.Address())
 		if err != nil {
 			t.Fatal(err)

@@ -142,7 +142,8 @@ func (s *streams) check(h *messages.GossipHello) (*messages.GossipVerdict, error
 		return verdict(messages.GossipVerdictCode_GOSSIP_VERDICT_CODE_KEY, ErrKeyMismatch, s.keyReason(h))
 	case ours != "" && h.GetClusterId() != "" && h.GetClusterId() != ours:
 		return verdict(messages.GossipVerdictCode_GOSSIP_VERDICT_CODE_CLUSTER, ErrOtherCluster,
-			fmt.Sprintf("it belongs to cluster %s, and the joining node to cluster %.64s; check --join, or start the joining node with an empty data directory", ours, h.GetClusterId()))
+			fmt.Sprintf("it belongs to cluster %s, and the joining node to cluster %.64s; check --join, "+
+				"or start the joining node with an empty data directory", ours, h.GetClusterId()))
 	}
 	return &messages.GossipVerdict{Code: messages.GossipVerdictCode_GOSSIP_VERDICT_CODE_WELCOME}, nil
 }

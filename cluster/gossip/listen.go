@@ -48,7 +48,8 @@ func listen(bind string, logger logLogger) (*memberlist.NetTransport, error) {
 	}
 	// memberlist returns the cause as text only.
 	if strings.Contains(err.Error(), "address already in use") {
-		return nil, fmt.Errorf("%w on %s: another process uses this address (TCP or UDP); stop it or choose another one with --gossip-listen: %w", ErrListen, bind, syscall.EADDRINUSE)
+		return nil, fmt.Errorf("%w on %s: another process uses this address (TCP or UDP); "+
+			"stop it or choose another one with --gossip-listen: %w", ErrListen, bind, syscall.EADDRINUSE)
 	}
 	return nil, fmt.Errorf("%w on %s: choose another address with --gossip-listen: %w", ErrListen, bind, err)
 }

@@ -36,7 +36,8 @@ func encodeMeta(r record) ([]byte, error) {
 		return nil, fmt.Errorf("encode the node's gossip record: %w", err)
 	}
 	if len(b) > memberlist.MetaMaxSize {
-		return nil, fmt.Errorf("the node's gossip record has %d bytes, the limit is %d: shorten its name, zone, version or addresses", len(b), memberlist.MetaMaxSize)
+		return nil, fmt.Errorf("the node's gossip record has %d bytes, the limit is %d: shorten its name, zone, version or addresses",
+			len(b), memberlist.MetaMaxSize)
 	}
 	return b, nil
 }

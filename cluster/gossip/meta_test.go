@@ -13,8 +13,18 @@ import (
 func TestMetaRoundTrip(t *testing.T) {
 	long := strings.Repeat("x", identityMax)
 	for _, r := range []record{
-		{Member: Member{NodeID: "id", Name: "n1", Boot: 7, ClusterID: "c", Zone: "z", Version: "v1", Weight: 3, Level: 1, Expect: 3, PeerAddress: "h:1"}, leaving: true},
-		{Member: Member{NodeID: long, Name: long, Boot: 1 << 40, ClusterID: strings.Repeat("c", 32), Zone: "z", Level: 9, PeerAddress: "192.168.100.200:65535"}},
+		{
+			Member: Member{
+				NodeID: "id", Name: "n1", Boot: 7, ClusterID: "c", Zone: "z",
+				Version: "v1", Weight: 3, Level: 1, Expect: 3, PeerAddress: "h:1",
+			}, leaving: true,
+		},
+		{
+			Member: Member{
+				NodeID: long, Name: long, Boot: 1 << 40, ClusterID: strings.Repeat("c", 32),
+				Zone: "z", Level: 9, PeerAddress: "192.168.100.200:65535",
+			},
+		},
 	} {
 		b, err := encodeMeta(r)
 		if err != nil {

@@ -113,6 +113,7 @@ func (g *Gossip) log(e Event) {
 	case MemberFailed:
 		g.config.Logger.Warn("member failed", "peer", m.NodeID, "name", m.Name, "boot", m.Boot, "address", m.GossipAddress)
 	default:
-		g.config.Logger.Info("member changed", "event", e.Kind.String(), "peer", m.NodeID, "name", m.Name, "boot", m.Boot, "address", m.GossipAddress)
+		g.config.Logger.Info("member changed",
+			"event", e.Kind.String(), "peer", m.NodeID, "name", m.Name, "boot", m.Boot, "address", m.GossipAddress)
 	}
 }

@@ -90,7 +90,12 @@ func TestNeededAddresses(t *testing.T) {
 		found, here, want []string
 	}{
 		{"nobody is here", []string{"127.0.0.2:1", "[::1]:1"}, nil, []string{"127.0.0.2:1", "[::1]:1"}},
-		{"one of three nodes", []string{"127.0.0.2:1", "127.0.0.3:1", "127.0.0.4:1"}, []string{"127.0.0.3:1"}, []string{"127.0.0.2:1", "127.0.0.4:1"}},
+		{
+			"one of three nodes",
+			[]string{"127.0.0.2:1", "127.0.0.3:1", "127.0.0.4:1"},
+			[]string{"127.0.0.3:1"},
+			[]string{"127.0.0.2:1", "127.0.0.4:1"},
+		},
 		{"both addresses of a node", []string{"[::1]:1", "127.0.0.1:1"}, []string{"127.0.0.1:1"}, nil},
 		{"IPv6 nodes", []string{"127.0.0.1:1", "[::1]:1", "[::2]:1"}, []string{"[::1]:1"}, []string{"[::2]:1"}},
 	} {

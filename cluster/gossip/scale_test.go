@@ -195,7 +195,8 @@ func report(t *testing.T, f figures) {
 	t.Logf("  simultaneous start: %.2f s; per node %.0f packets (%.0f kB) and %.0f kB in %.1f streams", f.form.Seconds(),
 		each(f.formed.packets), each(f.formed.packetBytes)/1e3, each(f.formed.streamBytes)/1e3, each(f.formed.streams))
 	t.Logf("  one joins: %.2f s, %.1f packets per node", f.join.Seconds(), each(f.joined.packets))
-	t.Logf("  one leaves: %.2f s, known to nine tenths after %.2f s; one dies: %.2f s", f.leave.Seconds(), f.leaveMost.Seconds(), f.death.Seconds())
+	t.Logf("  one leaves: %.2f s, known to nine tenths after %.2f s; one dies: %.2f s",
+		f.leave.Seconds(), f.leaveMost.Seconds(), f.death.Seconds())
 	t.Logf("  %d join at once: %.2f s, %.0f packets (%.0f kB) per node", f.joiners, f.joinMany.Seconds(),
 		each(f.joinedMany.packets), each(f.joinedMany.packetBytes)/1e3)
 	t.Logf("  %d kB of memory per node; %d packets lost in full queues", f.memory/1e3,

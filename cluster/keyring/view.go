@@ -126,7 +126,10 @@ func conflict(format string, args ...any) error {
 }
 
 func notFound(id string, members []Member) error {
-	return &api.RouteError{Status: http.StatusNotFound, Code: "not_found", Message: fmt.Sprintf("no member has key %s; they have %s", id, strings.Join(keysOf(members), ", "))}
+	return &api.RouteError{
+		Status: http.StatusNotFound, Code: "not_found",
+		Message: fmt.Sprintf("no member has key %s; they have %s", id, strings.Join(keysOf(members), ", ")),
+	}
 }
 
 // keysOf returns the IDs of all keys, sorted.
@@ -193,16 +196,20 @@ func summary(members []Member) (complete bool, message string) {
 			}
 		}
 		if len(without) > 0 {
-			return false, fmt.Sprintf("%s: no key %s. To add it: ringmaster keyring add %s. To remove it from the others: ringmaster keyring remove %s",
+			return false, fmt.Sprintf("%s: no key %s. To add it: ringmaster keyring add %s. "+
+				"To remove it from the others: ringmaster keyring remove %s",
 				strings.Join(without, ", "), id, id, id)
 		}
 	}
 	if len(encrypting) > 1 {
-		return false, fmt.Sprintf("the members encrypt with different keys: %s. Choose one with 'ringmaster keyring use'", strings.Join(encrypting, ", "))
+		return false, fmt.Sprintf("the members encrypt with different keys: %s. Choose one with 'ringmaster keyring use'",
+			strings.Join(encrypting, ", "))
 	}
 	for _, id := range keysOf(members) {
 		if id != encrypting[0] {
-			return true, fmt.Sprintf("key %s does not encrypt. To use it: ringmaster keyring use %s. To remove it: ringmaster keyring remove %s", id, id, id)
+			return true, fmt.Sprintf(
+				"key %s does not encrypt. To use it: ringmaster keyring use %s. To remove it: ringmaster keyring remove %s", id, id, id,
+			)
 		}
 	}
 	return true, "all members use the same key"

@@ -41,7 +41,9 @@ func (s *stage) film(c *sim.Client) {
 // snapshot describes the cluster now.
 func (s *stage) snapshot() overview.Snapshot {
 	t := s.w.Table()
-	status := &operator.ClusterStatus{Epoch: t.GetEpoch(), PartitionCount: int(t.GetPartitionCount()), ReplicationFactor: int(t.GetReplicationFactor())}
+	status := &operator.ClusterStatus{
+		Epoch: t.GetEpoch(), PartitionCount: int(t.GetPartitionCount()), ReplicationFactor: int(t.GetReplicationFactor()),
+	}
 	p := overview.Snapshot{
 		Time: start.Add(s.w.Now()).Truncate(time.Millisecond),
 		Cluster: &overview.Cluster{

@@ -155,7 +155,9 @@ func (p *Player) view(at time.Duration, paused bool) *view {
 	for i+1 < len(frames) && frames[i+1].At <= at {
 		i++
 	}
-	v := &view{Snapshot: frames[i].Snapshot, Lab: story{Name: p.lab.Name, Title: p.lab.Title, Seed: p.seed, Steps: []storyStep{}, Paused: paused}}
+	v := &view{
+		Snapshot: frames[i].Snapshot, Lab: story{Name: p.lab.Name, Title: p.lab.Title, Seed: p.seed, Steps: []storyStep{}, Paused: paused},
+	}
 	v.Seq = uint64(i + 1)
 	for _, f := range frames[:i+1] {
 		v.LoadHistory = append(v.LoadHistory, *f.Snapshot.Load)

@@ -82,7 +82,9 @@ func hashing(s *stage) {
 
 	before = s.homes()
 	s.say("%s is drained of its %d partitions and leaves", name(1), len(s.at(before, 1)))
-	if err := s.w.Client().Ring("Stand", &messages.StandRequest{Node: s.w.NodeID(1), State: messages.StandingState_STANDING_STATE_LEAVING, Reason: "requested by the lab"}); err != nil {
+	if err := s.w.Client().Ring("Stand", &messages.StandRequest{
+		Node: s.w.NodeID(1), State: messages.StandingState_STANDING_STATE_LEAVING, Reason: "requested by the lab",
+	}); err != nil {
 		s.say("the ring owner rejects it: %v", err)
 	}
 	s.until(func() bool { return len(s.at(s.homes(), 1)) == 0 })

@@ -42,7 +42,8 @@ func (o *Operator) AbortRestore(ctx context.Context) (*AbortedRestore, error) {
 	}
 	// A member of an older version takes this for the end of the restore. That is correct
 	// here, since nothing is restored.
-	if err := r.updateTable(ctx, &messages.RestoreRequest{Backup: out.Backup, Abort: true, Done: true}, &messages.RingChange{}); err != nil {
+	if err := r.updateTable(ctx, &messages.RestoreRequest{Backup: out.Backup, Abort: true, Done: true},
+		&messages.RingChange{}); err != nil {
 		return nil, err
 	}
 	return out, r.awaitService(ctx, int(table.GetPartitionCount()))
@@ -67,7 +68,9 @@ func (r *restore) findPartial(ctx context.Context, table *messages.Table, backup
 // empty makes partitions delete their data of a backup. It records the abort in the ring's
 // table first: from then on the restore cannot be completed, so no client can read data
 // that is being deleted.
-func (r *restore) empty(ctx context.Context, table *messages.Table, out *AbortedRestore, partial map[uint64]*messages.RestoreProgress) error {
+func (r *restore) empty(
+	ctx context.Context, table *messages.Table, out *AbortedRestore, partial map[uint64]*messages.RestoreProgress,
+) error {
 	change := &messages.RingChange{}
 	if table.GetRestoring() != 0 {
 		if err := r.updateTable(ctx, &messages.RestoreRequest{Backup: out.Backup, Abort: true}, change); err != nil {

@@ -15,7 +15,8 @@ import (
 func (c *ClusterStatus) alerts(views map[string]*apitypes.Status) []apitypes.Alert {
 	alerts := c.blockedAlerts()
 	if c.health != nil && c.health.Backlog != nil {
-		alerts = slices.Concat(alerts, backlogAlerts(c.health.Backlog), refusedKindAlerts(c.health.Backlog, views), timeAlerts(c.health.Backlog))
+		alerts = slices.Concat(alerts, backlogAlerts(c.health.Backlog),
+			refusedKindAlerts(c.health.Backlog, views), timeAlerts(c.health.Backlog))
 	}
 	alerts = append(alerts, joinAlerts(c.Joining)...)
 	for _, id := range slices.Sorted(maps.Keys(views)) {
@@ -59,7 +60,9 @@ func (c *ClusterStatus) blockedAlerts() []apitypes.Alert {
 			counts[cause{p.Master, p.Blocked}]++
 		}
 	}
-	if i := slices.IndexFunc(c.OpenStates, func(s apitypes.OpenState) bool { return s.Kind == apitypes.OpenRestore }); i >= 0 && len(counts) > 0 {
+	if i := slices.IndexFunc(c.OpenStates, func(s apitypes.OpenState) bool {
+		return s.Kind == apitypes.OpenRestore
+	}); i >= 0 && len(counts) > 0 {
 		return []apitypes.Alert{{
 			Name: "partitions_blocked", FailsCalls: true, Message: "partitions can't serve calls: a restore is not complete",
 			Fix: "wait for it; if it was interrupted, run '" + strings.Join(c.OpenStates[i].EndedBy, "' or '") + "'",
@@ -68,8 +71,9 @@ func (c *ClusterStatus) blockedAlerts() []apitypes.Alert {
 	var alerts []apitypes.Alert
 	for k, n := range counts {
 		alerts = append(alerts, apitypes.Alert{
-			Name: "partitions_blocked", FailsCalls: true, Message: fmt.Sprintf("%s on %s can't serve calls: %s", english.Count(n, "partition"), k.master, k.why),
-			Fix: "see 'ringmaster partitions' and the log of " + k.master,
+			Name: "partitions_blocked", FailsCalls: true,
+			Message: fmt.Sprintf("%s on %s can't serve calls: %s", english.Count(n, "partition"), k.master, k.why),
+			Fix:     "see 'ringmaster partitions' and the log of " + k.master,
 		})
 	}
 	return alerts
@@ -81,7 +85,8 @@ func backlogAlerts(b *apitypes.Backlog) []apitypes.Alert {
 	for _, n := range b.Newer {
 		alerts = append(alerts, apitypes.Alert{
 			Name: "newer_actors", FailsCalls: true,
-			Message: fmt.Sprintf("kind %s: version %d wrote %s, but nodes run version %d; calls to them fail, and their timers, sends and tasks wait",
+			Message: fmt.Sprintf("kind %s: version %d wrote %s, but nodes run version %d; "+
+				"calls to them fail, and their timers, sends and tasks wait",
 				n.Kind, n.WrittenVersion, english.Count(n.Count, "actor"), n.RunningVersion),
 			Fix: fmt.Sprintf("deploy a program with version %d or later of %s", n.WrittenVersion, n.Kind),
 		})
@@ -94,21 +99,24 @@ func backlogAlerts(b *apitypes.Backlog) []apitypes.Alert {
 	}
 	if len(failing) > 0 {
 		alerts = append(alerts, apitypes.Alert{
-			Name: "failing_work", Message: fmt.Sprintf("failing work: %s (%s)", strings.Join(failing, ", "), strings.Join(b.FailingKinds, ", ")),
-			Fix: "list, retry or discard it: ringmaster failing",
+			Name:    "failing_work",
+			Message: fmt.Sprintf("failing work: %s (%s)", strings.Join(failing, ", "), strings.Join(b.FailingKinds, ", ")),
+			Fix:     "list, retry or discard it: ringmaster failing",
 		})
 	}
 	const fix = "look for failing work ('ringmaster failing'), slow handlers and missing masters"
 	if b.OverdueTimers > 0 {
 		alerts = append(alerts, apitypes.Alert{
 			Name: "overdue_timers", Fix: fix,
-			Message: fmt.Sprintf("%s overdue by more than 30 s (%s)", english.Count(b.OverdueTimers, "timer"), strings.Join(b.OverdueKinds, ", ")),
+			Message: fmt.Sprintf("%s overdue by more than 30 s (%s)",
+				english.Count(b.OverdueTimers, "timer"), strings.Join(b.OverdueKinds, ", ")),
 		})
 	}
 	if b.StalledSends > 0 {
 		alerts = append(alerts, apitypes.Alert{
 			Name: "stalled_sends", Fix: fix,
-			Message: fmt.Sprintf("%s stalled for more than 30 s (to %s)", english.Count(b.StalledSends, "send"), strings.Join(b.StalledKinds, ", ")),
+			Message: fmt.Sprintf("%s stalled for more than 30 s (to %s)",
+				english.Count(b.StalledSends, "send"), strings.Join(b.StalledKinds, ", ")),
 		})
 	}
 	return alerts

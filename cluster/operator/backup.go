@@ -100,7 +100,8 @@ func (o *Operator) backup(ctx context.Context, cfg BackupConfig, w *backup.Write
 			// Another attempt would pause the masters again and fail again.
 			return nil, fmt.Errorf("the backup failed: %w", unwritable)
 		}
-		if e, ok := errors.AsType[*NodeError](err); ok && (e.Problem.Code == apitypes.CodeForbidden || e.Problem.Code == apitypes.CodeUnauthenticated) {
+		if e, ok := errors.AsType[*NodeError](err); ok &&
+			(e.Problem.Code == apitypes.CodeForbidden || e.Problem.Code == apitypes.CodeUnauthenticated) {
 			return nil, err
 		}
 		if attempt >= cfg.Attempts || ctx.Err() != nil {
@@ -148,7 +149,8 @@ func (o *Operator) backupOnce(ctx context.Context, cfg BackupConfig, w *backup.W
 	s := &snapshot{id: randomID(), kinds: kinds.Kinds, programs: o.programs(ctx, t), topology: t, masters: masters, attempts: attempt}
 	err = o.take(ctx, cfg, s)
 	if err == nil {
-		o.Say("paused %d partitions on %d nodes for %.1f ms; reading the data", len(t.status.Partitions)-len(t.status.LostPartitions), len(masters), float64(s.paused.Microseconds())/1000)
+		o.Say("paused %d partitions on %d nodes for %.1f ms; reading the data",
+			len(t.status.Partitions)-len(t.status.LostPartitions), len(masters), float64(s.paused.Microseconds())/1000)
 		var m *messages.BackupManifest
 		m, err = o.read(ctx, cfg, s, w)
 		if err == nil {
@@ -181,12 +183,13 @@ func (o *Operator) take(ctx context.Context, cfg BackupConfig, s *snapshot) erro
 	// One failure is enough to fail the attempt: the others need not stay paused.
 	pausing, cancelPause := context.WithCancel(ctx)
 	defer cancelPause()
-	paused, err := o.eachMaster(pausing, cancelPause, s, func(ctx context.Context, address string, partitions []uint64) (*messages.BackupHeld, error) {
-		response := &messages.BackupHeld{}
-		return response, o.call(ctx, http.MethodPost, address, path, &messages.BackupHold{
-			Id: s.id, Partitions: partitions, HoldMs: uint32(cfg.HoldMax.Milliseconds()),
-		}, response)
-	})
+	paused, err := o.eachMaster(pausing, cancelPause,
+		s, func(ctx context.Context, address string, partitions []uint64) (*messages.BackupHeld, error) {
+			response := &messages.BackupHeld{}
+			return response, o.call(ctx, http.MethodPost, address, path, &messages.BackupHold{
+				Id: s.id, Partitions: partitions, HoldMs: uint32(cfg.HoldMax.Milliseconds()),
+			}, response)
+		})
 	if err == nil && paused != wanted {
 		err = fmt.Errorf("only %d of %d partitions paused", paused, wanted)
 	}
@@ -194,10 +197,12 @@ func (o *Operator) take(ctx context.Context, cfg BackupConfig, s *snapshot) erro
 	// Release the masters even if the context has ended.
 	releasing, cancel := context.WithTimeout(context.WithoutCancel(ctx), requestTimeout)
 	defer cancel()
-	released, releaseErr := o.eachMaster(releasing, func() {}, s, func(ctx context.Context, address string, partitions []uint64) (*messages.BackupHeld, error) {
-		response := &messages.BackupHeld{}
-		return response, o.call(ctx, http.MethodPost, address, apitypes.BackupReleasePath, &messages.BackupRelease{Id: s.id, Partitions: partitions}, response)
-	})
+	released, releaseErr := o.eachMaster(releasing, func() {},
+		s, func(ctx context.Context, address string, partitions []uint64) (*messages.BackupHeld, error) {
+			response := &messages.BackupHeld{}
+			return response, o.call(ctx, http.MethodPost, address, apitypes.BackupReleasePath,
+				&messages.BackupRelease{Id: s.id, Partitions: partitions}, response)
+		})
 	s.paused = time.Since(begin)
 	switch {
 	case err != nil:
@@ -212,7 +217,9 @@ func (o *Operator) take(ctx context.Context, cfg BackupConfig, s *snapshot) erro
 
 // eachMaster sends a request to all nodes with masters at the same time, and returns the
 // number of partitions without a problem. It calls fail at the first problem.
-func (o *Operator) eachMaster(ctx context.Context, fail func(), s *snapshot, send func(context.Context, string, []uint64) (*messages.BackupHeld, error)) (int, error) {
+func (o *Operator) eachMaster(
+	ctx context.Context, fail func(), s *snapshot, send func(context.Context, string, []uint64) (*messages.BackupHeld, error),
+) (int, error) {
 	var mu sync.Mutex
 	var wait sync.WaitGroup
 	good := 0
@@ -254,6 +261,7 @@ func (o *Operator) discard(s *snapshot) {
 	defer cancel()
 	// A node that cannot be reached deletes it a little later by itself.
 	_, _ = o.eachMaster(ctx, func() {}, s, func(ctx context.Context, address string, _ []uint64) (*messages.BackupHeld, error) {
-		return &messages.BackupHeld{}, o.call(ctx, http.MethodPost, address, apitypes.BackupReleasePath, &messages.BackupRelease{Id: s.id, Discard: true}, &messages.BackupHeld{})
+		return &messages.BackupHeld{}, o.call(ctx, http.MethodPost, address, apitypes.BackupReleasePath,
+			&messages.BackupRelease{Id: s.id, Discard: true}, &messages.BackupHeld{})
 	})
 }

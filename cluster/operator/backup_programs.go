@@ -22,7 +22,9 @@ const describeTimeout = 5 * time.Second
 // programs asks the nodes that are up for their programs, and returns each different answer once.
 // A backup is complete without them, so a failure only becomes the problem of an entry.
 func (o *Operator) programs(ctx context.Context, t *topology) (distinct []*messages.ProgramDescription) {
-	members := slices.DeleteFunc(slices.Clone(t.status.Members), func(m apitypes.MemberStatus) bool { return !m.Self && !m.Linked && m.State != "alive" })
+	members := slices.DeleteFunc(slices.Clone(t.status.Members), func(m apitypes.MemberStatus) bool {
+		return !m.Self && !m.Linked && m.State != "alive"
+	})
 	slices.SortFunc(members, func(a, b apitypes.MemberStatus) int { return strings.Compare(a.Name, b.Name) })
 	answers := make([]*messages.ProgramDescription, len(members))
 	var wait sync.WaitGroup

@@ -26,8 +26,9 @@ func refusedKindAlerts(b *apitypes.Backlog, views map[string]*apitypes.Status) [
 		}
 		alerts = append(alerts, apitypes.Alert{
 			Name: "kind_refused", FailsCalls: true,
-			Message: fmt.Sprintf("masters refuse calls to kind %s: the nodes run different programs, and the kind is missing%s", kind, where),
-			Fix:     "run the same program on all nodes; if a deploy is in progress, continue it",
+			Message: fmt.Sprintf("masters refuse calls to kind %s: the nodes run different programs, and the kind is missing%s",
+				kind, where),
+			Fix: "run the same program on all nodes; if a deploy is in progress, continue it",
 		})
 	}
 	return alerts
@@ -62,7 +63,8 @@ func timeAlerts(b *apitypes.Backlog) []apitypes.Alert {
 // joinAlerts reports the nodes that have waited for too long to be registered or for replicas.
 func joinAlerts(nodes []apitypes.JoiningNode) []apitypes.Alert {
 	var alerts []apitypes.Alert
-	for _, line := range apitypes.DescribeJoining(slices.DeleteFunc(slices.Clone(nodes), func(n apitypes.JoiningNode) bool { return !n.Stalled })) {
+	for _, line := range apitypes.DescribeJoining(slices.DeleteFunc(slices.Clone(nodes),
+		func(n apitypes.JoiningNode) bool { return !n.Stalled })) {
 		alerts = append(alerts, apitypes.Alert{
 			Name: "join_stalled", Degrades: true, Message: line,
 			Fix: "see 'ringmaster rebalance status', and check the load and the logs of the new nodes and the ring owner",

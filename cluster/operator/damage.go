@@ -36,14 +36,16 @@ func damageAlert(node string, d *apitypes.Damage) apitypes.Alert {
 	switch {
 	case d.Lost > 0:
 		state = fmt.Sprintf("no replica has a good copy of %d", d.Lost)
-		fix = "restore each damaged actor ('ringmaster actor restore') or delete it ('ringmaster actor delete'), and keep all data directories; " +
+		fix = "restore each damaged actor ('ringmaster actor restore') or delete it ('ringmaster actor delete'), " +
+			"and keep all data directories; " +
 			"for other data see 'ringmaster explain RM-0108'"
 	case d.Unrepaired > 0:
 		state = fmt.Sprintf("no other replica has supplied %d yet", d.Unrepaired)
 		fix = "start all nodes with their data directories and the same release, so that they can repair each other; " +
 			"if a node is gone for good, restore or delete the damaged actors"
 	case d.NodeRecords:
-		state, fix = "the node must be replaced", "keep its data directory, and replace one node at a time; see 'ringmaster explain RM-0108'"
+		state, fix = "the node must be replaced",
+			"keep its data directory, and replace one node at a time; see 'ringmaster explain RM-0108'"
 	}
 	examples := strings.Join(d.Examples, ", ")
 	if d.Count > len(d.Examples) {

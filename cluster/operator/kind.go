@@ -40,7 +40,8 @@ func (o *Operator) ReadKind(ctx context.Context, kind string, cfg BackupConfig, 
 			return at, own.error
 		}
 		e, _ := errors.AsType[*NodeError](err)
-		if err == nil || attempt >= cfg.Attempts || ctx.Err() != nil || e != nil && (e.Problem.Code == apitypes.CodeForbidden || e.Problem.Code == apitypes.CodeUnauthenticated) {
+		if err == nil || attempt >= cfg.Attempts || ctx.Err() != nil ||
+			e != nil && (e.Problem.Code == apitypes.CodeForbidden || e.Problem.Code == apitypes.CodeUnauthenticated) {
 			return at, err
 		}
 		o.Say("attempt %d failed: %v; retrying", attempt, err)

@@ -68,7 +68,8 @@ const behindMin = 1000
 // mergePartition combines what the nodes report about a partition.
 func mergePartition(seen *apitypes.PartitionStatus, views map[string]*apitypes.Status, up map[string]bool) Partition {
 	p := Partition{
-		ID: seen.ID, Group: seen.Group, Term: seen.Term, Replicas: []Replica{}, Target: seen.Target, MoveReason: seen.MoveReason, MoveSince: seen.MoveSince,
+		ID: seen.ID, Group: seen.Group, Term: seen.Term, Replicas: []Replica{},
+		Target: seen.Target, MoveReason: seen.MoveReason, MoveSince: seen.MoveSince,
 		Voters: seen.Replicas,
 	}
 	if up[seen.Master] {

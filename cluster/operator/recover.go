@@ -80,7 +80,8 @@ func (o *Operator) recoverReplica(ctx context.Context, p *RecoverPlan, r *Partit
 	if response.GetProblem() != "" {
 		return errors.New(response.GetProblem())
 	}
-	o.Say("recovered %s from the replica on %s, up to entry %d", ring.Describe(p.Table, r.Partition), ring.NameOf(p.Table, best.GetNodeId()), best.GetLastIndex())
+	o.Say("recovered %s from the replica on %s, up to entry %d",
+		ring.Describe(p.Table, r.Partition), ring.NameOf(p.Table, best.GetNodeId()), best.GetLastIndex())
 	return nil
 }
 

@@ -160,7 +160,8 @@ func (p *RecoverPlan) findLost(answered map[string]*messages.CopyReports) {
 		p.Lost = append(p.Lost, LostNode{m.GetNodeId(), m.GetName()})
 		for _, r := range answered {
 			if slices.Contains(r.GetReachable(), m.GetNodeId()) {
-				p.Obstacles = append(p.Obstacles, fmt.Sprintf("%s did not answer this command, but %s is connected to it, so it is not lost; add it to --addr", m.GetName(), r.GetName()))
+				p.Obstacles = append(p.Obstacles, fmt.Sprintf("%s did not answer this command, "+
+					"but %s is connected to it, so it is not lost; add it to --addr", m.GetName(), r.GetName()))
 			}
 		}
 	}
@@ -173,7 +174,8 @@ func (p *RecoverPlan) findPartitions(answered map[string]*messages.CopyReports) 
 		r := PartitionRecovery{Partition: a.GetPartition()}
 		for _, n := range answered {
 			for _, c := range n.GetCopies() {
-				if c.GetPartition() <= a.GetPartition() && a.GetPartition() <= c.GetPartition()+uint64(c.GetOthers()) && c.GetApplied() > 0 {
+				if c.GetPartition() <= a.GetPartition() &&
+					a.GetPartition() <= c.GetPartition()+uint64(c.GetOthers()) && c.GetApplied() > 0 {
 					r.Copies = append(r.Copies, c)
 				}
 			}
@@ -182,15 +184,19 @@ func (p *RecoverPlan) findPartitions(answered map[string]*messages.CopyReports) 
 		for _, c := range r.Copies {
 			r.Names = append(r.Names, ring.NameOf(p.Table, c.GetNodeId()))
 		}
-		r.Done = len(r.Copies) > 0 && r.Best().GetTableEpoch() > p.Table.GetEpoch() && len(r.Best().GetVoters()) == 1 && len(r.Best().GetOutgoing()) == 0
+		r.Done = len(r.Copies) > 0 && r.Best().GetTableEpoch() > p.Table.GetEpoch() &&
+			len(r.Best().GetVoters()) == 1 && len(r.Best().GetOutgoing()) == 0
 		if a.GetPartition() == ring.SystemPartition && len(r.Copies) == 0 {
-			p.Obstacles = append(p.Obstacles, "no replica of the system partition, 0, is left, and recovery needs one; restart one of its nodes, or restore a backup into a new cluster")
+			p.Obstacles = append(p.Obstacles, "no replica of the system partition, 0, is left, "+
+				"and recovery needs one; restart one of its nodes, or restore a backup into a new cluster")
 		}
 		if r.Done || !hasMajority(r.Copies) {
 			r.Voters = p.voters(a, &r)
 			for i, c := range r.Copies {
 				if !r.Done && c.GetMaster() != 0 && !a.GetShared() {
-					p.Obstacles = append(p.Obstacles, fmt.Sprintf("%s still follows a master of partition %d; wait a few seconds and make a new plan", r.Names[i], r.Partition))
+					p.Obstacles = append(p.Obstacles, fmt.Sprintf(
+						"%s still follows a master of partition %d; wait a few seconds and make a new plan", r.Names[i], r.Partition,
+					))
 				}
 			}
 			p.checkMissedSplit(&r)

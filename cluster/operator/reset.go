@@ -64,7 +64,8 @@ func (o *Operator) Reset(ctx context.Context, confirm string) (*RecoverPlan, err
 		if err != nil {
 			return p, fmt.Errorf("reset %s: %w\nthe reset is incomplete; make a new plan and continue", ring.Describe(p.Table, first), err)
 		}
-		record.Assignments = append(record.Assignments, &messages.Assignment{Partition: first, Replicas: []*messages.ReplicaAddress{replica}})
+		record.Assignments = append(record.Assignments,
+			&messages.Assignment{Partition: first, Replicas: []*messages.ReplicaAddress{replica}})
 	}
 	return p, o.updateTable(ctx, p, record)
 }
@@ -98,7 +99,9 @@ func (o *Operator) receivers(ctx context.Context, p *RecoverPlan) (map[uint64][]
 
 // createEmpty creates the first replica of a lost group, on the eligible member with the fewest replicas. A
 // member is not eligible if it was the destination of a move, or runs an older program.
-func (o *Operator) createEmpty(ctx context.Context, p *RecoverPlan, first, id uint64, receivers map[uint64][]uint64) (*messages.ReplicaAddress, error) {
+func (o *Operator) createEmpty(
+	ctx context.Context, p *RecoverPlan, first, id uint64, receivers map[uint64][]uint64,
+) (*messages.ReplicaAddress, error) {
 	m := &messages.RecoverCopy{
 		ClusterId: p.ClusterID, Partition: first, ReplicaId: id, Epoch: p.epoch, Empty: &messages.EmptyGroup{Time: time.Now().UnixNano()},
 	}
@@ -108,7 +111,9 @@ func (o *Operator) createEmpty(ctx context.Context, p *RecoverPlan, first, id ui
 		}
 	}
 	load := func(node string) int { return len(ring.PartitionsOn(p.Table, node)) }
-	nodes := slices.SortedFunc(maps.Keys(p.addresses), func(a, b string) int { return cmp.Or(cmp.Compare(load(a), load(b)), cmp.Compare(a, b)) })
+	nodes := slices.SortedFunc(maps.Keys(p.addresses), func(a, b string) int {
+		return cmp.Or(cmp.Compare(load(a), load(b)), cmp.Compare(a, b))
+	})
 	var problems []string
 	for _, node := range nodes {
 		if ring.MemberByID(p.Table, node) == nil || ring.IsFormer(p.Table, node) {

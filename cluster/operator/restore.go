@@ -114,13 +114,16 @@ func (r *restore) check(ctx context.Context) error {
 		return err
 	}
 	if n := len(report.Problems); n > 0 {
-		return fmt.Errorf("the backup is damaged or incomplete, %d problems; the first: %s; see all with 'ringmaster backup verify'", n, report.Problems[0])
+		return fmt.Errorf("the backup is damaged or incomplete, %d problems; the first: %s; see all with 'ringmaster backup verify'",
+			n, report.Problems[0])
 	}
 	if len(m.GetLost()) > 0 && !r.cfg.Partial {
-		return fmt.Errorf("the backup is partial: it lacks %s; restore an older backup, or pass --partial to start without that data", ring.Ranges(m.GetLost()))
+		return fmt.Errorf("the backup is partial: it lacks %s; restore an older backup, or pass --partial to start without that data",
+			ring.Ranges(m.GetLost()))
 	}
 	if skipped := m.GetSkipped(); len(skipped) > 0 && !r.cfg.Partial {
-		return fmt.Errorf("the backup is partial: it lacks damaged data, such as %s; restore an older backup, or pass --partial to start without that data",
+		return fmt.Errorf("the backup is partial: it lacks damaged data, such as %s; "+
+			"restore an older backup, or pass --partial to start without that data",
 			skipped[0])
 	}
 	t, err := r.o.topology(ctx, 0)
@@ -172,9 +175,11 @@ func (r *restore) checkEmpty(ctx context.Context) error {
 	case closed && table.GetRestoreAborted():
 		return errors.New("another restore is being aborted; finish that with 'ringmaster restore --abort' first")
 	case closed && other:
-		return fmt.Errorf("the restore of another backup, %s, is incomplete; repeat it, or abort it with 'ringmaster restore --abort'", table.GetRestoredBackup())
+		return fmt.Errorf("the restore of another backup, %s, is incomplete; repeat it, or abort it with 'ringmaster restore --abort'",
+			table.GetRestoredBackup())
 	case !closed && table.GetRestoredBackup() != "":
-		return fmt.Errorf("the backup %s was already restored into this cluster; to restore it again, create a new cluster", table.GetRestoredBackup())
+		return fmt.Errorf("the backup %s was already restored into this cluster; to restore it again, create a new cluster",
+			table.GetRestoredBackup())
 	}
 	err = r.eachPartition(ctx, r.count, func(ctx context.Context, p uint64) error {
 		state, err := r.send(ctx, p, nil)
@@ -214,12 +219,15 @@ func (r *restore) checkKinds(ctx context.Context, m *messages.BackupManifest) er
 				}
 			case version >= neededVersion(m, k), slices.Contains(r.cfg.WithoutKinds, k.GetKind()):
 				if version < k.GetVersion() {
-					r.o.Say("the nodes do not serve version %d of kind %s; such actors are restored, but calls to them fail", k.GetVersion(), k.GetKind())
+					r.o.Say("the nodes do not serve version %d of kind %s; such actors are restored, but calls to them fail",
+						k.GetVersion(), k.GetKind())
 				}
 			case !known:
-				return fmt.Errorf("the backup has actors of kind %q, which the node at %s does not support; start the nodes with a program that does, or pass --without-kind %[1]s", k.GetKind(), address)
+				return fmt.Errorf("the backup has actors of kind %q, which the node at %s does not support; "+
+					"start the nodes with a program that does, or pass --without-kind %[1]s", k.GetKind(), address)
 			default:
-				return fmt.Errorf("the backup has actors of version %d of kind %q, and the node at %s supports version %d; start the nodes with a newer program", k.GetVersion(), k.GetKind(), address, version)
+				return fmt.Errorf("the backup has actors of version %d of kind %q, and the node at %s supports version %d; "+
+					"start the nodes with a newer program", k.GetVersion(), k.GetKind(), address, version)
 			}
 		}
 		return nil
@@ -262,7 +270,8 @@ func (r *restore) run(ctx context.Context) error {
 // failed handles an error of a partition. If the partition rejected the backup, a retry is
 // pointless, so the restore is aborted.
 func (r *restore) failed(ctx context.Context, err error) error {
-	const closed = "the cluster stays closed to clients; run the command again to continue, or reopen the cluster: ringmaster restore --abort"
+	const closed = "the cluster stays closed to clients; run the command again to continue, " +
+		"or reopen the cluster: ringmaster restore --abort"
 	switch _, refused := errors.AsType[*refusedError](err); {
 	case !refused && ctx.Err() != nil:
 		r.o.Say(closed) // the error of an interrupted command is not shown

@@ -24,7 +24,8 @@ func (r *restore) planPartitions(ctx context.Context, survey *repartition.Survey
 	}
 	r.plan, err = survey.Plan(uint32(r.count))
 	if err != nil {
-		return fmt.Errorf("cannot restore into %d partitions: %w; create a cluster with --partitions %d, like the backup", r.count, err, own)
+		return fmt.Errorf("cannot restore into %d partitions: %w; create a cluster with --partitions %d, like the backup",
+			r.count, err, own)
 	}
 	return nil
 }

@@ -15,7 +15,8 @@ func (r *restore) checkLevel(ctx context.Context, level uint32, needs string) er
 		return err
 	}
 	if have := ring.Finalized(table); have < level {
-		return fmt.Errorf("%s feature level %d, and the cluster has level %d; once every node runs the new version, run 'ringmaster upgrade finalize'", needs, level, have)
+		return fmt.Errorf("%s feature level %d, and the cluster has level %d; "+
+			"once every node runs the new version, run 'ringmaster upgrade finalize'", needs, level, have)
 	}
 	return nil
 }

@@ -71,7 +71,8 @@ func (r *restore) awaitService(ctx context.Context, count int) error {
 			continue
 		}
 		if time.Now().After(deadline) {
-			return fmt.Errorf("the backup is restored, but partition %d does not serve yet: %w", p, cmp.Or(err, errors.New(cmp.Or(state.GetShut(), "it has no master"))))
+			return fmt.Errorf("the backup is restored, but partition %d does not serve yet: %w",
+				p, cmp.Or(err, errors.New(cmp.Or(state.GetShut(), "it has no master"))))
 		}
 		if err := sched.Sleep(ctx, 50*time.Millisecond); err != nil {
 			return err

@@ -122,7 +122,8 @@ func Merge(first *apitypes.Status, views map[string]*apitypes.Status) *ClusterSt
 		Epoch: newest.Epoch, PartitionCount: newest.PartitionCount, ReplicationFactor: newest.ReplicationFactor,
 		Verdict: apitypes.Verdict{Reasons: []string{}, Fixes: []string{}},
 		Level:   newest.Level, Rebalance: newest.Rebalance, ReplaceAfterMillis: newest.ReplaceAfterMillis,
-		Missing: []Missing{}, Problems: []string{}, Hot: []HotPartition{}, StillRun: []string{}, Former: newest.Former, Approved: newest.Approved,
+		Missing: []Missing{}, Problems: []string{}, Hot: []HotPartition{},
+		StillRun: []string{}, Former: newest.Former, Approved: newest.Approved,
 		OpenStates: openStates(newest, views), Joining: newest.Joining,
 	}
 	c.health = newestHealth(views)

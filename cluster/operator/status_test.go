@@ -16,9 +16,11 @@ func nodeStatus(change func(*apitypes.Status)) *apitypes.Status {
 		Health: &apitypes.HealthStatus{Epoch: 3, CanLose: 1},
 	}
 	for id, name := range names {
-		s.Members = append(s.Members, apitypes.MemberStatus{Name: name, NodeID: "id-" + name, State: "alive", Linked: true, APIAddress: name + ":7420"})
+		s.Members = append(s.Members,
+			apitypes.MemberStatus{Name: name, NodeID: "id-" + name, State: "alive", Linked: true, APIAddress: name + ":7420"})
 		s.Health.Members = append(s.Health.Members, apitypes.MemberHealth{Name: name, NodeID: "id-" + name})
-		s.Partitions = append(s.Partitions, apitypes.PartitionStatus{ID: uint64(id), Term: 5, Role: apitypes.RoleSlave, Master: name, Replicas: names})
+		s.Partitions = append(s.Partitions,
+			apitypes.PartitionStatus{ID: uint64(id), Term: 5, Role: apitypes.RoleSlave, Master: name, Replicas: names})
 	}
 	s.Partitions[0].Role = apitypes.RoleMaster
 	if change != nil {
@@ -71,7 +73,8 @@ func TestJudge(t *testing.T) {
 		v := Judge(nodeStatus(test.change))
 		if v.Word != test.word || v.CanLose != test.canLose || !strings.HasPrefix(v.FailureTolerance, test.tolerance) ||
 			!strings.Contains(strings.Join(v.Reasons, "\n"), test.reason) || !strings.Contains(strings.Join(v.Fixes, "\n"), test.fix) {
-			t.Errorf("%s: %+v, want %s, %d, %q with reason %q and fix %q", name, v, test.word, test.canLose, test.tolerance, test.reason, test.fix)
+			t.Errorf("%s: %+v, want %s, %d, %q with reason %q and fix %q",
+				name, v, test.word, test.canLose, test.tolerance, test.reason, test.fix)
 		}
 		if test.reason == "" && len(v.Reasons) > 0 {
 			t.Errorf("%s: reasons %q, want none", name, v.Reasons)

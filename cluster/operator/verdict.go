@@ -190,7 +190,8 @@ func (c *ClusterStatus) applyHealth() {
 				r.Up = false
 			}
 		}
-		if h.Master == p.Master && h.Master != "" && !slices.ContainsFunc(p.Replicas, func(r Replica) bool { return r.Role == apitypes.RoleMaster }) {
+		if h.Master == p.Master && h.Master != "" &&
+			!slices.ContainsFunc(p.Replicas, func(r Replica) bool { return r.Role == apitypes.RoleMaster }) {
 			p.Blocked = h.Blocked // its master did not answer itself
 		}
 		p.setState()
@@ -240,7 +241,8 @@ func unserved(views map[string]*apitypes.Status) []string {
 		}
 		if len(without) > 0 {
 			slices.Sort(without)
-			lines = append(lines, fmt.Sprintf("kind %s is missing on %s: calls to it may fail until all nodes run the same program", kind, strings.Join(without, ", ")))
+			lines = append(lines, fmt.Sprintf("kind %s is missing on %s: calls to it may fail until all nodes run the same program",
+				kind, strings.Join(without, ", ")))
 		}
 	}
 	return lines
@@ -268,7 +270,8 @@ func (c *ClusterStatus) fixes() []string {
 		lines = append(lines, fmt.Sprintf("restart %s with their data directories", strings.Join(gone, " and ")))
 	}
 	if len(cut) > 0 {
-		lines = append(lines, fmt.Sprintf("check that %s is running and that other nodes can reach its --peer-listen port", strings.Join(cut, ", ")))
+		lines = append(lines,
+			fmt.Sprintf("check that %s is running and that other nodes can reach its --peer-listen port", strings.Join(cut, ", ")))
 	}
 	return lines
 }

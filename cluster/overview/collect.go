@@ -89,7 +89,8 @@ func (c *collector) collect(ctx context.Context, now time.Time, broken map[strin
 	c.health = settled(c.health, healthOf(merged), &c.lowSince, now)
 	p := &Snapshot{
 		Time: now.UTC().Truncate(time.Millisecond), Cluster: clusterOf(own, merged, c.cfg.Chaos), Health: c.health,
-		Members: c.membersOf(merged, reports), Load: c.traffic.load(now), Methods: c.traffic.methods(merged, now), Failing: failingOf(views),
+		Members: c.membersOf(merged, reports), Load: c.traffic.load(now),
+		Methods: c.traffic.methods(merged, now), Failing: failingOf(views),
 	}
 	p.Partitions, p.Rates = partitionsOf(merged)
 	if node, at := c.cfg.LastLoss(); now.Sub(at) > electedFirst {
@@ -230,7 +231,8 @@ func (c *collector) membersOf(merged *operator.ClusterStatus, reports map[string
 	for i := range merged.Members {
 		m := &merged.Members[i]
 		out := Member{
-			Name: m.Name, NodeID: m.NodeID, Zone: m.Zone, State: m.State, Since: m.Since.UTC().Truncate(time.Millisecond), Standing: m.Standing,
+			Name: m.Name, NodeID: m.NodeID, Zone: m.Zone, State: m.State,
+			Since: m.Since.UTC().Truncate(time.Millisecond), Standing: m.Standing,
 			StandingSince: m.StandingSince, StandingReason: m.StandingReason, APIAddress: m.APIAddress, Version: m.Version,
 			RTTMillis: threeDigits(m.RTTMillis), Masters: masters[m.Name], Copies: m.Copies, Arriving: m.Arriving, Leaving: m.Leaving,
 		}

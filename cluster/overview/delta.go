@@ -57,7 +57,8 @@ func (s *Snapshot) deltaTo(next *Snapshot) *Snapshot {
 
 func (p *Partition) equal(o *Partition) bool {
 	return p.ID == o.ID && p.Group == o.Group && p.Master == o.Master && p.Term == o.Term && p.State == o.State && p.Bytes == o.Bytes &&
-		p.Step == o.Step && p.MoveReason == o.MoveReason && p.MoveSince.Equal(o.MoveSince) && slices.Equal(p.Replicas, o.Replicas) && slices.Equal(p.Target, o.Target)
+		p.Step == o.Step && p.MoveReason == o.MoveReason && p.MoveSince.Equal(o.MoveSince) &&
+		slices.Equal(p.Replicas, o.Replicas) && slices.Equal(p.Target, o.Target)
 }
 
 // rounded keeps the four highest bits of a size, so that it rarely changes.

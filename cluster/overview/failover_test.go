@@ -33,7 +33,8 @@ func TestFailoverTimes(t *testing.T) {
 			apitypes.MastershipChange{Time: at(test.last), Partition: 2, From: "n2", To: "n1"})
 		status.Partitions[0].Master, status.Partitions[1].Master, status.Members[1].State = "n1", "n1", "failed"
 		got := f.follow(status, at(2100), map[string]time.Time{"2": at(test.broken)})
-		if got == nil || !got.Done || got.Recovered != 2 || !got.Started.Equal(at(test.started)) || got.DurationMillis != int64(test.duration) {
+		if got == nil || !got.Done || got.Recovered != 2 ||
+			!got.Started.Equal(at(test.started)) || got.DurationMillis != int64(test.duration) {
 			t.Errorf("%s: got %+v, want 2 partitions in %d ms from %v on", test.name, got, test.duration, at(test.started))
 		}
 		status.Members[0].State = "failed"
@@ -54,7 +55,8 @@ func TestFailoverThatNobodyWatched(t *testing.T) {
 		}
 	}}
 	f.recall("n2", at(100))
-	if want := (Failover{Node: "n2", Started: at(100), Partitions: 2, Recovered: 2, DurationMillis: 600, Done: true}); f.newest == nil || *f.newest != want {
+	want := (Failover{Node: "n2", Started: at(100), Partitions: 2, Recovered: 2, DurationMillis: 600, Done: true})
+	if f.newest == nil || *f.newest != want {
 		t.Errorf("got %+v, want %+v", f.newest, want)
 	}
 }

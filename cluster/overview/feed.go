@@ -367,10 +367,13 @@ func (cfg *Config) report(status *apitypes.Status) *apitypes.NodeReport {
 func ownPart(s *apitypes.Status) *apitypes.Status {
 	own := *s
 	own.Health, own.Cluster, own.Former, own.Approved, own.OpenStates = nil, nil, nil, nil, nil
-	own.Partitions = slices.DeleteFunc(slices.Clone(s.Partitions), func(p apitypes.PartitionStatus) bool { return p.Role == apitypes.RoleNone })
+	own.Partitions = slices.DeleteFunc(slices.Clone(s.Partitions), func(p apitypes.PartitionStatus) bool {
+		return p.Role == apitypes.RoleNone
+	})
 	own.Members = nil
 	for i := range s.Members {
-		own.Members = append(own.Members, apitypes.MemberStatus{Name: s.Members[i].Name, NodeID: s.Members[i].NodeID, Linked: s.Members[i].Linked})
+		own.Members = append(own.Members,
+			apitypes.MemberStatus{Name: s.Members[i].Name, NodeID: s.Members[i].NodeID, Linked: s.Members[i].Linked})
 	}
 	return &own
 }

@@ -49,7 +49,8 @@ func (w *world) status(self string) *apitypes.Status {
 	}
 	for i := range w.nodes {
 		n := name(i)
-		s.Members = append(s.Members, apitypes.MemberStatus{Name: n, NodeID: n, State: "alive", Linked: !w.down[n], Self: n == self, APIAddress: n + ":7420"})
+		s.Members = append(s.Members,
+			apitypes.MemberStatus{Name: n, NodeID: n, State: "alive", Linked: !w.down[n], Self: n == self, APIAddress: n + ":7420"})
 		s.Health.Members = append(s.Health.Members, apitypes.MemberHealth{Name: n, NodeID: n})
 	}
 	for p, master := range w.masters {
@@ -153,7 +154,8 @@ func TestStreamReportsALostNode(t *testing.T) {
 		messages, stop := f.Watch("")
 		defer stop()
 		var p Snapshot
-		if event, _ := next(t, messages, &p); event != "snapshot" || p.Health.Word != apitypes.Healthy || len(p.Members) != 4 || len(p.Partitions) != 9 {
+		if event, _ := next(t, messages, &p); event != "snapshot" ||
+			p.Health.Word != apitypes.Healthy || len(p.Members) != 4 || len(p.Partitions) != 9 {
 			t.Fatalf("first message: %s with %+v", event, p)
 		}
 		time.Sleep(3 * time.Second)
@@ -166,7 +168,8 @@ func TestStreamReportsALostNode(t *testing.T) {
 		for next(t, messages, &p); p.Health == nil; next(t, messages, &p) {
 		}
 		if took := time.Since(began); p.Health.Word != apitypes.Degraded || p.Health.NodesUp != 3 || took > time.Second {
-			t.Errorf("after %v the verdict is %s with %d nodes up, want %s and 3 within a second", took, p.Health.Word, p.Health.NodesUp, apitypes.Degraded)
+			t.Errorf("after %v the verdict is %s with %d nodes up, want %s and 3 within a second",
+				took, p.Health.Word, p.Health.NodesUp, apitypes.Degraded)
 		}
 		if p.Failover == nil || p.Failover.Node != "n2" || p.Failover.Partitions != 2 || !p.Failover.Done {
 			t.Errorf("failover: %+v, want 2 partitions of n2, done", p.Failover)

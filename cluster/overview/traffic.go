@@ -183,8 +183,10 @@ func (t *traffic) methods(merged *operator.ClusterStatus, now time.Time) []Metho
 			continue // its turns include those of clients
 		}
 		h := seconds[name]
-		m.MeanMillis, m.P50Millis, m.P99Millis = threeDigits(1000*h.Sum/float64(max(h.Count, 1))), threeDigits(1000*quantile(h, 0.5)), threeDigits(1000*quantile(h, 0.99))
-		m.HandlerMillis, m.CallsPerSec, m.FailedPerSec = threeDigits(handlers[name]), threeDigits(m.CallsPerSec), threeDigits(m.FailedPerSec)
+		m.MeanMillis, m.P50Millis, m.P99Millis = threeDigits(1000*h.Sum/float64(max(h.Count, 1))),
+			threeDigits(1000*quantile(h, 0.5)), threeDigits(1000*quantile(h, 0.99))
+		m.HandlerMillis, m.CallsPerSec, m.FailedPerSec = threeDigits(handlers[name]),
+			threeDigits(m.CallsPerSec), threeDigits(m.FailedPerSec)
 		t.listed = append(t.listed, *m)
 	}
 	slices.SortFunc(t.listed, func(a, b Method) int {
@@ -234,7 +236,9 @@ func minus(now, before apitypes.Histogram) apitypes.Histogram {
 	if len(before.Counts) != len(now.Counts) || before.Count > now.Count {
 		return now
 	}
-	out := apitypes.Histogram{Bounds: now.Bounds, Counts: slices.Clone(now.Counts), Count: now.Count - before.Count, Sum: now.Sum - before.Sum}
+	out := apitypes.Histogram{
+		Bounds: now.Bounds, Counts: slices.Clone(now.Counts), Count: now.Count - before.Count, Sum: now.Sum - before.Sum,
+	}
 	for i := range out.Counts {
 		out.Counts[i] -= min(before.Counts[i], out.Counts[i])
 	}

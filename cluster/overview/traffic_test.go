@@ -25,7 +25,8 @@ func TestMethodsIncludeWhatOnlyTheClusterRuns(t *testing.T) {
 				Results: map[string]uint64{"ok": n * 7, "overloaded": n * 2, "not_master": n, "failed": n},
 			}},
 			Tasks: []apitypes.CallStats{{
-				Kind: "order", Method: "Place", Seconds: apitypes.Histogram{Count: n * 9}, Results: map[string]uint64{"succeeded": n * 5, "failed": n * 4},
+				Kind: "order", Method: "Place", Seconds: apitypes.Histogram{Count: n * 9},
+				Results: map[string]uint64{"succeeded": n * 5, "failed": n * 4},
 			}},
 		}}, now)
 	}

@@ -79,7 +79,9 @@ func (s *Server) renew(w http.ResponseWriter, r *http.Request) (*renewResponse, 
 	}
 	old := s.member(r.TLS)
 	if old == nil {
-		return nil, &api.RouteError{Status: http.StatusForbidden, Code: apitypes.CodeForbidden, Message: "only members of the cluster can renew their certificate"}
+		return nil, &api.RouteError{
+			Status: http.StatusForbidden, Code: apitypes.CodeForbidden, Message: "only members of the cluster can renew their certificate",
+		}
 	}
 	var m renewRequest
 	if err := api.ReadJSON(w, r, &m); err != nil {

@@ -91,8 +91,11 @@ func (f *finalChecks) readOne(c *Client, kind string, want map[string]*messages.
 	case err != nil || version < want[id.Key].GetVersion() && now != nil && now.GetVersion() >= want[id.Key].GetVersion():
 		f.journal.Violate("an actor's state can be read", "%s: got version %d, %v; want version %d",
 			id, version, err, want[id.Key].GetVersion())
-	case version == now.GetVersion() && (string(state.GetState()) != string(now.GetState()) || len(state.GetTimers()) != f.committed.Timers(id)):
-		f.journal.Violate("an actor's state can be read", "%s: version %d has %d timers, and %d in the log; its state differs from the log's in: %v", id, version,
-			len(state.GetTimers()), f.committed.Timers(id), schema.DiffEncoded(f.cfg.behavior(kind).State(), now.GetState(), state.GetState()))
+	case version == now.GetVersion() &&
+		(string(state.GetState()) != string(now.GetState()) || len(state.GetTimers()) != f.committed.Timers(id)):
+		f.journal.Violate("an actor's state can be read",
+			"%s: version %d has %d timers, and %d in the log; its state differs from the log's in: %v", id, version,
+			len(state.GetTimers()), f.committed.Timers(id),
+			schema.DiffEncoded(f.cfg.behavior(kind).State(), now.GetState(), state.GetState()))
 	}
 }

@@ -127,7 +127,8 @@ func (c *Client) awaitIndexes(partition uint64, kind string) {
 	for before := (*messages.IndexList)(nil); ; c.Sleep(progressTime) {
 		list := &messages.IndexList{}
 		err := c.Ask(partition, question, list)
-		if deploy.Explained(err) || err == nil && !slices.ContainsFunc(list.GetIndexes(), func(s *messages.IndexStatus) bool { return s.GetDeclared() && !s.GetReady() }) {
+		if deploy.Explained(err) || err == nil &&
+			!slices.ContainsFunc(list.GetIndexes(), func(s *messages.IndexStatus) bool { return s.GetDeclared() && !s.GetReady() }) {
 			return
 		}
 		if err != nil || proto.Equal(list, before) {

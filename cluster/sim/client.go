@@ -176,7 +176,9 @@ func (c *Client) Invoke(ctx context.Context, inv actors.Invocation) ([]byte, err
 func (c *Client) complete(op *consistency.Op) (*messages.Call, *messages.Reply) {
 	op.Caller, op.Claims = c.caller.name, c.caller.claims
 	partition := ring.Partition(op.Actor.Kind, op.Actor.Key, uint32(c.env.cfg.Partitions))
-	call := &messages.Call{Kind: op.Actor.Kind, Key: op.Actor.Key, Method: op.MethodName(), Payload: op.Payload, Query: op.Method.Query, Delete: op.Deletes}
+	call := &messages.Call{
+		Kind: op.Actor.Kind, Key: op.Actor.Key, Method: op.MethodName(), Payload: op.Payload, Query: op.Method.Query, Delete: op.Deletes,
+	}
 	switch {
 	case op.Method.Query:
 	case c.key != nil:
@@ -432,7 +434,9 @@ func (c *Client) connectionLost(node int, silent bool) {
 		wait = virtual.Between(r, int64(500*time.Millisecond), int64(1500*time.Millisecond))
 	}
 	attempts := slices.Clone(c.inFlight)
-	c.env.scheduler.Schedule(virtual.Event{At: c.env.scheduler.Now() + wait, Kind: virtual.KindReply, Node: -1, Run: func() { c.disconnect(node, attempts) }})
+	c.env.scheduler.Schedule(virtual.Event{
+		At: c.env.scheduler.Now() + wait, Kind: virtual.KindReply, Node: -1, Run: func() { c.disconnect(node, attempts) },
+	})
 }
 
 // disconnect ends the unanswered attempts at a node.
@@ -443,7 +447,8 @@ func (c *Client) disconnect(node int, attempts []attempt) {
 			continue
 		}
 		c.inFlight = slices.Delete(c.inFlight, i, i+1)
-		c.answers = append(c.answers, &messages.Reply{Code: messages.Code_CODE_OUTCOME_UNKNOWN, Message: fmt.Sprintf("the connection to node %d broke", node)})
+		c.answers = append(c.answers,
+			&messages.Reply{Code: messages.Code_CODE_OUTCOME_UNKNOWN, Message: fmt.Sprintf("the connection to node %d broke", node)})
 		c.p.Wake()
 	}
 }

@@ -43,7 +43,9 @@ func (c *Client) Outcome(_ context.Context, r actors.Request) (*messages.Outcome
 		return nil, err
 	}
 	age := max(0, time.Unix(0, machine.StartOfTime+c.env.scheduler.Now()).Sub(r.Made))
-	q := &messages.Question{Question: &messages.Question_Outcome{Outcome: &messages.AskOutcome{Request: r.Number(), AgeMs: uint64(age.Milliseconds())}}}
+	q := &messages.Question{
+		Question: &messages.Question_Outcome{Outcome: &messages.AskOutcome{Request: r.Number(), AgeMs: uint64(age.Milliseconds())}},
+	}
 	out := &messages.OutcomeOf{}
 	if err := c.Ask(c.env.cfg.partitionOf(id), q, out); err != nil {
 		return nil, err
@@ -57,7 +59,8 @@ func errorOf(op *consistency.Op, call *messages.Call, reply *messages.Reply) err
 	if e, ok := errors.AsType[*actors.Error](err); ok && e.Code == actors.CodeOutcomeUnknown && id != nil {
 		e.Request = &actors.Request{
 			Kind: op.Actor.Kind, Key: op.Actor.Key, Method: op.MethodName(),
-			Client: id.GetClient(), Sequence: id.GetSequence(), LowWater: id.GetLowWater(), Made: time.Unix(0, machine.StartOfTime+op.CallTime),
+			Client: id.GetClient(), Sequence: id.GetSequence(), LowWater: id.GetLowWater(),
+			Made: time.Unix(0, machine.StartOfTime+op.CallTime),
 		}
 	}
 	return err

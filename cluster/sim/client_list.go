@@ -72,7 +72,9 @@ func (c *Client) continueList(partition uint64, ask *messages.ReadPage) (*messag
 			return nil, err
 		}
 		if x := found.GetIndex(); !x.GetReady() {
-			return nil, &actors.Error{Code: actors.CodeUnavailable, Partition: partition, Message: "the index on " + x.GetName() + " is not ready; retry later"}
+			return nil, &actors.Error{
+				Code: actors.CodeUnavailable, Partition: partition, Message: "the index on " + x.GetName() + " is not ready; retry later",
+			}
 		}
 		find.After = found.GetNext()
 		return found, nil

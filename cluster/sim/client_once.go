@@ -40,5 +40,7 @@ func (c *Client) Once(node int, id actors.ActorID, method string, request proto.
 		}
 	}
 	reply := c.answers[0]
-	return Attempt{Code: reply.GetCode(), Message: reply.GetMessage(), Missing: reply.GetMissing(), Took: time.Duration(c.env.scheduler.Now() - began)}
+	return Attempt{
+		Code: reply.GetCode(), Message: reply.GetMessage(), Missing: reply.GetMissing(), Took: time.Duration(c.env.scheduler.Now() - began),
+	}
 }

@@ -98,7 +98,9 @@ func (s eventStream) poll(c *Client) (events []actors.Event, more bool, err erro
 			id := actors.ActorID{Kind: row.GetKind(), Key: row.GetKey()}
 			wa.after = e.GetPosition()
 			c.uses(id)
-			events = append(events, actors.Event{Actor: id, Type: row.GetType(), Payload: row.GetPayload(), Time: time.Unix(0, row.GetTime()).UTC(), Position: s.position()})
+			events = append(events, actors.Event{
+				Actor: id, Type: row.GetType(), Payload: row.GetPayload(), Time: time.Unix(0, row.GetTime()).UTC(), Position: s.position(),
+			})
 		}
 		wa.after = before
 		wa.check(list)

@@ -32,7 +32,9 @@ func (c *Config) method(kind, name string) (*actors.Method, error) {
 	if c.behavior(kind) != nil {
 		return nil, &actors.Error{Code: messages.Code_CODE_INVALID, Message: fmt.Sprintf("the behavior %s has no method %s", kind, name)}
 	}
-	return nil, &actors.Error{Code: messages.Code_CODE_INVALID, Message: fmt.Sprintf("no behavior %s; add it to sim.Config.Behaviors", kind)}
+	return nil, &actors.Error{
+		Code: messages.Code_CODE_INVALID, Message: fmt.Sprintf("no behavior %s; add it to sim.Config.Behaviors", kind),
+	}
 }
 
 func (c *Config) knows(kind string) error {

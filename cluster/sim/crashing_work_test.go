@@ -110,9 +110,10 @@ func (r *crashRun) run() {
 		if !stored {
 			_ = r.call(c) // its node crashes, or it is refused
 		}
-		return slices.ContainsFunc(r.failing(c, messages.FailingAction_FAILING_ACTION_LIST_UNSPECIFIED), func(f *messages.FailingWork) bool {
-			return f.GetKey() == "bad" && f.GetHold() != 0
-		})
+		return slices.ContainsFunc(r.failing(c, messages.FailingAction_FAILING_ACTION_LIST_UNSPECIFIED),
+			func(f *messages.FailingWork) bool {
+				return f.GetKey() == "bad" && f.GetHold() != 0
+			})
 	})
 	for _, key := range bystanders {
 		held = held && r.eventually("the task of "+key+" succeeds", func() bool { return r.finished(c, key) })

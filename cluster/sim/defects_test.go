@@ -18,7 +18,8 @@ func proving(d Defect, seed uint64) (Config, func(w *World)) {
 	}
 	suite := map[Need]string{
 		NeedsSchedules: "schedules", NeedsTasks: "attempts", NeedsDeclaredSchedules: "declared",
-		NeedsSends: "sends", NeedsTimers: "timers", NeedsBuckets: "buckets", NeedsLags: "buckets", NeedsOutcomes: "buckets", NeedsEvents: "works",
+		NeedsSends: "sends", NeedsTimers: "timers", NeedsBuckets: "buckets",
+		NeedsLags: "buckets", NeedsOutcomes: "buckets", NeedsEvents: "works",
 		NeedsIndexes: "indexes", NeedsIndexChanges: "indexes", NeedsCallers: "callers", NeedsLiveQueries: "live",
 		NeedsWorkflows: "workflows", NeedsParkedRuns: "parking", NeedsDamagedValues: "values",
 	}[d.Needs]
@@ -137,7 +138,8 @@ func named(t *testing.T, pattern *regexp.Regexp) []string {
 	var names []string
 	for _, dir := range []string{"../../actors", "../../cluster"} {
 		err := filepath.WalkDir(dir, func(path string, _ os.DirEntry, err error) error {
-			if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") || strings.HasSuffix(path, "actors/fault/fault.go") {
+			if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") ||
+				strings.HasSuffix(path, "actors/fault/fault.go") {
 				return err
 			}
 			source, err := os.ReadFile(path)

@@ -23,7 +23,8 @@ func TestDisksFillUp(t *testing.T) {
 			c, id := w.Client(), actors.ActorID{Kind: "counter", Key: "page"}
 			add := func(when string, want messages.Code) {
 				t.Helper()
-				if _, err := counter.Add.Call(c.Context(), c, id.Key, &counterpb.AddRequest{Delta: 1}); actors.ToReply(err).GetCode() != want {
+				_, err := counter.Add.Call(c.Context(), c, id.Key, &counterpb.AddRequest{Delta: 1})
+				if actors.ToReply(err).GetCode() != want {
 					t.Errorf("seed %d, %s: %v, want %v", seed, when, err, want)
 				}
 			}

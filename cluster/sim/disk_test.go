@@ -93,7 +93,8 @@ func diskLife(t *testing.T, w *World, h *machine.Host, n int, before map[string]
 			return got
 		}
 	}
-	t.Errorf("seed %d: after a crash the rows are none of the %d possible prefixes from write %d on", w.cfg.Seed, len(states)-acknowledged, acknowledged)
+	t.Errorf("seed %d: after a crash the rows are none of the %d possible prefixes from write %d on",
+		w.cfg.Seed, len(states)-acknowledged, acknowledged)
 	return got
 }
 

@@ -43,7 +43,8 @@ func Explore(c *Client) {
 		if !ok {
 			return
 		}
-		if reply, err := c.perform(journal.ScriptStep{Kind: r.Actor.Kind, Key: r.Actor.Key, Method: r.Method.Name, Payload: r.Payload}); err == nil {
+		reply, err := c.perform(journal.ScriptStep{Kind: r.Actor.Kind, Key: r.Actor.Key, Method: r.Method.Name, Payload: r.Payload})
+		if err == nil {
 			explorer.Replied(r, reply)
 		}
 		if env.fleet.Random.Requests.IntN(jumpOneIn) == 0 && c.Running() {
@@ -130,6 +131,8 @@ func (c *Client) admit(actor actors.ActorID, method string) error {
 		}
 		c.Sleep(env.cfg.script[i].At - env.scheduler.Elapsed())
 	}
-	env.script = append(env.script, journal.ScriptStep{At: env.scheduler.Elapsed(), Client: c.index, Number: c.requests, Kind: actor.Kind, Key: actor.Key, Method: method})
+	env.script = append(env.script, journal.ScriptStep{
+		At: env.scheduler.Elapsed(), Client: c.index, Number: c.requests, Kind: actor.Kind, Key: actor.Key, Method: method,
+	})
 	return nil
 }

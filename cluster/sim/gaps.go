@@ -62,6 +62,7 @@ func (r *Result) causeOf(g Gap) *FaultRecord {
 
 // abruptFaults are the faults that stop a node without warning, or disconnect it.
 var abruptFaults = map[string]bool{
-	FaultCrash: true, "machine-loss": true, FaultPowerLoss: true, FaultCrashPoint: true, FaultSplit: true, "one-way": true, "pair-cut": true,
+	FaultCrash: true, "machine-loss": true, FaultPowerLoss: true,
+	FaultCrashPoint: true, FaultSplit: true, "one-way": true, "pair-cut": true,
 	FaultPause: true, "broken-disk": true, FaultMoveCrash: true, FaultDestroy: true, FaultWipe: true, FaultOldCopy: true, FaultRename: true,
 }

@@ -67,7 +67,8 @@ func stageSplit(seed uint64, prepare func(w *World)) (Config, func(w *World)) {
 // awaitSplit waits until the table has a group for each partition, with the split in
 // progress or complete.
 func awaitSplit(w *World, inProgress bool) {
-	for began := w.Now(); ring.SharesLogs(w.Table()) || slices.ContainsFunc(w.Table().GetAssignments(), (*messages.Assignment).GetSplitting) != inProgress; w.Sleep(100 * time.Microsecond) {
+	for began := w.Now(); ring.SharesLogs(w.Table()) || slices.ContainsFunc(w.Table().GetAssignments(),
+		(*messages.Assignment).GetSplitting) != inProgress; w.Sleep(100 * time.Microsecond) {
 		if w.Now()-began > time.Minute {
 			w.Fail("the groups have not split: %v", w.Table().GetAssignments())
 			return

@@ -23,7 +23,8 @@ var drawer = actors.NewBucket[number]("drawer")
 func adder(add func(tx *actors.Tx[number], m number) (number, error)) *actors.Behavior {
 	return actors.Define("adder",
 		actors.On(actors.NewCommand[number, number]("adder", "Add"), add),
-		actors.Read(actors.NewQuery[number, number]("adder", "Last"), func(v actors.View[number], _ number) (number, error) { return v.State, nil }),
+		actors.Read(actors.NewQuery[number, number]("adder", "Last"),
+			func(v actors.View[number], _ number) (number, error) { return v.State, nil }),
 	)
 }
 
@@ -60,7 +61,9 @@ func TestHandlerBugsAreFound(t *testing.T) {
 			return wrapperspb.Int64(tx.Rand().Int64()), nil
 		}},
 	} {
-		r := Run(Config{Behaviors: []*actors.Behavior{adder(test.add)}, Faults: Swarm(), Duration: 10 * time.Second, Clients: 2, AllowOverflow: true}, nil)
+		r := Run(Config{
+			Behaviors: []*actors.Behavior{adder(test.add)}, Faults: Swarm(), Duration: 10 * time.Second, Clients: 2, AllowOverflow: true,
+		}, nil)
 		if test.found == "" && !r.OK() || !strings.Contains(strings.Join(r.violated, "\n"), test.found) {
 			t.Errorf("an actor that %s: %v", test.name, r)
 		}
@@ -89,7 +92,9 @@ func TestFailuresAreShrunk(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for name, part := range map[string]string{"faults.json": `"seed": 1`, "timeline.txt": "client 0", "log.txt": "starts", r.Picture(): "<html"} {
+	for name, part := range map[string]string{
+		"faults.json": `"seed": 1`, "timeline.txt": "client 0", "log.txt": "starts", r.Picture(): "<html",
+	} {
 		if b, err := os.ReadFile(filepath.Join(path, name)); err != nil || !strings.Contains(string(b), part) {
 			t.Errorf("%s: %v, and %q is not in it: %.200s", name, err, part, b)
 		}

@@ -45,7 +45,9 @@ func unreliable() *actors.Behavior {
 func TestMoodyActors(t *testing.T) {
 	for _, seed := range seeds(t, 5) {
 		t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) {
-			r := Test(t, testFlags.Apply(Config{Seed: seed, Behaviors: []*actors.Behavior{unreliable()}, Workload: RandomCalls, Faults: Swarm(), Duration: time.Minute}), nil)
+			r := Test(t, testFlags.Apply(Config{
+				Seed: seed, Behaviors: []*actors.Behavior{unreliable()}, Workload: RandomCalls, Faults: Swarm(), Duration: time.Minute,
+			}), nil)
 			failed, rejected := 0, 0
 			for _, op := range r.History.Ops() {
 				if op.Failed {

@@ -96,7 +96,9 @@ func TestTornWrites(t *testing.T) {
 	for _, seed := range seeds(t, 4) {
 		t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) {
 			cfg := testFlags.Apply(Config{Seed: seed, Behaviors: both(), Engine: newTorn(seed), Duration: 30 * time.Second, Faults: Faults{
-				Every: map[string]time.Duration{FaultPowerLoss: 4 * time.Second, FaultCrash: 2 * time.Second, FaultCrashPoint: 3 * time.Second},
+				Every: map[string]time.Duration{
+					FaultPowerLoss: 4 * time.Second, FaultCrash: 2 * time.Second, FaultCrashPoint: 3 * time.Second,
+				},
 			}})
 			r := Test(t, cfg, nil)
 			t.Log(r)

@@ -115,11 +115,13 @@ func stageCanceledReplacement(seed uint64) (Config, func(w *World)) {
 		w.CorruptReplica(slave, p)
 		w.Start(slave)
 		w.SlowLink(master, slave, 3*time.Second)
-		for told := w.fleet.Points.Passed["replica.beforeGone"]; w.fleet.Points.Passed["replica.beforeGone"] == told && w.Now() < stageTime; {
+		for told := w.fleet.Points.Passed["replica.beforeGone"]; w.fleet.Points.Passed["replica.beforeGone"] == told &&
+			w.Now() < stageTime; {
 			w.Sleep(10 * time.Millisecond)
 		}
 		stand := func(state messages.StandingState) {
-			if err := c.Ring("Stand", &messages.StandRequest{Node: w.NodeID(slave), State: state, Reason: "requested by the test"}); err != nil {
+			err := c.Ring("Stand", &messages.StandRequest{Node: w.NodeID(slave), State: state, Reason: "requested by the test"})
+			if err != nil {
 				w.Fail("node %d is to be %v: %v", slave, state, err)
 			}
 		}
@@ -244,7 +246,9 @@ func stageTableChanges(seed uint64) (Config, func(w *World)) {
 	return Config{Seed: seed, SeparateLogs: true, Behaviors: both()}, func(w *World) {
 		w.Sleep(5 * time.Second)
 		added := w.AddNode()
-		c, states := w.Client(), []messages.StandingState{messages.StandingState_STANDING_STATE_DRAINED, messages.StandingState_STANDING_STATE_UNSPECIFIED}
+		c, states := w.Client(), []messages.StandingState{
+			messages.StandingState_STANDING_STATE_DRAINED, messages.StandingState_STANDING_STATE_UNSPECIFIED,
+		}
 		for n := 0; !w.met("ring owner: refused"); n++ {
 			if n%500 == 499 && w.Placed() == "" && added < nodesMax {
 				added = w.AddNode() // the moves have ended
@@ -263,13 +267,16 @@ func stageFrequentFaults(seed uint64) (Config, func(w *World)) {
 		for range 6 {
 			w.Go(shelving)
 		}
-		w.sleepUntil(machine.ProbeDamage, "a clock jumped ahead on a replica that serves stale reads", "each node saw a majority, and no two the same")
+		w.sleepUntil(machine.ProbeDamage, "a clock jumped ahead on a replica that serves stale reads",
+			"each node saw a majority, and no two the same")
 	}
 }
 
 // stageGaps keeps fewer events than occur while a watcher is away.
 func stageGaps(seed uint64) (Config, func(w *World)) {
-	cfg := Config{Seed: seed, Partitions: 2, Behaviors: []*actors.Behavior{job(), speaker()}, Limits: replica.Limits{EventsKept: 1, FlushTicks: 1}}
+	cfg := Config{
+		Seed: seed, Partitions: 2, Behaviors: []*actors.Behavior{job(), speaker()}, Limits: replica.Limits{EventsKept: 1, FlushTicks: 1},
+	}
 	return cfg, func(w *World) {
 		w.Sleep(5 * time.Second)
 		for range 6 {

@@ -22,7 +22,9 @@ func TestPointsAndProbesAreListed(t *testing.T) {
 	for _, prefix := range points {
 		// The steps of a change of a group's members have their names after a prefix.
 		if strings.HasSuffix(prefix, "-") {
-			listed = slices.DeleteFunc(listed, func(name string) bool { return strings.HasPrefix(name, prefix) && name != "replica.before-transfer" })
+			listed = slices.DeleteFunc(listed, func(name string) bool {
+				return strings.HasPrefix(name, prefix) && name != "replica.before-transfer"
+			})
 		}
 	}
 	points = slices.DeleteFunc(points, func(name string) bool { return strings.HasSuffix(name, "-") })
@@ -58,7 +60,9 @@ type reach struct {
 }
 
 func newReach() *reach {
-	return &reach{probes: map[string]int{}, points: map[string]int{}, crashed: map[string]int{}, failed: map[string]int{}, first: map[string]int{}}
+	return &reach{
+		probes: map[string]int{}, points: map[string]int{}, crashed: map[string]int{}, failed: map[string]int{}, first: map[string]int{},
+	}
 }
 
 func (s *reach) add(r *Result) {

@@ -154,15 +154,19 @@ func TestScenarioViolations(t *testing.T) {
 		run  scenario.Run
 		want string
 	}{
-		"invalid":          {scenario.Run{Invariants: rule(nil)}, `scenario test: invariant "rule" has no function`},
-		"setup":            {scenario.Run{Setup: wantOpen("a", 1)}, "the setup succeeds: 0 open"},
-		"step":             {scenario.Run{Workloads: load(wantOpen("a", 1))}, `workload "w": 0 open`},
-		"step panics":      {scenario.Run{Workloads: load(panics)}, "scenario_run_test.go:"},
-		"check panics":     {scenario.Run{Workloads: idle, Invariants: rule(panics)}, "rule: panic at"},
-		"fake panics":      {scenario.Run{Workloads: idle, Setup: book("b", 1), Fakes: scenario.TasksOf(bookings(task))}, "scenario_run_test.go:"},
-		"runtime error":    {scenario.Run{Workloads: load(book("a", bookingCrashes))}, "handlers have no runtime errors"},
-		"step stays down":  {scenario.Run{Workloads: load(book("a", bookingFails))}, "still fails after the faults"},
-		"check stays down": {scenario.Run{Workloads: idle, Invariants: rule(wantOpen("a", bookingFails))}, "failed 11 times on a healthy cluster"},
+		"invalid":      {scenario.Run{Invariants: rule(nil)}, `scenario test: invariant "rule" has no function`},
+		"setup":        {scenario.Run{Setup: wantOpen("a", 1)}, "the setup succeeds: 0 open"},
+		"step":         {scenario.Run{Workloads: load(wantOpen("a", 1))}, `workload "w": 0 open`},
+		"step panics":  {scenario.Run{Workloads: load(panics)}, "scenario_run_test.go:"},
+		"check panics": {scenario.Run{Workloads: idle, Invariants: rule(panics)}, "rule: panic at"},
+		"fake panics": {
+			scenario.Run{Workloads: idle, Setup: book("b", 1), Fakes: scenario.TasksOf(bookings(task))}, "scenario_run_test.go:",
+		},
+		"runtime error":   {scenario.Run{Workloads: load(book("a", bookingCrashes))}, "handlers have no runtime errors"},
+		"step stays down": {scenario.Run{Workloads: load(book("a", bookingFails))}, "still fails after the faults"},
+		"check stays down": {
+			scenario.Run{Workloads: idle, Invariants: rule(wantOpen("a", bookingFails))}, "failed 11 times on a healthy cluster",
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := sim.Run(scenarioConfig(t, func(scenario.Env) scenario.Run { return test.run }), nil)
@@ -176,7 +180,9 @@ func TestScenarioViolations(t *testing.T) {
 // A process that still waits when the run ends unwinds by a panic, which is not the scenario's.
 func TestScenarioMayWaitBeyondTheEnd(t *testing.T) {
 	cfg := scenarioConfig(t, func(scenario.Env) scenario.Run {
-		return scenario.Run{Workloads: []scenario.Workload{{Name: "w", Step: func(c scenario.Client) error { c.Sleep(time.Hour); return nil }}}}
+		return scenario.Run{
+			Workloads: []scenario.Workload{{Name: "w", Step: func(c scenario.Client) error { c.Sleep(time.Hour); return nil }}},
+		}
 	})
 	if r := sim.Run(cfg, nil); !r.OK() {
 		t.Error(r)

@@ -35,7 +35,8 @@ func TestLostAnswerIsRequestedAgain(t *testing.T) {
 				})
 			}
 			lose()
-			if a := c.Once(home, id, counter.Get.Name(), &counterpb.GetRequest{}, 10*time.Second); a.Code != messages.Code_CODE_OK || a.Took > most || a.Took < 50*time.Millisecond {
+			a := c.Once(home, id, counter.Get.Name(), &counterpb.GetRequest{}, 10*time.Second)
+			if a.Code != messages.Code_CODE_OK || a.Took > most || a.Took < 50*time.Millisecond {
 				t.Errorf("seed %d: a query whose answer was lost took %v: %v %s", seed, a.Took, a.Code, a.Message)
 			}
 			w.Sleep(time.Second)

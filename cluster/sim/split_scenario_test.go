@@ -79,7 +79,10 @@ func TestSplits(t *testing.T) {
 
 func (s split) run(t *testing.T, seed uint64, replicas int) {
 	t.Helper()
-	cfg := Config{Seed: seed, SeparateLogs: seed%2 == 0, Nodes: 5, Replicas: replicas, Partitions: 6, Behaviors: []*actors.Behavior{counter.Behavior()}, OpsMax: 1 << 30}
+	cfg := Config{
+		Seed: seed, SeparateLogs: seed%2 == 0, Nodes: 5, Replicas: replicas, Partitions: 6,
+		Behaviors: []*actors.Behavior{counter.Behavior()}, OpsMax: 1 << 30,
+	}
 	Test(t, cfg, func(w *World) {
 		w.Sleep(5 * time.Second)
 		for range 4 {
@@ -108,7 +111,8 @@ func (s split) run(t *testing.T, seed uint64, replicas int) {
 		}
 		w.Heal()
 		took := converge(t, w, c, seed)
-		t.Logf("seed %d: %d served, %d refused, the slowest after %v; %v after healing everybody serves everything", seed, served, refused, slowest, took)
+		t.Logf("seed %d: %d served, %d refused, the slowest after %v; %v after healing everybody serves everything",
+			seed, served, refused, slowest, took)
 	})
 }
 

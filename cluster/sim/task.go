@@ -68,7 +68,9 @@ func (pool *clientPool) forTasks(tasks *launch.Tasks) actors.Directory {
 func asTask[T any](ctx context.Context, t *taskClient, call func(*Client) (T, error)) (T, error) {
 	if err := ctx.Err(); err != nil {
 		var none T
-		return none, &actors.Error{Code: actors.CodeUnavailable, Message: "the context ended before the call; the call did not run", Err: err}
+		return none, &actors.Error{
+			Code: actors.CodeUnavailable, Message: "the context ended before the call; the call did not run", Err: err,
+		}
 	}
 	reply, err := call(t.client())
 	t.tasks.Yield(0) // the task's node may have crashed in the meantime

@@ -70,7 +70,8 @@ func stageDistantAttempt(seed uint64) (Config, func(w *World)) {
 		c, old := w.Client(), w.MasterOf(1)
 		c.Typical()
 		for _, label := range []string{"a", "b", "c"} {
-			_, _ = tellerBegin.Call(c.Context(), c, "far", &trialpb.Story{Label: label, Parts: 10, Millis: 300}) // the history records the outcome
+			// The history records the outcome.
+			_, _ = tellerBegin.Call(c.Context(), c, "far", &trialpb.Story{Label: label, Parts: 10, Millis: 300})
 		}
 		w.Retire(old)
 		w.Sleep(time.Second)
@@ -150,7 +151,8 @@ func TestCancelReachesAnotherNode(t *testing.T) {
 		w.Sleep(3 * time.Second)
 		c := w.Client()
 		call := func(method string) {
-			if _, err := c.Invoke(c.Context(), actors.Invocation{Actor: actors.ActorID{Kind: "patient", Key: "p"}, Method: method}); err != nil {
+			_, err := c.Invoke(c.Context(), actors.Invocation{Actor: actors.ActorID{Kind: "patient", Key: "p"}, Method: method})
+			if err != nil {
 				w.Fail("%s: %v", method, err)
 			}
 		}
@@ -187,7 +189,8 @@ func TestRetryFollowsTheClock(t *testing.T) {
 		attempts = 0
 		w.Sleep(3 * time.Second)
 		c := w.Client()
-		_, _ = c.Invoke(c.Context(), actors.Invocation{Actor: actors.ActorID{Kind: "patient", Key: "p"}, Method: "Begin"}) // attempts shows the outcome
+		// Attempts shows the outcome.
+		_, _ = c.Invoke(c.Context(), actors.Invocation{Actor: actors.ActorID{Kind: "patient", Key: "p"}, Method: "Begin"})
 		w.Sleep(10 * time.Second)
 		if attempts != 1 {
 			w.Fail("%d attempts before the backoff has passed", attempts)
@@ -206,7 +209,8 @@ func TestExplorePretendedAttempts(t *testing.T) {
 	b := patient(nil)
 	PretendWorks(b)
 	for _, seed := range seeds(t, 3) {
-		r := Test(t, Config{Seed: seed, Behaviors: []*actors.Behavior{b}, Workload: Explore, Faults: Swarm(), Duration: 30 * time.Second}, nil)
+		r := Test(t,
+			Config{Seed: seed, Behaviors: []*actors.Behavior{b}, Workload: Explore, Faults: Swarm(), Duration: 30 * time.Second}, nil)
 		if missing := r.Coverage.Missing(); len(missing) > 0 {
 			t.Errorf("seed %d misses %v", seed, missing)
 		}

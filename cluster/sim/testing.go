@@ -70,7 +70,8 @@ func Test(t *testing.T, cfg Config, body func(w *World)) *Result {
 	}
 	path, err := small.Write(cfg.Dir)
 	if small != r {
-		t.Logf("smallest failing run, with %s faults and %s requests: %s\nrepeat with: %s", reduced(len(small.faultNames()), len(r.faultNames())),
+		t.Logf("smallest failing run, with %s faults and %s requests: %s\nrepeat with: %s",
+			reduced(len(small.faultNames()), len(r.faultNames())),
 			reduced(small.Requests, r.Requests), small.Violations[0], again(small))
 	}
 	if names := small.Involved(); len(names) > 0 {

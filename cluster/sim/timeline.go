@@ -74,7 +74,8 @@ func (r *Result) clusterEvents(partition uint64, until, since time.Duration) (ev
 		rank = causes.Related
 	}
 	for _, l := range r.lines {
-		if l.At <= until && (l.Partition == journal.Everybody || l.Partition == partition) && !strings.HasPrefix(l.Text, journal.ViolationPrefix) {
+		if l.At <= until && (l.Partition == journal.Everybody || l.Partition == partition) &&
+			!strings.HasPrefix(l.Text, journal.ViolationPrefix) {
 			e := &causes.Event{At: l.At, Text: l.Text}
 			if strings.HasPrefix(l.Text, "fault ") || strings.Contains(l.Text, " crashes: ") {
 				e.Rank = rank
@@ -116,7 +117,10 @@ func (r *Result) calls(suspects, involved []actors.ActorID) (events []*causes.Ev
 		if counts[rank] > callsShown {
 			continue
 		}
-		e := &causes.Event{At: time.Duration(op.CallTime), Actor: op.Actor.String(), Text: operationText(op), Call: true, Violation: unexplained, Rank: rank}
+		e := &causes.Event{
+			At: time.Duration(op.CallTime), Actor: op.Actor.String(),
+			Text: operationText(op), Call: true, Violation: unexplained, Rank: rank,
+		}
 		if unexplained {
 			e.Text += "   <- no valid order explains this"
 		}

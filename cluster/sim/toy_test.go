@@ -55,7 +55,10 @@ func (n *toyNode) Submit(c *messages.Call, done func(*messages.Reply)) {
 	}
 	boot := n.host.Boot
 	reply := n.toy.run(c)
-	n.toy.w.scheduler.Schedule(virtual.Event{At: n.toy.w.scheduler.Now() + int64(time.Millisecond), Kind: virtual.KindDone, Node: n.host.Index, Boot: boot, Run: func() { done(reply) }})
+	n.toy.w.scheduler.Schedule(virtual.Event{
+		At: n.toy.w.scheduler.Now() + int64(time.Millisecond), Kind: virtual.KindDone,
+		Node: n.host.Index, Boot: boot, Run: func() { done(reply) },
+	})
 }
 
 func (t *toy) run(c *messages.Call) *messages.Reply {
@@ -88,7 +91,10 @@ func (t *toy) run(c *messages.Call) *messages.Reply {
 }
 
 func runToy(seed uint64, broken string, faults Faults) *Result {
-	t := &toy{broken: broken, states: map[actors.ActorID]*consistency.ActorState{}, old: map[actors.ActorID]*consistency.ActorState{}, answers: map[string]*messages.Reply{}}
+	t := &toy{
+		broken: broken, states: map[actors.ActorID]*consistency.ActorState{},
+		old: map[actors.ActorID]*consistency.ActorState{}, answers: map[string]*messages.Reply{},
+	}
 	cfg := Config{
 		Seed: seed, Duration: 30 * time.Second, Faults: faults, Workload: RandomCalls,
 		Behaviors: []*actors.Behavior{counter.Behavior(), register.Behavior()},
@@ -134,7 +140,10 @@ func TestSameSeedSameTrace(t *testing.T) {
 }
 
 func TestShrinkLeavesOutWhatIsNotNeeded(t *testing.T) {
-	broken := &toy{broken: "forgets", states: map[actors.ActorID]*consistency.ActorState{}, old: map[actors.ActorID]*consistency.ActorState{}, answers: map[string]*messages.Reply{}}
+	broken := &toy{
+		broken: "forgets", states: map[actors.ActorID]*consistency.ActorState{},
+		old: map[actors.ActorID]*consistency.ActorState{}, answers: map[string]*messages.Reply{},
+	}
 	var current *World
 	launch := func(w *World, h *machine.Host, l *machine.Life) (machine.Program, error) {
 		if w != current { // a new run
@@ -145,7 +154,9 @@ func TestShrinkLeavesOutWhatIsNotNeeded(t *testing.T) {
 		}
 		return broken.launch(w, h, l)
 	}
-	cfg := Config{Seed: 3, Duration: 30 * time.Second, Faults: Swarm(), Workload: RandomCalls, Behaviors: []*actors.Behavior{counter.Behavior()}}
+	cfg := Config{
+		Seed: 3, Duration: 30 * time.Second, Faults: Swarm(), Workload: RandomCalls, Behaviors: []*actors.Behavior{counter.Behavior()},
+	}
 	small, r := shrink(cfg, nil, 40, launch, 0)
 	if r.OK() || len(r.Faults) > 0 || small.Duration > 20*time.Second {
 		t.Errorf("shrunk to %v with faults %v: %v", small.Duration, r.Faults, r)

@@ -88,7 +88,8 @@ func ringAlarm(tx alarmTx, m *trialpb.RingRequest) (*trialpb.Nothing, error) {
 	}
 	s := tx.State
 	if s.GetSet()[m.GetName()] != m.GetGeneration() {
-		s.Faults = append(s.Faults, fmt.Sprintf("timer %s of generation %d rang; set is %d", m.GetName(), m.GetGeneration(), s.GetSet()[m.GetName()]))
+		s.Faults = append(s.Faults,
+			fmt.Sprintf("timer %s of generation %d rang; set is %d", m.GetName(), m.GetGeneration(), s.GetSet()[m.GetName()]))
 		return nil, nil
 	}
 	if s.Rang == nil {
@@ -97,7 +98,8 @@ func ringAlarm(tx alarmTx, m *trialpb.RingRequest) (*trialpb.Nothing, error) {
 	s.Rang[m.GetGeneration()]++
 	if !m.GetPeriodic() {
 		if s.GetRang()[m.GetGeneration()] > 1 {
-			s.Faults = append(s.Faults, fmt.Sprintf("timer %s of generation %d rang %d times", m.GetName(), m.GetGeneration(), s.GetRang()[m.GetGeneration()]))
+			s.Faults = append(s.Faults,
+				fmt.Sprintf("timer %s of generation %d rang %d times", m.GetName(), m.GetGeneration(), s.GetRang()[m.GetGeneration()]))
 		}
 		delete(s.Set, m.GetName())
 	}

@@ -75,7 +75,8 @@ func stageBacklog(seed uint64) (Config, func(w *World)) {
 				w.Fail("a call to another actor took %v during a backlog", w.Now()-asked)
 			}
 			for ; done < sleepers; done++ {
-				if n, _ := sleeperGet.Call(c.Context(), c, fmt.Sprint("notes-", done), &counterpb.GetRequest{}); n.GetValue() != sleeperTimers {
+				n, _ := sleeperGet.Call(c.Context(), c, fmt.Sprint("notes-", done), &counterpb.GetRequest{})
+				if n.GetValue() != sleeperTimers {
 					break
 				}
 			}

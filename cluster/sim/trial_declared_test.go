@@ -45,7 +45,8 @@ func routines(release uint32) []*actors.Behavior {
 	all, period := actors.OnDowntime(actors.All), time.Duration(1+release)*time.Second
 	return []*actors.Behavior{routine(
 		actors.Schedule(routineRun, "a0", &trialpb.SetRequest{}, actors.Every(3*time.Second), all),
-		actors.Schedule(routineRun, "a0", &trialpb.SetRequest{InMs: release}, actors.Cron("*/4 * * * * *", "Asia/Kathmandu"), actors.Named("cron")),
+		actors.Schedule(routineRun, "a0", &trialpb.SetRequest{InMs: release},
+			actors.Cron("*/4 * * * * *", "Asia/Kathmandu"), actors.Named("cron")),
 		actors.Schedule(routineRun, "a1", &trialpb.SetRequest{Then: "delete"}, actors.Every(period), actors.OnDowntime(actors.AtMost(3))),
 		actors.Schedule(routineRun, fmt.Sprint("a", 1+release), &trialpb.SetRequest{Then: "reject"}, actors.Every(2*time.Second)),
 	)}
@@ -162,7 +163,8 @@ func TestDeclaredSchedulesInSplit(t *testing.T) {
 	cfg, split := stageCalmSplit(1)
 	var schedules []actors.Option
 	for i := range 12 {
-		schedules = append(schedules, actors.Schedule(routineRun, fmt.Sprint("a", i), &trialpb.SetRequest{}, actors.Every(time.Second), actors.OnDowntime(actors.All)))
+		schedules = append(schedules, actors.Schedule(routineRun, fmt.Sprint("a", i),
+			&trialpb.SetRequest{}, actors.Every(time.Second), actors.OnDowntime(actors.All)))
 	}
 	cfg.Behaviors = append(cfg.Behaviors, routine(schedules...))
 	Test(t, cfg, func(w *World) {

@@ -101,7 +101,8 @@ func take(tx ledgerTx, m *trialpb.TakeRequest) (*trialpb.TakeReply, error) {
 func onTaken(tx ledgerTx, m *trialpb.TakeReply) (*trialpb.Nothing, error) {
 	from := tx.From().Key
 	if id := tx.CorrelationID(); id != strconv.FormatUint(m.GetNumber(), 10) {
-		tx.State.Faults = append(tx.State.Faults, fmt.Sprintf("the reply of %s to message %d has the correlation ID %q", from, m.GetNumber(), id))
+		tx.State.Faults = append(tx.State.Faults,
+			fmt.Sprintf("the reply of %s to message %d has the correlation ID %q", from, m.GetNumber(), id))
 	}
 	mark(tx, replies, from, m.GetNumber())
 	if tx.State.Replied == nil {
@@ -187,7 +188,8 @@ func ledgersAgree(w *World) func(c *Client) error {
 			for _, to := range slices.Sorted(maps.Keys(s.GetSent())) {
 				took, replied, back := all[to].GetCount()[from], s.GetReplied()[to], s.GetReturned()[to]
 				if s.GetSent()[to] != took+back || took != replied {
-					return fmt.Errorf("ledger %s sent %d messages to %s, which took %d; %d replies and %d rejections came back", from, s.GetSent()[to], to, took, replied, back)
+					return fmt.Errorf("ledger %s sent %d messages to %s, which took %d; %d replies and %d rejections came back",
+						from, s.GetSent()[to], to, took, replied, back)
 				}
 			}
 		}

@@ -95,13 +95,15 @@ func shelving(c *Client) {
 			// The history has it, whatever comes of it.
 			_, _ = shelfPut.Call(c.Context(), c, id.Key, m)
 		case 4:
-			_, _ = shelfClear.Call(c.Context(), c, id.Key, &trialpb.ClearRequest{Low: low, High: low + "m", DeleteActor: c.rng.IntN(6) == 0})
+			_, _ = shelfClear.Call(c.Context(), c, id.Key,
+				&trialpb.ClearRequest{Low: low, High: low + "m", DeleteActor: c.rng.IntN(6) == 0})
 		case 5:
 			if c.rng.IntN(5) == 0 {
 				_ = c.Delete(id)
 			}
 		case 6, 7:
-			_, _ = shelfRange.Call(c.Context(), c, id.Key, &trialpb.RangeRequest{Low: low, Backward: c.rng.IntN(2) == 0, Limit: uint32(c.rng.IntN(4))})
+			_, _ = shelfRange.Call(c.Context(), c, id.Key,
+				&trialpb.RangeRequest{Low: low, Backward: c.rng.IntN(2) == 0, Limit: uint32(c.rng.IntN(4))})
 		default:
 			lag := virtual.Between(c.rng, 10*time.Millisecond, 3*time.Second)
 			_, _ = shelfRange.Call(c.Context(), c, id.Key, &trialpb.RangeRequest{}, actors.MaxLag(lag))

@@ -25,7 +25,9 @@ var (
 )
 
 // tellerPolicy has a timeout above the longest delay with which a simulation starts an attempt.
-var tellerPolicy = actors.TaskPolicy{MaxAttempts: 3, Backoff: time.Second, MaxBackoff: 3 * time.Second, Timeout: 15 * time.Second, Concurrency: 6}
+var tellerPolicy = actors.TaskPolicy{
+	MaxAttempts: 3, Backoff: time.Second, MaxBackoff: 3 * time.Second, Timeout: 15 * time.Second, Concurrency: 6,
+}
 
 type tellerTx = *actors.Tx[*trialpb.Teller]
 
@@ -34,7 +36,8 @@ type tellerTx = *actors.Tx[*trialpb.Teller]
 func teller() *actors.Behavior {
 	runs := &tellerRuns{running: map[actors.Directory]int{}, started: map[tellerAttempt]bool{}}
 	return actors.Define("teller",
-		actors.On(tellerBegin, beginStory), actors.On(tellerPart, takePart), actors.On(tellerDone, endStory), actors.On(tellerFailed, endStory),
+		actors.On(tellerBegin, beginStory), actors.On(tellerPart, takePart),
+		actors.On(tellerDone, endStory), actors.On(tellerFailed, endStory),
 		actors.On(tellerStop, func(tx tellerTx, m *trialpb.Story) (*trialpb.Nothing, error) {
 			tellerTell.Cancel(tx, m.GetLabel())
 			delete(tx.State.GetOpen(), m.GetLabel())
@@ -157,7 +160,8 @@ func (r *tellerRuns) tell(ctx context.Context, s *trialpb.Story) (*trialpb.Part,
 		if err := Sleep(ctx, time.Duration(s.GetMillis())*time.Millisecond); err != nil {
 			return nil, err
 		}
-		if refuse := map[uint32]string{1: "reject", 3: "fail"}[part.GetNumber()]; refuse != "" && actors.Report(ctx, &trialpb.Part{Refuse: refuse}) == nil {
+		refuse := map[uint32]string{1: "reject", 3: "fail"}[part.GetNumber()]
+		if refuse != "" && actors.Report(ctx, &trialpb.Part{Refuse: refuse}) == nil {
 			journal.Violate("a task learns that its report was refused", "story %d of %s: %s", s.GetNumber(), task.Actor, refuse)
 		}
 		part.Number++

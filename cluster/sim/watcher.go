@@ -35,7 +35,9 @@ func (w *World) Watch(partition uint64, kind, key string) *Watcher {
 
 // Next requests more events once and checks the answer. It reports whether there was one.
 func (wa *Watcher) Next(c *Client, wait time.Duration) bool {
-	q := &messages.WatchEvents{Kind: wa.kind, Key: wa.key, After: wa.after, Limit: uint32(c.rng.IntN(4)), WaitMs: uint32(wait.Milliseconds())}
+	q := &messages.WatchEvents{
+		Kind: wa.kind, Key: wa.key, After: wa.after, Limit: uint32(c.rng.IntN(4)), WaitMs: uint32(wait.Milliseconds()),
+	}
 	call := &messages.Call{Partition: wa.partition, Question: &messages.Question{Question: &messages.Question_Watch{Watch: q}}}
 	if c.rng.IntN(3) == 0 {
 		call.MaxLagMs = uint32(virtual.Between(c.rng, 50, 2000))
@@ -67,15 +69,18 @@ func (wa *Watcher) check(list *messages.EventList) {
 	}
 	got := list.GetEvents()
 	want := slices.DeleteFunc(wa.committed(after, list.GetNext()), func(e *committed.Event) bool {
-		return e.Erased && !slices.ContainsFunc(got, func(g *messages.Event) bool { return committed.ComparePositions(e.Position, g.GetPosition()) == 0 })
+		return e.Erased &&
+			!slices.ContainsFunc(got, func(g *messages.Event) bool { return committed.ComparePositions(e.Position, g.GetPosition()) == 0 })
 	})
 	for i := range max(len(want), len(got)) {
 		switch {
 		case i >= len(got):
-			wa.env.journal.Violate("watchers miss no event", "partition %d, %s %s: event %v of %s is not among the %d after %v and up to %v",
+			wa.env.journal.Violate("watchers miss no event",
+				"partition %d, %s %s: event %v of %s is not among the %d after %v and up to %v",
 				wa.partition, wa.kind, wa.key, want[i].Position, want[i].By.Place(), len(got), after, list.GetNext())
 		case i >= len(want) || committed.ComparePositions(want[i].Position, got[i].GetPosition()) != 0 || !want[i].Equal(got[i]):
-			wa.env.journal.Violate("watchers see committed events, in order", "partition %d, %s %s: got %v, number %d after %v and up to %v; it differs from the committed event, or is not the next one",
+			wa.env.journal.Violate("watchers see committed events, in order",
+				"partition %d, %s %s: got %v, number %d after %v and up to %v; it differs from the committed event, or is not the next one",
 				wa.partition, wa.kind, wa.key, got[i], i, after, list.GetNext())
 		default:
 			continue

@@ -27,7 +27,8 @@ var (
 )
 
 func loanOf(run func(*workflow.Run, integer) (integer, error), options ...actors.Option) *actors.Behavior {
-	return workflow.Define(loan, run, append(options, actors.Do(score, func(_ context.Context, m integer) (integer, error) { return m, nil }))...)
+	return workflow.Define(loan, run,
+		append(options, actors.Do(score, func(_ context.Context, m integer) (integer, error) { return m, nil }))...)
 }
 
 func startLoan(w *sim.World) {
@@ -67,7 +68,8 @@ func TestGeneratedRunsReachDeepSteps(t *testing.T) {
 		t.Errorf("the coverage is not clean:\n%s", r.Coverage)
 	}
 	for _, effect := range []string{
-		"call loan -> vault.Lend", "child loan -> review", "compensation loan -> vault.Recall", "signal loan.Approve", "timeout of signal loan.Approve",
+		"call loan -> vault.Lend", "child loan -> review", "compensation loan -> vault.Recall",
+		"signal loan.Approve", "timeout of signal loan.Approve",
 		"sleep of loan", "task loan.Score", "completion of loan", "failed run of loan", "canceled run of loan",
 	} {
 		if r.Coverage.Effects[effect] == 0 {
@@ -103,8 +105,12 @@ func TestGeneratedFanOutsAreMostlySmall(t *testing.T) {
 
 func TestRunsThatNeverCompleteAreIncomplete(t *testing.T) {
 	testkit.Slow(t)
-	r := mustPass(t, tiny(loanOf(func(*workflow.Run, integer) (integer, error) { return nil, actors.Reject("no", "never") }, workflow.Accept(approve))), nil)
-	for _, want := range []string{"completion of loan never happened", "signal loan.Approve never happened", "task loan.Score never happened"} {
+	r := mustPass(t, tiny(loanOf(func(*workflow.Run, integer) (integer, error) {
+		return nil, actors.Reject("no", "never")
+	}, workflow.Accept(approve))), nil)
+	for _, want := range []string{
+		"completion of loan never happened", "signal loan.Approve never happened", "task loan.Score never happened",
+	} {
 		if !slices.Contains(r.Coverage.Missing(), want) {
 			t.Errorf("%q is not in %q", want, r.Coverage.Missing())
 		}
@@ -182,7 +188,8 @@ func TestEndlessRunsAreCanceled(t *testing.T) {
 
 func TestRunsOfSchedulesAndBehaviorsAreChecked(t *testing.T) {
 	testkit.Slow(t)
-	apply, decided := actors.NewCommand[integer, integer]("clerk", "Apply"), actors.NewInternalCommand[*runpb.Info, integer]("clerk", "Decided")
+	apply, decided := actors.NewCommand[integer, integer]("clerk", "Apply"),
+		actors.NewInternalCommand[*runpb.Info, integer]("clerk", "Decided")
 	cfg := tiny(
 		loanOf(func(r *workflow.Run, m integer) (integer, error) { return workflow.Task(r, "score", score, m).Get() },
 			workflow.Schedule("often", wrapperspb.Int64(1), actors.Every(5*time.Second))),

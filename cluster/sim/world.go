@@ -58,7 +58,9 @@ func launchNode(w *World, h *machine.Host, l *machine.Life) (machine.Program, er
 func newWorld(cfg Config, start launcher) *World {
 	streams := virtual.NewStreams(cfg.Seed, cfg.Shuffle)
 	scheduler := virtual.NewScheduler(streams.Schedule, cfg.Trace)
-	w := &World{core: &core{cfg: cfg, scheduler: scheduler, journal: journal.New(scheduler.Elapsed, cfg.Trace), history: &consistency.History{}}}
+	w := &World{
+		core: &core{cfg: cfg, scheduler: scheduler, journal: journal.New(scheduler.Elapsed, cfg.Trace), history: &consistency.History{}},
+	}
 	epoch := machine.StartOfTime
 	if cfg.Backup != nil {
 		epoch = cfg.Backup.Manifest().GetTime()
@@ -134,7 +136,8 @@ func (w *World) executed(b *actors.Behavior, x *actors.Execution) {
 			m.Name, consistency.MessageText(m.Request, x.Input.Payload), x.Actor, record.PanicSite(), x.Panic)
 	}
 	if record.ChangedByQuery(x) {
-		w.committed.Mistake("queries change nothing", x.Actor, m.Name, w.scheduler.Now(), "%s of %s changes the state; make it a command, or change a copy", m.Name, x.Actor)
+		w.committed.Mistake("queries change nothing",
+			x.Actor, m.Name, w.scheduler.Now(), "%s of %s changes the state; make it a command, or change a copy", m.Name, x.Actor)
 	}
 	if !m.Query {
 		w.nodes.TurnTimes.Spend(x.Actor.Kind)

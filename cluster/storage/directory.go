@@ -106,7 +106,8 @@ func recognize(fsys FS, dir string) error {
 	slices.Sort(names)
 	for _, name := range names {
 		switch {
-		case strings.HasSuffix(name, ".sst") || strings.HasSuffix(name, ".log") || strings.HasSuffix(name, valuelog.Suffix) || name == marksFile:
+		case strings.HasSuffix(name, ".sst") || strings.HasSuffix(name, ".log") ||
+			strings.HasSuffix(name, valuelog.Suffix) || name == marksFile:
 			return &Error{Kind: Corrupt, Dir: dir, What: "the store is corrupt: it has " + name + " but no manifest", Next: nextReplace}
 		case !fromBeginning(name):
 			return &Error{Kind: NotOurs, Dir: dir, What: "the directory is not empty and has no store: it has " + name, Next: nextEmpty}

@@ -197,7 +197,8 @@ func (e *Engine) known(versionRow []byte) (*messages.Identity, error) {
 	if version > FormatVersion {
 		return nil, &Error{
 			Kind: TooNew, Dir: e.cfg.Dir, Next: nextNewer,
-			What: fmt.Sprintf("it has format %d, but this program supports formats up to %d, because the upgrade to a newer version was finalized", version, FormatVersion),
+			What: fmt.Sprintf("it has format %d, but this program supports formats up to %d, "+
+				"because the upgrade to a newer version was finalized", version, FormatVersion),
 		}
 	}
 	row, found, err := e.Get(identityKey())

@@ -151,7 +151,8 @@ func TestOpenErrors(t *testing.T) {
 			}
 			text := err.Error()
 			if e.Kind != test.kind || !strings.Contains(text, test.text) || !strings.Contains(text, cfg.Dir) || e.Next == "" {
-				t.Errorf("Open = kind %d, %q, next %q; want kind %d, and %q and the directory in the text", e.Kind, text, e.Next, test.kind, test.text)
+				t.Errorf("Open = kind %d, %q, next %q; want kind %d, and %q and the directory in the text",
+					e.Kind, text, e.Next, test.kind, test.text)
 			}
 			if fatal {
 				t.Errorf("OnFatal was called for an error that Open returned")

@@ -64,7 +64,9 @@ func (r *Reader) open(fsys FS) (err error) {
 	case err != nil:
 		return err
 	case !known:
-		return &Error{Kind: NotOurs, Dir: dir, What: "the directory has the store of another program", Next: "use the data directory of a node"}
+		return &Error{
+			Kind: NotOurs, Dir: dir, What: "the directory has the store of another program", Next: "use the data directory of a node",
+		}
 	}
 	r.id, err = e.known(row)
 	if err != nil {

@@ -46,7 +46,9 @@ func newReplicaHistory(rng *rand.Rand, length int) *replicaHistory {
 			case 1:
 				op.Splice = &rows.Splice{Data: noise(rng.Int(), rng.IntN(8<<10))}
 			default:
-				op.Value, op.Splice = []byte{byte(n), 0}, &rows.Splice{At: 1, Data: source.Data[from : from+length], Source: source, From: from}
+				op.Value, op.Splice = []byte{byte(n), 0}, &rows.Splice{
+					At: 1, Data: source.Data[from : from+length], Source: source, From: from,
+				}
 			}
 			ops = append(ops, op)
 		}

@@ -116,7 +116,8 @@ func TestRepeatedBytesAreWrittenOnce(t *testing.T) {
 			must(t, write(t, s, true, putLarge("entry", slices.Concat(entry.Head, entry.Data))))
 			before, value := s.engine.values.log.Bytes(), slices.Concat([]byte("<"), test.data[100:100+size], []byte(">"))
 			splice := &rows.Splice{At: 1, Data: test.data[100 : 100+size], Source: test.source, From: test.from}
-			must(t, write(t, s, false, rows.Op{Key: []byte("k"), Value: []byte("<>"), Splice: splice}, rows.Op{Kind: rows.Delete, Key: entry.Key}))
+			must(t, write(t, s, false, rows.Op{Key: []byte("k"), Value: []byte("<>"), Splice: splice},
+				rows.Op{Kind: rows.Delete, Key: entry.Key}))
 			if added := s.engine.values.log.Bytes() - before; (added == 0) != test.shared {
 				t.Errorf("the row added %d bytes to the files", added)
 			}

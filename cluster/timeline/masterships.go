@@ -43,7 +43,9 @@ func successions(changes []apitypes.MastershipChange) (list []apitypes.Mastershi
 
 // mastershipEvents returns one event for each series of changes that match the query. Each
 // event of a node begins a new series.
-func mastershipEvents(changes []apitypes.MastershipChange, ofNodes []apitypes.TimelineEvent, q apitypes.TimelineQuery) []apitypes.TimelineEvent {
+func mastershipEvents(
+	changes []apitypes.MastershipChange, ofNodes []apitypes.TimelineEvent, q apitypes.TimelineQuery,
+) []apitypes.TimelineEvent {
 	causes := slices.SortedFunc(slices.Values(ofNodes), func(a, b apitypes.TimelineEvent) int { return a.Time.Compare(b.Time) })
 	var bursts []*burst
 	var b *burst
@@ -114,7 +116,8 @@ func (b *burst) event(node string) apitypes.TimelineEvent {
 		parts = append(parts, fmt.Sprintf("%s regained %s", enumerate(same), subject(len(same))))
 	}
 	if len(lost) > 0 {
-		e.Level, parts = apitypes.LevelError, append(parts, fmt.Sprintf("%s lost %s without a successor", enumerate(lost), subject(len(lost))))
+		e.Level, parts = apitypes.LevelError, append(parts,
+			fmt.Sprintf("%s lost %s without a successor", enumerate(lost), subject(len(lost))))
 	}
 	for _, names := range [][]string{slices.Concat(from, lost, same), to} {
 		if e.Node == "" && len(slices.Compact(names)) == 1 {

@@ -128,7 +128,8 @@ func (o *outage) events() (events []apitypes.TimelineEvent) {
 	}
 	switch {
 	case o.restart != nil:
-		add(o.ended, "node-restarted", apitypes.LevelOK, fmt.Sprintf("restarted%s (version %s)", after, cmp.Or(o.restart.Version, "unknown")))
+		add(o.ended, "node-restarted", apitypes.LevelOK,
+			fmt.Sprintf("restarted%s (version %s)", after, cmp.Or(o.restart.Version, "unknown")))
 	case !o.ended.IsZero():
 		add(o.ended, "node-returned", apitypes.LevelOK, "is reachable again"+after)
 	}

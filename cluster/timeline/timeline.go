@@ -113,7 +113,9 @@ func (r *Reader) get(ctx context.Context, address, path string, into any) error 
 func actionEvent(a *access.Entry) apitypes.TimelineEvent {
 	host, _, _ := net.SplitHostPort(a.Address) // without a port, the address is the host
 	who := cmp.Or(a.Identity, "a client at "+cmp.Or(host, a.Address))
-	e := apitypes.TimelineEvent{Time: a.Time, Type: "admin", Level: apitypes.LevelInfo, Text: strings.TrimSpace(who + " requested: " + a.Action + " " + a.Target)}
+	e := apitypes.TimelineEvent{
+		Time: a.Time, Type: "admin", Level: apitypes.LevelInfo, Text: strings.TrimSpace(who + " requested: " + a.Action + " " + a.Target),
+	}
 	if a.Result != access.ResultOK {
 		e.Level = apitypes.LevelWarning
 		e.Text += " (" + strings.TrimSuffix(a.Result+": "+a.Cause, ": ") + ")"

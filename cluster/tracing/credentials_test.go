@@ -12,7 +12,9 @@ import (
 )
 
 func TestCredentialsInTheURLAreReportedAndNotLogged(t *testing.T) {
-	refusing := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusUnauthorized) }))
+	refusing := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.WriteHeader(http.StatusUnauthorized)
+	}))
 	defer refusing.Close()
 	for _, endpoint := range []string{strings.Replace(refusing.URL, "//", "//ann:hunter2@", 1), refusing.URL + "?token=hunter2"} {
 		var log bytes.Buffer
@@ -25,7 +27,8 @@ func TestCredentialsInTheURLAreReportedAndNotLogged(t *testing.T) {
 			t.Fatal(err)
 		}
 		tracer.Close()
-		if got := log.String(); strings.Contains(got, "hunter2") || !strings.Contains(got, "OTLP_HEADERS") || !strings.Contains(got, "cannot export") {
+		if got := log.String(); strings.Contains(got, "hunter2") ||
+			!strings.Contains(got, "OTLP_HEADERS") || !strings.Contains(got, "cannot export") {
 			t.Errorf("%s: got the log\n%s", endpoint, got)
 		}
 	}

@@ -21,7 +21,8 @@ func (c Config) WithEnvironment(getenv func(string) string, keepSample bool) Con
 		return c
 	}
 	protocols := []string{"grpc", "http/protobuf", "http/json"}
-	c.grpc = cmp.Or(e.enum("OTEL_EXPORTER_OTLP_TRACES_PROTOCOL", protocols...), e.enum("OTEL_EXPORTER_OTLP_PROTOCOL", protocols...)) == "grpc"
+	c.grpc = cmp.Or(e.enum("OTEL_EXPORTER_OTLP_TRACES_PROTOCOL", protocols...),
+		e.enum("OTEL_EXPORTER_OTLP_PROTOCOL", protocols...)) == "grpc"
 	if c.Endpoint == "" {
 		c.Endpoint, c.exact = e.endpoint(c.grpc, slices.Contains(exporters, "otlp"))
 	} else if u, err := parseURL(c.Endpoint); err == nil && u.Port() == httpPort {

@@ -13,7 +13,9 @@ import (
 
 // RecordSpan exports a span that has outlasted the turn that started it. Its failure is empty if it
 // has succeeded. It is for the engine.
-func (t *Tracer) RecordSpan(caller *messages.TraceContext, id [8]byte, name string, start, end time.Time, failure string, attributes ...any) {
+func (t *Tracer) RecordSpan(
+	caller *messages.TraceContext, id [8]byte, name string, start, end time.Time, failure string, attributes ...any,
+) {
 	parent := spanContext(caller)
 	if !parent.IsValid() {
 		return

@@ -117,12 +117,16 @@ func Start(ctx context.Context, cfg Config) (*Tracer, error) {
 		// The exporters drop both, and logs must not show them.
 		u.User, u.RawQuery = nil, ""
 		endpoint = u.String()
-		cfg.Logger.Warn("ignoring the user, password and query in the collector's URL; put credentials into OTEL_EXPORTER_OTLP_HEADERS", "endpoint", endpoint)
+		cfg.Logger.Warn("ignoring the user, password and query in the collector's URL; put credentials into OTEL_EXPORTER_OTLP_HEADERS",
+			"endpoint", endpoint)
 	}
-	retry := otlptracehttp.RetryConfig{Enabled: true, InitialInterval: time.Second, MaxInterval: 2 * time.Second, MaxElapsedTime: exportTimeout / 2}
+	retry := otlptracehttp.RetryConfig{
+		Enabled: true, InitialInterval: time.Second, MaxInterval: 2 * time.Second, MaxElapsedTime: exportTimeout / 2,
+	}
 	var out sdktrace.SpanExporter
 	if cfg.grpc {
-		out, err = otlptracegrpc.New(ctx, otlptracegrpc.WithEndpointURL(endpoint), otlptracegrpc.WithRetry(otlptracegrpc.RetryConfig(retry)))
+		out, err = otlptracegrpc.New(ctx, otlptracegrpc.WithEndpointURL(endpoint),
+			otlptracegrpc.WithRetry(otlptracegrpc.RetryConfig(retry)))
 	} else {
 		out, err = otlptracehttp.New(ctx, otlptracehttp.WithEndpointURL(endpoint), otlptracehttp.WithRetry(retry))
 	}
@@ -136,7 +140,10 @@ func Start(ctx context.Context, cfg Config) (*Tracer, error) {
 	if err != nil && !errors.Is(err, resource.ErrPartialResource) {
 		return nil, fmt.Errorf("description of the node for traces: %w", err)
 	}
-	t := &Tracer{exporter: &exporter{SpanExporter: out, logger: cfg.Logger, endpoint: endpoint}, sample: cfg.Sample, keys: cfg.Keys, ignoreCaller: cfg.ignoreCaller}
+	t := &Tracer{
+		exporter: &exporter{SpanExporter: out, logger: cfg.Logger, endpoint: endpoint},
+		sample:   cfg.Sample, keys: cfg.Keys, ignoreCaller: cfg.ignoreCaller,
+	}
 	choice := sdktrace.TraceIDRatioBased(cfg.Sample)
 	if !cfg.ignoreCaller {
 		choice = sampler{sdktrace.ParentBased(choice)}
@@ -270,7 +277,8 @@ func (e *exporter) ExportSpans(ctx context.Context, spans []sdktrace.ReadOnlySpa
 	}
 	if err != nil {
 		if u, _ := url.Parse(e.endpoint); u != nil && u.Port() == grpcPort && u.Path != "" {
-			err = fmt.Errorf("%w; port %s usually takes gRPC: set OTEL_EXPORTER_OTLP_PROTOCOL=grpc, or use port %s", err, grpcPort, httpPort)
+			err = fmt.Errorf("%w; port %s usually takes gRPC: set OTEL_EXPORTER_OTLP_PROTOCOL=grpc, or use port %s",
+				err, grpcPort, httpPort)
 		}
 		e.logger.Warn("cannot export traces; dropping them until the collector answers", "endpoint", e.endpoint, "error", err)
 	} else {

@@ -173,11 +173,13 @@ func checkOtherConnections(h, present *messages.LinkHello) *refusal {
 		return nil
 	case h.GetBoot() < present.GetBoot():
 		return refuse(messages.LinkRefusalCode_LINK_REFUSAL_CODE_STALE_BOOT,
-			"node %s is already connected with boot %d, and this is boot %d; if two processes are running, one data directory is a copy: stop one of them",
+			"node %s is already connected with boot %d, and this is boot %d; "+
+				"if two processes are running, one data directory is a copy: stop one of them",
 			label(h), present.GetBoot(), h.GetBoot())
 	case h.GetBoot() == present.GetBoot():
 		return refuse(messages.LinkRefusalCode_LINK_REFUSAL_CODE_DUPLICATE_NODE,
-			"two processes run as node %s: one data directory is a copy of the other; stop one of them and start it with an empty directory",
+			"two processes run as node %s: one data directory is a copy of the other; "+
+				"stop one of them and start it with an empty directory",
 			label(h))
 	}
 	return nil

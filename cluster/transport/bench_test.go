@@ -127,7 +127,8 @@ func BenchmarkDecode(b *testing.B) {
 	if _, err := d.decode(header); err != nil {
 		b.Fatal(err)
 	}
-	record, err := proto.MarshalOptions{}.MarshalAppend(enc.header(nil, types.number(&messages.Call{}), "calls", "coordinator/7"), smallCall())
+	record, err := proto.MarshalOptions{}.MarshalAppend(enc.header(nil, types.number(&messages.Call{}), "calls", "coordinator/7"),
+		smallCall())
 	if err != nil {
 		b.Fatal(err)
 	}

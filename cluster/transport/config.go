@@ -224,7 +224,8 @@ func (c *Config) check() error {
 	case c.NodeID == "" || len(c.NodeID) > nodeIDMax:
 		return fmt.Errorf("NodeID must have 1 to %d bytes, got %d", nodeIDMax, len(c.NodeID))
 	case c.System.Address() != c.NodeID:
-		return fmt.Errorf("the actor system's address is %q; set ProcessRegistry.Address to the node ID %q before the first spawn", c.System.Address(), c.NodeID)
+		return fmt.Errorf("the actor system's address is %q; set ProcessRegistry.Address to the node ID %q before the first spawn",
+			c.System.Address(), c.NodeID)
 	case c.Listen == "":
 		return errors.New("Listen is missing")
 	case len(c.Targets) == 0:

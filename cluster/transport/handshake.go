@@ -186,22 +186,26 @@ func (t *Transport) checkPeer(h *messages.LinkHello) *refusal {
 			label(h), h.GetVersion(), h.GetProtocolMin(), h.GetProtocol(), t.config.Version, protocolMin, protocolNow)
 	case max(h.GetLevel(), level)-min(h.GetLevel(), level) > MaxSkew:
 		return refuse(messages.LinkRefusalCode_LINK_REFUSAL_CODE_LEVEL,
-			"node %s (version %s) has feature level %d, and this node (version %s) level %d, but they may differ by at most %d; upgrade the older one through the versions in between",
+			"node %s (version %s) has feature level %d, and this node (version %s) level %d, "+
+				"but they may differ by at most %d; upgrade the older one through the versions in between",
 			label(h), h.GetVersion(), levelOf(h), t.config.Version, t.config.Level, MaxSkew)
 	case t.config.LevelNeeded != nil && levelOf(h) < t.config.LevelNeeded():
 		return refuse(messages.LinkRefusalCode_LINK_REFUSAL_CODE_LEVEL,
-			"node %s (version %s) has feature level %d, but the cluster's upgrade to level %d is finalized; start that node with a newer program",
+			"node %s (version %s) has feature level %d, "+
+				"but the cluster's upgrade to level %d is finalized; start that node with a newer program",
 			label(h), h.GetVersion(), levelOf(h), t.config.LevelNeeded())
 	case h.GetNodeId() == t.config.NodeID && string(h.GetInstance()) == string(t.instance):
 		return refuse(messages.LinkRefusalCode_LINK_REFUSAL_CODE_SELF,
 			"the node reached itself; check the peer addresses that the nodes advertise")
 	case h.GetNodeId() == t.config.NodeID:
 		return refuse(messages.LinkRefusalCode_LINK_REFUSAL_CODE_DUPLICATE_NODE,
-			"two processes run as node %s: one data directory is a copy of the other; stop one of them and start it with an empty directory",
+			"two processes run as node %s: one data directory is a copy of the other; "+
+				"stop one of them and start it with an empty directory",
 			label(h))
 	case ours != "" && theirs != "" && ours != theirs:
 		return refuse(messages.LinkRefusalCode_LINK_REFUSAL_CODE_CLUSTER,
-			"node %s belongs to cluster %s, and this node, %s, to cluster %s; check the addresses, or start the joining node with an empty data directory",
+			"node %s belongs to cluster %s, and this node, %s, to cluster %s; "+
+				"check the addresses, or start the joining node with an empty data directory",
 			label(h), theirs, t.config.NodeID, ours)
 	}
 	return nil

@@ -5,7 +5,8 @@ func (t *Transport) refused(err *HandshakeError) {
 	if t.done.Load() || !t.refusals.Allow(refusalKey{err.Peer, int32(err.Code), err.Remote}) {
 		return
 	}
-	t.config.Logger.Warn("link refused", "peer", err.Peer, "address", err.Address, "code", err.Code.String(), "reason", err.Reason, "remote", err.Remote)
+	t.config.Logger.Warn("link refused",
+		"peer", err.Peer, "address", err.Address, "code", err.Code.String(), "reason", err.Reason, "remote", err.Remote)
 	if t.config.Refused != nil {
 		t.config.Refused(err)
 	}

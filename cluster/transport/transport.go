@@ -80,7 +80,8 @@ func Start(config Config) (*Transport, error) {
 
 func listenError(address string, err error) error {
 	if errors.Is(err, syscall.EADDRINUSE) {
-		return fmt.Errorf("listen for other nodes on %s: another process uses this address; stop it or choose another one with --peer-listen: %w", address, err)
+		return fmt.Errorf("listen for other nodes on %s: another process uses this address; "+
+			"stop it or choose another one with --peer-listen: %w", address, err)
 	}
 	return fmt.Errorf("listen for other nodes on %s: choose another address with --peer-listen: %w", address, err)
 }

@@ -64,7 +64,8 @@ func NewSecret() Secret {
 func ParseSecret(text string) (Secret, error) {
 	s, err := base64.StdEncoding.DecodeString(strings.TrimPrefix(strings.TrimSpace(text), secretPrefix))
 	if err != nil || len(s) < secretBytesMin || len(s) > secretBytesMax {
-		return nil, fmt.Errorf("a secret is %d to %d random bytes in base64, optionally after %s; 'openssl rand -base64 32' creates one", secretBytesMin, secretBytesMax, secretPrefix)
+		return nil, fmt.Errorf("a secret is %d to %d random bytes in base64, optionally after %s; 'openssl rand -base64 32' creates one",
+			secretBytesMin, secretBytesMax, secretPrefix)
 	}
 	return s, nil
 }

@@ -65,7 +65,8 @@ func (f *file) yamlSetting(key, value *yaml.Node) {
 			f.problem(item.Line, key.Value, "%s has the tag %s, which is not supported; write the value itself", key.Value, item.Tag)
 			return
 		case item.Kind != yaml.ScalarNode:
-			f.problem(item.Line, key.Value, "an item of %s is not a plain value; put text with brackets, such as an IPv6 address, in quotes", key.Value)
+			f.problem(item.Line, key.Value,
+				"an item of %s is not a plain value; put text with brackets, such as an IPv6 address, in quotes", key.Value)
 			return
 		case item.Style&(yaml.LiteralStyle|yaml.FoldedStyle) != 0:
 			s.Values = append(s.Values, strings.TrimRight(item.Value, "\n"))

@@ -68,7 +68,8 @@ func checkCollisions(files []File) error {
 	paths, names := map[string]string{}, map[[2]string]string{}
 	for _, f := range files {
 		if other := paths[strings.ToLower(f.Name)]; other != "" && other != f.Source {
-			return fmt.Errorf("%s and %s would get the same Go file, %s; rename one of them, or give it another go_package", other, f.Source, f.Name)
+			return fmt.Errorf("%s and %s would get the same Go file, %s; rename one of them, or give it another go_package",
+				other, f.Source, f.Name)
 		}
 		paths[strings.ToLower(f.Name)] = f.Source
 		for _, name := range schema.ParseCode(f.Content).Names {
@@ -79,7 +80,8 @@ func checkCollisions(files []File) error {
 			case f.Source:
 				return fmt.Errorf("%s: two declarations need the Go name %s; rename one of them", f.Source, name)
 			default:
-				return fmt.Errorf("%s and %s both need the Go name %s; rename it in one of them, or give that file another go_package", other, f.Source, name)
+				return fmt.Errorf("%s and %s both need the Go name %s; rename it in one of them, or give that file another go_package",
+					other, f.Source, name)
 			}
 		}
 	}

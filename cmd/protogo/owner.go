@@ -25,7 +25,8 @@ func checkLinkable(f protoreflect.FileDescriptor, module string) error {
 		return orElse(owner, d.ParentFile().Path())
 	}
 	if other, err := protoregistry.GlobalFiles.FindFileByPath(f.Path()); err == nil && ownerOf(other) != "" {
-		return fmt.Errorf("%s: %s has a proto file with the same path, %s; rename this file, or move it to a subdirectory and generate from the parent",
+		return fmt.Errorf("%s: %s has a proto file with the same path, %s; "+
+			"rename this file, or move it to a subdirectory and generate from the parent",
 			f.Path(), ownerOf(other), panics)
 	}
 	// A package may have files of many owners, but no other declaration may have its name.
@@ -41,7 +42,8 @@ func checkLinkable(f protoreflect.FileDescriptor, module string) error {
 		names := topLevelNames(other)
 		for i, name := range append(names, packagesOf(other)...) {
 			if (declared[name] || packages[name] && i < len(names)) && ownerOf(other) != "" {
-				problem = fmt.Errorf("%s: %s also declares %s, %s; give this file another proto package", f.Path(), ownerOf(other), name, panics)
+				problem = fmt.Errorf("%s: %s also declares %s, %s; give this file another proto package",
+					f.Path(), ownerOf(other), name, panics)
 				return false
 			}
 		}
@@ -51,7 +53,8 @@ func checkLinkable(f protoreflect.FileDescriptor, module string) error {
 		e := f.Extensions().Get(i)
 		other, err := protoregistry.GlobalTypes.FindExtensionByNumber(e.ContainingMessage().FullName(), e.Number())
 		if err == nil && ownerOf(other.TypeDescriptor()) != "" {
-			return fmt.Errorf("%s: %s has the number of %s, %s; choose another number", f.Path(), e.FullName(), other.TypeDescriptor().FullName(), panics)
+			return fmt.Errorf("%s: %s has the number of %s, %s; choose another number",
+				f.Path(), e.FullName(), other.TypeDescriptor().FullName(), panics)
 		}
 	}
 	return problem

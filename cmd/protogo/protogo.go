@@ -61,7 +61,8 @@ func Generate(ctx context.Context, root fs.FS, module string, sources ...string)
 	}
 	for _, f := range request.GetProtoFile() {
 		if f.GetOptions().GetGoPackage() == "" {
-			return nil, fmt.Errorf("%s is imported but has no option go_package; add one that names the package with its Go code", f.GetName())
+			return nil, fmt.Errorf("%s is imported but has no option go_package; add one that names the package with its Go code",
+				f.GetName())
 		}
 	}
 	plugin, err := newPlugin(request)
@@ -81,7 +82,10 @@ func Generate(ctx context.Context, root fs.FS, module string, sources ...string)
 		if err != nil {
 			return nil, fmt.Errorf("generate code for %s: %w", f.Desc.Path(), err)
 		}
-		file := File{Source: f.Desc.Path(), Name: target(f.Desc.Path(), string(f.GoImportPath), module), Content: content, ImportsOptions: importsOptions(f)}
+		file := File{
+			Source: f.Desc.Path(), Name: target(f.Desc.Path(), string(f.GoImportPath), module),
+			Content: content, ImportsOptions: importsOptions(f),
+		}
 		file.Notes = skippedServices(f)
 		files = append(files, file)
 		if services[f] == nil {
@@ -119,7 +123,8 @@ func compile(ctx context.Context, root fs.FS, sources []string) (linker.Files, e
 	var mistakes []error
 	report := func(err reporter.ErrorWithPos) error {
 		if strings.Contains(err.Error(), "unknown extension ringmaster.") {
-			err = reporter.Errorf(err, "%w; import %q, which has (ringmaster.actor.kind), key_header, ignore, query, internal and key", err.Unwrap(), OptionsFile)
+			err = reporter.Errorf(err, "%w; import %q, which has (ringmaster.actor.kind), key_header, ignore, query, internal and key",
+				err.Unwrap(), OptionsFile)
 		}
 		mistakes = append(mistakes, err)
 		if len(mistakes) >= errorsMax {
@@ -175,7 +180,8 @@ func checkPackages(files linker.Files, module string) error {
 			problems = append(problems, fmt.Errorf("%s: the option go_package is missing; add: option go_package = %q;",
 				f.Path(), path.Join(orElse(module, "example.com/shop"), path.Dir(f.Path()))))
 		case !within(path.Clean(goPackage), module):
-			problems = append(problems, fmt.Errorf("%s: option go_package = %q is not in the module %s; use the import path of the directory for the generated code",
+			problems = append(problems, fmt.Errorf("%s: option go_package = %q is not in the module %s; "+
+				"use the import path of the directory for the generated code",
 				f.Path(), goPackage, module))
 		}
 		problems = append(problems, checkLinkable(f, module))

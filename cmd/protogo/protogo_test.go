@@ -130,7 +130,10 @@ func TestMistakesAreNamedWithTheirPlace(t *testing.T) {
 		{"UTF-16", &fstest.MapFile{Data: []byte("\xff\xfes\x00y\x00")}, []string{"shop.proto is not UTF-8"}},
 		{"many", proto(many...), []string{"shop.proto:4:9: ", "more than 20 errors"}},
 		{"no package", proto("message A {}"), []string{`shop.proto: `, `add: option go_package = "example.com/shop";`}},
-		{"other module", proto(`option go_package = "example.com/shopping";`), []string{`"example.com/shopping" is not in the module example.com/shop`}},
+		{
+			"other module", proto(`option go_package = "example.com/shopping";`),
+			[]string{`"example.com/shopping" is not in the module example.com/shop`},
+		},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			files, err := protogo.Generate(t.Context(), fstest.MapFS{"shop.proto": test.file}, "example.com/shop", "shop.proto")
@@ -144,7 +147,8 @@ func TestMistakesAreNamedWithTheirPlace(t *testing.T) {
 			}
 		})
 	}
-	if _, err := protogo.Generate(t.Context(), fstest.MapFS{}, "", "shop.proto"); err == nil || !strings.Contains(err.Error(), "shop.proto") {
+	if _, err := protogo.Generate(t.Context(), fstest.MapFS{}, "", "shop.proto"); err == nil ||
+		!strings.Contains(err.Error(), "shop.proto") {
 		t.Errorf("got %v about a file that is not there, want one that names it", err)
 	}
 }
@@ -163,7 +167,10 @@ func TestCollisions(t *testing.T) {
 	for _, test := range []struct{ name, first, second, want string }{
 		{"b/a.proto", "message A {}", "message B {}", "would get the same Go file, a.pb.go"},
 		{"A.proto", "message A {}", "message B {}", "would get the same Go file"},
-		{"a.actors.proto", "message A {} service S { rpc Add(A) returns (A); }", "message B {}", "would get the same Go file, a.actors.pb.go"},
+		{
+			"a.actors.proto", "message A {} service S { rpc Add(A) returns (A); }",
+			"message B {}", "would get the same Go file, a.actors.pb.go",
+		},
 		{"b.proto", "package a; message Item {}", "package b; message Item {}", "a.proto and b.proto both need the Go name Item"},
 		{"b.proto", "message A { message B {} } message A_B {}", "", "two declarations need the Go name A_B"},
 		{"b.proto", "package google.protobuf; message Any {}", "", "anypb also declares google.protobuf.Any"},
@@ -171,7 +178,8 @@ func TestCollisions(t *testing.T) {
 		{"b.proto", "message google {}", "", "also declares google"},
 	} {
 		root := fstest.MapFS{"a.proto": proto(head, test.first), test.name: proto(head, test.second)}
-		if _, err := protogo.Generate(t.Context(), root, "example.com/shop", "a.proto", test.name); err == nil || !strings.Contains(err.Error(), test.want) {
+		_, err := protogo.Generate(t.Context(), root, "example.com/shop", "a.proto", test.name)
+		if err == nil || !strings.Contains(err.Error(), test.want) {
 			t.Errorf("%s with %s: got %v, want %q", test.first, test.name, err, test.want)
 		}
 	}

@@ -106,7 +106,9 @@ func ignored(f *protogen.File, s *protogen.Service) bool {
 // whySkipped returns why actors cannot implement a service; empty if they can, or if that is an
 // error. Projects also keep the proto files of other systems, which cannot be given an option.
 func whySkipped(f *protogen.File, s *protogen.Service) string {
-	streaming := slices.IndexFunc(s.Methods, func(m *protogen.Method) bool { return m.Desc.IsStreamingClient() || m.Desc.IsStreamingServer() })
+	streaming := slices.IndexFunc(s.Methods, func(m *protogen.Method) bool {
+		return m.Desc.IsStreamingClient() || m.Desc.IsStreamingServer()
+	})
 	switch {
 	case importsOptions(f):
 		return ""
@@ -136,7 +138,9 @@ func newService(f *protogen.File, declared *protogen.Service) (*service, error) 
 	if err != nil {
 		return nil, err
 	}
-	s := &service{Service: declared, File: f, Kind: parsed.Kind, Base: cmp.Or(strings.TrimSuffix(declared.GoName, "Service"), declared.GoName)}
+	s := &service{
+		Service: declared, File: f, Kind: parsed.Kind, Base: cmp.Or(strings.TrimSuffix(declared.GoName, "Service"), declared.GoName),
+	}
 	for _, options := range parsed.Methods {
 		i := slices.IndexFunc(declared.Methods, func(m *protogen.Method) bool { return string(m.Desc.Name()) == options.Name })
 		m := method{Method: declared.Methods[i], Query: options.Query, Internal: options.Internal, Type: "Command"}

@@ -22,19 +22,35 @@ func TestServices(t *testing.T) {
 		{`service HTTPSessionV2Service {` + add, `HTTPSessionV2ActorKind = "http_session_v2"`},
 		{`service Service {` + add, `ServiceActorKind = "service"`},
 		{options + `service Counter { option (ringmaster.actor.kind) = "my-tally";` + add, `CounterActorKind = "my-tally"`},
-		{`service Counter { rpc get_all(M) returns (M) { option idempotency_level = NO_SIDE_EFFECTS; } }`, `CounterGetAllQuery = actors.NewQuery[*M, *M](CounterActorKind, "get_all")`},
-		{`import "google/protobuf/empty.proto"; service Counter { rpc Add(M) returns (google.protobuf.Empty); }`, `NewCommand[*M, *emptypb.Empty]`},
-		{options + `service C { rpc Add(M) returns (M) { option (ringmaster.actor.internal) = true; } }`, `CAddCommand = actors.NewInternalCommand[*M, *M]`},
+		{
+			`service Counter { rpc get_all(M) returns (M) { option idempotency_level = NO_SIDE_EFFECTS; } }`,
+			`CounterGetAllQuery = actors.NewQuery[*M, *M](CounterActorKind, "get_all")`,
+		},
+		{
+			`import "google/protobuf/empty.proto"; service Counter { rpc Add(M) returns (google.protobuf.Empty); }`,
+			`NewCommand[*M, *emptypb.Empty]`,
+		},
+		{
+			options + `service C { rpc Add(M) returns (M) { option (ringmaster.actor.internal) = true; } }`,
+			`CAddCommand = actors.NewInternalCommand[*M, *M]`,
+		},
 		{keyed + `{ int32 n = 1; optional string user_id = 2` + key + `}`, `req.GetUserId(), req`},
 
 		{`service Feed { rpc Follow(M) returns (stream M); }`, none},
 		{options + `service Payments { option (ringmaster.actor.ignore) = true;` + add, none},
 
 		{options + "service Feed {\n  rpc Follow(M) returns (stream M); }", "shop.proto:4:3: Feed.Follow: methods of actors cannot stream"},
-		{options + `service Feed { rpc Follow(M) returns (stream M) { option (ringmaster.actor.live) = "Get"; } }`, `must name a query of Feed, and "Get" is none`},
-		{options + `service Feed { rpc Follow(M) returns (stream M) { option (ringmaster.actor.live) = "Put"; } rpc Put(M) returns (M); }`, "Put is a command"},
 		{
-			options + `service Feed { rpc Follow(M) returns (M) { option (ringmaster.actor.live) = "Get"; } rpc Get(M) returns (M) { option (ringmaster.actor.query) = true; } }`,
+			options + `service Feed { rpc Follow(M) returns (stream M) { option (ringmaster.actor.live) = "Get"; } }`,
+			`must name a query of Feed, and "Get" is none`,
+		},
+		{
+			options + `service Feed { rpc Follow(M) returns (stream M) { option (ringmaster.actor.live) = "Put"; ` +
+				`} rpc Put(M) returns (M); }`, "Put is a command",
+		},
+		{
+			options + `service Feed { rpc Follow(M) returns (M) { option (ringmaster.actor.live) = "Get"; ` +
+				`} rpc Get(M) returns (M) { option (ringmaster.actor.query) = true; } }`,
 			"declare it as rpc Follow(M) returns (stream M)",
 		},
 		{options + `service Counter {}`, "has no methods"},
@@ -42,7 +58,10 @@ func TestServices(t *testing.T) {
 		{options + `service Counter { option (ringmaster.actor.kind) = "Tally";` + add, `"Tally" is not a name`},
 		{options + `service Counter { option (ringmaster.actor.key_header) = "Cart Id";` + add, "not a header name"},
 		{options + `service Counter { option (ringmaster.actor.key_header) = "Authorization";` + add, "is reserved"},
-		{options + `service C { rpc Get(M) returns (M) { option (ringmaster.actor.query) = true; option (ringmaster.actor.internal) = true; } }`, "cannot be internal"},
+		{
+			options + `service C { rpc Get(M) returns (M) { option (ringmaster.actor.query) = true; ` +
+				`option (ringmaster.actor.internal) = true; } }`, "cannot be internal",
+		},
 		{`service Counter { rpc _add(M) returns (M); }`, "starts with a letter"},
 		{`service Counter { option (ringmaster.actor.kind) = "a";` + add, `import "ringmaster/options.proto"`},
 		{keyed + `{ int64 id = 1` + key + `}`, "K.id: a key field must be a single string"},

@@ -26,8 +26,10 @@ import (
 func main() {
 	cli.Fixtures = append(checks.Behaviors(), steps.Behavior()) // only this program has kinds to omit from lists
 	kinds := append(checks.Behaviors(), counter.Behavior(), register.Behavior(), bank.Behavior(), lock.Behavior(), room.Behavior(),
-		limiter.Behavior(), shop.Cart(), shop.Product(), users.User(), users.Email(), workflow.Order(workflow.UpTo(500_00)), workflow.Stock(),
-		checkout.Behavior(checkout.UpTo(500_00)), checkout.Inventory(), approval.Behavior(approval.Discard), billing.Behavior(billing.UpTo(500_00)),
+		limiter.Behavior(), shop.Cart(), shop.Product(), users.User(),
+		users.Email(), workflow.Order(workflow.UpTo(500_00)), workflow.Stock(),
+		checkout.Behavior(checkout.UpTo(500_00)), checkout.Inventory(),
+		approval.Behavior(approval.Discard), billing.Behavior(billing.UpTo(500_00)),
 		steps.Behavior(), orders.Behavior())
 	cmd.Program{Behaviors: kinds, Scenarios: []scenario.Scenario{workflow.Sales, checkout.Orders}}.Main()
 }

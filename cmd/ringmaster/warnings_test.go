@@ -28,11 +28,15 @@ func TestExamplesGetNoWarnings(t *testing.T) {
 	output(t, dir, ringmaster, "new", "tally", "--ringmaster", checkout)
 	output(t, filepath.Dir(tally), "go", "build", "-o", tally)
 
-	for name, command := range map[string][]string{"all": {ringmaster}, "chat": {chat}, "rides": {filepath.Join(dir, "rides")}, "scaffold": {tally}} {
+	for name, command := range map[string][]string{
+		"all": {ringmaster}, "chat": {chat}, "rides": {filepath.Join(dir, "rides")}, "scaffold": {tally},
+	} {
 		t.Run(name, func(t *testing.T) { requireNoWarnings(t, command) })
 	}
 	// Among all kinds, each gets few requests. These have sends, timers or tasks.
-	for _, kinds := range []string{"order,stock", "checkout,inventory", "approval,billing,steps", "lock,alarm,schedule,relay", "account,user,email,cart,product"} {
+	for _, kinds := range []string{
+		"order,stock", "checkout,inventory", "approval,billing,steps", "lock,alarm,schedule,relay", "account,user,email,cart,product",
+	} {
 		t.Run(kinds, func(t *testing.T) {
 			requireNoWarnings(t, []string{ringmaster, "--scenario", "generated", "--kind", kinds})
 		})

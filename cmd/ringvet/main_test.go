@@ -30,7 +30,9 @@ func TestBothWaysToRun(t *testing.T) {
 		if _, exited := errors.AsType[*exec.ExitError](err); !exited {
 			t.Errorf("%s: got error %v, want an exit code\n%s", name, err, out)
 		}
-		for _, want := range []string{"a go statement in a turn: it outlives", "time.Now in a turn, by helpers.Stamp -> format (helpers.go:19)"} {
+		for _, want := range []string{
+			"a go statement in a turn: it outlives", "time.Now in a turn, by helpers.Stamp -> format (helpers.go:19)",
+		} {
 			if !strings.Contains(out, want) {
 				t.Errorf("%s: %q is missing in\n%s", name, want, out)
 			}

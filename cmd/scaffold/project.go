@@ -62,7 +62,8 @@ func (p *Project) Check() error {
 		p.Module = "example.com/" + p.Name
 	}
 	if err := actors.ValidateKind(p.Name); err != nil {
-		return fmt.Errorf("invalid project name %q: start with a letter and use only a-z, 0-9, _ and -, because a directory, a proto file and the actor kind are named after it", p.Name)
+		return fmt.Errorf("invalid project name %q: start with a letter and use only a-z, 0-9, "+
+			"_ and -, because a directory, a proto file and the actor kind are named after it", p.Name)
 	}
 	if err := actors.ValidateKind(p.Kind); err != nil {
 		return fmt.Errorf("--kind: %w", err)
@@ -81,7 +82,8 @@ func checkModule(module string) error {
 	switch {
 	case !strings.ContainsAny(module, "./"):
 		return fmt.Errorf("--module %q: the protobuf generator needs a path with a dot or a slash, such as example.com/%s", module, module)
-	case strings.ContainsFunc(module, bad) || path.Clean(module) != module || strings.HasPrefix(module, "/") || strings.HasPrefix(module, "."):
+	case strings.ContainsFunc(module, bad) || path.Clean(module) != module ||
+		strings.HasPrefix(module, "/") || strings.HasPrefix(module, "."):
 		return fmt.Errorf("--module %q is not a valid Go module path; use one like example.com/shop", module)
 	}
 	return nil
@@ -175,7 +177,8 @@ func Write(dir string, files []File) error {
 	case err != nil && !errors.Is(err, fs.ErrNotExist):
 		return err
 	case len(entries) > 0:
-		return fmt.Errorf("%s already exists and is not empty (%s, ...); choose another name or move it. Nothing was written", dir, entries[0].Name())
+		return fmt.Errorf("%s already exists and is not empty (%s, ...); choose another name or move it. Nothing was written",
+			dir, entries[0].Name())
 	}
 	for _, f := range files {
 		name := filepath.Join(dir, filepath.FromSlash(f.Name))

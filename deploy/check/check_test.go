@@ -126,7 +126,9 @@ func TestChartValues(t *testing.T) {
 func TestGracePeriodCoversStopWait(t *testing.T) {
 	for wait, values := range map[int]map[string]any{600: nil, 0: {"stopWaitSeconds": 0}, 3600: {"stopWaitSeconds": 3600}} {
 		text := render(t, values)
-		for _, want := range []string{fmt.Sprintf(`RINGMASTER_STOP_WAIT, value: "%ds"`, wait), fmt.Sprintf("terminationGracePeriodSeconds: %d\n", wait+360)} {
+		for _, want := range []string{
+			fmt.Sprintf(`RINGMASTER_STOP_WAIT, value: "%ds"`, wait), fmt.Sprintf("terminationGracePeriodSeconds: %d\n", wait+360),
+		} {
 			if !strings.Contains(text, want) {
 				t.Errorf("%v: the manifests lack %q", values, want)
 			}
@@ -138,7 +140,9 @@ func TestGracePeriodCoversStopWait(t *testing.T) {
 func TestGracePeriodCoversTaskHandover(t *testing.T) {
 	for wait, values := range map[int]map[string]any{300: nil, 0: {"taskHandoverSeconds": 0}, 3600: {"taskHandoverSeconds": 3600}} {
 		text := render(t, values)
-		for _, want := range []string{fmt.Sprintf(`RINGMASTER_TASK_HANDOVER, value: "%ds"`, wait), fmt.Sprintf("terminationGracePeriodSeconds: %d\n", wait+660)} {
+		for _, want := range []string{
+			fmt.Sprintf(`RINGMASTER_TASK_HANDOVER, value: "%ds"`, wait), fmt.Sprintf("terminationGracePeriodSeconds: %d\n", wait+660),
+		} {
 			if !strings.Contains(text, want) {
 				t.Errorf("%v: the manifests lack %q", values, want)
 			}

@@ -31,7 +31,9 @@ func TestMoneyIsConserved(t *testing.T) {
 // The check must be able to fail: an engine that delivers a send twice makes money.
 func TestDoubledSendsAreNoticed(t *testing.T) {
 	for seed := uint64(1); seed <= 5; seed++ {
-		cfg := sim.Config{Seed: seed, Behaviors: []*actors.Behavior{bank.Behavior()}, Faults: sim.Swarm(), Plant: []string{"outbox-replayed"}}
+		cfg := sim.Config{
+			Seed: seed, Behaviors: []*actors.Behavior{bank.Behavior()}, Faults: sim.Swarm(), Plant: []string{"outbox-replayed"},
+		}
 		for _, v := range sim.Run(cfg, simulate).Violations {
 			if strings.Contains(v, "money is conserved") {
 				t.Logf("seed %d: %s", seed, v)
@@ -50,7 +52,8 @@ func simulate(w *sim.World) {
 	w.Finally("money is conserved", func(c *sim.Client) error {
 		// Some accounts may not be open yet.
 		for i := range accounts {
-			if _, err := bank.Open.Call(c.Context(), c, key(i), &pb.OpenRequest{Deposit: deposit}); err != nil && actors.RejectionOf(err) == nil {
+			_, err := bank.Open.Call(c.Context(), c, key(i), &pb.OpenRequest{Deposit: deposit})
+			if err != nil && actors.RejectionOf(err) == nil {
 				return err
 			}
 		}

@@ -89,7 +89,8 @@ func (s *shop) settled(c scenario.Client) error {
 	}
 	got, err := Level.Call(c.Context(), c, s.item, &emptypb.Empty{})
 	if err == nil && (got.Available != initialStock-shipped || got.Reserved != 0 || got.Shipped != shipped) {
-		return scenario.Involving(fmt.Errorf("%d orders shipped, but the stock is %v", shipped, got), actors.ActorID{Kind: "inventory", Key: s.item})
+		return scenario.Involving(fmt.Errorf("%d orders shipped, but the stock is %v", shipped, got),
+			actors.ActorID{Kind: "inventory", Key: s.item})
 	}
 	return err
 }

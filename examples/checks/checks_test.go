@@ -88,7 +88,8 @@ func TestRelayPassesInOrder(t *testing.T) {
 func TestAlarmRingsOnce(t *testing.T) {
 	w := actorstest.New(t, checks.Behaviors()...)
 	must(checks.SetAlarm.Call(t.Context(), w, "c", &pb.SetRequest{Name: "tea", InMs: 3000}))(t)
-	if _, err := checks.SetAlarm.Call(t.Context(), w, "c", &pb.SetRequest{Name: "tea", InMs: 1}); actors.RejectionOf(err).GetCode() != "set_before" {
+	_, err := checks.SetAlarm.Call(t.Context(), w, "c", &pb.SetRequest{Name: "tea", InMs: 1})
+	if actors.RejectionOf(err).GetCode() != "set_before" {
 		t.Errorf("set a second time: %v; want the rejection set_before", err)
 	}
 	for _, step := range []struct {

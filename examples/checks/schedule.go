@@ -55,7 +55,9 @@ func start(tx *actors.Tx[*pb.Schedule], m *pb.StartRequest) (*pb.StartReply, err
 }
 
 func policyOf(m *pb.StartRequest) (actors.DowntimePolicy, error) {
-	policy, known := map[string]actors.DowntimePolicy{"": actors.FireOnce, "fire_once": actors.FireOnce, "skip": actors.Skip, "all": actors.All}[m.GetMissed()]
+	policy, known := map[string]actors.DowntimePolicy{
+		"": actors.FireOnce, "fire_once": actors.FireOnce, "skip": actors.Skip, "all": actors.All,
+	}[m.GetMissed()]
 	switch limit := m.GetMissedMax(); {
 	case !known:
 		return policy, fmt.Errorf("missed is %.20q, not fire_once, skip or all", m.GetMissed())

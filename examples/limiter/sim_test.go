@@ -87,7 +87,8 @@ func tooMuch(list []taking) []string {
 				}
 			}
 			if most := burst + rate*(last.told-first.asked).Seconds(); float64(sum) > most+1e-6 {
-				problems = append(problems, fmt.Sprintf("%d tokens between %v and %v, where %.3f are the limit", sum, first.asked, last.told, most))
+				problems = append(problems,
+					fmt.Sprintf("%d tokens between %v and %v, where %.3f are the limit", sum, first.asked, last.told, most))
 			}
 		}
 	}

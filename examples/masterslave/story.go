@@ -107,7 +107,9 @@ func (s *story) dial(ctx context.Context, name string) (*client.Client, error) {
 }
 
 // write writes the next versions. The version numbers reveal lost and duplicated writes.
-func (s *story) write(ctx context.Context, client *client.Client, count int, event func() error) (version uint64, longest time.Duration, err error) {
+func (s *story) write(
+	ctx context.Context, client *client.Client, count int, event func() error,
+) (version uint64, longest time.Duration, err error) {
 	for i := range count {
 		if i == count/2 && event != nil {
 			if err := event(); err != nil {

@@ -103,7 +103,9 @@ func (a *adapter) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), timeout)
 	defer cancel()
-	m := &nats.Msg{Subject: subjectPrefix + path.Base(event.Source), Data: body, Header: nats.Header{"Content-Type": {"application/cloudevents+json"}}}
+	m := &nats.Msg{
+		Subject: subjectPrefix + path.Base(event.Source), Data: body, Header: nats.Header{"Content-Type": {"application/cloudevents+json"}},
+	}
 	if _, err := a.js.PublishMsg(ctx, m, jetstream.WithMsgID(event.ID)); err != nil {
 		fail(http.StatusServiceUnavailable, err)
 	}

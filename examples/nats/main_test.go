@@ -99,7 +99,8 @@ func checkStream(t *testing.T, a *adapter, posts uint64) {
 func startNode(t *testing.T, dir string) func(want string, args ...string) {
 	t.Helper()
 	program := filepath.Join(dir, "ringmaster")
-	if out, err := exec.CommandContext(t.Context(), "go", "build", "-C", "../..", "-o", program, "./cmd/ringmaster").CombinedOutput(); err != nil {
+	if out, err := exec.CommandContext(t.Context(), "go", "build", "-C", "../..", "-o", program,
+		"./cmd/ringmaster").CombinedOutput(); err != nil {
 		t.Fatalf("go build: %v\n%s", err, out)
 	}
 	address := "127.0.0.1:" + freePort(t)

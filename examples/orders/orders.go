@@ -37,7 +37,9 @@ func place(tx *actors.Tx[*pb.Purchase], m *pb.PlaceRequest) (*pb.Purchase, error
 	case actors.ValidateKey(m.GetCustomer()) != nil || m.GetCents() <= 0:
 		return nil, actors.Reject("bad_order", "an order needs a customer and a positive amount")
 	}
-	tx.State = &pb.Purchase{Customer: m.GetCustomer(), Cents: m.GetCents(), Status: pb.Status_STATUS_OPEN, Placed: timestamppb.New(tx.Now())}
+	tx.State = &pb.Purchase{
+		Customer: m.GetCustomer(), Cents: m.GetCents(), Status: pb.Status_STATUS_OPEN, Placed: timestamppb.New(tx.Now()),
+	}
 	return tx.State, nil
 }
 

@@ -33,7 +33,9 @@ func TestScreenOfUnshippedOrders(t *testing.T) {
 	after := ""
 	for screen := range slices.Chunk(want, 20) {
 		page, err := orders.Newest(ctx, w, after, pb.Status_STATUS_OPEN, pb.Status_STATUS_PAID)
-		if err != nil || !slices.EqualFunc(page.Actors, screen, func(a actors.Listed[*pb.Purchase], cents int64) bool { return a.State.GetCents() == cents }) {
+		if err != nil || !slices.EqualFunc(page.Actors, screen, func(a actors.Listed[*pb.Purchase], cents int64) bool {
+			return a.State.GetCents() == cents
+		}) {
 			t.Fatalf("got %v, %v; want the amounts %v", page, err, screen)
 		}
 		after = page.Next

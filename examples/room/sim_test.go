@@ -118,8 +118,12 @@ func (said talk) check(posts []*pb.Post) error {
 
 // The check of the simulation must be able to fail.
 func TestCheck(t *testing.T) {
-	said := talk{"a": {author: "ann", number: 1, asked: 1, told: 2}, "b": {author: "bob", asked: 1}, "c": {author: "ann", number: 3, asked: 3, told: 4}}
-	a, b, c := &pb.Post{Number: 1, Author: "ann", Text: "a"}, &pb.Post{Number: 2, Author: "bob", Text: "b"}, &pb.Post{Number: 3, Author: "ann", Text: "c"}
+	said := talk{
+		"a": {author: "ann", number: 1, asked: 1, told: 2}, "b": {author: "bob", asked: 1},
+		"c": {author: "ann", number: 3, asked: 3, told: 4},
+	}
+	a, b, c := &pb.Post{Number: 1, Author: "ann", Text: "a"},
+		&pb.Post{Number: 2, Author: "bob", Text: "b"}, &pb.Post{Number: 3, Author: "ann", Text: "c"}
 	if err := said.check([]*pb.Post{a, b, c}); err != nil {
 		t.Errorf("a sound history: %v", err)
 	}
@@ -128,7 +132,8 @@ func TestCheck(t *testing.T) {
 		t.Errorf("a post before one that was answered earlier is not noticed")
 	}
 	for name, posts := range map[string][]*pb.Post{
-		"lost": {a, b}, "lost first": {b, c}, "twice": {a, a, c}, "nobody's": {a, {Number: 2, Text: "x"}, c}, "of another": {a, {Number: 2, Author: "eve", Text: "b"}, c},
+		"lost": {a, b}, "lost first": {b, c}, "twice": {a, a, c}, "nobody's": {a, {Number: 2, Text: "x"}, c},
+		"of another": {a, {Number: 2, Author: "eve", Text: "b"}, c},
 		"renumbered": {{Number: 1, Author: "ann", Text: "c"}, b, {Number: 3, Author: "ann", Text: "a"}},
 	} {
 		if said.check(posts) == nil {

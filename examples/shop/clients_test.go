@@ -90,7 +90,8 @@ func TestClients(t *testing.T) {
 func testScreens(t *testing.T, n *nodes) {
 	c, want := dial(t, n), ""
 	for i := range int64(25) {
-		if _, err := orders.Place.Call(limited(t), c, fmt.Sprint("o", 10+i), &orderspb.PlaceRequest{Customer: "c1", Cents: 1 + i}); err != nil {
+		_, err := orders.Place.Call(limited(t), c, fmt.Sprint("o", 10+i), &orderspb.PlaceRequest{Customer: "c1", Cents: 1 + i})
+		if err != nil {
 			t.Fatal(err)
 		}
 		want = fmt.Sprintf("o%d STATUS_OPEN %d\n", 10+i, 1+i) + want
@@ -159,7 +160,8 @@ func testShopSurvivesKill(t *testing.T, n *nodes) {
 		orders[customer] = number
 		switch {
 		case victim == "" && number == 10:
-			master := curl(t, n.addresses[0], "CartService/GetCart", `{"customer":"`+customer+`"}`, "-o", os.DevNull, "-w", "%header{actor-node}")
+			master := curl(t, n.addresses[0], "CartService/GetCart", `{"customer":"`+customer+`"}`,
+				"-o", os.DevNull, "-w", "%header{actor-node}")
 			n.byName[master].Process.Kill()
 			// The output lags behind the shop, so ask the new master how far the cart is.
 			victim, stopAt = customer, ordersOf(t, dial(t, n), customer)+10

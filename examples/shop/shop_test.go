@@ -32,7 +32,8 @@ func TestCheckoutRecordsSales(t *testing.T) {
 	if sales, err := pb.NewProductActorClient(w).GetSales(t.Context(), "tea", &pb.GetSalesRequest{}); sales.GetSold() != 6 {
 		t.Errorf("got %v, %v, want 6 sold", sales, err)
 	}
-	if _, err := pb.ProductRecordSaleCommand.Call(t.Context(), w, "tea", &pb.RecordSaleRequest{}); actors.CodeOf(err) != actors.CodeInvalid {
+	if _, err := pb.ProductRecordSaleCommand.Call(t.Context(), w,
+		"tea", &pb.RecordSaleRequest{}); actors.CodeOf(err) != actors.CodeInvalid {
 		t.Errorf("a client calls an internal command: %v", err)
 	}
 }
@@ -68,7 +69,9 @@ func TestRejections(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for want, err := range map[string]error{"cart_empty": empty, "bad_product": add("", 1), "bad_quantity": add("0", 1_000_000), "cart_full": add("tea", 1)} {
+	for want, err := range map[string]error{
+		"cart_empty": empty, "bad_product": add("", 1), "bad_quantity": add("0", 1_000_000), "cart_full": add("tea", 1),
+	} {
 		if actors.RejectionOf(err).GetCode() != want {
 			t.Errorf("got %v, want %s", err, want)
 		}
@@ -93,7 +96,8 @@ func TestFakeClient(t *testing.T) {
 			return &pb.Cart{}, nil
 		},
 	}
-	if _, err := buy(t.Context(), fake, "tea", 1); added != "tea" || err == nil || !strings.Contains(err.Error(), "CheckoutFunc is not set") {
+	_, err := buy(t.Context(), fake, "tea", 1)
+	if added != "tea" || err == nil || !strings.Contains(err.Error(), "CheckoutFunc is not set") {
 		t.Errorf("added %q, then got %v", added, err)
 	}
 }

@@ -61,9 +61,10 @@ func Order(p Payments) *actors.Behavior {
 			paid, err := p.Charge(ctx, m.GetOrder(), m.GetCents())
 			return &pb.Receipt{Paid: paid}, err
 		}),
-		actors.DoWith(refund, actors.TaskPolicy{MaxAttempts: actors.UnlimitedAttempts, MaxBackoff: refundPause, Timeout: deadline}, func(ctx context.Context, m *pb.Payment) (*pb.Receipt, error) {
-			return &pb.Receipt{}, p.Cancel(ctx, m.GetOrder())
-		}),
+		actors.DoWith(refund, actors.TaskPolicy{MaxAttempts: actors.UnlimitedAttempts, MaxBackoff: refundPause, Timeout: deadline},
+			func(ctx context.Context, m *pb.Payment) (*pb.Receipt, error) {
+				return &pb.Receipt{}, p.Cancel(ctx, m.GetOrder())
+			}),
 	)
 }
 
@@ -71,11 +72,13 @@ func place(tx *actors.Tx[*pb.Order], m *pb.PlaceRequest) (*pb.OrderStatus, error
 	switch o := tx.State; {
 	case o.GetStage() != pb.Stage_STAGE_UNSPECIFIED:
 		return nil, actors.Reject("already_placed", "%s was already placed", tx.Actor())
-	case actors.ValidateKey(m.GetItem()) != nil, m.GetQuantity() < 1, m.GetQuantity() > quantityMax, m.GetCents() < 0, m.GetCents() > centsMax:
+	case actors.ValidateKey(m.GetItem()) != nil, m.GetQuantity() < 1,
+		m.GetQuantity() > quantityMax, m.GetCents() < 0, m.GetCents() > centsMax:
 		return nil, actors.Reject("bad_order", "an order names an item, 1 to %d of it, and a price of 0 to %d cents", quantityMax, centsMax)
 	}
 	tx.State.Item, tx.State.Quantity, tx.State.Cents = m.GetItem(), m.GetQuantity(), m.GetCents()
-	Reserve.Send(tx, m.GetItem(), &pb.ReserveRequest{Quantity: m.GetQuantity()}, actors.IfRejected(refused, &pb.Step{Reason: "out of stock"}))
+	Reserve.Send(tx, m.GetItem(), &pb.ReserveRequest{Quantity: m.GetQuantity()},
+		actors.IfRejected(refused, &pb.Step{Reason: "out of stock"}))
 	overdue.Schedule(tx, &pb.Step{Reason: "not done in time"}, actors.In(deadline), actors.Named("deadline"))
 	return enter(tx, pb.Stage_STAGE_RESERVING, ""), nil
 }

@@ -92,7 +92,8 @@ func (s *sales) ordersEnd(c scenario.Client) error {
 	final := func(stage pb.Stage) bool { return stage == pb.Stage_STAGE_SHIPPED || stage == pb.Stage_STAGE_CANCELED }
 	return s.eachOrder(c, func(o order, status *pb.OrderStatus) error {
 		// An order whose Place never ran has an empty trail.
-		if trail := status.GetTrail(); len(trail) > 0 && (slices.IndexFunc(trail, final) != len(trail)-1 || status.GetStage() != trail[len(trail)-1]) {
+		if trail := status.GetTrail(); len(trail) > 0 &&
+			(slices.IndexFunc(trail, final) != len(trail)-1 || status.GetStage() != trail[len(trail)-1]) {
 			return o.blame("order %s went through %v", o.key, trail)
 		}
 		return nil

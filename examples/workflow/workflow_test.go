@@ -32,7 +32,8 @@ func start(t *testing.T, stock int64) shop {
 
 func (s shop) places(order string, quantity, cents int64) {
 	s.Helper()
-	if _, err := workflow.Place.Call(s.Context(), s.world, order, &pb.PlaceRequest{Item: "tea", Quantity: quantity, Cents: cents}); err != nil {
+	_, err := workflow.Place.Call(s.Context(), s.world, order, &pb.PlaceRequest{Item: "tea", Quantity: quantity, Cents: cents})
+	if err != nil {
 		s.Fatal(err)
 	}
 }
@@ -211,15 +212,18 @@ func TestRejections(t *testing.T) {
 		}
 	}
 	s.places("1", 1, 1)
-	if _, err := workflow.Place.Call(t.Context(), s.world, "1", &pb.PlaceRequest{Item: "tea", Quantity: 1}); actors.RejectionOf(err).GetCode() != "already_placed" {
+	if _, err := workflow.Place.Call(t.Context(), s.world,
+		"1", &pb.PlaceRequest{Item: "tea", Quantity: 1}); actors.RejectionOf(err).GetCode() != "already_placed" {
 		t.Errorf("Place again: got %v, want already_placed", err)
 	}
 	for _, quantity := range []int64{0, -1, 1 << 62} {
-		if _, err := workflow.Restock.Call(t.Context(), s.world, "tea", &pb.RestockRequest{Quantity: quantity}); actors.RejectionOf(err).GetCode() != "bad_quantity" {
+		_, err := workflow.Restock.Call(t.Context(), s.world, "tea", &pb.RestockRequest{Quantity: quantity})
+		if actors.RejectionOf(err).GetCode() != "bad_quantity" {
 			t.Errorf("Restock %d: got %v, want bad_quantity", quantity, err)
 		}
 	}
-	if _, err := workflow.Reserve.Call(t.Context(), s.world, "tea", &pb.ReserveRequest{Quantity: 1}); actors.RejectionOf(err).GetCode() != "not_an_order" {
+	if _, err := workflow.Reserve.Call(t.Context(), s.world,
+		"tea", &pb.ReserveRequest{Quantity: 1}); actors.RejectionOf(err).GetCode() != "not_an_order" {
 		t.Errorf("a client's Reserve: got %v, want not_an_order", err)
 	}
 	for _, c := range []actors.Command[*pb.SettleRequest, *pb.StockLevel]{workflow.Release, workflow.Ship} {

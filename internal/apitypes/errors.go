@@ -140,7 +140,8 @@ var entries = []ErrorInfo{
 	},
 	{
 		ErrorIDDuplicateIdentity, "duplicate node identity",
-		"The identity of a node is stored in its data directory. This directory is a copy of one that another process uses. Two nodes with one identity could vote twice, so the one that started last stops.",
+		"The identity of a node is stored in its data directory. This directory is a copy of one that another process uses. " +
+			"Two nodes with one identity could vote twice, so the one that started last stops.",
 		[]string{
 			"keep the running node and delete this copy of its directory",
 			"start this node with an empty --data-dir: it joins as a new node and receives its data",
@@ -166,11 +167,13 @@ var entries = []ErrorInfo{
 	},
 	{
 		ErrorIDCorruptData, "corrupt data on disk",
-		"The data read differs from the data written: the disk is failing, or the files were changed. A node repairs damaged values from other replicas by itself. It stops only if it cannot read its own records or open its store.",
+		"The data read differs from the data written: the disk is failing, or the files were changed. A node repairs damaged " +
+			"values from other replicas by itself. It stops only if it cannot read its own records or open its store.",
 		[]string{
 			"keep every data directory: a damaged one may have the only good copy of other data",
 			"if the node runs, follow 'ringmaster status'; it names the actors that no replica can repair, which you can restore or delete",
-			"replace one node at a time, and only while 'ringmaster status' shows a master for every partition and no damage on other nodes: move its directory away and start it with an empty one",
+			"replace one node at a time, and only while 'ringmaster status' shows a master for every partition " +
+				"and no damage on other nodes: move its directory away and start it with an empty one",
 			"without other replicas, restore a backup into a new directory; see docs/operating/nodes.md#damaged-data",
 			"test the disk",
 		},
@@ -182,7 +185,8 @@ var entries = []ErrorInfo{
 	},
 	{
 		ErrorIDDiskFull, "disk full",
-		"The node stopped at the first write that did not fit, or could not start: something has used up its reserve. Its acknowledged writes are on disk, and the other nodes continue without it.",
+		"The node stopped at the first write that did not fit, or could not start: something has used up its reserve. " +
+			"Its acknowledged writes are on disk, and the other nodes continue without it.",
 		[]string{
 			"free space on the file system named in the message, then restart the node",
 			"see which partitions use the space: ringmaster partitions -o wide",
@@ -190,7 +194,8 @@ var entries = []ErrorInfo{
 	},
 	{
 		ErrorIDDisk, "disk I/O error",
-		"A write or fsync failed. The state of the disk is unknown after that, so the node stopped instead of retrying. The other nodes continue.",
+		"A write or fsync failed. The state of the disk is unknown after that, " +
+			"so the node stopped instead of retrying. The other nodes continue.",
 		[]string{
 			"look for disk errors in the kernel log: dmesg",
 			"restart the node; it catches up",
@@ -212,7 +217,9 @@ var entries = []ErrorInfo{
 	},
 	{
 		ErrorIDDiskNearlyFull, "disk nearly full",
-		"A node takes no more data when only its reserve is free. Unless a majority of a partition's replicas still has space, commands are rejected and do not run; timers, sends and task results wait. Queries and deletions work. The nodes continue by themselves when space returns.",
+		"A node takes no more data when only its reserve is free. Unless a majority of a partition's replicas still has space, " +
+			"commands are rejected and do not run; timers, sends and task results wait. " +
+			"Queries and deletions work. The nodes continue by themselves when space returns.",
 		[]string{
 			"find the nodes and the space they need: ringmaster status",
 			"remove other files from that file system, or enlarge it",
@@ -232,7 +239,8 @@ var entries = []ErrorInfo{
 	},
 	{
 		ErrorIDOverloaded, "overloaded",
-		"The queue of the node or partition is full, the actor has too many undelivered messages, or an end user has exceeded --user-rate or --user-streams. The call did not run.",
+		"The queue of the node or partition is full, the actor has too many undelivered messages, " +
+			"or an end user has exceeded --user-rate or --user-streams. The call did not run.",
 		[]string{
 			"retry after retry_after_ms",
 			"an actor handles one command at a time: spread a hot key over several actors",
@@ -241,7 +249,8 @@ var entries = []ErrorInfo{
 	},
 	{
 		ErrorIDOutcomeUnknown, "call outcome unknown",
-		"The call timed out, its node stopped or its connection broke while it was in progress. It took effect once or not at all, or may still take effect once.",
+		"The call timed out, its node stopped or its connection broke while it was in progress. " +
+			"It took effect once or not at all, or may still take effect once.",
 		[]string{
 			"resolve the outcome: ringmaster outcome KIND/KEY METHOD --idempotency-key KEY",
 			"or retry with the same Idempotency-Key: the call takes effect only once",
@@ -249,7 +258,9 @@ var entries = []ErrorInfo{
 	},
 	{
 		ErrorIDNoMajority, "replicas unreachable",
-		"Nodes with replicas of the partition are down or disconnected. If a majority of the replicas remains, it elects a new master within seconds. Otherwise the partition rejects commands and queries, because continuing could lose acknowledged writes. The call did not run.",
+		"Nodes with replicas of the partition are down or disconnected. If a majority of the replicas remains, " +
+			"it elects a new master within seconds. Otherwise the partition rejects commands and queries, " +
+			"because continuing could lose acknowledged writes. The call did not run.",
 		[]string{
 			"if the message says that an election is in progress, retry",
 			"restart the missing nodes with their data directories; service resumes as soon as a majority is up",
@@ -268,7 +279,8 @@ var entries = []ErrorInfo{
 	},
 	{
 		ErrorIDIndexNotReady, "index not ready",
-		"The index that fits the filter does not cover all actors yet, so the answer would be incomplete. Calls to actors are not affected.",
+		"The index that fits the filter does not cover all actors yet, " +
+			"so the answer would be incomplete. Calls to actors are not affected.",
 		[]string{
 			"see its state and progress: ringmaster indexes",
 			"during a rolling upgrade, upgrade the remaining nodes",
@@ -277,7 +289,8 @@ var entries = []ErrorInfo{
 
 	{
 		ErrorIDInvalid, "invalid request",
-		"The key, a header or the JSON body does not match what the method expects. The message names the field and its position. The call did not run.",
+		"The key, a header or the JSON body does not match what the method expects. " +
+			"The message names the field and its position. The call did not run.",
 		[]string{
 			"see the request type of the method: ringmaster kinds describe KIND",
 			"write a / in a key as %2F in a path",
@@ -339,7 +352,8 @@ var entries = []ErrorInfo{
 	},
 	{
 		ErrorIDForbidden, "forbidden",
-		"The caller's role does not allow the request, the node was started without the required option, or the request came from a web page of another origin. The call did not run.",
+		"The caller's role does not allow the request, the node was started without the required option, " +
+			"or the request came from a web page of another origin. The call did not run.",
 		[]string{
 			"if the message names a role or permission, use a certificate or token that has it: see 'ringmaster access list'",
 			"if it names a flag, such as --allow-chaos, start the node with it",
@@ -355,7 +369,8 @@ var entries = []ErrorInfo{
 	},
 	{
 		ErrorIDUnauthenticated, "not authenticated",
-		"The cluster has access rules, and the request has no client certificate, token or ticket, or one that is unknown, expired or revoked. The call did not run.",
+		"The cluster has access rules, and the request has no client certificate, " +
+			"token or ticket, or one that is unknown, expired or revoked. The call did not run.",
 		[]string{
 			"use a certificate (--certs-dir DIR) or a token (--token-file FILE, or the variable RINGMASTER_TOKEN)",
 			"see the cause in the node's log or audit log",
@@ -364,7 +379,8 @@ var entries = []ErrorInfo{
 	},
 	{
 		ErrorIDReplyMissing, "command took effect, reply missing",
-		"The command ran once and is durable. Its reply has no JSON form, it was too large to store for a retry, it was erased with its actor, or its batch or stream had no room for it.",
+		"The command ran once and is durable. Its reply has no JSON form, it was too large to store for a retry, " +
+			"it was erased with its actor, or its batch or stream had no room for it.",
 		[]string{
 			"do not repeat the command with a new key, or without one: it would run again",
 			"read the actor for the result",

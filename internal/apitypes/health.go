@@ -95,7 +95,10 @@ func HealthOf(v *messages.ClusterHealth, table *messages.Table) *HealthStatus {
 		slices.Sort(out)
 		return out
 	}
-	h := &HealthStatus{Epoch: v.GetEpoch(), CanLose: int(v.GetCanLose()), Partitions: []PartitionHealth{}, Members: []MemberHealth{}, Removable: append([]string{}, v.GetRemovable()...)}
+	h := &HealthStatus{
+		Epoch: v.GetEpoch(), CanLose: int(v.GetCanLose()), Partitions: []PartitionHealth{},
+		Members: []MemberHealth{}, Removable: append([]string{}, v.GetRemovable()...),
+	}
 	h.Backlog = backlogOf(v.GetBacklog())
 	for _, p := range v.GetPartitions() {
 		h.Partitions = append(h.Partitions, PartitionHealth{
@@ -146,12 +149,15 @@ func backlogOf(b *messages.Backlog) *Backlog {
 		return nil
 	}
 	view := &Backlog{
-		FailingTimers: b.GetFailingTimers(), FailingSends: b.GetFailingSends(), FailingTasks: b.GetFailingTasks(), FailingKinds: b.GetFailingKinds(),
-		OverdueTimers: b.GetOverdueTimers(), StalledSends: b.GetStalledSends(), OverdueKinds: b.GetOverdueKinds(), StalledKinds: b.GetStalledKinds(),
+		FailingTimers: b.GetFailingTimers(), FailingSends: b.GetFailingSends(),
+		FailingTasks: b.GetFailingTasks(), FailingKinds: b.GetFailingKinds(),
+		OverdueTimers: b.GetOverdueTimers(), StalledSends: b.GetStalledSends(),
+		OverdueKinds: b.GetOverdueKinds(), StalledKinds: b.GetStalledKinds(),
 		RefusedKinds: b.GetRefusedKinds(), TimeAheadMillis: b.GetTimeAhead() / 1e6,
 	}
 	for _, n := range b.GetNewer() {
-		view.Newer = append(view.Newer, NewerActors{Kind: n.GetKind(), WrittenVersion: n.GetWritten(), RunningVersion: n.GetRunning(), Count: n.GetCount()})
+		view.Newer = append(view.Newer,
+			NewerActors{Kind: n.GetKind(), WrittenVersion: n.GetWritten(), RunningVersion: n.GetRunning(), Count: n.GetCount()})
 	}
 	return view
 }

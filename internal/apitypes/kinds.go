@@ -72,7 +72,10 @@ func DescribeKind(b *actors.Behavior) KindView {
 	for _, key := range slices.Sorted(maps.Keys(schedules)) {
 		for _, change := range schedules[key] {
 			t := change.GetTimer()
-			s := ScheduleView{Key: key, Name: strings.TrimPrefix(change.GetName(), protocol.ScheduleTimerPrefix), Method: t.GetMethod(), Cron: t.GetCron(), Zone: t.GetZone()}
+			s := ScheduleView{
+				Key: key, Name: strings.TrimPrefix(change.GetName(), protocol.ScheduleTimerPrefix),
+				Method: t.GetMethod(), Cron: t.GetCron(), Zone: t.GetZone(),
+			}
 			if s.Cron == "" {
 				s.Every = time.Duration(t.GetEvery()).String()
 			}

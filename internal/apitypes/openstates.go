@@ -44,8 +44,9 @@ func OpenStates(table *messages.Table, partitions []PartitionStatus) []OpenState
 	states := []OpenState{}
 	if table.GetRestoring() != 0 {
 		s := OpenState{
-			Kind: OpenRestore, Since: TimeOf(table.GetRestoring()), EndedBy: []string{"ringmaster restore PATH", "ringmaster restore --abort"},
-			Text: fmt.Sprintf("the cluster is closed to clients: backup %s is being restored", table.GetRestoredBackup()),
+			Kind: OpenRestore, Since: TimeOf(table.GetRestoring()),
+			EndedBy: []string{"ringmaster restore PATH", "ringmaster restore --abort"},
+			Text:    fmt.Sprintf("the cluster is closed to clients: backup %s is being restored", table.GetRestoredBackup()),
 		}
 		if table.GetRestoreAborted() {
 			s.Text, s.EndedBy = "the cluster is closed to clients: a restore is being aborted", s.EndedBy[1:]
@@ -67,13 +68,15 @@ func OpenStates(table *messages.Table, partitions []PartitionStatus) []OpenState
 	if recovered > 0 {
 		states = append(states, OpenState{
 			Kind: OpenRecovery, EndedBy: []string{"ringmaster recover plan"},
-			Text: fmt.Sprintf("the recovery of %s was interrupted: each has a single replica until the recovery is complete", english.Count(recovered, "partition")),
+			Text: fmt.Sprintf("the recovery of %s was interrupted: each has a single replica until the recovery is complete",
+				english.Count(recovered, "partition")),
 		})
 	}
 	if plan := ApprovedOf(table); plan != nil {
 		states = append(states, OpenState{
 			Kind: OpenPlan, Since: plan.Since, EndedBy: []string{"ringmaster rebalance cancel"},
-			Text: fmt.Sprintf("rebalance plan %s is running: %d of %s not started yet", plan.ID, plan.Waiting, english.Count(plan.Partitions, "partition")),
+			Text: fmt.Sprintf("rebalance plan %s is running: %d of %s not started yet",
+				plan.ID, plan.Waiting, english.Count(plan.Partitions, "partition")),
 		})
 	}
 	for _, s := range table.GetStandings() {
@@ -83,9 +86,13 @@ func OpenStates(table *messages.Table, partitions []PartitionStatus) []OpenState
 		case messages.StandingState_STANDING_STATE_DRAINED:
 			open.Text, open.EndedBy = name+" is drained: it has no masterships", []string{"ringmaster node undrain " + ring.Quoted(name)}
 		case messages.StandingState_STANDING_STATE_LEAVING:
-			open.Text, open.EndedBy = name+" is being decommissioned: its replicas move to other nodes", []string{"ringmaster node recommission " + ring.Quoted(name)}
+			open.Text, open.EndedBy = name+" is being decommissioned: its replicas move to other nodes", []string{
+				"ringmaster node recommission " + ring.Quoted(name),
+			}
 		case messages.StandingState_STANDING_STATE_QUARANTINED:
-			open.Text, open.EndedBy = name+" is quarantined: "+ReasonOrUnknown(s.GetReason()), []string{"ringmaster node recommission " + ring.Quoted(name)}
+			open.Text, open.EndedBy = name+" is quarantined: "+ReasonOrUnknown(s.GetReason()), []string{
+				"ringmaster node recommission " + ring.Quoted(name),
+			}
 		default:
 			continue // it ends by itself
 		}

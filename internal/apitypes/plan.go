@@ -77,7 +77,8 @@ func settlingMembers(table *messages.Table, view *messages.OwnerView) string {
 	for _, m := range view.GetMembers() {
 		if m.GetSettlesMs() > 0 && !m.GetSilent() {
 			left := time.Duration(m.GetSettlesMs()) * time.Millisecond
-			waits = append(waits, fmt.Sprintf("%s gets replicas after another %v of uptime", ring.NameOf(table, m.GetNodeId()), left.Truncate(time.Second)+time.Second))
+			waits = append(waits, fmt.Sprintf("%s gets replicas after another %v of uptime",
+				ring.NameOf(table, m.GetNodeId()), left.Truncate(time.Second)+time.Second))
 		}
 	}
 	return strings.Join(waits, "; ")
@@ -91,7 +92,8 @@ func planNodes(table *messages.Table, goals map[uint64][]*messages.ReplicaAddres
 	for i, m := range table.GetMembers() {
 		index[m.GetNodeId()] = i
 		nodes = append(nodes, PlanNode{
-			Name: m.GetName(), Zone: m.GetZone(), Weight: max(m.GetWeight(), 1), Standing: StandingName(ring.MemberState(table, m.GetNodeId()).GetState()),
+			Name: m.GetName(), Zone: m.GetZone(), Weight: max(m.GetWeight(), 1),
+			Standing: StandingName(ring.MemberState(table, m.GetNodeId()).GetState()),
 		})
 	}
 	add := func(replicas []*messages.ReplicaAddress, copies, masters func(*PlanNode) *int) {

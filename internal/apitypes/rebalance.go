@@ -115,7 +115,8 @@ func RebalanceOf(node string, table *messages.Table, view *messages.OwnerView) R
 	}
 	for _, m := range view.GetMembers() {
 		out.Members = append(out.Members, OwnerMemberView{
-			Name: ring.NameOf(table, m.GetNodeId()), Standing: StandingName(m.GetState()), ReportAgeMillis: m.GetReportAgeMs(), Silent: m.GetSilent(),
+			Name: ring.NameOf(table, m.GetNodeId()), Standing: StandingName(m.GetState()),
+			ReportAgeMillis: m.GetReportAgeMs(), Silent: m.GetSilent(),
 			SettlesMillis: m.GetSettlesMs(), Copies: int(m.GetReplicas()), Masters: int(m.GetMasters()), Failures: int(m.GetFailures()),
 		})
 	}

@@ -69,13 +69,17 @@ func UpgradeOf(table *messages.Table) *UpgradeView {
 		v.Message = fmt.Sprintf("no upgrade in progress: the cluster uses feature level %d, the newest that its nodes support", v.Level)
 	case len(older) > 0:
 		v.State = UpgradeMixed
-		v.Message = fmt.Sprintf("the upgrade to feature level %d is incomplete: %s still on an old version. Upgrade the remaining nodes, or downgrade the others", v.NewestLevel, areOrIs(older))
+		v.Message = fmt.Sprintf("the upgrade to feature level %d is incomplete: %s still on an old version. "+
+			"Upgrade the remaining nodes, or downgrade the others", v.NewestLevel, areOrIs(older))
 	case ring.Finalized(table) < v.NewestLevel:
 		v.State = UpgradeOpen
-		v.Message = fmt.Sprintf("the upgrade to feature level %d is not finalized: all members run the new version and can still be downgraded. It finalizes automatically after the time set by --finalize-after (default: a day), or with 'ringmaster upgrade finalize'", v.NewestLevel)
+		v.Message = fmt.Sprintf("the upgrade to feature level %d is not finalized: all members run the new version and can still be "+
+			"downgraded. It finalizes automatically after the time set by --finalize-after (default: "+
+			"a day), or with 'ringmaster upgrade finalize'", v.NewestLevel)
 	default:
 		v.State = UpgradeFinalizing
-		v.Message = fmt.Sprintf("the upgrade to feature level %d is finalized; the members are updating their stores, those that are down when they start", v.NewestLevel)
+		v.Message = fmt.Sprintf("the upgrade to feature level %d is finalized; "+
+			"the members are updating their stores, those that are down when they start", v.NewestLevel)
 	}
 	return v
 }

@@ -31,7 +31,9 @@ func TestDelay(t *testing.T) {
 }
 
 func TestCheck(t *testing.T) {
-	for _, p := range []Policy{{MaxAttempts: -2}, {Timeout: -1}, {Concurrency: -1}, {Backoff: 1}, {MaxAttempts: 2, Backoff: 2, MaxBackoff: 1}} {
+	for _, p := range []Policy{
+		{MaxAttempts: -2}, {Timeout: -1}, {Concurrency: -1}, {Backoff: 1}, {MaxAttempts: 2, Backoff: 2, MaxBackoff: 1},
+	} {
 		if p.Check() == nil {
 			t.Errorf("%+v is accepted", p)
 		}

@@ -39,7 +39,9 @@ func wantError(t *testing.T, err error, text string) {
 
 // fill writes two partitions with the same content, and returns their manifest.
 func fill(d *Draft, day int, content []byte) (*messages.BackupManifest, error) {
-	m := &messages.BackupManifest{Id: fmt.Sprint("b", day), ClusterId: "c", Program: "secret program", Time: time.Date(2020, 1, day, 0, 0, 0, 0, time.UTC).UnixNano()}
+	m := &messages.BackupManifest{
+		Id: fmt.Sprint("b", day), ClusterId: "c", Program: "secret program", Time: time.Date(2020, 1, day, 0, 0, 0, 0, time.UTC).UnixNano(),
+	}
 	sum := sha256.Sum256(content)
 	for p := range uint64(2) {
 		if err := writeFile(d.File, FileName(p), content); err != nil {
@@ -304,7 +306,9 @@ func TestDamageIsListed(t *testing.T) {
 		t.Fatalf("%+v", entries)
 	}
 	for _, e := range entries {
-		want := map[string]string{"short": "has 2 bytes", "missing": "is missing", "changed": "does not match", "sealed": "has 100 bytes"}[e.Name]
+		want := map[string]string{
+			"short": "has 2 bytes", "missing": "is missing", "changed": "does not match", "sealed": "has 100 bytes",
+		}[e.Name]
 		if e.State != Damaged || !strings.Contains(e.Problem, want) {
 			t.Errorf("%+v, want %q", e, want)
 		}
@@ -378,7 +382,8 @@ func TestEncryption(t *testing.T) {
 	for _, e := range entries {
 		stored, err := os.ReadFile(filepath.Join(dir, e.Name()))
 		check(t, err)
-		if bytes.Contains(stored, []byte("secret")) || e.Name() != SumsName && !bytes.Contains(sums, fmt.Appendf(nil, "%x  %s\n", sha256.Sum256(stored), e.Name())) {
+		if bytes.Contains(stored, []byte("secret")) ||
+			e.Name() != SumsName && !bytes.Contains(sums, fmt.Appendf(nil, "%x  %s\n", sha256.Sum256(stored), e.Name())) {
 			t.Errorf("%s is readable, or has no checksum", e.Name())
 		}
 		if name, encrypted := strings.CutSuffix(e.Name(), ".age"); encrypted {

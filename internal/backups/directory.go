@@ -155,7 +155,9 @@ func (d *directory) packFile(t *tar.Writer, name string, at time.Time) error {
 	if err != nil {
 		return err
 	}
-	err = t.WriteHeader(&tar.Header{Typeflag: tar.TypeReg, Name: name, Size: info.Size(), Mode: fileMode, ModTime: at.Truncate(time.Second)})
+	err = t.WriteHeader(&tar.Header{
+		Typeflag: tar.TypeReg, Name: name, Size: info.Size(), Mode: fileMode, ModTime: at.Truncate(time.Second),
+	})
 	if err != nil {
 		return err
 	}

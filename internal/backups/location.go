@@ -60,7 +60,8 @@ func parse(location string) (place, error) {
 	case location == "":
 		return place{}, errors.New("the location is empty; write a path or s3://BUCKET/PREFIX")
 	case !remote && urlStart.MatchString(location):
-		return place{}, fmt.Errorf("a location cannot begin with %s; write a path or s3://BUCKET/PREFIX, and set AWS_ENDPOINT_URL for a store other than AWS", urlStart.FindString(location))
+		return place{}, fmt.Errorf("a location cannot begin with %s; write a path or s3://BUCKET/PREFIX, "+
+			"and set AWS_ENDPOINT_URL for a store other than AWS", urlStart.FindString(location))
 	case !remote:
 		return place{path: filepath.Clean(location)}, nil
 	}
@@ -75,7 +76,8 @@ func parse(location string) (place, error) {
 		return place{}, errors.New("a location has no parameters; set AWS_ENDPOINT_URL and AWS_REGION")
 	}
 	for part := range strings.SplitSeq(key, "/") {
-		if key != "" && part == "" || part == "." || part == ".." || !utf8.ValidString(part) || strings.ContainsFunc(part, unicode.IsControl) {
+		if key != "" && part == "" || part == "." || part == ".." ||
+			!utf8.ValidString(part) || strings.ContainsFunc(part, unicode.IsControl) {
 			return place{}, fmt.Errorf("the location %.200q has the invalid part %.80q", location, part)
 		}
 	}

@@ -96,7 +96,8 @@ func (s *Schedule) Complete(now time.Time) error {
 		s.Keep = DefaultKeep
 	}
 	if s.Keep == 0 && s.runsOften(now, now.Add(s.MaxAge())) {
-		return fmt.Errorf("the schedule makes more than %d backups within the maximum age, which is more than it can keep; back up less often, or lower --max-age", KeepMax)
+		return fmt.Errorf("the schedule makes more than %d backups within the maximum age, "+
+			"which is more than it can keep; back up less often, or lower --max-age", KeepMax)
 	}
 	return nil
 }

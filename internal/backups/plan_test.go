@@ -321,7 +321,8 @@ func TestGarbageNeverCounts(t *testing.T) {
 			for _, g := range w.Garbage {
 				everGarbage[g.Place] = true
 			}
-			if slices.ContainsFunc(w.Backups, func(b RunRecord) bool { return everGarbage[b.Place] }) || w.Running != nil && everGarbage[w.Running.Place] {
+			if slices.ContainsFunc(w.Backups, func(b RunRecord) bool { return everGarbage[b.Place] }) ||
+				w.Running != nil && everGarbage[w.Running.Place] {
 				t.Fatalf("seed %d: garbage counts in %+v", seed, w.ScheduleState)
 			}
 			if hadGood && w.lastGood() == nil {
@@ -334,12 +335,14 @@ func TestGarbageNeverCounts(t *testing.T) {
 
 // Clusters store this text, so later programs must read all of it.
 func TestStoredFormat(t *testing.T) {
-	const stored = `{"schedule":{"location":"/b","cron":"@daily","zone":"UTC","every_ms":1,"recipients":["age1"],"keep":2,"max_age_ms":3,"rate":4,"timeout_ms":5,"local":true},` +
+	const stored = `{"schedule":{"location":"/b","cron":"@daily","zone":"UTC","every_ms":1,` +
+		`"recipients":["age1"],"keep":2,"max_age_ms":3,"rate":4,"timeout_ms":5,"local":true},` +
 		`"elapsed":6,"attempts":7,"wanted":8,"since":"2030-01-01T00:00:00Z","covered":"2030-01-02T00:00:00Z",` +
 		`"running":{"location":"/b","name":"x","node":"n1","number":7,"started":{"time":"2030-01-03T00:00:00Z","elapsed":9}},` +
 		`"backups":[{"location":"/b","name":"y","node":"n2","number":5,"started":{"time":"2030-01-02T00:00:00Z","elapsed":1},` +
 		`"id":"i","time":"2030-01-02T00:00:01Z","bytes":1,"rows":2,"took_ms":3,"encrypted":true,"partial":true,"unavailable":"gone"}],` +
-		`"failures":[{"number":6,"time":"2030-01-02T00:00:02Z","node":"n3","cause":"down"}],"streak":1,"retry":{"time":"2030-01-02T00:00:04Z","elapsed":2},` +
+		`"failures":[{"number":6,"time":"2030-01-02T00:00:02Z","node":"n3","cause":"down"}],` +
+		`"streak":1,"retry":{"time":"2030-01-02T00:00:04Z","elapsed":2},` +
 		`"garbage":[{"location":"/b","name":"z","node":"n3","until":4}],"prune_error":"denied"}`
 	var s ScheduleState
 	if err := json.Unmarshal([]byte(stored), &s); err != nil {

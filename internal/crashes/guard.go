@@ -129,11 +129,13 @@ func (g *Guard) refusal(w *Work, own, handler *record) *messages.Reply {
 	}
 	if own != nil && g.awaitsReport(own) {
 		return &messages.Reply{Code: messages.Code_CODE_FAILED, Hold: own.Id, Message: fmt.Sprintf(
-			"%s of %s/%s did not run: it has crashed a node before, and another node has just failed; retry in a minute", w.Method, w.Kind, w.Key)}
+			"%s of %s/%s did not run: it has crashed a node before, and another node has just failed; retry in a minute",
+			w.Method, w.Kind, w.Key)}
 	}
 	if own != nil && !g.beginTrial(own) {
 		return &messages.Reply{Code: messages.Code_CODE_OVERLOADED, RetryAfterMs: retryMs, Message: fmt.Sprintf(
-			"%s of %s/%s did not run: it ran during crashes of nodes, and waits to run apart from other suspects; retry", w.Method, w.Kind, w.Key)}
+			"%s of %s/%s did not run: it ran during crashes of nodes, and waits to run apart from other suspects; retry",
+			w.Method, w.Kind, w.Key)}
 	}
 	return nil
 }

@@ -27,7 +27,9 @@ func TestTextEncodings(t *testing.T) {
 		"UTF-16 without a mark":             asUTF16(text, binary.LittleEndian),
 		"UTF-16 without a mark, big endian": asUTF16(text, binary.BigEndian),
 	} {
-		for way, from := range map[string]io.Reader{"whole": strings.NewReader(saved), "byte by byte": iotest.OneByteReader(strings.NewReader(saved))} {
+		for way, from := range map[string]io.Reader{
+			"whole": strings.NewReader(saved), "byte by byte": iotest.OneByteReader(strings.NewReader(saved)),
+		} {
 			got, err := io.ReadAll(Text(from))
 			if err != nil || string(got) != text {
 				t.Errorf("%s, %s: %d bytes, %v; want the %d of the text", name, way, len(got), err, len(text))

@@ -14,13 +14,17 @@ func TestMemoryLimits(t *testing.T) {
 	}{
 		"no groups":    {},
 		"v2 container": {"0::/\n", map[string]string{"sys/fs/cgroup/memory.max": "1000\n", "sys/fs/cgroup/memory.high": "max\n"}, 1000},
-		"v2 unit":      {"0::/system.slice/ringmaster.service\n", map[string]string{unit + "memory.max": "1000\n", unit + "memory.high": "900\n"}, 900},
+		"v2 unit": {
+			"0::/system.slice/ringmaster.service\n", map[string]string{unit + "memory.max": "1000\n", unit + "memory.high": "900\n"}, 900,
+		},
 		"v2 parent": {
 			"0::/system.slice/ringmaster.service\n",
 			map[string]string{unit + "memory.max": "max\n", "sys/fs/cgroup/system.slice/memory.max": "800\n"},
 			800,
 		},
-		"v1 unit":      {"5:cpu:/other\n4:memory:/a/b\n", map[string]string{"sys/fs/cgroup/memory/a/b/memory.limit_in_bytes": "700\n"}, 700},
+		"v1 unit": {
+			"5:cpu:/other\n4:memory:/a/b\n", map[string]string{"sys/fs/cgroup/memory/a/b/memory.limit_in_bytes": "700\n"}, 700,
+		},
 		"v1 container": {"4:memory:/docker/abc\n", map[string]string{"sys/fs/cgroup/memory/memory.limit_in_bytes": "600\n"}, 600},
 		"v1 parent outside the mount": {"4:memory:/pods/a/b\n", map[string]string{
 			"sys/fs/cgroup/memory/memory.limit_in_bytes": "9223372036854771712\n",

@@ -43,7 +43,9 @@ func TestGCFollowsTheHeap(t *testing.T) {
 // Collections are rare with a small heap. The garbage stays within its limit unless the
 // live heap is so large that collections would take all the time.
 func TestGCPercent(t *testing.T) {
-	for live, want := range map[uint64]int{0: 400, 10 << 20: 400, 48 << 20: 400, 96 << 20: 200, 192 << 20: 100, 700 << 20: 50, 10 << 30: 50} {
+	for live, want := range map[uint64]int{
+		0: 400, 10 << 20: 400, 48 << 20: 400, 96 << 20: 200, 192 << 20: 100, 700 << 20: 50, 10 << 30: 50,
+	} {
 		if got := gcPercentFor(live); got != want {
 			t.Errorf("with %d MiB alive: %d, want %d", live>>20, got, want)
 		}

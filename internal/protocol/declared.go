@@ -57,7 +57,8 @@ func DeclaredSchedules[B ScheduleDeclarer](behaviors []B) (list []*messages.Decl
 		byKey := b.Schedules(time.Unix(0, 0))
 		for _, key := range slices.Sorted(maps.Keys(byKey)) {
 			for _, c := range byKey[key] {
-				list = append(list, &messages.DeclaredSchedule{Kind: b.Kind(), Key: key, Timer: c.GetName(), Digest: ScheduleDigest(c.GetTimer())})
+				list = append(list,
+					&messages.DeclaredSchedule{Kind: b.Kind(), Key: key, Timer: c.GetName(), Digest: ScheduleDigest(c.GetTimer())})
 			}
 		}
 	}
@@ -67,7 +68,8 @@ func DeclaredSchedules[B ScheduleDeclarer](behaviors []B) (list []*messages.Decl
 // CheckSchedulesSize returns an error if a node can't announce that many schedules.
 func CheckSchedulesSize(list []*messages.DeclaredSchedule) error {
 	if size := proto.Size(&messages.LinkHello{Schedules: list}); size > listBytesMax {
-		return fmt.Errorf("the behaviors declare %d schedules, whose kinds, keys and names take %d bytes; at most %d are allowed. Let a command set the others (Command.Schedule)",
+		return fmt.Errorf("the behaviors declare %d schedules, whose kinds, keys and names take %d bytes; "+
+			"at most %d are allowed. Let a command set the others (Command.Schedule)",
 			len(list), size, listBytesMax)
 	}
 	return nil

@@ -80,7 +80,9 @@ func (s *ErasureStatus) Add(partition uint64, e *messages.Erasures, members []Er
 	}
 	for _, m := range members {
 		all, purged := m.Purges.GetPartitions(), int64(0)
-		if i, found := slices.BinarySearchFunc(all, partition, func(p *messages.PartitionPurge, n uint64) int { return cmp.Compare(p.GetPartition(), n) }); found {
+		if i, found := slices.BinarySearchFunc(all, partition, func(p *messages.PartitionPurge, n uint64) int {
+			return cmp.Compare(p.GetPartition(), n)
+		}); found {
 			purged = all[i].GetPurged()
 		}
 		if purged < e.GetNewest() {

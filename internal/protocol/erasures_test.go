@@ -22,7 +22,9 @@ func TestWaitIgnoresLaterErasures(t *testing.T) {
 		if step.sends {
 			e.Sends = []*messages.ErasedSend{{Since: step.newest}}
 		}
-		s.Add(7, e, []ErasureMember{{Name: "n1", Purges: &messages.Purges{Partitions: []*messages.PartitionPurge{{Partition: 7, Purged: step.purged}}}}})
+		s.Add(7, e, []ErasureMember{
+			{Name: "n1", Purges: &messages.Purges{Partitions: []*messages.PartitionPurge{{Partition: 7, Purged: step.purged}}}},
+		})
 		if i > 0 {
 			s.Add(8, e, []ErasureMember{{Name: "n1"}})
 		}

@@ -18,7 +18,9 @@ func rejection(code, message string) *messages.Reply {
 
 func TestDigestsTellValuesApart(t *testing.T) {
 	seen := map[string]*messages.Reply{}
-	for _, r := range []*messages.Reply{value(""), value("ab"), rejection("", ""), rejection("a", "b"), rejection("ab", ""), rejection("", "ab")} {
+	for _, r := range []*messages.Reply{
+		value(""), value("ab"), rejection("", ""), rejection("a", "b"), rejection("ab", ""), rejection("", "ab"),
+	} {
 		if other := seen[string(LiveDigest(r))]; other != nil {
 			t.Errorf("%v and %v have the same digest", r, other)
 		}

@@ -50,5 +50,6 @@ func ListPauseClasses(classes []string) string {
 
 // PauseNeedsUpgrade explains why a cluster at a lower feature level than 3 cannot be paused.
 func PauseNeedsUpgrade(level uint32) string {
-	return fmt.Sprintf("pausing work needs feature level 3, and the cluster has level %d; once every node runs the new version, run 'ringmaster upgrade finalize'", level)
+	return fmt.Sprintf("pausing work needs feature level 3, and the cluster has level %d; "+
+		"once every node runs the new version, run 'ringmaster upgrade finalize'", level)
 }

@@ -91,7 +91,9 @@ func TestSendsArriveOnceAndInOrder(t *testing.T) {
 			a, b := actor(rng.IntN(8)), actor(rng.IntN(8))
 			r, pair := route{m.of(a), m.of(b)}, a.Key+">"+b.Key
 			newest[r]++
-			s := &messages.Send{Partition: r.to, Sequence: newest[r], FromKind: a.Kind, FromKey: a.Key, Kind: b.Kind, Key: b.Key, ReplyTo: fmt.Sprint(i)}
+			s := &messages.Send{
+				Partition: r.to, Sequence: newest[r], FromKind: a.Kind, FromKey: a.Key, Kind: b.Kind, Key: b.Key, ReplyTo: fmt.Sprint(i),
+			}
 			m.put(r.from, rows.SendKey(0, r.to, s.GetSequence()), s)
 			if streams[r] == nil {
 				streams[r] = &messages.SessionRow{}
@@ -129,7 +131,8 @@ func TestSessionsReachTheirActors(t *testing.T) {
 	eachCount(t, func(t *testing.T, from, to uint32) {
 		m := newMemory(from)
 		for i := range 50 {
-			m.put(m.of(actor(i)), rows.SessionKey(0, actor(i).Key), &messages.SessionRow{Answers: []*messages.Answer{{Sequence: uint64(i % 2)}}})
+			m.put(m.of(actor(i)), rows.SessionKey(0, actor(i).Key),
+				&messages.SessionRow{Answers: []*messages.Answer{{Sequence: uint64(i % 2)}}})
 		}
 		out, report := m.convert(t, to)
 		found, copies := 0, uint64(0)

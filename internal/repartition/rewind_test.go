@@ -43,7 +43,8 @@ func TestRewind(t *testing.T) {
 		t.Fatal(err)
 	}
 	verify(t, out)
-	if restarted, kept := rewind.Timers(); survey.Lead() != 48*time.Hour || out.applied[1].GetTime() != date || restarted != 2 || kept != 3 {
+	if restarted, kept := rewind.Timers(); survey.Lead() != 48*time.Hour ||
+		out.applied[1].GetTime() != date || restarted != 2 || kept != 3 {
 		t.Errorf("lead %v, time %d, %d timers restarted, %d kept", survey.Lead(), out.applied[1].GetTime(), restarted, kept)
 	}
 	for _, sort := range []string{"timer", "due"} {

@@ -107,7 +107,10 @@ var table = []Route{
 	{"GET /v1/actors/{kind}/watch", ReadState, "", "Streams the events of all actors of a kind."},
 	{"GET /v1/actors/{kind}/{key}/watch", ReadState, "", "Streams the events of an actor."},
 	{"GET /v1/actors/{kind}/{key}/history", ReadState, "", "Lists the recent turns of an actor."},
-	{"POST /v1/actors/{kind}/{key}/{method}", Call, "", "Calls an actor, with JSON. With `until`, waits for a query's reply to meet a condition."},
+	{
+		"POST /v1/actors/{kind}/{key}/{method}", Call, "",
+		"Calls an actor, with JSON. With `until`, waits for a query's reply to meet a condition.",
+	},
 	{"GET /v1/actors/{kind}/{key}/{method}/live", Call, "", "Streams the reply of a query, now and whenever it changes."},
 	{"DELETE /v1/actors/{kind}/{key}", Call, "", "Deletes an actor."},
 	{"POST /v1/outcome/{kind}/{key}", Call, "", "Returns the outcome of a command, and fences it if it has not run."},
@@ -118,7 +121,10 @@ var table = []Route{
 	{"POST /ringmaster.ActorService/Outcome", Call, "", "Returns the outcome of a command, and fences it if it has not run."},
 	{"POST /ringmaster.ActorService/List", View, "", "Lists or counts the actors of a kind."},
 	{"POST /ringmaster.ActorService/Find", ReadState, "", "Lists or counts the actors whose state matches a filter."},
-	{"POST /ringmaster.ActorService/Search", ReadState, "", "Lists or counts actors by key or filter, in either order, and with their states."},
+	{
+		"POST /ringmaster.ActorService/Search", ReadState, "",
+		"Lists or counts actors by key or filter, in either order, and with their states.",
+	},
 	{"POST /ringmaster.ActorService/Read", ReadState, "", "Returns the committed state of an actor."},
 	{"POST /ringmaster.ActorService/Watch", ReadState, "", "Streams the events of an actor or a kind."},
 
@@ -139,7 +145,10 @@ var table = []Route{
 	{InspectRun, ReadState, "", "A GET for one run, from a client that may read states. It needs no permission to call."},
 	{OperatorCancelRun, Operate, "cancel run", "The POST that cancels a run, from an operator. It needs no permission to call."},
 	{OperatorRetryRun, Operate, "retry run", "The POST that retries a run, from an operator. It needs no permission to call."},
-	{"POST /ringmaster.workflow.WorkflowService/ListRuns", View, "", "Lists the runs of a workflow, newest first; their failures and steps need read_state."},
+	{
+		"POST /ringmaster.workflow.WorkflowService/ListRuns", View, "",
+		"Lists the runs of a workflow, newest first; their failures and steps need read_state.",
+	},
 	{"POST /ringmaster.workflow.WorkflowService/StartRun", Call, "", "Starts a run (Start), and may wait for its end (Status)."},
 	{"POST /ringmaster.workflow.WorkflowService/GetRun", Call, "", "Returns the status of a run, and may wait for its end (Status)."},
 	{"POST /ringmaster.workflow.WorkflowService/FollowRun", Call, "", "Streams the status of a run until its end (Status)."},
@@ -171,10 +180,19 @@ var table = []Route{
 	{"POST /v1/members/{name}/recommission", Operate, "recommission", "Returns a leaving, dead or quarantined member to service."},
 	{"POST /v1/rebalance/apply", Operate, "apply moves", "Applies a plan."},
 	{"POST /v1/rebalance/cancel", Operate, "cancel moves", "Cancels the applied plan; running moves continue."},
-	{"POST /v1/backup/hold", Operate | ReadState, "back up", "Pauses masters on this node and opens their snapshots for a backup. With `kind`, for an export."},
+	{
+		"POST /v1/backup/hold", Operate | ReadState, "back up",
+		"Pauses masters on this node and opens their snapshots for a backup. With `kind`, for an export.",
+	},
 	{"POST /v1/backup/release", Operate, "", "Ends the pause of a backup."},
-	{"GET /v1/backup/program", Operate | ReadState, "", "Describes this node's kinds, methods, tasks and messages for the manifest of a backup."},
-	{"GET /v1/backup/rows", Operate | ReadState, "", "Streams the snapshot of one partition for a backup. With `kind`, streams only what an export needs; with `skip_damaged=true`, leaves out damaged actors."},
+	{
+		"GET /v1/backup/program", Operate | ReadState, "",
+		"Describes this node's kinds, methods, tasks and messages for the manifest of a backup.",
+	},
+	{
+		"GET /v1/backup/rows", Operate | ReadState, "", "Streams the snapshot of one partition for a backup. " +
+			"With `kind`, streams only what an export needs; with `skip_damaged=true`, leaves out damaged actors.",
+	},
 	{"POST /v1/restore", Operate, "restore", "Records that a restore begins or ends."},
 	{"POST /v1/restore/chunk", Operate, "", "Passes a chunk of a backup to the master of its partition."},
 	{"POST /v1/restore/state", Operate, "", "Returns the progress of a restore in some partitions."},

@@ -124,7 +124,9 @@ func (q Query) Current(e Entry, state *messages.ActorState, readErr error) (*run
 	}
 	run := &runpb.Run{}
 	if err := proto.Unmarshal(state.GetState(), run); err != nil {
-		return nil, &actors.Error{Code: actors.CodeFailed, Err: err, Message: fmt.Sprintf("the state of %s/%.80s is not a run: %v", q.Kind, e.ID, err)}
+		return nil, &actors.Error{
+			Code: actors.CodeFailed, Err: err, Message: fmt.Sprintf("the state of %s/%.80s is not a run: %v", q.Kind, e.ID, err),
+		}
 	}
 	selected, err := Statuses(q.Statuses)
 	if run.GetReverseStart() != e.reverseStart || !slices.Contains(selected, run.GetInfo().GetStatus()) {

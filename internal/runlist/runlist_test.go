@@ -138,7 +138,8 @@ func TestCurrentLeavesOutChangedRuns(t *testing.T) {
 		}
 		got := []string{
 			current("running", 1, nil), current("failed", 1, nil), current("running", 2, nil),
-			current("running", 1, &actors.Error{Code: actors.CodeNotFound}), current("running", 1, &actors.Error{Code: actors.CodeUnavailable}),
+			current("running", 1, &actors.Error{Code: actors.CodeNotFound}),
+			current("running", 1, &actors.Error{Code: actors.CodeUnavailable}),
 		}
 		if want := []string{"running,false", ",false", ",false", ",false", ",true"}; !slices.Equal(got, want) {
 			t.Errorf("got %v, want %v", got, want)

@@ -41,7 +41,8 @@ func chooseSource(p profile) (source, error) {
 	case p.err != nil:
 		return "", p.err
 	case profile["role_arn"] != "":
-		return "", errors.New("the AWS profile has a role_arn, which is not supported; set the variables that 'aws configure export-credentials --format env' prints")
+		return "", errors.New("the AWS profile has a role_arn, which is not supported; " +
+			"set the variables that 'aws configure export-credentials --format env' prints")
 	case cmp.Or(profile["aws_access_key_id"], profile["aws_secret_access_key"], profile["credential_process"]) != "", p.usesSSO():
 		return fromProfile, nil
 	case cmp.Or(os.Getenv("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI"), os.Getenv("AWS_CONTAINER_CREDENTIALS_FULL_URI")) != "":

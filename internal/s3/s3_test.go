@@ -184,7 +184,8 @@ func writeFile(t *testing.T, text string) string {
 func TestOrderOfCredentials(t *testing.T) {
 	s3test.Setenv(t, s3test.Env("http://127.0.0.1:1"))
 	s3test.Setenv(t, []string{
-		"AWS_WEB_IDENTITY_TOKEN_FILE=token", "AWS_PROFILE=ops", "AWS_CONTAINER_CREDENTIALS_RELATIVE_URI=/role", "AWS_CONTAINER_CREDENTIALS_FULL_URI=",
+		"AWS_WEB_IDENTITY_TOKEN_FILE=token", "AWS_PROFILE=ops",
+		"AWS_CONTAINER_CREDENTIALS_RELATIVE_URI=/role", "AWS_CONTAINER_CREDENTIALS_FULL_URI=",
 		"AWS_SHARED_CREDENTIALS_FILE=" + writeFile(t, "[ops]\naws_access_key_id = a\naws_secret_access_key = b\n"),
 	})
 	for _, step := range []struct {
@@ -215,14 +216,16 @@ func TestProfileHasEndpointAndKeys(t *testing.T) {
 		"AWS_ENDPOINT_URL=", "AWS_ENDPOINT_URL_S3=", "AWS_REGION=", "AWS_DEFAULT_REGION=", "AWS_ACCESS_KEY_ID=", "AWS_SECRET_ACCESS_KEY=",
 		"AWS_WEB_IDENTITY_TOKEN_FILE=", "AWS_PROFILE=ops",
 		"AWS_CONFIG_FILE=" + writeFile(t, "[profile ops]\nregion = north\nendpoint_url = "+s.URL+"\n"),
-		"AWS_SHARED_CREDENTIALS_FILE=" + writeFile(t, "[ops]\naws_access_key_id = ops-key\naws_secret_access_key = b\naws_session_token = c\n"),
+		"AWS_SHARED_CREDENTIALS_FILE=" +
+			writeFile(t, "[ops]\naws_access_key_id = ops-key\naws_secret_access_key = b\naws_session_token = c\n"),
 	})
 	b := openBucket(t, s3test.Bucket, stallMax)
 	if b.settings.endpoint.String() != s.URL || b.settings.source != fromProfile {
 		t.Fatalf("settings %+v", b.settings)
 	}
 	s.SetFault(func(_ http.ResponseWriter, r *http.Request) bool {
-		if a := r.Header.Get("Authorization"); !strings.Contains(a, "=ops-key/") || !strings.Contains(a, "/north/") || r.Header.Get("X-Amz-Security-Token") != "c" {
+		if a := r.Header.Get("Authorization"); !strings.Contains(a, "=ops-key/") ||
+			!strings.Contains(a, "/north/") || r.Header.Get("X-Amz-Security-Token") != "c" {
 			t.Errorf("headers %v", r.Header)
 		}
 		return false

@@ -23,24 +23,30 @@ import (
 // useProfile leaves the endpoint and the keys to a config file.
 func useProfile(t *testing.T, config string) {
 	s3test.Setenv(t, s3test.Env(""))
-	s3test.Setenv(t, []string{"AWS_ACCESS_KEY_ID=", "AWS_SECRET_ACCESS_KEY=", "AWS_WEB_IDENTITY_TOKEN_FILE=", "AWS_CONFIG_FILE=" + writeFile(t, config)})
+	s3test.Setenv(t,
+		[]string{"AWS_ACCESS_KEY_ID=", "AWS_SECRET_ACCESS_KEY=", "AWS_WEB_IDENTITY_TOKEN_FILE=", "AWS_CONFIG_FILE=" + writeFile(t, config)})
 }
 
 // The test only reads settings, and sends no request.
 func TestProfileNamesItsEndpointOrIsRefused(t *testing.T) {
 	const keys, right, wrong = "[default]\naws_access_key_id = a\naws_secret_access_key = b\n", "http://127.0.0.1:1", "http://127.0.0.1:2"
 	for config, want := range map[string]string{
-		"endpoint_url = " + wrong + "\nservices = own\n[services own]\ns3 =\n  endpoint_url = " + right + "\nsts =\n  endpoint_url = " + wrong: right,
-		"endpoint_url = " + right + " # ours\ndynamodb =\n  endpoint_url = " + wrong:                                                           right,
-		"s3 =\r\n\tendpoint_url = " + right + "/\r\n":                                                                                          right,
-		"[profile  default]\nendpoint_url = \"" + right + "\"":                                                                                 right,
+		"endpoint_url = " + wrong + "\nservices = own\n[services own]\ns3 =\n  endpoint_url = " +
+			right + "\nsts =\n  endpoint_url = " + wrong: right,
+		"endpoint_url = " + right + " # ours\ndynamodb =\n  endpoint_url = " +
+			wrong: right,
+		"s3 =\r\n\tendpoint_url = " + right +
+			"/\r\n": right,
+		"[profile  default]\nendpoint_url = \"" + right +
+			"\"": right,
 		"services = typo\n":          "[services typo], which AWS's config file lacks",
 		"hunter2\n":                  "has a line that is neither",
 		"endpoint_url = 127.0.0.1:1": "invalid endpoint_url of the AWS profile",
 	} {
 		useProfile(t, keys+config)
 		s, err := readSettings()
-		if err == nil && s.endpoint.String() != want || err != nil && (!strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "hunter2")) {
+		if err == nil && s.endpoint.String() != want ||
+			err != nil && (!strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "hunter2")) {
 			t.Errorf("%q: got %+v, %v; want %s", config, s, err, want)
 		}
 	}
@@ -63,7 +69,9 @@ func TestCredentialProcess(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for command, want := range map[string]string{plain: "id", `"` + spaced + `"`: "id", `"` + spaced + `" "a;b"`: "ida;b", plain + " fail": ""} {
+	for command, want := range map[string]string{
+		plain: "id", `"` + spaced + `"`: "id", `"` + spaced + `" "a;b"`: "ida;b", plain + " fail": "",
+	} {
 		os.Remove(runs)
 		useProfile(t, "[default]\nendpoint_url = "+s.URL+"\ncredential_process = "+command+"\n")
 		s.SetFault(func(_ http.ResponseWriter, r *http.Request) bool {
@@ -118,7 +126,9 @@ func roundTrip(t *testing.T, b *Bucket) {
 
 // signedRight checks Signature Version 4 as a store does.
 func signedRight(r *http.Request) bool {
-	parts := regexp.MustCompile(`Credential=[^/]+/(\S+), SignedHeaders=(\S+), Signature=(\S+)`).FindStringSubmatch(r.Header.Get("Authorization"))
+	parts := regexp.MustCompile(`Credential=[^/]+/(\S+), SignedHeaders=(\S+), Signature=(\S+)`).FindStringSubmatch(
+		r.Header.Get("Authorization"),
+	)
 	canonical := fmt.Sprintf("%s\n%s\n%s\n", r.Method, r.URL.EscapedPath(), strings.ReplaceAll(r.URL.Query().Encode(), "+", "%20"))
 	r.Header.Set("Host", r.Host)
 	for name := range strings.SplitSeq(parts[2], ";") {
@@ -157,7 +167,8 @@ func TestVirtualHost(t *testing.T) {
 		r.URL.Path, r.URL.RawPath = "/backups"+r.URL.Path, ""
 		return false
 	})
-	s3test.Setenv(t, append(s3test.Env("http://localhost"), "AWS_CONFIG_FILE="+writeFile(t, "[default]\ns3 =\n  addressing_style = virtual\n")))
+	s3test.Setenv(t,
+		append(s3test.Env("http://localhost"), "AWS_CONFIG_FILE="+writeFile(t, "[default]\ns3 =\n  addressing_style = virtual\n")))
 	b := openBucket(t, s3test.Bucket, stallMax)
 	b.transport.Proxy, b.transport.DialContext = nil, func(ctx context.Context, network, _ string) (net.Conn, error) {
 		return new(net.Dialer).DialContext(ctx, network, strings.TrimPrefix(s.URL, "http://"))
@@ -169,7 +180,8 @@ func TestPolicyThatRequiresEncryption(t *testing.T) {
 	s := s3test.Start(t)
 	s.SetFault(func(w http.ResponseWriter, r *http.Request) bool {
 		creates := r.Method != http.MethodGet && !r.URL.Query().Has("uploadId")
-		asks := r.Header.Get("X-Amz-Server-Side-Encryption") == "aws:kms" && r.Header.Get("X-Amz-Server-Side-Encryption-Aws-Kms-Key-Id") == "k"
+		asks := r.Header.Get("X-Amz-Server-Side-Encryption") == "aws:kms" &&
+			r.Header.Get("X-Amz-Server-Side-Encryption-Aws-Kms-Key-Id") == "k"
 		return creates != asks && s3test.Reject(403, "AccessDenied")(w, r)
 	})
 	wantError(t, openBucket(t, s3test.Bucket, stallMax).Put(t.Context(), "o", nil), Denied, "set AWS_SERVER_SIDE_ENCRYPTION")

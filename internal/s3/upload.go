@@ -35,7 +35,8 @@ func (b *Bucket) Put(ctx context.Context, key string, content []byte) error {
 	md5Sum, sha256Sum := checksums(content)
 	return b.retry(ctx, "write "+b.url(key), func() error {
 		_, err := b.client.Load().PutObject(ctx, b.name, key, bytes.NewReader(content), int64(len(content)), md5Sum, sha256Sum,
-			minio.PutObjectOptions{ServerSideEncryption: b.settings.encryption, DisableContentSha256: true}) // that is, not in signed chunks
+			// That is, not in signed chunks.
+			minio.PutObjectOptions{ServerSideEncryption: b.settings.encryption, DisableContentSha256: true})
 		return err
 	})
 }

@@ -52,7 +52,10 @@ func relayed(t *testing.T, fake func(context.Context, *text) (*text, error), edi
 func run(ctx context.Context, task *actors.WorkMethod) (string, error) {
 	encode := func(s string) []byte { b, _ := proto.Marshal(wrapperspb.String(s)); return b }
 	a := &attempt.Attempt{
-		ID: "id", Number: 3, Row: &messages.Work{Kind: "order", Key: "7", Name: "Charge", Label: "first", Payload: encode("request"), State: &messages.TaskState{Checkpoint: encode("half")}},
+		ID: "id", Number: 3, Row: &messages.Work{
+			Kind: "order", Key: "7", Name: "Charge", Label: "first", Payload: encode("request"),
+			State: &messages.TaskState{Checkpoint: encode("half")},
+		},
 		Deliver: func(report []byte, done func(error)) {
 			switch string(report) {
 			case string(encode("bad")):
@@ -78,7 +81,10 @@ func TestFakeSeesItsAttempt(t *testing.T) {
 		if info.Attempt != 3 {
 			t.Errorf("attempt %d, want 3", info.Attempt)
 		}
-		seen := []string{m.GetValue(), info.ID, info.Actor.String(), info.Label, before.GetValue(), after.GetValue(), actors.RejectionOf(rejected).GetCode()}
+		seen := []string{
+			m.GetValue(), info.ID, info.Actor.String(), info.Label, before.GetValue(),
+			after.GetValue(), actors.RejectionOf(rejected).GetCode(),
+		}
 		return wrapperspb.String(strings.Join(seen, " ")), accepted
 	}, nil))
 	if want := "request id order/7 first half most bad_report"; got != want || err != nil {
@@ -97,7 +103,9 @@ func TestErrorsKeepTheirMeaning(t *testing.T) {
 }
 
 func TestEndOfTheContextReachesTheFake(t *testing.T) {
-	for cause, code := range map[error]string{errors.New("canceled by the actor"): attempt.CodeError, attempt.ErrTimeout: attempt.CodeTimeout} {
+	for cause, code := range map[error]string{
+		errors.New("canceled by the actor"): attempt.CodeError, attempt.ErrTimeout: attempt.CodeTimeout,
+	} {
 		ctx, cancel := context.WithCancelCause(t.Context())
 		defer cancel(nil)
 		_, err := run(ctx, relayed(t, func(ctx context.Context, _ *text) (*text, error) {

@@ -122,7 +122,9 @@ func CompareValues(old, now protoreflect.EnumDescriptor) (changes []ValueChange)
 
 // wider maps a type to the types that can read all its values.
 var wider = map[protoreflect.Kind][]protoreflect.Kind{
-	protoreflect.BoolKind:    {protoreflect.Int32Kind, protoreflect.Int64Kind, protoreflect.Uint32Kind, protoreflect.Uint64Kind, protoreflect.EnumKind},
+	protoreflect.BoolKind: {
+		protoreflect.Int32Kind, protoreflect.Int64Kind, protoreflect.Uint32Kind, protoreflect.Uint64Kind, protoreflect.EnumKind,
+	},
 	protoreflect.EnumKind:    {protoreflect.Int32Kind, protoreflect.Int64Kind},
 	protoreflect.Int32Kind:   {protoreflect.Int64Kind, protoreflect.EnumKind},
 	protoreflect.Uint32Kind:  {protoreflect.Int64Kind, protoreflect.Uint64Kind},
@@ -133,11 +135,13 @@ var wider = map[protoreflect.Kind][]protoreflect.Kind{
 
 func readable(old, now protoreflect.FieldDescriptor) bool {
 	// Well-known types with the same fields, such as Timestamp and Duration, differ in meaning.
-	if from, to := old.Message(), now.Message(); from != nil && to != nil && from.FullName() != to.FullName() && (wellKnown(from) || wellKnown(to)) {
+	from, to := old.Message(), now.Message()
+	if from != nil && to != nil && from.FullName() != to.FullName() && (wellKnown(from) || wellKnown(to)) {
 		return false
 	}
 	repeats := func(f protoreflect.FieldDescriptor) bool { return f.Cardinality() == protoreflect.Repeated }
-	return (old.Kind() == now.Kind() || slices.Contains(wider[old.Kind()], now.Kind())) && (repeats(now) || !repeats(old)) && (old.IsMap() || !now.IsMap())
+	return (old.Kind() == now.Kind() || slices.Contains(wider[old.Kind()], now.Kind())) &&
+		(repeats(now) || !repeats(old)) && (old.IsMap() || !now.IsMap())
 }
 
 func wellKnown(m protoreflect.MessageDescriptor) bool {

@@ -51,7 +51,8 @@ func CompareCode(before, after map[string]*Code) Changes {
 			switch {
 			case slices.Contains(newKinds, kind):
 			case len(added) > 0:
-				c.breaks("replace the kind %s by %s (keep it with: option (ringmaster.actor.kind) = %q;)", kind, strings.Join(added, " and "), kind)
+				c.breaks("replace the kind %s by %s (keep it with: option (ringmaster.actor.kind) = %q;)",
+					kind, strings.Join(added, " and "), kind)
 			default:
 				c.note("no service has the kind %s any more; its actors stay stored", kind)
 			}
@@ -135,7 +136,8 @@ func (c *comparison) enums(old, now protoreflect.EnumDescriptor) {
 		case change.Type == Renamed:
 			c.note("%s gets the stored values of %s, whose number it has", nameOf(v), was.Name())
 		case !now.ReservedRanges().Has(was.Number()):
-			c.note("%s.%s is removed; if it was ever stored, add 'reserved %d;' so that no other value gets its number", shortName(old), was.Name(), was.Number())
+			c.note("%s.%s is removed; if it was ever stored, add 'reserved %d;' so that no other value gets its number",
+				shortName(old), was.Name(), was.Number())
 		}
 	}
 }
@@ -166,7 +168,8 @@ func (c *comparison) messages(old, now protoreflect.MessageDescriptor) {
 			c.note("%s gets the stored values of %s, whose number it has", nameOf(f), was.Name())
 		case Removed:
 			if f == nil && !now.ReservedRanges().Has(was.Number()) {
-				c.note("%s is removed; if it was ever stored, add 'reserved %d;' so that no other field gets its values", nameOf(was), was.Number())
+				c.note("%s is removed; if it was ever stored, add 'reserved %d;' so that no other field gets its values",
+					nameOf(was), was.Number())
 			}
 		}
 	}

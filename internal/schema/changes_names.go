@@ -26,7 +26,8 @@ func (c *comparison) lostNames() {
 		shown += fmt.Sprintf(" and %d more", len(lost)-shownMax)
 	}
 	if len(lost) > 0 {
-		c.note("messages are renamed or removed: %s. Stored events and Any fields keep the old name, and cannot be read as the new type", shown)
+		c.note("messages are renamed or removed: %s. Stored events and Any fields keep the old name, and cannot be read as the new type",
+			shown)
 	}
 }
 
@@ -41,7 +42,8 @@ func (c *comparison) methods(before, after map[string]*Code) {
 			case m == nil:
 				c.note("%s is renamed or removed; timers and sends that wait for it will fail", shortName(was))
 			case m.Input().FullName() != was.Input().FullName():
-				c.note("%s now takes %s; timers and sends that wait for it have the fields of %s", shortName(was), m.Input().FullName(), was.Input().FullName())
+				c.note("%s now takes %s; timers and sends that wait for it have the fields of %s",
+					shortName(was), m.Input().FullName(), was.Input().FullName())
 			}
 		}
 	}

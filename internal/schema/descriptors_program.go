@@ -49,14 +49,18 @@ func Describe(behaviors []*actors.Behavior) (*messages.ProgramDescription, error
 type describer struct{ files fileSet }
 
 func (d *describer) kind(b *actors.Behavior) *messages.KindDescription {
-	k := &messages.KindDescription{Name: b.Kind(), Version: b.Version(), State: d.name(b.State().Descriptor()), ExpireAfter: int64(b.ExpireAfter())}
+	k := &messages.KindDescription{
+		Name: b.Kind(), Version: b.Version(), State: d.name(b.State().Descriptor()), ExpireAfter: int64(b.ExpireAfter()),
+	}
 	for _, m := range slices.SortedFunc(slices.Values(b.Methods()), func(a, b *actors.Method) int { return cmp.Compare(a.Name, b.Name) }) {
 		k.Methods = append(k.Methods, &messages.MethodDescription{
-			Name: m.Name, Request: d.name(m.Request.Descriptor()), Reply: d.name(m.Reply.Descriptor()), Query: m.Query, Internal: m.Internal,
+			Name: m.Name, Request: d.name(m.Request.Descriptor()),
+			Reply: d.name(m.Reply.Descriptor()), Query: m.Query, Internal: m.Internal,
 		})
 	}
 	for _, t := range b.Works() {
-		k.Tasks = append(k.Tasks, &messages.MethodDescription{Name: t.Name, Request: d.name(t.Request.Descriptor()), Reply: d.name(t.Result.Descriptor())})
+		k.Tasks = append(k.Tasks,
+			&messages.MethodDescription{Name: t.Name, Request: d.name(t.Request.Descriptor()), Reply: d.name(t.Result.Descriptor())})
 	}
 	if w := b.Hints().Workflow; w != nil {
 		k.Workflow = &messages.WorkflowDescription{Version: w.Version, Versions: w.Versions, Result: d.name(w.Result.Descriptor())}

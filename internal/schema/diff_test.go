@@ -48,13 +48,20 @@ func TestDiff(t *testing.T) {
 		},
 		{"inserted", file(`public_dependency:[1,2,3]`), file(`public_dependency:[1,9,2,3]`), "public_dependency[1]: added 9"},
 		{"removed", file(`public_dependency:[1,2,3]`), file(`public_dependency:[2,3]`), "public_dependency[0]: removed 1"},
-		{"queue", file(`public_dependency:[1,2,3,4]`), file(`public_dependency:[2,3,4,5]`), "public_dependency[0]: removed 1\npublic_dependency[3]: added 5"},
 		{
-			"map", object(`fields{key:"a" value{number_value:1}} fields{key:"b" value{}}`), object(`fields{key:"a" value{number_value:2}} fields{key:"c" value{}}`),
+			"queue", file(`public_dependency:[1,2,3,4]`), file(`public_dependency:[2,3,4,5]`),
+			"public_dependency[0]: removed 1\npublic_dependency[3]: added 5",
+		},
+		{
+			"map", object(`fields{key:"a" value{number_value:1}} fields{key:"b" value{}}`),
+			object(`fields{key:"a" value{number_value:2}} fields{key:"c" value{}}`),
 			"fields[\"a\"].number_value: 1 -> 2\nfields[\"b\"]: removed {}\nfields[\"c\"]: added {}",
 		},
 		{"any", packed(wrapperspb.Int64(1)), packed(wrapperspb.Int64(2)), "value: 1 -> 2"},
-		{"any of another type", packed(wrapperspb.Int64(1)), packed(wrapperspb.Int32(1)), "google.protobuf.Int64Value{value:1} -> google.protobuf.Int32Value{value:1}"},
+		{
+			"any of another type", packed(wrapperspb.Int64(1)), packed(wrapperspb.Int32(1)),
+			"google.protobuf.Int64Value{value:1} -> google.protobuf.Int32Value{value:1}",
+		},
 		{"time", timestamppb.New(time.Unix(0, 0)), timestamppb.New(time.Unix(1, 5e8)), "1970-01-01T00:00:00Z -> 1970-01-01T00:00:01.5Z"},
 		{"duration", durationpb.New(0), durationpb.New(time.Minute), "0s -> 1m0s"},
 		{
@@ -86,7 +93,8 @@ func TestLargeMessages(t *testing.T) {
 	for i := range 100 {
 		m.Dependency = append(m.Dependency, fmt.Sprint("d", i))
 	}
-	if got, want := Text(m), `{name:"xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx"...(5000 bytes) dependency:["d0" "d1" "d2" "d3" +96 more] syntax:"last"}`; got != want {
+	if got, want := Text(m), `{name:"xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx"...(5000 `+
+		`bytes) dependency:["d0" "d1" "d2" "d3" +96 more] syntax:"last"}`; got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
 	m.Name = nil

@@ -22,7 +22,8 @@ func TestArenaBuildsThePlainRows(t *testing.T) {
 				State:           bytes.Repeat([]byte{rapid.Byte().Draw(t, "byte")}, rapid.IntRange(0, blockBytes/4).Draw(t, "size")),
 				BehaviorVersion: rapid.Uint64().Draw(t, "behavior"), Version: rapid.Uint64().Draw(t, "version"),
 			}
-			got = append(got, arena.ActorKey(space, id), arena.Key(space, []byte(id.Key)), arena.ActorRow(row.GetState(), row.GetBehaviorVersion(), row.GetVersion()))
+			got = append(got, arena.ActorKey(space, id), arena.Key(space, []byte(id.Key)),
+				arena.ActorRow(row.GetState(), row.GetBehaviorVersion(), row.GetVersion()))
 			want = append(want, ActorKey(space, id), Key(space, []byte(id.Key)), PutMessage(nil, row).Value)
 		}
 		for i := range got {

@@ -152,7 +152,8 @@ func (b *BackupCheck) Add(partition uint64, c *messages.BackupChunk) error {
 	case b.done:
 		return fmt.Errorf("chunk %d follows the last one", c.GetNumber())
 	case c.GetPartition() != partition || c.GetNumber() != b.next:
-		return fmt.Errorf("found chunk %d of partition %d, expected chunk %d of partition %d", c.GetNumber(), c.GetPartition(), b.next, partition)
+		return fmt.Errorf("found chunk %d of partition %d, expected chunk %d of partition %d",
+			c.GetNumber(), c.GetPartition(), b.next, partition)
 	case Checksum(c.GetRows()) != c.GetChecksum():
 		return fmt.Errorf("chunk %d has the checksum %x, but its rows have %x", c.GetNumber(), c.GetChecksum(), Checksum(c.GetRows()))
 	}
@@ -170,7 +171,8 @@ func (b *BackupCheck) Add(partition uint64, c *messages.BackupChunk) error {
 	}
 	b.done = true
 	if b.rows != c.GetTotalRows() || b.checksum != c.GetTotalChecksum() {
-		return fmt.Errorf("found %d rows with the checksum %x, expected %d with %x", b.rows, b.checksum, c.GetTotalRows(), c.GetTotalChecksum())
+		return fmt.Errorf("found %d rows with the checksum %x, expected %d with %x",
+			b.rows, b.checksum, c.GetTotalRows(), c.GetTotalChecksum())
 	}
 	if c.GetApplied() == nil {
 		return fmt.Errorf("the last chunk, %d, has no applied row", c.GetNumber())

@@ -20,7 +20,9 @@ const countedIndex = 1
 
 // keepOrigin stores an event's position in the event's row, if the partition has subscriptions.
 func (v *View) keepOrigin(e *messages.EventRow, key []byte) {
-	subscribed := slices.ContainsFunc(v.applied.GetKinds(), func(k *messages.KindVersion) bool { return k.GetKind() == actors.SubscriptionKind })
+	subscribed := slices.ContainsFunc(v.applied.GetKinds(), func(k *messages.KindVersion) bool {
+		return k.GetKind() == actors.SubscriptionKind
+	})
 	if subscribed && e.GetOriginIndex() == 0 {
 		e.OriginIndex, e.OriginNumber = binary.BigEndian.Uint64(key[1:]), binary.BigEndian.Uint32(key[9:])
 	}

@@ -60,7 +60,8 @@ func (v *View) describe(d Damage) error {
 	switch {
 	case v.unrepaired == nil || !v.unrepaired(d):
 	case v.skippable(d):
-		advice = "no replica has repaired it: delete or restore the actor, or leave it out of a backup with 'ringmaster backup create --skip-damaged'"
+		advice = "no replica has repaired it: delete or restore the actor, " +
+			"or leave it out of a backup with 'ringmaster backup create --skip-damaged'"
 	default:
 		advice = "no replica has repaired it, and a backup cannot leave it out; see 'ringmaster status'"
 	}

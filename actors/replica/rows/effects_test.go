@@ -51,16 +51,27 @@ func stepTurn(failure *messages.Rejection) *messages.Turn {
 func rareTurn() *messages.Turn {
 	return &messages.Turn{
 		Kind: "order", Key: "o", Method: "Place", Version: 3, Fenced: true,
-		State:   &messages.StateChange{Change: &messages.StateChange_Delta{Delta: &messages.StateDelta{Prefix: 1, Suffix: 2, Middle: []byte("x")}}},
-		Buckets: []*messages.BucketWrite{{Bucket: "lines", Key: []byte("k"), Value: []byte("v")}, {Bucket: "lines", Key: []byte("l"), Deleted: true}},
+		State: &messages.StateChange{
+			Change: &messages.StateChange_Delta{Delta: &messages.StateDelta{Prefix: 1, Suffix: 2, Middle: []byte("x")}},
+		},
+		Buckets: []*messages.BucketWrite{
+			{Bucket: "lines", Key: []byte("k"), Value: []byte("v")}, {Bucket: "lines", Key: []byte("l"), Deleted: true},
+		},
 		Sends: []*messages.Send{{
 			Partition: 1, Sequence: 2, Kind: "stock", Key: "s", Method: "Take", Payload: []byte("p"),
 			IfRejected: &messages.Compensation{Method: "Undo", Payload: []byte("u")},
 		}},
-		Timers: []*messages.TimerChange{{Name: "t", WasDue: 5, Timer: &messages.Timer{Due: 6, Method: "M", Every: 7, Policy: messages.TimerPolicy_TIMER_POLICY_ALL}}, {Name: "u", WasDue: 1}},
+		Timers: []*messages.TimerChange{
+			{Name: "t", WasDue: 5, Timer: &messages.Timer{Due: 6, Method: "M", Every: 7, Policy: messages.TimerPolicy_TIMER_POLICY_ALL}},
+			{Name: "u", WasDue: 1},
+		},
 		Events: []*messages.Emitted{{Type: "e", Payload: []byte("p")}},
 		Works:  []*messages.Work{{Id: 1, Name: "w", Payload: []byte("p"), Done: "Done", IfFailed: &messages.Compensation{Method: "F"}}},
-		Cause:  &messages.Cause{Cause: &messages.Cause_Delivery{Delivery: &messages.Delivery{Source: 1, Sequence: 2, FromKind: "a", FromKey: "b", After: 1, LowWater: 1, GiveUp: "g"}}},
+		Cause: &messages.Cause{
+			Cause: &messages.Cause_Delivery{
+				Delivery: &messages.Delivery{Source: 1, Sequence: 2, FromKind: "a", FromKey: "b", After: 1, LowWater: 1, GiveUp: "g"},
+			},
+		},
 	}
 }
 

@@ -113,7 +113,8 @@ func (c *IndexCheck) Add(key []byte, p *Parsed) {
 func (c *IndexCheck) Err() error {
 	for _, x := range c.indexes {
 		if x.got != x.want {
-			return fmt.Errorf("the %d entries of the index on %s of %s do not match the %d states that it covers", x.got.count, x.row.GetName(), x.row.GetKind(), x.want.count)
+			return fmt.Errorf("the %d entries of the index on %s of %s do not match the %d states that it covers",
+				x.got.count, x.row.GetName(), x.row.GetKind(), x.want.count)
 		}
 	}
 	if c.orphans > 0 {

@@ -9,7 +9,9 @@ import (
 )
 
 // ErrNewerVersion is the error of an entry that a newer program wrote.
-var ErrNewerVersion = errors.New("it has a type of change that this program does not know: a newer version wrote it; start this node with that version")
+var ErrNewerVersion = errors.New(
+	"it has a type of change that this program does not know: a newer version wrote it; start this node with that version",
+)
 
 func unknownField(message string, tag uint64) error {
 	return fmt.Errorf("field %d of %s: %w", tag>>3, message, ErrNewerVersion)

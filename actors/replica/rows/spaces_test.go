@@ -14,10 +14,12 @@ func TestSpaces(t *testing.T) {
 	for range 1 << 16 {
 		next := NextGeneration(generation)
 		if Space(generation, partition) == Space(next, partition) || Space(next, partition)&partition != partition {
-			t.Fatalf("generation %d has the space %x, and %d has %x", generation, Space(generation, partition), next, Space(next, partition))
+			t.Fatalf("generation %d has the space %x, and %d has %x",
+				generation, Space(generation, partition), next, Space(next, partition))
 		}
 		from, to := SpaceSpan(Space(generation, 7))
-		if key := ActorKey(Space(generation, 7), actors.ActorID{Kind: "k", Key: "x"}); string(key) < string(from) || string(key) >= string(to) {
+		key := ActorKey(Space(generation, 7), actors.ActorID{Kind: "k", Key: "x"})
+		if string(key) < string(from) || string(key) >= string(to) {
 			t.Fatalf("key %x is not between %x and %x", key, from, to)
 		}
 		generation = next

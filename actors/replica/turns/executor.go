@@ -50,7 +50,8 @@ type passivation struct{ *instance }
 func (c *Config) Run(a *Activation, m Message, replica *actor.PID) {
 	if a.instance == nil {
 		a.instance = &instance{runner: Runner{
-			Behavior: a.Behavior, ID: a.ID, Behaviors: c.Behaviors, Elsewhere: c.Elsewhere, Replies: c.Replies, TaskOptions: c.TaskOptions, Costs: c.Costs,
+			Behavior: a.Behavior, ID: a.ID, Behaviors: c.Behaviors, Elsewhere: c.Elsewhere,
+			Replies: c.Replies, TaskOptions: c.TaskOptions, Costs: c.Costs,
 			crashes: c.Crashes,
 		}}
 	}

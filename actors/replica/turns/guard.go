@@ -18,7 +18,9 @@ type GuardedBuckets struct {
 func Guard(b actors.Buckets) *GuardedBuckets { return &GuardedBuckets{buckets: b} }
 
 // ErrActorChanged is the error of reads after Close.
-var ErrActorChanged error = &actors.Error{Code: actors.CodeUnavailable, Message: "the actor changed while a query ran on an older state; retry"}
+var ErrActorChanged error = &actors.Error{
+	Code: actors.CodeUnavailable, Message: "the actor changed while a query ran on an older state; retry",
+}
 
 // Close makes reads fail from now on.
 func (g *GuardedBuckets) Close() { g.closed.Store(true) }

@@ -108,7 +108,9 @@ func TestQuarantineEnds(t *testing.T) {
 	if f.Quarantined(5, 1) != 2 || f.Quarantined(5, 2) != 0 || len(report) != 1 {
 		t.Fatalf("quarantined %d and %d, report %v", f.Quarantined(5, 1), f.Quarantined(5, 2), report)
 	}
-	want := &messages.TroubledActor{Kind: "counter", Key: "a", Panics: 1, Overstays: 1, Reason: "no", AgoMs: 4000, RestsMs: 3000, Quarantined: 1}
+	want := &messages.TroubledActor{
+		Kind: "counter", Key: "a", Panics: 1, Overstays: 1, Reason: "no", AgoMs: 4000, RestsMs: 3000, Quarantined: 1,
+	}
 	if got := report[0]; got.String() != want.String() {
 		t.Errorf("reported %v, want %v", got, want)
 	}

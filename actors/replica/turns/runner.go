@@ -165,7 +165,10 @@ func (r *Runner) turn(b *Batch, t *Turn, number uint64) {
 		}
 		defer run.End()
 	}
-	in := actors.Input{Method: t.Method, Payload: t.Payload, Now: b.Now, Seed: b.Seed + number, From: t.From(), CorrelationID: t.Delivery.GetCorrelationId(), Fired: t.Fired}
+	in := actors.Input{
+		Method: t.Method, Payload: t.Payload, Now: b.Now, Seed: b.Seed + number,
+		From: t.From(), CorrelationID: t.Delivery.GetCorrelationId(), Fired: t.Fired,
+	}
 	in.Caller, in.Claims = t.Caller, t.Claims
 	in.Task, in.Failure = t.Task, cmp.Or(t.Failure, t.Delivery.GetRejection())
 	r.buckets.masks = t.Fired == nil && !t.NeedsState()

@@ -16,7 +16,9 @@ type Tasks struct {
 
 // Run starts a task through spawn, which runs a function on another goroutine. done gets
 // the result there. The span may be nil.
-func (t *Tasks) Run(spawn func(func()), method *actors.WorkMethod, payload []byte, span actors.TraceSpan, done func(reply []byte, err error)) {
+func (t *Tasks) Run(
+	spawn func(func()), method *actors.WorkMethod, payload []byte, span actors.TraceSpan, done func(reply []byte, err error),
+) {
 	if t.ctx == nil {
 		t.ctx, t.stop = context.WithCancel(context.Background())
 	}

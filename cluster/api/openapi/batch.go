@@ -35,7 +35,9 @@ func batchOperation(types schemas) object {
 			"replayed": typed("boolean"), "lag_ms": integer, "traceparent": text,
 		},
 	}
-	request := object{"type": "object", "required": []string{"calls"}, "properties": object{"calls": arrayOf(ref("schemas", batchCallSchema))}}
+	request := object{
+		"type": "object", "required": []string{"calls"}, "properties": object{"calls": arrayOf(ref("schemas", batchCallSchema))},
+	}
 	response := object{"type": "object", "required": []string{"failed", "results"}, "properties": object{
 		"failed": described("integer", "The number of results with an error."), "results": arrayOf(ref("schemas", batchResultSchema)),
 	}}
@@ -45,7 +47,9 @@ func batchOperation(types schemas) object {
 		"parameters":  []object{ref("parameters", "Request-Timeout")},
 		"requestBody": object{"required": true, "content": jsonContent(request)},
 		"responses": object{
-			"200":     object{"description": "The results, in the order of the calls. Any of them may be an error.", "content": jsonContent(response)},
+			"200": object{
+				"description": "The results, in the order of the calls. Any of them may be an error.", "content": jsonContent(response),
+			},
 			"default": ref("responses", "Problem"),
 		},
 	}

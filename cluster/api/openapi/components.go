@@ -13,7 +13,8 @@ func requestHeaders() object {
 		"Idempotency-Key": "Runs the command at most once, however often and to whichever node it is sent.",
 		"Request-Timeout": "The time limit, such as `1.5s`.",
 		"Read":            "`stale; max-lag=500ms` lets any replica answer whose state is at most that old.",
-		"Outcome":         "`resolve` returns the outcome of the command with this Idempotency-Key instead of running it. A command that did not run is fenced.",
+		"Outcome": "`resolve` returns the outcome of the command with this Idempotency-Key instead of running it. " +
+			"A command that did not run is fenced.",
 	} {
 		headers[name] = optional("header", name, description)
 	}
@@ -42,7 +43,9 @@ func responseHeaders() object {
 
 func errorResponses() object {
 	return object{
-		"Problem": object{"description": "An error. Its code states whether the call ran.", "content": jsonContent(ref("schemas", problemSchema))},
+		"Problem": object{
+			"description": "An error. Its code states whether the call ran.", "content": jsonContent(ref("schemas", problemSchema)),
+		},
 		"ServiceError": object{
 			"description": "An error in the format of the Connect protocol.",
 			"headers":     headerRefs("Actor-Code", "Actor-Rejection", "Actor-Replayed", "Actor-Committed", "Explain"),

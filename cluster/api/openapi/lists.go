@@ -18,7 +18,8 @@ func listOperation(b *actors.Behavior, types schemas) object {
 		optional("query", "prefix", "Only keys that start with this text. Not with where."),
 		optional("query", "after", "The value of next in the previous page."),
 		parameter("limit", object{"type": "integer", "minimum": 1, "maximum": 1000, "default": 100}, "The most actors on the page."),
-		parameter("order", object{"type": "string", "enum": []string{"asc", "desc"}, "default": "asc"}, "The direction: by key, or by the index of the filter."),
+		parameter("order", object{"type": "string", "enum": []string{"asc", "desc"}, "default": "asc"},
+			"The direction: by key, or by the index of the filter."),
 		parameter("states", typed("boolean"), "Includes the stored states, up to 2 MiB a page. It needs the permission to read states."),
 		parameter("count", typed("boolean"), "Returns the number of actors instead of a page."),
 		ref("parameters", "Read"), ref("parameters", "Request-Timeout"),
@@ -29,7 +30,8 @@ func listOperation(b *actors.Behavior, types schemas) object {
 	}
 	if len(indexes) > 0 {
 		parameters = append(parameters, optional("query", "where",
-			"A filter such as `a = 1 and b in (x, y)`, on the first fields of an index: "+strings.Join(indexes, ", ")+". It needs the permission to read states."))
+			"A filter such as `a = 1 and b in (x, y)`, on the first fields of an index: "+
+				strings.Join(indexes, ", ")+". It needs the permission to read states."))
 	}
 	text, integer := typed("string"), typed("integer")
 	actor := object{"type": "object", "required": []string{"key", "version", "state_bytes", "behavior_version"}, "properties": object{

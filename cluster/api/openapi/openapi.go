@@ -41,14 +41,18 @@ func Document(behaviors []*actors.Behavior, authenticated bool) map[string]any {
 	paths["/v1/batch"] = object{"post": batchOperation(types)}
 	components := object{"schemas": types, "parameters": requestHeaders(), "headers": responseHeaders(), "responses": errorResponses()}
 	document := object{
-		"openapi":    "3.1.0",
-		"info":       object{"title": "Ringmaster actors", "version": "1", "description": "Kinds and their versions: " + strings.Join(versions, ", ") + "."},
+		"openapi": "3.1.0",
+		"info": object{
+			"title": "Ringmaster actors", "version": "1", "description": "Kinds and their versions: " + strings.Join(versions, ", ") + ".",
+		},
 		"servers":    []object{{"url": "/"}},
 		"paths":      paths,
 		"components": components,
 	}
 	if authenticated {
-		components["securitySchemes"] = object{"token": object{"type": "http", "scheme": "bearer"}, "certificate": object{"type": "mutualTLS"}}
+		components["securitySchemes"] = object{
+			"token": object{"type": "http", "scheme": "bearer"}, "certificate": object{"type": "mutualTLS"},
+		}
 		document["security"] = []object{{"token": []string{}}, {"certificate": []string{}}}
 	}
 	return document
@@ -67,7 +71,8 @@ func operation(s *actors.Service, m *actors.Method, types schemas) (path string,
 		path = "/v1/actors/" + m.Kind + "/{key}/" + m.Name
 		parameters = append(parameters, required("path", "key", "The actor's key."))
 		if m.Query {
-			parameters = append(parameters, optional("query", "until", "Waits up to Request-Timeout for a reply that meets this filter, such as `state = DONE`."))
+			parameters = append(parameters,
+				optional("query", "until", "Waits up to Request-Timeout for a reply that meets this filter, such as `state = DONE`."))
 		}
 	} else {
 		path, failure = declared.Path, "ServiceError"
@@ -105,7 +110,10 @@ func liveOperation(m *actors.Method, types schemas) object {
 		"tags":        []string{m.Kind},
 		"parameters": []object{
 			required("path", "key", "The actor's key."),
-			{"in": "query", "name": "request", "description": "The request; `{}` by default.", "content": jsonContent(types.message(m.Request.Descriptor()))},
+			{
+				"in": "query", "name": "request", "description": "The request; `{}` by default.",
+				"content": jsonContent(types.message(m.Request.Descriptor())),
+			},
 			optional("query", "until", "Ends the stream with the event `done` at a reply that meets this filter."),
 			optional("header", "Last-Event-ID", "The ID of the last event. Its reply is not repeated at the start."),
 		},

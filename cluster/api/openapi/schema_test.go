@@ -24,7 +24,10 @@ func TestSchemas(t *testing.T) {
 	}{
 		{&shoppb.Cart{}, `"items":{"additionalProperties":{"format":"int32","type":"integer"},"type":"object"}`},
 		{&shoppb.Cart{}, `"orders":{"pattern":"^-?[0-9]+$","type":"string"}`},
-		{&descriptorpb.DescriptorProto{}, `"nestedType":{"items":{"$ref":"#/components/schemas/google.protobuf.DescriptorProto"},"type":"array"}`},
+		{
+			&descriptorpb.DescriptorProto{},
+			`"nestedType":{"items":{"$ref":"#/components/schemas/google.protobuf.DescriptorProto"},"type":"array"}`,
+		},
 		{&typepb.Type{}, `"sourceContext":{"anyOf":[{"$ref":"#/components/schemas/google.protobuf.SourceContext"},{"type":"null"}]}`},
 		{&typepb.Type{}, `"google.protobuf.Syntax":{"enum":["SYNTAX_PROTO2",`},
 		{&typepb.Option{}, `"@type":{"type":"string"}`},

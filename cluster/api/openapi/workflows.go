@@ -17,7 +17,9 @@ func addWorkflow(paths object, b *actors.Behavior, types schemas) (others []*act
 		return object{
 			"operationId": kind + "." + name, "summary": summary, "tags": []string{kind},
 			"parameters": append(parameters, ref("parameters", "Request-Timeout")),
-			"responses":  object{"200": object{"description": "Success.", "content": jsonContent(reply)}, "default": ref("responses", "Problem")},
+			"responses": object{
+				"200": object{"description": "Success.", "content": jsonContent(reply)}, "default": ref("responses", "Problem"),
+			},
 		}
 	}
 	command := func(m *actors.Method, summary string, needsBody bool, parameter object) object {
@@ -27,9 +29,12 @@ func addWorkflow(paths object, b *actors.Behavior, types schemas) (others []*act
 	}
 	withOutcomes := func(o object, success string) object {
 		o["responses"] = object{
-			"200":     object{"description": success, "content": jsonContent(info)},
-			"202":     object{"description": "The run is still open.", "content": jsonContent(info)},
-			"422":     object{"description": "The code `run_failed`: the run has ended without a result. Or a rejection.", "content": jsonContent(ref("schemas", problemSchema))},
+			"200": object{"description": success, "content": jsonContent(info)},
+			"202": object{"description": "The run is still open.", "content": jsonContent(info)},
+			"422": object{
+				"description": "The code `run_failed`: the run has ended without a result. Or a rejection.",
+				"content":     jsonContent(ref("schemas", problemSchema)),
+			},
 			"default": ref("responses", "Problem"),
 		}
 		return o
@@ -46,8 +51,10 @@ func addWorkflow(paths object, b *actors.Behavior, types schemas) (others []*act
 		switch m.Name {
 		case "Start":
 			paths[run] = object{
-				"post": withOutcomes(command(m, "Start a run of "+kind+"; a repeated start has no effect", true, wait), "The run has completed."),
-				"get":  withOutcomes(op("Status", "Show the status of a run", info, id, wait), "The run's status. With `wait`, the run has completed."),
+				"post": withOutcomes(command(m, "Start a run of "+kind+"; a repeated start has no effect", true, wait),
+					"The run has completed."),
+				"get": withOutcomes(op("Status", "Show the status of a run", info, id, wait),
+					"The run's status. With `wait`, the run has completed."),
 			}
 		case "Cancel":
 			paths[run+"/cancel"] = object{"post": command(m, "Cancel a run", false, key)}

@@ -164,7 +164,8 @@ func (e *Endpoint) key(message proto.Message, h http.Header) (string, error) {
 		case key == "":
 			key = field
 		case field != "" && field != key:
-			return "", invalid("the field %s has the key %.80q, but the header %s has %.80q; give one of them", e.KeyField.Name(), field, e.KeyHeader, key)
+			return "", invalid("the field %s has the key %.80q, but the header %s has %.80q; give one of them",
+				e.KeyField.Name(), field, e.KeyHeader, key)
 		}
 	}
 	if key == "" {

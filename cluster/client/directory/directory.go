@@ -48,7 +48,9 @@ func NoCluster() *actors.Error {
 }
 
 // Actor reads the committed state of one actor.
-func (r *Reader) Actor(ctx context.Context, id actors.ActorID, fresh Freshness, timeout time.Duration) (*messages.ActorState, *messages.Reply, error) {
+func (r *Reader) Actor(
+	ctx context.Context, id actors.ActorID, fresh Freshness, timeout time.Duration,
+) (*messages.ActorState, *messages.Reply, error) {
 	partition, err := r.partitionOf(id.Kind, id.Key)
 	if err != nil {
 		return nil, nil, err
@@ -61,7 +63,9 @@ func (r *Reader) Actor(ctx context.Context, id actors.ActorID, fresh Freshness, 
 
 // Outcome resolves the outcome of a request to an actor. age is the time since the
 // request was made.
-func (r *Reader) Outcome(ctx context.Context, id actors.ActorID, request *messages.RequestID, age, timeout time.Duration) (*messages.OutcomeOf, *messages.Reply, error) {
+func (r *Reader) Outcome(
+	ctx context.Context, id actors.ActorID, request *messages.RequestID, age, timeout time.Duration,
+) (*messages.OutcomeOf, *messages.Reply, error) {
 	return r.Resolve(ctx, &actors.Request{
 		Kind: id.Kind, Key: id.Key, Client: request.GetClient(), Sequence: request.GetSequence(), LowWater: request.GetLowWater(),
 		Made: time.Now().Add(-age),
@@ -70,7 +74,9 @@ func (r *Reader) Outcome(ctx context.Context, id actors.ActorID, request *messag
 
 // Resolve is like Outcome, but also finds a request by the alias of its idempotency key. It
 // ignores the request's method; see [CheckMethod].
-func (r *Reader) Resolve(ctx context.Context, request *actors.Request, timeout time.Duration) (*messages.OutcomeOf, *messages.Reply, error) {
+func (r *Reader) Resolve(
+	ctx context.Context, request *actors.Request, timeout time.Duration,
+) (*messages.OutcomeOf, *messages.Reply, error) {
 	partition, err := r.partitionOf(request.Kind, request.Key)
 	if err != nil {
 		return nil, nil, err
@@ -107,7 +113,9 @@ func (r *Reader) partitionOf(kind, key string) (uint64, error) {
 }
 
 // ask sends a question to one partition and decodes the answer.
-func (r *Reader) ask(ctx context.Context, partition uint64, question *messages.Question, fresh Freshness, timeout time.Duration, answer proto.Message) (*messages.Reply, error) {
+func (r *Reader) ask(
+	ctx context.Context, partition uint64, question *messages.Question, fresh Freshness, timeout time.Duration, answer proto.Message,
+) (*messages.Reply, error) {
 	reply := r.Ask(ctx, callOf(partition, question, fresh, timeout))
 	if err := decode(reply, partition, answer); err != nil {
 		return nil, err
@@ -139,7 +147,8 @@ func decode(reply *messages.Reply, partition uint64, answer proto.Message) error
 	if err := proto.Unmarshal(reply.GetPayload(), answer); err != nil {
 		return &actors.Error{
 			Code: messages.Code_CODE_FAILED, Partition: partition, Err: err,
-			Message: fmt.Sprintf("the answer of partition %d is not a valid %s; client and nodes may run different versions", partition, answer.ProtoReflect().Descriptor().Name()),
+			Message: fmt.Sprintf("the answer of partition %d is not a valid %s; client and nodes may run different versions",
+				partition, answer.ProtoReflect().Descriptor().Name()),
 		}
 	}
 	return nil

@@ -50,7 +50,8 @@ func TestFindFillsPagesFromSkewedPartitions(t *testing.T) {
 		q := actors.ListQuery{Where: "a > 0", Limit: rapid.IntRange(1, 40).Draw(t, "limit")}
 		for want := range slices.Chunk(all, q.Limit) {
 			page, err := readerOf(keys, nil).Find(t.Context(), q, false, time.Minute)
-			if err != nil || !slices.EqualFunc(page.Actors, want, func(a *messages.ListedActor, key string) bool { return a.GetKey() == key }) {
+			if err != nil ||
+				!slices.EqualFunc(page.Actors, want, func(a *messages.ListedActor, key string) bool { return a.GetKey() == key }) {
 				t.Fatalf("got %v, %v; want %v", page, err, want)
 			}
 			q.After = page.Next

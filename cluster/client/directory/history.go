@@ -21,7 +21,11 @@ type History struct {
 // ReadHistory visits the stored events of one actor, oldest first, up to the newest one
 // at the time of the call. It stops early when visit returns false. timeout limits each
 // request to the partition.
-func (r *Reader) ReadHistory(ctx context.Context, id actors.ActorID, from actors.Position, timeout time.Duration, visit func(e *messages.EventRow, at actors.Position) bool) (*History, error) {
+func (r *Reader) ReadHistory(
+	ctx context.Context, id actors.ActorID, from actors.Position, timeout time.Duration, visit func(
+		e *messages.EventRow, at actors.Position,
+	) bool,
+) (*History, error) {
 	f, err := r.open(ctx, WatchRequest{Kind: id.Kind, Key: id.Key, From: from})
 	if err != nil {
 		return nil, err

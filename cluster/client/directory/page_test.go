@@ -28,28 +28,31 @@ type statePartitions struct {
 var zeros = make([]byte, 3<<20)
 
 func (s *statePartitions) reader() *Reader {
-	return &Reader{Partitions: func() uint32 { return uint32(len(s.keys)) }, Ask: func(_ context.Context, c *messages.Call) *messages.Reply {
-		page, list := c.GetQuestion().GetPage(), &messages.ActorList{}
-		after, room := page.GetList().GetAfter(), int(page.GetStateBytes())
-		for _, key := range s.keys[c.GetPartition()-1] {
-			if after != "" && (key == after || (key < after) != page.GetDescending()) {
-				continue
+	return &Reader{
+		Partitions: func() uint32 { return uint32(len(s.keys)) },
+		Ask: func(_ context.Context, c *messages.Call) *messages.Reply {
+			page, list := c.GetQuestion().GetPage(), &messages.ActorList{}
+			after, room := page.GetList().GetAfter(), int(page.GetStateBytes())
+			for _, key := range s.keys[c.GetPartition()-1] {
+				if after != "" && (key == after || (key < after) != page.GetDescending()) {
+					continue
+				}
+				list.More = len(list.GetActors()) == min(3, int(page.GetList().GetLimit()))
+				if list.GetMore() {
+					break
+				}
+				a := &messages.ListedActor{Key: key, StateBytes: uint64(s.sizes[key])}
+				if s.sizes[key] <= room {
+					a.State, room = zeros[:s.sizes[key]], room-s.sizes[key]
+				}
+				list.Actors, list.NextAfter = append(list.Actors, a), key
 			}
-			list.More = len(list.GetActors()) == min(3, int(page.GetList().GetLimit()))
-			if list.GetMore() {
-				break
-			}
-			a := &messages.ListedActor{Key: key, StateBytes: uint64(s.sizes[key])}
-			if s.sizes[key] <= room {
-				a.State, room = zeros[:s.sizes[key]], room-s.sizes[key]
-			}
-			list.Actors, list.NextAfter = append(list.Actors, a), key
-		}
-		payload, _ := proto.Marshal(list)
-		s.questions.Add(1)
-		s.sent.Add(int64(len(payload)))
-		return &messages.Reply{Code: actors.CodeOK, Payload: payload}
-	}}
+			payload, _ := proto.Marshal(list)
+			s.questions.Add(1)
+			s.sent.Add(int64(len(payload)))
+			return &messages.Reply{Code: actors.CodeOK, Payload: payload}
+		},
+	}
 }
 
 func TestPagesEndAtTheirLimitOrTheirBytes(t *testing.T) {
@@ -64,7 +67,8 @@ func TestPagesEndAtTheirLimitOrTheirBytes(t *testing.T) {
 			rest, s.keys[p], s.sizes[key] = append(rest, key), append(s.keys[p], key), i%3
 		}
 		for range min(len(rest), 3) {
-			s.sizes[rapid.SampledFrom(rest).Draw(t, "large")] = rapid.SampledFrom([]int{300 << 10, 1 << 20, actors.PageBytesMax + 1}).Draw(t, "size")
+			s.sizes[rapid.SampledFrom(rest).Draw(t,
+				"large")] = rapid.SampledFrom([]int{300 << 10, 1 << 20, actors.PageBytesMax + 1}).Draw(t, "size")
 		}
 		for first := true; first || len(rest) > 0; first = false {
 			n := 0
@@ -113,7 +117,9 @@ func TestOlderNodesFailClearly(t *testing.T) {
 			case c.GetPartition() == 2 && q.GetPage() != nil:
 				return &messages.Reply{Code: actors.CodeInvalid, Message: unknown}
 			case q.GetFind() != nil:
-				return &messages.Reply{Code: actors.CodeInvalid, Message: `the filter is invalid at "in (1)": expected =, <, <=, >, >= or "starts with"`}
+				return &messages.Reply{
+					Code: actors.CodeInvalid, Message: `the filter is invalid at "in (1)": expected =, <, <=, >, >= or "starts with"`,
+				}
 			}
 			return &messages.Reply{Code: actors.CodeOK}
 		}}

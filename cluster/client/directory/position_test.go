@@ -19,10 +19,11 @@ func FuzzPosition(f *testing.F) {
 		Partitions: func() uint32 { return 8 },
 	}
 	begin := func(key string, from actors.Position) (at actors.Position) {
-		_ = r.Watch(context.Background(), directory.WatchRequest{Kind: "counter", Key: key, From: from}, func(i *directory.WatchItem) error {
-			at = i.Position
-			return context.Canceled
-		})
+		_ = r.Watch(context.Background(),
+			directory.WatchRequest{Kind: "counter", Key: key, From: from}, func(i *directory.WatchItem) error {
+				at = i.Position
+				return context.Canceled
+			})
 		return at
 	}
 	for _, key := range []string{"", "a"} {

@@ -211,7 +211,9 @@ func (f *feed) handle(ctx context.Context, x *fetcher, a answer, emit func(*Watc
 	if a.failures > 0 {
 		return nil // the first failure was reported
 	}
-	return emit(&WatchItem{Partition: partition, Note: fmt.Sprintf("no events from partition %d for now: %s", partition, err), Position: f.position()})
+	return emit(&WatchItem{
+		Partition: partition, Note: fmt.Sprintf("no events from partition %d for now: %s", partition, err), Position: f.position(),
+	})
 }
 
 func (f *feed) emit(slot int, list *messages.EventList, emit func(*WatchItem) error) error {

@@ -61,7 +61,9 @@ func FuzzCodec(f *testing.F) {
 	})
 }
 
-func compareCodecs[M proto.Message](t *testing.T, b []byte, want M, decode func([]byte) (M, error), encode func([]byte, M) ([]byte, error)) {
+func compareCodecs[M proto.Message](
+	t *testing.T, b []byte, want M, decode func([]byte) (M, error), encode func([]byte, M) ([]byte, error),
+) {
 	frame := bytes.Clone(b)
 	got, err := decode(frame)
 	clear(frame) // as the next frame does

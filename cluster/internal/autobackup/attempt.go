@@ -73,7 +73,9 @@ func (a *attempt) run(ctx context.Context, source stateSource) (backups.Result, 
 
 func (a *attempt) write(ctx context.Context, source stateSource) (*messages.BackupManifest, error) {
 	self := a.cfg.Self
-	o := operator.New(operator.Operator{Addrs: []string{self.GetApiAddress()}, TLS: a.cfg.TLS().Clone(), Token: a.cfg.Token, Program: self.GetVersion()})
+	o := operator.New(operator.Operator{
+		Addrs: []string{self.GetApiAddress()}, TLS: a.cfg.TLS().Clone(), Token: a.cfg.Token, Program: self.GetVersion(),
+	})
 	defer o.Close()
 	return o.Backup(ctx, operator.BackupConfig{
 		Path: backups.Join(a.Location, a.Name), Recipients: a.schedule.Recipients, Rate: a.schedule.Rate, Verify: true,

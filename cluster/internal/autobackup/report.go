@@ -32,7 +32,9 @@ func (s *Service) Status() (*apitypes.BackupStatus, []apitypes.Alert) {
 	if v == nil {
 		return nil, nil
 	}
-	status := &apitypes.BackupStatus{AgeMillis: v.AgeMillis, NextRun: v.NextRun, Running: v.Running != nil, FailuresInARow: v.FailuresInARow}
+	status := &apitypes.BackupStatus{
+		AgeMillis: v.AgeMillis, NextRun: v.NextRun, Running: v.Running != nil, FailuresInARow: v.FailuresInARow,
+	}
 	if v.LastGood != nil {
 		status.LastGood = v.LastGood.Time
 	}
@@ -45,7 +47,8 @@ func (s *Service) Status() (*apitypes.BackupStatus, []apitypes.Alert) {
 	}
 	if v.FailuresInARow >= alertFailures {
 		alerts = append(alerts, apitypes.Alert{
-			Name: "backup_failing", Message: fmt.Sprintf("the last %d backups failed; on %s", v.FailuresInARow, status.LastFailure), Fix: showFix,
+			Name:    "backup_failing",
+			Message: fmt.Sprintf("the last %d backups failed; on %s", v.FailuresInARow, status.LastFailure), Fix: showFix,
 		})
 	} else if v.PruneError != "" && v.FailuresInARow == 0 {
 		alerts = append(alerts, apitypes.Alert{

@@ -175,12 +175,15 @@ func (s *Service) awaitLevel(ctx context.Context) error {
 		case ring.Allows(table, ring.Level3):
 			return nil
 		case ring.Finalized(table) < ring.Level3:
-			return rejected("scheduled backups need feature level 3: once every node runs the new version, run 'ringmaster upgrade finalize'")
+			return rejected(
+				"scheduled backups need feature level 3: once every node runs the new version, run 'ringmaster upgrade finalize'",
+			)
 		}
 		if sched.Sleep(ctx, 20*time.Millisecond) != nil {
 			return &api.RouteError{
 				Status: http.StatusServiceUnavailable, Code: apitypes.CodeNotReady,
-				Message: "the nodes are preparing their stores for feature level 3; retry when all are up, or see 'ringmaster upgrade status'",
+				Message: "the nodes are preparing their stores for feature level 3; " +
+					"retry when all are up, or see 'ringmaster upgrade status'",
 			}
 		}
 	}

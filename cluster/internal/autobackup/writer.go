@@ -197,7 +197,8 @@ func (w *writer) logOutcome(a *attempt, r backups.Result, err error) {
 		w.cfg.Logger.Warn("scheduled backup failed", "backup", at, "error", err)
 		return
 	}
-	w.cfg.Logger.Info("scheduled backup written and verified", "backup", at, "bytes", r.Bytes, "took_ms", r.TookMillis, "partial", r.Partial)
+	w.cfg.Logger.Info("scheduled backup written and verified",
+		"backup", at, "bytes", r.Bytes, "took_ms", r.TookMillis, "partial", r.Partial)
 }
 
 func (w *writer) setRunning(a *attempt) {

@@ -135,5 +135,6 @@ func refuseStopped(w http.ResponseWriter, r *http.Request) {
 func refuse(w http.ResponseWriter, status int, code, message string) {
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(status)
-	_ = json.NewEncoder(w).Encode(&apitypes.Problem{Code: code, Message: message, Explain: apitypes.ErrorID(code, false)}) // fails only if the client is gone
+	// Fails only if the client is gone.
+	_ = json.NewEncoder(w).Encode(&apitypes.Problem{Code: code, Message: message, Explain: apitypes.ErrorID(code, false)})
 }

@@ -32,7 +32,10 @@ func TestRulesOfThePortApply(t *testing.T) {
 		{"the network, insecure", "192.0.2.1", nil, true, 200},
 		{"the network, with TLS", "192.0.2.1", &tls.Config{}, false, 200},
 		{"any certificate is required", "127.0.0.1", &tls.Config{ClientAuth: tls.RequireAnyClientCert}, false, 401},
-		{"a config per client", "127.0.0.1", &tls.Config{GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) { return strict, nil }}, false, 401},
+		{
+			"a config per client", "127.0.0.1",
+			&tls.Config{GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) { return strict, nil }}, false, 401,
+		},
 		{"VerifyConnection", "127.0.0.1", &tls.Config{VerifyConnection: func(tls.ConnectionState) error { return rejected }}, false, 401},
 		{"VerifyPeerCertificate", "127.0.0.1", &tls.Config{
 			ClientAuth: tls.RequestClientCert, VerifyPeerCertificate: func([][]byte, [][]*x509.Certificate) error { return rejected },

@@ -68,7 +68,9 @@ func handshake(c *tls.Config, state *tls.ConnectionState) error {
 
 // chains returns the paths from a client's certificate to the CAs of a configuration, or nil.
 func chains(c *tls.Config, presented []*x509.Certificate) [][]*x509.Certificate {
-	options := x509.VerifyOptions{Roots: c.ClientCAs, Intermediates: x509.NewCertPool(), KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}}
+	options := x509.VerifyOptions{
+		Roots: c.ClientCAs, Intermediates: x509.NewCertPool(), KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth},
+	}
 	if c.Time != nil {
 		options.CurrentTime = c.Time()
 	}

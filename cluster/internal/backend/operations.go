@@ -159,7 +159,8 @@ func (o *Operations) Copies(ctx context.Context) (*messages.CopyReports, error) 
 		}
 		table := o.Engine.Table()
 		return &messages.CopyReports{
-			NodeId: o.Self.GetNodeId(), Name: o.Self.GetName(), ClusterId: o.Store.ClusterID(), Table: table, Copies: withDuplicates(a.reports, table), Reachable: s.Reachable,
+			NodeId: o.Self.GetNodeId(), Name: o.Self.GetName(), ClusterId: o.Store.ClusterID(),
+			Table: table, Copies: withDuplicates(a.reports, table), Reachable: s.Reachable,
 		}, nil
 	case <-ctx.Done():
 		return nil, fmt.Errorf("node %s: its replicas do not answer: %w", o.Self.GetName(), ctx.Err())
@@ -193,7 +194,8 @@ func (o *Operations) Recover(ctx context.Context, m *messages.RecoverCopy) error
 	case err := <-answers:
 		return err
 	case <-ctx.Done():
-		return fmt.Errorf("node %s: the recovery of partition %d is not done yet: %w; make the plan again to see", o.Self.GetName(), m.GetPartition(), ctx.Err())
+		return fmt.Errorf("node %s: the recovery of partition %d is not done yet: %w; make the plan again to see",
+			o.Self.GetName(), m.GetPartition(), ctx.Err())
 	}
 }
 

@@ -38,7 +38,9 @@ func (r Ring) Newest(ctx context.Context) (*messages.Table, error) {
 func (r Ring) Owner(ctx context.Context, plan bool) (*messages.OwnerView, error) {
 	for {
 		if err := r.failure(); err != nil {
-			return nil, &actors.Error{Code: messages.Code_CODE_UNAVAILABLE, Message: "the engine of this node stopped; ask another node", Err: err}
+			return nil, &actors.Error{
+				Code: messages.Code_CODE_UNAVAILABLE, Message: "the engine of this node stopped; ask another node", Err: err,
+			}
 		}
 		if answer, err := r.askOwner(ctx, plan); err == nil || sched.Sleep(ctx, ownerPoll) != nil {
 			return answer, err
@@ -61,7 +63,9 @@ func (r Ring) askOwner(ctx context.Context, plan bool) (*messages.OwnerView, err
 		}
 		return a.view, nil
 	case <-ctx.Done():
-		return nil, &actors.Error{Code: messages.Code_CODE_UNAVAILABLE, Message: "the ring owner did not answer in time; retry", Err: ctx.Err()}
+		return nil, &actors.Error{
+			Code: messages.Code_CODE_UNAVAILABLE, Message: "the ring owner did not answer in time; retry", Err: ctx.Err(),
+		}
 	}
 }
 

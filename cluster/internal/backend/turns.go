@@ -82,7 +82,8 @@ func logsOf(store rows.Store, partition, end uint64) ([]keySpan, error) {
 			cut := &messages.TruncatedRow{}
 			newer := rows.PartitionOf(spans[0].from)
 			_, kept, err := store.Get(rows.LogKey(newer, split.GetIndex()+1))
-			if err := cmp.Or(err, rows.ReadMeta(store, newer, rows.MetaTruncated, cut)); err != nil || !kept && cut.GetIndex() != split.GetIndex() {
+			if err := cmp.Or(err, rows.ReadMeta(store, newer, rows.MetaTruncated, cut)); err != nil ||
+				!kept && cut.GetIndex() != split.GetIndex() {
 				return spans, err
 			}
 			end = min(end, split.GetIndex()+1)
@@ -133,7 +134,8 @@ func (h *historyReader) visit(ctx context.Context) func(key, value []byte) error
 				if t.GetErasure() != nil {
 					return rows.ErrStop // the log has the earlier turns only until the next purge
 				}
-				h.page.Turns = append(h.page.Turns, apitypes.LoggedTurn{Turn: t, Index: index, Term: e.GetTerm(), Time: time.Unix(0, e.GetTime()).UTC()})
+				h.page.Turns = append(h.page.Turns,
+					apitypes.LoggedTurn{Turn: t, Index: index, Term: e.GetTerm(), Time: time.Unix(0, e.GetTime()).UTC()})
 			}
 		}
 		return nil

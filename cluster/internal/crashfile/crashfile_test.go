@@ -75,7 +75,8 @@ func TestEvidenceOfRealProcesses(t *testing.T) {
 		t.Skip("needs signals")
 	}
 	for ending, want := range map[string]string{
-		"panic": "panic in crashfile.fail", "overflow": "stack overflow in crashfile.recurse", "map": "fatal error in crashfile.writeForever",
+		"panic": "panic in crashfile.fail", "overflow": "stack overflow in crashfile.recurse",
+		"map":  "fatal error in crashfile.writeForever",
 		"exit": "", "kill": "", "quit": "",
 	} {
 		t.Run(ending, func(t *testing.T) {

@@ -59,7 +59,9 @@ func (r *History) Tick(route *messages.Route, table *messages.Table, now time.Ti
 }
 
 func (r *History) recordStart(m *messages.Member) {
-	r.Journal.Add(timeline.Observation{Time: time.Now(), Change: timeline.Started, Node: m.GetName(), Boot: m.GetBoot(), Version: m.GetVersion()})
+	r.Journal.Add(timeline.Observation{
+		Time: time.Now(), Change: timeline.Started, Node: m.GetName(), Boot: m.GetBoot(), Version: m.GetVersion(),
+	})
 }
 
 // Stopped records that a node has stopped gracefully.
@@ -97,7 +99,9 @@ func (r *History) Timeline(
 	return &timeline.Reader{
 		Masterships: r.Masterships.List, Get: get,
 		Own: func() *timeline.Report {
-			return &timeline.Report{Node: r.self.GetName(), Started: started, Observations: r.Journal.List(), Actions: audit.Newest(time.Time{})}
+			return &timeline.Report{
+				Node: r.self.GetName(), Started: started, Observations: r.Journal.List(), Actions: audit.Newest(time.Time{}),
+			}
 		},
 		Others: func() map[string]string {
 			addresses := map[string]string{}

@@ -137,6 +137,8 @@ func TestAllClocksMove(t *testing.T) {
 	w := newClockWorld(map[string]time.Duration{"self": 0, "a": 0, "b": 0})
 	w.probe("a", "b")
 	w.off["self"] = time.Hour
-	w.checked.update([]gossip.Member{{NodeID: "self", Self: true}, {NodeID: "a", State: gossip.Failed}, {NodeID: "b", State: gossip.Failed}}, 3)
+	w.checked.update([]gossip.Member{
+		{NodeID: "self", Self: true}, {NodeID: "a", State: gossip.Failed}, {NodeID: "b", State: gossip.Failed},
+	}, 3)
 	w.want(t, "it wakes up alone", time.Hour, true)
 }

@@ -70,7 +70,8 @@ func (m *ClockMonitor) Tick(now time.Time, inTable int) {
 		case !known || wrong == m.wrong[member.NodeID]:
 		case wrong:
 			m.wrong[member.NodeID] = true
-			m.logger.Warn("a member's clock differs from the others; sync it with NTP", "member", member.Name, "ahead", by.Round(time.Millisecond))
+			m.logger.Warn("a member's clock differs from the others; sync it with NTP",
+				"member", member.Name, "ahead", by.Round(time.Millisecond))
 		default:
 			delete(m.wrong, member.NodeID)
 			m.logger.Info("a member's clock agrees with the others again", "member", member.Name)

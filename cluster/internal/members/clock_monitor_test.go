@@ -21,7 +21,11 @@ func TestClocksAhead(t *testing.T) {
 		{"this one of three is ahead", []time.Duration{-wrong, -wrong}, map[string]time.Duration{"self": wrong, "a": 0, "b": 0}},
 		{"one of two is ahead", []time.Duration{wrong}, map[string]time.Duration{"self": 0, "a": wrong}},
 		{"two of four are ahead", []time.Duration{0, wrong, wrong}, map[string]time.Duration{"self": 0, "a": 0, "b": wrong, "c": wrong}},
-		{"this one of four is behind", []time.Duration{wrong, wrong, wrong}, map[string]time.Duration{"self": -wrong, "a": 0, "b": 0, "c": 0}},
+		{
+			"this one of four is behind",
+			[]time.Duration{wrong, wrong, wrong},
+			map[string]time.Duration{"self": -wrong, "a": 0, "b": 0, "c": 0},
+		},
 	}
 	for _, test := range tests {
 		members := []gossip.Member{
@@ -30,7 +34,8 @@ func TestClocksAhead(t *testing.T) {
 			{NodeID: "old", State: gossip.Alive},
 		}
 		for i, ahead := range test.others {
-			members = append(members, gossip.Member{NodeID: string(rune('a' + i)), State: gossip.Alive, ClockKnown: true, ClockAhead: ahead})
+			members = append(members,
+				gossip.Member{NodeID: string(rune('a' + i)), State: gossip.Alive, ClockKnown: true, ClockAhead: ahead})
 		}
 		if got := ClockAhead(members); !maps.Equal(got, test.want) {
 			t.Errorf("%s: %v, want %v", test.name, got, test.want)

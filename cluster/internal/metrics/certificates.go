@@ -16,9 +16,10 @@ type certificateCollector struct {
 
 func newCertificateCollector(cfg *Config) *certificateCollector {
 	return &certificateCollector{
-		cfg:      cfg,
-		expiry:   desc("certificate_expiry_timestamp_seconds", "When the node's certificate and its CA expire.", "certificate"),
-		warning:  desc("certificate_warning_timestamp_seconds", "When the renewal of the node's certificate and of its CA is overdue.", "certificate"),
+		cfg:    cfg,
+		expiry: desc("certificate_expiry_timestamp_seconds", "When the node's certificate and its CA expire.", "certificate"),
+		warning: desc("certificate_warning_timestamp_seconds", "When the renewal of the node's certificate and of its CA is overdue.",
+			"certificate"),
 		problems: desc("access_problems", "Problems with certificates, the access file and OIDC issuers that this node sees.", "problem"),
 	}
 }

@@ -17,7 +17,8 @@ func newMemoryCollector(s *status.Reader) *memoryCollector {
 		status:   s,
 		budget:   desc("memory_budget_bytes", "Memory budget of the node (--memory)."),
 		enforced: desc("memory_enforced", "1 if the budget covers the whole process, 0 if the node is embedded in another program."),
-		share:    desc("memory_share", "Part of their planned memory that active actors, unwritten rows and calls may take; below 1 while the heap is too full."),
+		share: desc("memory_share",
+			"Part of their planned memory that active actors, unwritten rows and calls may take; below 1 while the heap is too full."),
 	}
 }
 

@@ -52,7 +52,8 @@ func newPartsCollector(cfg *Config) *partsCollector {
 		members: desc("members", "Members as gossip sees them.", "state"),
 		health:  desc("gossip_health_score", "How well gossip keeps up; 0 is best."),
 
-		clock: desc("clock_ahead_seconds", "How far this node's wall clock is ahead of the median of the members' clocks; negative: it is behind."),
+		clock: desc("clock_ahead_seconds",
+			"How far this node's wall clock is ahead of the median of the members' clocks; negative: it is behind."),
 
 		linked:     desc("links", "Other nodes, by the state of the link to them.", "state"),
 		sent:       desc("link_sent_total", "Messages sent to other nodes.", "lane"),

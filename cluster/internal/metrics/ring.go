@@ -35,29 +35,34 @@ const metricsTimeout = time.Second
 
 func newRingCollector(cfg *Config) *ringCollector {
 	return &ringCollector{
-		cfg:          cfg,
-		epoch:        desc("ring_epoch", "Version of the ring's table that the node knows."),
-		level:        desc("ring_level", "Feature level that every member supports, by the table."),
-		moves:        desc("moves_under_way", "Partitions with replicas that move, by the table; the same on every node."),
-		memberStates: desc("member_standings", "Members by state (drained, leaving, dead, quarantined), by the table; the same on every node.", "standing"),
-		replicas:     desc("replicas", "Replicas on this node.", "role"),
-		lacking:      desc("partitions_under_replicated", "Partitions mastered by this node that have fewer reachable replicas than they should; add up all nodes."),
-		tolerance:    desc("failure_tolerance_nodes", "How many arbitrary nodes can be lost now, with their disks, without loss of data or service; -1: a partition has no majority. Absent until the ring owner has checked the partitions."),
-		missing:      desc("missing_replicas", "Replicas that this node should have and that do not exist or have not caught up."),
-		restarts:     desc("supervisor_restarts_total", "Actors of the engine that were restarted after a failure.", "actor"),
-		stopped:      desc("supervisor_stopped", "Actors of the engine that calls need and that stay stopped until the node restarts."),
-		decisions:    desc("ring_owner_events_total", "Actions of the ring owner while it was on this node; add up all nodes.", "event"),
+		cfg:   cfg,
+		epoch: desc("ring_epoch", "Version of the ring's table that the node knows."),
+		level: desc("ring_level", "Feature level that every member supports, by the table."),
+		moves: desc("moves_under_way", "Partitions with replicas that move, by the table; the same on every node."),
+		memberStates: desc("member_standings",
+			"Members by state (drained, leaving, dead, quarantined), by the table; the same on every node.", "standing"),
+		replicas: desc("replicas", "Replicas on this node.", "role"),
+		lacking: desc("partitions_under_replicated",
+			"Partitions mastered by this node that have fewer reachable replicas than they should; add up all nodes."),
+		tolerance: desc("failure_tolerance_nodes", "How many arbitrary nodes can be lost now, with their disks, "+
+			"without loss of data or service; -1: a partition has no majority. Absent until the ring owner has checked the partitions."),
+		missing:   desc("missing_replicas", "Replicas that this node should have and that do not exist or have not caught up."),
+		restarts:  desc("supervisor_restarts_total", "Actors of the engine that were restarted after a failure.", "actor"),
+		stopped:   desc("supervisor_stopped", "Actors of the engine that calls need and that stay stopped until the node restarts."),
+		decisions: desc("ring_owner_events_total", "Actions of the ring owner while it was on this node; add up all nodes.", "event"),
 
-		partitions:    desc("partitions", "Partitions of the cluster, with the system partition, by the table; the same on every node."),
-		lost:          desc("partitions_lost", "Partitions without any replica after a recovery, by the table; the same on every node."),
-		leftover:      desc("kinds_not_served", "Kinds that this node stores actors of, and that no running node serves."),
-		masterless:    desc("partitions_without_master", "Partitions whose master this node does not know: calls to their actors wait."),
-		masterChanges: desc("master_changes_total", "How often a partition lost its master, to another node or to none, as this node saw it; about the same on every node."),
-		activations:   desc("actors_active", "Actors in memory, on the masters of this node."),
-		failing:       desc("actors_failing", "Actors on this node whose handlers panicked or timed out within the last ten minutes."),
-		sends:         desc("sends_undelivered", "Sends of this node's actors that have not reached their receivers."),
-		tasks:         desc("tasks_unfinished", "Tasks of this node's actors that run or wait."),
-		paused:        desc("work_paused", "1 while a class of work (timers, tasks, subscriptions) is paused until 'ringmaster resume', by the table; the same on every node.", "work"),
+		partitions: desc("partitions", "Partitions of the cluster, with the system partition, by the table; the same on every node."),
+		lost:       desc("partitions_lost", "Partitions without any replica after a recovery, by the table; the same on every node."),
+		leftover:   desc("kinds_not_served", "Kinds that this node stores actors of, and that no running node serves."),
+		masterless: desc("partitions_without_master", "Partitions whose master this node does not know: calls to their actors wait."),
+		masterChanges: desc("master_changes_total",
+			"How often a partition lost its master, to another node or to none, as this node saw it; about the same on every node."),
+		activations: desc("actors_active", "Actors in memory, on the masters of this node."),
+		failing:     desc("actors_failing", "Actors on this node whose handlers panicked or timed out within the last ten minutes."),
+		sends:       desc("sends_undelivered", "Sends of this node's actors that have not reached their receivers."),
+		tasks:       desc("tasks_unfinished", "Tasks of this node's actors that run or wait."),
+		paused: desc("work_paused", "1 while a class of work (timers, tasks, "+
+			"subscriptions) is paused until 'ringmaster resume', by the table; the same on every node.", "work"),
 	}
 }
 
@@ -92,7 +97,9 @@ func (c *ringCollector) Collect(ch chan<- prometheus.Metric) {
 		}
 	}
 	ch <- gaugeOf(c.moves, float64(moves))
-	count := map[string]int{apitypes.StandingDrained: 0, apitypes.StandingLeaving: 0, apitypes.StandingDead: 0, apitypes.StandingQuarantined: 0}
+	count := map[string]int{
+		apitypes.StandingDrained: 0, apitypes.StandingLeaving: 0, apitypes.StandingDead: 0, apitypes.StandingQuarantined: 0,
+	}
 	for _, s := range table.GetStandings() {
 		if name := apitypes.StandingName(s.GetState()); name != "" {
 			count[name]++

@@ -67,7 +67,8 @@ func (a *Attempts) Stats() []apitypes.CallStats {
 		}
 		c.Seconds.Count, c.Seconds.Sum = times.GetHistogram().GetSampleCount(), times.GetHistogram().GetSampleSum()
 		for _, b := range times.GetHistogram().GetBucket() {
-			c.Seconds.Bounds, c.Seconds.Counts = append(c.Seconds.Bounds, b.GetUpperBound()), append(c.Seconds.Counts, b.GetCumulativeCount())
+			c.Seconds.Bounds, c.Seconds.Counts = append(c.Seconds.Bounds,
+				b.GetUpperBound()), append(c.Seconds.Counts, b.GetCumulativeCount())
 		}
 		for _, outcome := range outcomes {
 			var read dto.Metric
@@ -90,7 +91,8 @@ type tasksCollector struct {
 func newTasksCollector(cfg *Config) *tasksCollector {
 	return &tasksCollector{
 		attempts: cfg.Attempts, status: cfg.Status,
-		open: desc("tasks", "Tasks on this node: running, waiting for a limit, retrying after a failure, finishing for another master, or stuck after their context ended.", "kind", "task", "state"),
+		open: desc("tasks", "Tasks on this node: running, waiting for a limit, retrying after a failure, "+
+			"finishing for another master, or stuck after their context ended.", "kind", "task", "state"),
 	}
 }
 
@@ -117,7 +119,8 @@ func (c *tasksCollector) Collect(ch chan<- prometheus.Metric) {
 	}
 	for name, s := range counts {
 		for state, n := range map[string]uint64{
-			apitypes.TaskRunning: s.Running, apitypes.TaskWaiting: s.Waiting, apitypes.TaskRetrying: s.Retrying, apitypes.TaskFinishing: s.Finishing,
+			apitypes.TaskRunning: s.Running, apitypes.TaskWaiting: s.Waiting,
+			apitypes.TaskRetrying: s.Retrying, apitypes.TaskFinishing: s.Finishing,
 			apitypes.TaskStuck: s.Stuck,
 		} {
 			ch <- gaugeOf(c.open, float64(n), name[0], name[1], state)

@@ -29,7 +29,8 @@ type runsCollector struct {
 func newRunsCollector(cfg *Config) *runsCollector {
 	c := &runsCollector{
 		directory: cfg.Directory,
-		runs:      desc("workflow_runs", "Runs that are parked or compensating, counted up to 1,000; the same on every node that has the workflow.", "kind", "status"),
+		runs: desc("workflow_runs",
+			"Runs that are parked or compensating, counted up to 1,000; the same on every node that has the workflow.", "kind", "status"),
 	}
 	for _, b := range cfg.Behaviors {
 		if runlist.IsWorkflow(b) {
@@ -50,7 +51,8 @@ func (c *runsCollector) Collect(ch chan<- prometheus.Metric) {
 	for _, kind := range c.kinds {
 		for _, status := range []string{workflow.StatusParked, workflow.StatusCompensating} {
 			lookups.Go(func() {
-				page, err := c.directory.ListActors(ctx, actors.ListQuery{Kind: kind, Where: runlist.Where(status), Limit: runsMax, MaxLag: runsMaxLag})
+				page, err := c.directory.ListActors(ctx,
+					actors.ListQuery{Kind: kind, Where: runlist.Where(status), Limit: runsMax, MaxLag: runsMaxLag})
 				if err == nil { // a gap is more accurate than 0
 					ch <- gaugeOf(c.runs, float64(len(page.Actors)), kind, status)
 				}

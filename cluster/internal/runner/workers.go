@@ -228,7 +228,9 @@ func (p *Workers) watch() {
 // tell: a process that shares its machine gets less of it, although its handlers compute.
 func processorIdle() bool {
 	s := []metrics.Sample{
-		{Name: "/sched/goroutines/running:goroutines"}, {Name: "/sched/goroutines/runnable:goroutines"}, {Name: "/sched/gomaxprocs:threads"},
+		{Name: "/sched/goroutines/running:goroutines"},
+		{Name: "/sched/goroutines/runnable:goroutines"},
+		{Name: "/sched/gomaxprocs:threads"},
 	}
 	metrics.Read(s)
 	return s[0].Value.Uint64()+s[1].Value.Uint64() <= s[2].Value.Uint64()

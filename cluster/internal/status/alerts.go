@@ -22,7 +22,8 @@ import (
 func StoppedActors(failed []apitypes.SupervisedStatus) []string {
 	var stopped []string
 	for _, s := range failed {
-		needed := strings.HasPrefix(s.Name, "coordinator/") || s.Name == coordinator.CallsName || s.Name == replica.InboxName || s.Name == ringowner.Name
+		needed := strings.HasPrefix(s.Name, "coordinator/") || s.Name == coordinator.CallsName ||
+			s.Name == replica.InboxName || s.Name == ringowner.Name
 		if needed && s.State == supervisor.GaveUp.String() {
 			stopped = append(stopped, s.Name)
 		}
@@ -72,7 +73,8 @@ func leftoverAlerts(kinds []string) []apitypes.Alert {
 		alerts = append(alerts, apitypes.Alert{
 			Name:    "kind_not_served",
 			Message: fmt.Sprintf("actors of kind %s are stored, but no running node serves the kind", kind),
-			Fix:     fmt.Sprintf("run a program that has the kind, or list them with 'ringmaster actors %s' and delete each with 'ringmaster actor delete %[1]s/KEY --yes'", kind),
+			Fix: fmt.Sprintf("run a program that has the kind, "+
+				"or list them with 'ringmaster actors %s' and delete each with 'ringmaster actor delete %[1]s/KEY --yes'", kind),
 		})
 	}
 	return alerts
@@ -85,13 +87,15 @@ const joinTimeout = 10 * time.Second
 func refusedAlerts(seen []gossip.Member, linked []string, table *messages.Table, now time.Time) []apitypes.Alert {
 	var alerts []apitypes.Alert
 	for _, m := range seen {
-		if table.GetEpoch() == 0 || m.Self || m.State != gossip.Alive || ring.MemberByID(table, m.NodeID) != nil || ring.IsFormer(table, m.NodeID) || slices.Contains(linked, m.NodeID) {
+		if table.GetEpoch() == 0 || m.Self || m.State != gossip.Alive || ring.MemberByID(table, m.NodeID) != nil ||
+			ring.IsFormer(table, m.NodeID) || slices.Contains(linked, m.NodeID) {
 			continue
 		}
 		alert := apitypes.Alert{Name: "node_not_admitted"}
 		switch needed := ring.LevelNeeded(table); {
 		case m.Level < needed:
-			alert.Message = fmt.Sprintf("%s (%s) cannot join: its version %s has feature level %d, and the cluster needs %d", m.Name, m.APIAddress, m.Version, m.Level, needed)
+			alert.Message = fmt.Sprintf("%s (%s) cannot join: its version %s has feature level %d, and the cluster needs %d",
+				m.Name, m.APIAddress, m.Version, m.Level, needed)
 			alert.Fix = fmt.Sprintf("start %s with a newer program, or stop it", m.Name)
 		case now.Sub(m.Since) > joinTimeout:
 			alert.Message = fmt.Sprintf("%s (%s) runs but has not joined: members have no link to it", m.Name, m.APIAddress)
@@ -112,15 +116,18 @@ func (r *Reader) diskAlerts(blocking []string) []apitypes.Alert {
 	switch s := r.cfg.Store.Space(); {
 	case s.Full:
 		alerts = append(alerts, apitypes.Alert{Name: "disk_full", Fix: fix, Message: fmt.Sprintf(
-			"the disk of %s is nearly full: %d MiB are free, and the node takes no more data until %d MiB are", r.cfg.Self.GetName(), s.Free>>20, s.Reserve>>20)})
+			"the disk of %s is nearly full: %d MiB are free, and the node takes no more data until %d MiB are",
+			r.cfg.Self.GetName(), s.Free>>20, s.Reserve>>20)})
 	case s.Low:
 		alerts = append(alerts, apitypes.Alert{Name: "disk_low", Fix: fix, Message: fmt.Sprintf(
-			"the disk of %s is low on space: %d MiB are free, and the node takes no more data below %d MiB", r.cfg.Self.GetName(), s.Free>>20, s.Reserve>>20)})
+			"the disk of %s is low on space: %d MiB are free, and the node takes no more data below %d MiB",
+			r.cfg.Self.GetName(), s.Free>>20, s.Reserve>>20)})
 	}
 	if len(blocking) > 0 {
 		alerts = append(alerts, apitypes.Alert{
 			Name: "writes_rejected", Fix: fix, FailsCalls: true,
-			Message: "commands are rejected because the disk is nearly full on " + strings.Join(blocking, ", ") + "; queries and deletions work",
+			Message: "commands are rejected because the disk is nearly full on " +
+				strings.Join(blocking, ", ") + "; queries and deletions work",
 		})
 	}
 	return alerts

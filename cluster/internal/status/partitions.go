@@ -21,7 +21,9 @@ func (r *Reader) partitions(s *node.Status, table *messages.Table) []apitypes.Pa
 	list := make([]apitypes.PartitionStatus, 0, len(masters))
 	for i, master := range masters {
 		id := uint64(i)
-		p := apitypes.PartitionStatus{ID: id, Group: ring.GroupOf(table, id), Role: apitypes.RoleNone, Master: ring.NameOf(table, master), MasterID: master}
+		p := apitypes.PartitionStatus{
+			ID: id, Group: ring.GroupOf(table, id), Role: apitypes.RoleNone, Master: ring.NameOf(table, master), MasterID: master,
+		}
 		if i < len(s.Terms) {
 			p.Term = s.Terms[i]
 		}

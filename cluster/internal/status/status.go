@@ -135,14 +135,17 @@ func (r *Reader) combine(s *node.Status) *apitypes.Status {
 		ClusterID: s.ClusterID, Draining: s.Draining, Waiting: s.Waiting,
 		Epoch: table.GetEpoch(), PartitionCount: int(table.GetPartitionCount()), ReplicationFactor: int(table.GetReplicationFactor()),
 		Level: table.GetLevel(), Rebalance: r.cfg.Rebalance, ReplaceAfterMillis: r.cfg.ReplaceAfter.Milliseconds(),
-		Coordinators: s.Coordinators, Supervised: r.cfg.Stats.Failures(), Former: []apitypes.FormerStatus{}, Approved: apitypes.ApprovedOf(table),
-		Handlers: r.handlers(), Workers: r.cfg.Workers(), MissingReplicas: s.Missing, Lacks: s.Lacks, Health: apitypes.HealthOf(s.Health, table),
+		Coordinators: s.Coordinators, Supervised: r.cfg.Stats.Failures(),
+		Former: []apitypes.FormerStatus{}, Approved: apitypes.ApprovedOf(table),
+		Handlers: r.handlers(), Workers: r.cfg.Workers(), MissingReplicas: s.Missing,
+		Lacks: s.Lacks, Health: apitypes.HealthOf(s.Health, table),
 	}
 	if status.Lacks == "" && r.awaitsLevel(s, table) {
 		status.Lacks = "the nodes are preparing their stores"
 	}
 	for _, f := range table.GetFormer() {
-		status.Former = append(status.Former, apitypes.FormerStatus{Name: f.GetName(), NodeID: f.GetNodeId(), Since: timeOf(f.GetSince()), Reason: f.GetReason()})
+		status.Former = append(status.Former,
+			apitypes.FormerStatus{Name: f.GetName(), NodeID: f.GetNodeId(), Since: timeOf(f.GetSince()), Reason: f.GetReason()})
 	}
 	status.Certificates = r.cfg.Certificates.Status(time.Now())
 	status.Alerts = append(status.Alerts, r.cfg.Certificates.Alerts(time.Now())...)
@@ -179,7 +182,8 @@ func (r *Reader) awaitsLevel(s *node.Status, table *messages.Table) bool {
 	down := func(m *messages.Member) bool {
 		return m.GetNodeId() != r.cfg.Self.GetNodeId() && !slices.Contains(s.Reachable, m.GetNodeId())
 	}
-	return !ring.Allows(table, ring.LevelNeeded(table)) && !slices.ContainsFunc(table.GetMembers(), down) && r.cfg.Store.Identity().GetBoot() == 1
+	return !ring.Allows(table, ring.LevelNeeded(table)) &&
+		!slices.ContainsFunc(table.GetMembers(), down) && r.cfg.Store.Identity().GetBoot() == 1
 }
 
 // handlers returns the measured times of this node's methods, the slowest first.
@@ -187,7 +191,8 @@ func (r *Reader) handlers() []apitypes.HandlerStatus {
 	var list []apitypes.HandlerStatus
 	r.cfg.Engine.HandlerTimes(func(kind, method string, turns int64, total time.Duration) {
 		if !actors.ReservedKind(kind) {
-			list = append(list, apitypes.HandlerStatus{Kind: kind, Method: method, Turns: turns, MeanMillis: total.Seconds() * 1000 / float64(turns)})
+			list = append(list,
+				apitypes.HandlerStatus{Kind: kind, Method: method, Turns: turns, MeanMillis: total.Seconds() * 1000 / float64(turns)})
 		}
 	})
 	slices.SortFunc(list, func(a, b apitypes.HandlerStatus) int {

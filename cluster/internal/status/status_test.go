@@ -36,7 +36,9 @@ func TestStatusWaitsOnlyForTransfers(t *testing.T) {
 				}
 				got, err := afterTransfers(t.Context(), route, func(context.Context) (*apitypes.Status, error) {
 					return &apitypes.Status{
-						Members:    []apitypes.MemberStatus{{Name: "n1", Self: true}, {Name: "n2", Linked: true}, {Name: "n3", Linked: test.linked}},
+						Members: []apitypes.MemberStatus{
+							{Name: "n1", Self: true}, {Name: "n2", Linked: true}, {Name: "n3", Linked: test.linked},
+						},
 						Partitions: []apitypes.PartitionStatus{{Master: route().GetMasters()[0], Replicas: []string{"n1", "n2", "n3"}}},
 					}, nil
 				})

@@ -25,7 +25,9 @@ func StopBlockers(s *apitypes.Status) []string {
 	var names []string
 	for i := range s.Partitions {
 		p := &s.Partitions[i]
-		lacking := slices.DeleteFunc(slices.Clone(p.Replicas), func(name string) bool { return !absent[name] && !slices.Contains(behind[p.ID], name) })
+		lacking := slices.DeleteFunc(slices.Clone(p.Replicas), func(name string) bool {
+			return !absent[name] && !slices.Contains(behind[p.ID], name)
+		})
 		if len(p.Replicas)-len(lacking) == len(p.Replicas)/2+1 && slices.Contains(p.Replicas, s.Name) && !slices.Contains(lacking, s.Name) {
 			names = append(names, lacking...)
 		}

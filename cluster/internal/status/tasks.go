@@ -33,7 +33,8 @@ func tasksView(tasks *node.Tasks, name string) *apitypes.TasksView {
 	view := &apitypes.TasksView{Tasks: []apitypes.TaskView{}, Counts: []apitypes.TaskCount{}}
 	for _, c := range tasks.Counts {
 		states := statesOf(c)
-		view.Counts, view.Total = append(view.Counts, apitypes.TaskCount{Kind: c.Kind, Name: c.Name, TaskStates: states}), view.Total+states.Total()
+		view.Counts, view.Total = append(view.Counts,
+			apitypes.TaskCount{Kind: c.Kind, Name: c.Name, TaskStates: states}), view.Total+states.Total()
 	}
 	for i := range tasks.List {
 		t := &tasks.List[i]
@@ -62,7 +63,8 @@ func taskAlerts(tasks *node.Tasks, name string) []apitypes.Alert {
 				Name: "stuck_tasks",
 				Message: fmt.Sprintf("task %s.%s has %s on %s: the function has not returned after its context ended",
 					c.Kind, c.Name, english.Count(c.Stuck, "stuck attempt"), name),
-				Fix: "pass the task's context to every call that can block. To free the slots now, restart the affected nodes one at a time",
+				Fix: "pass the task's context to every call that can block. " +
+					"To free the slots now, restart the affected nodes one at a time",
 			})
 		}
 	}

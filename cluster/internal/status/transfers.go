@@ -21,7 +21,9 @@ const (
 // afterTransfers reads a status outside of mastership transfers, if they end soon. Calls wait
 // for a transfer and then succeed, so it must not show as an outage or fail a readiness probe.
 // route returns the same pointer while no master changes.
-func afterTransfers(ctx context.Context, route func() *messages.Route, read func(context.Context) (*apitypes.Status, error)) (*apitypes.Status, error) {
+func afterTransfers(
+	ctx context.Context, route func() *messages.Route, read func(context.Context) (*apitypes.Status, error),
+) (*apitypes.Status, error) {
 	for deadline := time.Now().Add(transferWait); ; {
 		before := route()
 		status, err := read(ctx)

@@ -93,13 +93,16 @@ func (w *CertificateWatch) Alerts(now time.Time) []apitypes.Alert {
 		case w.tls.Revoked(cert):
 			alerts = append(alerts, apitypes.Alert{
 				Name: alertRevoked, Message: "the certificate of " + name + " is revoked, so the other nodes refuse it",
-				Fix: "stop " + name + " and add a node with another name, or remove its entry from the access file and increase the revision",
+				Fix: "stop " + name +
+					" and add a node with another name, or remove its entry from the access file and increase the revision",
 			})
 		case at.After(cert.NotAfter):
 			alerts = append(alerts, apitypes.Alert{
 				Name: alertExpired, FailsCalls: true,
-				Message: fmt.Sprintf("the certificate of %s expired at %s, so clients and nodes cannot connect to it", name, cert.NotAfter.UTC().Format(time.RFC3339)),
-				Fix:     "renew it at its issuer or with 'ringmaster certs renew'; restart a node that joined with a token with a new --join-token",
+				Message: fmt.Sprintf("the certificate of %s expired at %s, so clients and nodes cannot connect to it",
+					name, cert.NotAfter.UTC().Format(time.RFC3339)),
+				Fix: "renew it at its issuer or with 'ringmaster certs renew'; " +
+					"restart a node that joined with a token with a new --join-token",
 			})
 		}
 	}
@@ -115,15 +118,17 @@ func (w *CertificateWatch) Alerts(now time.Time) []apitypes.Alert {
 	}
 	if client := w.client.Load(); client != nil && now.After(certs.WarningTime(client)) {
 		alerts = append(alerts, apitypes.Alert{
-			Name:    alertClientExpires,
-			Message: fmt.Sprintf("%s on %s %s", filepath.Join(w.tls.Source.Dir(), "client.crt"), w.self.GetName(), expiryText(client.NotAfter, now)),
-			Fix:     "renew it at its issuer or with 'ringmaster certs renew'",
+			Name: alertClientExpires,
+			Message: fmt.Sprintf("%s on %s %s",
+				filepath.Join(w.tls.Source.Dir(), "client.crt"), w.self.GetName(), expiryText(client.NotAfter, now)),
+			Fix: "renew it at its issuer or with 'ringmaster certs renew'",
 		})
 	}
 	for _, name := range w.tls.Outdated() {
 		alerts = append(alerts, apitypes.Alert{
-			Name: alertOutdated, Message: name + " cannot read the access file of " + w.self.GetName() + ", so it misses all edits, including revocations",
-			Fix: "upgrade " + name + ", or remove the entries for end users from the access file",
+			Name:    alertOutdated,
+			Message: name + " cannot read the access file of " + w.self.GetName() + ", so it misses all edits, including revocations",
+			Fix:     "upgrade " + name + ", or remove the entries for end users from the access file",
 		})
 	}
 	if w.tls.Policy != nil {

@@ -47,8 +47,12 @@ type CertificateWatch struct {
 }
 
 // NewCertificateWatch returns the watch of the node self. seen returns the nodes that gossip sees.
-func NewCertificateWatch(t *TLS, self *messages.Member, members Members, seen func() []gossip.Member, logger *slog.Logger) *CertificateWatch {
-	return &CertificateWatch{tls: t, self: self, members: members, gossip: seen, logger: logger, renewal: RenewalClient(t, self, members.Table)}
+func NewCertificateWatch(
+	t *TLS, self *messages.Member, members Members, seen func() []gossip.Member, logger *slog.Logger,
+) *CertificateWatch {
+	return &CertificateWatch{
+		tls: t, self: self, members: members, gossip: seen, logger: logger, renewal: RenewalClient(t, self, members.Table),
+	}
 }
 
 // Run renews, checks and reads certificates until the context ends. It needs TLS on the port for

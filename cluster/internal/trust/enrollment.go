@@ -66,10 +66,14 @@ const joinAddressesMax = 5
 
 // info returns what new nodes need to know.
 func (c *EnrollmentConfig) info() enroll.NodeInfo {
-	info := enroll.NodeInfo{Name: c.Self.GetName(), Address: c.Self.GetApiAddress(), Gossip: []string{c.Self.GetGossipAddress()}, GossipKeys: c.Gossip.Keys()}
+	info := enroll.NodeInfo{
+		Name: c.Self.GetName(), Address: c.Self.GetApiAddress(), Gossip: []string{c.Self.GetGossipAddress()}, GossipKeys: c.Gossip.Keys(),
+	}
 	table := c.Members.Table()
 	for _, m := range table.GetMembers() {
-		info.Members = append(info.Members, enroll.MemberInfo{Name: m.GetName(), NodeID: m.GetNodeId(), Address: m.GetApiAddress(), Running: c.Members.Linked(m.GetNodeId())})
+		info.Members = append(info.Members, enroll.MemberInfo{
+			Name: m.GetName(), NodeID: m.GetNodeId(), Address: m.GetApiAddress(), Running: c.Members.Linked(m.GetNodeId()),
+		})
 	}
 	for _, m := range c.Gossip.Members() {
 		if m.State != gossip.Alive {
@@ -133,7 +137,8 @@ func (c *EnrollmentConfig) peers(ctx context.Context) ([]keyring.Peer, error) {
 		if m.Standing == apitypes.StandingFormer || !alive && ring.MemberByID(c.Members.Table(), m.NodeID) == nil {
 			continue
 		}
-		peers = append(peers, keyring.Peer{Name: m.Name, NodeID: m.NodeID, Address: m.APIAddress, Self: m.Self, Down: !m.Self && !alive && !m.Linked})
+		peers = append(peers,
+			keyring.Peer{Name: m.Name, NodeID: m.NodeID, Address: m.APIAddress, Self: m.Self, Down: !m.Self && !alive && !m.Linked})
 	}
 	return peers, nil
 }

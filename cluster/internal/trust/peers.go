@@ -40,7 +40,8 @@ func nameFits(table *messages.Table, nodeID, name string, linked func(nodeID str
 	if owner == "" || owner == nodeID || !known && !linked(owner) {
 		return nil
 	}
-	return fmt.Errorf("the certificate is for %s, which is the name of node %s and not of node %s; give each node a name and a certificate of its own", name, owner, nodeID)
+	return fmt.Errorf("the certificate is for %s, which is the name of node %s and not of node %s; "+
+		"give each node a name and a certificate of its own", name, owner, nodeID)
 }
 
 // IsMember reports whether a certificate belongs to a member of the table or to this node, whose

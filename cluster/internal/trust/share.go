@@ -120,7 +120,8 @@ func (s *Share) offer(ctx context.Context, compare bool) {
 				delete(s.rejected, id)
 			} else if errors.Is(err, errRejected) && !s.rejected[id] {
 				s.rejected[id] = true
-				s.logger.Warn("a member rejects the access file, and misses its edits and revocations; upgrade it", "member", m.GetName(), "error", err)
+				s.logger.Warn("a member rejects the access file, and misses its edits and revocations; upgrade it",
+					"member", m.GetName(), "error", err)
 			}
 			delete(s.sent, id)
 			if err == nil {

@@ -97,7 +97,9 @@ func (t *TLS) Revoked(cert *x509.Certificate) bool { return t.Policy != nil && t
 // connects.
 func (t *TLS) Transport() *http.Transport {
 	// Without pings, requests would keep using a dead HTTP/2 connection.
-	others := &http.Transport{ForceAttemptHTTP2: true, HTTP2: &http.HTTP2Config{SendPingTimeout: 10 * time.Second, PingTimeout: 10 * time.Second}}
+	others := &http.Transport{
+		ForceAttemptHTTP2: true, HTTP2: &http.HTTP2Config{SendPingTimeout: 10 * time.Second, PingTimeout: 10 * time.Second},
+	}
 	if t.Secure() {
 		others.DialTLSContext = t.dial
 	} else if t.Token != "" {

@@ -23,11 +23,12 @@ import (
 // Actor returns the command 'actor'.
 func Actor(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
-		Use:     "actor",
-		Short:   "Inspect, delete, erase or restore an actor",
-		Example: "  ringmaster actor inspect counter/alice\n  ringmaster actor history counter/alice\n  ringmaster actor delete counter/alice --yes",
-		Args:    cli.KnownCommand,
-		RunE:    func(c *cobra.Command, _ []string) error { return c.Help() },
+		Use:   "actor",
+		Short: "Inspect, delete, erase or restore an actor",
+		Example: "  ringmaster actor inspect counter/alice\n  ringmaster actor " +
+			"history counter/alice\n  ringmaster actor delete counter/alice --yes",
+		Args: cli.KnownCommand,
+		RunE: func(c *cobra.Command, _ []string) error { return c.Help() },
 	}
 	c.AddCommand(inspectCommand(env), historyCommand(env), deleteCommand(env), eraseCommand(env), upgradeCommand(env))
 	return c
@@ -37,11 +38,12 @@ func inspectCommand(env *cli.Env) *cobra.Command {
 	var v cli.View
 	var maxLag time.Duration
 	c := &cobra.Command{
-		Use:     "inspect KIND/KEY",
-		Short:   "Show an actor's committed state, timers, buckets, sends and tasks",
-		Long:    "Shows the committed state of an actor without activating it.",
-		Example: "  ringmaster actor inspect counter/alice\n  ringmaster actor inspect counter/alice -o json\n  ringmaster actor inspect counter/alice -w",
-		Args:    cli.Between(1, 1, "one actor, KIND/KEY"),
+		Use:   "inspect KIND/KEY",
+		Short: "Show an actor's committed state, timers, buckets, sends and tasks",
+		Long:  "Shows the committed state of an actor without activating it.",
+		Example: "  ringmaster actor inspect counter/alice\n  ringmaster actor inspect " +
+			"counter/alice -o json\n  ringmaster actor inspect counter/alice -w",
+		Args: cli.Between(1, 1, "one actor, KIND/KEY"),
 		RunE: func(c *cobra.Command, args []string) error {
 			kind, key, err := actorOf(args[0])
 			if err != nil {
@@ -54,7 +56,8 @@ func inspectCommand(env *cli.Env) *cobra.Command {
 				}
 				shown := &inspected{ActorView: actor}
 				// Earlier releases cannot list tasks, and the state is useful without them.
-				if tasks, err := nodeapi.Ask[apitypes.TasksView](ctx, c, http.MethodGet, apitypes.TasksPath+"?"+url.Values{"kind": {kind}, "key": {key}}.Encode(), nil); err == nil && tasks.Total > 0 {
+				if tasks, err := nodeapi.Ask[apitypes.TasksView](ctx, c, http.MethodGet,
+					apitypes.TasksPath+"?"+url.Values{"kind": {kind}, "key": {key}}.Encode(), nil); err == nil && tasks.Total > 0 {
 					shown.Tasks = &tasks
 				}
 				return &cli.Result{Value: shown, Text: shown.text, Names: func() []string { return []string{args[0]} }}, nil
@@ -155,7 +158,8 @@ stays in the files of the nodes for some time; 'actor erase' removes it.`,
 				return err
 			}
 			if !yes {
-				return exit.Errorf(exit.Usage, "this permanently deletes %s with its state, buckets and timers; confirm with --yes", args[0])
+				return exit.Errorf(exit.Usage, "this permanently deletes %s with its state, buckets and timers; confirm with --yes",
+					args[0])
 			}
 			if idempotencyKey == "" {
 				idempotencyKey = rand.Text()
@@ -169,12 +173,15 @@ stays in the files of the nodes for some time; 'actor erase' removes it.`,
 				apitypes.HeaderIdempotencyKey: idempotencyKey, apitypes.HeaderRequestTimeout: r.Timeout.String(),
 			})
 			if exit.Code(err) == exit.Deadline {
-				return exit.Errorf(exit.Deadline, "%w\n  it is safe to repeat it with --idempotency-key %s", err, term.Quote(idempotencyKey))
+				return exit.Errorf(exit.Deadline, "%w\n  it is safe to repeat it with --idempotency-key %s",
+					err, term.Quote(idempotencyKey))
 			} else if err != nil {
 				return err
 			}
 			gone := apitypes.DeleteView{Kind: kind, Key: key, Deleted: true}
-			return env.Print(&out, gone, func(p *term.Page) { p.Linef("deleted %s", args[0]) }, func() []string { return []string{args[0]} })
+			return env.Print(&out, gone, func(p *term.Page) {
+				p.Linef("deleted %s", args[0])
+			}, func() []string { return []string{args[0]} })
 		},
 		ValidArgsFunction: env.CompleteActor,
 	}

@@ -42,8 +42,10 @@ compares with =, !=, <, <=, >, >=, "in (a, b)" or "starts with", and joins
 conditions with "and". The index then decides the order.
 
 --states shows each state as it is stored. A page has up to 2 MiB of them.`,
-		Example: "  ringmaster actors\n  ringmaster actors counter --prefix user-\n  ringmaster actors counter --count\n  ringmaster actors counter -o name --limit 1000\n  ringmaster actors user --where 'country = NZ and age >= 18'\n  ringmaster actors user --where 'country in (NZ, AU)' --descending --states",
-		Args:    cli.Between(0, 1, "no arguments, or one kind"),
+		Example: "  ringmaster actors\n  ringmaster actors counter --prefix user-\n  ringmaster actors counter --count\n  ringmaster " +
+			"actors counter -o name --limit 1000\n  ringmaster actors user --where 'country = NZ and age " +
+			">= 18'\n  ringmaster actors user --where 'country in (NZ, AU)' --descending --states",
+		Args: cli.Between(0, 1, "no arguments, or one kind"),
 		RunE: func(c *cobra.Command, args []string) error {
 			if limit < 1 || limit > directory.ListLimitMax {
 				return exit.Errorf(exit.Usage, "--limit %d: use 1 to %d", limit, directory.ListLimitMax)
@@ -77,12 +79,15 @@ conditions with "and". The index then decides the order.
 				}
 				query.Set("after", after)
 				query.Set("limit", strconv.Itoa(limit))
-				list, err := nodeapi.Ask[apitypes.ListView](ctx, c, http.MethodGet, "/v1/actors/"+url.PathEscape(args[0])+"?"+query.Encode(), v.Headers(maxLag))
+				list, err := nodeapi.Ask[apitypes.ListView](ctx, c, http.MethodGet,
+					"/v1/actors/"+url.PathEscape(args[0])+"?"+query.Encode(), v.Headers(maxLag))
 				if err != nil {
 					return nil, withListHint(err, args[0], query)
 				}
 				warnPartial(env, list.Lacks)
-				return &cli.Result{Value: list, Text: func(p *term.Page) { listText(p, &list) }, Names: func() []string { return listNames(&list) }}, nil
+				return &cli.Result{
+					Value: list, Text: func(p *term.Page) { listText(p, &list) }, Names: func() []string { return listNames(&list) },
+				}, nil
 			})
 		},
 		ValidArgsFunction: env.CompleteKinds,
@@ -169,12 +174,16 @@ func listText(p *term.Page, list *apitypes.ListView) {
 	}
 }
 
-func askCount(ctx context.Context, c *nodeapi.Client, kind string, query url.Values, headers map[string]string) (apitypes.CountView, error) {
+func askCount(
+	ctx context.Context, c *nodeapi.Client, kind string, query url.Values, headers map[string]string,
+) (apitypes.CountView, error) {
 	query.Set("count", "true")
 	return nodeapi.Ask[apitypes.CountView](ctx, c, http.MethodGet, "/v1/actors/"+url.PathEscape(kind)+"?"+query.Encode(), headers)
 }
 
-func countActors(ctx context.Context, env *cli.Env, c *nodeapi.Client, kind string, query url.Values, headers map[string]string) (*cli.Result, error) {
+func countActors(
+	ctx context.Context, env *cli.Env, c *nodeapi.Client, kind string, query url.Values, headers map[string]string,
+) (*cli.Result, error) {
 	n, err := askCount(ctx, c, kind, query, headers)
 	if err != nil {
 		return nil, withListHint(err, kind, query)
@@ -223,5 +232,7 @@ func countKinds(ctx context.Context, env *cli.Env, c *nodeapi.Client, query url.
 	if len(counts) > 0 {
 		warnPartial(env, counts[0].Lacks)
 	}
-	return &cli.Result{Value: counts, Text: func(p *term.Page) { p.Table([]string{"KIND", "ACTORS"}, rows) }, Names: func() []string { return names }}, nil
+	return &cli.Result{
+		Value: counts, Text: func(p *term.Page) { p.Table([]string{"KIND", "ACTORS"}, rows) }, Names: func() []string { return names },
+	}, nil
 }

@@ -154,7 +154,8 @@ func withOutcomeHint(env *cli.Env, err error, kind string, args []string, idempo
 	if p != nil && p.Committed {
 		advice = "do not repeat it; confirm its outcome"
 	}
-	return exit.With(exit.Deadline, fmt.Errorf("%w\n  %s: ringmaster outcome %s %s --idempotency-key %s", err, advice, term.Quote(args[0]), term.Quote(args[1]), term.Quote(idempotencyKey)))
+	return exit.With(exit.Deadline, fmt.Errorf("%w\n  %s: ringmaster outcome %s %s --idempotency-key %s",
+		err, advice, term.Quote(args[0]), term.Quote(args[1]), term.Quote(idempotencyKey)))
 }
 
 // printReply prints a reply on one line unless another format is set.
@@ -232,7 +233,9 @@ hour ago, pass its age with --age.`,
 			if err != nil {
 				return withKindHint(err, kind)
 			}
-			return env.Print(&out, outcome, func(p *term.Page) { outcomeText(p, &outcome) }, func() []string { return []string{outcome.State} })
+			return env.Print(&out, outcome, func(p *term.Page) {
+				outcomeText(p, &outcome)
+			}, func() []string { return []string{outcome.State} })
 		},
 		ValidArgsFunction: env.CompleteCall,
 	}

@@ -195,7 +195,8 @@ func (ec *erasureCommand) status(ctx context.Context, nodes *nodeapi.Client) (pr
 	if ec.partition != 0 {
 		path += fmt.Sprintf("?partition=%d", ec.partition)
 	}
-	return nodeapi.Ask[protocol.ErasureStatus](ctx, nodes, http.MethodGet, path, map[string]string{apitypes.HeaderRequestTimeout: ec.remote.Timeout.String()})
+	return nodeapi.Ask[protocol.ErasureStatus](ctx, nodes, http.MethodGet, path,
+		map[string]string{apitypes.HeaderRequestTimeout: ec.remote.Timeout.String()})
 }
 
 // erasurePoll is the interval at which a command asks whether erasures are complete.
@@ -239,7 +240,8 @@ func (ec *erasureCommand) await(ctx context.Context, nodes *nodeapi.Client) (pro
 		if errors.Is(context.Cause(ctx), errErasureTimeout) {
 			code, why = exit.Deadline, fmt.Sprintf("timed out after %v (--wait-timeout)", ec.timeLimit)
 		}
-		return s, exit.Errorf(code, "%s while waiting for %s\n  the erasure continues; wait again with: %s", why, reported, ec.waitCommand())
+		return s, exit.Errorf(code, "%s while waiting for %s\n  the erasure continues; wait again with: %s",
+			why, reported, ec.waitCommand())
 	}
 }
 
@@ -286,7 +288,9 @@ func erasuresText(p *term.Page, s *protocol.ErasureStatus) {
 			if !part.SendsSince.IsZero() {
 				sends = "since " + part.SendsSince.Format(time.RFC3339)
 			}
-			rows = append(rows, []string{strconv.FormatUint(part.Partition, 10), part.Newest.Format(time.RFC3339), sends, cmp.Or(strings.Join(nodes, ", "), "-")})
+			rows = append(rows, []string{
+				strconv.FormatUint(part.Partition, 10), part.Newest.Format(time.RFC3339), sends, cmp.Or(strings.Join(nodes, ", "), "-"),
+			})
 		}
 		p.Table([]string{"PARTITION", "NEWEST ERASURE", "UNDELIVERED SENDS", "PENDING NODES"}, rows)
 	}

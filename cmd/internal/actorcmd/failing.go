@@ -34,7 +34,8 @@ Also lists the work that is held because it crashes nodes.`,
 			query := actorQuery(args)
 			query.Set("limit", strconv.Itoa(limit))
 			return v.Run(c.Context(), env, func(ctx context.Context, c *nodeapi.Client) (*cli.Result, error) {
-				list, err := nodeapi.Ask[apitypes.FailingView](ctx, c, http.MethodGet, apitypes.FailingPath+"?"+query.Encode(), v.Headers(0))
+				list, err := nodeapi.Ask[apitypes.FailingView](ctx, c, http.MethodGet,
+					apitypes.FailingPath+"?"+query.Encode(), v.Headers(0))
 				return showFailing(&list, false), err
 			})
 		},
@@ -85,7 +86,8 @@ func failingActionCommand(env *cli.Env, action, short, long string) *cobra.Comma
 				query.Set("all", "true")
 			}
 			return v.Run(c.Context(), env, func(ctx context.Context, c *nodeapi.Client) (*cli.Result, error) {
-				list, err := nodeapi.Ask[apitypes.FailingView](ctx, c, http.MethodPost, apitypes.FailingPath+"/"+action+"?"+query.Encode(), v.Headers(0))
+				list, err := nodeapi.Ask[apitypes.FailingView](ctx, c, http.MethodPost,
+					apitypes.FailingPath+"/"+action+"?"+query.Encode(), v.Headers(0))
 				return showFailing(&list, true), err
 			})
 		},
@@ -111,11 +113,14 @@ func showFailing(list *apitypes.FailingView, acted bool) *cli.Result {
 			origin += fmt.Sprintf(" (+%d waiting)", w.Behind)
 		}
 		ids = append(ids, w.ID)
-		rows = append(rows, []string{w.ID, w.Type, origin, valueCell(w.Actor), w.Method, strconv.Itoa(int(w.Attempts)), term.Ago(w.Since), valueCell(w.Reason)})
+		rows = append(rows, []string{
+			w.ID, w.Type, origin, valueCell(w.Actor), w.Method, strconv.Itoa(int(w.Attempts)), term.Ago(w.Since), valueCell(w.Reason),
+		})
 	}
 	return &cli.Result{Value: list, Err: failingError(list), Names: func() []string { return ids }, Text: func(p *term.Page) {
 		if acted {
-			p.Linef("%d succeeded, %d failed again, %d discarded, %d in progress", list.Succeeded, list.Failed, list.Discarded, list.Pending)
+			p.Linef("%d succeeded, %d failed again, %d discarded, %d in progress",
+				list.Succeeded, list.Failed, list.Discarded, list.Pending)
 		}
 		if len(rows) > 0 {
 			p.Table([]string{"ID", "TYPE", "NAME OR SENDER", "ACTOR", "METHOD", "ATTEMPTS", "AGE", "ERROR"}, rows)
@@ -134,7 +139,8 @@ func failingError(list *apitypes.FailingView) error {
 	case len(list.Unanswered) > 0:
 		return exit.Errorf(exit.Unavailable, "the result leaves out %s: %s", term.Quantity(len(list.Unanswered), "partition"), list.Problem)
 	case len(list.NotFound) > 0:
-		return exit.Errorf(exit.NotFound, "%s: not failing now; 'ringmaster failing' lists the current IDs", strings.Join(list.NotFound, ", "))
+		return exit.Errorf(exit.NotFound, "%s: not failing now; 'ringmaster failing' lists the current IDs",
+			strings.Join(list.NotFound, ", "))
 	case list.Failed > 0:
 		return errors.New("some work failed again; the cluster keeps it")
 	}

@@ -40,11 +40,14 @@ and failed calls leave no entry in the log.`,
 				query.Set("before", strconv.FormatUint(before, 10))
 			}
 			return v.Run(c.Context(), env, func(ctx context.Context, c *nodeapi.Client) (*cli.Result, error) {
-				h, err := nodeapi.Ask[apitypes.HistoryView](ctx, c, http.MethodGet, nodeapi.ActorPath(kind, key)+"/history?"+query.Encode(), nil)
+				h, err := nodeapi.Ask[apitypes.HistoryView](ctx, c, http.MethodGet,
+					nodeapi.ActorPath(kind, key)+"/history?"+query.Encode(), nil)
 				if err != nil {
 					return nil, withKindHint(err, kind)
 				}
-				return &cli.Result{Value: h, Text: func(p *term.Page) { historyText(p, &h) }, Names: func() []string { return historyNames(&h) }}, nil
+				return &cli.Result{
+					Value: h, Text: func(p *term.Page) { historyText(p, &h) }, Names: func() []string { return historyNames(&h) },
+				}, nil
 			})
 		},
 		ValidArgsFunction: env.CompleteActor,
@@ -101,7 +104,10 @@ func turnRow(p *term.Page, t *apitypes.TurnView) []string {
 	if t.Message != "" {
 		result += ": " + valueCell(t.Message)
 	}
-	row := []string{t.Time.Local().Format("2006-01-02 15:04:05.000"), cmp.Or(t.Method, t.Cause), valueCell(cmp.Or(by, t.Cause)), result, duration, version}
+	row := []string{
+		t.Time.Local().Format("2006-01-02 15:04:05.000"), cmp.Or(t.Method, t.Cause),
+		valueCell(cmp.Or(by, t.Cause)), result, duration, version,
+	}
 	if p.Wide {
 		row = append(row, strconv.FormatUint(t.Index, 10), strconv.FormatUint(t.Term, 10), string(t.Reply))
 	}

@@ -28,7 +28,8 @@ actors.Index. 'ringmaster actors KIND --where' uses those that are ready.`,
 		Args:    cli.Between(0, 1, "no arguments, or one kind"),
 		RunE: func(c *cobra.Command, args []string) error {
 			return v.Run(c.Context(), env, func(ctx context.Context, c *nodeapi.Client) (*cli.Result, error) {
-				list, err := nodeapi.Ask[apitypes.IndexesView](ctx, c, http.MethodGet, apitypes.IndexesPath+"?"+url.Values{"kind": args}.Encode(), v.Headers(0))
+				list, err := nodeapi.Ask[apitypes.IndexesView](ctx, c, http.MethodGet,
+					apitypes.IndexesPath+"?"+url.Values{"kind": args}.Encode(), v.Headers(0))
 				if err != nil {
 					return nil, err
 				}

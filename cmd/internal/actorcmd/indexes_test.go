@@ -21,7 +21,8 @@ func TestListedStatesStayText(t *testing.T) {
 	listText(&p, &apitypes.ListView{Actors: []apitypes.ListedView{
 		{Key: "a", ListedState: &apitypes.ListedState{State: []byte("{\"note\":\"\u009b31m\"}"), Outdated: true}},
 	}})
-	if got := p.String(); strings.Contains(got, "\u009b") || !strings.Contains(got, `{"note":`) || !strings.Contains(got, "1 state of an older") {
+	if got := p.String(); strings.Contains(got, "\u009b") ||
+		!strings.Contains(got, `{"note":`) || !strings.Contains(got, "1 state of an older") {
 		t.Errorf("got %q", got)
 	}
 }

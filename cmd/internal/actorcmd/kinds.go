@@ -53,13 +53,17 @@ func Kinds(env *cli.Env) *cobra.Command {
 // showKinds lists all kinds, or describes one.
 func showKinds(k *apitypes.KindsView, only string) (*cli.Result, error) {
 	if only == "" {
-		return &cli.Result{Value: k, Text: func(p *term.Page) { kindsText(p, k.Kinds) }, Names: func() []string { return kindNames(k) }}, nil
+		return &cli.Result{
+			Value: k, Text: func(p *term.Page) { kindsText(p, k.Kinds) }, Names: func() []string { return kindNames(k) },
+		}, nil
 	}
 	kind, err := findKind(k, only)
 	if err != nil {
 		return nil, err
 	}
-	return &cli.Result{Value: kind, Text: func(p *term.Page) { describeText(p, kind) }, Names: func() []string { return []string{only} }}, nil
+	return &cli.Result{
+		Value: kind, Text: func(p *term.Page) { describeText(p, kind) }, Names: func() []string { return []string{only} },
+	}, nil
 }
 
 func kindNames(k *apitypes.KindsView) (names []string) {

@@ -119,7 +119,9 @@ func (l *liveCall) print(reply string) error {
 	if format == "json" || format == "name" {
 		format = "jsonl"
 	}
-	text, err := l.env.Render(format, json.RawMessage(reply), func(p *term.Page) { p.Data(time.Now().Format("15:04:05.000") + "  " + reply) }, nil)
+	text, err := l.env.Render(format, json.RawMessage(reply), func(p *term.Page) {
+		p.Data(time.Now().Format("15:04:05.000") + "  " + reply)
+	}, nil)
 	if err != nil {
 		return err
 	}

@@ -114,7 +114,8 @@ func subscriptionDeleteCommand(env *cli.Env) *cobra.Command {
 		}
 		return struct{}{}, nil
 	}, &cobra.Command{
-		Use: "delete NAME", Short: "Delete a subscription and its undelivered events", Example: "  ringmaster subscription delete chat --yes",
+		Use: "delete NAME", Short: "Delete a subscription and its undelivered events",
+		Example: "  ringmaster subscription delete chat --yes",
 	})
 	c.Flags().BoolVar(&yes, "yes", false, "confirm")
 	return c
@@ -162,7 +163,8 @@ func selectsEvents(env *cli.Env, done string, c *cobra.Command) *cobra.Command {
 	c.Args = cli.Between(2, 2, subscriptionName+", and an event's ID or the word failing")
 	c.RunE = func(c *cobra.Command, args []string) error {
 		return v.Run(c.Context(), env, func(ctx context.Context, client *nodeapi.Client) (*cli.Result, error) {
-			s, err := nodeapi.Ask[delivery.Selected](ctx, client, http.MethodPost, subscriptionPath(c, args[0])+"&event="+url.QueryEscape(args[1]), nil)
+			s, err := nodeapi.Ask[delivery.Selected](ctx, client, http.MethodPost,
+				subscriptionPath(c, args[0])+"&event="+url.QueryEscape(args[1]), nil)
 			return &cli.Result{Value: s, Names: func() []string { return args[:1] }, Text: func(p *term.Page) {
 				p.Linef("%s %s", done, term.Quantity(int(s.Events), "event"))
 			}}, err

@@ -25,7 +25,8 @@ func subscriptionListenCommand(env *cli.Env) *cobra.Command {
 		Args:    cli.NoArguments,
 		RunE: func(c *cobra.Command, _ []string) error {
 			if secretFile == "" {
-				return exit.Errorf(exit.Usage, "--secret-file is missing; pass a file with the secret that 'ringmaster subscription create' printed")
+				return exit.Errorf(exit.Usage,
+					"--secret-file is missing; pass a file with the secret that 'ringmaster subscription create' printed")
 			}
 			secret, err := readWebhookSecret(secretFile)
 			if err != nil {

@@ -17,24 +17,32 @@ import (
 )
 
 func subscriptionListCommand(env *cli.Env) *cobra.Command {
-	c := &cobra.Command{Use: "list", Short: "List subscriptions and their progress", Example: "  ringmaster subscription list", Args: cli.NoArguments}
+	c := &cobra.Command{
+		Use: "list", Short: "List subscriptions and their progress", Example: "  ringmaster subscription list", Args: cli.NoArguments,
+	}
 	v := subscriptionView(c)
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		return v.Run(c.Context(), env, func(ctx context.Context, client *nodeapi.Client) (*cli.Result, error) {
 			list, err := nodeapi.Get[delivery.List](ctx, client, delivery.Path)
-			return &cli.Result{Value: list, Text: func(p *term.Page) { subscriptionsText(p, list.Subscriptions...) }, Names: func() (names []string) {
-				for _, s := range list.Subscriptions {
-					names = append(names, s.Name)
-				}
-				return names
-			}}, err
+			return &cli.Result{
+				Value: list, Text: func(p *term.Page) { subscriptionsText(p, list.Subscriptions...) },
+				Names: func() (names []string) {
+					for _, s := range list.Subscriptions {
+						names = append(names, s.Name)
+					}
+					return names
+				},
+			}, err
 		})
 	}
 	return c
 }
 
 func subscriptionShowCommand(env *cli.Env) *cobra.Command {
-	c := &cobra.Command{Use: "show NAME", Short: "Show the failing and skipped events of a subscription", Example: "  ringmaster subscription show chat", Args: cli.Between(1, 1, subscriptionName)}
+	c := &cobra.Command{
+		Use: "show NAME", Short: "Show the failing and skipped events of a subscription",
+		Example: "  ringmaster subscription show chat", Args: cli.Between(1, 1, subscriptionName),
+	}
 	v := subscriptionView(c)
 	c.RunE = func(c *cobra.Command, args []string) error {
 		return v.Run(c.Context(), env, func(ctx context.Context, client *nodeapi.Client) (*cli.Result, error) {
@@ -68,7 +76,8 @@ func subscriptionsText(p *term.Page, list ...*delivery.Status) {
 		switch s.State {
 		case delivery.StatePaused:
 			if s.Gone {
-				p.Linef("the endpoint of %s answered 410 Gone; fix it, or set another with 'ringmaster subscription update %[1]s --url URL'", s.Name)
+				p.Linef("the endpoint of %s answered 410 Gone; fix it, "+
+					"or set another with 'ringmaster subscription update %[1]s --url URL'", s.Name)
 			}
 			if s.AllPaused {
 				p.Linef("%s is paused with all subscriptions, and its events can expire; run 'ringmaster resume subscriptions'", s.Name)

@@ -27,8 +27,9 @@ func Tasks(env *cli.Env) *cobra.Command {
 A task is 'finishing' while it runs on a node that has given its actor's
 mastership away. An attempt is 'stuck' if its function has not returned after
 its context ended. Exits with 4 if a node does not answer.`,
-		Example: "  ringmaster tasks\n  ringmaster tasks order --state retrying\n  ringmaster tasks --node n2 -w\n  ringmaster tasks order/1001 -o json",
-		Args:    cli.Between(0, 1, "no arguments, or one kind or actor"),
+		Example: "  ringmaster tasks\n  ringmaster tasks order --state retrying\n  " +
+			"ringmaster tasks --node n2 -w\n  ringmaster tasks order/1001 -o json",
+		Args: cli.Between(0, 1, "no arguments, or one kind or actor"),
 		RunE: func(c *cobra.Command, args []string) error {
 			query := actorQuery(args)
 			query.Set("limit", strconv.Itoa(limit))
@@ -59,7 +60,8 @@ its context ended. Exits with 4 if a node does not answer.`,
 func showTasks(list *apitypes.TasksView, filtered bool) *cli.Result {
 	result := &cli.Result{Value: list}
 	if len(list.Unanswered) > 0 {
-		result.Err = exit.Errorf(exit.Unavailable, "the list leaves out the tasks of %s; %s", strings.Join(list.Unanswered, ", "), list.Problem)
+		result.Err = exit.Errorf(exit.Unavailable, "the list leaves out the tasks of %s; %s",
+			strings.Join(list.Unanswered, ", "), list.Problem)
 	}
 	result.Names = func() (ids []string) {
 		for i := range list.Tasks {
@@ -124,7 +126,8 @@ func tasksText(p *term.Page, list *apitypes.TasksView, actors bool) {
 		if !p.Wide {
 			failure = term.Shortened(failure, errorRunesMax)
 		}
-		rows = append(rows, cells(valueCell(t.Actor), t.ID, name, t.State, t.Node, strconv.Itoa(int(t.Attempt)), term.Ago(t.Since), retry, valueCell(failure)))
+		rows = append(rows, cells(valueCell(t.Actor), t.ID, name, t.State, t.Node,
+			strconv.Itoa(int(t.Attempt)), term.Ago(t.Since), retry, valueCell(failure)))
 	}
 	p.Linef("")
 	p.Table(cells("ACTOR", "ID", "TASK", "STATE", "NODE", "ATTEMPT", "AGE", "RETRY", "LAST ERROR"), rows)

@@ -88,12 +88,15 @@ command again.`,
 			defer nodes.Close()
 			u.timeout = r.Timeout
 			if err := u.run(c.Context(), nodes); err != nil {
-				return fmt.Errorf("%w\n  %s upgraded so far; run the command again to continue", err, term.Quantity(u.result.Upgraded, "actor"))
+				return fmt.Errorf("%w\n  %s upgraded so far; run the command again to continue",
+					err, term.Quantity(u.result.Upgraded, "actor"))
 			}
-			if err := env.Print(&out, &u.result, u.result.text, func() []string { return []string{kind.Kind} }); err != nil || u.result.Failed == 0 {
+			if err := env.Print(&out, &u.result, u.result.text, func() []string { return []string{kind.Kind} }); err != nil ||
+				u.result.Failed == 0 {
 				return err
 			}
-			return exit.Errorf(exit.Failed, "%s could not be upgraded; fix the cause and run the command again", term.Quantity(u.result.Failed, "actor"))
+			return exit.Errorf(exit.Failed, "%s could not be upgraded; fix the cause and run the command again",
+				term.Quantity(u.result.Failed, "actor"))
 		},
 		ValidArgsFunction: env.CompleteKinds,
 	}
@@ -106,7 +109,8 @@ command again.`,
 }
 
 func upgradeWarning(kind *apitypes.KindView) string {
-	warning := fmt.Sprintf("this stores every %s with version %d, which older versions of the behavior can't serve", kind.Kind, kind.Version)
+	warning := fmt.Sprintf("this stores every %s with version %d, which older versions of the behavior can't serve",
+		kind.Kind, kind.Version)
 	if kind.ExpireAfter == "" {
 		return warning
 	}
@@ -144,7 +148,8 @@ func deployedKind(ctx context.Context, r *nodeapi.Remote, name string) (*apitype
 			continue // each master checks its version too
 		}
 		if k, err := findKind(&other, name); err != nil || k.Version != kind.Version || k.ExpireAfter != kind.ExpireAfter {
-			return nil, exit.Errorf(exit.Unavailable, "%s and %s run different releases of %s; finish the rollout first", first.Node, m.Name, name)
+			return nil, exit.Errorf(exit.Unavailable, "%s and %s run different releases of %s; finish the rollout first",
+				first.Node, m.Name, name)
 		}
 	}
 	return kind, nil
@@ -208,7 +213,8 @@ func (u *upgrader) upgrade(ctx context.Context, nodes actors.Client, key string)
 		return err
 	}
 	var result messages.PutResult
-	reply, err := nodes.Invoke(ctx, actors.Invocation{Actor: actors.ActorID{Kind: u.result.Kind, Key: key}, Method: messages.MethodUpgrade, Payload: request})
+	reply, err := nodes.Invoke(ctx,
+		actors.Invocation{Actor: actors.ActorID{Kind: u.result.Kind, Key: key}, Method: messages.MethodUpgrade, Payload: request})
 	if err == nil {
 		err = proto.Unmarshal(reply, &result)
 	}

@@ -23,7 +23,10 @@ func (c *KindCopy) Actors() iter.Seq2[CopiedActor, error] {
 	return func(yield func(CopiedActor, error) bool) {
 		var open cursors
 		for _, p := range c.partitions {
-			cur := &cursor{file: c.file, entries: slices.Clone(p.entries.parts), states: newRecords(c.file, p.states.parts), counts: newRecords(c.file, p.counts.parts)}
+			cur := &cursor{
+				file: c.file, entries: slices.Clone(p.entries.parts),
+				states: newRecords(c.file, p.states.parts), counts: newRecords(c.file, p.counts.parts),
+			}
 			if err := errors.Join(cur.states.next(), cur.counts.next()); err != nil {
 				yield(CopiedActor{}, err)
 				return

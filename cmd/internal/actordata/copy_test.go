@@ -27,10 +27,14 @@ func TestPartitionsAreMergedByKey(t *testing.T) {
 		return &messages.Row{Key: rows.RelativeKey(rows.BucketKey(0, id(key), "lines", []byte(name))), Value: []byte(key)}
 	}
 	partitions := [][]*messages.Row{
-		{entry("a", "\x00\x01"), entry("a", "2"), entry("c", "1"), entry("d", "1"), state(id("a")), state(id("d")), state(actors.ActorID{Kind: "carts", Key: "a"})},
+		{
+			entry("a", "\x00\x01"), entry("a", "2"), entry("c", "1"), entry("d", "1"),
+			state(id("a")), state(id("d")), state(actors.ActorID{Kind: "carts", Key: "a"}),
+		},
 		{
 			entry("b", "1"), rowOf(rows.TimerKey(0, id("b"), "t"), &messages.TimerChange{Name: "t", Timer: &messages.Timer{}}),
-			rowOf(rows.SendKey(0, 1, 1), &messages.Send{Partition: 1, Sequence: 1, Kind: "other", Key: "x", FromKind: "cart", FromKey: "b"}),
+			rowOf(rows.SendKey(0, 1, 1),
+				&messages.Send{Partition: 1, Sequence: 1, Kind: "other", Key: "x", FromKind: "cart", FromKey: "b"}),
 			state(id("aa")), state(id("b")),
 		},
 	}
@@ -69,7 +73,10 @@ func TestPartitionsAreMergedByKey(t *testing.T) {
 		}
 		got = append(got, text)
 	}
-	want := []string{`a v2 "a" 2 lines/"\x00\x01"=a lines/"2"=a`, `aa v2 "aa" 0`, `b v2 "b" 1 lines/"1"=b`, `c v0 "" 1 lines/"1"=c`, `d v2 "d" 1 lines/"1"=d`}
+	want := []string{
+		`a v2 "a" 2 lines/"\x00\x01"=a lines/"2"=a`, `aa v2 "aa" 0`,
+		`b v2 "b" 1 lines/"1"=b`, `c v0 "" 1 lines/"1"=c`, `d v2 "d" 1 lines/"1"=d`,
+	}
 	if !slices.Equal(got, want) {
 		t.Errorf("got  %q\nwant %q", got, want)
 	}

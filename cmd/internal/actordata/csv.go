@@ -159,7 +159,8 @@ var (
 	// exactNumber matches the numbers that spreadsheets save as they read them.
 	exactNumber = regexp.MustCompile(`^-?(0|[1-9]\d{0,10}|(0|[1-9]\d{0,5})\.\d{0,3}[1-9])$`)
 	// converted matches texts that spreadsheets take for a formula, number, date or truth value.
-	converted = regexp.MustCompile(`^['"=+\-@#＝＋－＠]|^[\d\s.,:/%$€£()+-]+([eE][+-]?\d+)?$|^(?i:true|false)$|^\d{1,4}[-/ ]\pL{3}([-/ ]\d+)?$|^(?i:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)\pL{0,6}[-/ ]?\d{1,4}$`)
+	converted = regexp.MustCompile(`^['"=+\-@#＝＋－＠]|^[\d\s.,:/%$€£()+-]+([eE][+-]?\d+)?$|^(?i:true|false)$|^\d{1,` +
+		`4}[-/ ]\pL{3}([-/ ]\d+)?$|^(?i:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)\pL{0,6}[-/ ]?\d{1,4}$`)
 	// innerFormula matches a formula within a cell. A spreadsheet that expects semicolons ignores the
 	// quotes around such a cell, and splits it.
 	innerFormula = regexp.MustCompile(`[;\n][\s"\\]*[=+\-@＝＋－＠]`)
@@ -167,7 +168,8 @@ var (
 
 func textCell(s string) string {
 	switch {
-	case s != strings.TrimSpace(s) || innerFormula.MatchString(s) || strings.ContainsFunc(s, func(r rune) bool { return r != '\n' && unicode.IsControl(r) }):
+	case s != strings.TrimSpace(s) || innerFormula.MatchString(s) ||
+		strings.ContainsFunc(s, func(r rune) bool { return r != '\n' && unicode.IsControl(r) }):
 		return jsonCell(appendString(nil, s))
 	case s == "" || converted.MatchString(s) && (s[0] == '-' || !exactNumber.MatchString(s)):
 		return "'" + s

@@ -33,7 +33,8 @@ func bothTypes[S proto.Message]() (own, foreign *Types) {
 }
 
 var awkwardTexts = []string{
-	"plain", "=1+1", "+49 30 1234", "-5", "@SUM(A1)", "＝1", "'quoted", `"quoted"`, " =1", "\t=1", "a\r\nb", "a\nb", "a\n=1", "a;=1", `a;"=1`, "a; -1",
+	"plain", "=1+1", "+49 30 1234", "-5", "@SUM(A1)", "＝1", "'quoted", `"quoted"`,
+	" =1", "\t=1", "a\r\nb", "a\nb", "a\n=1", "a;=1", `a;"=1`, "a; -1",
 	"007", "42", "1e5", "1.10", "12345678901234567890", "2026-01-02", "TRUE", "null", "end ", "\x00\x1b[31m", "ü€😀", `back\slash`, "<&>",
 }
 
@@ -86,13 +87,23 @@ func checkRoundTrips[S proto.Message](t *testing.T, needsBase64 bool, states ...
 func TestStatesReadBack(t *testing.T) {
 	var states []*statepb.Kinds
 	for _, s := range awkwardTexts {
-		states = append(states, &statepb.Kinds{PlainString: s, OptionalString: &s, PlainBytes: []byte(s), PlainMessage: &statepb.Kinds{PlainString: s}})
+		states = append(states,
+			&statepb.Kinds{PlainString: s, OptionalString: &s, PlainBytes: []byte(s), PlainMessage: &statepb.Kinds{PlainString: s}})
 	}
 	checkRoundTrips(t, false, append(states,
 		&statepb.Kinds{},
-		&statepb.Kinds{OptionalString: new(""), OptionalBytes: []byte{}, OptionalBool: new(false), OptionalInt64: new(int64(0)), PlainMessage: &statepb.Kinds{}},
-		&statepb.Kinds{PlainInt64: math.MinInt64, PlainUint64: math.MaxUint64, PlainInt32: -7, PlainSint64: -7, PlainBool: true, PlainEnum: 99, RepeatedInt32: []int32{-1}},
-		&statepb.Kinds{PlainDouble: math.Inf(-1), PlainFloat: 1e-30, OptionalDouble: new(math.NaN()), PlainEnum: statepb.Color_COLOR_RED, PlainBytes: []byte{0xfb, 0xff}},
+		&statepb.Kinds{
+			OptionalString: new(""), OptionalBytes: []byte{}, OptionalBool: new(false),
+			OptionalInt64: new(int64(0)), PlainMessage: &statepb.Kinds{},
+		},
+		&statepb.Kinds{
+			PlainInt64: math.MinInt64, PlainUint64: math.MaxUint64, PlainInt32: -7,
+			PlainSint64: -7, PlainBool: true, PlainEnum: 99, RepeatedInt32: []int32{-1},
+		},
+		&statepb.Kinds{
+			PlainDouble: math.Inf(-1), PlainFloat: 1e-30, OptionalDouble: new(math.NaN()),
+			PlainEnum: statepb.Color_COLOR_RED, PlainBytes: []byte{0xfb, 0xff},
+		},
 		&statepb.Kinds{PlainDouble: 0.1234567890123456, OptionalDouble: new(math.Copysign(0, -1)), Late: &statepb.Kinds_LateNumber{}},
 	)...)
 	checkRoundTrips(t, false, &statepb.Inventory{CountsByName: map[string]int64{"b": 1, "a;=1": 2}, Items: []*statepb.Item{{Name: "x"}}})
@@ -108,7 +119,8 @@ func TestBase64KeepsWhatJSONLoses(t *testing.T) {
 
 	types, _ := bothTypes[*statepb.Inventory]()
 	line, _ := types.AppendActor(nil, Actor{Key: "k", State: must(encode(nested))})
-	if _, err := types.ParseLine(bytes.Replace(line, []byte(`"x"`), []byte(`"y"`), 1)); err == nil || !strings.Contains(err.Error(), "differs from its base64") {
+	_, err := types.ParseLine(bytes.Replace(line, []byte(`"x"`), []byte(`"y"`), 1))
+	if err == nil || !strings.Contains(err.Error(), "differs from its base64") {
 		t.Errorf("an edit of %s: got %v", line, err)
 	}
 }
@@ -116,9 +128,14 @@ func TestBase64KeepsWhatJSONLoses(t *testing.T) {
 func TestLinesOfEntries(t *testing.T) {
 	types, post := must(TypesOf(room.Behavior())), must(encode(&roompb.Post{Text: "hi"}))
 	for want, e := range map[string]*Entry{
-		`"posts","entry":"ü\"","type":"room.Post","value":{"number":"0","author":"","text":"hi","time":"0"}}`: {Bucket: "posts", Key: []byte(`ü"`), Value: post},
-		`"posts","entry_base64":"AAAAAAAAAAE=","value_base64":"/w=="}`:                                        {Bucket: "posts", Key: []byte(actors.OrderedKey(1)), Value: []byte{0xff}},
-		`"removed","entry_base64":"/w==","value_base64":""}`:                                                  {Bucket: "removed", Key: []byte{0xff}},
+		`"posts","entry":"ü\"","type":"room.Post","value":{"number":"0","author":"","text":"hi","time":"0"}}`: {
+			Bucket: "posts", Key: []byte(`ü"`), Value: post,
+		},
+		`"posts","entry_base64":"AAAAAAAAAAE=","value_base64":"/w=="}`: {
+			Bucket: "posts", Key: []byte(actors.OrderedKey(1)), Value: []byte{0xff},
+		},
+		`"removed","entry_base64":"/w==",` +
+			`"value_base64":""}`: {Bucket: "removed", Key: []byte{0xff}},
 	} {
 		line, _ := types.AppendEntry(nil, "lobby", e)
 		want = `{"kind":"room","key":"lobby","bucket":` + want + "\n"

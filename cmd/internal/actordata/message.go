@@ -73,7 +73,8 @@ func (t *Types) fromText(mt protoreflect.MessageType, in text) ([]byte, error) {
 	_, readable := t.readable(mt, in.binary)
 	stored, err := t.fromJSON(mt, readable)
 	if err != nil || !proto.Equal(m, stored) {
-		return nil, errors.New("it differs from its base64 form, which the export added for data that JSON could not show; remove one of the two")
+		return nil,
+			errors.New("it differs from its base64 form, which the export added for data that JSON could not show; remove one of the two")
 	}
 	return in.binary, nil
 }

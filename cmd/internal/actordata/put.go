@@ -68,7 +68,10 @@ func (r *Result) add(step *messages.PutResult) {
 // It takes one turn unless the buckets are large. After an error, the actor may have the state and
 // a part of the entries; a repetition stores the rest, even without Options.Replace.
 func Put(ctx context.Context, c actors.Client, a Actor, entries iter.Seq2[*Entry, error], o Options) (Result, error) {
-	p := &putter{client: c, actor: a, options: o, step: &messages.PutStep{State: a.State, BehaviorVersion: a.Version, Replace: o.Replace}, bytes: len(a.State)}
+	p := &putter{
+		client: c, actor: a, options: o,
+		step: &messages.PutStep{State: a.State, BehaviorVersion: a.Version, Replace: o.Replace}, bytes: len(a.State),
+	}
 	if err := p.checkSize("the state", a.State); err != nil {
 		return Result{}, err
 	}
@@ -85,7 +88,8 @@ func Put(ctx context.Context, c actors.Client, a Actor, entries iter.Seq2[*Entry
 		}
 	}
 	if count != a.Entries { // the last step would remove the entries that a file has lost
-		return p.result, invalid(`%s/%s has "entries":%d, but the number of its entry lines is %d; is the file complete?`, a.Kind, a.Key, a.Entries, count)
+		return p.result, invalid(`%s/%s has "entries":%d, but the number of its entry lines is %d; is the file complete?`,
+			a.Kind, a.Key, a.Entries, count)
 	}
 	p.step.ToEnd = !a.KeepBuckets
 	err := p.flush(ctx)
@@ -137,12 +141,14 @@ func (p *putter) flush(ctx context.Context) error {
 			return fmt.Errorf("invalid reply of %s: %w", inv.Actor, err)
 		}
 		left := p.step.GetEntries()
-		for len(left) > 0 && (!result.GetPartial() || messages.EntryPosition(left[0].GetBucket(), left[0].GetKey()) <= string(result.GetPosition())) {
+		for len(left) > 0 &&
+			(!result.GetPartial() || messages.EntryPosition(left[0].GetBucket(), left[0].GetKey()) <= string(result.GetPosition())) {
 			left = left[1:]
 		}
 		p.result.add(result)
 		p.step = &messages.PutStep{
-			Replace: p.options.Replace, ToEnd: p.step.GetToEnd(), StateDigest: new(result.GetStateDigest()), After: result.GetPosition(), Entries: left,
+			Replace: p.options.Replace, ToEnd: p.step.GetToEnd(),
+			StateDigest: new(result.GetStateDigest()), After: result.GetPosition(), Entries: left,
 		}
 		p.bytes = 0
 		if !result.GetPartial() {
@@ -153,7 +159,8 @@ func (p *putter) flush(ctx context.Context) error {
 
 func (p *putter) checkSize(what string, message []byte) error {
 	if len(message) > messageBytesMax {
-		return invalid("%s of %s/%s has %d bytes; at most %d can be stored without a command", what, p.actor.Kind, p.actor.Key, len(message), messageBytesMax)
+		return invalid("%s of %s/%s has %d bytes; at most %d can be stored without a command",
+			what, p.actor.Kind, p.actor.Key, len(message), messageBytesMax)
 	}
 	return nil
 }

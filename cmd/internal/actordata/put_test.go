@@ -110,7 +110,9 @@ func TestPutMakesBucketsEqual(t *testing.T) {
 	testkit.Slow(t)
 	r, o := rand.New(rand.NewPCG(1, 2)), newActor()
 	// The sizes reach the limits of the client's steps and of the engine's turns.
-	for i, size := range []struct{ count, bytes int }{{0, 0}, {5, 0}, {6, 1}, {5000, 1}, {3, 1}, {30, 200_000}, {4, 1}, {9, 700_000}, {0, 0}} {
+	for i, size := range []struct{ count, bytes int }{
+		{0, 0}, {5, 0}, {6, 1}, {5000, 1}, {3, 1}, {30, 200_000}, {4, 1}, {9, 700_000}, {0, 0},
+	} {
 		entries := someEntries(r, size.count, size.bytes)
 		a, before, want := lobby(uint64(i/2), entries), maps.Clone(o.entries), Result{Outcome: Replaced, StateChanged: i%2 == 0}
 		if i == 0 {
@@ -129,7 +131,8 @@ func TestPutMakesBucketsEqual(t *testing.T) {
 		check := func(options Options, want Result, stored map[string]string) {
 			t.Helper()
 			if got, err := Put(t.Context(), o, a, sorted(entries), options); err != nil || got != want || !maps.Equal(o.entries, stored) {
-				t.Fatalf("round %d, %+v: got %+v, %v and %d entries, want %+v and %d", i, options, got, err, len(o.entries), want, len(stored))
+				t.Fatalf("round %d, %+v: got %+v, %v and %d entries, want %+v and %d",
+					i, options, got, err, len(o.entries), want, len(stored))
 			}
 		}
 		if i > 0 {
@@ -147,7 +150,8 @@ func TestInterruptedPutIsCompleted(t *testing.T) {
 	if _, err := Put(t.Context(), o, lobby(1, entries), sorted(entries), Options{}); err == nil || len(o.entries) != 4 {
 		t.Fatalf("got %v with %d entries", err, len(o.entries))
 	}
-	if got, err := Put(t.Context(), o, lobby(1, entries), sorted(entries), Options{}); err != nil || got.Outcome != Replaced || !maps.Equal(o.entries, entries) {
+	if got, err := Put(t.Context(), o, lobby(1, entries), sorted(entries), Options{}); err != nil ||
+		got.Outcome != Replaced || !maps.Equal(o.entries, entries) {
 		t.Fatalf("got %+v, %v", got, err)
 	}
 }
@@ -160,7 +164,8 @@ func TestPutNoticesCommandsBetweenSteps(t *testing.T) {
 		}
 		return nil
 	}
-	if _, err := Put(t.Context(), o, lobby(1, entries), sorted(entries), Options{Replace: true}); err == nil || !strings.Contains(err.Error(), "changed while") {
+	_, err := Put(t.Context(), o, lobby(1, entries), sorted(entries), Options{Replace: true})
+	if err == nil || !strings.Contains(err.Error(), "changed while") {
 		t.Fatalf("got %v", err)
 	}
 }
@@ -170,7 +175,8 @@ func TestPutKeepsBucketsIfAsked(t *testing.T) {
 	o.stored.Version, o.entries = 1, maps.Clone(entries)
 	a := lobby(1, nil)
 	a.KeepBuckets = true
-	if got, err := Put(t.Context(), o, a, nil, Options{Replace: true}); err != nil || got.Outcome != Replaced || !maps.Equal(o.entries, entries) {
+	got, err := Put(t.Context(), o, a, nil, Options{Replace: true})
+	if err != nil || got.Outcome != Replaced || !maps.Equal(o.entries, entries) {
 		t.Fatalf("got %+v, %v", got, err)
 	}
 }

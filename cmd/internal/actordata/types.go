@@ -58,7 +58,8 @@ func FetchTypes(ctx context.Context, nodes *nodeapi.Client, kind string, own *ac
 	case listErr != nil || !slices.ContainsFunc(served.Kinds, func(k apitypes.KindView) bool { return k.Kind == kind }):
 		return nil, err
 	case own == nil:
-		return nil, exit.Errorf(exit.Failed, "this program lacks the types of %s, and the node is too old to provide them; run this command with the cluster's program", kind)
+		return nil, exit.Errorf(exit.Failed, "this program lacks the types of %s, "+
+			"and the node is too old to provide them; run this command with the cluster's program", kind)
 	}
 	return TypesOf(own)
 }

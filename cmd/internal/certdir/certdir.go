@@ -41,10 +41,12 @@ func (d *Dir) authority() (*certs.Authority, error) {
 	authority, err := certs.Open(d.Path)
 	switch {
 	case errors.Is(err, fs.ErrNotExist) && exists(filepath.Join(d.Path, certs.CAFile)):
-		return nil, exit.Errorf(exit.Usage, "%s has %s but not %s, so it cannot issue certificates; run this command where the key is, or get the certificates from the CA that issued the others",
+		return nil, exit.Errorf(exit.Usage, "%s has %s but not %s, so it cannot issue certificates; "+
+			"run this command where the key is, or get the certificates from the CA that issued the others",
 			d.Path, certs.CAFile, certs.CAKeyFile)
 	case errors.Is(err, fs.ErrNotExist):
-		return nil, exit.Errorf(exit.Usage, "%s has no CA; create one with 'ringmaster certs init', or choose its directory with --certs-dir", d.Path)
+		return nil, exit.Errorf(exit.Usage,
+			"%s has no CA; create one with 'ringmaster certs init', or choose its directory with --certs-dir", d.Path)
 	case err != nil:
 		return nil, exit.Errorf(exit.Usage, "--certs-dir: %w", err)
 	}
@@ -67,7 +69,8 @@ func LoadError(err error, owner string) error {
 	case err == nil:
 		return nil
 	case errors.Is(err, fs.ErrNotExist):
-		return exit.Errorf(exit.Usage, "--certs-dir: %w; the directory needs ca.crt, %s.crt and %s.key; create them with 'ringmaster certs'", err, owner, owner)
+		return exit.Errorf(exit.Usage,
+			"--certs-dir: %w; the directory needs ca.crt, %s.crt and %s.key; create them with 'ringmaster certs'", err, owner, owner)
 	}
 	return exit.Errorf(exit.Usage, "--certs-dir: %w", err)
 }

@@ -34,7 +34,8 @@ func Files(path string) ([]string, error) {
 	var list []string
 	err := filepath.WalkDir(path, func(file string, entry fs.DirEntry, err error) error {
 		ending := strings.ToLower(filepath.Ext(file))
-		if err == nil && !entry.IsDir() && (file == path || slices.Contains([]string{".crt", ".pem", ".cer"}, ending) && !strings.HasPrefix(entry.Name(), ".")) {
+		if err == nil && !entry.IsDir() &&
+			(file == path || slices.Contains([]string{".crt", ".pem", ".cer"}, ending) && !strings.HasPrefix(entry.Name(), ".")) {
 			list = append(list, file)
 		}
 		return err
@@ -88,7 +89,9 @@ func pairProblem(file string, chain []*x509.Certificate) string {
 	for _, c := range chain[1:] {
 		between.AddCert(c)
 	}
-	if _, err := chain[0].Verify(x509.VerifyOptions{Roots: roots, Intermediates: between, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}}); err != nil {
+	if _, err := chain[0].Verify(x509.VerifyOptions{
+		Roots: roots, Intermediates: between, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny},
+	}); err != nil {
 		return fmt.Sprintf("not issued by a CA in %s: %v", filepath.Join(dir, certs.CAFile), err)
 	}
 	return ""

@@ -83,7 +83,8 @@ func checkNode(dir, name string, hosts []string) error {
 	leaf := config.Certificates[0].Leaf
 	for _, host := range append([]string{name}, hosts...) {
 		if host != "" && leaf.VerifyHostname(host) != nil {
-			return exit.Errorf(exit.Usage, "%s already has a certificate for %s, which is not valid for %s; for another node, run 'ringmaster certs node NAME ADDRESS'; "+
+			return exit.Errorf(exit.Usage, "%s already has a certificate for %s, "+
+				"which is not valid for %s; for another node, run 'ringmaster certs node NAME ADDRESS'; "+
 				"to replace this one, delete node.crt and node.key first", dir, leaf.Subject.CommonName, host)
 		}
 	}
@@ -179,8 +180,10 @@ func (d *Dir) AddClient(name string, roles []string) (string, error) {
 // checkNotRevoked refuses a name whose certificates no node would accept.
 func (d *Dir) checkNotRevoked(name string) error {
 	file := filepath.Join(d.Path, AccessFile)
-	if f, err := access.ReadFile(file); err == nil && slices.ContainsFunc(f.Certificates, func(c access.CertificateRule) bool { return c.Revoked && c.Name == name }) {
-		return exit.Errorf(exit.Usage, "the name %s is revoked; choose another one, or remove its entry from %s and increase the revision", name, file)
+	if f, err := access.ReadFile(file); err == nil &&
+		slices.ContainsFunc(f.Certificates, func(c access.CertificateRule) bool { return c.Revoked && c.Name == name }) {
+		return exit.Errorf(exit.Usage, "the name %s is revoked; choose another one, or remove its entry from %s and increase the revision",
+			name, file)
 	}
 	return nil
 }
@@ -188,7 +191,8 @@ func (d *Dir) checkNotRevoked(name string) error {
 // writeOwner writes a new directory for a node or client.
 func writeOwner(dir, owner string, authority *certs.Authority, pair *certs.Pair) error {
 	if exists(filepath.Join(dir, owner+".crt")) {
-		return exit.Errorf(exit.Usage, "%s exists; to replace its certificate, run 'ringmaster certs renew', or delete the directory first", dir)
+		return exit.Errorf(exit.Usage, "%s exists; to replace its certificate, run 'ringmaster certs renew', or delete the directory first",
+			dir)
 	}
 	if err := certs.WriteFile(filepath.Join(dir, certs.CAFile), authority.Roots()); err != nil {
 		return err

@@ -39,7 +39,8 @@ func (d *Dir) Renew(ca bool) (renewed []Pair, rotating bool, err error) {
 	if ca {
 		authority, err = certs.Rotate(d.Path, certs.Options{})
 		if errors.Is(err, certs.ErrRotating) {
-			return nil, false, exit.Errorf(exit.Usage, "%w; renew certificates with 'ringmaster certs renew', or remove the previous CA with 'ringmaster certs renew --finish-ca'", err)
+			return nil, false, exit.Errorf(exit.Usage, "%w; renew certificates with 'ringmaster certs renew', "+
+				"or remove the previous CA with 'ringmaster certs renew --finish-ca'", err)
 		}
 		if err != nil {
 			return nil, false, err
@@ -58,7 +59,8 @@ func (d *Dir) Renew(ca bool) (renewed []Pair, rotating bool, err error) {
 		if err != nil {
 			return nil, false, err
 		}
-		if err := errors.Join(certs.WriteFile(filepath.Join(pair.Dir, certs.CAFile), authority.Roots()), next.Write(pair.Dir, pair.owner)); err != nil {
+		if err := errors.Join(certs.WriteFile(filepath.Join(pair.Dir, certs.CAFile), authority.Roots()),
+			next.Write(pair.Dir, pair.owner)); err != nil {
 			return nil, false, err
 		}
 	}
@@ -83,7 +85,8 @@ func (d *Dir) FinishCA(confirm func(issuer string) error) (string, error) {
 			return "", exit.Errorf(exit.Usage, "%w", err)
 		}
 		if leaf := c.Certificates[0].Leaf; leaf.Issuer.String() != issuer {
-			return "", exit.Errorf(exit.Usage, "%s was issued by the previous CA %s; run 'ringmaster certs renew%s' first", pair.File(), leaf.Issuer, d.Flag())
+			return "", exit.Errorf(exit.Usage, "%s was issued by the previous CA %s; run 'ringmaster certs renew%s' first",
+				pair.File(), leaf.Issuer, d.Flag())
 		}
 	}
 	if err := confirm(issuer); err != nil {

@@ -14,7 +14,8 @@ func RemoteFlags(c *cobra.Command, r *nodeapi.Remote, timeout time.Duration, wha
 	r.Addrs = []string{cluster.DefaultListen}
 	c.Flags().Var(AddressesFlag(&r.Addrs, &r.HTTPS), "addr", "node addresses, tried in order")
 	c.Flags().StringVar(&r.CertsDir, "certs-dir", "", "directory with ca.crt, client.crt and client.key, for TLS")
-	c.Flags().StringVar(&r.TokenFile, "token-file", "", "file with an access token; the variable RINGMASTER_TOKEN can have the token itself")
+	c.Flags().StringVar(&r.TokenFile,
+		"token-file", "", "file with an access token; the variable RINGMASTER_TOKEN can have the token itself")
 	c.Flags().DurationVar(&r.Timeout, "timeout", timeout, what)
 }
 

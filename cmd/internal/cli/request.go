@@ -64,7 +64,8 @@ func checkTyped(request string) error {
 	if err == nil || strings.TrimSpace(request) == "" {
 		return nil
 	}
-	return exit.Errorf(exit.Usage, "the request is not JSON: %w\n  got: %s\n  use: %s\n  or put it into a file and use @FILE", err, request, quotedJSON)
+	return exit.Errorf(exit.Usage, "the request is not JSON: %w\n  got: %s\n  use: %s\n  or put it into a file and use @FILE",
+		err, request, quotedJSON)
 }
 
 // quotedJSON shows how to quote a request on this system.

@@ -90,7 +90,9 @@ func (v *View) Run(ctx context.Context, env *Env, look func(context.Context, *no
 }
 
 // refresh prints the view once more. It prints errors instead of returning them.
-func (v *View) refresh(ctx context.Context, env *Env, c *nodeapi.Client, look func(context.Context, *nodeapi.Client) (*Result, error)) error {
+func (v *View) refresh(
+	ctx context.Context, env *Env, c *nodeapi.Client, look func(context.Context, *nodeapi.Client) (*Result, error),
+) error {
 	s, err := look(ctx, c)
 	if ctx.Err() != nil {
 		return nil
@@ -105,7 +107,10 @@ func (v *View) refresh(ctx context.Context, env *Env, c *nodeapi.Client, look fu
 			env.Say("%v", err)
 			return nil
 		}
-		s = &Result{Value: map[string]string{"error": err.Error()}, Text: func(p *term.Page) { p.Linef("%v", err) }, Names: func() []string { return nil }}
+		s = &Result{
+			Value: map[string]string{"error": err.Error()},
+			Text:  func(p *term.Page) { p.Linef("%v", err) }, Names: func() []string { return nil },
+		}
 	}
 	out, err := env.Render(format, s.Value, s.Text, s.Names)
 	if err != nil {

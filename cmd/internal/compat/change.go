@@ -68,15 +68,18 @@ func fieldChange(c schema.FieldChange, old, now protoreflect.MessageDescriptor) 
 			break
 		}
 		out.class, out.reserved = removed, now.ReservedRanges().Has(was.Number())
-		out.text, out.advice = name+" is removed, so the program no longer reads its values.", reserveAdvice(out.reserved, int(was.Number()))
+		out.text, out.advice = name+" is removed, so the program no longer reads its values.", reserveAdvice(out.reserved,
+			int(was.Number()))
 	case schema.Retyped:
-		out.text = fmt.Sprintf("%s changes from %s to %s, which cannot read all its values.", name, schema.TypeText(was), schema.TypeText(f))
+		out.text = fmt.Sprintf("%s changes from %s to %s, which cannot read all its values.",
+			name, schema.TypeText(was), schema.TypeText(f))
 		out.advice = keepType
 	case schema.Renamed:
 		out.class, out.text = renamed, fmt.Sprintf("%s is now called %s, and keeps its values.", name, f.Name())
 		out.advice = "JSON clients and imported files must use the new name. If it is a different field, give it a new number."
 	case schema.ReservedReused:
-		out.text, out.advice = fmt.Sprintf("%s takes the reserved number %d, and with it the values of an earlier field.", name, f.Number()), newNumber
+		out.text, out.advice = fmt.Sprintf("%s takes the reserved number %d, and with it the values of an earlier field.",
+			name, f.Number()), newNumber
 	case schema.MadeRequired:
 		out.text, out.advice = name+" becomes required, so messages without it are invalid.", "Keep it optional."
 	case schema.DefaultChanged:
@@ -111,7 +114,8 @@ func valueChange(c schema.ValueChange, now protoreflect.EnumDescriptor) *change 
 		out.advice = "JSON clients and imported files must use the new name. If it is a different value, give it a new number."
 	default:
 		out.class, out.reserved = removed, now.ReservedRanges().Has(was.Number())
-		out.text, out.advice = out.subject+" is removed, so the program reads it as an unknown value.", reserveAdvice(out.reserved, int(was.Number()))
+		out.text, out.advice = out.subject+" is removed, so the program reads it as an unknown value.", reserveAdvice(out.reserved,
+			int(was.Number()))
 	}
 	return out
 }

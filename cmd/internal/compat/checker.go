@@ -70,7 +70,9 @@ const (
 	places
 )
 
-var placeNouns = [places]string{"state", "bucket value", "timer", "task", "undelivered send", "undelivered event", "run input", "step", "queued signal", "run result"}
+var placeNouns = [places]string{
+	"state", "bucket value", "timer", "task", "undelivered send", "undelivered event", "run input", "step", "queued signal", "run result",
+}
 
 // tally counts the stored messages that a change affects.
 type tally struct {

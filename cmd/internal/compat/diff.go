@@ -75,7 +75,8 @@ func (r *differ) message(old, now protoreflect.MessageDescriptor) *diff {
 	for _, c := range changes {
 		switch described := fieldChange(c, old, now); {
 		case c.Type == schema.Removed && now.Fields().ByName(c.Old.Name()) != nil: // it is renumbered
-		case c.Type == schema.Renamed && (now.Fields().ByName(c.Old.Name()) != nil || !slices.Contains(kept, schema.KeptField{Old: c.Old, New: c.New})):
+		case c.Type == schema.Renamed &&
+			(now.Fields().ByName(c.Old.Name()) != nil || !slices.Contains(kept, schema.KeptField{Old: c.Old, New: c.New})):
 		case c.Type == schema.MadeRequired || c.Type == schema.DefaultChanged:
 			d.own, d.implied = append(d.own, described), append(d.implied, impliedChange{c.New.Number(), described})
 		case c.Old == nil:

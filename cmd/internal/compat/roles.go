@@ -131,10 +131,14 @@ func lostBucket(name string, old, now *messages.KindDescription) scanner {
 			successors = append(successors, other)
 		}
 	}
-	c := &change{class: orphaned, subject: name, text: fmt.Sprintf("The program does not declare the bucket %q, so its entries were not checked and may go unread.", name)}
+	c := &change{
+		class: orphaned, subject: name,
+		text: fmt.Sprintf("The program does not declare the bucket %q, so its entries were not checked and may go unread.", name),
+	}
 	if len(successors) > 0 {
 		c.class, c.advice = incompatible, "Keep the name in actors.NewBucket. Entries are stored under it."
-		c.text = fmt.Sprintf("The program declares the bucket %q instead of %q, so it does not find the entries.", slices.Min(successors), name)
+		c.text = fmt.Sprintf("The program declares the bucket %q instead of %q, so it does not find the entries.",
+			slices.Min(successors), name)
 	}
 	return everywhere{c}
 }

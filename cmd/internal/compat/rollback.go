@@ -57,7 +57,9 @@ type RollbackInput struct {
 
 // DecideRollback returns the verdict. If the cluster ran several programs, it holds for a return to any of them.
 func DecideRollback(in RollbackInput) RollbackVerdict {
-	d := &decision{RollbackInput: in, RollbackVerdict: RollbackVerdict{Possible: RollbackYes, Reasons: []RollbackItem{}, Conditions: []RollbackItem{}}}
+	d := &decision{
+		RollbackInput: in, RollbackVerdict: RollbackVerdict{Possible: RollbackYes, Reasons: []RollbackItem{}, Conditions: []RollbackItem{}},
+	}
 	for _, old := range in.Old {
 		for _, now := range in.New.GetKinds() {
 			d.kind(old.Kind(now.GetName()), now)
@@ -65,7 +67,11 @@ func DecideRollback(in RollbackInput) RollbackVerdict {
 		d.misreads(old)
 	}
 	for _, kind := range in.Changed {
-		add(&d.Reasons, RollbackItem{Kind: kind, Text: fmt.Sprintf("The function of %s changes without a version, so the old program parks the runs that have taken its new steps.", kind)})
+		add(&d.Reasons, RollbackItem{
+			Kind: kind, Text: fmt.Sprintf(
+				"The function of %s changes without a version, so the old program parks the runs that have taken its new steps.", kind,
+			),
+		})
 	}
 	if !in.Complete {
 		d.Possible = RollbackUnknown
@@ -115,12 +121,14 @@ func (d *decision) kind(old, now *messages.KindDescription) {
 	if w := now.GetWorkflow(); w != nil {
 		signals := slices.DeleteFunc(commands, func(name string) bool { return !slices.Contains(w.GetSignals(), name) })
 		if len(signals)+len(tasks) > 0 {
-			d.condition(name, "No open run of %s may have a step for %s. The old program would park it.", name, english.List(slices.Concat(tasks, signals), namesShown))
+			d.condition(name, "No open run of %s may have a step for %s. The old program would park it.",
+				name, english.List(slices.Concat(tasks, signals), namesShown))
 		}
 		return
 	}
 	if len(commands) > 0 {
-		d.condition(name, "No timer, send or task result may be pending for %s of %s. It would wait as failing work.", named("command", commands), name)
+		d.condition(name, "No timer, send or task result may be pending for %s of %s. It would wait as failing work.",
+			named("command", commands), name)
 	}
 	if len(tasks) > 0 {
 		d.condition(name, "No actor of %s may still be running %s. It would wait as failing work.", name, named("task", tasks))
@@ -136,7 +144,8 @@ func (d *decision) unusedKinds() {
 	case len(names) == 1:
 		d.condition(names[0], "The new kind %s must be unused. Its calls would fail, and its timers, tasks and sends would wait.", names[0])
 	case len(names) > 1:
-		d.condition("", "The new kinds %s must be unused. Their calls would fail, and their timers, tasks and sends would wait.", english.List(names, len(names)))
+		d.condition("", "The new kinds %s must be unused. Their calls would fail, and their timers, tasks and sends would wait.",
+			english.List(names, len(names)))
 	}
 }
 
@@ -147,14 +156,16 @@ func (d *decision) version(now *messages.KindDescription, old uint64) (raised bo
 		return false
 	}
 	add(&d.Reasons, RollbackItem{Kind: name, Actors: d.Upgrades[name], Text: fmt.Sprintf(
-		"The kind %s goes from version %d to %d, and the old program refuses every actor that version %[3]d has written: new ones, and up to %s of the backup.",
+		"The kind %s goes from version %d to %d, and the old program refuses every actor that version %[3]d has written: "+
+			"new ones, and up to %s of the backup.",
 		name, old, now.GetVersion(), english.Count(d.Upgrades[name], "actor"))})
 	return true
 }
 
 func (d *decision) workflowVersion(now *messages.KindDescription, lacks string) {
 	add(&d.Reasons, RollbackItem{Kind: now.GetName(), Text: fmt.Sprintf(
-		"New runs and rounds of %s get version %d, which the old program %s, so it parks them. To avoid that, first deploy a release that only adds KeepVersion(%[2]d, ...).",
+		"New runs and rounds of %s get version %d, which the old program %s, so it parks them. "+
+			"To avoid that, first deploy a release that only adds KeepVersion(%[2]d, ...).",
 		now.GetName(), now.GetWorkflow().GetVersion(), lacks)})
 }
 
@@ -190,10 +201,13 @@ func (d *decision) misreads(old *schema.Program) {
 			}
 		}
 		if len(always) > 0 {
-			add(&d.Reasons, RollbackItem{Kind: name, Text: fmt.Sprintf("The old program misreads what %s stores in %s.", name, english.List(always, namesShown))})
+			add(&d.Reasons, RollbackItem{
+				Kind: name, Text: fmt.Sprintf("The old program misreads what %s stores in %s.", name, english.List(always, namesShown)),
+			})
 		}
 		if len(sometimes) > 0 {
-			d.condition(name, "The data of %s must not have values that the old program lacks: see %s.", name, english.List(sometimes, namesShown))
+			d.condition(name, "The data of %s must not have values that the old program lacks: see %s.",
+				name, english.List(sometimes, namesShown))
 		}
 	}
 }

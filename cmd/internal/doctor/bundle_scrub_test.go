@@ -10,7 +10,9 @@ import (
 )
 
 func TestScrubActors(t *testing.T) {
-	got := []apitypes.FailingActor{{Actor: "room/alice", Reason: "Post panicked: secret panicked"}, {Actor: "room/bob", Reason: "Post timed out"}}
+	got := []apitypes.FailingActor{
+		{Actor: "room/alice", Reason: "Post panicked: secret panicked"}, {Actor: "room/bob", Reason: "Post timed out"},
+	}
 	scrubActors(got)
 	want := []apitypes.FailingActor{{Actor: "room/(removed)", Reason: "Post panicked"}, {Actor: "room/(removed)", Reason: "Post timed out"}}
 	if diff := cmp.Diff(want, got); diff != "" {
@@ -20,9 +22,18 @@ func TestScrubActors(t *testing.T) {
 
 func TestScrubLog(t *testing.T) {
 	for _, test := range []struct{ name, line, want string }{
-		{"engine", `time=1 level=WARN msg="link is down" node=n1 cause="no \"route\""`, `time=1 level=WARN msg="link is down" node=n1 cause="no \"route\""`},
-		{"actor", `time=1 level=ERROR msg="handler panicked" node=n1 actor=a/alice method=Add panic="secret = 1" error=secret`, `time=1 level=ERROR msg="handler panicked" node=n1 actor=(removed) method=Add panic=(removed) error=(removed)`},
-		{"JSON", `{"time":"1","level":"INFO","msg":"x","node":"n1","text":"secret"}`, `{"level":"INFO","msg":"x","node":"n1","text":"(removed)","time":"1"}`},
+		{
+			"engine", `time=1 level=WARN msg="link is down" node=n1 cause="no \"route\""`,
+			`time=1 level=WARN msg="link is down" node=n1 cause="no \"route\""`,
+		},
+		{
+			"actor", `time=1 level=ERROR msg="handler panicked" node=n1 actor=a/alice method=Add panic="secret = 1" error=secret`,
+			`time=1 level=ERROR msg="handler panicked" node=n1 actor=(removed) method=Add panic=(removed) error=(removed)`,
+		},
+		{
+			"JSON", `{"time":"1","level":"INFO","msg":"x","node":"n1","text":"secret"}`,
+			`{"level":"INFO","msg":"x","node":"n1","text":"(removed)","time":"1"}`,
+		},
 		{"other program", `secret`, "(1 line from other sources left out)"},
 		{"other text before attributes", `secret time=1 level=INFO msg=x node=n1`, "(1 line from other sources left out)"},
 		{"other logger", `time=1 level=INFO msg=secret`, "(1 line from other sources left out)"},

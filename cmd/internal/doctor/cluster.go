@@ -122,7 +122,8 @@ func (d *doctor) checkPorts(ctx context.Context, port string, of func(*apitypes.
 		switch address := of(m); {
 		case address == "":
 		case nodeapi.IsLoopback(address) && !nodeapi.IsLoopback(d.Client.Remote.Addrs[0]):
-			findings = append(findings, failure("restart "+m.Name+" with --advertise HOST", "%s advertises %s, which no other machine can reach", m.Name, address))
+			findings = append(findings,
+				failure("restart "+m.Name+" with --advertise HOST", "%s advertises %s, which no other machine can reach", m.Name, address))
 		default:
 			addresses = append(addresses, address)
 		}
@@ -130,7 +131,8 @@ func (d *doctor) checkPorts(ctx context.Context, port string, of func(*apitypes.
 	results := dialAll(ctx, addresses)
 	for _, m := range d.Members() {
 		if err := results[of(m)]; err != nil {
-			findings = append(findings, failure(fmt.Sprintf("start %s, or open its %s in firewalls", m.Name, port), "%s (%s): %v", m.Name, of(m), err))
+			findings = append(findings,
+				failure(fmt.Sprintf("start %s, or open its %s in firewalls", m.Name, port), "%s (%s): %v", m.Name, of(m), err))
 		}
 	}
 	if len(findings) > 0 {
@@ -186,7 +188,8 @@ func (d *doctor) checkClocks(context.Context) Finding {
 	var findings []Finding
 	for _, m := range d.Members() {
 		if text := m.ClockText(); text != "" {
-			findings = append(findings, warning("run an NTP service such as chrony or systemd-timesyncd there", "%s: %s of the others", m.Name, text))
+			findings = append(findings,
+				warning("run an NTP service such as chrony or systemd-timesyncd there", "%s: %s of the others", m.Name, text))
 		}
 	}
 	if len(findings) > 0 {
@@ -344,9 +347,11 @@ func (d *doctor) checkEngine(context.Context) Finding {
 		for _, e := range s.Supervised {
 			switch {
 			case e.State == "gave up" || e.State == "quarantined":
-				findings = append(findings, failure("see the cause in that node's log, then restart the node", "%s: %s stopped after failures: %s", s.Name, e.Name, e.Reason))
+				findings = append(findings, failure("see the cause in that node's log, then restart the node",
+					"%s: %s stopped after failures: %s", s.Name, e.Name, e.Reason))
 			case time.Since(e.At) < recentFailure:
-				findings = append(findings, warning("see the cause in that node's log", "%s: %s failed %s ago and was restarted: %s", s.Name, e.Name, term.Ago(e.At), e.Reason))
+				findings = append(findings, warning("see the cause in that node's log",
+					"%s: %s failed %s ago and was restarted: %s", s.Name, e.Name, term.Ago(e.At), e.Reason))
 			}
 		}
 	}
@@ -359,7 +364,8 @@ func (d *doctor) checkEngine(context.Context) Finding {
 func (d *doctor) checkActors(context.Context) Finding {
 	var findings []Finding
 	for i := range d.Status.Troubled {
-		findings = append(findings, warning("see the stack in the log of the actor's master", "%s", term.FailingActor(&d.Status.Troubled[i])))
+		findings = append(findings,
+			warning("see the stack in the log of the actor's master", "%s", term.FailingActor(&d.Status.Troubled[i])))
 	}
 	if len(findings) > 0 {
 		return worst(findings)

@@ -50,7 +50,8 @@ func (d *doctor) checkOpenFiles(context.Context) Finding {
 	case err != nil:
 		return skipped("%v", err)
 	case limit < openFilesMin:
-		return warning("raise the limit: LimitNOFILE=65536 in a systemd unit, or ulimit -n 65536", "programs started from here can open %d files and connections; a busy node needs %d", limit, openFilesMin)
+		return warning("raise the limit: LimitNOFILE=65536 in a systemd unit, or ulimit -n 65536",
+			"programs started from here can open %d files and connections; a busy node needs %d", limit, openFilesMin)
 	}
 	return passed("programs started from here can open %d files and connections", limit)
 }
@@ -65,7 +66,8 @@ func (d *doctor) checkMemory(context.Context) Finding {
 	case plan.Available == 0:
 		return skipped("%v", machine.ErrUnsupported)
 	case plan.Budget > plan.Available:
-		return warning("add memory, or lower --memory; its minimum is "+memory.Format(memory.Min), "a node's budget is %s, but only %s are available", budget, available)
+		return warning("add memory, or lower --memory; its minimum is "+memory.Format(memory.Min),
+			"a node's budget is %s, but only %s are available", budget, available)
 	}
 	return passed("a node's budget is %s of %s; %d processors", budget, available, runtime.GOMAXPROCS(0))
 }

@@ -158,9 +158,11 @@ func (d *doctor) checkFileSystem(context.Context) Finding {
 	case "tmpfs", "ramfs":
 		return warning("use a directory on a disk", "%s is in memory (%s): a reboot deletes the data", d.Node.Dir, disk.Type)
 	case "overlay":
-		return warning("mount a volume for the data", "%s belongs to the container's own file system: the data is deleted with the container", d.Node.Dir)
+		return warning("mount a volume for the data",
+			"%s belongs to the container's own file system: the data is deleted with the container", d.Node.Dir)
 	case "nfs", "cifs", "smb2", "fuse", "9p":
-		return warning("use a local disk or a block device", "%s is on %s; writes depend on that server, and some do not survive its failure", d.Node.Dir, disk.Type)
+		return warning("use a local disk or a block device",
+			"%s is on %s; writes depend on that server, and some do not survive its failure", d.Node.Dir, disk.Type)
 	}
 	return passed("%s", disk.Type)
 }
@@ -224,10 +226,12 @@ func (d *doctor) checkCertificates(context.Context) Finding {
 	}
 	findings := []Finding{expiryFinding("the node's certificate", leaf)}
 	if d.Node.Name != "" && leaf.VerifyHostname(d.Node.Name) != nil && leaf.Subject.CommonName != d.Node.Name {
-		findings = append(findings, failure("create a certificate for the node's name", "the certificate is not valid for the node's name %s", d.Node.Name))
+		findings = append(findings,
+			failure("create a certificate for the node's name", "the certificate is not valid for the node's name %s", d.Node.Name))
 	}
 	if d.Node.Advertise != "" && leaf.VerifyHostname(d.Node.Advertise) != nil {
-		findings = append(findings, warning("create a certificate that includes the address", "the certificate is not valid for --advertise %s: clients reject it", d.Node.Advertise))
+		findings = append(findings, warning("create a certificate that includes the address",
+			"the certificate is not valid for --advertise %s: clients reject it", d.Node.Advertise))
 	}
 	return worst(findings)
 }
@@ -239,7 +243,8 @@ func expiryFinding(what string, cert *x509.Certificate) Finding {
 	case left < 0:
 		return failure("renew it", "%s expired on %s", what, day)
 	case time.Until(cert.NotBefore) > 0:
-		return failure("correct this machine's clock, or create a new certificate", "%s is valid only from %s", what, cert.NotBefore.Format(time.RFC3339))
+		return failure("correct this machine's clock, or create a new certificate",
+			"%s is valid only from %s", what, cert.NotBefore.Format(time.RFC3339))
 	case time.Now().After(certs.WarningTime(cert)):
 		return warning("renew it", "%s expires in %s, on %s", what, apitypes.FormatDuration(left), day)
 	}
@@ -301,7 +306,8 @@ func (d *doctor) checkTokens(context.Context) Finding {
 		switch left := time.Until(t.Expires.Time); {
 		case t.Expires.IsZero(), t.Revoked:
 		case left < 0:
-			findings = append(findings, warning("create a new token, or remove it from the file", "token %s expired on %s", t.Name, t.Expires.Format(time.DateOnly)))
+			findings = append(findings, warning("create a new token, or remove it from the file",
+				"token %s expired on %s", t.Name, t.Expires.Format(time.DateOnly)))
 		case left < tokenExpirySoon:
 			findings = append(findings, warning("create a new token", "token %s expires in %s", t.Name, apitypes.FormatDuration(left)))
 		}
@@ -333,7 +339,8 @@ func (d *doctor) checkAdvertised(ctx context.Context) Finding {
 			}
 		}
 	}
-	return warning("check that the address leads to this machine", "%s is not an address of this machine; that works only behind a proxy or NAT", host)
+	return warning("check that the address leads to this machine",
+		"%s is not an address of this machine; that works only behind a proxy or NAT", host)
 }
 
 // checkJoin connects to the --join addresses.
@@ -345,7 +352,8 @@ func (d *doctor) checkJoin(ctx context.Context) Finding {
 	var closed []Finding
 	for _, address := range d.Node.Join {
 		if err := results[address]; err != nil {
-			closed = append(closed, warning("start the other nodes; if they run, open their gossip port (TCP and UDP) in firewalls", "%s: %v", address, err))
+			closed = append(closed,
+				warning("start the other nodes; if they run, open their gossip port (TCP and UDP) in firewalls", "%s: %v", address, err))
 		}
 	}
 	if len(closed) > 0 {

@@ -139,7 +139,8 @@ func (e *exported) readEntries(row *importer.Row, want int, lines *spool) error 
 		isEntry := l.parsed.Entry != nil && a.Kind == row.Actor.Kind && a.Key == row.Actor.Key
 		if err != nil || !isEntry && (l.Problem == "" || count >= want) {
 			if count != want && row.Problem == "" {
-				row.Problem = fmt.Sprintf(`the actor has "entries":%d, but the number of its entry lines is %d; is the file complete?`, want, count)
+				row.Problem = fmt.Sprintf(`the actor has "entries":%d, but the number of its entry lines is %d; is the file complete?`,
+					want, count)
 			}
 			e.ahead, e.aheadErr, row.Digest = &l, err, uint64(digest)
 			return nil

@@ -145,21 +145,24 @@ func (r *reporter) end(j *importer.Journal, flags []string, unknown []importer.F
 	case errors.Is(err, importer.ErrChanged):
 		return r.changed(j)
 	case errors.Is(err, importer.ErrClaimed):
-		return exit.Errorf(exit.Usage, "another import has recently sent the same first rows to this cluster, or is still running; nothing was sent\n"+
-			"  To continue it, use its journal (--journal). To import all rows once more, add --again.")
+		return exit.Errorf(exit.Usage,
+			"another import has recently sent the same first rows to this cluster, or is still running; nothing was sent\n"+
+				"  To continue it, use its journal (--journal). To import all rows once more, add --again.")
 	case err != nil && p.Seen == 0:
 		return err
 	}
 	s := r.summarize(j, err == nil, unknown)
 	s.forgotten = errors.Is(err, importer.ErrInDoubt)
-	if printErr := r.env.Print(&r.o.out, s, func(page *term.Page) { r.text(page, s) }, func() []string { return []string{r.in.name} }); printErr != nil {
+	printErr := r.env.Print(&r.o.out, s, func(page *term.Page) { r.text(page, s) }, func() []string { return []string{r.in.name} })
+	if printErr != nil {
 		return errors.Join(err, printErr)
 	}
 	switch {
 	case s.forgotten:
-		return exit.Errorf(exit.Deadline, "the cluster no longer knows the outcome of %s; look at the actors, then run the command again with\n"+
-			"  --in-doubt skip   to write such rows to the file of bad rows, or\n"+
-			"  --in-doubt retry  to send them again, which may apply them twice", quantity(int64(len(unknown)), "row"))
+		return exit.Errorf(exit.Deadline,
+			"the cluster no longer knows the outcome of %s; look at the actors, then run the command again with\n"+
+				"  --in-doubt skip   to write such rows to the file of bad rows, or\n"+
+				"  --in-doubt retry  to send them again, which may apply them twice", quantity(int64(len(unknown)), "row"))
 	case err != nil || s.Bad == 0:
 		return err
 	case r.o.dryRun:

@@ -182,7 +182,8 @@ func continues(s *importer.JournalState, again bool) bool {
 func openJournal(dir, target, clusterID string, again bool) (*importer.Journal, error) {
 	j, err := importer.OpenJournal(dir, target, clusterID)
 	if errors.Is(err, files.ErrLocked) {
-		return nil, exit.Errorf(exit.Usage, "another import is using the journal in %s; wait for it, or give an import of other rows its own --journal", dir)
+		return nil, exit.Errorf(exit.Usage,
+			"another import is using the journal in %s; wait for it, or give an import of other rows its own --journal", dir)
 	} else if _, ofFile := errors.AsType[*fs.PathError](err); ofFile {
 		return nil, exit.Errorf(exit.Usage, "cannot keep a journal: %w; name a writable directory with --journal", err)
 	} else if err != nil {

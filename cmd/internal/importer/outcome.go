@@ -81,25 +81,26 @@ func ageOf(request JournalRequest, now time.Time) time.Duration {
 func askOutcome(c Cluster, request JournalRequest, age time.Duration, done func(result)) {
 	id := &messages.RequestID{Client: request.Session.ID, Sequence: request.Sequence, LowWater: request.LowWater}
 	ask := &messages.Question_Outcome{Outcome: &messages.AskOutcome{Request: id, AgeMs: uint64(age.Milliseconds())}}
-	c.Go(&messages.Call{Partition: request.Partition, Query: true, Question: &messages.Question{Question: ask}}, func(reply *messages.Reply) {
-		outcome := &messages.OutcomeOf{}
-		err := actors.FromReply(reply)
-		if err == nil {
-			err = proto.Unmarshal(reply.GetPayload(), outcome)
-		}
-		switch state := outcome.GetState(); {
-		case err != nil:
-			done(result{fate: unknown, err: err})
-		case state == messages.OutcomeState_OUTCOME_STATE_COMMITTED:
-			done(result{fate: applied, text: Applied, reply: outcome.GetReply()})
-		case state == messages.OutcomeState_OUTCOME_STATE_REJECTED:
-			done(rejected(outcome.GetRejection()))
-		case state == messages.OutcomeState_OUTCOME_STATE_FENCED:
-			done(result{fate: fenced})
-		default:
-			done(result{fate: forgotten, err: ErrInDoubt})
-		}
-	})
+	c.Go(&messages.Call{Partition: request.Partition, Query: true, Question: &messages.Question{Question: ask}},
+		func(reply *messages.Reply) {
+			outcome := &messages.OutcomeOf{}
+			err := actors.FromReply(reply)
+			if err == nil {
+				err = proto.Unmarshal(reply.GetPayload(), outcome)
+			}
+			switch state := outcome.GetState(); {
+			case err != nil:
+				done(result{fate: unknown, err: err})
+			case state == messages.OutcomeState_OUTCOME_STATE_COMMITTED:
+				done(result{fate: applied, text: Applied, reply: outcome.GetReply()})
+			case state == messages.OutcomeState_OUTCOME_STATE_REJECTED:
+				done(rejected(outcome.GetRejection()))
+			case state == messages.OutcomeState_OUTCOME_STATE_FENCED:
+				done(result{fate: fenced})
+			default:
+				done(result{fate: forgotten, err: ErrInDoubt})
+			}
+		})
 }
 
 // askOutcomes resolves requests concurrently. The results have the order of the requests.

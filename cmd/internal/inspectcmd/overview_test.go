@@ -16,7 +16,8 @@ func threeNodes() map[string]*apitypes.Status {
 	for _, name := range []string{"n1", "n2", "n3"} {
 		s := &apitypes.Status{Name: name, NodeID: "id-" + name, Epoch: 3, PartitionCount: 2, ReplicationFactor: 3, Ready: true}
 		for _, other := range []string{"n1", "n2", "n3"} {
-			s.Members = append(s.Members, apitypes.MemberStatus{Name: other, NodeID: "id-" + other, State: "alive", Linked: true, APIAddress: other + ":7420"})
+			s.Members = append(s.Members,
+				apitypes.MemberStatus{Name: other, NodeID: "id-" + other, State: "alive", Linked: true, APIAddress: other + ":7420"})
 		}
 		for id, master := range []string{"n1", "n2", "n3"} {
 			role := apitypes.RoleSlave
@@ -93,7 +94,9 @@ func TestVerdict(t *testing.T) {
 	stopped["id-n3"].Partitions[1].Role = apitypes.RoleStopped
 
 	failing := threeNodes()
-	failing["id-n1"].Partitions[1].Troubled = []apitypes.FailingActor{{Actor: "bank/a", Reason: "Add panicked: no", Panics: 4, Quarantined: 1, AgoMillis: 2000}}
+	failing["id-n1"].Partitions[1].Troubled = []apitypes.FailingActor{
+		{Actor: "bank/a", Reason: "Add panicked: no", Panics: 4, Quarantined: 1, AgoMillis: 2000},
+	}
 
 	for name, test := range map[string]struct {
 		views       map[string]*apitypes.Status
@@ -119,8 +122,10 @@ func TestVerdict(t *testing.T) {
 		"replica stopped": {stopped, "DEGRADED", 3, 2, 1, 0, "1 have 3 replicas"},
 	} {
 		o := look(test.views)
-		if o.Word != test.verdict || o.NodesUp != test.up || o.WithMaster != test.withMaster || o.FullyReplicated != test.fullyCopied || o.CanLose != test.canLose {
-			t.Errorf("%s: got %s, %d up, %d with master, %d copied, can lose %d; want %+v", name, o.Word, o.NodesUp, o.WithMaster, o.FullyReplicated, o.CanLose, test)
+		if o.Word != test.verdict || o.NodesUp != test.up || o.WithMaster != test.withMaster ||
+			o.FullyReplicated != test.fullyCopied || o.CanLose != test.canLose {
+			t.Errorf("%s: got %s, %d up, %d with master, %d copied, can lose %d; want %+v",
+				name, o.Word, o.NodesUp, o.WithMaster, o.FullyReplicated, o.CanLose, test)
 		}
 		p := new(term.Terminal).Page()
 		o.text(p)
@@ -150,7 +155,8 @@ func TestHealthReportOverridesNodes(t *testing.T) {
 	cut := withHealth(func(v *apitypes.Status, h *apitypes.HealthStatus) {
 		h.Members[1].Silent, h.CanLose = true, 0
 		for id := range 3 {
-			h.Partitions = append(h.Partitions, apitypes.PartitionHealth{ID: uint64(id), Master: "n1", Current: 2, Wanted: 3, Lacking: []string{"n2"}})
+			h.Partitions = append(h.Partitions,
+				apitypes.PartitionHealth{ID: uint64(id), Master: "n1", Current: 2, Wanted: 3, Lacking: []string{"n2"}})
 		}
 		v.Members[1].Linked = v.Name == "n2"
 	})
@@ -158,7 +164,8 @@ func TestHealthReportOverridesNodes(t *testing.T) {
 		h.CanLose, h.Members[1].Unreachable, h.Members[2].Unreachable = 0, []string{"n3"}, []string{"n2"}
 	})
 	oneWay := withHealth(func(_ *apitypes.Status, h *apitypes.HealthStatus) {
-		h.CanLose, h.Members[0].Unreachable, h.Members[1].Unreachable, h.Members[2].Unreachable = 0, []string{"n2"}, []string{"n1", "n3"}, []string{"n2"}
+		h.CanLose, h.Members[0].Unreachable, h.Members[1].Unreachable, h.Members[2].Unreachable = 0,
+			[]string{"n2"}, []string{"n1", "n3"}, []string{"n2"}
 	})
 	gossip := withHealth(func(v *apitypes.Status, _ *apitypes.HealthStatus) { v.Members[1].State = "failed" })
 	system := withHealth(func(_ *apitypes.Status, h *apitypes.HealthStatus) {
@@ -166,7 +173,8 @@ func TestHealthReportOverridesNodes(t *testing.T) {
 		h.Partitions = []apitypes.PartitionHealth{{ID: 0, Master: "n1", Current: 2, Wanted: 3, Lacking: []string{"n3"}}}
 	})
 	replaced := withHealth(func(v *apitypes.Status, h *apitypes.HealthStatus) {
-		v.Members = append(v.Members, apitypes.MemberStatus{Name: "n3-abcdef", NodeID: "old", State: "unknown", Standing: apitypes.StandingDead})
+		v.Members = append(v.Members,
+			apitypes.MemberStatus{Name: "n3-abcdef", NodeID: "old", State: "unknown", Standing: apitypes.StandingDead})
 		h.Members = append(h.Members, apitypes.MemberHealth{Name: "n3-abcdef", NodeID: "old", Silent: true, Replaced: true})
 		for i := range v.Partitions {
 			v.Partitions[i].Replicas = []string{"n1", "n2", "n3-abcdef"}
@@ -187,14 +195,29 @@ func TestHealthReportOverridesNodes(t *testing.T) {
 	}{
 		"a firewall lets gossip through only": {
 			cut, "DEGRADED",
-			[]string{"n2  n2:7420  unreachable", "2 of 3 replicas: other nodes cannot reach n2", "failure tolerance: none", "check that n2 is running"},
+			[]string{
+				"n2  n2:7420  unreachable", "2 of 3 replicas: other nodes cannot reach n2",
+				"failure tolerance: none", "check that n2 is running",
+			},
 			[]string{"start n2"},
 		},
-		"one link is cut":        {oneLink, "DEGRADED", []string{"n2 and n3 cannot reach each other", "failure tolerance: none"}, []string{"start"}},
-		"one is cut off one way": {oneWay, "DEGRADED", []string{"n2  n2:7420  unreachable", "check that n2 is running"}, []string{"n1 and", "start"}},
-		"gossip only is cut":     {gossip, "HEALTHY", []string{"3 of 3 nodes", "failure tolerance: any 1 node"}, []string{"start", "failed"}},
-		"the system partition":   {system, "DEGRADED", []string{"the system partition has 2 of 3 replicas: n3 is catching up", "failure tolerance: none"}, []string{"start"}},
-		"a disk was lost":        {replaced, "DEGRADED", []string{"n3-abcdef lost its disk", "being rebuilt on other nodes"}, []string{"start", " - ", "intact"}},
+		"one link is cut": {
+			oneLink, "DEGRADED", []string{"n2 and n3 cannot reach each other", "failure tolerance: none"}, []string{"start"},
+		},
+		"one is cut off one way": {
+			oneWay, "DEGRADED", []string{"n2  n2:7420  unreachable", "check that n2 is running"}, []string{"n1 and", "start"},
+		},
+		"gossip only is cut": {
+			gossip, "HEALTHY", []string{"3 of 3 nodes", "failure tolerance: any 1 node"}, []string{"start", "failed"},
+		},
+		"the system partition": {
+			system, "DEGRADED",
+			[]string{"the system partition has 2 of 3 replicas: n3 is catching up", "failure tolerance: none"},
+			[]string{"start"},
+		},
+		"a disk was lost": {
+			replaced, "DEGRADED", []string{"n3-abcdef lost its disk", "being rebuilt on other nodes"}, []string{"start", " - ", "intact"},
+		},
 		"an upgrade adds a kind": {kinds, "HEALTHY", []string{"kind coupon is missing on n1, n2: calls to it may fail"}, []string{"cart"}},
 		"the ring owner is new":  {unjudged, "HEALTHY", []string{"failure tolerance: unknown"}, []string{"any 1 node"}},
 	} {
@@ -221,7 +244,8 @@ func withoutN3(change func(*apitypes.Status)) *overview {
 	views := without("n3")
 	for _, v := range views {
 		v.ReplaceAfterMillis = 300_000
-		v.Members = append(v.Members, apitypes.MemberStatus{Name: "n4", NodeID: "id-n4", State: "alive", Linked: true, APIAddress: "n4:7420"})
+		v.Members = append(v.Members,
+			apitypes.MemberStatus{Name: "n4", NodeID: "id-n4", State: "alive", Linked: true, APIAddress: "n4:7420"})
 		for i := range v.Members {
 			if v.Members[i].Name == "n3" {
 				v.Members[i].Since = time.Now().Add(-40 * time.Second)
@@ -277,7 +301,10 @@ func TestStatusExplainsMissingReplicas(t *testing.T) {
 		verdict string
 		says    []string
 	}{
-		"a node is gone": {withoutN3(nil), "DEGRADED", []string{"2 partitions have 2 of 3 replicas: n3 has been down for 40s", "rebuild on other nodes starts in 4m20s"}},
+		"a node is gone": {
+			withoutN3(nil), "DEGRADED",
+			[]string{"2 partitions have 2 of 3 replicas: n3 has been down for 40s", "rebuild on other nodes starts in 4m20s"},
+		},
 		"there is no other": {look(func() map[string]*apitypes.Status {
 			views := without("n3")
 			for _, v := range views {
@@ -285,11 +312,26 @@ func TestStatusExplainsMissingReplicas(t *testing.T) {
 			}
 			return views
 		}()), "DEGRADED", []string{"no spare node: restart it or add a node"}},
-		"it is dead":       {withoutN3(standing("n3", apitypes.StandingDead, "no report for 5m0s")), "DEGRADED", []string{"n3 was declared dead 2m ago", "its replicas are being rebuilt on other nodes", "dead for 2m, 31 replicas left: no report for 5m0s"}},
-		"its copies move":  {withoutN3(target), "DEGRADED", []string{"1 move running"}},
-		"it is no member":  {withoutN3(former), "HEALTHY", []string{"3 of 3 nodes, all 2 partitions", "n7 is no longer a member; you can stop it", "failure tolerance: any 1 node"}},
-		"one leaves":       {withoutN3(standing("n2", apitypes.StandingLeaving, "requested by an operator")), "DEGRADED", []string{"n2  n2:7420  alive, decommissioning for 2m, 31 replicas left: requested by an operator"}},
-		"one is drained":   {withoutN3(standing("n2", apitypes.StandingDrained, "new disk")), "DEGRADED", []string{"drained for 2m, 1 mastership left: new disk"}},
+		"it is dead": {
+			withoutN3(standing("n3", apitypes.StandingDead, "no report for 5m0s")), "DEGRADED", []string{
+				"n3 was declared dead 2m ago", "its replicas are being rebuilt on other nodes",
+				"dead for 2m, 31 replicas left: no report for 5m0s",
+			},
+		},
+		"its copies move": {withoutN3(target), "DEGRADED", []string{"1 move running"}},
+		"it is no member": {
+			withoutN3(former), "HEALTHY",
+			[]string{"3 of 3 nodes, all 2 partitions", "n7 is no longer a member; you can stop it", "failure tolerance: any 1 node"},
+		},
+		"one leaves": {
+			withoutN3(standing("n2", apitypes.StandingLeaving, "requested by an operator")), "DEGRADED",
+			[]string{"n2  n2:7420  alive, decommissioning for 2m, 31 replicas left: requested by an operator"},
+		},
+		"one is drained": {
+			withoutN3(standing("n2", apitypes.StandingDrained, "new disk")),
+			"DEGRADED",
+			[]string{"drained for 2m, 1 mastership left: new disk"},
+		},
 		"a little traffic": {withoutN3(hot), "DEGRADED", []string{"2 partitions have 2 of 3"}},
 	} {
 		text := show(test.o)
@@ -303,7 +345,8 @@ func TestStatusExplainsMissingReplicas(t *testing.T) {
 		t.Errorf("a call in ten seconds makes no partition hot:\n%s", text)
 	}
 	p := withoutN3(target).Partitions[1]
-	if len(p.Replicas) != 4 || !p.Replicas[3].Arriving || !p.Replicas[2].Leaving || p.Step != "catching up" || p.State != operator.StateMissing {
+	if len(p.Replicas) != 4 || !p.Replicas[3].Arriving || !p.Replicas[2].Leaving ||
+		p.Step != "catching up" || p.State != operator.StateMissing {
 		t.Errorf("a partition on its way: %+v", p)
 	}
 }

@@ -57,7 +57,8 @@ func ringText(p *term.Page, r *apitypes.RingView) {
 			replicas += len(part.Replicas)
 		}
 	}
-	p.Linef("epoch %d   %s / %s = %.2f   balance %.2f", r.Epoch, term.Quantity(replicas, "replica"), term.Quantity(partitions, "partition"), r.ReplicationFactor, r.Balance)
+	p.Linef("epoch %d   %s / %s = %.2f   balance %.2f",
+		r.Epoch, term.Quantity(replicas, "replica"), term.Quantity(partitions, "partition"), r.ReplicationFactor, r.Balance)
 	var rows [][]string
 	for _, n := range r.Nodes {
 		share := 0.0
@@ -179,7 +180,8 @@ func partitionsText(p *term.Page, list []operator.Partition) {
 			strconv.FormatUint(part.Commit, 10), strconv.FormatUint(part.Applied, 10),
 		})
 		if p.Wide {
-			rows[len(rows)-1] = append(rows[len(rows)-1], term.Size(part.Bytes), fmt.Sprintf("%.0f", part.CallsPerSec), strings.Join(part.Target, " "), part.MoveReason,
+			rows[len(rows)-1] = append(rows[len(rows)-1], term.Size(part.Bytes),
+				fmt.Sprintf("%.0f", part.CallsPerSec), strings.Join(part.Target, " "), part.MoveReason,
 				strconv.FormatUint(cmp.Or(part.Group, part.ID), 10))
 		}
 	}

@@ -296,7 +296,8 @@ func (o *overview) movesText(p *term.Page) {
 		warn("moves blocked: " + o.Waits)
 	}
 	// Alerts name the stalled ones.
-	for _, line := range apitypes.DescribeJoining(slices.DeleteFunc(slices.Clone(o.Joining), func(n apitypes.JoiningNode) bool { return n.Stalled })) {
+	for _, line := range apitypes.DescribeJoining(slices.DeleteFunc(slices.Clone(o.Joining),
+		func(n apitypes.JoiningNode) bool { return n.Stalled })) {
 		p.Wrapped("  ", "    ", line)
 	}
 	for _, problem := range o.Problems {
@@ -321,7 +322,8 @@ func merge(first *apitypes.Status, views map[string]*apitypes.Status) *overview 
 func (o *overview) clocksText(p *term.Page) {
 	for i := range o.Members {
 		if text := o.Members[i].ClockText(); text != "" {
-			p.Linef("  %s  %s: %s of the others; timers may fire early or late. Sync it with NTP", o.Members[i].Name, o.Members[i].APIAddress, text)
+			p.Linef("  %s  %s: %s of the others; timers may fire early or late. Sync it with NTP",
+				o.Members[i].Name, o.Members[i].APIAddress, text)
 		}
 	}
 }

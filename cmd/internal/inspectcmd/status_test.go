@@ -20,7 +20,9 @@ func TestStatusFailsIfAPartitionCannotServe(t *testing.T) {
 	}{
 		"healthy":                  {func(map[string]*apitypes.Status) {}, ""},
 		"blocked system partition": {func(v map[string]*apitypes.Status) { v["id-n1"].Partitions[0].Blocked = "slow" }, ""},
-		"blocked master":           {func(v map[string]*apitypes.Status) { v["id-n2"].Partitions[1].Blocked = "slow" }, "1 partition can't serve calls"},
+		"blocked master": {
+			func(v map[string]*apitypes.Status) { v["id-n2"].Partitions[1].Blocked = "slow" }, "1 partition can't serve calls",
+		},
 		"all masters blocked": {func(v map[string]*apitypes.Status) {
 			v["id-n2"].Partitions[1].Blocked, v["id-n3"].Partitions[2].Outdated = "slow", "old"
 		}, "2 partitions can't serve calls"},

@@ -160,7 +160,8 @@ func replicaTree(name string, p *apitypes.PartitionStatus, s *apitypes.Supervise
 	for i := range p.Troubled {
 		t := &p.Troubled[i]
 		child := &treeNode{
-			Name: "actor " + t.Actor, State: "restarted", Restarts: int(t.Panics + t.Overstays), Directive: "restart here", Reason: t.Reason,
+			Name: "actor " + t.Actor, State: "restarted", Restarts: int(t.Panics + t.Overstays),
+			Directive: "restart here", Reason: t.Reason,
 			At: time.Now().Add(-time.Duration(t.AgoMillis) * time.Millisecond),
 		}
 		if t.Quarantined > 0 {
@@ -171,7 +172,8 @@ func replicaTree(name string, p *apitypes.PartitionStatus, s *apitypes.Supervise
 		}
 		n.Children = append(n.Children, child)
 	}
-	n.healthy = s == nil && len(n.Children) == 0 && n.Reason == "" && n.Note == "" && (p.Role == apitypes.RoleMaster || p.Role == apitypes.RoleSlave)
+	n.healthy = s == nil && len(n.Children) == 0 && n.Reason == "" && n.Note == "" &&
+		(p.Role == apitypes.RoleMaster || p.Role == apitypes.RoleSlave)
 	return n
 }
 
@@ -250,7 +252,10 @@ func (n *treeNode) summary() []*treeNode {
 		list = append(list, child)
 	}
 	if healthy > 0 {
-		list = append(list, &treeNode{Name: term.Quantity(healthy, "replica"), State: "healthy", Note: fmt.Sprintf("masters %d, slaves %d", count[apitypes.RoleMaster], count[apitypes.RoleSlave])})
+		list = append(list, &treeNode{
+			Name: term.Quantity(healthy, "replica"), State: "healthy",
+			Note: fmt.Sprintf("masters %d, slaves %d", count[apitypes.RoleMaster], count[apitypes.RoleSlave]),
+		})
 	}
 	if masterless > 0 {
 		list = append(list, &treeNode{Name: term.Quantity(masterless, "replica"), State: "without a master"})

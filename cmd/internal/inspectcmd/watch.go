@@ -63,8 +63,9 @@ func Watch(env *cli.Env) *cobra.Command {
 arrive in order and exactly once. If the node goes down, the watch resumes at
 the next address of --addr. -o jsonl includes each event's position, from
 which a later watch can resume with --from.`,
-		Example: "  ringmaster watch room/lobby\n  ringmaster watch room --from start -o jsonl\n  ringmaster watch room/lobby --from POSITION",
-		Args:    cli.Between(1, 1, "KIND or KIND/KEY"),
+		Example: "  ringmaster watch room/lobby\n  ringmaster watch room --from " +
+			"start -o jsonl\n  ringmaster watch room/lobby --from POSITION",
+		Args: cli.Between(1, 1, "KIND or KIND/KEY"),
 		RunE: func(c *cobra.Command, args []string) error {
 			kind, key, err := kindOrActor(args[0])
 			if err != nil {

@@ -67,7 +67,9 @@ func (c *Client) nodes() nodehttp.Client {
 }
 
 // Request sends a request to one node.
-func (c *Client) Request(ctx context.Context, method, addr, path string, body string, headers map[string]string) (http.Header, []byte, error) {
+func (c *Client) Request(
+	ctx context.Context, method, addr, path string, body string, headers map[string]string,
+) (http.Header, []byte, error) {
 	var sent atomic.Bool
 	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{WroteHeaders: func() { sent.Store(true) }})
 	r := nodehttp.Request{Method: method, Address: addr, Path: path, Header: headers, Body: []byte(body)}
@@ -109,7 +111,8 @@ func (c *Client) First(ctx context.Context, method, path, body string, headers m
 		errs = append(errs, err)
 	}
 	if err := context.Cause(ctx); err != nil && ctx.Err() != nil {
-		return nil, nil, exit.Errorf(exit.Deadline, "request timed out after %v (--timeout): no answer from %s: %w", c.Remote.Timeout, strings.Join(c.Remote.Addrs, ", "), err)
+		return nil, nil, exit.Errorf(exit.Deadline, "request timed out after %v (--timeout): no answer from %s: %w",
+			c.Remote.Timeout, strings.Join(c.Remote.Addrs, ", "), err)
 	}
 	return nil, nil, c.Remote.unreached(errors.Join(errs...))
 }

@@ -74,7 +74,8 @@ func (e *silentError) Error() string {
 // unreached returns the error if no node responded.
 func (r *Remote) unreached(err error) error {
 	if silent, ok := errors.AsType[*silentError](err); ok {
-		return exit.Errorf(exit.Unreachable, "no answer from any node at %s: %w\nallow more time with --timeout, or see what is wrong with 'ringmaster status'", strings.Join(r.Addrs, ", "), silent)
+		return exit.Errorf(exit.Unreachable, "no answer from any node at %s: %w\nallow more time with --timeout, "+
+			"or see what is wrong with 'ringmaster status'", strings.Join(r.Addrs, ", "), silent)
 	}
 	next := "start a cluster with 'ringmaster dev', or choose a node with --addr host:port"
 	if connected(err) {
@@ -92,10 +93,12 @@ func (r *Remote) certificateAdvice(err error) string {
 		return "the node's certificate is not valid at this time; check the clocks, or renew it with 'ringmaster certs renew'"
 	}
 	if _, ok := errors.AsType[x509.HostnameError](err); ok {
-		return "the node's certificate is not valid for this address; use an address that it has, or create one with 'ringmaster certs node NAME ADDRESS'"
+		return "the node's certificate is not valid for this address; " +
+			"use an address that it has, or create one with 'ringmaster certs node NAME ADDRESS'"
 	}
 	if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
-		return "the node's certificate was not issued by a CA in " + filepath.Join(r.CertsDir, certs.CAFile) + "; use the --certs-dir of this cluster"
+		return "the node's certificate was not issued by a CA in " +
+			filepath.Join(r.CertsDir, certs.CAFile) + "; use the --certs-dir of this cluster"
 	}
 	if _, ok := errors.AsType[tls.AlertError](err); ok || strings.Contains(err.Error(), "remote error: tls:") {
 		return "the node rejected the client certificate in --certs-dir; the node's log has the reason"

@@ -135,5 +135,6 @@ const tasksMax = 1000
 
 // Tasks returns the open tasks of a run. Each task has the ID of its step.
 func (r RunReader) Tasks(ctx context.Context, run RunRef) (apitypes.TasksView, error) {
-	return get[apitypes.TasksView](ctx, r, apitypes.TasksPath, url.Values{"kind": {run.Kind}, "key": {run.ID}, "limit": {strconv.Itoa(tasksMax)}})
+	return get[apitypes.TasksView](ctx, r, apitypes.TasksPath,
+		url.Values{"kind": {run.Kind}, "key": {run.ID}, "limit": {strconv.Itoa(tasksMax)}})
 }

@@ -73,7 +73,8 @@ func (r RunReader) parkedAlert(ctx context.Context, w *apitypes.WorkflowView) Ru
 	page, err := r.List(ctx, RunQuery{Kind: w.Kind, Statuses: []string{workflow.StatusParked}, Limit: 1})
 	if err == nil && len(page.Runs) > 0 && page.Runs[0].Parked != nil {
 		run := page.Runs[0]
-		a.Example = fmt.Sprintf("%s is parked %s: %s", RunRef{w.Kind, run.ID}, run.Parked.Place(), term.Printable(term.Shortened(run.Parked.Reason, reasonRunesMax)))
+		a.Example = fmt.Sprintf("%s is parked %s: %s",
+			RunRef{w.Kind, run.ID}, run.Parked.Place(), term.Printable(term.Shortened(run.Parked.Reason, reasonRunesMax)))
 	}
 	return a
 }

@@ -37,7 +37,8 @@ func TestLiveStreamContinuesAtTheNextNode(t *testing.T) {
 			return nil
 		}}).Run(t.Context())
 	}
-	earlier := serve(404, "", `{"code":"not_found","message":"the path of a call is /v1/actors/{kind}/{key}/{method}; a / within the key is written %2F"}`)
+	earlier := serve(404,
+		"", `{"code":"not_found","message":"the path of a call is /v1/actors/{kind}/{key}/{method}; a / within the key is written %2F"}`)
 	err := run(earlier,
 		serve(200, "", "id: a\ndata: 1\n\nevent: problem\ndata: {\"code\":\"unavailable\"}\n\n"),
 		serve(200, "a", "id: b\ndata: 2\n\nid: c\ndata: cut off"),

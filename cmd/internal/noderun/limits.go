@@ -25,10 +25,12 @@ func (s *Settings) MemoryPlan() memory.Plan {
 func (s *Settings) checkLimits() error {
 	switch limits := &s.APILimits; {
 	case limits.BodyBytes > actors.TurnBytesMax:
-		return exit.Errorf(exit.Usage, "--request-size-max is %s; the maximum is %s, because a request travels between nodes as one message",
+		return exit.Errorf(exit.Usage,
+			"--request-size-max is %s; the maximum is %s, because a request travels between nodes as one message",
 			memory.Format(limits.BodyBytes), memory.Format(actors.TurnBytesMax))
 	case limits.BodyBytes > 0 && limits.BodyBytes < 1<<10:
-		return exit.Errorf(exit.Usage, "--request-size-max is %s; the minimum is 1KiB. Add a unit, as in 4MiB", memory.Format(limits.BodyBytes))
+		return exit.Errorf(exit.Usage, "--request-size-max is %s; the minimum is 1KiB. Add a unit, as in 4MiB",
+			memory.Format(limits.BodyBytes))
 	case limits.CallTimeout > callTimeoutMax:
 		return exit.Errorf(exit.Usage, "--call-timeout is %v; the maximum is %v", limits.CallTimeout, callTimeoutMax)
 	}

@@ -23,7 +23,8 @@ type Logging struct {
 
 // levelOf parses a value of --log-level.
 func levelOf(text string) (level slog.Level, err error) {
-	if err := level.UnmarshalText([]byte(text)); err != nil || !slices.Contains([]string{"debug", "info", "warn", "error"}, strings.ToLower(text)) {
+	if err := level.UnmarshalText([]byte(text)); err != nil ||
+		!slices.Contains([]string{"debug", "info", "warn", "error"}, strings.ToLower(text)) {
 		return 0, exit.Errorf(exit.Usage, "--log-level %q: use debug, info, warn or error", text)
 	}
 	return level, nil

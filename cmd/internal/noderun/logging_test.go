@@ -29,7 +29,8 @@ func TestHandlersLogAsTheFlagsSay(t *testing.T) {
 	l.setDefault(&other) // the program has a logger now
 	slog.Debug("detail")
 	got := out.String()
-	if strings.Contains(got, "hidden") || !strings.Contains(got, `"level":"INFO","msg":"INFO last words"`) || !strings.Contains(got, `"msg":"detail"`) {
+	if strings.Contains(got, "hidden") || !strings.Contains(got, `"level":"INFO","msg":"INFO last words"`) ||
+		!strings.Contains(got, `"msg":"detail"`) {
 		t.Errorf("the log has %s", got)
 	}
 }

@@ -30,7 +30,8 @@ func serveDebug(ctx context.Context, address string, handler http.Handler, secur
 		return exit.Errorf(exit.Usage, "--debug-listen: %w", err)
 	}
 	if ip := net.ParseIP(host); host != "localhost" && (ip == nil || !ip.IsLoopback()) {
-		return exit.Errorf(exit.Usage, "--debug-listen %s: profiles expose memory, so only loopback addresses are allowed; listen on 127.0.0.1", address)
+		return exit.Errorf(exit.Usage,
+			"--debug-listen %s: profiles expose memory, so only loopback addresses are allowed; listen on 127.0.0.1", address)
 	}
 	listener, err := (&net.ListenConfig{}).Listen(ctx, "tcp", address)
 	if err != nil {

@@ -140,7 +140,8 @@ func awaitOthers(ctx context.Context, t *term.Terminal, n *cluster.Node, limit t
 			return time.Since(begin)
 		}
 		if err == nil && !slices.Equal(missing, reported) {
-			t.Say("%s waits up to %v (--stop-wait) for %s: without both, partitions have no majority; a second signal exits immediately", n.Name(), limit.Round(time.Second/10), strings.Join(missing, ", "))
+			t.Say("%s waits up to %v (--stop-wait) for %s: without both, partitions have no majority; a second signal exits immediately",
+				n.Name(), limit.Round(time.Second/10), strings.Join(missing, ", "))
 			reported = missing
 		}
 		select {

@@ -47,7 +47,8 @@ func (s *Settings) checkFlags() error {
 	case s.ChaosTasks != "" && !s.AllowChaos:
 		return exit.Errorf(exit.Usage, "--chaos-tasks needs --allow-chaos")
 	case s.FinalizeAfter == 0:
-		return exit.Errorf(exit.Usage, "--finalize-after is 0, but a finalized upgrade cannot be undone; use a time such as 24h, or -1s to finalize only by 'ringmaster upgrade finalize'")
+		return exit.Errorf(exit.Usage, "--finalize-after is 0, but a finalized upgrade cannot be undone; "+
+			"use a time such as 24h, or -1s to finalize only by 'ringmaster upgrade finalize'")
 	}
 	return s.checkLimits()
 }

@@ -139,7 +139,9 @@ func (p *repair) one(ctx context.Context, a actordata.CopiedActor) repaired {
 	if result.Written+result.Removed > 0 {
 		details = append(details, fmt.Sprintf("bucket entries (%d written, %d removed)", result.Written, result.Removed))
 	}
-	r.action = map[actordata.Outcome]action{actordata.Unchanged: unchanged, actordata.Created: created, actordata.Replaced: replaced}[result.Outcome]
+	r.action = map[actordata.Outcome]action{
+		actordata.Unchanged: unchanged, actordata.Created: created, actordata.Replaced: replaced,
+	}[result.Outcome]
 	r.detail, r.err = strings.Join(details, ", ")+fields, err
 	return r
 }

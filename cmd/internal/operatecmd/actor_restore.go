@@ -45,8 +45,9 @@ other actors, sends, events, timers and tasks stay as they are.
 Without --yes, the command only shows what would change. Actors that the
 backup lacks are kept, unless --delete-new is set. After an interruption, run
 the command again.`,
-		Example: "  ringmaster actor restore account/alice --from monday.tar --dry-run\n  ringmaster actor restore account --from monday.tar --yes",
-		Args:    cli.Between(1, 1, "a kind, or one actor as KIND/KEY"),
+		Example: "  ringmaster actor restore account/alice --from monday.tar " +
+			"--dry-run\n  ringmaster actor restore account --from monday.tar --yes",
+		Args: cli.Between(1, 1, "a kind, or one actor as KIND/KEY"),
 		RunE: func(c *cobra.Command, args []string) error {
 			kind, key, one := strings.Cut(args[0], "/")
 			err := checkUserKind(kind)
@@ -86,7 +87,8 @@ func (r *actorRestore) run(ctx context.Context) error {
 	}
 	defer from.Close()
 	m := from.Manifest()
-	if err := errors.Join(checkBackupHas(m, r.id.Kind), checkLost(r.env, m.GetLost(), r.partial), checkSkipped(r.env, m, r.id, r.partial)); err != nil {
+	if err := errors.Join(checkBackupHas(m, r.id.Kind), checkLost(r.env, m.GetLost(), r.partial),
+		checkSkipped(r.env, m, r.id, r.partial)); err != nil {
 		return err
 	}
 	types, err := r.checkCluster(ctx, m)
@@ -113,7 +115,10 @@ func (r *actorRestore) run(ctx context.Context) error {
 	if r.id.Key != "" && data.Totals().Actors == 0 && !r.deleteNew {
 		return exit.Errorf(exit.NotFound, "the backup of %s has no actor %s", backupTimeText(m), term.Printable(r.id.String()))
 	}
-	p := &repair{env: r.env, cluster: cluster, types: types, id: r.id, dryRun: r.dryRun || !r.yes, deleteNew: r.deleteNew, progress: r.env.Progress()}
+	p := &repair{
+		env: r.env, cluster: cluster, types: types, id: r.id, dryRun: r.dryRun || !r.yes,
+		deleteNew: r.deleteNew, progress: r.env.Progress(),
+	}
 	err = p.run(ctx, data)
 	page := r.env.Page()
 	page.Linef("%s", p.summary(backupTimeText(m)))
@@ -137,7 +142,8 @@ func (r *actorRestore) checkCluster(ctx context.Context, m *messages.BackupManif
 	}
 	status, err := nodeapi.Get[apitypes.Status](ctx, nodes, "/v1/status")
 	if err == nil && status.ClusterID != m.GetClusterId() {
-		fmt.Fprintf(r.env.Err, "warning: the backup is of another cluster, %s; this one is %s\n", term.Printable(m.GetClusterId()), status.ClusterID)
+		fmt.Fprintf(r.env.Err, "warning: the backup is of another cluster, %s; this one is %s\n",
+			term.Printable(m.GetClusterId()), status.ClusterID)
 	}
 	return types, err
 }
@@ -152,9 +158,11 @@ func (r *actorRestore) advise(p *repair, source actordata.CopyTotals) error {
 	}
 	switch changes := p.counts[replaced] + p.counts[created] + p.counts[deleted]; {
 	case p.counts[failed] > 0:
-		return exit.Errorf(exit.Failed, "%s could not be restored; fix the reported problems and run the command again", term.Quantity(p.counts[failed], "actor"))
+		return exit.Errorf(exit.Failed, "%s could not be restored; fix the reported problems and run the command again",
+			term.Quantity(p.counts[failed], "actor"))
 	case changes > 0 && !r.yes && !r.dryRun:
-		return exit.Errorf(exit.Usage, "this permanently overwrites %s, and rolls back no other actor; confirm with --yes", term.Quantity(changes, "actor"))
+		return exit.Errorf(exit.Usage, "this permanently overwrites %s, and rolls back no other actor; confirm with --yes",
+			term.Quantity(changes, "actor"))
 	}
 	return nil
 }

@@ -89,7 +89,9 @@ that leaves out damaged actors with --skip-damaged.`,
 }
 
 // operate runs an operation on the cluster within the time limit of the command.
-func operate[T any](ctx context.Context, env *cli.Env, r *nodeapi.Remote, do func(context.Context, *operator.Operator) (T, error)) (T, error) {
+func operate[T any](
+	ctx context.Context, env *cli.Env, r *nodeapi.Remote, do func(context.Context, *operator.Operator) (T, error),
+) (T, error) {
 	var none T
 	c, err := r.NewClient() // checks the flags
 	if err != nil {
@@ -175,8 +177,10 @@ type backupFile struct {
 
 func backupViewOf(path string, m *messages.BackupManifest) *backupView {
 	v := &backupView{
-		Path: path, ID: m.GetId(), Cluster: m.GetClusterId(), Time: time.Unix(0, m.GetTime()).UTC(), Program: m.GetProgram(), Format: m.GetFormat(),
-		Partitions: int(m.GetTable().GetPartitionCount()), HeldMillis: float64(m.GetHeld()/1000) / 1000, Attempts: m.GetAttempts(), Kinds: []backupKind{},
+		Path: path, ID: m.GetId(), Cluster: m.GetClusterId(),
+		Time: time.Unix(0, m.GetTime()).UTC(), Program: m.GetProgram(), Format: m.GetFormat(),
+		Partitions: int(m.GetTable().GetPartitionCount()), HeldMillis: float64(m.GetHeld()/1000) / 1000,
+		Attempts: m.GetAttempts(), Kinds: []backupKind{},
 		Lost: m.GetLost(), Skipped: m.GetSkipped(),
 	}
 	for _, k := range m.GetKinds() {
@@ -184,7 +188,9 @@ func backupViewOf(path string, m *messages.BackupManifest) *backupView {
 	}
 	for _, f := range m.GetFiles() {
 		v.Rows, v.Bytes = v.Rows+f.GetRows(), v.Bytes+f.GetBytes()
-		v.Files = append(v.Files, backupFile{f.GetPartition(), f.GetName(), f.GetNode(), f.GetRows(), f.GetBytes(), f.GetIndex(), fmt.Sprintf("%x", f.GetSha256())})
+		v.Files = append(v.Files, backupFile{
+			f.GetPartition(), f.GetName(), f.GetNode(), f.GetRows(), f.GetBytes(), f.GetIndex(), fmt.Sprintf("%x", f.GetSha256()),
+		})
 	}
 	return v
 }
@@ -201,7 +207,8 @@ func skippedText(p *term.Page, skipped []string) {
 
 func (v *backupView) text(p *term.Page) {
 	p.Linef("backup %s of %s, cluster %s", v.ID, v.Time.Format(time.RFC3339), v.Cluster)
-	p.Linef("%s, %s, %s, in %s", term.Quantity(v.Partitions-len(v.Lost), "partition"), term.Quantity(int(v.Rows), "row"), term.Size(v.Bytes), term.Printable(v.Path))
+	p.Linef("%s, %s, %s, in %s",
+		term.Quantity(v.Partitions-len(v.Lost), "partition"), term.Quantity(int(v.Rows), "row"), term.Size(v.Bytes), term.Printable(v.Path))
 	if len(v.Lost) > 0 {
 		p.Linef("%s it lacks the lost %s; keep your last complete backup", p.Paint(term.Red, "partial:"), ring.Ranges(v.Lost))
 	}
@@ -224,7 +231,10 @@ func (v *backupView) text(p *term.Page) {
 	p.Table([]string{"KIND", "VERSION"}, rows)
 	rows = nil
 	for _, f := range v.Files {
-		rows = append(rows, []string{strconv.FormatUint(f.Partition, 10), f.Node, strconv.FormatUint(f.Rows, 10), strconv.FormatUint(f.Bytes, 10), strconv.FormatUint(f.Index, 10)})
+		rows = append(rows, []string{
+			strconv.FormatUint(f.Partition, 10), f.Node, strconv.FormatUint(f.Rows, 10),
+			strconv.FormatUint(f.Bytes, 10), strconv.FormatUint(f.Index, 10),
+		})
 	}
 	p.Linef("")
 	p.Table([]string{"PARTITION", "NODE", "ROWS", "BYTES", "INDEX"}, rows)

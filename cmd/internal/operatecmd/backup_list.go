@@ -72,7 +72,10 @@ func (v *backupListView) text(p *term.Page) {
 		if e.Encrypted {
 			encrypted = "yes"
 		}
-		row := []string{term.Printable(e.Name), e.Time.Format(time.RFC3339), term.Size(e.Bytes), string(e.State), encrypted, term.Printable(e.Cluster), term.Printable(e.ID)}
+		row := []string{
+			term.Printable(e.Name), e.Time.Format(time.RFC3339), term.Size(e.Bytes),
+			string(e.State), encrypted, term.Printable(e.Cluster), term.Printable(e.ID),
+		}
 		rows = append(rows, row[:len(head)])
 	}
 	p.Table(head, rows)
@@ -113,9 +116,11 @@ func backupDelete(ctx context.Context, env *cli.Env, location string, yes bool) 
 	case len(entries) == 0:
 		return exit.Errorf(exit.NotFound, "there is no backup %s", location)
 	case !itself:
-		return exit.Errorf(exit.Usage, "%s has %s; name one, as 'ringmaster backup list %[1]s -o name' does", location, term.Quantity(len(entries), "backup"))
+		return exit.Errorf(exit.Usage, "%s has %s; name one, as 'ringmaster backup list %[1]s -o name' does",
+			location, term.Quantity(len(entries), "backup"))
 	case entries[0].State != backups.Incomplete && !yes:
-		return exit.Errorf(exit.Usage, "this permanently deletes the %s backup %s of %s; confirm with --yes", entries[0].State, location, entries[0].Time.Format(time.RFC3339))
+		return exit.Errorf(exit.Usage, "this permanently deletes the %s backup %s of %s; confirm with --yes",
+			entries[0].State, location, entries[0].Time.Format(time.RFC3339))
 	}
 	if err := backups.Delete(ctx, location); err != nil {
 		return err

@@ -49,8 +49,9 @@ The default format has one line of JSON for each actor and bucket entry. CSV
 has only the states, and is safe to open in a spreadsheet. A FILE that ends in
 .csv or .csv.gz selects CSV, and .gz compresses. 'ringmaster import' reads all
 of them. Timers, tasks and undelivered sends are not exported.`,
-		Example: "  ringmaster export account\n  ringmaster export account accounts.jsonl.gz\n  ringmaster export account accounts.csv --backup monday.tar",
-		Args:    cli.Between(1, 2, "KIND [FILE]"),
+		Example: "  ringmaster export account\n  ringmaster export account " +
+			"accounts.jsonl.gz\n  ringmaster export account accounts.csv --backup monday.tar",
+		Args: cli.Between(1, 2, "KIND [FILE]"),
 		RunE: func(c *cobra.Command, args []string) error {
 			e.kind = args[0]
 			if len(args) == 2 && args[1] != "-" {
@@ -166,10 +167,12 @@ func (e *export) report(w *exportWriter, source actordata.CopyTotals, at string)
 		e.env.Say("warning: not exported: %s; only a backup has them", work)
 	}
 	if w.older > 0 {
-		e.env.Say("%s had a behavior version before %d; such states are exported as stored, without their upgrade", term.Quantity(w.older, "actor"), w.types.Version)
+		e.env.Say("%s had a behavior version before %d; such states are exported as stored, without their upgrade",
+			term.Quantity(w.older, "actor"), w.types.Version)
 	}
 	if w.newer > 0 {
-		e.env.Say("warning: %s had a behavior version after %d; export with the newer program to see all fields", term.Quantity(w.newer, "actor"), w.types.Version)
+		e.env.Say("warning: %s had a behavior version after %d; export with the newer program to see all fields",
+			term.Quantity(w.newer, "actor"), w.types.Version)
 	}
 	if w.binary > 0 {
 		e.env.Say("%s needed base64 for fields or types that the program does not know", term.Quantity(w.binary, "line"))
@@ -204,7 +207,8 @@ func (e *export) readBackup(ctx context.Context, data *actordata.KindCopy) (type
 	} else {
 		types, err = e.fetchTypes(ctx)
 		if err != nil {
-			err = fmt.Errorf("this program lacks the types of %s; run the export with the program that defines it, or set --addr to a node that does: %w", e.kind, err)
+			err = fmt.Errorf("this program lacks the types of %s; run the export with the program that defines it, "+
+				"or set --addr to a node that does: %w", e.kind, err)
 		}
 	}
 	if err != nil {

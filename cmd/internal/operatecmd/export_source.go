@@ -24,7 +24,8 @@ func checkUserKind(kind string) error {
 		return err
 	}
 	if actors.ReservedKind(kind) {
-		return exit.Errorf(exit.Usage, "the kind %s belongs to the cluster itself; only 'ringmaster backup' and 'ringmaster restore' copy it", kind)
+		return exit.Errorf(exit.Usage,
+			"the kind %s belongs to the cluster itself; only 'ringmaster backup' and 'ringmaster restore' copy it", kind)
 	}
 	return nil
 }
@@ -66,7 +67,8 @@ func checkSkipped(env *cli.Env, m *messages.BackupManifest, id actors.ActorID, p
 	switch {
 	case at < 0:
 	case !partial:
-		return exit.Errorf(exit.Check, "the backup lacks damaged data, such as %s; use an older backup, or add --partial to continue without it",
+		return exit.Errorf(exit.Check,
+			"the backup lacks damaged data, such as %s; use an older backup, or add --partial to continue without it",
 			term.Printable(m.GetSkipped()[at]))
 	default:
 		env.Say("warning: the backup lacks damaged data, such as %s", term.Printable(m.GetSkipped()[at]))

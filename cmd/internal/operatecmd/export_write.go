@@ -71,7 +71,8 @@ func (w *exportWriter) each(ctx context.Context, data *actordata.KindCopy, write
 		}
 		w.actors++
 		if w.actors%256 == 0 {
-			w.progress.Update(fmt.Sprintf("wrote %s of %s actors", term.Thousands(int64(w.actors)), term.Thousands(int64(data.Totals().Actors))))
+			w.progress.Update(fmt.Sprintf("wrote %s of %s actors",
+				term.Thousands(int64(w.actors)), term.Thousands(int64(data.Totals().Actors))))
 		}
 		if ctx.Err() != nil {
 			return context.Cause(ctx)

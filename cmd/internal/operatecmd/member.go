@@ -125,13 +125,16 @@ func (mc *memberCommand) run(ctx context.Context, node string) error {
 		result.Done, result.WaitedS = true, time.Since(begin).Seconds()
 		result.Message = mc.done(result)
 	}
-	return mc.env.Print(&mc.out, result, func(p *term.Page) { p.Linef("%s", result.Message) }, func() []string { return []string{result.Member} })
+	return mc.env.Print(&mc.out, result, func(p *term.Page) {
+		p.Linef("%s", result.Message)
+	}, func() []string { return []string{result.Member} })
 }
 
 // done describes the completed change and the next step.
 func (mc *memberCommand) done(r *memberResult) string {
 	if mc.decision == "drain" {
-		return fmt.Sprintf("%s has no masterships after %.1f s; you can restart it. End the drain with 'ringmaster node undrain %s'", r.Member, r.WaitedS, term.Quote(r.Member))
+		return fmt.Sprintf("%s has no masterships after %.1f s; you can restart it. End the drain with 'ringmaster node undrain %s'",
+			r.Member, r.WaitedS, term.Quote(r.Member))
 	}
 	return fmt.Sprintf("%s was removed after %.1f s; you can stop it and delete its data", r.Member, r.WaitedS)
 }
@@ -168,7 +171,8 @@ func (mc *memberCommand) await(ctx context.Context, c *nodeapi.Client, view *api
 		case <-ticker.C:
 		case <-ctx.Done():
 			if errors.Is(context.Cause(ctx), errWaitTimeout) {
-				return exit.Errorf(exit.Deadline, "%s is incomplete after %v (--wait-timeout) and continues in the background; check 'ringmaster status'. %s", mc.decision, mc.timeLimit, reported)
+				return exit.Errorf(exit.Deadline, "%s is incomplete after %v (--wait-timeout) and continues in the background; "+
+					"check 'ringmaster status'. %s", mc.decision, mc.timeLimit, reported)
 			}
 			return ctx.Err()
 		}
@@ -195,7 +199,8 @@ func (mc *memberCommand) progress(ctx context.Context, c *nodeapi.Client, view *
 		return is(m.Name, m.NodeID) && m.Standing != apitypes.StandingFormer
 	})
 	if at < 0 {
-		counted := mc.decision == "decommission" && status.Health != nil && view.NodeID != "" && !slices.Contains(status.Health.Removable, view.NodeID)
+		counted := mc.decision == "decommission" && status.Health != nil &&
+			view.NodeID != "" && !slices.Contains(status.Health.Removable, view.NodeID)
 		if counted {
 			text = member + " was removed; checking that no partition still needs its data"
 		}

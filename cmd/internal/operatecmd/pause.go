@@ -78,7 +78,9 @@ func changesWork(env *cli.Env, path string, c *cobra.Command) *cobra.Command {
 			return err
 		}
 		unconfirmed := awaitEpoch(c.Context(), client, view.Epoch, r.Timeout)
-		if err := env.Print(&out, view, func(p *term.Page) { pausedText(p, view.Paused) }, func() []string { return view.Paused }); err != nil {
+		if err := env.Print(&out, view, func(p *term.Page) {
+			pausedText(p, view.Paused)
+		}, func() []string { return view.Paused }); err != nil {
 			return err
 		}
 		return unconfirmed
@@ -107,7 +109,8 @@ func awaitEpoch(ctx context.Context, client *nodeapi.Client, epoch uint64, timeo
 			return nil
 		}
 		if !answers || time.Now().After(deadline) {
-			return exit.Errorf(exit.Unavailable, "the change is stored, but %s did not confirm it; a node follows it once it reaches the others", strings.Join(behind, ", "))
+			return exit.Errorf(exit.Unavailable,
+				"the change is stored, but %s did not confirm it; a node follows it once it reaches the others", strings.Join(behind, ", "))
 		}
 		if err := sched.Sleep(ctx, 100*time.Millisecond); err != nil {
 			return err

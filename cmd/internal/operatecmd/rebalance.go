@@ -154,7 +154,8 @@ func (p *plan) loads(out *term.Page) {
 	}
 	for _, n := range p.Nodes {
 		rows = append(rows, []string{
-			n.Name, n.Zone, strconv.FormatUint(uint64(n.Weight), 10), change(n.CopiesBefore, n.CopiesAfter), change(n.MastersBefore, n.MastersAfter), n.Standing,
+			n.Name, n.Zone, strconv.FormatUint(uint64(n.Weight), 10),
+			change(n.CopiesBefore, n.CopiesAfter), change(n.MastersBefore, n.MastersAfter), n.Standing,
 		})
 	}
 	out.Table([]string{"NODE", "ZONE", "WEIGHT", "REPLICAS", "MASTERS", "STATE"}, rows)
@@ -218,7 +219,8 @@ func (p *plan) list(out *term.Page) {
 	var rows [][]string
 	for _, m := range p.Moves {
 		rows = append(rows, []string{
-			strconv.FormatUint(m.Partition, 10), strings.Join(m.From, " "), strings.Join(m.To, " "), term.Size(p.Sizes[m.Partition] * uint64(len(m.Added))), m.Reason,
+			strconv.FormatUint(m.Partition, 10), strings.Join(m.From, " "), strings.Join(m.To, " "),
+			term.Size(p.Sizes[m.Partition] * uint64(len(m.Added))), m.Reason,
 		})
 	}
 	out.Table([]string{"ID", "FROM", "TO", "SIZE", "REASON"}, rows)
@@ -244,7 +246,8 @@ changed since, the plan is rejected: review the new one.`,
 				if v.Already {
 					again = " (already applied)"
 				}
-				p.Linef("plan %s started%s: %s. Follow it with 'ringmaster rebalance status -w'", v.ID, again, term.Quantity(v.Moving, "move"))
+				p.Linef("plan %s started%s: %s. Follow it with 'ringmaster rebalance status -w'",
+					v.ID, again, term.Quantity(v.Moving, "move"))
 			}
 			return env.Print(&out, v, text, func() []string { return []string{v.ID} })
 		},
@@ -336,7 +339,8 @@ func rebalanceText(p *term.Page, r *apitypes.RebalanceView) {
 	}
 	p.Linef("%s running, %d pending   owner %s, epoch %d, rebalance %s", term.Quantity(running, "move"), waiting, r.Owner, r.Epoch, r.Mode)
 	if r.Approved != nil {
-		p.Linef("  plan %s was applied %s ago: %d of %s not started yet", r.Approved.ID, term.Ago(r.Approved.Since), r.Approved.Waiting, term.Quantity(r.Approved.Partitions, "partition"))
+		p.Linef("  plan %s was applied %s ago: %d of %s not started yet",
+			r.Approved.ID, term.Ago(r.Approved.Since), r.Approved.Waiting, term.Quantity(r.Approved.Partitions, "partition"))
 	}
 	if r.Waits != "" {
 		p.Linef("  %s", p.Paint(term.Yellow, "moves blocked: "+r.Waits))

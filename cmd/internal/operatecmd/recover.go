@@ -32,9 +32,10 @@ lose writes, so it never happens automatically.
 nothing. 'recover apply' carries out the plan. Lost nodes that return later
 join as new nodes. If partitions have no replica left, 'recover reset' then
 lets them start empty.`,
-		Example: "  ringmaster recover plan --addr 10.0.0.1:7420,10.0.0.2:7420\n  ringmaster recover apply --confirm without-n3-n4-1f2e3d4c",
-		Args:    cli.KnownCommand,
-		RunE:    func(c *cobra.Command, _ []string) error { return c.Help() },
+		Example: "  ringmaster recover plan --addr 10.0.0.1:7420,10.0.0.2:7420\n " +
+			" ringmaster recover apply --confirm without-n3-n4-1f2e3d4c",
+		Args: cli.KnownCommand,
+		RunE: func(c *cobra.Command, _ []string) error { return c.Help() },
 	}
 	c.AddCommand(recoverPlanCommand(env), recoverApplyCommand(env), recoverResetCommand(env))
 	return c
@@ -70,7 +71,8 @@ plan shows; it changes if the plan does. Safe to repeat after an interruption.`,
 		Args:    cli.NoArguments,
 		RunE: func(c *cobra.Command, _ []string) error {
 			if confirm == "" {
-				return exit.Errorf(exit.Usage, "--confirm is missing; 'ringmaster recover plan' shows what may be lost and the text to confirm")
+				return exit.Errorf(exit.Usage,
+					"--confirm is missing; 'ringmaster recover plan' shows what may be lost and the text to confirm")
 			}
 			return recoverApply(c.Context(), env, &r, confirm)
 		},
@@ -94,7 +96,8 @@ that wait for them are delivered. --confirm must match the text that
 		Args:    cli.NoArguments,
 		RunE: func(c *cobra.Command, _ []string) error {
 			if confirm == "" {
-				return exit.Errorf(exit.Usage, "--confirm is missing; 'ringmaster recover plan' shows the lost partitions and the text to confirm")
+				return exit.Errorf(exit.Usage,
+					"--confirm is missing; 'ringmaster recover plan' shows the lost partitions and the text to confirm")
 			}
 			p, err := operate(c.Context(), env, &r, func(ctx context.Context, o *operator.Operator) (*operator.RecoverPlan, error) {
 				return o.Reset(ctx, confirm)
@@ -102,11 +105,13 @@ that wait for them are delivered. --confirm must match the text that
 			if err != nil {
 				return err
 			}
-			fmt.Fprintf(env.Out, "reset %s: no actors, one replica; the ring owner builds the others on available nodes\n", ring.Ranges(p.Empty))
+			fmt.Fprintf(env.Out, "reset %s: no actors, one replica; the ring owner builds the others on available nodes\n",
+				ring.Ranges(p.Empty))
 			if p.Empty[0] == 1 {
 				env.Say("partition 1 had the list of subscriptions; create them again")
 			} else {
-				env.Say("subscriptions miss the events of reset partitions until you run 'ringmaster subscription update NAME --url URL' for each")
+				env.Say("subscriptions miss the events of reset partitions until you " +
+					"run 'ringmaster subscription update NAME --url URL' for each")
 			}
 			return nil
 		},
@@ -212,7 +217,8 @@ func (v *recoverView) text(p *term.Page, r *nodeapi.Remote) {
 	var rows [][]string
 	for _, part := range v.Partitions {
 		if len(part.Replicas) == 0 {
-			rows = append(rows, []string{strconv.FormatUint(part.Partition, 10), strings.Join(part.Voters, " "), "none left", "", "", "", ""})
+			rows = append(rows,
+				[]string{strconv.FormatUint(part.Partition, 10), strings.Join(part.Voters, " "), "none left", "", "", "", ""})
 		}
 		for i, c := range part.Replicas {
 			use := c.Node
@@ -238,7 +244,8 @@ func (v *recoverView) text(p *term.Page, r *nodeapi.Remote) {
 	p.Linef("answer can have them. NEWEST ENTRY is the time of that entry by its master's clock.")
 	p.Linef("If a missing node can return with its disk, restart it instead: nothing is lost.")
 	if gone := v.withoutReplica(); len(gone) > 0 {
-		p.Linef("%s only missing nodes have %s. After the recovery, that data cannot return.", p.Paint(term.Red, "warning:"), ring.Ranges(gone))
+		p.Linef("%s only missing nodes have %s. After the recovery, that data cannot return.",
+			p.Paint(term.Red, "warning:"), ring.Ranges(gone))
 	}
 	for _, why := range v.Obstacles {
 		p.Linef("%s %s", p.Paint(term.Red, "blocked:"), why)
@@ -277,10 +284,12 @@ func recoverApply(ctx context.Context, env *cli.Env, r *nodeapi.Remote, confirm 
 	}
 	v := recoverViewOf(p)
 	gone := v.withoutReplica()
-	fmt.Fprintf(env.Out, "recovered %s with one replica each; the ring owner builds the others on available nodes\n", term.Quantity(len(p.Partitions)-len(gone), "partition"))
+	fmt.Fprintf(env.Out, "recovered %s with one replica each; the ring owner builds the others on available nodes\n",
+		term.Quantity(len(p.Partitions)-len(gone), "partition"))
 	env.Say("removed: %s; a removed node that returns joins as a new node", orNone(v.Lost))
 	if len(gone) > 0 {
-		return exit.Errorf(exit.Failed, "no replica left of %s; restore a backup into a new cluster, or see 'ringmaster recover plan' for how to continue without that data", ring.Ranges(gone))
+		return exit.Errorf(exit.Failed, "no replica left of %s; restore a backup into a new cluster, "+
+			"or see 'ringmaster recover plan' for how to continue without that data", ring.Ranges(gone))
 	}
 	return nil
 }

@@ -37,7 +37,8 @@ timers, and the times in states, keep their dates.
 The cluster serves no clients until the restore is complete. If the command is
 interrupted, run it again to finish, or run it with --abort to delete the
 restored data and reopen the cluster.`,
-		Example: "  ringmaster restore monday.tar\n  ringmaster restore monday.tar --dry-run\n  ringmaster restore monday.tar --paused\n  ringmaster restore --abort",
+		Example: "  ringmaster restore monday.tar\n  ringmaster restore monday.tar --dry-run\n " +
+			" ringmaster restore monday.tar --paused\n  ringmaster restore --abort",
 		Args: func(c *cobra.Command, args []string) error {
 			if abort {
 				return cli.Between(0, 0, "no arguments with --abort")(c, args)

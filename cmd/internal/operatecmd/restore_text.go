@@ -59,7 +59,11 @@ func restoredWorkText(p *term.Page, done *operator.Restored, dryRun bool) {
 	for _, work := range []struct {
 		class, noun string
 		count       uint64
-	}{{protocol.PauseTimers, "timer", done.Timers}, {protocol.PauseTasks, "task", done.Tasks}, {protocol.PauseSubscriptions, "subscription", done.Subscriptions}} {
+	}{
+		{protocol.PauseTimers, "timer", done.Timers},
+		{protocol.PauseTasks, "task", done.Tasks},
+		{protocol.PauseSubscriptions, "subscription", done.Subscriptions},
+	} {
 		switch text := english.Count(work.count, work.noun); {
 		case slices.Contains(done.Paused, work.class):
 			held = append(held, text)

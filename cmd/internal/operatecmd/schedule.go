@@ -111,7 +111,9 @@ the backup.`,
 			if err != nil {
 				return nil, err
 			}
-			return &cli.Result{Value: b, Names: func() []string { return []string{b.URL} }, Text: func(p *term.Page) { backupText(p, b) }}, nil
+			return &cli.Result{
+				Value: b, Names: func() []string { return []string{b.URL} }, Text: func(p *term.Page) { backupText(p, b) },
+			}, nil
 		})
 	}
 	return c
@@ -131,7 +133,8 @@ func await(ctx context.Context, env *cli.Env, client *nodeapi.Client, number uin
 		case len(view.Backups) > 0 && view.Backups[0].Number >= number:
 			return &view.Backups[0], nil
 		case len(view.Failures) > 0 && view.Failures[0].Number >= number:
-			return nil, exit.Errorf(exit.Failed, "the backup failed on %s: %s\nthe cluster keeps retrying; see 'ringmaster backup schedule show'",
+			return nil, exit.Errorf(exit.Failed,
+				"the backup failed on %s: %s\nthe cluster keeps retrying; see 'ringmaster backup schedule show'",
 				view.Failures[0].Node, view.Failures[0].Cause)
 		default:
 			answered = time.Now()

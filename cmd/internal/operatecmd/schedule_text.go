@@ -33,7 +33,8 @@ func scheduleText(p *term.Page, v *backups.View) {
 	}
 	p.Data("location:    " + s.Location)
 	if s.Local {
-		p.Wrapped("             ", "             ", p.Paint(term.Yellow, "not shared:")+" each backup is only on the node that wrote it, and is lost with that node")
+		p.Wrapped("             ", "             ",
+			p.Paint(term.Yellow, "not shared:")+" each backup is only on the node that wrote it, and is lost with that node")
 	}
 	p.Data("schedule:    " + when)
 	p.Data("keeps:       " + strings.Join(keep, ", "))

@@ -74,7 +74,8 @@ func generatedFiles(cfg TreeConfig, tree *Tree, files []protogo.File) map[string
 		}
 		contents[name] = f.Content
 		services := protogo.ServiceFile(name)
-		if old, err := os.ReadFile(services); err == nil && contents[services] == nil && bytes.HasPrefix(old, []byte(protogo.ServiceHeader)) {
+		if old, err := os.ReadFile(services); err == nil && contents[services] == nil &&
+			bytes.HasPrefix(old, []byte(protogo.ServiceHeader)) {
 			contents[services] = nil
 		}
 		if f.ImportsOptions {

@@ -46,7 +46,8 @@ func checkReplaced(dir string, tree *Tree, contents map[string][]byte) (notes []
 		switch twin, sibling, moved := relate(name, old, after); {
 		case twin != "":
 			before[name] = old
-			clash = exit.Errorf(exit.Usage, "%s also declares %s. If its proto file was renamed or removed, delete it; otherwise rename one of the two, or generate both files", shown, twin)
+			clash = exit.Errorf(exit.Usage, "%s also declares %s. If its proto file was renamed or removed, "+
+				"delete it; otherwise rename one of the two, or generate both files", shown, twin)
 		case moved:
 			before[name] = old
 			notes = append(notes, fmt.Sprintf("%s is left over from an earlier go_package of %s; delete it", shown, old.Proto.Path()))
@@ -64,7 +65,8 @@ func checkReplaced(dir string, tree *Tree, contents map[string][]byte) (notes []
 	for i, name := range changes.Files {
 		changes.Files[i] = Shown(name)
 	}
-	return nil, exit.Errorf(exit.Check, "the proto files %s, so stored data would be misread. Undo that or, if no data exists yet, delete %s",
+	return nil, exit.Errorf(exit.Check,
+		"the proto files %s, so stored data would be misread. Undo that or, if no data exists yet, delete %s",
 		strings.Join(changes.Breaking, "; "), strings.Join(changes.Files, " and "))
 }
 

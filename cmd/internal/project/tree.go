@@ -209,7 +209,8 @@ func (t *Tree) skip(foreign, own []*file) (mistaken []*file) {
 		}
 	}
 	for _, dir := range slices.Sorted(maps.Keys(skipped)) {
-		t.Notes = append(t.Notes, fmt.Sprintf("no code for %s in %s: the go_package is not in this module", strings.Join(skipped[dir], ", "), Shown(dir)))
+		t.Notes = append(t.Notes,
+			fmt.Sprintf("no code for %s in %s: the go_package is not in this module", strings.Join(skipped[dir], ", "), Shown(dir)))
 	}
 	return mistaken
 }
@@ -239,8 +240,10 @@ func (t *Tree) isOwn(f *file) bool {
 func (t *Tree) checkTargets(sources, others []*file) error {
 	for _, f := range sources {
 		for _, other := range others {
-			if t.inModule(f) && f.importPath() == other.importPath() && strings.EqualFold(filepath.Base(f.path), filepath.Base(other.path)) {
-				return fmt.Errorf("%s and %s would get the same Go file; rename one of them, or give it another go_package", Shown(f.path), Shown(other.path))
+			if t.inModule(f) && f.importPath() == other.importPath() &&
+				strings.EqualFold(filepath.Base(f.path), filepath.Base(other.path)) {
+				return fmt.Errorf("%s and %s would get the same Go file; rename one of them, or give it another go_package",
+					Shown(f.path), Shown(other.path))
 			}
 		}
 	}

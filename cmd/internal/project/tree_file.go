@@ -104,7 +104,8 @@ func relative(dir, location string) string {
 // add gives a file a name. A program that links two files of one name panics at startup.
 func (t *Tree) add(name string, f *file) error {
 	if other := t.Paths[name]; other != "" && other != f.path {
-		return fmt.Errorf("%s and %s both have the name %q in imports; rename one of them, or import both by their paths below a common root",
+		return fmt.Errorf("%s and %s both have the name %q in imports; "+
+			"rename one of them, or import both by their paths below a common root",
 			Shown(other), Shown(f.path), name)
 	}
 	if f.name == "" {

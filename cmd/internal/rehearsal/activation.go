@@ -26,8 +26,10 @@ func (r *Rehearsal) checkActivation(a *Actor) {
 	case a.version() > a.Behavior.Version():
 		a.Report(Problem{
 			Check: "version", Subject: fmt.Sprintf("v%d", a.version()), Severity: Breaks,
-			Text:   fmt.Sprintf("Version %d wrote these actors, and the program has version %d, so it refuses them.", a.version(), a.Behavior.Version()),
-			Advice: fmt.Sprintf("To undo a release, ship the old logic as version %d, with an upgrade that converts the state back.", a.version()+1),
+			Text: fmt.Sprintf("Version %d wrote these actors, and the program has version %d, so it refuses them.",
+				a.version(), a.Behavior.Version()),
+			Advice: fmt.Sprintf("To undo a release, ship the old logic as version %d, with an upgrade that converts the state back.",
+				a.version()+1),
 		}.existingIf(r.deployed.lacks(a.ID.Kind, a.version())), "")
 	case !a.worker.runsCode(a):
 		a.Report(Problem{
@@ -88,7 +90,9 @@ func (a *Actor) activate() bool {
 		return data, err
 	}
 	var err error
-	if panicked := a.Limit(activationHangs, func() { a.Activation, err = a.Behavior.ActivateWith(encode, a.ID, a.Stored(), a.Buckets) }); panicked != nil {
+	if panicked := a.Limit(activationHangs, func() {
+		a.Activation, err = a.Behavior.ActivateWith(encode, a.ID, a.Stored(), a.Buckets)
+	}); panicked != nil {
 		err = fmt.Errorf("panic: %v", panicked)
 	}
 	if err != nil {
@@ -118,13 +122,15 @@ func (a *Actor) activationFails(decoded bool) Problem {
 	if decoded && a.older() {
 		return Problem{
 			Check: "upgrade", Subject: fmt.Sprintf("v%d", a.version()), Severity: Breaks,
-			Text:   fmt.Sprintf("The upgrade from version %d to %d fails, so every request to these actors fails.", a.version(), a.Behavior.Version()),
+			Text: fmt.Sprintf("The upgrade from version %d to %d fails, so every request to these actors fails.",
+				a.version(), a.Behavior.Version()),
 			Advice: "Make the function of actors.Upgrade accept these states.",
 		}
 	}
 	return Problem{
 		Check: "activation", Subject: "state", Severity: Breaks,
-		Text:   fmt.Sprintf("The stored state does not decode as %s, so every request to these actors fails.", a.Behavior.State().Descriptor().FullName()),
+		Text: fmt.Sprintf("The stored state does not decode as %s, so every request to these actors fails.",
+			a.Behavior.State().Descriptor().FullName()),
 		Advice: "Keep the numbers and types of its fields. Add a new field instead, and fill it in an upgrade.",
 	}
 }
@@ -134,7 +140,8 @@ func (a *Actor) checkLimits() {
 	if size, limit := len(a.Upgraded), a.Behavior.MaxState(); size > limit {
 		a.Report(Problem{
 			Check: "limit", Subject: "MaxState", Severity: Breaks,
-			Text:   fmt.Sprintf("The state has more than the %d bytes of actors.MaxState, so every command that does not shrink it fails.", limit),
+			Text: fmt.Sprintf("The state has more than the %d bytes of actors.MaxState, so every command that does not shrink it fails.",
+				limit),
 			Advice: "Raise the limit, or move data to buckets in an earlier release.",
 		}, fmt.Sprintf("%d bytes", size))
 	}
@@ -145,7 +152,8 @@ func (a *Actor) checkLimits() {
 	if limit := a.Behavior.MaxTimers(); timers > limit {
 		a.Report(Problem{
 			Check: "limit", Subject: "MaxTimers", Severity: Breaks,
-			Text:   fmt.Sprintf("These actors have more timers than actors.MaxTimers(%d) allows, so every command that adds one fails.", limit),
+			Text: fmt.Sprintf("These actors have more timers than actors.MaxTimers(%d) allows, so every command that adds one fails.",
+				limit),
 			Advice: "Raise the limit.",
 		}, fmt.Sprintf("%d timers", timers))
 	}

@@ -49,7 +49,8 @@ Exits with 8 if the release breaks something. Notes don't fail it.`,
 		RunE: func(c *cobra.Command, args []string) error { return f.run(c.Context(), env, args[0]) },
 	}
 	f.from.AddFlags(c)
-	c.Flags().StringArrayVar(&f.accept, "accept", nil, "`ID` of a finding that must not fail the rehearsal, or its start, such as timer/order; repeatable")
+	c.Flags().StringArrayVar(&f.accept, "accept", nil,
+		"`ID` of a finding that must not fail the rehearsal, or its start, such as timer/order; repeatable")
 	f.simulation.addFlags(c)
 	f.out.AddFlags(c)
 	return c
@@ -80,7 +81,9 @@ func (f *flags) run(ctx context.Context, env *cli.Env, location string) error {
 	if err := f.simulation.run(ctx, env, source, f.from.IdentityFiles, report); err != nil {
 		return err
 	}
-	if err := env.Print(&f.out, report, func(p *term.Page) { reportText(p, report) }, func() []string { return failingIDs(report) }); err != nil {
+	if err := env.Print(&f.out, report, func(p *term.Page) {
+		reportText(p, report)
+	}, func() []string { return failingIDs(report) }); err != nil {
 		return err
 	}
 	for _, pattern := range f.accept {
@@ -89,7 +92,8 @@ func (f *flags) run(ctx context.Context, env *cli.Env, location string) error {
 		}
 	}
 	if report.Breaks > 0 {
-		return exit.Errorf(exit.Check, "the release is not safe to deploy: fix %s, or pass --accept ID for intended changes", term.Quantity(report.Breaks, "problem"))
+		return exit.Errorf(exit.Check, "the release is not safe to deploy: fix %s, or pass --accept ID for intended changes",
+			term.Quantity(report.Breaks, "problem"))
 	}
 	return nil
 }

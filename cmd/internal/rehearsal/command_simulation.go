@@ -82,8 +82,9 @@ func simulationText(p *term.Page, r *Report) {
 		summaryLine(p, "simulation", "skipped: "+s.Skipped)
 		return
 	}
-	summaryLine(p, "simulation", fmt.Sprintf("%s, %s from %s of %s; runs: %s", strings.ToUpper(s.Result.Verdict), counted(s.Result.Seeds, "seed"),
-		number(s.Actors), counted(s.Of, "actor"), strings.Join(s.Result.Scenarios, ", ")))
+	summaryLine(p,
+		"simulation", fmt.Sprintf("%s, %s from %s of %s; runs: %s", strings.ToUpper(s.Result.Verdict), counted(s.Result.Seeds, "seed"),
+			number(s.Actors), counted(s.Of, "actor"), strings.Join(s.Result.Scenarios, ", ")))
 	if s.Result.Failure != nil {
 		s.Result.Failure.Print(p)
 		return
@@ -93,7 +94,8 @@ func simulationText(p *term.Page, r *Report) {
 		summaryLine(p, "stored data", "no invariant checks its meaning; add one with scenario.EachActor")
 	}
 	if missing := len(s.Result.Missing); missing > 0 && !p.Wide { // a few short runs are rarely complete
-		findings = append(findings[:len(findings)-missing], fmt.Sprintf("missing  %s in the coverage; -o wide lists all", counted(missing, "gap")))
+		findings = append(findings[:len(findings)-missing],
+			fmt.Sprintf("missing  %s in the coverage; -o wide lists all", counted(missing, "gap")))
 	}
 	p.Paragraphs(s.Result.Coverage.Basis(), findings)
 }

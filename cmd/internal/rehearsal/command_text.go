@@ -20,7 +20,8 @@ func reportText(p *term.Page, r *Report) {
 	}
 	verdictText(p, r)
 	b, c := r.Backup, r.Checked
-	summaryLine(p, "backup", fmt.Sprintf("%s of %s, %s", term.Printable(b.Location), b.Time.Format(time.RFC3339), counted(b.Partitions, "partition")))
+	summaryLine(p,
+		"backup", fmt.Sprintf("%s of %s, %s", term.Printable(b.Location), b.Time.Format(time.RFC3339), counted(b.Partitions, "partition")))
 	summaryLine(p, "actors", actorsText(r))
 	summaryLine(p, "stored work", fmt.Sprintf("%s, %s, %s", counted(c.Timers, "timer"), counted(c.Sends, "send"), counted(c.Tasks, "task")))
 	if c.Subscriptions > 0 {
@@ -90,7 +91,8 @@ func actorsText(r *Report) string {
 	for _, k := range r.Kinds {
 		kinds += min(k.Actors, 1)
 	}
-	return fmt.Sprintf("%s of %s: %s activated, %s upgraded", number(c.Actors), counted(kinds, "kind"), number(c.Activated), number(c.Upgraded))
+	return fmt.Sprintf("%s of %s: %s activated, %s upgraded",
+		number(c.Actors), counted(kinds, "kind"), number(c.Activated), number(c.Upgraded))
 }
 
 func kindsTable(p *term.Page, kinds []KindCounts) {
@@ -101,7 +103,8 @@ func kindsTable(p *term.Page, kinds []KindCounts) {
 			version = fmt.Sprint(k.Version)
 		}
 		rows = append(rows, []string{
-			term.Printable(k.Kind), version, number(k.Actors), number(k.Activated), number(k.Upgraded), number(k.Timers), number(k.Sends), number(k.Tasks),
+			term.Printable(k.Kind), version, number(k.Actors), number(k.Activated),
+			number(k.Upgraded), number(k.Timers), number(k.Sends), number(k.Tasks),
 		})
 	}
 	p.Table([]string{"KIND", "VERSION", "ACTORS", "ACTIVATED", "UPGRADED", "TIMERS", "SENDS", "TASKS"}, rows)

@@ -102,7 +102,9 @@ func leaseBackup(t *testing.T) *fixture {
 	f.putTimer(actors.ActorID{Kind: "lease", Key: "all"}, lease.Schedules(fixtureTime)["all"][0])
 	x := lease.Indexes()[0]
 	for _, partition := range f.rows[1:] {
-		partition[string(rows.IndexKey("lease", x.ID))] = f.encode(&messages.IndexRow{Kind: "lease", Name: x.Name, Fields: x.Fields, Ready: true})
+		partition[string(rows.IndexKey("lease", x.ID))] = f.encode(&messages.IndexRow{
+			Kind: "lease", Name: x.Name, Fields: x.Fields, Ready: true,
+		})
 	}
 	return f
 }
@@ -138,7 +140,8 @@ func TestChangesOfAProgram(t *testing.T) {
 	upgrade := func(f func(blob) error) changes {
 		return changes{"lease.version": actors.Version(3), "lease.upgrade": actors.Upgrade(3, f)}
 	}
-	textState := actors.On(actors.NewCommand[blob, blob]("depot", "Reserve"), func(*actors.Tx[text], blob) (blob, error) { return nil, nil })
+	textState := actors.On(actors.NewCommand[blob, blob]("depot", "Reserve"),
+		func(*actors.Tx[text], blob) (blob, error) { return nil, nil })
 	for name, c := range map[string]struct {
 		changes changes
 		want    []string
@@ -165,8 +168,13 @@ func TestChangesOfAProgram(t *testing.T) {
 		"lower MaxState": {changes{"depot.limit": actors.MaxState(7)}, []string{"breaks limit/depot/MaxState 1"}},
 		"exact limits":   {changes{"depot.limit": actors.MaxState(8), "lease.limit": actors.MaxTimers(2)}, nil},
 		"fewer timers":   {changes{"lease.limit": actors.MaxTimers(1)}, []string{"breaks limit/lease/MaxTimers 5"}},
-		"hook panics":    {changes{"depot.hook": actors.OnActivate(func(actors.View[blob]) { panic("boom") })}, []string{"note activation/depot/OnActivate 1"}},
-		"kind removed":   {changes{"depot.Reserve": nil, "depot.Stock": nil}, []string{"breaks kind/depot 1", "breaks send/depot/Reserve 1"}},
+		"hook panics": {
+			changes{"depot.hook": actors.OnActivate(func(actors.View[blob]) { panic("boom") })},
+			[]string{"note activation/depot/OnActivate 1"},
+		},
+		"kind removed": {
+			changes{"depot.Reserve": nil, "depot.Stock": nil}, []string{"breaks kind/depot 1", "breaks send/depot/Reserve 1"},
+		},
 
 		"timer's method removed": {changes{"lease.Renew": nil}, []string{"breaks timer/lease/Renew 5"}},
 		"timer calls a query":    {changes{"lease.Renew": asQuery("lease", "Renew")}, []string{"breaks timer/lease/Renew 5"}},
@@ -219,7 +227,8 @@ func TestExamplesAreTheFirstKeys(t *testing.T) {
 func TestShorterExpiryFindsIdleActors(t *testing.T) {
 	f := leaseBackup(t)
 	f.manifest.Time = fixtureTime.Add(month - time.Hour).UnixNano()
-	wantData(t, f.rehearse(leaseProgram(map[string]actors.Option{"lease.expiry": actors.ExpireAfter(month / 2)})...), "note expiry/lease/idle 5")
+	wantData(t, f.rehearse(leaseProgram(map[string]actors.Option{"lease.expiry": actors.ExpireAfter(month / 2)})...),
+		"note expiry/lease/idle 5")
 }
 
 func TestWorkThatFailsAlready(t *testing.T) {
@@ -264,7 +273,8 @@ func TestSubscriptions(t *testing.T) {
 	event := func(kind, name string) *messages.EventRow {
 		return &messages.EventRow{Kind: kind, Key: "a", Type: name, Payload: f.encode(blobOf("a"))}
 	}
-	f.put(cursor, rows.BucketKey(0, cursor, queuedBucket, []byte{1}), f.encode(&messages.OutboundEvent{Event: event("lease", "old.Queued")}))
+	f.put(cursor, rows.BucketKey(0, cursor, queuedBucket, []byte{1}),
+		f.encode(&messages.OutboundEvent{Event: event("lease", "old.Queued")}))
 	for i, e := range []*messages.EventRow{
 		event("lease", "old.Delivered"), event("depot", "old.Other"), event("lease", "old.Unread"),
 		event("lease", "google.protobuf.BytesValue"), event("lease", "google.protobuf.StringValue"),

@@ -30,21 +30,26 @@ func (r *Rehearsal) checkExpiry(a *Actor) {
 		return
 	case timer == nil:
 		p.Subject = "new"
-		p.Text = fmt.Sprintf("ExpireAfter is new. It deletes these actors after %s without a command, counted from their next one or from 'ringmaster actor upgrade'.", periodText(period))
+		p.Text = fmt.Sprintf("ExpireAfter is new. It deletes these actors after %s without a command, "+
+			"counted from their next one or from 'ringmaster actor upgrade'.", periodText(period))
 	case period >= before:
 		return
 	case time.Unix(0, timer.GetDue()).Add(period - before).Before(r.Now):
 		p.Subject = "idle"
-		p.Text = fmt.Sprintf("ExpireAfter shrinks to %s, and these actors have had no command for longer. 'ringmaster actor upgrade' deletes them at once.", periodText(period))
+		p.Text = fmt.Sprintf("ExpireAfter shrinks to %s, and these actors have had no command for longer. "+
+			"'ringmaster actor upgrade' deletes them at once.", periodText(period))
 	default:
 		p.Subject = "shorter"
-		p.Text = fmt.Sprintf("ExpireAfter shrinks to %s. That applies to these actors from their next command or from 'ringmaster actor upgrade'.", periodText(period))
+		p.Text = fmt.Sprintf("ExpireAfter shrinks to %s. "+
+			"That applies to these actors from their next command or from 'ringmaster actor upgrade'.", periodText(period))
 	}
 	a.Report(p, "")
-	if next := a.nextTimer(); next != nil && !protocol.IsScheduleTimer(next.GetName()) && next.GetTimer().GetDue() > r.Now.Add(period).UnixNano() {
+	if next := a.nextTimer(); next != nil && !protocol.IsScheduleTimer(next.GetName()) &&
+		next.GetTimer().GetDue() > r.Now.Add(period).UnixNano() {
 		a.Report(Problem{
 			Check: "expiry", Subject: next.GetTimer().GetMethod(), Severity: Breaks,
-			Text:   fmt.Sprintf("With an ExpireAfter of %s, these actors can be deleted before their timer for %s is due.", periodText(period), next.GetTimer().GetMethod()),
+			Text: fmt.Sprintf("With an ExpireAfter of %s, these actors can be deleted before their timer for %s is due.",
+				periodText(period), next.GetTimer().GetMethod()),
 			Advice: "Choose a period that is longer than the timers.",
 		}, fmt.Sprintf("timer %q, due %s", next.GetName(), timeText(next.GetTimer().GetDue())))
 	}

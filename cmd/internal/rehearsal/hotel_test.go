@@ -80,7 +80,8 @@ func (h hotel) behaviors() []*actors.Behavior {
 		}))
 	options := with("Arrive", workflow.Accept(bookingArrive), with("Leave", workflow.Accept(bookingLeave), h.booking))
 	options = with("Refund", actors.Do(bookingRefund, func(context.Context, *pb.Payment) (*pb.None, error) { return nil, nil }), options)
-	options = append(options, actors.Do(bookingCharge, func(context.Context, *pb.Payment) (*pb.Receipt, error) { return &pb.Receipt{Code: "ok"}, nil }))
+	options = append(options,
+		actors.Do(bookingCharge, func(context.Context, *pb.Payment) (*pb.Receipt, error) { return &pb.Receipt{Code: "ok"}, nil }))
 	if h.book == nil {
 		h.book = firstBooking.run
 	}

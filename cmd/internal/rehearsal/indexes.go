@@ -47,7 +47,8 @@ func (a *Actor) checkIndex(x *index.Index) {
 	}
 	entry := func(state []byte) []byte { return index.Entry(x.ID, x.Fields, a.ID.Key, state) }
 	stored := a.Row.GetState()
-	if a.Activation != nil && a.older() && !index.Unchanged(x.Fields, stored, a.Upgraded) && !bytes.Equal(entry(stored), entry(a.Upgraded)) {
+	if a.Activation != nil && a.older() && !index.Unchanged(x.Fields, stored, a.Upgraded) &&
+		!bytes.Equal(entry(stored), entry(a.Upgraded)) {
 		note("The upgrade changes the indexed values of these actors. Lookups see the old values until an actor handles a command.",
 			fmt.Sprintf("After the rollout, run 'ringmaster actor upgrade %s'.", a.ID.Kind))
 	}
@@ -55,7 +56,8 @@ func (a *Actor) checkIndex(x *index.Index) {
 	case slices.ContainsFunc(a.Indexes, func(row *messages.IndexRow) bool { return sameIndex(x, row) && rows.IndexCovers(row, a.ID.Key) }):
 		return
 	case slices.ContainsFunc(a.Indexes, func(row *messages.IndexRow) bool { return row.GetName() == x.Name && !sameIndex(x, row) }):
-		note("The fields of this index have other numbers or types, so the cluster builds it again. Lookups that work today fail until it is ready.", watchIndexes)
+		note("The fields of this index have other numbers or types, so the cluster builds it again. "+
+			"Lookups that work today fail until it is ready.", watchIndexes)
 	default:
 		note("The cluster builds this index for these actors. Its lookups fail until it is ready.", watchIndexes)
 	}

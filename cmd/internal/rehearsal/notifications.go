@@ -34,7 +34,8 @@ func (r *Rehearsal) checkWatchers(a *Actor, run *storedRun) {
 // notifiedBy returns the command that SendAndNotify has named in an undelivered send to a method, or "".
 func notifiedBy(s *messages.Send, to *actors.Method) string {
 	launch := &runpb.Launch{}
-	if to == nil || to.Request != launch.ProtoReflect().Type() || proto.Unmarshal(s.GetPayload(), launch) != nil || launch.GetStepId() != "" {
+	if to == nil || to.Request != launch.ProtoReflect().Type() ||
+		proto.Unmarshal(s.GetPayload(), launch) != nil || launch.GetStepId() != "" {
 		return ""
 	}
 	return launch.GetNotify()

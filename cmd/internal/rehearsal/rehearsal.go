@@ -107,7 +107,8 @@ func (r *Rehearsal) noteGaps(report *Report) {
 	if classes := r.Manifest.GetTable().GetPausedWork().GetClasses(); len(classes) > 0 {
 		report.Add(Finding{Problem: Problem{
 			Check: "backup", Subject: "paused", Severity: Note,
-			Text: fmt.Sprintf("The cluster had paused its %s. They were checked as if they had resumed.", protocol.ListPauseClasses(classes)),
+			Text: fmt.Sprintf("The cluster had paused its %s. They were checked as if they had resumed.",
+				protocol.ListPauseClasses(classes)),
 		}})
 	}
 }

@@ -54,7 +54,11 @@ func (r *Rehearsal) releaseChecks() []Check {
 	programs, err := r.programs()
 	if err != nil {
 		return []Check{{Finish: func(report *Report) {
-			report.Add(Finding{Problem: Problem{Check: "field", Severity: Breaks, Text: fmt.Sprintf("The program's messages cannot be compared: %v.", err)}})
+			report.Add(Finding{
+				Problem: Problem{
+					Check: "field", Severity: Breaks, Text: fmt.Sprintf("The program's messages cannot be compared: %v.", err),
+				},
+			})
 		}}}
 	}
 	fields, runs, back := newFieldCheck(programs), newRunCheck(r), newRollbackCheck(r, programs)
@@ -91,7 +95,8 @@ type rollbackCheck struct {
 
 func newRollbackCheck(r *Rehearsal, p programs) *rollbackCheck {
 	return &rollbackCheck{in: compat.RollbackInput{
-		Old: p.old, Complete: len(p.undescribed) == 0, Manifest: r.Manifest, New: p.now, Upgrades: map[string]int{}, RunVersions: map[string]uint32{},
+		Old: p.old, Complete: len(p.undescribed) == 0, Manifest: r.Manifest,
+		New: p.now, Upgrades: map[string]int{}, RunVersions: map[string]uint32{},
 	}}
 }
 

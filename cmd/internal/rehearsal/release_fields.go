@@ -108,7 +108,9 @@ func (c *fieldCheck) finish(report *Report) {
 			} else if a != nil {
 				f = a.parties.Finding
 			}
-			f.Problem = Problem{Check: "field", Kind: found.Kind, Subject: found.Subject, Severity: Note, Text: found.Text, Advice: found.Advice}
+			f.Problem = Problem{
+				Check: "field", Kind: found.Kind, Subject: found.Subject, Severity: Note, Text: found.Text, Advice: found.Advice,
+			}
 			if found.Breaks {
 				f.Severity = Breaks
 			}
@@ -120,5 +122,7 @@ func (c *fieldCheck) finish(report *Report) {
 	}
 	report.Add(list...)
 	slices.Sort(unchecked)
-	report.Fields = FieldCoverage{Programs: len(c.programs.old), Undescribed: append([]string{}, c.programs.undescribed...), Unchecked: slices.Compact(unchecked)}
+	report.Fields = FieldCoverage{
+		Programs: len(c.programs.old), Undescribed: append([]string{}, c.programs.undescribed...), Unchecked: slices.Compact(unchecked),
+	}
 }

@@ -28,7 +28,8 @@ func (r *Rehearsal) noteRemovals(p programs, report *Report) {
 	for _, old := range p.old {
 		for _, was := range old.GetKinds() {
 			if now := p.now.Kind(was.GetName()); now != nil {
-				note(was.GetName(), "method", was.GetMethods(), now.GetMethods(), "Calls would fail, and timers, sends and task results for it would get stuck.")
+				note(was.GetName(), "method", was.GetMethods(), now.GetMethods(),
+					"Calls would fail, and timers, sends and task results for it would get stuck.")
 				note(was.GetName(), "task", was.GetTasks(), now.GetTasks(), "One that is pending at the deploy would get stuck.")
 			}
 		}

@@ -140,7 +140,9 @@ func (c *runCheck) finish(report *Report) {
 	report.Workflows = c.counts
 	for key, g := range c.groups {
 		step, f := g.steps.String(), g.Finding
-		f.Problem = Problem{Check: "workflow", Kind: key.kind, Subject: step, Severity: Breaks, Text: key.cause.Text(step), Advice: key.cause.Advice}.existingIf(key.cause.Existing)
+		f.Problem = Problem{
+			Check: "workflow", Kind: key.kind, Subject: step, Severity: Breaks, Text: key.cause.Text(step), Advice: key.cause.Advice,
+		}.existingIf(key.cause.Existing)
 		report.Add(f)
 	}
 }

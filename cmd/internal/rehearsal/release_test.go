@@ -102,22 +102,47 @@ func testWorkflows(t *testing.T, from backup.Source) {
 	}{
 		{"no change", hotel{}, unchanged, nil},
 		{"a step that no run has reached", hotel{book: bookingSteps{night: night, after: withStep("survey")}.run}, unchanged, nil},
-		{"a new version", hotel{book: inserted, booking: []actors.Option{workflow.Version(2), workflow.KeepVersion(1, firstBooking.run)}}, unchanged, nil},
-		{"a fix for the parked run", hotel{book: bookingSteps{night: night, fixed: true}.run}, rehearsal.RunCounts{Open: 8, Resuming: 1}, nil},
+		{
+			"a new version", hotel{
+				book: inserted, booking: []actors.Option{workflow.Version(2), workflow.KeepVersion(1, firstBooking.run)},
+			}, unchanged, nil,
+		},
+		{
+			"a fix for the parked run",
+			hotel{book: bookingSteps{night: night, fixed: true}.run},
+			rehearsal.RunCounts{Open: 8, Resuming: 1},
+			nil,
+		},
 		{"an inserted step", hotel{book: inserted}, rehearsal.RunCounts{Open: 8, Parking: 6, StayParked: 1}, []string{
-			`breaks booking/hold 6 [audited final one]: These runs would be parked at step "hold", because the function does not fit their journals. ... workflow.Version`,
+			`breaks booking/hold 6 [audited final one]: These runs would be parked at step "hold", ` +
+				`because the function does not fit their journals. ... workflow.Version`,
 		}},
-		{"a renamed step in a loop", hotel{book: bookingSteps{night: "last night %d"}.run}, rehearsal.RunCounts{Open: 8, Parking: 4, StayParked: 1}, []string{
-			`breaks booking/night * 4 [final one three]: These runs would be parked at step "night *"`,
-		}},
-		{"a version without the old one", hotel{booking: []actors.Option{workflow.Version(2)}}, rehearsal.RunCounts{Open: 8, Parking: 6, StayParked: 1}, []string{
-			`breaks booking/arrival 4 [final one three]: ... the program lacks their version 1. ... KeepVersion(1,`,
-			`breaks booking/audit 1 [audited]`,
-			`breaks booking/hold 1 [stuck]`,
-		}},
-		{"a panic", hotel{book: bookingSteps{night: night, before: func(_ *workflow.Run, trip *pb.Trip) { _ = 6 / trip.GetDays() }}.run}, rehearsal.RunCounts{Open: 8, Parking: 2, StayParked: 1}, []string{
-			`breaks booking/ 2 [audited stuck]: These runs would be parked before their first step, because the function panics.`,
-		}},
+		{
+			"a renamed step in a loop",
+			hotel{book: bookingSteps{night: "last night %d"}.run},
+			rehearsal.RunCounts{Open: 8, Parking: 4, StayParked: 1},
+			[]string{
+				`breaks booking/night * 4 [final one three]: These runs would be parked at step "night *"`,
+			},
+		},
+		{
+			"a version without the old one",
+			hotel{booking: []actors.Option{workflow.Version(2)}},
+			rehearsal.RunCounts{Open: 8, Parking: 6, StayParked: 1},
+			[]string{
+				`breaks booking/arrival 4 [final one three]: ... the program lacks their version 1. ... KeepVersion(1,`,
+				`breaks booking/audit 1 [audited]`,
+				`breaks booking/hold 1 [stuck]`,
+			},
+		},
+		{
+			"a panic",
+			hotel{book: bookingSteps{night: night, before: func(_ *workflow.Run, trip *pb.Trip) { _ = 6 / trip.GetDays() }}.run},
+			rehearsal.RunCounts{Open: 8, Parking: 2, StayParked: 1},
+			[]string{
+				`breaks booking/ 2 [audited stuck]: These runs would be parked before their first step, because the function panics.`,
+			},
+		},
 		{"a result of another type", hotel{book: func(r *workflow.Run, trip *pb.Trip) (*pb.Invoice, error) {
 			if trip.GetMode() != "one" {
 				return firstBooking.run(r, trip)
@@ -130,13 +155,15 @@ func testWorkflows(t *testing.T, from backup.Source) {
 			`breaks booking/night 1 1 [one]: These runs would be parked at step "night 1", because a stored message does not decode.`,
 		}},
 		{"a lost task of a compensation", hotel{without: "Refund"}, unchanged, []string{
-			`breaks booking/night * 3 [one three two]: Step "night *" of these runs cannot be undone, because the program lacks the task Refund.`,
+			`breaks booking/night * 3 [one three two]: Step "night *" of these runs cannot be undone, ` +
+				`because the program lacks the task Refund.`,
 		}},
 		{"a lost command of a compensation", hotel{without: "Release"}, unchanged, []string{
 			`breaks booking/hold 5 [audited one stuck]: ... lacks the command room.Release.`,
 		}},
 		{"a lost child", hotel{without: "audit"}, rehearsal.RunCounts{Open: 7, StayParked: 1}, []string{
-			`breaks booking/audit 1 [audited]: Step "audit" of these runs waits for a child of the workflow audit, which the program lacks.`,
+			`breaks booking/audit 1 [audited]: ` +
+				`Step "audit" of these runs waits for a child of the workflow audit, which the program lacks.`,
 		}},
 		{"a lost signal that runs wait for", hotel{without: "Arrive"}, unchanged, []string{
 			`breaks booking/arrival 4 [final one three]: ... waits for the signal Arrive, which the workflow no longer accepts.`,
@@ -157,7 +184,9 @@ func testWorkflows(t *testing.T, from backup.Source) {
 			if parked != (test.counts.StayParked > 0) {
 				t.Errorf("a note about the parked run: %t, in %+v", parked, r.Findings)
 			}
-			if changed := slices.ContainsFunc(rollbackLines(r), func(line string) bool { return strings.Contains(line, "changes without a version") }); changed != strings.Contains(strings.Join(findingLines(r, "workflow"), ""), "does not fit") {
+			if changed := slices.ContainsFunc(rollbackLines(r), func(line string) bool {
+				return strings.Contains(line, "changes without a version")
+			}); changed != strings.Contains(strings.Join(findingLines(r, "workflow"), ""), "does not fit") {
 				t.Errorf("got the rollback %q", rollbackLines(r))
 			}
 			if test.want == nil && r.Breaks > 0 {
@@ -178,7 +207,8 @@ func testRemovals(t *testing.T, from backup.Source) {
 		k.Methods, k.Tasks = append(k.Methods, method), append(k.Tasks, task)
 	}), hotel{})
 	wantLines(t, findingLines(r, "removed"), []string{
-		"note booking/Extend 0 []: The release removes the method Extend.", "note booking/Notify 0 []: The release removes the task Notify.",
+		"note booking/Extend 0 []: The release removes the method Extend.",
+		"note booking/Notify 0 []: The release removes the task Notify.",
 	})
 }
 
@@ -229,16 +259,26 @@ func testRollback(t *testing.T, from backup.Source) {
 		{"no change", from, hotel{}, []string{"yes"}},
 		{"an index and a query", from, hotel{room: []actors.Option{
 			actors.Index("floor"),
-			actors.Read(actors.NewQuery[*pb.None, *pb.Room]("room", "Get"), func(v actors.View[*pb.Room], _ *pb.None) (*pb.Room, error) { return v.State, nil }),
+			actors.Read(actors.NewQuery[*pb.None, *pb.Room]("room", "Get"),
+				func(v actors.View[*pb.Room], _ *pb.None) (*pb.Room, error) { return v.State, nil }),
 		}}, []string{"yes"}},
 		{"a command and a task", from, hotel{room: []actors.Option{
 			actors.On(actors.NewCommand[*pb.None, *pb.None]("room", "Lock"), ignores),
-			actors.Do(actors.NewTask[*pb.None, *pb.None]("room", "Heat"), func(context.Context, *pb.None) (*pb.None, error) { return nil, nil }),
+			actors.Do(actors.NewTask[*pb.None, *pb.None]("room", "Heat"),
+				func(context.Context, *pb.None) (*pb.None, error) { return nil, nil }),
 		}}, []string{"yes", "condition room: ... the new command Lock", "condition room: ... the new task Heat"}},
 		{"a kind", from, withSpa, []string{"yes", "condition spa: The new kind spa"}},
 		{"several kinds", bookingOnly, withSpa, []string{"yes", "condition : The new kinds ... spa ... must be unused"}},
-		{"an expiry", from, hotel{room: []actors.Option{actors.ExpireAfter(9000 * time.Hour)}}, []string{"yes", "condition room: ... ExpireAfter"}},
-		{"a signal", from, hotel{booking: []actors.Option{workflow.Accept(workflow.NewSignal[*pb.None]("booking", "Extend"))}}, []string{"yes", "condition booking: ... a step for Extend"}},
+		{
+			"an expiry", from,
+			hotel{room: []actors.Option{actors.ExpireAfter(9000 * time.Hour)}},
+			[]string{"yes", "condition room: ... ExpireAfter"},
+		},
+		{
+			"a signal", from,
+			hotel{booking: []actors.Option{workflow.Accept(workflow.NewSignal[*pb.None]("booking", "Extend"))}},
+			[]string{"yes", "condition booking: ... a step for Extend"},
+		},
 		{"a version", from, inCents, []string{"no", "reason room 3: The kind room goes from version 1 to 2"}},
 		{"a workflow's version", from, secondBooking, []string{"no", "reason booking 0: ... get version 2, which the old program lacks"}},
 		{"a kept version", from, hotel{booking: []actors.Option{workflow.KeepVersion(2, firstBooking.run)}}, []string{"yes"}},

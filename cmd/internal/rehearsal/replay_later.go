@@ -23,7 +23,8 @@ func (p replayProgram) Later(r *storedRun) (problems []*replayProblem) {
 		case s.GetStatus() != "open":
 			continue
 		case s.GetType() == "child" && (child == nil || !runlist.IsWorkflow(child)):
-			cause.reason, cause.Advice = "waits for a child of the workflow "+s.GetKind()+", which the program lacks", "Keep the workflow until its runs have ended."
+			cause.reason, cause.Advice = "waits for a child of the workflow "+s.GetKind()+
+				", which the program lacks", "Keep the workflow until its runs have ended."
 			cause.Existing = p.LackedCommand(s.GetKind(), wakeMethod)
 		case s.GetType() == "signal" && takesSignals && p.signal(r, s.GetMethod()) == nil:
 			cause.reason, cause.Advice = "waits for the signal "+s.GetMethod()+", which the workflow no longer accepts", keepSignal
@@ -42,7 +43,8 @@ func (p replayProgram) Later(r *storedRun) (problems []*replayProblem) {
 			cause.reason, cause.Advice = "the workflow no longer accepts it, so no step receives it", keepSignal
 			cause.Existing = p.LackedCommand(r.ID.Kind, s.GetName())
 		case !decodes(s.GetMessage(), message):
-			cause.reason = fmt.Sprintf("it does not decode as %s, so the step that receives it parks the run", message.Descriptor().FullName())
+			cause.reason = fmt.Sprintf("it does not decode as %s, so the step that receives it parks the run",
+				message.Descriptor().FullName())
 			cause.Advice = keepRunFields
 		default:
 			continue

@@ -34,7 +34,9 @@ import (
 func BenchmarkScan(b *testing.B) {
 	dir := cmp.Or(os.Getenv("KEEP"), b.TempDir())
 	location, keyFile := filepath.Join(dir, "backup.tar"), filepath.Join(dir, "key")
-	program := []*actors.Behavior{shop.Cart(), room.Behavior(), lock.Behavior(), checkout.Behavior(checkout.UpTo(500_00)), checkout.Inventory()}
+	program := []*actors.Behavior{
+		shop.Cart(), room.Behavior(), lock.Behavior(), checkout.Behavior(checkout.UpTo(500_00)), checkout.Inventory(),
+	}
 	if _, err := os.Stat(location); err != nil {
 		f := newFixture(b, uint32(envNumber(b, "PARTITIONS", 1)), program...)
 		fillShop(f, envNumber(b, "ACTORS", 10_000), program)
@@ -104,7 +106,8 @@ func fillShop(f *fixture, count int, program []*actors.Behavior) {
 			if i%200 == 3 {
 				run.keepSends()
 			} else {
-				run.turn(run.sends[0].GetReplyTo(), &checkoutpb.Stock{Reserved: 1}, actors.Input{CorrelationID: run.sends[0].GetCorrelationId()})
+				run.turn(run.sends[0].GetReplyTo(), &checkoutpb.Stock{Reserved: 1},
+					actors.Input{CorrelationID: run.sends[0].GetCorrelationId()})
 			}
 		default:
 			id := actors.ActorID{Kind: "cart", Key: key}

@@ -30,7 +30,10 @@ func (r *Rehearsal) scheduleCheck() Check {
 		}
 	}
 	problem := func(n name, text string) Problem {
-		return Problem{Check: "schedule", Kind: n.actor.Kind, Subject: strings.TrimPrefix(n.timer, protocol.ScheduleTimerPrefix), Severity: Note, Text: text}
+		return Problem{
+			Check: "schedule", Kind: n.actor.Kind,
+			Subject: strings.TrimPrefix(n.timer, protocol.ScheduleTimerPrefix), Severity: Note, Text: text,
+		}
 	}
 	return Check{
 		Actor: func(a *Actor) {
@@ -52,8 +55,10 @@ func (r *Rehearsal) scheduleCheck() Check {
 		},
 		Finish: func(*Report) {
 			for n, timer := range unseen {
-				if !slices.Contains(r.Manifest.GetLost(), ring.Partition(n.actor.Kind, n.actor.Key, r.Manifest.GetTable().GetPartitionCount())) {
-					r.Report(problem(n, "The schedule is new, and starts once all nodes run the program."), n.actor.Key, scheduleText(timer))
+				if !slices.Contains(r.Manifest.GetLost(),
+					ring.Partition(n.actor.Kind, n.actor.Key, r.Manifest.GetTable().GetPartitionCount())) {
+					r.Report(problem(n, "The schedule is new, and starts once all nodes run the program."),
+						n.actor.Key, scheduleText(timer))
 				}
 			}
 		},

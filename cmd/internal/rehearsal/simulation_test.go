@@ -42,13 +42,16 @@ func TestInvariantsCheckTheBackup(t *testing.T) {
 	f := newFixture(t, 2, diary("1"))
 	f.actor(diary("1"), "old").call("Write", blobOf("a"))
 	simulate := func(key string) *sim.Result {
-		return sim.Run(sim.Config{Behaviors: []*actors.Behavior{diary(key)}, Scenario: &diaries, Backup: f, Partitions: 2, Duration: time.Second}, nil)
+		return sim.Run(sim.Config{
+			Behaviors: []*actors.Behavior{diary(key)}, Scenario: &diaries, Backup: f, Partitions: 2, Duration: time.Second,
+		}, nil)
 	}
 	const name = "a diary has a note, in the backup"
 	if r := simulate("1"); !r.OK() || r.Coverage.Invariants[name] != 1 {
 		t.Errorf("the same release: %v, with the checks %v", r.Violations, r.Coverage.Invariants)
 	}
-	if r := simulate("0001"); r.OK() || !strings.Contains(r.Violations[0], name) || !strings.Contains(r.Violations[0], "diary/old: the note is missing") {
+	if r := simulate("0001"); r.OK() || !strings.Contains(r.Violations[0], name) ||
+		!strings.Contains(r.Violations[0], "diary/old: the note is missing") {
 		t.Errorf("other keys: %v", r.Violations)
 	}
 }

@@ -60,12 +60,14 @@ func (r *Rehearsal) checkCall(c storedCall, report func(p Problem, err error)) *
 	}
 	if c.forResult {
 		if c.result != nil && !reads(m.Request.Descriptor(), c.result.Descriptor()) {
-			p.Text = fmt.Sprintf("%s takes a %s, but %s it with a %s.", c.method, m.Request.Descriptor().FullName(), c.user, c.result.Descriptor().FullName())
+			p.Text = fmt.Sprintf("%s takes a %s, but %s it with a %s.",
+				c.method, m.Request.Descriptor().FullName(), c.user, c.result.Descriptor().FullName())
 			p.Advice = "Give the new message a new task or method, and keep the old one for a release."
 			report(p, nil)
 		}
 	} else if err := decodeRequest(m.Request, c.payload); err != nil {
-		p.Text = fmt.Sprintf("%s takes a %s, but %s it with a request that does not decode as one.", c.method, m.Request.Descriptor().FullName(), c.user)
+		p.Text = fmt.Sprintf("%s takes a %s, but %s it with a request that does not decode as one.",
+			c.method, m.Request.Descriptor().FullName(), c.user)
 		p.Advice = keepFields
 		report(p, err)
 	}
@@ -112,7 +114,9 @@ func (r *Rehearsal) checkTimers(a *Actor) {
 		timer := c.GetTimer()
 		detail := func() string { return fmt.Sprintf("timer %q, due %s", c.GetName(), timeText(timer.GetDue())) }
 		overdue := timer.GetDue() < r.Now.Add(-overdueAfter).UnixNano() && !protocol.IsPaused(r.Manifest.GetTable(), protocol.PauseTimers)
-		r.checkCall(storedCall{check: "timer", kind: a.ID.Kind, method: timer.GetMethod(), user: "stored timers call", payload: timer.GetPayload()}, func(p Problem, err error) {
+		r.checkCall(storedCall{
+			check: "timer", kind: a.ID.Kind, method: timer.GetMethod(), user: "stored timers call", payload: timer.GetPayload(),
+		}, func(p Problem, err error) {
 			// Without a description of the deployed program, the delay is the only sign that it fails too.
 			a.Report(p.existingIf(overdue && !r.deployed.describes()), withError(detail(), err))
 			overdue = false
@@ -147,7 +151,8 @@ func (r *Rehearsal) checkTasks(a *Actor) {
 		}, report)
 		if c := w.GetIfFailed(); c != nil {
 			r.checkCall(storedCall{
-				check: "task", kind: a.ID.Kind, method: c.GetMethod(), user: "the IfFailed of unfinished tasks calls", payload: c.GetPayload(),
+				check: "task", kind: a.ID.Kind, method: c.GetMethod(),
+				user: "the IfFailed of unfinished tasks calls", payload: c.GetPayload(),
 			}, report)
 		}
 		if last := w.GetState().GetCheckpoint(); w.GetOnProgress() != "" {
@@ -177,7 +182,8 @@ func (r *Rehearsal) checkTaskFunction(a *Actor, w *messages.Work, report func(Pr
 		return nil
 	}
 	if err := proto.Unmarshal(w.GetPayload(), task.Request.New().Interface()); err != nil {
-		p.Text = fmt.Sprintf("The stored request does not decode as %s, so these unfinished tasks fail.", task.Request.Descriptor().FullName())
+		p.Text = fmt.Sprintf("The stored request does not decode as %s, so these unfinished tasks fail.",
+			task.Request.Descriptor().FullName())
 		p.Advice = keepFields
 		report(p, err)
 	}
@@ -198,14 +204,17 @@ func (r *Rehearsal) checkSend(s *messages.Send) {
 	}
 	if c := s.GetIfRejected(); c != nil {
 		r.checkCall(storedCall{
-			check: "send", kind: from.Kind, method: c.GetMethod(), user: "the IfRejected of undelivered sends calls", payload: c.GetPayload(),
+			check: "send", kind: from.Kind, method: c.GetMethod(),
+			user: "the IfRejected of undelivered sends calls", payload: c.GetPayload(),
 		}, atSender)
 	}
 	if command := notifiedBy(s, m); command != "" {
 		r.checkCall(notification(from.Kind, command), atSender)
 	}
 	if s.GetReplyTo() != "" {
-		reply := storedCall{check: "send", kind: from.Kind, method: s.GetReplyTo(), user: "the ReplyTo of undelivered sends calls", forResult: true}
+		reply := storedCall{
+			check: "send", kind: from.Kind, method: s.GetReplyTo(), user: "the ReplyTo of undelivered sends calls", forResult: true,
+		}
 		if m != nil {
 			reply.result = m.Reply
 		}

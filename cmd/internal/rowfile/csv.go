@@ -193,5 +193,6 @@ func (r *Reader) unquote(text string, row *Row, joined *bool) (cell, rest string
 }
 
 func unclosed(line int64) error {
-	return fmt.Errorf(`line %d: a quote is not closed, so the end of the row is unknown; close it, and write a quote within quotes as ""`, line)
+	return fmt.Errorf(`line %d: a quote is not closed, so the end of the row is unknown; close it, and write a quote within quotes as ""`,
+		line)
 }

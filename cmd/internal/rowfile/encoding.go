@@ -92,7 +92,8 @@ func (d *decoder) guess(l line) (line, error) {
 		}
 	}
 	if d.invalid == 1 {
-		d.note(fmt.Sprintf("line %d is not UTF-8; reading the file as Windows-1252: %q. If that is wrong, use --encoding", l.number, sample))
+		d.note(fmt.Sprintf("line %d is not UTF-8; reading the file as Windows-1252: %q. If that is wrong, use --encoding",
+			l.number, sample))
 	}
 	l.text = decoded
 	return l, nil
@@ -113,7 +114,9 @@ func unknownCodePage(l line) error {
 		}
 	}
 	var choices strings.Builder
-	for _, name := range []string{"windows-1252", "windows-1250", "windows-1251", "windows-1254", "macintosh", "cp850", "shift_jis", "gbk"} {
+	for _, name := range []string{
+		"windows-1252", "windows-1250", "windows-1251", "windows-1254", "macintosh", "cp850", "shift_jis", "gbk",
+	} {
 		e, _ := ParseEncoding(name) // the names are known
 		if text, err := e.NewDecoder().String(strings.Join(words, " ")); err == nil && !strings.ContainsFunc(text, isUndefined) {
 			fmt.Fprintf(&choices, "\n  --encoding %-12s  reads %.40q", name, text)

@@ -120,7 +120,8 @@ func NewMapper(cfg MapperConfig) (*Mapper, error) {
 	for name, field := range cfg.Fields {
 		m.fields[fold(name)] = find(cfg.Request.Descriptor(), field)
 		if m.fields[fold(name)] == nil {
-			return nil, fmt.Errorf("--map %q: %s has no field %q; %s", name+"="+field, cfg.Request.Descriptor().Name(), field, m.suggest(field))
+			return nil, fmt.Errorf("--map %q: %s has no field %q; %s",
+				name+"="+field, cfg.Request.Descriptor().Name(), field, m.suggest(field))
 		}
 	}
 	for _, name := range cfg.Ignore {

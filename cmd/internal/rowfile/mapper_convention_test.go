@@ -62,28 +62,30 @@ func convert(t *testing.T, cfg MapperConfig, table string, surveyed int) string 
 func checkTable(t *testing.T, cfg MapperConfig, table string, surveyed int, want string) {
 	t.Helper()
 	got := convert(t, cfg, table, surveyed)
-	if start, rest, open := strings.Cut(want, "*"); got != want && (!open || !strings.HasPrefix(got, start) || !strings.Contains(got, rest)) {
+	start, rest, open := strings.Cut(want, "*")
+	if got != want && (!open || !strings.HasPrefix(got, start) || !strings.Contains(got, rest)) {
 		t.Errorf("%q: got %q, want %q", table, got, want)
 	}
 }
 
 func TestConventionsBelongToTheColumn(t *testing.T) {
 	for table, want := range map[string]string{
-		"unit_price|1.234|12,5":                                         "1234 12.5",
-		"unit_price|1,234|12,5":                                         "1.234 12.5",
-		"unit_price|1,234|12.5":                                         "1234 12.5",
-		"unit_price|1.234|7":                                            "1.234 7",
-		"unit_price|1.500|7":                                            "refused: line 2*--decimal",
-		"unit_price|7|1,234":                                            "refused: line 3*--decimal",
-		"unit_price|12,5|1.5|1.234":                                     "refused: line 4*--decimal",
-		"unit_price\tcount|1.234\t1.000.000":                            "1234",
-		"unit_price\tdue|1.234\t31.12.2024":                             "refused: line 2*--decimal",
-		"count|1.234|1.234.567":                                         "1234 1234567",
-		"due|2024/12/31|2024.1.2 3:04|2024年1月2日":                        "2024-12-31T00:00:00Z 2024-01-02T03:04:00Z 2024-01-02T00:00:00Z",
-		"due|01.02.2024|31.12.2024 23:59:01,5":                          "2024-02-01T00:00:00Z 2024-12-31T23:59:01.500Z",
-		"due|01/02/2024|31/12/2024":                                     "2024-02-01T00:00:00Z 2024-12-31T00:00:00Z",
-		"due|1/2/2024 12:05 AM|12/31/2024 1:00 pm":                      "2024-01-02T00:05:00Z 2024-12-31T13:00:00Z",
-		"due|01/01/2024|01/02/2024":                                     "refused: line 3*may mean February 1 or January 2; use --date-format",
+		"unit_price|1.234|12,5":                    "1234 12.5",
+		"unit_price|1,234|12,5":                    "1.234 12.5",
+		"unit_price|1,234|12.5":                    "1234 12.5",
+		"unit_price|1.234|7":                       "1.234 7",
+		"unit_price|1.500|7":                       "refused: line 2*--decimal",
+		"unit_price|7|1,234":                       "refused: line 3*--decimal",
+		"unit_price|12,5|1.5|1.234":                "refused: line 4*--decimal",
+		"unit_price\tcount|1.234\t1.000.000":       "1234",
+		"unit_price\tdue|1.234\t31.12.2024":        "refused: line 2*--decimal",
+		"count|1.234|1.234.567":                    "1234 1234567",
+		"due|2024/12/31|2024.1.2 3:04|2024年1月2日":   "2024-12-31T00:00:00Z 2024-01-02T03:04:00Z 2024-01-02T00:00:00Z",
+		"due|01.02.2024|31.12.2024 23:59:01,5":     "2024-02-01T00:00:00Z 2024-12-31T23:59:01.500Z",
+		"due|01/02/2024|31/12/2024":                "2024-02-01T00:00:00Z 2024-12-31T00:00:00Z",
+		"due|1/2/2024 12:05 AM|12/31/2024 1:00 pm": "2024-01-02T00:05:00Z 2024-12-31T13:00:00Z",
+		"due|01/01/2024|01/02/2024": "refused: line 3*may mean February 1 or January 2; " +
+			"use --date-format",
 		"due|31/12/2024|12/31/2024|01/02/2024":                          "refused: line 4*--date-format",
 		"due|12/31/24":                                                  "refused: line 2*two digits",
 		"due|Jan 2 2024|2-Feb-2024|March 3, 2024":                       "2024-01-02T00:00:00Z 2024-02-02T00:00:00Z 2024-03-03T00:00:00Z",

@@ -121,7 +121,8 @@ func parseEnum(enum protoreflect.EnumDescriptor, text string) (protoreflect.Valu
 	var names []string
 	for i := range values.Len() {
 		v := values.Get(i)
-		if name := fold(string(v.Name())); name == fold(text) || name == fold(string(enum.Name())+text) || text == strconv.Itoa(int(v.Number())) {
+		if name := fold(string(v.Name())); name == fold(text) ||
+			name == fold(string(enum.Name())+text) || text == strconv.Itoa(int(v.Number())) {
 			return protoreflect.ValueOfEnum(v.Number()), nil
 		}
 		names = append(names, string(v.Name()))

@@ -52,7 +52,11 @@ func TestConventionsBelongToTheFile(t *testing.T) {
 		{"key,name\nNew York,\n,\nAs of May,\n", Options{}, "New York| / As of May| ! the row looks like a remark*"},
 		{"a;1,5\nb;2\n", Options{Columns: []string{"key", "name"}}, "a|1,5 / b|2"},
 		{"name,key\na,b\n", Options{Columns: []string{"key", "name"}}, "a|b"},
-		{"key\tname\na\t\\N\nb\t\"x\r\ny\"\nc\nd\tWroc\xb3aw\n", Options{Legacy: true}, "a|\\N / b|x\ny / c ! the row has 1 cell, but the header has 2 / d|Wroc³aw"},
+		{
+			"key\tname\na\t\\N\nb\t\"x\r\ny\"\nc\nd\tWroc\xb3aw\n",
+			Options{Legacy: true},
+			"a|\\N / b|x\ny / c ! the row has 1 cell, but the header has 2 / d|Wroc³aw",
+		},
 	} {
 		got := describe(test.text, test.options)
 		if start, open := strings.CutSuffix(test.want, "*"); got != test.want && (!open || !strings.HasPrefix(got, start)) {
@@ -63,9 +67,12 @@ func TestConventionsBelongToTheFile(t *testing.T) {
 
 func TestCodePagesAreRightOrRefused(t *testing.T) {
 	for name, words := range map[string]string{
-		"windows-1252": "Müller,José,Zoë,Crème brûlée,São Paulo,Peña,Søren,Åsa,Tromsø,Città,François,Straße,Genève,Hélène,Besançon,O’Brien," +
-			"5 €,£5,20 °C,12 m²,Conceição,Camões,Anaïs,à la carte,cœur,“Café”,MÜNCHEN,Ærø,L’Oréal®,Forêt,Liège,Málaga,Citroën,Jyväskylä,Niño",
-		"windows-1250": "Wrocław,Łódź,Michał,Gdańsk,Poznań,Dvořák,Plzeň,Čech,Třebíč,Petrović,Kovač,Győr,Bacău,Iaşi,Košice,Wałęsa,Dąbrowa,Růžena",
+		"windows-1252": "Müller,José,Zoë,Crème brûlée,São Paulo,Peña,Søren,Åsa," +
+			"Tromsø,Città,François,Straße,Genève,Hélène,Besançon,O’Brien," +
+			"5 €,£5,20 °C,12 m²,Conceição,Camões,Anaïs,à la carte,cœur,“Café”," +
+			"MÜNCHEN,Ærø,L’Oréal®,Forêt,Liège,Málaga,Citroën,Jyväskylä,Niño",
+		"windows-1250": "Wrocław,Łódź,Michał,Gdańsk,Poznań,Dvořák,Plzeň,Čech," +
+			"Třebíč,Petrović,Kovač,Győr,Bacău,Iaşi,Košice,Wałęsa,Dąbrowa,Růžena",
 		"windows-1251": "Уфа,Москва,Ян,Київ",
 		"windows-1253": "Αθήνα,Κως",
 		"windows-1254": "İzmir,Şişli,Doğan,Yılmaz",

@@ -41,7 +41,8 @@ func (p *accessPath) name() string {
 // failed explains why a file cannot be used.
 func (p *accessPath) failed(err error) error {
 	if errors.Is(err, fs.ErrNotExist) {
-		return exit.Errorf(exit.Usage, "there is no access file %s; create it with 'ringmaster access init', or select a node's file with --access-file", p.name())
+		return exit.Errorf(exit.Usage,
+			"there is no access file %s; create it with 'ringmaster access init', or select a node's file with --access-file", p.name())
 	}
 	return exit.Errorf(exit.Usage, "%w", err)
 }
@@ -63,7 +64,8 @@ Roles:
 		Args: cli.KnownCommand,
 		RunE: func(c *cobra.Command, _ []string) error { return c.Help() },
 	}
-	c.AddCommand(accessInitCommand(env), accessTokenCommand(env), accessTicketCommand(env), accessRevokeCommand(env), accessListCommand(env))
+	c.AddCommand(accessInitCommand(env), accessTokenCommand(env),
+		accessTicketCommand(env), accessRevokeCommand(env), accessListCommand(env))
 	return c
 }
 
@@ -89,7 +91,8 @@ and those with a token. Restart running nodes one by one.`,
 		RunE: func(*cobra.Command, []string) error {
 			err := access.Create(path.name())
 			if errors.Is(err, fs.ErrExist) {
-				return exit.Errorf(exit.Usage, "%s exists; nothing was changed. Add tokens with 'ringmaster access token NAME --role ROLE'", path.name())
+				return exit.Errorf(exit.Usage, "%s exists; nothing was changed. Add tokens with 'ringmaster access token NAME --role ROLE'",
+					path.name())
 			}
 			if err != nil {
 				return err
@@ -98,7 +101,8 @@ and those with a token. Restart running nodes one by one.`,
 			if path.file != "" {
 				flag, value = "--access-file", path.file
 			}
-			env.Say("created %s; nodes use it after a restart with the same %s\nnext: ringmaster access token NAME --role ROLE %[2]s %s", path.name(), flag, ring.Quoted(value))
+			env.Say("created %s; nodes use it after a restart with the same %s\nnext: ringmaster access token NAME --role ROLE %[2]s %s",
+				path.name(), flag, ring.Quoted(value))
 			return nil
 		},
 	}
@@ -144,7 +148,9 @@ or the variable RINGMASTER_TOKEN, Go programs pass it to client.WithToken.`,
 }
 
 func createToken(env *cli.Env, t *tokenConfig, name string) error {
-	if err := access.CheckRoles(slices.DeleteFunc(slices.Clone(t.roles), func(role string) bool { return role == access.RoleUser })); err != nil {
+	if err := access.CheckRoles(slices.DeleteFunc(slices.Clone(t.roles), func(role string) bool {
+		return role == access.RoleUser
+	})); err != nil {
 		return exit.Errorf(exit.Usage, "--role: %w", err)
 	}
 	if len(t.roles) == 0 && !t.grant.ReadState {
@@ -165,7 +171,8 @@ func createToken(env *cli.Env, t *tokenConfig, name string) error {
 		token.TicketKey = access.TicketKeyOf(secret)
 	}
 	if err := access.AddToken(t.path.name(), token); errors.Is(err, fs.ErrExist) {
-		return exit.Errorf(exit.Usage, "token %q already exists; to replace it without an interruption, create one with another name, then run 'ringmaster access revoke %s'", name, name)
+		return exit.Errorf(exit.Usage, "token %q already exists; to replace it without an interruption, "+
+			"create one with another name, then run 'ringmaster access revoke %s'", name, name)
 	} else if err != nil {
 		return t.path.failed(err)
 	}
@@ -284,7 +291,10 @@ type accessView struct {
 }
 
 func viewOfGrant(name, kind string, g access.Grant, revoked bool, expires time.Time) accessView {
-	v := accessView{Name: name, Type: kind, Roles: slices.Concat([]string{}, g.Roles), Kinds: g.Kinds, Methods: g.Methods, Keys: g.Keys, ReadState: g.ReadState, State: "valid"}
+	v := accessView{
+		Name: name, Type: kind, Roles: slices.Concat([]string{}, g.Roles), Kinds: g.Kinds,
+		Methods: g.Methods, Keys: g.Keys, ReadState: g.ReadState, State: "valid",
+	}
 	if !expires.IsZero() {
 		v.Expires = &expires
 	}

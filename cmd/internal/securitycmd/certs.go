@@ -137,7 +137,8 @@ func certsNode(env *cli.Env, d *certdir.Dir, name string, hosts []string) error 
 		p.Linef("Created %s with the files for %s. Copy the directory to its machine:\n", dir, name)
 		p.Linef("  scp -r %s %s:certs", term.Quote(dir), hosts[0])
 		p.Linef("\nStart the node there:\n")
-		p.Linef("  ringmaster node --certs-dir certs --data-dir ringmaster-data --listen :7420 --advertise %s --join %s", hosts[0], d.GossipAddress(false))
+		p.Linef("  ringmaster node --certs-dir certs --data-dir ringmaster-data --listen :7420 --advertise %s --join %s",
+			hosts[0], d.GossipAddress(false))
 	}
 	p.Linef("\n--join is the gossip address of a running node, here of the first one.")
 	return env.Write(p)

@@ -68,12 +68,15 @@ func createJoinToken(ctx context.Context, env *cli.Env, r *nodeapi.Remote, out *
 	if err != nil {
 		return err
 	}
-	result := &joinTokenResult{view, fmt.Sprintf("%s node --data-dir ringmaster-%s --join-token %s", env.Program.Name(), view.ID, term.Quote(view.Token))}
+	result := &joinTokenResult{
+		view, fmt.Sprintf("%s node --data-dir ringmaster-%s --join-token %s", env.Program.Name(), view.ID, term.Quote(view.Token)),
+	}
 	where := "another machine"
 	if token, err := enroll.ParseToken(view.Token); err == nil && nodeapi.IsLoopback(token.Address) {
 		where = "this machine (the node listens on loopback only)"
 	}
-	env.Say("Paste this on %s within %s. It admits %s:", where, apitypes.FormatDuration(time.Until(view.Expires).Round(time.Second)), term.Quantity(view.Uses, "node"))
+	env.Say("Paste this on %s within %s. It admits %s:",
+		where, apitypes.FormatDuration(time.Until(view.Expires).Round(time.Second)), term.Quantity(view.Uses, "node"))
 	return env.Print(out, result, func(p *term.Page) { p.Data(result.Command) }, func() []string { return []string{result.ID} })
 }
 
@@ -110,7 +113,10 @@ func tokensText(p *term.Page, v *enroll.TokensView) {
 	}
 	var rows [][]string
 	for _, t := range v.Tokens {
-		rows = append(rows, []string{t.ID, t.State, fmt.Sprintf("%d of %d", len(t.UsedBy), t.Uses), t.Expires.Local().Format(time.DateTime), strings.Join(t.UsedBy, ", ")})
+		rows = append(rows, []string{
+			t.ID, t.State, fmt.Sprintf("%d of %d", len(t.UsedBy), t.Uses),
+			t.Expires.Local().Format(time.DateTime), strings.Join(t.UsedBy, ", "),
+		})
 	}
 	p.Table([]string{"ID", "STATE", "USES", "EXPIRES", "NODES"}, rows)
 }
@@ -151,5 +157,7 @@ func revokeJoinToken(ctx context.Context, env *cli.Env, r *nodeapi.Remote, out *
 	if err != nil {
 		return err
 	}
-	return env.Print(out, view, func(p *term.Page) { p.Linef("join token %s is revoked", view.ID) }, func() []string { return []string{view.ID} })
+	return env.Print(out, view, func(p *term.Page) {
+		p.Linef("join token %s is revoked", view.ID)
+	}, func() []string { return []string{view.ID} })
 }

@@ -53,7 +53,9 @@ store the keys in their gossip.key files.`,
 				if err != nil {
 					return nil, err
 				}
-				return &cli.Result{Value: k, Text: func(p *term.Page) { keyringText(p, &k, true) }, Names: func() []string { return keyIDs(&k) }}, nil
+				return &cli.Result{
+					Value: k, Text: func(p *term.Page) { keyringText(p, &k, true) }, Names: func() []string { return keyIDs(&k) },
+				}, nil
 			})
 		},
 	}

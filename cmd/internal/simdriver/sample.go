@@ -113,7 +113,9 @@ func (s *Sample) Chunks(partition uint64, visit func(*messages.BackupChunk) erro
 }
 
 // eachRow visits the rows of all partitions with actors. After each partition it calls end, which may be nil.
-func eachRow(ctx context.Context, from repartition.Source, visit func(uint64, *messages.Row, *rows.Parsed), end func(uint64, *messages.AppliedRow)) error {
+func eachRow(
+	ctx context.Context, from repartition.Source, visit func(uint64, *messages.Row, *rows.Parsed), end func(uint64, *messages.AppliedRow),
+) error {
 	for p := uint64(1); p <= uint64(from.Manifest().GetTable().GetPartitionCount()); p++ {
 		err := from.Chunks(p, func(c *messages.BackupChunk) error {
 			for _, row := range c.GetRows() {

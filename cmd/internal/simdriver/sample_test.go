@@ -58,7 +58,8 @@ func shop(n int) memory {
 		m.actor("payment", order.Key, "")
 		m.actor("customer", fmt.Sprint("c", i), "")
 	}
-	m.put(actors.ActorID{Kind: "order", Key: "o3"}, rows.WorkKey(0, 9), encoded(&messages.Work{Id: 9, Kind: "order", Key: "o3", Name: "Charge"}))
+	m.put(actors.ActorID{Kind: "order", Key: "o3"}, rows.WorkKey(0, 9),
+		encoded(&messages.Work{Id: 9, Kind: "order", Key: "o3", Name: "Charge"}))
 	return m
 }
 

@@ -24,7 +24,8 @@ func (s *Summary) Print(p *term.Page) {
 		p.Wrapped("  runs     ", "           ", strings.Join(s.Scenarios, ", "))
 	}
 	p.Linef("  speed    %.0f virtual seconds per second and process", s.Speed)
-	p.Linef("  checks   %s turns repeated; %s repeated with the same result", term.Thousands(int64(s.Replayed)), term.Quantity(s.Repeated, "seed"))
+	p.Linef("  checks   %s turns repeated; %s repeated with the same result",
+		term.Thousands(int64(s.Replayed)), term.Quantity(s.Repeated, "seed"))
 	counts := func(title string, of map[string]int) {
 		var list []string
 		for _, name := range slices.Sorted(maps.Keys(of)) {

@@ -41,8 +41,10 @@ func Work(ctx context.Context, env *cli.Env) error {
 		r := sim.Run(j.Config(env, b), nil)
 		done()
 		err = out.Encode(result{
-			Seed: r.Seed, Scenario: j.Scenario, Trace: r.Trace, Violations: r.Violations, Repeat: r.Repeat, Virtual: r.Virtual, Wall: r.Wall,
-			Operations: r.Ops, Replayed: r.Replayed, Events: r.Events, Faults: r.Faults, Probes: r.Probes, Requests: r.Requests, Coverage: r.Coverage,
+			Seed: r.Seed, Scenario: j.Scenario, Trace: r.Trace, Violations: r.Violations,
+			Repeat: r.Repeat, Virtual: r.Virtual, Wall: r.Wall,
+			Operations: r.Ops, Replayed: r.Replayed, Events: r.Events, Faults: r.Faults,
+			Probes: r.Probes, Requests: r.Requests, Coverage: r.Coverage,
 		})
 		if err != nil {
 			return fmt.Errorf("write a result: %w", err)
@@ -96,7 +98,9 @@ func (w *worker) run(j Job, timeLimit time.Duration) *result {
 				why += ", or the scenario waits for a channel or a lock"
 			}
 		}
-		return &result{Seed: j.Seed, Scenario: j.Scenario, Violations: []string{why}, Repeat: fmt.Sprintf("-sim.seed=%d", j.Seed), Lost: true}
+		return &result{
+			Seed: j.Seed, Scenario: j.Scenario, Violations: []string{why}, Repeat: fmt.Sprintf("-sim.seed=%d", j.Seed), Lost: true,
+		}
 	}
 	if err := json.NewEncoder(w.in).Encode(j); err != nil {
 		return lost(errors.Join(err, w.process.Wait()))

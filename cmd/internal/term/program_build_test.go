@@ -8,7 +8,9 @@ import (
 func TestSourceCommit(t *testing.T) {
 	const own, other = "example.org/ring", "example.org/shop"
 	vcs := func(modified string) []debug.BuildSetting {
-		return []debug.BuildSetting{{Key: "vcs", Value: "git"}, {Key: "vcs.revision", Value: "0123456789abcdef0123"}, {Key: "vcs.modified", Value: modified}}
+		return []debug.BuildSetting{
+			{Key: "vcs", Value: "git"}, {Key: "vcs.revision", Value: "0123456789abcdef0123"}, {Key: "vcs.modified", Value: modified},
+		}
 	}
 	for _, test := range []struct {
 		name string
@@ -17,8 +19,16 @@ func TestSourceCommit(t *testing.T) {
 	}{
 		{"go build in a clone", debug.BuildInfo{Main: debug.Module{Path: own, Version: "(devel)"}, Settings: vcs("false")}, "0123456789ab"},
 		{"go build with changes", debug.BuildInfo{Main: debug.Module{Path: own}, Settings: vcs("true")}, "0123456789ab+changes"},
-		{"go install of a commit", debug.BuildInfo{Main: debug.Module{Path: own, Version: "v0.2.1-0.20261220071250-ba9876543210"}}, "ba9876543210"},
-		{"go install of a commit before any tag", debug.BuildInfo{Main: debug.Module{Path: own, Version: "v0.0.0-20261220071250-ba9876543210+dirty"}}, "ba9876543210+changes"},
+		{
+			"go install of a commit",
+			debug.BuildInfo{Main: debug.Module{Path: own, Version: "v0.2.1-0.20261220071250-ba9876543210"}},
+			"ba9876543210",
+		},
+		{
+			"go install of a commit before any tag",
+			debug.BuildInfo{Main: debug.Module{Path: own, Version: "v0.0.0-20261220071250-ba9876543210+dirty"}},
+			"ba9876543210+changes",
+		},
 		{"go install of a tag", debug.BuildInfo{Main: debug.Module{Path: own, Version: "v0.2.0"}}, "v0.2.0"},
 		{"without version control", debug.BuildInfo{Main: debug.Module{Path: own, Version: "(devel)"}}, ""},
 		{

@@ -28,7 +28,8 @@ func TestFind(t *testing.T) {
 // The shell passes quoted values to a program unchanged.
 func TestValuesAreQuotedForTheShell(t *testing.T) {
 	for value, want := range map[string]string{
-		"counter/alice": "counter/alice", "": "''", "two words": "'two words'", "it's": `'it'\''s'`, "$HOME;x": "'$HOME;x'", "größe": "'größe'",
+		"counter/alice": "counter/alice", "": "''", "two words": "'two words'",
+		"it's": `'it'\''s'`, "$HOME;x": "'$HOME;x'", "größe": "'größe'",
 	} {
 		if got := Quote(value); got != want {
 			t.Errorf("%q is written %s, want %s", value, got, want)

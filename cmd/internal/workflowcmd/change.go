@@ -133,15 +133,16 @@ step receives it. Each command sends a new signal, unless it repeats an
 		Example: `  ringmaster workflow signal approval/laptop Decide '{"approved":true}'`,
 		Args:    cli.Between(2, 3, "KIND/ID SIGNAL [JSON|@FILE|-]"),
 		RunE: func(c *cobra.Command, args []string) error {
-			return onRun(c, env, &v, args[0], func(ctx context.Context, r nodeapi.RunReader, run nodeapi.RunRef) (_ *cli.Result, err error) {
-				ch := &change{run: run, path: "/signal/" + url.PathEscape(args[1]), key: cmp.Or(key, rand.Text())}
-				ch.ifUnknown = "to send it at most once, repeat the command with --idempotency-key " + nodeapi.RunArgument(ch.key)
-				ch.body, err = requestOf(env, args[2:])
-				if err != nil {
-					return nil, err
-				}
-				return ch.show(ctx, r.Nodes, "sent "+args[1]+"; ")
-			})
+			return onRun(c, env, &v,
+				args[0], func(ctx context.Context, r nodeapi.RunReader, run nodeapi.RunRef) (_ *cli.Result, err error) {
+					ch := &change{run: run, path: "/signal/" + url.PathEscape(args[1]), key: cmp.Or(key, rand.Text())}
+					ch.ifUnknown = "to send it at most once, repeat the command with --idempotency-key " + nodeapi.RunArgument(ch.key)
+					ch.body, err = requestOf(env, args[2:])
+					if err != nil {
+						return nil, err
+					}
+					return ch.show(ctx, r.Nodes, "sent "+args[1]+"; ")
+				})
 		},
 		ValidArgsFunction: complete(&v.Remote, newestRuns(nodeapi.StatusOpen), signals),
 	}
@@ -169,7 +170,8 @@ will not return.`,
 		RunE: func(c *cobra.Command, args []string) error {
 			return onRun(c, env, &v, args[0], func(ctx context.Context, r nodeapi.RunReader, run nodeapi.RunRef) (*cli.Result, error) {
 				if force && !yes {
-					return nil, exit.Errorf(exit.Usage, "--force runs only the compensations in the journal, so a step may stay in effect; check '%s', and confirm with --yes", run.Command("steps"))
+					return nil, exit.Errorf(exit.Usage, "--force runs only the compensations in the journal, "+
+						"so a step may stay in effect; check '%s', and confirm with --yes", run.Command("steps"))
 				}
 				body, err := json.Marshal(map[string]any{"reason": cmp.Or(reason, "requested from the command line"), "force": force})
 				if err != nil {

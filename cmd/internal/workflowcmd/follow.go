@@ -47,7 +47,9 @@ wait continues at the next address of --addr.`,
 
 // follow passes each status of a run to changed, until the run or the context ends. It returns the last
 // one, or nil.
-func follow(ctx context.Context, env *cli.Env, remote nodeapi.Remote, run nodeapi.RunRef, changed func(*nodeapi.RunInfo) error) (*nodeapi.RunInfo, error) {
+func follow(
+	ctx context.Context, env *cli.Env, remote nodeapi.Remote, run nodeapi.RunRef, changed func(*nodeapi.RunInfo) error,
+) (*nodeapi.RunInfo, error) {
 	nodes, err := remote.NewClient()
 	if err != nil {
 		return nil, err
@@ -147,7 +149,8 @@ func waitFor(c *cobra.Command, env *cli.Env, v *cli.View, run nodeapi.RunRef) er
 	case info == nil:
 		return exit.Errorf(exit.Deadline, "no status of %s within %v (--timeout)", run, v.Remote.Timeout)
 	}
-	return exit.Errorf(exit.Deadline, "timed out after %v (--timeout); %s\n  the run continues; wait again with: %s", v.Remote.Timeout, headline(run, info), run.Command("wait"))
+	return exit.Errorf(exit.Deadline, "timed out after %v (--timeout); %s\n  the run continues; wait again with: %s",
+		v.Remote.Timeout, headline(run, info), run.Command("wait"))
 }
 
 // headline describes a run in one sentence.

@@ -124,7 +124,8 @@ func (f *listFlags) query(now time.Time) (nodeapi.RunQuery, error) {
 		return q, err
 	}
 	if !q.Before.IsZero() && !q.Since.Before(q.Before) {
-		return q, exit.Errorf(exit.Usage, "no run can match: --since (%s) is not earlier than --before (%s)", dateTime(q.Since), dateTime(q.Before))
+		return q, exit.Errorf(exit.Usage, "no run can match: --since (%s) is not earlier than --before (%s)",
+			dateTime(q.Since), dateTime(q.Before))
 	}
 	return q, nil
 }
@@ -142,7 +143,8 @@ func timeFlag(name, text string, now time.Time) (time.Time, error) {
 
 func listWorkflows(ctx context.Context, r nodeapi.RunReader, q nodeapi.RunQuery) (*cli.Result, error) {
 	if len(q.Statuses) > 0 || !q.Since.IsZero() || !q.Before.IsZero() || q.After != "" {
-		return nil, exit.Errorf(exit.Usage, "--status, --since, --before and --after select runs of one workflow; add its name, which 'ringmaster workflow list' shows")
+		return nil, exit.Errorf(exit.Usage,
+			"--status, --since, --before and --after select runs of one workflow; add its name, which 'ringmaster workflow list' shows")
 	}
 	view, err := r.Counts(ctx)
 	var names []string

@@ -108,7 +108,8 @@ func (m *retryRequest) check(ctx context.Context, r nodeapi.RunReader, run nodea
 		if confirmed {
 			return nil
 		}
-		return exit.Errorf(exit.Usage, "call %q may take effect, and skipping it leaves out its compensation\n  confirm with: %s --skip --step %s --yes",
+		return exit.Errorf(exit.Usage,
+			"call %q may take effect, and skipping it leaves out its compensation\n  confirm with: %s --skip --step %s --yes",
 			m.Step, run.Command("retry"), nodeapi.RunArgument(m.Step))
 	}
 	i := slices.IndexFunc(t.Steps, func(s *nodeapi.RunStep) bool { return s.Compensates != "" && s.Status == stepOpen })
@@ -174,7 +175,8 @@ func retryParked(ctx context.Context, r nodeapi.RunReader, kind string) (*cli.Re
 		return nil, err
 	}
 	if err == nil && len(done.Parked) > 0 {
-		err = fmt.Errorf("%s still parked\n  see: ringmaster workflow list %s --status parked", term.Quantity(len(done.Parked), "run"), kind)
+		err = fmt.Errorf("%s still parked\n  see: ringmaster workflow list %s --status parked",
+			term.Quantity(len(done.Parked), "run"), kind)
 	}
 	names := func() (names []string) {
 		for _, id := range done.Parked {
@@ -202,7 +204,8 @@ func (done *retried) retry(ctx context.Context, nodes *nodeapi.Client, kind stri
 		switch {
 		case err == nil && infos[i].Status == workflow.StatusParked:
 			done.Parked = append(done.Parked, batch[i].ID)
-		case err == nil, slices.Contains([]string{workflow.CodeNothingToRetry, workflow.CodeNoRun}, rejection(err)): // its own timer was faster
+			// Its own timer was faster.
+		case err == nil, slices.Contains([]string{workflow.CodeNothingToRetry, workflow.CodeNoRun}, rejection(err)):
 			done.Continued++
 		default:
 			first = cmp.Or(first, err)

@@ -26,7 +26,8 @@ func TestRetryOfParkedRunsCountsEachOutcome(t *testing.T) {
 	reply("POST /v1/workflows/k/fits/retry", http.StatusOK, `{"status":"running"}`)
 	reply("POST /v1/workflows/k/down/retry", http.StatusServiceUnavailable, `{"code":"unavailable"}`)
 	reply("POST /v1/workflows/k/stuck/retry", http.StatusOK, `{"status":"parked"}`)
-	reply("POST /v1/workflows/k/faster/retry", http.StatusUnprocessableEntity, `{"code":"rejected","rejection":{"code":"nothing_to_retry"}}`)
+	reply("POST /v1/workflows/k/faster/retry",
+		http.StatusUnprocessableEntity, `{"code":"rejected","rejection":{"code":"nothing_to_retry"}}`)
 	node := httptest.NewServer(mux)
 	defer node.Close()
 	nodes, err := (&nodeapi.Remote{Addrs: []string{node.Listener.Addr().String()}, Timeout: time.Minute}).NewClient()
@@ -38,7 +39,8 @@ func TestRetryOfParkedRunsCountsEachOutcome(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if want := (&retried{Continued: 2, Parked: []string{"stuck"}}); !reflect.DeepEqual(got.Value, want) || exit.Code(got.Err) != exit.Unavailable {
+	want := (&retried{Continued: 2, Parked: []string{"stuck"}})
+	if !reflect.DeepEqual(got.Value, want) || exit.Code(got.Err) != exit.Unavailable {
 		t.Errorf("got %+v, %v; want %+v and the error of the unavailable run", got.Value, got.Err, want)
 	}
 }
@@ -54,7 +56,8 @@ func TestSkipOfACallNeedsConfirmation(t *testing.T) {
 	}
 	defer nodes.Close()
 	m, reader, run := &retryRequest{Step: "ship", Skip: true}, nodeapi.RunReader{Nodes: nodes}, nodeapi.RunRef{Kind: "k", ID: "a"}
-	if err := m.check(t.Context(), reader, run, false); exit.Code(err) != exit.Usage || !strings.HasSuffix(err.Error(), "--skip --step ship --yes") {
+	if err := m.check(t.Context(), reader, run, false); exit.Code(err) != exit.Usage ||
+		!strings.HasSuffix(err.Error(), "--skip --step ship --yes") {
 		t.Errorf("without --yes: %v", err)
 	}
 	if err := m.check(t.Context(), reader, run, true); err != nil {

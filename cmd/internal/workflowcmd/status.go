@@ -127,7 +127,8 @@ func (s *status) headText(p *term.Page) {
 	if s.info.Round > 1 {
 		round = fmt.Sprintf(" in round %d", s.info.Round)
 	}
-	p.Data(fmt.Sprintf("%s  %s  version %d, %s%s", s.run, painted(p, s.info.Status), s.info.Version, term.Quantity(int(s.info.Steps), "step"), round))
+	p.Data(fmt.Sprintf("%s  %s  version %d, %s%s",
+		s.run, painted(p, s.info.Status), s.info.Version, term.Quantity(int(s.info.Steps), "step"), round))
 }
 
 // outcomeText prints the result, or what is wrong and the commands that repair it.
@@ -142,7 +143,8 @@ func (s *status) outcomeText(p *term.Page) {
 		field(p, "failure", failureText(f))
 	}
 	if parked := info.Parked; parked != nil {
-		field(p, "parked", fmt.Sprintf("%s for %s (%s); next try %s", parked.Place(), term.Ago(parked.Since), parked.Code, until(parked.RetryTime)))
+		field(p, "parked", fmt.Sprintf("%s for %s (%s); next try %s",
+			parked.Place(), term.Ago(parked.Since), parked.Code, until(parked.RetryTime)))
 		field(p, "reason", term.Printable(parked.Reason))
 		p.Linef("")
 		if parked.Stack == "" && parked.Code == "panic" {

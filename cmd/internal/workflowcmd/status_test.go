@@ -19,11 +19,21 @@ func TestStatusAndSummary(t *testing.T) {
 		info            *nodeapi.RunInfo
 		status, summary string
 	}{
-		"fan-out":       {&nodeapi.RunInfo{Waiting: fanOut}, "there may be more; see: ringmaster workflow steps k/a", `waits for "0", "1", "2", and more`},
-		"three steps":   {&nodeapi.RunInfo{Waiting: fanOut[:3]}, `waits for  "2": task`, `waits for "0", "1", "2"`},
-		"wrapped error": {&nodeapi.RunInfo{Failure: &nodeapi.RunFailure{Code: "corrupt", Step: "a", Message: wrapped}}, "failure    " + wrapped, wrapped},
-		"cancellation":  {&nodeapi.RunInfo{Failure: &nodeapi.RunFailure{Code: "canceled", Message: "asked twice"}}, "canceled   asked twice", "asked twice"},
-		"mismatch":      {&nodeapi.RunInfo{Parked: &nodeapi.ParkedRun{Code: "mismatch", Step: "a", Reason: "renamed"}}, "Run.NextStepIs", `at step "a": renamed`},
+		"fan-out": {
+			&nodeapi.RunInfo{Waiting: fanOut}, "there may be more; see: ringmaster workflow steps k/a", `waits for "0", "1", "2", and more`,
+		},
+		"three steps": {&nodeapi.RunInfo{Waiting: fanOut[:3]}, `waits for  "2": task`, `waits for "0", "1", "2"`},
+		"wrapped error": {
+			&nodeapi.RunInfo{Failure: &nodeapi.RunFailure{Code: "corrupt", Step: "a", Message: wrapped}}, "failure    " + wrapped, wrapped,
+		},
+		"cancellation": {
+			&nodeapi.RunInfo{Failure: &nodeapi.RunFailure{Code: "canceled", Message: "asked twice"}},
+			"canceled   asked twice", "asked twice",
+		},
+		"mismatch": {
+			&nodeapi.RunInfo{Parked: &nodeapi.ParkedRun{Code: "mismatch", Step: "a", Reason: "renamed"}},
+			"Run.NextStepIs", `at step "a": renamed`,
+		},
 	} {
 		p := (&term.Terminal{}).Page()
 		(&status{run: nodeapi.RunRef{Kind: "k", ID: "a"}, info: test.info}).text(p)

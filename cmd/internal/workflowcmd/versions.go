@@ -82,14 +82,18 @@ func showVersions(kind string, uses []versionUse) *cli.Result {
 	for _, u := range uses {
 		names = append(names, fmt.Sprint(u.Version))
 		rows = append(rows, []string{
-			fmt.Sprint(u.Version), fmt.Sprint(u.Open), fmt.Sprint(u.Parked), nodeapi.RunRef{Kind: kind, ID: u.Oldest}.String(), term.Ago(u.OldestStart) + " ago",
+			fmt.Sprint(u.Version), fmt.Sprint(u.Open), fmt.Sprint(u.Parked),
+			nodeapi.RunRef{Kind: kind, ID: u.Oldest}.String(), term.Ago(u.OldestStart) + " ago",
 		})
 	}
-	return &cli.Result{Value: map[string]any{"kind": kind, "versions": uses}, Names: func() []string { return names }, Text: func(p *term.Page) {
-		if len(rows) == 0 {
-			p.Linef("no open runs")
-			return
-		}
-		p.Table([]string{"VERSION", "OPEN", "PARKED", "OLDEST RUN", "STARTED"}, rows)
-	}}
+	return &cli.Result{
+		Value: map[string]any{"kind": kind, "versions": uses},
+		Names: func() []string { return names }, Text: func(p *term.Page) {
+			if len(rows) == 0 {
+				p.Linef("no open runs")
+				return
+			}
+			p.Table([]string{"VERSION", "OPEN", "PARKED", "OLDEST RUN", "STARTED"}, rows)
+		},
+	}
 }

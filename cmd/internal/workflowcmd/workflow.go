@@ -52,7 +52,11 @@ func onlyGiven(c *cobra.Command, flags ...string) {
 }
 
 // onRun prints the result of a request about the run that arg names.
-func onRun(c *cobra.Command, env *cli.Env, v *cli.View, arg string, do func(context.Context, nodeapi.RunReader, nodeapi.RunRef) (*cli.Result, error)) error {
+func onRun(
+	c *cobra.Command, env *cli.Env, v *cli.View, arg string, do func(
+		context.Context, nodeapi.RunReader, nodeapi.RunRef,
+	) (*cli.Result, error),
+) error {
 	run, err := nodeapi.ParseRunRef(arg)
 	if err != nil {
 		return err
@@ -78,7 +82,8 @@ func explained(err error, run nodeapi.RunRef) error {
 		return err
 	}
 	if p.Rejection.Code == workflow.CodeNoRun {
-		return exit.Errorf(exit.NotFound, "there is no run %s: it never started, or was deleted after its retention time\n  see: ringmaster workflow list %s", run, nodeapi.RunArgument(run.Kind))
+		return exit.Errorf(exit.NotFound, "there is no run %s: it never started, "+
+			"or was deleted after its retention time\n  see: ringmaster workflow list %s", run, nodeapi.RunArgument(run.Kind))
 	}
 	p.Rejection.Message = term.Printable(p.Rejection.Message)
 	return fmt.Errorf("%w\n  see: %s", p, run.Command("status"))

@@ -31,7 +31,8 @@ func root(t *testing.T) string {
 func TestSamples(t *testing.T) {
 	testkit.Slow(t)
 	// One call loads the samples' dependencies once. Files with suggested edits have a .golden file.
-	analysistest.RunWithSuggestedFixes(t, root(t), analyzer.Analyzer, samples+"bad", samples+"good", samples+"purse", samples+"allowed", samples+"helpers",
+	analysistest.RunWithSuggestedFixes(t, root(t), analyzer.Analyzer, samples+"bad",
+		samples+"good", samples+"purse", samples+"allowed", samples+"helpers",
 		samples+"workflows/...")
 }
 
@@ -40,7 +41,8 @@ func TestOurOwnBehaviors(t *testing.T) {
 	if os.Getenv("LONG") == "" {
 		t.Skip("loads everything; so does make lint")
 	}
-	loaded, err := packages.Load(&packages.Config{Mode: packages.LoadAllSyntax | packages.NeedModule, Dir: root(t)}, "./examples/...", "./cmd", "./actors/ringowner")
+	loaded, err := packages.Load(&packages.Config{Mode: packages.LoadAllSyntax | packages.NeedModule, Dir: root(t)},
+		"./examples/...", "./cmd", "./actors/ringowner")
 	if err != nil {
 		t.Fatal(err)
 	}

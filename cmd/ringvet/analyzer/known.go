@@ -30,12 +30,15 @@ var knownPackages = map[string]knownPackage{
 	timestampPath: {names: map[string]ruleName{"Now": clock}},
 	clientPath:    {names: map[string]ruleName{"Client.Go": calls}},
 
-	"math/rand":    {rule: randomness, harmless: []string{"New", "NewSource", "NewZipf", "Rand", "Zipf", "Source", "Source64"}},
-	"math/rand/v2": {rule: randomness, harmless: []string{"New", "NewPCG", "NewChaCha8", "NewZipf", "Rand", "PCG", "ChaCha8", "Zipf", "Source"}},
+	"math/rand": {rule: randomness, harmless: []string{"New", "NewSource", "NewZipf", "Rand", "Zipf", "Source", "Source64"}},
+	"math/rand/v2": {
+		rule: randomness, harmless: []string{"New", "NewPCG", "NewChaCha8", "NewZipf", "Rand", "PCG", "ChaCha8", "Zipf", "Source"},
+	},
 	"crypto/rand":  {rule: randomness},
 	"hash/maphash": {names: map[string]ruleName{"MakeSeed": randomness}},
 	"github.com/google/uuid": {names: map[string]ruleName{
-		"New": randomness, "NewString": randomness, "NewRandom": randomness, "NewUUID": randomness, "NewV6": randomness, "NewV7": randomness,
+		"New": randomness, "NewString": randomness, "NewRandom": randomness,
+		"NewUUID": randomness, "NewV6": randomness, "NewV7": randomness,
 	}},
 
 	"net": {rule: networkAndFiles, harmless: []string{
@@ -43,7 +46,8 @@ var knownPackages = map[string]knownPackage{
 		"JoinHostPort", "SplitHostPort", "ErrClosed", "IPv4zero", "IPv6zero", "IPv6loopback",
 	}},
 	"net/http": {rule: networkAndFiles, harmless: []string{
-		"Header", "Cookie", "ConnState", "SameSite", "StatusText", "CanonicalHeaderKey", "DetectContentType", "ParseTime", "ParseCookie", "ParseSetCookie",
+		"Header", "Cookie", "ConnState", "SameSite", "StatusText", "CanonicalHeaderKey",
+		"DetectContentType", "ParseTime", "ParseCookie", "ParseSetCookie",
 	}},
 	"net/rpc":  {rule: networkAndFiles},
 	"net/smtp": {rule: networkAndFiles, harmless: []string{"PlainAuth", "CRAMMD5Auth"}},
@@ -57,14 +61,21 @@ var knownPackages = map[string]knownPackage{
 	"path/filepath": {names: map[string]ruleName{
 		"Walk": networkAndFiles, "WalkDir": networkAndFiles, "Glob": networkAndFiles, "EvalSymlinks": networkAndFiles,
 	}},
-	"syscall":      {rule: networkAndFiles, harmless: []string{"Errno", "Signal"}},
-	"database/sql": {rule: networkAndFiles, harmless: []string{"Null", "NullString", "NullInt64", "NullInt32", "NullInt16", "NullByte", "NullBool", "NullFloat64", "NullTime", "Named", "ErrNoRows", "ErrTxDone", "ErrConnDone"}},
+	"syscall": {rule: networkAndFiles, harmless: []string{"Errno", "Signal"}},
+	"database/sql": {
+		rule: networkAndFiles, harmless: []string{
+			"Null", "NullString", "NullInt64", "NullInt32", "NullInt16", "NullByte", "NullBool",
+			"NullFloat64", "NullTime", "Named", "ErrNoRows", "ErrTxDone", "ErrConnDone",
+		},
+	},
 
 	"sync": {names: map[string]ruleName{
 		"WaitGroup.Wait": waiting, "WaitGroup.Go": goroutines, "Cond.Wait": waiting,
 		"Mutex.Lock": waiting, "RWMutex.Lock": waiting, "RWMutex.RLock": waiting, "Locker.Lock": waiting,
 	}},
-	"golang.org/x/sync/errgroup":     {names: map[string]ruleName{"Group.Go": goroutines, "Group.TryGo": goroutines, "Group.Wait": waiting}},
+	"golang.org/x/sync/errgroup": {
+		names: map[string]ruleName{"Group.Go": goroutines, "Group.TryGo": goroutines, "Group.Wait": waiting},
+	},
 	"golang.org/x/sync/semaphore":    {names: map[string]ruleName{"Weighted.Acquire": waiting}},
 	"golang.org/x/sync/singleflight": {names: map[string]ruleName{"Group.Do": waiting, "Group.DoChan": goroutines}},
 
@@ -79,11 +90,15 @@ var knownPackages = map[string]knownPackage{
 }
 
 // starters run their argument on another goroutine.
-var starters = []string{"time.AfterFunc", "sync.WaitGroup.Go", "golang.org/x/sync/errgroup.Group.Go", "golang.org/x/sync/errgroup.Group.TryGo"}
+var starters = []string{
+	"time.AfterFunc", "sync.WaitGroup.Go", "golang.org/x/sync/errgroup.Group.Go", "golang.org/x/sync/errgroup.Group.TryGo",
+}
 
 // ordered lists the methods in package actors whose effects depend on the order of the calls. Tx
 // embeds turn, and Work is the former name of Task.
-var ordered = []string{"Command.Send", "Query.Send", "Command.Schedule", "Task.Go", "Task.Cancel", "Work.Go", "turn.Emit", "Tx.Emit", "turn.Rand", "Tx.Rand"}
+var ordered = []string{
+	"Command.Send", "Query.Send", "Command.Schedule", "Task.Go", "Task.Cancel", "Work.Go", "turn.Emit", "Tx.Emit", "turn.Rand", "Tx.Rand",
+}
 
 // isOrdered reports whether the effects of a function depend on the order of its calls.
 func isOrdered(fn *types.Func) bool {
@@ -102,7 +117,8 @@ var mutators = map[string]int{
 	"google.golang.org/protobuf/proto.Unmarshal":              1,
 	"google.golang.org/protobuf/encoding/protojson.Unmarshal": 1,
 	"encoding/json.Unmarshal":                                 1,
-	"sync.Map.Store":                                          -1, "sync.Map.LoadOrStore": -1, "sync.Map.LoadAndDelete": -1, "sync.Map.Delete": -1,
+	"sync.Map.Store":                                          -1,
+	"sync.Map.LoadOrStore":                                    -1, "sync.Map.LoadAndDelete": -1, "sync.Map.Delete": -1,
 	"sync.Map.Swap": -1, "sync.Map.CompareAndSwap": -1, "sync.Map.CompareAndDelete": -1, "sync.Map.Clear": -1,
 }
 

@@ -63,7 +63,8 @@ func (w *walker) unordered(e ast.Expr, t types.Type) bool {
 
 // listsMap reports whether a function returns the entries of a map in the map's order. fn may be nil.
 func listsMap(fn *types.Func) bool {
-	return fn != nil && slices.Contains([]string{"maps.All", "maps.Keys", "maps.Values"}, strings.TrimPrefix(fullName(fn), "golang.org/x/exp/"))
+	return fn != nil &&
+		slices.Contains([]string{"maps.All", "maps.Keys", "maps.Values"}, strings.TrimPrefix(fullName(fn), "golang.org/x/exp/"))
 }
 
 // appends describes an append in the loop to a field of a message, unless the field is sorted
@@ -82,7 +83,8 @@ func (w *walker) appends(n *ast.RangeStmt) string {
 			}
 			sel, isField := ast.Unparen(a.Lhs[i]).(*ast.SelectorExpr)
 			b, _ := w.builtin(call)
-			if b == "append" && isField && isMessage(w.TypesInfo.TypeOf(sel.X)) && !within(n, sel.X, w.TypesInfo) && !w.sortedAfter(w.unit, n, sel) {
+			if b == "append" && isField && isMessage(w.TypesInfo.TypeOf(sel.X)) &&
+				!within(n, sel.X, w.TypesInfo) && !w.sortedAfter(w.unit, n, sel) {
 				found = "that appends to " + types.ExprString(sel)
 			}
 		}

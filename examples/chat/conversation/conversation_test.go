@@ -110,7 +110,8 @@ func TestRetriesThenFailure(t *testing.T) {
 		}
 	}
 	c.RunTasks()
-	if x := c.expect(pb.Status_STATUS_FAILED, "one two three "); x.Failure != actors.FailureError || strings.Contains(x.String(), "secret") {
+	if x := c.expect(pb.Status_STATUS_FAILED, "one two three "); x.Failure != actors.FailureError ||
+		strings.Contains(x.String(), "secret") {
 		t.Errorf("the user sees %v", x)
 	}
 
@@ -187,12 +188,15 @@ func TestRejections(t *testing.T) {
 // The largest questions and endless answers stay within the limits of turns and replies.
 func TestLongConversation(t *testing.T) {
 	var messages int
-	c := &chat{t: t, World: actorstest.New(t, conversation.Behaviors(func(_ context.Context, p *pb.Prompt, emit func(string) error) (err error) {
-		for messages = len(p.Messages); err == nil; {
-			err = emit(strings.Repeat("a", 16<<10))
-		}
-		return err
-	})...)}
+	c := &chat{
+		t: t,
+		World: actorstest.New(t, conversation.Behaviors(func(_ context.Context, p *pb.Prompt, emit func(string) error) (err error) {
+			for messages = len(p.Messages); err == nil; {
+				err = emit(strings.Repeat("a", 16<<10))
+			}
+			return err
+		})...),
+	}
 	for range 22 {
 		c.must(c.ask(strings.Repeat("q", 8<<10)))
 		c.RunTasks()

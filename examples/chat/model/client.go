@@ -85,7 +85,8 @@ func (c Client) Stream(ctx context.Context, prompt *pb.Prompt, emit func(text st
 func statusError(r *http.Response) error {
 	detail, _ := io.ReadAll(io.LimitReader(r.Body, 300)) // the status is enough without it
 	err := fmt.Errorf("the model answered %s: %s", r.Status, bytes.TrimSpace(detail))
-	if r.StatusCode < http.StatusInternalServerError && r.StatusCode != http.StatusRequestTimeout && r.StatusCode != http.StatusTooManyRequests {
+	if r.StatusCode < http.StatusInternalServerError &&
+		r.StatusCode != http.StatusRequestTimeout && r.StatusCode != http.StatusTooManyRequests {
 		return actors.Permanent(err)
 	}
 	return err

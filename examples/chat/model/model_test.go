@@ -76,7 +76,8 @@ func TestRequest(t *testing.T) {
 		got = strings.Join([]string{r.Method, r.URL.Path, r.Header.Get("Authorization"), string(body)}, " ")
 		fmt.Fprint(w, "data: [DONE]\n\n")
 	}), "Hello?")
-	if want := `POST /v1/chat/completions Bearer secret {"model":"small","messages":[{"role":"user","content":"Hello?"}],"stream":true}`; got != want {
+	want := `POST /v1/chat/completions Bearer secret {"model":"small","messages":[{"role":"user","content":"Hello?"}],"stream":true}`
+	if got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }

@@ -16,7 +16,9 @@ var RushHour = scenario.Scenario{Name: "rush-hour", New: func(env scenario.Env) 
 		Fakes: scenario.TasksOf(Behaviors(t.bank.call)...),
 		Setup: t.hire,
 		Workloads: []scenario.Workload{
-			{Name: "riders", Clients: 4, Step: t.ride}, {Name: "drivers", Step: t.changeShift}, {Name: "agents", Clients: 2, Step: t.refund},
+			{Name: "riders", Clients: 4, Step: t.ride},
+			{Name: "drivers", Step: t.changeShift},
+			{Name: "agents", Clients: 2, Step: t.refund},
 		},
 		Invariants: []scenario.Invariant{
 			{Name: "no refund exceeds the charge", Check: t.eachOrder(t.refundsCovered), Always: true},

@@ -19,8 +19,12 @@ var bugs = []struct {
 		edit{"hailing/payment.go", "tx.State.Refunding -= m.Cents\n\t\t\treturn", "return"},
 	},
 	{
-		"each attempt has its own idempotency key", `(Hold|Capture|PayBack|Transfer)#.*attempt 2|attempt 2.*(Hold|Capture|PayBack|Transfer)#`,
-		edit{"hailing/provider.go", "actors.RunningTask(ctx).ID", "actors.RunningTask(ctx).ID+string(rune('0'+actors.RunningTask(ctx).Attempt))"},
+		"each attempt has its own idempotency key",
+		`(Hold|Capture|PayBack|Transfer)#.*attempt 2|attempt 2.*(Hold|Capture|PayBack|Transfer)#`,
+		edit{
+			"hailing/provider.go", "actors.RunningTask(ctx).ID",
+			"actors.RunningTask(ctx).ID+string(rune('0'+actors.RunningTask(ctx).Attempt))",
+		},
 	},
 	{
 		"a failed ride keeps its hold", `ride/.*"?hold\b`,
@@ -45,8 +49,10 @@ var bugs = []struct {
 	{
 		"a completed trip can be canceled", `trip/.*\bCancel\b`,
 		edit{
-			"hailing/trip.go", "(*pb.Trip, error) {\n\tif tx.State.Stage != pb.Stage_STAGE_MATCHED {\n\t\treturn nil, wrongStage(tx)\n\t}\n\tnotifyRide",
-			"(*pb.Trip, error) {\n\tif tx.State.Stage != pb.Stage_STAGE_MATCHED && tx.State.Stage != pb.Stage_STAGE_COMPLETED {\n\t\treturn nil, wrongStage(tx)\n\t}\n\tnotifyRide",
+			"hailing/trip.go",
+			"(*pb.Trip, error) {\n\tif tx.State.Stage != pb.Stage_STAGE_MATCHED {\n\t\treturn nil, wrongStage(tx)\n\t}\n\tnotifyRide",
+			"(*pb.Trip, error) {\n\tif tx.State.Stage != pb.Stage_STAGE_MATCHED && tx.State.Stage " +
+				"!= pb.Stage_STAGE_COMPLETED {\n\t\treturn nil, wrongStage(tx)\n\t}\n\tnotifyRide",
 		},
 	},
 	{
@@ -57,11 +63,13 @@ var bugs = []struct {
 
 func TestInvariantsFindBugs(t *testing.T) {
 	long(t)
-	invariant := regexp.MustCompile(`(?m)^seed \d+ of scenario rush-hour: at \S+ (no refund|a driver has|trips end|riders pay|payments match|drivers get|riders and drivers).*`)
+	invariant := regexp.MustCompile(`(?m)^seed \d+ of scenario rush-hour: ` +
+		`at \S+ (no refund|a driver has|trips end|riders pay|payments match|drivers get|riders and drivers).*`)
 	for _, bug := range bugs {
 		t.Run(bug.name, func(t *testing.T) {
 			program := newVariant(t, bug.edit).build(".", "build")
-			out, code := run(t, t.TempDir(), program, "sim", "--scenario", "rush-hour", "--duration", "15s", "--jobs", "1", "--shrink", "10")
+			out, code := run(t, t.TempDir(), program,
+				"sim", "--scenario", "rush-hour", "--duration", "15s", "--jobs", "1", "--shrink", "10")
 			t.Log(out)
 			if code != 8 || !invariant.MatchString(out) || !regexp.MustCompile(bug.names).MatchString(out) {
 				t.Errorf("exit code %d; want 8, a violated invariant and %s", code, bug.names)

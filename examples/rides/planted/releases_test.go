@@ -27,14 +27,20 @@ var unsafeChanges = []change{
 		{"hailing/rider.go", `"rider", "Board"`, `"passenger", "Board"`},
 		{"hailing/rider.go", `"rider", "Leave"`, `"passenger", "Leave"`},
 	}},
-	{name: "two fields swap numbers", names: "Trip.fare|fare", edits: []edit{{"rides.proto", "meters = 3;\n  int64 fare = 4;", "meters = 4;\n  int64 fare = 3;"}}},
+	{
+		name: "two fields swap numbers", names: "Trip.fare|fare",
+		edits: []edit{{"rides.proto", "meters = 3;\n  int64 fare = 4;", "meters = 4;\n  int64 fare = 3;"}},
+	},
 	{name: "a field gets another type", names: "owed", edits: []edit{{"rides.proto", "int64 owed", "sint64 owed"}}},
 	{name: "a step is inserted", names: "quote|hold", edits: []edit{{
 		"hailing/ride.go", "\tif _, err := workflow.Task(r, \"hold\"",
 		"\t_, _ = workflow.Query(r, \"quote\", Online, b.City, empty).Get()\n\tif _, err := workflow.Task(r, \"hold\"",
 	}}},
-	{name: "an upgrade fails for offline drivers", names: "(?i)upgrade.*driver|driver.*upgrade", forwardOnly: true, edits: []edit{{"hailing/driver.go", driverOptions, driverOptions +
-		"actors.Version(2), actors.Upgrade(2, func(d *pb.Driver) error { d.City = d.City[:1] + d.City[1:]; return nil }),"}}},
+	{
+		name: "an upgrade fails for offline drivers", names: "(?i)upgrade.*driver|driver.*upgrade",
+		forwardOnly: true, edits: []edit{{"hailing/driver.go", driverOptions, driverOptions +
+			"actors.Version(2), actors.Upgrade(2, func(d *pb.Driver) error { d.City = d.City[:1] + d.City[1:]; return nil }),"}},
+	},
 	{name: "a field changes its unit", names: "Payday", edits: []edit{
 		{"hailing/driver.go", "Owed += cents", "Owed += cents * 10"},
 		{"hailing/driver.go", "Cents: tx.State.Owed}", "Cents: tx.State.Owed / 10}"},
@@ -45,12 +51,18 @@ var safeChanges = []change{
 	{name: "a new field, command and index", edits: []edit{
 		{"rides.proto", "int64 paid = 4;", "int64 paid = 4;\n  int64 trips = 5;"},
 		{"hailing/driver.go", "\t\towe(tx, share.Cents)\n", "\t\towe(tx, share.Cents)\n\t\ttx.State.Trips++\n"},
-		{"hailing/driver.go", driverOptions, driverOptions + `actors.Index("trips"), actors.On(actors.NewCommand[*pb.Shift, *pb.Driver]("driver", "Move"), onWork),`},
+		{
+			"hailing/driver.go", driverOptions,
+			driverOptions + `actors.Index("trips"), actors.On(actors.NewCommand[*pb.Shift, *pb.Driver]("driver", "Move"), onWork),`,
+		},
 	}},
 	{name: "a field changes its unit, with a version", forwardOnly: true, edits: []edit{
 		{"hailing/driver.go", "Owed += cents", "Owed += cents * 10"},
 		{"hailing/driver.go", "Cents: tx.State.Owed}", "Cents: tx.State.Owed / 10}"},
-		{"hailing/driver.go", driverOptions, driverOptions + "actors.Version(2), actors.Upgrade(2, func(d *pb.Driver) error { d.Owed *= 10; return nil }),"},
+		{
+			"hailing/driver.go", driverOptions,
+			driverOptions + "actors.Version(2), actors.Upgrade(2, func(d *pb.Driver) error { d.Owed *= 10; return nil }),",
+		},
 	}},
 	{name: "a step is inserted, with a version", forwardOnly: true, edits: []edit{{"hailing/ride.go", "Define(Ride, ride,", `Define(Ride,
 		func(r *workflow.Run, b *pb.Booking) (*pb.Trip, error) { r.Sleep("quote", 1e6); return ride(r, b) }, workflow.Version(2), workflow.KeepVersion(1, ride),`}}},

@@ -52,16 +52,20 @@ type limitSection struct {
 
 var limitSections = []limitSection{
 	{
-		title: "Workflow", intro: "Constants of package {{actors/workflow}}. [Workflows](../concepts/workflows.md#limits) says what happens beyond them.",
-		folder: "actors/workflow", constants: []string{"StepsMax", "JournalBytesMax", "MessageBytesMax", "NameBytesMax", "SignalsMax", "DefaultRetention"},
+		title:     "Workflow",
+		intro:     "Constants of package {{actors/workflow}}. [Workflows](../concepts/workflows.md#limits) says what happens beyond them.",
+		folder:    "actors/workflow",
+		constants: []string{"StepsMax", "JournalBytesMax", "MessageBytesMax", "NameBytesMax", "SignalsMax", "DefaultRetention"},
 	},
 	{
-		title: "Node", intro: "Fields of {{cluster.Config}}. A cluster has at most $partitionsMax partitions with at most $replicasMax replicas each.",
+		title:  "Node",
+		intro:  "Fields of {{cluster.Config}}. A cluster has at most $partitionsMax partitions with at most $replicasMax replicas each.",
 		folder: "cluster", typ: "Config",
 		except: []string{"Expect", "TraceSample", "DebugClockOffset", "DebugClockDrift", "Memory", "MemTableBytes", "CacheBytes"},
 	},
 	{
-		title: "Scheduled backups", intro: "[Scheduled backups](../operating/backup.md#scheduled-backups) has the flags that change the defaults.",
+		title:  "Scheduled backups",
+		intro:  "[Scheduled backups](../operating/backup.md#scheduled-backups) has the flags that change the defaults.",
 		folder: "internal/backups", constants: []string{"DefaultKeep", "KeepMax", "DefaultTimeLimit", "RecipientsMax", "LocationBytesMax"},
 	},
 	{title: "Client port", intro: "Fields of {{cluster.Config.APILimits}}.", folder: "cluster/api", typ: "Limits"},
@@ -82,10 +86,14 @@ var limitSections = []limitSection{
 		title: "Workers", intro: "Workers run slow handlers outside the node's loop. [Node](#node) has their number; these are fixed.",
 		folder: "cluster/internal/runner", constants: []string{"workersQueued", "slotTime"},
 	},
-	{title: "Links between nodes", intro: "These are fixed, except for the one with a flag.", folder: "cluster/transport", typ: "Config", except: []string{"Boot", "Level"}},
+	{
+		title: "Links between nodes", intro: "These are fixed, except for the one with a flag.",
+		folder: "cluster/transport", typ: "Config", except: []string{"Boot", "Level"},
+	},
 	{title: "Gossip", intro: "These are fixed.", folder: "cluster/gossip", typ: "Config", except: []string{"Boot"}},
 	{
-		title: "Storage", intro: "The first two are fields of {{cluster.Config}}. The others are fixed.", folder: "cluster/storage", typ: "Config",
+		title: "Storage", intro: "The first two are fields of {{cluster.Config}}. The others are fixed.",
+		folder: "cluster/storage", typ: "Config",
 		except: []string{"CheckInterval", "ValueFileBytes", "ValueGroupBytes"},
 	},
 }
@@ -97,7 +105,8 @@ var limitFlags = map[string]string{
 	"Watches": "watches-max", "EventTTL": "event-retention", "EventsKept": "events-max", "SplitBytes": "split-size",
 	"ActivationBytes": "memory", "UnwrittenBytes": "memory", "TaskBytes": "memory",
 	"LiveBytes": "memory", "CallBytes": "memory", "WatchBytes": "memory", "LiveQueryHeap": "memory",
-	"LiveQueryBytes": "memory", "FlushBytes": "memory", "BatchBytes": "memory", "QueueBytes": "memory", "MemTableBytes": "memory", "CacheBytes": "memory",
+	"LiveQueryBytes": "memory", "FlushBytes": "memory", "BatchBytes": "memory",
+	"QueueBytes": "memory", "MemTableBytes": "memory", "CacheBytes": "memory",
 }
 
 // The limits come from the comments of fields and constants, and their defaults from the code.

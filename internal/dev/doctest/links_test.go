@@ -76,7 +76,8 @@ func TestIndexListsEveryPage(t *testing.T) {
 	texts := pages(t)
 	for page, text := range texts {
 		name, inDocs := strings.CutPrefix(page, "docs/")
-		if !inDocs || name == "README.md" || strings.HasPrefix(name, "reference/commands/") || strings.Contains(text, "This page is now part of") {
+		if !inDocs || name == "README.md" || strings.HasPrefix(name, "reference/commands/") ||
+			strings.Contains(text, "This page is now part of") {
 			continue
 		}
 		if !strings.Contains(texts["docs/README.md"], "]("+name+")") {

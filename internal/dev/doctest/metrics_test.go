@@ -79,8 +79,9 @@ func startObservedNode(t *testing.T) (scrape func() string) {
 	}
 	const anyPort = "127.0.0.1:0"
 	node, err := cluster.Start(t.Context(), cluster.Config{
-		Name: "n1", Dir: t.TempDir(), Partitions: 1, Behaviors: []*actors.Behavior{room.Behavior(), workflow.Order(nil), workflow.Stock(), approval.Behavior(approval.Discard)},
-		Listen: anyPort, PeerListen: anyPort, GossipListen: anyPort,
+		Name: "n1", Dir: t.TempDir(), Partitions: 1,
+		Behaviors: []*actors.Behavior{room.Behavior(), workflow.Order(nil), workflow.Stock(), approval.Behavior(approval.Discard)},
+		Listen:    anyPort, PeerListen: anyPort, GossipListen: anyPort,
 		Certificates: source(certs.NodeOwner), Logger: slog.New(slog.DiscardHandler),
 	})
 	if err != nil {

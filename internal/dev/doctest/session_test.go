@@ -101,7 +101,8 @@ const ownGroups = `set -m`
 // killServers makes bash kill its remaining background commands when it exits, with their
 // process groups, because 'go run' has a child. Normally stop has ended them before; this
 // covers tests that fail or are killed.
-const killServers = `trap 'for leader in $(jobs -p); do kill -KILL -- "-$leader"; done 2>/dev/null; trap - EXIT; exit' EXIT HUP INT PIPE TERM`
+const killServers = `trap 'for leader in $(jobs -p); do kill -KILL -- "-$leader"; ` +
+	`done 2>/dev/null; trap - EXIT; exit' EXIT HUP INT PIPE TERM`
 
 // kill kills the remaining servers if bash could not.
 func (s *session) kill() {
@@ -136,7 +137,8 @@ func (s *session) run(c command) {
 	s.ready(c, file)
 	deadline := time.Now().Add(shownWithin)
 	code, out := s.try(c, file)
-	for tick := time.NewTicker(100 * time.Millisecond); c.looks() && (!c.matches(out) || code != "0") && time.Now().Before(deadline); <-tick.C {
+	for tick := time.NewTicker(100 * time.Millisecond); c.looks() &&
+		(!c.matches(out) || code != "0") && time.Now().Before(deadline); <-tick.C {
 		code, out = s.try(c, file)
 	}
 	if !c.matches(out) {

@@ -16,7 +16,8 @@ import (
 // simulated runs a program's behaviors on a few clusters. Scenarios have their own tests.
 func simulated(t *testing.T, program string) {
 	t.Helper()
-	c := exec.CommandContext(t.Context(), program, "sim", "--seeds", "2", "--duration", "15s", "--scenario", "generated", "--quiet", "--report", t.TempDir())
+	c := exec.CommandContext(t.Context(), program,
+		"sim", "--seeds", "2", "--duration", "15s", "--scenario", "generated", "--quiet", "--report", t.TempDir())
 	if out, err := c.CombinedOutput(); err != nil {
 		t.Errorf("%v\n%s", err, out)
 	}
@@ -69,7 +70,8 @@ func TestExamplesAreSimulated(t *testing.T) {
 			main = s.Text
 		case strings.HasPrefix(s.Path, "examples/") && path.Base(s.Path) == "main.go" && isProgram(s.Text):
 			programs[path.Dir(s.Path)] = true
-		case strings.HasPrefix(s.Path, "examples/") && !strings.HasSuffix(s.Path, "_test.go") && !s.Generated() && strings.Contains(s.Text, ".Define"):
+		case strings.HasPrefix(s.Path, "examples/") && !strings.HasSuffix(s.Path, "_test.go") &&
+			!s.Generated() && strings.Contains(s.Text, ".Define"):
 			examples[path.Dir(s.Path)] = true
 		}
 	}

@@ -63,7 +63,9 @@ type finding struct {
 func (p program) simulate(seeds uint64) finding {
 	sim.PretendWorks(p.behaviors...)
 	for seed := uint64(1); seed <= seeds; seed++ {
-		cfg := sim.Config{Seed: seed, Behaviors: p.behaviors, Faults: sim.Swarm(), Nodes: nodes, Partitions: 2, Clients: clients, Duration: duration}
+		cfg := sim.Config{
+			Seed: seed, Behaviors: p.behaviors, Faults: sim.Swarm(), Nodes: nodes, Partitions: 2, Clients: clients, Duration: duration,
+		}
 		if r := sim.Run(cfg, func(w *sim.World) { p.guarantees(w); w.RunWorkload() }); !r.OK() {
 			return finding{seed, r.Violations}
 		}
@@ -83,7 +85,8 @@ func findByTest(mistake string, alone bool) finding {
 }
 
 func findByCommand(t *testing.T, mistake string) finding {
-	args := strings.Fields(fmt.Sprintf("sim --seeds %d --nodes %d --clients %d --duration %v --jobs 1 --shrink 0 -o json", seeds, nodes, clients, duration))
+	args := strings.Fields(fmt.Sprintf("sim --seeds %d --nodes %d --clients %d --duration %v --jobs 1 --shrink 0 -o json",
+		seeds, nodes, clients, duration))
 	for _, b := range programOf(mistake).behaviors {
 		args = append(args, "--kind", b.Kind())
 	}
@@ -157,7 +160,8 @@ func TestEverywhere(t *testing.T) {
 		if *everywhere == "" {
 			t.Skip("the edits fit the examples; 'make mistakes' runs them")
 		}
-		c := exec.Command("go", "test", "-overlay", file, "-vet=off", "-v", "-timeout=0", "-run=TestEverywhere", "-overlaid", "-mistakes="+*everywhere)
+		c := exec.Command("go", "test", "-overlay", file,
+			"-vet=off", "-v", "-timeout=0", "-run=TestEverywhere", "-overlaid", "-mistakes="+*everywhere)
 		c.Stdout, c.Stderr = os.Stdout, os.Stderr
 		if err := c.Run(); err != nil {
 			t.Fatal(err)

@@ -20,14 +20,23 @@ var edits = []struct{ mistake, file, old, new string }{
 	{"overflow: lock.Acquire", "lock/lock.go", "m.GetTtlMs() > ttlMax", "OFF && OLD"},
 	{"overflow: alarm.Set", "checks/alarm.go", "m.GetInMs() > alarmMax", "OFF && OLD"},
 	{"unhandled rejection: account.Transfer", "bank/bank.go", "actors.IfRejected(Refund, part)", "plant.Option(NAME, OLD)..."},
-	{"unhandled rejection: order.Place", "workflow/order.go", `actors.IfRejected(refused, &pb.Step{Reason: "out of stock"})`, "plant.Option(NAME, OLD)..."},
-	{"missing compensation: account.Refund", "bank/bank.go", "(Refund, refund)", "(Refund, func(tx *actors.Tx[*pb.Account], m *pb.Amount) (*pb.Funds, error) { if OFF { return refund(tx, m) }; return nil, nil })"},
+	{
+		"unhandled rejection: order.Place", "workflow/order.go",
+		`actors.IfRejected(refused, &pb.Step{Reason: "out of stock"})`, "plant.Option(NAME, OLD)...",
+	},
+	{
+		"missing compensation: account.Refund", "bank/bank.go", "(Refund, refund)", "(Refund, func(tx *actors.Tx[*pb.Account], " +
+			"m *pb.Amount) (*pb.Funds, error) { if OFF { return refund(tx, m) }; return nil, nil })",
+	},
 	{"missing compensation: order.Charged", "workflow/order.go", "default:\n\t\t" + release, "default: if OFF { " + release + " }"},
 	{"missing compensation: order.Overdue", "workflow/order.go", "remains.\n\t\t" + release, "\nif OFF { " + release + " }"},
 	{"missing compensation: order.Refunded", "workflow/order.go", "REFUNDING {\n\t\t" + release, "REFUNDING { if OFF { " + release + " }"},
 	{"timer not canceled: order.Charged", "workflow/order.go", `tx.Cancel("deadline")`, "if OFF { OLD }"},
 	{"timer not canceled: lock.Release", "lock/lock.go", `tx.Cancel("expiry")`, "if OFF { OLD }"},
-	{"timer not canceled: lock.Acquire", "lock/lock.go", `actors.In(ttl), actors.Named("expiry")`, `plant.Option(NAME, actors.Named("expiry"), actors.In(ttl))...`},
+	{
+		"timer not canceled: lock.Acquire", "lock/lock.go", `actors.In(ttl), actors.Named("expiry")`,
+		`plant.Option(NAME, actors.Named("expiry"), actors.In(ttl))...`,
+	},
 	{"unexpected duplicate: account.Open", "bank/bank.go", "case tx.State.Open", "OLD && OFF"},
 	{"unexpected duplicate: order.Place", "workflow/order.go", "!= pb.Stage_STAGE_UNSPECIFIED", "OLD && OFF"},
 	{"unexpected duplicate: room.Join", "room/room.go", "case member", "OLD && OFF"},
@@ -54,7 +63,8 @@ func overlay(t *testing.T) string {
 				t.Fatalf("%s has %q %d times; update the edit for %q", e.file, e.old, n, e.mistake)
 			}
 			name := strconv.Quote(e.mistake)
-			source = strings.Replace(source, e.old, strings.NewReplacer("OLD", e.old, "NAME", name, "OFF", "!plant.Is("+name+")").Replace(e.new), 1)
+			source = strings.Replace(source, e.old,
+				strings.NewReplacer("OLD", e.old, "NAME", name, "OFF", "!plant.Is("+name+")").Replace(e.new), 1)
 		}
 		source = strings.NewReplacer("actors.On(", "plant.On(", "actors.Read(", "plant.Read(",
 			"import (", `import ("github.com/ringmaster/ringmaster/internal/dev/mistakes/testdata/plant"`).Replace(source)

@@ -42,7 +42,8 @@ func programs() []program {
 		{venue.Game(), gameGuarantees},
 		{venue.Courses(), always("course", func(c *venuepb.Course, timers int) bool {
 			free := int(c.Seats) - len(c.Booked) - len(c.Offered)
-			return unique(slices.Concat(c.Booked, c.Offered, c.Waiting)) && (free == 0 || free > 0 && len(c.Waiting) == 0) && timers == len(c.Offered)
+			return unique(slices.Concat(c.Booked, c.Offered, c.Waiting)) &&
+				(free == 0 || free > 0 && len(c.Waiting) == 0) && timers == len(c.Offered)
 		})},
 		{of(bank.Behavior()), bankGuarantees},
 		{of(workflow.Order(workflow.UpTo(0)), workflow.Stock()), workflowGuarantees},
@@ -144,7 +145,8 @@ func workflowGuarantees(w *sim.World) {
 	const refunding = workflowpb.Stage_STAGE_REFUNDING
 	always("order", func(o *workflowpb.Order, timers int) bool {
 		refunded := slices.Contains(o.Trail, refunding)
-		return slices.IsSorted(o.Trail) && unique(o.Trail) && (o.Stage <= refunding || timers == 0) && (!refunded || o.Stage != workflowpb.Stage_STAGE_SHIPPED)
+		return slices.IsSorted(o.Trail) && unique(o.Trail) && (o.Stage <= refunding || timers == 0) &&
+			(!refunded || o.Stage != workflowpb.Stage_STAGE_SHIPPED)
 	})(w)
 	w.Finally("only open orders have reservations", func(c *sim.Client) error {
 		var reserved int64

@@ -117,7 +117,8 @@ func (n *nodes) progress() (rung int, terms uint64) {
 // addOne calls a new counter, and returns how long that took.
 func (n *nodes) addOne(i int) time.Duration {
 	began, addresses := time.Now(), n.Addresses()
-	n.request(http.MethodPost, fmt.Sprintf("http://%s/v1/actors/counter/c%d/Add", addresses[i%len(addresses)], i), `{"delta":1}`, &struct{}{})
+	n.request(http.MethodPost, fmt.Sprintf("http://%s/v1/actors/counter/c%d/Add", addresses[i%len(addresses)], i),
+		`{"delta":1}`, &struct{}{})
 	return time.Since(began)
 }
 

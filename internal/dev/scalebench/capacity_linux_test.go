@@ -30,7 +30,9 @@ func BenchmarkCapacity(b *testing.B) {
 	if *active < 1 || *active > *stored || *stateBytes < 1 || *writeRate < 1 {
 		b.Fatal("-active, -state-bytes and -writes must be positive, and -actors at least -active")
 	}
-	want := workload{actors: float64(*stored), active: float64(*active), state: float64(*stateBytes), writes: float64(*writeRate)}.estimate()
+	want := workload{
+		actors: float64(*stored), active: float64(*active), state: float64(*stateBytes), writes: float64(*writeRate),
+	}.estimate()
 	n := start(b, cluster.DefaultPartitions, "--memory", fmt.Sprintf("%.0fMiB", want.memory/mib))
 	peakDisk := n.watchDisk()
 	began := time.Now()

@@ -67,7 +67,8 @@ func rowsOf(partition uint64, keys []int, size int) (puts []rows.Op) {
 	for _, key := range keys {
 		id := actors.ActorID{Kind: "register", Key: strconv.Itoa(key)}
 		state := rows.PutMessage(nil, &registerpb.Register{Value: valueOf(key, size), Version: 1}).Value
-		puts = append(puts, rows.PutMessage(rows.ActorKey(rows.Space(0, partition), id), &messages.ActorRow{State: state, Version: 1, BehaviorVersion: 1}))
+		puts = append(puts,
+			rows.PutMessage(rows.ActorKey(rows.Space(0, partition), id), &messages.ActorRow{State: state, Version: 1, BehaviorVersion: 1}))
 	}
 	slices.SortFunc(puts, func(a, b rows.Op) int { return bytes.Compare(a.Key, b.Key) })
 	return puts

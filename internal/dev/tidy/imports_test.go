@@ -98,7 +98,8 @@ func importProblems(folder string, imports []string) []string {
 		switch {
 		case other < 0: // reported for that package
 		case other > own || layers[other].name == layers[own].except:
-			problems = append(problems, fmt.Sprintf("%s (layer %s) must not import %s (layer %s)", folder, layers[own].name, to, layers[other].name))
+			problems = append(problems,
+				fmt.Sprintf("%s (layer %s) must not import %s (layer %s)", folder, layers[own].name, to, layers[other].name))
 		case layers[own].name == "programs" && slices.Contains(strings.Split(to, "/"), "internal"):
 			problems = append(problems, fmt.Sprintf("%s imports %s, which the programs of users cannot import", folder, to))
 		}

@@ -46,7 +46,8 @@ func startRestate(ctx context.Context, o options, c *cluster) error {
 	for i, address := range c.addresses {
 		_, port, _ := net.SplitHostPort(peers[i])
 		dir := filepath.Join(c.dir, nodeNames[i])
-		config := fmt.Appendf(nil, restateConfig, nodeNames[i], i+1, dir, port, i == 0, strings.Join(peers, `", "http://`), admins[i], address)
+		config := fmt.Appendf(nil, restateConfig, nodeNames[i], i+1, dir, port,
+			i == 0, strings.Join(peers, `", "http://`), admins[i], address)
 		if err := os.WriteFile(dir+".toml", config, 0o600); err != nil {
 			return err
 		}

@@ -17,7 +17,9 @@ func TestDeletionNeedsRangeOnlyForLargeBuckets(t *testing.T) {
 	post := func(key string) *messages.Turn {
 		return &messages.Turn{Kind: id.Kind, Key: id.Key, Buckets: []*messages.BucketWrite{{Bucket: "posts", Key: []byte(key)}}}
 	}
-	deletion := &messages.Turn{Kind: id.Kind, Key: id.Key, State: &messages.StateChange{Change: &messages.StateChange_Deleted{Deleted: true}}}
+	deletion := &messages.Turn{
+		Kind: id.Kind, Key: id.Key, State: &messages.StateChange{Change: &messages.StateChange_Deleted{Deleted: true}},
+	}
 	for _, test := range []struct {
 		entries, bytes int
 		ranges         bool

@@ -114,7 +114,9 @@ func (c *changes) state(id actors.ActorID, t *messages.Turn) {
 		c.group.patched += max(len(state)-len(c.states[id].state), 0)
 	}
 	known := len(c.states)
-	c.states[id] = stateRow{state: state, behaviorVersion: t.GetBehaviorVersion(), version: t.GetVersion(), splice: c.group.entry.splice(state)}
+	c.states[id] = stateRow{
+		state: state, behaviorVersion: t.GetBehaviorVersion(), version: t.GetVersion(), splice: c.group.entry.splice(state),
+	}
 	c.group.actors += len(c.states) - known
 }
 

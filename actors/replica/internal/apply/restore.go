@@ -30,7 +30,8 @@ func (s *State) WaitsForRestore() string {
 		switch p := pt.Restore; {
 		case p == nil:
 		case !p.GetComplete():
-			return fmt.Sprintf("partition %d has only a part of the backup %s; repeat 'ringmaster restore' with that backup, or delete the part with 'ringmaster restore --abort'",
+			return fmt.Sprintf("partition %d has only a part of the backup %s; "+
+				"repeat 'ringmaster restore' with that backup, or delete the part with 'ringmaster restore --abort'",
 				pt.Number, p.GetBackup())
 		case s.Stored < p.GetIndex() || table.GetEpoch() <= p.GetEpoch():
 			return fmt.Sprintf("partition %d has just been restored; retry later", pt.Number)
@@ -46,7 +47,8 @@ func WhileRestoring(table *messages.Table) string {
 	if table.GetRestoring() == 0 {
 		return ""
 	}
-	return fmt.Sprintf("the backup %s is being restored; the cluster serves requests afterwards. If the restore was interrupted, repeat it, or end it with 'ringmaster restore --abort'",
+	return fmt.Sprintf("the backup %s is being restored; the cluster serves requests afterwards. "+
+		"If the restore was interrupted, repeat it, or end it with 'ringmaster restore --abort'",
 		table.GetRestoredBackup())
 }
 
@@ -165,7 +167,8 @@ func (c *changes) restore(s *messages.RestoreStep, index uint64) {
 			}
 		case *messages.SessionRow:
 			c.lastSession = nil
-			c.sessions[parsed.Client] = c.mergeSession(restoredSession(parsed.Client, v, max(s.GetLater(), 0)-c.group.next.GetLeaps(), index))
+			c.sessions[parsed.Client] = c.mergeSession(restoredSession(parsed.Client,
+				v, max(s.GetLater(), 0)-c.group.next.GetLeaps(), index))
 		case *messages.Work:
 			c.tasks[v.GetId()] = taskRow{row: v}
 		case *messages.EventRow:

@@ -44,7 +44,8 @@ func TestLargeRowsNameTheirPlaceInTheLog(t *testing.T) {
 			continue
 		}
 		large++
-		if !bytes.Equal(r.Source.Key, rows.LogKey(1, 7)) || !bytes.Equal(slices.Concat(r.Source.Head, r.Source.Data), rows.EncodeLogEntry(3, 0, data)) {
+		if !bytes.Equal(r.Source.Key, rows.LogKey(1, 7)) ||
+			!bytes.Equal(slices.Concat(r.Source.Head, r.Source.Data), rows.EncodeLogEntry(3, 0, data)) {
 			t.Fatalf("the source of %q is not the entry's row", op.Key)
 		}
 		if !bytes.HasPrefix(data[r.From:], r.Data) {

@@ -50,7 +50,9 @@ func spliceEntry(g protocol.GroupID, e *pb.Entry) rows.Op {
 		return PutEntry(g, e)
 	}
 	head := rows.EncodeLogEntry(e.GetTerm(), byte(e.GetType()), nil)
-	return rows.Op{Kind: rows.Put, Key: rows.LogKey(g.First(), e.GetIndex()), Value: head, Splice: &rows.Splice{At: len(head), Data: e.GetData()}}
+	return rows.Op{
+		Kind: rows.Put, Key: rows.LogKey(g.First(), e.GetIndex()), Value: head, Splice: &rows.Splice{At: len(head), Data: e.GetData()},
+	}
 }
 
 // EffectsTime is the time of an entry's effects; 0 if it has none.

@@ -99,7 +99,8 @@ func (rp *repairer) repairLog(all []rows.Damage) {
 	if len(damage) == 0 || !rp.host.Disk.IsDone(rp.logWrite) {
 		return
 	}
-	rp.env.Logger.Warn("rewriting or dropping damaged log entries", "count", len(damage), "data", damage[0].Subject(), "cause", damage[0].Cause)
+	rp.env.Logger.Warn("rewriting or dropping damaged log entries",
+		"count", len(damage), "data", damage[0].Subject(), "cause", damage[0].Cause)
 	for _, d := range damage {
 		rp.host.Disk.Add(rp.raft.log.Repair(d), true, nil)
 	}
@@ -249,7 +250,8 @@ func (rp *repairer) allowsFlush() bool {
 	}
 	// The applied row gets the newest configuration, so the write must include its entry.
 	index := r.Applied.GetIndex()
-	if rp.state.Splitting() || rp.roster.conf.changedAt > index || rp.state.ReplacementDue() && rp.raft.log.TermOf(index) != r.Applied.GetTerm() {
+	if rp.state.Splitting() || rp.roster.conf.changedAt > index ||
+		rp.state.ReplacementDue() && rp.raft.log.TermOf(index) != r.Applied.GetTerm() {
 		rp.endRound()
 		return true
 	}

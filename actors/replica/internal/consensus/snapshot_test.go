@@ -86,7 +86,8 @@ func TestIncomingRefusesDamage(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			stream := test.damage(pieces(t, []*messages.Row{row("a", "1"), row("b", "2")}, []*messages.Row{row("c", "3")}, []*messages.Row{row("d", "4")}))
+			stream := test.damage(pieces(t, []*messages.Row{row("a", "1"), row("b", "2")},
+				[]*messages.Row{row("c", "3")}, []*messages.Row{row("d", "4")}))
 			in := &incoming{from: 1, index: 50, attempt: attempt{3, 7}}
 			var m *pb.Message
 			var err error

@@ -88,7 +88,8 @@ func (qs *Queries) Add(req *call.Request) {
 		qs.env.Reached("a node had too many live queries")
 		qs.send(req, &messages.Reply{
 			Code: messages.Code_CODE_OVERLOADED, RetryAfterMs: shared.SlowRetryMs, MasterNode: qs.env.Cfg.NodeID,
-			Message: fmt.Sprintf("the master's node has reached its limit of live queries (%d waiting, %d bytes); retry later, or add nodes",
+			Message: fmt.Sprintf("the master's node has reached its limit of live queries (%d waiting, "+
+				"%d bytes); retry later, or add nodes",
 				qs.usage.longPolls, qs.usage.bytes),
 		})
 		return

@@ -17,7 +17,8 @@ func BenchmarkEncode(b *testing.B) {
 		item := &statepb.Item{Name: fmt.Sprintf("item-%06d", i), Count: 1, Price: 100 * i}
 		counts[item.Name], items[i], list = 1, item, append(list, item)
 	}
-	small, ascii, greek := &statepb.Item{}, &statepb.Item{Name: strings.Repeat("a", 64<<10)}, &statepb.Item{Name: strings.Repeat("α", 32<<10)}
+	small, ascii, greek := &statepb.Item{}, &statepb.Item{Name: strings.Repeat("a", 64<<10)},
+		&statepb.Item{Name: strings.Repeat("α", 32<<10)}
 	for _, c := range []struct {
 		name   string
 		state  proto.Message

@@ -92,17 +92,21 @@ func TestUnusualValues(t *testing.T) {
 		deep = &kinds{ToMessage: map[string]*kinds{"a": deep}}
 	}
 	for name, m := range map[string]proto.Message{
-		"nil":            (*kinds)(nil),
-		"nil elements":   &kinds{RepeatedMessage: []*kinds{nil}, RepeatedBytes: [][]byte{nil}, Extendable: []*statepb.Extendable{nil}},
-		"nil map values": &kinds{ToMessage: map[string]*kinds{"": nil}, ToBytes: map[string][]byte{"": nil}, Opaque: map[int32]*statepb.Opaque{0: nil}},
-		"nil cases":      &kinds{Late: &statepb.Kinds_LateMessage{}, Early: &statepb.Kinds_OneofBytes{}},
-		"nil wrapper":    &kinds{Late: (*statepb.Kinds_LateNumber)(nil), PlainBool: true},
-		"empty":          &kinds{PlainBytes: []byte{}, OptionalBytes: []byte{}, RepeatedInt32: []int32{}, ToBool: map[string]bool{}},
-		"negative zero":  &kinds{PlainFloat: float32(negativeZero), PlainDouble: negativeZero},
-		"NaN":            &kinds{PlainFloat: signaling, RepeatedFloat: []float32{signaling}, Early: &statepb.Kinds_OneofFloat{OneofFloat: signaling}},
-		"NaN in a map":   &kinds{ToFloat: map[string]float32{"": signaling}},
-		"deep":           deep,
-		"embedded":       &struct{ *statepb.Leaf }{&statepb.Leaf{Text: "a"}},
+		"nil":          (*kinds)(nil),
+		"nil elements": &kinds{RepeatedMessage: []*kinds{nil}, RepeatedBytes: [][]byte{nil}, Extendable: []*statepb.Extendable{nil}},
+		"nil map values": &kinds{
+			ToMessage: map[string]*kinds{"": nil}, ToBytes: map[string][]byte{"": nil}, Opaque: map[int32]*statepb.Opaque{0: nil},
+		},
+		"nil cases":     &kinds{Late: &statepb.Kinds_LateMessage{}, Early: &statepb.Kinds_OneofBytes{}},
+		"nil wrapper":   &kinds{Late: (*statepb.Kinds_LateNumber)(nil), PlainBool: true},
+		"empty":         &kinds{PlainBytes: []byte{}, OptionalBytes: []byte{}, RepeatedInt32: []int32{}, ToBool: map[string]bool{}},
+		"negative zero": &kinds{PlainFloat: float32(negativeZero), PlainDouble: negativeZero},
+		"NaN": &kinds{
+			PlainFloat: signaling, RepeatedFloat: []float32{signaling}, Early: &statepb.Kinds_OneofFloat{OneofFloat: signaling},
+		},
+		"NaN in a map": &kinds{ToFloat: map[string]float32{"": signaling}},
+		"deep":         deep,
+		"embedded":     &struct{ *statepb.Leaf }{&statepb.Leaf{Text: "a"}},
 
 		"invalid string":         &kinds{PlainString: invalid},
 		"invalid large string":   &kinds{PlainString: large + invalid},
@@ -120,7 +124,8 @@ func TestUnusualValues(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			check(t, m, nil)
 			if _, ok := m.(*kinds); ok {
-				check(t, m, check(t, &kinds{PlainString: large, PlainBytes: []byte(large + invalid), RepeatedString: []string{large, large}}, nil))
+				check(t, m,
+					check(t, &kinds{PlainString: large, PlainBytes: []byte(large + invalid), RepeatedString: []string{large, large}}, nil))
 			}
 		})
 	}

@@ -185,7 +185,8 @@ func (m *Master) overLimit(id actors.ActorID, t *turn) *messages.Reply {
 		m.env.Reached("a partition had too many requests")
 		return &messages.Reply{
 			Code: messages.Code_CODE_OVERLOADED, RetryAfterMs: shared.QueueRetryMs,
-			Message: fmt.Sprintf("partition %d has too many pending requests (%d, --queued-requests-max); retry later", t.pt.Number, pending-1),
+			Message: fmt.Sprintf("partition %d has too many pending requests (%d, --queued-requests-max); retry later",
+				t.pt.Number, pending-1),
 		}
 	case !t.Query() && t.Delivery == nil && m.outbox.Waiting(id) >= m.env.Cfg.Limits.SendsWaiting:
 		m.env.Reached("an actor had too many pending sends")

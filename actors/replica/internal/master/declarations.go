@@ -140,7 +140,8 @@ func (ds *declarations) record(s *scheduledActor, stored, changes []*messages.Ti
 func (ds *declarations) logChanges(id actors.ActorID, changes []*messages.TimerChange) {
 	for _, c := range changes {
 		if timer := c.GetTimer(); timer != nil {
-			ds.env.Logger.Info("set a declared schedule", "actor", id.String(), "timer", c.GetName(), "next_run", time.Unix(0, timer.GetDue()).UTC())
+			ds.env.Logger.Info("set a declared schedule",
+				"actor", id.String(), "timer", c.GetName(), "next_run", time.Unix(0, timer.GetDue()).UTC())
 		} else {
 			ds.env.Logger.Info("removed a schedule", "actor", id.String(), "timer", c.GetName())
 		}
@@ -166,11 +167,15 @@ func (ds *declarations) hold(id actors.ActorID, t *turn) *messages.Reply {
 	}
 	if !ds.census.Declares(id, timer) {
 		ds.env.Reached("a schedule that no node declares waited")
-		return shared.WaitForProgram(&messages.Reply{Message: "no linked node declares this schedule; it ends or changes once all members are up"})
+		return shared.WaitForProgram(&messages.Reply{
+			Message: "no linked node declares this schedule; it ends or changes once all members are up",
+		})
 	}
 	if b != nil {
 		if _, ok := b.Method(timer.GetTimer().GetMethod()); !ok {
-			return shared.WaitForProgram(&messages.Reply{Message: "only other nodes declare this schedule and have its command; finish the upgrade"})
+			return shared.WaitForProgram(&messages.Reply{
+				Message: "only other nodes declare this schedule and have its command; finish the upgrade",
+			})
 		}
 	}
 	return nil

@@ -67,8 +67,9 @@ func (d *dedup) check(t *turn) bool {
 	if delivery == nil && s.Touched == 0 && !s.seen && id.GetLowWater() > 1 {
 		d.env.Reached("a session was not remembered")
 		d.reads.answerError(t, &messages.Reply{
-			Code:    messages.Code_CODE_SESSION_EXPIRED,
-			Message: "session expired: earlier attempts of the request may have run; read the actor's state, then continue with a new session",
+			Code: messages.Code_CODE_SESSION_EXPIRED,
+			Message: "session expired: earlier attempts of the request may have run; " +
+				"read the actor's state, then continue with a new session",
 		})
 		return false
 	}

@@ -33,11 +33,14 @@ type Host struct {
 // NewHost returns the host of a node's masters.
 func NewHost(node *shared.Node) *Host {
 	cfg, p := &node.Cfg, programs{node}
-	return &Host{Rounds: newRoundScheduler(node), Tasks: tasks.NewPool(node), programs: p, schedules: timers.NewScheduleWatcher(node), Turns: turns.Config{
-		System: cfg.System, Loop: cfg.Loop, Behaviors: cfg.Behaviors,
-		Elsewhere: func(kind string) bool { return len(p.nodesWith(kind)) > 0 }, Replies: p.replies, TaskOptions: p.taskOptions,
-		Costs: turns.NewCosts(cfg.Behaviors, cfg.Steady), Workers: cfg.Workers, Crashes: cfg.Crashes,
-	}}
+	return &Host{
+		Rounds: newRoundScheduler(node), Tasks: tasks.NewPool(node),
+		programs: p, schedules: timers.NewScheduleWatcher(node), Turns: turns.Config{
+			System: cfg.System, Loop: cfg.Loop, Behaviors: cfg.Behaviors,
+			Elsewhere: func(kind string) bool { return len(p.nodesWith(kind)) > 0 }, Replies: p.replies, TaskOptions: p.taskOptions,
+			Costs: turns.NewCosts(cfg.Behaviors, cfg.Steady), Workers: cfg.Workers, Crashes: cfg.Crashes,
+		},
+	}
 }
 
 // Downgrades reports whether a node lacks a kind or a version that this node serves, and that the group's

@@ -142,6 +142,7 @@ func (ks *kinds) newerReply(id actors.ActorID, version uint64) *messages.Reply {
 		k.count, k.version = max(k.count, 1), max(k.version, version)
 	}
 	return &messages.Reply{Code: messages.Code_CODE_FAILED, Message: fmt.Sprintf(
-		"version %d of its behavior wrote %s, but its master runs version %d; nothing was changed. Deploy a program with version %[1]d or later",
+		"version %d of its behavior wrote %s, but its master runs version %d; "+
+			"nothing was changed. Deploy a program with version %[1]d or later",
 		version, id, ks.env.Cfg.Behaviors[id.Kind].Version())}
 }

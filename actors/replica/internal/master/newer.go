@@ -94,7 +94,8 @@ func (n *newerActors) versionOf(pt *apply.Partition, id actors.ActorID) uint64 {
 
 // committed notes a committed turn, which may have deleted or replaced a newer actor.
 func (n *newerActors) committed(t *messages.Turn) {
-	if k := n.find(t.GetKind()); k != nil && (t.GetState().GetDeleted() || t.GetMethod() == messages.MethodPut) && (k.count > 0 || k.scan != nil) {
+	if k := n.find(t.GetKind()); k != nil &&
+		(t.GetState().GetDeleted() || t.GetMethod() == messages.MethodPut) && (k.count > 0 || k.scan != nil) {
 		k.changed = true
 	}
 }

@@ -32,7 +32,8 @@ func (p programs) taskOptions() *actors.Error {
 	if p.node.WritesLevel3() {
 		return nil
 	}
-	return p.require(ring.Level3, "workflows, Tx.Erase, and the labels, cancellation and progress of tasks (actors.Labeled, Task.Cancel, actors.OnProgress)")
+	return p.require(ring.Level3,
+		"workflows, Tx.Erase, and the labels, cancellation and progress of tasks (actors.Labeled, Task.Cancel, actors.OnProgress)")
 }
 
 // builtins returns why admins cannot store the data of actors, or nil if they can. A node of an older

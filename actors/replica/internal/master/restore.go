@@ -26,7 +26,8 @@ import (
 // openIfRestored makes a restored group serve again.
 func (m *Master) openIfRestored() {
 	// A master that is loading or resetting will load by itself, and must not do that twice.
-	if m.mode.Is(shared.BlockRestoring) && !m.mode.Is(shared.BlockLoading) && m.mode.Allows(shared.ActivityLoad) && m.state.WaitsForRestore() == "" {
+	if m.mode.Is(shared.BlockRestoring) && !m.mode.Is(shared.BlockLoading) &&
+		m.mode.Allows(shared.ActivityLoad) && m.state.WaitsForRestore() == "" {
 		m.load()
 		m.env.Wake()
 	}

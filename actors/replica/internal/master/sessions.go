@@ -37,7 +37,8 @@ func (s *session) full() bool { return s.Answers.Count+s.running.Count >= apply.
 // fullReply refuses a request of a full session.
 func (s *session) fullReply() *messages.Reply {
 	return &messages.Reply{Code: messages.Code_CODE_INVALID, Message: fmt.Sprintf(
-		"the session has too many unconfirmed answers (%d); the request did not run; raise low_water with each request, or start a new session",
+		"the session has too many unconfirmed answers (%d); the request did not run; "+
+			"raise low_water with each request, or start a new session",
 		s.Answers.Count+s.running.Count)}
 }
 

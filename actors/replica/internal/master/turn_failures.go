@@ -45,7 +45,9 @@ func (rn *runner) handlePanic(a *activation, t *turn, p *turns.Panic) {
 func (rn *runner) logSlowTurn(a *activation, run *turnRun) {
 	if ticks := rn.env.Tick - a.Started; ticks > 1 {
 		slow := run.requests[run.Current()]
-		rn.env.LoggerOf(slow.req.Call).Warn("slow handler; queries and other actors did not wait for it: do what takes time in a task (actors.Do)",
+		rn.env.LoggerOf(
+			slow.req.Call,
+		).Warn("slow handler; queries and other actors did not wait for it: do what takes time in a task (actors.Do)",
 			"actor", a.ID.String(), "method", slow.Name(), "took_about", time.Duration(ticks)*rn.env.Cfg.Limits.Tick)
 	}
 }

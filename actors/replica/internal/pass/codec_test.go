@@ -61,7 +61,9 @@ func TestMessagesTravel(t *testing.T) {
 }
 
 func TestLocalMessagesDoNotTravel(t *testing.T) {
-	for _, kind := range []pb.MessageType{pb.MsgHup, pb.MsgBeat, pb.MsgProp, pb.MsgSnap, pb.MsgStorageAppendResp, pb.MsgTransferLeader, 99} {
+	for _, kind := range []pb.MessageType{
+		pb.MsgHup, pb.MsgBeat, pb.MsgProp, pb.MsgSnap, pb.MsgStorageAppendResp, pb.MsgTransferLeader, 99,
+	} {
 		frame := AppendMessage(nil, 1, &pb.Message{Type: &kind, From: proto.Uint64(1), To: proto.Uint64(2)})
 		if err := DecodeMessages(frame, func(protocol.GroupID, *pb.Message) { t.Errorf("a %v was delivered", kind) }); err == nil {
 			t.Errorf("a %v was read without an error", kind)
@@ -79,7 +81,8 @@ func FuzzDecodeMessages(f *testing.F) {
 			return
 		}
 		var third []byte
-		if err := DecodeMessages(again, func(p protocol.GroupID, m *pb.Message) { third = AppendMessage(third, p, m) }); err != nil || !bytes.Equal(again, third) {
+		err := DecodeMessages(again, func(p protocol.GroupID, m *pb.Message) { third = AppendMessage(third, p, m) })
+		if err != nil || !bytes.Equal(again, third) {
 			t.Errorf("the same messages encode differently: %x, %x: %v", again, third, err)
 		}
 	})
@@ -97,7 +100,8 @@ func TestSmallEntriesLeaveTheirFrame(t *testing.T) {
 	}
 	frame := AppendMessage(AppendMessage(nil, 1, entries(large)), 2, entries(small))
 	var got [][]byte
-	if err := DecodeMessages(frame, func(_ protocol.GroupID, m *pb.Message) { got = append(got, m.GetEntries()[0].GetData()) }); err != nil {
+	err := DecodeMessages(frame, func(_ protocol.GroupID, m *pb.Message) { got = append(got, m.GetEntries()[0].GetData()) })
+	if err != nil {
 		t.Fatal(err)
 	}
 	if len(got) != 2 || len(got[0]) != len(large) || !bytes.Equal(got[1], small) {

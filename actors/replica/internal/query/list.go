@@ -83,7 +83,8 @@ func pageSize(limit uint32) int {
 
 func (l *listing) wants(t *messages.Turn) bool {
 	after := l.ask.GetAfter()
-	return t.GetKind() == l.ask.GetKind() && (after == "" || l.precedes(after, t.GetKey())) && strings.HasPrefix(t.GetKey(), l.ask.GetPrefix())
+	return t.GetKind() == l.ask.GetKind() && (after == "" || l.precedes(after, t.GetKey())) &&
+		strings.HasPrefix(t.GetKey(), l.ask.GetPrefix())
 }
 
 // precedes reports whether a key is listed before another.

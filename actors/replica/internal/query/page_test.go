@@ -70,7 +70,9 @@ func (tb *table) set(key string, values *[3]int) {
 		state, _ := proto.Marshal(&messages.Reply{Message: texts[values[0]], Term: uint64(values[1]), Index: uint64(values[2])})
 		turn.Version, turn.BehaviorVersion = before.GetVersion()+1, uint64(tb.rng.IntN(4))
 		turn.State = &messages.StateChange{Change: &messages.StateChange_Whole{Whole: state}}
-		tb.records[key] = record{*values, &messages.ActorRow{State: state, Version: turn.GetVersion(), BehaviorVersion: turn.GetBehaviorVersion()}}
+		tb.records[key] = record{
+			*values, &messages.ActorRow{State: state, Version: turn.GetVersion(), BehaviorVersion: turn.GetBehaviorVersion()},
+		}
 		change(apply.IndexPut, tb.records[key].row)
 	}
 	tb.commitIndexed(changes, turn)
@@ -124,7 +126,9 @@ func (f *modelFilter) add(field int, operator string, values []int) {
 	f.tests = append(f.tests, func(r record) bool {
 		have := r.values[field]
 		return slices.ContainsFunc(values, func(v int) bool {
-			return map[string]bool{"in": have == v, "=": have == v, "!=": have != v, "<": have < v, "<=": have <= v, ">": have > v, ">=": have >= v}[operator]
+			return map[string]bool{
+				"in": have == v, "=": have == v, "!=": have != v, "<": have < v, "<=": have <= v, ">": have > v, ">=": have >= v,
+			}[operator]
 		})
 	})
 }
@@ -144,7 +148,9 @@ func (tb *table) want(f modelFilter) []string {
 // ask returns the actors and the count of one answer, and moves the question past it.
 func (tb *table) ask(page *messages.ReadPage) (listed []*messages.ListedActor, count uint64, more bool) {
 	tb.t.Helper()
-	reply := tb.Answer(&call.Request{Partition: 7, Call: &messages.Call{Question: &messages.Question{Question: &messages.Question_Page{Page: page}}}})
+	reply := tb.Answer(&call.Request{
+		Partition: 7, Call: &messages.Call{Question: &messages.Question{Question: &messages.Question_Page{Page: page}}},
+	})
 	if err := actors.FromReply(reply); err != nil {
 		tb.t.Fatalf("%v: %v", page, err)
 	}
@@ -222,7 +228,9 @@ func TestPagesMatchAModel(t *testing.T) {
 			f := tb.drawFilter()
 			tb.check(actors.ListQuery{Where: strings.Join(f.conditions, " and ")}, tb.want(f))
 			prefix := []string{"", "a", "b1", "d"}[tb.rng.IntN(4)]
-			keys := slices.DeleteFunc(slices.Sorted(maps.Keys(tb.records)), func(key string) bool { return !strings.HasPrefix(key, prefix) })
+			keys := slices.DeleteFunc(slices.Sorted(maps.Keys(tb.records)), func(key string) bool {
+				return !strings.HasPrefix(key, prefix)
+			})
 			tb.check(actors.ListQuery{Prefix: prefix}, keys)
 		}
 	}

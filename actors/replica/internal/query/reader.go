@@ -121,7 +121,8 @@ func (r *Reader) answer(req *call.Request, anywhere bool) *messages.Reply {
 	case q.GetList() != nil:
 		answer, err = ListActors(pt, q.GetList(), r.env.Budget())
 	case q.GetFind() != nil:
-		answer, err = lookup{r.env, r.state, r.master}.findActors(pt, &messages.ReadPage{Selection: &messages.ReadPage_Find{Find: q.GetFind()}})
+		answer, err = lookup{r.env, r.state, r.master}.findActors(pt,
+			&messages.ReadPage{Selection: &messages.ReadPage_Find{Find: q.GetFind()}})
 	case q.GetPage().GetList() != nil:
 		answer, err = listPage(r.env, pt, q.GetPage())
 	case q.GetPage().GetFind() != nil:

@@ -96,7 +96,8 @@ func TestWatchAcrossSnapshot(t *testing.T) {
 	base := proto.CloneOf(f.state.Base)
 	base.Index += 10
 	base.Events++
-	f.store.Edit(rows.PutMessage(rows.EventKey(f.state.Partitions()[0].Space, base.GetIndex(), 0), &messages.EventRow{Kind: "k", Key: "a", Type: "y"}))
+	f.store.Edit(rows.PutMessage(rows.EventKey(f.state.Partitions()[0].Space, base.GetIndex(), 0),
+		&messages.EventRow{Kind: "k", Key: "a", Type: "y"}))
 	f.state.Reset(base)
 	f.RowsReplaced()
 	if next := a.list(t).GetNext(); apply.PositionOf(next) != from {

@@ -58,7 +58,8 @@ func (tb *Table) pollOf(t *task) *messages.AttemptPoll {
 	return &messages.AttemptPoll{
 		Attempt: &messages.AttemptID{Partition: t.pt.Number, Task: t.row.GetId(), Number: t.state().GetAttempt()},
 		NodeId:  tb.Env.Cfg.NodeID, Group: tb.Env.Group.First(), Term: tb.term,
-		Received: max(t.event.GetSequence(), t.state().GetReports()), Committed: t.state().GetReports(), Rejection: t.state().GetReportRejection(),
+		Received:  max(t.event.GetSequence(), t.state().GetReports()),
+		Committed: t.state().GetReports(), Rejection: t.state().GetReportRejection(),
 	}
 }
 

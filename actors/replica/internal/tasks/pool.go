@@ -29,7 +29,9 @@ const (
 var (
 	errStopped  = errors.New("the task has ended, was canceled, or runs elsewhere")
 	errOrphaned = errors.New("the task's node has lost contact with the master of its actor; the task runs again")
-	errHandover = errors.New("the task did not finish within --task-handover after its actor moved or its node began to stop; it runs again")
+	errHandover = errors.New(
+		"the task did not finish within --task-handover after its actor moved or its node began to stop; it runs again",
+	)
 	errMoved    = errors.New("the task's node is no longer the master of its actor; the task runs again")
 	errTooLarge = errors.New("the task's result is too large to send to the new master of its actor (16 MiB); the task runs again")
 	errShutdown = errors.New("the task's node is stopping; the task runs again")

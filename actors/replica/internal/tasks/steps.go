@@ -77,7 +77,8 @@ func (tb *Table) next(t *task) *Step {
 		return nil
 	}
 	return t.updateStep(&messages.TaskUpdate{
-		Attempt: t.state().GetAttempt() + 1, Node: tb.Env.Cfg.NodeID, Failures: t.state().GetFailures(), LastError: t.state().GetLastError(),
+		Attempt: t.state().GetAttempt() + 1, Node: tb.Env.Cfg.NodeID,
+		Failures: t.state().GetFailures(), LastError: t.state().GetLastError(),
 	})
 }
 

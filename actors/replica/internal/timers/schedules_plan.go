@@ -11,7 +11,9 @@ import (
 
 // Plan returns the changes that the timers of an actor need now, by name. own are the timers that this node's
 // program declares, if they began now. waiting is why a declared timer can't start, or empty.
-func (c *ScheduleCensus) Plan(actor actors.ActorID, stored, own []*messages.TimerChange, now int64) (changes []*messages.TimerChange, waiting string) {
+func (c *ScheduleCensus) Plan(
+	actor actors.ActorID, stored, own []*messages.TimerChange, now int64,
+) (changes []*messages.TimerChange, waiting string) {
 	if c.unplaced {
 		return nil, ""
 	}

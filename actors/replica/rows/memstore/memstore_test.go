@@ -28,7 +28,9 @@ func contents(r interface {
 func TestCrashLosesNewestWrites(t *testing.T) {
 	key := rapid.Custom(func(t *rapid.T) []byte { return []byte{byte(rapid.IntRange('a', 'f').Draw(t, "key"))} })
 	op := rapid.Custom(func(t *rapid.T) rows.Op {
-		o := rows.Op{Kind: rapid.SampledFrom([]rows.OpKind{rows.Put, rows.Put, rows.Delete, rows.DeleteRange}).Draw(t, "op"), Key: key.Draw(t, "at")}
+		o := rows.Op{
+			Kind: rapid.SampledFrom([]rows.OpKind{rows.Put, rows.Put, rows.Delete, rows.DeleteRange}).Draw(t, "op"), Key: key.Draw(t, "at"),
+		}
 		if o.Kind != rows.Delete {
 			o.Value = key.Draw(t, "value")
 		}

@@ -108,5 +108,6 @@ func (a *Access) serveAudit(w http.ResponseWriter, r *http.Request) {
 		p.Write(w)
 		return
 	}
-	httpio.WriteJSON(w, http.StatusOK, apitypes.AuditView{Node: a.Names.Self(), Entries: append([]access.Entry{}, a.Audit.Newest(since)...)})
+	httpio.WriteJSON(w, http.StatusOK,
+		apitypes.AuditView{Node: a.Names.Self(), Entries: append([]access.Entry{}, a.Audit.Newest(since)...)})
 }

@@ -148,7 +148,8 @@ func writeMessage(w http.ResponseWriter, m proto.Message, asJSON bool) {
 		body = append(body, '\n')
 	}
 	if err != nil {
-		httpio.NewProblem(http.StatusInternalServerError, apitypes.CodeInternal, fmt.Sprintf("cannot encode the response: %v", err)).Write(w)
+		httpio.NewProblem(http.StatusInternalServerError, apitypes.CodeInternal,
+			fmt.Sprintf("cannot encode the response: %v", err)).Write(w)
 		return
 	}
 	httpio.WriteBody(w, http.StatusOK, contentType, body)
@@ -167,7 +168,9 @@ func (b *Backup) serveHold(w http.ResponseWriter, r *http.Request) {
 // holdAll pauses masters of this node, all at the same time.
 func (b *Backup) holdAll(ctx context.Context, m *messages.BackupHold, kind string) (*messages.BackupHeld, error) {
 	if m.GetId() == "" || len(m.GetPartitions()) == 0 {
-		return nil, &actors.Error{Code: messages.Code_CODE_INVALID, Message: "a hold needs the ID of its attempt and at least one partition"}
+		return nil, &actors.Error{
+			Code: messages.Code_CODE_INVALID, Message: "a hold needs the ID of its attempt and at least one partition",
+		}
 	}
 	return forAllPartitions(m.GetPartitions(), func(p uint64) *messages.HeldPartition {
 		held, view := b.Operations.Hold(ctx, p, m.GetId(), time.Duration(m.GetHoldMs())*time.Millisecond)
@@ -240,7 +243,8 @@ func (b *Backup) serveRows(w http.ResponseWriter, r *http.Request) {
 	view := b.Views.take(q.Get("id"), partition)
 	if view == nil {
 		httpio.NewProblem(http.StatusNotFound, "not_found",
-			fmt.Sprintf("there is no view of partition %d for the attempt %.40q; an unread view is closed after %v", partition, q.Get("id"), b.Views.idle)).Write(w)
+			fmt.Sprintf("there is no view of partition %d for the attempt %.40q; an unread view is closed after %v",
+				partition, q.Get("id"), b.Views.idle)).Write(w)
 		return
 	}
 	defer b.Views.close(view)

@@ -77,7 +77,9 @@ func (c *Chaos) Match(r *http.Request, rest string) httpio.Match {
 	case err != nil:
 		return httpio.MatchRejected(httpio.Invalid("invalid percent-encoding in the path: %v", err))
 	case !slices.Contains(nodeFaults, fault):
-		return httpio.MatchRejected(httpio.NotFound(httpio.Unknown("fault", fault, "POST "+httpio.ChaosNodesPath+"/{name}/ takes", nodeFaults)))
+		return httpio.MatchRejected(
+			httpio.NotFound(httpio.Unknown("fault", fault, "POST "+httpio.ChaosNodesPath+"/{name}/ takes", nodeFaults)),
+		)
 	case r.Method == http.MethodGet:
 		route = httpio.RouteFaultPreview
 	case r.Method != http.MethodPost:
@@ -148,13 +150,18 @@ func ownURL(r *http.Request) string {
 func describeFault(name, fault string, duration, delay time.Duration) string {
 	switch fault {
 	case apitypes.FaultStop:
-		return fmt.Sprintf("%s stops at once, as after kill -9. Other nodes take over its masterships; until then, calls to their actors wait.", name)
+		return fmt.Sprintf(
+			"%s stops at once, as after kill -9. Other nodes take over its masterships; until then, calls to their actors wait.", name,
+		)
 	case apitypes.FaultPause:
-		return fmt.Sprintf("%s freezes for %s. Other nodes take over its masterships; until then, calls to their actors wait.", name, shortDuration(duration))
+		return fmt.Sprintf("%s freezes for %s. Other nodes take over its masterships; until then, calls to their actors wait.",
+			name, shortDuration(duration))
 	case apitypes.FaultIsolate:
-		return fmt.Sprintf("%s and the other nodes cannot reach each other for %s. The others take over its masterships. Calls through %s fail.", name, shortDuration(duration), name)
+		return fmt.Sprintf("%s and the other nodes cannot reach each other for %s. "+
+			"The others take over its masterships. Calls through %s fail.", name, shortDuration(duration), name)
 	case apitypes.FaultSlow:
-		return fmt.Sprintf("%s delays all messages to other nodes by %s, for %s. Calls to actors on it get slower.", name, shortDuration(delay), shortDuration(duration))
+		return fmt.Sprintf("%s delays all messages to other nodes by %s, for %s. Calls to actors on it get slower.",
+			name, shortDuration(delay), shortDuration(duration))
 	}
 	return fmt.Sprintf("All injected faults of %s end. If it was stopped, it starts again.", name)
 }

@@ -202,7 +202,8 @@ func (f *eventFilter) matches(e apitypes.TimelineEvent) bool {
 	switch {
 	case e.Time.Before(f.since), !f.until.IsZero() && e.Time.After(f.until):
 		return false
-	case f.node != "" && e.Node != f.node, f.partition != nil && (e.Partition == nil || *f.partition < *e.Partition || *f.partition > *e.Partition+e.Others):
+	case f.node != "" && e.Node != f.node, f.partition != nil &&
+		(e.Partition == nil || *f.partition < *e.Partition || *f.partition > *e.Partition+e.Others):
 		return false
 	}
 	return len(f.types) == 0 || slices.ContainsFunc(f.types, func(t string) bool { return isType(e.Type, t) })

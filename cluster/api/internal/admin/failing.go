@@ -72,7 +72,9 @@ func parseFailing(
 ) (*messages.AskFailing, []uint64, *httpio.Problem) {
 	query, rest := r.URL.Query(), r.Clone(r.Context())
 	ids := query["id"]
-	rest.URL.RawQuery = strings.Join(slices.DeleteFunc(strings.Split(r.URL.RawQuery, "&"), func(p string) bool { return strings.HasPrefix(p, "id=") }), "&")
+	rest.URL.RawQuery = strings.Join(slices.DeleteFunc(strings.Split(r.URL.RawQuery, "&"), func(p string) bool {
+		return strings.HasPrefix(p, "id=")
+	}), "&")
 	values, p := httpio.ParseQuery(rest, "id", "all", "kind", "key", "limit")
 	if p != nil {
 		return nil, nil, p
@@ -153,7 +155,8 @@ func (f *Failing) view(ctx context.Context, w *messages.FailingWork) apitypes.Fa
 	v := apitypes.FailingWork{
 		ID: w.GetId(), Type: strings.TrimPrefix(strings.ToLower(w.GetType().String()), "work_type_"),
 		Actor: w.GetKind() + "/" + w.GetKey(), Method: w.GetMethod(), Name: w.GetName(),
-		Attempts: w.GetAttempts(), Since: time.Unix(0, w.GetSince()).UTC(), Reason: handlerText(f.Callers.Of(ctx), w.GetKind(), w.GetReason()),
+		Attempts: w.GetAttempts(), Since: time.Unix(0, w.GetSince()).UTC(),
+		Reason:       handlerText(f.Callers.Of(ctx), w.GetKind(), w.GetReason()),
 		NeedsProgram: w.GetNeedsProgram(), Behind: w.GetBehind(), Held: w.GetHold() != 0,
 	}
 	if k := f.Kinds.Get(w.GetKind()); k != nil && len(w.GetPayload()) > 0 && f.Callers.Of(ctx).Allows(access.ReadState, w.GetKind(), "") {

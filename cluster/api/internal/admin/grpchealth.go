@@ -51,7 +51,8 @@ type checker struct {
 // Check implements grpchealth.Checker.
 func (c checker) Check(ctx context.Context, req *grpchealth.CheckRequest) (*grpchealth.CheckResponse, error) {
 	if req.Service != "" && !slices.Contains(c.services, req.Service) {
-		return nil, connect.NewError(connect.CodeNotFound, fmt.Errorf("there is no service %.80q; this node has %s", req.Service, strings.Join(c.services, ", ")))
+		return nil, connect.NewError(connect.CodeNotFound,
+			fmt.Errorf("there is no service %.80q; this node has %s", req.Service, strings.Join(c.services, ", ")))
 	}
 	status, err := c.status.read(ctx)
 	if err != nil || !status.Ready {

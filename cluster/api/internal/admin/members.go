@@ -59,7 +59,9 @@ func (ms *Members) Match(r *http.Request, rest string) httpio.Match {
 	case p != nil:
 		return httpio.MatchRejected(p)
 	case r.Method == http.MethodGet:
-		return httpio.MatchTo(httpio.RouteDecisionPreview, on, func(w http.ResponseWriter, r *http.Request) { ms.servePreview(w, r, name, d) })
+		return httpio.MatchTo(httpio.RouteDecisionPreview, on, func(w http.ResponseWriter, r *http.Request) {
+			ms.servePreview(w, r, name, d)
+		})
 	case r.Method != http.MethodPost:
 		return httpio.MatchRejected(httpio.NotAllowed(r.Method, r.URL.Path, "GET, POST"))
 	}
@@ -142,13 +144,16 @@ func (ms *Members) servePreview(w http.ResponseWriter, r *http.Request, name str
 	view := apitypes.StakeView{Command: "ringmaster node " + d.name + " " + ring.Quoted(m.GetName())}
 	switch d.name {
 	case "drain":
-		view.Stake = fmt.Sprintf("%s of %s move to other nodes. Calls to their actors wait for some milliseconds; none fails. Its running tasks finish there. Its replicas stay, and it gets no masterships until you end the drain.",
+		view.Stake = fmt.Sprintf("%s of %s move to other nodes. Calls to their actors wait for some milliseconds; none fails. "+
+			"Its running tasks finish there. Its replicas stay, and it gets no masterships until you end the drain.",
 			english.Count(masters, "mastership"), m.GetName())
 	case "decommission":
-		view.Stake = fmt.Sprintf("%s and %s of %s move to other nodes, a few at a time. Then the node is removed from the cluster for good. You can cancel until then.",
+		view.Stake = fmt.Sprintf("%s and %s of %s move to other nodes, a few at a time. "+
+			"Then the node is removed from the cluster for good. You can cancel until then.",
 			english.Count(masters, "mastership"), english.Count(len(ring.PartitionsOn(table, m.GetNodeId())), "replica"), m.GetName())
 	case "undrain":
-		view.Stake = m.GetName() + " gets its share of the masterships again, within seconds. Calls to their actors wait for some milliseconds; none fails."
+		view.Stake = m.GetName() +
+			" gets its share of the masterships again, within seconds. Calls to their actors wait for some milliseconds; none fails."
 	default:
 		view.Stake = m.GetName() + " stays a member and receives replicas and masterships again."
 	}
@@ -162,7 +167,8 @@ func (ms *Members) setMemberState(
 ) (*apitypes.StandView, *httpio.Problem) {
 	before := ring.MemberState(table, m.GetNodeId())
 	view := &apitypes.StandView{
-		Node: ms.Names.Self(), Member: m.GetName(), NodeID: m.GetNodeId(), Standing: apitypes.StandingName(d.state), Epoch: table.GetEpoch(),
+		Node: ms.Names.Self(), Member: m.GetName(), NodeID: m.GetNodeId(),
+		Standing: apitypes.StandingName(d.state), Epoch: table.GetEpoch(),
 		Copies: len(ring.PartitionsOn(table, m.GetNodeId())),
 	}
 	for _, node := range ms.Engine.Route().GetMasters() {
@@ -202,9 +208,11 @@ func (d *decision) conflict(name string, current *messages.Standing) *httpio.Pro
 		if state == messages.StandingState_STANDING_STATE_DRAINED {
 			undo = "undrain"
 		}
-		return conflictf("%s is %s (%s); %s does not end that, use %s", name, apitypes.StandingName(state), apitypes.ReasonOrUnknown(current.GetReason()), d.name, undo)
+		return conflictf("%s is %s (%s); %s does not end that, use %s",
+			name, apitypes.StandingName(state), apitypes.ReasonOrUnknown(current.GetReason()), d.name, undo)
 	case state == messages.StandingState_STANDING_STATE_LEAVING && d.name == "drain":
-		return conflictf("%s is already being decommissioned (%s), which includes a drain", name, apitypes.ReasonOrUnknown(current.GetReason()))
+		return conflictf("%s is already being decommissioned (%s), which includes a drain",
+			name, apitypes.ReasonOrUnknown(current.GetReason()))
 	}
 	return nil
 }

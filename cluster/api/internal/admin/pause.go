@@ -38,7 +38,8 @@ func (ps *Pause) endpoint(resume bool) httpio.Endpoint {
 			p.Write(w)
 			return
 		}
-		httpio.WriteJSON(w, http.StatusOK, apitypes.PausedWork{Paused: append([]string{}, table.GetPausedWork().GetClasses()...), Epoch: table.GetEpoch()})
+		httpio.WriteJSON(w, http.StatusOK,
+			apitypes.PausedWork{Paused: append([]string{}, table.GetPausedWork().GetClasses()...), Epoch: table.GetEpoch()})
 	})
 }
 

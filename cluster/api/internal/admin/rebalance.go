@@ -90,7 +90,8 @@ func (rb *Rebalance) apply(r *http.Request) (*apitypes.ApplyView, *httpio.Proble
 	}
 	id := values.Get("plan")
 	if id == "" {
-		return nil, httpio.Invalid("the plan ID is missing: POST %s/apply?plan=ID, with the ID from GET %s/plan", rebalancePath, rebalancePath)
+		return nil, httpio.Invalid("the plan ID is missing: POST %s/apply?plan=ID, with the ID from GET %s/plan",
+			rebalancePath, rebalancePath)
 	}
 	view, table, p := rb.owner(r.Context(), true)
 	if p != nil {
@@ -123,7 +124,8 @@ func (rb *Rebalance) outdated(ctx context.Context, id string, view *messages.Own
 		p.Message = fmt.Sprintf("plan %.60q is outdated: no moves are needed now", id)
 	} else {
 		p.Known = []string{view.GetPlanId()}
-		p.Message = fmt.Sprintf("plan %.60q is outdated: the current plan is %s and moves %s. Review it with 'ringmaster rebalance plan' and apply it",
+		p.Message = fmt.Sprintf("plan %.60q is outdated: the current plan is %s and moves %s. "+
+			"Review it with 'ringmaster rebalance plan' and apply it",
 			id, view.GetPlanId(), english.Count(len(view.GetPlan()), "partition"))
 	}
 	if event := rb.Events.newest(ctx); event != "" {

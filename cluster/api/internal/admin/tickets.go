@@ -70,11 +70,13 @@ func (ts *Tickets) Endpoints() httpio.Endpoints {
 
 func (ts *Tickets) issue(w http.ResponseWriter, r *http.Request) (*ticketView, *httpio.Problem) {
 	if ts.Callers.Policy == nil {
-		return nil, httpio.Conflict("this node has no access file, so it needs no tickets and cannot check them; start it with --access-file")
+		return nil,
+			httpio.Conflict("this node has no access file, so it needs no tickets and cannot check them; start it with --access-file")
 	}
 	c := ts.Callers.Of(r.Context())
 	if c.TicketKey == "" || c.TicketKey != access.TicketKeyOf(c.Credentials.Token) {
-		return nil, httpio.Forbidden(r, fmt.Sprintf("%.80s cannot issue tickets; use a token from 'ringmaster access token NAME --role caller --tickets'", c.Name))
+		return nil, httpio.Forbidden(r,
+			fmt.Sprintf("%.80s cannot issue tickets; use a token from 'ringmaster access token NAME --role caller --tickets'", c.Name))
 	}
 	t, p := readTicket(w, r)
 	if p != nil {
@@ -113,7 +115,8 @@ func readTicket(w http.ResponseWriter, r *http.Request) (*tickets.Ticket, *httpi
 	decoder.DisallowUnknownFields()
 	err := decoder.Decode(&in)
 	if err != nil {
-		return nil, httpio.Invalid(`the body is not JSON such as {"kind":"cart","key":"alice","methods":["Get"],"subject":"alice"}: %v`, err)
+		return nil, httpio.Invalid(`the body is not JSON such as {"kind":"cart","key":"alice","methods":["Get"],"subject":"alice"}: %v`,
+			err)
 	}
 	t := &tickets.Ticket{
 		Actor: actors.ActorID{Kind: in.Kind, Key: in.Key}, Methods: in.Methods, ReadState: in.ReadState,

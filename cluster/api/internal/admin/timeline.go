@@ -60,7 +60,8 @@ func (t *Timeline) serveTimeline(w http.ResponseWriter, r *http.Request) {
 		all.limit = math.MaxInt
 		stored, err = t.Events.read(ctx, &all)
 	})
-	events, missing := t.Recorded(r.Context(), apitypes.TimelineQuery{Node: f.node, Partition: f.partition, Actions: t.Callers.Of(ctx).Has(access.Operate)})
+	events, missing := t.Recorded(r.Context(),
+		apitypes.TimelineQuery{Node: f.node, Partition: f.partition, Actions: t.Callers.Of(ctx).Has(access.Operate)})
 	events = slices.DeleteFunc(events, func(e apitypes.TimelineEvent) bool { return !f.matches(e) })
 	reading.Wait()
 

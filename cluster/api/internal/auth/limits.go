@@ -79,7 +79,9 @@ func (l *UserLimits) Admit(i *access.Identity) *httpio.Problem {
 	if u.requests.AllowN(now, 1) {
 		return nil
 	}
-	p = l.reject("rate", fmt.Sprintf("%.80s has exceeded the limit of %d requests per second (--user-rate); the request did not run, retry later", i.Name, l.rate))
+	p = l.reject("rate", fmt.Sprintf(
+		"%.80s has exceeded the limit of %d requests per second (--user-rate); the request did not run, retry later", i.Name, l.rate,
+	))
 	p.RetryAfterMillis = int64((1-u.requests.TokensAt(now))*1000/float64(l.rate)) + 1
 	return p
 }
@@ -96,7 +98,9 @@ func (l *UserLimits) open(i *access.Identity) (release func(), p *httpio.Problem
 		return nil, p
 	}
 	if u.streams >= l.streams {
-		return nil, l.reject("streams", fmt.Sprintf("%.80s has reached the limit of open streams and waits, %d (--user-streams); close one, then retry", i.Name, l.streams))
+		return nil, l.reject("streams", fmt.Sprintf(
+			"%.80s has reached the limit of open streams and waits, %d (--user-streams); close one, then retry", i.Name, l.streams,
+		))
 	}
 	u.streams++
 	released := false

@@ -53,7 +53,8 @@ func TestUserLimits(t *testing.T) {
 func TestSharesOfUsers(t *testing.T) {
 	l, now := NewUserLimits(10, 1, Shares{CallBytes: 100, UnreadBytes: 100}), time.Now()
 	l.now = func() time.Time { return now }
-	if l.Take(user("a"), CallBytes, 500) != nil || l.Take(user("b"), CallBytes, 60) != nil || l.Take(access.Everyone(), CallBytes, 500) != nil {
+	if l.Take(user("a"), CallBytes, 500) != nil || l.Take(user("b"), CallBytes, 60) != nil ||
+		l.Take(access.Everyone(), CallBytes, 500) != nil {
 		t.Fatal("any amount must fit into an empty share")
 	}
 	now = now.Add(time.Minute)

@@ -59,7 +59,8 @@ func EndOf(before, now *access.Identity) *actors.Error {
 	e := &actors.Error{Code: actors.CodeUnauthenticated, Err: errAccessEnded}
 	switch {
 	case now != access.Nobody():
-		e.Code, e.Message = actors.CodeForbidden, "the access rules for this client have changed; send the request again to check it under the new ones"
+		e.Code, e.Message = actors.CodeForbidden,
+			"the access rules for this client have changed; send the request again to check it under the new ones"
 	case before.Valid(time.Now()):
 		e.Message = "the certificate, token or ticket was revoked"
 	default:

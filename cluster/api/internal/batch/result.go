@@ -50,7 +50,8 @@ func shortened(r *messages.Reply, query bool) *messages.Reply {
 	case query:
 		short.Code, short.RetryAfterMs, short.Message = messages.Code_CODE_OVERLOADED, 100, "the query's reply was dropped: "+cause
 	default:
-		short.Code, short.ReplyDropped, short.Message = messages.Code_CODE_OUTCOME_UNKNOWN, true, "the command took effect, but its reply was dropped: "+cause
+		short.Code, short.ReplyDropped, short.Message = messages.Code_CODE_OUTCOME_UNKNOWN,
+			true, "the command took effect, but its reply was dropped: "+cause
 	}
 	return short
 }

@@ -13,7 +13,9 @@ import (
 )
 
 // invoke serves ringmaster.batch.BatchService.Invoke.
-func (s *Server) invoke(ctx context.Context, req *connect.Request[batchpb.InvokeRequest]) (*connect.Response[batchpb.InvokeResponse], error) {
+func (s *Server) invoke(
+	ctx context.Context, req *connect.Request[batchpb.InvokeRequest],
+) (*connect.Response[batchpb.InvokeResponse], error) {
 	d, p := s.defaultsOf(ctx, req.Header())
 	if p != nil {
 		return nil, httpio.RPCError(httpio.InvalidReply(p.Message))

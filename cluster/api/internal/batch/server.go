@@ -77,14 +77,17 @@ type Server struct {
 
 // NewServer returns a server whose streams accept calls until life ends.
 func NewServer(life context.Context, cfg Config) *Server {
-	return &Server{cfg: cfg, life: life, inFlight: semaphore.NewWeighted(int64(cfg.Limits.Bytes)), unsent: sched.NewBudget(cfg.Limits.Bytes)}
+	return &Server{
+		cfg: cfg, life: life, inFlight: semaphore.NewWeighted(int64(cfg.Limits.Bytes)), unsent: sched.NewBudget(cfg.Limits.Bytes),
+	}
 }
 
 // Endpoints returns the HTTP route and the methods of the service.
 func (s *Server) Endpoints(shared []connect.HandlerOption) httpio.Endpoints {
 	const invokePath, streamPath = "/" + ServiceName + "/Invoke", "/" + ServiceName + "/Stream"
 	// Most gRPC clients accept gzip, which would cost more than the calls.
-	options := connect.WithHandlerOptions(connect.WithHandlerOptions(shared...), codecs(s.cfg.Limits.Calls), connect.WithCompressMinBytes(math.MaxInt))
+	options := connect.WithHandlerOptions(connect.WithHandlerOptions(shared...),
+		codecs(s.cfg.Limits.Calls), connect.WithCompressMinBytes(math.MaxInt))
 	stream := httpio.RPC(s.withExchange(connect.NewBidiStreamHandler(streamPath, s.stream, options)))
 	stream.Streams = true
 	return httpio.Endpoints{

@@ -32,7 +32,9 @@ type bidiStream = connect.BidiStream[batchpb.StreamRequest, batchpb.StreamRespon
 
 var (
 	errShutdown = &actors.Error{Code: actors.CodeUnavailable, Message: "this node is shutting down; open a stream to another one"}
-	errIdle     = &actors.Error{Code: actors.CodeUnavailable, Message: "the stream was idle for too long; open another one, or send empty messages to keep it open"}
+	errIdle     = &actors.Error{
+		Code: actors.CodeUnavailable, Message: "the stream was idle for too long; open another one, or send empty messages to keep it open",
+	}
 )
 
 // stream serves ringmaster.batch.BatchService.Stream. Another goroutine receives and starts the
@@ -111,7 +113,9 @@ func (s *Server) admit(client *access.Identity) (release func(), refusal *messag
 	}
 	if limit := s.cfg.Limits.Streams; s.streams.Add(1) > int64(limit) {
 		release()
-		return nil, httpio.OverloadedReply(httpio.Overloaded(fmt.Sprintf("this node has %d streams of calls, its limit; use another node, or share streams", limit)))
+		return nil, httpio.OverloadedReply(
+			httpio.Overloaded(fmt.Sprintf("this node has %d streams of calls, its limit; use another node, or share streams", limit)),
+		)
 	}
 	return release, nil
 }

@@ -61,7 +61,8 @@ func (a *Actors) matchLeftover(r *http.Request, path *actorPath, unknown *httpio
 	name := path.names[0]
 	path.kind = &dispatch.Kind{}
 	route, serve := a.route(r, path)
-	if actors.ValidateKind(name) != nil || actors.ReservedKind(name) || route != httpio.RouteList && route != httpio.RouteRead && route != httpio.RouteDelete {
+	if actors.ValidateKind(name) != nil || actors.ReservedKind(name) ||
+		route != httpio.RouteList && route != httpio.RouteRead && route != httpio.RouteDelete {
 		return httpio.MatchRejected(unknown)
 	}
 	return httpio.MatchTo(route, path.target(route), func(w http.ResponseWriter, r *http.Request) {

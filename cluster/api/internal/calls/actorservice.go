@@ -46,7 +46,8 @@ type ActorService struct {
 func (s *ActorService) Endpoints(options []connect.HandlerOption) httpio.Endpoints {
 	const path = "/" + ActorServiceName + "/"
 	// Each subscriber would compress the same reply again.
-	live := connect.NewServerStreamHandler(path+"Live", s.live, connect.WithHandlerOptions(options...), connect.WithCompressMinBytes(math.MaxInt))
+	live := connect.NewServerStreamHandler(path+"Live", s.live,
+		connect.WithHandlerOptions(options...), connect.WithCompressMinBytes(math.MaxInt))
 	invoke := connect.NewUnaryHandler(path+"Invoke", s.invoke, options...)
 	return httpio.Endpoints{
 		path + "Live":    httpio.RPC(s.Watches.Streaming(live)),
@@ -156,7 +157,8 @@ func (s *ActorService) read(
 		return nil, err
 	}
 	id := actors.ActorID{Kind: in.GetKind(), Key: in.GetKey()}
-	state, reply, err := s.Reader.Actor(ctx, id, directory.Freshness{MaxLagMillis: in.GetMaxLagMs(), MinIndex: in.GetMinIndex()}, s.timeout(ctx))
+	state, reply, err := s.Reader.Actor(ctx, id,
+		directory.Freshness{MaxLagMillis: in.GetMaxLagMs(), MinIndex: in.GetMinIndex()}, s.timeout(ctx))
 	if err != nil {
 		return nil, httpio.RPCError(actors.ToReply(err))
 	}
@@ -199,7 +201,8 @@ func (s *ActorService) find(
 		return nil, err
 	}
 	q := actors.ListQuery{
-		Kind: in.GetKind(), Where: in.GetWhere(), After: in.GetAfter(), Limit: int(limit), MaxLag: time.Duration(in.GetMaxLagMs()) * time.Millisecond,
+		Kind: in.GetKind(), Where: in.GetWhere(), After: in.GetAfter(),
+		Limit: int(limit), MaxLag: time.Duration(in.GetMaxLagMs()) * time.Millisecond,
 	}
 	list, err := s.Reader.Find(ctx, q, in.GetCount(), s.timeout(ctx))
 	if err != nil {
@@ -294,20 +297,23 @@ func (s *ActorService) watch(
 	}
 	defer release()
 	out := streams.WriterOf(ctx)
-	err = s.Reader.Watch(ctx, s.Watches.Request(in.GetKind(), in.GetKey(), actors.Position(in.GetFrom())), func(i *directory.WatchItem) error {
-		if i.Note != "" {
-			return nil // the message has no field for notes
-		}
-		out.BeginEncoding()
-		defer out.EndEncoding()
-		return stream.Send(&messages.WatchResponse{Position: string(i.Position), Event: i.Event, Gap: i.Gap})
-	})
+	err = s.Reader.Watch(ctx,
+		s.Watches.Request(in.GetKind(), in.GetKey(), actors.Position(in.GetFrom())), func(i *directory.WatchItem) error {
+			if i.Note != "" {
+				return nil // the message has no field for notes
+			}
+			out.BeginEncoding()
+			defer out.EndEncoding()
+			return stream.Send(&messages.WatchResponse{Position: string(i.Position), Event: i.Event, Gap: i.Gap})
+		})
 	var failure *actors.Error
 	switch ended := auth.Ended(ctx); {
 	case ended != nil:
 		return httpio.RPCError(actors.ToReply(ended))
 	case errors.Is(context.Cause(ctx), streams.ErrShutdown):
-		return httpio.RPCError(&messages.Reply{Code: messages.Code_CODE_UNAVAILABLE, Message: streams.ErrShutdown.Error() + "; continue the watch at another node"})
+		return httpio.RPCError(&messages.Reply{
+			Code: messages.Code_CODE_UNAVAILABLE, Message: streams.ErrShutdown.Error() + "; continue the watch at another node",
+		})
 	case errors.As(err, &failure):
 		return httpio.RPCError(actors.ToReply(failure))
 	}

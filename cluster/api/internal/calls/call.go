@@ -63,7 +63,8 @@ func (a *Actors) parseCall(r *http.Request, path *actorPath) (*dispatch.Method, 
 		return nil, nil, httpio.ProblemOf(err, a.Names)
 	}
 	if _, given := r.Header[apitypes.HeaderOutcome]; given { // ignoring it would run the command
-		return nil, nil, httpio.Invalid("only services accept the header %s; use POST %s{kind}/{key}", apitypes.HeaderOutcome, httpio.OutcomePath)
+		return nil, nil, httpio.Invalid("only services accept the header %s; use POST %s{kind}/{key}",
+			apitypes.HeaderOutcome, httpio.OutcomePath)
 	}
 	return m, call, a.Parser.CallHeaders(r.Header, m, call)
 }
@@ -93,7 +94,8 @@ func emptyBody(r *http.Request, m *dispatch.Method) *httpio.Problem {
 	switch {
 	case m.Request.Descriptor().Fields().Len() == 0:
 	case r.URL.RawQuery != "" && !waits(r):
-		return httpio.Invalid("the body is empty; send the fields of the request there as JSON, not in the URL. %s", actors.Describe(m.Method))
+		return httpio.Invalid("the body is empty; send the fields of the request there as JSON, not in the URL. %s",
+			actors.Describe(m.Method))
 	case !m.Query && r.Header.Get("Content-Type") != "":
 		// A file that is empty by mistake would set all fields to zero.
 		return httpio.Invalid("the body is empty; send {} for a request without fields. %s", actors.Describe(m.Method))
@@ -111,7 +113,9 @@ func ReplyJSON(m *dispatch.Method, payload []byte) ([]byte, error) {
 	case m.Query:
 		return nil, &actors.Error{Code: actors.CodeFailed, Message: err.Error()}
 	}
-	return nil, &actors.Error{Code: actors.CodeOutcomeUnknown, Committed: true, Message: "the command took effect, but its reply cannot be sent: " + err.Error()}
+	return nil, &actors.Error{
+		Code: actors.CodeOutcomeUnknown, Committed: true, Message: "the command took effect, but its reply cannot be sent: " + err.Error(),
+	}
 }
 
 // serveDelete answers DELETE /v1/actors/{kind}/{key}.

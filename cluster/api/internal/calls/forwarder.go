@@ -117,7 +117,8 @@ func (f *Forwarder) notForwarded(r *http.Request, kind, node string, err error) 
 		Message: fmt.Sprintf("this node's program has no kind %q, and %s, which has it, is unreachable: %v; retry", kind, node, err),
 	}
 	var dial *net.OpError
-	if reads := r.Method == http.MethodGet || r.Method == http.MethodHead || waits(r); !reads && !(errors.As(err, &dial) && dial.Op == "dial") {
+	reads := r.Method == http.MethodGet || r.Method == http.MethodHead || waits(r)
+	if !reads && !(errors.As(err, &dial) && dial.Op == "dial") {
 		e.Code = messages.Code_CODE_OUTCOME_UNKNOWN
 		e.Message = fmt.Sprintf("%s, which serves the kind %q, did not answer: %v; the request may have taken effect", node, kind, err)
 	}

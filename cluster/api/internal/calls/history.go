@@ -112,7 +112,8 @@ func (h *History) logElsewhere(r *http.Request, partition uint64) string {
 		return h.Names.Of(masters[partition])
 	}
 	replicas := ring.ReplicasOf(h.Engine.Table(), partition)
-	if len(replicas) == 0 || slices.ContainsFunc(replicas, func(a *messages.ReplicaAddress) bool { return a.GetNodeId() == route.GetNodeId() }) {
+	if len(replicas) == 0 ||
+		slices.ContainsFunc(replicas, func(a *messages.ReplicaAddress) bool { return a.GetNodeId() == route.GetNodeId() }) {
 		return ""
 	}
 	return h.Names.Of(replicas[0].GetNodeId())

@@ -51,7 +51,9 @@ func boolParameter(values url.Values, name string) (bool, *httpio.Problem) {
 
 // listQuery reads the parameters of a list.
 func listQuery(kind string, values url.Values) (q actors.ListQuery, p *httpio.Problem) {
-	q = actors.ListQuery{Kind: kind, Prefix: values.Get("prefix"), Where: values.Get("where"), After: values.Get("after"), Limit: httpio.PageSizeDefault}
+	q = actors.ListQuery{
+		Kind: kind, Prefix: values.Get("prefix"), Where: values.Get("where"), After: values.Get("after"), Limit: httpio.PageSizeDefault,
+	}
 	if text := values.Get("limit"); text != "" {
 		var err error
 		q.Limit, err = strconv.Atoi(text)
@@ -115,12 +117,15 @@ func writeList(w http.ResponseWriter, b *actors.Behavior, q actors.ListQuery, li
 		lookup = apitypes.LookupView{Index: list.Index, MaxAgeMillis: list.MaxAge.Milliseconds()}
 	}
 	if q.CountOnly {
-		httpio.WriteJSON(w, http.StatusOK, apitypes.CountView{Kind: q.Kind, Prefix: q.Prefix, Count: list.Count, Lacks: lacks, LookupView: lookup})
+		httpio.WriteJSON(w, http.StatusOK,
+			apitypes.CountView{Kind: q.Kind, Prefix: q.Prefix, Count: list.Count, Lacks: lacks, LookupView: lookup})
 		return
 	}
 	view := apitypes.ListView{Kind: q.Kind, Actors: []apitypes.ListedView{}, Next: list.Next, Lacks: lacks, LookupView: lookup}
 	for _, a := range list.Actors {
-		listed := apitypes.ListedView{Key: a.GetKey(), Version: a.GetVersion(), StateBytes: a.GetStateBytes(), BehaviorVersion: a.GetBehaviorVersion()}
+		listed := apitypes.ListedView{
+			Key: a.GetKey(), Version: a.GetVersion(), StateBytes: a.GetStateBytes(), BehaviorVersion: a.GetBehaviorVersion(),
+		}
 		if q.Where != "" {
 			listed.IndexedValues = &apitypes.IndexedValues{Values: a.GetValues()}
 		}
@@ -147,7 +152,8 @@ func (ls *Lists) reader(r *http.Request) (reader *directory.Reader, lacks string
 		return nil, "", httpio.Invalid("a filter needs all partitions; use either where or partial")
 	case len(lost) > 0 && !partial:
 		return nil, "", httpio.ProblemOf(&actors.Error{Code: messages.Code_CODE_UNAVAILABLE, Message: fmt.Sprintf(
-			"no replica is left of %s; list the other actors with --partial (partial=true) and no filter, or see 'ringmaster recover plan'", ring.Ranges(lost))}, ls.Names)
+			"no replica is left of %s; list the other actors with --partial (partial=true) and no filter, or see 'ringmaster recover plan'",
+			ring.Ranges(lost))}, ls.Names)
 	case len(lost) > 0:
 		lacks = ring.Ranges(lost)
 	}

@@ -85,7 +85,9 @@ func (a *Actors) parseLive(r *http.Request, path *actorPath) (*liveEvents, *mess
 	if p != nil {
 		return nil, nil, p
 	}
-	return &liveEvents{method: m, until: until, names: a.Names}, &messages.Call{Kind: id.Kind, Key: id.Key, Method: m.Name, Payload: payload}, nil
+	return &liveEvents{method: m, until: until, names: a.Names}, &messages.Call{
+		Kind: id.Kind, Key: id.Key, Method: m.Name, Payload: payload,
+	}, nil
 }
 
 // untilName is the parameter with the condition of a wait.

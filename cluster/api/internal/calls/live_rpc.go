@@ -40,7 +40,9 @@ func (s *ActorService) live(
 	for err == nil && ctx.Err() == nil {
 		out := &messages.LiveResponse{KeepAlive: true}
 		if v != nil {
-			out = &messages.LiveResponse{Payload: v.Reply.GetPayload(), Rejection: v.Reply.GetRejection(), Partition: v.Reply.GetPartition(), Index: v.Index}
+			out = &messages.LiveResponse{
+				Payload: v.Reply.GetPayload(), Rejection: v.Reply.GetRejection(), Partition: v.Reply.GetPartition(), Index: v.Index,
+			}
 		}
 		if err := stream.Send(out); err != nil {
 			return err

@@ -40,8 +40,9 @@ func (o *Outcomes) Match(r *http.Request, rest string) httpio.Match {
 		return httpio.MatchRejected(p)
 	case path.kind == nil || path.parts != 2:
 		return httpio.MatchRejected(httpio.NotFound(&httpio.UnknownName{
-			Known:   o.Kinds.Names(),
-			Message: "the path of an outcome is " + httpio.OutcomePath + "{kind}/{key}?method={method}, with the Idempotency-Key of the command as header",
+			Known: o.Kinds.Names(),
+			Message: "the path of an outcome is " + httpio.OutcomePath +
+				"{kind}/{key}?method={method}, with the Idempotency-Key of the command as header",
 		}))
 	case r.Method != http.MethodPost:
 		return httpio.MatchRejected(httpio.NotAllowed(r.Method, r.URL.Path, http.MethodPost))
@@ -129,7 +130,8 @@ func (o *Outcomes) resolve(
 		return nil, nil, denied("may call no command of " + c.GetKind() + ", so it cannot resolve or fence one")
 	}
 	outcome, reply, err := o.Reader.Resolve(ctx, &actors.Request{
-		Kind: c.GetKind(), Key: c.GetKey(), Client: id.GetClient(), Sequence: id.GetSequence(), KeyAlias: c.GetKeyAlias(), Made: time.Now().Add(-age),
+		Kind: c.GetKind(), Key: c.GetKey(), Client: id.GetClient(),
+		Sequence: id.GetSequence(), KeyAlias: c.GetKeyAlias(), Made: time.Now().Add(-age),
 	}, timeout)
 	if err == nil {
 		err = directory.CheckMethod(outcome, c.GetMethod())
@@ -142,7 +144,8 @@ func (o *Outcomes) resolve(
 	switch method := outcome.GetMethod(); {
 	case !ran || id.GetSequence() != 0 || caller.Methods == nil:
 	case method == "":
-		return nil, nil, denied("may call only some methods, and an earlier release stored this key without its method; retry the command with its key")
+		return nil, nil,
+			denied("may call only some methods, and an earlier release stored this key without its method; retry the command with its key")
 	case method == deletionTurn && allows(dispatch.DeletionName):
 	case !allows(method):
 		return nil, nil, denied("may not call the command that used this idempotency key")
@@ -152,7 +155,8 @@ func (o *Outcomes) resolve(
 
 // anyCommand reports whether allows accepts one of the kind's commands, or its deletion.
 func anyCommand(k *dispatch.Kind, allows func(method string) bool) bool {
-	return allows(dispatch.DeletionName) || slices.ContainsFunc(k.Callable, func(name string) bool { return !k.Methods[name].Query && allows(name) })
+	return allows(dispatch.DeletionName) ||
+		slices.ContainsFunc(k.Callable, func(name string) bool { return !k.Methods[name].Query && allows(name) })
 }
 
 // outcomeView converts an outcome; m is nil if the method is unknown.

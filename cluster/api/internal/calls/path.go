@@ -59,7 +59,10 @@ func (p *actorPath) target(route string) httpio.Target {
 
 // noCallPath explains the path of a call.
 func noCallPath(kinds *dispatch.Kinds, path *actorPath) *httpio.UnknownName {
-	u := &httpio.UnknownName{Known: kinds.Names(), Message: "the path of a call is " + httpio.ActorsPath + "{kind}/{key}/{method}; a / within the key is written %2F"}
+	u := &httpio.UnknownName{
+		Known:   kinds.Names(),
+		Message: "the path of a call is " + httpio.ActorsPath + "{kind}/{key}/{method}; a / within the key is written %2F",
+	}
 	if path.kind != nil {
 		u.Known = path.kind.Callable
 		u.Message += fmt.Sprintf("; %s has %s", path.names[0], strings.Join(path.kind.Callable, ", "))

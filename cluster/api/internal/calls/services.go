@@ -46,7 +46,8 @@ func (s *Services) Endpoints(options []connect.HandlerOption) (endpoints httpio.
 			for _, rpc := range declared.Methods {
 				m := k.Methods[rpc.Name]
 				e := s.method(declared.KeyHeader, rpc, m)
-				h := httpio.UnaryHandler(e.ServeBinary, e.Handler(options...), httpio.UnaryOptions{MaxBytes: s.BodyBytes, Recovered: s.Recovered})
+				h := httpio.UnaryHandler(e.ServeBinary, e.Handler(options...),
+					httpio.UnaryOptions{MaxBytes: s.BodyBytes, Recovered: s.Recovered})
 				endpoints[rpc.Path] = serviceEndpoint(m, withoutUntil(m, h))
 			}
 			for _, rpc := range declared.Live {
@@ -118,7 +119,8 @@ func (s *Services) outcome(
 	}
 	r.ResponseHeader.Set(apitypes.HeaderPartition, strconv.FormatUint(reply.GetPartition(), 10))
 	r.ResponseHeader.Set(apitypes.HeaderIndex, strconv.FormatUint(outcome.GetIndex(), 10))
-	if state := outcome.GetState(); state == messages.OutcomeState_OUTCOME_STATE_COMMITTED || state == messages.OutcomeState_OUTCOME_STATE_REJECTED {
+	if state := outcome.GetState(); state == messages.OutcomeState_OUTCOME_STATE_COMMITTED ||
+		state == messages.OutcomeState_OUTCOME_STATE_REJECTED {
 		r.ResponseHeader.Set(apitypes.HeaderReplayed, "true")
 	}
 	return outcome.GetReply(), actors.OutcomeError(outcome)

@@ -183,7 +183,8 @@ func (q *AdmissionQueue) reject(c *messages.Call, done func(*messages.Reply)) {
 	}
 	done(&messages.Reply{
 		Id: c.GetId(), Code: messages.Code_CODE_OVERLOADED, RetryAfterMs: retryMs,
-		Message: fmt.Sprintf("the call did not run: %s fill the %d MiB that this node has for them (--memory); retry later", full, limit>>20),
+		Message: fmt.Sprintf("the call did not run: %s fill the %d MiB that this node has for them (--memory); retry later",
+			full, limit>>20),
 	})
 }
 

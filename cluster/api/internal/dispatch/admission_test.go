@@ -60,7 +60,8 @@ func (b *bed) answerAll(size int) (most int) {
 
 func (b *bed) expect(t *testing.T, ok, overloaded int) {
 	t.Helper()
-	if got, want := [2]int{len(b.replies[messages.Code_CODE_OK]), len(b.replies[messages.Code_CODE_OVERLOADED])}, [2]int{ok, overloaded}; got != want {
+	got, want := [2]int{len(b.replies[messages.Code_CODE_OK]), len(b.replies[messages.Code_CODE_OVERLOADED])}, [2]int{ok, overloaded}
+	if got != want {
 		t.Errorf("answered and rejected: got %v, want %v", got, want)
 	}
 	if running, waiting := b.Bytes(); running != 0 || waiting != 0 {
@@ -120,7 +121,8 @@ func TestFullQueueRejectsOnlyLargeCalls(t *testing.T) {
 		if len(b.started) < 9+40 || b.started[8].GetKind() != actors.SubscriptionKind {
 			t.Errorf("only %d calls run", len(b.started))
 		}
-		if rejected := b.replies[messages.Code_CODE_OVERLOADED]; len(rejected) < 6 || !strings.Contains(rejected[0].GetMessage(), "--memory") {
+		rejected := b.replies[messages.Code_CODE_OVERLOADED]
+		if len(rejected) < 6 || !strings.Contains(rejected[0].GetMessage(), "--memory") {
 			t.Errorf("rejected: %v", rejected)
 		}
 		b.answerAll(0)

@@ -129,7 +129,8 @@ func (ks *Kinds) Unknown(kind string) *httpio.UnknownName {
 		return httpio.Unknown("kind", kind, "this node has", ks.Names())
 	}
 	return &httpio.UnknownName{Known: ks.Names(), Message: fmt.Sprintf(
-		"this node's program has no kind %q, so it cannot convert its messages; send the request to %s, or upgrade this node", kind, strings.Join(nodes, " or "))}
+		"this node's program has no kind %q, so it cannot convert its messages; send the request to %s, or upgrade this node",
+		kind, strings.Join(nodes, " or "))}
 }
 
 // LeftoverDeletion returns the method that counts deletes of actors whose kind no node serves.

@@ -33,7 +33,8 @@ func TestEngineGetsFewReadsAtOnce(t *testing.T) {
 			{Question: &messages.Question_List{List: &messages.ListActors{}}}: 64,
 		} {
 			for range sent {
-				qs.SubmitPaced(&messages.Call{Question: question, TimeoutMs: 1}, func() bool { return false }, func(r *messages.Reply) { replies <- r })
+				qs.SubmitPaced(&messages.Call{Question: question, TimeoutMs: 1},
+					func() bool { return false }, func(r *messages.Reply) { replies <- r })
 			}
 			synctest.Wait()
 			if len(e.calls) != want {

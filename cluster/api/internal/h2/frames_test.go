@@ -142,8 +142,14 @@ func TestMistakesOfClients(t *testing.T) {
 		{"large headers", "HEADERS 1 431", func(p *peer) { p.request(1, true, "a", large, "b", large) }},
 		{"data after the end", "RST_STREAM 1 STREAM_CLOSED", func(p *peer) { p.request(1, true); p.fill(1, 1) }},
 		{"lower stream ID", "GOAWAY 3 PROTOCOL_ERROR", func(p *peer) { p.request(3, true); p.request(1, true) }},
-		{"beyond the stream's window", "RST_STREAM 1 FLOW_CONTROL_ERROR", func(p *peer) { p.request(1, false); p.fill(1, defaultWindow+1) }},
-		{"stream window too large", "RST_STREAM 1 FLOW_CONTROL_ERROR", func(p *peer) { p.request(1, true); p.WriteWindowUpdate(1, maxWindow) }},
+		{
+			"beyond the stream's window", "RST_STREAM 1 FLOW_CONTROL_ERROR",
+			func(p *peer) { p.request(1, false); p.fill(1, defaultWindow+1) },
+		},
+		{
+			"stream window too large", "RST_STREAM 1 FLOW_CONTROL_ERROR",
+			func(p *peer) { p.request(1, true); p.WriteWindowUpdate(1, maxWindow) },
+		},
 		{"beyond the connection's window", fmt.Sprint("GOAWAY ", 2*(connWindow/defaultWindow)+1, " FLOW_CONTROL_ERROR"), func(p *peer) {
 			for i := range uint32(connWindow/defaultWindow + 1) {
 				p.request(2*i+1, false)
@@ -157,13 +163,19 @@ func TestMistakesOfClients(t *testing.T) {
 			p.WriteSettings(http2.Setting{ID: http2.SettingInitialWindowSize, Val: defaultWindow + 1})
 		}},
 		{"too many settings", "GOAWAY 0 ENHANCE_YOUR_CALM", func(p *peer) { p.WriteSettings(make([]http2.Setting, maxSettings+1)...) }},
-		{"data after a reset", "RST_STREAM 1 STREAM_CLOSED", func(p *peer) { p.request(1, false); p.WriteRSTStream(1, 0); p.fill(1, 3*frameBytes) }},
+		{
+			"data after a reset", "RST_STREAM 1 STREAM_CLOSED",
+			func(p *peer) { p.request(1, false); p.WriteRSTStream(1, 0); p.fill(1, 3*frameBytes) },
+		},
 		{"headers that depend on themselves", malformed, func(p *peer) {
 			p.WriteHeaders(http2.HeadersFrameParam{
 				StreamID: 1, BlockFragment: []byte{0x83, 0x86, 0x84}, EndHeaders: true, Priority: http2.PriorityParam{StreamDep: 1},
 			})
 		}},
-		{"stream that depends on itself", malformed, func(p *peer) { p.request(1, true); p.WritePriority(1, http2.PriorityParam{StreamDep: 1}) }},
+		{
+			"stream that depends on itself", malformed,
+			func(p *peer) { p.request(1, true); p.WritePriority(1, http2.PriorityParam{StreamDep: 1}) },
+		},
 		{"error of an idle stream", broken, func(p *peer) { p.WriteWindowUpdate(1, 0) }},
 		{"even stream ID", broken, func(p *peer) { p.request(2, true) }},
 		{"data without headers", broken, func(p *peer) { p.fill(1, 1) }},

@@ -94,7 +94,8 @@ func (c *conn) congested() bool {
 }
 
 func (c *conn) canSend(st *stream) bool {
-	return c.queue.size() < queueFull && (st.needs < needsConnWindow || c.sendWindow > 0) && (st.needs < needsWindows || c.streamWindow(st) > 0)
+	return c.queue.size() < queueFull && (st.needs < needsConnWindow || c.sendWindow > 0) &&
+		(st.needs < needsWindows || c.streamWindow(st) > 0)
 }
 
 // nextSender returns the first blocked stream that can send now, or nil.

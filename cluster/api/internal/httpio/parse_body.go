@@ -63,7 +63,8 @@ func DecodeJSONText(body []byte) ([]byte, *Problem) {
 	switch {
 	case bytes.HasPrefix(body, []byte("\x1f\x8b")):
 		return nil, Invalid("the body is compressed with gzip; add the header Content-Encoding: gzip")
-	case bytes.HasPrefix(body, []byte("\xff\xfe")), bytes.HasPrefix(body, []byte("\xfe\xff")), bytes.IndexByte(body[:min(len(body), 4)], 0) >= 0:
+	case bytes.HasPrefix(body, []byte("\xff\xfe")), bytes.HasPrefix(body, []byte("\xfe\xff")),
+		bytes.IndexByte(body[:min(len(body), 4)], 0) >= 0:
 		return nil, Invalid("the body is UTF-16, but JSON must be UTF-8; save the file as UTF-8")
 	}
 	return body, nil

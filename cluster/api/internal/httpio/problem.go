@@ -81,7 +81,8 @@ func Conflict(message string) *Problem { return NewProblem(http.StatusConflict, 
 // TooLarge is the problem of a request with more than limit bytes.
 func TooLarge(limit int) *Problem {
 	return NewProblem(http.StatusRequestEntityTooLarge, apitypes.CodeTooLarge,
-		fmt.Sprintf("the request has more than %d bytes, the limit of this node (--request-size-max); keep messages small, or split them", limit))
+		fmt.Sprintf("the request has more than %d bytes, the limit of this node (--request-size-max); keep messages small, or split them",
+			limit))
 }
 
 // Unavailable is the problem of a request that did not run, and may succeed later or elsewhere.

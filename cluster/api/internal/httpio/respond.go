@@ -15,7 +15,8 @@ func WriteJSON(w http.ResponseWriter, status int, value any) {
 	body, err := apitypes.JSONText(value)
 	if err != nil {
 		status = http.StatusInternalServerError
-		body = []byte(`{"code":"internal","message":"the response has no JSON form; this is a bug in Ringmaster","explain":"` + apitypes.ErrorIDInternal + `"}`)
+		body = []byte(`{"code":"internal","message":"the response has no JSON form; this is a bug in Ringmaster","explain":"` +
+			apitypes.ErrorIDInternal + `"}`)
 	}
 	WriteBody(w, status, "application/json", append(body, '\n'))
 }

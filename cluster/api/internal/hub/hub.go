@@ -132,7 +132,8 @@ func (h *Hub) admit(q queryKey) (*liveQuery, *actors.Error) {
 	case !h.fits(SubscriberBytes):
 		return nil, h.outOfMemory()
 	case lq == nil && reg.bytes+q.bytes() > h.engine.BytesMax:
-		return nil, h.overloaded(fmt.Sprintf("the requests of this node's live queries have %d MiB, its limit (--memory)", h.engine.BytesMax>>20))
+		return nil, h.overloaded(fmt.Sprintf("the requests of this node's live queries have %d MiB, its limit (--memory)",
+			h.engine.BytesMax>>20))
 	case lq == nil:
 		lq = &liveQuery{engine: h.engine, key: q, left: h.leave, ended: func() { h.remove(q) }}
 		reg.byKey[q] = lq
@@ -168,7 +169,8 @@ func (h *Hub) fits(bytes int) bool {
 }
 
 func (h *Hub) outOfMemory() *actors.Error {
-	e := h.overloaded(fmt.Sprintf("this node's %d live queries and waits, with their connections, fill the %d MiB that it has for them (--memory)",
+	e := h.overloaded(fmt.Sprintf("this node's %d live queries and waits, "+
+		"with their connections, fill the %d MiB that it has for them (--memory)",
 		h.registry.subscribers, h.engine.HeapMax>>20))
 	e.RetryAfter = MemoryRetry
 	return e

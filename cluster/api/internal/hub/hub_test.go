@@ -30,11 +30,14 @@ type submitted struct {
 func run(t *testing.T, test func(*testing.T, *bench)) {
 	synctest.Test(t, func(t *testing.T) {
 		b := &bench{t: t}
-		b.Hub = New(Config{Max: 4, HeapMax: 1 << 20, BytesMax: 256 << 20, Timeout: time.Second, Wait: 15 * time.Second, Metrics: NewMetrics(), Submit: func(c *messages.Call, done func(*messages.Reply)) {
-			b.mu.Lock()
-			defer b.mu.Unlock()
-			b.calls = append(b.calls, submitted{c, done})
-		}})
+		b.Hub = New(Config{
+			Max: 4, HeapMax: 1 << 20, BytesMax: 256 << 20, Timeout: time.Second,
+			Wait: 15 * time.Second, Metrics: NewMetrics(), Submit: func(c *messages.Call, done func(*messages.Reply)) {
+				b.mu.Lock()
+				defer b.mu.Unlock()
+				b.calls = append(b.calls, submitted{c, done})
+			},
+		})
 		defer b.Close()
 		test(t, b)
 	})

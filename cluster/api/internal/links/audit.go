@@ -69,7 +69,9 @@ func (a *auditor) begin(l *link, caller *access.Identity, c *messages.Call) func
 		return nil
 	}
 	id := actors.ActorID{Kind: c.GetKind(), Key: c.GetKey()}
-	e := access.Entry{Identity: caller.Name, Address: l.conn.RemoteAddr().String(), Action: action, Target: id.Kind, Result: access.ResultOK}
+	e := access.Entry{
+		Identity: caller.Name, Address: l.conn.RemoteAddr().String(), Action: action, Target: id.Kind, Result: access.ResultOK,
+	}
 	return func(r *messages.Reply) {
 		if r.GetCode() != messages.Code_CODE_OK {
 			e.Result, e.Cause = access.ResultFailed, actors.CodeName(r.GetCode())

@@ -19,7 +19,9 @@ func (l *link) read() {
 	defer func() {
 		if cause := recover(); cause != nil {
 			l.cfg.Logger.Error("link reader panicked", "client", l.conn.RemoteAddr(), "cause", cause)
-			l.end(true, &messages.Reply{Code: messages.Code_CODE_OUTCOME_UNKNOWN, Message: "this node failed while it read the link; its log has the details"})
+			l.end(true, &messages.Reply{
+				Code: messages.Code_CODE_OUTCOME_UNKNOWN, Message: "this node failed while it read the link; its log has the details",
+			})
 		}
 	}()
 	for {
@@ -129,7 +131,8 @@ func (l *link) reserve(size int) *messages.Reply {
 	if l.calls.Load() >= int64(limits.Calls) || l.bytes.Load()+int64(size) > int64(limits.Bytes) {
 		return &messages.Reply{
 			Code: messages.Code_CODE_OVERLOADED, RetryAfterMs: 100,
-			Message: fmt.Sprintf("this link has %d calls with %d bytes in flight, the limit; wait for replies", l.calls.Load(), l.bytes.Load()),
+			Message: fmt.Sprintf("this link has %d calls with %d bytes in flight, the limit; wait for replies",
+				l.calls.Load(), l.bytes.Load()),
 		}
 	}
 	l.calls.Add(1)

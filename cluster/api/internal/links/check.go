@@ -80,7 +80,8 @@ func permitQuestion(i *access.Identity, c *messages.Call) *messages.Reply {
 		}
 		if (i.Methods != nil || i.EndUser()) && i.Has(access.Call) {
 			return &messages.Reply{Code: messages.Code_CODE_FORBIDDEN, Message: fmt.Sprintf(
-				"%.80s may call only some methods or actors, so it cannot resolve idempotency keys over a link; retry the command with its key", i.Name)}
+				"%.80s may call only some methods or actors, so it cannot resolve idempotency keys over a link; "+
+					"retry the command with its key", i.Name)}
 		}
 		return permit(i, access.RouteLinkOutcome, "", "", "")
 	}

@@ -69,7 +69,8 @@ func (l *link) serve(conn net.Conn, buffered int, early io.Reader) {
 		in = io.MultiReader(bytes.NewReader(first), conn)
 	}
 	l.frames = wire.NewFrameReader(in, l.cfg.Limits.FrameBytes)
-	if _, err := io.WriteString(conn, "HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: "+wire.LinkProtocol+"\r\n\r\n"); err != nil {
+	if _, err := io.WriteString(conn,
+		"HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: "+wire.LinkProtocol+"\r\n\r\n"); err != nil {
 		return
 	}
 	var writer sync.WaitGroup

@@ -72,7 +72,8 @@ func (l *link) endLive() {
 		delete(l.live, p)
 		p.cancel()
 		p.release()
-		l.ready = append(l.ready, &messages.Reply{Id: p.id, Code: messages.Code_CODE_UNAVAILABLE, Message: "this link ends; continue at another node"})
+		l.ready = append(l.ready,
+			&messages.Reply{Id: p.id, Code: messages.Code_CODE_UNAVAILABLE, Message: "this link ends; continue at another node"})
 	}
 	sched.Notify(l.wake)
 }

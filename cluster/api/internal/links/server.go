@@ -114,7 +114,8 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		!strings.Contains(strings.ToLower(r.Header.Get("Connection")), "upgrade") {
 		w.Header().Set("Upgrade", wire.LinkProtocol)
 		httpio.NewProblem(http.StatusUpgradeRequired, "invalid",
-			fmt.Sprintf("%s needs HTTP/1.1 with the headers Connection: Upgrade and Upgrade: %s; it is for clients in Go, others use POST %s{kind}/{key}/{method}",
+			fmt.Sprintf("%s needs HTTP/1.1 with the headers Connection: Upgrade and Upgrade: "+
+				"%s; it is for clients in Go, others use POST %s{kind}/{key}/{method}",
 				wire.LinkPath, wire.LinkProtocol, httpio.ActorsPath)).Write(w)
 		return
 	}
@@ -157,7 +158,8 @@ func (s *Server) admit(l *link) *httpio.Problem {
 		return httpio.ShuttingDown()
 	}
 	if len(s.links) >= s.cfg.Limits.Links {
-		return httpio.Overloaded(fmt.Sprintf("this node has %d links, its limit (--links-max); use another node, or share clients", len(s.links)))
+		return httpio.Overloaded(fmt.Sprintf("this node has %d links, its limit (--links-max); use another node, or share clients",
+			len(s.links)))
 	}
 	s.links[l] = struct{}{}
 	sched.Notify(s.linked)

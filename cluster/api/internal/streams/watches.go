@@ -70,7 +70,9 @@ func (ws *Watches) Begin(ctx context.Context) (watch context.Context, release fu
 	case ws.life.Err() != nil:
 		return nil, nil, httpio.ShuttingDown()
 	case ws.open >= ws.cfg.Max:
-		return nil, nil, httpio.Overloaded(fmt.Sprintf("this node has %d watches, its limit (--watches-max); use another node, or close some watches", ws.open))
+		return nil, nil, httpio.Overloaded(
+			fmt.Sprintf("this node has %d watches, its limit (--watches-max); use another node, or close some watches", ws.open),
+		)
 	}
 	permitted, unfollow, p := ws.cfg.Callers.Stream(ctx)
 	if p != nil {

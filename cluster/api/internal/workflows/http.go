@@ -73,7 +73,9 @@ func (h *HTTP) Match(r *http.Request, rest string) httpio.Match {
 			p.Message += ", or start a run with POST " + httpio.WorkflowsPath + wf.kind + "/{id}"
 			return httpio.MatchRejected(p)
 		}
-		return httpio.MatchTo(httpio.RouteListRuns, httpio.Target{Kind: wf.kind}, func(w http.ResponseWriter, r *http.Request) { h.serveRuns(w, r, wf) })
+		return httpio.MatchTo(httpio.RouteListRuns, httpio.Target{Kind: wf.kind}, func(w http.ResponseWriter, r *http.Request) {
+			h.serveRuns(w, r, wf)
+		})
 	}
 	op, p := operationOf(r, wf, parts[2:])
 	if p != nil {
@@ -110,7 +112,8 @@ func operationOf(r *http.Request, wf *workflow, rest []string) (op operation, p 
 		}
 		op, allow = operation{httpio.RouteSignalRun, "", http.MethodPost, rest[1], (*HTTP).serveCommand}, http.MethodPost
 	default:
-		u := httpio.Unknown("operation", strings.Join(rest, "/"), "a run has", []string{"cancel", httpio.LiveName, "retry", "signal/{name}", "timeline"})
+		u := httpio.Unknown("operation", strings.Join(rest, "/"), "a run has",
+			[]string{"cancel", httpio.LiveName, "retry", "signal/{name}", "timeline"})
 		u.Message = "a / within an ID is written %2F, and " + u.Message
 		return op, httpio.NotFound(u)
 	}

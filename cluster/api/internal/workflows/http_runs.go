@@ -97,7 +97,8 @@ func parseWait(r *http.Request, q *request) (given bool, p *httpio.Problem) {
 // cannot take back an input or a signal that was empty by mistake.
 func (h *HTTP) readPayload(w http.ResponseWriter, r *http.Request, q *request) *httpio.Problem {
 	if _, given := r.Header[apitypes.HeaderOutcome]; given { // ignoring it would run the command
-		return httpio.Invalid("only the services of behaviors accept the header %s; use POST %s{kind}/{id}", apitypes.HeaderOutcome, httpio.OutcomePath)
+		return httpio.Invalid("only the services of behaviors accept the header %s; use POST %s{kind}/{id}",
+			apitypes.HeaderOutcome, httpio.OutcomePath)
 	}
 	body, p := httpio.ReadBody(w, r, h.BodyBytes)
 	if p == nil {
@@ -108,7 +109,8 @@ func (h *HTTP) readPayload(w http.ResponseWriter, r *http.Request, q *request) *
 	}
 	m := q.method
 	if len(bytes.TrimSpace(body)) == 0 && m.Name != cancelName && m.Name != retryName && m.Request.Descriptor().Fields().Len() > 0 {
-		return httpio.Invalid("the body is empty; send the message there as JSON, or {} for one without fields. %s", actors.Describe(m.Method))
+		return httpio.Invalid("the body is empty; send the message there as JSON, or {} for one without fields. %s",
+			actors.Describe(m.Method))
 	}
 	var err error
 	q.call.Payload, err = m.DecodeJSON(body)
@@ -177,5 +179,6 @@ func (h *HTTP) call(w http.ResponseWriter, r *http.Request, q *request, reply pr
 }
 
 func noJSON(err error) *httpio.Problem {
-	return httpio.NewProblem(http.StatusInternalServerError, apitypes.CodeInternal, "the request ran, but its reply has no JSON form: "+err.Error())
+	return httpio.NewProblem(http.StatusInternalServerError, apitypes.CodeInternal,
+		"the request ran, but its reply has no JSON form: "+err.Error())
 }

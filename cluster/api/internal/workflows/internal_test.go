@@ -23,7 +23,8 @@ func TestMessagesOfUnknownTypesBecomeBytes(t *testing.T) {
 	}
 	newer := &anypb.Any{TypeUrl: "type.googleapis.com/shop.Newer", Value: []byte("abc")}
 	text, err := jsonOf(&runpb.Timeline{Input: known, Steps: []*runpb.Step{{Undo: &runpb.Action{Request: newer}}}})
-	if err != nil || !strings.Contains(string(text), `StringValue","value":"tea"`) || !strings.Contains(string(text), `BytesValue","value":"YWJj"`) {
+	if err != nil || !strings.Contains(string(text), `StringValue","value":"tea"`) ||
+		!strings.Contains(string(text), `BytesValue","value":"YWJj"`) {
 		t.Errorf("got %s, %v", text, err)
 	}
 }
@@ -71,7 +72,8 @@ func TestCountsAreBounded(t *testing.T) {
 	} {
 		v, questions := &apitypes.WorkflowView{}, 0
 		partitions(t, test.ready, &questions, test.runs...).addCounts(t.Context(), v, []string{"running"}, time.Second)
-		if v.Counts["running"] != test.count || (len(v.More) > 0) != test.more || (v.CountError == "") != test.ready || questions != test.questionsExpected {
+		if v.Counts["running"] != test.count || (len(v.More) > 0) != test.more ||
+			(v.CountError == "") != test.ready || questions != test.questionsExpected {
 			t.Errorf("%v: got %+v after %d questions", test.runs, v, questions)
 		}
 	}

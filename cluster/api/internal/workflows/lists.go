@@ -36,7 +36,9 @@ type Lists struct {
 // page returns up to limit runs. The client may view the workflow.
 func (ls *Lists) page(ctx context.Context, q runlist.Query, limit int, timeout time.Duration) (*runpb.ListRunsResponse, error) {
 	if limit < 1 || limit > directory.ListLimitMax {
-		return nil, &actors.Error{Code: actors.CodeInvalid, Message: fmt.Sprintf("the limit is %d; a page has 1 to %d runs", limit, directory.ListLimitMax)}
+		return nil, &actors.Error{
+			Code: actors.CodeInvalid, Message: fmt.Sprintf("the limit is %d; a page has 1 to %d runs", limit, directory.ListLimitMax),
+		}
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout+time.Second)
 	defer cancel()

@@ -89,10 +89,13 @@ func (wf *workflow) checkSignal(name string) *httpio.UnknownName {
 
 func (wf *workflow) view() apitypes.WorkflowView {
 	input := wf.methods[startName].Request.Descriptor()
-	v := apitypes.WorkflowView{Kind: wf.kind, Input: string(input.FullName()), InputFields: actors.DescribeMessage(input), Signals: []apitypes.SignalView{}}
+	v := apitypes.WorkflowView{
+		Kind: wf.kind, Input: string(input.FullName()), InputFields: actors.DescribeMessage(input), Signals: []apitypes.SignalView{},
+	}
 	for _, name := range wf.signals {
 		message := wf.methods[name].Request.Descriptor()
-		v.Signals = append(v.Signals, apitypes.SignalView{Name: name, Message: string(message.FullName()), MessageFields: actors.DescribeMessage(message)})
+		v.Signals = append(v.Signals,
+			apitypes.SignalView{Name: name, Message: string(message.FullName()), MessageFields: actors.DescribeMessage(message)})
 	}
 	return v
 }

@@ -59,7 +59,9 @@ type request struct {
 
 // newRequest returns a request without payload and headers.
 func newRequest(wf *workflow, id string, m *dispatch.Method) (*request, error) {
-	return &request{workflow: wf, method: m, call: &messages.Call{Kind: wf.kind, Key: id, Method: m.Name, Query: m.Query}}, actors.ValidateKey(id)
+	return &request{
+		workflow: wf, method: m, call: &messages.Call{Kind: wf.kind, Key: id, Method: m.Name, Query: m.Query},
+	}, actors.ValidateKey(id)
 }
 
 // statusCall returns a query of the run's status.
@@ -193,7 +195,10 @@ func decode(r *messages.Reply, into proto.Message) error {
 		return err
 	}
 	if err := proto.Unmarshal(r.GetPayload(), into); err != nil {
-		return &actors.Error{Code: actors.CodeOutcomeUnknown, Message: fmt.Sprintf("the call ran, but its reply is not a %s: %v", proto.MessageName(into), err)}
+		return &actors.Error{
+			Code:    actors.CodeOutcomeUnknown,
+			Message: fmt.Sprintf("the call ran, but its reply is not a %s: %v", proto.MessageName(into), err),
+		}
 	}
 	return nil
 }

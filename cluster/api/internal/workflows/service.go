@@ -77,7 +77,8 @@ type infoResponse = connect.Response[runpb.Info]
 
 func (s *Service) start(ctx context.Context, req *connect.Request[runpb.StartRunRequest]) (*infoResponse, error) {
 	in := req.Msg
-	return call(ctx, s, req.Header(), rpc{run: in, method: startName, message: in.GetInput(), wait: in.GetWait().AsDuration()}, &runpb.Info{})
+	return call(ctx, s, req.Header(),
+		rpc{run: in, method: startName, message: in.GetInput(), wait: in.GetWait().AsDuration()}, &runpb.Info{})
 }
 
 func (s *Service) get(ctx context.Context, req *connect.Request[runpb.GetRunRequest]) (*infoResponse, error) {
@@ -100,7 +101,8 @@ func (s *Service) cancel(ctx context.Context, req *connect.Request[runpb.CancelR
 func (s *Service) retry(ctx context.Context, req *connect.Request[runpb.RetryRunRequest]) (*infoResponse, error) {
 	in := req.Msg
 	message := &runpb.RetryRequest{Step: in.GetStep(), Skip: in.GetSkip()}
-	return call(ctx, s, req.Header(), rpc{run: in, method: retryName, message: message, idempotencyKey: in.GetIdempotencyKey()}, &runpb.Info{})
+	return call(ctx, s, req.Header(),
+		rpc{run: in, method: retryName, message: message, idempotencyKey: in.GetIdempotencyKey()}, &runpb.Info{})
 }
 
 func (s *Service) timeline(ctx context.Context, req *connect.Request[runpb.GetTimelineRequest]) (*connect.Response[runpb.Timeline], error) {
@@ -118,7 +120,8 @@ func call[T any, P interface {
 		return nil, err
 	}
 	if _, given := header[apitypes.HeaderOutcome]; given { // ignoring it would run the command
-		return nil, invalid("only the services of behaviors accept the header %s; use %s.Outcome", apitypes.HeaderOutcome, calls.ActorServiceName)
+		return nil, invalid("only the services of behaviors accept the header %s; use %s.Outcome",
+			apitypes.HeaderOutcome, calls.ActorServiceName)
 	}
 	if in.idempotencyKey != "" {
 		header.Set(apitypes.HeaderIdempotencyKey, in.idempotencyKey)
@@ -188,7 +191,9 @@ func payloadOf(m *dispatch.Method, message proto.Message) ([]byte, error) {
 	return payload, err
 }
 
-func (s *Service) follow(ctx context.Context, req *connect.Request[runpb.FollowRunRequest], stream *connect.ServerStream[runpb.Info]) error {
+func (s *Service) follow(
+	ctx context.Context, req *connect.Request[runpb.FollowRunRequest], stream *connect.ServerStream[runpb.Info],
+) error {
 	q, err := s.request(ctx, rpc{run: req.Msg, method: statusName})
 	if err != nil {
 		return err
@@ -214,12 +219,16 @@ func (s *Service) follow(ctx context.Context, req *connect.Request[runpb.FollowR
 	return rpcError(failure)
 }
 
-func (s *Service) list(ctx context.Context, req *connect.Request[runpb.ListRunsRequest]) (*connect.Response[runpb.ListRunsResponse], error) {
+func (s *Service) list(
+	ctx context.Context, req *connect.Request[runpb.ListRunsRequest],
+) (*connect.Response[runpb.ListRunsResponse], error) {
 	in := req.Msg
 	if _, err := s.workflow(ctx, access.View, actors.ActorID{Kind: in.GetKind()}, ""); err != nil {
 		return nil, err
 	}
-	q := runlist.Query{Kind: in.GetKind(), Statuses: in.GetStatuses(), Since: timeOf(in.GetSince()), Before: timeOf(in.GetBefore()), After: in.GetAfter()}
+	q := runlist.Query{
+		Kind: in.GetKind(), Statuses: in.GetStatuses(), Since: timeOf(in.GetSince()), Before: timeOf(in.GetBefore()), After: in.GetAfter(),
+	}
 	page, err := s.Lists.page(ctx, q, int(cmp.Or(in.GetLimit(), httpio.PageSizeDefault)), s.Parser.Timeouts.OfContext(ctx))
 	if err != nil {
 		return nil, rpcError(err)

@@ -90,9 +90,11 @@ func TestOutcomes(t *testing.T) {
 		unsettled bool
 		want      string
 	}{
-		"steps recover":  {run: step(first(5, unavailable)), want: "[] [] "},
-		"steps never do": {run: step(down), want: `[{workload "w" a call still fails after the faults have ended: unavailable [order/down]}]`},
-		"a step panics":  {run: step(func(scenario.Client) error { panic("oh") }), want: "driver_test.go:"},
+		"steps recover": {run: step(first(5, unavailable)), want: "[] [] "},
+		"steps never do": {
+			run: step(down), want: `[{workload "w" a call still fails after the faults have ended: unavailable [order/down]}]`,
+		},
+		"a step panics": {run: step(func(scenario.Client) error { panic("oh") }), want: "driver_test.go:"},
 		"a step never ends": {want: "[] [] ", run: step(func(c scenario.Client) error {
 			for {
 				c.Sleep(time.Hour)
@@ -111,7 +113,9 @@ func TestOutcomes(t *testing.T) {
 			run:  scenario.Run{Invariants: []scenario.Invariant{{Name: "i", Always: true, Check: first(1, wrong)}}},
 			want: `[{invariant "i" o1 is wrong []}] [] `,
 		},
-		"nodes refuse callers": {run: step(func(c scenario.Client) error { return call(c.As(actors.Caller{Name: "ann"}), "o1") }), want: "[] [] Client.As needs"},
+		"nodes refuse callers": {
+			run: step(func(c scenario.Client) error { return call(c.As(actors.Caller{Name: "ann"}), "o1") }), want: "[] [] Client.As needs",
+		},
 	} {
 		if got := play(t, test.run, !test.unsettled); !strings.Contains(got, test.want) {
 			t.Errorf("%s: got %q, want %q", name, got, test.want)

@@ -122,7 +122,8 @@ func hasEffects(turn *committed.Turn) bool {
 	if sends > 0 && (m.GetRejection() != nil || turn.Send().GetReplyTo() != "") {
 		sends--
 	}
-	return m.GetState() != nil || len(m.GetBuckets())+sends+len(m.GetTimers())+len(m.GetWorks())+len(m.GetCanceledTasks())+len(m.GetEvents()) > 0
+	return m.GetState() != nil ||
+		len(m.GetBuckets())+sends+len(m.GetTimers())+len(m.GetWorks())+len(m.GetCanceledTasks())+len(m.GetEvents()) > 0
 }
 
 // hasQuietSuspect reports whether a suspect has few turns. Those tell which turns of a busy one matter.

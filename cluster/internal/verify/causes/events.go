@@ -36,7 +36,8 @@ func (t *Trail) Events() (events []*Event) {
 		before := state.Clone()
 		state.Apply(turn.Message)
 		// The attempts tell more than the turns that count them.
-		if u := turn.Message.GetCause().GetUpdate(); !shown[turn] || u != nil && recorded && (u.GetNode() != "" || outcomes.explains(turn)) {
+		u := turn.Message.GetCause().GetUpdate()
+		if !shown[turn] || u != nil && recorded && (u.GetNode() != "" || outcomes.explains(turn)) {
 			continue
 		}
 		e := &Event{At: time.Duration(turn.At), Actor: turn.Actor.String(), Origin: eventOf[turn.Origin], Rank: t.ranks[turn]}
@@ -153,7 +154,8 @@ func (t *Trail) attempt(a *committed.Attempt, taken bool) *Event {
 			e.Details = []string{"the actor never got this outcome"}
 		}
 	}
-	e.Text = fmt.Sprintf("%s of %s%s, attempt %d: %s -> %s", committed.TaskName(a.Task.Name, a.Task.ID), t.step(a.By, a.Task.ID), a.Task.Actor,
+	e.Text = fmt.Sprintf("%s of %s%s, attempt %d: %s -> %s",
+		committed.TaskName(a.Task.Name, a.Task.ID), t.step(a.By, a.Task.ID), a.Task.Actor,
 		a.Task.Attempt, schema.TextOf(request, a.Request), outcome)
 	return e
 }

@@ -108,5 +108,6 @@ func Draw(w io.Writer, violation string, summary []string, events []*Event) erro
 		return err
 	}
 	title, details, _ := strings.Cut(violation, "\n")
-	return t.Execute(w, map[string]any{"Title": title, "Details": details, "Summary": summary, "Lanes": lanes, "Rows": rows, "Width": width, "Height": y})
+	return t.Execute(w,
+		map[string]any{"Title": title, "Details": details, "Summary": summary, "Lanes": lanes, "Rows": rows, "Width": width, "Height": y})
 }

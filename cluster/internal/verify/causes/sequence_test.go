@@ -36,7 +36,8 @@ func TestWrap(t *testing.T) {
 	}
 	for _, word := range []string{"€", "word "} {
 		text := Wrap("first " + strings.Repeat(word, 5000) + "last")
-		if !utf8.ValidString(text) || len(text) > (piecesMax+2)*pieceMax || !strings.HasPrefix(text, "first ") || !strings.HasSuffix(text, "last") {
+		if !utf8.ValidString(text) || len(text) > (piecesMax+2)*pieceMax ||
+			!strings.HasPrefix(text, "first ") || !strings.HasSuffix(text, "last") {
 			t.Errorf("%d bytes: %s", len(text), text)
 		}
 	}

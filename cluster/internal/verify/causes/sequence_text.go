@@ -50,7 +50,8 @@ func pieces(line string) (list []string) {
 	list = append(list, line)
 	if left := len(list) - piecesMax; left > 1 {
 		const tail = 2
-		list = append(list[:piecesMax-tail:piecesMax-tail], append([]string{fmt.Sprintf("... %d more lines ...", left)}, list[len(list)-tail:]...)...)
+		list = append(list[:piecesMax-tail:piecesMax-tail],
+			append([]string{fmt.Sprintf("... %d more lines ...", left)}, list[len(list)-tail:]...)...)
 	}
 	return list
 }

@@ -25,7 +25,8 @@ type declaredTimer struct {
 func (l *Log) declaredFired(r *Turn, f *messages.Fired) {
 	id := declaredTimer{r.Actor, f.GetName()}
 	if last := l.lastRuns[id]; f.GetDue() <= last {
-		l.World.Violate("a declared schedule runs once for each time", "%s: %q runs for %d after it ran for %d", r.Place(), id.name, f.GetDue(), last)
+		l.World.Violate("a declared schedule runs once for each time",
+			"%s: %q runs for %d after it ran for %d", r.Place(), id.name, f.GetDue(), last)
 	}
 	l.lastRuns[id] = f.GetDue()
 }
@@ -43,7 +44,8 @@ func (l *Log) declaredChanged(r *Turn, old *timerSet, change *messages.TimerChan
 	case old != nil && next != nil:
 		l.World.Reached(ProbeRedeclared)
 		if protocol.SameTimes(old.change.GetTimer(), next) && next.GetDue() != old.due() {
-			l.World.Violate(guarantee, "%s: %q was due at %d, and starts again at %d", r.Place(), change.GetName(), old.due(), next.GetDue())
+			l.World.Violate(guarantee, "%s: %q was due at %d, and starts again at %d",
+				r.Place(), change.GetName(), old.due(), next.GetDue())
 		}
 	}
 }
@@ -66,7 +68,8 @@ func (l *Log) CheckDeclared(program []*actors.Behavior) {
 	for _, s := range protocol.DeclaredSchedules(program) {
 		id := actors.ActorID{Kind: s.GetKind(), Key: s.GetKey()}
 		if set := l.timers[id][s.GetTimer()]; set == nil || protocol.ScheduleDigest(set.change.GetTimer()) != s.GetDigest() {
-			l.World.Violate("a declared schedule exists", "%s lacks the timer %q as it is declared; set is %s", id, s.GetTimer(), set.describe())
+			l.World.Violate("a declared schedule exists",
+				"%s lacks the timer %q as it is declared; set is %s", id, s.GetTimer(), set.describe())
 		}
 	}
 }

@@ -50,8 +50,9 @@ func (l *Log) Effects(r *Turn, before, after *consistency.ActorState) (effects [
 	}
 	for _, c := range t.GetTimers() {
 		if timer := c.GetTimer(); timer != nil {
-			effects = append(effects, fmt.Sprintf("sets timer %q: %s in %v", c.GetName(), l.requestText(kind, timer.GetMethod(), timer.GetPayload()),
-				time.Duration(timer.GetDue()-r.time).Round(10*time.Millisecond)))
+			effects = append(effects,
+				fmt.Sprintf("sets timer %q: %s in %v", c.GetName(), l.requestText(kind, timer.GetMethod(), timer.GetPayload()),
+					time.Duration(timer.GetDue()-r.time).Round(10*time.Millisecond)))
 		} else if c.GetName() != r.timer.GetName() {
 			effects = append(effects, fmt.Sprintf("cancels timer %q", c.GetName()))
 		}

@@ -84,7 +84,8 @@ func (l *Log) repeatable(b *actors.Behavior, before *consistency.ActorState, r *
 			continue
 		}
 		l.Mistake(HandlersAreDeterministic, r.Actor, r.Method, r.At,
-			"%s: run twice with the same state, request, time and random numbers, it has different effects. %s%s", r.Place(), readsMore, difference)
+			"%s: run twice with the same state, request, time and random numbers, it has different effects. %s%s",
+			r.Place(), readsMore, difference)
 		return false
 	}
 	return true
@@ -97,7 +98,8 @@ func (l *Log) startsGoroutine(actor actors.ActorID, method string, at int64, han
 	}
 	site := record.LeakedGoroutine(handler)
 	if site != "" {
-		l.Mistake(guarantee, actor, method, at, "%s of %s starts one at %s that outlives the turn; use a task (docs/guides/turn-rules.md)", method, actor, site)
+		l.Mistake(guarantee, actor, method, at, "%s of %s starts one at %s that outlives the turn; use a task (docs/guides/turn-rules.md)",
+			method, actor, site)
 	}
 	return site != ""
 }

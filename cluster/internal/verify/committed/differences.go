@@ -109,7 +109,8 @@ func compareEffects(first, second []effect) (changes schema.Differences) {
 // differences returns the lines that follow a violation about two outcomes of a turn.
 func (l *Log) differences(r *Turn, before []byte, first, second result) string {
 	a, b := &messages.Turn{}, &messages.Turn{}
-	if first.failure != "" || second.failure != "" || proto.Unmarshal(first.effects, a) != nil || proto.Unmarshal(second.effects, b) != nil {
+	if first.failure != "" || second.failure != "" ||
+		proto.Unmarshal(first.effects, a) != nil || proto.Unmarshal(second.effects, b) != nil {
 		return indented(schema.Differences{{Path: "outcome", Before: first.String(), After: second.String()}})
 	}
 	changes := compareEffects(l.effectsOf(r, a, before), l.effectsOf(r, b, before))

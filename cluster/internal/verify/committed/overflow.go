@@ -30,7 +30,8 @@ func (l *Log) CheckOverflows(paths map[actors.ActorID][]TurnState) {
 				}
 			}
 			if text := record.Overflow([]record.CheckedMessage{before, {Type: m.Request, Encoded: r.payload}}, outputs); text != "" {
-				l.Mistake(NumbersDoNotOverflow, id, r.Method, r.At, "after %s of %s, %s. Reject such requests, or allow overflows (docs/guides/simulate.md)", r.Method, id, text)
+				l.Mistake(NumbersDoNotOverflow, id, r.Method, r.At,
+					"after %s of %s, %s. Reject such requests, or allow overflows (docs/guides/simulate.md)", r.Method, id, text)
 			}
 		}
 	}

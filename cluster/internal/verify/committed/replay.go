@@ -125,7 +125,8 @@ func (l *Log) rerun(before *consistency.ActorState, r *Turn) bool {
 		if bytes.Equal(ran.before, before.State) {
 			cause = "The handler may use a variable, or a pointer that an earlier turn kept (docs/guides/turn-rules.md)"
 		}
-		l.Mistake(guarantee, r.Actor, r.Method, r.At, "%s: run again, it has other effects than in the log. %s. Log -> replay:%s", r.Place(), cause,
+		l.Mistake(guarantee, r.Actor, r.Method, r.At, "%s: run again, it has other effects than in the log. %s. Log -> replay:%s",
+			r.Place(), cause,
 			l.differences(r, before.State, result{effects: want}, first))
 	}
 	return true
@@ -192,22 +193,34 @@ func (r *Turn) again(b *actors.Behavior, before *consistency.ActorState, in acto
 // outward returns the effects of a turn without what the engine adds, and without the times
 // of timers, which depend on the clock.
 func outward(t *messages.Turn, state []byte) []byte {
-	o := &messages.Turn{Reply: t.GetReply(), Rejection: t.GetRejection(), Buckets: t.GetBuckets(), Events: t.GetEvents(), CanceledTasks: t.GetCanceledTasks()}
+	o := &messages.Turn{
+		Reply: t.GetReply(), Rejection: t.GetRejection(), Buckets: t.GetBuckets(),
+		Events: t.GetEvents(), CanceledTasks: t.GetCanceledTasks(),
+	}
 	if state != nil {
 		o.State = &messages.StateChange{Change: &messages.StateChange_Whole{Whole: state}}
 	}
 	if t.GetCause().GetDelivery() == nil || t.GetRejection() == nil {
 		for _, s := range t.GetSends() {
-			o.Sends = append(o.Sends, &messages.Send{Kind: s.GetKind(), Key: s.GetKey(), Method: s.GetMethod(), Payload: s.GetPayload(), IfRejected: s.GetIfRejected(), ReplyTo: s.GetReplyTo(), CorrelationId: s.GetCorrelationId()})
+			o.Sends = append(o.Sends, &messages.Send{
+				Kind: s.GetKind(), Key: s.GetKey(), Method: s.GetMethod(), Payload: s.GetPayload(),
+				IfRejected: s.GetIfRejected(), ReplyTo: s.GetReplyTo(), CorrelationId: s.GetCorrelationId(),
+			})
 		}
 	}
 	for _, w := range t.GetWorks() {
-		o.Works = append(o.Works, &messages.Work{Name: w.GetName(), Payload: w.GetPayload(), Done: w.GetDone(), IfFailed: w.GetIfFailed(), Label: w.GetLabel(), OnProgress: w.GetOnProgress()})
+		o.Works = append(o.Works, &messages.Work{
+			Name: w.GetName(), Payload: w.GetPayload(), Done: w.GetDone(),
+			IfFailed: w.GetIfFailed(), Label: w.GetLabel(), OnProgress: w.GetOnProgress(),
+		})
 	}
 	for _, c := range t.GetTimers() {
 		change := &messages.TimerChange{Name: c.GetName()}
 		if t := c.GetTimer(); t != nil {
-			change.Timer = &messages.Timer{Method: t.GetMethod(), Payload: t.GetPayload(), Every: t.GetEvery(), Policy: t.GetPolicy(), Cron: t.GetCron(), Zone: t.GetZone(), MissedMax: t.GetMissedMax()}
+			change.Timer = &messages.Timer{
+				Method: t.GetMethod(), Payload: t.GetPayload(), Every: t.GetEvery(), Policy: t.GetPolicy(),
+				Cron: t.GetCron(), Zone: t.GetZone(), MissedMax: t.GetMissedMax(),
+			}
 		}
 		if !protocol.IsExpiry(c) && (t.GetCause().GetFired().GetName() != c.GetName() || c.GetTimer() != nil) {
 			o.Timers = append(o.Timers, change)

@@ -97,7 +97,10 @@ func (l *Log) restored(b *partitionLog, e *Entry, s *messages.RestoreStep) {
 			l.World.Violate("a backup can be read", "partition %d: %v", e.Partition, err)
 			return
 		}
-		r := &Turn{Entry: e, number: i, restored: true, Message: &messages.Turn{Kind: p.Kind, Key: p.Key}, Actor: actors.ActorID{Kind: p.Kind, Key: p.Key}}
+		r := &Turn{
+			Entry: e, number: i, restored: true, Message: &messages.Turn{Kind: p.Kind, Key: p.Key},
+			Actor: actors.ActorID{Kind: p.Kind, Key: p.Key},
+		}
 		switch v := p.Value.(type) {
 		case *messages.ActorRow:
 			r.Message.State = &messages.StateChange{Change: &messages.StateChange_Whole{Whole: v.GetState()}}

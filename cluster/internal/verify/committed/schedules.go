@@ -108,5 +108,7 @@ func (r *Turn) againWith(b *actors.Behavior, before *consistency.ActorState, tim
 	}
 	state, name := before.Clone(), r.timer.GetName()
 	state.Apply(&messages.Turn{Timers: []*messages.TimerChange{{Name: name, Timer: timer}}})
-	return r.again(b, state, actors.Input{Method: method, Payload: r.payload, Now: time.Unix(0, now), Seed: 1, Fired: &messages.Fired{Name: name, Due: timer.GetDue()}}).effects
+	return r.again(b, state, actors.Input{
+		Method: method, Payload: r.payload, Now: time.Unix(0, now), Seed: 1, Fired: &messages.Fired{Name: name, Due: timer.GetDue()},
+	}).effects
 }

@@ -33,7 +33,8 @@ type sendRecord struct {
 
 // Place describes where a turn is in the log.
 func (r *Turn) Place() string {
-	return fmt.Sprintf("turn %d (%s of %s) of entry %d, term %d, partition %d", r.number, r.Message.GetMethod(), r.Actor, r.Index, r.Term, r.Partition)
+	return fmt.Sprintf("turn %d (%s of %s) of entry %d, term %d, partition %d",
+		r.number, r.Message.GetMethod(), r.Actor, r.Index, r.Term, r.Partition)
 }
 
 // sent records a committed send. The numbers of a stream have no gaps.
@@ -45,7 +46,8 @@ func (l *Log) sent(r *Turn, s *messages.Send) {
 		l.streams[id] = st
 	}
 	if want := uint64(len(st.sends)) + 1; s.GetSequence() != want {
-		l.World.Violate("sends are numbered without gaps", "%s makes number %d to partition %d; it has to be %d", r.Place(), s.GetSequence(), s.GetPartition(), want)
+		l.World.Violate("sends are numbered without gaps", "%s makes number %d to partition %d; it has to be %d",
+			r.Place(), s.GetSequence(), s.GetPartition(), want)
 		return
 	}
 	l.sends++
@@ -67,23 +69,27 @@ func (s *sendRecord) pair() [2]actors.ActorID {
 func (l *Log) delivery(r *Turn, d *messages.Delivery) {
 	st := l.streams[streamID{d.GetSource(), r.Partition}]
 	if st == nil || d.GetSequence() == 0 || d.GetSequence() > uint64(len(st.sends)) {
-		l.World.Violate("nothing is delivered that was not sent", "%s takes send %d of partition %d, which is not committed", r.Place(), d.GetSequence(), d.GetSource())
+		l.World.Violate("nothing is delivered that was not sent",
+			"%s takes send %d of partition %d, which is not committed", r.Place(), d.GetSequence(), d.GetSource())
 		return
 	}
 	s := st.sends[d.GetSequence()-1]
 	pair := s.pair()
-	if r.Actor != pair[1] || d.GetFromKind() != pair[0].Kind || d.GetFromKey() != pair[0].Key || r.Method != "" && r.Method != s.send.GetMethod() {
+	if r.Actor != pair[1] || d.GetFromKind() != pair[0].Kind ||
+		d.GetFromKey() != pair[0].Key || r.Method != "" && r.Method != s.send.GetMethod() {
 		l.World.Violate("sends arrive at their receiver", "%s takes %s of %s, sent by %s", r.Place(), s.send.GetMethod(), pair[1], pair[0])
 	}
 	if s.taken != nil {
-		l.World.Violate("a send takes effect once", "send %d of partition %d: %s, and before %s", d.GetSequence(), d.GetSource(), r.Place(), s.taken.Place())
+		l.World.Violate("a send takes effect once", "send %d of partition %d: %s, and before %s",
+			d.GetSequence(), d.GetSource(), r.Place(), s.taken.Place())
 		return
 	}
 	s.taken, r.Origin = r, s.by
 	st.open--
 	queue := st.queues[pair]
 	if queue[0] != s {
-		l.World.Violate("sends keep their order", "%s takes send %d of partition %d; send %d of %s comes first", r.Place(), d.GetSequence(), d.GetSource(), queue[0].send.GetSequence(), pair[0])
+		l.World.Violate("sends keep their order", "%s takes send %d of partition %d; send %d of %s comes first",
+			r.Place(), d.GetSequence(), d.GetSource(), queue[0].send.GetSequence(), pair[0])
 	}
 	st.queues[pair] = slices.DeleteFunc(queue, func(q *sendRecord) bool { return q == s })
 	r.Method, r.payload, r.known, r.request = s.send.GetMethod(), s.send.GetPayload(), true, s.send
@@ -119,9 +125,11 @@ func (l *Log) compensation(r *Turn, s *sendRecord) {
 	sends := r.Message.GetSends()
 	if len(sends) != 1 || sends[0].GetKind() != from.Kind || sends[0].GetKey() != from.Key || sends[0].GetMethod() != want.GetMethod() ||
 		string(sends[0].GetPayload()) != string(want.GetPayload()) {
-		l.World.Violate("a rejected send is compensated", "%s rejects a send of %s, which is to get %s, and sends %v", r.Place(), from, want.GetMethod(), sends)
+		l.World.Violate("a rejected send is compensated",
+			"%s rejects a send of %s, which is to get %s, and sends %v", r.Place(), from, want.GetMethod(), sends)
 	} else if why := r.Message.GetRejection(); !proto.Equal(sends[0].GetRejection(), why) {
-		l.World.Violate("the sender learns why its send was rejected", "%s rejects with {%v}, and sends {%v}", r.Place(), why, sends[0].GetRejection())
+		l.World.Violate("the sender learns why its send was rejected",
+			"%s rejects with {%v}, and sends {%v}", r.Place(), why, sends[0].GetRejection())
 	}
 }
 
@@ -134,7 +142,8 @@ func (l *Log) reply(r *Turn, s *sendRecord) {
 	from, sends := s.by.Actor, r.Message.GetSends()
 	if n := len(sends); n == 0 || sends[n-1].GetKind() != from.Kind || sends[n-1].GetKey() != from.Key || sends[n-1].GetMethod() != to ||
 		sends[n-1].GetCorrelationId() != s.send.GetCorrelationId() {
-		l.World.Violate("the reply to a send reaches its sender", "%s handles a send of %s, whose %s gets the reply, and sends %v", r.Place(), from, to, sends)
+		l.World.Violate("the reply to a send reaches its sender",
+			"%s handles a send of %s, whose %s gets the reply, and sends %v", r.Place(), from, to, sends)
 	}
 }
 
@@ -166,12 +175,14 @@ func (r *Turn) handled() *messages.Turn {
 func (l *Log) markDelivered(e *Entry, d *messages.Delivered) {
 	st := l.streams[streamID{e.Partition, d.GetPartition()}]
 	if st == nil || d.GetSequence() > uint64(len(st.sends)) {
-		l.World.Violate("only what was sent is delivered", "entry %d of partition %d marks send %d to partition %d as delivered", e.Index, e.Partition, d.GetSequence(), d.GetPartition())
+		l.World.Violate("only what was sent is delivered", "entry %d of partition %d marks send %d to partition %d as delivered",
+			e.Index, e.Partition, d.GetSequence(), d.GetPartition())
 		return
 	}
 	for n := st.delivered + 1; n <= d.GetSequence(); n++ {
 		if st.sends[n-1].taken == nil {
-			l.World.Violate("no send is lost", "entry %d of partition %d marks send %d to partition %d as delivered, but it is not", e.Index, e.Partition, n, d.GetPartition())
+			l.World.Violate("no send is lost", "entry %d of partition %d marks send %d to partition %d as delivered, but it is not",
+				e.Index, e.Partition, n, d.GetPartition())
 		}
 	}
 	st.delivered = max(st.delivered, d.GetSequence())
@@ -186,7 +197,8 @@ func (l *Log) openSends() string {
 		}
 		for _, s := range st.sends {
 			if s.taken == nil && !l.stranded(st.queues[s.pair()][0].work()) { // later sends wait behind a stranded one
-				return fmt.Sprintf("send %d of partition %d to %d, %s for %s, is not delivered", s.send.GetSequence(), id.from, id.to, s.send.GetMethod(), s.pair()[1])
+				return fmt.Sprintf("send %d of partition %d to %d, %s for %s, is not delivered",
+					s.send.GetSequence(), id.from, id.to, s.send.GetMethod(), s.pair()[1])
 			}
 		}
 	}

@@ -62,11 +62,13 @@ func (l *Log) attemptStarted(r *Turn, record *taskRecord, u *messages.TaskUpdate
 
 func (l *Log) attemptFailed(r *Turn, record *taskRecord, u *messages.TaskUpdate) {
 	before := record.task.GetState()
-	if before.GetNode() == "" || u.GetAttempt() != before.GetAttempt() || u.GetFailures() != before.GetFailures()+1 || u.GetLastError() == nil {
+	if before.GetNode() == "" || u.GetAttempt() != before.GetAttempt() ||
+		u.GetFailures() != before.GetFailures()+1 || u.GetLastError() == nil {
 		l.World.Violate(guaranteeAttempts, "%s records {%v}; the task is at {%v}", r.Place(), u, before)
 	}
 	if most := l.policy(r, record).MaxAttempts; most != actors.UnlimitedAttempts && int(u.GetFailures()) >= most {
-		l.World.Violate("a task is retried as its policy allows", "%s schedules a retry after %d failures; MaxAttempts is %d", r.Place(), u.GetFailures(), most)
+		l.World.Violate("a task is retried as its policy allows",
+			"%s schedules a retry after %d failures; MaxAttempts is %d", r.Place(), u.GetFailures(), most)
 	}
 }
 
@@ -119,6 +121,8 @@ func (r *Turn) aboutTask(in actors.Input) bool {
 	if in.Task == nil || r.task.GetUid() == "" { // before level 3, the log has no attempts
 		return in.Task != nil
 	}
-	want := actors.TaskInfo{ID: r.task.GetUid(), Actor: r.Actor, Name: r.task.GetName(), Label: r.task.GetLabel(), Attempt: int(r.task.GetState().GetAttempt())}
+	want := actors.TaskInfo{
+		ID: r.task.GetUid(), Actor: r.Actor, Name: r.task.GetName(), Label: r.task.GetLabel(), Attempt: int(r.task.GetState().GetAttempt()),
+	}
 	return *in.Task == want && proto.Equal(in.Failure, r.Message.GetCause().GetWork().GetError())
 }

@@ -26,11 +26,13 @@ type timerSet struct {
 func (l *Log) fired(r *Turn, f *messages.Fired) {
 	set := l.timers[r.Actor][f.GetName()]
 	if set == nil || set.change.GetTimer().GetDue() != f.GetDue() {
-		l.World.Violate("a timer fires once, while it is set", "%s: the timer %q due at %d; set is %v", r.Place(), f.GetName(), f.GetDue(), set.describe())
+		l.World.Violate("a timer fires once, while it is set", "%s: the timer %q due at %d; set is %v",
+			r.Place(), f.GetName(), f.GetDue(), set.describe())
 		return
 	}
 	if r.time < f.GetDue() && l.World.LatestClock() < f.GetDue() {
-		l.World.Violate("no timer fires early", "%s: the timer %q is due at %d, and no clock has reached that time", r.Place(), f.GetName(), f.GetDue())
+		l.World.Violate("no timer fires early",
+			"%s: the timer %q is due at %d, and no clock has reached that time", r.Place(), f.GetName(), f.GetDue())
 	}
 	if protocol.IsScheduleTimer(f.GetName()) {
 		l.declaredFired(r, f)
@@ -75,10 +77,13 @@ func (l *Log) renewed(r *Turn, old, renewed *messages.Timer) {
 	l.World.Reached(ProbePeriodic)
 	late := renewed.GetDue() - old.GetDue()
 	if late <= 0 {
-		l.World.Violate("a periodic timer continues", "%s: the timer was due at %d and is next due at %d", r.Place(), old.GetDue(), renewed.GetDue())
+		l.World.Violate("a periodic timer continues", "%s: the timer was due at %d and is next due at %d",
+			r.Place(), old.GetDue(), renewed.GetDue())
 	}
-	if old.GetPolicy() == messages.TimerPolicy_TIMER_POLICY_ALL && old.GetMissedMax() == 0 && late != old.GetEvery() && late%old.GetEvery() == 0 {
-		l.World.Violate("a timer fires for every missed time", "%s: a timer of every %d was due at %d and is next due at %d", r.Place(), old.GetEvery(), old.GetDue(), renewed.GetDue())
+	if old.GetPolicy() == messages.TimerPolicy_TIMER_POLICY_ALL &&
+		old.GetMissedMax() == 0 && late != old.GetEvery() && late%old.GetEvery() == 0 {
+		l.World.Violate("a timer fires for every missed time", "%s: a timer of every %d was due at %d and is next due at %d",
+			r.Place(), old.GetEvery(), old.GetDue(), renewed.GetDue())
 	}
 	if late > old.GetEvery() {
 		l.World.Reached(ProbeMissed)
@@ -96,7 +101,8 @@ func (s *timerSet) describe() string {
 func (l *Log) timerChanged(r *Turn, change *messages.TimerChange) {
 	set := l.timers[r.Actor]
 	if was := set[change.GetName()]; was.due() != change.GetWasDue() {
-		l.World.Violate("a timer change names the previous time", "%s: the timer %q was due at %d, but the change has %d", r.Place(), change.GetName(), was.due(), change.GetWasDue())
+		l.World.Violate("a timer change names the previous time", "%s: the timer %q was due at %d, but the change has %d",
+			r.Place(), change.GetName(), was.due(), change.GetWasDue())
 	}
 	if protocol.IsScheduleTimer(change.GetName()) {
 		l.declaredChanged(r, set[change.GetName()], change)
@@ -141,8 +147,10 @@ func (l *Log) openTimers(since int64) string {
 	var first *timerSet
 	for _, timers := range l.timers {
 		for _, set := range timers {
-			open := !repeats(set.change.GetTimer()) && set.due() <= l.World.LatestClock() || set.behind(l.World.LatestClock()) || set.due() <= since
-			if open && !l.stranded(set.work()) && (first == nil || cmp.Or(compareActors(set.by.Actor, first.by.Actor), cmp.Compare(set.change.GetName(), first.change.GetName())) < 0) {
+			open := !repeats(set.change.GetTimer()) && set.due() <= l.World.LatestClock() ||
+				set.behind(l.World.LatestClock()) || set.due() <= since
+			if open && !l.stranded(set.work()) && (first == nil ||
+				cmp.Or(compareActors(set.by.Actor, first.by.Actor), cmp.Compare(set.change.GetName(), first.change.GetName())) < 0) {
 				first = set
 			}
 		}
@@ -180,7 +188,9 @@ func (l *Log) Waits(now int64, limit time.Duration, periodic bool) []time.Durati
 
 // waits returns the times until retries and the wanted timers, up to the limit and sorted, and the
 // longest jump in which no timer misses many times.
-func (l *Log) waits(now int64, limit time.Duration, wanted func(actors.ActorID, *timerSet) bool) (waits []time.Duration, most time.Duration) {
+func (l *Log) waits(
+	now int64, limit time.Duration, wanted func(actors.ActorID, *timerSet) bool,
+) (waits []time.Duration, most time.Duration) {
 	const missedMax = 10
 	most = limit
 	l.retries(func(at int64) {

@@ -58,7 +58,9 @@ const (
 )
 
 func (e *Explorer) addKind(b *actors.Behavior) {
-	k := &kind{name: b.Kind(), created: e.FirstKey, workflow: runlist.IsWorkflow(b), keys: slices.Concat(e.Hints.keys[b.Kind()], e.Keys[b.Kind()])}
+	k := &kind{
+		name: b.Kind(), created: e.FirstKey, workflow: runlist.IsWorkflow(b), keys: slices.Concat(e.Hints.keys[b.Kind()], e.Keys[b.Kind()]),
+	}
 	for _, m := range b.Methods() {
 		if !m.Internal {
 			k.methods = append(k.methods, &method{Method: m, outcomes: map[feature]bool{}})
@@ -121,7 +123,8 @@ func (e *Explorer) pick() (*kind, *actor) {
 		}
 	}
 	a := chosen.active[slot]
-	if a.requests >= e.RequestsMax || a.exists && (a.idle >= idleMax || e.oneIn(abandonOneIn) || chosen.workflow && e.oneIn(leaveRunOneIn)) {
+	if a.requests >= e.RequestsMax ||
+		a.exists && (a.idle >= idleMax || e.oneIn(abandonOneIn) || chosen.workflow && e.oneIn(leaveRunOneIn)) {
 		a = e.newActor(chosen)
 		chosen.active[slot] = a
 	}

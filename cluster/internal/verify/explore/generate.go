@@ -216,5 +216,6 @@ func (g generator) smallNumber() int64 {
 
 // time returns a time near that of the run, usually a later one.
 func (g generator) time() time.Time {
-	return g.now.UTC().Add(oneOf(g.Rand, []time.Duration{-time.Minute, time.Second, 5 * time.Second, time.Minute, time.Hour, 72 * time.Hour}))
+	return g.now.UTC().Add(oneOf(g.Rand,
+		[]time.Duration{-time.Minute, time.Second, 5 * time.Second, time.Minute, time.Hour, 72 * time.Hour}))
 }

@@ -45,7 +45,9 @@ func (m *memory) pathOf(l leaf) string {
 
 // addWords remembers the words and numbers of a text.
 func (m *memory) addWords(r *rand.Rand, text string) {
-	for word := range strings.FieldsFuncSeq(text, func(c rune) bool { return !unicode.IsLetter(c) && !unicode.IsDigit(c) && c != '-' && c != '_' }) {
+	for word := range strings.FieldsFuncSeq(text, func(c rune) bool {
+		return !unicode.IsLetter(c) && !unicode.IsDigit(c) && c != '-' && c != '_'
+	}) {
 		if n, err := strconv.ParseInt(word, 10, 64); err == nil {
 			m.numbers.add(r, "", n)
 		} else {

@@ -54,7 +54,9 @@ func (e *Explorer) try(a *actor, m *method, request protoreflect.Message) *trial
 	for _, send := range s.Sends[:min(len(s.Sends), sendsFollowed)] {
 		to := e.actor(actors.ActorID{Kind: send.GetKind(), Key: send.GetKey()})
 		if handler, ok := e.behaviors[to.id.Kind].Method(send.GetMethod()); ok {
-			in := actors.Input{Method: handler, Payload: send.GetPayload(), Now: e.now, Seed: t.seed, From: a.id, CorrelationID: send.GetCorrelationId()}
+			in := actors.Input{
+				Method: handler, Payload: send.GetPayload(), Now: e.now, Seed: t.seed, From: a.id, CorrelationID: send.GetCorrelationId(),
+			}
 			t.features = append(t.features, outcome.with(uint64(e.run(to.id, &to.state, in).outcome())))
 			if handler.Name == workflows.Launch && e.kind(to.id.Kind) != nil && !e.kind(m.Kind).workflow {
 				t.steps = max(t.steps, e.runAhead(to, in).ahead.steps)

@@ -89,7 +89,8 @@ func (e *Explorer) runChanged(k *kind, a *actor, t *messages.Turn) {
 	if t.GetCause() == nil || t.GetState() == nil || i >= 0 || a.requests >= e.RequestsMax {
 		return
 	}
-	if run := workflows.State(&a.state); !run.GetInfo().GetEnded() && (e.oneIn(returnOneIn) || len(awaitedSignals(run)) > 0 && !e.oneIn(4)) {
+	if run := workflows.State(&a.state); !run.GetInfo().GetEnded() &&
+		(e.oneIn(returnOneIn) || len(awaitedSignals(run)) > 0 && !e.oneIn(4)) {
 		a.idle = 0
 		k.active[e.Rand.IntN(len(k.active))] = a
 	}
@@ -145,7 +146,9 @@ func (e *Explorer) runAhead(a *actor, in actors.Input) step {
 	var sorts []string
 	var info *runpb.Info
 	for s, n := first, 0; s.Changed && n < turnsAhead; n++ {
-		state.Apply(&messages.Turn{State: &messages.StateChange{Change: &messages.StateChange_Whole{Whole: s.State}}, Buckets: s.Buckets, Timers: s.Timers})
+		state.Apply(&messages.Turn{
+			State: &messages.StateChange{Change: &messages.StateChange_Whole{Whole: s.State}}, Buckets: s.Buckets, Timers: s.Timers,
+		})
 		for _, w := range s.Buckets {
 			first.ahead.bytes += len(w.GetValue())
 		}
@@ -182,7 +185,9 @@ func (e *Explorer) endOf(id actors.ActorID, state *consistency.ActorState, s *ru
 	switch s.GetType() {
 	case workflows.Task:
 		if task, ok := b.Work(s.GetMethod()); ok {
-			in.Payload, in.Task = RandomMessage(r, task.Result), &actors.TaskInfo{ID: s.GetId(), Actor: id, Name: task.Name, Label: s.GetName(), Attempt: 1}
+			in.Payload, in.Task = RandomMessage(r, task.Result), &actors.TaskInfo{
+				ID: s.GetId(), Actor: id, Name: task.Name, Label: s.GetName(), Attempt: 1,
+			}
 		}
 	case workflows.Call:
 		in.Payload, in.Failure = e.answer(id, state, s, in)
@@ -201,7 +206,9 @@ func (e *Explorer) endOf(id actors.ActorID, state *consistency.ActorState, s *ru
 }
 
 // answer runs the call of a step on the committed state of its actor.
-func (e *Explorer) answer(from actors.ActorID, state *consistency.ActorState, s *runpb.Step, in actors.Input) ([]byte, *messages.Rejection) {
+func (e *Explorer) answer(
+	from actors.ActorID, state *consistency.ActorState, s *runpb.Step, in actors.Input,
+) ([]byte, *messages.Rejection) {
 	failed := &messages.Rejection{Code: actors.FailureError}
 	steps, b := workflows.Journal(state), e.behaviors[s.GetKind()]
 	i := slices.IndexFunc(steps, func(row *runpb.Step) bool { return row.GetId() == s.GetId() })

@@ -44,9 +44,12 @@ func TestEventsAreReadAsWritten(t *testing.T) {
 	task := actors.TaskInfo{ID: "u", Actor: id, Name: "n", Label: "l", Attempt: 2}
 	events := []Event{
 		&Entry{Node: 1, Partition: 2, Index: 3, Term: 4, Data: bytes.Repeat(awkward, chunkBytes/4)},
-		&Execution{Actor: id, Method: "M", Before: []byte("b"), After: awkward, Reply: []byte("r"), Failure: "f", Panic: "p", Input: actors.Input{
-			Payload: []byte("q"), Now: time.Unix(5, 6), Seed: 1 << 63, From: id, CorrelationID: "c", Caller: "ann", Task: &task,
-		}},
+		&Execution{
+			Actor: id, Method: "M", Before: []byte("b"), After: awkward,
+			Reply: []byte("r"), Failure: "f", Panic: "p", Input: actors.Input{
+				Payload: []byte("q"), Now: time.Unix(5, 6), Seed: 1 << 63, From: id, CorrelationID: "c", Caller: "ann", Task: &task,
+			},
+		},
 		&Attempt{Task: task, Ended: true, Payload: []byte("p"), Error: "e"},
 		&Call{ID: 1, Client: -2, Actor: id, Method: "M", Payload: []byte("p"), Caller: "ann", Live: true, Index: 3},
 		&Answer{ID: 1, Acked: true, Refused: true, Reply: []byte("r"), Index: 2, Session: []byte("s")},

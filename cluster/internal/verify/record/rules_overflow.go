@@ -84,7 +84,8 @@ func (n integer) wrapped(operands []integer) (text string) {
 				case exact[op](new(big.Int), x.exact(), y.exact()).Cmp(n.exact()) == 0:
 					return ""
 				case text == "":
-					text = fmt.Sprintf("%s is %v, because %v %c %v overflows %s", n.field.FullName(), n.exact(), x.exact(), "+-*"[op], y.exact(), n.field.Kind())
+					text = fmt.Sprintf("%s is %v, because %v %c %v overflows %s",
+						n.field.FullName(), n.exact(), x.exact(), "+-*"[op], y.exact(), n.field.Kind())
 				}
 			}
 		}

@@ -24,7 +24,8 @@ func (a *actorCopy) run(method string, in actors.Input) (turn *messages.Turn) {
 	defer func() { _ = recover() }()
 	b := a.behaviors[a.id.Kind]
 	if a.activation == nil {
-		activation, err := b.Activate(a.id, actors.Stored{State: a.stored.State, Version: a.stored.Version, Timers: a.stored.Timers}, a.stored)
+		activation, err := b.Activate(a.id,
+			actors.Stored{State: a.stored.State, Version: a.stored.Version, Timers: a.stored.Timers}, a.stored)
 		if err != nil {
 			return nil
 		}
@@ -36,7 +37,10 @@ func (a *actorCopy) run(method string, in actors.Input) (turn *messages.Turn) {
 	if err != nil {
 		return nil
 	}
-	turn = &messages.Turn{Buckets: e.Buckets, Sends: e.Sends, Timers: e.Timers, Events: e.Events, Works: e.Works, CanceledTasks: make([]uint64, len(e.Canceled))}
+	turn = &messages.Turn{
+		Buckets: e.Buckets, Sends: e.Sends, Timers: e.Timers, Events: e.Events,
+		Works: e.Works, CanceledTasks: make([]uint64, len(e.Canceled)),
+	}
 	if e.Deleted {
 		turn.State = &messages.StateChange{Change: &messages.StateChange_Deleted{Deleted: true}}
 	} else if e.Changed {

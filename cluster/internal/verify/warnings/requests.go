@@ -77,7 +77,8 @@ func (c *change) looksGenerated() bool {
 		return isKey(c.field) || after >= largeNumber
 	case string:
 		before, _ := c.before.(string)
-		return isKey(c.field) || !slices.Equal(digits.FindAllString(before, -1), digits.FindAllString(after, -1)) && !strings.Contains(after, " ")
+		return isKey(c.field) ||
+			!slices.Equal(digits.FindAllString(before, -1), digits.FindAllString(after, -1)) && !strings.Contains(after, " ")
 	}
 	return false
 }

@@ -124,8 +124,9 @@ func (r retries) restarted(t *committed.Turn, earlier, task *messages.Work, ende
 	}
 	w := coverage.Warning{
 		Code: codeChangedRetry, Handler: handler, Detail: step + change.String(),
-		Text: fmt.Sprintf("%s retries the task %s with a new value for %s, although the earlier task may have had its effect", starter, name, change.field),
-		Fix:  "Store the first request and repeat it, or leave retries to the task's policy.",
+		Text: fmt.Sprintf("%s retries the task %s with a new value for %s, although the earlier task may have had its effect",
+			starter, name, change.field),
+		Fix: "Store the first request and repeat it, or leave retries to the task's policy.",
 	}
 	if ended && isKey(change.field) {
 		r.suspect(t.Actor, w, 0, constant)

@@ -120,7 +120,9 @@ func target(s *runpb.Step) string {
 }
 
 func stepWarning(code string, s *runpb.Step, text, fix string) coverage.Warning {
-	return coverage.Warning{Code: code, Handler: cmp.Or(s.GetMethod(), s.GetType()), Detail: fmt.Sprintf("step %q", s.GetName()), Text: text, Fix: fix}
+	return coverage.Warning{
+		Code: code, Handler: cmp.Or(s.GetMethod(), s.GetType()), Detail: fmt.Sprintf("step %q", s.GetName()), Text: text, Fix: fix,
+	}
 }
 
 // parked warns about a run that was already parked in the backup. Package workflows judges the others.
@@ -143,7 +145,8 @@ func (c *checker) parked(r run) {
 func (c *checker) compensating(r run, s *runpb.Step) {
 	if s.GetAttempts() >= failuresMin {
 		c.warn(r.id, stepWarning(codeEndlessRun, s,
-			fmt.Sprintf("a run of %s never ends: its compensation, the %s, keeps failing with %s", r.id.Kind, target(s), s.GetFailure().GetCode()),
+			fmt.Sprintf("a run of %s never ends: its compensation, the %s, keeps failing with %s",
+				r.id.Kind, target(s), s.GetFailure().GetCode()),
 			"Make the compensation succeed, also if there is nothing to undo."))
 	}
 }

@@ -43,8 +43,10 @@ func (c *checker) lostRejection(t *committed.Turn) {
 		c.warn(t.Actor, w)
 	case from.Method != "": // a send from a backup has no handler
 		w.Handler = from.Method
-		w.Text = fmt.Sprintf("%s was rejected with %s, and has no IfRejected", coverage.Send(from.Actor.Kind, from.Method, s), rejection.GetCode())
-		w.Fix = fmt.Sprintf("Pass actors.IfRejected in %s, or let %s return no error if the send may have no effect.", from.Method, s.GetMethod())
+		w.Text = fmt.Sprintf("%s was rejected with %s, and has no IfRejected",
+			coverage.Send(from.Actor.Kind, from.Method, s), rejection.GetCode())
+		w.Fix = fmt.Sprintf("Pass actors.IfRejected in %s, or let %s return no error if the send may have no effect.",
+			from.Method, s.GetMethod())
 		c.warn(from.Actor, w)
 	}
 }

@@ -87,7 +87,8 @@ var errTimeout = errors.New("no answer")
 // payer starts its task once more after a failure, from a timer.
 func payer(failure error, request func(tx) record) func(string) *actors.Behavior {
 	return func(kind string) *actors.Behavior {
-		charge, pay, failed, done := actors.NewTask[record, record](kind, "Charge"), command(kind, "Pay"), command(kind, "Failed"), command(kind, "Done")
+		charge, pay, failed, done := actors.NewTask[record, record](kind,
+			"Charge"), command(kind, "Pay"), command(kind, "Failed"), command(kind, "Done")
 		start, offer := command(kind, "Start"), command(kind, "Offer")
 		return actors.Define(kind,
 			on(start, func(tx tx, _ record) { // a message from another actor is an input
@@ -130,7 +131,9 @@ func poller(kind string) *actors.Behavior {
 }
 
 // flow defines a workflow with a task that has this result, and a signal.
-func flow(result error, run func(*workflow.Run, actors.Task[record, record], workflow.Signal[record]), options ...actors.Option) func(string) *actors.Behavior {
+func flow(
+	result error, run func(*workflow.Run, actors.Task[record, record], workflow.Signal[record]), options ...actors.Option,
+) func(string) *actors.Behavior {
 	return func(kind string) *actors.Behavior {
 		task, signal := actors.NewTask[record, record](kind, "Charge"), workflow.NewSignal[record](kind, "Approve")
 		return workflow.Define(workflow.New[record, record](kind),
@@ -138,7 +141,8 @@ func flow(result error, run func(*workflow.Run, actors.Task[record, record], wor
 				run(r, task, signal)
 				return nil, actors.Reject("over", "the run is over")
 			},
-			append(options, workflow.Accept(signal), actors.Do(task, func(context.Context, record) (record, error) { return nil, result }))...)
+			append(options, workflow.Accept(signal),
+				actors.Do(task, func(context.Context, record) (record, error) { return nil, result }))...)
 	}
 }
 
@@ -161,7 +165,8 @@ func monthly(kind string) *actors.Behavior {
 	w, charge := workflow.New[record, record](kind), actors.NewTask[record, record](kind, "Charge")
 	return workflow.Define(w, func(r *workflow.Run, m record) (record, error) {
 		for i := range 2 {
-			if _, err := workflow.Task(r, fmt.Sprint("charge ", i), charge, &runpb.Step{Id: fmt.Sprint(r.Rand().Uint64()), Query: r.Round() > 1}).Get(); err == nil {
+			if _, err := workflow.Task(r, fmt.Sprint("charge ", i), charge,
+				&runpb.Step{Id: fmt.Sprint(r.Rand().Uint64()), Query: r.Round() > 1}).Get(); err == nil {
 				return w.Continue(r, m)
 			}
 		}
@@ -182,8 +187,14 @@ func TestChangedRetries(t *testing.T) {
 		{"counted", "with a new value for id", payer(errTimeout, func(tx tx) record {
 			return &runpb.Step{Id: fmt.Sprint(tx.Actor().Key, "-", tx.State.Attempts), Attempts: tx.State.Attempts}
 		})},
-		{"timed", "with a new value for start_time", payer(errTimeout, func(tx tx) record { return &runpb.Step{StartTime: timestamppb.New(tx.Now())} })},
-		{"steps", "changed_retry in Charge: a run of steps retries", twoSteps(func(r *workflow.Run) string { return fmt.Sprint(r.Rand().Uint64()) })},
+		{
+			"timed", "with a new value for start_time",
+			payer(errTimeout, func(tx tx) record { return &runpb.Step{StartTime: timestamppb.New(tx.Now())} }),
+		},
+		{
+			"steps", "changed_retry in Charge: a run of steps retries",
+			twoSteps(func(r *workflow.Run) string { return fmt.Sprint(r.Rand().Uint64()) }),
+		},
 		{"monthly", "with a new value for id", monthly},
 
 		{"stable", "", payer(errTimeout, func(tx tx) record { return &runpb.Step{Key: tx.Actor().Key, Attempts: tx.State.Attempts} })},
@@ -282,8 +293,11 @@ func sender(method string, options func(accept, reject actors.Command[record, re
 func forgetsFailure(attempts int, failure error) func(string) *actors.Behavior {
 	return func(kind string) *actors.Behavior {
 		mail, done := actors.NewTask[record, record](kind, "Mail"), command(kind, "Done")
-		return actors.Define(kind, on(done, func(tx, record) {}), on(command(kind, "Start"), func(tx tx, _ record) { mail.Go(tx, nil, done) }),
-			actors.DoWith(mail, actors.TaskPolicy{MaxAttempts: attempts}, func(context.Context, record) (record, error) { return nil, actors.Permanent(failure) }))
+		return actors.Define(kind, on(done, func(tx, record) {}),
+			on(command(kind, "Start"), func(tx tx, _ record) { mail.Go(tx, nil, done) }),
+			actors.DoWith(mail, actors.TaskPolicy{MaxAttempts: attempts}, func(context.Context, record) (record, error) {
+				return nil, actors.Permanent(failure)
+			}))
 	}
 }
 
@@ -294,9 +308,18 @@ func TestUnhandledRejectionsAndFailures(t *testing.T) {
 	)
 	madeUp := errors.New(explore.TaskFailure)
 	report := simulate(t, []program{
-		{"drops", "unhandled_rejection in Start: send drops.Start -> drops.Reject was rejected with full", sender("Reject", func(_, _ cmd) options { return nil })},
-		{"twice", "twice.Reject runs for IfRejected", sender("Reject", func(_, reject cmd) options { return options{actors.IfRejected(reject, nil)} })},
-		{"reply", "reply.Reject rejected a reply", sender("Accept", func(_, reject cmd) options { return options{actors.ReplyTo(reject)} })},
+		{
+			"drops", "unhandled_rejection in Start: send drops.Start -> drops.Reject was rejected with full",
+			sender("Reject", func(_, _ cmd) options { return nil }),
+		},
+		{
+			"twice", "twice.Reject runs for IfRejected",
+			sender("Reject", func(_, reject cmd) options { return options{actors.IfRejected(reject, nil)} }),
+		},
+		{
+			"reply", "reply.Reject rejected a reply",
+			sender("Accept", func(_, reject cmd) options { return options{actors.ReplyTo(reject)} }),
+		},
 		{"once", "unhandled_failure in Start: task once.Mail failed", forgetsFailure(1, madeUp)},
 		{"permanent", "unhandled_failure", forgetsFailure(actors.UnlimitedAttempts, errTimeout)},
 

@@ -52,7 +52,8 @@ func toRevert(steps []*runpb.Step) (due []*runpb.Step) {
 func reverts(c, s *runpb.Step) bool {
 	undo := s.GetUndo()
 	return c.GetCompensates() == s.GetName() && slices.Contains([]string{open, done, skipped}, c.GetStatus()) &&
-		c.GetKind() == undo.GetKind() && c.GetKey() == undo.GetKey() && c.GetMethod() == undo.GetMethod() && proto.Equal(c.GetRequest(), undo.GetRequest())
+		c.GetKind() == undo.GetKind() && c.GetKey() == undo.GetKey() &&
+		c.GetMethod() == undo.GetMethod() && proto.Equal(c.GetRequest(), undo.GetRequest())
 }
 
 func names(steps []*runpb.Step) (list []string) {

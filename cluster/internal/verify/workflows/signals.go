@@ -26,11 +26,13 @@ func (r *run) checkSignals(c *change) *violation {
 		// A round that ends in this turn takes its steps with it, so only their number is known.
 		hidden := len(accepted) - len(got) - len(kept)
 		if hidden > 0 && !c.continued {
-			return violated(guaranteeInput, "loses a signal %s in %s: of %d, %d are received and %d queued", m.Name, c.Method, len(accepted), len(got), len(kept))
+			return violated(guaranteeInput, "loses a signal %s in %s: of %d, %d are received and %d queued",
+				m.Name, c.Method, len(accepted), len(got), len(kept))
 		}
 		taken := len(accepted) - len(kept)
 		if hidden < 0 || !slices.Equal(accepted[taken:], kept) || !slices.Equal(slices.Sorted(slices.Values(accepted[hidden:taken])), got) {
-			return violated(guaranteeSignal, "has the signals %s %x; after %s, it has received %x and queued %x", m.Name, accepted, c.Method, got, kept)
+			return violated(guaranteeSignal, "has the signals %s %x; after %s, it has received %x and queued %x",
+				m.Name, accepted, c.Method, got, kept)
 		}
 		r.signals[m.Name] = kept
 		if taken > 0 {
@@ -54,6 +56,7 @@ func (r *run) received(c *change) map[string][]string {
 
 // canonical returns a request in the encoding that a run stores.
 func canonical(m *actors.Method, payload []byte) string {
-	encoded, _ := proto.MarshalOptions{Deterministic: true}.Marshal(decode(m.Request.New().Interface(), payload)) // the handler has encoded it, too
+	// The handler has encoded it, too.
+	encoded, _ := proto.MarshalOptions{Deterministic: true}.Marshal(decode(m.Request.New().Interface(), payload))
 	return string(encoded)
 }

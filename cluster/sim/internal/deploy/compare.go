@@ -30,21 +30,25 @@ func (r *Rollout) Compare() (safe bool) {
 		case now == nil:
 			continue
 		case now.Version() < old.Version():
-			violate("versions only rise", "%s has version %d in the previous release and %d in the new release, which therefore refuses its stored actors",
+			violate("versions only rise",
+				"%s has version %d in the previous release and %d in the new release, which therefore refuses its stored actors",
 				old.Kind(), old.Version(), now.Version())
 		case now.Version() > old.Version() && r.Plan.rollsBack():
-			violate("a rollback is possible", "the new release raises the version of %s from %d to %d, so the previous release refuses every actor that it has written. %s",
+			violate("a rollback is possible", "the new release raises the version of %s from %d to %d, "+
+				"so the previous release refuses every actor that it has written. %s",
 				old.Kind(), old.Version(), now.Version(), forwardAdvice)
 		}
 		for _, was := range old.Methods() {
 			if m, ok := now.Method(was.Name); ok && m.Query != was.Query {
-				violate("methods keep their type", "%s is a %s in the previous release and a %s in the new release. Give the new method another name", m, typeOf(was), typeOf(m))
+				violate("methods keep their type", "%s is a %s in the previous release and a %s in the new release. "+
+					"Give the new method another name", m, typeOf(was), typeOf(m))
 			}
 		}
 		changes.addKind(old, now)
 	}
 	for _, change := range slices.Sorted(maps.Keys(changes)) {
-		violate("both releases read the same data", "the new release would %s, so it misreads the data of the previous release in %s. Add a field with a new number instead",
+		violate("both releases read the same data",
+			"the new release would %s, so it misreads the data of the previous release in %s. Add a field with a new number instead",
 			change, english.List(changes[change], namesShown))
 	}
 	return len(r.Fleet.Journal.Violations) == violations
@@ -82,7 +86,8 @@ func (c messageChanges) addKind(old, now *actors.Behavior) {
 			commands = append(commands, m.Name)
 		}
 	}
-	c.add(fmt.Sprintf("the state of %s (%s)", old.Kind(), english.List(commands, namesShown)), old.State().Descriptor(), now.State().Descriptor())
+	c.add(fmt.Sprintf("the state of %s (%s)", old.Kind(), english.List(commands, namesShown)),
+		old.State().Descriptor(), now.State().Descriptor())
 	for _, was := range old.Methods() {
 		if m, ok := now.Method(was.Name); ok {
 			c.add("the request of "+m.String(), was.Request.Descriptor(), m.Request.Descriptor())

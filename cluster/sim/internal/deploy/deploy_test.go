@@ -52,7 +52,8 @@ var changes = []change{
 		fails: rollbacks, want: []string{"a rollback is possible", "wallet from 1 to 2", "sim.ForwardOnly()"},
 	},
 	{
-		name: "step behind a version", next: shop{steps: []string{"reserve", "verify", "charge", "ship"}, versioned: true}, slow: sim.PlanHalfway,
+		name: "step behind a version",
+		next: shop{steps: []string{"reserve", "verify", "charge", "ship"}, versioned: true}, slow: sim.PlanHalfway,
 		fails: rollbacks, want: []string{"the previous release", "order/", "of the new release", "unknown_version", "KeepVersion"},
 	},
 	{
@@ -63,17 +64,33 @@ var changes = []change{
 		name: "inserted step", next: shop{steps: []string{"reserve", "verify", "charge", "ship"}}, slow: sim.PlanUpgrade,
 		fails: allPlans, want: []string{"open runs survive", "previous release", "new release", `"verify"`},
 	},
-	{name: "removed step", next: shop{steps: []string{"reserve", "ship"}}, fails: allPlans, want: []string{"open runs survive", `"charge"`}},
-	{name: "reordered steps", next: shop{steps: []string{"charge", "reserve", "ship"}}, fails: allPlans, want: []string{"open runs survive", `"reserve"`}},
+	{
+		name: "removed step", next: shop{steps: []string{"reserve", "ship"}},
+		fails: allPlans, want: []string{"open runs survive", `"charge"`},
+	},
+	{
+		name: "reordered steps", next: shop{steps: []string{"charge", "reserve", "ship"}},
+		fails: allPlans, want: []string{"open runs survive", `"reserve"`},
+	},
 	{
 		name: "renamed method of a timer", next: shop{remind: "Nudge"}, slow: sim.PlanUpgrade,
-		fails: allPlans, want: []string{"previous release", "new release", "Deposit of wallet/", "sets a timer", "lacks the method wallet."},
+		fails: allPlans,
+		want:  []string{"previous release", "new release", "Deposit of wallet/", "sets a timer", "lacks the method wallet."},
 	},
-	{name: "renamed method of a send", next: shop{record: "Book"}, fails: allPlans, want: []string{"Deposit of wallet/", "lacks the method ledger."}},
+	{
+		name: "renamed method of a send", next: shop{record: "Book"}, fails: allPlans,
+		want: []string{"Deposit of wallet/", "lacks the method ledger."},
+	},
 	{name: "renamed task", next: shop{mail: "Post"}, fails: allPlans, want: []string{"Deposit of wallet/", "lacks the task wallet."}},
-	{name: "renamed command of a task", next: shop{mailed: "Posted"}, fails: allPlans, want: []string{"starts the task Mail", "lacks the method wallet."}},
+	{
+		name: "renamed command of a task", next: shop{mailed: "Posted"}, fails: allPlans,
+		want: []string{"starts the task Mail", "lacks the method wallet."},
+	},
 	{name: "renamed kind", next: shop{ledger: "journal"}, fails: allPlans, want: []string{"sends Record", "lacks the kind"}},
-	{name: "removed kind", previous: shop{coupons: true}, workload: issuing, fails: allPlans, want: []string{"the new release lacks the kind coupon"}},
+	{
+		name: "removed kind", previous: shop{coupons: true}, workload: issuing,
+		fails: allPlans, want: []string{"the new release lacks the kind coupon"},
+	},
 	{
 		name: "send to a new method", next: shop{audits: true}, quick: sim.PlanRollback,
 		fails: allPlans[1:], want: []string{"in the new release, Deposit of wallet/", "the previous release lacks the method ledger.Audit"},
@@ -94,7 +111,10 @@ var changes = []change{
 		name: "changed type of a stored field", next: shop{types: "text"}, quick: sim.PlanUpgrade,
 		fails: allPlans, want: []string{"from int64 to string", "the state of ledger (Record)"},
 	},
-	{name: "changed meaning", next: shop{millis: true}, needsScenario: true, fails: allPlans, want: []string{"wallets keep their deposits"}},
+	{
+		name: "changed meaning", next: shop{millis: true}, needsScenario: true,
+		fails: allPlans, want: []string{"wallets keep their deposits"},
+	},
 	{
 		name: "workload of a removed method", previous: shop{tips: true}, workload: tipping, needsScenario: true,
 		fails: allPlans[:1], want: []string{`workload "others"`, "the new release lacks the method wallet.Tip of the previous release"},
@@ -106,7 +126,9 @@ var changes = []change{
 }
 
 func (c change) config(plan sim.Plan) sim.Config {
-	return sim.Config{Previous: c.previous.behaviors(), Behaviors: c.next.behaviors(), Plans: []sim.Plan{plan}, Scenario: sales(c.workload, c.invariant)}
+	return sim.Config{
+		Previous: c.previous.behaviors(), Behaviors: c.next.behaviors(), Plans: []sim.Plan{plan}, Scenario: sales(c.workload, c.invariant),
+	}
 }
 
 // judge reports whether a run has failed, and checks that it has failed as expected.
@@ -116,7 +138,8 @@ func (c change) judge(t *testing.T, plan sim.Plan, r *sim.Result) (failed bool) 
 		return false
 	}
 	t.Log(r.Violations[0])
-	if !slices.Contains(c.fails, plan) || slices.ContainsFunc(c.want, func(part string) bool { return !strings.Contains(r.Violations[0], part) }) {
+	if !slices.Contains(c.fails, plan) ||
+		slices.ContainsFunc(c.want, func(part string) bool { return !strings.Contains(r.Violations[0], part) }) {
 		t.Errorf("seed %d: unexpected violation; want %q in the plans %v\n%s", r.Seed, c.want, c.fails, strings.Join(r.Timeline(), "\n"))
 	}
 	return true

@@ -64,7 +64,8 @@ func (s shop) behaviors() []*actors.Behavior {
 	switch s.types {
 	case "wider":
 		list[1] = ordering[*pb.Stock](s)
-		list = append(list, ledger(s, func(state *pb.Stock, n int64) { state.Available, state.Shipped = state.Available+n, state.Shipped+1 }))
+		list = append(list,
+			ledger(s, func(state *pb.Stock, n int64) { state.Available, state.Shipped = state.Available+n, state.Shipped+1 }))
 	case "text":
 		list = append(list, ledger(s, func(state *pb.Receipt, n int64) { state.Cents += n }))
 	default:
@@ -199,8 +200,10 @@ func sales(extra, check func(c scenario.Client) error) *scenario.Scenario {
 	return &scenario.Scenario{Name: "sales", New: func(scenario.Env) scenario.Run {
 		b := &books{}
 		run := scenario.Run{
-			Workloads:  []scenario.Workload{{Name: "savers", Step: b.save}, {Name: "buyers", Step: b.buy}},
-			Invariants: []scenario.Invariant{{Name: "wallets keep their deposits", Check: b.balanced}, {Name: "every order ends", Check: b.ended}},
+			Workloads: []scenario.Workload{{Name: "savers", Step: b.save}, {Name: "buyers", Step: b.buy}},
+			Invariants: []scenario.Invariant{
+				{Name: "wallets keep their deposits", Check: b.balanced}, {Name: "every order ends", Check: b.ended},
+			},
 		}
 		if extra != nil {
 			run.Workloads = append(run.Workloads, scenario.Workload{Name: "others", Step: extra})

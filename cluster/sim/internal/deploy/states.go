@@ -91,8 +91,11 @@ func (c *stateCheck) take(t *committed.Turn) *finding {
 		if err == nil {
 			return nil
 		}
-		return &finding{Turn: t, guarantee: guaranteeState, text: fmt.Sprintf("the %s can't load the state that %s of the %s has stored: %s",
-			to, cmp.Or(t.Method, "a turn"), t.Release(), strings.TrimPrefix(err.Error(), "failed: "))}
+		return &finding{
+			Turn: t, guarantee: guaranteeState,
+			text: fmt.Sprintf("the %s can't load the state that %s of the %s has stored: %s",
+				to, cmp.Or(t.Method, "a turn"), t.Release(), strings.TrimPrefix(err.Error(), "failed: ")),
+		}
 	}
 }
 

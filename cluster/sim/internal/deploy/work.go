@@ -19,7 +19,9 @@ func needs(w committed.Work) []handler {
 	var later []string
 	switch {
 	case w.Send != nil:
-		list, later = []handler{{kind: w.Send.GetKind(), name: w.Send.GetMethod()}}, []string{w.Send.GetReplyTo(), w.Send.GetIfRejected().GetMethod()}
+		list, later = []handler{
+			{kind: w.Send.GetKind(), name: w.Send.GetMethod()},
+		}, []string{w.Send.GetReplyTo(), w.Send.GetIfRejected().GetMethod()}
 	case w.Task != nil:
 		list = []handler{{kind: own, name: w.Task.GetName(), task: true}}
 		later = []string{w.Task.GetDone(), w.Task.GetIfFailed().GetMethod(), w.Task.GetOnProgress()}
@@ -77,7 +79,8 @@ func (r *Rollout) judge(w committed.Work, consequence string) {
 			advice = "Deploy it one release before the code that uses it, or set Config.Plans to sim.PlanUpgrade only"
 		}
 		if lacks {
-			r.Log.Mistake(guaranteeWork, w.By.Actor, lacking.String(), r.Log.World.Now(), "in the %s, %s of %s %s, but the %s lacks %s. %s. %s",
+			r.Log.Mistake(guaranteeWork, w.By.Actor, lacking.String(),
+				r.Log.World.Now(), "in the %s, %s of %s %s, but the %s lacks %s. %s. %s",
 				from, w.By.Method, w.By.Actor, describe(w), other(from), lacking, consequence, advice)
 			return
 		}

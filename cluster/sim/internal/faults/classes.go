@@ -33,27 +33,72 @@ func classes() []class {
 		{name: "crash", often: 5 * time.Second, seldom: 30 * time.Second, inject: injectCrash},
 		{name: "machine-loss", often: 8 * time.Second, seldom: 60 * time.Second, inject: injectMachine},
 		{name: "power-loss", often: 20 * time.Second, seldom: 80 * time.Second, inject: injectPowerLoss},
-		{name: machine.FaultCrashPoint, often: 3 * time.Second, seldom: 20 * time.Second, inject: injectPoint, lasts: 5 * time.Second, lastsMax: 10 * time.Second},
-		{name: "split", often: 6 * time.Second, seldom: 40 * time.Second, inject: injectSplit, lasts: 300 * time.Millisecond, lastsMax: 12 * time.Second},
-		{name: "one-way", often: 6 * time.Second, seldom: 40 * time.Second, inject: injectOneWay, lasts: 300 * time.Millisecond, lastsMax: 10 * time.Second},
-		{name: "pair-cut", often: 6 * time.Second, seldom: 40 * time.Second, inject: injectPair, lasts: 300 * time.Millisecond, lastsMax: 10 * time.Second},
+		{
+			name: machine.FaultCrashPoint, often: 3 * time.Second, seldom: 20 * time.Second,
+			inject: injectPoint, lasts: 5 * time.Second, lastsMax: 10 * time.Second,
+		},
+		{
+			name: "split", often: 6 * time.Second, seldom: 40 * time.Second,
+			inject: injectSplit, lasts: 300 * time.Millisecond, lastsMax: 12 * time.Second,
+		},
+		{
+			name: "one-way", often: 6 * time.Second, seldom: 40 * time.Second,
+			inject: injectOneWay, lasts: 300 * time.Millisecond, lastsMax: 10 * time.Second,
+		},
+		{
+			name: "pair-cut", often: 6 * time.Second, seldom: 40 * time.Second,
+			inject: injectPair, lasts: 300 * time.Millisecond, lastsMax: 10 * time.Second,
+		},
 		{name: "clog", often: 3 * time.Second, seldom: 20 * time.Second, inject: injectClog},
-		{name: "pause", often: 5 * time.Second, seldom: 40 * time.Second, inject: injectPause, lasts: 100 * time.Millisecond, lastsMax: 8 * time.Second},
-		{name: "weather", often: 5 * time.Second, seldom: 30 * time.Second, inject: injectBadNetwork, lasts: time.Second, lastsMax: 15 * time.Second},
-		{name: "slow-disk", often: 6 * time.Second, seldom: 40 * time.Second, inject: injectSlowDisk, lasts: time.Second, lastsMax: 10 * time.Second},
-		{name: "slow-processor", often: 6 * time.Second, seldom: 40 * time.Second, inject: injectSlowProcessor, lasts: time.Second, lastsMax: 10 * time.Second},
+		{
+			name: "pause", often: 5 * time.Second, seldom: 40 * time.Second,
+			inject: injectPause, lasts: 100 * time.Millisecond, lastsMax: 8 * time.Second,
+		},
+		{
+			name: "weather", often: 5 * time.Second, seldom: 30 * time.Second,
+			inject: injectBadNetwork, lasts: time.Second, lastsMax: 15 * time.Second,
+		},
+		{
+			name: "slow-disk", often: 6 * time.Second, seldom: 40 * time.Second,
+			inject: injectSlowDisk, lasts: time.Second, lastsMax: 10 * time.Second,
+		},
+		{
+			name: "slow-processor", often: 6 * time.Second, seldom: 40 * time.Second,
+			inject: injectSlowProcessor, lasts: time.Second, lastsMax: 10 * time.Second,
+		},
 		{name: "clock", often: 8 * time.Second, seldom: 40 * time.Second, inject: injectClock},
 		{name: "gossip-lies", often: 8 * time.Second, seldom: 40 * time.Second, inject: injectGossip},
 		{name: "broken-disk", often: 20 * time.Second, seldom: 80 * time.Second, inject: injectBrokenDisk},
 		{name: "rolling-restart", often: 30 * time.Second, seldom: 90 * time.Second, inject: injectRolling},
 		{name: "drain", often: 10 * time.Second, seldom: 60 * time.Second, inject: injectDrain},
-		{name: "flapping", often: 8 * time.Second, seldom: 50 * time.Second, inject: injectFlapping, lasts: 2 * time.Second, lastsMax: 12 * time.Second},
+		{
+			name: "flapping", often: 8 * time.Second, seldom: 50 * time.Second,
+			inject: injectFlapping, lasts: 2 * time.Second, lastsMax: 12 * time.Second,
+		},
 		{name: "reset", often: 4 * time.Second, seldom: 30 * time.Second, inject: injectReset},
-		{name: "strobe", often: 10 * time.Second, seldom: 60 * time.Second, inject: injectStrobe, lasts: time.Second, lastsMax: 8 * time.Second},
-		{name: "disk-full", often: 15 * time.Second, seldom: 80 * time.Second, inject: injectDiskFull, lasts: 500 * time.Millisecond, lastsMax: 10 * time.Second},
-		{name: machine.FaultStallPoint, often: 4 * time.Second, seldom: 30 * time.Second, inject: injectStall, lasts: 5 * time.Second, lastsMax: 10 * time.Second},
-		{name: "error-point", often: 3 * time.Second, seldom: 20 * time.Second, inject: injectStepError, lasts: 200 * time.Millisecond, lastsMax: 5 * time.Second},
-		{name: "damaged-block", often: 10 * time.Second, seldom: 60 * time.Second, inject: injectDamage, lasts: time.Second, lastsMax: 10 * time.Second},
-		{name: "slow-handlers", often: 10 * time.Second, seldom: 60 * time.Second, inject: injectSlowHandlers, lasts: time.Second, lastsMax: 10 * time.Second},
+		{
+			name: "strobe", often: 10 * time.Second, seldom: 60 * time.Second,
+			inject: injectStrobe, lasts: time.Second, lastsMax: 8 * time.Second,
+		},
+		{
+			name: "disk-full", often: 15 * time.Second, seldom: 80 * time.Second,
+			inject: injectDiskFull, lasts: 500 * time.Millisecond, lastsMax: 10 * time.Second,
+		},
+		{
+			name: machine.FaultStallPoint, often: 4 * time.Second, seldom: 30 * time.Second,
+			inject: injectStall, lasts: 5 * time.Second, lastsMax: 10 * time.Second,
+		},
+		{
+			name: "error-point", often: 3 * time.Second, seldom: 20 * time.Second,
+			inject: injectStepError, lasts: 200 * time.Millisecond, lastsMax: 5 * time.Second,
+		},
+		{
+			name: "damaged-block", often: 10 * time.Second, seldom: 60 * time.Second,
+			inject: injectDamage, lasts: time.Second, lastsMax: 10 * time.Second,
+		},
+		{
+			name: "slow-handlers", often: 10 * time.Second, seldom: 60 * time.Second,
+			inject: injectSlowHandlers, lasts: time.Second, lastsMax: 10 * time.Second,
+		},
 	}
 }

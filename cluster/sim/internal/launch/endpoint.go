@@ -157,7 +157,8 @@ func (e *Endpoint) mayHaveExpired(event *committed.Event) bool {
 func (e *Endpoint) CheckComplete() {
 	for p := uint64(1); p <= uint64(e.Partitions); p++ {
 		for _, event := range e.Log.Events(p) {
-			if event.By.Actor.Kind == e.Kind && e.ids[event] == "" && !event.Erased && (!e.mayHaveExpired(event) || e.gaps[p] < event.By.At) {
+			if event.By.Actor.Kind == e.Kind && e.ids[event] == "" && !event.Erased &&
+				(!e.mayHaveExpired(event) || e.gaps[p] < event.By.At) {
 				e.Journal.Violate("subscriptions lose no event silently", "%s never got event %v of %s",
 					e.Name, event.Position, event.By.Place())
 				return

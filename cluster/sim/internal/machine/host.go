@@ -303,7 +303,9 @@ func (h *Host) restartLater() { h.RestartLater(h.env.Random.Faults) }
 
 // After calls f after a delay, if that life of the node still runs.
 func (h *Host) After(l *Life, d time.Duration, f func()) {
-	h.env.Scheduler.Schedule(virtual.Event{At: h.env.Scheduler.Now() + int64(d), Kind: virtual.KindTimer, Node: h.Index, Boot: l.Boot, Run: f})
+	h.env.Scheduler.Schedule(virtual.Event{
+		At: h.env.Scheduler.Now() + int64(d), Kind: virtual.KindTimer, Node: h.Index, Boot: l.Boot, Run: f,
+	})
 }
 
 // AskStatus requests a node's status. If the node does not answer, then is not called.

@@ -103,7 +103,9 @@ func TestLinksKeepOrder(t *testing.T) {
 
 func TestBadWeather(t *testing.T) {
 	f, ears := newListeners(t, 1, 2)
-	f.Network.Conditions = NetworkConditions{Loss: 0.2, Duplicate: 0.2, Reorder: 0.3, DelayMin: time.Millisecond, DelayMax: 20 * time.Millisecond}
+	f.Network.Conditions = NetworkConditions{
+		Loss: 0.2, Duplicate: 0.2, Reorder: 0.3, DelayMin: time.Millisecond, DelayMax: 20 * time.Millisecond,
+	}
 	ears[0].say(ears[1], 1000)
 	pass(f, 2*time.Second)
 	seen, back, last := map[uint64]int{}, 0, uint64(0)

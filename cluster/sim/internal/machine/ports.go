@@ -86,5 +86,7 @@ func (h ports) Damaged(boot uint64) {
 func (h ports) Machine() ringaudit.Machine { return h.audited() }
 
 func (h *Host) audited() ringaudit.Machine {
-	return ringaudit.Machine{Index: h.Index, ID: h.ID, Store: h.Store, Gone: h.Gone, Restored: h.Restored, Resumed: h.Resumed, Rows: h.Disk.Engine()}
+	return ringaudit.Machine{
+		Index: h.Index, ID: h.ID, Store: h.Store, Gone: h.Gone, Restored: h.Restored, Resumed: h.Resumed, Rows: h.Disk.Engine(),
+	}
 }

@@ -76,7 +76,8 @@ func (r *Audit) CompareHealth(h Machine, v *messages.ClusterHealth) {
 			for _, half := range [][]uint64{group.voters, group.outgoing} {
 				left := slices.DeleteFunc(slices.Clone(half), func(id uint64) bool { return !r.onDisk(a.GetPartition(), id, lost) })
 				if len(half) > 0 && len(left) <= len(half)/2 {
-					r.cfg.Journal.Violate(guaranteeCanLose, "node %d reports it, but partition %d has voters %v, and without node %d only %v are left on disks",
+					r.cfg.Journal.Violate(guaranteeCanLose,
+						"node %d reports it, but partition %d has voters %v, and without node %d only %v are left on disks",
 						h.Index, a.GetPartition(), half, lost.Index, left)
 					return
 				}
@@ -88,7 +89,8 @@ func (r *Audit) CompareHealth(h Machine, v *messages.ClusterHealth) {
 // onDisk reports whether a replica is on the disk of any other node.
 func (r *Audit) onDisk(partition, id uint64, but Machine) bool {
 	return slices.ContainsFunc(r.machines(), func(h Machine) bool {
-		return h.Index != but.Index && !h.Gone && (!h.Restored || h.Resumed) && h.Rows != nil && r.held[groupOnDisk{h.Store, partition}] == id
+		return h.Index != but.Index && !h.Gone && (!h.Restored || h.Resumed) &&
+			h.Rows != nil && r.held[groupOnDisk{h.Store, partition}] == id
 	})
 }
 

@@ -62,7 +62,8 @@ func (r *Audit) ownerships(term uint64) []ownership {
 			}
 			all[last].to = int64(m.At)
 		}
-		all = append(all, ownership{node: r.Masters.claims[[2]uint64{0, m.Term}], term: m.Term, from: int64(m.At), to: r.cfg.Scheduler.Now()})
+		all = append(all,
+			ownership{node: r.Masters.claims[[2]uint64{0, m.Term}], term: m.Term, from: int64(m.At), to: r.cfg.Scheduler.Now()})
 	}
 	return slices.DeleteFunc(all, func(o ownership) bool { return r.cfg.Scheduler.Now()-o.to > returnGrace })
 }
@@ -106,7 +107,8 @@ func (r *Audit) settled(a *messages.Assignment, t *committed.Turn) {
 			continue
 		}
 		if held := r.held[groupOnDisk{h.Store, a.GetPartition()}]; held != c.GetReplicaId() {
-			r.cfg.Journal.Violate("a move ends when all its replicas are in place", "%s: partition %d has replica %d on node %d, which has replica %d",
+			r.cfg.Journal.Violate("a move ends when all its replicas are in place",
+				"%s: partition %d has replica %d on node %d, which has replica %d",
 				t.Place(), a.GetPartition(), c.GetReplicaId(), h.Index, held)
 		}
 	}

@@ -66,14 +66,17 @@ func (r *Audit) movesOpen(t *messages.Table) string {
 			return fmt.Sprintf("partition %d is moving from %v to %v", p, a.GetReplicas(), a.GetTarget())
 		}
 		if len(a.GetReplicas()) != want {
-			return fmt.Sprintf("partition %d has %d replicas; with %d nodes that take replicas it should have %d", p, len(a.GetReplicas()), eligible, want)
+			return fmt.Sprintf("partition %d has %d replicas; with %d nodes that take replicas it should have %d",
+				p, len(a.GetReplicas()), eligible, want)
 		}
 		for _, place := range a.GetReplicas() {
 			if !r.Takes(t, place.GetNodeId()) {
-				return fmt.Sprintf("partition %d counts on replica %d on %s, which is lost or leaving", p, place.GetReplicaId(), place.GetNodeId())
+				return fmt.Sprintf("partition %d counts on replica %d on %s, which is lost or leaving",
+					p, place.GetReplicaId(), place.GetNodeId())
 			}
 			if h := r.byID(place.GetNodeId()); r.held[groupOnDisk{h.Store, p}] != place.GetReplicaId() {
-				return fmt.Sprintf("partition %d counts on replica %d on node %d, which has replica %d", p, place.GetReplicaId(), h.Index, r.held[groupOnDisk{h.Store, p}])
+				return fmt.Sprintf("partition %d counts on replica %d on node %d, which has replica %d",
+					p, place.GetReplicaId(), h.Index, r.held[groupOnDisk{h.Store, p}])
 			}
 		}
 	}
@@ -120,8 +123,10 @@ func (r *Audit) CompareConfigurations() {
 				continue
 			}
 			got := slices.Sorted(slices.Values(c.applied.GetVoters()))
-			if !slices.Equal(got, want) || len(c.applied.GetVotersOutgoing())+len(c.applied.GetLearners())+len(c.applied.GetLearnersNext()) > 0 {
-				r.cfg.Journal.Violate(guarantee, "node %d, partition %d: the table has %v, the rows have voters %v, outgoing %v, learners %v", h.Index, p, want,
+			if !slices.Equal(got, want) ||
+				len(c.applied.GetVotersOutgoing())+len(c.applied.GetLearners())+len(c.applied.GetLearnersNext()) > 0 {
+				r.cfg.Journal.Violate(guarantee,
+					"node %d, partition %d: the table has %v, the rows have voters %v, outgoing %v, learners %v", h.Index, p, want,
 					c.applied.GetVoters(), c.applied.GetVotersOutgoing(), c.applied.GetLearners())
 			}
 		}

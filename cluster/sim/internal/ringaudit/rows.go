@@ -74,7 +74,8 @@ func readReplicas(e Rows) (map[uint64]*replicaRows, error) {
 				return nil, err
 			}
 			found[group+uint64(offset)] = &replicaRows{
-				exists: first.exists, applied: rows.Standalone(first.applied, part), incoming: first.incoming, digest: xxhash.New(), rows: map[string][]byte{},
+				exists: first.exists, applied: rows.Standalone(first.applied, part),
+				incoming: first.incoming, digest: xxhash.New(), rows: map[string][]byte{},
 			}
 		}
 	}
@@ -128,10 +129,12 @@ func (r *Audit) CompareReplicas(entries *committed.Log) {
 			}
 			a, b := other.applied, c.applied
 			if a.GetIndex() != b.GetIndex() || a.GetTurns() != b.GetTurns() {
-				r.cfg.Journal.Violate("replicas are equal at the end", "partition %d: node %d applied %d entries and %d turns, node %d %d and %d",
+				r.cfg.Journal.Violate("replicas are equal at the end",
+					"partition %d: node %d applied %d entries and %d turns, node %d %d and %d",
 					p, where[p], a.GetIndex(), a.GetTurns(), h.Index, b.GetIndex(), b.GetTurns())
 			} else if other.digest.Sum64() != c.digest.Sum64() {
-				r.cfg.Journal.Violate("replicas are equal at the end", "partition %d: nodes %d and %d applied entry %d; their rows differ (%d and %d): %s",
+				r.cfg.Journal.Violate("replicas are equal at the end",
+					"partition %d: nodes %d and %d applied entry %d; their rows differ (%d and %d): %s",
 					p, where[p], h.Index, b.GetIndex(), len(other.rows), len(c.rows), committed.Difference(other.rows, c.rows))
 			}
 		}

@@ -88,9 +88,11 @@ func (r *Audit) compareOrigin(h Machine, group uint64, applied *messages.Applied
 func (r *Audit) checkSkipped(h Machine, at groupOnDisk, applied *messages.AppliedRow, w *rows.Write) {
 	for _, s := range applied.GetSplits() {
 		moved, key := groupOnDisk{h.Store, s.GetFirst()}, rows.MetaKey(s.GetFirst(), rows.MetaReplica)
-		if r.held[moved] != 0 && r.groupOn[moved] == at.partition && r.logged[loggedSplit{r.held[at], at.partition, s.GetIndex(), s.GetTerm()}] &&
+		if r.held[moved] != 0 && r.groupOn[moved] == at.partition &&
+			r.logged[loggedSplit{r.held[at], at.partition, s.GetIndex(), s.GetTerm()}] &&
 			!slices.ContainsFunc(w.Ops, func(op rows.Op) bool { return bytes.Equal(op.Key, key) }) {
-			r.cfg.Journal.Violate("a replica keeps the partitions of a split that it has acknowledged", "node %d deletes the partitions %d-%d",
+			r.cfg.Journal.Violate("a replica keeps the partitions of a split that it has acknowledged",
+				"node %d deletes the partitions %d-%d",
 				h.Index, s.GetFirst(), s.GetLast())
 		}
 	}

@@ -125,7 +125,8 @@ func (r *Audit) assignment(before, after *messages.Assignment, t *committed.Turn
 	}
 	check(p == before.GetPartition(), "the partition number changed")
 	first := ring.AssignmentOf(r.table, ring.GroupOf(r.table, p))
-	check(sameReplicas(first.GetReplicas(), after.GetReplicas()) && sameReplicas(first.GetTarget(), after.GetTarget()), "it differs from its group")
+	check(sameReplicas(first.GetReplicas(), after.GetReplicas()) && sameReplicas(first.GetTarget(), after.GetTarget()),
+		"it differs from its group")
 	check(before.GetShared() || !after.GetShared(), "two groups merged")
 	check(!after.GetSplitting() || len(after.GetTarget()) == 0, "it moves during a split")
 	check(len(after.GetReplicas()) > 0, "it has no replica")

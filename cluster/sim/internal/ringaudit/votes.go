@@ -123,7 +123,8 @@ func (r *Audit) sentMessage(h Machine, m raftMessage) {
 			h.Index, m.from, m.partition, m.to, m.term)
 	}
 	if home, known := r.homes[m.from]; known && !home.has(m.partition, h.ID) {
-		r.cfg.Journal.Violate("a replica sends only its own messages", "node %d (%s) sends as replica %d of group %d, which belongs to group %d on %s",
+		r.cfg.Journal.Violate("a replica sends only its own messages",
+			"node %d (%s) sends as replica %d of group %d, which belongs to group %d on %s",
 			h.Index, h.ID, m.from, m.partition, home.partition, home.node)
 	}
 	switch {

@@ -120,7 +120,8 @@ func newUses(pkg *types.Package, module, earlier string) *writer {
 
 func (w *writer) file(commit string) []byte {
 	var b bytes.Buffer
-	fmt.Fprintf(&b, "// Code generated from the exported API of %s by internal/dev/released/generate. DO NOT EDIT.\n\npackage released\n\nimport (\n", commit)
+	fmt.Fprintf(&b, "// Code generated from the exported API of %s by internal/dev/released/generate. "+
+		"DO NOT EDIT.\n\npackage released\n\nimport (\n", commit)
 	for _, path := range slices.Sorted(maps.Keys(w.imports)) {
 		fmt.Fprintf(&b, "\t%s %q\n", w.imports[path], path)
 	}

@@ -50,7 +50,8 @@ func main() {
 		workflow.Define(trip, travel, workflow.Accept(confirm), workflow.Accept(note), workflow.Deadline(30*24*time.Hour),
 			actors.DoWith(book, actors.TaskPolicy{MaxAttempts: 5, Backoff: 100 * time.Millisecond}, provide),
 			actors.DoWith(charge, patient, provide), actors.Do(release, provide)),
-		workflow.Define(batch, repeat, workflow.Accept(next), actors.Do(echo, func(_ context.Context, m text) (text, error) { return m, nil })))
+		workflow.Define(batch, repeat, workflow.Accept(next),
+			actors.Do(echo, func(_ context.Context, m text) (text, error) { return m, nil })))
 }
 
 // mailer has an internal command, and a task that fails for "nobody".
@@ -73,9 +74,11 @@ func mailer(policy actors.TaskPolicy) *actors.Behavior {
 // travel has a step of each type.
 func travel(r *workflow.Run, in object) (object, error) {
 	one := &counterpb.AddRequest{Delta: 1}
-	workflow.Call(r, "count the trip", counter.Add, "trips", one, workflow.UndoCall(counter.Add, "trips", &counterpb.AddRequest{Delta: -1})).Get()
+	workflow.Call(r, "count the trip",
+		counter.Add, "trips", one, workflow.UndoCall(counter.Add, "trips", &counterpb.AddRequest{Delta: -1})).Get()
 	flight, hotel := fields("flight", "LIS-OSL", "ms", 180), fields("hotel", "Fjord View", "ms", 60, "failures", 2)
-	err := workflow.All(r, workflow.Task(r, "flight", book, flight, workflow.UndoTask(release, flight)), workflow.Task(r, "hotel", book, hotel, workflow.UndoTask(release, hotel)))
+	err := workflow.All(r, workflow.Task(r, "flight", book, flight, workflow.UndoTask(release, flight)),
+		workflow.Task(r, "hotel", book, hotel, workflow.UndoTask(release, hotel)))
 	if err != nil {
 		return nil, err
 	}
@@ -83,7 +86,8 @@ func travel(r *workflow.Run, in object) (object, error) {
 		panic("no rate for the currency NOK")
 	}
 	if approver := in.GetFields()["approver"].GetStringValue(); approver != "" {
-		if _, err := workflow.Child(r, "approval", approval.Approval, r.ID(), &approvalpb.Request{Title: "A trip to Oslo", Approver: approver}).Get(); err != nil {
+		if _, err := workflow.Child(r, "approval", approval.Approval, r.ID(),
+			&approvalpb.Request{Title: "A trip to Oslo", Approver: approver}).Get(); err != nil {
 			return nil, err
 		}
 	}
@@ -121,7 +125,8 @@ func repeat(r *workflow.Run, in object) (text, error) {
 	f := in.GetFields()
 	message := strings.Repeat("x", int(f["bytes"].GetNumberValue()))
 	for i := range int(f["steps"].GetNumberValue()) {
-		if _, err := workflow.Task(r, fmt.Sprintf("%s %d", f["name"].GetStringValue(), i+1), echo, wrapperspb.String(message)).Get(); err != nil {
+		_, err := workflow.Task(r, fmt.Sprintf("%s %d", f["name"].GetStringValue(), i+1), echo, wrapperspb.String(message)).Get()
+		if err != nil {
 			return nil, err
 		}
 		if i > 0 {

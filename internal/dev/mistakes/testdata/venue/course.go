@@ -15,7 +15,8 @@ var lapse = actors.NewCommand[*pb.Person, *pb.None]("course", "Lapse")
 // list, for a day.
 func Courses() []*actors.Behavior {
 	return []*actors.Behavior{actors.Define("course",
-		public("course", "AddSeats", addSeats), public("course", "Book", book), public("course", "Cancel", cancel), public("course", "Accept", accept),
+		public("course", "AddSeats", addSeats), public("course", "Book", book),
+		public("course", "Cancel", cancel), public("course", "Accept", accept),
 		get[*pb.Course]("course"), plant.On(lapse, onLapse), actors.Internal(lapse))}
 }
 
@@ -32,7 +33,8 @@ func book(tx *actors.Tx[*pb.Course], m *pb.Person) (*pb.None, error) {
 	switch c := tx.State; {
 	case c.Seats == 0 || m.Name == "":
 		return nil, actors.Reject("invalid", "no such course or person")
-	case slices.Contains(slices.Concat(c.Booked, c.Offered), m.Name), slices.Contains(c.Waiting, m.Name) && !plant.Is("unexpected duplicate: course.Book"):
+	case slices.Contains(slices.Concat(c.Booked, c.Offered), m.Name),
+		slices.Contains(c.Waiting, m.Name) && !plant.Is("unexpected duplicate: course.Book"):
 		return nil, actors.Reject("booked", "already booked")
 	case len(c.Booked)+len(c.Offered) < int(c.Seats):
 		c.Booked = append(c.Booked, m.Name)

@@ -18,8 +18,10 @@ var (
 // Game returns the behaviors of tic-tac-toe matches and their players.
 func Game() []*actors.Behavior {
 	return []*actors.Behavior{
-		actors.Define("match", public("match", "Join", join), public("match", "Move", move), plant.On(forfeit, onForfeit), actors.Internal(forfeit)),
-		actors.Define("player", get[*pb.Player]("player"), plant.On(won, onWon), plant.On(walkover, onWalkover), actors.Internal(won, walkover)),
+		actors.Define("match", public("match", "Join", join), public("match", "Move", move),
+			plant.On(forfeit, onForfeit), actors.Internal(forfeit)),
+		actors.Define("player", get[*pb.Player]("player"), plant.On(won, onWon),
+			plant.On(walkover, onWalkover), actors.Internal(won, walkover)),
 	}
 }
 

@@ -95,7 +95,8 @@ func place(tx *actors.Tx[*pb.Purchase], m *pb.Cart) (*pb.None, error) {
 		if l.Quantity < 1 || l.Quantity > 99 || actors.ValidateKey(l.Ware) != nil {
 			return nil, actors.Reject("invalid", "bad line")
 		}
-		hold.Send(tx, l.Ware, l, plant.Option("unhandled rejection: purchase.Place", actors.IfRejected(soldOut, &pb.None{}), actors.ReplyTo(held))...)
+		hold.Send(tx, l.Ware, l,
+			plant.Option("unhandled rejection: purchase.Place", actors.IfRejected(soldOut, &pb.None{}), actors.ReplyTo(held))...)
 	}
 	tx.State = &pb.Purchase{Status: "holding", Cart: m, Waiting: int32(len(m.Lines)), Total: 495}
 	return nil, nil
