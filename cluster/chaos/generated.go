@@ -36,7 +36,7 @@ type generator struct {
 	// expected has the sends and timers that handlers turned out to have.
 	expected *coverage.Report
 
-	followers *followers
+	liveClients *liveClients
 }
 
 type committedTurn struct {
@@ -94,15 +94,27 @@ func (g *generator) next() (explore.Request, bool) {
 	return g.explorer.Next(g.now())
 }
 
-func (g *generator) step(c *caller, _ *rand.Rand) {
+// One in staleEvery generated queries is a stale read, which accepts a lag of up to staleLagMax.
+const (
+	staleEvery  = 4
+	staleLagMax = 2 * time.Second
+)
+
+func (g *generator) step(c *caller, rng *rand.Rand) {
 	r, ok := g.next()
 	if !ok {
 		return
 	}
 	if r.Method.Query {
-		g.followers.offer(r)
+		g.liveClients.offer(r)
 	}
 	inv := actors.Invocation{Actor: r.Actor, Method: r.Method.Name, Payload: r.Payload, Query: r.Method.Query}
+	if r.Method.Query && rng.IntN(staleEvery) == 0 {
+		inv.MaxLag = time.Duration(1+rng.Int64N(staleLagMax.Milliseconds())) * time.Millisecond
+		// A stale read succeeds without a master. Its own subject keeps it from ending an outage of the actor.
+		_, _ = c.invoke(context.Background(), &subject{id: r.Actor}, r.Method, inv, false) // the record checks the answer
+		return
+	}
 	if op, err := c.callActor(context.Background(), r.Method, inv); err == nil {
 		g.mu.Lock()
 		defer g.mu.Unlock()
@@ -110,19 +122,19 @@ func (g *generator) step(c *caller, _ *rand.Rand) {
 	}
 }
 
-// begin starts the followers, once for all workloads.
+// begin starts the live queries, once for all workloads.
 func (g *generator) begin(c *caller, _ time.Time) error { //nolint:unparam // it implements preparer
-	if g.followers == nil {
-		g.followers = startFollowers(g.bench, countedClient{Directory: c.client.(actors.Directory), caller: c, cfg: &g.bench.cfg})
+	if g.liveClients == nil {
+		g.liveClients = startLiveClients(g.bench, countedClient{Directory: c.client.(actors.Directory), caller: c, cfg: &g.bench.cfg})
 	}
 	return nil
 }
 
 func (*generator) finish(*caller, time.Time) {}
 
-func (g *generator) finishFollowers() {
-	if g.followers != nil {
-		g.followers.finish()
+func (g *generator) finishLiveClients() {
+	if g.liveClients != nil {
+		g.liveClients.finish()
 	}
 }
 

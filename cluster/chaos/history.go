@@ -124,7 +124,7 @@ func (r *run) finalChecks() error {
 	if err := r.awaitOverdue(); err != nil {
 		return err
 	}
-	r.bench.generator.finishFollowers()
+	r.bench.generator.finishLiveClients()
 	r.readAll(r.checker.Actors())
 	r.stopChecks()
 	if err := r.checker.CatchUp(); err != nil {

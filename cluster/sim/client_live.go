@@ -7,7 +7,8 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/answers"
+	"github.com/ringmaster/ringmaster/cluster/internal/verify/committed"
+	"github.com/ringmaster/ringmaster/cluster/sim/internal/journal"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/virtual"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
@@ -19,42 +20,42 @@ const (
 	probePushed    = "a live query got a change"
 )
 
-// awaitChange polls a live query until its reply differs from the cursor's. Polls are not part of the
+// awaitChange repeats a live query until its reply differs from the cursor's. Its calls are not part of the
 // history: each answer is compared with the committed state at its index.
 func (c *Client) awaitChange(ctx context.Context, m *actors.Method, inv actors.Invocation) ([]byte, error) {
 	env, cursor := c.env, inv.Live
 	limited := c.checks || c.p == env.director
 	for until := env.scheduler.Now() + int64(c.patience); ; {
 		first, last := len(cursor.Digest) == 0, c.finishing() || limited && env.scheduler.Now() >= until
-		wait := c.pollWait(ctx)
+		wait := c.liveWait(ctx)
 		if limited {
 			wait = min(wait, time.Duration(until-env.scheduler.Now()))
 		}
 		op := &consistency.Op{}
 		if last && !first {
-			wait, op.Attempts = 0, 1 // the follower must end with the newest value
+			wait, op.Attempts = 0, 1 // the client must end with the newest value
 		}
 		at := protocol.ResumeLive(cursor.Digest, cursor.Index)
 		call := &messages.Call{Kind: m.Kind, Key: inv.Actor.Key, Method: m.Name, Payload: inv.Payload, Query: true, Elsewhere: c.index%2 == 0}
 		at.Prepare(call, wait)
-		p := &answers.Poll{Client: c.index, Method: m, Call: call, Called: env.scheduler.Now()}
-		p.Reply = c.try(op, call, env.cfg.partitionOf(inv.Actor))
+		called := env.scheduler.Now()
+		reply := c.try(op, call, env.cfg.partitionOf(inv.Actor))
 		switch {
-		case protocol.IsLiveValue(p.Reply):
-			p.Returned = env.scheduler.Now()
-			env.audit.AddPoll(p)
-			changed := at.Advance(p.Reply)
-			if cursor.Digest, cursor.Index = at.Digest, at.Index; changed {
+		case protocol.IsLiveValue(reply):
+			c.checkLiveUpdate(c.answeredQuery(m, call, called, reply), call, reply)
+			changed := at.Advance(reply)
+			cursor.Digest, cursor.Index = at.Digest, at.Index
+			if changed {
 				if !first {
 					env.journal.Probe(probePushed)
 				}
-				return p.Reply.GetPayload(), actors.FromReply(p.Reply)
+				return reply.GetPayload(), actors.FromReply(reply)
 			}
 			env.journal.Probe(probeUnchanged)
-		case p.Reply.GetCode() == messages.Code_CODE_FAILED, p.Reply.GetCode() == messages.Code_CODE_NOT_FOUND:
-			return nil, actors.FromReply(p.Reply)
+		case reply.GetCode() == messages.Code_CODE_FAILED, reply.GetCode() == messages.Code_CODE_NOT_FOUND:
+			return nil, actors.FromReply(reply)
 		case first:
-			return nil, &actors.Error{Code: actors.CodeUnavailable, Message: p.Reply.GetMessage()}
+			return nil, &actors.Error{Code: actors.CodeUnavailable, Message: reply.GetMessage()}
 		}
 		if err := ctx.Err(); err != nil {
 			return nil, &actors.Error{Code: actors.CodeUnavailable, Message: "stopped waiting for a change: " + err.Error(), Err: err}
@@ -65,37 +66,54 @@ func (c *Client) awaitChange(ctx context.Context, m *actors.Method, inv actors.I
 	}
 }
 
+// checkLiveUpdate checks the guarantees of messages.Follow for one answer.
+func (c *Client) checkLiveUpdate(op *consistency.Op, call *messages.Call, reply *messages.Reply) {
+	env, unchanged, minIndex := c.env, reply.GetUnchanged(), call.GetMinIndex()
+	had, digest := string(call.GetFollow().GetDigest()), string(reply.GetDigest())
+	if !unchanged {
+		env.liveValues[digest] = reply
+	}
+	value := env.liveValues[digest] // an unchanged reply confirms an earlier one
+	op.Reply, op.Rejection = value.GetPayload(), value.GetRejection()
+	if value == nil || unchanged != (had == digest) {
+		env.journal.Blame(journal.Culprit{At: time.Duration(op.ReturnTime), Actors: []actors.ActorID{op.Actor}})
+		env.journal.Violate("a live query reports only changes", "%s (unchanged: %t), but its digest says otherwise", op, unchanged)
+		return
+	}
+	env.checkLater(func(a *committed.Answers) { a.LiveUpdate(op, minIndex, had == "" || unchanged) })
+}
+
 // finishing reports whether the run has asked the client to end.
 func (c *Client) finishing() bool { return c.env.draining && c.p != c.env.director && !c.ofTask }
 
-// pollWait draws how long a poll waits. Short waits reach more states than the Go client's. A context
-// that can end is checked between polls, so it needs them too.
-func (c *Client) pollWait(ctx context.Context) time.Duration {
+// liveWait draws how long one call of a live query waits. Short waits reach more states than the Go
+// client's. A context that can end is checked between calls, so it needs them too.
+func (c *Client) liveWait(ctx context.Context) time.Duration {
 	if ctx.Done() == nil && c.rng.IntN(2) == 0 {
 		return protocol.LiveWaitMax
 	}
 	return virtual.Between(c.rng, time.Millisecond, 2*time.Second)
 }
 
-// startFollowers starts the clients of Config.followers. They are added late, because the index of a
+// startLiveClients starts the clients of Config.liveClients. They are added late, because the index of a
 // client decides how it sends commands.
-func startFollowers(w *World) {
-	for range w.cfg.followers {
+func startLiveClients(w *World) {
+	for range w.cfg.liveClients {
 		w.scheduler.Spawn(func(p *virtual.Process) {
 			p.Sleep(time.Second)
 			c := w.clients.add(p)
 			c.generated = true
 			for c.Running() {
-				c.followRecent()
+				c.repeatRecentLive()
 				c.Sleep(virtual.Between(c.rng, time.Millisecond, 300*time.Millisecond))
 			}
 		})
 	}
 }
 
-// followRecent follows one of the workload's newest queries for some seconds, at times as a slow
-// reader.
-func (c *Client) followRecent() {
+// repeatRecentLive runs one of the workload's newest queries as a live query for some seconds, at times
+// as a slow reader.
+func (c *Client) repeatRecentLive() {
 	const recent = 20
 	ops := c.env.history.Ops()
 	ops = slices.DeleteFunc(slices.Clone(ops[max(len(ops)-recent, 0):]), func(op *consistency.Op) bool { return !op.Method.Query })

@@ -5,18 +5,21 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"github.com/ringmaster/ringmaster/cluster/internal/verify/committed"
 	"github.com/ringmaster/ringmaster/cluster/internal/verify/explore"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/answers"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/journal"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/machine"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/virtual"
+	"github.com/ringmaster/ringmaster/messages"
 )
 
 // clientEnv is what the clients of a run share.
 type clientEnv struct {
 	*core
-	// audit checks their answers.
-	audit *answers.Audit
+	// laterChecks check the answers that are not part of the history.
+	laterChecks []func(*committed.Answers)
+	// liveValues maps digests to the replies of live queries.
+	liveValues map[string]*messages.Reply
 	// draining: clients should finish.
 	draining bool
 	// callID numbers the calls of all clients.
@@ -53,7 +56,7 @@ type clientPool struct {
 
 func newClientPool(c *core) *clientPool {
 	return &clientPool{env: &clientEnv{
-		core: c, audit: answers.New(c.journal, c.committed),
+		core: c, liveValues: map[string]*messages.Reply{},
 		keyed: map[keyedRequest]bool{}, keys: map[string]*actorPool{}, restoredKeys: map[string][]string{},
 	}}
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/answers"
+	"github.com/ringmaster/ringmaster/cluster/internal/verify/committed"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -83,7 +83,7 @@ func (c *Client) askOutcome(op *consistency.Op, partition uint64, unknown *messa
 	if reply.GetCode() != messages.Code_CODE_OK || proto.Unmarshal(reply.GetPayload(), out) != nil {
 		return unknown
 	}
-	c.env.audit.AddOutcome(answers.Outcome{Op: op, Partition: partition, Request: last, Outcome: out})
+	c.env.checkLater(func(a *committed.Answers) { a.Outcome(op, partition, last, out) })
 	c.env.journal.Probe("outcome: " + out.GetState().String())
 	settled := &messages.Reply{
 		Code: messages.Code_CODE_OK, Payload: out.GetReply(), Rejection: out.GetRejection(), Partition: partition, Index: out.GetIndex(), Replayed: true,
@@ -104,9 +104,8 @@ func (c *Client) askOutcome(op *consistency.Op, partition uint64, unknown *messa
 // case.
 func (c *Client) notKept(op *consistency.Op, partition uint64, id *messages.RequestID, reply *messages.Reply) *messages.Reply {
 	if id != nil {
-		c.env.audit.AddOutcome(answers.Outcome{Op: op, Partition: partition, Request: id, Outcome: &messages.OutcomeOf{
-			State: messages.OutcomeState_OUTCOME_STATE_COMMITTED, ReplyDropped: true,
-		}})
+		out := &messages.OutcomeOf{State: messages.OutcomeState_OUTCOME_STATE_COMMITTED, ReplyDropped: true}
+		c.env.checkLater(func(a *committed.Answers) { a.Outcome(op, partition, id, out) })
 	}
 	return &messages.Reply{Code: messages.Code_CODE_OUTCOME_UNKNOWN, Message: reply.GetMessage(), Partition: partition, Index: reply.GetIndex()}
 }

@@ -5,7 +5,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/answers"
+	"github.com/ringmaster/ringmaster/cluster/internal/verify/committed"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -17,27 +17,32 @@ func (c *Client) stale(m *actors.Method, inv actors.Invocation) ([]byte, error) 
 		Kind: inv.Actor.Kind, Key: inv.Actor.Key, Method: m.Name, Payload: inv.Payload, Query: true,
 		MaxLagMs: uint32(max(1, inv.MaxLag.Milliseconds())), MinIndex: c.newest[partition],
 	}
-	read := &answers.StaleRead{Client: c.index, Actor: inv.Actor, Method: m, Payload: inv.Payload, Called: c.env.scheduler.Now(), Least: call.GetMinIndex()}
-	read.Caller, read.Claims = c.caller.name, c.caller.claims
-	c.busySince = c.env.scheduler.Now()
+	called := c.env.scheduler.Now()
+	c.busySince = called
 	reply := c.try(&consistency.Op{}, call, partition)
 	c.busySince = -1
-	read.Returned, read.Reply = c.env.scheduler.Now(), reply
-	switch reply.GetCode() {
-	case messages.Code_CODE_OK, messages.Code_CODE_REJECTED:
+	if code := reply.GetCode(); code == messages.Code_CODE_OK || code == messages.Code_CODE_REJECTED {
 		c.acked++
-		c.env.audit.AddStaleRead(read)
+		op, lag := c.answeredQuery(m, call, called, reply), time.Duration(reply.GetLagMs())*time.Millisecond
+		op.Caller, op.Claims = c.caller.name, c.caller.claims
+		limits := committed.Staleness{MaxLag: inv.MaxLag, Lag: lag, MinIndex: call.GetMinIndex()}
+		c.env.checkLater(func(a *committed.Answers) { a.StaleRead(op, limits) })
 		c.newest[partition] = max(c.newest[partition], reply.GetIndex())
-		if reply.GetLagMs() > 0 {
+		if lag > 0 {
 			c.env.journal.Probe(probeStale)
 		}
-		if lag := time.Duration(reply.GetLagMs()) * time.Millisecond; lag > inv.MaxLag+time.Duration(read.Returned-read.Called)+time.Millisecond {
-			c.env.journal.Violate("a stale read respects its maximum lag", "%s of %s may be %v old and is %v",
-				m.Name, inv.Actor, inv.MaxLag, lag)
-		}
 		if inv.Info != nil {
-			*inv.Info = actors.ReadInfo{Lag: time.Duration(reply.GetLagMs()) * time.Millisecond, Partition: partition, Index: reply.GetIndex()}
+			*inv.Info = actors.ReadInfo{Lag: lag, Partition: partition, Index: reply.GetIndex()}
 		}
 	}
 	return reply.GetPayload(), actors.FromReply(reply)
+}
+
+// answeredQuery returns the operation of a query outside the history, which has just got its reply.
+func (c *Client) answeredQuery(m *actors.Method, call *messages.Call, called int64, reply *messages.Reply) *consistency.Op {
+	return &consistency.Op{
+		Client: c.index, Actor: actors.ActorID{Kind: call.GetKind(), Key: call.GetKey()}, Method: m, Payload: call.GetPayload(),
+		Caller: call.GetCaller(), Claims: call.GetClaims(), CallTime: called, ReturnTime: c.env.scheduler.Now(),
+		Outcome: consistency.Acked, Reply: reply.GetPayload(), Rejection: reply.GetRejection(), Index: reply.GetIndex(),
+	}
 }

@@ -32,7 +32,7 @@ func swarm(seed uint64) Config {
 	if seed%3 == 1 {
 		cfg.Partitions = 2
 	}
-	cfg.SeparateLogs, cfg.followers = seed%2 == 1, 2
+	cfg.SeparateLogs, cfg.liveClients = seed%2 == 1, 2
 	if seed%8 == 5 {
 		cfg.Engine = newPebble
 	}

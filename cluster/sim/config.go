@@ -118,8 +118,8 @@ type Config struct {
 
 	// shrunk are the flags that made the run smaller; see Shrink.
 	shrunk []string
-	// followers is the number of extra clients that follow the workload's queries.
-	followers int
+	// liveClients is the number of extra clients that repeat the workload's queries as live queries.
+	liveClients int
 	// parks allows parked runs, because the test deploys code that does not fit them.
 	parks bool
 	// failFast ends the run with the first violation.

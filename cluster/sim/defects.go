@@ -28,7 +28,7 @@ const (
 	NeedsTimers  Need = "timers"
 	NeedsBuckets Need = "buckets"
 	NeedsEvents  Need = "events"
-	// NeedsLiveQueries: clients that follow queries; see actors.Query.Live.
+	// NeedsLiveQueries: clients that run live queries; see actors.Query.Live.
 	NeedsLiveQueries Need = "live queries"
 	// NeedsTasks: a behavior whose tasks report, fail and are canceled.
 	NeedsTasks Need = "tasks"

@@ -139,7 +139,7 @@ func TestRepliesWithTheTimeAreChecked(t *testing.T) {
 		w.RunWorkload()
 		offset = 0
 	})
-	mustContain(t, r.String(), "linearizable", "coin/")
+	mustContain(t, r.String(), "a query sees a current state", "coin/")
 }
 
 // The check fails once an account has paid another one: that takes three requests.

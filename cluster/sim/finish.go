@@ -37,6 +37,8 @@ type finalChecks struct {
 	// atEnd are the test's own checks, and watchers those that must get all events.
 	atEnd    []func(c *Client)
 	watchers []*Watcher
+	// verdicts are those of the histories that are not linearizable.
+	verdicts []consistency.Verdict
 }
 
 // conclude ends all faults and checks that the cluster makes progress, answers for every
@@ -218,6 +220,6 @@ func (f *finalChecks) checkHistories() {
 	for _, kind := range f.cfg.Unjudged {
 		f.committed.Coverage.Unchecked[kind] = "Config.Unjudged names the kind"
 	}
-	f.clients.env.audit.Check(paths)
+	f.checkAnswers(paths)
 	warnings.Check(f.committed, f.cfg.Seed)
 }

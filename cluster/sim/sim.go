@@ -141,7 +141,7 @@ func run(cfg Config, body func(w *World), program launcher) *Result {
 			return
 		}
 		startLookups(w)
-		startFollowers(w)
+		startLiveClients(w)
 		body(w)
 		w.final.conclude()
 	})
@@ -219,7 +219,7 @@ func (w *World) result() *Result {
 		Seed: w.cfg.Seed, Repeat: cmp.Or(w.cfg.unscripted, w.cfg.repeat()), Virtual: w.Now(), History: w.history,
 		Faults: map[string]int{}, Points: w.fleet.Points.Passed, Failed: w.fleet.Points.Failed, Probes: j.Probes,
 		Violations: j.Violations, Log: journal.Text(lines), Replayed: w.committed.Replayed(), Coverage: w.committed.Coverage,
-		verdicts: env.audit.Verdicts, violated: j.Violated, lines: lines, culprit: j.Culprit,
+		verdicts: w.final.verdicts, violated: j.Violated, lines: lines, culprit: j.Culprit,
 		log: w.committed, script: env.script, clients: w.clients.all, cfg: w.cfg,
 	}
 	r.Trace, r.Events = w.scheduler.Trace()

@@ -58,7 +58,7 @@ func voting(c *Client) {
 		as, key := callers[c.rng.IntN(len(callers))], c.Pick("poll", 2).Key
 		switch n := c.rng.Int64N(1000); n % 8 {
 		case 0:
-			seen := 0 // followers with other callers wait for the same change
+			seen := 0 // live queries with other callers wait for the same change
 			_, _ = pollWeight.WaitUntil(c.Context(), as, key, &counterpb.GetRequest{}, func(*counterpb.Count) bool {
 				seen++
 				return seen > 1 || c.Index()%2 == 0 // the others keep voting

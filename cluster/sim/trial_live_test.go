@@ -70,7 +70,7 @@ func liveTrial() trial {
 	return trial{
 		name: "live", behaviors: func() []*actors.Behavior { return []*actors.Behavior{board()} },
 		clients: []func(c *Client){posting, waiting, posting},
-		finally: finals{"changes reach followers at once": changesArrive},
+		finally: finals{"changes reach live queries at once": changesArrive},
 		states: []string{
 			probePushed, probeUnchanged, probeWaitEnded, "a master redirected live queries", "an actor changed while its live query ran",
 		},
@@ -122,7 +122,7 @@ func waiting(c *Client) {
 	}
 }
 
-// changesArrive checks on the healed cluster that a commit wakes a parked follower. The end of its
+// changesArrive checks on the healed cluster that a commit wakes a waiting live query. The end of its
 // wait would be too late.
 func changesArrive(w *World) func(c *Client) error {
 	return func(c *Client) error {
@@ -141,14 +141,14 @@ func changesArrive(w *World) func(c *Client) error {
 				return err
 			}
 			if written > 0 && w.Now()-written > 3*time.Second {
-				return fmt.Errorf("%s of board/%s reached its follower after %v", write.Name(), key, w.Now()-written)
+				return fmt.Errorf("%s of board/%s reached its live query after %v", write.Name(), key, w.Now()-written)
 			}
 		}
 		return nil
 	}
 }
 
-// stageLiveFromThePast lets a follower with a new value poll a master that was paused and is
+// stageLiveFromThePast lets a live query with a new value ask a master that was paused and is
 // disconnected.
 func stageLiveFromThePast(seed uint64) (Config, func(w *World)) {
 	return Config{Seed: seed, Behaviors: []*actors.Behavior{board()}}, func(w *World) {
@@ -176,9 +176,9 @@ func stageLiveFromThePast(seed uint64) (Config, func(w *World)) {
 	}
 }
 
-// stageLiveBursts has followers on one busy board, whose node allows few polls.
+// stageLiveBursts has live queries on one busy board, whose node lets few of them wait.
 func stageLiveBursts(seed uint64) (Config, func(w *World)) {
-	cfg := Config{Seed: seed, Behaviors: []*actors.Behavior{board()}, followers: 6}
+	cfg := Config{Seed: seed, Behaviors: []*actors.Behavior{board()}, liveClients: 6}
 	cfg.Limits.LivePolls, cfg.Limits.RoundsInFlight = 4, 1
 	return cfg, func(w *World) {
 		w.Sleep(5 * time.Second)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/internal/verify/record"
@@ -11,7 +12,7 @@ import (
 )
 
 // Client returns a client whose calls are recorded and checked. All commands of the inner client must pass
-// through such a one. index names it in violations.
+// through a recording client. index identifies the client, and must always be used with the same inner client.
 func (c *Checker) Client(inner actors.Directory, index int) actors.Directory {
 	return &client{Directory: inner, checker: c, index: index}
 }
@@ -27,31 +28,35 @@ func (c *client) begin(call *record.Call) *record.Answer {
 	if c.checker.behind.Load() {
 		_ = c.checker.CatchUp() // the end of the run reports the error
 	}
-	call.ID, call.Client = c.checker.calls.Add(1), c.index
+	call.ID, call.Client = c.checker.lastID.Add(1), c.index
 	c.checker.writer.Write(call)
 	return &record.Answer{ID: call.ID}
 }
 
-// Invoke implements actors.Client. It does not record stale reads.
+// Invoke implements actors.Client.
 func (c *client) Invoke(ctx context.Context, inv actors.Invocation) ([]byte, error) {
-	if inv.Query && inv.MaxLag > 0 && inv.Live == nil {
-		return c.Directory.Invoke(ctx, inv)
-	}
 	call := &record.Call{Actor: inv.Actor, Method: inv.Method, Payload: inv.Payload, Live: inv.Live != nil}
 	if as, ok := ctx.Value((*messages.CallerClaims)(nil)).(*messages.Call); ok { // see client.Client.Invoke
 		call.Caller, call.Claims = as.GetCaller(), as.GetClaims()
 	}
 	if call.Live {
 		call.Index = inv.Live.Index
+	} else if inv.Query {
+		call.MaxLag = inv.MaxLag
 	}
-	inv.Receipt = cmp.Or(inv.Receipt, &actors.Receipt{})
+	inv.Receipt, inv.Info = cmp.Or(inv.Receipt, &actors.Receipt{}), cmp.Or(inv.Info, &actors.ReadInfo{})
 	answer := c.begin(call)
 	reply, err := c.Directory.Invoke(ctx, inv)
 	answer.Reply, answer.Rejection, answer.Index = reply, actors.RejectionOf(err), inv.Receipt.Index
 	answer.Acked, answer.Refused = err == nil || answer.Rejection.GetCode() != "", Refused(err)
-	if call.Live {
+	switch {
+	case call.Live:
 		answer.Index = inv.Live.Index
-	} else if inv.IdempotencyKey == "" {
+	case call.MaxLag > 0 && err == nil:
+		answer.Index, answer.Lag = inv.Info.Index, inv.Info.Lag
+	case call.MaxLag > 0: // a rejection has no ReadInfo
+		answer.Index, answer.Lag = 0, max(call.MaxLag, time.Millisecond)
+	case inv.IdempotencyKey == "":
 		answer.Session = inv.Receipt.Client
 	}
 	c.checker.writer.Write(answer)

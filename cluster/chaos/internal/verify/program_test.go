@@ -68,7 +68,7 @@ func program(extra func() string) []*actors.Behavior {
 
 func correct() []*actors.Behavior { return program(func() string { return "" }) }
 
-// shopping buys twice, waits for all that follows, and takes a trip.
+// shopping buys twice, waits for all that follows, makes a stale read, and takes a trip.
 func shopping(ctx context.Context, c actors.Directory) error {
 	for i, item := range []string{"tea", "jam"} {
 		if _, err := buy.Call(ctx, c, "s", wrapperspb.String(item)); err != nil {
@@ -85,6 +85,9 @@ func shopping(ctx context.Context, c actors.Directory) error {
 		if _, err := history.Call(ctx, c, "s", &emptypb.Empty{}); err != nil {
 			return err
 		}
+	}
+	if _, err := history.Call(ctx, c, "s", &emptypb.Empty{}, actors.MaxLag(time.Minute)); err != nil {
+		return err
 	}
 	if _, err := c.ReadActor(ctx, actors.ActorID{Kind: "shop", Key: "s"}); err != nil {
 		return err

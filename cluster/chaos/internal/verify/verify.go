@@ -1,9 +1,8 @@
 // Package verify checks the record of a chaos run while it grows; see package record.
 //
-// It passes the entries that nodes commit to the checks of simulations, which replay each turn and follow
-// each send, timer, task and run of a workflow. It then compares the answer of each call with the turns
-// between the call's start and its end. The moment of a turn is when the first replica applied it, so
-// answers that pass are linearizable in the order of the log.
+// It passes the recorded entries, calls and answers to the checks that simulations use too; see package
+// committed. These replay each turn, track each send, timer, task and run of a workflow, and compare each
+// answer with the log.
 package verify
 
 import (
@@ -39,7 +38,7 @@ type Config struct {
 type Checker struct {
 	cfg    Config
 	writer *record.Writer
-	calls  atomic.Uint64
+	lastID atomic.Uint64
 	// behind is set while the checks work through a large backlog.
 	behind atomic.Bool
 	// failure is the first error of the file.
@@ -50,7 +49,7 @@ type Checker struct {
 	world     *world
 	stream    *committed.Stream
 	runs      *workflows.Checker
-	answers   *answers
+	calls     *calls
 	behaviors map[string]*actors.Behavior
 	// attempts has the functions that end the running attempts of tasks.
 	attempts map[actors.TaskInfo]func([]byte, error)
@@ -70,7 +69,7 @@ func Open(cfg Config) (*Checker, error) {
 		c.behaviors[b.Kind()] = b
 	}
 	c.stream = committed.NewStream(committed.Config{World: c.world, Behaviors: cfg.Behaviors})
-	c.runs, c.answers = workflows.NewChecker(c.stream.Log, false), newAnswers(c.stream)
+	c.runs, c.calls = workflows.NewChecker(c.stream.Log, false), newCalls(c.stream)
 	var err error
 	if c.writer, err = record.NewWriter(cfg.File, c.fail); err != nil {
 		return nil, err
@@ -118,9 +117,9 @@ func (c *Checker) check(event record.Event, at time.Time) {
 	case *record.Attempt:
 		c.attempted(e)
 	case *record.Call:
-		c.answers.begin(e, c.method(e.Actor.Kind, e.Method))
+		c.calls.begin(e, c.method(e.Actor.Kind, e.Method))
 	case *record.Answer:
-		c.answers.end(e)
+		c.calls.end(e)
 	}
 	if c.world.now-c.forgotten > int64(forgetEvery) {
 		c.forget()
@@ -137,7 +136,7 @@ func (c *Checker) method(kind, name string) (m *actors.Method) {
 
 func (c *Checker) committed(t committed.TurnState, before *consistency.ActorState) {
 	c.runs.Take(t.Turn, before)
-	c.answers.committed(t.Turn)
+	c.calls.answers.Committed(t.Turn)
 	c.cfg.Committed(t.Turn, before)
 }
 
@@ -189,10 +188,10 @@ const (
 
 func (c *Checker) forget() {
 	c.forgotten = c.world.now
-	oldest := c.answers.oldest()
+	oldest := c.calls.oldest()
 	c.stream.Forget(oldest-int64(turnsKept), c.turnBytes, c.runs.Forget)
 	c.stream.ForgetExecutions(oldest-int64(queriesKept), oldest-int64(executionsKept))
-	c.answers.forget(oldest - int64(turnsKept))
+	c.calls.answers.Forget(oldest - int64(turnsKept))
 }
 
 // Pending describes the sends, tasks and timers that are due at a time of the cluster's clock and have not
@@ -245,6 +244,8 @@ func (c *Checker) Summary(expected *coverage.Report) Summary {
 	c.stream.Coverage.Add(expected)
 	c.runs.Cover()
 	c.stream.Window(func(log *committed.Log) { warnings.Check(log, 0) })
-	a := c.answers
-	return Summary{Coverage: c.stream.Coverage, Actors: len(c.stream.Actors()), Turns: c.stream.Replayed(), Calls: a.calls, Updates: a.updates, States: a.states}
+	return Summary{
+		Coverage: c.stream.Coverage, Actors: len(c.stream.Actors()), Turns: c.stream.Replayed(),
+		Calls: c.calls.checked, Updates: c.calls.updates, States: c.calls.states,
+	}
 }

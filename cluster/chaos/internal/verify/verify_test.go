@@ -59,10 +59,18 @@ func (all events) check(t *testing.T, pause time.Duration) (c *Checker, violatio
 	return c, violations
 }
 
-// call returns the last call of a method of the shop, with its answer.
-func (all events) call(method string, live bool) (call *record.Call, answer *record.Answer) {
+// call returns the last call of a method of the shop that is no stale read, with its answer.
+func (all events) call(method string, live bool) (*record.Call, *record.Answer) {
+	return all.last(func(c *record.Call) bool { return c.Method == method && c.Live == live && c.MaxLag == 0 })
+}
+
+func (all events) staleRead() (*record.Call, *record.Answer) {
+	return all.last(func(c *record.Call) bool { return c.MaxLag > 0 })
+}
+
+func (all events) last(matches func(*record.Call) bool) (call *record.Call, answer *record.Answer) {
 	for _, e := range all {
-		if c, ok := e.(*record.Call); ok && c.Actor.Kind == "shop" && c.Method == method && c.Live == live {
+		if c, ok := e.(*record.Call); ok && c.Actor.Kind == "shop" && matches(c) {
 			call = c
 		}
 		if a, ok := e.(*record.Answer); ok && call != nil && a.ID == call.ID {
@@ -121,13 +129,16 @@ var forgeries = map[string]func(all events){
 	"a query sees a current state":           func(all events) { _, a := all.call("History", false); a.Reply = encoded("tea;") },
 	"a live query shows the committed state": func(all events) { _, a := all.call("History", true); a.Reply = encoded("tea;") },
 	"a live query never goes back in time":   func(all events) { c, a := all.call("History", true); c.Index = a.Index + 1 },
-	"a live query starts with a current state": func(all events) {
+	"a live query misses no change": func(all events) {
 		c, a := all.call("History", true)
 		c.Index, a.Index, a.Reply = 0, 1, nil
 	},
-	"the stored state is that of the log": func(all events) { _, a := all.call("", false); a.Reply = encoded("other") },
-	"a send takes effect once":            func(all events) { all.change(isSend, twice) },
-	"sends keep their order":              func(all events) { all.change(isSend, never) },
+	"a stale read returns a recent state":   func(all events) { _, a := all.staleRead(); a.Reply = encoded("tea;") },
+	"a stale read respects its maximum lag": func(all events) { c, a := all.staleRead(); a.Lag = 2 * c.MaxLag },
+	"a session's reads do not go back":      func(all events) { _, a := all.staleRead(); a.Index = 1 },
+	"the stored state is that of the log":   func(all events) { _, a := all.call("", false); a.Reply = encoded("other") },
+	"a send takes effect once":              func(all events) { all.change(isSend, twice) },
+	"sends keep their order":                func(all events) { all.change(isSend, never) },
 	"a timer fires once": func(all events) {
 		all.change(func(t *messages.Turn) bool { return t.GetCause().GetFired() != nil && t.GetKind() == "shop" }, twice)
 	},
@@ -160,7 +171,7 @@ func TestRecordOfARealNode(t *testing.T) {
 		if missing := s.Coverage.Missing(); len(violations) > 0 || !slices.Equal(missing, []string{"trip.Timeline never ran"}) {
 			t.Errorf("with pauses of %v: violations %q, missing %q", pause, violations, missing)
 		}
-		if notes := s.Coverage.Methods["shop.Note"].Ran; s.Calls-s.Updates != 6 || s.Updates < 3 || s.States != 1 || s.Actors != 3 || notes != 6 {
+		if notes := s.Coverage.Methods["shop.Note"].Ran; s.Calls-s.Updates != 7 || s.Updates < 3 || s.States != 1 || s.Actors != 3 || notes != 6 {
 			t.Errorf("with pauses of %v: %+v, and %d notes", pause, s, notes)
 		}
 		if busy, _ := c.Pending(time.Now()); len(busy) > 0 {
@@ -187,6 +198,23 @@ func TestRecordOfARealNode(t *testing.T) {
 			_, violations := all.check(t, time.Microsecond)
 			expect(t, violations, want)
 		})
+	}
+}
+
+// A replica may answer from an old state only if it reports that age. The reader is another client than the
+// buyer, so its session has seen nothing.
+func TestStaleReadMustReportItsAge(t *testing.T) {
+	file, _ := run(t, correct(), "", shopping)
+	for lag, wrong := range map[time.Duration]bool{time.Minute: false, time.Millisecond: true} {
+		all := read(t, file)
+		c, a := all.staleRead()
+		c.Client, a.Reply, a.Lag = c.Client+1, encoded("tea;"), lag
+		_, violations := all.check(t, 10*time.Millisecond)
+		if wrong {
+			expect(t, violations, "a stale read returns a recent state")
+		} else if len(violations) > 0 {
+			t.Errorf("an old state with its true age: %q", violations)
+		}
 	}
 }
 

@@ -145,7 +145,7 @@ type partitionLog struct {
 type Entry struct {
 	Partition, Index, Term uint64
 	// At is the virtual time when the first replica applied the entry. before and after
-	// place that moment in the order of all client operations.
+	// place that moment in the order of all client operations. In a Stream, before = At.
 	At            int64
 	before, after int64
 	digest        uint64
@@ -178,10 +178,9 @@ type Turn struct {
 	labels labels
 	// receivers are the behaviors that it can send to, by kind.
 	receivers map[string]*actors.Behavior
-	// claimed: a client's command was matched with this turn.
-	claimed bool
-	// restored: the record is a row of a backup, not a turn.
-	restored bool
+	// restored: the record is a row of a backup, not a turn. forgotten implies restored: the record stands for
+	// the turns that a Stream has forgotten.
+	restored, forgotten bool
 }
 
 // Send is the send that the turn handles, or nil.

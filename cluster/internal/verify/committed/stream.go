@@ -21,31 +21,31 @@ import (
 // It keeps the newest state of every actor.
 type Stream struct {
 	*Log
-	// recent has the turns of each actor that are not forgotten. The first may be a stub with only a state.
+	// recent maps each actor to its turns that are not forgotten. The first may be a stub with only a state.
 	recent map[actors.ActorID][]TurnState
-	// kept has those turns in the order of their commits, and bytes estimates their memory.
+	// kept lists the same turns in commit order; bytes is the sum of their estimated sizes.
 	kept  []TurnState
 	bytes int
 	// uncounted receives the coverage of queries, which count only once their answers are checked.
 	uncounted *coverage.Report
-	// oldSend and noEffects replace what is forgotten.
+	// oldSend and noEffects are shared placeholders for forgotten sends and turns.
 	oldSend   *sendRecord
 	noEffects *messages.Turn
 }
 
-// NewStream returns an empty stream. It needs no Config.History.
+// NewStream returns an empty stream. It needs no Config.History, because the world's time orders all events.
 func NewStream(cfg Config) *Stream {
 	cfg.History = &consistency.History{}
 	s := &Stream{Log: New(cfg), recent: map[actors.ActorID][]TurnState{}, uncounted: coverage.New(), noEffects: &messages.Turn{}}
 	old := &Turn{Entry: &Entry{}, Message: s.noEffects}
 	s.oldSend = &sendRecord{by: old, taken: old}
 	for _, b := range cfg.Behaviors {
-		s.nondeterministic = append(s.nondeterministic, b.Kind()) // nobody searches for an order, so nobody needs to know
+		s.nondeterministic = append(s.nondeterministic, b.Kind()) // streams never run the linearizability search
 	}
 	return s
 }
 
-// Executed records a run of a handler that neither failed nor panicked. It trusts its caller.
+// Executed records a run of a handler that neither failed nor panicked. It assumes that the input has the right caller.
 func (s *Stream) Executed(b *actors.Behavior, x *actors.Execution) {
 	in := x.Input
 	s.Sent(&messages.Call{Kind: x.Actor.Kind, Key: x.Actor.Key, Method: in.Method.Name, Payload: in.Payload, Caller: in.Caller, Claims: in.Claims})
@@ -65,6 +65,7 @@ func (s *Stream) Applied(node int, partition, index, term uint64, data []byte, v
 	delete(s.events, partition)
 	for _, r := range turns {
 		delete(s.turns, r.Actor)
+		r.before = r.At
 		before := s.State(r.Actor)
 		t := TurnState{r, before.Clone()}
 		if s.behavior(r.Actor.Kind) != nil {
@@ -179,7 +180,7 @@ func (s *Stream) forget(t TurnState) {
 	if d := t.Message.GetCause().GetDelivery(); t.request != nil {
 		s.streams[streamID{d.GetSource(), t.Partition}].sends[d.GetSequence()-1] = s.oldSend
 	}
-	t.Origin, t.request, t.task = nil, nil, nil // or a periodic timer would keep all its turns
+	t.Origin, t.request, t.task = nil, nil, nil // otherwise a periodic timer keeps all its turns reachable
 	if len(s.timers[t.Actor]) == 0 {
 		delete(s.timers, t.Actor)
 	}
@@ -193,7 +194,7 @@ func (s *Stream) forget(t TurnState) {
 	if path[0].restored {
 		path[0], path = TurnState{}, path[1:]
 	}
-	path[0].Turn = &Turn{Entry: t.Entry, Actor: t.Actor, Message: s.noEffects, restored: true}
+	path[0].Turn = &Turn{Entry: t.Entry, Actor: t.Actor, Message: s.noEffects, restored: true, forgotten: true}
 	s.recent[t.Actor] = path
 }
 

@@ -131,6 +131,8 @@ type Call struct {
 	// Live is set for a step of a live query. Index is then that of the client's cursor.
 	Live  bool
 	Index uint64
+	// MaxLag is positive for a stale read.
+	MaxLag time.Duration
 }
 
 func (*Call) tag() byte { return tagCall }
@@ -142,6 +144,7 @@ func (o *Call) fields(c *codec) {
 	message(c, &o.Claims)
 	texts(c, &o.Payload)
 	c.flag(&o.Live)
+	numbers(c, &o.MaxLag)
 }
 
 // Answer is the end of a call.
@@ -151,8 +154,10 @@ type Answer struct {
 	Acked, Refused bool
 	Reply          []byte
 	Rejection      *messages.Rejection
-	// Index is the entry of a command's receipt, or of a live query's cursor.
+	// Index is the entry of a command's receipt, of a live query's cursor, or of a stale read's state.
 	Index uint64
+	// Lag is the maximum age of a stale read's state.
+	Lag time.Duration
 	// Session is the client ID in a command's receipt. It is empty if the command has an idempotency
 	// key, in which case an earlier call may have caused its turn.
 	Session []byte
@@ -162,6 +167,7 @@ func (*Answer) tag() byte { return tagAnswer }
 
 func (a *Answer) fields(c *codec) {
 	numbers(c, &a.ID, &a.Index)
+	numbers(c, &a.Lag)
 	c.flag(&a.Acked)
 	c.flag(&a.Refused)
 	texts(c, &a.Reply, &a.Session)

@@ -29,7 +29,7 @@ func (s *scriptedAnswers) Invoke(_ context.Context, inv actors.Invocation) ([]by
 	return proto.Marshal(wrapperspb.Int64(value))
 }
 
-func TestFollowersMustReachTheFinalState(t *testing.T) {
+func TestLiveQueriesMustReachTheFinalState(t *testing.T) {
 	query := explore.Request{
 		Actor:  actors.ActorID{Kind: "meter", Key: "a"},
 		Method: &actors.Method{Name: "Get", Reply: new(wrapperspb.Int64Value).ProtoReflect().Type()},
@@ -51,8 +51,8 @@ func TestFollowersMustReachTheFinalState(t *testing.T) {
 		"misses the last update":   {scriptedAnswers{plain: []int64{3, 3, 3, 3, 3}, live: []int64{1, 2}}, stuck("2")},
 	} {
 		v := newVerifier(nil, func(string, string) {})
-		f := &followers{bench: &bench{verifier: v}, client: &test.answers, stop: func() {}}
-		f.last[0] = &followed{Request: query}
+		f := &liveClients{bench: &bench{verifier: v}, client: &test.answers, stop: func() {}}
+		f.last[0] = &liveQuery{Request: query}
 		f.update(t.Context(), f.last[0])
 		f.finish()
 		v.end()
