@@ -7,6 +7,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica"
+	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
 	"github.com/ringmaster/ringmaster/cluster/internal/verify/committed"
 	"github.com/ringmaster/ringmaster/cluster/internal/verify/warnings"
@@ -71,7 +72,7 @@ func (f *finalChecks) conclude() {
 	f.clients.env.draining = true
 	f.finishClients()
 	f.fleet.SettleClocks()
-	f.settleWork()
+	f.settlePending()
 	if !f.mixed() {
 		f.committed.CheckDeclared(f.served())
 	}
@@ -99,15 +100,21 @@ func waitsForBacklog(c *Client, turns []*committed.Turn) bool {
 	})
 }
 
-// waitsForOtherWatch reports whether the client's watch is refused while another one was answered since a time.
-// A seed may allow one open watch per group, which another client can occupy again and again.
+// waitsForOtherWatch reports whether the client's watch is refused while another one of the same group was answered
+// since a time. A seed may allow one open watch per group, which another client can occupy again and again.
 func (f *finalChecks) waitsForOtherWatch(c *Client, since int64) bool {
-	return c.heard.GetCode() == messages.Code_CODE_OVERLOADED && c.request.GetQuestion().GetWatch() != nil &&
-		slices.ContainsFunc(f.watchers, func(wa *Watcher) bool { return wa.answeredAt > since })
+	if c.heard.GetCode() != messages.Code_CODE_OVERLOADED || c.request.GetQuestion().GetWatch() == nil {
+		return false
+	}
+	table := f.fleet.Ring.Table()
+	group := ring.GroupOf(table, c.request.GetPartition())
+	return slices.ContainsFunc(f.watchers, func(wa *Watcher) bool {
+		return wa.answeredAt > since && ring.GroupOf(table, wa.partition) == group
+	})
 }
 
-// settleWork waits for the work that is pending. In a mixed cluster, some may wait for the rest of the upgrade.
-func (f *finalChecks) settleWork() {
+// settlePending waits for pending sends, timers and tasks. In a mixed cluster, some may wait for the rest of the upgrade.
+func (f *finalChecks) settlePending() {
 	settle := f.settler.settle
 	if f.clients.env.jumpsClocks() {
 		settle = f.settler.expireTimers
@@ -117,7 +124,8 @@ func (f *finalChecks) settleWork() {
 		return
 	}
 	f.rollout.Unblock(f.director)
-	if settle(); f.rollout.Unblock(f.director) {
+	settle()
+	if f.rollout.Unblock(f.director) {
 		settle()
 	}
 	f.rollout.Check()

@@ -140,11 +140,13 @@ func (h *Host) Corrupt(partition uint64) {
 
 // HasDamagedLog reports whether an actor of a running node is a replica whose log has recorded damage.
 func (h *Host) HasDamagedLog(actor string) bool {
-	var group uint64
-	if _, err := fmt.Sscanf(actor, "replica/%d", &group); err != nil {
-		return false
+	for _, a := range h.env.Ring.Table().GetAssignments() {
+		if group := a.GetPartition(); replica.Name(group) == actor {
+			inLog := func(d rows.Damage) bool { return d.Overlaps(rows.LogSpan(group)) }
+			return slices.ContainsFunc(rows.RecordedDamage(h.Life.Store), inLog)
+		}
 	}
-	return slices.ContainsFunc(rows.RecordedDamage(h.Life.Store), func(d rows.Damage) bool { return d.Overlaps(rows.LogSpan(group)) })
+	return false
 }
 
 // IsCorrupted reports whether an actor of a node is a replica that cannot start.
