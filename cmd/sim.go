@@ -111,7 +111,7 @@ simulation makes up their results.`,
 		_ = c.RegisterFlagCompletionFunc(flag, cobra.FixedCompletions(names, cobra.ShellCompDirectiveNoFileComp))
 	}
 	complete("kind", env.Kinds())
-	complete("scenario", append(scenarios.Names(env.Scenarios), scenarios.Generated))
+	complete("scenario", append(scenarios.Names(scenarios.WithExamples(env.Scenarios, env.Behaviors)), scenarios.Generated))
 	complete("plant", plantNames())
 	complete("faults", sim.Classes())
 	cfg.out.AddFlags(c)

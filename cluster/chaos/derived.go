@@ -18,7 +18,7 @@ import (
 type derived struct {
 	behavior *actors.Behavior
 	methods  []*actors.Method
-	ring     *ring
+	pool     *actorPool
 	// unique numbers unique texts; nil: texts are random.
 	unique   *atomic.Int64
 	verifier *verifier
@@ -26,7 +26,7 @@ type derived struct {
 
 func newDerived(b *bench, behavior *actors.Behavior) (*derived, error) {
 	d := &derived{behavior: behavior, methods: publicMethods(behavior), verifier: b.verifier}
-	d.ring = b.newRing(behavior.Kind(), func(s *subject) { b.verifier.queue <- s })
+	d.pool = b.newActorPool(behavior.Kind(), func(s *subject) { b.verifier.queue <- s })
 	if behavior.Kind() == "set" || behavior.Kind() == "list" {
 		d.unique = new(atomic.Int64)
 	}
@@ -39,8 +39,8 @@ func newDerived(b *bench, behavior *actors.Behavior) (*derived, error) {
 }
 
 func (d *derived) step(c *caller, rng *rand.Rand) {
-	s := d.ring.take(rng)
-	defer d.ring.give(s)
+	s := d.pool.take(rng)
+	defer d.pool.give(s)
 	m := d.methods[rng.IntN(len(d.methods))]
 	payload, err := consistency.RandomMessage(rng, m.Request)
 	if err != nil {
@@ -71,7 +71,7 @@ func (d *derived) element(m *actors.Method, n int64) []byte {
 // too.
 func (d *derived) finish(c *caller, _ time.Time) {
 	rng := rand.New(rand.NewPCG(2, 2))
-	for _, s := range d.ring.rest() {
+	for _, s := range d.pool.rest() {
 		for _, m := range d.methods {
 			if !m.Query {
 				continue

@@ -10,5 +10,5 @@
 // turns to a file. The run replays them and compares every answer with them, so it checks every
 // kind. It keeps recent turns, and the newest state of each actor. Without that file, it checks
 // only the kinds whose answers follow from their clients' requests (see package consistency), and
-// the examples that have workloads of their own.
+// the examples, whose scenarios run as workloads.
 package chaos

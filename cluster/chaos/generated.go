@@ -23,8 +23,8 @@ type generator struct {
 	kinds []string
 	now   func() time.Time
 
-	// turns are committed and not yet known to the explorer. They have their own lock, so that the checks never
-	// wait for it.
+	// turns are committed and not yet known to the explorer. turnsMu guards them, so that the checks never
+	// wait for the explorer.
 	turnsMu sync.Mutex
 	turns   []committedTurn
 
@@ -33,7 +33,7 @@ type generator struct {
 	// known are the actors whose states the explorer has.
 	known    map[actors.ActorID]bool
 	requests int
-	// expected has the sends and timers that handlers turned out to have.
+	// expected collects the sends and timers that the explorer has found in handlers.
 	expected *coverage.Report
 
 	liveClients *liveClients
@@ -125,7 +125,7 @@ func (g *generator) step(c *caller, rng *rand.Rand) {
 // begin starts the live queries, once for all workloads.
 func (g *generator) begin(c *caller, _ time.Time) error { //nolint:unparam // it implements preparer
 	if g.liveClients == nil {
-		g.liveClients = startLiveClients(g.bench, countedClient{Directory: c.client.(actors.Directory), caller: c, cfg: &g.bench.cfg})
+		g.liveClients = startLiveClients(g.bench, g.bench.directory(c))
 	}
 	return nil
 }

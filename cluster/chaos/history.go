@@ -3,6 +3,7 @@ package chaos
 import (
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"sync"
@@ -87,15 +88,15 @@ func (r *run) checked(index int) actors.Directory {
 	return r.checker.Client(c, index)
 }
 
-// pendingWork is what a cluster has yet to do.
-type pendingWork struct {
+// backlog is what a cluster has yet to do.
+type backlog struct {
 	// Busy describes some sends, tasks and timers that are due.
 	Busy []string
 	// Due is when one-time timers and retries of tasks are due later, by the cluster's clock.
 	Due []time.Time
 }
 
-func (r *run) pending() (p pendingWork, err error) {
+func (r *run) pending() (p backlog, err error) {
 	if r.checker == nil {
 		return p, errNoRecord
 	}
@@ -165,11 +166,11 @@ func (r *run) readAll(ids []actors.ActorID) {
 		c := r.checked(first)
 		all.Go(func() {
 			for i := first; i < len(ids) && time.Now().Before(deadline); i += readers {
-				r.bench.await(time.Now().Add(r.cfg.Patience), func() string {
+				r.bench.await(time.Now().Add(r.cfg.Patience), func() error {
 					if _, err := c.ReadActor(r.ctx, ids[i]); err != nil && actors.CodeOf(err) != actors.CodeNotFound {
-						return "cannot read " + ids[i].String() + ": " + err.Error()
+						return fmt.Errorf("cannot read %s: %w", ids[i], err)
 					}
-					return ""
+					return nil
 				})
 			}
 		})

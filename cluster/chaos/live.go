@@ -84,8 +84,10 @@ func (l *liveClients) update(ctx context.Context, q *liveQuery) bool {
 // ask returns the answer to the query; nil if there is none. Without a cursor, it is a plain query.
 func (l *liveClients) ask(ctx context.Context, q *liveQuery, cursor *actors.LiveCursor) *consistency.Op {
 	op := &consistency.Op{Actor: q.Actor, Method: q.Method, Payload: q.Payload}
-	reply, err := l.client.Invoke(ctx, actors.Invocation{Actor: q.Actor, Method: q.Method.Name, Payload: q.Payload, Query: true, Live: cursor})
-	if settle(op, reply, err); op.Outcome != consistency.Acked || op.Failed {
+	inv := actors.Invocation{Actor: q.Actor, Method: q.Method.Name, Payload: q.Payload, Query: true, Live: cursor}
+	reply, err := l.client.Invoke(ctx, inv)
+	settle(op, reply, err)
+	if op.Outcome != consistency.Acked || op.Failed {
 		return nil
 	}
 	return op

@@ -43,10 +43,10 @@ type subject struct {
 	mu sync.Mutex
 	// ops is empty if the workload does not check histories.
 	ops []*consistency.Op
-	// given counts the requests to the actor, open those in flight.
+	// given counts the requests to the actor, and open those that are in flight.
 	given, open int
-	// since is since when calls have waited without any success, waiting the number of
-	// calls in flight, and failed when the last call failed.
+	// since is the start of the current period in which calls have waited without any success. failed is
+	// the time of the last failed call, and waiting counts the calls in flight.
 	since, failed time.Duration
 	waiting       int
 }
@@ -119,7 +119,7 @@ func (c *caller) invoke(ctx context.Context, s *subject, m *actors.Method, inv a
 // directory returns a client for scenarios and fakes, whose calls count and are checked as those of workloads.
 // It is safe for concurrent use.
 func (r *run) directory(index int) actors.Directory {
-	return countedClient{Directory: r.checked(index), caller: r.caller(index), cfg: &r.cfg}
+	return r.bench.directory(r.caller(index))
 }
 
 type countedClient struct {

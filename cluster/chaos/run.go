@@ -25,7 +25,7 @@ type run struct {
 	rec      *recorder
 	clients  []*client.Client
 	loads    []workload
-	// checker checks the nodes' record until stopChecks, and summary is its result. It is nil if they write none.
+	// checker checks the nodes' record until stopChecks, and summary is its result. checker is nil without a record.
 	checker    *verify.Checker
 	stopChecks func()
 	summary    verify.Summary

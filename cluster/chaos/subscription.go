@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/cluster/consistency"
 	"github.com/ringmaster/ringmaster/cluster/delivery"
 	"github.com/ringmaster/ringmaster/cluster/webhook"
+	"github.com/ringmaster/ringmaster/internal/scenarios"
 )
 
 const subscriptionsWorkload = "subscriptions"
@@ -28,11 +28,11 @@ func (c Config) allowsSubscriptions() bool {
 // subscriber posts in rooms, and receives the posts through a subscription. A room numbers its
 // posts, so the endpoint notices any that is missing or early.
 type subscriber struct {
-	bench      *bench
-	join, post *actors.Method
-	rooms      []*subject
-	secret     webhook.Secret
-	server     *http.Server
+	bench  *bench
+	room   scenarios.Contract
+	rooms  []string
+	secret webhook.Secret
+	server *http.Server
 
 	mu sync.Mutex
 	// received is the number of each room's newest post, ids are the IDs of the newest ones.
@@ -53,18 +53,18 @@ const (
 	failEvery = 1000
 )
 
-func newSubscriber(b *bench, m *methodsOf) (*subscriber, error) {
+var roomRequests = map[string]string{"Join": `{"member":"x"}`, "Post": `{"author":"x","text":"x"}`}
+
+func newSubscriber(b *bench, room *actors.Behavior) (*subscriber, error) {
 	s := &subscriber{
-		bench: b, join: m.find("Join"), post: m.find("Post"), secret: webhook.NewSecret(),
+		bench: b, room: scenarios.Contract{Behavior: room}, secret: webhook.NewSecret(),
 		received: map[string]uint64{}, ids: map[roomPost]string{},
 	}
 	s.server = &http.Server{Handler: s, ReadHeaderTimeout: time.Minute}
-	m.try(s.join, `{"member":"x"}`)
-	m.try(s.post, `{"author":"x","text":"x"}`)
 	for i := range b.cfg.Actors {
-		s.rooms = append(s.rooms, &subject{id: actors.ActorID{Kind: "room", Key: fmt.Sprintf("%s-%d", b.run, i)}})
+		s.rooms = append(s.rooms, fmt.Sprintf("%s-%d", b.run, i))
 	}
-	return s, m.err
+	return s, s.room.Accepts(roomRequests)
 }
 
 // begin starts the endpoint and creates the subscription.
@@ -89,8 +89,8 @@ func (s *subscriber) begin(c *caller, deadline time.Time) error {
 		}
 	}
 	for _, room := range s.rooms {
-		if s.insist(c, room, s.join, `{"member":"x"}`, deadline) == nil {
-			return fmt.Errorf("cannot join %s", room.id)
+		if err := s.bench.retry(deadline, func() error { return s.call(c, room, "Join", nil) }); err != nil {
+			return fmt.Errorf("cannot join room/%s: %w", room, err)
 		}
 	}
 	return nil
@@ -100,21 +100,12 @@ func (s *subscriber) ask(ctx context.Context, method, action string, body any) e
 	return ask(ctx, method, s.bench.cfg.Target.Addresses()[0], delivery.Path+"/"+action+"?name="+s.bench.run, body, nil)
 }
 
-// insist repeats a command until it succeeds; nil: it did not before the deadline.
-func (s *subscriber) insist(c *caller, room *subject, m *actors.Method, body string, deadline time.Time) *consistency.Op {
-	for {
-		if op := c.call(room, m, request(m, "%s", body), false); op.Outcome == consistency.Acked && op.Rejection == nil && !op.Failed {
-			return op
-		}
-		if time.Now().After(deadline) {
-			return nil
-		}
-		s.bench.pause(50 * time.Millisecond)
-	}
+func (s *subscriber) call(c *caller, room, method string, reply any) error {
+	return s.room.Call(context.Background(), s.bench.directory(c), room, method, roomRequests[method], reply)
 }
 
 func (s *subscriber) step(c *caller, rng *rand.Rand) {
-	c.call(s.rooms[rng.IntN(len(s.rooms))], s.post, request(s.post, `{"author":"x","text":"x"}`), false)
+	_ = s.call(c, s.rooms[rng.IntN(len(s.rooms))], "Post", nil) // the endpoint checks the posts
 }
 
 // numbered is a post, or the reply to one.
@@ -158,33 +149,26 @@ func (s *subscriber) receive(id string, p roomPost) {
 // finish posts once more in each room, and waits until that post has arrived.
 func (s *subscriber) finish(c *caller, deadline time.Time) {
 	for _, room := range s.rooms {
-		op := s.insist(c, room, s.post, `{"author":"x","text":"last"}`, deadline)
-		if op == nil {
-			s.bench.verifier.violate("%s accepts no post after recovery", room.id)
-			continue
-		}
-		last, err := answer[numbered](op)
-		for s.newest(room) < last.Number && time.Now().Before(deadline) {
-			s.bench.pause(50 * time.Millisecond)
-		}
-		if got := s.newest(room); err != nil || got < last.Number {
-			s.bench.verifier.violate("%s has %d posts, but only %d were delivered", room.id, last.Number, got)
-		}
+		var last numbered
+		s.bench.await(deadline, func() error { return s.call(c, room, "Post", &last) })
+		s.bench.await(deadline, func() error {
+			if got := s.newest(room); got < last.Number {
+				return fmt.Errorf("room/%s has %d posts, but only %d were delivered", room, last.Number, got)
+			}
+			return nil
+		})
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	v := s.bench.verifier
-	v.mu.Lock()
 	for _, posts := range s.received {
-		v.actors++
-		v.operations += int(posts)
+		v.count(1, int(posts))
 	}
-	v.mu.Unlock()
 	v.tell("note", fmt.Sprintf("the subscription's endpoint got %d requests, %d of them duplicates", s.requests, s.duplicates))
 }
 
-func (s *subscriber) newest(room *subject) uint64 {
+func (s *subscriber) newest(room string) uint64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.received[room.id.Key]
+	return s.received[room]
 }

@@ -25,15 +25,15 @@ type verifier struct {
 	// actors and operations count what was checked.
 	actors, operations int
 	violations         []string
-	// undecided describes the first histories whose check timed out, open counts all of
-	// them.
+	// undecided describes the first violationsMax histories whose check timed out; open counts all
+	// such histories.
 	undecided []string
 	open      int
-	// timedOut has one of these descriptions for each kind.
+	// timedOut maps each kind to one of these descriptions.
 	timedOut map[string]string
 	pictures []picture
-	// excerpts are parts of the histories that are not linearizable. longest and waited are
-	// about the slowest call of all others.
+	// excerpts are parts of the histories that are not linearizable. longest is the duration of
+	// the slowest call in the other histories, and waited the excerpt around that call.
 	excerpts []Excerpt
 	longest  time.Duration
 	waited   Excerpt
@@ -81,7 +81,7 @@ func (v *verifier) look(s *subject) {
 			answered++
 		}
 	}
-	v.count(answered)
+	v.count(1, answered)
 	switch {
 	case err != nil:
 		v.violate("%s: %v", s.id, err)
@@ -94,11 +94,11 @@ func (v *verifier) look(s *subject) {
 	}
 }
 
-// count records that the operations of one actor were checked.
-func (v *verifier) count(operations int) {
+// count adds to the numbers of checked actors and operations.
+func (v *verifier) count(histories, operations int) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	v.actors++
+	v.actors += histories
 	v.operations += operations
 }
 

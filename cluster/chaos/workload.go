@@ -1,7 +1,6 @@
 package chaos
 
 import (
-	"encoding/json"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -11,6 +10,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
+	"github.com/ringmaster/ringmaster/internal/scenarios"
 )
 
 // workload defines what callers do and how the results are checked. Several callers may use
@@ -42,7 +42,7 @@ func Workloads() map[string]string {
 	}
 }
 
-// bench has what all workloads of a run share.
+// bench is the state that all workloads of a run share.
 type bench struct {
 	cfg      Config
 	verifier *verifier
@@ -59,16 +59,12 @@ type bench struct {
 // specialWorkloads returns the workloads with checks of their own that the behaviors allow, and the behavior
 // of each. They are for the examples; a program's own kind of the same name gets generated requests.
 func specialWorkloads(behaviors []*actors.Behavior) map[string]*actors.Behavior {
-	names := map[string]string{
-		"bank/account": "bank", "lock/lock": "lock", "checks/relay": "sends", "checks/alarm": "timers", "checks/schedule": "cron",
-		"room/room": subscriptionsWorkload,
-	}
 	special := map[string]*actors.Behavior{}
 	for _, b := range behaviors {
-		if name := names[string(b.State().Descriptor().ParentFile().Package())+"/"+b.Kind()]; name != "" {
+		if name := scenarios.ExampleName(b); name != "" {
 			special[name] = b
-		} else if isUsersExample(b) {
-			special["indexes"] = b
+		} else if scenarios.ExampleID(b) == "room/room" {
+			special[subscriptionsWorkload] = b
 		}
 	}
 	return special
@@ -129,25 +125,13 @@ func (c Config) behavior(kind string) *actors.Behavior {
 
 // workload creates a workload by its name.
 func (b *bench) workload(name string) (workload, error) {
-	methods := methodsOf{behavior: specialWorkloads(b.cfg.Behaviors)[name]}
-	if methods.behavior == nil {
+	switch special := specialWorkloads(b.cfg.Behaviors)[name]; {
+	case special == nil:
 		return b.kindWorkload(b.cfg.behavior(name))
-	}
-	switch name {
-	case "bank":
-		return newBank(b, &methods)
-	case "lock":
-		return newLock(b, &methods)
-	case subscriptionsWorkload:
-		return newSubscriber(b, &methods)
-	case "sends":
-		return newRelays(b, &methods)
-	case "cron":
-		return newSchedules(b, &methods)
-	case "timers":
-		return newAlarms(b, &methods)
+	case name == subscriptionsWorkload:
+		return newSubscriber(b, special)
 	default:
-		return newLookups(b)
+		return newExample(b, special)
 	}
 }
 
@@ -162,53 +146,31 @@ func (b *bench) kindWorkload(behavior *actors.Behavior) (workload, error) {
 	return both{b.generator, d}, err
 }
 
-// methodsOf looks up methods of a behavior and uses JSON for their messages. It keeps the
-// first error: another program may have a different behavior under the same kind.
-type methodsOf struct {
-	behavior *actors.Behavior
-	err      error
+// directory returns a caller as a client of the usual interface.
+func (b *bench) directory(c *caller) actors.Directory {
+	return countedClient{Directory: c.client.(actors.Directory), caller: c, cfg: &b.cfg}
 }
 
-func (m *methodsOf) find(name string) *actors.Method {
-	method, ok := m.behavior.Method(name)
-	if !ok && m.err == nil {
-		m.err = fmt.Errorf("the behavior %q has no method %s, which this workload needs", m.behavior.Kind(), name)
-	}
-	return method
-}
-
-// request encodes a request from JSON.
-func request(m *actors.Method, format string, args ...any) []byte {
-	payload, err := m.DecodeJSON(fmt.Appendf(nil, format, args...))
-	if err != nil {
-		// methodsOf.try has checked it.
-		panic(fmt.Sprintf("chaos: %s: %v", m, err))
-	}
-	return payload
-}
-
-// try checks before the run that a method accepts a request.
-func (m *methodsOf) try(method *actors.Method, format string, args ...any) {
-	if m.err != nil {
-		return
-	}
-	if _, err := method.DecodeJSON(fmt.Appendf(nil, format, args...)); err != nil {
-		m.err = fmt.Errorf("the behavior %q does not fit this workload: %w", m.behavior.Kind(), err)
+// retry repeats f until it succeeds. After the deadline, it returns the error.
+func (b *bench) retry(deadline time.Time, f func() error) error {
+	for {
+		if err := f(); err == nil || time.Now().After(deadline) {
+			return err
+		}
+		b.pause(pollEvery)
 	}
 }
 
-// answer decodes a reply through JSON.
-func answer[T any](op *consistency.Op) (reply T, err error) {
-	text, err := op.Method.EncodeJSON(op.Reply)
-	if err != nil {
-		return reply, err
+// await repeats a final check until it succeeds. Its error at the deadline is a violation.
+func (b *bench) await(deadline time.Time, check func() error) {
+	if err := b.retry(deadline, check); err != nil {
+		b.verifier.violate("after recovery: %v", err)
 	}
-	return reply, json.Unmarshal(text, &reply)
 }
 
-// ring provides the actors of a workload. An actor that has had enough requests is passed
+// actorPool provides the actors of a workload. An actor that has had enough requests is passed
 // to retire after its last call.
-type ring struct {
+type actorPool struct {
 	kind, prefix string
 	share        int
 	retire       func(*subject)
@@ -218,48 +180,48 @@ type ring struct {
 	numbered int
 }
 
-func (b *bench) newRing(kind string, retire func(*subject)) *ring {
-	r := &ring{kind: kind, prefix: b.run, share: b.cfg.OpsPerActor, retire: retire}
+func (b *bench) newActorPool(kind string, retire func(*subject)) *actorPool {
+	p := &actorPool{kind: kind, prefix: b.run, share: b.cfg.OpsPerActor, retire: retire}
 	for range b.cfg.Actors {
-		r.present = append(r.present, r.fresh())
+		p.present = append(p.present, p.fresh())
 	}
-	return r
+	return p
 }
 
-func (r *ring) fresh() *subject {
-	r.numbered++
-	return &subject{id: actors.ActorID{Kind: r.kind, Key: fmt.Sprintf("%s-%d", r.prefix, r.numbered)}}
+func (p *actorPool) fresh() *subject {
+	p.numbered++
+	return &subject{id: actors.ActorID{Kind: p.kind, Key: fmt.Sprintf("%s-%d", p.prefix, p.numbered)}}
 }
 
-// take returns an actor; give returns it to the ring.
-func (r *ring) take(rng *rand.Rand) *subject {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	i := rng.IntN(len(r.present))
-	s := r.present[i]
+// take returns an actor; give returns it to the pool.
+func (p *actorPool) take(rng *rand.Rand) *subject {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	i := rng.IntN(len(p.present))
+	s := p.present[i]
 	s.given++
 	s.open++
-	if s.given >= r.share {
-		r.present[i] = r.fresh()
+	if s.given >= p.share {
+		p.present[i] = p.fresh()
 	}
 	return s
 }
 
-func (r *ring) give(s *subject) {
-	r.mu.Lock()
+func (p *actorPool) give(s *subject) {
+	p.mu.Lock()
 	s.open--
-	over := s.given >= r.share && s.open == 0
-	r.mu.Unlock()
+	over := s.given >= p.share && s.open == 0
+	p.mu.Unlock()
 	if over {
-		r.retire(s)
+		p.retire(s)
 	}
 }
 
 // rest returns the actors that were not retired.
-func (r *ring) rest() []*subject {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	rest := r.present
-	r.present = nil
+func (p *actorPool) rest() []*subject {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	rest := p.present
+	p.present = nil
 	return slices.DeleteFunc(rest, func(s *subject) bool { return s.given == 0 })
 }

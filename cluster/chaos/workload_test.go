@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
@@ -19,6 +20,7 @@ import (
 	"github.com/ringmaster/ringmaster/examples/register"
 	"github.com/ringmaster/ringmaster/examples/users"
 	"github.com/ringmaster/ringmaster/examples/workflow"
+	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
 func behaviors() []*actors.Behavior {
@@ -70,7 +72,7 @@ func (l *liar) Invoke(ctx context.Context, inv actors.Invocation) ([]byte, error
 	return reply, err
 }
 
-// trial runs some steps of a workload with a client and returns the violations.
+// trial runs some steps of a workload with a client and returns the violations. It needs virtual time.
 func trial(t *testing.T, name string, client actors.Client) []string {
 	t.Helper()
 	cfg, err := Config{Target: nowhere{}, Behaviors: behaviors(), Duration: time.Second, Actors: 3, OpsPerActor: 60}.withDefaults()
@@ -78,7 +80,7 @@ func trial(t *testing.T, name string, client actors.Client) []string {
 		t.Fatal(err)
 	}
 	j := newVerifier(cfg.Behaviors, func(string, string) {})
-	b := &bench{cfg: cfg, verifier: j, run: "t", pause: func(time.Duration) {}}
+	b := &bench{cfg: cfg, verifier: j, run: "t", pause: func(d time.Duration) { _ = sched.Sleep(t.Context(), d) }}
 	w, err := b.workload(name)
 	if err != nil {
 		t.Fatal(err)
@@ -169,7 +171,8 @@ func TestWorkloadsFindLies(t *testing.T) {
 				if blind {
 					t.Skip("it promises nothing about this")
 				}
-				found := trial(t, name, newLiar(t, lie))
+				var found []string
+				synctest.Test(t, func(t *testing.T) { found = trial(t, name, newLiar(t, lie)) })
 				if lie == "" && len(found) > 0 {
 					t.Errorf("found in an honest cluster: %q", found)
 				}

@@ -1,5 +1,6 @@
 // Package scenarios validates, selects and starts scenarios, in the same way for simulations and chaos runs. A
-// [RelayHost] runs the tasks of real nodes in the process that has the fakes.
+// [RelayHost] runs the tasks of real nodes in the process that has the fakes. [Example] returns the scenario of an
+// example.
 package scenarios
 
 import (
@@ -145,8 +146,12 @@ func Names(list []scenario.Scenario) []string {
 }
 
 // Select returns the scenarios that the flags --scenario and --kind select, in the order of the list.
-// Without names, these are all that need no other kinds. [Generated] is a valid name.
+// Without names, these are all that need no other kinds. [Generated] is a valid name, and so are
+// those of [WithExamples].
 func Select(list []scenario.Scenario, names, kinds []string, behaviors []*actors.Behavior) ([]scenario.Scenario, error) {
+	if len(names) > 0 {
+		list = WithExamples(list, behaviors)
+	}
 	for _, name := range names {
 		if all := append(Names(list), Generated); !slices.Contains(all, name) {
 			return nil, unknown("scenario", name, all)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/scenario"
+	"github.com/ringmaster/ringmaster/examples/bank"
 	"github.com/ringmaster/ringmaster/internal/scenarios"
 )
 
@@ -64,6 +65,28 @@ func TestStartSetsDefaults(t *testing.T) {
 	run, err := scenarios.Trial(of("s", scenario.Run{Workloads: shared}), behaviors())
 	if err != nil || run.Horizon != scenario.DefaultHorizon || run.Workloads[0].Clients != 1 || shared[0].Clients != 0 {
 		t.Errorf("got %+v, %v; the scenario's own list is %+v", run, err, shared)
+	}
+}
+
+// The scenario of an example needs no registration, but runs only if it is named.
+func TestSelectExample(t *testing.T) {
+	kinds, own := []*actors.Behavior{bank.Behavior()}, []scenario.Scenario{of("bank", scenario.Run{})}
+	for _, test := range []struct {
+		own         []scenario.Scenario
+		names, want string
+	}{
+		{nil, "", ""},
+		{nil, "bank", "bank[account]"},
+		{own, "bank", "bank[]"},
+	} {
+		selected, err := scenarios.Select(test.own, strings.Fields(test.names), nil, kinds)
+		got := ""
+		for _, s := range selected {
+			got += fmt.Sprintf("%s%v", s.Name, s.Kinds)
+		}
+		if err != nil || got != test.want {
+			t.Errorf("%d own scenarios, names %q: got %q and %v, want %q", len(test.own), test.names, got, err, test.want)
+		}
 	}
 }
 

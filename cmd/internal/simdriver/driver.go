@@ -102,7 +102,8 @@ func (d *Driver) work(ctx context.Context, next func() (runID, bool), done func(
 // Explain reduces a failure in up to shrink runs, and writes its report below dir.
 func (d *Driver) Explain(ctx context.Context, f *Failure, shrink int, dir string) {
 	job := d.Job
-	if job.Seed = f.Seed; len(d.Scenarios) > 0 {
+	job.Seed = f.Seed
+	if len(d.Scenarios) > 0 || isScenario(f.Scenario) {
 		job.Scenario = f.Scenario
 	}
 	f.Again = job.command(f.run.Repeat)

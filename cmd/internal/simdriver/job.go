@@ -14,6 +14,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/scenarios"
 )
 
 // Defaults of a job, which the command that repeats a run leaves out.
@@ -107,7 +108,7 @@ func (j *Job) Config(env *cli.Env, b sim.Backup) sim.Config {
 		Behaviors: behaviors, Faults: faults, Plant: j.Plant, Backup: b, Hints: j.Hints, Requests: j.Requests, AllowOverflow: j.AllowOverflow,
 		PretendTasks: !j.Tasks,
 	}
-	j.addScenario(&cfg, env.Scenarios)
+	j.addScenario(&cfg, scenarios.WithExamples(env.Scenarios, env.Behaviors))
 	return sim.Vary(cfg)
 }
 

@@ -16,7 +16,7 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// turn is the lock of a scenario's code. Unlike a mutex, it does not end the process if code that
+// turn is the lock that lets one function of a scenario run at a time. Unlike a mutex, it does not end the process if code that
 // starts goroutines releases it twice; such code blocks, and the run reports that.
 type turn chan struct{}
 

@@ -53,7 +53,7 @@ func (c *Crew) Done() bool {
 }
 
 // Idle reports whether all clients that have not returned wait for the cluster or its clock, and
-// have done so for longer than news from a healthy cluster takes.
+// have done so for longer than shortSleep.
 func (c *Crew) Idle() bool {
 	_, waking := c.d.cfg.Clock.split()
 	c.mu.Lock()

@@ -60,7 +60,7 @@ type Driver struct {
 	counts   *coverage.Report
 	workers  []*worker
 	failures []Failure
-	// noVerdict is why the scenario could not be judged.
+	// noVerdict explains why the run proves nothing about the scenario.
 	noVerdict string
 }
 
@@ -107,6 +107,19 @@ func (d *Driver) Clients() (n int) {
 func (c *client) call(f func(scenario.Client) error) error {
 	c.called = c.called[:0]
 	return scenarios.Protect(func() error { return f(c) })
+}
+
+// Run returns the parts of the scenario.
+func (d *Driver) Run() scenario.Run { return d.run }
+
+// Call runs one function of the scenario on the caller's goroutine, with a client that uses a directory.
+// It must return before [Driver.Close].
+func (d *Driver) Call(directory actors.Directory, index int, rng *rand.Rand, f func(scenario.Client) error) error {
+	c := &client{d: d, directory: directory, index: index, rand: rng, crew: d.newCrew()}
+	defer c.crew.Dismiss()
+	d.turn.take()
+	defer d.turn.release()
+	return c.call(f)
 }
 
 // SetUp starts the setup.

@@ -51,10 +51,10 @@ type Checker struct {
 	runs      *workflows.Checker
 	calls     *calls
 	behaviors map[string]*actors.Behavior
-	// attempts has the functions that end the running attempts of tasks.
+	// attempts maps each running attempt of a task to the function that records its end.
 	attempts map[actors.TaskInfo]func([]byte, error)
-	// forgotten is when the checker last forgot old events. It keeps old turns that fit into turnBytes, for
-	// reports and warnings.
+	// forgotten is when the checker last forgot old events. turnBytes limits the old turns that it
+	// keeps for reports and warnings.
 	forgotten int64
 	turnBytes int
 }

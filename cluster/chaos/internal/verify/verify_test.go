@@ -171,7 +171,8 @@ func TestRecordOfARealNode(t *testing.T) {
 		if missing := s.Coverage.Missing(); len(violations) > 0 || !slices.Equal(missing, []string{"trip.Timeline never ran"}) {
 			t.Errorf("with pauses of %v: violations %q, missing %q", pause, violations, missing)
 		}
-		if notes := s.Coverage.Methods["shop.Note"].Ran; s.Calls-s.Updates != 7 || s.Updates < 3 || s.States != 1 || s.Actors != 3 || notes != 6 {
+		notes := s.Coverage.Methods["shop.Note"].Ran
+		if s.Calls-s.Updates != 7 || s.Updates < 3 || s.States != 1 || s.Actors != 3 || notes != 6 {
 			t.Errorf("with pauses of %v: %+v, and %d notes", pause, s, notes)
 		}
 		if busy, _ := c.Pending(time.Now()); len(busy) > 0 {
