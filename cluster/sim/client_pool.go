@@ -29,12 +29,12 @@ type clientEnv struct {
 	// keys are the actors that Pick chooses from, and restoredKeys those of the backup, by kind.
 	keys         map[string]*actorPool
 	restoredKeys map[string][]string
-	// script has the requests of the workload so far.
+	// script lists the requests of the workload so far.
 	script []journal.ScriptStep
-	// explorer generates the requests of Explore, and has seen so many committed turns.
+	// explorer generates the requests of Explore; explored counts the committed turns that it has seen.
 	explorer *explore.Explorer
 	explored int
-	// previousExplorer generates those of a deploy's previous release.
+	// previousExplorer generates the requests for a deploy's previous release.
 	previousExplorer *explore.Explorer
 }
 
@@ -48,7 +48,7 @@ const (
 	probeDiscarded   = "failing work was discarded"
 )
 
-// clientPool has all clients of a run.
+// clientPool creates and lists all clients of a run.
 type clientPool struct {
 	env *clientEnv
 	all []*Client

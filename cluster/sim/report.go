@@ -104,7 +104,7 @@ func verdictText(v consistency.Verdict, ops []*consistency.Op) string {
 		strings.Join(describeOps(odd), "\n") + "\n\nAll operations:\n" + all
 }
 
-// nameMax keeps the names of files below the limit of file systems, which that of keys exceeds.
+// nameMax clips the names of files: keys can be too long for file names.
 const nameMax = 120
 
 func pictureName(actor actors.ActorID) string {

@@ -65,7 +65,7 @@ func job(options ...actors.Option) *actors.Behavior {
 func takeResult(tx jobTx, m *trialpb.WorkResult) {
 	key := actors.OrderedKey(m.GetNumber())
 	if results.Has(tx, key) {
-		tx.State.Faults = append(tx.State.Faults, fmt.Sprintf("the result of work %d came twice", m.GetNumber()))
+		tx.State.Faults = append(tx.State.Faults, fmt.Sprintf("the result of task %d came twice", m.GetNumber()))
 	}
 	results.Put(tx, key, m)
 }

@@ -62,7 +62,7 @@ func trials() []trial {
 		{
 			name: "works", behaviors: func() []*actors.Behavior { return []*actors.Behavior{job(), speaker()} },
 			clients: []func(c *Client){working}, finally: finals{"jobs end": jobsEnded}, watch: true,
-			states: []string{launch.ProbeTask, committed.ProbeWorkLater, probeGap}, points: []string{"replica.work"},
+			states: []string{launch.ProbeTask, committed.ProbeTaskLater, probeGap}, points: []string{"replica.work"},
 		},
 		schedulesTrial(),
 		declaredTrial(),

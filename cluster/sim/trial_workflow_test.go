@@ -19,7 +19,7 @@ import (
 var (
 	trip      = workflow.New[number, number]("trip")
 	tripNudge = workflow.NewSignal[number]("trip", "Nudge")
-	tripWork  = actors.NewTask[number, number]("trip", "Work")
+	tripTask  = actors.NewTask[number, number]("trip", "Work")
 	leg       = workflow.New[number, number]("leg")
 
 	deskBook   = actors.NewCommand[number, number]("desk", "Book")
@@ -57,8 +57,9 @@ func (code tripCode) run(r *workflow.Run, in number) (number, error) {
 	if err != nil {
 		return nil, err
 	}
-	r.Compensate("refund", workflow.UndoTask(tripWork, paid))
-	pack, route := workflow.Task(r, "pack", tripWork, ticket(), workflow.UndoTask(tripWork, seat)), workflow.Task(r, "route", tripWork, ticket())
+	r.Compensate("refund", workflow.UndoTask(tripTask, paid))
+	pack := workflow.Task(r, "pack", tripTask, ticket(), workflow.UndoTask(tripTask, seat))
+	route := workflow.Task(r, "route", tripTask, ticket())
 	if code.panics {
 		panic("a bad release")
 	}
@@ -95,8 +96,8 @@ func runLeg(r *workflow.Run, in number) (number, error) {
 	return in, nil
 }
 
-// tripWorkAttempt takes a while, fails now and then, and has another result each time.
-func tripWorkAttempt(ctx context.Context, _ number) (number, error) {
+// tripTaskAttempt takes a while, fails now and then, and has another result each time.
+func tripTaskAttempt(ctx context.Context, _ number) (number, error) {
 	c := actors.RunningTask(ctx).Client.(*taskClient)
 	rng := c.pool.env.fleet.Random.Tasks
 	if err := Sleep(ctx, virtual.Between(rng, 0, 500*time.Millisecond)); err != nil {
@@ -138,7 +139,7 @@ var soundTrip = tripCode{payment: "pay"}
 func trips(version uint32, first tripCode) []*actors.Behavior {
 	options := []actors.Option{
 		workflow.Accept(tripNudge), workflow.Deadline(30 * time.Second), workflow.Version(version),
-		actors.DoWith(tripWork, actors.TaskPolicy{MaxAttempts: 2, Backoff: 200 * time.Millisecond}, tripWorkAttempt),
+		actors.DoWith(tripTask, actors.TaskPolicy{MaxAttempts: 2, Backoff: 200 * time.Millisecond}, tripTaskAttempt),
 	}
 	current := first
 	if version > 1 {

@@ -112,7 +112,8 @@ func (a *Answers) StaleRead(op *consistency.Op, s Staleness) bool {
 // must, and one that reports no change.
 func (a *Answers) LiveUpdate(op *consistency.Op, minIndex uint64, current bool) bool {
 	violate := func(guarantee, why string) bool {
-		return a.violate(guarantee, op.Actor, op.ReturnTime, "%s at entry %d, called at %v, but %s", op, op.Index, time.Duration(op.CallTime), why)
+		return a.violate(guarantee, op.Actor, op.ReturnTime, "%s at entry %d, called at %v, but %s",
+			op, op.Index, time.Duration(op.CallTime), why)
 	}
 	if op.Index < minIndex {
 		return violate(liveIsMonotonic, fmt.Sprintf("the client had entry %d", minIndex))

@@ -12,7 +12,7 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// World is what a Log needs to know about the simulation.
+// World is what a Log needs to know about the simulation or chaos run.
 type World interface {
 	// Now is the virtual time in nanoseconds.
 	Now() int64
@@ -53,7 +53,7 @@ const (
 	ProbeFiredLater       = "a timer was fired by a later master than the one that set it"
 	ProbePeriodic         = "a periodic timer continued"
 	ProbeMissed           = "a periodic timer had missed some times"
-	ProbeWorkLater        = "a task ended under a later master than its own"
+	ProbeTaskLater        = "a task ended under a later master than its own"
 )
 
 // Log records every entry when the first replica applies it. Clients' answers, rows
@@ -67,7 +67,7 @@ type Log struct {
 	Stranded func(Work) bool
 
 	byKind, previous map[string]*actors.Behavior
-	// masters has the release of each master during a deploy.
+	// masters maps each mastership of a deploy to its release.
 	masters    map[mastership]Release
 	partitions map[uint64]*partitionLog
 	// The maps follow from the entries so far.
@@ -76,7 +76,7 @@ type Log struct {
 	tasks    map[taskID]*taskRecord
 	versions map[actors.ActorID]uint64
 	asked    map[requestKey]*Turn
-	// tasksByUID has the tasks by their public IDs, and labels those of each actor by label.
+	// tasksByUID is keyed by the tasks' public IDs. labels indexes each actor's tasks by label.
 	tasksByUID map[string]*taskRecord
 	labels     map[actors.ActorID]labels
 	// lastRuns are the times of the newest runs of declared schedules.
@@ -86,17 +86,17 @@ type Log struct {
 	// turns are the turns of each actor, in log order.
 	turns map[actors.ActorID][]*Turn
 	sends int
-	// ordered has the turns of all actors in the order of their commits.
+	// ordered lists the turns of all actors in commit order.
 	ordered    []*Turn
 	executions map[executionKey][]*execution
 	attempts   []*Attempt
-	// callers has the claims with which clients have sent their requests.
+	// callers maps each request to the claims with which clients have sent it.
 	callers map[namedRequest][]*messages.CallerClaims
 	// nondeterministic are the kinds that depend on the clock or on random numbers.
 	nondeterministic []string
-	// mistakes has guarantee, kind and method of each reported mistake.
+	// mistakes lists the guarantee, kind and method of each reported mistake.
 	mistakes [][3]string
-	// replayed counts the turns that ran again, repeated the turns and queries by method.
+	// replayed counts the turns that ran again. repeated counts the determinism checks by kind and method.
 	replayed int
 	repeated map[[2]string]int
 	// events are the committed events of each partition.

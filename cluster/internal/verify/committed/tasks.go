@@ -190,7 +190,7 @@ func (l *Log) taskDone(r *Turn, d *messages.WorkDone) {
 		r.payload, r.known = f.GetPayload(), true
 	}
 	if l.World.MasterSince(r.Partition, record.by.At) {
-		l.World.Reached(ProbeWorkLater)
+		l.World.Reached(ProbeTaskLater)
 	}
 	l.internal(r)
 }

@@ -25,21 +25,21 @@ import (
 type stage struct {
 	// name is such as "after Ship" or "at status=SHIPPED".
 	name string
-	// handler has entered it, in the turn with this number. It is empty for the data of a backup.
+	// handler and turn identify the turn that entered this stage. handler is empty for the data of a backup.
 	handler string
 	turn    int
-	// status: only another value of its field leaves it. Any change leaves the other stages.
+	// status is set if the stage ends only when its field changes. Other stages end with any change of the actor.
 	status bool
 }
 
-// life follows the turns of one actor.
+// life tracks the stages and timers of one actor through its turns.
 type life struct {
 	*checker
 	id     actors.ActorID
 	stored consistency.ActorState
-	// stages are by field; that of the last handler has none.
+	// stages is keyed by field name. The stage after the last handler has an empty key.
 	stages map[string]stage
-	// set has the number of the turn that set each timer.
+	// set maps each timer to the number of the turn that set it.
 	set map[string]int
 }
 

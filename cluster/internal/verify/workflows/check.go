@@ -205,7 +205,7 @@ func (r *run) readBackup() {
 	r.state, r.steps, r.signals = State(&r.stored), Journal(&r.stored), queued(&r.stored)
 	r.watchers = slices.Clone(r.state.GetWatchers())
 	for _, s := range r.steps {
-		if isWork(s) {
+		if isExternal(s) {
 			r.effects[s.GetId()] = &effect{step: s, running: s.GetStatus() == open && s.GetDueTime() == nil, failed: s.GetDueTime() != nil}
 		}
 	}
@@ -316,7 +316,7 @@ func (r *run) checkProgress(c *change) *violation {
 		case s.GetDueTime() != nil:
 			return wakesBy(s.GetDueTime())
 		}
-		return isWork(s) || s.GetType() == Signal
+		return isExternal(s) || s.GetType() == Signal
 	}
 	switch {
 	case info.GetEnded() || info.GetParked() != nil:

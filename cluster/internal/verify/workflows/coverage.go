@@ -21,8 +21,8 @@ func compensationEffect(kind, toKind, method string) string {
 	return "compensation " + kind + " -> " + cmp.Or(toKind, kind) + "." + method
 }
 
-// workEffect names a compensation, call or child; "" for any other step. Tasks count as those of behaviors do.
-func workEffect(kind string, s *runpb.Step) string {
+// externalEffect names a compensation, call or child; "" for any other step. Tasks count as those of behaviors do.
+func externalEffect(kind string, s *runpb.Step) string {
 	switch {
 	case s.GetCompensates() != "":
 		return compensationEffect(kind, s.GetKind(), s.GetMethod())
@@ -47,7 +47,7 @@ func timeEffect(kind string, s *runpb.Step) string {
 
 // Expect records that a workflow has a step, and its compensation.
 func Expect(report *coverage.Report, kind string, s *runpb.Step) {
-	if name := cmp.Or(workEffect(kind, s), timeEffect(kind, s)); name != "" {
+	if name := cmp.Or(externalEffect(kind, s), timeEffect(kind, s)); name != "" {
 		report.Expect(name)
 	}
 	if undo := s.GetUndo(); undo != nil {
@@ -87,7 +87,7 @@ func (r *run) count(c *change) {
 }
 
 func (r *run) countAnswer(c *change, s *runpb.Step) {
-	if name := workEffect(c.Actor.Kind, s); name != "" && (s.GetCompensates() == "" || !c.answer.failed) {
+	if name := externalEffect(c.Actor.Kind, s); name != "" && (s.GetCompensates() == "" || !c.answer.failed) {
 		r.log.Coverage.Effects[name]++
 	}
 }

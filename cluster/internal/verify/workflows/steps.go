@@ -134,9 +134,9 @@ func (r *run) checkSteps(c *change) *violation {
 			return violated(guaranteeStep, "has two steps with the name %q or its ID", s.GetName())
 		case before != nil && before != s && !follows(before, s):
 			return violated(guaranteeStep, "changes step %q: %v", before.GetName(), schema.Diff(before, s))
-		case !isWork(s) || before != nil && before.GetStatus() != open:
+		case !isExternal(s) || before != nil && before.GetStatus() != open:
 		default:
-			if v := r.checkWork(c, s); v != nil {
+			if v := r.checkExternal(c, s); v != nil {
 				return v
 			}
 		}
@@ -158,9 +158,9 @@ func follows(before, after *runpb.Step) bool {
 		proto.Equal(before.GetRequest(), after.GetRequest()) && proto.Equal(before.GetUndo(), after.GetUndo())
 }
 
-// checkWork checks a task, call or child that is new or was open: it stays open while its effect is
+// checkExternal checks a task, call or child that is new or was open: it stays open while its effect is
 // under way, and ends with the answer.
-func (r *run) checkWork(c *change, s *runpb.Step) *violation {
+func (r *run) checkExternal(c *change, s *runpb.Step) *violation {
 	e, a := r.effects[s.GetId()], c.answer
 	answered, running := a != nil && a.stepID == s.GetId(), e != nil && e.running
 	switch status := s.GetStatus(); {

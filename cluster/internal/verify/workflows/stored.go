@@ -102,7 +102,7 @@ func queued(s *consistency.ActorState) map[string][]string {
 	return byName
 }
 
-// isWork reports whether a step has an effect outside its run.
-func isWork(s *runpb.Step) bool {
+// isExternal reports whether a step has an effect outside its run.
+func isExternal(s *runpb.Step) bool {
 	return s.GetType() == Task || s.GetType() == Call || s.GetType() == Child
 }
