@@ -193,7 +193,7 @@ func (a *Answers) Command(op *consistency.Op) bool {
 	}
 	i := slices.IndexFunc(acc.turns, func(t *Turn) bool { return mayBeTurnOf(op, t) })
 	if i < 0 {
-		return a.violate(ackedIsCommitted, op.Actor, op.ReturnTime, "%s, but entry %d of its partition had no such turn at that time",
+		return a.violate(ackedIsCommitted, op.Actor, op.ReturnTime, "%s at entry %d, but the log had no such turn at that time",
 			op, op.Index)
 	}
 	return a.violate(replyIsOfTurn, op.Actor, op.ReturnTime, "%s, which differs from %s. Log -> client:%s", op, acc.turns[i].Place(),
