@@ -182,14 +182,16 @@ func simCheck(ctx context.Context, env *cli.Env, cfg *simConfig) error {
 	if s := cfg.Sample; s != nil {
 		env.Say("the sample has %s of %s actors", term.Thousands(int64(s.Actors)), term.Thousands(int64(s.Of)))
 	}
-	err := errors.Join(known("kind", cfg.Kinds, env.Kinds()), known("fault", cfg.Faults, append(sim.Classes(), "none")), known("defect", cfg.Plant, plantNames()))
+	err := errors.Join(known("kind", cfg.Kinds, env.Kinds()),
+		known("fault", cfg.Faults, append(sim.Classes(), "none")), known("defect", cfg.Plant, plantNames()))
 	if err != nil {
 		return err
 	}
 	if err := cfg.Config(env, nil).Validate(); err != nil {
 		return exit.Errorf(exit.Usage, "%w", err)
 	}
-	if cfg.selected, err = cfg.Select(env, cfg.scenarios); err != nil {
+	cfg.selected, err = cfg.Select(env, cfg.scenarios)
+	if err != nil {
 		return err
 	}
 	skipped := slices.DeleteFunc(scenarios.Names(env.Scenarios), func(name string) bool { return slices.Contains(cfg.selected, name) })

@@ -84,7 +84,8 @@ func (c *caller) callActor(ctx context.Context, m *actors.Method, inv actors.Inv
 	op, err := c.invoke(ctx, s, m, inv, false)
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if s.open--; s.open == 0 && op.Outcome == consistency.Acked {
+	s.open--
+	if s.open == 0 && op.Outcome == consistency.Acked {
 		delete(r.subjects, inv.Actor)
 	}
 	return op, err
@@ -104,7 +105,8 @@ func (c *caller) invoke(ctx context.Context, s *subject, m *actors.Method, inv a
 	if c.receipt != nil && !m.Query && inv.Receipt.Index > 0 {
 		c.receipt(*inv.Receipt)
 	}
-	if settle(op, reply, err); !c.checked {
+	settle(op, reply, err)
+	if !c.checked {
 		c.rec.cover(op, err)
 	}
 	ended := c.rec.now()
@@ -164,7 +166,8 @@ func (s *subject) end(op *consistency.Op, now time.Duration) (gap time.Duration)
 		s.failed = now
 		return gap
 	}
-	if s.since = 0; s.waiting > 0 {
+	s.since = 0
+	if s.waiting > 0 {
 		s.since = now
 	}
 	return gap

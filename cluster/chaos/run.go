@@ -50,7 +50,10 @@ func runPart(ctx context.Context, cfg Config) (*Result, error) {
 		rec: &recorder{zero: time.Now(), timeline: newTimeline(), coverage: expectedCoverage(cfg)}, counts: map[string]int{},
 	}
 	r.verifier = newVerifier(cfg.Behaviors, r.tell)
-	r.bench = &bench{cfg: cfg, verifier: r.verifier, run: fmt.Sprintf("c%x-%x", cfg.Seed, time.Now().UnixNano()&0xffffff), pause: func(d time.Duration) { r.pause(r.ctx, d) }}
+	r.bench = &bench{
+		cfg: cfg, verifier: r.verifier, run: fmt.Sprintf("c%x-%x", cfg.Seed, time.Now().UnixNano()&0xffffff),
+		pause: func(d time.Duration) { r.pause(r.ctx, d) },
+	}
 	if err := r.dial(); err != nil {
 		return nil, err
 	}
@@ -85,14 +88,16 @@ func runPart(ctx context.Context, cfg Config) (*Result, error) {
 // play runs the setup, the faults under load, and the final checks.
 func (r *run) play(ctx context.Context) error {
 	defer r.reportScenario()
-	if r.accompany(ctx, "the setup", r.driver.SetUp()); r.driver.Failed() || r.noVerdict != "" {
+	r.accompany(ctx, "the setup", r.driver.SetUp())
+	if r.driver.Failed() || r.noVerdict != "" {
 		return nil
 	}
 	ctx, cancel := r.untilFailure(ctx)
 	defer cancel()
 	stop, steps := r.load(), r.driver.Start()
 	err := r.injectFaults(ctx)
-	if stop(); err == nil {
+	stop()
+	if err == nil {
 		err = r.heal()
 	}
 	if err != nil {
@@ -125,7 +130,9 @@ func (r *run) dial() error {
 }
 
 func (r *run) caller(index int) *caller {
-	return &caller{rec: r.rec, client: r.checked(index), index: index, timeout: r.cfg.CallTimeout, receipt: r.cfg.Receipt, checked: r.checker != nil}
+	return &caller{
+		rec: r.rec, client: r.checked(index), index: index, timeout: r.cfg.CallTimeout, receipt: r.cfg.Receipt, checked: r.checker != nil,
+	}
 }
 
 // preparer is a workload with a setup before the run.
@@ -214,7 +221,8 @@ func (r *run) episode(ctx context.Context, rng *rand.Rand, left time.Duration) e
 	if g := r.draw(rng); !f.waits && !g.waits && rng.IntN(3) == 0 {
 		r.pause(ctx, length/2)
 		length -= length / 2
-		if second, err = r.begin(g, rng, length); err != nil {
+		second, err = r.begin(g, rng, length)
+		if err != nil {
 			return err
 		}
 	}

@@ -84,7 +84,8 @@ func (s *subscriber) begin(c *caller, deadline time.Time) error {
 		if err == nil || s.ask(ctx, http.MethodGet, "show", nil) == nil {
 			break
 		}
-		if s.bench.pause(100 * time.Millisecond); ctx.Err() != nil {
+		s.bench.pause(100 * time.Millisecond)
+		if ctx.Err() != nil {
 			return err
 		}
 	}
@@ -123,7 +124,8 @@ func (s *subscriber) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	// A killed node leaves incomplete requests. An event that is never valid is missing at the end.
-	if s.requests++; err != nil || s.requests%failEvery == 0 {
+	s.requests++
+	if err != nil || s.requests%failEvery == 0 {
 		w.WriteHeader(http.StatusServiceUnavailable)
 		return
 	}

@@ -110,7 +110,8 @@ func (v *verifier) remember(ops []*consistency.Op) {
 	defer v.mu.Unlock()
 	if took(slowest) > v.longest {
 		v.longest = took(slowest)
-		v.waited = excerpt(ops, slowest, nil, "The slowest call, and other calls to the same actor at that time. All answers are consistent")
+		v.waited = excerpt(ops, slowest, nil,
+			"The slowest call, and other calls to the same actor at that time. All answers are consistent")
 	}
 }
 

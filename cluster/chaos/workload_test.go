@@ -24,7 +24,8 @@ import (
 )
 
 func behaviors() []*actors.Behavior {
-	return append(checks.Behaviors(), counter.Behavior(), register.Behavior(), bank.Behavior(), lock.Behavior(), users.User(), users.Email())
+	return append(checks.Behaviors(), counter.Behavior(), register.Behavior(),
+		bank.Behavior(), lock.Behavior(), users.User(), users.Email())
 }
 
 // liar is a cluster that sometimes violates its guarantees.
@@ -86,7 +87,9 @@ func trial(t *testing.T, name string, client actors.Client) []string {
 		t.Fatal(err)
 	}
 	rec := &recorder{zero: time.Now(), timeline: newTimeline()}
-	callers := []*caller{{rec: rec, client: client, index: 1, timeout: time.Second}, {rec: rec, client: client, index: 2, timeout: time.Second}}
+	callers := []*caller{
+		{rec: rec, client: client, index: 1, timeout: time.Second}, {rec: rec, client: client, index: 2, timeout: time.Second},
+	}
 	if begins, ok := w.(preparer); ok {
 		if err := begins.begin(callers[0], time.Now().Add(time.Second)); err != nil {
 			t.Fatal(err)
@@ -127,7 +130,9 @@ func TestRandomRequestsSkipInternalMethods(t *testing.T) {
 		t.Fatal(err)
 	}
 	called := callList{actorstest.New(t, b, workflow.Stock()), map[string]bool{}}
-	c, rng := &caller{rec: &recorder{zero: time.Now(), timeline: newTimeline()}, client: called, timeout: time.Minute}, rand.New(rand.NewPCG(1, 1))
+	c, rng := &caller{
+		rec: &recorder{zero: time.Now(), timeline: newTimeline()}, client: called, timeout: time.Minute,
+	}, rand.New(rand.NewPCG(1, 1))
 	for range 60 {
 		w.step(c, rng)
 	}
@@ -149,7 +154,8 @@ func TestOnlyAnsweredCallsCountAsVerified(t *testing.T) {
 	}
 	j := newVerifier([]*actors.Behavior{b}, func(string, string) {})
 	j.queue <- s
-	if j.end(); j.operations != 1 || len(j.violations) > 0 {
+	j.end()
+	if j.operations != 1 || len(j.violations) > 0 {
 		t.Errorf("%d operations count; violations: %q", j.operations, j.violations)
 	}
 }

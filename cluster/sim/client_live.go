@@ -36,7 +36,9 @@ func (c *Client) awaitChange(ctx context.Context, m *actors.Method, inv actors.I
 			wait, op.Attempts = 0, 1 // the client must end with the newest value
 		}
 		at := protocol.ResumeLive(cursor.Digest, cursor.Index)
-		call := &messages.Call{Kind: m.Kind, Key: inv.Actor.Key, Method: m.Name, Payload: inv.Payload, Query: true, Elsewhere: c.index%2 == 0}
+		call := &messages.Call{
+			Kind: m.Kind, Key: inv.Actor.Key, Method: m.Name, Payload: inv.Payload, Query: true, Elsewhere: c.index%2 == 0,
+		}
 		at.Prepare(call, wait)
 		called := env.scheduler.Now()
 		reply := c.try(op, call, env.cfg.partitionOf(inv.Actor))

@@ -68,7 +68,8 @@ func (pool *clientPool) add(p *virtual.Process) *Client {
 		env: env, p: p, index: len(pool.all), masters: map[uint64]string{}, newest: map[uint64]uint64{}, busySince: -1,
 		rng: rand.New(rand.NewPCG(env.fleet.Random.Workload.Uint64(), env.fleet.Random.Workload.Uint64())),
 	}
-	if c.choices = c.rng; env.cfg.stableChoices || env.cfg.script != nil {
+	c.choices = c.rng
+	if env.cfg.stableChoices || env.cfg.script != nil {
 		c.choices = virtual.Stream(env.cfg.Seed, fmt.Sprint("choices ", env.cfg.Shuffle, c.index))
 	}
 	c.session = &session{rng: c.rng, numbers: map[uint64]*numbers{}}

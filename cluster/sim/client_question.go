@@ -51,7 +51,8 @@ func (c *Client) Delete(id actors.ActorID) error {
 		return err
 	}
 	nothing := (&emptypb.Empty{}).ProtoReflect().Type()
-	op := c.env.history.Begin(c.index, id, &actors.Method{Kind: id.Kind, Name: "delete", Request: nothing, Reply: nothing}, nil, c.env.scheduler.Now())
+	op := c.env.history.Begin(c.index, id,
+		&actors.Method{Kind: id.Kind, Name: "delete", Request: nothing, Reply: nothing}, nil, c.env.scheduler.Now())
 	op.Deletes = true
 	c.busySince = c.env.scheduler.Now()
 	call, reply := c.complete(op)
@@ -86,7 +87,8 @@ func (c *Client) askOutcome(op *consistency.Op, partition uint64, unknown *messa
 	c.env.checkLater(func(a *committed.Answers) { a.Outcome(op, partition, last, out) })
 	c.env.journal.Probe("outcome: " + out.GetState().String())
 	settled := &messages.Reply{
-		Code: messages.Code_CODE_OK, Payload: out.GetReply(), Rejection: out.GetRejection(), Partition: partition, Index: out.GetIndex(), Replayed: true,
+		Code: messages.Code_CODE_OK, Payload: out.GetReply(), Rejection: out.GetRejection(),
+		Partition: partition, Index: out.GetIndex(), Replayed: true,
 	}
 	switch {
 	case out.GetState() == messages.OutcomeState_OUTCOME_STATE_FENCED:
@@ -107,5 +109,7 @@ func (c *Client) notKept(op *consistency.Op, partition uint64, id *messages.Requ
 		out := &messages.OutcomeOf{State: messages.OutcomeState_OUTCOME_STATE_COMMITTED, ReplyDropped: true}
 		c.env.checkLater(func(a *committed.Answers) { a.Outcome(op, partition, id, out) })
 	}
-	return &messages.Reply{Code: messages.Code_CODE_OUTCOME_UNKNOWN, Message: reply.GetMessage(), Partition: partition, Index: reply.GetIndex()}
+	return &messages.Reply{
+		Code: messages.Code_CODE_OUTCOME_UNKNOWN, Message: reply.GetMessage(), Partition: partition, Index: reply.GetIndex(),
+	}
 }

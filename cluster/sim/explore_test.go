@@ -59,7 +59,8 @@ func TestGeneratedOrdersNameExistingItems(t *testing.T) {
 	}
 	cfg.Workload = sim.RandomCalls
 	r = mustPass(t, cfg, nil)
-	mustContain(t, r.String()+r.Coverage.String(), "INCOMPLETE", "order.Charged never ran", "task order.Charge never happened", "timer order.Overdue never happened")
+	mustContain(t, r.String()+r.Coverage.String(), "INCOMPLETE", "order.Charged never ran",
+		"task order.Charge never happened", "timer order.Overdue never happened")
 }
 
 // A password hides a timer that is a month away.
@@ -91,12 +92,13 @@ func TestHintsAndDistantTimers(t *testing.T) {
 
 func TestValuesAtALimitAreTried(t *testing.T) {
 	seats := make([]int64, 73_519)
-	r := sim.Run(tiny(actors.Define("hall", actors.On(actors.NewCommand[integer, integer]("hall", "Sit"), func(_ *actors.Tx[integer], m integer) (integer, error) {
-		if m.GetValue() < 0 || m.GetValue() > int64(len(seats)) {
-			return nil, actors.Reject("no_seat", "no such seat")
-		}
-		return wrapperspb.Int64(seats[m.GetValue()]), nil
-	}))), nil)
+	r := sim.Run(tiny(actors.Define("hall",
+		actors.On(actors.NewCommand[integer, integer]("hall", "Sit"), func(_ *actors.Tx[integer], m integer) (integer, error) {
+			if m.GetValue() < 0 || m.GetValue() > int64(len(seats)) {
+				return nil, actors.Reject("no_seat", "no such seat")
+			}
+			return wrapperspb.Int64(seats[m.GetValue()]), nil
+		}))), nil)
 	mustContain(t, r.String(), "handlers have no runtime errors", "73519} of hall/", "explore_test.go:")
 	if r.Coverage.Methods["hall.Sit"].Panicked == 0 {
 		t.Errorf("no panic was counted:\n%s", r.Coverage)
@@ -104,13 +106,14 @@ func TestValuesAtALimitAreTried(t *testing.T) {
 }
 
 func TestSizesStaySmall(t *testing.T) {
-	mustPass(t, tiny(actors.Define("pad", actors.On(actors.NewCommand[integer, word]("pad", "Fill"), func(_ *actors.Tx[word], m integer) (word, error) {
-		if m.GetValue() > 1<<16 {
-			t.Errorf("the handler was asked for %d bytes", m.GetValue())
-			return nil, nil
-		}
-		return wrapperspb.String(strings.Repeat("x", int(max(0, m.GetValue())))), nil
-	}))), nil)
+	mustPass(t, tiny(actors.Define("pad",
+		actors.On(actors.NewCommand[integer, word]("pad", "Fill"), func(_ *actors.Tx[word], m integer) (word, error) {
+			if m.GetValue() > 1<<16 {
+				t.Errorf("the handler was asked for %d bytes", m.GetValue())
+				return nil, nil
+			}
+			return wrapperspb.String(strings.Repeat("x", int(max(0, m.GetValue())))), nil
+		}))), nil)
 }
 
 // Coin flips and the time in replies cause no false alarm, and hide no wrong answer.
@@ -173,7 +176,8 @@ func TestReportOfAUsersCheck(t *testing.T) {
 			if r.OK() || r.Requests != 3 || len(r.Involved()) != 2 {
 				t.Fatalf("got %d requests to %v, want 3 to two accounts: %v", r.Requests, r.Involved(), r)
 			}
-			mustContain(t, timeline, "Transfer{", "sends Credit{", "committed: Credit of "+r.Involved()[0], "balance: 0 -> ", "VIOLATION nobody is paid")
+			mustContain(t, timeline, "Transfer{", "sends Credit{",
+				"committed: Credit of "+r.Involved()[0], "balance: 0 -> ", "VIOLATION nobody is paid")
 			dir, err := r.Write(t.TempDir())
 			if err != nil {
 				t.Fatal(err)

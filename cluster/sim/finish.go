@@ -137,7 +137,8 @@ func (f *finalChecks) awaitCatchUp() {
 	const installed = "replica: " + replica.EventSnapshot
 	for range catchUpRounds {
 		before := f.journal.Probes[installed]
-		if f.director.Sleep(catchUpTime); f.journal.Probes[installed] == before {
+		f.director.Sleep(catchUpTime)
+		if f.journal.Probes[installed] == before {
 			return
 		}
 	}

@@ -39,7 +39,8 @@ func (r *Result) Write(dir string) (string, error) {
 		return "", fmt.Errorf("encode the faults: %w", err)
 	}
 	files := map[string]string{
-		"summary.txt":  r.String() + "\n" + "repeat with: " + r.Repeat + "\n\n" + strings.Join(slices.Concat(r.Violations, r.ChangedBy()), "\n") + "\n",
+		"summary.txt": r.String() + "\n" + "repeat with: " + r.Repeat + "\n\n" +
+			strings.Join(slices.Concat(r.Violations, r.ChangedBy()), "\n") + "\n",
 		"faults.json":  string(faults) + "\n",
 		"timeline.txt": strings.Join(r.Timeline(), "\n") + "\n",
 		"log.txt":      strings.Join(r.Log, "\n") + "\n",

@@ -166,7 +166,8 @@ func run(cfg Config, body func(w *World), program launcher) *Result {
 // setup. It reports whether the run can continue.
 func (w *World) begin() bool {
 	startFaults := func() {
-		if w.faults.Begin(); w.cfg.Moves {
+		w.faults.Begin()
+		if w.cfg.Moves {
 			startChurn(w)
 		}
 	}

@@ -98,10 +98,12 @@ func working(c *Client) {
 	for c.Running() {
 		// The history has it, whatever comes of it.
 		if c.rng.IntN(2) == 0 {
-			_, _ = jobAsk.Call(c.Context(), c, c.Pick("job", 6).Key, &trialpb.AskRequest{Count: uint32(c.rng.IntN(4)), Fail: c.rng.IntN(4) == 0})
+			_, _ = jobAsk.Call(c.Context(), c, c.Pick("job", 6).Key,
+				&trialpb.AskRequest{Count: uint32(c.rng.IntN(4)), Fail: c.rng.IntN(4) == 0})
 		} else {
 			then := []string{"", "", "", "reject", "fail"}[c.rng.IntN(5)]
-			_, _ = speakerSay.Call(c.Context(), c, c.Pick("speaker", 6).Key, &trialpb.SayRequest{Text: word(c.rng), Count: uint32(c.rng.IntN(4)), Then: then})
+			_, _ = speakerSay.Call(c.Context(), c, c.Pick("speaker", 6).Key,
+				&trialpb.SayRequest{Text: word(c.rng), Count: uint32(c.rng.IntN(4)), Then: then})
 		}
 		c.Think()
 	}

@@ -48,7 +48,8 @@ func board() *actors.Behavior {
 		}),
 		actors.Do(boardAwait, func(ctx context.Context, s stamp) (stamp, error) {
 			task := actors.RunningTask(ctx)
-			return boardNewest.WaitUntil(ctx, task.Client, task.Actor.Key, nil, func(got stamp) bool { return got.GetValue() >= s.GetValue() })
+			return boardNewest.WaitUntil(ctx, task.Client, task.Actor.Key,
+				nil, func(got stamp) bool { return got.GetValue() >= s.GetValue() })
 		}),
 		actors.On(boardEcho, func(_ *actors.Tx[stamp], s stamp) (stamp, error) { return s, nil }),
 		actors.Read(boardNewest, func(v actors.View[stamp], _ *emptypb.Empty) (stamp, error) {
@@ -137,7 +138,8 @@ func changesArrive(w *World) func(c *Client) error {
 				_, _ = write.Call(writer.Context(), writer, key, s)
 				written = w.Now()
 			})
-			if _, err := boardNewest.WaitUntil(c.Context(), c, key, nil, func(got stamp) bool { return got.GetValue() >= s.GetValue() }); err != nil {
+			_, err := boardNewest.WaitUntil(c.Context(), c, key, nil, func(got stamp) bool { return got.GetValue() >= s.GetValue() })
+			if err != nil {
 				return err
 			}
 			if written > 0 && w.Now()-written > 3*time.Second {

@@ -46,12 +46,14 @@ func trials() []trial {
 		{
 			name: "sends", behaviors: func() []*actors.Behavior { return []*actors.Behavior{ledger()} },
 			clients: []func(c *Client){pushing}, finally: finals{"ledgers agree": ledgersAgree},
-			states: []string{committed.ProbeDeliveredLater, committed.ProbeCompensatedLater, committed.ProbeGaveUp, probeRedelivered}, points: []string{"replica.deliver"},
+			states: []string{committed.ProbeDeliveredLater, committed.ProbeCompensatedLater, committed.ProbeGaveUp, probeRedelivered},
+			points: []string{"replica.deliver"},
 		},
 		{
 			name: "timers", behaviors: func() []*actors.Behavior { return []*actors.Behavior{alarm()} },
 			clients: []func(c *Client){ringing}, finally: finals{"alarms ring once": alarmsRang}, always: []string{"alarms ring once"},
-			states: []string{committed.ProbeFiredLater, committed.ProbePeriodic, committed.ProbeMissed, committed.ProbeGaveUp}, points: []string{"replica.fire"},
+			states: []string{committed.ProbeFiredLater, committed.ProbePeriodic, committed.ProbeMissed, committed.ProbeGaveUp},
+			points: []string{"replica.fire"},
 		},
 		{
 			name: "buckets", behaviors: func() []*actors.Behavior { return []*actors.Behavior{shelf()} },

@@ -145,7 +145,9 @@ func trips(version uint32, first tripCode) []*actors.Behavior {
 	if version > 1 {
 		current, options = soundTrip, append(options, workflow.KeepVersion(1, first.run))
 	}
-	return []*actors.Behavior{workflow.Define(trip, current.run, options...), workflow.Define(leg, runLeg, workflow.Retention(time.Minute)), desk()}
+	return []*actors.Behavior{
+		workflow.Define(trip, current.run, options...), workflow.Define(leg, runLeg, workflow.Retention(time.Minute)), desk(),
+	}
 }
 
 // traveling starts trips and disturbs them. The history records each outcome.
@@ -162,7 +164,8 @@ func traveling(c *Client) {
 			case 1:
 				_, _ = trip.Cancel(ctx, c, id, &runpb.CancelRequest{Force: c.rng.IntN(3) == 0})
 			case 2, 3:
-				_, _ = trip.Retry(ctx, c, id, &runpb.RetryRequest{Step: []string{"", "pack", "route"}[c.rng.IntN(3)], Skip: c.rng.IntN(3) == 0})
+				_, _ = trip.Retry(ctx, c, id,
+					&runpb.RetryRequest{Step: []string{"", "pack", "route"}[c.rng.IntN(3)], Skip: c.rng.IntN(3) == 0})
 			case 4:
 				_, _ = trip.Timeline(ctx, c, id)
 			default:
@@ -239,7 +242,8 @@ func parkingTrial() trial {
 
 func (w *World) switchingTrips(c *Client) {
 	releases := [][]*actors.Behavior{
-		trips(1, soundTrip), trips(1, soundTrip), trips(2, soundTrip), trips(1, tripCode{payment: "charge"}), trips(1, tripCode{payment: "pay", panics: true}),
+		trips(1, soundTrip), trips(1, soundTrip), trips(2, soundTrip),
+		trips(1, tripCode{payment: "charge"}), trips(1, tripCode{payment: "pay", panics: true}),
 	}
 	w.deploy(releases[0])
 	for c.Sleep(5 * time.Second); !w.faults.Over(); c.Sleep(virtual.Between(c.rng, time.Second, 6*time.Second)) {

@@ -112,7 +112,8 @@ func (ss *schedules) check(c scenario.Client, s *schedule) error {
 	case state.Times > 0 && started == hasNoEffect:
 		return ss.errorf(s.key, "exists but was not started")
 	case len(state.Runs) > state.Times || !s.allows(state.Runs):
-		return ss.errorf(s.key, "(%d runs, missed %s, limit %d) ran at the wrong times: %+v", state.Times, s.missed, s.missedMax, state.Runs)
+		return ss.errorf(s.key, "(%d runs, missed %s, limit %d) ran at the wrong times: %+v",
+			state.Times, s.missed, s.missedMax, state.Runs)
 	case len(state.Runs) < state.Times:
 		return ss.errorf(s.key, "ran %d of %d times: the schedule is %w", len(state.Runs), state.Times, ErrPending)
 	}

@@ -53,7 +53,8 @@ func Start(s scenario.Scenario, env scenario.Env, behaviors []*actors.Behavior) 
 	case s.Name == Generated:
 		return run, fmt.Errorf("scenario %q: this name is reserved for generated requests", s.Name)
 	}
-	if run, err = start(s, env, behaviors); err != nil {
+	run, err = start(s, env, behaviors)
+	if err != nil {
 		return scenario.Run{}, fmt.Errorf("scenario %s: %w", s.Name, err)
 	}
 	return run, nil

@@ -38,23 +38,32 @@ func TestValidate(t *testing.T) {
 	ok := func(scenario.Client) error { return nil }
 	none := scenario.Run{}
 	for want, s := range map[string]scenario.Scenario{
-		`two scenarios have the name "first"`:           of("first", none),
-		`scenario "": a name has`:                       of("", none),
-		`scenario "a,b": a name has`:                    of("a,b", none),
-		"is reserved":                                   of("generated", none),
-		"New is nil":                                    {Name: "s"},
-		"scenarios_test.go:":                            {Name: "s", New: func(scenario.Env) scenario.Run { return []scenario.Run{}[len(none.Fakes)] }},
-		`unknown kind "ordre". Did you mean "order"?`:   of("s", none, "ordre"),
-		"is negative":                                   of("s", scenario.Run{Horizon: -1}),
-		"workload 1 has no name":                        of("s", scenario.Run{Workloads: []scenario.Workload{{Step: ok}}}),
-		`workload "w" has no function`:                  of("s", scenario.Run{Workloads: []scenario.Workload{{Name: "w"}}}),
-		"has -1 clients":                                of("s", scenario.Run{Workloads: []scenario.Workload{{Name: "w", Step: ok, Clients: -1}}}),
-		`invariant "i" occurs twice`:                    of("s", scenario.Run{Invariants: []scenario.Invariant{{Name: "i", Check: ok}, {Name: "i", Check: ok}}}),
-		`fake "order.Charge" occurs twice`:              of("s", scenario.Run{Fakes: []scenario.Fake{fake("order", "Charge"), fake("order", "Charge")}}),
+		`two scenarios have the name "first"`: of("first", none),
+		`scenario "": a name has`:             of("", none),
+		`scenario "a,b": a name has`:          of("a,b", none),
+		"is reserved":                         of("generated", none),
+		"New is nil":                          {Name: "s"},
+		"scenarios_test.go:": {
+			Name: "s", New: func(scenario.Env) scenario.Run { return []scenario.Run{}[len(none.Fakes)] },
+		},
+		`unknown kind "ordre". Did you mean "order"?`: of("s", none, "ordre"),
+		"is negative":                  of("s", scenario.Run{Horizon: -1}),
+		"workload 1 has no name":       of("s", scenario.Run{Workloads: []scenario.Workload{{Step: ok}}}),
+		`workload "w" has no function`: of("s", scenario.Run{Workloads: []scenario.Workload{{Name: "w"}}}),
+		"has -1 clients": of("s", scenario.Run{
+			Workloads: []scenario.Workload{{Name: "w", Step: ok, Clients: -1}},
+		}),
+		`invariant "i" occurs twice`: of("s", scenario.Run{
+			Invariants: []scenario.Invariant{{Name: "i", Check: ok}, {Name: "i", Check: ok}},
+		}),
+		`fake "order.Charge" occurs twice`: of("s", scenario.Run{
+			Fakes: []scenario.Fake{fake("order", "Charge"), fake("order", "Charge")},
+		}),
 		`"order.Charged". Did you mean "order.Charge"?`: of("s", scenario.Run{Fakes: []scenario.Fake{fake("order", "Charged")}}),
 		`does not run the kind "order"`:                 of("s", scenario.Run{Fakes: []scenario.Fake{fake("order", "Charge")}}, "stock"),
 	} {
-		if err := scenarios.Validate([]scenario.Scenario{of("first", none), s}, behaviors()); err == nil || !strings.Contains(err.Error(), want) {
+		err := scenarios.Validate([]scenario.Scenario{of("first", none), s}, behaviors())
+		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %s", err, want)
 		}
 	}

@@ -56,7 +56,8 @@ func (d *Driver) Run(ctx context.Context, count int) (*Summary, error) {
 	for i := range count {
 		for _, name := range d.Selected {
 			id := runID{d.Job.Seed + uint64(i), name}
-			if runs = append(runs, id); i%repeatedOneIn == 0 {
+			runs = append(runs, id)
+			if i%repeatedOneIn == 0 {
 				again = append(again, id)
 			}
 		}

@@ -105,7 +105,8 @@ func (j *Job) Config(env *cli.Env, b sim.Backup) sim.Config {
 	faults.Only = j.Only
 	cfg := sim.Config{
 		Seed: j.Seed, Shuffle: j.Shuffle, Duration: j.Duration, Nodes: j.Nodes, Clients: j.Clients, Actors: j.Actors,
-		Behaviors: behaviors, Faults: faults, Plant: j.Plant, Backup: b, Hints: j.Hints, Requests: j.Requests, AllowOverflow: j.AllowOverflow,
+		Behaviors: behaviors, Faults: faults, Plant: j.Plant, Backup: b,
+		Hints: j.Hints, Requests: j.Requests, AllowOverflow: j.AllowOverflow,
 		PretendTasks: !j.Tasks,
 	}
 	j.addScenario(&cfg, scenarios.WithExamples(env.Scenarios, env.Behaviors))
@@ -154,7 +155,8 @@ func (j *Job) CheckBackup(ctx context.Context, behaviors []*actors.Behavior) err
 			return b.Kind() == k.GetKind() && b.Version() >= k.GetVersion() && (len(j.Kinds) == 0 || slices.Contains(j.Kinds, b.Kind()))
 		})
 		if !runs && !actors.ReservedKind(k.GetKind()) {
-			return exit.Errorf(exit.Usage, "the backup has actors of kind %[2]q version %[1]d, which this program does not run", k.GetVersion(), k.GetKind())
+			return exit.Errorf(exit.Usage, "the backup has actors of kind %[2]q version %[1]d, which this program does not run",
+				k.GetVersion(), k.GetKind())
 		}
 	}
 	return nil

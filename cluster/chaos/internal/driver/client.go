@@ -155,7 +155,8 @@ func (c *client) WatchEvents(ctx context.Context, kind, key string, from actors.
 			var e actors.Event
 			var err error
 			more := false
-			if c.wait(true, func() { e, err, more = next() }); !more || !yield(e, err) {
+			c.wait(true, func() { e, err, more = next() })
+			if !more || !yield(e, err) {
 				return
 			}
 		}

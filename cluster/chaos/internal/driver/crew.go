@@ -29,7 +29,9 @@ func (d *Driver) newCrew() *Crew {
 // start runs f with a new client, which has the turn.
 func (c *Crew) start(f func(*client)) {
 	index := int(c.d.clients.Add(1)) - 1
-	own := &client{d: c.d, directory: c.d.cfg.Directory(index), index: index, rand: rand.New(rand.NewPCG(c.d.cfg.Seed, uint64(index))), crew: c}
+	own := &client{
+		d: c.d, directory: c.d.cfg.Directory(index), index: index, rand: rand.New(rand.NewPCG(c.d.cfg.Seed, uint64(index))), crew: c,
+	}
 	c.change(1, 0)
 	go func() {
 		defer c.change(-1, 0)

@@ -69,7 +69,8 @@ func New(cfg Config) (d *Driver, err error) {
 	d = &Driver{cfg: cfg, run: scenario.Run{Horizon: scenario.DefaultHorizon}, turn: make(turn, 1), counts: coverage.New()}
 	if cfg.Scenario != nil {
 		env := scenario.Env{Prefix: cfg.Prefix, Restored: cfg.Restored, Rand: rand.New(rand.NewPCG(cfg.Seed, 0xfa4e)), Sleep: d.sleepInFake}
-		if d.run, err = scenarios.Start(*cfg.Scenario, env, cfg.Behaviors); err != nil {
+		d.run, err = scenarios.Start(*cfg.Scenario, env, cfg.Behaviors)
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -209,7 +210,8 @@ func (d *Driver) Check(settled bool, pending string) *Crew {
 			case scenario.Transient(err):
 				d.fail(invariantName(inv), stillFails(err), c.called)
 			case !settled && !panicked:
-				d.giveUp("%s fails (%v), but sends, tasks or timers may be pending; the run sees them only on new nodes that it starts", invariantName(inv), err)
+				d.giveUp("%s fails (%v), but sends, tasks or timers may be pending; the run sees them only on new nodes that it starts",
+					invariantName(inv), err)
 			case pending != "":
 				d.fail(invariantName(inv), fmt.Errorf("%w (%s)", err, pending), c.called)
 			default:
@@ -228,7 +230,8 @@ func stillFails(err error) error {
 func (d *Driver) giveUp(format string, args ...any) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.stopped.Store(true); d.noVerdict == "" {
+	d.stopped.Store(true)
+	if d.noVerdict == "" {
 		d.noVerdict = fmt.Sprintf(format, args...)
 	}
 }

@@ -121,7 +121,9 @@ func open(t *testing.T, file string, behaviors []*actors.Behavior, found func(st
 }
 
 // run runs a script against a real node until it ends, or until the first violation.
-func run(t *testing.T, behaviors []*actors.Behavior, planted defect, script func(context.Context, actors.Directory) error) (file string, violations []string) {
+func run(
+	t *testing.T, behaviors []*actors.Behavior, planted defect, script func(context.Context, actors.Directory) error,
+) (file string, violations []string) {
 	t.Helper()
 	file = filepath.Join(t.TempDir(), "record")
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)

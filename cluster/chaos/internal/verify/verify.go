@@ -71,10 +71,12 @@ func Open(cfg Config) (*Checker, error) {
 	c.stream = committed.NewStream(committed.Config{World: c.world, Behaviors: cfg.Behaviors})
 	c.runs, c.calls = workflows.NewChecker(c.stream.Log, false), newCalls(c.stream)
 	var err error
-	if c.writer, err = record.NewWriter(cfg.File, c.fail); err != nil {
+	c.writer, err = record.NewWriter(cfg.File, c.fail)
+	if err != nil {
 		return nil, err
 	}
-	if c.reader, err = record.NewReader(cfg.File); err != nil {
+	c.reader, err = record.NewReader(cfg.File)
+	if err != nil {
 		_ = c.writer.Close() // it has written nothing
 		return nil, err
 	}
@@ -160,11 +162,13 @@ func (c *Checker) attempted(a *record.Attempt) {
 func (c *Checker) executed(e *record.Execution) {
 	m := c.method(e.Actor.Kind, e.Method)
 	c.world.sawClock(e.Input.Now.UnixNano())
-	switch e.Input.Method = m; {
+	e.Input.Method = m
+	switch {
 	case m == nil:
 	case e.Panic != "" || e.Failure != "":
 		counts := c.stream.Coverage.Method(m.String())
-		if counts.ErrorActor = cmp.Or(counts.ErrorActor, e.Actor.String()); e.Panic != "" {
+		counts.ErrorActor = cmp.Or(counts.ErrorActor, e.Actor.String())
+		if e.Panic != "" {
 			counts.Panic(e.Panic)
 		} else {
 			counts.Fail(e.Failure)

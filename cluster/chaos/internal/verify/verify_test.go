@@ -182,7 +182,8 @@ func TestRecordOfARealNode(t *testing.T) {
 		if kept := len(c.stream.Recent(shop)); (kept == 1) != (pause > time.Second) {
 			t.Errorf("with pauses of %v, %d turns are kept", pause, kept)
 		}
-		if lines := strings.Join(c.Describe([]actors.ActorID{shop}, 60), "\n"); pause < time.Second && !strings.Contains(lines, "Buy of shop/s") {
+		lines := strings.Join(c.Describe([]actors.ActorID{shop}, 60), "\n")
+		if pause < time.Second && !strings.Contains(lines, "Buy of shop/s") {
 			t.Errorf("the description lacks a turn:\n%s", lines)
 		}
 	}

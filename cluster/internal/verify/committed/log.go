@@ -206,7 +206,8 @@ func New(cfg Config) *Log {
 	return &Log{
 		Config: cfg, byKind: byKind(cfg.Behaviors), previous: byKind(cfg.Previous), masters: map[mastership]Release{},
 		partitions: map[uint64]*partitionLog{}, streams: map[streamID]*sendStream{}, timers: map[actors.ActorID]map[string]*timerSet{},
-		tasks: map[taskID]*taskRecord{}, versions: map[actors.ActorID]uint64{}, asked: map[requestKey]*Turn{}, writers: map[actors.ActorID]uint64{},
+		tasks: map[taskID]*taskRecord{}, versions: map[actors.ActorID]uint64{},
+		asked: map[requestKey]*Turn{}, writers: map[actors.ActorID]uint64{},
 		tasksByUID: map[string]*taskRecord{}, labels: map[actors.ActorID]labels{},
 		turns: map[actors.ActorID][]*Turn{}, events: map[uint64][]*Event{}, lastRuns: map[declaredTimer]int64{},
 		Coverage: coverage.New(cfg.Behaviors...), executions: map[executionKey][]*execution{}, repeated: map[[2]string]int{},
@@ -225,18 +226,24 @@ func (l *Log) Applied(node int, partition, index, term uint64, data []byte) {
 	digest := xxhash.Sum64(data)
 	switch {
 	case index < b.first || index > next:
-		l.World.Violate("committed entries have no gaps", "node %d applies entry %d of partition %d, where entry %d is the next", node, index, partition, next)
+		l.World.Violate("committed entries have no gaps",
+			"node %d applies entry %d of partition %d, where entry %d is the next", node, index, partition, next)
 	case index < next:
 		if e := b.entries[index-b.first]; e.Term != term || e.digest != digest {
-			l.World.Violate("committed entries never change", "node %d applies another entry %d of partition %d than was applied at first (terms %d and %d)",
+			l.World.Violate("committed entries never change",
+				"node %d applies another entry %d of partition %d than was applied at first (terms %d and %d)",
 				node, index, partition, term, e.Term)
 		}
 	default:
 		if n := len(b.entries); n > 0 && term < b.entries[n-1].Term {
-			l.World.Violate("the terms of a partition never fall", "entry %d of partition %d has term %d, the one before it %d", index, partition, term, b.entries[n-1].Term)
+			l.World.Violate("the terms of a partition never fall",
+				"entry %d of partition %d has term %d, the one before it %d", index, partition, term, b.entries[n-1].Term)
 		}
 		h := l.History
-		e := &Entry{Partition: partition, Index: index, Term: term, digest: digest, At: l.World.Now(), before: h.Tick(), release: l.masters[mastership{partition, term}]}
+		e := &Entry{
+			Partition: partition, Index: index, Term: term, digest: digest, At: l.World.Now(),
+			before: h.Tick(), release: l.masters[mastership{partition, term}],
+		}
 		b.entries = append(b.entries, e)
 		known := len(h.Internal())
 		if len(data) > 0 {
@@ -261,12 +268,16 @@ func (l *Log) entry(b *partitionLog, e *Entry, data []byte) {
 		return
 	}
 	if m.GetTime() < b.time {
-		l.World.Violate("the log's time never goes back", "entry %d of partition %d is from %d, one before it from %d", e.Index, e.Partition, m.GetTime(), b.time)
+		l.World.Violate("the log's time never goes back",
+			"entry %d of partition %d is from %d, one before it from %d", e.Index, e.Partition, m.GetTime(), b.time)
 	}
 	b.time, e.time = m.GetTime(), m.GetTime()
 	l.World.Stamped(e.time)
 	for i, t := range m.GetTurns() {
-		r := &Turn{Entry: e, number: i, Message: t, Actor: actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}, Method: t.GetMethod(), receivers: l.BehaviorsOf(e.release)}
+		r := &Turn{
+			Entry: e, number: i, Message: t, Actor: actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()},
+			Method: t.GetMethod(), receivers: l.BehaviorsOf(e.release),
+		}
 		l.turns[r.Actor] = append(l.turns[r.Actor], r)
 		l.ordered = append(l.ordered, r)
 		l.turn(b, r)
@@ -325,7 +336,8 @@ func (l *Log) turn(b *partitionLog, r *Turn) {
 	if r.Partition == 0 {
 		l.World.TableChanged(r)
 	}
-	if t.GetFenced() && (t.GetState() != nil || len(t.GetSends())+len(t.GetTimers())+len(t.GetWorks())+len(t.GetEvents())+len(t.GetBuckets()) > 0) {
+	if t.GetFenced() &&
+		(t.GetState() != nil || len(t.GetSends())+len(t.GetTimers())+len(t.GetWorks())+len(t.GetEvents())+len(t.GetBuckets()) > 0) {
 		l.World.Violate("a fenced request has no effects", "%s", r.Place())
 	}
 }
@@ -338,7 +350,8 @@ func (l *Log) request(r *Turn) {
 	}
 	key := requestKey{r.Partition, string(id.GetClient()), id.GetSequence()}
 	if first := l.asked[key]; first != nil {
-		l.World.Violate("a request takes effect once", "request %d of client %x: %s, and before %s", id.GetSequence(), id.GetClient(), r.Place(), first.Place())
+		l.World.Violate("a request takes effect once", "request %d of client %x: %s, and before %s",
+			id.GetSequence(), id.GetClient(), r.Place(), first.Place())
 		return
 	}
 	l.asked[key] = r
@@ -357,7 +370,8 @@ func (l *Log) version(r *Turn) {
 			l.versions[r.Actor] = r.Message.GetVersion() // the ring's table begins with a state
 		}
 		if v := r.Message.GetVersion(); v != l.versions[r.Actor] {
-			l.World.Violate("no change of an actor is lost or repeated", "%s makes version %d; it has to be %d", r.Place(), v, l.versions[r.Actor])
+			l.World.Violate("no change of an actor is lost or repeated",
+				"%s makes version %d; it has to be %d", r.Place(), v, l.versions[r.Actor])
 			l.versions[r.Actor] = v
 		}
 	}
@@ -367,7 +381,8 @@ func (l *Log) version(r *Turn) {
 func (l *Log) behaviorVersion(r *Turn) {
 	t := r.Message
 	if l.method(r.Actor.Kind, r.Method) != nil && !t.GetFenced() && t.GetBehaviorVersion() < l.writers[r.Actor] {
-		l.World.Violate("older code never runs on a newer state", "%s has version %d of the behavior, its state %d", r.Place(), t.GetBehaviorVersion(), l.writers[r.Actor])
+		l.World.Violate("older code never runs on a newer state", "%s has version %d of the behavior, its state %d",
+			r.Place(), t.GetBehaviorVersion(), l.writers[r.Actor])
 	}
 	if t.GetState().GetDeleted() {
 		delete(l.writers, r.Actor)

@@ -48,7 +48,9 @@ func NewStream(cfg Config) *Stream {
 // Executed records a run of a handler that neither failed nor panicked. It assumes that the input has the right caller.
 func (s *Stream) Executed(b *actors.Behavior, x *actors.Execution) {
 	in := x.Input
-	s.Sent(&messages.Call{Kind: x.Actor.Kind, Key: x.Actor.Key, Method: in.Method.Name, Payload: in.Payload, Caller: in.Caller, Claims: in.Claims})
+	s.Sent(&messages.Call{
+		Kind: x.Actor.Kind, Key: x.Actor.Key, Method: in.Method.Name, Payload: in.Payload, Caller: in.Caller, Claims: in.Claims,
+	})
 	s.Coverage, s.uncounted = s.uncounted, s.Coverage
 	s.Log.Executed(b, x)
 	s.Coverage, s.uncounted, s.callers = s.uncounted, s.Coverage, nil
@@ -83,7 +85,8 @@ func (s *Stream) Applied(node int, partition, index, term uint64, data []byte, v
 func (t TurnState) size() int {
 	const overhead, perEffect = 1500, 400
 	m := t.Message
-	n := overhead + len(t.State.State) + len(t.payload) + len(m.GetReply()) + perEffect*(len(m.GetSends())+len(m.GetTimers())+len(m.GetWorks()))
+	n := overhead + len(t.State.State) + len(t.payload) + len(m.GetReply()) +
+		perEffect*(len(m.GetSends())+len(m.GetTimers())+len(m.GetWorks()))
 	for _, w := range m.GetBuckets() {
 		n += perEffect + len(w.GetValue())
 	}
@@ -118,7 +121,8 @@ func (s *Stream) dropExecutions(r *Turn, before *consistency.ActorState) {
 func (x *execution) ofClientQuery() bool { return x.input.Method.Query && x.input.From.Kind == "" }
 
 func (s *Stream) deleteExecutions(key executionKey, del func(*execution) bool) {
-	if s.executions[key] = slices.DeleteFunc(s.executions[key], del); len(s.executions[key]) == 0 {
+	s.executions[key] = slices.DeleteFunc(s.executions[key], del)
+	if len(s.executions[key]) == 0 {
 		delete(s.executions, key)
 	}
 }
@@ -152,7 +156,8 @@ func (s *Stream) Forget(before int64, bytes int, idle func(actors.ActorID)) {
 	for len(s.kept) > 0 && s.bytes > bytes && s.kept[0].At < before {
 		t := s.kept[0]
 		s.kept[0], s.kept, s.bytes = TurnState{}, s.kept[1:], s.bytes-t.size()
-		if s.forget(t); len(s.recent[t.Actor]) == 1 && s.recent[t.Actor][0].restored {
+		s.forget(t)
+		if len(s.recent[t.Actor]) == 1 && s.recent[t.Actor][0].restored {
 			s.recent[t.Actor] = slices.Clone(s.recent[t.Actor]) // drops the rest of a long list
 			idle(t.Actor)
 		}
@@ -241,7 +246,8 @@ func (s *Stream) Overdue(before int64) (actor actors.ActorID, text string, excus
 	}
 	for id, timers := range s.timers {
 		for name, set := range timers {
-			if excused = excused || set.behind(now); set.by.At < before && set.due() <= now {
+			excused = excused || set.behind(now)
+			if set.by.At < before && set.due() <= now {
 				actor, text = id, fmt.Sprintf("the timer %q of %s, set by %s, did not fire", name, id, set.by.Place())
 			}
 		}
@@ -249,7 +255,8 @@ func (s *Stream) Overdue(before int64) (actor actors.ActorID, text string, excus
 	for _, st := range s.streams {
 		for pair, queue := range st.queues {
 			if len(queue) > 0 && queue[0].by.At < before {
-				actor, text = pair[1], fmt.Sprintf("%s for %s, sent by %s, was not delivered", queue[0].send.GetMethod(), pair[1], queue[0].by.Place())
+				actor, text = pair[1], fmt.Sprintf("%s for %s, sent by %s, was not delivered",
+					queue[0].send.GetMethod(), pair[1], queue[0].by.Place())
 			}
 		}
 	}

@@ -73,7 +73,8 @@ type labels map[actors.CanceledTask]uint64
 func (l *Log) setLabel(actor actors.ActorID, task *messages.Work, id uint64) {
 	next, label := labels{}, actors.CanceledTask{Name: task.GetName(), Label: task.GetLabel()}
 	maps.Copy(next, l.labels[actor])
-	if next[label] = id; id == 0 {
+	next[label] = id
+	if id == 0 {
 		delete(next, label)
 	}
 	l.labels[actor] = next
@@ -133,9 +134,11 @@ func (l *Log) openTask(r *Turn, id uint64) *taskRecord {
 	case record == nil:
 		l.World.Violate("only started tasks have results", "%s is about task %d", r.Place(), id)
 	case record.canceled:
-		l.World.Violate("nothing of a canceled task takes effect", "task %d of partition %d: %s, after %s", id, r.Partition, r.Place(), record.done.Place())
+		l.World.Violate("nothing of a canceled task takes effect",
+			"task %d of partition %d: %s, after %s", id, r.Partition, r.Place(), record.done.Place())
 	case record.done != nil:
-		l.World.Violate("a task's result is handled once", "task %d of partition %d: %s, and before %s", id, r.Partition, r.Place(), record.done.Place())
+		l.World.Violate("a task's result is handled once", "task %d of partition %d: %s, and before %s",
+			id, r.Partition, r.Place(), record.done.Place())
 	case record.by.Actor != r.Actor:
 		l.World.Violate("a task's result goes to its actor", "%s is about a task of %s", r.Place(), record.by.Actor)
 	default:
@@ -154,7 +157,8 @@ func (l *Log) taskStep(r *Turn, id uint64) *taskRecord {
 }
 
 func (l *Log) endTask(r *Turn, record *taskRecord) {
-	if record.done = r; record.task.GetLabel() != "" {
+	record.done = r
+	if record.task.GetLabel() != "" {
 		l.setLabel(r.Actor, record.task, 0)
 	}
 }
@@ -182,8 +186,10 @@ func (l *Log) taskDone(r *Turn, d *messages.WorkDone) {
 		if s := task.GetState(); s.GetNode() == "" || d.GetAttempt() != s.GetAttempt() || r.Method != command {
 			l.World.Violate("a task ends with the outcome of its last attempt", "%s takes {%v}; the task is at {%v}", r.Place(), d, s)
 		}
-		if r.payload, r.known = l.resultOf(r, record.results[d.GetAttempt()]); !r.known && d.GetError() == nil {
-			l.World.Violate("a task ends with the outcome of its last attempt", "%s takes a result that attempt %d did not return", r.Place(), d.GetAttempt())
+		r.payload, r.known = l.resultOf(r, record.results[d.GetAttempt()])
+		if !r.known && d.GetError() == nil {
+			l.World.Violate("a task ends with the outcome of its last attempt",
+				"%s takes a result that attempt %d did not return", r.Place(), d.GetAttempt())
 		}
 	}
 	if f := record.task.GetIfFailed(); d.GetError() != nil || f != nil && r.Method == f.GetMethod() && r.Method != record.task.GetDone() {
@@ -217,7 +223,8 @@ func (l *Log) openTasks() string {
 		return ""
 	}
 	id := slices.MinFunc(ids, func(a, b taskID) int { return cmp.Or(cmp.Compare(a.partition, b.partition), cmp.Compare(a.id, b.id)) })
-	return fmt.Sprintf("task %d of partition %d, %s for %s, did not end", id.id, id.partition, l.tasks[id].task.GetName(), l.tasks[id].by.Actor)
+	return fmt.Sprintf("task %d of partition %d, %s for %s, did not end",
+		id.id, id.partition, l.tasks[id].task.GetName(), l.tasks[id].by.Actor)
 }
 
 // emitted records an event. Its position is the index of its entry and its number among the

@@ -44,7 +44,8 @@ func texts[T string | []byte](c *codec, fields ...*T) {
 			continue
 		}
 		v, n := protowire.ConsumeBytes(c.data)
-		if c.consumed(n); len(v) > 0 {
+		c.consumed(n)
+		if len(v) > 0 {
 			*f = T(append([]byte(nil), v...)) // a copy, so that a small field does not keep a large event
 		}
 	}
@@ -52,7 +53,8 @@ func texts[T string | []byte](c *codec, fields ...*T) {
 
 func (c *codec) flag(f *bool) {
 	n := protowire.EncodeBool(*f)
-	if numbers(c, &n); c.decoding {
+	numbers(c, &n)
+	if c.decoding {
 		*f = n != 0
 	}
 }
@@ -60,7 +62,8 @@ func (c *codec) flag(f *bool) {
 // optional reports whether a pointer is set. When decoding, it allocates the value.
 func optional[T any](c *codec, f **T) bool {
 	set := *f != nil
-	if c.flag(&set); set && c.decoding {
+	c.flag(&set)
+	if set && c.decoding {
 		*f = new(T)
 	}
 	return set

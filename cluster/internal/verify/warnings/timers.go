@@ -80,7 +80,8 @@ func (l *life) take(number int, t *committed.Turn) {
 			l.set[c.GetName()] = number
 		}
 	}
-	switch l.stored.Apply(m); {
+	l.stored.Apply(m)
+	switch {
 	case m.GetState().GetDeleted():
 		clear(l.stages)
 	case m.GetState() != nil || len(m.GetBuckets()) > 0:
@@ -96,7 +97,8 @@ func (l *life) changed(by stage) {
 	if state := l.behaviors[l.id.Kind].State().New(); proto.Unmarshal(l.stored.State, state.Interface()) == nil {
 		addStages(now, "", state, by)
 	}
-	if by.name = "after " + by.handler; by.handler != "" {
+	by.name = "after " + by.handler
+	if by.handler != "" {
 		now[""] = by
 	}
 	for field, old := range l.stages {
@@ -119,7 +121,8 @@ func addStages(stages map[string]stage, prefix string, m protoreflect.Message, b
 	const valueMax = 40
 	for f, v := range m.Range {
 		path, value := prefix+string(f.Name()), ""
-		switch by.status = f.Kind() != protoreflect.BoolKind; {
+		by.status = f.Kind() != protoreflect.BoolKind
+		switch {
 		case f.IsList() || f.IsMap():
 		case f.Message() != nil:
 			addStages(stages, path+".", v.Message(), by)
@@ -148,8 +151,9 @@ func (l *life) fired(timer *messages.TimerChange, t *messages.Turn) {
 		} else if s.handler != "" && s.turn > l.set[timer.GetName()] {
 			l.suspect(l.id, coverage.Warning{
 				Code: codeStaleTimer, Handler: s.handler, Detail: s.name,
-				Text: fmt.Sprintf("%s.%s leaves the timer for %s set, which then fires in a final state and does nothing", l.id.Kind, s.handler, method),
-				Fix:  fmt.Sprintf("Name the timer with actors.Named, and call tx.Cancel in %s.", s.handler),
+				Text: fmt.Sprintf("%s.%s leaves the timer for %s set, which then fires in a final state and does nothing",
+					l.id.Kind, s.handler, method),
+				Fix: fmt.Sprintf("Name the timer with actors.Named, and call tx.Cancel in %s.", s.handler),
 			}, casesMin, l.left(s), useful)
 		}
 	}
@@ -170,7 +174,9 @@ func (l *life) predict(timer *messages.TimerChange) {
 		return
 	}
 	t := timer.GetTimer()
-	in := actors.Input{Payload: t.GetPayload(), Now: time.Unix(0, t.GetDue()), Fired: &messages.Fired{Name: timer.GetName(), Due: t.GetDue()}}
+	in := actors.Input{
+		Payload: t.GetPayload(), Now: time.Unix(0, t.GetDue()), Fired: &messages.Fired{Name: timer.GetName(), Due: t.GetDue()},
+	}
 	if turn := l.copyOf(l.id, &l.stored).run(t.GetMethod(), in); turn != nil {
 		l.fired(timer, turn)
 	}

@@ -187,7 +187,8 @@ func (r *run) advance(t *committed.Turn) *change {
 	c := &change{Turn: t, before: r.state, steps: r.steps, previous: r.steps, answer: answerOf(t)}
 	c.accepted = t.Method != "" && t.Message.GetRejection() == nil
 	r.state, r.steps = State(&r.stored), slices.Clone(r.steps)
-	if c.continued = r.state.GetInfo().GetRound() > max(1, c.before.GetInfo().GetRound()); c.continued {
+	c.continued = r.state.GetInfo().GetRound() > max(1, c.before.GetInfo().GetRound())
+	if c.continued {
 		c.steps, r.steps = nil, Journal(&r.stored)
 		return c
 	}
@@ -242,7 +243,8 @@ func (r *run) checkParked(c *change) *violation {
 	case p == nil:
 		return nil
 	case len(r.steps) > len(c.steps) || c.continued:
-		return violated(guaranteeParkedIdle, "is parked (%s), and its journal goes from %d to %d steps", p.GetCode(), len(c.previous), len(r.steps))
+		return violated(guaranteeParkedIdle, "is parked (%s), and its journal goes from %d to %d steps",
+			p.GetCode(), len(c.previous), len(r.steps))
 	case r.parks, len(r.releases) > 1: // the checks of the deploy know which release is to blame
 		return nil
 	case c.before.GetInfo().GetParked() != nil: // it is from a backup, and gets a warning
@@ -274,7 +276,8 @@ func (r *run) checkWatchers(c *change) *violation {
 	}
 	for _, s := range c.Message.GetSends() {
 		i := slices.IndexFunc(r.watchers, func(w *runpb.Watcher) bool {
-			return w.GetKind() == s.GetKind() && w.GetKey() == s.GetKey() && w.GetMethod() == s.GetMethod() && w.GetStepId() == s.GetCorrelationId()
+			return w.GetKind() == s.GetKind() && w.GetKey() == s.GetKey() &&
+				w.GetMethod() == s.GetMethod() && w.GetStepId() == s.GetCorrelationId()
 		})
 		if i < 0 && s.GetMethod() == ChildEnded && c.Method != cancelChild { // a late cancellation gets an answer too
 			return violated(guaranteeChild, "reports its end to %s/%s, which does not wait for it", s.GetKind(), s.GetKey())
@@ -288,7 +291,8 @@ func (r *run) checkWatchers(c *change) *violation {
 		}
 	}
 	if info.GetEnded() && len(r.watchers) > 0 && !r.wakesAtOnce(c) {
-		return violated(guaranteeChild, "has ended as %s, and does not report that to %s/%s", info.GetStatus(), r.watchers[0].GetKind(), r.watchers[0].GetKey())
+		return violated(guaranteeChild, "has ended as %s, and does not report that to %s/%s",
+			info.GetStatus(), r.watchers[0].GetKind(), r.watchers[0].GetKey())
 	}
 	return nil
 }

@@ -70,7 +70,8 @@ func (r *run) count(c *change) {
 	}
 	if c.continued && c.Method == Wake { // the step that ended is gone with its round
 		for _, s := range c.previous {
-			if name := timeEffect(kind, s); name != "" && s.GetStatus() == open && s.GetDueTime().AsTime().UnixNano() == c.Message.GetCause().GetFired().GetDue() {
+			if name := timeEffect(kind, s); name != "" && s.GetStatus() == open &&
+				s.GetDueTime().AsTime().UnixNano() == c.Message.GetCause().GetFired().GetDue() {
 				report.Effects[name]++
 			}
 		}
@@ -112,7 +113,8 @@ func cover(log *committed.Log) {
 			}
 		}
 		internal := func(name string, _ int) bool {
-			return strings.HasPrefix(name, "send "+kind+".") || strings.HasSuffix(name, " -> "+kind+"."+StepEnded) || name == coverage.Timer(kind, Wake)
+			return strings.HasPrefix(name, "send "+kind+".") ||
+				strings.HasSuffix(name, " -> "+kind+"."+StepEnded) || name == coverage.Timer(kind, Wake)
 		}
 		maps.DeleteFunc(report.Effects, internal)
 	}

@@ -60,7 +60,8 @@ func (r *run) checkEffects(c *change) *violation {
 	if canceled := c.Message.GetCanceledTasks(); len(canceled) > 0 {
 		for _, e := range r.effects {
 			// The number of a restored task is unknown.
-			if e.step.GetType() == Task && (slices.Contains(canceled, e.task) || e.task == 0 && (c.Method == Retry || r.step(e.step.GetId()).GetStatus() != open)) {
+			if e.step.GetType() == Task &&
+				(slices.Contains(canceled, e.task) || e.task == 0 && (c.Method == Retry || r.step(e.step.GetId()).GetStatus() != open)) {
 				e.running = false
 			}
 		}
@@ -171,11 +172,13 @@ func (r *run) checkExternal(c *change, s *runpb.Step) *violation {
 		return violated(guaranteeStep, "waits for step %q, whose %s is not under way", s.GetName(), s.GetType())
 	case status == done && (!answered || a.failed || s.GetFailure() == nil && !bytes.Equal(a.result, s.GetResult().GetValue())),
 		status == failed && (!answered || !a.failed):
-		return violated(guaranteeStep, "ends step %q as %s%s in %s, which brings no such answer", s.GetName(), s.GetStatus(), outcome(s.GetResult(), s.GetFailure()), c.Method)
+		return violated(guaranteeStep, "ends step %q as %s%s in %s, which brings no such answer",
+			s.GetName(), s.GetStatus(), outcome(s.GetResult(), s.GetFailure()), c.Method)
 	case status == done, status == failed:
 	case status == skipped && c.Method != Retry, status != skipped && answered && !a.failed,
 		running && status != skipped && (s.GetType() != Child || !r.state.GetForced()):
-		return violated(guaranteeStep, "gives up step %q as %s in %s, although its %s has an effect", s.GetName(), status, c.Method, s.GetType())
+		return violated(guaranteeStep, "gives up step %q as %s in %s, although its %s has an effect",
+			s.GetName(), status, c.Method, s.GetType())
 	}
 	return nil
 }
