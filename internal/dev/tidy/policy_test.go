@@ -130,6 +130,8 @@ var (
 const (
 	fileLinesMax     = 600
 	functionLinesMax = 100
+	lineColumnsMax   = 140
+	tabColumns       = 4
 )
 
 // Words that no file may contain, with their replacements. Whole words, in any letter

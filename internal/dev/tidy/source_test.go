@@ -91,6 +91,21 @@ var checks = []check{
 		snippet{path: "x.md", text: strings.Repeat("\n", fileLinesMax*2)},
 	},
 	{
+		"long line", lineProblems,
+		snippet{path: "x.go", text: "package x\n\t// " + strings.Repeat("x", lineColumnsMax-tabColumns-2)},
+		snippet{path: "x.go", text: "package x\n\t// " + strings.Repeat("é", lineColumnsMax-tabColumns-3)},
+	},
+	{
+		"header", headerProblems,
+		snippet{path: "x.go", text: "package x\nfunc f(n int) { if n = 1; n > 0 {} }"},
+		snippet{path: "x.go", text: "package x\nfunc f() { if n := 1; n > 0 {} }"},
+	},
+	{
+		"header", headerProblems,
+		snippet{path: "x.go", text: "package x\nfunc f(n int) { switch n++; n {} }"},
+		snippet{path: "x.go", text: "package x\nfunc f(n int) { switch n {} }"},
+	},
+	{
 		"format", formatProblems,
 		snippet{path: "x.go", text: "package x\n\nvar x  = 1\n"},
 		snippet{path: "x.go", text: "package x\n\nvar x = 1\n"},
