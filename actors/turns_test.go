@@ -346,118 +346,125 @@ func (c *crate) compare(t *rapid.T, want crateModel, now time.Time) {
 	}
 }
 
+type invalidEffect struct {
+	name string
+	do   func(tx crateTx)
+	want string
+}
+
+var (
+	missingCommand = actors.NewCommand[*wrapperspb.StringValue, *wrapperspb.Int64Value]("crate", "Missing")
+	lookQuery      = actors.NewQuery[*wrapperspb.StringValue, *wrapperspb.Int64Value]("crate", "Look")
+	countedCommand = actors.NewCommand[*wrapperspb.Int64Value, *wrapperspb.Int64Value]("crate", "Counted")
+)
+
+var invalidEffects = []invalidEffect{
+	{"an empty key", func(tx crateTx) { other.Send(tx, "", nil) }, "the key is empty"},
+	{
+		"a timer of another actor", func(tx crateTx) { other.Send(tx, "x", nil, actors.In(time.Second)) },
+		"a timer belongs to the actor that sets it",
+	},
+	{"a name without a time", func(tx crateTx) { other.Send(tx, "x", nil, actors.Named("n")) }, "Named is for timers; add actors.In"},
+	{"a period of nothing", func(tx crateTx) { doIt.Send(tx, "box", nil, actors.Every(0)) }, "a period is at least"},
+	{
+		"a name of the engine's", func(tx crateTx) {
+			doIt.Send(tx, "box", nil, actors.In(0), actors.Named("~1"))
+		}, "does not start with ~",
+	},
+	{
+		"a foreign compensation", func(tx crateTx) { doIt.Send(tx, "x", nil, actors.IfRejected(other, nil)) },
+		"names a command of kind shed",
+	},
+	{"an entry without a key", func(tx crateTx) { shelf.Put(tx, "", nil) }, "a key has 1 to 512 bytes"},
+	{"too many sends", func(tx crateTx) {
+		for range actors.SendsMax + 1 {
+			other.Send(tx, "x", nil)
+		}
+	}, "the limit is 1000"},
+	{"too many bytes", func(tx crateTx) {
+		for _, k := range []string{"k", "l"} {
+			shelf.Put(tx, k, &wrapperspb.StringValue{Value: strings.Repeat("x", actors.EffectsBytesMax/2)})
+		}
+	}, "actors.MaxEffects"},
+	{"a large value", func(tx crateTx) {
+		shelf.Put(tx, "k", &wrapperspb.StringValue{Value: strings.Repeat("x", actors.ValueBytesMax)})
+	}, "actors.MaxValue"},
+	{"an entry with a long key", func(tx crateTx) { shelf.Delete(tx, strings.Repeat("k", 513)) }, "and this one 513"},
+	{
+		"a period without In", func(tx crateTx) { other.Send(tx, "x", nil, actors.Every(time.Hour)) },
+		"a timer belongs to the actor that sets it",
+	},
+	{
+		"a policy without a time", func(tx crateTx) { doIt.Send(tx, "box", nil, actors.OnDowntime(actors.Skip)) },
+		"OnDowntime is for timers",
+	},
+	{"a name that is no text", func(tx crateTx) { doIt.Send(tx, "box", nil, actors.In(0), actors.Named("\xff")) }, "of UTF-8"},
+	{
+		"a long name", func(tx crateTx) {
+			doIt.Send(tx, "box", nil, actors.In(0), actors.Named(strings.Repeat("n", 129)))
+		}, "1 to 128 bytes",
+	},
+	{"a timer with IfRejected", func(tx crateTx) {
+		doIt.Send(tx, "box", nil, actors.In(0), actors.IfRejected(doIt, nil))
+	}, "a timer has no IfRejected"},
+	{"a timer with ReplyTo", func(tx crateTx) {
+		doIt.Send(tx, "box", nil, actors.In(0), actors.ReplyTo(countedCommand))
+	}, "a timer has no ReplyTo"},
+	{"a timer without a time", func(tx crateTx) { doIt.Schedule(tx, nil, actors.Named("n")) }, "it has no time; add actors.In"},
+	{
+		"a timer of another kind", func(tx crateTx) { other.Schedule(tx, nil, actors.In(0)) },
+		"a timer belongs to the actor that sets it",
+	},
+	{"a reply to another kind", func(tx crateTx) { other.Send(tx, "x", nil, actors.ReplyTo(other)) }, "names a command of kind shed"},
+	{
+		"a reply of another type", func(tx crateTx) { other.Send(tx, "x", nil, actors.ReplyTo(doIt)) },
+		"the reply is a google.protobuf.Int64Value, and ReplyTo names crate.Do, which takes a google.protobuf.StringValue",
+	},
+	{
+		"a reply to a missing command", func(tx crateTx) { other.Send(tx, "x", nil, actors.ReplyTo(countedCommand)) },
+		"no handler for crate.Counted",
+	},
+	{"a query without ReplyTo", func(tx crateTx) { lookQuery.Send(tx, "x", nil) }, "name the command that takes it with actors.ReplyTo"},
+	{"an empty correlation ID", func(tx crateTx) { other.Send(tx, "x", nil, actors.CorrelationID("")) }, "1 to 128 bytes of UTF-8"},
+	{"a command of its own that is not there", func(tx crateTx) { missingCommand.Send(tx, "x", nil) }, "no handler for crate.Missing"},
+	{"a timer of one", func(tx crateTx) { missingCommand.Send(tx, "box", nil, actors.In(0)) }, "no handler for crate.Missing"},
+	{
+		"a compensation by one", func(tx crateTx) { other.Send(tx, "x", nil, actors.IfRejected(missingCommand, nil)) },
+		"no handler for crate.Missing",
+	},
+	{"a query as a command", func(tx crateTx) {
+		actors.NewCommand[*wrapperspb.StringValue, *wrapperspb.Int64Value]("crate", "Look").Send(tx, "x", nil)
+	}, "crate.Look is a query"},
+	{"a kind that is none", func(tx crateTx) {
+		actors.NewCommand[*wrapperspb.StringValue, *wrapperspb.Int64Value]("Shed", "Do").Send(tx, "x", nil)
+	}, `the kind "Shed" is not a name`},
+	{"the ring", func(tx crateTx) {
+		actors.NewCommand[*wrapperspb.StringValue, *wrapperspb.Int64Value]("ring", "Assign").Send(tx, "table", nil)
+	}, "reserved for the cluster"},
+	{"a message that is no text", func(tx crateTx) { other.Send(tx, "x", &wrapperspb.StringValue{Value: "\xff"}) }, "does not encode"},
+	{"a value that is no text", func(tx crateTx) { shelf.Put(tx, "x", &wrapperspb.StringValue{Value: "\xff"}) }, "does not encode"},
+	{"an event that is no text", func(tx crateTx) { tx.Emit(&wrapperspb.StringValue{Value: "\xff"}) }, "does not encode"},
+	{"a compensation that is no text", func(tx crateTx) {
+		other.Send(tx, "x", nil, actors.IfRejected(doIt, &wrapperspb.StringValue{Value: "\xff"}))
+	}, "does not encode"},
+	{"too many timers", func(tx crateTx) {
+		for range 4 {
+			doIt.Send(tx, "box", nil, actors.In(time.Hour))
+		}
+	}, "actors.MaxTimers"},
+	{"a task that is not defined", func(tx crateTx) {
+		actors.NewTask[*wrapperspb.StringValue, *wrapperspb.StringValue]("crate", "W").Go(tx, nil, doIt)
+	}, "add actors.Do"},
+	{"a nil event", func(tx crateTx) { tx.Emit(nil) }, "Emit of a nil message"},
+}
+
 // An invalid effect fails the turn with a helpful error and changes nothing.
 func TestInvalidEffects(t *testing.T) {
-	missing := actors.NewCommand[*wrapperspb.StringValue, *wrapperspb.Int64Value]("crate", "Missing")
-	look := actors.NewQuery[*wrapperspb.StringValue, *wrapperspb.Int64Value]("crate", "Look")
-	counted := actors.NewCommand[*wrapperspb.Int64Value, *wrapperspb.Int64Value]("crate", "Counted")
 	nothing := func(actors.View[*wrapperspb.Int64Value], *wrapperspb.StringValue) (*wrapperspb.Int64Value, error) {
 		return nil, nil
 	}
-	for _, test := range []struct {
-		name string
-		do   func(tx crateTx)
-		want string
-	}{
-		{"an empty key", func(tx crateTx) { other.Send(tx, "", nil) }, "the key is empty"},
-		{
-			"a timer of another actor", func(tx crateTx) { other.Send(tx, "x", nil, actors.In(time.Second)) },
-			"a timer belongs to the actor that sets it",
-		},
-		{"a name without a time", func(tx crateTx) { other.Send(tx, "x", nil, actors.Named("n")) }, "Named is for timers; add actors.In"},
-		{"a period of nothing", func(tx crateTx) { doIt.Send(tx, "box", nil, actors.Every(0)) }, "a period is at least"},
-		{
-			"a name of the engine's", func(tx crateTx) {
-				doIt.Send(tx, "box", nil, actors.In(0), actors.Named("~1"))
-			}, "does not start with ~",
-		},
-		{
-			"a foreign compensation", func(tx crateTx) { doIt.Send(tx, "x", nil, actors.IfRejected(other, nil)) },
-			"names a command of kind shed",
-		},
-		{"an entry without a key", func(tx crateTx) { shelf.Put(tx, "", nil) }, "a key has 1 to 512 bytes"},
-		{"too many sends", func(tx crateTx) {
-			for range actors.SendsMax + 1 {
-				other.Send(tx, "x", nil)
-			}
-		}, "the limit is 1000"},
-		{"too many bytes", func(tx crateTx) {
-			for _, k := range []string{"k", "l"} {
-				shelf.Put(tx, k, &wrapperspb.StringValue{Value: strings.Repeat("x", actors.EffectsBytesMax/2)})
-			}
-		}, "actors.MaxEffects"},
-		{"a large value", func(tx crateTx) {
-			shelf.Put(tx, "k", &wrapperspb.StringValue{Value: strings.Repeat("x", actors.ValueBytesMax)})
-		}, "actors.MaxValue"},
-		{"an entry with a long key", func(tx crateTx) { shelf.Delete(tx, strings.Repeat("k", 513)) }, "and this one 513"},
-		{
-			"a period without In", func(tx crateTx) { other.Send(tx, "x", nil, actors.Every(time.Hour)) },
-			"a timer belongs to the actor that sets it",
-		},
-		{
-			"a policy without a time", func(tx crateTx) { doIt.Send(tx, "box", nil, actors.OnDowntime(actors.Skip)) },
-			"OnDowntime is for timers",
-		},
-		{"a name that is no text", func(tx crateTx) { doIt.Send(tx, "box", nil, actors.In(0), actors.Named("\xff")) }, "of UTF-8"},
-		{
-			"a long name", func(tx crateTx) {
-				doIt.Send(tx, "box", nil, actors.In(0), actors.Named(strings.Repeat("n", 129)))
-			}, "1 to 128 bytes",
-		},
-		{"a timer with IfRejected", func(tx crateTx) {
-			doIt.Send(tx, "box", nil, actors.In(0), actors.IfRejected(doIt, nil))
-		}, "a timer has no IfRejected"},
-		{"a timer with ReplyTo", func(tx crateTx) {
-			doIt.Send(tx, "box", nil, actors.In(0), actors.ReplyTo(counted))
-		}, "a timer has no ReplyTo"},
-		{"a timer without a time", func(tx crateTx) { doIt.Schedule(tx, nil, actors.Named("n")) }, "it has no time; add actors.In"},
-		{
-			"a timer of another kind", func(tx crateTx) { other.Schedule(tx, nil, actors.In(0)) },
-			"a timer belongs to the actor that sets it",
-		},
-		{"a reply to another kind", func(tx crateTx) { other.Send(tx, "x", nil, actors.ReplyTo(other)) }, "names a command of kind shed"},
-		{
-			"a reply of another type", func(tx crateTx) { other.Send(tx, "x", nil, actors.ReplyTo(doIt)) },
-			"the reply is a google.protobuf.Int64Value, and ReplyTo names crate.Do, which takes a google.protobuf.StringValue",
-		},
-		{
-			"a reply to a missing command", func(tx crateTx) { other.Send(tx, "x", nil, actors.ReplyTo(counted)) },
-			"no handler for crate.Counted",
-		},
-		{"a query without ReplyTo", func(tx crateTx) { look.Send(tx, "x", nil) }, "name the command that takes it with actors.ReplyTo"},
-		{"an empty correlation ID", func(tx crateTx) { other.Send(tx, "x", nil, actors.CorrelationID("")) }, "1 to 128 bytes of UTF-8"},
-		{"a command of its own that is not there", func(tx crateTx) { missing.Send(tx, "x", nil) }, "no handler for crate.Missing"},
-		{"a timer of one", func(tx crateTx) { missing.Send(tx, "box", nil, actors.In(0)) }, "no handler for crate.Missing"},
-		{
-			"a compensation by one", func(tx crateTx) { other.Send(tx, "x", nil, actors.IfRejected(missing, nil)) },
-			"no handler for crate.Missing",
-		},
-		{"a query as a command", func(tx crateTx) {
-			actors.NewCommand[*wrapperspb.StringValue, *wrapperspb.Int64Value]("crate", "Look").Send(tx, "x", nil)
-		}, "crate.Look is a query"},
-		{"a kind that is none", func(tx crateTx) {
-			actors.NewCommand[*wrapperspb.StringValue, *wrapperspb.Int64Value]("Shed", "Do").Send(tx, "x", nil)
-		}, `the kind "Shed" is not a name`},
-		{"the ring", func(tx crateTx) {
-			actors.NewCommand[*wrapperspb.StringValue, *wrapperspb.Int64Value]("ring", "Assign").Send(tx, "table", nil)
-		}, "reserved for the cluster"},
-		{"a message that is no text", func(tx crateTx) { other.Send(tx, "x", &wrapperspb.StringValue{Value: "\xff"}) }, "does not encode"},
-		{"a value that is no text", func(tx crateTx) { shelf.Put(tx, "x", &wrapperspb.StringValue{Value: "\xff"}) }, "does not encode"},
-		{"an event that is no text", func(tx crateTx) { tx.Emit(&wrapperspb.StringValue{Value: "\xff"}) }, "does not encode"},
-		{"a compensation that is no text", func(tx crateTx) {
-			other.Send(tx, "x", nil, actors.IfRejected(doIt, &wrapperspb.StringValue{Value: "\xff"}))
-		}, "does not encode"},
-		{"too many timers", func(tx crateTx) {
-			for range 4 {
-				doIt.Send(tx, "box", nil, actors.In(time.Hour))
-			}
-		}, "actors.MaxTimers"},
-		{"a task that is not defined", func(tx crateTx) {
-			actors.NewTask[*wrapperspb.StringValue, *wrapperspb.StringValue]("crate", "W").Go(tx, nil, doIt)
-		}, "add actors.Do"},
-		{"a nil event", func(tx crateTx) { tx.Emit(nil) }, "Emit of a nil message"},
-	} {
-		c := newCrate(t, actors.MaxTimers(3), actors.Read(look, nothing))
+	for _, test := range invalidEffects {
+		c := newCrate(t, actors.MaxTimers(3), actors.Read(lookQuery, nothing))
 		e, panicked, err := c.run(actors.Input{Now: time.Unix(1, 0)}, func(tx crateTx) error {
 			tx.State.Value = 7
 			test.do(tx)

@@ -242,17 +242,7 @@ func TestErasureLeavesNoTrace(t *testing.T) {
 	if got := e.inBackup(); got != "bdekmsux" {
 		t.Fatalf("before the erasure, a backup has the marker in the row types %q", got)
 	}
-	// A restart turns the log of n3 into tables.
-	e.must(e.Stop(ctx, "n3"))
-	e.must(e.Restart(ctx, "n3"))
-	ready(t, e.Local)
-	e.must(e.Kill("n3"))
-	for _, node := range e.Names() {
-		found := strings.Join(e.found(node), " ")
-		if !strings.Contains(found, ".val") || !strings.Contains(found, map[bool]string{true: ".sst", false: ".log"}[node == "n3"]) {
-			t.Fatalf("before the erasure, the marker is in %q", found)
-		}
-	}
+	e.restartAndKillN3()
 
 	if !e.erase(large).Existed || e.erase(deleted).Existed {
 		t.Error("the receipts are wrong about which actor existed")
@@ -310,6 +300,22 @@ func TestErasureLeavesNoTrace(t *testing.T) {
 		t.Errorf("bob has the name %q: %v", state.GetName(), err)
 	}
 	e.checkFiles()
+}
+
+// restartAndKillN3 turns the log of n3 into tables and leaves n3 down. It checks that all kinds of files have the marker.
+func (e *eraser) restartAndKillN3() {
+	t, ctx := e.t, e.t.Context()
+	t.Helper()
+	e.must(e.Stop(ctx, "n3"))
+	e.must(e.Restart(ctx, "n3"))
+	ready(t, e.Local)
+	e.must(e.Kill("n3"))
+	for _, node := range e.Names() {
+		found := strings.Join(e.found(node), " ")
+		if !strings.Contains(found, ".val") || !strings.Contains(found, map[bool]string{true: ".sst", false: ".log"}[node == "n3"]) {
+			t.Fatalf("before the erasure, the marker is in %q", found)
+		}
+	}
 }
 
 // checkFiles kills the nodes, and then searches and audits their files.

@@ -67,6 +67,19 @@ func awaitBalance(t *testing.T, n *Node, key string, want int64) {
 	})
 }
 
+// checkPartialList checks that a node lists the account kept only if the client accepts a partial list.
+func checkPartialList(t *testing.T, n *Node, kept string, lost []uint64) {
+	t.Helper()
+	if got := httpText(t, http.MethodGet, n, "/v1/actors/account"); !strings.HasPrefix(got, "503") ||
+		!strings.Contains(got, "--partial") {
+		t.Errorf("a list of all accounts: %s", got)
+	}
+	if got := httpText(t, http.MethodGet, n, "/v1/actors/account?partial=true"); !strings.Contains(got, `"`+kept+`"`) ||
+		!strings.Contains(got, ring.Ranges(lost)) {
+		t.Errorf("a partial list: %s", got)
+	}
+}
+
 // TestLostGroup loses the only replica of a group whose account has exchanged sends with another.
 // The rest is listed and backed up as partial. After a reset, and after a restore, sends flow in
 // both directions.
@@ -135,14 +148,7 @@ func TestLostGroup(t *testing.T) {
 		t.Fatal(err)
 	}
 	waitFor(t, "the alert", func() bool { return reportsAlert(t, left, "partitions_lost") })
-	if got := httpText(t, http.MethodGet, left, "/v1/actors/account"); !strings.HasPrefix(got, "503") ||
-		!strings.Contains(got, "--partial") {
-		t.Errorf("a list of all accounts: %s", got)
-	}
-	if got := httpText(t, http.MethodGet, left, "/v1/actors/account?partial=true"); !strings.Contains(got, `"`+kept+`"`) ||
-		!strings.Contains(got, ring.Ranges(lost)) {
-		t.Errorf("a partial list: %s", got)
-	}
+	checkPartialList(t, left, kept, lost)
 	partial := filepath.Join(t.TempDir(), "partial")
 	if m, err := o.Backup(t.Context(), BackupConfig{Path: partial}); err != nil || !slices.Equal(m.GetLost(), lost) {
 		t.Fatalf("the backup lacks %v, want %v; error: %v", m.GetLost(), lost, err)

@@ -100,8 +100,9 @@ func TestChildWithATakenIDLeavesThatRunAlone(t *testing.T) {
 
 func TestTwoStepsCannotShareAChild(t *testing.T) {
 	f := started(t, family(func(r *workflow.Run, in Text) (Text, error) {
-		first, second, self := workflow.Child(r, "first", flow, "child", in), workflow.Child(r,
-			"second", flow, "child", in), workflow.Child(r, "self", flow, r.ID(), in)
+		first := workflow.Child(r, "first", flow, "child", in)
+		second := workflow.Child(r, "second", flow, "child", in)
+		self := workflow.Child(r, "self", flow, r.ID(), in)
 		second.Cancel()
 		return say(outcome(first.Get()) + ", " + outcome(second.Get()) + ", " + outcome(self.Get())), nil
 	}, tasks("a")))

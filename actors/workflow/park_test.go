@@ -3,6 +3,7 @@ package workflow_test
 import (
 	"context"
 	"errors"
+	"maps"
 	"strings"
 	"testing"
 	"time"
@@ -39,28 +40,16 @@ var original = family(func(r *workflow.Run, in Text) (Text, error) {
 	return say(text), nil
 }, tasks("part"))
 
-func TestParkedRunStartsNothingAndLosesNoInput(t *testing.T) {
+// A parkCase is a new function for a run of original, and the reason for which it parks the run.
+type parkCase struct {
+	run                function
+	code, step, reason string
+}
+
+// mismatches are functions whose steps differ from the journal.
+func mismatches() map[string]parkCase {
 	const advice = "Restore the code that started the run, and make the change in a new workflow.Version"
-	// same takes the steps of original.
-	same := func(r *workflow.Run) []workflow.Pending {
-		task(r, "charge").Get()
-		return []workflow.Pending{
-			call(r, "call"), task(r, "task"), workflow.Child(r, "child", flow, "child", nil), ping.Next(r, "signal"), r.Timer("nap", 0),
-		}
-	}
-	then := func(mistake func(r *workflow.Run)) function {
-		return steps(func(r *workflow.Run) {
-			same(r)
-			task(r, "must not start")
-			call(r, "must not be sent")
-			mistake(r)
-		})
-	}
-	foreign := actors.NewTask[Text, Text]("ledger", "Work")
-	for name, c := range map[string]struct {
-		run                function
-		code, step, reason string
-	}{
+	return map[string]parkCase{
 		"renamed": {
 			tasks("pay"), "mismatch", "charge",
 			`step 1 of the journal is "charge" (task Work), but the function has "pay" (task Work) there. ` + advice,
@@ -86,6 +75,28 @@ func TestParkedRunStartsNothingAndLosesNoInput(t *testing.T) {
 				workflow.Task(r, "charge", actors.NewTask[Text, *runpb.Run]("flow", "Work"), nil).Get()
 			}), "mismatch", "charge", "the stored google.protobuf.StringValue does not decode as ringmaster.workflow.Run",
 		},
+	}
+}
+
+// mistakes are functions that fit the journal, and then fail.
+func mistakes() map[string]parkCase {
+	// same takes the steps of original.
+	same := func(r *workflow.Run) []workflow.Pending {
+		task(r, "charge").Get()
+		return []workflow.Pending{
+			call(r, "call"), task(r, "task"), workflow.Child(r, "child", flow, "child", nil), ping.Next(r, "signal"), r.Timer("nap", 0),
+		}
+	}
+	then := func(mistake func(r *workflow.Run)) function {
+		return steps(func(r *workflow.Run) {
+			same(r)
+			task(r, "must not start")
+			call(r, "must not be sent")
+			mistake(r)
+		})
+	}
+	foreign := actors.NewTask[Text, Text]("ledger", "Work")
+	return map[string]parkCase{
 		"panic": {then(func(*workflow.Run) { panic("a bug") }), "panic", "must not be sent", "the function panicked: a bug"},
 		"nil error": {
 			func(r *workflow.Run, _ Text) (Text, error) { same(r); return nil, (*workflow.Error)(nil) }, "panic", "nap", "nil pointer",
@@ -143,7 +154,13 @@ func TestParkedRunStartsNothingAndLosesNoInput(t *testing.T) {
 		"large result": {
 			func(r *workflow.Run, _ Text) (Text, error) { same(r); return say(large), nil }, "too_large", "nap", "the run's result has",
 		},
-	} {
+	}
+}
+
+func TestParkedRunStartsNothingAndLosesNoInput(t *testing.T) {
+	cases := mismatches()
+	maps.Copy(cases, mistakes())
+	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
 			f := started(t, original)
 			f.run("charge")

@@ -67,8 +67,8 @@ func (a *Attempts) Stats() []apitypes.CallStats {
 		}
 		c.Seconds.Count, c.Seconds.Sum = times.GetHistogram().GetSampleCount(), times.GetHistogram().GetSampleSum()
 		for _, b := range times.GetHistogram().GetBucket() {
-			c.Seconds.Bounds, c.Seconds.Counts = append(c.Seconds.Bounds,
-				b.GetUpperBound()), append(c.Seconds.Counts, b.GetCumulativeCount())
+			c.Seconds.Bounds = append(c.Seconds.Bounds, b.GetUpperBound())
+			c.Seconds.Counts = append(c.Seconds.Counts, b.GetCumulativeCount())
 		}
 		for _, outcome := range outcomes {
 			var read dto.Metric

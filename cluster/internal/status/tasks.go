@@ -33,8 +33,8 @@ func tasksView(tasks *node.Tasks, name string) *apitypes.TasksView {
 	view := &apitypes.TasksView{Tasks: []apitypes.TaskView{}, Counts: []apitypes.TaskCount{}}
 	for _, c := range tasks.Counts {
 		states := statesOf(c)
-		view.Counts, view.Total = append(view.Counts,
-			apitypes.TaskCount{Kind: c.Kind, Name: c.Name, TaskStates: states}), view.Total+states.Total()
+		view.Counts = append(view.Counts, apitypes.TaskCount{Kind: c.Kind, Name: c.Name, TaskStates: states})
+		view.Total = view.Total + states.Total()
 	}
 	for i := range tasks.List {
 		t := &tasks.List[i]

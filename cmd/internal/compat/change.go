@@ -78,8 +78,8 @@ func fieldChange(c schema.FieldChange, old, now protoreflect.MessageDescriptor) 
 		out.class, out.text = renamed, fmt.Sprintf("%s is now called %s, and keeps its values.", name, f.Name())
 		out.advice = "JSON clients and imported files must use the new name. If it is a different field, give it a new number."
 	case schema.ReservedReused:
-		out.text, out.advice = fmt.Sprintf("%s takes the reserved number %d, and with it the values of an earlier field.",
-			name, f.Number()), newNumber
+		out.text = fmt.Sprintf("%s takes the reserved number %d, and with it the values of an earlier field.", name, f.Number())
+		out.advice = newNumber
 	case schema.MadeRequired:
 		out.text, out.advice = name+" becomes required, so messages without it are invalid.", "Keep it optional."
 	case schema.DefaultChanged:

@@ -89,17 +89,19 @@ func withStep(name string) func(*workflow.Run, *pb.Trip) {
 	return func(r *workflow.Run, _ *pb.Trip) { r.Sleep(name, time.Minute) }
 }
 
-func testWorkflows(t *testing.T, from backup.Source) {
+type workflowCase struct {
+	name    string
+	release hotel
+	counts  rehearsal.RunCounts
+	want    []string
+}
+
+func workflowCases() []workflowCase {
 	const night = "night %d"
 	inserted := bookingSteps{night: night, before: withStep("screen")}.run
 	// The audit's run is open, too. The booking "panic" is parked from the start.
 	unchanged := rehearsal.RunCounts{Open: 8, StayParked: 1}
-	for _, test := range []struct {
-		name    string
-		release hotel
-		counts  rehearsal.RunCounts
-		want    []string
-	}{
+	return []workflowCase{
 		{"no change", hotel{}, unchanged, nil},
 		{"a step that no run has reached", hotel{book: bookingSteps{night: night, after: withStep("survey")}.run}, unchanged, nil},
 		{
@@ -171,7 +173,11 @@ func testWorkflows(t *testing.T, from backup.Source) {
 		{"a lost signal that is queued", hotel{without: "Leave"}, unchanged, []string{
 			`breaks booking/Leave 1 [two]: These runs have the signal Leave queued, but the workflow no longer accepts it`,
 		}},
-	} {
+	}
+}
+
+func testWorkflows(t *testing.T, from backup.Source) {
+	for _, test := range workflowCases() {
 		t.Run(test.name, func(t *testing.T) {
 			r := rehearseHotel(t, from, test.release)
 			wantLines(t, findingLines(r, "workflow"), test.want)

@@ -146,7 +146,7 @@ func (d declarations) evaluate(f *testkit.File, e ast.Expr) constant.Value {
 }
 
 // defaults returns the numbers that the method or function WithDefaults of a type assigns to its
-// fields, as set(&l.Field, value) or l.Field = value.
+// fields, as set(&l.Field, value), cmp.Or(max(l.Field, 0), value) or l.Field = value.
 func (d declarations) defaults(typ declaration) map[string]constant.Value {
 	found := map[string]constant.Value{}
 	for _, f := range d.files[path.Dir(typ.file.Path)] {
@@ -165,7 +165,14 @@ func (d declarations) defaults(typ declaration) map[string]constant.Value {
 			}
 			ast.Inspect(fn, func(n ast.Node) bool {
 				if call, ok := n.(*ast.CallExpr); ok && len(call.Args) == 2 {
-					note(call.Args[0], call.Args[1])
+					if lastName(call.Fun) == "max" {
+						return false
+					}
+					field := call.Args[0]
+					if inner, ok := field.(*ast.CallExpr); ok && lastName(inner.Fun) == "max" {
+						field = inner.Args[0]
+					}
+					note(field, call.Args[1])
 				} else if assign, ok := n.(*ast.AssignStmt); ok {
 					note(assign.Lhs[0], assign.Rhs[0])
 				}

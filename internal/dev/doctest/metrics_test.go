@@ -191,6 +191,9 @@ func lastString(e ast.Expr) string {
 	case *ast.KeyValueExpr:
 		return lastString(e.Value)
 	case *ast.BinaryExpr:
+		if first, ok := e.X.(*ast.BasicLit); ok && strings.HasSuffix(lastString(first), " ") { // a wrapped text
+			return lastString(first) + lastString(e.Y)
+		}
 		return lastString(e.Y)
 	case *ast.BasicLit:
 		text, _ := strconv.Unquote(e.Value) // a number gives ""

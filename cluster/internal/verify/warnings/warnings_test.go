@@ -87,8 +87,10 @@ var errTimeout = errors.New("no answer")
 // payer starts its task once more after a failure, from a timer.
 func payer(failure error, request func(tx) record) func(string) *actors.Behavior {
 	return func(kind string) *actors.Behavior {
-		charge, pay, failed, done := actors.NewTask[record, record](kind,
-			"Charge"), command(kind, "Pay"), command(kind, "Failed"), command(kind, "Done")
+		charge := actors.NewTask[record, record](kind, "Charge")
+		pay := command(kind, "Pay")
+		failed := command(kind, "Failed")
+		done := command(kind, "Done")
 		start, offer := command(kind, "Start"), command(kind, "Offer")
 		return actors.Define(kind,
 			on(start, func(tx tx, _ record) { // a message from another actor is an input

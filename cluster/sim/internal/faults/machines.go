@@ -129,8 +129,8 @@ func injectClock(f *Fault) (string, func()) {
 // injectStrobe makes a clock jump back and forth several times a second.
 func injectStrobe(f *Fault) (string, func()) {
 	h := f.fleet.Hosts[f.Rand.IntN(len(f.fleet.Hosts))]
-	by, every := virtual.Between(f.Rand, int64(50*time.Millisecond),
-		int64(2*time.Minute)), virtual.Between(f.Rand, 50*time.Millisecond, 600*time.Millisecond)
+	by := virtual.Between(f.Rand, int64(50*time.Millisecond), int64(2*time.Minute))
+	every := virtual.Between(f.Rand, 50*time.Millisecond, 600*time.Millisecond)
 	before, on := h.Offset, true
 	f.again(every, &on, func(n int) { h.Offset = before + int64(n%2)*by })
 	return fmt.Sprintf("the clock of node %d jumps by %v every %v", h.Index, time.Duration(by), every), func() {
