@@ -956,7 +956,7 @@ const file_venue_proto_rawDesc = "" +
 	"\bShipping\x12\x18\n" +
 	"\x14SHIPPING_UNSPECIFIED\x10\x00\x12\x11\n" +
 	"\rSHIPPING_MAIL\x10\x01\x12\x13\n" +
-	"\x0fSHIPPING_PICKUP\x10\x02BHZFgithub.com/ringmaster/ringmaster/internal/dev/mistakes/testdata/venuepbb\x06proto3"
+	"\x0fSHIPPING_PICKUP\x10\x02BLZJgithub.com/ringmaster/ringmaster/internal/dev/mistakes/testdata/venuepbb\x06proto3"
 
 var (
 	file_venue_proto_rawDescOnce sync.Once
