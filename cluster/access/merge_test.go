@@ -159,8 +159,10 @@ oidc:
 		f, err := access.ReadFile(m.file)
 		m.must(nil, err)
 		got := fmt.Sprint(f.Certificates, f.OIDC[0].Grants)
-		if want := "[{revoked {[admin] [] [] [] false} false} {alice {[viewer] [cart] [] [] false} false}] [{dev {[caller] " +
-			"[] [] [] false}} {sre {[admin] [] [] [] false}}]"; got != want { //nolint:dupword // the values of two fields
+		//nolint:dupword // the values of two fields
+		want := "[{revoked {[admin] [] [] [] false} false} {alice {[viewer] [cart] [] [] false} false}] " +
+			"[{dev {[caller] [] [] [] false}} {sre {[admin] [] [] [] false}}]"
+		if got != want {
 			t.Errorf("got  %s\nwant %s", got, want)
 		}
 	}

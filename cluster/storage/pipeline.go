@@ -42,7 +42,7 @@ import (
 // group is the writes that share a batch and a sync. Unless err is set:
 //
 //	0 <= bulks[0].after <= bulks[1].after <= ... <= len(writes)
-//	number = 0 or number = newestSync
+//	number = newestSync, or 0
 //	newestSync = Engine.Synced(), when the writes are answered
 //
 // In the free list, writes and batch are empty.

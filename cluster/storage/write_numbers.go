@@ -14,7 +14,7 @@ import (
 // lower number than it once had is an outdated copy.
 //
 //	found <= durable <= next
-//	next - durable = the number of pending syncs, at most Config.Pipeline
+//	pending syncs = next - durable <= Config.Pipeline
 //
 // Syncs are awaited in order, so durable grows by exactly 1 at a time; awaitSync asserts that.
 type numbers struct {

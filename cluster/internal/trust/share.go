@@ -169,7 +169,7 @@ func (s *Share) post(ctx context.Context, to *messages.Member, text []byte) ([]b
 	r := nodehttp.Request{Method: http.MethodPost, Address: to.GetApiAddress(), Path: apitypes.AccessFilePath, Body: text}
 	_, theirs, err := client.Read(ctx, r)
 	if e, ok := errors.AsType[*nodehttp.Error](err); ok && e.StatusCode == http.StatusBadRequest {
-		return nil, fmt.Errorf("%w: %.300s", errRejected, e)
+		return nil, fmt.Errorf("%w: %.300s", errRejected, e.Error())
 	}
 	return theirs, err
 }

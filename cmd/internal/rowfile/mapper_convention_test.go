@@ -1,3 +1,4 @@
+//nolint:dupword // the expected results of rows repeat words
 package rowfile
 
 import (
@@ -9,8 +10,6 @@ import (
 	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
 )
-
-//nolint:dupword // the expected results of rows repeat words
 
 // convert surveys the first rows of a table and converts all. Bars separate rows, and tabs cells. It
 // returns the values of the first field, "bad" or "total" for each row, or the error that ends the import.
