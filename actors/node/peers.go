@@ -5,6 +5,8 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/bootstrap"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/ringowner"
+	"github.com/ringmaster/ringmaster/messages"
 )
 
 func (r *root) onPeer(ctx actor.Context, m *call.PeerChanged) {
@@ -24,5 +26,16 @@ func (r *root) onGossip(ctx actor.Context, g *Gossip) {
 	r.gossip[g.Member.GetNodeId()] = g
 	if pid, ok := r.PID(bootstrap.Name); ok {
 		ctx.Send(pid, &bootstrap.MemberSeen{Member: g.Member, ClusterID: g.ClusterID, Expect: g.Expect, Gone: g.Gone})
+	}
+}
+
+// announceCrashes sends crash records to some nodes, unless there are none. Programs before level 4
+// ignore them.
+func (r *root) announceCrashes(ctx actor.Context, records *messages.CrashRecords, nodes func() []string) {
+	if records == nil {
+		return
+	}
+	for _, node := range nodes() {
+		ctx.Request(actor.NewPID(node, ringowner.NodeName), &messages.MasterAnnounce{Crashes: records})
 	}
 }

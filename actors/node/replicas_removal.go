@@ -1,10 +1,14 @@
 package node
 
 import (
+	"maps"
+	"slices"
+
 	"github.com/asynkron/protoactor-go/actor"
 
 	"github.com/ringmaster/ringmaster/actors/fault"
 	"github.com/ringmaster/ringmaster/actors/replica"
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 )
 
@@ -68,5 +72,12 @@ func (r *root) requestRemovalOfFailed() {
 		for _, node := range r.others() {
 			r.cfg.System.Root.RequestWithCustomSender(actor.NewPID(node, replica.InboxName), m, inbox)
 		}
+	}
+}
+
+// deleteUnusedDamage removes the damage that belongs to no replica. Each replica repairs its own damage.
+func (r *root) deleteUnusedDamage() {
+	if len(rows.RecordedDamage(r.cfg.Store)) > 0 && r.table != nil && !r.checking() && !r.local.changing() {
+		r.host.DeleteUnusedDamage(slices.Collect(maps.Values(r.local.rows)))
 	}
 }

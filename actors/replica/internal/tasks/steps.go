@@ -8,6 +8,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/internal/failing"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/internal/attempt"
+	"github.com/ringmaster/ringmaster/internal/crashes"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -278,4 +279,19 @@ func (tb *Table) method(t *task) (*taskMethod, *messages.Reply) {
 		return method, nil
 	}
 	return nil, shared.WaitForProgram(&messages.Reply{Message: fmt.Sprintf("%s has no task %q", t.row.GetKind(), t.row.GetName())})
+}
+
+// admit returns the function of an attempt that is about to start, like Table.method. It also refuses tasks
+// that crash nodes.
+func (tb *Table) admit(t *task) (*taskMethod, *messages.Reply) {
+	method, refusal := tb.method(t)
+	guard := tb.Env.Cfg.Crashes
+	if refusal != nil || !guard.Concerns(t.row.GetKind()) {
+		return method, refusal
+	}
+	if refusal := guard.Admit(crashes.Task(t.row, t.uid)); refusal != nil {
+		refusal.NeedsProgram = refusal.GetHold() != 0
+		return nil, refusal
+	}
+	return method, nil
 }
