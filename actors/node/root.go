@@ -258,7 +258,7 @@ func (r *root) start(ctx actor.Context) {
 func (r *root) startMember(ctx actor.Context, clusterID string) {
 	r.clusterID = clusterID
 	r.cfg.Clustered(clusterID)
-	table, err := r.cachedTable()
+	table, err := StoredTable(r.cfg.Store)
 	if err != nil {
 		r.cfg.Fatal(err)
 		return

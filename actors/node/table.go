@@ -18,8 +18,6 @@ import (
 // nodes at the start.
 func tableKey() []byte { return []byte{0x01, 't'} }
 
-func (r *root) cachedTable() (*messages.Table, error) { return StoredTable(r.cfg.Store) }
-
 // StoredTable returns the newest table of the ring in a node's store; nil: none.
 func StoredTable(store rows.Store) (*messages.Table, error) {
 	value, found, err := store.Get(tableKey())

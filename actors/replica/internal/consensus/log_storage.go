@@ -34,8 +34,7 @@ func (l *Log) Term(index uint64) (uint64, error) {
 		return l.floor.term, nil
 	}
 	// Terms never decrease, so entries between two entries of one term have that term too.
-	first, _ := l.tail.FirstIndex()
-	if cut, _ := l.tail.Term(first - 1); cut == l.floor.term {
+	if cut, _ := l.tail.Term(l.Start()); cut == l.floor.term {
 		return cut, nil
 	}
 	entries, err := l.read(index, index+1, 0)
