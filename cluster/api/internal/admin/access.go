@@ -33,7 +33,7 @@ func (a *Access) Endpoints() httpio.Endpoints {
 	return httpio.Endpoints{
 		"/v1/access":            httpio.Get(a.serveAccess),
 		apitypes.AccessFilePath: httpio.Post(a.serveAccessFile),
-		"/v1/audit":             httpio.Get(a.serveAudit),
+		"/v1/audit":             httpio.Get(httpio.JSON(a.serveAudit)),
 	}
 }
 
@@ -98,16 +98,14 @@ func (a *Access) serveAccessFile(w http.ResponseWriter, r *http.Request) {
 	httpio.WriteBody(w, http.StatusOK, "application/yaml", own)
 }
 
-func (a *Access) serveAudit(w http.ResponseWriter, r *http.Request) {
+func (a *Access) serveAudit(r *http.Request) (any, *httpio.Problem) {
 	values, p := httpio.ParseQuery(r, "since")
 	var since time.Time
 	if p == nil {
 		since, p = httpio.TimeParameter(values, "since")
 	}
 	if p != nil {
-		p.Write(w)
-		return
+		return nil, p
 	}
-	httpio.WriteJSON(w, http.StatusOK,
-		apitypes.AuditView{Node: a.Names.Self(), Entries: append([]access.Entry{}, a.Audit.Newest(since)...)})
+	return apitypes.AuditView{Node: a.Names.Self(), Entries: append([]access.Entry{}, a.Audit.Newest(since)...)}, nil
 }

@@ -50,7 +50,7 @@ func (c *Chaos) Endpoints() httpio.Endpoints {
 	}
 	return httpio.Endpoints{
 		"/v1/chaos":           {Methods: []string{http.MethodGet, http.MethodPost, http.MethodDelete}, Handler: local},
-		httpio.ChaosNodesPath: httpio.Get(c.serveNodeFaults),
+		httpio.ChaosNodesPath: httpio.Get(httpio.JSON(c.serveNodeFaults)),
 	}
 }
 
@@ -60,12 +60,11 @@ func noChaos() *httpio.Problem {
 }
 
 // serveNodeFaults answers GET /v1/chaos/nodes.
-func (c *Chaos) serveNodeFaults(w http.ResponseWriter, r *http.Request) {
+func (c *Chaos) serveNodeFaults(r *http.Request) (any, *httpio.Problem) {
 	if c.NodeFaults == nil {
-		noChaos().Write(w)
-		return
+		return nil, noChaos()
 	}
-	httpio.WriteJSON(w, http.StatusOK, apitypes.NodeFaultsView{Nodes: c.NodeFaults.Faults(r.Context())})
+	return apitypes.NodeFaultsView{Nodes: c.NodeFaults.Faults(r.Context())}, nil
 }
 
 // Match returns the route of a request; rest is its percent-encoded path after /v1/chaos/nodes/.
@@ -85,14 +84,10 @@ func (c *Chaos) Match(r *http.Request, rest string) httpio.Match {
 	case r.Method != http.MethodPost:
 		return httpio.MatchRejected(httpio.NotAllowed(r.Method, r.URL.Path, "GET, POST"))
 	}
-	return httpio.MatchTo(route, httpio.Target{Name: name + " (" + fault + ")"}, func(w http.ResponseWriter, r *http.Request) {
-		view, p := c.inject(r, name, fault)
-		if p != nil {
-			p.Write(w)
-			return
-		}
-		httpio.WriteJSON(w, http.StatusOK, view)
-	})
+	on := httpio.Target{Name: name + " (" + fault + ")"}
+	return httpio.MatchTo(route, on, httpio.JSON(func(r *http.Request) (any, *httpio.Problem) {
+		return c.inject(r, name, fault)
+	}))
 }
 
 // inject injects a fault, or describes it for a GET request.

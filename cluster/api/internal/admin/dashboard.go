@@ -46,20 +46,19 @@ func (d *DashboardFeed) Endpoints() httpio.Endpoints {
 	if d.Dashboard == nil {
 		return nil
 	}
-	return httpio.Endpoints{DashboardNodePath: httpio.Get(d.serveNode), dashboardPath + "/watch": httpio.GetOnly(d.serveWatch)}
+	return httpio.Endpoints{DashboardNodePath: httpio.Get(httpio.JSON(d.serveNode)), dashboardPath + "/watch": httpio.GetOnly(d.serveWatch)}
 }
 
 // serveNode answers GET /v1/dashboard/node.
-func (d *DashboardFeed) serveNode(w http.ResponseWriter, r *http.Request) {
+func (d *DashboardFeed) serveNode(r *http.Request) (any, *httpio.Problem) {
 	ctx, cancel := context.WithTimeout(r.Context(), d.Timeout)
 	defer cancel()
 	report, err := d.Dashboard.Report(ctx)
 	if err != nil {
-		httpio.NotReady(err.Error()).Write(w)
-		return
+		return nil, httpio.NotReady(err.Error())
 	}
 	redactStatus(d.Callers.Of(r.Context()), report.Status)
-	httpio.WriteJSON(w, http.StatusOK, report)
+	return report, nil
 }
 
 // serveWatch answers GET /v1/dashboard/watch with server-sent events: a snapshot of

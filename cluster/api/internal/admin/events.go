@@ -39,24 +39,22 @@ type Events struct {
 
 // Endpoints returns the paths below /v1/events.
 func (ev *Events) Endpoints() httpio.Endpoints {
-	return httpio.Endpoints{eventsPath: httpio.Get(ev.serveEvents), eventsPath + "/watch": httpio.GetOnly(ev.serveWatch)}
+	return httpio.Endpoints{eventsPath: httpio.Get(httpio.JSON(ev.serveEvents)), eventsPath + "/watch": httpio.GetOnly(ev.serveWatch)}
 }
 
 // serveEvents answers GET /v1/events: the stored events, oldest first.
-func (ev *Events) serveEvents(w http.ResponseWriter, r *http.Request) {
+func (ev *Events) serveEvents(r *http.Request) (any, *httpio.Problem) {
 	f, p := parseEventFilter(r)
 	if p != nil {
-		p.Write(w)
-		return
+		return nil, p
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), ev.Timeout)
 	defer cancel()
 	view, err := ev.read(ctx, f)
 	if err != nil {
-		httpio.Error(w, err, ev.Names)
-		return
+		return nil, httpio.DetailedProblem(err, ev.Names)
 	}
-	httpio.WriteJSON(w, http.StatusOK, view)
+	return view, nil
 }
 
 // read reads from a position up to the newest event at the time of the call.

@@ -38,7 +38,7 @@ type Failing struct {
 // Endpoints returns the paths below FailingPath.
 func (f *Failing) Endpoints() httpio.Endpoints {
 	serve := func(action messages.FailingAction) http.HandlerFunc {
-		return func(w http.ResponseWriter, r *http.Request) { f.serve(w, r, action) }
+		return httpio.JSON(func(r *http.Request) (any, *httpio.Problem) { return f.serve(r, action) })
 	}
 	return httpio.Endpoints{
 		apitypes.FailingPath:              httpio.GetOnly(serve(messages.FailingAction_FAILING_ACTION_LIST_UNSPECIFIED)),
@@ -47,23 +47,20 @@ func (f *Failing) Endpoints() httpio.Endpoints {
 	}
 }
 
-func (f *Failing) serve(w http.ResponseWriter, r *http.Request, action messages.FailingAction) {
+func (f *Failing) serve(r *http.Request, action messages.FailingAction) (any, *httpio.Problem) {
 	count := uint64(f.Reader.Partitions())
 	if count == 0 {
-		httpio.Error(w, directory.NoCluster(), f.Names)
-		return
+		return nil, httpio.DetailedProblem(directory.NoCluster(), f.Names)
 	}
 	ask, partitions, p := parseFailing(r, action, count)
 	if p != nil {
-		p.Write(w)
-		return
+		return nil, p
 	}
 	timeout, p := f.Timeouts.OfHeader(r.Header)
 	if p != nil {
-		p.Write(w)
-		return
+		return nil, p
 	}
-	httpio.WriteJSON(w, http.StatusOK, f.askAll(r.Context(), ask, partitions, timeout))
+	return f.askAll(r.Context(), ask, partitions, timeout), nil
 }
 
 // parseFailing returns the question of a request and the partitions to ask, out of count.

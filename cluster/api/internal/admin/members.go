@@ -59,20 +59,15 @@ func (ms *Members) Match(r *http.Request, rest string) httpio.Match {
 	case p != nil:
 		return httpio.MatchRejected(p)
 	case r.Method == http.MethodGet:
-		return httpio.MatchTo(httpio.RouteDecisionPreview, on, func(w http.ResponseWriter, r *http.Request) {
-			ms.servePreview(w, r, name, d)
-		})
+		return httpio.MatchTo(httpio.RouteDecisionPreview, on, httpio.JSON(func(r *http.Request) (any, *httpio.Problem) {
+			return ms.servePreview(r, name, d)
+		}))
 	case r.Method != http.MethodPost:
 		return httpio.MatchRejected(httpio.NotAllowed(r.Method, r.URL.Path, "GET, POST"))
 	}
-	return httpio.MatchTo(httpio.RouteDecision(d.name), on, func(w http.ResponseWriter, r *http.Request) {
-		view, p := ms.decide(r, name, d)
-		if p != nil {
-			p.Write(w)
-			return
-		}
-		httpio.WriteJSON(w, http.StatusOK, view)
-	})
+	return httpio.MatchTo(httpio.RouteDecision(d.name), on, httpio.JSON(func(r *http.Request) (any, *httpio.Problem) {
+		return ms.decide(r, name, d)
+	}))
 }
 
 func decisionOf(verb string) (*decision, *httpio.Problem) {
@@ -121,19 +116,17 @@ func (ms *Members) notMemberYet(ctx context.Context, name string, p *httpio.Prob
 	return p
 }
 
-func (ms *Members) servePreview(w http.ResponseWriter, r *http.Request, name string, d *decision) {
+func (ms *Members) servePreview(r *http.Request, name string, d *decision) (any, *httpio.Problem) {
 	table := ms.Engine.Table()
 	if _, p := httpio.ParseQuery(r); p != nil {
-		p.Write(w)
-		return
+		return nil, p
 	}
 	m, p := memberOf(table, name)
 	if p == nil {
 		p = d.conflict(m.GetName(), ring.MemberState(table, m.GetNodeId()))
 	}
 	if p != nil {
-		p.Write(w)
-		return
+		return nil, p
 	}
 	masters := 0
 	for _, node := range ms.Engine.Route().GetMasters() {
@@ -157,7 +150,7 @@ func (ms *Members) servePreview(w http.ResponseWriter, r *http.Request, name str
 	default:
 		view.Stake = m.GetName() + " stays a member and receives replicas and masterships again."
 	}
-	httpio.WriteJSON(w, http.StatusOK, view)
+	return view, nil
 }
 
 // setMemberState applies a decision through the ring owner, unless it conflicts with the current

@@ -32,15 +32,13 @@ func (ps *Pause) Endpoints() httpio.Endpoints {
 }
 
 func (ps *Pause) endpoint(resume bool) httpio.Endpoint {
-	return httpio.Post(func(w http.ResponseWriter, r *http.Request) {
+	return httpio.Post(httpio.JSON(func(r *http.Request) (any, *httpio.Problem) {
 		table, p := ps.change(r, resume)
 		if p != nil {
-			p.Write(w)
-			return
+			return nil, p
 		}
-		httpio.WriteJSON(w, http.StatusOK,
-			apitypes.PausedWork{Paused: append([]string{}, table.GetPausedWork().GetClasses()...), Epoch: table.GetEpoch()})
-	})
+		return apitypes.PausedWork{Paused: append([]string{}, table.GetPausedWork().GetClasses()...), Epoch: table.GetEpoch()}, nil
+	}))
 }
 
 // change applies a request and returns the table after it.

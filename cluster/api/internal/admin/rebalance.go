@@ -27,10 +27,10 @@ type Rebalance struct {
 // Endpoints returns the paths below /v1/rebalance.
 func (rb *Rebalance) Endpoints() httpio.Endpoints {
 	return httpio.Endpoints{
-		rebalancePath:             httpio.Get(rb.serveMoves),
-		rebalancePath + "/plan":   httpio.Get(rb.servePlan),
-		rebalancePath + "/apply":  httpio.Post(rb.serveApply),
-		rebalancePath + "/cancel": httpio.Post(rb.serveCancel),
+		rebalancePath:             httpio.Get(httpio.JSON(rb.serveMoves)),
+		rebalancePath + "/plan":   httpio.Get(httpio.JSON(rb.servePlan)),
+		rebalancePath + "/apply":  httpio.Post(httpio.JSON(rb.serveApply)),
+		rebalancePath + "/cancel": httpio.Post(httpio.JSON(rb.serveCancel)),
 	}
 }
 
@@ -49,11 +49,10 @@ func (rb *Rebalance) owner(ctx context.Context, plan bool) (*messages.OwnerView,
 	return view, table, nil
 }
 
-func (rb *Rebalance) serveMoves(w http.ResponseWriter, r *http.Request) {
+func (rb *Rebalance) serveMoves(r *http.Request) (any, *httpio.Problem) {
 	view, table, p := rb.owner(r.Context(), false)
 	if p != nil {
-		p.Write(w)
-		return
+		return nil, p
 	}
 	out := apitypes.RebalanceOf(rb.Names.Self(), table, view)
 	var members []apitypes.MemberStatus
@@ -61,29 +60,19 @@ func (rb *Rebalance) serveMoves(w http.ResponseWriter, r *http.Request) {
 		members = status.Members
 	}
 	out.Joining = apitypes.JoiningOf(view.GetJoining(), members, table, time.Now())
-	httpio.WriteJSON(w, http.StatusOK, out)
+	return out, nil
 }
 
-func (rb *Rebalance) servePlan(w http.ResponseWriter, r *http.Request) {
+func (rb *Rebalance) servePlan(r *http.Request) (any, *httpio.Problem) {
 	view, table, p := rb.owner(r.Context(), true)
 	if p != nil {
-		p.Write(w)
-		return
+		return nil, p
 	}
-	httpio.WriteJSON(w, http.StatusOK, apitypes.PlanOf(rb.Names.Self(), table, view))
+	return apitypes.PlanOf(rb.Names.Self(), table, view), nil
 }
 
 // serveApply applies a plan, unless the current plan differs from it.
-func (rb *Rebalance) serveApply(w http.ResponseWriter, r *http.Request) {
-	view, p := rb.apply(r)
-	if p != nil {
-		p.Write(w)
-		return
-	}
-	httpio.WriteJSON(w, http.StatusOK, view)
-}
-
-func (rb *Rebalance) apply(r *http.Request) (*apitypes.ApplyView, *httpio.Problem) {
+func (rb *Rebalance) serveApply(r *http.Request) (*apitypes.ApplyView, *httpio.Problem) {
 	values, p := httpio.ParseQuery(r, "plan")
 	if p != nil {
 		return nil, p
@@ -135,22 +124,19 @@ func (rb *Rebalance) outdated(ctx context.Context, id string, view *messages.Own
 }
 
 // serveCancel cancels the applied plan.
-func (rb *Rebalance) serveCancel(w http.ResponseWriter, r *http.Request) {
+func (rb *Rebalance) serveCancel(r *http.Request) (any, *httpio.Problem) {
 	if _, p := httpio.ParseQuery(r); p != nil {
-		p.Write(w)
-		return
+		return nil, p
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), rb.Timeout)
 	defer cancel()
 	table, p := newestTable(ctx, rb.Engine, rb.Names)
 	if p != nil {
-		p.Write(w)
-		return
+		return nil, p
 	}
 	change, err := rb.Engine.Approve(ctx, &messages.ApproveRequest{Epoch: table.GetEpoch()})
 	if err != nil {
-		httpio.ProblemOf(err, rb.Names).Write(w)
-		return
+		return nil, httpio.ProblemOf(err, rb.Names)
 	}
 	view := apitypes.CancelView{Node: rb.Names.Self(), ID: table.GetApproved().GetId(), Epoch: change.GetEpoch()}
 	for _, a := range table.GetAssignments() {
@@ -158,5 +144,5 @@ func (rb *Rebalance) serveCancel(w http.ResponseWriter, r *http.Request) {
 			view.UnderWay++
 		}
 	}
-	httpio.WriteJSON(w, http.StatusOK, view)
+	return view, nil
 }

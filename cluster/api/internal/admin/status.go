@@ -40,9 +40,9 @@ func (s *Status) Endpoints() httpio.Endpoints {
 	return httpio.Endpoints{
 		"/healthz":       httpio.Get(s.serveHealth),
 		httpio.ReadyPath: httpio.Get(s.serveReady),
-		"/v1/status":     httpio.Get(s.serveStatus),
-		"/v1/members":    httpio.Get(s.serveMembers),
-		"/v1/ring":       httpio.Get(s.serveRing),
+		"/v1/status":     httpio.Get(httpio.JSON(s.serveStatus)),
+		"/v1/members":    httpio.Get(httpio.JSON(s.serveMembers)),
+		"/v1/ring":       httpio.Get(httpio.JSON(s.serveRing)),
 	}
 }
 
@@ -74,32 +74,29 @@ func (s *Status) read(ctx context.Context) (*apitypes.Status, error) {
 	return status, nil
 }
 
-func (s *Status) serveStatus(w http.ResponseWriter, r *http.Request) {
+func (s *Status) serveStatus(r *http.Request) (any, *httpio.Problem) {
 	status, err := s.read(r.Context())
 	if err != nil {
-		httpio.NotReady(err.Error()).Write(w)
-		return
+		return nil, httpio.NotReady(err.Error())
 	}
 	redactStatus(s.Callers.Of(r.Context()), status)
-	httpio.WriteJSON(w, http.StatusOK, status)
+	return status, nil
 }
 
-func (s *Status) serveMembers(w http.ResponseWriter, r *http.Request) {
+func (s *Status) serveMembers(r *http.Request) (any, *httpio.Problem) {
 	status, err := s.read(r.Context())
 	if err != nil {
-		httpio.NotReady(err.Error()).Write(w)
-		return
+		return nil, httpio.NotReady(err.Error())
 	}
-	httpio.WriteJSON(w, http.StatusOK, apitypes.MembersView{Node: status.Name, Members: status.Members})
+	return apitypes.MembersView{Node: status.Name, Members: status.Members}, nil
 }
 
-func (s *Status) serveRing(w http.ResponseWriter, _ *http.Request) {
+func (s *Status) serveRing(_ *http.Request) (any, *httpio.Problem) {
 	table := s.Engine.Table()
 	if table == nil || table.GetEpoch() == 0 {
-		httpio.NotReady("this node has no ring table yet; see GET /readyz").Write(w)
-		return
+		return nil, httpio.NotReady("this node has no ring table yet; see GET /readyz")
 	}
-	httpio.WriteJSON(w, http.StatusOK, apitypes.RingOf(table, s.Engine.Route()))
+	return apitypes.RingOf(table, s.Engine.Route()), nil
 }
 
 // serveHealth reports whether the engine of this process runs. It never depends on other

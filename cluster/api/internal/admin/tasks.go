@@ -44,39 +44,36 @@ func (t *Tasks) Endpoints() httpio.Endpoints {
 	if t.Own == nil {
 		return nil
 	}
-	return httpio.Endpoints{apitypes.TasksPath: httpio.GetOnly(t.serveCluster), NodeTasksPath: httpio.GetOnly(t.serveNode)}
+	return httpio.Endpoints{
+		apitypes.TasksPath: httpio.GetOnly(httpio.JSON(t.serveCluster)), NodeTasksPath: httpio.GetOnly(httpio.JSON(t.serveNode)),
+	}
 }
 
-func (t *Tasks) serveNode(w http.ResponseWriter, r *http.Request) {
+func (t *Tasks) serveNode(r *http.Request) (any, *httpio.Problem) {
 	q, _, p := parseTaskQuery(r)
 	if p != nil {
-		p.Write(w)
-		return
+		return nil, p
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), t.Timeout)
 	defer cancel()
 	view, err := t.Own(ctx, q)
 	if err != nil {
-		httpio.NotReady(err.Error()).Write(w)
-		return
+		return nil, httpio.NotReady(err.Error())
 	}
-	t.respond(w, r, view)
+	return t.redact(r.Context(), view), nil
 }
 
-func (t *Tasks) serveCluster(w http.ResponseWriter, r *http.Request) {
+func (t *Tasks) serveCluster(r *http.Request) (any, *httpio.Problem) {
 	q, values, p := parseTaskQuery(r, "node")
 	if p != nil {
-		p.Write(w)
-		return
+		return nil, p
 	}
 	if len(t.Table().GetMembers()) == 0 {
-		httpio.Error(w, directory.NoCluster(), t.Names)
-		return
+		return nil, httpio.DetailedProblem(directory.NoCluster(), t.Names)
 	}
 	members, p := t.nodes(r.Context(), values.Get("node"))
 	if p != nil {
-		p.Write(w)
-		return
+		return nil, p
 	}
 	values.Del("node")
 	ctx, cancel := context.WithTimeout(r.Context(), t.Timeout)
@@ -109,7 +106,7 @@ func (t *Tasks) serveCluster(w http.ResponseWriter, r *http.Request) {
 	slices.Sort(view.Unanswered)
 	slices.SortFunc(view.Tasks, func(a, b apitypes.TaskView) int { return cmp.Or(a.Since.Compare(b.Since), cmp.Compare(a.ID, b.ID)) })
 	view.Tasks = view.Tasks[:min(len(view.Tasks), q.Limit)]
-	t.respond(w, r, view)
+	return t.redact(r.Context(), view), nil
 }
 
 // nodes returns the nodes that may have tasks, or the one with a name. A decommissioned node may
@@ -153,15 +150,15 @@ func addTasks(all, node *apitypes.TasksView) {
 	}
 }
 
-// respond sends a list without the texts that the client may not read.
-func (t *Tasks) respond(w http.ResponseWriter, r *http.Request, view *apitypes.TasksView) {
-	caller := t.Callers.Of(r.Context())
+// redact returns the list without the texts that the client may not read.
+func (t *Tasks) redact(ctx context.Context, view *apitypes.TasksView) *apitypes.TasksView {
+	caller := t.Callers.Of(ctx)
 	for i := range view.Tasks {
 		task := &view.Tasks[i]
 		kind, _, _ := strings.Cut(task.Actor, "/")
 		task.Label, task.LastError = handlerText(caller, kind, task.Label), handlerText(caller, kind, task.LastError)
 	}
-	httpio.WriteJSON(w, http.StatusOK, view)
+	return view
 }
 
 // parseTaskQuery reads the parameters of a request, which may have further ones.

@@ -31,24 +31,23 @@ type Timeline struct {
 func (t *Timeline) Endpoints() httpio.Endpoints {
 	endpoints := httpio.Endpoints{}
 	if t.Recorded != nil {
-		endpoints[apitypes.TimelinePath] = httpio.Get(t.serveTimeline)
+		endpoints[apitypes.TimelinePath] = httpio.Get(httpio.JSON(t.serveTimeline))
 	}
 	if t.Masterships != nil {
-		endpoints[apitypes.MastershipsPath] = httpio.Get(t.serveMasterships)
+		endpoints[apitypes.MastershipsPath] = httpio.Get(httpio.JSON(t.serveMasterships))
 	}
 	return endpoints
 }
 
 // serveTimeline answers GET /v1/history. Without a majority, it has what the nodes recorded
 // by themselves.
-func (t *Timeline) serveTimeline(w http.ResponseWriter, r *http.Request) {
+func (t *Timeline) serveTimeline(r *http.Request) (any, *httpio.Problem) {
 	f, p := parseEventFilter(r)
 	if p == nil && f.from != "" {
 		p = httpio.Invalid("the history has no positions; select events with since and until")
 	}
 	if p != nil {
-		p.Write(w)
-		return
+		return nil, p
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), t.Timeout)
 	defer cancel()
@@ -77,21 +76,20 @@ func (t *Timeline) serveTimeline(w http.ResponseWriter, r *http.Request) {
 		}
 	}
 	view.Events, view.More = append([]apitypes.TimelineEvent{}, apitypes.NewestFirst(events, f.limit)...), len(events) > f.limit
-	httpio.WriteJSON(w, http.StatusOK, view)
+	return view, nil
 }
 
 // serveMasterships answers GET /v1/masterships: the newest changes since this node started,
 // oldest first.
-func (t *Timeline) serveMasterships(w http.ResponseWriter, r *http.Request) {
+func (t *Timeline) serveMasterships(r *http.Request) (any, *httpio.Problem) {
 	values, p := httpio.ParseQuery(r, "since")
 	var since time.Time
 	if p == nil {
 		since, p = httpio.TimeParameter(values, "since")
 	}
 	if p != nil {
-		p.Write(w)
-		return
+		return nil, p
 	}
 	changes := slices.DeleteFunc(t.Masterships(), func(c apitypes.MastershipChange) bool { return c.Time.Before(since) })
-	httpio.WriteJSON(w, http.StatusOK, apitypes.MastershipsView{Node: t.Names.Self(), Changes: changes})
+	return apitypes.MastershipsView{Node: t.Names.Self(), Changes: changes}, nil
 }

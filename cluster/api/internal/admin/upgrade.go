@@ -25,10 +25,12 @@ func (u *Upgrade) Endpoints() httpio.Endpoints {
 	if u.Finalize == nil {
 		return nil
 	}
-	return httpio.Endpoints{apitypes.UpgradePath: httpio.Get(u.serve), apitypes.FinalizePath: httpio.Post(u.serve)}
+	return httpio.Endpoints{
+		apitypes.UpgradePath: httpio.Get(httpio.JSON(u.serve)), apitypes.FinalizePath: httpio.Post(httpio.JSON(u.serve)),
+	}
 }
 
-func (u *Upgrade) serve(w http.ResponseWriter, r *http.Request) {
+func (u *Upgrade) serve(r *http.Request) (any, *httpio.Problem) {
 	ctx, cancel := context.WithTimeout(r.Context(), u.Timeout)
 	defer cancel()
 	table, p := newestTable(ctx, u.Engine, u.Names)
@@ -42,10 +44,9 @@ func (u *Upgrade) serve(w http.ResponseWriter, r *http.Request) {
 		}
 	}
 	if p != nil {
-		p.Write(w)
-		return
+		return nil, p
 	}
 	view := apitypes.UpgradeOf(table)
 	view.Node = u.Names.Self()
-	httpio.WriteJSON(w, http.StatusOK, view)
+	return view, nil
 }

@@ -33,19 +33,17 @@ const (
 )
 
 // serveCounts answers GET /v1/counts.
-func (d *Descriptions) serveCounts(w http.ResponseWriter, r *http.Request) {
+func (d *Descriptions) serveCounts(r *http.Request) (any, *httpio.Problem) {
 	values, invalid := httpio.ParseQuery(r, "kind", "prefix")
 	timeout, p := d.Parser.Timeouts.OfHeader(r.Header)
 	p = cmp.Or(invalid, p)
 	if p != nil {
-		p.Write(w)
-		return
+		return nil, p
 	}
 	kinds := d.Kinds.Names()
 	if kind := values.Get("kind"); kind != "" {
 		if d.Kinds.Get(kind) == nil {
-			httpio.NotFound(d.Kinds.Unknown(kind)).Write(w)
-			return
+			return nil, httpio.NotFound(d.Kinds.Unknown(kind))
 		}
 		kinds = []string{kind}
 	}
@@ -74,10 +72,9 @@ func (d *Descriptions) serveCounts(w http.ResponseWriter, r *http.Request) {
 	}
 	all.Wait()
 	if err := context.Cause(ctx); err != nil {
-		httpio.Error(w, err, d.Names)
-		return
+		return nil, httpio.DetailedProblem(err, d.Names)
 	}
-	httpio.WriteJSON(w, http.StatusOK, view)
+	return view, nil
 }
 
 // sample counts the actors of a kind in as few partitions as an estimate needs.

@@ -37,9 +37,9 @@ func (d *Descriptions) Endpoints() httpio.Endpoints {
 	return httpio.Endpoints{
 		"/v1/kinds":          httpio.Get(d.serveKinds),
 		"/v1/schema":         httpio.Get(d.serveSchema),
-		"/v1/counts":         httpio.Get(d.serveCounts),
+		"/v1/counts":         httpio.Get(httpio.JSON(d.serveCounts)),
 		schema.KindPath:      httpio.Get(d.serveDescriptors),
-		apitypes.IndexesPath: httpio.Get(d.serveIndexes),
+		apitypes.IndexesPath: httpio.Get(httpio.JSON(d.serveIndexes)),
 		"/openapi.json":      httpio.Get(func(w http.ResponseWriter, _ *http.Request) { httpio.WriteJSON(w, http.StatusOK, document()) }),
 	}
 }
@@ -96,11 +96,10 @@ func (d *Descriptions) behaviorOf(w http.ResponseWriter, r *http.Request) *actor
 	return k.Behavior
 }
 
-func (d *Descriptions) serveIndexes(w http.ResponseWriter, r *http.Request) {
+func (d *Descriptions) serveIndexes(r *http.Request) (any, *httpio.Problem) {
 	_, timeout, values, p := d.Parser.readRequest(r, "kind")
 	if p != nil {
-		p.Write(w)
-		return
+		return nil, p
 	}
 	kinds := values["kind"]
 	if len(kinds) == 0 {
@@ -109,18 +108,16 @@ func (d *Descriptions) serveIndexes(w http.ResponseWriter, r *http.Request) {
 	view := apitypes.IndexesView{Indexes: []directory.Index{}}
 	for _, kind := range kinds {
 		if d.Kinds.Get(kind) == nil {
-			httpio.NotFound(d.Kinds.Unknown(kind)).Write(w)
-			return
+			return nil, httpio.NotFound(d.Kinds.Unknown(kind))
 		}
 		if !d.Callers.Of(r.Context()).Allows(access.View, kind, "") {
 			continue
 		}
 		indexes, err := d.Reader.Indexes(r.Context(), kind, timeout)
 		if err != nil {
-			httpio.Error(w, err, d.Names)
-			return
+			return nil, httpio.DetailedProblem(err, d.Names)
 		}
 		view.Indexes = append(view.Indexes, indexes...)
 	}
-	httpio.WriteJSON(w, http.StatusOK, view)
+	return view, nil
 }

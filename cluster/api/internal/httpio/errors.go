@@ -44,7 +44,10 @@ func PartitionProblem(err error, partition uint64, names *Names) *Problem {
 }
 
 // Error sends the error of a request to a partition.
-func Error(w http.ResponseWriter, err error, names *Names) {
+func Error(w http.ResponseWriter, err error, names *Names) { DetailedProblem(err, names).Write(w) }
+
+// DetailedProblem is ProblemOf with the partition that the error names, and with the catalog ID for an index that is not ready.
+func DetailedProblem(err error, names *Names) *Problem {
 	p := ProblemOf(err, names)
 	if e := asError(err); e.Partition > 0 {
 		p.Partition = &e.Partition
@@ -52,7 +55,7 @@ func Error(w http.ResponseWriter, err error, names *Names) {
 	if errors.Is(err, directory.ErrIndexNotReady) {
 		p.Explain = apitypes.ErrorIDIndexNotReady
 	}
-	p.Write(w)
+	return p
 }
 
 // asError returns err as the error of a call.

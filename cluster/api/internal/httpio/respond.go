@@ -21,6 +21,18 @@ func WriteJSON(w http.ResponseWriter, status int, value any) {
 	WriteBody(w, status, "application/json", append(body, '\n'))
 }
 
+// JSON returns a handler that sends the result of serve: the problem if there is one, or else the value with status 200.
+func JSON[T any](serve func(*http.Request) (T, *Problem)) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		value, p := serve(r)
+		if p != nil {
+			p.Write(w)
+			return
+		}
+		WriteJSON(w, http.StatusOK, value)
+	}
+}
+
 // WriteBody sends a complete response that browsers neither cache nor reinterpret.
 func WriteBody(w http.ResponseWriter, status int, contentType string, body []byte) {
 	h := w.Header()

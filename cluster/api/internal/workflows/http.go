@@ -29,7 +29,7 @@ type HTTP struct {
 
 // Endpoints returns the list of workflows.
 func (h *HTTP) Endpoints() httpio.Endpoints {
-	return httpio.Endpoints{strings.TrimSuffix(httpio.WorkflowsPath, "/"): httpio.Get(h.serveWorkflows)}
+	return httpio.Endpoints{strings.TrimSuffix(httpio.WorkflowsPath, "/"): httpio.Get(httpio.JSON(h.serveWorkflows))}
 }
 
 // operation is a route for one run. serve is a method expression, which costs no allocation.
@@ -73,9 +73,9 @@ func (h *HTTP) Match(r *http.Request, rest string) httpio.Match {
 			p.Message += ", or start a run with POST " + httpio.WorkflowsPath + wf.kind + "/{id}"
 			return httpio.MatchRejected(p)
 		}
-		return httpio.MatchTo(httpio.RouteListRuns, httpio.Target{Kind: wf.kind}, func(w http.ResponseWriter, r *http.Request) {
-			h.serveRuns(w, r, wf)
-		})
+		return httpio.MatchTo(httpio.RouteListRuns, httpio.Target{Kind: wf.kind}, httpio.JSON(func(r *http.Request) (any, *httpio.Problem) {
+			return h.serveRuns(r, wf)
+		}))
 	}
 	op, p := operationOf(r, wf, parts[2:])
 	if p != nil {

@@ -15,16 +15,7 @@ import (
 )
 
 // serveWorkflows answers GET /v1/workflows.
-func (h *HTTP) serveWorkflows(w http.ResponseWriter, r *http.Request) {
-	view, p := h.workflows(r)
-	if p != nil {
-		p.Write(w)
-		return
-	}
-	httpio.WriteJSON(w, http.StatusOK, view)
-}
-
-func (h *HTTP) workflows(r *http.Request) (*apitypes.WorkflowsView, *httpio.Problem) {
+func (h *HTTP) serveWorkflows(r *http.Request) (*apitypes.WorkflowsView, *httpio.Problem) {
 	values, invalid := httpio.ParseQuery(r, "kind", "count", "status")
 	timeout, p := h.Parser.Timeouts.OfHeader(r.Header)
 	p = cmp.Or(invalid, p)
@@ -64,28 +55,25 @@ func (h *HTTP) workflows(r *http.Request) (*apitypes.WorkflowsView, *httpio.Prob
 }
 
 // serveRuns answers GET /v1/workflows/{kind}.
-func (h *HTTP) serveRuns(w http.ResponseWriter, r *http.Request, wf *workflow) {
+func (h *HTTP) serveRuns(r *http.Request, wf *workflow) (any, *httpio.Problem) {
 	q, limit, invalid := parseList(r, wf)
 	timeout, p := h.Parser.Timeouts.OfHeader(r.Header)
 	p = cmp.Or(invalid, p)
 	if p != nil {
-		p.Write(w)
-		return
+		return nil, p
 	}
 	page, err := h.Lists.page(r.Context(), q, limit, timeout)
 	if err != nil {
-		httpio.Error(w, err, h.Names)
-		return
+		return nil, httpio.DetailedProblem(err, h.Names)
 	}
 	view := apitypes.RunsView{Kind: wf.kind, Runs: make([]json.RawMessage, len(page.GetRuns())), Next: page.GetNext()}
 	for i, info := range page.GetRuns() {
 		view.Runs[i], err = jsonOf(info)
 		if err != nil {
-			noJSON(err).Write(w)
-			return
+			return nil, noJSON(err)
 		}
 	}
-	httpio.WriteJSON(w, http.StatusOK, view)
+	return view, nil
 }
 
 func parseList(r *http.Request, wf *workflow) (q runlist.Query, limit int, p *httpio.Problem) {
