@@ -5,7 +5,6 @@ import (
 	"net"
 	"net/http"
 	"sync/atomic"
-	"time"
 
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
@@ -99,11 +98,7 @@ func (a *Access) serveAccessFile(w http.ResponseWriter, r *http.Request) {
 }
 
 func (a *Access) serveAudit(r *http.Request) (any, *httpio.Problem) {
-	values, p := httpio.ParseQuery(r, "since")
-	var since time.Time
-	if p == nil {
-		since, p = httpio.TimeParameter(values, "since")
-	}
+	since, p := parseSince(r)
 	if p != nil {
 		return nil, p
 	}

@@ -2,6 +2,7 @@ package admin
 
 import (
 	"errors"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -40,7 +41,9 @@ type openView struct {
 }
 
 // NewBackupViews returns views that are closed when their backup reads nothing for idle.
-func NewBackupViews(idle time.Duration) *BackupViews { return &BackupViews{idle: idle} }
+func NewBackupViews(idle time.Duration) *BackupViews {
+	return &BackupViews{idle: idle, open: map[viewName]*openView{}}
+}
 
 // put adds a view. It returns false if the attempt has one for the partition already.
 func (b *BackupViews) put(id string, partition uint64, v apitypes.BackupView, kind string) bool {
@@ -49,9 +52,6 @@ func (b *BackupViews) put(id string, partition uint64, v apitypes.BackupView, ki
 	name := viewName{id, partition}
 	if b.ended || b.open[name] != nil {
 		return false
-	}
-	if b.open == nil {
-		b.open = map[viewName]*openView{}
 	}
 	kept := &openView{name: name, view: v, kind: kind}
 	kept.timer = time.AfterFunc(b.idle, func() { b.close(kept) })
@@ -136,10 +136,7 @@ func (b *BackupViews) drop(id string) {
 func (b *BackupViews) Close() {
 	b.mu.Lock()
 	b.ended = true
-	var list []*openView
-	for _, v := range b.open {
-		list = append(list, v)
-	}
+	list := slices.Collect(maps.Values(b.open))
 	b.mu.Unlock()
 	for _, v := range list {
 		b.close(v)

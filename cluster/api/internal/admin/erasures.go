@@ -73,10 +73,7 @@ func parseErasure(w http.ResponseWriter, r *http.Request) (id protocol.ErasureRe
 	if _, p := httpio.ParseQuery(r); p != nil {
 		return id, p
 	}
-	body, p := httpio.ReadBody(w, r, erasureBytes)
-	if p == nil {
-		body, p = httpio.DecodeJSONText(body)
-	}
+	body, p := httpio.ReadJSONText(w, r, erasureBytes)
 	if p != nil {
 		return id, p
 	}

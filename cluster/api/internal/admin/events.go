@@ -59,10 +59,7 @@ func (ev *Events) serveEvents(r *http.Request) (any, *httpio.Problem) {
 
 // read reads from a position up to the newest event at the time of the call.
 func (ev *Events) read(ctx context.Context, f *eventFilter) (*apitypes.RingEventsView, error) {
-	from := f.from
-	if from == "" {
-		from = actors.FromStart
-	}
+	from := cmp.Or(f.from, actors.FromStart)
 	view := &apitypes.RingEventsView{Node: ev.Names.Self(), Events: []apitypes.RingEventView{}}
 	table := actors.ActorID{Kind: ring.SystemKind, Key: ring.TableKey}
 	history, err := ev.Reader.ReadHistory(ctx, table, from, ev.Timeout, func(e *messages.EventRow, at actors.Position) bool {

@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/http"
@@ -128,12 +129,7 @@ func (ms *Members) servePreview(r *http.Request, name string, d *decision) (any,
 	if p != nil {
 		return nil, p
 	}
-	masters := 0
-	for _, node := range ms.Engine.Route().GetMasters() {
-		if node == m.GetNodeId() {
-			masters++
-		}
-	}
+	masters := ms.masterships(m)
 	view := apitypes.StakeView{Command: "ringmaster node " + d.name + " " + ring.Quoted(m.GetName())}
 	switch d.name {
 	case "drain":
@@ -153,6 +149,16 @@ func (ms *Members) servePreview(r *http.Request, name string, d *decision) (any,
 	return view, nil
 }
 
+// masterships counts the partitions that a member masters.
+func (ms *Members) masterships(m *messages.Member) (count int) {
+	for _, node := range ms.Engine.Route().GetMasters() {
+		if node == m.GetNodeId() {
+			count++
+		}
+	}
+	return count
+}
+
 // setMemberState applies a decision through the ring owner, unless it conflicts with the current
 // state of the member.
 func (ms *Members) setMemberState(
@@ -162,19 +168,12 @@ func (ms *Members) setMemberState(
 	view := &apitypes.StandView{
 		Node: ms.Names.Self(), Member: m.GetName(), NodeID: m.GetNodeId(),
 		Standing: apitypes.StandingName(d.state), Epoch: table.GetEpoch(),
-		Copies: len(ring.PartitionsOn(table, m.GetNodeId())),
-	}
-	for _, node := range ms.Engine.Route().GetMasters() {
-		if node == m.GetNodeId() {
-			view.Masters++
-		}
+		Copies: len(ring.PartitionsOn(table, m.GetNodeId())), Masters: ms.masterships(m),
 	}
 	if p := d.conflict(m.GetName(), before); p != nil {
 		return nil, p
 	}
-	if reason == "" {
-		reason = "requested by an operator"
-	}
+	reason = cmp.Or(reason, "requested by an operator")
 	change, err := ms.Engine.Stand(ctx, &messages.StandRequest{Node: m.GetNodeId(), State: d.state, Reason: reason})
 	if err != nil {
 		return nil, httpio.ProblemOf(err, ms.Names)

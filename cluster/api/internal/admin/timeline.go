@@ -82,14 +82,19 @@ func (t *Timeline) serveTimeline(r *http.Request) (any, *httpio.Problem) {
 // serveMasterships answers GET /v1/masterships: the newest changes since this node started,
 // oldest first.
 func (t *Timeline) serveMasterships(r *http.Request) (any, *httpio.Problem) {
-	values, p := httpio.ParseQuery(r, "since")
-	var since time.Time
-	if p == nil {
-		since, p = httpio.TimeParameter(values, "since")
-	}
+	since, p := parseSince(r)
 	if p != nil {
 		return nil, p
 	}
 	changes := slices.DeleteFunc(t.Masterships(), func(c apitypes.MastershipChange) bool { return c.Time.Before(since) })
 	return apitypes.MastershipsView{Node: t.Names.Self(), Changes: changes}, nil
+}
+
+// parseSince reads the query of a route whose only parameter is since.
+func parseSince(r *http.Request) (time.Time, *httpio.Problem) {
+	values, p := httpio.ParseQuery(r, "since")
+	if p != nil {
+		return time.Time{}, p
+	}
+	return httpio.TimeParameter(values, "since")
 }

@@ -89,15 +89,9 @@ func (s *ActorService) invokeBinary(ctx context.Context, request []byte, header,
 func (s *ActorService) call(
 	ctx context.Context, in *messages.InvokeRequest, out *messages.InvokeResponse, header, responseHeader http.Header,
 ) error {
-	if err := s.Callers.Permit(ctx, access.Call, actors.ActorID{Kind: in.GetKind(), Key: in.GetKey()}, in.GetMethod()); err != nil {
+	m, err := s.method(ctx, actors.ActorID{Kind: in.GetKind(), Key: in.GetKey()}, in.GetMethod(), in.GetMaxLagMs() > 0)
+	if err != nil {
 		return err
-	}
-	m, u := s.Kinds.Callable(in.GetKind(), in.GetMethod(), in.GetMaxLagMs() > 0)
-	if u != nil {
-		return httpio.RPCError(&messages.Reply{Code: messages.Code_CODE_NOT_FOUND, Message: u.Message})
-	}
-	if err := actors.ValidateKey(in.GetKey()); err != nil {
-		return httpio.RPCError(actors.ToReply(err))
 	}
 	call := &messages.Call{
 		Kind: in.GetKind(), Key: in.GetKey(), Method: in.GetMethod(), Payload: in.GetPayload(),
@@ -354,4 +348,19 @@ func (s *ActorService) tracedError(c *messages.Call, reply *messages.Reply) erro
 	e := httpio.RPCError(reply)
 	s.Dispatcher.ReportTrace(c, e.Meta())
 	return e
+}
+
+// method checks the client's right to call a method of an actor, and that the method and the key are valid.
+func (s *ActorService) method(ctx context.Context, id actors.ActorID, name string, query bool) (*dispatch.Method, error) {
+	if err := s.Callers.Permit(ctx, access.Call, id, name); err != nil {
+		return nil, err
+	}
+	m, u := s.Kinds.Callable(id.Kind, name, query)
+	if u != nil {
+		return nil, httpio.RPCError(&messages.Reply{Code: messages.Code_CODE_NOT_FOUND, Message: u.Message})
+	}
+	if err := actors.ValidateKey(id.Key); err != nil {
+		return nil, httpio.RPCError(actors.ToReply(err))
+	}
+	return m, nil
 }

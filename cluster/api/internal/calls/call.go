@@ -71,10 +71,7 @@ func (a *Actors) parseCall(r *http.Request, path *actorPath) (*dispatch.Method, 
 
 // readPayload reads the body and turns it into a request message.
 func (a *Actors) readPayload(w http.ResponseWriter, r *http.Request, m *dispatch.Method) ([]byte, *httpio.Problem) {
-	body, p := httpio.ReadBody(w, r, a.BodyBytes)
-	if p == nil {
-		body, p = httpio.DecodeJSONText(body)
-	}
+	body, p := httpio.ReadJSONText(w, r, a.BodyBytes)
 	if p == nil && len(bytes.TrimSpace(body)) == 0 {
 		p = emptyBody(r, m)
 	}

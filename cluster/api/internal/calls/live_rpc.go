@@ -19,15 +19,9 @@ func (s *ActorService) live(
 	ctx context.Context, req *connect.Request[messages.LiveRequest], stream *connect.ServerStream[messages.LiveResponse],
 ) error {
 	in := req.Msg
-	if err := s.Callers.Permit(ctx, access.Call, actors.ActorID{Kind: in.GetKind(), Key: in.GetKey()}, in.GetMethod()); err != nil {
-		return err
-	}
-	m, u := s.Kinds.Callable(in.GetKind(), in.GetMethod(), true)
-	if u != nil {
-		return httpio.RPCError(&messages.Reply{Code: messages.Code_CODE_NOT_FOUND, Message: u.Message})
-	}
-	if err := actors.ValidateKey(in.GetKey()); err != nil {
-		return httpio.RPCError(actors.ToReply(err))
+	m, invalid := s.method(ctx, actors.ActorID{Kind: in.GetKind(), Key: in.GetKey()}, in.GetMethod(), true)
+	if invalid != nil {
+		return invalid
 	}
 	sub, err := s.Subscribers.Open(ctx, m, &messages.Call{
 		Kind: in.GetKind(), Key: in.GetKey(), Method: in.GetMethod(), Payload: in.GetPayload(),

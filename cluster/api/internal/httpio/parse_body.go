@@ -69,3 +69,12 @@ func DecodeJSONText(body []byte) ([]byte, *Problem) {
 	}
 	return body, nil
 }
+
+// ReadJSONText is ReadBody followed by DecodeJSONText.
+func ReadJSONText(w http.ResponseWriter, r *http.Request, limit int) ([]byte, *Problem) {
+	body, p := ReadBody(w, r, limit)
+	if p != nil {
+		return nil, p
+	}
+	return DecodeJSONText(body)
+}

@@ -100,10 +100,7 @@ func (h *HTTP) readPayload(w http.ResponseWriter, r *http.Request, q *request) *
 		return httpio.Invalid("only the services of behaviors accept the header %s; use POST %s{kind}/{id}",
 			apitypes.HeaderOutcome, httpio.OutcomePath)
 	}
-	body, p := httpio.ReadBody(w, r, h.BodyBytes)
-	if p == nil {
-		body, p = httpio.DecodeJSONText(body)
-	}
+	body, p := httpio.ReadJSONText(w, r, h.BodyBytes)
 	if p != nil {
 		return p
 	}
