@@ -1,7 +1,11 @@
 package api
 
 import (
+	"encoding/json"
+	"time"
+
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -437,3 +441,29 @@ const (
 	// EventDone carries the reply that meets the stream's condition, and ends the stream.
 	EventDone = apitypes.EventDone
 )
+
+// WorkflowsView is the response of GET /v1/workflows.
+type WorkflowsView = apitypes.WorkflowsView
+
+// WorkflowView describes a workflow.
+type WorkflowView = apitypes.WorkflowView
+
+// SignalView describes a signal of a workflow.
+type SignalView = apitypes.SignalView
+
+// RunsView is the response of GET /v1/workflows/{kind}.
+type RunsView = apitypes.RunsView
+
+// FormatDuration writes a duration in its largest unit: "40s", "5m", "2h", "3d".
+func FormatDuration(d time.Duration) string { return apitypes.FormatDuration(d) }
+
+// EventJSON returns an event's message as watches show it; nil if this program cannot convert it.
+func EventJSON(e *messages.EventRow) json.RawMessage { return new(dispatch.Kind).EventView(e).Event }
+
+// JoiningOf combines the ring owner's list of joining nodes with the members that this node sees.
+func JoiningOf(reported []*messages.JoiningNode, members []MemberStatus, table *messages.Table, now time.Time) []JoiningNode {
+	return apitypes.JoiningOf(reported, members, table, now)
+}
+
+// DescribeJoining returns one sentence for the nodes that wait for the same reason.
+func DescribeJoining(nodes []JoiningNode) []string { return apitypes.DescribeJoining(nodes) }
