@@ -35,7 +35,7 @@ func Respond(w http.ResponseWriter, value any, err error) {
 		httpio.WriteJSON(w, http.StatusOK, value)
 		return
 	}
-	p := httpio.NewProblem(http.StatusInternalServerError, CodeInternal, err.Error())
+	p := httpio.Internal(err.Error())
 	if e, ok := errors.AsType[*RouteError](err); ok {
 		p.Code, p.Status = e.Code, e.Status
 	} else if e, ok := errors.AsType[*actors.Error](err); ok {

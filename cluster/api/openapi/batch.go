@@ -9,7 +9,6 @@ const (
 // batchOperation describes POST /v1/batch, and adds its schemas.
 func batchOperation(types schemas) object {
 	text, integer := typed("string"), typed("integer")
-	described := func(kind, description string) object { return object{"type": kind, "description": description} }
 	types[batchCallSchema] = object{
 		"type": "object", "required": []string{"kind", "key"}, "additionalProperties": false,
 		"properties": object{

@@ -8,7 +8,6 @@ import (
 
 // listOperation describes GET /v1/actors/KIND.
 func listOperation(b *actors.Behavior, types schemas) object {
-	described := func(kind, description string) object { return object{"type": kind, "description": description} }
 	parameter := func(name string, schema object, description string) object {
 		p := optional("query", name, description)
 		p["schema"] = schema

@@ -148,8 +148,7 @@ func writeMessage(w http.ResponseWriter, m proto.Message, asJSON bool) {
 		body = append(body, '\n')
 	}
 	if err != nil {
-		httpio.NewProblem(http.StatusInternalServerError, apitypes.CodeInternal,
-			fmt.Sprintf("cannot encode the response: %v", err)).Write(w)
+		httpio.Internal(fmt.Sprintf("cannot encode the response: %v", err)).Write(w)
 		return
 	}
 	httpio.WriteBody(w, http.StatusOK, contentType, body)
@@ -226,7 +225,7 @@ func (b *Backup) serveCopies(w http.ResponseWriter, r *http.Request) {
 func (b *Backup) serveProgram(w http.ResponseWriter, r *http.Request) {
 	program, err := schema.Describe(b.Behaviors)
 	if err != nil {
-		httpio.NewProblem(http.StatusInternalServerError, apitypes.CodeInternal, err.Error()).Write(w)
+		httpio.Internal(err.Error()).Write(w)
 		return
 	}
 	writeMessage(w, program, r.Header.Get("Accept") == "application/json")

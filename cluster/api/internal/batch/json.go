@@ -48,10 +48,7 @@ func (s *Server) readCalls(w http.ResponseWriter, r *http.Request) ([]apitypes.B
 	if _, p := httpio.ParseQuery(r); p != nil {
 		return nil, p
 	}
-	body, p := httpio.ReadBody(w, r, s.cfg.Limits.BodyBytes)
-	if p == nil {
-		body, p = httpio.DecodeJSONText(body)
-	}
+	body, p := httpio.ReadJSONText(w, r, s.cfg.Limits.BodyBytes)
 	if p != nil {
 		return nil, p
 	}

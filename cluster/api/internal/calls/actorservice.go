@@ -323,7 +323,7 @@ func (s *ActorService) kind(ctx context.Context, needs access.Permission, id act
 	if k := s.Kinds.Get(id.Kind); k != nil {
 		return k, nil
 	}
-	return nil, httpio.RPCError(&messages.Reply{Code: messages.Code_CODE_NOT_FOUND, Message: s.Kinds.Unknown(id.Kind).Message})
+	return nil, httpio.RPCError(httpio.NotFoundReply(s.Kinds.Unknown(id.Kind)))
 }
 
 // actor returns the kind of an actor, as kind does, after checking its key.
@@ -357,7 +357,7 @@ func (s *ActorService) method(ctx context.Context, id actors.ActorID, name strin
 	}
 	m, u := s.Kinds.Callable(id.Kind, name, query)
 	if u != nil {
-		return nil, httpio.RPCError(&messages.Reply{Code: messages.Code_CODE_NOT_FOUND, Message: u.Message})
+		return nil, httpio.RPCError(httpio.NotFoundReply(u))
 	}
 	if err := actors.ValidateKey(id.Key); err != nil {
 		return nil, httpio.RPCError(actors.ToReply(err))

@@ -65,7 +65,7 @@ func (d *Descriptions) serveDescriptors(w http.ResponseWriter, r *http.Request) 
 	}
 	kind, err := schema.OfKind(b)
 	if err != nil {
-		httpio.NewProblem(http.StatusInternalServerError, apitypes.CodeInternal, err.Error()).Write(w)
+		httpio.Internal(err.Error()).Write(w)
 		return
 	}
 	httpio.WriteJSON(w, http.StatusOK, kind)

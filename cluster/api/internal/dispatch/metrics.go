@@ -78,20 +78,9 @@ func (m *Metrics) CountStale(c *messages.Call) {
 	if c.GetMaxLagMs() == 0 {
 		return
 	}
-	kind := c.GetKind()
-	switch q := c.GetQuestion().GetQuestion().(type) {
-	case *messages.Question_List:
-		kind = q.List.GetKind()
-	case *messages.Question_Find:
-		kind = q.Find.GetKind()
-	case *messages.Question_Page:
-		kind = KindOfPage(q.Page)
-	case *messages.Question_Indexes:
-		kind = q.Indexes.GetKind()
-	case *messages.Question_Read:
-		kind = q.Read.GetKind()
-	case *messages.Question_Watch:
-		kind = q.Watch.GetKind()
+	kind, _, ok := ActorOf(c.GetQuestion())
+	if !ok {
+		kind = c.GetKind()
 	}
 	m.staleReads.WithLabelValues(kind).Inc()
 }

@@ -128,3 +128,23 @@ func (qs *Questions) gateOf(q *messages.Question) *sched.Gate {
 		return qs.smallReads
 	}
 }
+
+// ActorOf returns the kind that a question is about, and the key if the question is about one actor. For other
+// questions, ok is false.
+func ActorOf(question *messages.Question) (kind, key string, ok bool) {
+	switch q := question.GetQuestion().(type) {
+	case *messages.Question_List:
+		return q.List.GetKind(), "", true
+	case *messages.Question_Find:
+		return q.Find.GetKind(), "", true
+	case *messages.Question_Page:
+		return KindOfPage(q.Page), "", true
+	case *messages.Question_Indexes:
+		return q.Indexes.GetKind(), "", true
+	case *messages.Question_Read:
+		return q.Read.GetKind(), q.Read.GetKey(), true
+	case *messages.Question_Watch:
+		return q.Watch.GetKind(), q.Watch.GetKey(), true
+	}
+	return "", "", false
+}

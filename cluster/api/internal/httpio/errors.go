@@ -79,6 +79,11 @@ func InvalidReply(message string) *messages.Reply {
 	return &messages.Reply{Code: messages.Code_CODE_INVALID, Message: message}
 }
 
+// NotFoundReply returns the reply to a call that names something unknown.
+func NotFoundReply(u *UnknownName) *messages.Reply {
+	return &messages.Reply{Code: messages.Code_CODE_NOT_FOUND, Message: u.Message}
+}
+
 // OverloadedReply is the reply to a request that a limit has rejected with a problem.
 func OverloadedReply(p *Problem) *messages.Reply {
 	return &messages.Reply{Code: messages.Code_CODE_OVERLOADED, Message: p.Message, RetryAfterMs: uint32(p.RetryAfterMillis)}

@@ -78,6 +78,11 @@ func Forbidden(r *http.Request, why string) *Problem {
 // Conflict is the problem of a request that does not fit the current state.
 func Conflict(message string) *Problem { return NewProblem(http.StatusConflict, "conflict", message) }
 
+// Internal returns the problem of a request that failed through a defect of this node.
+func Internal(message string) *Problem {
+	return NewProblem(http.StatusInternalServerError, apitypes.CodeInternal, message)
+}
+
 // TooLarge is the problem of a request with more than limit bytes.
 func TooLarge(limit int) *Problem {
 	return NewProblem(http.StatusRequestEntityTooLarge, apitypes.CodeTooLarge,

@@ -113,7 +113,7 @@ func checkMethod(kinds *dispatch.Kinds, c *messages.Call) (*dispatch.Method, *me
 		m, u = kinds.Callable(c.GetKind(), c.GetMethod(), c.GetQuery())
 	}
 	if u != nil {
-		return nil, &messages.Reply{Code: messages.Code_CODE_NOT_FOUND, Message: u.Message}
+		return nil, httpio.NotFoundReply(u)
 	}
 	if err := actors.ValidateKey(c.GetKey()); err != nil {
 		return nil, actors.ToReply(err)
@@ -138,30 +138,17 @@ func checkMethod(kinds *dispatch.Kinds, c *messages.Call) (*dispatch.Method, *me
 // checkQuestion returns the reply to an invalid question to a partition, else nil. The
 // system partition answers no questions.
 func checkQuestion(kinds *dispatch.Kinds, partitions uint32, c *messages.Call) *messages.Reply {
-	kind, key := "", ""
-	switch q := c.GetQuestion().GetQuestion().(type) {
-	case *messages.Question_List:
-		kind = q.List.GetKind()
-	case *messages.Question_Find:
-		kind = q.Find.GetKind()
-	case *messages.Question_Page:
-		kind = dispatch.KindOfPage(q.Page)
-	case *messages.Question_Indexes:
-		kind = q.Indexes.GetKind()
-	case *messages.Question_Read:
-		kind, key = q.Read.GetKind(), q.Read.GetKey()
-	case *messages.Question_Watch:
-		kind, key = q.Watch.GetKind(), q.Watch.GetKey()
-	case *messages.Question_Outcome:
+	kind, key, ok := dispatch.ActorOf(c.GetQuestion())
+	if q, isOutcome := c.GetQuestion().GetQuestion().(*messages.Question_Outcome); isOutcome {
 		id := q.Outcome.GetRequest()
 		if err := dispatch.CheckRequestID(id, id.GetSequence() == 0); err != nil {
 			return httpio.InvalidReply("the request ID: " + err.Error())
 		}
-	default:
+	} else if !ok {
 		return httpio.InvalidReply("the question is empty or unknown to this version; upgrade this node")
 	}
 	if kind != "" && kinds.Get(kind) == nil || kind == "" && c.GetQuestion().GetOutcome() == nil {
-		return &messages.Reply{Code: messages.Code_CODE_NOT_FOUND, Message: kinds.Unknown(kind).Message}
+		return httpio.NotFoundReply(kinds.Unknown(kind))
 	}
 	if key != "" {
 		if err := actors.ValidateKey(key); err != nil {

@@ -35,7 +35,6 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/hub"
 	"github.com/ringmaster/ringmaster/cluster/client/wire"
-	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/sched"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -144,7 +143,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	conn, buffered, err := http.NewResponseController(w).Hijack()
 	if err != nil {
 		s.cfg.Logger.Error("cannot hijack a connection for a link", "cause", err)
-		httpio.NewProblem(http.StatusInternalServerError, apitypes.CodeInternal, "this connection cannot become a link").Write(w)
+		httpio.Internal("this connection cannot become a link").Write(w)
 		return
 	}
 	l.serve(conn, buffered.Reader.Buffered(), buffered)

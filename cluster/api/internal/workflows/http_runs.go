@@ -181,8 +181,7 @@ func (h *HTTP) call(w http.ResponseWriter, r *http.Request, q *request, reply pr
 }
 
 func noJSON(err error) *httpio.Problem {
-	return httpio.NewProblem(http.StatusInternalServerError, apitypes.CodeInternal,
-		"the request ran, but its reply has no JSON form: "+err.Error())
+	return httpio.Internal("the request ran, but its reply has no JSON form: " + err.Error())
 }
 
 // jsonOf returns the JSON form of an Info or a Timeline. An embedded message without a JSON form, for example

@@ -145,7 +145,7 @@ func (s *Service) request(ctx context.Context, in rpc) (*request, error) {
 		return nil, err
 	}
 	if u := wf.checkSignal(in.method); in.isSignal && u != nil {
-		return nil, httpio.RPCError(&messages.Reply{Code: messages.Code_CODE_NOT_FOUND, Message: u.Message})
+		return nil, httpio.RPCError(httpio.NotFoundReply(u))
 	}
 	if in.wait < 0 {
 		return nil, invalid("wait is below zero")
@@ -173,7 +173,7 @@ func (s *Service) workflow(ctx context.Context, needs access.Permission, id acto
 	case s.Registry.isElsewhere(id.Kind):
 		return nil, httpio.RPCError(&messages.Reply{Code: messages.Code_CODE_UNAVAILABLE, Message: u.Message})
 	}
-	return nil, httpio.RPCError(&messages.Reply{Code: messages.Code_CODE_NOT_FOUND, Message: u.Message})
+	return nil, httpio.RPCError(httpio.NotFoundReply(u))
 }
 
 // payloadOf encodes the message of an rpc. Equal messages have equal payloads in all protocols.
