@@ -215,8 +215,8 @@ func (s *Server) recovered(w http.ResponseWriter, r *http.Request) {
 		panic(cause) // net/http's own way to end a connection
 	}
 	s.cfg.Logger.Error("request handler panicked", "path", r.URL.Path, "cause", cause, "stack", string(debug.Stack()))
-	httpio.Internal("this node failed while it handled the request, which may have run. "+
-			"This is a bug in Ringmaster; the node's log has the details").Write(w)
+	httpio.Internal("this node failed while it handled the request, which may have run. " +
+		"This is a bug in Ringmaster; the node's log has the details").Write(w)
 }
 
 // Guarded restricts a handler of another port to the clients that may use a route; see

@@ -161,7 +161,9 @@ func ref(section, name string) object { return object{"$ref": "#/components/" + 
 
 func jsonContent(schema object) object { return object{"application/json": object{"schema": schema}} }
 
-func described(kind, description string) object { return object{"type": kind, "description": description} }
+func described(kind, description string) object {
+	return object{"type": kind, "description": description}
+}
 
 func optional(in, name, description string) object {
 	return object{"in": in, "name": name, "description": description, "schema": typed("string")}
