@@ -177,6 +177,19 @@ func (s *store) Submit(w *rows.Write) {
 	}
 }
 
+// ValueFiles is implemented by an Engine that keeps large values in files. It survives damage to those
+// files, and records which rows are affected.
+type ValueFiles interface {
+	rows.Splicer
+	rows.DamageRecorder
+}
+
+// valueStore is a store with value files.
+type valueStore struct {
+	*store
+	ValueFiles
+}
+
 // sizedStore is a store that can tell the size of its rows.
 type sizedStore struct{ *store }
 
@@ -199,10 +212,7 @@ func (d *Disk) submit(w *rows.Write) {
 // begin starts a batch of all queued writes.
 func (d *Disk) begin() {
 	d.batch = len(d.queue)
-	sync := false
-	for _, w := range d.queue {
-		sync = sync || w.Sync
-	}
+	sync := slices.ContainsFunc(d.queue, func(w *rows.Write) bool { return w.Sync })
 	boot := d.boot
 	d.cfg.Scheduler.Schedule(virtual.Event{
 		At: max(d.cfg.Scheduler.Now(), d.node.StalledUntil()) + d.writeTime(sync), Kind: virtual.KindDisk, Node: -1, Size: d.batch,

@@ -70,7 +70,7 @@ type Fleet struct {
 func NewFleet(cfg Config) *Fleet {
 	n := NewNetwork(cfg.Scheduler, cfg.Journal, cfg.Random.Network)
 	return &Fleet{Env: &Env{
-		Config: cfg, Network: n, Gossip: NewGossip(n),
+		Config: cfg, Network: n, Gossip: &Gossip{net: n},
 		Clocks: &Clocks{scheduler: cfg.Scheduler, journal: cfg.Journal, epoch: cfg.Epoch},
 		Points: PointCounts{Passed: map[string]int{}, Fallible: map[string]int{}, Failed: map[string]int{}, moves: map[string]bool{}},
 	}}
@@ -84,11 +84,11 @@ func (f *Fleet) Add(expect int) *Host {
 		env: f.Env, Index: len(f.Hosts), ID: f.newNodeID(), Name: name, Address: name, Expect: expect, Slowness: 1,
 		corrupted: map[uint64]uint64{},
 	}
-	h.Disk = NewDisk(DiskConfig{Scheduler: f.Scheduler, Random: f.Random, Index: h.Index, Open: f.Engine, Sized: f.SizedDisks}, ports{h})
+	h.Disk = NewDisk(DiskConfig{Scheduler: f.Scheduler, Random: f.Random, Index: h.Index, Open: f.Engine, Sized: f.SizedDisks}, h)
 	f.Hosts = append(f.Hosts, h)
-	f.Scheduler.Add(ports{h})
-	f.Ring.Add(ports{h})
-	f.Network.Add(ports{h})
+	f.Scheduler.Add(h)
+	f.Ring.Add(h.audited)
+	f.Network.Add(h)
 	f.Gossip.Grow()
 	return h
 }

@@ -7,10 +7,8 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
-	"github.com/ringmaster/ringmaster/actors/node"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/journal"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/virtual"
-	"github.com/ringmaster/ringmaster/messages"
 )
 
 // This file simulates the links between nodes, and models gossip.
@@ -41,34 +39,6 @@ func (c NetworkConditions) String() string {
 		c.Loss, c.Duplicate, c.Reorder, c.DelayMin, c.DelayMax, c.Replay)
 }
 
-// NetworkNode is a machine on the network.
-type NetworkNode interface {
-	State() NetworkState
-	// Sending receives each message before it leaves the node.
-	Sending(message any)
-	// Late reports whether the node is stalled. It then calls f afterwards, unless it crashes.
-	Late(f func()) bool
-	Receive(e Envelope)
-	// PeerEvent reports that a link came up or went down, MemberEvent what gossip says.
-	PeerEvent(id string, up bool)
-	MemberEvent(g node.Gossip)
-}
-
-// NetworkState is what the network knows about a node.
-type NetworkState struct {
-	ID string
-	// Boot numbers the node's present life; 0: it is down.
-	Boot uint64
-	// Silent: the node went down without closing its connections.
-	Paused, Silent bool
-	// Self, ClusterID and Expect are what the node gossips.
-	Self      *messages.Member
-	ClusterID string
-	Expect    int
-}
-
-func (s NetworkState) running() bool { return s.Boot != 0 }
-
 // Network carries messages between nodes, as bytes. Every ordered pair of nodes has its own
 // link.
 type Network struct {
@@ -77,7 +47,7 @@ type Network struct {
 	scheduler *virtual.Scheduler
 	journal   *journal.Journal
 	rng       *rand.Rand
-	nodes     []NetworkNode
+	nodes     []*Host
 	// links are by sender and by receiver. Scheduled events keep pointers to links, so a
 	// link must not move in memory when nodes are added.
 	links [][]*link
@@ -107,7 +77,7 @@ func NewNetwork(s *virtual.Scheduler, j *journal.Journal, rng *rand.Rand) *Netwo
 }
 
 // Add connects the node with the next index.
-func (n *Network) Add(added NetworkNode) {
+func (n *Network) Add(added *Host) {
 	n.nodes = append(n.nodes, added)
 	for i := range n.links {
 		n.links[i] = append(n.links[i], &link{})
@@ -118,8 +88,6 @@ func (n *Network) Add(added NetworkNode) {
 	}
 	n.links = append(n.links, links)
 }
-
-func (n *Network) state(i int) NetworkState { return n.nodes[i].State() }
 
 // Slow delays every message from one node to another.
 func (n *Network) Slow(from, to int, by time.Duration) { n.links[from][to].slow = int64(by) }
@@ -163,9 +131,7 @@ func (n *Network) arrival(l *link) int64 {
 	if virtual.Chance(r, n.Conditions.Reorder) {
 		return at + virtual.Between(r, 0, int64(3*n.Conditions.DelayMax))
 	}
-	if at <= l.last {
-		at = l.last + 1
-	}
+	at = max(at, l.last+1)
 	l.last = at
 	return at
 }
@@ -173,7 +139,7 @@ func (n *Network) arrival(l *link) int64 {
 func (n *Network) deliver(from, to int, b []byte, at int64) {
 	resets := n.links[from][to].resets
 	n.scheduler.Schedule(virtual.Event{
-		At: at, Kind: virtual.KindMessage, Node: to, Boot: n.state(to).Boot, Size: len(b), Digest: xxhash.Sum64(b),
+		At: at, Kind: virtual.KindMessage, Node: to, Boot: n.nodes[to].Boot, Size: len(b), Digest: xxhash.Sum64(b),
 		Run: func() {
 			if l := n.links[from][to]; l.cuts > 0 || l.resets != resets {
 				return
@@ -183,7 +149,7 @@ func (n *Network) deliver(from, to int, b []byte, at int64) {
 				n.journal.Violate("message between nodes", "%v", err)
 				return
 			}
-			n.nodes[to].Receive(e)
+			n.nodes[to].receive(e)
 		},
 	})
 }
@@ -222,8 +188,8 @@ func (n *Network) Heal() {
 
 // connected reports whether two nodes can connect: both run, and both directions are open.
 func (n *Network) connected(a, b int) bool {
-	ha, hb := n.state(a), n.state(b)
-	return ha.running() && hb.running() && !ha.Paused && !hb.Paused &&
+	ha, hb := n.nodes[a], n.nodes[b]
+	return ha.Running() && hb.Running() && !ha.Paused && !hb.Paused &&
 		n.links[a][b].cuts == 0 && n.links[b][a].cuts == 0
 }
 
@@ -237,26 +203,26 @@ func (n *Network) notice(a, b int) {
 	l := n.links[a][b]
 	want := n.connected(a, b)
 	l.check++
-	if want == l.up || !n.state(a).running() {
+	if want == l.up || !n.nodes[a].Running() {
 		return
 	}
 	check := l.check
 	r := n.rng
 	wait := virtual.Between(r, int64(40*time.Millisecond), int64(400*time.Millisecond))
 	switch {
-	case !want && !n.state(b).running() && !n.state(b).Silent:
+	case !want && !n.nodes[b].Running() && !n.nodes[b].Silent:
 		wait = virtual.Between(r, int64(200*time.Microsecond), int64(20*time.Millisecond))
 	case !want:
 		wait = virtual.Between(r, int64(800*time.Millisecond), int64(1300*time.Millisecond))
 	}
 	n.scheduler.Schedule(virtual.Event{
-		At: n.scheduler.Now() + wait, Kind: virtual.KindPeer, Node: a, Boot: n.state(a).Boot, Size: b,
+		At: n.scheduler.Now() + wait, Kind: virtual.KindPeer, Node: a, Boot: n.nodes[a].Boot, Size: b,
 		Run: func() {
 			if l.check != check || l.up == want {
 				return
 			}
 			l.up = want
-			n.nodes[a].PeerEvent(n.state(b).ID, want)
+			n.nodes[a].Program.PeerEvent(n.nodes[b].ID, want)
 		},
 	})
 }
@@ -295,11 +261,11 @@ func (n *Network) breakLink(a, b int) {
 	check := l.check
 	wait := virtual.Between(n.rng, int64(200*time.Microsecond), int64(20*time.Millisecond))
 	n.scheduler.Schedule(virtual.Event{
-		At: n.scheduler.Now() + wait, Kind: virtual.KindPeer, Node: a, Boot: n.state(a).Boot, Size: b,
+		At: n.scheduler.Now() + wait, Kind: virtual.KindPeer, Node: a, Boot: n.nodes[a].Boot, Size: b,
 		Run: func() {
 			if l.up && l.check == check {
 				l.up = false
-				n.nodes[a].PeerEvent(n.state(b).ID, false)
+				n.nodes[a].Program.PeerEvent(n.nodes[b].ID, false)
 			}
 			n.notice(a, b)
 		},

@@ -35,9 +35,6 @@ type sighting struct {
 	patience int64
 }
 
-// NewGossip returns the gossip of a network that has no nodes yet.
-func NewGossip(n *Network) *Gossip { return &Gossip{net: n} }
-
 // Grow adds the node that the network got last.
 func (g *Gossip) Grow() {
 	for i := range g.seen {
@@ -60,7 +57,7 @@ func (g *Gossip) Lie(at int, d time.Duration) { g.lies[at] = g.net.scheduler.Now
 func (g *Gossip) later(at int) {
 	wait := virtual.Between(g.net.rng, int64(150*time.Millisecond), int64(500*time.Millisecond))
 	g.net.scheduler.Schedule(virtual.Event{
-		At: g.net.scheduler.Now() + wait, Kind: virtual.KindMember, Node: at, Boot: g.net.state(at).Boot,
+		At: g.net.scheduler.Now() + wait, Kind: virtual.KindMember, Node: at, Boot: g.net.nodes[at].Boot,
 		Run: func() {
 			for about := range g.seen {
 				g.look(at, about)
@@ -73,7 +70,7 @@ func (g *Gossip) later(at int) {
 // look updates what a node knows about another one, or about itself.
 func (g *Gossip) look(at, about int) {
 	s := &g.seen[at][about]
-	other := g.net.state(about)
+	other := g.net.nodes[about]
 	reached := at == about || g.path(at, about) && g.net.scheduler.Now() >= g.lies[at]
 	switch {
 	case reached:
@@ -100,8 +97,8 @@ func (g *Gossip) look(at, about int) {
 
 func (g *Gossip) notify(at, about int, gone bool) {
 	s := &g.seen[at][about]
-	g.net.nodes[at].MemberEvent(node.Gossip{
-		Member: proto.CloneOf(s.self), ClusterID: s.clusterID, Expect: uint32(g.net.state(about).Expect), Gone: gone,
+	g.net.nodes[at].memberEvent(node.Gossip{
+		Member: proto.CloneOf(s.self), ClusterID: s.clusterID, Expect: uint32(g.net.nodes[about].Expect), Gone: gone,
 	})
 }
 

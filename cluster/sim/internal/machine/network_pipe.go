@@ -13,7 +13,7 @@ import (
 func (n *Network) Resolver(from int, boot uint64) actor.AddressResolver {
 	var pipes []actor.Process
 	return func(pid *actor.PID) (actor.Process, bool) {
-		to := slices.IndexFunc(n.nodes, func(other NetworkNode) bool { return other.State().ID == pid.Address })
+		to := slices.IndexFunc(n.nodes, func(other *Host) bool { return other.ID == pid.Address })
 		if to < 0 || to == from {
 			return nil, false
 		}
@@ -35,17 +35,17 @@ var _ actor.Process = (*pipe)(nil)
 
 // SendUserMessage encodes the message at once and sends it over the network.
 func (p *pipe) SendUserMessage(pid *actor.PID, message any) {
-	if p.net.state(p.from).Boot != p.boot {
+	if p.net.nodes[p.from].Boot != p.boot {
 		return
 	}
 	_, body, _ := actor.UnwrapEnvelope(message)
-	p.net.nodes[p.from].Sending(body)
+	p.net.nodes[p.from].sending(body)
 	b, err := encodeEnvelope(pid.Id, message)
 	if err != nil {
 		p.net.journal.Violate("message between nodes", "%v", err)
 		return
 	}
-	if p.net.state(p.to).ID != pid.Address {
+	if p.net.nodes[p.to].ID != pid.Address {
 		return // another node has this address by now
 	}
 	p.net.send(p.from, p.to, b, once(body))

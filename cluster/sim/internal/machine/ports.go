@@ -10,11 +10,10 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// ports shows a Host to the scheduler, the network, its disk and the audit of the ring.
-type ports struct{ *Host }
+// This file has the methods of a Host that the scheduler, the network, its disk and the audit of the ring call.
 
 // Accept drops the events of an earlier life, and holds those of a paused node.
-func (h ports) Accept(e virtual.Event) bool {
+func (h *Host) Accept(e virtual.Event) bool {
 	if !h.Running() || e.Boot != h.Boot {
 		return false
 	}
@@ -24,20 +23,15 @@ func (h ports) Accept(e virtual.Event) bool {
 	return !h.Paused
 }
 
-// State implements NetworkNode.
-func (h ports) State() NetworkState {
-	return NetworkState{ID: h.ID, Boot: h.Boot, Paused: h.Paused, Silent: h.Silent, Self: h.Self, ClusterID: h.ClusterID, Expect: h.Expect}
-}
-
-// Sending shows Raft's messages to the audit.
-func (h ports) Sending(message any) {
+// sending shows Raft's messages to the audit before they leave the node.
+func (h *Host) sending(message any) {
 	if batch, ok := message.(*messages.RaftBatch); ok {
 		h.env.Ring.SentBatch(h.audited(), batch.GetFrames())
 	}
 }
 
-// Receive delivers a message from the network to an actor.
-func (h ports) Receive(l Envelope) {
+// receive delivers a message from the network to an actor.
+func (h *Host) receive(l Envelope) {
 	switch m := l.Body.(type) {
 	case *messages.NodeReport:
 		h.env.Ring.Heard(h.audited(), m)
@@ -57,33 +51,27 @@ func (h ports) Receive(l Envelope) {
 	process.SendUserMessage(to, &actor.MessageEnvelope{Message: l.Body, Sender: l.Sender})
 }
 
-// PeerEvent implements NetworkNode.
-func (h ports) PeerEvent(id string, up bool) { h.Program.PeerEvent(id, up) }
-
-// MemberEvent passes gossip to a program that takes it.
-func (h ports) MemberEvent(g node.Gossip) {
+// memberEvent passes gossip to a program that takes it.
+func (h *Host) memberEvent(g node.Gossip) {
 	if n, ok := h.Program.(interface{ MemberEvent(node.Gossip) }); ok {
 		n.MemberEvent(g)
 	}
 }
 
 // StalledUntil implements DiskNode.
-func (h ports) StalledUntil() int64 { return h.stalledUntil }
+func (h *Host) StalledUntil() int64 { return h.stalledUntil }
 
 // Wrote shows a write to the audit.
-func (h ports) Wrote(w *rows.Write) { h.env.Ring.Wrote(h.audited(), w) }
+func (h *Host) Wrote(w *rows.Write) { h.env.Ring.Wrote(h.audited(), w) }
 
 // Damaged stops the node that read a damaged block.
-func (h ports) Damaged(boot uint64) {
+func (h *Host) Damaged(boot uint64) {
 	if h.Boot == boot {
 		h.env.Journal.Probe(ProbeDamage)
 		h.Crash("it stopped itself: a block of its disk is damaged")
 		h.restartLater()
 	}
 }
-
-// Machine implements ringaudit.Source.
-func (h ports) Machine() ringaudit.Machine { return h.audited() }
 
 func (h *Host) audited() ringaudit.Machine {
 	return ringaudit.Machine{

@@ -44,7 +44,7 @@ type Rows interface {
 }
 
 // Source reports the present state of a machine.
-type Source interface{ Machine() Machine }
+type Source func() Machine
 
 // States in which guarantees are most easily violated.
 const (
@@ -117,16 +117,16 @@ func (r *Audit) DiskLost() { r.Moving, r.diskLostAt = true, r.cfg.Scheduler.Now(
 
 func (r *Audit) machines() []Machine {
 	list := make([]Machine, len(r.sources))
-	for i, s := range r.sources {
-		list[i] = s.Machine()
+	for i, source := range r.sources {
+		list[i] = source()
 	}
 	return list
 }
 
 // byID returns the machine of a node; nil if there is none.
 func (r *Audit) byID(id string) *Machine {
-	for _, s := range r.sources {
-		if m := s.Machine(); m.ID == id {
+	for _, source := range r.sources {
+		if m := source(); m.ID == id {
 			return &m
 		}
 	}
