@@ -30,7 +30,7 @@ func (env *clientEnv) checkLater(check func(*committed.Answers)) {
 func (f *finalChecks) checkAnswers(paths map[actors.ActorID][]committed.TurnState) {
 	log := f.committed
 	answers := committed.NewAnswers(log, func(id actors.ActorID) []committed.TurnState { return paths[id] })
-	for _, check := range f.clients.env.laterChecks {
+	for _, check := range f.clients.laterChecks {
 		check(answers)
 	}
 	searcher := consistency.NewChecker(log.Behaviors...)

@@ -13,9 +13,10 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// clientEnv is what the clients of a run share.
+// clientEnv creates and lists all clients of a run, and holds what they share.
 type clientEnv struct {
 	*core
+	all []*Client
 	// laterChecks check the answers that are not part of the history.
 	laterChecks []func(*committed.Answers)
 	// liveValues maps digests to the replies of live queries.
@@ -48,24 +49,17 @@ const (
 	probeDiscarded   = "failing work was discarded"
 )
 
-// clientPool creates and lists all clients of a run.
-type clientPool struct {
-	env *clientEnv
-	all []*Client
-}
-
-func newClientPool(c *core) *clientPool {
-	return &clientPool{env: &clientEnv{
+func newClientEnv(c *core) *clientEnv {
+	return &clientEnv{
 		core: c, liveValues: map[string]*messages.Reply{},
 		keyed: map[keyedRequest]bool{}, keys: map[string]*actorPool{}, restoredKeys: map[string][]string{},
-	}}
+	}
 }
 
 // add returns a new client that runs in a process. Its index decides how it sends commands.
-func (pool *clientPool) add(p *virtual.Process) *Client {
-	env := pool.env
+func (env *clientEnv) add(p *virtual.Process) *Client {
 	c := &Client{
-		env: env, p: p, index: len(pool.all), masters: map[uint64]string{}, newest: map[uint64]uint64{}, busySince: -1,
+		env: env, p: p, index: len(env.all), masters: map[uint64]string{}, newest: map[uint64]uint64{}, busySince: -1,
 		rng: rand.New(rand.NewPCG(env.fleet.Random.Workload.Uint64(), env.fleet.Random.Workload.Uint64())),
 	}
 	c.choices = c.rng
@@ -75,7 +69,7 @@ func (pool *clientPool) add(p *virtual.Process) *Client {
 	c.session = &session{rng: c.rng, numbers: map[uint64]*numbers{}}
 	if c.index%3 == 2 {
 		// Clients that share a session have two commands in flight at a time.
-		c.session = pool.all[c.index-1].session
+		c.session = env.all[c.index-1].session
 	}
 	if c.rng.IntN(3) == 0 {
 		c.hedge = c.rng.Float64() * 0.3
@@ -95,13 +89,13 @@ func (pool *clientPool) add(p *virtual.Process) *Client {
 		c.patience = min(c.patience, virtual.Between(c.rng, 200*time.Millisecond, 3*time.Second))
 	}
 	c.asks = c.rng.IntN(2) == 0
-	pool.all = append(pool.all, c)
+	env.all = append(env.all, c)
 	return c
 }
 
 // nodeCrashed breaks the connections of all clients to a node.
-func (pool *clientPool) nodeCrashed(h *machine.Host) {
-	for _, c := range pool.all {
+func (env *clientEnv) nodeCrashed(h *machine.Host) {
+	for _, c := range env.all {
 		c.connectionLost(h.Index, h.Silent)
 	}
 }

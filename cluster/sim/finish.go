@@ -33,7 +33,7 @@ const (
 // finalChecks runs the second phase, and checks the histories after it.
 type finalChecks struct {
 	*core
-	clients *clientPool
+	clients *clientEnv
 	settler *settler
 	// atEnd are the test's own checks, and watchers those that must get all events.
 	atEnd    []func(c *Client)
@@ -69,7 +69,7 @@ func (f *finalChecks) conclude() {
 	}
 	f.settler.awaitPlacement()
 	f.checkService() // while clients work: a last write to every group would hide differences between replicas
-	f.clients.env.draining = true
+	f.clients.draining = true
 	f.finishClients()
 	f.fleet.SettleClocks()
 	f.settlePending()
@@ -83,7 +83,7 @@ func (f *finalChecks) conclude() {
 	f.finishWatchers()
 	f.checkDirectory()
 	f.fleet.FreezeClocks()
-	if f.clients.env.jumpsClocks() {
+	if f.clients.jumpsClocks() {
 		f.settler.awaitPending(catchUpTime) // timers may have started tasks until now
 	}
 	f.awaitCatchUp()
@@ -116,7 +116,7 @@ func (f *finalChecks) waitsForOtherWatch(c *Client, since int64) bool {
 // settlePending waits for pending sends, timers and tasks. In a mixed cluster, some may wait for the rest of the upgrade.
 func (f *finalChecks) settlePending() {
 	settle := f.settler.settle
-	if f.clients.env.jumpsClocks() {
+	if f.clients.jumpsClocks() {
 		settle = f.settler.expireTimers
 	}
 	if f.rollout == nil {
@@ -148,11 +148,7 @@ func (f *finalChecks) awaitCatchUp() {
 func (f *finalChecks) finishClients() {
 	until := f.scheduler.Now() + int64(f.cfg.Deadline+5*time.Second)
 	for f.scheduler.Now() < until {
-		busy := false
-		for _, c := range f.clients.all {
-			busy = busy || c.busySince >= 0 && !c.ofTask
-		}
-		if !busy {
+		if !slices.ContainsFunc(f.clients.all, func(c *Client) bool { return c.busySince >= 0 && !c.ofTask }) {
 			return
 		}
 		f.settler.operate(100 * time.Millisecond)
@@ -223,7 +219,7 @@ func (f *finalChecks) checkHistories() {
 	}
 	workflows.Check(f.committed, f.cfg.parks) // first, because it names the step
 	paths := f.committed.Replay()
-	if f.clients.env.findsMistakes() && !f.cfg.AllowOverflow {
+	if f.clients.findsMistakes() && !f.cfg.AllowOverflow {
 		f.committed.CheckOverflows(paths)
 	}
 	for _, kind := range f.cfg.Unjudged {

@@ -14,7 +14,7 @@ const timersAhead = 5 * time.Minute
 // settler waits until a healed cluster has finished its work and its moves.
 type settler struct {
 	*core
-	clients *clientPool
+	clients *clientEnv
 	// operator discards failing work when failingReported is set.
 	operator        *Client
 	failingReported bool
@@ -76,7 +76,7 @@ func (s *settler) expireTimers() {
 		rounds = horizonRounds
 	}
 	for round := 0; s.requireIdle(pendingTime) && round < rounds; round++ {
-		waits := s.clients.env.timerWaits(false)
+		waits := s.clients.timerWaits(false)
 		if len(waits) == 0 {
 			return
 		}

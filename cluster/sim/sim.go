@@ -215,13 +215,13 @@ func lazyCollector() (restore func()) {
 
 // result collects the results of the run.
 func (w *World) result() *Result {
-	j, env, lines := w.journal, w.clients.env, w.journal.Lines()
+	j, lines := w.journal, w.journal.Lines()
 	r := &Result{
 		Seed: w.cfg.Seed, Repeat: cmp.Or(w.cfg.unscripted, w.cfg.repeat()), Virtual: w.Now(), History: w.history,
 		Faults: map[string]int{}, Points: w.fleet.Points.Passed, Failed: w.fleet.Points.Failed, Probes: j.Probes,
 		Violations: j.Violations, Log: journal.Text(lines), Replayed: w.committed.Replayed(), Coverage: w.committed.Coverage,
 		verdicts: w.final.verdicts, violated: j.Violated, lines: lines, culprit: j.Culprit,
-		log: w.committed, script: env.script, clients: w.clients.all, cfg: w.cfg,
+		log: w.committed, script: w.clients.script, clients: w.clients.all, cfg: w.cfg,
 	}
 	r.Trace, r.Events = w.scheduler.Trace()
 	for _, f := range j.Faults {
@@ -231,7 +231,7 @@ func (w *World) result() *Result {
 	for _, m := range w.fleet.Ring.Masters.List {
 		r.Masterships = append(r.Masterships, Mastership(m))
 	}
-	for _, s := range env.script {
+	for _, s := range w.clients.script {
 		if s.Jump == 0 {
 			r.Requests++
 		}

@@ -45,7 +45,7 @@ func pretendTask(ctx context.Context, w *actors.WorkMethod, payload []byte, isSt
 	var known explore.KnownTask
 	task := actors.RunningTask(ctx)
 	if c, ok := task.Client.(*taskClient); ok {
-		log := c.pool.env.committed
+		log := c.env.committed
 		log.Coverage.MadeUp[scenarios.TaskName(w.Kind, w.Name)]++
 		known = explore.KnownTask{Step: isStep, Retry: log.EarlierTasks(task.ID), Progress: log.ProgressCommand(task.ID)}
 	}
@@ -55,13 +55,13 @@ func pretendTask(ctx context.Context, w *actors.WorkMethod, payload []byte, isSt
 // taskClient is the client of the tasks in one life of a node. Each attempt calls through a [Client] of
 // its own, so the history has its operations. A call that has begun continues if the context ends.
 type taskClient struct {
-	pool    *clientPool
+	env     *clientEnv
 	tasks   *launch.Tasks
 	clients map[*virtual.Process]*Client
 }
 
-func (pool *clientPool) forTasks(tasks *launch.Tasks) actors.Directory {
-	return &taskClient{pool: pool, tasks: tasks, clients: map[*virtual.Process]*Client{}}
+func (env *clientEnv) forTasks(tasks *launch.Tasks) actors.Directory {
+	return &taskClient{env: env, tasks: tasks, clients: map[*virtual.Process]*Client{}}
 }
 
 // asTask runs a call with the client of the running attempt.
@@ -78,9 +78,9 @@ func asTask[T any](ctx context.Context, t *taskClient, call func(*Client) (T, er
 }
 
 func (t *taskClient) client() *Client {
-	p := t.pool.env.scheduler.Current()
+	p := t.env.scheduler.Current()
 	if t.clients[p] == nil {
-		c := t.pool.add(p)
+		c := t.env.add(p)
 		c.Typical()
 		c.ofTask, t.clients[p] = true, c
 	}

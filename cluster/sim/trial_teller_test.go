@@ -134,7 +134,7 @@ type tellerAttempt struct {
 
 func (r *tellerRuns) tell(ctx context.Context, s *trialpb.Story) (*trialpb.Part, error) {
 	task := actors.RunningTask(ctx)
-	env := task.Client.(*taskClient).pool.env
+	env := task.Client.(*taskClient).env
 	journal, this := env.journal, tellerAttempt{env, task.ID, task.Attempt}
 	r.running[task.Client]++
 	if r.running[task.Client] > tellerPolicy.Concurrency {

@@ -99,7 +99,7 @@ func runLeg(r *workflow.Run, in number) (number, error) {
 // tripTaskAttempt takes a while, fails now and then, and has another result each time.
 func tripTaskAttempt(ctx context.Context, _ number) (number, error) {
 	c := actors.RunningTask(ctx).Client.(*taskClient)
-	rng := c.pool.env.fleet.Random.Tasks
+	rng := c.env.fleet.Random.Tasks
 	if err := Sleep(ctx, virtual.Between(rng, 0, 500*time.Millisecond)); err != nil {
 		return nil, err
 	}

@@ -28,7 +28,7 @@ type Watcher struct {
 // Watch returns a Watcher of the events of a kind, or with a key of one actor, from the
 // first event on.
 func (w *World) Watch(partition uint64, kind, key string) *Watcher {
-	wa := &Watcher{env: w.clients.env, partition: partition, kind: kind, key: key, after: &messages.EventPosition{}}
+	wa := &Watcher{env: w.clients, partition: partition, kind: kind, key: key, after: &messages.EventPosition{}}
 	w.final.watchers = append(w.final.watchers, wa)
 	return wa
 }

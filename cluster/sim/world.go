@@ -23,7 +23,7 @@ import (
 type World struct {
 	*core
 	nodes       *launch.Launcher
-	clients     *clientPool
+	clients     *clientEnv
 	crashPoints *crashPoints
 	settler     *settler
 	final       *finalChecks
@@ -93,7 +93,7 @@ func newWorld(cfg Config, start launcher) *World {
 		Seed: cfg.Seed, Swarm: cfg.Faults.Swarm, Every: cfg.Faults.Every, Only: cfg.Faults.Only,
 		Behaviors: cfg.Behaviors, TurnTimes: w.nodes.TurnTimes,
 	}, w.fleet)
-	w.clients = newClientPool(w.core)
+	w.clients = newClientEnv(w.core)
 	w.nodes.TaskClient = w.clients.forTasks
 	w.crashPoints = &crashPoints{fleet: w.fleet, faults: w.faults, steps: map[string]bool{}}
 	w.settler = &settler{core: w.core, clients: w.clients}
@@ -131,7 +131,7 @@ func (w *World) observed(behaviors []*actors.Behavior) (copies []*actors.Behavio
 func (w *World) executed(b *actors.Behavior, x *actors.Execution) {
 	w.committed.Executed(b, x)
 	m := x.Input.Method
-	if _, crashed := x.Panic.(runtime.Error); crashed && w.clients.env.findsMistakes() {
+	if _, crashed := x.Panic.(runtime.Error); crashed && w.clients.findsMistakes() {
 		w.committed.Mistake("handlers have no runtime errors", x.Actor, m.Name, w.scheduler.Now(), "%s{%s} of %s panics at %s: %v",
 			m.Name, consistency.MessageText(m.Request, x.Input.Payload), x.Actor, record.PanicSite(), x.Panic)
 	}
