@@ -30,8 +30,8 @@ type class struct {
 // classes lists all fault classes. Their order is part of the meaning of a seed.
 func classes() []class {
 	return []class{
-		{name: "crash", often: 5 * time.Second, seldom: 30 * time.Second, inject: injectCrash},
-		{name: "machine-loss", often: 8 * time.Second, seldom: 60 * time.Second, inject: injectMachine},
+		{name: "crash", often: 5 * time.Second, seldom: 30 * time.Second, inject: onRunningNode(injectCrash)},
+		{name: "machine-loss", often: 8 * time.Second, seldom: 60 * time.Second, inject: onRunningNode(injectMachine)},
 		{name: "power-loss", often: 20 * time.Second, seldom: 80 * time.Second, inject: injectPowerLoss},
 		{
 			name: machine.FaultCrashPoint, often: 3 * time.Second, seldom: 20 * time.Second,
@@ -39,20 +39,20 @@ func classes() []class {
 		},
 		{
 			name: "split", often: 6 * time.Second, seldom: 40 * time.Second,
-			inject: injectSplit, lasts: 300 * time.Millisecond, lastsMax: 12 * time.Second,
+			inject: betweenNodes(injectSplit), lasts: 300 * time.Millisecond, lastsMax: 12 * time.Second,
 		},
 		{
 			name: "one-way", often: 6 * time.Second, seldom: 40 * time.Second,
-			inject: injectOneWay, lasts: 300 * time.Millisecond, lastsMax: 10 * time.Second,
+			inject: betweenNodes(injectOneWay), lasts: 300 * time.Millisecond, lastsMax: 10 * time.Second,
 		},
 		{
 			name: "pair-cut", often: 6 * time.Second, seldom: 40 * time.Second,
-			inject: injectPair, lasts: 300 * time.Millisecond, lastsMax: 10 * time.Second,
+			inject: betweenNodes(injectPair), lasts: 300 * time.Millisecond, lastsMax: 10 * time.Second,
 		},
-		{name: "clog", often: 3 * time.Second, seldom: 20 * time.Second, inject: injectClog},
+		{name: "clog", often: 3 * time.Second, seldom: 20 * time.Second, inject: betweenNodes(injectClog)},
 		{
 			name: "pause", often: 5 * time.Second, seldom: 40 * time.Second,
-			inject: injectPause, lasts: 100 * time.Millisecond, lastsMax: 8 * time.Second,
+			inject: onRunningNode(injectPause), lasts: 100 * time.Millisecond, lastsMax: 8 * time.Second,
 		},
 		{
 			name: "weather", often: 5 * time.Second, seldom: 30 * time.Second,
@@ -68,21 +68,21 @@ func classes() []class {
 		},
 		{name: "clock", often: 8 * time.Second, seldom: 40 * time.Second, inject: injectClock},
 		{name: "gossip-lies", often: 8 * time.Second, seldom: 40 * time.Second, inject: injectGossip},
-		{name: "broken-disk", often: 20 * time.Second, seldom: 80 * time.Second, inject: injectBrokenDisk},
+		{name: "broken-disk", often: 20 * time.Second, seldom: 80 * time.Second, inject: onRunningNode(injectBrokenDisk)},
 		{name: "rolling-restart", often: 30 * time.Second, seldom: 90 * time.Second, inject: injectRolling},
-		{name: "drain", often: 10 * time.Second, seldom: 60 * time.Second, inject: injectDrain},
+		{name: "drain", often: 10 * time.Second, seldom: 60 * time.Second, inject: onRunningNode(injectDrain)},
 		{
 			name: "flapping", often: 8 * time.Second, seldom: 50 * time.Second,
-			inject: injectFlapping, lasts: 2 * time.Second, lastsMax: 12 * time.Second,
+			inject: betweenNodes(injectFlapping), lasts: 2 * time.Second, lastsMax: 12 * time.Second,
 		},
-		{name: "reset", often: 4 * time.Second, seldom: 30 * time.Second, inject: injectReset},
+		{name: "reset", often: 4 * time.Second, seldom: 30 * time.Second, inject: onRunningNode(injectReset)},
 		{
 			name: "strobe", often: 10 * time.Second, seldom: 60 * time.Second,
 			inject: injectStrobe, lasts: time.Second, lastsMax: 8 * time.Second,
 		},
 		{
 			name: "disk-full", often: 15 * time.Second, seldom: 80 * time.Second,
-			inject: injectDiskFull, lasts: 500 * time.Millisecond, lastsMax: 10 * time.Second,
+			inject: onRunningNode(injectDiskFull), lasts: 500 * time.Millisecond, lastsMax: 10 * time.Second,
 		},
 		{
 			name: machine.FaultStallPoint, often: 4 * time.Second, seldom: 30 * time.Second,
@@ -94,7 +94,7 @@ func classes() []class {
 		},
 		{
 			name: "damaged-block", often: 10 * time.Second, seldom: 60 * time.Second,
-			inject: injectDamage, lasts: time.Second, lastsMax: 10 * time.Second,
+			inject: onRunningNode(injectDamage), lasts: time.Second, lastsMax: 10 * time.Second,
 		},
 		{
 			name: "slow-handlers", often: 10 * time.Second, seldom: 60 * time.Second,

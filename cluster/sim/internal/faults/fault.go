@@ -42,12 +42,7 @@ func (f *Fault) inject(c class) {
 
 // anyone returns a random running node; nil if there is none.
 func (f *Fault) anyone() *machine.Host {
-	var running []*machine.Host
-	for _, h := range f.fleet.Hosts {
-		if h.Running() && !h.Paused {
-			running = append(running, h)
-		}
-	}
+	running := slices.DeleteFunc(slices.Clone(f.fleet.Hosts), func(h *machine.Host) bool { return !h.Running() || h.Paused })
 	if len(running) == 0 {
 		return nil
 	}
@@ -55,13 +50,26 @@ func (f *Fault) anyone() *machine.Host {
 }
 
 // shuffled returns all node numbers in random order.
-func (f *Fault) shuffled() []int {
-	order := make([]int, len(f.fleet.Hosts))
-	for i := range order {
-		order[i] = i
+func (f *Fault) shuffled() []int { return f.Rand.Perm(len(f.fleet.Hosts)) }
+
+// onRunningNode injects a fault into a random running node, if there is one.
+func onRunningNode(inject func(*Fault, *machine.Host) (string, func())) func(*Fault) (string, func()) {
+	return func(f *Fault) (string, func()) {
+		if h := f.anyone(); h != nil {
+			return inject(f, h)
+		}
+		return "", nil
 	}
-	f.Rand.Shuffle(len(order), func(i, j int) { order[i], order[j] = order[j], order[i] })
-	return order
+}
+
+// betweenNodes injects a fault that needs at least two nodes. It passes all node numbers in random order.
+func betweenNodes(inject func(f *Fault, order []int) (string, func())) func(*Fault) (string, func()) {
+	return func(f *Fault) (string, func()) {
+		if order := f.shuffled(); len(order) >= 2 {
+			return inject(f, order)
+		}
+		return "", nil
+	}
 }
 
 // again repeats an action until on is false or the first phase ends.

@@ -10,22 +10,14 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/virtual"
 )
 
-func injectCrash(f *Fault) (string, func()) {
-	h := f.anyone()
-	if h == nil {
-		return "", nil
-	}
+func injectCrash(f *Fault, h *machine.Host) (string, func()) {
 	h.Crash("killed")
 	h.RestartLater(f.Rand)
 	return fmt.Sprintf("node %d", h.Index), nil
 }
 
 // injectMachine stops a node without closing its connections.
-func injectMachine(f *Fault) (string, func()) {
-	h := f.anyone()
-	if h == nil {
-		return "", nil
-	}
+func injectMachine(f *Fault, h *machine.Host) (string, func()) {
 	h.Silent = true
 	h.Crash("machine lost power")
 	h.RestartLater(f.Rand)
@@ -89,11 +81,7 @@ func injectStepError(f *Fault) (string, func()) {
 	}
 }
 
-func injectPause(f *Fault) (string, func()) {
-	h := f.anyone()
-	if h == nil {
-		return "", nil
-	}
+func injectPause(_ *Fault, h *machine.Host) (string, func()) {
 	h.Pause()
 	boot := h.Boot
 	return fmt.Sprintf("node %d", h.Index), func() {
@@ -140,11 +128,7 @@ func injectStrobe(f *Fault) (string, func()) {
 
 // injectDiskFull makes every write of a node fail until there is space again. The node
 // stops and cannot start before.
-func injectDiskFull(f *Fault) (string, func()) {
-	h := f.anyone()
-	if h == nil {
-		return "", nil
-	}
+func injectDiskFull(_ *Fault, h *machine.Host) (string, func()) {
 	h.Disk.Full = true
 	return fmt.Sprintf("node %d", h.Index), func() { h.Disk.Full = false }
 }
@@ -158,11 +142,7 @@ func injectGossip(f *Fault) (string, func()) {
 }
 
 // injectBrokenDisk makes every write of a node fail until it restarts.
-func injectBrokenDisk(f *Fault) (string, func()) {
-	h := f.anyone()
-	if h == nil {
-		return "", nil
-	}
+func injectBrokenDisk(_ *Fault, h *machine.Host) (string, func()) {
 	h.Disk.Broken = true
 	return fmt.Sprintf("node %d", h.Index), nil
 }
@@ -181,11 +161,7 @@ func injectRolling(f *Fault) (string, func()) {
 }
 
 // injectDrain shuts one node down gracefully and restarts it.
-func injectDrain(f *Fault) (string, func()) {
-	h := f.anyone()
-	if h == nil {
-		return "", nil
-	}
+func injectDrain(f *Fault, h *machine.Host) (string, func()) {
 	h.Retire(0, func() { h.RestartLater(f.Rand) })
 	return fmt.Sprintf("node %d", h.Index), nil
 }
@@ -207,11 +183,7 @@ func injectSlowHandlers(f *Fault) (string, func()) {
 }
 
 // injectDamage damages a block of a node's disk for a while.
-func injectDamage(f *Fault) (string, func()) {
-	h := f.anyone()
-	if h == nil {
-		return "", nil
-	}
+func injectDamage(f *Fault, h *machine.Host) (string, func()) {
 	n, from := h.Disk.Damage(f.Rand)
 	if n == 0 {
 		return "", nil

@@ -11,12 +11,8 @@ import (
 
 // injectSplit splits the cluster: in halves, a minority, or a single node from the others;
 // in two groups that are joined by one node; or so that each node sees another majority.
-func injectSplit(f *Fault) (string, func()) {
-	order := f.shuffled()
+func injectSplit(f *Fault, order []int) (string, func()) {
 	n := len(order)
-	if n < 2 {
-		return "", nil
-	}
 	if n >= 5 && f.Rand.IntN(4) == 0 {
 		f.fleet.Journal.Probe("each node saw a majority, and no two the same")
 		return "each node sees its neighbors only", f.cutAll(ringOf(order))
@@ -68,11 +64,7 @@ func ringOf(order []int) [][2]int {
 	return links
 }
 
-func injectOneWay(f *Fault) (string, func()) {
-	order := f.shuffled()
-	if len(order) < 2 {
-		return "", nil
-	}
+func injectOneWay(f *Fault, order []int) (string, func()) {
 	a := order[0]
 	if f.Rand.IntN(2) == 0 {
 		b := order[1]
@@ -90,21 +82,13 @@ func injectOneWay(f *Fault) (string, func()) {
 	return fmt.Sprintf("node %d and the rest, inbound %v", a, inbound), f.cutAll(links)
 }
 
-func injectPair(f *Fault) (string, func()) {
-	order := f.shuffled()
-	if len(order) < 2 {
-		return "", nil
-	}
+func injectPair(f *Fault, order []int) (string, func()) {
 	a, b := order[0], order[1]
 	return fmt.Sprintf("nodes %d and %d", a, b), f.cutAll([][2]int{{a, b}, {b, a}})
 }
 
 // injectClog delays all messages on one link.
-func injectClog(f *Fault) (string, func()) {
-	order := f.shuffled()
-	if len(order) < 2 {
-		return "", nil
-	}
+func injectClog(f *Fault, order []int) (string, func()) {
 	a, b := order[0], order[1]
 	wait := virtual.Between(f.Rand, 50*time.Millisecond, 5*time.Second)
 	f.fleet.Network.Clog(a, b, wait)
@@ -112,11 +96,7 @@ func injectClog(f *Fault) (string, func()) {
 }
 
 // injectFlapping disconnects and reconnects a node repeatedly.
-func injectFlapping(f *Fault) (string, func()) {
-	order := f.shuffled()
-	if len(order) < 2 {
-		return "", nil
-	}
+func injectFlapping(f *Fault, order []int) (string, func()) {
 	node, others := order[:1], order[1:]
 	if f.Rand.IntN(2) == 0 {
 		others = others[:1]
@@ -142,11 +122,7 @@ func injectFlapping(f *Fault) (string, func()) {
 
 // injectReset breaks the connections of a node, which reconnects at once. Messages in
 // flight are lost.
-func injectReset(f *Fault) (string, func()) {
-	h := f.anyone()
-	if h == nil {
-		return "", nil
-	}
+func injectReset(f *Fault, h *machine.Host) (string, func()) {
 	for other := range f.fleet.Hosts {
 		if other != h.Index {
 			f.fleet.Network.Reset(h.Index, other)
