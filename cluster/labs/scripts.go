@@ -9,7 +9,9 @@ import (
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/sim"
+	"github.com/ringmaster/ringmaster/internal/english"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -119,7 +121,7 @@ func (s *stage) shares() string {
 	for i := range s.w.Nodes() {
 		list = append(list, fmt.Sprintf("%s has %d", name(i), len(s.at(s.homes(), i))))
 	}
-	return join(list)
+	return english.List(list, len(list))
 }
 
 func moved(before, after map[uint64]int) int {
@@ -254,4 +256,6 @@ func supervision(s *stage) {
 	s.close()
 }
 
-func (s *stage) partition(key string) uint64 { return partitionOf(key, s.w.Table()) }
+func (s *stage) partition(key string) uint64 {
+	return ring.Partition("kitchen", key, s.w.Table().GetPartitionCount())
+}

@@ -9,15 +9,9 @@ import (
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
 	"github.com/ringmaster/ringmaster/cluster/sim"
-	"github.com/ringmaster/ringmaster/messages"
 )
-
-func partitionOf(key string, t *messages.Table) uint64 {
-	return ring.Partition("kitchen", key, t.GetPartitionCount())
-}
 
 // ordersEach is how many meals each of the three clients orders.
 const ordersEach = 20

@@ -3,7 +3,6 @@ package labs
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"google.golang.org/protobuf/types/known/emptypb"
@@ -11,6 +10,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/sim"
+	"github.com/ringmaster/ringmaster/internal/english"
 )
 
 // stage is a running lab: its cluster, its clients and its story so far.
@@ -176,16 +176,7 @@ func names(nodes []int) string {
 	for _, n := range nodes {
 		list = append(list, name(n))
 	}
-	return join(list)
-}
-
-// join lists words: "a, b and c".
-func join(words []string) string {
-	if len(words) < 2 {
-		return strings.Join(words, "")
-	}
-	last := len(words) - 1
-	return strings.Join(words[:last], ", ") + " and " + words[last]
+	return english.List(list, len(list))
 }
 
 func ms(d time.Duration) string { return fmt.Sprintf("%d ms", d.Milliseconds()) }

@@ -184,7 +184,7 @@ func (c *churn) destroy() string {
 func (c *churn) wipe() string {
 	h := c.expendable()
 	for _, other := range c.w.fleet.Hosts {
-		if !other.Gone && ringaudit.IsFormer(c.w.fleet.Ring.Table(), other.ID) {
+		if !other.Gone && ring.IsFormer(c.w.fleet.Ring.Table(), other.ID) {
 			h = other // a machine that was taken out of the cluster comes back to it
 		}
 	}

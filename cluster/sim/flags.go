@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"flag"
 	"strings"
 	"time"
@@ -82,35 +83,23 @@ func (f *Flags) define(set *flag.FlagSet) {
 
 // Apply returns the Config with the settings that were given.
 func (f *Flags) Apply(cfg Config) Config {
-	if f.Seed != 0 {
-		cfg.Seed = f.Seed
-	}
 	if f.Plant != "" {
 		cfg.Plant = strings.Split(f.Plant, ",")
-	}
-	if f.Dir != "" {
-		cfg.Dir = f.Dir
 	}
 	if f.Only != "" {
 		cfg.Faults.Only = ParseOnly(f.Only)
 	}
-	setGiven(&cfg.Shuffle, f.Shuffle)
-	setGiven(&cfg.Requests, f.Requests)
-	setGiven(&cfg.Duration, f.Duration)
-	setGiven(&cfg.Clients, f.Clients)
-	setGiven(&cfg.Nodes, f.Nodes)
+	cfg.Seed = cmp.Or(f.Seed, cfg.Seed)
+	cfg.Dir = cmp.Or(f.Dir, cfg.Dir)
+	cfg.Shuffle = cmp.Or(f.Shuffle, cfg.Shuffle)
+	cfg.Requests = cmp.Or(f.Requests, cfg.Requests)
+	cfg.Duration = cmp.Or(f.Duration, cfg.Duration)
+	cfg.Clients = cmp.Or(f.Clients, cfg.Clients)
+	cfg.Nodes = cmp.Or(f.Nodes, cfg.Nodes)
 	if cfg.Nodes > 0 {
 		cfg.Replicas = min(cfg.Replicas, cfg.Nodes)
 	}
 	return cfg
-}
-
-// setGiven sets a field to a flag's value, if the flag was given.
-func setGiven[T comparable](field *T, value T) {
-	var none T
-	if value != none {
-		*field = value
-	}
 }
 
 // List returns the seeds to run: n of them from first on, unless flags say otherwise.
@@ -121,9 +110,7 @@ func (f *Flags) List(first uint64, n int) []uint64 {
 	if f.Seeds > 0 {
 		n = f.Seeds
 	}
-	if f.First > 0 {
-		first = f.First
-	}
+	first = cmp.Or(f.First, first)
 	seeds := make([]uint64, n)
 	for i := range seeds {
 		seeds[i] = first + uint64(i)

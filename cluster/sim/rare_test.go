@@ -7,8 +7,8 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica"
+	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/machine"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/ringaudit"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/virtual"
 	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 	"github.com/ringmaster/ringmaster/messages"
@@ -141,7 +141,7 @@ func stageFormer(seed uint64) (Config, func(w *World)) {
 		node := w.AddNode()
 		w.Sleep(5 * time.Second)
 		w.Crash(node)
-		for !ringaudit.IsFormer(w.fleet.Ring.Table(), w.NodeID(node)) && w.Now() < stageTime {
+		for !ring.IsFormer(w.fleet.Ring.Table(), w.NodeID(node)) && w.Now() < stageTime {
 			w.Sleep(100 * time.Millisecond)
 		}
 		w.Start(node)

@@ -10,7 +10,6 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/ring"
-	"github.com/ringmaster/ringmaster/cluster/sim/internal/ringaudit"
 )
 
 // States in which guarantees are most easily violated.
@@ -105,7 +104,7 @@ func (h *Host) Fatal(l *Life, err error) {
 // setAside handles the discovery that a disk is an older copy, or that its node was
 // removed: the node sets its data aside and restarts as a new node.
 func (h *Host) setAside(old *node.OldCopyError) {
-	if !h.Restored && !ringaudit.IsFormer(h.env.Ring.Table(), h.ID) {
+	if !h.Restored && !ring.IsFormer(h.env.Ring.Table(), h.ID) {
 		h.env.Journal.Violate("an intact disk is not mistaken for an old copy", "node %d (%s): %v", h.Index, h.ID, old)
 	}
 	if old.Former != "" {

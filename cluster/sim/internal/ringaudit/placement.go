@@ -31,7 +31,7 @@ func (r *Audit) membersOpen(t *messages.Table) string {
 		}
 	}
 	for _, h := range r.machines() {
-		if !h.Gone && ring.MemberByID(t, h.ID) == nil && !IsFormer(t, h.ID) {
+		if !h.Gone && ring.MemberByID(t, h.ID) == nil && !ring.IsFormer(t, h.ID) {
 			return fmt.Sprintf("node %d (%s) is not a member yet", h.Index, h.ID)
 		}
 	}
@@ -138,12 +138,6 @@ func (r *Audit) CompareConfigurations() {
 
 // strays counts the rows on a disk that no replica will ever read, and returns the first.
 func strays(e Rows, held map[uint64]*replicaRows) (n int, first []byte) {
-	stray := func(key []byte) {
-		if n == 0 {
-			first = slices.Clone(key)
-		}
-		n++
-	}
 	_ = e.Scan([]byte{prefixReplica}, []byte{prefixRows + 1}, func(key, _ []byte) error {
 		if len(key) < prefixSize {
 			return nil
@@ -157,7 +151,10 @@ func strays(e Rows, held map[uint64]*replicaRows) (n int, first []byte) {
 		switch {
 		case key[0] == prefixReplica && len(key) == prefixSize+1 && key[prefixSize] == rowTombstone:
 		case !there, key[0] == prefixRows && space>>partitionBits != uint64(uint16(c.applied.GetGeneration())):
-			stray(key)
+			if n == 0 {
+				first = slices.Clone(key)
+			}
+			n++
 		}
 		return nil
 	})

@@ -2,6 +2,7 @@ package ringaudit
 
 import (
 	"encoding/binary"
+	"maps"
 
 	"google.golang.org/protobuf/proto"
 
@@ -26,7 +27,7 @@ func (r *Audit) Wrote(h Machine, w *rows.Write) {
 		if len(op.Key) < prefixSize || op.Key[0] < prefixReplica || op.Key[0] > prefixRows {
 			continue
 		}
-		at := groupOnDisk{h.Store, binary.BigEndian.Uint64(op.Key[1:prefixSize]) & (1<<partitionBits - 1)}
+		at := groupOnDisk{h.Store, numberAt(op.Key) & (1<<partitionBits - 1)}
 		switch {
 		case op.Kind == rows.DeleteRange:
 			r.cleared(at, op)
@@ -115,21 +116,14 @@ func (r *Audit) stillNamed(h Machine, partition, id uint64) {
 // Reread reads the replicas that a node finds on its disk when it starts: unsynced writes
 // may be lost, and the disk may be an older copy.
 func (r *Audit) Reread(h Machine) {
-	for at := range r.held {
-		if at.store == h.Store {
-			delete(r.held, at)
-		}
-	}
-	for at := range r.tombstones {
-		if at.store == h.Store {
-			delete(r.tombstones, at)
-		}
-	}
+	onStore := func(at groupOnDisk, _ uint64) bool { return at.store == h.Store }
+	maps.DeleteFunc(r.held, onStore)
+	maps.DeleteFunc(r.tombstones, onStore)
 	err := h.Rows.Scan([]byte{prefixReplica}, []byte{prefixReplica + 1}, func(key, value []byte) error {
 		if len(key) != prefixSize+1 {
 			return nil
 		}
-		at := groupOnDisk{h.Store, binary.BigEndian.Uint64(key[1:prefixSize])}
+		at := groupOnDisk{h.Store, numberAt(key)}
 		switch key[prefixSize] {
 		case rowReplica:
 			row := &messages.ReplicaRow{}

@@ -48,7 +48,7 @@ func readReplicas(e Rows) (map[uint64]*replicaRows, error) {
 		if len(key) != prefixSize+1 {
 			return nil
 		}
-		p := binary.BigEndian.Uint64(key[1:prefixSize])
+		p := numberAt(key)
 		if found[p] == nil {
 			found[p] = &replicaRows{digest: xxhash.New(), rows: map[string][]byte{}, applied: &messages.AppliedRow{}}
 		}
@@ -80,7 +80,7 @@ func readReplicas(e Rows) (map[uint64]*replicaRows, error) {
 		}
 	}
 	return found, e.Scan([]byte{prefixRows}, []byte{prefixRows + 1}, func(key, value []byte) error {
-		space := binary.BigEndian.Uint64(key[1:prefixSize])
+		space := numberAt(key)
 		c := found[space&(1<<partitionBits-1)]
 		if c != nil && space>>partitionBits == uint64(uint16(c.applied.GetGeneration())) {
 			c.add(key[prefixSize:], value)
