@@ -2,7 +2,6 @@ package audit
 
 import (
 	"bytes"
-	"cmp"
 	"maps"
 	"slices"
 
@@ -16,13 +15,11 @@ import (
 // cut off are looked up in the sessions.
 func (g *group) compareWithLog(r *rowReader) error {
 	defer r.stop()
+	left, versions := maps.Clone(g.turns.settled), map[actors.ActorID]uint64{}
 	waiting := map[request][]*Receipt{}
 	for _, one := range g.turns.later {
 		id := request{one.Partition, string(one.Client), one.Sequence}
 		waiting[id] = append(waiting[id], one)
-	}
-	left, versions := maps.Clone(g.turns.settled), map[actors.ActorID]uint64{}
-	for _, one := range g.turns.later {
 		versions[one.actor()] = 0
 	}
 	indexes := make([]rows.IndexCheck, g.count)
@@ -56,9 +53,7 @@ func (g *group) compareWithLog(r *rowReader) error {
 			g.report.violate("partition %d: %s: %v", g.partition+uint64(i), r.of.node, err)
 		}
 	}
-	for _, id := range slices.SortedFunc(maps.Keys(left), func(a, b actors.ActorID) int {
-		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Key, b.Key))
-	}) {
+	for _, id := range slices.SortedFunc(maps.Keys(left), rows.CompareActors) {
 		if c := left[id]; !c.gone {
 			g.report.violate("partition %d: entry %d made version %d of %s/%s, but the actor has no row",
 				c.partition, c.index, c.version, id.Kind, id.Key)

@@ -127,7 +127,6 @@ var errDiffers = errors.New("the replicas differ")
 // their rows with each other and with the log.
 func (g *group) readRows() error {
 	var first *rowReader
-	var whose *storedReplica
 	for _, c := range g.replicas {
 		entries, err := g.log.between(c.Applied.GetIndex(), g.committed)
 		if err != nil {
@@ -136,18 +135,16 @@ func (g *group) readRows() error {
 			continue
 		}
 		r := g.newRowReader(c, entries)
+		g.report.Copies += g.count
 		if first == nil {
-			first, whose = r, c
-			g.report.Copies += g.count
+			first = r
 			if err := g.compareWithLog(r); err != nil {
-				r.stop()
 				return fmt.Errorf("%s: %w", c.node, err)
 			}
 			continue
 		}
-		g.report.Copies += g.count
-		if err := g.compareReplicas(g.newRowReader(whose, first.entries), r); err != nil && !errors.Is(err, errDiffers) {
-			return fmt.Errorf("%s and %s: %w", whose.node, c.node, err)
+		if err := g.compareReplicas(g.newRowReader(first.of, first.entries), r); err != nil && !errors.Is(err, errDiffers) {
+			return fmt.Errorf("%s and %s: %w", first.of.node, c.node, err)
 		}
 	}
 	if first == nil {

@@ -2,6 +2,7 @@ package audit
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/ringmaster/ringmaster/actors/replica"
 )
@@ -139,11 +140,6 @@ func (g *group) has(c *storedReplica, index uint64) bool {
 	if c.Truncated >= index {
 		return true
 	}
-	e := g.log.at(index)
-	for i, other := range g.replicas {
-		if other == c {
-			return e != nil && e.holders&(1<<i) != 0
-		}
-	}
-	return false
+	e, i := g.log.at(index), slices.Index(g.replicas, c)
+	return e != nil && i >= 0 && e.holders&(1<<i) != 0
 }
