@@ -9,7 +9,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/cluster/consistency"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/internal/runlist"
 	"github.com/ringmaster/ringmaster/messages/runpb"
@@ -48,9 +47,6 @@ func (l *Log) deletes(id actors.ActorID, set *timerSet) bool {
 	if b := l.behavior(id.Kind); b == nil || !runlist.IsWorkflow(b) {
 		return protocol.IsExpiry(set.change)
 	}
-	stored, run := &consistency.ActorState{}, &runpb.Run{}
-	for _, t := range l.turns[id] {
-		stored.Apply(t.Message)
-	}
-	return proto.Unmarshal(stored.State, run) == nil && run.GetInfo().GetEnded()
+	run := &runpb.Run{}
+	return proto.Unmarshal(l.Stored(id).State, run) == nil && run.GetInfo().GetEnded()
 }

@@ -115,6 +115,15 @@ func (l *Log) Replayed() int { return l.replayed }
 // Turns returns the turns of each actor, in log order.
 func (l *Log) Turns() map[actors.ActorID][]*Turn { return l.turns }
 
+// Stored returns the state that the turns of an actor have left.
+func (l *Log) Stored(id actors.ActorID) *consistency.ActorState {
+	stored := &consistency.ActorState{}
+	for _, t := range l.turns[id] {
+		stored.Apply(t.Message)
+	}
+	return stored
+}
+
 // Ordered returns the turns of all actors in the order of their commits.
 func (l *Log) Ordered() []*Turn { return l.ordered }
 

@@ -1,6 +1,11 @@
 package committed
 
-import "github.com/ringmaster/ringmaster/actors"
+import (
+	"cmp"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/internal/runlist"
+)
 
 // Release is one of the two programs of a deploy. It is empty if all nodes run the same program.
 type Release string
@@ -49,11 +54,12 @@ func (l *Log) methodOf(r *Turn) (m *actors.Method) {
 }
 
 // behavior returns the newest behavior of a kind; nil if there is none.
-func (l *Log) behavior(kind string) *actors.Behavior {
-	if b := l.byKind[kind]; b != nil {
-		return b
-	}
-	return l.previous[kind]
+func (l *Log) behavior(kind string) *actors.Behavior { return cmp.Or(l.byKind[kind], l.previous[kind]) }
+
+// IsWorkflow reports whether a kind is a workflow of the newest release.
+func (l *Log) IsWorkflow(kind string) bool {
+	b := l.byKind[kind]
+	return b != nil && runlist.IsWorkflow(b)
 }
 
 // method returns the newest method of that name; nil if there is none.

@@ -3,6 +3,7 @@ package committed
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 
 	"google.golang.org/protobuf/proto"
@@ -206,12 +207,7 @@ func (l *Log) openSends() string {
 }
 
 func sortedStreams[V any](m map[streamID]V) []streamID {
-	ids := make([]streamID, 0, len(m))
-	for id := range m {
-		ids = append(ids, id)
-	}
-	slices.SortFunc(ids, func(a, b streamID) int { return cmp.Or(cmp.Compare(a.from, b.from), cmp.Compare(a.to, b.to)) })
-	return ids
+	return slices.SortedFunc(maps.Keys(m), func(a, b streamID) int { return cmp.Or(cmp.Compare(a.from, b.from), cmp.Compare(a.to, b.to)) })
 }
 
 // undelivered visits the rows that a partition must have in its outbox.

@@ -254,13 +254,14 @@ func (l *Log) erased(r *Turn) {
 	}
 }
 
-func compareActors(a, b actors.ActorID) int {
-	return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Key, b.Key))
-}
-
 // Equal compares an event with the committed one.
 func (e *Event) Equal(got *messages.Event) bool {
 	row := got.GetEvent()
 	return row.GetKind() == e.By.Actor.Kind && row.GetKey() == e.By.Actor.Key && row.GetType() == e.emitted.GetType() &&
 		bytes.Equal(row.GetPayload(), e.emitted.GetPayload()) && row.GetTime() == e.By.time
+}
+
+// ComparePositions orders the positions of two events of a partition.
+func ComparePositions(a, b *messages.EventPosition) int {
+	return slices.Compare([]uint64{a.GetIndex(), uint64(a.GetNumber())}, []uint64{b.GetIndex(), uint64(b.GetNumber())})
 }

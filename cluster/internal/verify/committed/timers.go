@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/internal/runlist"
 	"github.com/ringmaster/ringmaster/messages"
@@ -150,7 +151,7 @@ func (l *Log) openTimers(since int64) string {
 			open := !repeats(set.change.GetTimer()) && set.due() <= l.World.LatestClock() ||
 				set.behind(l.World.LatestClock()) || set.due() <= since
 			if open && !l.stranded(set.work()) && (first == nil ||
-				cmp.Or(compareActors(set.by.Actor, first.by.Actor), cmp.Compare(set.change.GetName(), first.change.GetName())) < 0) {
+				cmp.Or(rows.CompareActors(set.by.Actor, first.by.Actor), cmp.Compare(set.change.GetName(), first.change.GetName())) < 0) {
 				first = set
 			}
 		}
@@ -226,5 +227,5 @@ func (l *Log) setTimers(partition uint64, visit func(id actors.ActorID, change *
 }
 
 func sortedActors[V any](m map[actors.ActorID]V) []actors.ActorID {
-	return slices.SortedFunc(maps.Keys(m), compareActors)
+	return slices.SortedFunc(maps.Keys(m), rows.CompareActors)
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -60,7 +61,8 @@ func (l *Log) OpenWork() (list []Work) {
 		}
 	}
 	slices.SortFunc(list, func(a, b Work) int {
-		return cmp.Or(cmp.Compare(a.By.before, b.By.before), cmp.Compare(a.By.number, b.By.number), compareActors(a.By.Actor, b.By.Actor),
+		return cmp.Or(cmp.Compare(a.By.before, b.By.before),
+			cmp.Compare(a.By.number, b.By.number), rows.CompareActors(a.By.Actor, b.By.Actor),
 			cmp.Compare(a.Timer.GetName(), b.Timer.GetName()), cmp.Compare(a.Task.GetId(), b.Task.GetId()),
 			cmp.Compare(a.Send.GetPartition(), b.Send.GetPartition()), cmp.Compare(a.Send.GetSequence(), b.Send.GetSequence()))
 	})

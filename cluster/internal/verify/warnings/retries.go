@@ -40,7 +40,7 @@ func (c *checker) checkRetries() {
 		runs: map[actors.ActorID]*consistency.ActorState{}, rounds: map[taskID]uint64{},
 	}
 	for _, t := range c.log.Ordered() {
-		if c.isWorkflow(t.Actor.Kind) {
+		if c.log.IsWorkflow(t.Actor.Kind) {
 			r.noteRound(t)
 		}
 		if end := t.Message.GetCause().GetWork(); end != nil {
@@ -95,7 +95,7 @@ func (r retries) restarted(t *committed.Turn, earlier, task *messages.Work, ende
 	kind, name := t.Actor.Kind, task.GetName()
 	starter, handler, step := kind+"."+t.Method, t.Method, ""
 	loop := fmt.Sprintf("%s starts %s again after a success", starter, name)
-	if r.isWorkflow(kind) {
+	if r.log.IsWorkflow(kind) {
 		starter, handler, step = "a run of "+kind, name, fmt.Sprintf("step %q, ", task.GetLabel())
 		loop = fmt.Sprintf("step %q of %s starts %s again after a success", digits.ReplaceAllString(task.GetLabel(), "N"), kind, name)
 		if r.rounds[taskID{t.Actor, earlier.GetId()}] != r.rounds[taskID{t.Actor, task.GetId()}] {

@@ -57,10 +57,7 @@ func hasRounds(kind string) string { return "runs of " + kind + " start new roun
 func endsAfterRounds(kind string) string { return "runs of " + kind + " complete after several rounds" }
 
 func (c *checker) read(id actors.ActorID) run {
-	stored := &consistency.ActorState{}
-	for _, t := range c.log.Turns()[id] {
-		stored.Apply(t.Message)
-	}
+	stored := c.log.Stored(id)
 	return run{id, stored, workflows.State(stored).GetInfo()}
 }
 
@@ -73,7 +70,7 @@ func (c *checker) hasPaused(id actors.ActorID) bool {
 func (c *checker) checkRuns(ids []actors.ActorID) {
 	longest := map[string]run{} // by what they wait for
 	for _, id := range ids {
-		if !c.isWorkflow(id.Kind) {
+		if !c.log.IsWorkflow(id.Kind) {
 			continue
 		}
 		r := c.read(id)
@@ -166,7 +163,7 @@ func (c *checker) expectsTimer(id actors.ActorID, seen map[actors.ActorID]bool) 
 			continue
 		}
 		other := t.Origin.Actor
-		if !c.isWorkflow(other.Kind) {
+		if !c.log.IsWorkflow(other.Kind) {
 			seen[other] = true
 			if c.log.HasOneTimeTimer(other) {
 				return true

@@ -50,7 +50,7 @@ func (c *checker) checkTimers() {
 		timed[t.Actor.Kind] = timed[t.Actor.Kind] || slices.ContainsFunc(t.Message.GetTimers(), isOwnTimer)
 	}
 	for _, id := range c.log.Actors() {
-		if !timed[id.Kind] || c.behaviors[id.Kind] == nil || c.isWorkflow(id.Kind) {
+		if !timed[id.Kind] || c.behaviors[id.Kind] == nil || c.log.IsWorkflow(id.Kind) {
 			continue
 		}
 		l := &life{checker: c, id: id, stages: map[string]stage{}, set: map[string]int{}}

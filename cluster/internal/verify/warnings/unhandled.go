@@ -32,12 +32,12 @@ func (c *checker) lostRejection(t *committed.Turn) {
 	method := t.Actor.Kind + "." + s.GetMethod()
 	w := coverage.Warning{Code: codeLostRejection, Handler: s.GetMethod(), Detail: schema.Clip(rejection.GetMessage(), detailMax)}
 	switch {
-	case c.isWorkflow(t.Actor.Kind) && workflows.IsFromLibrary(s.GetMethod()):
+	case c.log.IsWorkflow(t.Actor.Kind) && workflows.IsFromLibrary(s.GetMethod()):
 	case s.GetRejection() != nil:
 		w.Text = fmt.Sprintf("%s runs for IfRejected, and rejected that with %s", method, rejection.GetCode())
 		w.Fix = "Nothing handles this second rejection: make the handler accept every request."
 		c.warn(t.Actor, w)
-	case from.Send().GetReplyTo() == s.GetMethod() && from.Origin.Actor == t.Actor, c.isWorkflow(from.Actor.Kind):
+	case from.Send().GetReplyTo() == s.GetMethod() && from.Origin.Actor == t.Actor, c.log.IsWorkflow(from.Actor.Kind):
 		w.Text = fmt.Sprintf("%s rejected a reply of %s with %s", method, from.Actor.Kind, rejection.GetCode())
 		w.Fix = "Nothing handles this rejection: undo what the request did, or return no error."
 		c.warn(t.Actor, w)

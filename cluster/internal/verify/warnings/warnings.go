@@ -12,7 +12,6 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/coverage"
 	"github.com/ringmaster/ringmaster/cluster/internal/verify/committed"
-	"github.com/ringmaster/ringmaster/internal/runlist"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -40,10 +39,7 @@ type checker struct {
 
 // check adds what f finds to the log's coverage.
 func check(log *committed.Log, seed uint64, f func(c *checker)) {
-	c := &checker{log: log, seed: seed, behaviors: map[string]*actors.Behavior{}}
-	for _, b := range log.Behaviors {
-		c.behaviors[b.Kind()] = b
-	}
+	c := &checker{log: log, seed: seed, behaviors: log.BehaviorsOf(committed.NewRelease)}
 	f(c)
 	log.Coverage.Warn(c.Evidence)
 }
@@ -77,9 +73,4 @@ func (c *checker) warn(example actors.ActorID, w coverage.Warning) { c.suspect(e
 func (c *checker) suspect(example actors.ActorID, w coverage.Warning, needs int, unless ...string) {
 	w.Kind, w.Actor, w.Seed = example.Kind, example.String(), c.seed
 	c.Suspect(coverage.Suspicion{Warning: w, Needs: needs, Unless: unless})
-}
-
-func (c *checker) isWorkflow(kind string) bool {
-	b := c.behaviors[kind]
-	return b != nil && runlist.IsWorkflow(b)
 }

@@ -7,7 +7,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/cluster/consistency"
 	"github.com/ringmaster/ringmaster/cluster/internal/verify/committed"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
@@ -28,15 +27,10 @@ func Busy(log *committed.Log) (stops []Stop) {
 		return t.At > log.World.Now()-int64(recently) && t.Message.GetState() != nil
 	}
 	for _, id := range log.Actors() {
-		turns := log.Turns()[id]
-		if workflowOf(log, id) == nil || !slices.ContainsFunc(turns, stepped) {
+		if !log.IsWorkflow(id.Kind) || !slices.ContainsFunc(log.Turns()[id], stepped) {
 			continue
 		}
-		stored := &consistency.ActorState{}
-		for _, t := range turns {
-			stored.Apply(t.Message)
-		}
-		switch info := State(stored).GetInfo(); {
+		switch info := State(log.Stored(id)).GetInfo(); {
 		case info == nil || info.GetEnded() || info.GetParked() != nil:
 		case len(info.GetWaiting()) == 1 && info.GetWaiting()[0].GetFailure() != nil:
 			stops = append(stops, Stop{id, Retry, &runpb.RetryRequest{Skip: true}})

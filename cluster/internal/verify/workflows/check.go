@@ -63,7 +63,7 @@ func NewChecker(log *committed.Log, parks bool) *Checker {
 
 // Take checks the next turn of any actor. before is the actor's state; only forgotten runs need it.
 func (c *Checker) Take(t *committed.Turn, before *consistency.ActorState) {
-	if workflowOf(c.log, t.Actor) == nil {
+	if !c.log.IsWorkflow(t.Actor.Kind) {
 		return
 	}
 	r := c.runs[t.Actor]
@@ -89,19 +89,6 @@ func (c *Checker) Forget(id actors.ActorID) {
 		}
 	}
 	delete(c.runs, id)
-}
-
-// Cover adds the runs to the coverage. Call it after the last turn.
-func (c *Checker) Cover() { cover(c.log) }
-
-// workflowOf returns the workflow of a run; nil for any other actor.
-func workflowOf(log *committed.Log, id actors.ActorID) *actors.Behavior {
-	for _, b := range log.Behaviors {
-		if b.Kind() == id.Kind && runlist.IsWorkflow(b) {
-			return b
-		}
-	}
-	return nil
 }
 
 // run checks the turns of one actor of a workflow.

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/ringmaster/ringmaster/cluster/coverage"
-	"github.com/ringmaster/ringmaster/cluster/internal/verify/committed"
 	"github.com/ringmaster/ringmaster/internal/runlist"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
@@ -93,11 +92,13 @@ func (r *run) countAnswer(c *change, s *runpb.Step) {
 	}
 }
 
-// cover leaves in the coverage what the program has written, and drops the library's own methods,
+// Cover adds the runs to the coverage. Call it after the last turn.
+//
+// It leaves in the coverage what the program has written, and drops the library's own methods,
 // sends and timers. A workflow may never give Cancel or Retry a reason to succeed.
-func cover(log *committed.Log) {
-	report := log.Coverage
-	for _, b := range log.Behaviors {
+func (c *Checker) Cover() {
+	report := c.log.Coverage
+	for _, b := range c.log.Behaviors {
 		if !runlist.IsWorkflow(b) {
 			continue
 		}
