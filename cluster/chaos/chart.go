@@ -2,6 +2,7 @@ package chaos
 
 import (
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -75,12 +76,7 @@ func (p *page) shades(name string) []bar {
 
 func (p *page) draw() {
 	about := Faults()
-	var names []string
-	for name := range p.Faults {
-		names = append(names, name)
-	}
-	slices.Sort(names)
-	for _, name := range names {
+	for _, name := range slices.Sorted(maps.Keys(p.Faults)) {
 		p.Lanes = append(p.Lanes, lane{Name: name, About: about[name], Bars: p.shades(name)})
 	}
 	p.Ticks = p.clock()

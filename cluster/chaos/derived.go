@@ -56,11 +56,8 @@ func (d *derived) step(c *caller, rng *rand.Rand) {
 // element returns a request with a unique text.
 func (d *derived) element(m *actors.Method, n int64) []byte {
 	r := m.Request.New()
-	for i := range r.Descriptor().Fields().Len() {
-		f := r.Descriptor().Fields().Get(i)
-		if f.Name() == "element" {
-			r.Set(f, protoreflect.ValueOfString(fmt.Sprintf("e%d", n)))
-		}
+	if f := r.Descriptor().Fields().ByName("element"); f != nil {
+		r.Set(f, protoreflect.ValueOfString(fmt.Sprintf("e%d", n)))
 	}
 	// It has only string fields.
 	payload, _ := proto.Marshal(r.Interface())

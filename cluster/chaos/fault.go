@@ -82,60 +82,44 @@ func some(rng *rand.Rand, names []string) []string {
 
 func kill(r *run, rng *rand.Rand, _ time.Duration) (string, func() error, error) {
 	victims := some(rng, r.nodes())
-	for _, v := range victims {
-		if err := r.control.Kill(v); err != nil {
-			return "", nil, err
-		}
+	if err := forEach(victims, r.control.Kill); err != nil {
+		return "", nil, err
 	}
 	return "killed " + strings.Join(victims, " and "), func() error { return r.startAll(victims) }, nil
 }
 
 func killAll(r *run, _ *rand.Rand, _ time.Duration) (string, func() error, error) {
 	victims := r.nodes()
-	for _, v := range victims {
-		if err := r.control.Kill(v); err != nil {
-			return "", nil, err
-		}
+	if err := forEach(victims, r.control.Kill); err != nil {
+		return "", nil, err
 	}
 	return "killed all", func() error { return r.startAll(victims) }, nil
 }
 
 func pause(r *run, rng *rand.Rand, _ time.Duration) (string, func() error, error) {
 	victims := some(rng, r.nodes())
-	for _, v := range victims {
-		if err := r.control.Pause(v); err != nil {
-			return "", nil, err
-		}
+	if err := forEach(victims, r.control.Pause); err != nil {
+		return "", nil, err
 	}
-	return "paused " + strings.Join(victims, " and "), func() error {
-		for _, v := range victims {
-			if err := r.control.Resume(v); err != nil {
-				return err
-			}
-		}
-		return nil
-	}, nil
+	return "paused " + strings.Join(victims, " and "), func() error { return forEach(victims, r.control.Resume) }, nil
 }
 
 func restart(r *run, rng *rand.Rand, _ time.Duration) (string, func() error, error) {
 	order := pick(rng, r.nodes(), len(r.nodes()))
-	return "rolling restart of " + strings.Join(order, ", "), func() error {
-		for _, v := range order {
-			ctx, cancel := context.WithTimeout(r.ctx, r.cfg.Patience)
-			err := r.control.Stop(ctx, v)
-			if err == nil {
-				err = r.control.Start(ctx, v)
-			}
-			cancel()
-			if err != nil {
-				return err
-			}
-			if err := r.awaitReady(v); err != nil {
-				return err
-			}
-		}
-		return nil
-	}, nil
+	return "rolling restart of " + strings.Join(order, ", "), func() error { return forEach(order, r.restartNode) }, nil
+}
+
+// restartNode stops a node gracefully, starts it, and waits until it can serve.
+func (r *run) restartNode(name string) error {
+	ctx, cancel := context.WithTimeout(r.ctx, r.cfg.Patience)
+	defer cancel()
+	if err := r.control.Stop(ctx, name); err != nil {
+		return err
+	}
+	if err := r.control.Start(ctx, name); err != nil {
+		return err
+	}
+	return r.awaitReady(name)
 }
 
 func wipe(r *run, rng *rand.Rand, _ time.Duration) (string, func() error, error) {
@@ -245,15 +229,10 @@ func links(say func(l *cluster.LinkFault), to ...string) []cluster.LinkFault {
 func drop(l *cluster.LinkFault) { l.Drop = true }
 
 // cut disconnects groups of nodes from each other.
-func (r *run) cut(length time.Duration, groups ...[]string) (func() error, error) {
+func (r *run) cut(length time.Duration, groups ...[]string) func() error {
 	perNode := map[string]cluster.InjectedFaults{}
 	for i, group := range groups {
-		var others []string
-		for j, other := range groups {
-			if i != j {
-				others = append(others, other...)
-			}
-		}
+		others := append(slices.Concat(groups[:i]...), slices.Concat(groups[i+1:]...)...)
 		for _, name := range group {
 			perNode[name] = cluster.InjectedFaults{Links: links(drop, others...)}
 		}
@@ -275,29 +254,26 @@ func split(r *run, rng *rand.Rand, length time.Duration) (string, func() error, 
 	for _, g := range groups {
 		text = append(text, strings.Join(g, ","))
 	}
-	end, err := r.cut(length, groups...)
-	return "split " + strings.Join(text, " | "), end, err
+	return "split " + strings.Join(text, " | "), r.cut(length, groups...), nil
 }
 
 func isolate(r *run, rng *rand.Rand, length time.Duration) (string, func() error, error) {
 	names := pick(rng, r.nodes(), len(r.nodes()))
-	end, err := r.cut(length, names[:1], names[1:])
-	return "disconnected " + names[0], end, err
+	return "disconnected " + names[0], r.cut(length, names[:1], names[1:]), nil
 }
 
 func oneWay(r *run, rng *rand.Rand, length time.Duration) (string, func() error, error) {
 	names := pick(rng, r.nodes(), len(r.nodes()))
 	lone, others := names[0], names[1:]
 	if rng.IntN(2) == 0 {
-		end, err := r.disturb(map[string]cluster.InjectedFaults{lone: {Links: links(drop, others...)}}, length)
-		return lone + " cannot send", end, err
+		end := r.disturb(map[string]cluster.InjectedFaults{lone: {Links: links(drop, others...)}}, length)
+		return lone + " cannot send", end, nil
 	}
 	perNode := map[string]cluster.InjectedFaults{}
 	for _, o := range others {
 		perNode[o] = cluster.InjectedFaults{Links: links(drop, lone)}
 	}
-	end, err := r.disturb(perNode, length)
-	return lone + " cannot receive", end, err
+	return lone + " cannot receive", r.disturb(perNode, length), nil
 }
 
 func pair(r *run, rng *rand.Rand, length time.Duration) (string, func() error, error) {
@@ -305,12 +281,12 @@ func pair(r *run, rng *rand.Rand, length time.Duration) (string, func() error, e
 	if len(two) < 2 {
 		return "", nil, nil
 	}
-	end, err := r.disturb(map[string]cluster.InjectedFaults{two[0]: {Links: links(drop, two[1])}, two[1]: {Links: links(drop, two[0])}},
+	end := r.disturb(map[string]cluster.InjectedFaults{two[0]: {Links: links(drop, two[1])}, two[1]: {Links: links(drop, two[0])}},
 		length)
-	return strings.Join(two, " and ") + " are disconnected", end, err
+	return strings.Join(two, " and ") + " are disconnected", end, nil
 }
 
-func (r *run) everywhere(u cluster.InjectedFaults, length time.Duration) (func() error, error) {
+func (r *run) everywhere(u cluster.InjectedFaults, length time.Duration) func() error {
 	perNode := map[string]cluster.InjectedFaults{}
 	for _, name := range r.nodes() {
 		perNode[name] = u
@@ -319,23 +295,23 @@ func (r *run) everywhere(u cluster.InjectedFaults, length time.Duration) (func()
 }
 
 func gossipLost(r *run, _ *rand.Rand, length time.Duration) (string, func() error, error) {
-	end, err := r.everywhere(cluster.InjectedFaults{Links: links(func(l *cluster.LinkFault) { l.Drop, l.Plane = true, "gossip" }, "*")},
+	end := r.everywhere(cluster.InjectedFaults{Links: links(func(l *cluster.LinkFault) { l.Drop, l.Plane = true, "gossip" }, "*")},
 		length)
-	return "all gossip is lost", end, err
+	return "all gossip is lost", end, nil
 }
 
 func slowLinks(r *run, rng *rand.Rand, length time.Duration) (string, func() error, error) {
 	to, delay := pick(rng, r.nodes(), 1)[0], 5+rng.Int64N(300)
-	end, err := r.everywhere(cluster.InjectedFaults{
+	end := r.everywhere(cluster.InjectedFaults{
 		Links: links(func(l *cluster.LinkFault) { l.DelayMs, l.JitterMs = delay, delay/2 }, to),
 	}, length)
-	return fmt.Sprintf("messages to %s are delayed by %d to %d ms", to, delay, delay+delay/2), end, err
+	return fmt.Sprintf("messages to %s are delayed by %d to %d ms", to, delay, delay+delay/2), end, nil
 }
 
 func lossy(r *run, rng *rand.Rand, length time.Duration) (string, func() error, error) {
 	percent := 1 + rng.Int64N(10)
-	end, err := r.everywhere(cluster.InjectedFaults{Links: links(func(l *cluster.LinkFault) { l.LossPercent = percent }, "*")}, length)
-	return fmt.Sprintf("%d %% of all writes are lost", percent), end, err
+	end := r.everywhere(cluster.InjectedFaults{Links: links(func(l *cluster.LinkFault) { l.LossPercent = percent }, "*")}, length)
+	return fmt.Sprintf("%d %% of all writes are lost", percent), end, nil
 }
 
 func diskSlow(r *run, rng *rand.Rand, length time.Duration) (string, func() error, error) {
@@ -347,29 +323,27 @@ func diskSlow(r *run, rng *rand.Rand, length time.Duration) (string, func() erro
 	for _, v := range victims {
 		perNode[v] = cluster.InjectedFaults{DiskSlowMs: ms}
 	}
-	end, err := r.disturb(perNode, length)
-	return fmt.Sprintf("each sync takes %d ms longer on %s", ms, strings.Join(victims, ", ")), end, err
+	end := r.disturb(perNode, length)
+	return fmt.Sprintf("each sync takes %d ms longer on %s", ms, strings.Join(victims, ", ")), end, nil
 }
 
 func diskFull(r *run, rng *rand.Rand, length time.Duration) (string, func() error, error) {
 	victims := pick(rng, r.nodes(), 1)
-	_, err := r.disturb(map[string]cluster.InjectedFaults{victims[0]: {DiskFull: true}}, length)
-	return "the disk of " + victims[0] + " is full", func() error { return r.revive(victims) }, err
+	r.disturb(map[string]cluster.InjectedFaults{victims[0]: {DiskFull: true}}, length)
+	return "the disk of " + victims[0] + " is full", func() error { return r.revive(victims) }, nil
 }
 
 func diskFail(r *run, rng *rand.Rand, length time.Duration) (string, func() error, error) {
 	victims := pick(rng, r.nodes(), 1)
-	_, err := r.disturb(map[string]cluster.InjectedFaults{victims[0]: {DiskFailing: true}}, length)
-	return "the disk of " + victims[0] + " fails", func() error { return r.revive(victims) }, err
+	r.disturb(map[string]cluster.InjectedFaults{victims[0]: {DiskFailing: true}}, length)
+	return "the disk of " + victims[0] + " fails", func() error { return r.revive(victims) }, nil
 }
 
 // revive restarts nodes that stopped after a disk fault. One that has not noticed the fault
 // is killed first.
 func (r *run) revive(victims []string) error {
-	for _, v := range victims {
-		if err := r.control.Kill(v); err != nil {
-			return err
-		}
+	if err := forEach(victims, r.control.Kill); err != nil {
+		return err
 	}
 	return r.startAll(victims)
 }
@@ -378,10 +352,10 @@ func clock(r *run, rng *rand.Rand, length time.Duration) (string, func() error, 
 	victim := pick(rng, r.nodes(), 1)[0]
 	if rng.IntN(2) == 0 {
 		ms := rng.Int64N(10_000) - 5000
-		end, err := r.disturb(map[string]cluster.InjectedFaults{victim: {ClockOffsetMs: ms}}, length)
-		return fmt.Sprintf("the clock of %s jumps by %d ms", victim, ms), end, err
+		end := r.disturb(map[string]cluster.InjectedFaults{victim: {ClockOffsetMs: ms}}, length)
+		return fmt.Sprintf("the clock of %s jumps by %d ms", victim, ms), end, nil
 	}
 	ppm := rng.Int64N(400_000) - 200_000
-	end, err := r.disturb(map[string]cluster.InjectedFaults{victim: {ClockDriftPPM: ppm}}, length)
-	return fmt.Sprintf("the clock of %s drifts by %.1f %%", victim, float64(ppm)/1e4), end, err
+	end := r.disturb(map[string]cluster.InjectedFaults{victim: {ClockDriftPPM: ppm}}, length)
+	return fmt.Sprintf("the clock of %s drifts by %.1f %%", victim, float64(ppm)/1e4), end, nil
 }

@@ -56,7 +56,7 @@ func (r *run) startChecks() (err error) {
 	if file == "" {
 		return nil
 	}
-	r.bench.generator = newGenerator(r.bench, func() time.Time { return time.Now().Add(r.ahead()) })
+	r.bench.generator = newGenerator(r.bench, r.clock.Now)
 	r.checker, err = verify.Open(verify.Config{
 		File: file, Behaviors: r.cfg.Behaviors, Start: r.rec.zero, Committed: r.bench.generator.committed,
 		Violation: func(text string) { r.verifier.violate("%s", text) },
@@ -88,24 +88,18 @@ func (r *run) checked(index int) actors.Directory {
 	return r.checker.Client(c, index)
 }
 
-// backlog is what a cluster has yet to do.
-type backlog struct {
-	// Busy describes some sends, tasks and timers that are due.
-	Busy []string
-	// Due is when one-time timers and retries of tasks are due later, by the cluster's clock.
-	Due []time.Time
-}
-
-func (r *run) pending() (p backlog, err error) {
+// pending returns what a cluster has yet to do. busy describes some sends, tasks and timers that are due. due is when
+// one-time timers and retries of tasks are due later, by the cluster's clock.
+func (r *run) pending() (busy []string, due []time.Time, err error) {
 	if r.checker == nil {
-		return p, errNoRecord
+		return nil, nil, errNoRecord
 	}
-	now := time.Now().Add(r.ahead())
+	now := r.clock.Now()
 	if err := r.checker.CatchUp(); err != nil {
-		return p, err
+		return nil, nil, err
 	}
-	p.Busy, p.Due = r.checker.Pending(now)
-	return p, nil
+	busy, due = r.checker.Pending(now)
+	return busy, due, nil
 }
 
 // turnsOf describes the newest turns of some actors.
@@ -142,7 +136,7 @@ func (r *run) awaitOverdue() error {
 		if err := r.checker.CatchUp(); err != nil {
 			return err
 		}
-		switch actor, text, excused := r.checker.Overdue(since, r.ahead()); {
+		switch actor, text, excused := r.checker.Overdue(since, r.clock.Ahead()); {
 		case text == "":
 			return nil
 		case excused && time.Since(since) > r.cfg.CallTimeout:

@@ -170,7 +170,7 @@ func (r *Result) merge(next *Result, began time.Duration) *Result {
 	r.Judged, r.JudgedOps = r.Judged+next.Judged, r.JudgedOps+next.JudgedOps
 	r.Replayed, r.LiveUpdates, r.StoredStates = r.Replayed+next.Replayed, r.LiveUpdates+next.LiveUpdates, r.StoredStates+next.StoredStates
 	r.latencies.Merge(next.latencies)
-	r.setLatencies()
+	r.P50Ms, r.P99Ms, r.MaxMs = latenciesMs(r.latencies)
 	for name, n := range next.Faults {
 		r.Faults[name] += n
 	}

@@ -219,12 +219,8 @@ func (p *Processes) Start(_ context.Context, node string) error {
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.cmd != nil {
-		select {
-		case <-n.ended: // it ended by itself
-		default:
-			return nil
-		}
+	if n.running() {
+		return nil
 	}
 	log, err := os.OpenFile(filepath.Join(n.dir, "log"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	if err != nil {
@@ -306,14 +302,19 @@ func (p *Processes) PID(node string) int {
 func (p *process) pid() int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.cmd == nil {
+	if !p.running() {
 		return 0
 	}
+	return p.cmd.Process.Pid
+}
+
+// running reports whether the node's process has started and not ended. The caller holds p.mu.
+func (p *process) running() bool {
 	select {
-	case <-p.ended:
-		return 0
+	case <-p.ended: // it may have ended by itself
+		return false
 	default:
-		return p.cmd.Process.Pid
+		return p.cmd != nil
 	}
 }
 
@@ -321,13 +322,8 @@ func (p *process) pid() int {
 func (p *process) signal(s syscall.Signal) (bool, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.cmd == nil {
+	if !p.running() {
 		return false, nil
-	}
-	select {
-	case <-p.ended:
-		return false, nil
-	default:
 	}
 	if err := p.cmd.Process.Signal(s); err != nil && !errors.Is(err, os.ErrProcessDone) {
 		return true, fmt.Errorf("send %v to %s: %w", s, p.name, err)

@@ -46,12 +46,7 @@ func (p *Processes) create(ctx context.Context) (err error) {
 			return fmt.Errorf("listen for the tasks of the nodes: %w", err)
 		}
 	}
-	for _, name := range p.Nodes() {
-		if err := p.Start(ctx, name); err != nil {
-			return err
-		}
-	}
-	return nil
+	return forEach(p.Nodes(), func(name string) error { return p.Start(ctx, name) })
 }
 
 // moveAside moves the data and logs of all nodes to a new directory whose name starts with earlier.

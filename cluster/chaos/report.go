@@ -186,14 +186,10 @@ func (p *page) figures() {
 
 // grouped formats a number with separated thousands.
 func grouped(n int) string {
-	text := fmt.Sprint(n)
-	var parts []string
-	for len(text) > 3 {
-		parts, text = append(parts, text[len(text)-3:]), text[:len(text)-3]
+	if n < 1000 {
+		return fmt.Sprint(n)
 	}
-	parts = append(parts, text)
-	slices.Reverse(parts)
-	return strings.Join(parts, "\u202f")
+	return fmt.Sprintf("%s\u202f%03d", grouped(n/1000), n%1000)
 }
 
 func (p *page) gaps() {

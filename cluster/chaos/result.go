@@ -95,7 +95,7 @@ func (r *run) result() *Result {
 		res.Judged, res.JudgedOps = max(s.Actors, j.actors), s.Calls-s.Updates
 		res.Replayed, res.LiveUpdates, res.StoredStates = s.Turns, s.Updates, s.States
 	}
-	res.setLatencies()
+	res.P50Ms, res.P99Ms, res.MaxMs = latenciesMs(res.latencies)
 	least := int(r.cfg.Duration.Seconds() * ackedMin)
 	if r.cfg.scenario != nil {
 		res.Scenarios = []string{r.cfg.scenario.Name}
@@ -120,11 +120,6 @@ func (r *run) result() *Result {
 	}
 	res.Sound = len(res.Violations) == 0 && res.NoVerdict == ""
 	return res
-}
-
-func (r *Result) setLatencies() {
-	ms := func(us int64) float64 { return float64(us) / 1000 }
-	r.P50Ms, r.P99Ms, r.MaxMs = ms(r.latencies.ValueAtQuantile(50)), ms(r.latencies.ValueAtQuantile(99)), ms(r.latencies.Max())
 }
 
 // outages finds the longest outage that began in each fault.

@@ -3,6 +3,7 @@ package chaos
 import (
 	"context"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"sync"
@@ -12,6 +13,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/chaos/internal/driver"
 	"github.com/ringmaster/ringmaster/cluster/chaos/internal/verify"
 	"github.com/ringmaster/ringmaster/cluster/client"
+	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
 // run is the state of one part of a run.
@@ -147,10 +149,8 @@ func (r *run) prepare() error {
 	if err := r.startDriver(); err != nil {
 		return err
 	}
-	for _, name := range r.target.Nodes() {
-		if err := r.awaitReady(name); err != nil {
-			return err
-		}
+	if err := r.awaitAll(); err != nil {
+		return err
 	}
 	for _, name := range r.cfg.Workloads {
 		w, err := r.bench.workload(name)
@@ -288,35 +288,25 @@ func (r *run) note(e Event) {
 }
 
 // pause waits, at most until the context ends.
-func (r *run) pause(ctx context.Context, d time.Duration) {
-	timer := time.NewTimer(max(d, 0))
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-	case <-ctx.Done():
-	}
-}
+func (r *run) pause(ctx context.Context, d time.Duration) { _ = sched.Sleep(ctx, d) }
 
 func (r *run) nodes() []string { return r.target.Nodes() }
 
 // disturb injects faults into nodes; the returned function ends them. A node that does not
 // answer is down and needs no fault.
-func (r *run) disturb(perNode map[string]cluster.InjectedFaults, length time.Duration) (end func() error, err error) {
-	var names []string
+func (r *run) disturb(perNode map[string]cluster.InjectedFaults, length time.Duration) (end func() error) {
 	for name, u := range perNode {
-		names = append(names, name)
 		// If the run dies, the nodes recover by themselves.
 		u.ForMs = (2*length + time.Minute).Milliseconds()
 		perNode[name] = u
 	}
-	slices.Sort(names)
-	set := func(u func(string) cluster.InjectedFaults) {
+	set := func(faults map[string]cluster.InjectedFaults) {
 		var all sync.WaitGroup
-		for _, name := range names {
+		for _, name := range slices.Sorted(maps.Keys(perNode)) {
 			all.Go(func() {
 				ctx, cancel := context.WithTimeout(r.ctx, 2*time.Second)
 				defer cancel()
-				next := u(name)
+				next := faults[name]
 				next.Number = time.Now().UnixNano()
 				if err := r.target.Disturb(ctx, name, next); err != nil {
 					r.tell("note", fmt.Sprintf("cannot inject faults into %s: %v", name, err))
@@ -325,23 +315,29 @@ func (r *run) disturb(perNode map[string]cluster.InjectedFaults, length time.Dur
 		}
 		all.Wait()
 	}
-	set(func(name string) cluster.InjectedFaults { return perNode[name] })
+	set(perNode)
 	return func() error {
-		set(func(string) cluster.InjectedFaults { return cluster.InjectedFaults{} })
+		set(nil)
 		return nil
-	}, nil
+	}
 }
 
-func (r *run) startAll(names []string) error {
+// forEach calls f for each node, up to the first error.
+func forEach(names []string, f func(name string) error) error {
 	for _, name := range names {
-		ctx, cancel := context.WithTimeout(r.ctx, r.cfg.Patience)
-		err := r.control.Start(ctx, name)
-		cancel()
-		if err != nil {
+		if err := f(name); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+func (r *run) startAll(names []string) error {
+	return forEach(names, func(name string) error {
+		ctx, cancel := context.WithTimeout(r.ctx, r.cfg.Patience)
+		defer cancel()
+		return r.control.Start(ctx, name)
+	})
 }
 
 // awaitReady waits until a node can serve.
@@ -362,14 +358,7 @@ func (r *run) awaitReady(name string) error {
 }
 
 // awaitAll waits until all nodes can serve.
-func (r *run) awaitAll() error {
-	for _, name := range r.nodes() {
-		if err := r.awaitReady(name); err != nil {
-			return err
-		}
-	}
-	return nil
-}
+func (r *run) awaitAll() error { return forEach(r.nodes(), r.awaitReady) }
 
 // awaitWhole waits until all nodes can serve and every partition has all its replicas.
 func (r *run) awaitWhole() error {
@@ -390,20 +379,15 @@ func (r *run) awaitWhole() error {
 func (r *run) heal() error {
 	began := r.rec.now()
 	if r.control != nil {
-		for _, name := range r.nodes() {
-			if err := r.control.Resume(name); err != nil {
-				return err
-			}
+		if err := forEach(r.nodes(), r.control.Resume); err != nil {
+			return err
 		}
 		if err := r.startAll(r.nodes()); err != nil {
 			return err
 		}
 	}
-	end, err := r.everywhere(cluster.InjectedFaults{}, 0)
-	if err == nil {
-		err = end()
-	}
-	if err != nil {
+	end := r.everywhere(cluster.InjectedFaults{}, 0)
+	if err := end(); err != nil {
 		return err
 	}
 	wait := r.awaitAll

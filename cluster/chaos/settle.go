@@ -31,14 +31,12 @@ const (
 	probeInterval = 500 * time.Millisecond
 )
 
-// ahead returns how far the clocks of all nodes are ahead of the machine's.
-func (r *run) ahead() time.Duration { return r.clock.Ahead() }
-
-// waits returns the times from now to those that lie within the horizon, sorted.
-func (r *run) waits(times []time.Time) (waits []time.Duration) {
+// waits returns the times from now to those due times and ends of long sleeps that lie within the horizon, sorted.
+func (r *run) waits(due []time.Time) (waits []time.Duration) {
+	times := slices.Concat(due, r.clock.Sleepers())
 	now := r.clock.Now()
 	for _, at := range times {
-		if d := at.Sub(now); d <= min(r.driver.Horizon(), aheadMax-r.ahead()) {
+		if d := at.Sub(now); d <= min(r.driver.Run().Horizon, aheadMax-r.clock.Ahead()) {
 			waits = append(waits, max(d, 0))
 		}
 	}
@@ -52,7 +50,7 @@ func (r *run) jump(d time.Duration) {
 	d = d.Truncate(time.Millisecond) + time.Millisecond // the unit of the nodes' offsets
 	r.clock.Advance(d, time.Duration(len(r.nodes())/2+2)*probeInterval)
 	r.cfg.processes().ahead.Add(int64(d))
-	_, _ = r.everywhere(cluster.InjectedFaults{}, 0) // it notes the nodes that do not answer
+	r.everywhere(cluster.InjectedFaults{}, 0) // it notes the nodes that do not answer
 	if d > time.Second {
 		r.tell("jump", fmt.Sprintf("all clocks jump ahead by %v", d.Round(time.Second)))
 	}
@@ -63,13 +61,13 @@ func (r *run) jumpUnderLoad(rng *rand.Rand) {
 	if !r.cfg.forwardsTasks() || slices.ContainsFunc(r.cfg.Workloads, usesMachineTime) || rng.IntN(3) == 0 {
 		return
 	}
-	p, err := r.pending()
-	waits := r.waits(append(p.Due, r.clock.Sleepers()...))
+	_, due, err := r.pending()
+	waits := r.waits(due)
 	if err != nil || len(waits) == 0 {
 		return
 	}
 	d := waits[rng.IntN(len(waits))] - time.Duration(rng.Int64N(int64(jumpLead)))
-	if d > time.Second && (r.ahead()+d)/jumpHorizons <= r.driver.Horizon() && r.allReady() {
+	if d > time.Second && (r.clock.Ahead()+d)/jumpHorizons <= r.driver.Run().Horizon && r.allReady() {
 		r.jump(d)
 	}
 }
@@ -104,9 +102,9 @@ func (r *run) settle(workloads *driver.Crew) (end settled) {
 	for since := time.Now(); !r.driver.Failed(); r.pause(r.ctx, pollEvery) {
 		// The clients come first: one that works now may have started something that pending has not seen.
 		done, idle := workloads.Done(), workloads.Idle()
-		p, err := r.pending()
+		busy, due, err := r.pending()
 		end.observed = err == nil && r.cfg.forwardsTasks()
-		waits, quiet := r.waits(append(p.Due, r.clock.Sleepers()...)), idle && len(p.Busy) == 0
+		waits, quiet := r.waits(due), idle && len(busy) == 0
 		switch canJump := end.observed && len(waits) > 0 && jumps > 0; {
 		case canJump && (quiet || time.Since(since) > jumpAfter):
 			r.jump(waits[len(waits)-1])
@@ -121,8 +119,8 @@ func (r *run) settle(workloads *driver.Crew) (end settled) {
 				return end
 			}
 		default:
-			if len(p.Busy) > 0 {
-				end.busy = p.Busy[0]
+			if len(busy) > 0 {
+				end.busy = busy[0]
 				r.tell("note", fmt.Sprintf("still pending after %v: %s", patience, end.busy))
 			} else if len(waits) > 0 {
 				end.timers = fmt.Sprintf("timers or retries were still pending after %d jumps of the clocks", jumpsMax)
@@ -160,8 +158,8 @@ func (r *run) accompany(ctx context.Context, what string, crew *driver.Crew) {
 		if !crew.Idle() || !r.cfg.forwardsTasks() {
 			continue
 		}
-		if p, err := r.pending(); err == nil && (len(p.Busy) == 0 || time.Since(jumped) > jumpAfter) {
-			if waits := r.waits(append(p.Due, r.clock.Sleepers()...)); len(waits) > 0 {
+		if busy, due, err := r.pending(); err == nil && (len(busy) == 0 || time.Since(jumped) > jumpAfter) {
+			if waits := r.waits(due); len(waits) > 0 {
 				r.jump(waits[0])
 				jumped = time.Now()
 			}

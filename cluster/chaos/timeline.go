@@ -113,9 +113,13 @@ func (t *timeline) close() {
 		return
 	}
 	s := &t.seconds[t.at]
-	ms := func(us int64) float64 { return float64(us) / 1000 }
-	s.P50Ms, s.P99Ms, s.MaxMs = ms(t.current.ValueAtQuantile(50)), ms(t.current.ValueAtQuantile(99)), ms(t.current.Max())
+	s.P50Ms, s.P99Ms, s.MaxMs = latenciesMs(t.current)
 	t.current.Reset()
+}
+
+// latenciesMs returns the median, the 99th percentile and the maximum of a histogram of microseconds, in milliseconds.
+func latenciesMs(h *hdrhistogram.Histogram) (p50, p99, most float64) {
+	return float64(h.ValueAtQuantile(50)) / 1000, float64(h.ValueAtQuantile(99)) / 1000, float64(h.Max()) / 1000
 }
 
 // outage keeps an outage if it is among the longest.

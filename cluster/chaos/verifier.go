@@ -86,7 +86,7 @@ func (v *verifier) look(s *subject) {
 	case err != nil:
 		v.violate("%s: %v", s.id, err)
 	case verdict.Undecided:
-		v.recordTimeout(s.id.Kind, "%s: checking %d operations timed out", s.id, len(s.ops))
+		v.recordTimeout(s.id.Kind, fmt.Sprintf("%s: checking %d operations timed out", s.id, len(s.ops)))
 	case verdict.OK:
 		v.remember(s.ops)
 	default:
@@ -137,13 +137,13 @@ func (v *verifier) unexplained(s *subject, verdict consistency.Verdict) {
 }
 
 // recordTimeout records a check that timed out.
-func (v *verifier) recordTimeout(kind, format string, args ...any) {
+func (v *verifier) recordTimeout(kind, text string) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	v.open++
-	v.timedOut[kind] = fmt.Sprintf(format, args...)
+	v.timedOut[kind] = text
 	if len(v.undecided) < violationsMax {
-		v.undecided = append(v.undecided, fmt.Sprintf(format, args...))
+		v.undecided = append(v.undecided, text)
 	}
 }
 

@@ -90,9 +90,6 @@ func New(cfg Config) (d *Driver, err error) {
 // Close dismisses all clients.
 func (d *Driver) Close() { d.end() }
 
-// Horizon is the longest timer that the run waits for.
-func (d *Driver) Horizon() time.Duration { return d.run.Horizon }
-
 // HasInvariants reports whether [Driver.Check] has anything to do.
 func (d *Driver) HasInvariants() bool { return len(d.run.Invariants) > 0 }
 

@@ -15,6 +15,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
 	"github.com/ringmaster/ringmaster/cluster/coverage"
+	"github.com/ringmaster/ringmaster/cluster/internal/verify/causes"
 	"github.com/ringmaster/ringmaster/cluster/internal/verify/committed"
 	"github.com/ringmaster/ringmaster/cluster/internal/verify/record"
 	"github.com/ringmaster/ringmaster/cluster/internal/verify/warnings"
@@ -63,12 +64,10 @@ type Checker struct {
 func Open(cfg Config) (*Checker, error) {
 	c := &Checker{
 		cfg: cfg, world: &world{report: cfg.Violation, violated: map[string]bool{}, zero: cfg.Start.UnixNano()},
-		behaviors: map[string]*actors.Behavior{}, attempts: map[actors.TaskInfo]func([]byte, error){}, turnBytes: 48 << 20,
-	}
-	for _, b := range cfg.Behaviors {
-		c.behaviors[b.Kind()] = b
+		attempts: map[actors.TaskInfo]func([]byte, error){}, turnBytes: 48 << 20,
 	}
 	c.stream = committed.NewStream(committed.Config{World: c.world, Behaviors: cfg.Behaviors})
+	c.behaviors = c.stream.BehaviorsOf(committed.NewRelease)
 	c.runs, c.calls = workflows.NewChecker(c.stream.Log, false), newCalls(c.stream)
 	var err error
 	c.writer, err = record.NewWriter(cfg.File, c.fail)
@@ -161,7 +160,7 @@ func (c *Checker) attempted(a *record.Attempt) {
 
 func (c *Checker) executed(e *record.Execution) {
 	m := c.method(e.Actor.Kind, e.Method)
-	c.world.sawClock(e.Input.Now.UnixNano())
+	c.world.Stamped(e.Input.Now.UnixNano())
 	e.Input.Method = m
 	switch {
 	case m == nil:
@@ -252,4 +251,16 @@ func (c *Checker) Summary(expected *coverage.Report) Summary {
 		Coverage: c.stream.Coverage, Actors: len(c.stream.Actors()), Turns: c.stream.Replayed(),
 		Calls: c.calls.checked, Updates: c.calls.updates, States: c.calls.states,
 	}
+}
+
+// Describe names the handlers that changed some actors, and describes the most relevant of their recent
+// turns in at most so many lines.
+func (c *Checker) Describe(ids []actors.ActorID, lines int) (text []string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	trail := causes.FindRecent(c.stream, ids)
+	for _, line := range trail.ChangedBy() {
+		text = append(text, "changes of "+line)
+	}
+	return append(text, causes.Excerpt(trail.Events(), lines)...)
 }

@@ -24,7 +24,7 @@ type world struct {
 
 func (w *world) advance(at time.Time) { w.now = max(w.now+1, at.UnixNano()-w.zero) }
 
-func (w *world) sawClock(t int64) { w.ahead = max(w.ahead, t-w.zero-w.now) }
+func (w *world) Stamped(t int64) { w.ahead = max(w.ahead, t-w.zero-w.now) }
 
 func (w *world) Now() int64 { return w.now }
 
@@ -35,8 +35,6 @@ func (w *world) LatestClock() int64 {
 	const slack = int64(250 * time.Millisecond) // a node reads its clock before it records an event
 	return w.zero + w.now + w.ahead + slack
 }
-
-func (w *world) Stamped(t int64) { w.sawClock(t) }
 
 func (w *world) Blame(int64, actors.ActorID) { w.blamed = true }
 
