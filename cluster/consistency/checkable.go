@@ -25,7 +25,8 @@ func NotCheckable(b *actors.Behavior, seed uint64) (reason string) {
 	const runs, requests = 20, 40
 	for run := range uint64(runs) {
 		rng := rand.New(rand.NewPCG(seed, run))
-		one, other := newTestActor(b, time.Unix(1_000_000_000, 1), 1), newTestActor(b, time.Unix(2_000_000_000, 999_999_999), 2)
+		one := &testActor{behavior: b, state: &ActorState{}, now: time.Unix(1_000_000_000, 1), seed: 1}
+		other := &testActor{behavior: b, state: &ActorState{}, now: time.Unix(2_000_000_000, 999_999_999), seed: 2}
 		for range requests {
 			methods := b.Methods()
 			m := methods[rng.IntN(len(methods))]
@@ -54,10 +55,6 @@ type testActor struct {
 	state    *ActorState
 	now      time.Time
 	seed     uint64
-}
-
-func newTestActor(b *actors.Behavior, now time.Time, seed uint64) *testActor {
-	return &testActor{behavior: b, state: &ActorState{}, now: now, seed: seed}
 }
 
 // run runs one method and returns its outcome, and what it does besides changing the state.
