@@ -72,10 +72,7 @@ func (d *doctor) checkAlerts(ctx context.Context) Finding {
 	for _, a := range (nodeapi.RunReader{Nodes: d.Client}).Alerts(ctx) {
 		findings = append(findings, warning(a.Fix, "%s", a.Message))
 	}
-	if len(findings) > 0 {
-		return worst(findings)
-	}
-	return passed("no node reports an alert")
+	return worstOr(findings, passed("no node reports an alert"))
 }
 
 func (d *doctor) checkTolerance(context.Context) Finding {
@@ -135,10 +132,7 @@ func (d *doctor) checkPorts(ctx context.Context, port string, of func(*apitypes.
 				failure(fmt.Sprintf("start %s, or open its %s in firewalls", m.Name, port), "%s (%s): %v", m.Name, of(m), err))
 		}
 	}
-	if len(findings) > 0 {
-		return worst(findings)
-	}
-	return passed("reachable from this machine: %s", strings.Join(addresses, ", "))
+	return worstOr(findings, passed("reachable from this machine: %s", strings.Join(addresses, ", ")))
 }
 
 func (d *doctor) checkLinks(context.Context) Finding {
@@ -155,10 +149,7 @@ func (d *doctor) checkJoining(context.Context) Finding {
 			findings = append(findings, failure("correct the node's --join, gossip keys or certificates", "%s: %s", s.Name, problem))
 		}
 	}
-	if len(findings) > 0 {
-		return worst(findings)
-	}
-	return passed("no problems reported")
+	return worstOr(findings, passed("no problems reported"))
 }
 
 // checkOwnClock compares this machine's clock with a node's, whose HTTP responses have the
@@ -192,10 +183,7 @@ func (d *doctor) checkClocks(context.Context) Finding {
 				warning("run an NTP service such as chrony or systemd-timesyncd there", "%s: %s of the others", m.Name, text))
 		}
 	}
-	if len(findings) > 0 {
-		return worst(findings)
-	}
-	return passed("within %v of each other", apitypes.ClockTolerance)
+	return worstOr(findings, passed("within %v of each other", apitypes.ClockTolerance))
 }
 
 func (d *doctor) checkVersions(context.Context) Finding {
@@ -321,10 +309,7 @@ func (d *doctor) checkDisks(ctx context.Context) Finding {
 			findings = append(findings, syncFinding(m.Name+": ", mean, "mean since its start"))
 		}
 	}
-	if len(findings) == 0 {
-		return skipped("no node reports its fsync times")
-	}
-	return worst(findings)
+	return worstOr(findings, skipped("no node reports its fsync times"))
 }
 
 // sample returns the value of a metric without labels; 0 if there is none.
@@ -355,10 +340,7 @@ func (d *doctor) checkEngine(context.Context) Finding {
 			}
 		}
 	}
-	if len(findings) > 0 {
-		return worst(findings)
-	}
-	return passed("no part failed within %s", apitypes.FormatDuration(recentFailure))
+	return worstOr(findings, passed("no part failed within %s", apitypes.FormatDuration(recentFailure)))
 }
 
 func (d *doctor) checkActors(context.Context) Finding {
@@ -367,10 +349,7 @@ func (d *doctor) checkActors(context.Context) Finding {
 		findings = append(findings,
 			warning("see the stack in the log of the actor's master", "%s", term.FailingActor(&d.Status.Troubled[i])))
 	}
-	if len(findings) > 0 {
-		return worst(findings)
-	}
-	return passed("no handler panicked or timed out within 10 minutes")
+	return worstOr(findings, passed("no handler panicked or timed out within 10 minutes"))
 }
 
 func (d *doctor) checkOpenStates(context.Context) Finding {
@@ -378,8 +357,5 @@ func (d *doctor) checkOpenStates(context.Context) Finding {
 	for _, s := range d.Status.OpenStates {
 		findings = append(findings, warning("if it is complete, end it: "+strings.Join(s.EndedBy, " or "), "%s", s.Text))
 	}
-	if len(findings) > 0 {
-		return worst(findings)
-	}
-	return passed("no drain, plan or restore is pending")
+	return worstOr(findings, passed("no drain, plan or restore is pending"))
 }

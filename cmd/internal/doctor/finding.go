@@ -63,3 +63,11 @@ func worst(findings []Finding) Finding {
 	sum.Detail, sum.Fix = strings.Join(details, "; "), strings.Join(fixes, "; ")
 	return sum
 }
+
+// worstOr is like worst, but returns otherwise if there are no findings.
+func worstOr(findings []Finding, otherwise Finding) Finding {
+	if len(findings) == 0 {
+		return otherwise
+	}
+	return worst(findings)
+}

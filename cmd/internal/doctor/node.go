@@ -281,10 +281,7 @@ func (d *doctor) checkSecretFiles(context.Context) Finding {
 			findings = append(findings, warning("chmod 600 "+term.Quote(file), "every user of this machine can read %s", file))
 		}
 	}
-	if len(findings) > 0 {
-		return worst(findings)
-	}
-	return passed("other users cannot read %s", term.Quantity(len(files), "file"))
+	return worstOr(findings, passed("other users cannot read %s", term.Quantity(len(files), "file")))
 }
 
 // checkTokens reads the node's access file. Only tokens expire there; their secrets are
@@ -312,10 +309,8 @@ func (d *doctor) checkTokens(context.Context) Finding {
 			findings = append(findings, warning("create a new token", "token %s expires in %s", t.Name, apitypes.FormatDuration(left)))
 		}
 	}
-	if len(findings) > 0 {
-		return worst(findings)
-	}
-	return passed("%s, none expires within %s", term.Quantity(len(f.Tokens), "token"), apitypes.FormatDuration(tokenExpirySoon))
+	return worstOr(findings,
+		passed("%s, none expires within %s", term.Quantity(len(f.Tokens), "token"), apitypes.FormatDuration(tokenExpirySoon)))
 }
 
 // checkAdvertised checks the address at which others reach the node.
@@ -356,8 +351,5 @@ func (d *doctor) checkJoin(ctx context.Context) Finding {
 				warning("start the other nodes; if they run, open their gossip port (TCP and UDP) in firewalls", "%s: %v", address, err))
 		}
 	}
-	if len(closed) > 0 {
-		return worst(closed)
-	}
-	return passed("%s accept connections", strings.Join(d.Node.Join, ", "))
+	return worstOr(closed, passed("%s accept connections", strings.Join(d.Node.Join, ", ")))
 }
