@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"net/http"
 	"slices"
 	"strconv"
 
@@ -65,10 +64,10 @@ func benchWorkflow(ctx context.Context, env *cli.Env, b *benchConfig) error {
 func executeOverHTTP(c *nodeapi.Client) bench.Execute {
 	wait := "?wait=" + strconv.FormatInt(c.Remote.Timeout.Milliseconds(), 10) + "ms"
 	return func(ctx context.Context, id string, steps uint32) (uint32, error) {
-		run, err := nodeapi.Send[struct {
+		run, err := nodeapi.PostText[struct {
 			Ended  bool
 			Result struct{ Value json.Number }
-		}](ctx, c, http.MethodPost, "/v1/workflows/"+bench.WorkflowKind+"/"+id+wait, strconv.Itoa(int(steps)))
+		}](ctx, c, "/v1/workflows/"+bench.WorkflowKind+"/"+id+wait, strconv.Itoa(int(steps)))
 		if err != nil {
 			return 0, err
 		}

@@ -92,8 +92,7 @@ func failingActionCommand(env *cli.Env, action, short, long string) *cobra.Comma
 			})
 		},
 	}
-	cli.RemoteFlags(c, &v.Remote, cli.ViewTimeout, "request timeout")
-	v.Out.AddFlags(c)
+	v.AddRequestFlags(c, cli.ViewTimeout, "request timeout")
 	c.Flags().BoolVar(&all, "all", false, "select all failing work, or that of a kind or actor")
 	if action == "discard" {
 		c.Flags().BoolVar(&yes, "yes", false, "confirm")

@@ -123,7 +123,7 @@ func subscriptionDeleteCommand(env *cli.Env) *cobra.Command {
 
 // changesSubscription completes a command that posts to the route of its name. body may be nil.
 func changesSubscription(env *cli.Env, done string, body func() (any, error), c *cobra.Command) *cobra.Command {
-	v := subscriptionView(c)
+	v := cli.RequestView(c, subscriptionTimeout)
 	c.Args = cli.Between(1, 1, subscriptionName)
 	c.RunE = func(c *cobra.Command, args []string) error {
 		text := []byte("{}")
@@ -137,7 +137,7 @@ func changesSubscription(env *cli.Env, done string, body func() (any, error), c 
 			}
 		}
 		return v.Run(c.Context(), env, func(ctx context.Context, client *nodeapi.Client) (*cli.Result, error) {
-			d, err := nodeapi.Send[delivery.Definition](ctx, client, http.MethodPost, subscriptionPath(c, args[0]), string(text))
+			d, err := nodeapi.PostText[delivery.Definition](ctx, client, subscriptionPath(c, args[0]), string(text))
 			if d.AllPaused {
 				env.Say("all subscriptions are paused; none delivers before 'ringmaster resume subscriptions'")
 			}
@@ -159,7 +159,7 @@ func changesSubscription(env *cli.Env, done string, body func() (any, error), c 
 
 // selectsEvents completes the commands skip and resend.
 func selectsEvents(env *cli.Env, done string, c *cobra.Command) *cobra.Command {
-	v := subscriptionView(c)
+	v := cli.RequestView(c, subscriptionTimeout)
 	c.Args = cli.Between(2, 2, subscriptionName+", and an event's ID or the word failing")
 	c.RunE = func(c *cobra.Command, args []string) error {
 		return v.Run(c.Context(), env, func(ctx context.Context, client *nodeapi.Client) (*cli.Result, error) {
@@ -171,14 +171,6 @@ func selectsEvents(env *cli.Env, done string, c *cobra.Command) *cobra.Command {
 		})
 	}
 	return c
-}
-
-// subscriptionView adds the flags for the connection and the output.
-func subscriptionView(c *cobra.Command) *cli.View {
-	v := &cli.View{}
-	cli.RemoteFlags(c, &v.Remote, subscriptionTimeout, "request timeout")
-	v.Out.AddFlags(c)
-	return v
 }
 
 func subscriptionPath(c *cobra.Command, name string) string {

@@ -20,7 +20,7 @@ func subscriptionListCommand(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use: "list", Short: "List subscriptions and their progress", Example: "  ringmaster subscription list", Args: cli.NoArguments,
 	}
-	v := subscriptionView(c)
+	v := cli.RequestView(c, subscriptionTimeout)
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		return v.Run(c.Context(), env, func(ctx context.Context, client *nodeapi.Client) (*cli.Result, error) {
 			list, err := nodeapi.Get[delivery.List](ctx, client, delivery.Path)
@@ -43,7 +43,7 @@ func subscriptionShowCommand(env *cli.Env) *cobra.Command {
 		Use: "show NAME", Short: "Show the failing and skipped events of a subscription",
 		Example: "  ringmaster subscription show chat", Args: cli.Between(1, 1, subscriptionName),
 	}
-	v := subscriptionView(c)
+	v := cli.RequestView(c, subscriptionTimeout)
 	c.RunE = func(c *cobra.Command, args []string) error {
 		return v.Run(c.Context(), env, func(ctx context.Context, client *nodeapi.Client) (*cli.Result, error) {
 			s, err := nodeapi.Get[delivery.Status](ctx, client, subscriptionPath(c, args[0]))

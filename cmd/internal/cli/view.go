@@ -26,10 +26,22 @@ func (v *View) AddFlags(c *cobra.Command) { v.AddFlagsWithTimeout(c, ViewTimeout
 
 // AddFlagsWithTimeout is AddFlags with another default of --timeout.
 func (v *View) AddFlagsWithTimeout(c *cobra.Command, timeout time.Duration) {
-	RemoteFlags(c, &v.Remote, timeout, "request timeout")
-	v.Out.AddFlags(c)
+	v.AddRequestFlags(c, timeout, "request timeout")
 	c.Flags().BoolVarP(&v.watch, "watch", "w", false, "refresh continuously; JSON lines when not on a terminal")
 	c.Flags().DurationVar(&v.interval, "interval", time.Second, "refresh interval of --watch")
+}
+
+// AddRequestFlags adds the flags for the connection and the output to a command without --watch. what describes --timeout.
+func (v *View) AddRequestFlags(c *cobra.Command, timeout time.Duration, what string) {
+	RemoteFlags(c, &v.Remote, timeout, what)
+	v.Out.AddFlags(c)
+}
+
+// RequestView returns a view without --watch, and adds its flags to a command.
+func RequestView(c *cobra.Command, timeout time.Duration) *View {
+	v := &View{}
+	v.AddRequestFlags(c, timeout, "request timeout")
+	return v
 }
 
 // Headers returns the request headers of a view.
@@ -53,6 +65,11 @@ type Result struct {
 	Names func() []string
 	// Err is returned after the output, for its exit code.
 	Err error
+}
+
+// Name returns the Names of a result with one name.
+func Name(name string) func() []string {
+	return func() []string { return []string{name} }
 }
 
 // Run prints the view once, or with --watch until the context ends.

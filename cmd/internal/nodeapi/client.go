@@ -15,6 +15,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/nodehttp"
 )
 
@@ -127,9 +128,18 @@ func Ask[V any](ctx context.Context, c *Client, method, path string, headers map
 	return sendTo[V](ctx, c, method, path, "", headers)
 }
 
-// Send sends a request with a body in JSON.
-func Send[V any](ctx context.Context, c *Client, method, path, body string) (V, error) {
-	return sendTo[V](ctx, c, method, path, body, map[string]string{"Content-Type": "application/json"})
+// Post sends a value as JSON.
+func Post[V any](ctx context.Context, c *Client, path string, value any) (view V, err error) {
+	body, err := apitypes.JSONText(value)
+	if err != nil {
+		return view, err
+	}
+	return PostText[V](ctx, c, path, string(body))
+}
+
+// PostText sends a body that is JSON already.
+func PostText[V any](ctx context.Context, c *Client, path, body string) (V, error) {
+	return sendTo[V](ctx, c, http.MethodPost, path, body, map[string]string{"Content-Type": "application/json"})
 }
 
 func sendTo[V any](ctx context.Context, c *Client, method, path, body string, headers map[string]string) (V, error) {

@@ -227,8 +227,7 @@ func (p *plan) list(out *term.Page) {
 }
 
 func applyCommand(env *cli.Env) *cobra.Command {
-	var r nodeapi.Remote
-	var out cli.Output
+	var v cli.View
 	c := &cobra.Command{
 		Use:   "apply ID",
 		Short: "Apply a rebalance plan",
@@ -237,42 +236,27 @@ changed since, the plan is rejected: review the new one.`,
 		Example: "  ringmaster rebalance apply \"$(ringmaster rebalance plan -o name)\"",
 		Args:    cli.Between(1, 1, "a plan ID"),
 		RunE: func(c *cobra.Command, args []string) error {
-			v, err := post[apitypes.ApplyView](c.Context(), &r, &out, "/v1/rebalance/apply?"+url.Values{"plan": {args[0]}}.Encode())
-			if err != nil {
-				return err
-			}
-			text := func(p *term.Page) {
-				again := ""
-				if v.Already {
-					again = " (already applied)"
+			return v.Run(c.Context(), env, func(ctx context.Context, c *nodeapi.Client) (*cli.Result, error) {
+				path := "/v1/rebalance/apply?" + url.Values{"plan": {args[0]}}.Encode()
+				applied, err := nodeapi.Ask[apitypes.ApplyView](ctx, c, http.MethodPost, path, nil)
+				text := func(p *term.Page) {
+					again := ""
+					if applied.Already {
+						again = " (already applied)"
+					}
+					p.Linef("plan %s started%s: %s. Follow it with 'ringmaster rebalance status -w'",
+						applied.ID, again, term.Quantity(applied.Moving, "move"))
 				}
-				p.Linef("plan %s started%s: %s. Follow it with 'ringmaster rebalance status -w'",
-					v.ID, again, term.Quantity(v.Moving, "move"))
-			}
-			return env.Print(&out, v, text, func() []string { return []string{v.ID} })
+				return &cli.Result{Value: applied, Text: text, Names: cli.Name(applied.ID)}, err
+			})
 		},
 	}
-	cli.RemoteFlags(c, &r, cli.DecisionTimeout, "request timeout")
-	out.AddFlags(c)
+	v.AddRequestFlags(c, cli.DecisionTimeout, "request timeout")
 	return c
 }
 
-// post sends a decision about the plan.
-func post[T any](ctx context.Context, r *nodeapi.Remote, out *cli.Output, path string) (answer T, err error) {
-	if err := out.Check(); err != nil {
-		return answer, err
-	}
-	nodes, err := r.NewClient()
-	if err != nil {
-		return answer, err
-	}
-	defer nodes.Close()
-	return nodeapi.Ask[T](ctx, nodes, http.MethodPost, path, nil)
-}
-
 func cancelCommand(env *cli.Env) *cobra.Command {
-	var r nodeapi.Remote
-	var out cli.Output
+	var v cli.View
 	c := &cobra.Command{
 		Use:     "cancel",
 		Short:   "Cancel the current rebalance plan",
@@ -280,22 +264,20 @@ func cancelCommand(env *cli.Env) *cobra.Command {
 		Example: "  ringmaster rebalance cancel",
 		Args:    cli.NoArguments,
 		RunE: func(c *cobra.Command, _ []string) error {
-			v, err := post[apitypes.CancelView](c.Context(), &r, &out, "/v1/rebalance/cancel")
-			if err != nil {
-				return err
-			}
-			text := func(p *term.Page) {
-				if v.ID == "" {
-					p.Linef("no plan to cancel; nothing changed")
-					return
+			return v.Run(c.Context(), env, func(ctx context.Context, c *nodeapi.Client) (*cli.Result, error) {
+				canceled, err := nodeapi.Ask[apitypes.CancelView](ctx, c, http.MethodPost, "/v1/rebalance/cancel", nil)
+				text := func(p *term.Page) {
+					if canceled.ID == "" {
+						p.Linef("no plan to cancel; nothing changed")
+						return
+					}
+					p.Linef("canceled plan %s; %s still running", canceled.ID, term.Quantity(canceled.UnderWay, "move"))
 				}
-				p.Linef("canceled plan %s; %s still running", v.ID, term.Quantity(v.UnderWay, "move"))
-			}
-			return env.Print(&out, v, text, func() []string { return []string{v.ID} })
+				return &cli.Result{Value: canceled, Text: text, Names: cli.Name(canceled.ID)}, err
+			})
 		},
 	}
-	cli.RemoteFlags(c, &r, cli.DecisionTimeout, "request timeout")
-	out.AddFlags(c)
+	v.AddRequestFlags(c, cli.DecisionTimeout, "request timeout")
 	return c
 }
 

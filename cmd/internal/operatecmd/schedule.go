@@ -33,14 +33,6 @@ fails, verifies it, and deletes old ones. These commands need the role admin.`,
 	return c
 }
 
-// addFlags adds the flags for the connection and the output.
-func addFlags(c *cobra.Command, timeout time.Duration) *cli.View {
-	v := &cli.View{}
-	cli.RemoteFlags(c, &v.Remote, timeout, "request timeout")
-	v.Out.AddFlags(c)
-	return v
-}
-
 func showCommand(env *cli.Env) *cobra.Command {
 	var v cli.View
 	c := &cobra.Command{
@@ -70,7 +62,7 @@ func deleteCommand(env *cli.Env) *cobra.Command {
 		Use: "delete", Short: "Stop backing up; existing backups stay", Args: cli.NoArguments,
 		Example: "  ringmaster backup schedule delete --yes",
 	}
-	v := addFlags(c, cli.DecisionTimeout)
+	v := cli.RequestView(c, cli.DecisionTimeout)
 	c.Flags().BoolVar(&yes, "yes", false, "confirm")
 	cli.OnlyGiven(c.Flags(), "yes")
 	c.RunE = func(c *cobra.Command, _ []string) error {
@@ -97,7 +89,7 @@ cause, and the cluster keeps retrying. Interrupting the command does not stop
 the backup.`,
 		Example: "  ringmaster backup schedule run",
 	}
-	v := addFlags(c, cli.DecisionTimeout)
+	v := cli.RequestView(c, cli.DecisionTimeout)
 	c.Flags().BoolVar(&noWait, "no-wait", false, "return as soon as the backup is requested")
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		return v.Run(c.Context(), env, func(ctx context.Context, client *nodeapi.Client) (*cli.Result, error) {

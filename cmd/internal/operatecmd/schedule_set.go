@@ -2,7 +2,6 @@ package operatecmd
 
 import (
 	"context"
-	"net/http"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -16,7 +15,6 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
-	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/backups"
 )
 
@@ -50,7 +48,7 @@ are one setting: give both to have both. The last good backup always stays.`,
 	}
 	var f setFlags
 	f.add(c)
-	v := addFlags(c, setTimeout)
+	v := cli.RequestView(c, setTimeout)
 	c.RunE = func(c *cobra.Command, args []string) error {
 		if err := f.check(); err != nil {
 			return err
@@ -111,11 +109,7 @@ func (f *setFlags) set(ctx context.Context, env *cli.Env, client *nodeapi.Client
 	if err := f.apply(&m.Schedule); err != nil {
 		return nil, err
 	}
-	body, err := apitypes.JSONText(m)
-	if err != nil {
-		return nil, err
-	}
-	view, err := nodeapi.Send[backups.View](ctx, client, http.MethodPost, backups.SchedulePath, string(body))
+	view, err := nodeapi.Post[backups.View](ctx, client, backups.SchedulePath, m)
 	if err != nil {
 		return nil, err
 	}

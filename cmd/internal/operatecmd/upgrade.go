@@ -35,23 +35,20 @@ have run the new version for a day; 'node --finalize-after' changes that time.`,
 }
 
 func upgradeStatusCommand(env *cli.Env) *cobra.Command {
-	var r nodeapi.Remote
-	var out cli.Output
+	var v cli.View
 	c := &cobra.Command{
 		Use:     "status",
 		Short:   "Show the progress of the upgrade",
 		Example: "  ringmaster upgrade status\n  ringmaster upgrade status -o json",
 		Args:    cli.NoArguments,
-		RunE:    func(c *cobra.Command, _ []string) error { return runUpgrade(c.Context(), env, &r, &out, false) },
+		RunE:    func(c *cobra.Command, _ []string) error { return runUpgrade(c.Context(), env, &v, false) },
 	}
-	cli.RemoteFlags(c, &r, cli.ViewTimeout, "request timeout")
-	out.AddFlags(c)
+	v.AddRequestFlags(c, cli.ViewTimeout, "request timeout")
 	return c
 }
 
 func upgradeFinalizeCommand(env *cli.Env) *cobra.Command {
-	var r nodeapi.Remote
-	var out cli.Output
+	var v cli.View
 	var yes bool
 	c := &cobra.Command{
 		Use:   "finalize",
@@ -65,36 +62,29 @@ back to it requires a backup made before.`,
 			if !yes {
 				return exit.Errorf(exit.Usage, "after this, no node can be downgraded to the old version; confirm with --yes")
 			}
-			return runUpgrade(c.Context(), env, &r, &out, true)
+			return runUpgrade(c.Context(), env, &v, true)
 		},
 	}
-	cli.RemoteFlags(c, &r, cli.CallTimeout, "request timeout")
-	out.AddFlags(c)
+	v.AddRequestFlags(c, cli.CallTimeout, "request timeout")
 	c.Flags().BoolVar(&yes, "yes", false, "confirm")
 	return c
 }
 
-func runUpgrade(ctx context.Context, env *cli.Env, r *nodeapi.Remote, out *cli.Output, finalize bool) error {
-	if err := out.Check(); err != nil {
-		return err
-	}
-	c, err := r.NewClient()
-	if err != nil {
-		return err
-	}
-	defer c.Close()
+func runUpgrade(ctx context.Context, env *cli.Env, v *cli.View, finalize bool) error {
 	method, path := http.MethodGet, apitypes.UpgradePath
 	if finalize {
 		method, path = http.MethodPost, apitypes.FinalizePath
 	}
-	view, err := nodeapi.Ask[apitypes.UpgradeView](ctx, c, method, path, nil)
-	if err != nil {
-		return err
-	}
-	if finalize && view.State == apitypes.UpgradeMixed { // nodes of earlier releases answer with a success
-		return exit.Errorf(exit.Failed, "%s", view.Message)
-	}
-	return env.Print(out, view, func(p *term.Page) { upgradeText(p, &view) }, func() []string { return []string{view.State} })
+	return v.Run(ctx, env, func(ctx context.Context, c *nodeapi.Client) (*cli.Result, error) {
+		view, err := nodeapi.Ask[apitypes.UpgradeView](ctx, c, method, path, nil)
+		if err != nil {
+			return nil, err
+		}
+		if finalize && view.State == apitypes.UpgradeMixed { // nodes of earlier releases answer with a success
+			return nil, exit.Errorf(exit.Failed, "%s", view.Message)
+		}
+		return &cli.Result{Value: view, Text: func(p *term.Page) { upgradeText(p, &view) }, Names: cli.Name(view.State)}, nil
+	})
 }
 
 func upgradeText(p *term.Page, view *apitypes.UpgradeView) {

@@ -3,7 +3,6 @@ package securitycmd
 import (
 	"context"
 	"fmt"
-	"net/http"
 	"strings"
 	"time"
 
@@ -18,8 +17,7 @@ import (
 
 // JoinToken returns the command 'join-token'.
 func JoinToken(env *cli.Env) *cobra.Command {
-	var r nodeapi.Remote
-	var out cli.Output
+	var v cli.View
 	m := enroll.CreateRequest{}
 	var ttl time.Duration
 	c := &cobra.Command{
@@ -34,11 +32,12 @@ One running node needs the CA's key, ca.key, in its --certs-dir.`,
 		Args:    cli.KnownCommand,
 		RunE: func(c *cobra.Command, _ []string) error {
 			m.TTLMillis = ttl.Milliseconds()
-			return createJoinToken(c.Context(), env, &r, &out, &m)
+			return v.Run(c.Context(), env, func(ctx context.Context, c *nodeapi.Client) (*cli.Result, error) {
+				return createJoinToken(ctx, env, c, &m)
+			})
 		},
 	}
-	cli.RemoteFlags(c, &r, cli.CallTimeout, "request timeout")
-	out.AddFlags(c)
+	v.AddRequestFlags(c, cli.CallTimeout, "request timeout")
 	c.Flags().DurationVar(&ttl, "ttl", time.Hour, "time until the token expires")
 	c.Flags().IntVar(&m.Uses, "uses", 1, "number of nodes that it admits")
 	c.AddCommand(joinTokenListCommand(env), joinTokenRevokeCommand(env))
@@ -51,22 +50,10 @@ type joinTokenResult struct {
 	Command string `json:"command"`
 }
 
-func createJoinToken(ctx context.Context, env *cli.Env, r *nodeapi.Remote, out *cli.Output, m *enroll.CreateRequest) error {
-	if err := out.Check(); err != nil {
-		return err
-	}
-	c, err := r.NewClient()
+func createJoinToken(ctx context.Context, env *cli.Env, c *nodeapi.Client, m *enroll.CreateRequest) (*cli.Result, error) {
+	view, err := nodeapi.Post[enroll.TokenView](ctx, c, enroll.TokensPath, m)
 	if err != nil {
-		return err
-	}
-	defer c.Close()
-	body, err := apitypes.JSONText(m)
-	if err != nil {
-		return err
-	}
-	view, err := nodeapi.Send[enroll.TokenView](ctx, c, http.MethodPost, enroll.TokensPath, string(body))
-	if err != nil {
-		return err
+		return nil, err
 	}
 	result := &joinTokenResult{
 		view, fmt.Sprintf("%s node --data-dir ringmaster-%s --join-token %s", env.Program.Name(), view.ID, term.Quote(view.Token)),
@@ -77,7 +64,7 @@ func createJoinToken(ctx context.Context, env *cli.Env, r *nodeapi.Remote, out *
 	}
 	env.Say("Paste this on %s within %s. It admits %s:",
 		where, apitypes.FormatDuration(time.Until(view.Expires).Round(time.Second)), term.Quantity(view.Uses, "node"))
-	return env.Print(out, result, func(p *term.Page) { p.Data(result.Command) }, func() []string { return []string{result.ID} })
+	return &cli.Result{Value: result, Text: func(p *term.Page) { p.Data(result.Command) }, Names: cli.Name(result.ID)}, nil
 }
 
 func joinTokenListCommand(env *cli.Env) *cobra.Command {
@@ -122,8 +109,7 @@ func tokensText(p *term.Page, v *enroll.TokensView) {
 }
 
 func joinTokenRevokeCommand(env *cli.Env) *cobra.Command {
-	var r nodeapi.Remote
-	var out cli.Output
+	var v cli.View
 	c := &cobra.Command{
 		Use:   "revoke ID",
 		Short: "Revoke a join token",
@@ -132,32 +118,13 @@ remove one, use 'ringmaster node decommission'.`,
 		Example: "  ringmaster join-token revoke 3f2a91bc",
 		Args:    cli.Between(1, 1, "the ID of a token"),
 		RunE: func(c *cobra.Command, args []string) error {
-			return revokeJoinToken(c.Context(), env, &r, &out, args[0])
+			return v.Run(c.Context(), env, func(ctx context.Context, c *nodeapi.Client) (*cli.Result, error) {
+				view, err := nodeapi.Post[enroll.TokenView](ctx, c, enroll.RevokePath, &enroll.RevokeRequest{ID: args[0]})
+				text := func(p *term.Page) { p.Linef("join token %s is revoked", view.ID) }
+				return &cli.Result{Value: view, Text: text, Names: cli.Name(view.ID)}, err
+			})
 		},
 	}
-	cli.RemoteFlags(c, &r, cli.CallTimeout, "request timeout")
-	out.AddFlags(c)
+	v.AddRequestFlags(c, cli.CallTimeout, "request timeout")
 	return c
-}
-
-func revokeJoinToken(ctx context.Context, env *cli.Env, r *nodeapi.Remote, out *cli.Output, id string) error {
-	if err := out.Check(); err != nil {
-		return err
-	}
-	c, err := r.NewClient()
-	if err != nil {
-		return err
-	}
-	defer c.Close()
-	body, err := apitypes.JSONText(&enroll.RevokeRequest{ID: id})
-	if err != nil {
-		return err
-	}
-	view, err := nodeapi.Send[enroll.TokenView](ctx, c, http.MethodPost, enroll.RevokePath, string(body))
-	if err != nil {
-		return err
-	}
-	return env.Print(out, view, func(p *term.Page) {
-		p.Linef("join token %s is revoked", view.ID)
-	}, func() []string { return []string{view.ID} })
 }

@@ -3,7 +3,6 @@ package securitycmd
 import (
 	"context"
 	"io"
-	"net/http"
 	"slices"
 	"strings"
 
@@ -15,7 +14,6 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
-	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/files"
 )
 
@@ -124,12 +122,9 @@ func (k *keyringChange) run(ctx context.Context, in io.Reader, key string) error
 		return err
 	}
 	defer c.Close()
-	body, err := apitypes.JSONText(&keyring.Request{Key: strings.TrimSpace(key), Force: k.force})
-	if err != nil {
-		return err
-	}
+	request := &keyring.Request{Key: strings.TrimSpace(key), Force: k.force}
 	result := keyringResult{}
-	result.View, err = nodeapi.Send[keyring.View](ctx, c, http.MethodPost, keyring.Path+"/"+k.change, string(body))
+	result.View, err = nodeapi.Post[keyring.View](ctx, c, keyring.Path+"/"+k.change, request)
 	if err != nil {
 		return err
 	}

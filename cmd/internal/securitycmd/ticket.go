@@ -3,7 +3,6 @@ package securitycmd
 import (
 	"context"
 	"fmt"
-	"net/http"
 	"strings"
 	"time"
 
@@ -12,7 +11,6 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
-	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 // ticketRequest is the body of POST /v1/tickets.
@@ -80,14 +78,10 @@ func issueTicket(ctx context.Context, env *cli.Env, r *nodeapi.Remote, t *ticket
 		return err
 	}
 	defer c.Close()
-	body, err := apitypes.JSONText(t)
-	if err != nil {
-		return err
-	}
-	issued, err := nodeapi.Send[struct {
+	issued, err := nodeapi.Post[struct {
 		Ticket  string    `json:"ticket"`
 		Expires time.Time `json:"expires"`
-	}](ctx, c, http.MethodPost, "/v1/tickets", string(body))
+	}](ctx, c, "/v1/tickets", t)
 	if err != nil {
 		return err
 	}

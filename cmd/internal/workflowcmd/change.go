@@ -115,7 +115,7 @@ With --wait, it continues as 'ringmaster workflow wait'.`,
 		},
 		ValidArgsFunction: complete(&v.Remote, kinds("/")),
 	}
-	addRequestFlags(c, &v, waitTimeoutUsage)
+	v.AddRequestFlags(c, cli.CallTimeout, waitTimeoutUsage)
 	c.Flags().BoolVar(&wait, "wait", false, "wait for the run to end, and print its result")
 	onlyGiven(c, "wait")
 	return c
@@ -146,7 +146,7 @@ step receives it. Each command sends a new signal, unless it repeats an
 		},
 		ValidArgsFunction: complete(&v.Remote, newestRuns(nodeapi.StatusOpen), signals),
 	}
-	addRequestFlags(c, &v, "request timeout")
+	v.AddRequestFlags(c, cli.CallTimeout, "request timeout")
 	c.Flags().StringVar(&key, "idempotency-key", "", "idempotency key for safe retries; default: random")
 	return c
 }
@@ -190,7 +190,7 @@ will not return.`,
 		},
 		ValidArgsFunction: complete(&v.Remote, newestRuns(nodeapi.StatusOpen)),
 	}
-	addRequestFlags(c, &v, "request timeout")
+	v.AddRequestFlags(c, cli.CallTimeout, "request timeout")
 	c.Flags().StringVar(&reason, "reason", "", "why, for the run's status")
 	c.Flags().BoolVar(&force, "force", false, "end the run without its function")
 	c.Flags().BoolVar(&yes, "yes", false, "confirm --force")

@@ -41,7 +41,7 @@ wait continues at the next address of --addr.`,
 		},
 		ValidArgsFunction: complete(&v.Remote, newestRuns()),
 	}
-	addRequestFlags(c, &v, waitTimeoutUsage)
+	v.AddRequestFlags(c, cli.CallTimeout, waitTimeoutUsage)
 	return c
 }
 

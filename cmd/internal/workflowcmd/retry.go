@@ -65,8 +65,7 @@ cancellation, it may also name a call whose reply will not come.`,
 		},
 		ValidArgsFunction: complete(&v.Remote, newestRuns(nodeapi.StatusOpen)),
 	}
-	cli.RemoteFlags(c, &v.Remote, listTimeout, "timeout of each request")
-	v.Out.AddFlags(c)
+	v.AddRequestFlags(c, listTimeout, "timeout of each request")
 	f := c.Flags()
 	f.BoolVar(&parked, "parked", false, "retry all parked runs of a workflow")
 	f.StringVar(&m.Step, "step", "", "name of an open task, or of the step for --skip")

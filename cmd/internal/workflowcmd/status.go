@@ -44,7 +44,7 @@ down, the command continues at the next address of --addr.`,
 		},
 		ValidArgsFunction: complete(&v.Remote, newestRuns()),
 	}
-	addRequestFlags(c, &v, "request timeout")
+	v.AddRequestFlags(c, cli.CallTimeout, "request timeout")
 	c.Flags().BoolVarP(&follow, "follow", "f", false, "print each change until the run ends")
 	return c
 }

@@ -47,8 +47,7 @@ listed and no node starts runs with it.`,
 		},
 		ValidArgsFunction: complete(&v.Remote, kinds("")),
 	}
-	cli.RemoteFlags(c, &v.Remote, listTimeout, "timeout of each request")
-	v.Out.AddFlags(c)
+	v.AddRequestFlags(c, listTimeout, "timeout of each request")
 	return c
 }
 

@@ -37,12 +37,6 @@ workflows from the nodes, so they work from any program.`,
 
 const oneRun = "one run, as KIND/ID"
 
-// addRequestFlags adds the flags for the connection and the output to a command without --watch.
-func addRequestFlags(c *cobra.Command, v *cli.View, timeout string) {
-	cli.RemoteFlags(c, &v.Remote, cli.CallTimeout, timeout)
-	v.Out.AddFlags(c)
-}
-
 // onlyGiven disables the variables of flags that change what a command does. RINGMASTER_FORCE may be
 // set for another command.
 func onlyGiven(c *cobra.Command, flags ...string) {
