@@ -380,6 +380,7 @@ func chaosList(env *cli.Env, cfg *chaosConfig) error {
 	byName := func(x, y item) int { return cmp.Compare(x.Name, y.Name) }
 	slices.SortFunc(lists.Workloads, byName)
 	slices.SortFunc(lists.Faults, byName)
+	names := cli.Names(slices.Concat(lists.Scenarios, lists.Workloads, lists.Faults), func(i item) string { return i.Name })
 	return env.Print(&cfg.out, lists, func(p *term.Page) {
 		if len(lists.Scenarios) > 0 {
 			p.Linef("scenarios")
@@ -395,11 +396,5 @@ func chaosList(env *cli.Env, cfg *chaosConfig) error {
 		for _, i := range lists.Faults {
 			p.Linef("  %-11s %s", i.Name, i.About)
 		}
-	}, func() []string {
-		var names []string
-		for _, i := range slices.Concat(lists.Scenarios, lists.Workloads, lists.Faults) {
-			names = append(names, i.Name)
-		}
-		return names
-	})
+	}, names)
 }

@@ -78,12 +78,7 @@ command is 'node'. Secrets are hidden.`,
 			}
 			a.warnOfVariables(i.command)
 			v := i.view
-			names := func() (names []string) {
-				for _, s := range v.Settings {
-					names = append(names, s.Name)
-				}
-				return names
-			}
+			names := cli.Names(v.Settings, func(s cli.SettingValue) string { return s.Name })
 			return a.Print(&out, v, func(p *term.Page) { configText(p, v) }, names)
 		},
 		ValidArgsFunction: a.completeCommand,

@@ -60,7 +60,7 @@ func inspectCommand(env *cli.Env) *cobra.Command {
 					apitypes.TasksPath+"?"+url.Values{"kind": {kind}, "key": {key}}.Encode(), nil); err == nil && tasks.Total > 0 {
 					shown.Tasks = &tasks
 				}
-				return &cli.Result{Value: shown, Text: shown.text, Names: func() []string { return []string{args[0]} }}, nil
+				return &cli.Result{Value: shown, Text: shown.text, Names: cli.Name(args[0])}, nil
 			})
 		},
 		ValidArgsFunction: env.CompleteActor,
@@ -179,9 +179,7 @@ stays in the files of the nodes for some time; 'actor erase' removes it.`,
 				return err
 			}
 			gone := apitypes.DeleteView{Kind: kind, Key: key, Deleted: true}
-			return env.Print(&out, gone, func(p *term.Page) {
-				p.Linef("deleted %s", args[0])
-			}, func() []string { return []string{args[0]} })
+			return env.Print(&out, gone, func(p *term.Page) { p.Linef("deleted %s", args[0]) }, cli.Name(args[0]))
 		},
 		ValidArgsFunction: env.CompleteActor,
 	}

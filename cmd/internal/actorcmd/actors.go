@@ -85,9 +85,8 @@ conditions with "and". The index then decides the order.
 					return nil, withListHint(err, args[0], query)
 				}
 				warnPartial(env, list.Lacks)
-				return &cli.Result{
-					Value: list, Text: func(p *term.Page) { listText(p, &list) }, Names: func() []string { return listNames(&list) },
-				}, nil
+				names := cli.Names(list.Actors, func(l apitypes.ListedView) string { return list.Kind + "/" + l.Key })
+				return &cli.Result{Value: list, Text: func(p *term.Page) { listText(p, &list) }, Names: names}, nil
 			})
 		},
 		ValidArgsFunction: env.CompleteKinds,
@@ -123,14 +122,6 @@ func withListHint(err error, kind string, query url.Values) error {
 		return err
 	}
 	return withKindHint(err, kind)
-}
-
-func listNames(list *apitypes.ListView) []string {
-	var names []string
-	for _, l := range list.Actors {
-		names = append(names, list.Kind+"/"+l.Key)
-	}
-	return names
 }
 
 func listText(p *term.Page, list *apitypes.ListView) {
@@ -190,7 +181,7 @@ func countActors(
 	}
 	warnPartial(env, n.Lacks)
 	text := strconv.FormatUint(n.Count, 10)
-	return &cli.Result{Value: n, Text: func(p *term.Page) { p.Linef("%s", text) }, Names: func() []string { return []string{text} }}, nil
+	return &cli.Result{Value: n, Text: func(p *term.Page) { p.Linef("%s", text) }, Names: cli.Name(text)}, nil
 }
 
 func countKinds(ctx context.Context, env *cli.Env, c *nodeapi.Client, query url.Values, headers map[string]string) (*cli.Result, error) {

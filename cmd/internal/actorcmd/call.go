@@ -233,9 +233,7 @@ hour ago, pass its age with --age.`,
 			if err != nil {
 				return withKindHint(err, kind)
 			}
-			return env.Print(&out, outcome, func(p *term.Page) {
-				outcomeText(p, &outcome)
-			}, func() []string { return []string{outcome.State} })
+			return env.Print(&out, outcome, func(p *term.Page) { outcomeText(p, &outcome) }, cli.Name(outcome.State))
 		},
 		ValidArgsFunction: env.CompleteCall,
 	}

@@ -130,7 +130,7 @@ func (ec *erasureCommand) erase(ctx context.Context, actor protocol.ErasureReque
 		} else {
 			p.Linef("erasing %s; to see when it has left all files: %s", name, ec.waitCommand())
 		}
-	}, func() []string { return []string{name} })
+	}, cli.Name(name))
 }
 
 func (ec *erasureCommand) waitCommand() string {
@@ -175,12 +175,7 @@ func (ec *erasureCommand) show(ctx context.Context, wait bool) error {
 	if err != nil {
 		return err
 	}
-	names := func() (partitions []string) {
-		for _, p := range s.Pending {
-			partitions = append(partitions, strconv.FormatUint(p.Partition, 10))
-		}
-		return partitions
-	}
+	names := cli.Names(s.Pending, func(p protocol.ErasurePartition) string { return strconv.FormatUint(p.Partition, 10) })
 	switch err := ec.env.Print(&ec.out, s, func(p *term.Page) { erasuresText(p, &s) }, names); {
 	case err != nil || s.Complete:
 		return err

@@ -45,9 +45,8 @@ and failed calls leave no entry in the log.`,
 				if err != nil {
 					return nil, withKindHint(err, kind)
 				}
-				return &cli.Result{
-					Value: h, Text: func(p *term.Page) { historyText(p, &h) }, Names: func() []string { return historyNames(&h) },
-				}, nil
+				names := cli.Names(h.Turns, func(t apitypes.TurnView) string { return cmp.Or(t.Method, t.Cause) })
+				return &cli.Result{Value: h, Text: func(p *term.Page) { historyText(p, &h) }, Names: names}, nil
 			})
 		},
 		ValidArgsFunction: env.CompleteActor,
@@ -56,14 +55,6 @@ and failed calls leave no entry in the log.`,
 	c.Flags().IntVar(&limit, "limit", 20, "maximum number of turns")
 	c.Flags().Uint64Var(&before, "before", 0, "only turns before this log entry, to get the next page")
 	return c
-}
-
-func historyNames(h *apitypes.HistoryView) []string {
-	var names []string
-	for i := range h.Turns {
-		names = append(names, cmp.Or(h.Turns[i].Method, h.Turns[i].Cause))
-	}
-	return names
 }
 
 func historyText(p *term.Page, h *apitypes.HistoryView) {

@@ -61,9 +61,7 @@ func showKinds(k *apitypes.KindsView, only string) (*cli.Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &cli.Result{
-		Value: kind, Text: func(p *term.Page) { describeText(p, kind) }, Names: func() []string { return []string{only} },
-	}, nil
+	return &cli.Result{Value: kind, Text: func(p *term.Page) { describeText(p, kind) }, Names: cli.Name(only)}, nil
 }
 
 func kindNames(k *apitypes.KindsView) (names []string) {

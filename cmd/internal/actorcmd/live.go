@@ -116,18 +116,9 @@ func (l *liveCall) handle(name, _, data string) error {
 // print writes one of many replies.
 func (l *liveCall) print(reply string) error {
 	format := l.out.Format
-	if format == "json" || format == "name" {
+	if format == "name" {
 		format = "jsonl"
 	}
-	text, err := l.env.Render(format, json.RawMessage(reply), func(p *term.Page) {
-		p.Data(time.Now().Format("15:04:05.000") + "  " + reply)
-	}, nil)
-	if err != nil {
-		return err
-	}
-	if format == "yaml" {
-		text = append([]byte("---\n"), text...)
-	}
-	_, err = l.env.Out.Write(text)
-	return err
+	text := func(p *term.Page) { p.Data(time.Now().Format("15:04:05.000") + "  " + reply) }
+	return l.env.PrintNext(format, json.RawMessage(reply), text, nil)
 }

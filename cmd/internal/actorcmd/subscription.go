@@ -144,7 +144,7 @@ func changesSubscription(env *cli.Env, done string, body func() (any, error), c 
 			if d.Secret != "" && v.Out.Format == "name" {
 				env.Say("its secret, shown only once, is %s", d.Secret)
 			}
-			return &cli.Result{Value: d, Names: func() []string { return []string{d.Name} }, Text: func(p *term.Page) {
+			return &cli.Result{Value: d, Names: cli.Name(d.Name), Text: func(p *term.Page) {
 				if d.Secret == "" {
 					p.Linef("%s subscription %s", done, d.Name)
 					return

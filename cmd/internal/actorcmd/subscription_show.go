@@ -24,15 +24,8 @@ func subscriptionListCommand(env *cli.Env) *cobra.Command {
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		return v.Run(c.Context(), env, func(ctx context.Context, client *nodeapi.Client) (*cli.Result, error) {
 			list, err := nodeapi.Get[delivery.List](ctx, client, delivery.Path)
-			return &cli.Result{
-				Value: list, Text: func(p *term.Page) { subscriptionsText(p, list.Subscriptions...) },
-				Names: func() (names []string) {
-					for _, s := range list.Subscriptions {
-						names = append(names, s.Name)
-					}
-					return names
-				},
-			}, err
+			names := cli.Names(list.Subscriptions, func(s *delivery.Status) string { return s.Name })
+			return &cli.Result{Value: list, Text: func(p *term.Page) { subscriptionsText(p, list.Subscriptions...) }, Names: names}, err
 		})
 	}
 	return c
@@ -47,12 +40,8 @@ func subscriptionShowCommand(env *cli.Env) *cobra.Command {
 	c.RunE = func(c *cobra.Command, args []string) error {
 		return v.Run(c.Context(), env, func(ctx context.Context, client *nodeapi.Client) (*cli.Result, error) {
 			s, err := nodeapi.Get[delivery.Status](ctx, client, subscriptionPath(c, args[0]))
-			return &cli.Result{Value: s, Text: func(p *term.Page) { undeliveredText(p, &s) }, Names: func() (ids []string) {
-				for i := range s.Events {
-					ids = append(ids, s.Events[i].ID)
-				}
-				return ids
-			}}, err
+			ids := cli.Names(s.Events, func(e delivery.Undelivered) string { return e.ID })
+			return &cli.Result{Value: s, Text: func(p *term.Page) { undeliveredText(p, &s) }, Names: ids}, err
 		})
 	}
 	return c

@@ -63,12 +63,7 @@ func showTasks(list *apitypes.TasksView, filtered bool) *cli.Result {
 		result.Err = exit.Errorf(exit.Unavailable, "the list leaves out the tasks of %s; %s",
 			strings.Join(list.Unanswered, ", "), list.Problem)
 	}
-	result.Names = func() (ids []string) {
-		for i := range list.Tasks {
-			ids = append(ids, list.Tasks[i].ID)
-		}
-		return ids
-	}
+	result.Names = cli.Names(list.Tasks, func(t apitypes.TaskView) string { return t.ID })
 	result.Text = func(p *term.Page) {
 		switch {
 		case list.Total > 0:

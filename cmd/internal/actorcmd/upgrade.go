@@ -91,7 +91,7 @@ command again.`,
 				return fmt.Errorf("%w\n  %s upgraded so far; run the command again to continue",
 					err, term.Quantity(u.result.Upgraded, "actor"))
 			}
-			if err := env.Print(&out, &u.result, u.result.text, func() []string { return []string{kind.Kind} }); err != nil ||
+			if err := env.Print(&out, &u.result, u.result.text, cli.Name(kind.Kind)); err != nil ||
 				u.result.Failed == 0 {
 				return err
 			}

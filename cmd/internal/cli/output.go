@@ -41,3 +41,34 @@ func (env *Env) Print(o *Output, value any, text func(*term.Page), names func() 
 	_, err = env.Out.Write(out)
 	return err
 }
+
+// PrintNext prints one value of a stream: JSON on one line, and YAML as a document of its own.
+func (env *Env) PrintNext(format string, value any, text func(*term.Page), names func() []string) error {
+	if format == "json" {
+		format = "jsonl"
+	}
+	out, err := env.Render(format, value, text, names)
+	if err != nil {
+		return err
+	}
+	if format == "yaml" {
+		out = append([]byte("---\n"), out...)
+	}
+	_, err = env.Out.Write(out)
+	return err
+}
+
+// Name returns the function for -o name of a result with one name.
+func Name(name string) func() []string {
+	return func() []string { return []string{name} }
+}
+
+// Names returns the function for -o name of a list.
+func Names[T any](list []T, nameOf func(T) string) func() []string {
+	return func() (names []string) {
+		for _, item := range list {
+			names = append(names, nameOf(item))
+		}
+		return names
+	}
+}

@@ -67,11 +67,6 @@ type Result struct {
 	Err error
 }
 
-// Name returns the Names of a result with one name.
-func Name(name string) func() []string {
-	return func() []string { return []string{name} }
-}
-
 // Run prints the view once, or with --watch until the context ends.
 func (v *View) Run(ctx context.Context, env *Env, look func(context.Context, *nodeapi.Client) (*Result, error)) error {
 	if err := v.Out.Check(); err != nil {

@@ -35,13 +35,8 @@ the number of masterships planned for a node. -o wide lists every partition.`,
 				if err != nil {
 					return nil, err
 				}
-				return &cli.Result{Value: r, Text: func(p *term.Page) { ringText(p, &r) }, Names: func() []string {
-					var names []string
-					for _, n := range r.Nodes {
-						names = append(names, n.Name)
-					}
-					return names
-				}}, nil
+				names := cli.Names(r.Nodes, func(n apitypes.RingNode) string { return n.Name })
+				return &cli.Result{Value: r, Text: func(p *term.Page) { ringText(p, &r) }, Names: names}, nil
 			})
 		},
 	}
@@ -137,13 +132,7 @@ func showPartitions(ctx context.Context, c *nodeapi.Client, only int, problems b
 			}
 			partitionsText(p, list)
 		},
-		Names: func() []string {
-			var names []string
-			for _, p := range list {
-				names = append(names, strconv.FormatUint(p.ID, 10))
-			}
-			return names
-		},
+		Names: cli.Names(list, func(p operator.Partition) string { return strconv.FormatUint(p.ID, 10) }),
 	}, nil
 }
 

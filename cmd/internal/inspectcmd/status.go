@@ -43,7 +43,7 @@ refuses actors that its program can't serve.`,
 						o.Alerts = append(o.Alerts, a.WithExample())
 					}
 				}
-				s := &cli.Result{Value: o, Text: o.text, Names: func() []string { return []string{o.Word} }}
+				s := &cli.Result{Value: o, Text: o.text, Names: cli.Name(o.Word)}
 				if err := o.unavailable(); err != nil {
 					s.Err = exit.With(exit.Unavailable, err)
 				}

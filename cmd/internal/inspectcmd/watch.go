@@ -131,19 +131,7 @@ func gapLine(position, data string) (*line, error) {
 }
 
 func (w *watcher) write(l *line) error {
-	format := w.out.Format
-	if format == "json" {
-		format = "jsonl"
-	}
-	text, err := w.env.Render(format, l.value, l.text, func() []string { return []string{l.name} })
-	if err != nil {
-		return err
-	}
-	if format == "yaml" {
-		text = append([]byte("---\n"), text...)
-	}
-	_, err = w.env.Out.Write(text)
-	return err
+	return w.env.PrintNext(w.out.Format, l.value, l.text, cli.Name(l.name))
 }
 
 func (e *watched) text(p *term.Page) {

@@ -296,13 +296,8 @@ its running time. -o wide adds the old and new nodes and the reason.`,
 				if err != nil {
 					return nil, err
 				}
-				return &cli.Result{Value: r, Text: func(p *term.Page) { rebalanceText(p, &r) }, Names: func() []string {
-					var names []string
-					for _, m := range r.Moves {
-						names = append(names, strconv.FormatUint(m.Partition, 10))
-					}
-					return names
-				}}, nil
+				names := cli.Names(r.Moves, func(m apitypes.MoveView) string { return strconv.FormatUint(m.Partition, 10) })
+				return &cli.Result{Value: r, Text: func(p *term.Page) { rebalanceText(p, &r) }, Names: names}, nil
 			})
 		},
 	}

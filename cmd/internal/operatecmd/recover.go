@@ -188,13 +188,8 @@ func recoverPlan(ctx context.Context, env *cli.Env, r *nodeapi.Remote, out *cli.
 		return err
 	}
 	v := recoverViewOf(p)
-	err = env.Print(out, v, func(page *term.Page) { v.text(page, r) }, func() []string {
-		var names []string
-		for _, part := range v.Partitions {
-			names = append(names, strconv.FormatUint(part.Partition, 10))
-		}
-		return names
-	})
+	names := cli.Names(v.Partitions, func(part recoverPartition) string { return strconv.FormatUint(part.Partition, 10) })
+	err = env.Print(out, v, func(page *term.Page) { v.text(page, r) }, names)
 	if err == nil && len(v.Partitions) > 0 {
 		return exit.Errorf(exit.Check, "%s without a majority", term.Quantity(len(v.Partitions), "partition"))
 	}

@@ -103,9 +103,7 @@ the backup.`,
 			if err != nil {
 				return nil, err
 			}
-			return &cli.Result{
-				Value: b, Names: func() []string { return []string{b.URL} }, Text: func(p *term.Page) { backupText(p, b) },
-			}, nil
+			return &cli.Result{Value: b, Names: cli.Name(b.URL), Text: func(p *term.Page) { backupText(p, b) }}, nil
 		})
 	}
 	return c

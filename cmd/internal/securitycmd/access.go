@@ -321,11 +321,8 @@ func accessListCommand(env *cli.Env) *cobra.Command {
 				return path.failed(err)
 			}
 			entries := accessEntries(file)
-			names := make([]string, len(entries))
-			for i, e := range entries {
-				names[i] = e.Name
-			}
-			return env.Print(&out, entries, func(p *term.Page) { showAccess(p, entries) }, func() []string { return names })
+			names := cli.Names(entries, func(e accessView) string { return e.Name })
+			return env.Print(&out, entries, func(p *term.Page) { showAccess(p, entries) }, names)
 		},
 	}
 	path.flags(c)

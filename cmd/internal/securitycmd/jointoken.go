@@ -80,12 +80,8 @@ func joinTokenListCommand(env *cli.Env) *cobra.Command {
 				if err != nil {
 					return nil, err
 				}
-				return &cli.Result{Value: t, Text: func(p *term.Page) { tokensText(p, &t) }, Names: func() (ids []string) {
-					for _, token := range t.Tokens {
-						ids = append(ids, token.ID)
-					}
-					return ids
-				}}, nil
+				ids := cli.Names(t.Tokens, func(token enroll.TokenView) string { return token.ID })
+				return &cli.Result{Value: t, Text: func(p *term.Page) { tokensText(p, &t) }, Names: ids}, nil
 			})
 		},
 	}

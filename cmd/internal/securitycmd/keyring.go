@@ -136,7 +136,7 @@ func (k *keyringChange) run(ctx context.Context, in io.Reader, key string) error
 		if result.NewKey != "" {
 			p.Data("\nnew key, for nodes that did not store it: " + result.NewKey)
 		}
-	}, func() []string { return []string{result.Key} })
+	}, cli.Name(result.Key))
 	if err == nil && !result.Complete {
 		err = exit.Errorf(exit.Unavailable, "%s", result.Message)
 	}

@@ -53,7 +53,7 @@ func (ch *change) show(ctx context.Context, nodes *nodeapi.Client, prefix string
 
 func showChanged(run nodeapi.RunRef, info *nodeapi.RunInfo, prefix string) *cli.Result {
 	return &cli.Result{
-		Value: info, Names: func() []string { return []string{run.String()} },
+		Value: info, Names: cli.Name(run.String()),
 		Text: func(p *term.Page) { p.Data(prefix + headline(run, info)) },
 	}
 }

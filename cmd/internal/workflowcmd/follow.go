@@ -94,7 +94,7 @@ func followRun(ctx context.Context, env *cli.Env, v *cli.View, arg string) error
 		format = "jsonl"
 	}
 	_, err = follow(ctx, env, v.Remote, run, func(info *nodeapi.RunInfo) error {
-		text, err := env.Render(format, info, func(p *term.Page) { changeText(p, info) }, func() []string { return []string{info.Status} })
+		text, err := env.Render(format, info, func(p *term.Page) { changeText(p, info) }, cli.Name(info.Status))
 		if err != nil || string(text) == printed {
 			return err
 		}

@@ -202,13 +202,8 @@ func signalNames(w *apitypes.WorkflowView) (names []string) {
 const moreRuns = "more runs match; --limit 0 lists all"
 
 func showRuns(page *nodeapi.RunPage, filtered bool) *cli.Result {
-	result := &cli.Result{Value: page}
-	result.Names = func() (names []string) {
-		for _, info := range page.Runs {
-			names = append(names, nodeapi.RunRef{Kind: page.Kind, ID: info.ID}.String())
-		}
-		return names
-	}
+	nameOf := func(info *nodeapi.RunInfo) string { return nodeapi.RunRef{Kind: page.Kind, ID: info.ID}.String() }
+	result := &cli.Result{Value: page, Names: cli.Names(page.Runs, nameOf)}
 	result.Text = func(p *term.Page) {
 		var rows [][]string
 		for _, info := range page.Runs {
@@ -222,8 +217,7 @@ func showRuns(page *nodeapi.RunPage, filtered bool) *cli.Result {
 			if !info.EndTime.IsZero() {
 				took = duration(info.EndTime.Sub(info.StartTime))
 			}
-			name := nodeapi.RunRef{Kind: page.Kind, ID: info.ID}.String()
-			rows = append(rows, []string{name, painted(p, info.Status), version, started, took, detailCell(p, summary(info))})
+			rows = append(rows, []string{nameOf(info), painted(p, info.Status), version, started, took, detailCell(p, summary(info))})
 		}
 		switch {
 		case len(rows) > 0:

@@ -177,12 +177,7 @@ func retryParked(ctx context.Context, r nodeapi.RunReader, kind string) (*cli.Re
 		err = fmt.Errorf("%s still parked\n  see: ringmaster workflow list %s --status parked",
 			term.Quantity(len(done.Parked), "run"), kind)
 	}
-	names := func() (names []string) {
-		for _, id := range done.Parked {
-			names = append(names, nodeapi.RunRef{Kind: kind, ID: id}.String())
-		}
-		return names
-	}
+	names := cli.Names(done.Parked, func(id string) string { return nodeapi.RunRef{Kind: kind, ID: id}.String() })
 	return &cli.Result{Value: done, Err: err, Names: names, Text: func(p *term.Page) {
 		p.Linef("%d continued, %d still parked", done.Continued, len(done.Parked))
 	}}, nil

@@ -39,7 +39,7 @@ down, the command continues at the next address of --addr.`,
 					return nil, err
 				}
 				s := &status{run, info, openTasks(ctx, env, r, run, info.Waiting)}
-				return &cli.Result{Value: info, Text: s.text, Names: func() []string { return []string{info.Status} }}, nil
+				return &cli.Result{Value: info, Text: s.text, Names: cli.Name(info.Status)}, nil
 			})
 		},
 		ValidArgsFunction: complete(&v.Remote, newestRuns()),

@@ -30,7 +30,8 @@ the first step. -o wide adds times, IDs and requests, and shortens nothing.`,
 					return nil, err
 				}
 				t := &timeline{RunTimeline: journal, Tasks: openTasks(ctx, env, r, run, journal.Steps), run: run}
-				return &cli.Result{Value: t, Text: t.text, Names: t.names}, nil
+				names := cli.Names(t.Steps, func(s *nodeapi.RunStep) string { return term.Printable(s.Name) })
+				return &cli.Result{Value: t, Text: t.text, Names: names}, nil
 			})
 		},
 		ValidArgsFunction: complete(&v.Remote, newestRuns()),
@@ -44,13 +45,6 @@ type timeline struct {
 	*nodeapi.RunTimeline
 	Tasks tasks `json:"tasks"`
 	run   nodeapi.RunRef
-}
-
-func (t *timeline) names() (names []string) {
-	for _, s := range t.Steps {
-		names = append(names, term.Printable(s.Name))
-	}
-	return names
 }
 
 func (t *timeline) text(p *term.Page) {
