@@ -40,8 +40,7 @@ func (l *liveCall) addFlags(c *cobra.Command) {
 	c.Flags().BoolVar(&l.all, "live", false, "print the reply of a query again whenever it changes")
 	c.Flags().StringVar(&l.until, "until", "", "wait for a query's reply to meet a filter, such as 'value >= 3'")
 	// RINGMASTER_UNTIL is a time for 'events', and must not turn every call into a wait.
-	cli.OnlyGiven(c.Flags(), "live")
-	cli.OnlyGiven(c.Flags(), "until")
+	cli.DisableVariables(c.Flags(), "live", "until")
 }
 
 // wanted reports whether the flags ask for a live query.

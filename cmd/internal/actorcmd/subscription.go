@@ -102,8 +102,7 @@ func subscriptionUpdateCommand(env *cli.Env) *cobra.Command {
 func endpointFlags(c *cobra.Command, address, secretFile *string) {
 	c.Flags().StringVar(address, "url", "", "endpoint that receives the events")
 	c.Flags().StringVar(secretFile, "secret-file", "", "file with the signing secret: 24 to 64 bytes in base64")
-	cli.OnlyGiven(c.Flags(), "url")
-	cli.OnlyGiven(c.Flags(), "secret-file")
+	cli.DisableVariables(c.Flags(), "url", "secret-file")
 }
 
 func subscriptionDeleteCommand(env *cli.Env) *cobra.Command {

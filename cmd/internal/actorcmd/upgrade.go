@@ -3,10 +3,8 @@ package actorcmd
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"net/http"
 	"sync"
 	"time"
 
@@ -143,24 +141,19 @@ func deployedKind(ctx context.Context, r *nodeapi.Remote, name string) (*apitype
 		return nil, err
 	}
 	for _, m := range status.Members {
-		var other apitypes.KindsView
-		if m.State != "alive" || m.APIAddress == "" || !kindsOf(ctx, nodes, m.APIAddress, &other) {
+		var other *apitypes.KindsView
+		if m.State == "alive" && m.APIAddress != "" {
+			other = nodeapi.GetFrom[apitypes.KindsView](ctx, nodes, m.APIAddress, "/v1/kinds")
+		}
+		if other == nil {
 			continue // each master checks its version too
 		}
-		if k, err := findKind(&other, name); err != nil || k.Version != kind.Version || k.ExpireAfter != kind.ExpireAfter {
+		if k, err := findKind(other, name); err != nil || k.Version != kind.Version || k.ExpireAfter != kind.ExpireAfter {
 			return nil, exit.Errorf(exit.Unavailable, "%s and %s run different releases of %s; finish the rollout first",
 				first.Node, m.Name, name)
 		}
 	}
 	return kind, nil
-}
-
-// kindsOf reports whether a node has answered with its kinds.
-func kindsOf(ctx context.Context, nodes *nodeapi.Client, addr string, kinds *apitypes.KindsView) bool {
-	ctx, cancel := context.WithTimeout(ctx, nodeapi.PeerTimeout)
-	defer cancel()
-	_, body, err := nodes.Request(ctx, http.MethodGet, addr, "/v1/kinds", "", nil)
-	return err == nil && json.Unmarshal(body, kinds) == nil
 }
 
 // upgrader visits the actors of a kind.

@@ -98,6 +98,14 @@ func Hidden(f *pflag.FlagSet, name string) { f.Lookup(name).Hidden = true }
 // pick its cluster from a variable that was set for harmless ones.
 func OnlyGiven(f *pflag.FlagSet, name string) { annotate(f, name, onlyGivenKey) }
 
+// DisableVariables applies [OnlyGiven] to flags that change what a command does. RINGMASTER_FORCE may be
+// set for another command.
+func DisableVariables(f *pflag.FlagSet, names ...string) {
+	for _, name := range names {
+		OnlyGiven(f, name)
+	}
+}
+
 // IsOnlyGiven reports whether a flag can be set only on the command line.
 func IsOnlyGiven(f *pflag.Flag) bool { return annotated(f, onlyGivenKey) || f.Name == "help" }
 

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -76,10 +77,7 @@ func ShowSettings(c *cobra.Command, file string, from SettingSources) *SettingsV
 		if f.Name == "help" || f.Name == "config" {
 			return
 		}
-		s := SettingValue{Name: f.Name, Value: FlagText(f.Value), Source: from[f.Name]}
-		if s.Source == "" {
-			s.Source = "default"
-		}
+		s := SettingValue{Name: f.Name, Value: FlagText(f.Value), Source: cmp.Or(from[f.Name], "default")}
 		if isSecret(f) && s.Value != "" {
 			s.Value, s.Hidden = "", true
 		}

@@ -70,14 +70,10 @@ was at the next address of --addr.
 // query returns the URL query of the flags.
 func (e *eventsConfig) query() url.Values {
 	q := url.Values{}
-	if e.since != "" {
-		q.Set("since", e.since)
-	}
-	if e.until != "" {
-		q.Set("until", e.until)
-	}
-	if e.node != "" {
-		q.Set("node", e.node)
+	for name, value := range map[string]string{"since": e.since, "until": e.until, "node": e.node} {
+		if value != "" {
+			q.Set(name, value)
+		}
 	}
 	if e.partition >= 0 {
 		q.Set("partition", strconv.Itoa(e.partition))
@@ -165,16 +161,12 @@ func ringLine(_, data string) (*line, error) {
 const typeWidth = len("master-preferred")
 
 func ringEventText(p *term.Page, v *apitypes.RingEventView) {
-	shade := term.Color("")
+	kind := fmt.Sprintf("%-*s", typeWidth, v.Type)
 	switch {
 	case strings.HasPrefix(v.Type, "standing"), strings.HasSuffix(v.Type, "called-off"), strings.HasPrefix(v.Type, "replica-"):
-		shade = term.Yellow
+		kind = p.Paint(term.Yellow, kind)
 	case v.Type == "move-settled", v.Type == "member-joined":
-		shade = term.Green
-	}
-	kind := fmt.Sprintf("%-*s", typeWidth, v.Type)
-	if shade != "" {
-		kind = p.Paint(shade, kind)
+		kind = p.Paint(term.Green, kind)
 	}
 	text := fmt.Sprintf("%s  %s  %s", v.Time.Local().Format("2006-01-02 15:04:05"), kind, v.Text)
 	if p.Wide {

@@ -1,6 +1,7 @@
 package inspectcmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -86,11 +87,8 @@ func (o *overview) hasAlert(name string) bool {
 
 // text prints the status.
 func (o *overview) text(p *term.Page) {
-	shade := map[string]term.Color{apitypes.Healthy: term.Green, apitypes.Degraded: term.Yellow}[o.Word]
-	if shade == "" {
-		shade = term.Red
-	}
-	verdict := p.Paint(shade, o.Word)
+	shades := map[string]term.Color{apitypes.Healthy: term.Green, apitypes.Degraded: term.Yellow}
+	verdict := p.Paint(cmp.Or(shades[o.Word], term.Red), o.Word)
 	if o.Epoch == 0 {
 		p.Linef("%s  %s", verdict, strings.Join(o.Reasons, "\n  "))
 		return
@@ -238,12 +236,8 @@ func (o *overview) membersText(p *term.Page) {
 			continue
 		}
 		line := fmt.Sprintf("  %s  %s  %s", m.Name, m.APIAddress, m.State)
-		switch m.State {
-		case "alive", "unreachable":
-		default:
-			if !m.Since.IsZero() {
-				line += " " + term.Ago(m.Since) + " ago"
-			}
+		if m.State != "alive" && m.State != "unreachable" && !m.Since.IsZero() {
+			line += " " + term.Ago(m.Since) + " ago"
 		}
 		if m.Standing != "" {
 			line += fmt.Sprintf(", %s for %s%s", p.Paint(term.Yellow, stateWord(m.Standing)), term.Ago(m.StandingSince), o.left(m))

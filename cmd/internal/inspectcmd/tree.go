@@ -1,8 +1,10 @@
 package inspectcmd
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -129,14 +131,11 @@ func nodeTree(m *apitypes.MemberStatus, view *apitypes.Status) *treeNode {
 		n.Children = append(n.Children, replicaTree(name, p, failed[name]))
 		delete(failed, name)
 	}
-	var others []*treeNode
-	for name, s := range failed {
-		other := &treeNode{Name: name, State: s.State}
-		other.supervised(s)
-		others = append(others, other)
+	for _, name := range slices.Sorted(maps.Keys(failed)) {
+		other := &treeNode{Name: name, State: failed[name].State}
+		other.supervised(failed[name])
+		n.Children = append(n.Children, other)
 	}
-	slices.SortFunc(others, func(x, y *treeNode) int { return strings.Compare(x.Name, y.Name) })
-	n.Children = append(n.Children, others...)
 	return n
 }
 
@@ -180,9 +179,7 @@ func replicaTree(name string, p *apitypes.PartitionStatus, s *apitypes.Supervise
 // supervised adds the decision of the supervisor.
 func (n *treeNode) supervised(s *apitypes.SupervisedStatus) {
 	n.Restarts, n.At = s.Restarts, s.At
-	if n.Reason == "" {
-		n.Reason = s.Reason
-	}
+	n.Reason = cmp.Or(n.Reason, s.Reason)
 	switch s.State {
 	case "gave up":
 		n.Directive = "restart elsewhere"
@@ -197,16 +194,15 @@ func (n *treeNode) supervised(s *apitypes.SupervisedStatus) {
 }
 
 func (n *treeNode) line(p *term.Page) string {
-	paint := func(c term.Color, text string) string { return p.Paint(c, text) }
 	text := n.Name + "  " + n.State
 	if n.Note != "" {
 		text += "  " + n.Note
 	}
 	if n.Restarts > 0 {
-		text += "  " + paint(term.Yellow, term.Quantity(n.Restarts, "restart"))
+		text += "  " + p.Paint(term.Yellow, term.Quantity(n.Restarts, "restart"))
 	}
 	if n.Directive != "" {
-		text += "  -> " + paint(term.Yellow, n.Directive)
+		text += "  -> " + p.Paint(term.Yellow, n.Directive)
 	}
 	if n.Reason != "" {
 		text += ": " + n.Reason

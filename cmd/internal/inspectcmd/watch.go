@@ -1,7 +1,7 @@
 package inspectcmd
 
 import (
-	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"net/url"
@@ -98,14 +98,11 @@ which a later watch can resume with --from.`,
 }
 
 func (w *watcher) print(name, position, data string) error {
-	var l *line
-	var err error
-	switch name {
-	case apitypes.EventGap:
-		l, err = gapLine(position, data)
-	default:
-		l, err = w.read(position, data)
+	read := w.read
+	if name == apitypes.EventGap {
+		read = gapLine
 	}
+	l, err := read(position, data)
 	if err != nil {
 		return fmt.Errorf("this version of ringmaster cannot read the event: %w", err)
 	}
@@ -135,21 +132,16 @@ func (w *watcher) write(l *line) error {
 }
 
 func (e *watched) text(p *term.Page) {
-	switch {
-	case e.Gap:
+	if e.Gap {
 		p.Linef("%s", p.Paint(term.Yellow, "gap: "+e.Note))
-	default:
-		content := string(e.Event)
-		if content == "" {
-			content = e.Payload
-		}
-		var line bytes.Buffer
-		fmt.Fprintf(&line, "%s  %s/%s  %s  %s", e.Time.Local().Format("15:04:05.000"), e.Kind, e.Key, e.Type, content)
-		if p.Wide {
-			fmt.Fprintf(&line, "  %s", e.Position)
-		}
-		p.Data(line.String())
+		return
 	}
+	content := cmp.Or(string(e.Event), e.Payload)
+	text := fmt.Sprintf("%s  %s/%s  %s  %s", e.Time.Local().Format("15:04:05.000"), e.Kind, e.Key, e.Type, content)
+	if p.Wide {
+		text += "  " + e.Position
+	}
+	p.Data(text)
 }
 
 // kindOrActor splits KIND or KIND/KEY.

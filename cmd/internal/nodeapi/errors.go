@@ -27,11 +27,10 @@ type ProblemError struct {
 }
 
 func (e *ProblemError) Error() string {
-	text := e.Message
 	if e.Rejection != nil {
-		text = fmt.Sprintf("rejected (%s): %s", e.Rejection.Code, e.Rejection.Message)
+		return fmt.Sprintf("rejected (%s): %s", e.Rejection.Code, e.Rejection.Message)
 	}
-	return text
+	return e.Message
 }
 
 // CommandExitCode returns the exit code of a command that ends with this error.

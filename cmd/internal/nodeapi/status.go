@@ -73,14 +73,16 @@ func (c *Client) askAll(ctx context.Context, addrs map[string]string) map[string
 
 // StatusOf returns the status of one node, or nil if it does not answer.
 func (c *Client) StatusOf(ctx context.Context, addr string) *apitypes.Status {
+	return GetFrom[apitypes.Status](ctx, c, addr, "/v1/status")
+}
+
+// GetFrom returns a view of one node, or nil if the node does not answer.
+func GetFrom[V any](ctx context.Context, c *Client, addr, path string) *V {
 	ctx, cancel := context.WithTimeout(ctx, min(PeerTimeout, c.Remote.Timeout))
 	defer cancel()
-	_, text, err := c.Request(ctx, http.MethodGet, addr, "/v1/status", "", nil)
-	if err != nil {
-		return nil
-	}
-	var view apitypes.Status
-	if json.Unmarshal(text, &view) != nil {
+	var view V
+	_, text, err := c.Request(ctx, http.MethodGet, addr, path, "", nil)
+	if err != nil || json.Unmarshal(text, &view) != nil {
 		return nil
 	}
 	return &view

@@ -73,9 +73,7 @@ the command again.`,
 	f.BoolVar(&r.yes, "yes", false, "confirm")
 	f.BoolVar(&r.deleteNew, "delete-new", false, "delete the actors that the backup lacks")
 	f.BoolVar(&r.partial, "partial", false, "accept a backup that lacks lost partitions or damaged actors")
-	for _, name := range []string{"from", "yes", "delete-new", "partial"} {
-		cli.OnlyGiven(f, name)
-	}
+	cli.DisableVariables(f, "from", "yes", "delete-new", "partial")
 	c.MarkFlagsMutuallyExclusive("delete-new", "partial") // the actors of lost partitions would look new
 	return c
 }

@@ -81,8 +81,7 @@ that leaves out damaged actors with --skip-damaged.`,
 	f.IntVar(&cfg.Attempts, "attempts", operator.DefaultBackupAttempts, "maximum number of attempts")
 	f.BoolVar(&cfg.Verify, "verify", false, "read the backup back and verify it before it becomes complete")
 	f.BoolVar(&cfg.SkipDamaged, "skip-damaged", false, "leave out and list the damaged actors that no replica can repair")
-	cli.OnlyGiven(f, "verify")
-	cli.OnlyGiven(f, "skip-damaged")
+	cli.DisableVariables(f, "verify", "skip-damaged")
 	to.AddFlags(c)
 	out.AddFlags(c)
 	return c

@@ -75,9 +75,7 @@ of them. Timers, tasks and undelivered sends are not exported.`,
 	f.BoolVar(&e.force, "force", false, "replace FILE if it exists")
 	f.BoolVar(&e.partial, "partial", false, "export even if partitions are lost, or the backup lacks damaged actors")
 	f.Var(cli.RateFlag(&e.rate), "rate", "read rate per second over all nodes; default unit: MiB; 0: no limit")
-	for _, name := range []string{"backup", "format", "force", "partial"} {
-		cli.OnlyGiven(f, name)
-	}
+	cli.DisableVariables(f, "backup", "format", "force", "partial")
 	return c
 }
 

@@ -32,10 +32,7 @@ func (p *accessPath) flags(c *cobra.Command) {
 }
 
 func (p *accessPath) name() string {
-	if p.file != "" {
-		return p.file
-	}
-	return filepath.Join(p.certsDir, certdir.AccessFile)
+	return cmp.Or(p.file, filepath.Join(p.certsDir, certdir.AccessFile))
 }
 
 // failed explains why a file cannot be used.

@@ -117,7 +117,7 @@ With --wait, it continues as 'ringmaster workflow wait'.`,
 	}
 	v.AddRequestFlags(c, cli.CallTimeout, waitTimeoutUsage)
 	c.Flags().BoolVar(&wait, "wait", false, "wait for the run to end, and print its result")
-	onlyGiven(c, "wait")
+	cli.DisableVariables(c.Flags(), "wait")
 	return c
 }
 
@@ -194,6 +194,6 @@ will not return.`,
 	c.Flags().StringVar(&reason, "reason", "", "why, for the run's status")
 	c.Flags().BoolVar(&force, "force", false, "end the run without its function")
 	c.Flags().BoolVar(&yes, "yes", false, "confirm --force")
-	onlyGiven(c, "reason", "force")
+	cli.DisableVariables(c.Flags(), "reason", "force")
 	return c
 }

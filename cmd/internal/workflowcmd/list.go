@@ -85,7 +85,7 @@ Times without a zone are local.`,
 	f.StringVar(&flags.after, "after", "", "continue a list from its field next in JSON")
 	f.IntVar(&flags.limit, "limit", 100, "maximum number of runs; 0: all")
 	// Variables that were set for 'events' or 'actors' must not hide runs.
-	onlyGiven(c, "status", "since", "before", "after")
+	cli.DisableVariables(c.Flags(), "status", "since", "before", "after")
 	_ = c.RegisterFlagCompletionFunc("status", cobra.FixedCompletions(statusWords, cobra.ShellCompDirectiveNoFileComp))
 	return c
 }

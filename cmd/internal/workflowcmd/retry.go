@@ -71,7 +71,7 @@ cancellation, it may also name a call whose reply will not come.`,
 	f.StringVar(&m.Step, "step", "", "name of an open task, or of the step for --skip")
 	f.BoolVar(&m.Skip, "skip", false, "give up the open compensation, or a call")
 	f.BoolVar(&yes, "yes", false, "confirm --skip")
-	onlyGiven(c, "parked", "step", "skip")
+	cli.DisableVariables(c.Flags(), "parked", "step", "skip")
 	return c
 }
 

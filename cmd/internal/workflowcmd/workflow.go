@@ -37,14 +37,6 @@ workflows from the nodes, so they work from any program.`,
 
 const oneRun = "one run, as KIND/ID"
 
-// onlyGiven disables the variables of flags that change what a command does. RINGMASTER_FORCE may be
-// set for another command.
-func onlyGiven(c *cobra.Command, flags ...string) {
-	for _, name := range flags {
-		cli.OnlyGiven(c.Flags(), name)
-	}
-}
-
 // onRun prints the result of a request about the run that arg names.
 func onRun(
 	c *cobra.Command, env *cli.Env, v *cli.View, arg string, do func(
