@@ -2,8 +2,10 @@ package term
 
 import (
 	"fmt"
+	"strconv"
 	"strings"
 	"time"
+	"unicode"
 
 	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/english"
@@ -80,6 +82,28 @@ func FailingActor(t *apitypes.FailingActor) string {
 	}
 	if t.RestsMillis > 0 {
 		text += fmt.Sprintf("; backing off for %v", time.Duration(t.RestsMillis*uint64(time.Millisecond)).Round(time.Second))
+	}
+	return text
+}
+
+// Printable escapes the characters of user text that a terminal would act on, such as line breaks
+// and the start of a color code.
+func Printable(text string) string {
+	var out strings.Builder
+	for _, r := range text {
+		if unicode.IsGraphic(r) {
+			out.WriteRune(r)
+		} else {
+			out.WriteString(strings.Trim(strconv.QuoteRune(r), "'"))
+		}
+	}
+	return out.String()
+}
+
+// Shortened cuts a text after so many characters, and marks the cut.
+func Shortened(text string, runesMax int) string {
+	if runes := []rune(text); len(runes) > runesMax {
+		return string(runes[:runesMax]) + "..."
 	}
 	return text
 }
