@@ -14,7 +14,6 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
-	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/files"
 )
 
@@ -40,10 +39,10 @@ succeeds or you skip it. These commands need the role admin.`,
 	c.AddCommand(subscriptionCreateCommand(env), subscriptionUpdateCommand(env), subscriptionDeleteCommand(env),
 		subscriptionListCommand(env), subscriptionShowCommand(env), subscriptionListenCommand(env))
 	c.AddCommand(
-		changesSubscription(env, "paused", nil, &cobra.Command{
+		changesSubscription(env, "paused", emptyBody, &cobra.Command{
 			Use: "pause NAME", Short: "Stop delivering; events still expire", Example: "  ringmaster subscription pause chat",
 		}),
-		changesSubscription(env, "resumed", nil, &cobra.Command{
+		changesSubscription(env, "resumed", emptyBody, &cobra.Command{
 			Use: "resume NAME", Short: "Continue after a pause or a restore", Example: "  ringmaster subscription resume chat",
 		}),
 		selectsEvents(env, "skipped", &cobra.Command{
@@ -111,7 +110,7 @@ func subscriptionDeleteCommand(env *cli.Env) *cobra.Command {
 		if !yes {
 			return nil, exit.Errorf(exit.Usage, "this also deletes the subscription's undelivered events; confirm with --yes")
 		}
-		return struct{}{}, nil
+		return emptyBody()
 	}, &cobra.Command{
 		Use: "delete NAME", Short: "Delete a subscription and its undelivered events",
 		Example: "  ringmaster subscription delete chat --yes",
@@ -120,23 +119,19 @@ func subscriptionDeleteCommand(env *cli.Env) *cobra.Command {
 	return c
 }
 
-// changesSubscription completes a command that posts to the route of its name. body may be nil.
+func emptyBody() (any, error) { return struct{}{}, nil }
+
+// changesSubscription completes a command that posts to the route of its name.
 func changesSubscription(env *cli.Env, done string, body func() (any, error), c *cobra.Command) *cobra.Command {
 	v := cli.RequestView(c, subscriptionTimeout)
 	c.Args = cli.Between(1, 1, subscriptionName)
 	c.RunE = func(c *cobra.Command, args []string) error {
-		text := []byte("{}")
-		if body != nil {
-			m, err := body()
-			if err == nil {
-				text, err = apitypes.JSONText(m)
-			}
-			if err != nil {
-				return err
-			}
+		request, err := body()
+		if err != nil {
+			return err
 		}
 		return v.Run(c.Context(), env, func(ctx context.Context, client *nodeapi.Client) (*cli.Result, error) {
-			d, err := nodeapi.PostText[delivery.Definition](ctx, client, subscriptionPath(c, args[0]), string(text))
+			d, err := nodeapi.Post[delivery.Definition](ctx, client, subscriptionPath(c, args[0]), request)
 			if d.AllPaused {
 				env.Say("all subscriptions are paused; none delivers before 'ringmaster resume subscriptions'")
 			}

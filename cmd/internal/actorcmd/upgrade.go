@@ -89,8 +89,7 @@ command again.`,
 				return fmt.Errorf("%w\n  %s upgraded so far; run the command again to continue",
 					err, term.Quantity(u.result.Upgraded, "actor"))
 			}
-			if err := env.Print(&out, &u.result, u.result.text, cli.Name(kind.Kind)); err != nil ||
-				u.result.Failed == 0 {
+			if err := env.Print(&out, &u.result, u.result.text, cli.Name(kind.Kind)); err != nil || u.result.Failed == 0 {
 				return err
 			}
 			return exit.Errorf(exit.Failed, "%s could not be upgraded; fix the cause and run the command again",

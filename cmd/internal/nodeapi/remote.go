@@ -130,7 +130,7 @@ const dialWait = 10 * time.Second
 
 // Dial connects the Go client. Timeout limits each of its calls.
 func (r *Remote) Dial(ctx context.Context) (*client.Client, error) {
-	tls, err := r.TLSConfig()
+	config, err := r.TLSConfig()
 	if err != nil {
 		return nil, err
 	}
@@ -142,8 +142,8 @@ func (r *Remote) Dial(ctx context.Context) (*client.Client, error) {
 	if token != "" {
 		opts = append(opts, client.WithToken(token))
 	}
-	if tls != nil {
-		opts = append(opts, client.WithTLS(tls))
+	if config != nil {
+		opts = append(opts, client.WithTLS(config))
 	}
 	ctx, cancel := context.WithTimeout(ctx, dialWait)
 	defer cancel()
