@@ -3,8 +3,6 @@ package rehearsal
 import (
 	"slices"
 
-	"google.golang.org/protobuf/proto"
-
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -16,38 +14,33 @@ type Check struct {
 	Actor func(*Actor)
 	// Send is called for each undelivered send.
 	Send func(*messages.Send)
-	// Subscription is called for each subscription.
-	Subscription func(*messages.Subscription)
 	// Event is called for each event, once for each subscription that has yet to deliver it.
 	Event func(*messages.EventRow)
 	// Finish is called after the whole backup was read.
 	Finish func(*Report)
 }
 
-// show passes a send, a subscription or an event to the checks that want it.
-func (r *Rehearsal) show(value proto.Message) {
+// showSend passes a send to the checks that want it.
+func (r *Rehearsal) showSend(s *messages.Send) {
 	for _, c := range r.checks {
-		switch v := value.(type) {
-		case *messages.Send:
-			if c.Send != nil {
-				c.Send(v)
-			}
-		case *messages.Subscription:
-			if c.Subscription != nil {
-				c.Subscription(v)
-			}
-		case *messages.EventRow:
-			if c.Event != nil {
-				c.Event(v)
-			}
+		if c.Send != nil {
+			c.Send(s)
+		}
+	}
+}
+
+// showEvent passes an event to the checks that want it.
+func (r *Rehearsal) showEvent(e *messages.EventRow) {
+	for _, c := range r.checks {
+		if c.Event != nil {
+			c.Event(e)
 		}
 	}
 }
 
 // Actor is all that a backup has of one actor. Checks must neither modify its data nor keep it.
 type Actor struct {
-	ID        actors.ActorID
-	Partition uint64
+	ID actors.ActorID
 	// Row holds the stored state and its version. It is nil if the actor has only buckets, timers or tasks.
 	Row *messages.ActorRow
 	// Timers includes the timers of declared schedules and of the expiry; see package protocol.
@@ -88,8 +81,3 @@ func (a *Actor) Report(p Problem, detail string) {
 		f.add(Example{a.ID.Key, detail})
 	}
 }
-
-// Limit calls f, which runs code of the program, and returns the value that it panicked with. If f
-// exceeds the behavior's turn limit, the actor has the problem hangs, its remaining checks are skipped,
-// and Limit does not return. After a few such actors, the rest of the kind gets no Activation.
-func (a *Actor) Limit(hangs Problem, f func()) (panicked any) { return a.worker.limit(a, hangs, f) }

@@ -3,6 +3,7 @@ package rehearsal
 import (
 	"slices"
 
+	"github.com/ringmaster/ringmaster/internal/schema"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -53,7 +54,7 @@ func (d deployed) lacksMethod(kind, name string, command bool) bool {
 
 func (d deployed) lacksTask(kind, name string) bool {
 	return d.describes() && !slices.ContainsFunc(d.kinds[kind], func(k *messages.KindDescription) bool {
-		return slices.ContainsFunc(k.GetTasks(), func(m *messages.MethodDescription) bool { return m.GetName() == name })
+		return schema.Method(k.GetTasks(), name) != nil
 	})
 }
 

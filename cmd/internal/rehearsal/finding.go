@@ -119,7 +119,12 @@ func (all *findings) addGeneral(p Problem) {
 func (all *findings) addOnce(p Problem, e Example) {
 	all.mu.Lock()
 	defer all.mu.Unlock()
-	f, hash := all.of(p), maphash.String(keySeed, e.Key)
+	all.of(p).addOnce(e)
+}
+
+// addOnce is like add, but counts each key once.
+func (f *finding) addOnce(e Example) {
+	hash := maphash.String(keySeed, e.Key)
 	if _, counted := f.counted[hash]; counted {
 		f.Actors--
 	}

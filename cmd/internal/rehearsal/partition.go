@@ -25,9 +25,8 @@ const (
 // first, and the states come after the buckets, tasks and timers. So those wait in a table, and are
 // merged with the states as these arrive.
 type partition struct {
-	scan   *scan
-	number uint64
-	table  *spillTable
+	scan  *scan
+	table *spillTable
 	// sealed is set once the table is complete.
 	sealed bool
 	// The rows in the table that no actor has taken yet.
@@ -50,7 +49,7 @@ type taskRow struct {
 }
 
 func (s *scan) readPartition(ctx context.Context, number uint64) error {
-	p := &partition{scan: s, number: number, table: newSpillTable(spillBytes), indexes: map[string][]*messages.IndexRow{}}
+	p := &partition{scan: s, table: newSpillTable(spillBytes), indexes: map[string][]*messages.IndexRow{}}
 	defer p.table.Close()
 	err := s.source.Chunks(number, func(c *messages.BackupChunk) error {
 		for _, row := range c.GetRows() {
@@ -97,7 +96,7 @@ func (p *partition) add(ctx context.Context, row *messages.Row) error {
 		p.indexes[value.GetKind()] = append(p.indexes[value.GetKind()], value)
 	case *messages.Send:
 		if !actors.ReservedKind(value.GetKind()) {
-			p.scan.rehearsal.show(value)
+			p.scan.rehearsal.showSend(value)
 		}
 	}
 	if parsed.Sort == "bucket" {
@@ -148,7 +147,7 @@ func (p *partition) assembleUpTo(ctx context.Context, owner string, state *messa
 
 // assemble adds an actor to the open batch.
 func (p *partition) assemble(ctx context.Context, owner string, state *messages.ActorRow) (err error) {
-	a := &Actor{Partition: p.number, Row: state}
+	a := &Actor{Row: state}
 	a.ID.Kind, a.ID.Key, _ = strings.Cut(owner, "\x00")
 	a.Indexes = p.indexes[a.ID.Kind]
 	p.openBytes += len(state.GetState())

@@ -87,7 +87,7 @@ func (r *Rehearsal) dataChecks() []Check {
 		{Actor: r.checkTimers},
 		{Actor: r.checkTasks},
 		{Send: r.checkSend},
-		{Subscription: r.checkSubscription, Event: r.checkEvent},
+		{Event: r.checkEvent},
 		{Actor: r.checkExpiry},
 		r.scheduleCheck(),
 		r.indexCheck(),

@@ -10,6 +10,7 @@ import (
 	"github.com/ringmaster/ringmaster/internal/english"
 	"github.com/ringmaster/ringmaster/internal/runlist"
 	"github.com/ringmaster/ringmaster/internal/schema"
+	"github.com/ringmaster/ringmaster/messages"
 )
 
 // Release is the part of a [Report] that compares the program with the program that wrote the backup.
@@ -61,7 +62,8 @@ func (r *Rehearsal) releaseChecks() []Check {
 			})
 		}}}
 	}
-	fields, runs, back := newFieldCheck(programs), newRunCheck(r), newRollbackCheck(r, programs)
+	fields, back := newFieldCheck(programs), newRollbackCheck(r, programs)
+	runs := &runCheck{rehearsal: r, groups: map[runGroupKey]*runGroup{}}
 	return []Check{{
 		Actor: func(a *Actor) {
 			if a.Behavior == nil {
@@ -101,7 +103,7 @@ func newRollbackCheck(r *Rehearsal, p programs) *rollbackCheck {
 }
 
 func (c *rollbackCheck) actor(a *Actor, run *storedRun) {
-	upgrades := a.Row != nil && max(a.Row.GetBehaviorVersion(), 1) < a.Behavior.Version()
+	upgrades := a.older()
 	if !upgrades && run == nil {
 		return
 	}
@@ -111,5 +113,34 @@ func (c *rollbackCheck) actor(a *Actor, run *storedRun) {
 		c.in.Upgrades[kind]++
 	} else {
 		c.in.RunVersions[kind] = max(c.in.RunVersions[kind], run.State.GetInfo().GetVersion())
+	}
+}
+
+// noteRemovals notes the methods and tasks that a kind loses, unless a finding names them already. The
+// backup has only the work that was pending at one moment, so the deploy may still meet work that needs them.
+func (r *Rehearsal) noteRemovals(p programs, report *Report) {
+	found := slices.Concat(report.Findings, r.findings.list())
+	note := func(kind, what string, old, now []*messages.MethodDescription, effect string) {
+		for _, m := range old {
+			name := m.GetName()
+			kept := schema.Method(now, name) != nil
+			if kept || slices.ContainsFunc(found, func(f Finding) bool { return f.Kind == kind && f.Subject == name }) {
+				continue
+			}
+			r.findings.addGeneral(Problem{
+				Check: "removed", Kind: kind, Subject: name, Severity: Note,
+				Text:   fmt.Sprintf("The release removes the %s %s. %s", what, name, effect),
+				Advice: "If the deployed program or a client still uses it, keep it for one more release.",
+			})
+		}
+	}
+	for _, old := range p.old {
+		for _, was := range old.GetKinds() {
+			if now := p.now.Kind(was.GetName()); now != nil {
+				note(was.GetName(), "method", was.GetMethods(), now.GetMethods(),
+					"Calls would fail, and timers, sends and task results for it would get stuck.")
+				note(was.GetName(), "task", was.GetTasks(), now.GetTasks(), "One that is pending at the deploy would get stuck.")
+			}
+		}
 	}
 }

@@ -1,7 +1,6 @@
 package rehearsal
 
 import (
-	"hash/maphash"
 	"slices"
 	"sync"
 
@@ -33,8 +32,6 @@ type fieldCheck struct {
 // parties in a send or an event. An actor can be both, but detecting that would need a set of all owners.
 type affected struct {
 	owners, parties finding
-	// seen is the set of hashes of the parties' keys.
-	seen map[uint64]bool
 }
 
 func newFieldCheck(p programs) *fieldCheck {
@@ -83,16 +80,14 @@ func (c *fieldCheck) record(hits []compat.Hit, key string, owner bool) {
 	for _, h := range hits {
 		a := c.affected[h.Key]
 		if a == nil {
-			a = &affected{seen: map[uint64]bool{}}
+			a = &affected{parties: finding{counted: map[uint64]struct{}{}}}
 			c.affected[h.Key] = a
 		}
 		if owner {
 			a.owners.add(Example{key, h.Where})
-			continue
+		} else {
+			a.parties.addOnce(Example{key, h.Where})
 		}
-		a.parties.add(Example{key, h.Where})
-		a.seen[maphash.String(keySeed, key)] = true
-		a.parties.Actors = len(a.seen)
 	}
 }
 

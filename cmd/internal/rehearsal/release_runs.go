@@ -20,7 +20,7 @@ type RunCounts struct {
 
 // runCheck replays the open runs, and groups their problems by step.
 type runCheck struct {
-	program replayProgram
+	rehearsal *Rehearsal
 
 	mu     sync.Mutex
 	counts RunCounts
@@ -37,13 +37,6 @@ type runGroup struct {
 	steps replayPattern
 }
 
-func newRunCheck(r *Rehearsal) *runCheck {
-	return &runCheck{groups: map[runGroupKey]*runGroup{}, program: replayProgram{
-		Behaviors: r.Behaviors, Now: r.Now, LackedTask: r.deployed.lacksTask,
-		LackedCommand: func(kind, name string) bool { return r.deployed.lacksMethod(kind, name, true) },
-	}}
-}
-
 var (
 	replayFails = Problem{Check: "workflow", Subject: "turn", Severity: Breaks, Text: "The next turn of these runs fails."}
 	replayHangs = Problem{
@@ -54,7 +47,7 @@ var (
 
 // read returns the run that an actor is, or nil.
 func (c *runCheck) read(a *Actor) *storedRun {
-	run, err := readRun(a.ID, a.Stored(), a.Buckets)
+	run, err := readRun(a)
 	if err == nil {
 		return run
 	}
@@ -76,14 +69,14 @@ func (c *runCheck) replay(a *Actor, run *storedRun) {
 	}
 	var parked *replayProblem
 	var err error
-	if panicked := a.Limit(replayHangs, func() { parked, err = c.program.Replay(run) }); panicked != nil {
+	if panicked := a.Limit(replayHangs, func() { parked, err = c.rehearsal.replay(run) }); panicked != nil {
 		err = fmt.Errorf("panic: %v", panicked)
 	}
 	if err != nil {
 		a.Report(replayFails, err.Error())
 		return
 	}
-	problems := c.program.Later(run)
+	problems := c.rehearsal.laterProblems(run)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.counts.Skipped--

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"google.golang.org/protobuf/proto"
 
@@ -12,30 +11,26 @@ import (
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
 
+// This file finds out whether a program can continue the open runs of a workflow.
+//
+// It gives each run the turn that its timer would cause, and discards the effects. So the verdict comes from
+// package workflow itself. It also checks what the run needs only later: its compensations, children and
+// signals.
+
 // wakeMethod is the command of a run's timer. It brings no input.
 const wakeMethod = "Wake"
 
-// replayProgram is the program that continues the runs.
-type replayProgram struct {
-	// Behaviors is keyed by kind.
-	Behaviors map[string]*actors.Behavior
-	// Now is the time that the runs see.
-	Now time.Time
-	// LackedCommand and LackedTask report whether it is known that the old program lacked one, too.
-	LackedCommand, LackedTask func(kind, name string) bool
-}
-
-// Replay runs the function of an open run, and returns why it would be parked, or nil. It runs the
+// replay runs the function of an open run, and returns why it would be parked, or nil. It runs the
 // program's code, and panics if a hook of the behavior does.
-func (p replayProgram) Replay(r *storedRun) (*replayProblem, error) {
-	if r.State.GetFunctionEnded() || r.State.GetForced() {
+func (r *Rehearsal) replay(run *storedRun) (*replayProblem, error) {
+	if run.State.GetFunctionEnded() || run.State.GetForced() {
 		return nil, nil // only compensations remain
 	}
-	stored, deadline := r.stored, r.State.GetInfo().GetDeadline()
-	stopping := r.State.GetOutcome() != "" || deadline != nil && !p.Now.Before(deadline.AsTime())
+	stored, deadline := run.stored, run.State.GetInfo().GetDeadline()
+	stopping := run.State.GetOutcome() != "" || deadline != nil && !r.Now.Before(deadline.AsTime())
 	if stopping {
 		// Such a run calls its function once more, but only after its open calls and children have ended.
-		going := proto.CloneOf(r.State)
+		going := proto.CloneOf(run.State)
 		going.Outcome, going.Info.Deadline = "", nil
 		var err error
 		stored.State, err = proto.Marshal(going)
@@ -43,22 +38,22 @@ func (p replayProgram) Replay(r *storedRun) (*replayProblem, error) {
 			return nil, err
 		}
 	}
-	parked, err := p.wake(r, stored)
+	parked, err := r.wake(run, stored)
 	if parked == nil || stopping && !slices.Contains([]string{"mismatch", "unknown_version", "panic"}, parked.GetCode()) {
 		return nil, err // the other codes are about new steps, and a stopping run starts none
 	}
-	return r.parkedAt(parked), nil
+	return run.parkedAt(parked), nil
 }
 
-func (p replayProgram) wake(r *storedRun, stored actors.Stored) (*runpb.Parked, error) {
-	b := p.Behaviors[r.ID.Kind]
-	a, err := b.Activate(r.ID, stored, r.buckets)
+func (r *Rehearsal) wake(run *storedRun, stored actors.Stored) (*runpb.Parked, error) {
+	b := r.Behaviors[run.ID.Kind]
+	a, err := b.Activate(run.ID, stored, run.buckets)
 	if err != nil {
 		return nil, err
 	}
-	a.Among(p.Behaviors, true)
+	a.Among(r.Behaviors, true)
 	wake, _ := b.Method(wakeMethod)
-	effects, err := a.Command(actors.Input{Method: wake, Now: p.Now})
+	effects, err := a.Command(actors.Input{Method: wake, Now: r.Now})
 	if err != nil {
 		return nil, err
 	}
@@ -81,7 +76,7 @@ func (r *storedRun) parkedAt(parked *runpb.Parked) *replayProblem {
 		problem.reason, problem.Advice = "the function does not fit their journals", newVersion
 		problem.Mismatch = !strings.Contains(reason, " does not decode as ")
 		if !problem.Mismatch {
-			problem.reason, problem.Advice = "a stored message does not decode", "Restore the numbers and types of its fields."
+			problem.reason, problem.Advice = "a stored message does not decode", keepRunFields
 		}
 	case "unknown_version":
 		problem.reason = fmt.Sprintf("the program lacks their version %d", version)
@@ -96,4 +91,60 @@ func (r *storedRun) parkedAt(parked *runpb.Parked) *replayProblem {
 		problem.reason = "the function starts an invalid step"
 	}
 	return problem
+}
+
+// The buckets of a run.
+const stepsBucket, signalsBucket = "journal", "signals"
+
+// storedRun is a stored run.
+type storedRun struct {
+	ID    actors.ActorID
+	State *runpb.Run
+	// Steps and Signals are read only if the run is open. Signals lists the signals that no step has received.
+	Steps   []*runpb.Step
+	Signals []*runpb.Signal
+
+	stored  actors.Stored
+	buckets actors.Buckets
+}
+
+// readRun decodes an actor of a workflow's kind. It returns nil if the actor is not a run, but has a schedule.
+func readRun(a *Actor) (*storedRun, error) {
+	r := &storedRun{ID: a.ID, State: &runpb.Run{}, stored: a.Stored(), buckets: a.Buckets}
+	if err := proto.Unmarshal(r.stored.State, r.State); err != nil {
+		return nil, fmt.Errorf("decode the state: %w", err)
+	}
+	if r.State.GetInfo() == nil {
+		return nil, nil
+	}
+	if !r.Open() {
+		return r, nil
+	}
+	var err error
+	r.Steps, err = readBucket[runpb.Step](r.buckets, stepsBucket)
+	if err == nil && r.State.GetSignalsQueued() > 0 {
+		r.Signals, err = readBucket[runpb.Signal](r.buckets, signalsBucket)
+	}
+	return r, err
+}
+
+// Open reports whether the run has not ended.
+func (r *storedRun) Open() bool { return !r.State.GetInfo().GetEnded() }
+
+// Parked reports whether the run was parked at the time of the backup.
+func (r *storedRun) Parked() bool { return r.State.GetInfo().GetParked() != nil }
+
+func readBucket[M any, P interface {
+	*M
+	proto.Message
+}](buckets actors.Buckets, name string) (list []P, err error) {
+	failed := buckets.Scan(name, nil, nil, false, func(_, value []byte) bool {
+		list = append(list, new(M))
+		err = proto.Unmarshal(value, list[len(list)-1])
+		return err == nil
+	})
+	if err != nil {
+		return nil, fmt.Errorf("decode the bucket %s: %w", name, err)
+	}
+	return list, failed
 }

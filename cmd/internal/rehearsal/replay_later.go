@@ -12,36 +12,36 @@ import (
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
 
-// Later returns the problems that an open run would meet after its replay. It runs no code of the
+// laterProblems returns the problems that an open run would meet after its replay. It runs no code of the
 // program. The open tasks and calls of a run are stored work like any other, and are not checked here.
-func (p replayProgram) Later(r *storedRun) (problems []*replayProblem) {
-	problems = p.compensations(r)
-	takesSignals := r.State.GetOutcome() == "" && !r.State.GetFunctionEnded()
-	for _, s := range r.Steps {
+func (r *Rehearsal) laterProblems(run *storedRun) (problems []*replayProblem) {
+	problems = r.compensations(run)
+	takesSignals := run.State.GetOutcome() == "" && !run.State.GetFunctionEnded()
+	for _, s := range run.Steps {
 		var cause replayCause
-		switch child := p.Behaviors[s.GetKind()]; {
+		switch child := r.Behaviors[s.GetKind()]; {
 		case s.GetStatus() != "open":
 			continue
 		case s.GetType() == "child" && (child == nil || !runlist.IsWorkflow(child)):
 			cause.reason, cause.Advice = "waits for a child of the workflow "+s.GetKind()+
 				", which the program lacks", "Keep the workflow until its runs have ended."
-			cause.Existing = p.LackedCommand(s.GetKind(), wakeMethod)
-		case s.GetType() == "signal" && takesSignals && p.signal(r, s.GetMethod()) == nil:
+			cause.Existing = r.deployed.lacksMethod(s.GetKind(), wakeMethod, true)
+		case s.GetType() == "signal" && takesSignals && r.signal(run, s.GetMethod()) == nil:
 			cause.reason, cause.Advice = "waits for the signal "+s.GetMethod()+", which the workflow no longer accepts", keepSignal
-			cause.Existing = p.LackedCommand(r.ID.Kind, s.GetMethod())
+			cause.Existing = r.deployed.lacksMethod(run.ID.Kind, s.GetMethod(), true)
 		default:
 			continue
 		}
 		problems = append(problems, &replayProblem{replayCause: cause, Step: s.GetName()})
 	}
-	for _, s := range r.Signals {
+	for _, s := range run.Signals {
 		cause := replayCause{signal: s.GetName()}
-		switch message := p.signal(r, s.GetName()); {
+		switch message := r.signal(run, s.GetName()); {
 		case !takesSignals:
 			continue
 		case message == nil:
 			cause.reason, cause.Advice = "the workflow no longer accepts it, so no step receives it", keepSignal
-			cause.Existing = p.LackedCommand(r.ID.Kind, s.GetName())
+			cause.Existing = r.deployed.lacksMethod(run.ID.Kind, s.GetName(), true)
 		case !decodes(s.GetMessage(), message):
 			cause.reason = fmt.Sprintf("it does not decode as %s, so the step that receives it parks the run",
 				message.Descriptor().FullName())
@@ -60,17 +60,17 @@ const (
 )
 
 // signal returns the message of a signal that the run's workflow accepts, or nil.
-func (p replayProgram) signal(r *storedRun, name string) protoreflect.MessageType {
-	if m, ok := p.Behaviors[r.ID.Kind].Method(name); ok {
+func (r *Rehearsal) signal(run *storedRun, name string) protoreflect.MessageType {
+	if m, ok := r.Behaviors[run.ID.Kind].Method(name); ok {
 		return m.Request
 	}
 	return nil
 }
 
 // compensations checks the compensations that the run can still start.
-func (p replayProgram) compensations(r *storedRun) (problems []*replayProblem) {
+func (r *Rehearsal) compensations(run *storedRun) (problems []*replayProblem) {
 	var ended []string
-	for _, s := range slices.Backward(r.Steps) {
+	for _, s := range slices.Backward(run.Steps) {
 		switch status := s.GetStatus(); {
 		case s.GetType() == "commit":
 			return problems
@@ -78,7 +78,7 @@ func (p replayProgram) compensations(r *storedRun) (problems []*replayProblem) {
 			ended = append(ended, s.GetCompensates())
 		case s.GetUndo() == nil, slices.Contains(ended, s.GetName()):
 		case s.GetType() == "task", status == "open", status == "done":
-			if cause := p.compensation(r, s.GetUndo()); cause.reason != "" {
+			if cause := r.compensation(run, s.GetUndo()); cause.reason != "" {
 				problems = append(problems, &replayProblem{replayCause: cause, Step: s.GetName()})
 			}
 		}
@@ -87,13 +87,13 @@ func (p replayProgram) compensations(r *storedRun) (problems []*replayProblem) {
 }
 
 // compensation returns why the program cannot run a compensation, or the zero Cause.
-func (p replayProgram) compensation(r *storedRun, undo *runpb.Action) replayCause {
+func (r *Rehearsal) compensation(run *storedRun, undo *runpb.Action) replayCause {
 	var request protoreflect.MessageType
 	if undo.GetKind() == "" {
-		if task, ok := p.Behaviors[r.ID.Kind].Work(undo.GetMethod()); ok {
+		if task, ok := r.Behaviors[run.ID.Kind].Work(undo.GetMethod()); ok {
 			request = task.Request
 		}
-	} else if b := p.Behaviors[undo.GetKind()]; b != nil {
+	} else if b := r.Behaviors[undo.GetKind()]; b != nil {
 		if m, ok := b.Method(undo.GetMethod()); ok && !m.Query {
 			request = m.Request
 		}
@@ -101,9 +101,9 @@ func (p replayProgram) compensation(r *storedRun, undo *runpb.Action) replayCaus
 	if request != nil && decodes(undo.GetRequest(), request) {
 		return replayCause{}
 	}
-	what, lacked := "the task "+undo.GetMethod(), p.LackedTask(r.ID.Kind, undo.GetMethod())
+	what, lacked := "the task "+undo.GetMethod(), r.deployed.lacksTask(run.ID.Kind, undo.GetMethod())
 	if undo.GetKind() != "" {
-		what, lacked = "the command "+undo.GetKind()+"."+undo.GetMethod(), p.LackedCommand(undo.GetKind(), undo.GetMethod())
+		what, lacked = "the command "+undo.GetKind()+"."+undo.GetMethod(), r.deployed.lacksMethod(undo.GetKind(), undo.GetMethod(), true)
 	}
 	if request == nil {
 		return replayCause{

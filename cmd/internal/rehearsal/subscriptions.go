@@ -22,7 +22,7 @@ func (r *Rehearsal) showSubscriptions(a *Actor) error {
 		return fmt.Errorf("the state of %s: %w", a.ID, err)
 	}
 	for _, s := range state.GetCatalog().GetSubscriptions() {
-		r.show(s)
+		r.checkSubscription(s)
 	}
 	cursor := state.GetCursor()
 	if cursor == nil {
@@ -30,7 +30,7 @@ func (r *Rehearsal) showSubscriptions(a *Actor) error {
 	}
 	err := a.Buckets.Scan(queuedBucket, nil, nil, false, func(_, value []byte) bool {
 		if e := decodeAgain(value, &messages.OutboundEvent{}).GetEvent(); e != nil && e.GetType() != subscription.GapType {
-			r.show(e)
+			r.showEvent(e)
 		}
 		return true
 	})
@@ -45,7 +45,7 @@ func (r *Rehearsal) showSubscriptions(a *Actor) error {
 		if read > 0 {
 			read--
 		} else if e := decodeAgain(value, &messages.EventRow{}); e.GetKind() == cursor.GetSubscription().GetKind() {
-			r.show(e)
+			r.showEvent(e)
 		}
 		return true
 	})

@@ -91,7 +91,11 @@ func turnLimit(a *Actor) time.Duration {
 	return max(cmp.Or(a.Behavior.TurnLimit(), turnLimitDefault), turnLimitMin)
 }
 
-func (w *worker) limit(a *Actor, hangs Problem, f func()) (panicked any) {
+// Limit calls f, which runs code of the program, and returns the value that it panicked with. If f
+// exceeds the behavior's turn limit, the actor has the problem hangs, its remaining checks are skipped,
+// and Limit does not return. After a few such actors, the rest of the kind gets no Activation.
+func (a *Actor) Limit(hangs Problem, f func()) (panicked any) {
+	w := a.worker
 	w.mu.Lock()
 	w.running, w.hangs, w.elapsed = a, hangs, 0
 	w.mu.Unlock()
