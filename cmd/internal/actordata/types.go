@@ -36,12 +36,6 @@ type Types struct {
 	generated bool
 }
 
-// Resolver finds the types in fields of type Any, and extensions.
-type Resolver interface {
-	protoregistry.MessageTypeResolver
-	protoregistry.ExtensionTypeResolver
-}
-
 // FetchTypes asks a cluster for the types of a kind. own is this program's behavior of the kind, or
 // nil. The types of own are used if the node is too old to answer.
 func FetchTypes(ctx context.Context, nodes *nodeapi.Client, kind string, own *actors.Behavior) (*Types, error) {
@@ -114,5 +108,6 @@ func (t *Types) Request(method string) (protoreflect.MessageType, bool) {
 	return t.message(t.described.Requests[method])
 }
 
-// Resolver finds only the types in the kind's files, so that all programs write the same JSON.
-func (t *Types) Resolver() Resolver { return t.dynamic }
+// Resolver finds the types in fields of type Any, and extensions. It finds only the types in the kind's files, so that all
+// programs write the same JSON.
+func (t *Types) Resolver() *dynamicpb.Types { return t.dynamic }

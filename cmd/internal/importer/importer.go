@@ -113,12 +113,8 @@ var (
 	ErrInDoubt = errors.New("the cluster no longer knows whether some rows were applied")
 )
 
-// A JournalError means that the journal could not be written.
-type JournalError struct{ Err error }
-
-func (e *JournalError) Error() string { return fmt.Sprintf("cannot record the progress: %v", e.Err) }
-
-func (e *JournalError) Unwrap() error { return e.Err }
+// journalError reports that the journal could not be written.
+func journalError(err error) error { return fmt.Errorf("cannot record the progress: %w", err) }
 
 // Run imports the rows that the journal has no result for. When ctx ends, it waits for the rows in
 // flight. It returns the rows whose outcome is unknown; the journal has all other results.

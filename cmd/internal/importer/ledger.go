@@ -51,7 +51,7 @@ func (l *ledger) commit() error {
 		return nil
 	}
 	if err := l.to.Commit(&l.JournalRecord); err != nil {
-		return &JournalError{err}
+		return journalError(err)
 	}
 	l.JournalRecord = JournalRecord{Progress: l.Progress, Applied: l.Applied[:0]}
 	l.dirty = false

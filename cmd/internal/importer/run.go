@@ -112,7 +112,7 @@ func (r *run) pass(ctx context.Context) error {
 	}
 	attempts := r.prepare()
 	if err := r.retire(); err != nil {
-		return &JournalError{err}
+		return journalError(err)
 	}
 	if err := r.ledger.commit(); err != nil {
 		return err

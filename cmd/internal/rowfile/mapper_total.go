@@ -47,7 +47,7 @@ func (m *Mapper) IsTotal(cells []string) bool {
 	if m.totals == nil {
 		m.totals = make(totals, len(m.header))
 	}
-	label := cells[max(0, slices.IndexFunc(cells, func(cell string) bool { return cell != "" }))]
+	label := cells[max(0, slices.IndexFunc(cells, isFilled))]
 	lower := strings.ToLower(strings.TrimRight(label, ": "))
 	// Programs write keys such as "total" in small letters, and people write labels with a capital.
 	if totalLabels[lower] && (lower != label || label[0] > unicode.MaxASCII) {

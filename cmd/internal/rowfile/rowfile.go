@@ -107,14 +107,15 @@ func open(in io.Reader, o Options, surveying bool) (*Reader, error) {
 	}
 	d := &decoder{named: o.Encoding, isUTF8: o.isUTF8 || marked && !o.Legacy, legacy: o.Legacy, note: o.Note, surveying: surveying}
 	r := &Reader{options: o, lines: newLines(text, head, d)}
-	if first, _, _ := bytes.Cut(start, []byte{r.lines.end}); bytes.Contains(first, []byte(errorColumn)) {
+	firstLine, _, _ := bytes.Cut(start, []byte{r.lines.end})
+	if bytes.Contains(firstLine, []byte(errorColumn)) {
 		r.options.Quoting = Quotes // as AppendBad writes, whatever the original had
 	}
 	if len(start) > 0 && !startsJSON(start) {
 		return r, r.findHeader()
 	}
 	r.OfBadRows = badMark.Match(start)
-	if first, _, _ := bytes.Cut(start, []byte{r.lines.end}); bytes.HasPrefix(start, []byte("[")) || string(bytes.TrimSpace(first)) == "{" {
+	if bytes.HasPrefix(start, []byte("[")) || string(bytes.TrimSpace(firstLine)) == "{" {
 		r.stream = &jsonStream{text: text, line: 1, lineEnd: r.lines.end}
 	}
 	return r, nil
