@@ -46,7 +46,7 @@ func (w *walker) in(nodes ...ast.Node) {
 func (w *walker) visit(n ast.Node) bool {
 	switch n := n.(type) {
 	case *ast.FuncLit:
-		return !w.isUnit(n)
+		return !w.literals[n] // those literals are analyzed separately
 	case *ast.GoStmt:
 		w.goroutine(n)
 		return false
@@ -82,11 +82,6 @@ func (w *walker) visit(n ast.Node) bool {
 		w.mention(n)
 	}
 	return true
-}
-
-// isUnit reports whether a literal is analyzed separately.
-func (w *walker) isUnit(lit *ast.FuncLit) bool {
-	return w.literals[lit]
 }
 
 // mention checks the use of a package-level variable or of a function, whether that is called or

@@ -1,6 +1,7 @@
 package analyzer
 
 import (
+	"cmp"
 	"go/ast"
 	"go/constant"
 	"go/types"
@@ -50,19 +51,7 @@ func isRun(t types.Type) bool {
 }
 
 // carriesRun reports whether a type is a run, or a struct with one as a field.
-func carriesRun(t types.Type) bool {
-	if t == nil {
-		return false
-	}
-	if isRun(t) {
-		return true
-	}
-	if p, ok := types.Unalias(t).(*types.Pointer); ok {
-		t = p.Elem()
-	}
-	s, ok := t.Underlying().(*types.Struct)
-	return ok && slices.ContainsFunc(slices.Collect(s.Fields()), func(f *types.Var) bool { return isRun(f.Type()) })
-}
+func carriesRun(t types.Type) bool { return carries(t, isRun) }
 
 // inputs returns the parameters of a function, and its receiver.
 func inputs(sig *types.Signature) []*types.Var {
@@ -105,9 +94,7 @@ func (c *check) flowIn(u *unit, tree ast.Node) flow {
 		if call, ok := n.(*ast.CallExpr); ok {
 			f := c.flowOfCall(u, call)
 			all.Draws = all.Draws || f.Draws
-			if all.Waits == "" {
-				all.Waits = f.Waits
-			}
+			all.Waits = cmp.Or(all.Waits, f.Waits)
 		}
 	}
 	return all

@@ -50,18 +50,15 @@ func (w *walker) send(n *ast.SendStmt) {
 // turnIn returns the first identifier in an expression that refers to a turn declared outside of
 // it.
 func (w *walker) turnIn(e ast.Expr) *ast.Ident {
-	var found *ast.Ident
-	ast.Inspect(e, func(n ast.Node) bool {
-		id, ok := n.(*ast.Ident)
-		if ok && found == nil {
+	for n := range ast.Preorder(e) {
+		if id, ok := n.(*ast.Ident); ok {
 			v, isVar := w.TypesInfo.Uses[id].(*types.Var)
-			if isVar && !v.IsField() && carriesTurn(v.Type()) && (v.Pos() < e.Pos() || v.Pos() >= e.End()) {
-				found = id
+			if isVar && !v.IsField() && carriesTurn(v.Type()) && !encloses(e, v.Pos()) {
+				return id
 			}
 		}
-		return found == nil
-	})
-	return found
+	}
+	return nil
 }
 
 // holdsTurn reports whether a value is a turn or references one: as an element, in a closure, or

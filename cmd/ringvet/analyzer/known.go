@@ -128,7 +128,7 @@ func mutated(fn *types.Func) (index int, ok bool) {
 		return 0, false
 	}
 	if fn.Pkg().Path() != "sync/atomic" {
-		index, ok = mutators[fn.Pkg().Path()+"."+localName(fn)]
+		index, ok = mutators[fullName(fn)]
 		return index, ok
 	}
 	_, method, isMethod := strings.Cut(localName(fn), ".")

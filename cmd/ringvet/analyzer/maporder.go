@@ -33,7 +33,7 @@ func (w *walker) ranges(n *ast.RangeStmt) bool {
 	if t == nil {
 		return true
 	}
-	if _, ok := t.Underlying().(*types.Chan); ok {
+	if underlyingIs[*types.Chan](t) {
 		w.add(w.unit, n.X, waiting, "a range over a channel")
 	}
 	if !w.unordered(n.X, t) {
@@ -54,7 +54,7 @@ func (w *walker) ranges(n *ast.RangeStmt) bool {
 
 // unordered reports whether an expression is a map or an iterator over one.
 func (w *walker) unordered(e ast.Expr, t types.Type) bool {
-	if _, ok := t.Underlying().(*types.Map); ok {
+	if underlyingIs[*types.Map](t) {
 		return true
 	}
 	call, ok := ast.Unparen(e).(*ast.CallExpr)
@@ -113,7 +113,7 @@ func within(n *ast.RangeStmt, e ast.Expr, info *types.Info) bool {
 			e = x.X
 		case *ast.Ident:
 			v := info.ObjectOf(x)
-			return v != nil && v.Pos() >= n.Pos() && v.Pos() < n.End()
+			return v != nil && encloses(n, v.Pos())
 		default:
 			return false
 		}
@@ -122,19 +122,14 @@ func within(n *ast.RangeStmt, e ast.Expr, info *types.Info) bool {
 
 // sortedAfter reports whether the target is sorted after a node.
 func (c *check) sortedAfter(u *unit, n ast.Node, target ast.Expr) bool {
-	sorted, want := false, plain(target)
-	ast.Inspect(u.body, func(m ast.Node) bool {
-		call, ok := m.(*ast.CallExpr)
-		if !ok || call.Pos() < n.End() || len(call.Args) == 0 {
-			return true
+	want := plain(target)
+	return contains(u.body, func(call *ast.CallExpr) bool {
+		if call.Pos() < n.End() || len(call.Args) == 0 || !sorts(functionNamed(c.TypesInfo, call.Fun)) {
+			return false
 		}
-		if sorts(functionNamed(c.TypesInfo, call.Fun)) {
-			// The argument may wrap the target, as in sort.Sort(byName(target)).
-			sorted = sorted || contains(call.Args[0], func(e ast.Expr) bool { return plain(e) == want })
-		}
-		return true
+		// The argument may wrap the target, as in sort.Sort(byName(target)).
+		return contains(call.Args[0], func(e ast.Expr) bool { return plain(e) == want })
 	})
-	return sorted
 }
 
 // sorts reports whether a function sorts its first argument, or a copy of it. fn may be nil.
@@ -160,12 +155,7 @@ func (w *walker) put(n *ast.CallExpr, fn *types.Func) {
 		return
 	}
 	for _, l := range w.around {
-		own := false
-		ast.Inspect(n.Args[1], func(m ast.Node) bool {
-			id, ok := m.(*ast.Ident)
-			own = own || ok && l.key != nil && w.TypesInfo.Uses[id] == l.key
-			return true
-		})
+		own := l.key != nil && contains(n.Args[1], func(id *ast.Ident) bool { return w.TypesInfo.Uses[id] == l.key })
 		if !own && l.effect == "" {
 			l.effect = "that calls Bucket.Put with a key that is not the map's"
 		}

@@ -55,10 +55,10 @@ func (c *check) placeOf(u *unit, e ast.Expr, through bool, depth int) place {
 					return p
 				}
 			}
-			through = through || isPointer(c.TypesInfo.TypeOf(x.X))
+			through = through || underlyingIs[*types.Pointer](c.TypesInfo.TypeOf(x.X))
 			e = x.X
 		case *ast.IndexExpr:
-			through = through || !isArray(c.TypesInfo.TypeOf(x.X))
+			through = through || !underlyingIs[*types.Array](c.TypesInfo.TypeOf(x.X))
 			e = x.X
 		case *ast.StarExpr:
 			e, through = x.X, true
@@ -115,7 +115,7 @@ func (c *check) placeOfVariable(u *unit, id *ast.Ident, through bool, depth int)
 		}
 		return place{}
 	}
-	if v.Pos() < u.node.Pos() || v.Pos() >= u.node.End() {
+	if !encloses(u.node, v.Pos()) {
 		return place{storage: global, name: v.Name()}
 	}
 	if e := u.aliases[v]; e != nil && through && depth < aliasDepth {
@@ -137,19 +137,12 @@ func indexOf(sig *types.Signature, v *types.Var) (int, bool) {
 	return 0, false
 }
 
-func isPointer(t types.Type) bool {
+// underlyingIs reports whether the underlying type of a type is a T. The type may be nil.
+func underlyingIs[T types.Type](t types.Type) bool {
 	if t == nil {
 		return false
 	}
-	_, ok := t.Underlying().(*types.Pointer)
-	return ok
-}
-
-func isArray(t types.Type) bool {
-	if t == nil {
-		return false
-	}
-	_, ok := t.Underlying().(*types.Array)
+	_, ok := t.Underlying().(T)
 	return ok
 }
 

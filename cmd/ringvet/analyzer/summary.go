@@ -97,9 +97,7 @@ func (c *check) inherit(u *unit) bool {
 		if sum == nil {
 			continue
 		}
-		if u.effect == "" {
-			u.effect = sum.Effect
-		}
+		u.effect = cmp.Or(u.effect, sum.Effect)
 		for _, v := range sum.Violations {
 			if _, known := u.reach[v.Rule]; !known && c.reaches(u, x, v) {
 				v.Via = append([]string{shownCallee(c.Pkg, x.fn)}, v.Via...)

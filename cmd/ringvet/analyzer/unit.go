@@ -6,6 +6,7 @@ import (
 	"go/token"
 	"go/types"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"golang.org/x/tools/go/analysis"
@@ -145,19 +146,35 @@ func (c *check) findHandlers() (map[*ast.FuncLit]bool, map[*types.Func]bool) {
 				return true
 			}
 			for _, arg := range call.Args {
-				switch f := ast.Unparen(arg).(type) {
-				case *ast.FuncLit:
-					literals[f] = true
-				default:
-					if fn := functionNamed(c.TypesInfo, f); fn != nil {
-						declared[fn] = true
-					}
+				if lit, ok := ast.Unparen(arg).(*ast.FuncLit); ok {
+					literals[lit] = true
+				} else if fn := functionNamed(c.TypesInfo, arg); fn != nil {
+					declared[fn] = true
 				}
 			}
 			return true
 		})
 	}
 	return literals, declared
+}
+
+// addServiceHandlers adds the methods that a call such as pb.DefineCart(&cart{}) makes handlers.
+// All actors of the kind share their receiver.
+func (c *check) addServiceHandlers(call *ast.CallExpr, handlers map[*types.Func]bool) {
+	define := functionNamed(c.TypesInfo, call.Fun)
+	if define == nil || !strings.HasPrefix(define.Name(), "Define") || len(call.Args) == 0 || define.Signature().Params().Len() == 0 {
+		return
+	}
+	service, ok := define.Signature().Params().At(0).Type().Underlying().(*types.Interface)
+	if !ok {
+		return
+	}
+	for m := range service.Methods() {
+		found, _, _ := types.LookupFieldOrMethod(c.TypesInfo.TypeOf(call.Args[0]), true, m.Pkg(), m.Name())
+		if fn, ok := found.(*types.Func); ok && takesTurn(fn.Signature()) {
+			handlers[fn.Origin()] = true
+		}
+	}
 }
 
 // functionNamed returns the declared function or method that an expression names, or nil.
@@ -189,15 +206,7 @@ func calleeOf(info *types.Info, call *ast.CallExpr) types.Object {
 
 // takesTurn reports whether a function gets a turn through a parameter or its receiver.
 func takesTurn(sig *types.Signature) bool {
-	if recv := sig.Recv(); recv != nil && carriesTurn(recv.Type()) {
-		return true
-	}
-	for v := range sig.Params().Variables() {
-		if carriesTurn(v.Type()) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(inputs(sig), func(v *types.Var) bool { return carriesTurn(v.Type()) })
 }
 
 // isTurn reports whether a type is Tx, View, Turn or Reader.
@@ -207,26 +216,21 @@ func isTurn(t types.Type) bool {
 }
 
 // carriesTurn reports whether a type is a turn, or a struct with a turn as a field.
-func carriesTurn(t types.Type) bool {
+func carriesTurn(t types.Type) bool { return carries(t, isTurn) }
+
+// carries reports whether a type matches, or is a struct with a field that matches. The type may be nil.
+func carries(t types.Type, matches func(types.Type) bool) bool {
 	if t == nil {
 		return false
 	}
-	if isTurn(t) {
+	if matches(t) {
 		return true
 	}
 	if p, ok := types.Unalias(t).(*types.Pointer); ok {
 		t = p.Elem()
 	}
 	s, ok := t.Underlying().(*types.Struct)
-	if !ok {
-		return false
-	}
-	for f := range s.Fields() {
-		if isTurn(f.Type()) {
-			return true
-		}
-	}
-	return false
+	return ok && slices.ContainsFunc(slices.Collect(s.Fields()), func(f *types.Var) bool { return matches(f.Type()) })
 }
 
 // add records a violation of the unit, unless its line has a suppression.
