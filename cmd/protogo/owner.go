@@ -1,6 +1,7 @@
 package protogo
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -22,7 +23,7 @@ func checkLinkable(f protoreflect.FileDescriptor, module string) error {
 		if owner == goPackageOf(f) || strings.HasPrefix(owner, examples) || module != "" && within(owner, module) {
 			return ""
 		}
-		return orElse(owner, d.ParentFile().Path())
+		return cmp.Or(owner, d.ParentFile().Path())
 	}
 	if other, err := protoregistry.GlobalFiles.FindFileByPath(f.Path()); err == nil && ownerOf(other) != "" {
 		return fmt.Errorf("%s: %s has a proto file with the same path, %s; "+

@@ -2,6 +2,7 @@ package protogo
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -21,6 +22,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/types/pluginpb"
 
+	"github.com/ringmaster/ringmaster/internal/schema"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -178,7 +180,7 @@ func checkPackages(files linker.Files, module string) error {
 		switch {
 		case goPackage == "":
 			problems = append(problems, fmt.Errorf("%s: the option go_package is missing; add: option go_package = %q;",
-				f.Path(), path.Join(orElse(module, "example.com/shop"), path.Dir(f.Path()))))
+				f.Path(), path.Join(cmp.Or(module, "example.com/shop"), path.Dir(f.Path()))))
 		case !within(path.Clean(goPackage), module):
 			problems = append(problems, fmt.Errorf("%s: option go_package = %q is not in the module %s; "+
 				"use the import path of the directory for the generated code",
@@ -221,9 +223,11 @@ func within(importPath, module string) bool {
 	return module == "" || importPath == module || strings.HasPrefix(importPath, module+"/")
 }
 
-func orElse(s, otherwise string) string {
-	if s == "" {
-		return otherwise
+// Renumbered compares two versions of generated code, and describes the fields and enum values
+// whose numbers differ. Stored messages have only the numbers, so they would be misread.
+func Renumbered(before, after []byte) []string {
+	file := func(text []byte) map[string]*schema.Code {
+		return map[string]*schema.Code{"": schema.ParseCode(text)}
 	}
-	return s
+	return schema.CompareCode(file(before), file(after)).Renumbered
 }
