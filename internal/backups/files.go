@@ -94,28 +94,23 @@ func (f *Files) Size(name string) (int64, bool) {
 	return stored.size, has
 }
 
-// Open returns the content of a file.
-func (f *Files) Open(name string) (io.ReadCloser, error) {
-	return decrypt(f.stored.open, name, f.identities)
-}
-
 // Close closes the files and the connections to the store.
 func (f *Files) Close() {
 	f.stored.close()
 	f.disconnect()
 }
 
-// decrypt opens a file, which is encrypted unless identities is empty.
-func decrypt(open opener, name string, identities []age.Identity) (io.ReadCloser, error) {
-	if len(identities) == 0 {
-		return open(name)
+// Open returns the content of a file, which it decrypts if the backup is encrypted.
+func (f *Files) Open(name string) (io.ReadCloser, error) {
+	if !f.Encrypted() {
+		return f.stored.open(name)
 	}
-	in, err := open(name + encryptedSuffix)
+	in, err := f.stored.open(name + encryptedSuffix)
 	if err != nil {
 		return nil, err
 	}
 	source := &watchedReader{from: in}
-	plain, err := age.Decrypt(source, identities...)
+	plain, err := age.Decrypt(source, f.identities...)
 	if err == nil {
 		return struct {
 			io.Reader

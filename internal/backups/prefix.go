@@ -124,6 +124,7 @@ func claimed(o s3.Object) string {
 
 var errDeleted = errors.New("the backup was deleted while it was being written")
 
+// checkClaim fails if the writer has lost its claim.
 func (t *prefix) checkClaim(ctx context.Context) error {
 	claims, err := claimsOf(ctx, t.place, t.bucket)
 	if err == nil && !slices.ContainsFunc(claims, func(o s3.Object) bool { return o.Key == t.claim }) {
@@ -135,16 +136,14 @@ func (t *prefix) checkClaim(ctx context.Context) error {
 // object is a file in a store.
 type object struct {
 	upload *s3.Upload
-	// check fails if the writer has lost its claim.
-	check func() error
-	// note sees every error, and returns it.
-	note func(error) error
+	target *prefix
 }
 
 func (t *prefix) create(name string) (fileWriter, error) {
-	return &object{t.bucket.Upload(t.ctx, t.place.prefix()+name), func() error { return t.checkClaim(t.ctx) }, t.note}, nil
+	return &object{t.bucket.Upload(t.ctx, t.place.prefix()+name), t}, nil
 }
 
+// note sees every error, and returns it.
 func (t *prefix) note(err error) error {
 	if e, ok := errors.AsType[*s3.Error](err); ok && e.Cause == s3.Unreachable {
 		t.unreachable.Store(true)
@@ -154,14 +153,14 @@ func (t *prefix) note(err error) error {
 
 func (o *object) Write(p []byte) (int, error) {
 	n, err := o.upload.Write(p)
-	return n, o.note(err)
+	return n, o.target.note(err)
 }
 
 func (o *object) commit() error {
-	if err := o.check(); err != nil {
-		return o.note(err)
+	if err := o.target.checkClaim(o.target.ctx); err != nil {
+		return o.target.note(err)
 	}
-	return o.note(o.upload.Complete())
+	return o.target.note(o.upload.Complete())
 }
 
 func (*object) discard() {}
