@@ -3,7 +3,6 @@
 package machine
 
 import (
-	"cmp"
 	"errors"
 	"os"
 	"path/filepath"
@@ -55,7 +54,7 @@ func SyncTime(dir string, records int) (median time.Duration, err error) {
 		}
 		times[i] = time.Since(began)
 	}
-	slices.SortFunc(times, cmp.Compare[time.Duration])
+	slices.Sort(times)
 	return times[len(times)/2], nil
 }
 

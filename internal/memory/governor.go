@@ -1,6 +1,7 @@
 package memory
 
 import (
+	"cmp"
 	"math"
 	"runtime/debug"
 	"runtime/metrics"
@@ -55,10 +56,7 @@ func (g *Governor) Exhausted() bool { return g.Share() <= shareMin }
 
 // Tick adjusts the share after a garbage collection. Only one goroutine may call it.
 func (g *Governor) Tick() {
-	limit := Enforced.Load()
-	if limit == 0 {
-		limit = goLimit
-	}
+	limit := cmp.Or(Enforced.Load(), goLimit)
 	if limit == 0 {
 		return
 	}
