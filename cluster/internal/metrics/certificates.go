@@ -9,35 +9,31 @@ import (
 )
 
 // certificateCollector exports when the node's certificates expire, and problems with access.
-type certificateCollector struct {
-	cfg                       *Config
-	expiry, warning, problems *prometheus.Desc
-}
+type certificateCollector struct{ cfg *Config }
 
-func newCertificateCollector(cfg *Config) *certificateCollector {
-	return &certificateCollector{
-		cfg:    cfg,
-		expiry: desc("certificate_expiry_timestamp_seconds", "When the node's certificate and its CA expire.", "certificate"),
-		warning: desc("certificate_warning_timestamp_seconds", "When the renewal of the node's certificate and of its CA is overdue.",
-			"certificate"),
-		problems: desc("access_problems", "Problems with certificates, the access file and OIDC issuers that this node sees.", "problem"),
-	}
-}
+var (
+	certificateExpiryDesc  = desc("certificate_expiry_timestamp_seconds", "When the node's certificate and its CA expire.", "certificate")
+	certificateWarningDesc = desc("certificate_warning_timestamp_seconds",
+		"When the renewal of the node's certificate and of its CA is overdue.",
+		"certificate")
+	accessProblemsDesc = desc("access_problems", "Problems with certificates, the access file and OIDC issuers that this node sees.",
+		"problem")
+)
 
 // Describe implements prometheus.Collector.
 func (c *certificateCollector) Describe(ch chan<- *prometheus.Desc) {
-	ch <- c.expiry
-	ch <- c.warning
-	ch <- c.problems
+	ch <- certificateExpiryDesc
+	ch <- certificateWarningDesc
+	ch <- accessProblemsDesc
 }
 
 // Collect implements prometheus.Collector.
 func (c *certificateCollector) Collect(ch chan<- prometheus.Metric) {
 	for _, e := range certs.Expiries(c.cfg.TLS.CurrentAPI()) {
-		ch <- gaugeOf(c.expiry, float64(e.Expires.Unix()), e.Certificate)
-		ch <- gaugeOf(c.warning, float64(e.Warning.Unix()), e.Certificate)
+		ch <- gaugeOf(certificateExpiryDesc, float64(e.Expires.Unix()), e.Certificate)
+		ch <- gaugeOf(certificateWarningDesc, float64(e.Warning.Unix()), e.Certificate)
 	}
 	for name, count := range c.cfg.Certificates.Problems(time.Now()) {
-		ch <- gaugeOf(c.problems, float64(count), name)
+		ch <- gaugeOf(accessProblemsDesc, float64(count), name)
 	}
 }

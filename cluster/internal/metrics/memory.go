@@ -7,32 +7,26 @@ import (
 )
 
 // memoryCollector exports the memory budget. The process collector has the resident memory.
-type memoryCollector struct {
-	status                  *status.Reader
-	budget, enforced, share *prometheus.Desc
-}
+type memoryCollector struct{ status *status.Reader }
 
-func newMemoryCollector(s *status.Reader) *memoryCollector {
-	return &memoryCollector{
-		status:   s,
-		budget:   desc("memory_budget_bytes", "Memory budget of the node (--memory)."),
-		enforced: desc("memory_enforced", "1 if the budget covers the whole process, 0 if the node is embedded in another program."),
-		share: desc("memory_share",
-			"Part of their planned memory that active actors, unwritten rows and calls may take; below 1 while the heap is too full."),
-	}
-}
+var (
+	memoryBudgetDesc   = desc("memory_budget_bytes", "Memory budget of the node (--memory).")
+	memoryEnforcedDesc = desc("memory_enforced", "1 if the budget covers the whole process, 0 if the node is embedded in another program.")
+	memoryShareDesc    = desc("memory_share",
+		"Part of their planned memory that active actors, unwritten rows and calls may take; below 1 while the heap is too full.")
+)
 
 // Describe implements prometheus.Collector.
 func (c *memoryCollector) Describe(ch chan<- *prometheus.Desc) {
-	ch <- c.budget
-	ch <- c.enforced
-	ch <- c.share
+	ch <- memoryBudgetDesc
+	ch <- memoryEnforcedDesc
+	ch <- memoryShareDesc
 }
 
 // Collect implements prometheus.Collector.
 func (c *memoryCollector) Collect(ch chan<- prometheus.Metric) {
 	m := c.status.Memory()
-	ch <- gaugeOf(c.budget, float64(m.BudgetBytes))
-	ch <- gaugeOf(c.enforced, map[bool]float64{true: 1}[m.Enforced])
-	ch <- gaugeOf(c.share, m.Share)
+	ch <- gaugeOf(memoryBudgetDesc, float64(m.BudgetBytes))
+	ch <- gaugeOf(memoryEnforcedDesc, oneIf(m.Enforced))
+	ch <- gaugeOf(memoryShareDesc, m.Share)
 }

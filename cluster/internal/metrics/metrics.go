@@ -43,9 +43,8 @@ type Config struct {
 // Collectors returns the collectors of a node's parts.
 func Collectors(cfg *Config) []prometheus.Collector {
 	return []prometheus.Collector{
-		newPartsCollector(cfg), newRingCollector(cfg), newCertificateCollector(cfg), newSpaceCollector(cfg.Store), newTasksCollector(cfg),
-		newRunsCollector(cfg), newMemoryCollector(cfg.Status),
-		newErasureGauge(cfg),
+		&partsCollector{cfg}, &ringCollector{cfg}, &certificateCollector{cfg}, &spaceCollector{cfg.Store}, newTasksCollector(cfg),
+		newRunsCollector(cfg), &memoryCollector{cfg.Status}, newErasureGauge(cfg),
 	}
 }
 
@@ -80,4 +79,11 @@ func constHistogram(desc *prometheus.Desc, h storage.Histogram) prometheus.Metri
 		buckets[bound] = h.Counts[i]
 	}
 	return prometheus.MustNewConstHistogram(desc, h.Count, h.Sum, buckets)
+}
+
+func oneIf(b bool) float64 {
+	if b {
+		return 1
+	}
+	return 0
 }

@@ -13,70 +13,50 @@ import (
 )
 
 // partsCollector exports the counters of a node's parts.
-type partsCollector struct {
-	cfg   *Config
-	build prometheus.Metric
+type partsCollector struct{ cfg *Config }
 
-	fsync, commit, batch              *prometheus.Desc
-	bytes, logBytes, writes           *prometheus.Desc
-	pressure                          *prometheus.Desc
-	members, health, linked           *prometheus.Desc
-	clock                             *prometheus.Desc
-	checked, passes, repaired, damage *prometheus.Desc
-	sent, sentBytes, received         *prometheus.Desc
-	queued, dropped, linkRefused      *prometheus.Desc
-	turns, turnTime                   *prometheus.Desc
-	workers, workerWait, offLoop      *prometheus.Desc
-}
+var (
+	buildDesc    = desc("build_info", "Always 1; the labels say what runs.", "version", "go")
+	fsyncDesc    = desc("fsync_duration_seconds", "Time of the fsyncs of the node's write-ahead log.")
+	commitDesc   = desc("commit_duration_seconds", "Time from taking a batch of writes until it was durable.")
+	batchDesc    = desc("fsync_batch_writes", "Writes, of all partitions, that shared a batch.")
+	bytesDesc    = desc("storage_bytes", "Size of the store: its files, recent writes in memory, and queued writes.", "type")
+	logBytesDesc = desc("storage_log_bytes_total", "Bytes written to the write-ahead log.")
+	writesDesc   = desc("storage_writes_total", "Writes committed, each one whole or not at all.")
+	pressureDesc = desc("storage_queue_ratio", "Queued writes as a share of the limit.")
 
-func newPartsCollector(cfg *Config) *partsCollector {
-	return &partsCollector{
-		cfg: cfg,
-		build: prometheus.MustNewConstMetric(
-			desc("build_info", "Always 1; the labels say what runs.", "version", "go"),
-			prometheus.GaugeValue, 1, cfg.Self.GetVersion(), runtime.Version()),
+	checkedDesc  = desc("storage_check_bytes_total", "Bytes that the disk check has read.")
+	passesDesc   = desc("storage_check_passes_total", "Times that the disk check has finished reading all files.")
+	repairedDesc = desc("storage_repaired_files_total", "Damaged files that the node has repaired or replaced by itself.")
+	damageDesc   = desc("storage_damage", "Damaged values and ranges of rows that await a repair.")
 
-		fsync:    desc("fsync_duration_seconds", "Time of the fsyncs of the node's write-ahead log."),
-		commit:   desc("commit_duration_seconds", "Time from taking a batch of writes until it was durable."),
-		batch:    desc("fsync_batch_writes", "Writes, of all partitions, that shared a batch."),
-		bytes:    desc("storage_bytes", "Size of the store: its files, recent writes in memory, and queued writes.", "type"),
-		logBytes: desc("storage_log_bytes_total", "Bytes written to the write-ahead log."),
-		writes:   desc("storage_writes_total", "Writes committed, each one whole or not at all."),
-		pressure: desc("storage_queue_ratio", "Queued writes as a share of the limit."),
+	membersDesc = desc("members", "Members as gossip sees them.", "state")
+	healthDesc  = desc("gossip_health_score", "How well gossip keeps up; 0 is best.")
 
-		checked:  desc("storage_check_bytes_total", "Bytes that the disk check has read."),
-		passes:   desc("storage_check_passes_total", "Times that the disk check has finished reading all files."),
-		repaired: desc("storage_repaired_files_total", "Damaged files that the node has repaired or replaced by itself."),
-		damage:   desc("storage_damage", "Damaged values and ranges of rows that await a repair."),
+	clockDesc = desc("clock_ahead_seconds",
+		"How far this node's wall clock is ahead of the median of the members' clocks; negative: it is behind.")
 
-		members: desc("members", "Members as gossip sees them.", "state"),
-		health:  desc("gossip_health_score", "How well gossip keeps up; 0 is best."),
+	linkedDesc     = desc("links", "Other nodes, by the state of the link to them.", "state")
+	sentDesc       = desc("link_sent_total", "Messages sent to other nodes.", "lane")
+	sentBytesDesc  = desc("link_sent_bytes_total", "Bytes sent to other nodes.", "lane")
+	receivedDesc   = desc("link_received_total", "Messages received from other nodes.")
+	queuedDesc     = desc("link_queued_bytes", "Bytes queued for other nodes.", "lane")
+	droppedDesc    = desc("dead_letters_total", "Messages to other nodes that were dropped.", "reason")
+	turnsDesc      = desc("handler_turns_total", "Turns and queries that ran on this node.", "kind", "method")
+	turnTimeDesc   = desc("handler_seconds_total", "Time that the handlers of turns and queries ran on this node.", "kind", "method")
+	workersDesc    = desc("workers", "Slow handlers that run outside the node's loop, and actors that wait to.", "state")
+	offLoopDesc    = desc("worker_batches_total", "Batches of turns that ran outside the node's loop.")
+	workerWaitDesc = desc("worker_wait_seconds_total", "Time that batches of turns waited for a worker.")
 
-		clock: desc("clock_ahead_seconds",
-			"How far this node's wall clock is ahead of the median of the members' clocks; negative: it is behind."),
-
-		linked:     desc("links", "Other nodes, by the state of the link to them.", "state"),
-		sent:       desc("link_sent_total", "Messages sent to other nodes.", "lane"),
-		sentBytes:  desc("link_sent_bytes_total", "Bytes sent to other nodes.", "lane"),
-		received:   desc("link_received_total", "Messages received from other nodes."),
-		queued:     desc("link_queued_bytes", "Bytes queued for other nodes.", "lane"),
-		dropped:    desc("dead_letters_total", "Messages to other nodes that were dropped.", "reason"),
-		turns:      desc("handler_turns_total", "Turns and queries that ran on this node.", "kind", "method"),
-		turnTime:   desc("handler_seconds_total", "Time that the handlers of turns and queries ran on this node.", "kind", "method"),
-		workers:    desc("workers", "Slow handlers that run outside the node's loop, and actors that wait to.", "state"),
-		offLoop:    desc("worker_batches_total", "Batches of turns that ran outside the node's loop."),
-		workerWait: desc("worker_wait_seconds_total", "Time that batches of turns waited for a worker."),
-
-		linkRefused: desc("link_refused_total", "Connections of other nodes that were refused."),
-	}
-}
+	linkRefusedDesc = desc("link_refused_total", "Connections of other nodes that were refused.")
+)
 
 // Describe implements prometheus.Collector.
 func (c *partsCollector) Describe(ch chan<- *prometheus.Desc) { prometheus.DescribeByCollect(c, ch) }
 
 // Collect implements prometheus.Collector.
 func (c *partsCollector) Collect(ch chan<- prometheus.Metric) {
-	ch <- c.build
+	ch <- gaugeOf(buildDesc, 1, c.cfg.Self.GetVersion(), runtime.Version())
 	c.collectStore(ch)
 	c.collectGossip(ch)
 	c.collectLinks(ch)
@@ -85,32 +65,32 @@ func (c *partsCollector) Collect(ch chan<- prometheus.Metric) {
 
 func (c *partsCollector) collectHandlers(ch chan<- prometheus.Metric) {
 	c.cfg.Engine.HandlerTimes(func(kind, method string, turns int64, total time.Duration) {
-		ch <- counterOf(c.turns, uint64(turns), kind, method)
-		ch <- prometheus.MustNewConstMetric(c.turnTime, prometheus.CounterValue, total.Seconds(), kind, method)
+		ch <- counterOf(turnsDesc, uint64(turns), kind, method)
+		ch <- prometheus.MustNewConstMetric(turnTimeDesc, prometheus.CounterValue, total.Seconds(), kind, method)
 	})
 	s := c.cfg.Workers.Status()
-	ch <- gaugeOf(c.workers, float64(s.Busy), "busy")
-	ch <- gaugeOf(c.workers, float64(s.Waiting), "waiting")
+	ch <- gaugeOf(workersDesc, float64(s.Busy), "busy")
+	ch <- gaugeOf(workersDesc, float64(s.Waiting), "waiting")
 	started, waited := c.cfg.Workers.Waits()
-	ch <- counterOf(c.offLoop, started)
-	ch <- prometheus.MustNewConstMetric(c.workerWait, prometheus.CounterValue, waited.Seconds())
+	ch <- counterOf(offLoopDesc, started)
+	ch <- prometheus.MustNewConstMetric(workerWaitDesc, prometheus.CounterValue, waited.Seconds())
 }
 
 func (c *partsCollector) collectStore(ch chan<- prometheus.Metric) {
 	m := c.cfg.Store.Metrics()
-	ch <- constHistogram(c.fsync, m.SyncSeconds)
-	ch <- constHistogram(c.commit, m.CommitSeconds)
-	ch <- constHistogram(c.batch, m.GroupWrites)
-	ch <- gaugeOf(c.bytes, float64(m.DiskBytes), "disk")
-	ch <- gaugeOf(c.bytes, float64(m.MemTableBytes), "memtable")
-	ch <- gaugeOf(c.bytes, float64(m.QueueBytes), "queue")
-	ch <- counterOf(c.logBytes, m.LogBytes)
-	ch <- counterOf(c.writes, m.Writes)
-	ch <- counterOf(c.checked, m.CheckedBytes)
-	ch <- counterOf(c.passes, m.CheckPasses)
-	ch <- counterOf(c.repaired, m.RepairedFiles)
-	ch <- gaugeOf(c.damage, float64(m.Damage))
-	ch <- gaugeOf(c.pressure, c.cfg.Store.Pressure())
+	ch <- constHistogram(fsyncDesc, m.SyncSeconds)
+	ch <- constHistogram(commitDesc, m.CommitSeconds)
+	ch <- constHistogram(batchDesc, m.GroupWrites)
+	ch <- gaugeOf(bytesDesc, float64(m.DiskBytes), "disk")
+	ch <- gaugeOf(bytesDesc, float64(m.MemTableBytes), "memtable")
+	ch <- gaugeOf(bytesDesc, float64(m.QueueBytes), "queue")
+	ch <- counterOf(logBytesDesc, m.LogBytes)
+	ch <- counterOf(writesDesc, m.Writes)
+	ch <- counterOf(checkedDesc, m.CheckedBytes)
+	ch <- counterOf(passesDesc, m.CheckPasses)
+	ch <- counterOf(repairedDesc, m.RepairedFiles)
+	ch <- gaugeOf(damageDesc, float64(m.Damage))
+	ch <- gaugeOf(pressureDesc, c.cfg.Store.Pressure())
 }
 
 func (c *partsCollector) collectGossip(ch chan<- prometheus.Metric) {
@@ -120,10 +100,10 @@ func (c *partsCollector) collectGossip(ch chan<- prometheus.Metric) {
 		count[m.State]++
 	}
 	for _, state := range []gossip.State{gossip.Alive, gossip.Failed, gossip.Left} {
-		ch <- gaugeOf(c.members, float64(count[state]), state.String())
+		ch <- gaugeOf(membersDesc, float64(count[state]), state.String())
 	}
-	ch <- gaugeOf(c.health, float64(c.cfg.Gossip.Health()))
-	ch <- gaugeOf(c.clock, members.ClockAhead(known)[c.cfg.Self.GetNodeId()].Seconds())
+	ch <- gaugeOf(healthDesc, float64(c.cfg.Gossip.Health()))
+	ch <- gaugeOf(clockDesc, members.ClockAhead(known)[c.cfg.Self.GetNodeId()].Seconds())
 }
 
 func (c *partsCollector) collectLinks(ch chan<- prometheus.Metric) {
@@ -150,16 +130,16 @@ func (c *partsCollector) collectLinks(ch chan<- prometheus.Metric) {
 			dropped[reason] += n
 		}
 	}
-	ch <- gaugeOf(c.linked, float64(up), "up")
-	ch <- gaugeOf(c.linked, float64(down), "down")
-	ch <- counterOf(c.received, received)
+	ch <- gaugeOf(linkedDesc, float64(up), "up")
+	ch <- gaugeOf(linkedDesc, float64(down), "down")
+	ch <- counterOf(receivedDesc, received)
 	for i, lane := range lanes {
-		ch <- counterOf(c.sent, sent[i], lane.String())
-		ch <- counterOf(c.sentBytes, bytes[i], lane.String())
-		ch <- gaugeOf(c.queued, float64(queued[i]), lane.String())
+		ch <- counterOf(sentDesc, sent[i], lane.String())
+		ch <- counterOf(sentBytesDesc, bytes[i], lane.String())
+		ch <- gaugeOf(queuedDesc, float64(queued[i]), lane.String())
 	}
 	for reason, n := range dropped {
-		ch <- counterOf(c.dropped, n, strings.ReplaceAll(reason.String(), " ", "_"))
+		ch <- counterOf(droppedDesc, n, strings.ReplaceAll(reason.String(), " ", "_"))
 	}
-	ch <- counterOf(c.linkRefused, c.cfg.Links.Stats().Refused)
+	ch <- counterOf(linkRefusedDesc, c.cfg.Links.Stats().Refused)
 }

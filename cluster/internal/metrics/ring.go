@@ -15,64 +15,50 @@ import (
 
 // ringCollector exports the state of the ring: figures of the table, which are the same on
 // every node, and figures of this node's replicas, which are to be added up.
-type ringCollector struct {
-	cfg *Config
-
-	epoch, level, moves, memberStates *prometheus.Desc
-	replicas, lacking                 *prometheus.Desc
-	tolerance, missing                *prometheus.Desc
-	restarts, stopped, decisions      *prometheus.Desc
-	partitions                        *prometheus.Desc
-	lost, leftover                    *prometheus.Desc
-	masterless, masterChanges         *prometheus.Desc
-	activations, failing              *prometheus.Desc
-	sends, tasks, paused              *prometheus.Desc
-}
+type ringCollector struct{ cfg *Config }
 
 // metricsTimeout limits the wait for the engine's status. Without it, the metrics that need
 // it are left out.
 const metricsTimeout = time.Second
 
-func newRingCollector(cfg *Config) *ringCollector {
-	return &ringCollector{
-		cfg:   cfg,
-		epoch: desc("ring_epoch", "Version of the ring's table that the node knows."),
-		level: desc("ring_level", "Feature level that every member supports, by the table."),
-		moves: desc("moves_under_way", "Partitions with replicas that move, by the table; the same on every node."),
-		memberStates: desc("member_standings",
-			"Members by state (drained, leaving, dead, quarantined), by the table; the same on every node.", "standing"),
-		replicas: desc("replicas", "Replicas on this node.", "role"),
-		lacking: desc("partitions_under_replicated",
-			"Partitions mastered by this node that have fewer reachable replicas than they should; add up all nodes."),
-		tolerance: desc("failure_tolerance_nodes", "How many arbitrary nodes can be lost now, with their disks, "+
-			"without loss of data or service; -1: a partition has no majority. Absent until the ring owner has checked the partitions."),
-		missing:   desc("missing_replicas", "Replicas that this node should have and that do not exist or have not caught up."),
-		restarts:  desc("supervisor_restarts_total", "Actors of the engine that were restarted after a failure.", "actor"),
-		stopped:   desc("supervisor_stopped", "Actors of the engine that calls need and that stay stopped until the node restarts."),
-		decisions: desc("ring_owner_events_total", "Actions of the ring owner while it was on this node; add up all nodes.", "event"),
+var (
+	epochDesc        = desc("ring_epoch", "Version of the ring's table that the node knows.")
+	levelDesc        = desc("ring_level", "Feature level that every member supports, by the table.")
+	movesDesc        = desc("moves_under_way", "Partitions with replicas that move, by the table; the same on every node.")
+	memberStatesDesc = desc("member_standings",
+		"Members by state (drained, leaving, dead, quarantined), by the table; the same on every node.", "standing")
+	replicasDesc = desc("replicas", "Replicas on this node.", "role")
+	lackingDesc  = desc("partitions_under_replicated",
+		"Partitions mastered by this node that have fewer reachable replicas than they should; add up all nodes.")
+	toleranceDesc = desc("failure_tolerance_nodes", "How many arbitrary nodes can be lost now, with their disks, "+
+		"without loss of data or service; -1: a partition has no majority. Absent until the ring owner has checked the partitions.")
+	missingDesc   = desc("missing_replicas", "Replicas that this node should have and that do not exist or have not caught up.")
+	restartsDesc  = desc("supervisor_restarts_total", "Actors of the engine that were restarted after a failure.", "actor")
+	stoppedDesc   = desc("supervisor_stopped", "Actors of the engine that calls need and that stay stopped until the node restarts.")
+	decisionsDesc = desc("ring_owner_events_total", "Actions of the ring owner while it was on this node; add up all nodes.", "event")
 
-		partitions: desc("partitions", "Partitions of the cluster, with the system partition, by the table; the same on every node."),
-		lost:       desc("partitions_lost", "Partitions without any replica after a recovery, by the table; the same on every node."),
-		leftover:   desc("kinds_not_served", "Kinds that this node stores actors of, and that no running node serves."),
-		masterless: desc("partitions_without_master", "Partitions whose master this node does not know: calls to their actors wait."),
-		masterChanges: desc("master_changes_total",
-			"How often a partition lost its master, to another node or to none, as this node saw it; about the same on every node."),
-		activations: desc("actors_active", "Actors in memory, on the masters of this node."),
-		failing:     desc("actors_failing", "Actors on this node whose handlers panicked or timed out within the last ten minutes."),
-		sends:       desc("sends_undelivered", "Sends of this node's actors that have not reached their receivers."),
-		tasks:       desc("tasks_unfinished", "Tasks of this node's actors that run or wait."),
-		paused: desc("work_paused", "1 while a class of work (timers, tasks, "+
-			"subscriptions) is paused until 'ringmaster resume', by the table; the same on every node.", "work"),
-	}
-}
+	partitionsDesc    = desc("partitions", "Partitions of the cluster, with the system partition, by the table; the same on every node.")
+	lostDesc          = desc("partitions_lost", "Partitions without any replica after a recovery, by the table; the same on every node.")
+	leftoverDesc      = desc("kinds_not_served", "Kinds that this node stores actors of, and that no running node serves.")
+	masterlessDesc    = desc("partitions_without_master", "Partitions whose master this node does not know: calls to their actors wait.")
+	masterChangesDesc = desc("master_changes_total",
+		"How often a partition lost its master, to another node or to none, as this node saw it; about the same on every node.")
+	activationsDesc   = desc("actors_active", "Actors in memory, on the masters of this node.")
+	failingActorsDesc = desc("actors_failing", "Actors on this node whose handlers panicked or timed out within the last ten minutes.")
+	sendsDesc         = desc("sends_undelivered", "Sends of this node's actors that have not reached their receivers.")
+	tasksDesc         = desc("tasks_unfinished", "Tasks of this node's actors that run or wait.")
+	pausedDesc        = desc("work_paused", "1 while a class of work (timers, tasks, "+
+		"subscriptions) is paused until 'ringmaster resume', by the table; the same on every node.", "work")
+)
 
 // Describe implements prometheus.Collector.
 func (c *ringCollector) Describe(ch chan<- *prometheus.Desc) {
 	describeBacklog(ch)
 	for _, d := range []*prometheus.Desc{
-		c.epoch, c.level, c.moves, c.memberStates, c.replicas, c.lacking, c.tolerance, c.missing, c.restarts, c.decisions,
-		c.stopped, c.lost, c.leftover, c.paused,
-		c.partitions, c.masterless, c.masterChanges, c.activations, c.failing, c.sends, c.tasks,
+		epochDesc, levelDesc, movesDesc, memberStatesDesc, replicasDesc,
+		lackingDesc, toleranceDesc, missingDesc, restartsDesc, decisionsDesc,
+		stoppedDesc, lostDesc, leftoverDesc, pausedDesc,
+		partitionsDesc, masterlessDesc, masterChangesDesc, activationsDesc, failingActorsDesc, sendsDesc, tasksDesc,
 	} {
 		ch <- d
 	}
@@ -81,14 +67,10 @@ func (c *ringCollector) Describe(ch chan<- *prometheus.Desc) {
 // Collect implements prometheus.Collector.
 func (c *ringCollector) Collect(ch chan<- prometheus.Metric) {
 	table := c.cfg.Engine.Table()
-	ch <- gaugeOf(c.epoch, float64(table.GetEpoch()))
-	ch <- gaugeOf(c.level, float64(table.GetLevel()))
+	ch <- gaugeOf(epochDesc, float64(table.GetEpoch()))
+	ch <- gaugeOf(levelDesc, float64(table.GetLevel()))
 	for _, class := range protocol.PauseClasses() {
-		value := 0.0
-		if protocol.IsPaused(table, class) {
-			value = 1
-		}
-		ch <- gaugeOf(c.paused, value, class)
+		ch <- gaugeOf(pausedDesc, oneIf(protocol.IsPaused(table, class)), class)
 	}
 	moves := 0
 	for _, a := range table.GetAssignments() {
@@ -96,7 +78,7 @@ func (c *ringCollector) Collect(ch chan<- prometheus.Metric) {
 			moves++
 		}
 	}
-	ch <- gaugeOf(c.moves, float64(moves))
+	ch <- gaugeOf(movesDesc, float64(moves))
 	count := map[string]int{
 		apitypes.StandingDrained: 0, apitypes.StandingLeaving: 0, apitypes.StandingDead: 0, apitypes.StandingQuarantined: 0,
 	}
@@ -106,29 +88,29 @@ func (c *ringCollector) Collect(ch chan<- prometheus.Metric) {
 		}
 	}
 	for state, n := range count {
-		ch <- gaugeOf(c.memberStates, float64(n), state)
+		ch <- gaugeOf(memberStatesDesc, float64(n), state)
 	}
 	c.collectReplicas(ch)
-	ch <- gaugeOf(c.partitions, float64(len(table.GetAssignments())))
+	ch <- gaugeOf(partitionsDesc, float64(len(table.GetAssignments())))
 	masterless := 0
 	for _, master := range c.cfg.Engine.Route().GetMasters() {
 		if master == "" {
 			masterless++
 		}
 	}
-	ch <- gaugeOf(c.masterless, float64(masterless))
-	ch <- counterOf(c.masterChanges, c.cfg.Masterships.Lost())
+	ch <- gaugeOf(masterlessDesc, float64(masterless))
+	ch <- counterOf(masterChangesDesc, c.cfg.Masterships.Lost())
 	restarts := map[string]uint64{"replica": 0, "coordinator": 0, "ringowner": 0}
 	for _, s := range c.cfg.Stats.Failures() {
 		actor, _, _ := strings.Cut(s.Name, "/")
 		restarts[actor] += uint64(s.Restarts)
 	}
 	for actor, n := range restarts {
-		ch <- counterOf(c.restarts, n, actor)
+		ch <- counterOf(restartsDesc, n, actor)
 	}
-	ch <- gaugeOf(c.stopped, float64(len(status.StoppedActors(c.cfg.Stats.Failures()))))
+	ch <- gaugeOf(stoppedDesc, float64(len(status.StoppedActors(c.cfg.Stats.Failures()))))
 	for event, n := range c.cfg.Stats.OwnerActions() {
-		ch <- counterOf(c.decisions, n, string(event))
+		ch <- counterOf(decisionsDesc, n, string(event))
 	}
 }
 
@@ -146,15 +128,15 @@ func (c *ringCollector) collectReplicas(ch chan<- prometheus.Metric) {
 	}
 	short := map[uint64]bool{}
 	if h := s.Health; h != nil {
-		ch <- gaugeOf(c.tolerance, float64(s.Cluster.CanLose))
+		ch <- gaugeOf(toleranceDesc, float64(s.Cluster.CanLose))
 		for _, p := range h.Partitions {
 			short[p.ID] = p.Current < p.Wanted
 		}
 	}
-	ch <- gaugeOf(c.lost, float64(len(s.LostPartitions)))
-	ch <- gaugeOf(c.leftover, float64(len(s.LeftoverKinds)))
+	ch <- gaugeOf(lostDesc, float64(len(s.LostPartitions)))
+	ch <- gaugeOf(leftoverDesc, float64(len(s.LeftoverKinds)))
 	collectBacklog(ch, cmp.Or(s.Health, &apitypes.HealthStatus{}))
-	ch <- gaugeOf(c.missing, float64(s.MissingReplicas))
+	ch <- gaugeOf(missingDesc, float64(s.MissingReplicas))
 	roles := map[string]int{apitypes.RoleMaster: 0, apitypes.RoleSlave: 0, apitypes.RoleLearner: 0, apitypes.RoleStopped: 0}
 	lacking, activations, failing, sends, tasks := 0, uint64(0), 0, uint64(0), uint64(0)
 	for i := range s.Partitions {
@@ -170,13 +152,13 @@ func (c *ringCollector) collectReplicas(ch chan<- prometheus.Metric) {
 		}
 	}
 	for role, n := range roles {
-		ch <- gaugeOf(c.replicas, float64(n), role)
+		ch <- gaugeOf(replicasDesc, float64(n), role)
 	}
-	ch <- gaugeOf(c.lacking, float64(lacking))
-	ch <- gaugeOf(c.activations, float64(activations))
-	ch <- gaugeOf(c.failing, float64(failing))
-	ch <- gaugeOf(c.sends, float64(sends))
-	ch <- gaugeOf(c.tasks, float64(tasks))
+	ch <- gaugeOf(lackingDesc, float64(lacking))
+	ch <- gaugeOf(activationsDesc, float64(activations))
+	ch <- gaugeOf(failingActorsDesc, float64(failing))
+	ch <- gaugeOf(sendsDesc, float64(sends))
+	ch <- gaugeOf(tasksDesc, float64(tasks))
 }
 
 // reached counts the replicas of a partition whose nodes are connected.
