@@ -301,9 +301,7 @@ func (c Config) WithDefaults() (Config, error) {
 	if c.TraceSample == 0 && !c.TraceFromEnvironment {
 		c.TraceSample = DefaultTraceSample
 	}
-	if c.Logger == nil {
-		c.Logger = slog.Default()
-	}
+	c.Logger = cmp.Or(c.Logger, slog.Default())
 	if err := c.readGossipKeys(); err != nil {
 		return c, fmt.Errorf("%w: GossipKeyFile (--gossip-key-file): %w", ErrConfig, err)
 	}
@@ -469,9 +467,5 @@ func (p *port) check(insecure bool) error {
 // isLoopback reports whether a host is on this machine only. An empty host means all
 // addresses of the machine.
 func isLoopback(host string) bool {
-	if host == "localhost" {
-		return true
-	}
-	ip := net.ParseIP(host)
-	return ip != nil && ip.IsLoopback()
+	return host == "localhost" || net.ParseIP(host).IsLoopback()
 }

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -126,9 +128,7 @@ func (c Config) forLocal(i, n int, seed string) (Config, error) {
 	if c.Dir != "" {
 		c.Dir = filepath.Join(c.Dir, c.Name)
 	}
-	if c.Listen == "" {
-		c.Listen = DefaultListen
-	}
+	c.Listen = cmp.Or(c.Listen, DefaultListen)
 	host, portText, err := net.SplitHostPort(c.Listen)
 	if err != nil {
 		return c, fmt.Errorf("Listen (--listen) %q is not host:port: %w", c.Listen, err)
@@ -159,11 +159,9 @@ func (ln *localNode) start(ctx context.Context) (err error) {
 		return err
 	}
 	// After a restart the node has the same addresses, so others find it immediately.
-	for address, now := range map[*string]string{
-		&ln.cfg.Listen: ln.node.Addr(), &ln.cfg.PeerListen: ln.node.PeerAddr(), &ln.cfg.GossipListen: ln.node.GossipAddr(),
-	} {
-		*address = now
-	}
+	ln.cfg.Listen = ln.node.Addr()
+	ln.cfg.PeerListen = ln.node.PeerAddr()
+	ln.cfg.GossipListen = ln.node.GossipAddr()
 	return nil
 }
 
@@ -302,10 +300,8 @@ func (l *Local) end(names []string, stop func(*localNode) error) error {
 }
 
 func (l *Local) find(name string) (*localNode, error) {
-	for i, known := range l.Names() {
-		if known == name {
-			return l.nodes[i], nil
-		}
+	if i := slices.Index(l.Names(), name); i >= 0 {
+		return l.nodes[i], nil
 	}
 	return nil, fmt.Errorf("there is no node %q; the nodes are %v", name, l.Names())
 }

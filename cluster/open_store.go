@@ -9,6 +9,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/internal/events"
 	"github.com/ringmaster/ringmaster/cluster/internal/members"
+	"github.com/ringmaster/ringmaster/cluster/internal/verify/record"
 	"github.com/ringmaster/ringmaster/cluster/storage"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -80,4 +81,17 @@ func (p *parts) keepName() {
 			p.logger.Warn("cannot store the node's name in its data directory", "error", err)
 		}
 	}()
+}
+
+// openRecord makes the node write the record of a chaos run, if Config.DebugRecord names one.
+func (p *parts) openRecord() (err error) {
+	if p.cfg.DebugRecord == "" || !p.cfg.AllowChaos {
+		return nil
+	}
+	p.record, err = record.NewWriter(p.cfg.DebugRecord, p.failure.fail)
+	if err != nil {
+		return err
+	}
+	p.cfg.Behaviors = p.record.Observed(p.cfg.Behaviors)
+	return nil
 }

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -35,9 +36,7 @@ func start(ctx context.Context, cfg Config, disk storage.FS) (*Node, error) {
 	if err != nil {
 		return nil, err
 	}
-	if cfg.Name == "" {
-		cfg.Name = n.Name()
-	}
+	cfg.Name = cmp.Or(cfg.Name, n.Name())
 	n.logger.Warn("stale or removed identity; data set aside, starting as a new node", "reason", old.Error(), "was", n.ID(), "data", aside)
 	return startOnce(ctx, cfg, disk)
 }

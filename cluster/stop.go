@@ -197,11 +197,9 @@ func (p *parts) writeRows() {
 		p.engine.Flush()
 		p.engine.Replicas(func([]*messages.ReplicaReport) { close(submitted) })
 	}})
-	timeout := time.NewTimer(writeRowsTimeout)
-	defer timeout.Stop()
 	select {
 	case <-submitted:
-	case <-timeout.C:
+	case <-time.After(writeRowsTimeout):
 	}
 }
 
@@ -210,11 +208,9 @@ func (p *parts) stopEngine() {
 	p.writeRows()
 	done := make(chan struct{})
 	p.engine.Stop(func() { close(done) })
-	timer := time.NewTimer(engineTimeout)
-	defer timer.Stop()
 	select {
 	case <-done:
-	case <-timer.C:
+	case <-time.After(engineTimeout):
 		p.logger.Warn("actors did not stop in time", "waited", engineTimeout)
 	}
 }

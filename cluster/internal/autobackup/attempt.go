@@ -23,13 +23,6 @@ const (
 	phaseVerifying = "verifying"
 )
 
-// stateSource is the writer as an attempt sees it.
-type stateSource interface {
-	state() *backups.ScheduleState
-	refresh(ctx context.Context) error
-	reload(ctx context.Context) error
-}
-
 // attempt writes one backup.
 type attempt struct {
 	backups.Attempt
@@ -44,7 +37,7 @@ type attempt struct {
 }
 
 // run returns when the backup is complete and verified, or at the latest when its time is up.
-func (a *attempt) run(ctx context.Context, source stateSource) (backups.Result, error) {
+func (a *attempt) run(ctx context.Context, source *writer) (backups.Result, error) {
 	begin, limit := time.Now(), a.schedule.TimeLimit()
 	ctx, cancelLimit := context.WithTimeoutCause(ctx, limit, fmt.Errorf("it took longer than %v; raise --time-limit or --rate", limit))
 	defer cancelLimit()
@@ -71,7 +64,7 @@ func (a *attempt) run(ctx context.Context, source stateSource) (backups.Result, 
 	return r, nil
 }
 
-func (a *attempt) write(ctx context.Context, source stateSource) (*messages.BackupManifest, error) {
+func (a *attempt) write(ctx context.Context, source *writer) (*messages.BackupManifest, error) {
 	self := a.cfg.Self
 	o := operator.New(operator.Operator{
 		Addrs: []string{self.GetApiAddress()}, TLS: a.cfg.TLS().Clone(), Token: a.cfg.Token, Program: self.GetVersion(),
@@ -101,7 +94,7 @@ func (a *attempt) write(ctx context.Context, source stateSource) (*messages.Back
 }
 
 // watch returns when the attempt must end, with the reason.
-func (a *attempt) watch(ctx context.Context, source stateSource) error {
+func (a *attempt) watch(ctx context.Context, source *writer) error {
 	for {
 		if err := sched.Sleep(ctx, checkInterval); err != nil {
 			return err

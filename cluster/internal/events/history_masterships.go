@@ -4,7 +4,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -31,12 +30,6 @@ func (m *Masterships) check(route *messages.Route, table *messages.Table, now ti
 		return false
 	}
 	m.route = route
-	name := func(id string) string {
-		if id == "" {
-			return ""
-		}
-		return ring.NameOf(table, id)
-	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.masters = append(m.masters, make([]string, max(0, len(route.GetMasters())-len(m.masters)))...)
@@ -46,7 +39,8 @@ func (m *Masterships) check(route *messages.Route, table *messages.Table, now ti
 				m.lost++
 			}
 			m.changes = append(m.changes, apitypes.MastershipChange{
-				Time: now.UTC().Truncate(time.Millisecond), Partition: uint64(i), From: name(before), To: name(master),
+				Time: now.UTC().Truncate(time.Millisecond), Partition: uint64(i),
+				From: masterName(table, before), To: masterName(table, master),
 			})
 			m.masters[i] = master
 		}

@@ -49,29 +49,23 @@ func (w *Watcher) Check(route *messages.Route, table *messages.Table, now time.T
 
 func (w *Watcher) checkMasters(masters []string, table *messages.Table, now time.Time) {
 	w.masters = append(w.masters, make([]string, max(0, len(masters)-len(w.masters)))...)
-	name := func(id string) string {
-		if id == "" {
-			return ""
-		}
-		return ring.NameOf(table, id)
-	}
 	for i, master := range masters {
 		p, previous := uint64(i), w.masters[i]
 		since, lost := w.lost[p]
 		if master == "" {
 			if previous != "" && !lost {
 				w.lost[p] = now
-				w.observer.PartitionUnavailable(p, name(previous))
+				w.observer.PartitionUnavailable(p, masterName(table, previous))
 			}
 			continue
 		}
 		if master != previous {
 			w.masters[i] = master
-			w.observer.MasterChanged(p, name(master), name(previous))
+			w.observer.MasterChanged(p, masterName(table, master), masterName(table, previous))
 		}
 		if lost {
 			delete(w.lost, p)
-			w.observer.PartitionAvailable(p, name(master), now.Sub(since))
+			w.observer.PartitionAvailable(p, masterName(table, master), now.Sub(since))
 		}
 	}
 }
@@ -95,4 +89,12 @@ func (w *Watcher) checkMoves(table *messages.Table) {
 			w.observer.MoveFinished(before.GetPartition(), names(w.table, before.GetReplicas()), to)
 		}
 	}
+}
+
+// masterName returns the name of a master, or "" for a partition without one.
+func masterName(table *messages.Table, id string) string {
+	if id == "" {
+		return ""
+	}
+	return ring.NameOf(table, id)
 }

@@ -2,6 +2,7 @@ package members
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -100,11 +101,7 @@ func (c *CheckedClock) update(members []gossip.Member, inTable int) {
 			c.alone = false
 		}
 	}
-	for id := range c.others {
-		if !present[id] {
-			delete(c.others, id)
-		}
-	}
+	maps.DeleteFunc(c.others, func(id string, _ *sample) bool { return !present[id] })
 	if inTable > 0 { // else it does not belong to a cluster yet
 		c.members = max(inTable, len(present)+1)
 	}

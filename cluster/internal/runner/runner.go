@@ -152,10 +152,8 @@ func (r *Runner) Close(timeout time.Duration) {
 	close(r.stop)
 	r.ticking.Wait()
 	r.cfg.Loop.Close()
-	timer := time.NewTimer(timeout)
-	defer timer.Stop()
 	select {
 	case <-r.ended:
-	case <-timer.C:
+	case <-time.After(timeout):
 	}
 }

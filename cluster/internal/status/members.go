@@ -21,10 +21,6 @@ func (r *Reader) memberList(s *node.Status, table *messages.Table, partitions []
 	for _, p := range partitions {
 		masters[p.MasterID]++
 	}
-	linked := map[string]bool{}
-	for _, id := range s.Reachable {
-		linked[id] = true
-	}
 	var list []apitypes.MemberStatus
 	seen := map[string]bool{}
 	known := r.cfg.Gossip.Members()
@@ -49,7 +45,7 @@ func (r *Reader) memberList(s *node.Status, table *messages.Table, partitions []
 	}
 	for i := range list {
 		m := &list[i]
-		m.Linked = m.Self || linked[m.NodeID]
+		m.Linked = m.Self || slices.Contains(s.Reachable, m.NodeID)
 		m.Masters = masters[m.NodeID]
 		addTableEntry(m, table)
 	}

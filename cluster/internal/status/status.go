@@ -117,13 +117,18 @@ func (r *Reader) now(ctx context.Context) (*apitypes.Status, error) {
 
 // OfEngine returns the status of the engine alone.
 func (r *Reader) OfEngine(ctx context.Context) (*node.Status, error) {
-	got := make(chan *node.Status, 1)
-	r.cfg.Engine.Status(func(s *node.Status) { got <- s })
+	return await(ctx, r.cfg.Self, r.cfg.Engine.Status)
+}
+
+// await sends a request to the engine of a node, and waits for the answer until the context ends.
+func await[T any](ctx context.Context, self *messages.Member, ask func(answer func(*T))) (*T, error) {
+	got := make(chan *T, 1)
+	ask(func(answer *T) { got <- answer })
 	select {
-	case s := <-got:
-		return s, nil
+	case answer := <-got:
+		return answer, nil
 	case <-ctx.Done():
-		return nil, fmt.Errorf("node %s: %w", r.cfg.Self.GetName(), ctx.Err())
+		return nil, fmt.Errorf("node %s: %w", self.GetName(), ctx.Err())
 	}
 }
 

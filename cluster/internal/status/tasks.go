@@ -19,14 +19,7 @@ func (r *Reader) Tasks(ctx context.Context, q apitypes.TaskQuery) (*apitypes.Tas
 }
 
 func (r *Reader) tasksOfEngine(ctx context.Context, q apitypes.TaskQuery) (*node.Tasks, error) {
-	got := make(chan *node.Tasks, 1)
-	r.cfg.Engine.Tasks(node.TaskQuery(q), func(t *node.Tasks) { got <- t })
-	select {
-	case tasks := <-got:
-		return tasks, nil
-	case <-ctx.Done():
-		return nil, fmt.Errorf("node %s: %w", r.cfg.Self.GetName(), ctx.Err())
-	}
+	return await(ctx, r.cfg.Self, func(answer func(*node.Tasks)) { r.cfg.Engine.Tasks(node.TaskQuery(q), answer) })
 }
 
 func tasksView(tasks *node.Tasks, name string) *apitypes.TasksView {
