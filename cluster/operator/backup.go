@@ -12,6 +12,8 @@ import (
 	"sync"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/ringmaster/ringmaster/cluster/backup"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/backups"
@@ -100,15 +102,13 @@ func (o *Operator) backup(ctx context.Context, cfg BackupConfig, w *backup.Write
 			// Another attempt would pause the masters again and fail again.
 			return nil, fmt.Errorf("the backup failed: %w", unwritable)
 		}
-		if e, ok := errors.AsType[*NodeError](err); ok &&
-			(e.Problem.Code == apitypes.CodeForbidden || e.Problem.Code == apitypes.CodeUnauthenticated) {
+		if denied(err) {
 			return nil, err
 		}
 		if attempt >= cfg.Attempts || ctx.Err() != nil {
 			return nil, fmt.Errorf("the backup failed after %d attempts: %w", attempt, err)
 		}
-		o.Say("attempt %d failed: %v; retrying", attempt, err)
-		if err := sched.Sleep(ctx, min(time.Duration(attempt)*200*time.Millisecond, 2*time.Second)); err != nil {
+		if err := o.awaitRetry(ctx, attempt, err); err != nil {
 			return nil, err
 		}
 	}
@@ -183,13 +183,9 @@ func (o *Operator) take(ctx context.Context, cfg BackupConfig, s *snapshot) erro
 	// One failure is enough to fail the attempt: the others need not stay paused.
 	pausing, cancelPause := context.WithCancel(ctx)
 	defer cancelPause()
-	paused, err := o.eachMaster(pausing, cancelPause,
-		s, func(ctx context.Context, address string, partitions []uint64) (*messages.BackupHeld, error) {
-			response := &messages.BackupHeld{}
-			return response, o.call(ctx, http.MethodPost, address, path, &messages.BackupHold{
-				Id: s.id, Partitions: partitions, HoldMs: uint32(cfg.HoldMax.Milliseconds()),
-			}, response)
-		})
+	paused, err := o.eachMaster(pausing, cancelPause, s, path, func(partitions []uint64) proto.Message {
+		return &messages.BackupHold{Id: s.id, Partitions: partitions, HoldMs: uint32(cfg.HoldMax.Milliseconds())}
+	})
 	if err == nil && paused != wanted {
 		err = fmt.Errorf("only %d of %d partitions paused", paused, wanted)
 	}
@@ -197,12 +193,9 @@ func (o *Operator) take(ctx context.Context, cfg BackupConfig, s *snapshot) erro
 	// Release the masters even if the context has ended.
 	releasing, cancel := context.WithTimeout(context.WithoutCancel(ctx), requestTimeout)
 	defer cancel()
-	released, releaseErr := o.eachMaster(releasing, func() {},
-		s, func(ctx context.Context, address string, partitions []uint64) (*messages.BackupHeld, error) {
-			response := &messages.BackupHeld{}
-			return response, o.call(ctx, http.MethodPost, address, apitypes.BackupReleasePath,
-				&messages.BackupRelease{Id: s.id, Partitions: partitions}, response)
-		})
+	released, releaseErr := o.eachMaster(releasing, func() {}, s, apitypes.BackupReleasePath, func(partitions []uint64) proto.Message {
+		return &messages.BackupRelease{Id: s.id, Partitions: partitions}
+	})
 	s.paused = time.Since(begin)
 	switch {
 	case err != nil:
@@ -218,7 +211,7 @@ func (o *Operator) take(ctx context.Context, cfg BackupConfig, s *snapshot) erro
 // eachMaster sends a request to all nodes with masters at the same time, and returns the
 // number of partitions without a problem. It calls fail at the first problem.
 func (o *Operator) eachMaster(
-	ctx context.Context, fail func(), s *snapshot, send func(context.Context, string, []uint64) (*messages.BackupHeld, error),
+	ctx context.Context, fail func(), s *snapshot, path string, request func(partitions []uint64) proto.Message,
 ) (int, error) {
 	var mu sync.Mutex
 	var wait sync.WaitGroup
@@ -226,7 +219,8 @@ func (o *Operator) eachMaster(
 	var errs []error
 	for address, partitions := range s.masters {
 		wait.Go(func() {
-			response, err := send(ctx, address, partitions)
+			response := &messages.BackupHeld{}
+			err := o.call(ctx, http.MethodPost, address, path, request(partitions), response)
 			mu.Lock()
 			defer mu.Unlock()
 			if err != nil {
@@ -260,8 +254,68 @@ func (o *Operator) discard(s *snapshot) {
 	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
 	defer cancel()
 	// A node that cannot be reached deletes it a little later by itself.
-	_, _ = o.eachMaster(ctx, func() {}, s, func(ctx context.Context, address string, _ []uint64) (*messages.BackupHeld, error) {
-		return &messages.BackupHeld{}, o.call(ctx, http.MethodPost, address, apitypes.BackupReleasePath,
-			&messages.BackupRelease{Id: s.id, Discard: true}, &messages.BackupHeld{})
+	_, _ = o.eachMaster(ctx, func() {}, s, apitypes.BackupReleasePath, func([]uint64) proto.Message {
+		return &messages.BackupRelease{Id: s.id, Discard: true}
+	})
+}
+
+// awaitRetry reports a failed attempt, and waits until the next one is due.
+func (o *Operator) awaitRetry(ctx context.Context, attempt int, failure error) error {
+	o.Say("attempt %d failed: %v; retrying", attempt, failure)
+	return sched.Sleep(ctx, min(time.Duration(attempt)*200*time.Millisecond, 2*time.Second))
+}
+
+// denied reports whether a node refused the credentials, which no retry changes.
+func denied(err error) bool {
+	e, ok := errors.AsType[*NodeError](err)
+	return ok && (e.Problem.Code == apitypes.CodeForbidden || e.Problem.Code == apitypes.CodeUnauthenticated)
+}
+
+// finish completes a backup whose partitions are written.
+func (o *Operator) finish(ctx context.Context, cfg BackupConfig, w *backup.Writer, m *messages.BackupManifest) error {
+	if cfg.Verify {
+		o.Say("verifying the stored files")
+		if err := verifyStored(ctx, cfg, w, m); err != nil {
+			return fmt.Errorf("verify the backup: %w", err)
+		}
+	}
+	if cfg.BeforeCommit != nil {
+		if err := cfg.BeforeCommit(ctx); err != nil {
+			return err
+		}
+	}
+	return w.Finish(m)
+}
+
+func verifyStored(ctx context.Context, cfg BackupConfig, w *backup.Writer, m *messages.BackupManifest) error {
+	stored, err := w.ReadBack(m)
+	if err != nil {
+		return err
+	}
+	defer stored.Close()
+	limit := &rateLimiter{rate: cfg.Rate}
+	report, err := backup.Verify(&pacedSource{stored, func(bytes int) error {
+		cfg.Progress(bytes, true)
+		return limit.wait(ctx, bytes)
+	}})
+	if err == nil && len(report.Problems) > 0 {
+		return fmt.Errorf("it is inconsistent: %s", report.Problems[0])
+	}
+	return err
+}
+
+// pacedSource calls pace with the size of each chunk.
+type pacedSource struct {
+	*backup.Reader
+	pace func(bytes int) error
+}
+
+// Chunks implements backup.Source.
+func (s *pacedSource) Chunks(partition uint64, visit func(*messages.BackupChunk) error) error {
+	return s.RawChunks(partition, func(raw []byte, c *messages.BackupChunk) error {
+		if err := s.pace(len(raw)); err != nil {
+			return err
+		}
+		return visit(c)
 	})
 }

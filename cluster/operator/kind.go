@@ -13,7 +13,6 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/cluster/backup"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
-	"github.com/ringmaster/ringmaster/internal/sched"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -39,13 +38,10 @@ func (o *Operator) ReadKind(ctx context.Context, kind string, cfg BackupConfig, 
 		if own, ok := errors.AsType[readerError](err); ok {
 			return at, own.error
 		}
-		e, _ := errors.AsType[*NodeError](err)
-		if err == nil || attempt >= cfg.Attempts || ctx.Err() != nil ||
-			e != nil && (e.Problem.Code == apitypes.CodeForbidden || e.Problem.Code == apitypes.CodeUnauthenticated) {
+		if err == nil || attempt >= cfg.Attempts || ctx.Err() != nil || denied(err) {
 			return at, err
 		}
-		o.Say("attempt %d failed: %v; retrying", attempt, err)
-		if err := sched.Sleep(ctx, min(time.Duration(attempt)*200*time.Millisecond, 2*time.Second)); err != nil {
+		if err := o.awaitRetry(ctx, attempt, err); err != nil {
 			return at, err
 		}
 	}

@@ -258,7 +258,7 @@ func (r *restore) run(ctx context.Context) error {
 	}
 	r.epoch, r.age = change.GetEpoch(), max(0, time.Now().UnixNano()-m.GetTime())
 	r.o.Say("the cluster is closed to clients until the restore is complete")
-	if err := r.sendAll(ctx); err != nil {
+	if err := r.eachChunk(ctx, r.sendChunk); err != nil {
 		return r.failed(ctx, err)
 	}
 	if err := r.updateTable(ctx, &messages.RestoreRequest{Backup: r.id(), Done: true}, change); err != nil {
@@ -286,4 +286,18 @@ func (r *restore) failed(ctx context.Context, err error) error {
 		return fmt.Errorf("%w\nthe restore could not be aborted, so the cluster stays closed to clients: %w", err, abortErr)
 	}
 	return fmt.Errorf("%w\nthe restore was aborted, and the cluster serves clients again", err)
+}
+
+// checkLevel returns an error if a node of the cluster may run a program below a feature level.
+// The error starts with what needs the level.
+func (r *restore) checkLevel(ctx context.Context, level uint32, needs string) error {
+	table, err := r.o.table(ctx)
+	if err != nil {
+		return err
+	}
+	if have := ring.Finalized(table); have < level {
+		return fmt.Errorf("%s feature level %d, and the cluster has level %d; "+
+			"once every node runs the new version, run 'ringmaster upgrade finalize'", needs, level, have)
+	}
+	return nil
 }

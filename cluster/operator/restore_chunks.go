@@ -61,9 +61,6 @@ func (r *restore) rehearse(ctx context.Context) error {
 	return r.eachChunk(ctx, func(ctx context.Context, _ progressOf, _ []byte, _ *messages.BackupChunk) error { return ctx.Err() })
 }
 
-// sendAll sends the chunks of all partitions, from where an earlier restore stopped.
-func (r *restore) sendAll(ctx context.Context) error { return r.eachChunk(ctx, r.sendChunk) }
-
 // eachChunk visits the chunks for the cluster's partitions, each with its encoding.
 func (r *restore) eachChunk(ctx context.Context, visit func(context.Context, progressOf, []byte, *messages.BackupChunk) error) error {
 	parts := r.count

@@ -233,14 +233,7 @@ func unserved(views map[string]*apitypes.Status) []string {
 	}
 	var lines []string
 	for _, kind := range slices.Sorted(maps.Keys(served)) {
-		var without []string
-		for _, v := range views {
-			if len(v.Kinds) > 0 && !slices.Contains(v.Kinds, kind) { // older programs do not report kinds
-				without = append(without, v.Name)
-			}
-		}
-		if len(without) > 0 {
-			slices.Sort(without)
+		if without := nodesWithout(kind, views); len(without) > 0 {
 			lines = append(lines, fmt.Sprintf("kind %s is missing on %s: calls to it may fail until all nodes run the same program",
 				kind, strings.Join(without, ", ")))
 		}
@@ -274,4 +267,16 @@ func (c *ClusterStatus) fixes() []string {
 			fmt.Sprintf("check that %s is running and that other nodes can reach its --peer-listen port", strings.Join(cut, ", ")))
 	}
 	return lines
+}
+
+// nodesWithout returns the sorted names of the nodes that do not serve a kind.
+func nodesWithout(kind string, views map[string]*apitypes.Status) []string {
+	var without []string
+	for _, v := range views {
+		if len(v.Kinds) > 0 && !slices.Contains(v.Kinds, kind) { // older programs do not report kinds
+			without = append(without, v.Name)
+		}
+	}
+	slices.Sort(without)
+	return without
 }
