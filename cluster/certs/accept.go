@@ -35,13 +35,7 @@ func AcceptRenewal(current *tls.Config, name string, certificate, ca, key []byte
 	if err != nil {
 		return err
 	}
-	leaf, between, next := chain[0], x509.NewCertPool(), x509.NewCertPool()
-	for _, c := range chain[1:] {
-		between.AddCert(c)
-	}
-	for _, c := range roots {
-		next.AddCert(c)
-	}
+	leaf, between, next := chain[0], poolOf(chain[1:]), poolOf(roots)
 	if !samePublicKey(leaf.PublicKey, private.Public()) {
 		return errors.New("the renewed certificate has another key")
 	}

@@ -13,6 +13,7 @@
 package certs
 
 import (
+	"cmp"
 	"crypto"
 	"crypto/ecdsa"
 	"crypto/elliptic"
@@ -94,9 +95,7 @@ func newAuthority(o Options) (*Authority, error) {
 	if err != nil {
 		return nil, err
 	}
-	if o.Lifetime == 0 {
-		o.Lifetime = CALifetime
-	}
+	o.Lifetime = cmp.Or(o.Lifetime, CALifetime)
 	if o.Name == "" {
 		public, err := x509.MarshalPKIXPublicKey(key.Public())
 		if err != nil {
@@ -367,10 +366,7 @@ func validHost(name string) bool {
 }
 
 func expiry(lifetime time.Duration) time.Time {
-	if lifetime == 0 {
-		lifetime = LeafLifetime
-	}
-	return time.Now().Add(lifetime)
+	return time.Now().Add(cmp.Or(lifetime, LeafLifetime))
 }
 
 func (a *Authority) pair(template *x509.Certificate) (*Pair, error) {

@@ -60,10 +60,7 @@ func load(dir, owner string) (*loaded, error) {
 	if err != nil {
 		return nil, err
 	}
-	pool := x509.NewCertPool()
-	for _, c := range l.roots {
-		pool.AddCert(c)
-	}
+	pool := poolOf(l.roots)
 	l.config = &tls.Config{MinVersion: tls.VersionTLS13, RootCAs: pool, ClientCAs: pool, ClientAuth: tls.RequireAndVerifyClientCert}
 	if owner == NoOwner {
 		return l, nil
@@ -276,3 +273,11 @@ func (p *Pair) Write(dir, owner string) error {
 // WriteFile replaces a file atomically. It keeps its owner and mode; only the owner of the
 // directory can read a new one.
 func WriteFile(file string, text []byte) error { return files.Replace(file, text, 0o600) }
+
+func poolOf(certs []*x509.Certificate) *x509.CertPool {
+	pool := x509.NewCertPool()
+	for _, c := range certs {
+		pool.AddCert(c)
+	}
+	return pool
+}

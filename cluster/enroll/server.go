@@ -1,6 +1,7 @@
 package enroll
 
 import (
+	"cmp"
 	"context"
 	"crypto/x509"
 	"encoding/pem"
@@ -199,10 +200,7 @@ func (s *Server) join(r *http.Request, m *joinRequest) (*joinResponse, error) {
 // admit issues the certificate of a node. earlier is the name that it got before.
 func (s *Server) admit(authority *certs.Authority, r *http.Request, m *joinRequest, earlier string) (*joinResponse, error) {
 	info := s.Node()
-	name := m.Name
-	if name == "" {
-		name = earlier
-	}
+	name := cmp.Or(m.Name, earlier)
 	if name == "" {
 		name = s.freeName(info.Members)
 	} else if err := nameFree(info.Members, name, earlier); err != nil {

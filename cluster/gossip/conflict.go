@@ -5,6 +5,8 @@ import (
 	"net"
 	"strconv"
 	"time"
+
+	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
 // duplicatesMax limits the suspected duplicates that wait for a check.
@@ -87,12 +89,7 @@ func (g *Gossip) isAlive(m *Member) bool {
 		}
 		// A refused packet fails immediately; still give the rival its time.
 		if left := g.config.ProbeTimeout - time.Since(began); left > 0 {
-			timer := time.NewTimer(left)
-			select {
-			case <-timer.C:
-			case <-g.ctx.Done():
-			}
-			timer.Stop()
+			_ = sched.Sleep(g.ctx, left) // the loop checks the context
 		}
 	}
 	return false

@@ -1,6 +1,7 @@
 package gossip
 
 import (
+	"maps"
 	"sort"
 	"time"
 )
@@ -116,11 +117,7 @@ func (d *directory) answered(n notice) {
 
 // prune removes members that failed or left long ago.
 func (d *directory) prune() {
-	for id, m := range d.members {
-		if m.State != Alive && d.now().Sub(m.Since) > d.forget {
-			delete(d.members, id)
-		}
-	}
+	maps.DeleteFunc(d.members, func(_ string, m *record) bool { return m.State != Alive && d.now().Sub(m.Since) > d.forget })
 }
 
 // list returns all members including this node, in the order of node IDs.

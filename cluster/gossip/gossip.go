@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log"
 	"net"
 	"strconv"
 	"sync"
@@ -115,7 +116,7 @@ func (g *Gossip) open() error {
 	return nil
 }
 
-func (g *Gossip) create(logger logLogger) error {
+func (g *Gossip) create(logger *log.Logger) error {
 	host, port, err := advertised(g.config.Advertise, g.streams.NetTransport)
 	if err != nil {
 		return err
@@ -150,7 +151,7 @@ func (g *Gossip) self(address string) record {
 }
 
 // memberlistConfig is based on memberlist's defaults for local networks.
-func (g *Gossip) memberlistConfig(host string, port int, logger logLogger) *memberlist.Config {
+func (g *Gossip) memberlistConfig(host string, port int, logger *log.Logger) *memberlist.Config {
 	c := memberlist.DefaultLANConfig()
 	c.Name = g.name
 	c.Transport = g.streams

@@ -12,6 +12,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -182,12 +183,7 @@ func (s *streams) proven(h *messages.GossipHello) bool {
 	if len(h.GetNonce()) != nonceSize {
 		return false
 	}
-	for _, key := range s.keyring.GetKeys() {
-		if hmac.Equal(prove(key, h.GetNonce()), h.GetProof()) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(s.keyring.GetKeys(), func(key []byte) bool { return hmac.Equal(prove(key, h.GetNonce()), h.GetProof()) })
 }
 
 func prove(key, nonce []byte) []byte {

@@ -12,14 +12,11 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-// logLogger is what memberlist logs to.
-type logLogger = *log.Logger
-
 // pickTries limits the attempts to find a port that is free for both TCP and UDP.
 const pickTries = 10
 
 // listen opens TCP and UDP on one port.
-func listen(bind string, logger logLogger) (*memberlist.NetTransport, error) {
+func listen(bind string, logger *log.Logger) (*memberlist.NetTransport, error) {
 	host, portText, err := net.SplitHostPort(bind)
 	if err != nil {
 		return nil, fmt.Errorf("%w on %q: it is not host:port; set --gossip-listen: %w", ErrListen, bind, err)

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/hashicorp/memberlist"
@@ -76,12 +77,7 @@ func identityOK(s string) bool {
 	if s == "" || len(s) > identityMax {
 		return false
 	}
-	for _, c := range s {
-		if c == '#' || c < ' ' || c == 0x7f {
-			return false
-		}
-	}
-	return true
+	return !strings.ContainsFunc(s, func(c rune) bool { return c == '#' || c < ' ' || c == 0x7f })
 }
 
 // checkAddress accepts host:port, or an empty string.
@@ -101,9 +97,6 @@ func checkAddress(address string) error {
 
 // memberName returns the name under which a boot of a node gossips.
 func memberName(m *Member) string {
-	short := m.NodeID
-	if len(short) > 6 {
-		short = short[len(short)-6:]
-	}
+	short := m.NodeID[max(0, len(m.NodeID)-6):]
 	return fmt.Sprintf("%s#%d#%s", m.Name, m.Boot, short)
 }

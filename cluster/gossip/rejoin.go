@@ -44,10 +44,8 @@ func (g *Gossip) searchMembers() {
 }
 
 func (g *Gossip) pause(d time.Duration) {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
 	select {
-	case <-timer.C:
+	case <-time.After(d):
 	case <-g.rejoin:
 	case <-g.ctx.Done():
 	}
@@ -78,9 +76,7 @@ func (g *Gossip) Join(addresses ...string) error {
 func (g *Gossip) Problems() map[string]error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	all := make(map[string]error, len(g.problems))
-	maps.Copy(all, g.problems)
-	return all
+	return maps.Clone(g.problems)
 }
 
 // missing returns the addresses, as ip:port, that should have an alive member but have

@@ -10,6 +10,7 @@ import (
 
 	"github.com/hashicorp/memberlist"
 
+	"github.com/ringmaster/ringmaster/internal/sched"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -163,12 +164,8 @@ func (s *streams) dial(address string, timeout time.Duration) (net.Conn, error) 
 		if drop, delay := s.intercept(address); drop {
 			return nil, errIntercepted
 		} else if delay > 0 {
-			timer := time.NewTimer(delay)
-			defer timer.Stop()
-			select {
-			case <-timer.C:
-			case <-ctx.Done():
-				return nil, context.Cause(ctx)
+			if err := sched.Sleep(ctx, delay); err != nil {
+				return nil, err
 			}
 		}
 	}

@@ -140,7 +140,7 @@ func check(members []Member, change, id string, force bool) error {
 				"With --force, %s must get the gossip.key of another node before it starts", m.Name, m.Problem, m.Name)
 		case change == Use && !slices.Contains(m.Keys, id):
 			return conflict("%s does not have key %s; first run 'ringmaster keyring add %s'", m.Name, id, id)
-		case change == Remove && len(m.Keys) > 0 && m.Keys[0] == id:
+		case change == Remove && m.encrypts(id):
 			other := "KEY"
 			if len(m.Keys) == 2 {
 				other = m.Keys[1]
