@@ -85,12 +85,7 @@ func (c *clusterState) majorityReports() bool {
 }
 
 func (c *clusterState) allReport() bool {
-	for _, m := range c.table.GetMembers() {
-		if !c.reporting(m.GetNodeId()) {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(c.table.GetMembers(), func(m *messages.Member) bool { return !c.reporting(m.GetNodeId()) })
 }
 
 // unsteady returns why the members are not steady; it is empty if each member reports, has the newest table
@@ -197,9 +192,7 @@ func (m master) has(voters []*messages.ReplicaAddress) bool {
 		want = append(want, r.GetReplicaId())
 	}
 	slices.Sort(want)
-	have := slices.Clone(m.GetVoters())
-	slices.Sort(have)
-	return slices.Equal(want, have)
+	return slices.Equal(want, slices.Sorted(slices.Values(m.GetVoters())))
 }
 
 // masters returns each group's master by the reports. If several replicas claim the mastership, the newest term wins.

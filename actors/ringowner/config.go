@@ -122,8 +122,6 @@ func (l Limits) withDefaults() Limits {
 	l.LoadInterval = cmp.Or(max(l.LoadInterval, 0), 30*time.Second)
 	l.Reload = cmp.Or(max(l.Reload, 0), 30*time.Second)
 	l.CallTimeout = cmp.Or(max(l.CallTimeout, 0), 2*time.Second)
-	if l.FinalizeAfter == 0 {
-		l.FinalizeAfter = 24 * time.Hour
-	}
+	l.FinalizeAfter = cmp.Or(l.FinalizeAfter, 24*time.Hour)
 	return l
 }

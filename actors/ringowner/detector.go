@@ -1,6 +1,7 @@
 package ringowner
 
 import (
+	"maps"
 	"time"
 
 	"github.com/ringmaster/ringmaster/internal/backoff"
@@ -138,14 +139,8 @@ func (d *detector) untilStable(id string, urgent bool) time.Duration {
 
 // failures counts the replicas that failed permanently on a node within FailurePeriod.
 func (d *detector) failures(id string) int {
-	n, from := 0, d.now-int64(d.cfg.Limits.FailurePeriod)
+	from := d.now - int64(d.cfg.Limits.FailurePeriod)
 	c := d.contactOf(id)
-	for f, at := range c.failed {
-		if at < from {
-			delete(c.failed, f)
-			continue
-		}
-		n++
-	}
-	return n
+	maps.DeleteFunc(c.failed, func(_ failure, at int64) bool { return at < from })
+	return len(c.failed)
 }

@@ -3,6 +3,7 @@ package ringowner
 import (
 	"fmt"
 	"math"
+	"slices"
 
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
@@ -124,12 +125,7 @@ func (l *loads) extremes(node map[string]float64) (high, low string) {
 func (l *loads) bestExchange(node map[string]float64, high, low string) (give, take *messages.Assignment, top float64) {
 	top = math.Inf(1)
 	holds := func(a *messages.Assignment, id string) bool {
-		for _, r := range a.GetReplicas() {
-			if r.GetNodeId() == id {
-				return true
-			}
-		}
-		return false
+		return slices.ContainsFunc(a.GetReplicas(), func(r *messages.ReplicaAddress) bool { return r.GetNodeId() == id })
 	}
 	for _, p := range l.cluster.groups[1:] {
 		if p.GetReplicas()[0].GetNodeId() != high || !holds(p, low) {
