@@ -1,6 +1,7 @@
 package ringowner
 
 import (
+	"cmp"
 	"log/slog"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -68,9 +69,7 @@ func newParts(e *env, client *tableClient) *parts {
 // Producer creates the actor. Its incarnations share only the count of activations.
 func Producer(cfg Config) actor.Producer {
 	cfg.Limits = cfg.Limits.withDefaults()
-	if cfg.Logger == nil {
-		cfg.Logger = slog.New(slog.DiscardHandler)
-	}
+	cfg.Logger = cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler))
 	activations := new(uint64)
 	return func() actor.Actor { return &owner{env: &env{cfg: cfg}, activations: activations} }
 }

@@ -47,14 +47,9 @@ func (p *planner) eligible(newcomers bool) []*messages.Member {
 	var all []*messages.Member
 	for _, m := range p.cluster.table.GetMembers() {
 		id := m.GetNodeId()
-		switch p.cluster.memberState(id) {
-		case messages.StandingState_STANDING_STATE_DEAD, messages.StandingState_STANDING_STATE_LEAVING:
+		state := p.cluster.memberState(id)
+		if excluded(state) || state == messages.StandingState_STANDING_STATE_QUARANTINED && replicasOn(p.cluster.table, id) == 0 {
 			continue
-		case messages.StandingState_STANDING_STATE_QUARANTINED:
-			if replicasOn(p.cluster.table, id) == 0 {
-				continue
-			}
-		case messages.StandingState_STANDING_STATE_UNSPECIFIED, messages.StandingState_STANDING_STATE_DRAINED:
 		}
 		if replicasOn(p.cluster.table, id) == 0 && p.cluster.stableIn(id) > 0 && !(newcomers && p.cluster.reporting(id)) {
 			continue
@@ -89,9 +84,7 @@ func (p *planner) plan() *goal {
 		nodes: make([][]string, len(result.Assignments)),
 	}
 	for i, a := range result.Assignments {
-		for _, r := range a.GetReplicas() {
-			g.nodes[i] = append(g.nodes[i], r.GetNodeId())
-		}
+		g.nodes[i] = nodesOf(a.GetReplicas())
 	}
 	g.reached = p.reaches(g)
 	p.goal = g

@@ -63,24 +63,37 @@ const (
 // Behavior is the behavior of the ring's table. Every change increments its epoch.
 func Behavior() *actors.Behavior {
 	return actors.Define(ring.SystemKind, append(ringstore.Options(),
-		actors.On(Register, register),
+		actors.On(Register, onceFormed(register)),
 		actors.On(Move, move),
-		actors.On(Settle, settle),
+		actors.On(Settle, onceFormed(settle)),
 		actors.On(Split, split),
-		actors.On(Stand, changeState),
-		actors.On(Remove, remove),
-		actors.On(Forget, forget),
-		actors.On(Approve, approve),
-		actors.On(RaiseLevel, raiseLevel),
-		actors.On(Finalize, finalize),
-		actors.On(AwaitUpgrade, awaitUpgrade),
-		actors.On(Restore, restore),
-		actors.On(PauseWork, pauseWork),
-		actors.On(Recover, recordRecovery),
+		actors.On(Stand, onceFormed(changeState)),
+		actors.On(Remove, onceFormed(remove)),
+		actors.On(Forget, onceFormed(forget)),
+		actors.On(Approve, onceFormed(approve)),
+		actors.On(RaiseLevel, onceFormed(raiseLevel)),
+		actors.On(Finalize, onceFormed(finalize)),
+		actors.On(AwaitUpgrade, onceFormed(awaitUpgrade)),
+		actors.On(Restore, onceFormed(restore)),
+		actors.On(PauseWork, onceFormed(pauseWork)),
+		actors.On(Recover, onceFormed(recordRecovery)),
 		actors.Read(GetTable, getTable),
 		actors.MaxState(tableBytesMax),
 		actors.MaxReply(tableBytesMax),
 	)...)
+}
+
+// tableHandler handles a command that changes the table.
+type tableHandler[M proto.Message] = func(*actors.Tx[*messages.Table], M) (*messages.RingChange, error)
+
+// onceFormed makes a handler reject commands until the cluster is formed.
+func onceFormed[M proto.Message](handle tableHandler[M]) tableHandler[M] {
+	return func(tx *actors.Tx[*messages.Table], m M) (*messages.RingChange, error) {
+		if err := checkFormed(tx.State); err != nil {
+			return nil, err
+		}
+		return handle(tx, m)
+	}
 }
 
 func getTable(v actors.View[*messages.Table], _ *messages.GetTableRequest) (*messages.Table, error) {
@@ -91,9 +104,6 @@ func getTable(v actors.View[*messages.Table], _ *messages.GetTableRequest) (*mes
 // older boot than the table's.
 func register(tx *actors.Tx[*messages.Table], m *messages.RegisterMemberRequest) (*messages.RingChange, error) {
 	table, member := tx.State, m.GetMember()
-	if err := checkFormed(table); err != nil {
-		return nil, err
-	}
 	if member.GetNodeId() == "" || member.GetName() == "" {
 		return nil, actors.Reject(RejectInvalid, "a member needs a node ID and a name; node ID %q, name %q",
 			member.GetNodeId(), member.GetName())

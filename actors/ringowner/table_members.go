@@ -40,9 +40,6 @@ func stateIndex(table *messages.Table, nodeID string) (at int, found bool) {
 // changeState changes the state of a member.
 func changeState(tx *actors.Tx[*messages.Table], m *messages.StandRequest) (*messages.RingChange, error) {
 	table := tx.State
-	if err := checkFormed(table); err != nil {
-		return nil, err
-	}
 	member, err := memberOf(table, m.GetNode())
 	if err != nil {
 		return nil, err
@@ -78,18 +75,12 @@ var stateEffects = map[messages.StandingState]string{ //nolint:gochecknoglobals 
 func setState(tx *actors.Tx[*messages.Table], member *messages.Member, state messages.StandingState, reason string) {
 	table := tx.State
 	at, found := stateIndex(table, member.GetNodeId())
-	switch {
-	case state == messages.StandingState_STANDING_STATE_UNSPECIFIED:
-		if found {
-			table.Standings = slices.Delete(table.Standings, at, at+1)
-		}
-	default:
+	if found {
+		table.Standings = slices.Delete(table.Standings, at, at+1)
+	}
+	if state != messages.StandingState_STANDING_STATE_UNSPECIFIED {
 		s := &messages.Standing{NodeId: member.GetNodeId(), State: state, Since: tx.Now().UnixNano(), Reason: reason}
-		if found {
-			table.Standings[at] = s
-		} else {
-			table.Standings = slices.Insert(table.Standings, at, s)
-		}
+		table.Standings = slices.Insert(table.Standings, at, s)
 	}
 	text := member.GetName() + " is " + stateNames[state] + stateEffects[state]
 	if reason != "" {
@@ -101,9 +92,6 @@ func setState(tx *actors.Tx[*messages.Table], member *messages.Member, state mes
 // remove turns a member without replicas into a former member.
 func remove(tx *actors.Tx[*messages.Table], m *messages.RemoveRequest) (*messages.RingChange, error) {
 	table := tx.State
-	if err := checkFormed(table); err != nil {
-		return nil, err
-	}
 	if ring.IsFormer(table, m.GetNode()) && ring.MemberByID(table, m.GetNode()) == nil {
 		return &messages.RingChange{Epoch: table.GetEpoch()}, nil
 	}
@@ -139,9 +127,6 @@ func remove(tx *actors.Tx[*messages.Table], m *messages.RemoveRequest) (*message
 // former member, whose votes and writes other nodes may remember.
 func forget(tx *actors.Tx[*messages.Table], m *messages.RemoveRequest) (*messages.RingChange, error) {
 	table := tx.State
-	if err := checkFormed(table); err != nil {
-		return nil, err
-	}
 	member := ring.MemberByID(table, m.GetNode())
 	switch {
 	case member == nil:

@@ -153,9 +153,6 @@ func checkTarget(
 // settle turns targets that were reached into assignments.
 func settle(tx *actors.Tx[*messages.Table], m *messages.SettleRequest) (*messages.RingChange, error) {
 	table := tx.State
-	if err := checkFormed(table); err != nil {
-		return nil, err
-	}
 	changed := false
 	for _, a := range m.GetAssignments() {
 		p := a.GetPartition()
@@ -182,9 +179,6 @@ func settle(tx *actors.Tx[*messages.Table], m *messages.SettleRequest) (*message
 // approve stores the plan to apply, or removes it.
 func approve(tx *actors.Tx[*messages.Table], m *messages.ApproveRequest) (*messages.RingChange, error) {
 	table := tx.State
-	if err := checkFormed(table); err != nil {
-		return nil, err
-	}
 	plan := m.GetPlan()
 	switch {
 	case len(plan.GetAssignments()) == 0 && table.GetApproved() == nil, plan.GetId() != "" && plan.GetId() == table.GetApproved().GetId():

@@ -21,9 +21,6 @@ const (
 
 func pauseWork(tx *actors.Tx[*messages.Table], m *messages.PauseWorkRequest) (*messages.RingChange, error) {
 	table := tx.State
-	if err := checkFormed(table); err != nil {
-		return nil, err
-	}
 	if err := protocol.CheckPauseClasses(m.GetClasses()); err != nil {
 		return nil, actors.Reject(RejectInvalid, "%v", err)
 	}

@@ -2,6 +2,7 @@ package ringowner
 
 import (
 	"slices"
+	"strings"
 
 	"google.golang.org/protobuf/proto"
 
@@ -18,9 +19,6 @@ var Recover = actors.NewCommand[*messages.RecoverRequest, *messages.RingChange](
 // recordRecovery updates the table. The groups themselves have been changed already.
 func recordRecovery(tx *actors.Tx[*messages.Table], m *messages.RecoverRequest) (*messages.RingChange, error) {
 	table := tx.State
-	if err := checkFormed(table); err != nil {
-		return nil, err
-	}
 	if newer := m.GetTable(); newer.GetEpoch() > table.GetEpoch() && newer.GetClusterId() == table.GetClusterId() &&
 		newer.GetPartitionCount() == table.GetPartitionCount() && len(newer.GetAssignments()) == len(table.GetAssignments()) {
 		// The system partition was recovered too, from a replica without the newest
@@ -90,28 +88,12 @@ func markLost(table *messages.Table, node, reason string, now int64) {
 	}
 	replacedBy := ring.MemberState(table, node).GetReplacedBy()
 	table.Standings = slices.DeleteFunc(table.GetStandings(), func(s *messages.Standing) bool { return s.GetNodeId() == node })
-	if !holdsAny(table, node) {
+	if replicasOn(table, node) == 0 {
 		table.Members = slices.DeleteFunc(table.GetMembers(), func(m *messages.Member) bool { return m.GetNodeId() == node })
 		return
 	}
 	table.Standings = append(table.Standings, &messages.Standing{
 		NodeId: node, State: messages.StandingState_STANDING_STATE_DEAD, Since: now, Reason: reason, ReplacedBy: replacedBy,
 	})
-	slices.SortFunc(table.Standings, func(a, b *messages.Standing) int {
-		switch {
-		case a.GetNodeId() < b.GetNodeId():
-			return -1
-		case a.GetNodeId() > b.GetNodeId():
-			return 1
-		}
-		return 0
-	})
-}
-
-// holdsAny reports whether the table lists replicas on a node, current or target.
-func holdsAny(table *messages.Table, node string) bool {
-	on := func(r *messages.ReplicaAddress) bool { return r.GetNodeId() == node }
-	return slices.ContainsFunc(table.GetAssignments(), func(a *messages.Assignment) bool {
-		return slices.ContainsFunc(a.GetReplicas(), on) || slices.ContainsFunc(a.GetTarget(), on)
-	})
+	slices.SortFunc(table.Standings, func(a, b *messages.Standing) int { return strings.Compare(a.GetNodeId(), b.GetNodeId()) })
 }

@@ -20,9 +20,6 @@ const RejectLevel = "level"
 
 func restore(tx *actors.Tx[*messages.Table], m *messages.RestoreRequest) (*messages.RingChange, error) {
 	table := tx.State
-	if err := checkFormed(table); err != nil {
-		return nil, err
-	}
 	if err := checkCanPause(table); err != nil && m.GetPaused() {
 		return nil, err
 	}

@@ -1,6 +1,8 @@
 package ringowner
 
 import (
+	"cmp"
+
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/messages"
@@ -25,13 +27,7 @@ const RejectOldProgram = "old_program"
 
 func finalize(tx *actors.Tx[*messages.Table], m *messages.FinalizeUpgradeRequest) (*messages.RingChange, error) {
 	table := tx.State
-	if err := checkFormed(table); err != nil {
-		return nil, err
-	}
-	level := m.GetLevel()
-	if level == 0 {
-		level = ring.CommonLevel(table.GetMembers())
-	}
+	level := cmp.Or(m.GetLevel(), ring.CommonLevel(table.GetMembers()))
 	for _, o := range table.GetMembers() {
 		if newest := ring.NewestLevel(o); newest < level {
 			return nil, actors.Reject(RejectOldProgram,
@@ -50,9 +46,6 @@ func finalize(tx *actors.Tx[*messages.Table], m *messages.FinalizeUpgradeRequest
 
 func awaitUpgrade(tx *actors.Tx[*messages.Table], m *messages.AwaitUpgradeRequest) (*messages.RingChange, error) {
 	table := tx.State
-	if err := checkFormed(table); err != nil {
-		return nil, err
-	}
 	if m.GetWaited() == table.GetUpgrade().GetWaited() {
 		return &messages.RingChange{Epoch: table.GetEpoch()}, nil
 	}
@@ -81,9 +74,6 @@ func restartUpgradeWait(table *messages.Table, before, after *messages.Member) {
 // raiseLevel raises the feature level to one that every member supports.
 func raiseLevel(tx *actors.Tx[*messages.Table], m *messages.RaiseLevelRequest) (*messages.RingChange, error) {
 	table := tx.State
-	if err := checkFormed(table); err != nil {
-		return nil, err
-	}
 	if m.GetLevel() <= table.GetLevel() {
 		return &messages.RingChange{Epoch: table.GetEpoch()}, nil
 	}
