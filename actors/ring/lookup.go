@@ -1,6 +1,10 @@
 package ring
 
-import "github.com/ringmaster/ringmaster/messages"
+import (
+	"slices"
+
+	"github.com/ringmaster/ringmaster/messages"
+)
 
 // MemberByID returns the member with a node id; nil if the table has none.
 func MemberByID(table *messages.Table, nodeID string) *messages.Member {
@@ -86,11 +90,8 @@ func PreferredMaster(table *messages.Table, partition uint64) *messages.ReplicaA
 func PartitionsOn(table *messages.Table, nodeID string) []uint64 {
 	var partitions []uint64
 	for _, a := range table.GetAssignments() {
-		for _, r := range a.GetReplicas() {
-			if r.GetNodeId() == nodeID {
-				partitions = append(partitions, a.GetPartition())
-				break
-			}
+		if slices.ContainsFunc(a.GetReplicas(), func(r *messages.ReplicaAddress) bool { return r.GetNodeId() == nodeID }) {
+			partitions = append(partitions, a.GetPartition())
 		}
 	}
 	return partitions

@@ -54,13 +54,7 @@ func (p *planner) matchMasters(old []int) *matching {
 // masterShares cuts a number of masterships into fair shares.
 func (p *planner) masterShares(total int) []share {
 	weights, lower, _ := p.nodeBounds(nil)
-	upper := make([]int, len(p.nodes))
-	for _, on := range p.on {
-		for _, n := range on {
-			upper[n]++
-		}
-	}
-	return fairShares(total, weights, lower, upper)
+	return fairShares(total, weights, lower, p.loads())
 }
 
 // systemMaster chooses among the nodes of the system partition after the other masters: the old master if the

@@ -1,6 +1,7 @@
 package ring
 
 import (
+	"cmp"
 	"math"
 	"slices"
 )
@@ -73,13 +74,7 @@ func (m *matching) run() {
 func (m *matching) trim() {
 	for item := range m.on {
 		for len(m.on[item]) > m.slots[item] {
-			worst := m.on[item][0]
-			for _, bin := range m.on[item][1:] {
-				if m.excess(bin) > m.excess(worst) {
-					worst = bin
-				}
-			}
-			m.take(item, worst)
+			m.take(item, slices.MaxFunc(m.on[item], m.compareExcess))
 			m.trimmed = true
 		}
 	}
@@ -87,6 +82,8 @@ func (m *matching) trim() {
 
 // excess is how far a bin is above its share.
 func (m *matching) excess(bin int) int { return m.load[bin] - m.want[bin].high }
+
+func (m *matching) compareExcess(a, b int) int { return cmp.Compare(m.excess(a), m.excess(b)) }
 
 // needs and fits report whether a bin is below its share, or can take one more item.
 func (m *matching) needs(bin int) bool { return m.load[bin] < m.want[bin].low }
@@ -265,13 +262,7 @@ func (m *matching) force() {
 			if len(others) == 0 {
 				break
 			}
-			best := others[0]
-			for _, bin := range others[1:] {
-				if m.excess(bin) < m.excess(best) {
-					best = bin
-				}
-			}
-			m.put(item, best)
+			m.put(item, slices.MinFunc(others, m.compareExcess))
 		}
 	}
 }

@@ -86,12 +86,7 @@ func (p *planner) shedFromFullNodes(m *matching, zones []share) {
 			keeps[members[i]] = s.low
 		}
 	}
-	load := make([]int, len(p.nodes))
-	for _, on := range p.on {
-		for _, n := range on {
-			load[n]++
-		}
-	}
+	load := p.loads()
 	fullest := func(partition, zone int) int {
 		best := -1
 		for _, n := range p.on[partition] {
@@ -181,4 +176,15 @@ func (p *planner) matchZone(zone int, members []int, ids []string) *matching {
 		}
 	}
 	return m
+}
+
+// loads returns the number of replicas on each node.
+func (p *planner) loads() []int {
+	load := make([]int, len(p.nodes))
+	for _, on := range p.on {
+		for _, n := range on {
+			load[n]++
+		}
+	}
+	return load
 }

@@ -20,13 +20,10 @@ func (p *planner) checkZones(most []int) {
 
 // checkLoads reports weights that had to be capped, and nodes whose load exceeds loadLimit.
 func (p *planner) checkLoads() {
-	load := make([]int, len(p.nodes))
+	load := p.loads()
 	total, weight := 0, uint64(0)
 	for _, on := range p.on {
 		total += len(on)
-		for _, n := range on {
-			load[n]++
-		}
 	}
 	for _, n := range p.nodes {
 		weight += n.fair
