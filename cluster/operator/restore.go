@@ -258,6 +258,7 @@ func (r *restore) run(ctx context.Context) error {
 	}
 	r.epoch, r.age = change.GetEpoch(), max(0, time.Now().UnixNano()-m.GetTime())
 	r.o.Say("the cluster is closed to clients until the restore is complete")
+	// This continues from where an earlier restore stopped.
 	if err := r.eachChunk(ctx, r.sendChunk); err != nil {
 		return r.failed(ctx, err)
 	}

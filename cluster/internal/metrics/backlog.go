@@ -9,20 +9,20 @@ import (
 // Metrics of what needs an operator. They come from the ring owner, so all nodes have the same values;
 // without its report they are 0.
 var (
-	failingDesc = prometheus.NewDesc("ringmaster_failing_work",
-		"Timers, sends and tasks that keep failing or wait for another program; the same on every node.", []string{"type"}, nil)
-	overdueTimersDesc = prometheus.NewDesc("ringmaster_timers_overdue",
-		"Timers that have been due for more than 30 s; the same on every node.", nil, nil)
-	stalledSendsDesc = prometheus.NewDesc("ringmaster_sends_stalled",
-		"Sends that have been undelivered for more than 30 s; the same on every node.", nil, nil)
-	newerActorsDesc = prometheus.NewDesc("ringmaster_actors_refused",
-		"Actors that are refused because a newer behavior version wrote them; the same on every node.", nil, nil)
-	blockedPartitionsDesc = prometheus.NewDesc("ringmaster_partitions_blocked",
-		"Partitions whose master does not serve calls; the same on every node.", nil, nil)
-	refusedKindsDesc = prometheus.NewDesc("ringmaster_kinds_refused",
-		"Kinds whose calls masters refuse because the nodes run different programs; the same on every node.", nil, nil)
-	timeAheadDesc = prometheus.NewDesc("ringmaster_actor_time_ahead_seconds",
-		"How far the time that actors see is ahead of the nodes' clocks, if by 5 s or more; the same on every node.", nil, nil)
+	failingDesc = desc("failing_work",
+		"Timers, sends and tasks that keep failing or wait for another program; the same on every node.", "type")
+	overdueTimersDesc = desc("timers_overdue",
+		"Timers that have been due for more than 30 s; the same on every node.")
+	stalledSendsDesc = desc("sends_stalled",
+		"Sends that have been undelivered for more than 30 s; the same on every node.")
+	newerActorsDesc = desc("actors_refused",
+		"Actors that are refused because a newer behavior version wrote them; the same on every node.")
+	blockedPartitionsDesc = desc("partitions_blocked",
+		"Partitions whose master does not serve calls; the same on every node.")
+	refusedKindsDesc = desc("kinds_refused",
+		"Kinds whose calls masters refuse because the nodes run different programs; the same on every node.")
+	timeAheadDesc = desc("actor_time_ahead_seconds",
+		"How far the time that actors see is ahead of the nodes' clocks, if by 5 s or more; the same on every node.")
 )
 
 func describeBacklog(ch chan<- *prometheus.Desc) {

@@ -14,8 +14,7 @@ type certificateCollector struct{ cfg *Config }
 var (
 	certificateExpiryDesc  = desc("certificate_expiry_timestamp_seconds", "When the node's certificate and its CA expire.", "certificate")
 	certificateWarningDesc = desc("certificate_warning_timestamp_seconds",
-		"When the renewal of the node's certificate and of its CA is overdue.",
-		"certificate")
+		"When the renewal of the node's certificate and of its CA is overdue.", "certificate")
 	accessProblemsDesc = desc("access_problems", "Problems with certificates, the access file and OIDC issuers that this node sees.",
 		"problem")
 )
