@@ -197,9 +197,11 @@ func (p *parts) writeRows() {
 		p.engine.Flush()
 		p.engine.Replicas(func([]*messages.ReplicaReport) { close(submitted) })
 	}})
+	timer := time.NewTimer(writeRowsTimeout)
+	defer timer.Stop()
 	select {
 	case <-submitted:
-	case <-time.After(writeRowsTimeout):
+	case <-timer.C:
 	}
 }
 
@@ -208,9 +210,11 @@ func (p *parts) stopEngine() {
 	p.writeRows()
 	done := make(chan struct{})
 	p.engine.Stop(func() { close(done) })
+	timer := time.NewTimer(engineTimeout)
+	defer timer.Stop()
 	select {
 	case <-done:
-	case <-time.After(engineTimeout):
+	case <-timer.C:
 		p.logger.Warn("actors did not stop in time", "waited", engineTimeout)
 	}
 }

@@ -44,8 +44,10 @@ func (g *Gossip) searchMembers() {
 }
 
 func (g *Gossip) pause(d time.Duration) {
+	timer := time.NewTimer(d)
+	defer timer.Stop()
 	select {
-	case <-time.After(d):
+	case <-timer.C:
 	case <-g.rejoin:
 	case <-g.ctx.Done():
 	}

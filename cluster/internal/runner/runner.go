@@ -152,8 +152,10 @@ func (r *Runner) Close(timeout time.Duration) {
 	close(r.stop)
 	r.ticking.Wait()
 	r.cfg.Loop.Close()
+	timer := time.NewTimer(timeout)
+	defer timer.Stop()
 	select {
 	case <-r.ended:
-	case <-time.After(timeout):
+	case <-timer.C:
 	}
 }

@@ -31,7 +31,7 @@ func (r *Audit) membersOpen(t *messages.Table) string {
 		}
 	}
 	for _, h := range r.machines() {
-		if !h.Gone && ring.MemberByID(t, h.ID) == nil && !ring.IsFormer(t, h.ID) {
+		if !h.Gone && ring.MemberByID(t, h.ID) == nil && !isFormer(t, h.ID) {
 			return fmt.Sprintf("node %d (%s) is not a member yet", h.Index, h.ID)
 		}
 	}

@@ -97,17 +97,17 @@ func (r *Audit) compare(before, after *messages.Table, t *committed.Turn) {
 	check(after.GetNextReplicaId() >= before.GetNextReplicaId(), "the next replica ID decreased")
 	names := map[string]bool{}
 	for _, m := range after.GetMembers() {
-		check(!ring.IsFormer(after, m.GetNodeId()), "a former member is a member: "+m.GetNodeId())
+		check(!isFormer(after, m.GetNodeId()), "a former member is a member: "+m.GetNodeId())
 		check(!names[m.GetName()], "two members are called "+m.GetName())
 		names[m.GetName()] = true
 	}
 	for _, m := range before.GetMembers() {
 		blank := slices.Contains(before.GetBlank(), m.GetNodeId()) && len(ring.PartitionsOn(after, m.GetNodeId())) == 0
-		check(blank || ring.MemberByID(after, m.GetNodeId()) != nil || ring.IsFormer(after, m.GetNodeId()),
+		check(blank || ring.MemberByID(after, m.GetNodeId()) != nil || isFormer(after, m.GetNodeId()),
 			"a member vanished: "+m.GetNodeId())
 	}
 	for _, f := range before.GetFormer() {
-		check(ring.IsFormer(after, f.GetNodeId()), "a former member is forgotten: "+f.GetNodeId())
+		check(isFormer(after, f.GetNodeId()), "a former member is forgotten: "+f.GetNodeId())
 	}
 	for _, s := range after.GetStandings() {
 		check(ring.MemberByID(after, s.GetNodeId()) != nil, "a state without a member: "+s.GetNodeId())
@@ -177,6 +177,11 @@ func replicaIDs(list []*messages.ReplicaAddress) []uint64 {
 	}
 	slices.Sort(ids)
 	return ids
+}
+
+// isFormer reports whether a node is a former member. The audit does not rely on the engine's function for that.
+func isFormer(table *messages.Table, node string) bool {
+	return slices.ContainsFunc(table.GetFormer(), func(f *messages.FormerMember) bool { return f.GetNodeId() == node })
 }
 
 // MemberState returns the state that the ring owner gave a member.
