@@ -70,6 +70,8 @@ type Activation struct {
 	callerRead bool
 	// cache belongs to a library; see [library.Turn].
 	cache any
+	// host is nil outside a node.
+	host *library.Host
 	// hookPanic is the value with which a lifecycle hook last panicked; see HookPanic.
 	hookPanic any
 }

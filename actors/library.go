@@ -21,6 +21,9 @@ func (a *Activation) CacheBytes() int {
 	return 0
 }
 
+// SetHost connects the libraries of an activation to its node. It is for the engine.
+func (a *Activation) SetHost(h *library.Host) { a.host = h }
+
 // libraryTurn implements [library.Turn].
 type libraryTurn struct{ t *turn }
 
@@ -44,6 +47,17 @@ func (l libraryTurn) Revert(state proto.Message) {
 }
 
 func (l libraryTurn) Cache() *any { return &l.t.activation.cache }
+
+func (l libraryTurn) Yield() {
+	if h := l.t.activation.host; h != nil && h.Yields {
+		l.t.refuse(&Error{Code: CodeUnavailable, Message: library.ErrYielded.Error(), Err: library.ErrYielded})
+	}
+}
+
+func (l libraryTurn) Level4() bool {
+	h := l.t.activation.host
+	return h == nil || h.Level4()
+}
 
 func (l libraryTurn) RequireTaskOptions() { l.t.requireTaskUpgrade() }
 

@@ -177,7 +177,10 @@ func (g *Guard) Begin(w *Work) Run {
 
 // End notes that the work has left its process alive, whatever its result. The goroutine that called
 // Begin must call End. End does nothing for the zero value.
-func (run Run) End() {
+func (run Run) End() { run.Leave(true) }
+
+// Leave is End for work that may continue with another call of Begin. Only finished work is cleared.
+func (run Run) Leave(finished bool) {
 	g := run.guard
 	if g == nil {
 		return
@@ -187,7 +190,7 @@ func (run Run) End() {
 	defer g.mu.Unlock()
 	g.write(run.slot, Running{})
 	g.free = append(g.free, run.slot)
-	if r := g.records[run.id]; r != nil && r.newest() != nil && r.finishedAt == 0 {
+	if r := g.records[run.id]; finished && r != nil && r.newest() != nil && r.finishedAt == 0 {
 		r.finishedAt, g.sweptAt = g.cfg.Clock(), 0
 		delete(g.trials, run.id)
 	}

@@ -3,6 +3,8 @@
 package library
 
 import (
+	"errors"
+
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 )
@@ -20,6 +22,11 @@ type Turn interface {
 	// Cache is a value that lives as long as the activation. It is not reverted if a turn fails. It
 	// counts toward the node's limit of memory if it is [Sized].
 	Cache() *any
+	// Yield ends a turn that has only prepared its cache so far, and makes the engine run the turn again.
+	// Other actors run in between. Yield returns if the host has no other actors to care for.
+	Yield()
+	// Level4 reports whether the cluster uses feature level 4.
+	Level4() bool
 	// RequireTaskOptions refuses the turn unless the cluster's feature level allows labeled tasks.
 	RequireTaskOptions()
 	// RequireOwnCommand fails the turn unless its own behavior has this command.
@@ -31,6 +38,18 @@ type Turn interface {
 	// Tracing gives access to the turn's trace.
 	Tracing() Tracing
 }
+
+// Host is what a node offers to the libraries of its activations. Without a host, all features are
+// allowed, and turns never yield.
+type Host struct {
+	// Level4 implements [Turn.Level4]. Any goroutine may call it.
+	Level4 func() bool
+	// Yields is set if the host runs a turn again after [ErrYielded].
+	Yields bool
+}
+
+// ErrYielded is the cause of the error of a turn that has called [Turn.Yield].
+var ErrYielded = errors.New("the turn continues later")
 
 // Hints are promises about a library's behavior that save the engine work. The zero value promises nothing.
 type Hints struct {

@@ -68,7 +68,8 @@ type Turn struct {
 	Request
 	// Span is the span of the request at this replica; nil: it is not traced.
 	Span actors.TraceSpan
-	// Ran is false for the turns after a turn that panicked, and for the turns that Batch.Yield left.
+	// Ran is false for the turns after a turn that panicked, for the turns that Batch.Yield left, and from a turn
+	// that has yielded on.
 	Ran     bool
 	Effects actors.Effects
 	Err     error

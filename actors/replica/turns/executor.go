@@ -7,6 +7,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/internal/library"
 	"github.com/ringmaster/ringmaster/actors/loop"
 	"github.com/ringmaster/ringmaster/internal/crashes"
 )
@@ -25,6 +26,8 @@ type Config struct {
 	Workers Workers
 	// Crashes refuses the handlers that crash nodes; it may be nil.
 	Crashes *crashes.Guard
+	// Host is for the libraries of the activations; it may be nil.
+	Host *library.Host
 
 	// free are the executors without a batch, the most recently used last.
 	free []*actor.PID
@@ -52,7 +55,7 @@ func (c *Config) Run(a *Activation, m Message, replica *actor.PID) {
 		a.instance = &instance{runner: Runner{
 			Behavior: a.Behavior, ID: a.ID, Behaviors: c.Behaviors, Elsewhere: c.Elsewhere,
 			Replies: c.Replies, TaskOptions: c.TaskOptions, Costs: c.Costs,
-			crashes: c.Crashes,
+			crashes: c.Crashes, host: c.Host,
 		}}
 	}
 	b := m.batch()
@@ -149,7 +152,7 @@ func (e *executor) run(m Message) (onLoop bool) {
 	}
 	in.working.Store(true)
 	switch w := c.Workers; {
-	case w == nil || !w.Wants(c.Costs.slow(in.runner.ID.Kind, b)):
+	case w == nil || !w.Wants(in.runner.yielded || c.Costs.slow(in.runner.ID.Kind, b)):
 		e.current.Store(b)
 		stay := c.Loop.EnterUserAs(&e.guest)
 		in.runner.Run(b)

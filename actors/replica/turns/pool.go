@@ -61,7 +61,7 @@ type Pool[A Member] struct {
 	idled uint64
 }
 
-// idleList holds the idle actors whose behaviors have the same IdleAfter, so they expire in its order.
+// idleList holds the idle actors that stay in memory for the same time, so they expire in its order.
 type idleList struct {
 	after          time.Duration
 	oldest, newest *Activation
@@ -128,13 +128,24 @@ func (p *Pool[A]) Use(a A) {
 	v.idle, v.older, v.newer = nil, nil, nil
 }
 
+// A cache of costlyCacheBytes takes long to build, so its actor stays in memory for at least costlyIdleAfter.
+// Otherwise, each slow step of a long workflow would cost a replay.
+const (
+	costlyCacheBytes = 64 << 10
+	costlyIdleAfter  = 10 * time.Minute
+)
+
 // Idle marks an actor as idle. It reports whether that is a change.
 func (p *Pool[A]) Idle(a A, now int64) bool {
 	v := a.activation()
 	if v.idle != nil || v.member == nil {
 		return false
 	}
-	l := p.listOf(v.Behavior.IdleAfter())
+	after := v.Behavior.IdleAfter()
+	if v.instance != nil && v.instance.runner.cacheBytes >= costlyCacheBytes {
+		after = max(after, costlyIdleAfter)
+	}
+	l := p.listOf(after)
 	if l.newest != nil {
 		l.newest.newer = v
 	} else {

@@ -2,12 +2,14 @@ package turns
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"runtime/debug"
 	"slices"
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/internal/library"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/marshal"
 	"github.com/ringmaster/ringmaster/internal/crashes"
 	"github.com/ringmaster/ringmaster/messages"
@@ -28,7 +30,12 @@ type Runner struct {
 	Costs       *Costs
 
 	crashes *crashes.Guard
+	host    *library.Host
 	live    *actors.Activation
+	// yielded is set if the last turn has more to prepare, which is slow; see library.Turn.
+	yielded bool
+	// cacheBytes is [actors.Activation.CacheBytes] after the last turn.
+	cacheBytes int
 	// buckets are the buckets of the activation in live.
 	buckets putBuckets
 }
@@ -66,13 +73,18 @@ func (r *Runner) Run(b *Batch) {
 			continue
 		}
 		r.turn(b, t, uint64(i))
+		if r.yielded {
+			t.Ran, t.Err, b.CacheBytes = false, nil, r.live.CacheBytes()
+			return
+		}
 		ended := r.Costs.ran(t.Method, began)
 		began, t.Took = ended, time.Duration(ended-began)
 		if t.Panic != nil {
 			r.live = nil
 			return
 		}
-		b.CacheBytes = r.live.CacheBytes()
+		r.cacheBytes = r.live.CacheBytes()
+		b.CacheBytes = r.cacheBytes
 		for _, c := range t.Effects.Timers {
 			if c.GetTimer() != nil && c.GetTimer().GetDue() == c.GetWasDue() {
 				changed = append(changed, c.GetName())
@@ -122,6 +134,7 @@ func (r *Runner) activate(s *Start) error {
 	live.Elsewhere(r.Elsewhere)
 	live.Replies(r.Replies)
 	live.TaskOptions(r.TaskOptions)
+	live.SetHost(r.host)
 	r.live = live
 	return nil
 }
@@ -142,7 +155,7 @@ func (r *Runner) Passivate() {
 }
 
 func (r *Runner) turn(b *Batch, t *Turn, number uint64) {
-	t.Ran = true
+	t.Ran, r.yielded = true, false
 	defer func() {
 		if p := recover(); p != nil {
 			t.Panic = &Panic{Value: p, Stack: debug.Stack()}
@@ -163,7 +176,7 @@ func (r *Runner) turn(b *Batch, t *Turn, number uint64) {
 		if t.Err != nil {
 			return
 		}
-		defer run.End()
+		defer func() { run.Leave(!r.yielded) }()
 	}
 	in := actors.Input{
 		Method: t.Method, Payload: t.Payload, Now: b.Now, Seed: b.Seed + number,
@@ -180,6 +193,7 @@ func (r *Runner) turn(b *Batch, t *Turn, number uint64) {
 		t.Effects, t.Err = r.live.Query(in)
 	} else {
 		t.Effects, t.Err = r.live.Command(in)
+		r.yielded = t.Err != nil && errors.Is(t.Err, library.ErrYielded)
 	}
 }
 

@@ -66,7 +66,7 @@ type activation struct {
 	backoff    turns.Backoff
 	warned     bool // of a large state
 	weight     int  // its share of Host.activeBytes
-	cacheBytes int  // the decoded journal of a workflow
+	cacheBytes int  // the journal and the function of a workflow's run
 	// unwritten keeps the actor's state until the store has it; see unwrittenRows.
 	unwritten unwrittenRow
 	// buckets reads through overlay, which is ownOverlay unless an earlier activation left unwritten entries.

@@ -3,6 +3,7 @@ package master
 import (
 	"slices"
 
+	"github.com/ringmaster/ringmaster/actors/internal/library"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/live"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/tasks"
@@ -39,6 +40,7 @@ func NewHost(node *shared.Node) *Host {
 			System: cfg.System, Loop: cfg.Loop, Behaviors: cfg.Behaviors,
 			Elsewhere: func(kind string) bool { return len(p.nodesWith(kind)) > 0 }, Replies: p.replies, TaskOptions: p.taskOptions,
 			Costs: turns.NewCosts(cfg.Behaviors, cfg.Steady), Workers: cfg.Workers, Crashes: cfg.Crashes,
+			Host: &library.Host{Level4: node.WritesLevel4, Yields: true},
 		},
 	}
 }

@@ -220,6 +220,7 @@ func (rn *runner) finished(run *turnRun) {
 		slices.Reverse(run.requests[run.taken:])
 		slices.Reverse(run.Turns[run.taken:])
 	}
+	yielded := !run.Turns[0].Ran // so it has more to prepare, for any time
 	var unrun, failed []*turn
 	for i := run.taken; i < len(run.requests); i++ {
 		t, done := run.requests[i], &run.Turns[i]
@@ -244,7 +245,7 @@ func (rn *runner) finished(run *turnRun) {
 			rn.returnSendsOf(a, t.From())
 		}
 	}
-	if a.Started < rn.env.Tick && len(a.queue) > 0 {
+	if (a.Started < rn.env.Tick || yielded) && len(a.queue) > 0 {
 		rn.freeQueries(a)
 	}
 	if !run.Detached { // the watchdog may still read a detached batch

@@ -76,6 +76,12 @@ func (n *Node) WritesLevel3() bool {
 	return ring.Allows(table, ring.Level3) || table.GetUpgrade().GetFromStart() && ring.Finalized(table) >= ring.Level3
 }
 
+// WritesLevel4 is WritesLevel3 for the next level.
+func (n *Node) WritesLevel4() bool {
+	table := n.Table()
+	return ring.Allows(table, ring.Level4) || table.GetUpgrade().GetFromStart() && ring.Finalized(table) >= ring.Level4
+}
+
 // DiskFull reports whether the node's store should get no more data.
 func (n *Node) DiskFull() bool { return n.Cfg.DiskFull != nil && n.Cfg.DiskFull() }
 
