@@ -61,9 +61,11 @@ type Info struct {
 	// Why the run is parked.
 	Parked *Parked `protobuf:"bytes,13,opt,name=parked,proto3" json:"parked,omitempty"`
 	// The run that started this one, as KIND/ID.
-	Parent        string `protobuf:"bytes,14,opt,name=parent,proto3" json:"parent,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Parent string `protobuf:"bytes,14,opt,name=parent,proto3" json:"parent,omitempty"`
+	// The signals that were still queued when the run ended.
+	SignalsUnreceived uint32 `protobuf:"varint,15,opt,name=signals_unreceived,json=signalsUnreceived,proto3" json:"signals_unreceived,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *Info) Reset() {
@@ -192,6 +194,13 @@ func (x *Info) GetParent() string {
 		return x.Parent
 	}
 	return ""
+}
+
+func (x *Info) GetSignalsUnreceived() uint32 {
+	if x != nil {
+		return x.SignalsUnreceived
+	}
+	return 0
 }
 
 // Failure is the error of a run or a step.
@@ -352,7 +361,7 @@ type Step struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The name is unique within the round. That of a compensation is "undo " and the name of its step.
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	// "task", "call", "child", "sleep", "signal", "first", "compensate" or "commit".
+	// "task", "call", "child", "sleep", "signal", "map", "first", "compensate" or "commit".
 	Type string `protobuf:"bytes,2,opt,name=type,proto3" json:"type,omitempty"`
 	// "open", "done", "failed", "canceled" (by the function), "interrupted" (by the end of the run) or
 	// "skipped" (a compensation or a call, by an operator).
@@ -364,7 +373,8 @@ type Step struct {
 	Method    string                 `protobuf:"bytes,6,opt,name=method,proto3" json:"method,omitempty"`
 	StartTime *timestamppb.Timestamp `protobuf:"bytes,7,opt,name=start_time,json=startTime,proto3" json:"start_time,omitempty"`
 	EndTime   *timestamppb.Timestamp `protobuf:"bytes,8,opt,name=end_time,json=endTime,proto3" json:"end_time,omitempty"`
-	// When a sleep ends, a wait for a signal times out, or a failed compensation runs again.
+	// When a sleep ends, a wait for a signal times out, a failed compensation runs again, or the run
+	// no longer waits for a task or map to stop.
 	DueTime *timestamppb.Timestamp `protobuf:"bytes,9,opt,name=due_time,json=dueTime,proto3" json:"due_time,omitempty"`
 	Request *anypb.Any             `protobuf:"bytes,10,opt,name=request,proto3" json:"request,omitempty"`
 	Result  *anypb.Any             `protobuf:"bytes,11,opt,name=result,proto3" json:"result,omitempty"`
@@ -381,12 +391,18 @@ type Step struct {
 	Compensates string `protobuf:"bytes,16,opt,name=compensates,proto3" json:"compensates,omitempty"`
 	// A UUID. For a task, it is the task's ID.
 	Id string `protobuf:"bytes,17,opt,name=id,proto3" json:"id,omitempty"`
-	// Set once a child has been told to cancel.
+	// Set once a child, task or map has been told to stop. The step stays open until it has stopped.
 	CancelSent bool `protobuf:"varint,18,opt,name=cancel_sent,json=cancelSent,proto3" json:"cancel_sent,omitempty"`
 	// Set if the method of a call is a query.
 	Query bool `protobuf:"varint,19,opt,name=query,proto3" json:"query,omitempty"`
 	// The type URL of the result of an open step.
-	ResultType    string `protobuf:"bytes,20,opt,name=result_type,json=resultType,proto3" json:"result_type,omitempty"`
+	ResultType string `protobuf:"bytes,20,opt,name=result_type,json=resultType,proto3" json:"result_type,omitempty"`
+	// Orders the steps that inputs have ended, even within one nanosecond: the run's revision at that input.
+	Arrival uint64 `protobuf:"varint,21,opt,name=arrival,proto3" json:"arrival,omitempty"`
+	// Set once a child has been told that its parent is past its deadline.
+	OverdueSent bool `protobuf:"varint,22,opt,name=overdue_sent,json=overdueSent,proto3" json:"overdue_sent,omitempty"`
+	// The progress of a map.
+	Items         *Items `protobuf:"bytes,23,opt,name=items,proto3" json:"items,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -561,6 +577,193 @@ func (x *Step) GetResultType() string {
 	return ""
 }
 
+func (x *Step) GetArrival() uint64 {
+	if x != nil {
+		return x.Arrival
+	}
+	return 0
+}
+
+func (x *Step) GetOverdueSent() bool {
+	if x != nil {
+		return x.OverdueSent
+	}
+	return false
+}
+
+func (x *Step) GetItems() *Items {
+	if x != nil {
+		return x.Items
+	}
+	return nil
+}
+
+// Items counts the items of a map. An item that has started is running until it is done, failed or canceled.
+type Items struct {
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Total    uint32                 `protobuf:"varint,1,opt,name=total,proto3" json:"total,omitempty"`
+	Started  uint32                 `protobuf:"varint,2,opt,name=started,proto3" json:"started,omitempty"`
+	Done     uint32                 `protobuf:"varint,3,opt,name=done,proto3" json:"done,omitempty"`
+	Failed   uint32                 `protobuf:"varint,4,opt,name=failed,proto3" json:"failed,omitempty"`
+	Canceled uint32                 `protobuf:"varint,5,opt,name=canceled,proto3" json:"canceled,omitempty"`
+	// The most items that run at a time.
+	Concurrency uint32 `protobuf:"varint,6,opt,name=concurrency,proto3" json:"concurrency,omitempty"`
+	// Set if the map continues after an item has failed.
+	CollectErrors bool `protobuf:"varint,7,opt,name=collect_errors,json=collectErrors,proto3" json:"collect_errors,omitempty"`
+	// The number of items of earlier maps in this round.
+	Base uint64 `protobuf:"varint,8,opt,name=base,proto3" json:"base,omitempty"`
+	// The size of the stored results.
+	Bytes         uint64 `protobuf:"varint,9,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Items) Reset() {
+	*x = Items{}
+	mi := &file_ringmaster_workflow_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Items) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Items) ProtoMessage() {}
+
+func (x *Items) ProtoReflect() protoreflect.Message {
+	mi := &file_ringmaster_workflow_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Items.ProtoReflect.Descriptor instead.
+func (*Items) Descriptor() ([]byte, []int) {
+	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *Items) GetTotal() uint32 {
+	if x != nil {
+		return x.Total
+	}
+	return 0
+}
+
+func (x *Items) GetStarted() uint32 {
+	if x != nil {
+		return x.Started
+	}
+	return 0
+}
+
+func (x *Items) GetDone() uint32 {
+	if x != nil {
+		return x.Done
+	}
+	return 0
+}
+
+func (x *Items) GetFailed() uint32 {
+	if x != nil {
+		return x.Failed
+	}
+	return 0
+}
+
+func (x *Items) GetCanceled() uint32 {
+	if x != nil {
+		return x.Canceled
+	}
+	return 0
+}
+
+func (x *Items) GetConcurrency() uint32 {
+	if x != nil {
+		return x.Concurrency
+	}
+	return 0
+}
+
+func (x *Items) GetCollectErrors() bool {
+	if x != nil {
+		return x.CollectErrors
+	}
+	return false
+}
+
+func (x *Items) GetBase() uint64 {
+	if x != nil {
+		return x.Base
+	}
+	return 0
+}
+
+func (x *Items) GetBytes() uint64 {
+	if x != nil {
+		return x.Bytes
+	}
+	return 0
+}
+
+// Item is the outcome of one item of a map.
+type Item struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Result        []byte                 `protobuf:"bytes,1,opt,name=result,proto3" json:"result,omitempty"`
+	Failure       *Failure               `protobuf:"bytes,2,opt,name=failure,proto3" json:"failure,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Item) Reset() {
+	*x = Item{}
+	mi := &file_ringmaster_workflow_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Item) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Item) ProtoMessage() {}
+
+func (x *Item) ProtoReflect() protoreflect.Message {
+	mi := &file_ringmaster_workflow_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Item.ProtoReflect.Descriptor instead.
+func (*Item) Descriptor() ([]byte, []int) {
+	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *Item) GetResult() []byte {
+	if x != nil {
+		return x.Result
+	}
+	return nil
+}
+
+func (x *Item) GetFailure() *Failure {
+	if x != nil {
+		return x.Failure
+	}
+	return nil
+}
+
 // Action is a compensation that has not started: a task, or a command if it has a kind.
 type Action struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
@@ -576,7 +779,7 @@ type Action struct {
 
 func (x *Action) Reset() {
 	*x = Action{}
-	mi := &file_ringmaster_workflow_proto_msgTypes[4]
+	mi := &file_ringmaster_workflow_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -588,7 +791,7 @@ func (x *Action) String() string {
 func (*Action) ProtoMessage() {}
 
 func (x *Action) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_workflow_proto_msgTypes[4]
+	mi := &file_ringmaster_workflow_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -601,7 +804,7 @@ func (x *Action) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Action.ProtoReflect.Descriptor instead.
 func (*Action) Descriptor() ([]byte, []int) {
-	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{4}
+	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Action) GetKind() string {
@@ -641,17 +844,19 @@ func (x *Action) GetResultType() string {
 
 // Signal is a signal that no step has received yet.
 type Signal struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	Message       *anypb.Any             `protobuf:"bytes,2,opt,name=message,proto3" json:"message,omitempty"`
-	Time          *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=time,proto3" json:"time,omitempty"`
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Name    string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Message *anypb.Any             `protobuf:"bytes,2,opt,name=message,proto3" json:"message,omitempty"`
+	Time    *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=time,proto3" json:"time,omitempty"`
+	// As in Step.
+	Arrival       uint64 `protobuf:"varint,4,opt,name=arrival,proto3" json:"arrival,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Signal) Reset() {
 	*x = Signal{}
-	mi := &file_ringmaster_workflow_proto_msgTypes[5]
+	mi := &file_ringmaster_workflow_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -663,7 +868,7 @@ func (x *Signal) String() string {
 func (*Signal) ProtoMessage() {}
 
 func (x *Signal) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_workflow_proto_msgTypes[5]
+	mi := &file_ringmaster_workflow_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -676,7 +881,7 @@ func (x *Signal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Signal.ProtoReflect.Descriptor instead.
 func (*Signal) Descriptor() ([]byte, []int) {
-	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{5}
+	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Signal) GetName() string {
@@ -700,6 +905,13 @@ func (x *Signal) GetTime() *timestamppb.Timestamp {
 	return nil
 }
 
+func (x *Signal) GetArrival() uint64 {
+	if x != nil {
+		return x.Arrival
+	}
+	return 0
+}
+
 type StatusRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// For live queries that wait for the end: an open run's Info is empty, or only says why it is parked.
@@ -710,7 +922,7 @@ type StatusRequest struct {
 
 func (x *StatusRequest) Reset() {
 	*x = StatusRequest{}
-	mi := &file_ringmaster_workflow_proto_msgTypes[6]
+	mi := &file_ringmaster_workflow_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -722,7 +934,7 @@ func (x *StatusRequest) String() string {
 func (*StatusRequest) ProtoMessage() {}
 
 func (x *StatusRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_workflow_proto_msgTypes[6]
+	mi := &file_ringmaster_workflow_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -735,7 +947,7 @@ func (x *StatusRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusRequest.ProtoReflect.Descriptor instead.
 func (*StatusRequest) Descriptor() ([]byte, []int) {
-	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{6}
+	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *StatusRequest) GetEndedOnly() bool {
@@ -758,7 +970,7 @@ type CancelRequest struct {
 
 func (x *CancelRequest) Reset() {
 	*x = CancelRequest{}
-	mi := &file_ringmaster_workflow_proto_msgTypes[7]
+	mi := &file_ringmaster_workflow_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -770,7 +982,7 @@ func (x *CancelRequest) String() string {
 func (*CancelRequest) ProtoMessage() {}
 
 func (x *CancelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_workflow_proto_msgTypes[7]
+	mi := &file_ringmaster_workflow_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -783,7 +995,7 @@ func (x *CancelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelRequest.ProtoReflect.Descriptor instead.
 func (*CancelRequest) Descriptor() ([]byte, []int) {
-	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{7}
+	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *CancelRequest) GetReason() string {
@@ -814,7 +1026,7 @@ type RetryRequest struct {
 
 func (x *RetryRequest) Reset() {
 	*x = RetryRequest{}
-	mi := &file_ringmaster_workflow_proto_msgTypes[8]
+	mi := &file_ringmaster_workflow_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -826,7 +1038,7 @@ func (x *RetryRequest) String() string {
 func (*RetryRequest) ProtoMessage() {}
 
 func (x *RetryRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_workflow_proto_msgTypes[8]
+	mi := &file_ringmaster_workflow_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -839,7 +1051,7 @@ func (x *RetryRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryRequest.ProtoReflect.Descriptor instead.
 func (*RetryRequest) Descriptor() ([]byte, []int) {
-	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{8}
+	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *RetryRequest) GetStep() string {
@@ -866,7 +1078,7 @@ type TimelineRequest struct {
 
 func (x *TimelineRequest) Reset() {
 	*x = TimelineRequest{}
-	mi := &file_ringmaster_workflow_proto_msgTypes[9]
+	mi := &file_ringmaster_workflow_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -878,7 +1090,7 @@ func (x *TimelineRequest) String() string {
 func (*TimelineRequest) ProtoMessage() {}
 
 func (x *TimelineRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_workflow_proto_msgTypes[9]
+	mi := &file_ringmaster_workflow_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -891,7 +1103,7 @@ func (x *TimelineRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TimelineRequest.ProtoReflect.Descriptor instead.
 func (*TimelineRequest) Descriptor() ([]byte, []int) {
-	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{9}
+	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *TimelineRequest) GetOffset() uint32 {
@@ -923,7 +1135,7 @@ type Timeline struct {
 
 func (x *Timeline) Reset() {
 	*x = Timeline{}
-	mi := &file_ringmaster_workflow_proto_msgTypes[10]
+	mi := &file_ringmaster_workflow_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -935,7 +1147,7 @@ func (x *Timeline) String() string {
 func (*Timeline) ProtoMessage() {}
 
 func (x *Timeline) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_workflow_proto_msgTypes[10]
+	mi := &file_ringmaster_workflow_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -948,7 +1160,7 @@ func (x *Timeline) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Timeline.ProtoReflect.Descriptor instead.
 func (*Timeline) Descriptor() ([]byte, []int) {
-	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{10}
+	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Timeline) GetInfo() *Info {
@@ -1031,6 +1243,23 @@ type Run struct {
 	Watchers []*Watcher `protobuf:"bytes,15,rep,name=watchers,proto3" json:"watchers,omitempty"`
 	// The stack of the panic that has parked the run.
 	Stack string `protobuf:"bytes,16,opt,name=stack,proto3" json:"stack,omitempty"`
+	// Set once the run has seen feature level 4. Until then, it stores nothing that older programs would misread.
+	Level4 bool `protobuf:"varint,17,opt,name=level4,proto3" json:"level4,omitempty"`
+	// Set once the deadline of the run or of an ancestor has passed. The run then ends even if its function fails.
+	Overdue bool `protobuf:"varint,18,opt,name=overdue,proto3" json:"overdue,omitempty"`
+	// When the run began to try the last replay of its function, long after its deadline.
+	LastReplay *timestamppb.Timestamp `protobuf:"bytes,19,opt,name=last_replay,json=lastReplay,proto3" json:"last_replay,omitempty"`
+	// Set while the function has returned a result, and the run only waits for its remaining steps.
+	Returned bool `protobuf:"varint,20,opt,name=returned,proto3" json:"returned,omitempty"`
+	// Rows and items of earlier rounds may remain below these positions. Each turn deletes some.
+	StaleSteps uint32 `protobuf:"varint,21,opt,name=stale_steps,json=staleSteps,proto3" json:"stale_steps,omitempty"`
+	StaleItems uint64 `protobuf:"varint,22,opt,name=stale_items,json=staleItems,proto3" json:"stale_items,omitempty"`
+	// The nonce of the parent.
+	ParentNonce []byte `protobuf:"bytes,23,opt,name=parent_nonce,json=parentNonce,proto3" json:"parent_nonce,omitempty"`
+	// Set if the actor is not a run, but a worker of a map.
+	Worker *MapWorker `protobuf:"bytes,24,opt,name=worker,proto3" json:"worker,omitempty"`
+	// If the actor is a schedule that skips overlaps, the ID of its newest run.
+	LastScheduled string `protobuf:"bytes,25,opt,name=last_scheduled,json=lastScheduled,proto3" json:"last_scheduled,omitempty"`
 	// The span that started the run, as an encoded TraceContext; empty if the run is not traced.
 	Trace         []byte `protobuf:"bytes,30,opt,name=trace,proto3" json:"trace,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1039,7 +1268,7 @@ type Run struct {
 
 func (x *Run) Reset() {
 	*x = Run{}
-	mi := &file_ringmaster_workflow_proto_msgTypes[11]
+	mi := &file_ringmaster_workflow_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1051,7 +1280,7 @@ func (x *Run) String() string {
 func (*Run) ProtoMessage() {}
 
 func (x *Run) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_workflow_proto_msgTypes[11]
+	mi := &file_ringmaster_workflow_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1064,7 +1293,7 @@ func (x *Run) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Run.ProtoReflect.Descriptor instead.
 func (*Run) Descriptor() ([]byte, []int) {
-	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{11}
+	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Run) GetInfo() *Info {
@@ -1179,6 +1408,69 @@ func (x *Run) GetStack() string {
 	return ""
 }
 
+func (x *Run) GetLevel4() bool {
+	if x != nil {
+		return x.Level4
+	}
+	return false
+}
+
+func (x *Run) GetOverdue() bool {
+	if x != nil {
+		return x.Overdue
+	}
+	return false
+}
+
+func (x *Run) GetLastReplay() *timestamppb.Timestamp {
+	if x != nil {
+		return x.LastReplay
+	}
+	return nil
+}
+
+func (x *Run) GetReturned() bool {
+	if x != nil {
+		return x.Returned
+	}
+	return false
+}
+
+func (x *Run) GetStaleSteps() uint32 {
+	if x != nil {
+		return x.StaleSteps
+	}
+	return 0
+}
+
+func (x *Run) GetStaleItems() uint64 {
+	if x != nil {
+		return x.StaleItems
+	}
+	return 0
+}
+
+func (x *Run) GetParentNonce() []byte {
+	if x != nil {
+		return x.ParentNonce
+	}
+	return nil
+}
+
+func (x *Run) GetWorker() *MapWorker {
+	if x != nil {
+		return x.Worker
+	}
+	return nil
+}
+
+func (x *Run) GetLastScheduled() string {
+	if x != nil {
+		return x.LastScheduled
+	}
+	return ""
+}
+
 func (x *Run) GetTrace() []byte {
 	if x != nil {
 		return x.Trace
@@ -1200,7 +1492,7 @@ type Watcher struct {
 
 func (x *Watcher) Reset() {
 	*x = Watcher{}
-	mi := &file_ringmaster_workflow_proto_msgTypes[12]
+	mi := &file_ringmaster_workflow_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1212,7 +1504,7 @@ func (x *Watcher) String() string {
 func (*Watcher) ProtoMessage() {}
 
 func (x *Watcher) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_workflow_proto_msgTypes[12]
+	mi := &file_ringmaster_workflow_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1225,7 +1517,7 @@ func (x *Watcher) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Watcher.ProtoReflect.Descriptor instead.
 func (*Watcher) Descriptor() ([]byte, []int) {
-	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{12}
+	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Watcher) GetKind() string {
@@ -1265,14 +1557,19 @@ type Launch struct {
 	// For a child, the ID of the parent's step.
 	StepId string `protobuf:"bytes,3,opt,name=step_id,json=stepId,proto3" json:"step_id,omitempty"`
 	// For a schedule, its name.
-	Schedule      string `protobuf:"bytes,4,opt,name=schedule,proto3" json:"schedule,omitempty"`
+	Schedule string `protobuf:"bytes,4,opt,name=schedule,proto3" json:"schedule,omitempty"`
+	// For a schedule, whether it starts no run while its last run is open.
+	SkipOverlap bool `protobuf:"varint,5,opt,name=skip_overlap,json=skipOverlap,proto3" json:"skip_overlap,omitempty"`
+	// For a child, the nonce and the start time of the parent.
+	ParentNonce   []byte                 `protobuf:"bytes,6,opt,name=parent_nonce,json=parentNonce,proto3" json:"parent_nonce,omitempty"`
+	ParentStart   *timestamppb.Timestamp `protobuf:"bytes,7,opt,name=parent_start,json=parentStart,proto3" json:"parent_start,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Launch) Reset() {
 	*x = Launch{}
-	mi := &file_ringmaster_workflow_proto_msgTypes[13]
+	mi := &file_ringmaster_workflow_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1284,7 +1581,7 @@ func (x *Launch) String() string {
 func (*Launch) ProtoMessage() {}
 
 func (x *Launch) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_workflow_proto_msgTypes[13]
+	mi := &file_ringmaster_workflow_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1297,7 +1594,7 @@ func (x *Launch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Launch.ProtoReflect.Descriptor instead.
 func (*Launch) Descriptor() ([]byte, []int) {
-	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{13}
+	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Launch) GetInput() []byte {
@@ -1328,11 +1625,387 @@ func (x *Launch) GetSchedule() string {
 	return ""
 }
 
+func (x *Launch) GetSkipOverlap() bool {
+	if x != nil {
+		return x.SkipOverlap
+	}
+	return false
+}
+
+func (x *Launch) GetParentNonce() []byte {
+	if x != nil {
+		return x.ParentNonce
+	}
+	return nil
+}
+
+func (x *Launch) GetParentStart() *timestamppb.Timestamp {
+	if x != nil {
+		return x.ParentStart
+	}
+	return nil
+}
+
+// CancelChild cancels a run for its parent.
+type CancelChild struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Set if the parent is overdue; see Run.
+	Overdue       bool `protobuf:"varint,1,opt,name=overdue,proto3" json:"overdue,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CancelChild) Reset() {
+	*x = CancelChild{}
+	mi := &file_ringmaster_workflow_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CancelChild) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CancelChild) ProtoMessage() {}
+
+func (x *CancelChild) ProtoReflect() protoreflect.Message {
+	mi := &file_ringmaster_workflow_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CancelChild.ProtoReflect.Descriptor instead.
+func (*CancelChild) Descriptor() ([]byte, []int) {
+	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *CancelChild) GetOverdue() bool {
+	if x != nil {
+		return x.Overdue
+	}
+	return false
+}
+
+// MapWorker is an actor that runs some items of a map, on the node of its own partition. It exists while it has items.
+type MapWorker struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The ID of the run, and the ID and name of its step.
+	Run    string `protobuf:"bytes,1,opt,name=run,proto3" json:"run,omitempty"`
+	StepId string `protobuf:"bytes,2,opt,name=step_id,json=stepId,proto3" json:"step_id,omitempty"`
+	Step   string `protobuf:"bytes,3,opt,name=step,proto3" json:"step,omitempty"`
+	Task   string `protobuf:"bytes,4,opt,name=task,proto3" json:"task,omitempty"`
+	// The indexes of the items that have not ended.
+	Open          []uint32 `protobuf:"varint,5,rep,packed,name=open,proto3" json:"open,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MapWorker) Reset() {
+	*x = MapWorker{}
+	mi := &file_ringmaster_workflow_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MapWorker) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MapWorker) ProtoMessage() {}
+
+func (x *MapWorker) ProtoReflect() protoreflect.Message {
+	mi := &file_ringmaster_workflow_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MapWorker.ProtoReflect.Descriptor instead.
+func (*MapWorker) Descriptor() ([]byte, []int) {
+	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *MapWorker) GetRun() string {
+	if x != nil {
+		return x.Run
+	}
+	return ""
+}
+
+func (x *MapWorker) GetStepId() string {
+	if x != nil {
+		return x.StepId
+	}
+	return ""
+}
+
+func (x *MapWorker) GetStep() string {
+	if x != nil {
+		return x.Step
+	}
+	return ""
+}
+
+func (x *MapWorker) GetTask() string {
+	if x != nil {
+		return x.Task
+	}
+	return ""
+}
+
+func (x *MapWorker) GetOpen() []uint32 {
+	if x != nil {
+		return x.Open
+	}
+	return nil
+}
+
+// StartItem asks a worker to run an item.
+type StartItem struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	StepId  string                 `protobuf:"bytes,1,opt,name=step_id,json=stepId,proto3" json:"step_id,omitempty"`
+	Step    string                 `protobuf:"bytes,2,opt,name=step,proto3" json:"step,omitempty"`
+	Task    string                 `protobuf:"bytes,3,opt,name=task,proto3" json:"task,omitempty"`
+	Index   uint32                 `protobuf:"varint,4,opt,name=index,proto3" json:"index,omitempty"`
+	Request []byte                 `protobuf:"bytes,5,opt,name=request,proto3" json:"request,omitempty"`
+	// Set if a compensation may follow, so the item must not end before its function has returned.
+	AwaitReturn   bool `protobuf:"varint,6,opt,name=await_return,json=awaitReturn,proto3" json:"await_return,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StartItem) Reset() {
+	*x = StartItem{}
+	mi := &file_ringmaster_workflow_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StartItem) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StartItem) ProtoMessage() {}
+
+func (x *StartItem) ProtoReflect() protoreflect.Message {
+	mi := &file_ringmaster_workflow_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StartItem.ProtoReflect.Descriptor instead.
+func (*StartItem) Descriptor() ([]byte, []int) {
+	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{18}
+}
+
+func (x *StartItem) GetStepId() string {
+	if x != nil {
+		return x.StepId
+	}
+	return ""
+}
+
+func (x *StartItem) GetStep() string {
+	if x != nil {
+		return x.Step
+	}
+	return ""
+}
+
+func (x *StartItem) GetTask() string {
+	if x != nil {
+		return x.Task
+	}
+	return ""
+}
+
+func (x *StartItem) GetIndex() uint32 {
+	if x != nil {
+		return x.Index
+	}
+	return 0
+}
+
+func (x *StartItem) GetRequest() []byte {
+	if x != nil {
+		return x.Request
+	}
+	return nil
+}
+
+func (x *StartItem) GetAwaitReturn() bool {
+	if x != nil {
+		return x.AwaitReturn
+	}
+	return false
+}
+
+// StopItems asks a worker to stop its items.
+type StopItems struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Set if the run no longer waits for them.
+	Abandon       bool `protobuf:"varint,1,opt,name=abandon,proto3" json:"abandon,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StopItems) Reset() {
+	*x = StopItems{}
+	mi := &file_ringmaster_workflow_proto_msgTypes[19]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StopItems) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StopItems) ProtoMessage() {}
+
+func (x *StopItems) ProtoReflect() protoreflect.Message {
+	mi := &file_ringmaster_workflow_proto_msgTypes[19]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StopItems.ProtoReflect.Descriptor instead.
+func (*StopItems) Descriptor() ([]byte, []int) {
+	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{19}
+}
+
+func (x *StopItems) GetAbandon() bool {
+	if x != nil {
+		return x.Abandon
+	}
+	return false
+}
+
+// ItemEnded reports the end of an item to its run.
+type ItemEnded struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	StepId        string                 `protobuf:"bytes,1,opt,name=step_id,json=stepId,proto3" json:"step_id,omitempty"`
+	Index         uint32                 `protobuf:"varint,2,opt,name=index,proto3" json:"index,omitempty"`
+	Item          *Item                  `protobuf:"bytes,3,opt,name=item,proto3" json:"item,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ItemEnded) Reset() {
+	*x = ItemEnded{}
+	mi := &file_ringmaster_workflow_proto_msgTypes[20]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ItemEnded) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ItemEnded) ProtoMessage() {}
+
+func (x *ItemEnded) ProtoReflect() protoreflect.Message {
+	mi := &file_ringmaster_workflow_proto_msgTypes[20]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ItemEnded.ProtoReflect.Descriptor instead.
+func (*ItemEnded) Descriptor() ([]byte, []int) {
+	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{20}
+}
+
+func (x *ItemEnded) GetStepId() string {
+	if x != nil {
+		return x.StepId
+	}
+	return ""
+}
+
+func (x *ItemEnded) GetIndex() uint32 {
+	if x != nil {
+		return x.Index
+	}
+	return 0
+}
+
+func (x *ItemEnded) GetItem() *Item {
+	if x != nil {
+		return x.Item
+	}
+	return nil
+}
+
+// EraseRequest erases a run that has ended.
+type EraseRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EraseRequest) Reset() {
+	*x = EraseRequest{}
+	mi := &file_ringmaster_workflow_proto_msgTypes[21]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EraseRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EraseRequest) ProtoMessage() {}
+
+func (x *EraseRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_ringmaster_workflow_proto_msgTypes[21]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EraseRequest.ProtoReflect.Descriptor instead.
+func (*EraseRequest) Descriptor() ([]byte, []int) {
+	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{21}
+}
+
 var File_ringmaster_workflow_proto protoreflect.FileDescriptor
 
 const file_ringmaster_workflow_proto_rawDesc = "" +
 	"\n" +
-	"\x19ringmaster/workflow.proto\x12\x13ringmaster.workflow\x1a\x19google/protobuf/any.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x9c\x04\n" +
+	"\x19ringmaster/workflow.proto\x12\x13ringmaster.workflow\x1a\x19google/protobuf/any.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xcb\x04\n" +
 	"\x04Info\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06status\x18\x02 \x01(\tR\x06status\x12\x14\n" +
@@ -1349,7 +2022,8 @@ const file_ringmaster_workflow_proto_rawDesc = "" +
 	"\x06result\x18\v \x01(\v2\x14.google.protobuf.AnyR\x06result\x126\n" +
 	"\afailure\x18\f \x01(\v2\x1c.ringmaster.workflow.FailureR\afailure\x123\n" +
 	"\x06parked\x18\r \x01(\v2\x1b.ringmaster.workflow.ParkedR\x06parked\x12\x16\n" +
-	"\x06parent\x18\x0e \x01(\tR\x06parent\"K\n" +
+	"\x06parent\x18\x0e \x01(\tR\x06parent\x12-\n" +
+	"\x12signals_unreceived\x18\x0f \x01(\rR\x11signalsUnreceived\"K\n" +
 	"\aFailure\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x12\n" +
@@ -1361,7 +2035,7 @@ const file_ringmaster_workflow_proto_rawDesc = "" +
 	"\x05since\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\x129\n" +
 	"\n" +
 	"retry_time\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\tretryTime\x12\x14\n" +
-	"\x05stack\x18\x06 \x01(\tR\x05stack\"\xb2\x05\n" +
+	"\x05stack\x18\x06 \x01(\tR\x05stack\"\xa1\x06\n" +
 	"\x04Step\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\tR\x04type\x12\x16\n" +
@@ -1386,18 +2060,35 @@ const file_ringmaster_workflow_proto_rawDesc = "" +
 	"cancelSent\x12\x14\n" +
 	"\x05query\x18\x13 \x01(\bR\x05query\x12\x1f\n" +
 	"\vresult_type\x18\x14 \x01(\tR\n" +
-	"resultType\"\x97\x01\n" +
+	"resultType\x12\x18\n" +
+	"\aarrival\x18\x15 \x01(\x04R\aarrival\x12!\n" +
+	"\foverdue_sent\x18\x16 \x01(\bR\voverdueSent\x120\n" +
+	"\x05items\x18\x17 \x01(\v2\x1a.ringmaster.workflow.ItemsR\x05items\"\xf2\x01\n" +
+	"\x05Items\x12\x14\n" +
+	"\x05total\x18\x01 \x01(\rR\x05total\x12\x18\n" +
+	"\astarted\x18\x02 \x01(\rR\astarted\x12\x12\n" +
+	"\x04done\x18\x03 \x01(\rR\x04done\x12\x16\n" +
+	"\x06failed\x18\x04 \x01(\rR\x06failed\x12\x1a\n" +
+	"\bcanceled\x18\x05 \x01(\rR\bcanceled\x12 \n" +
+	"\vconcurrency\x18\x06 \x01(\rR\vconcurrency\x12%\n" +
+	"\x0ecollect_errors\x18\a \x01(\bR\rcollectErrors\x12\x12\n" +
+	"\x04base\x18\b \x01(\x04R\x04base\x12\x14\n" +
+	"\x05bytes\x18\t \x01(\x04R\x05bytes\"V\n" +
+	"\x04Item\x12\x16\n" +
+	"\x06result\x18\x01 \x01(\fR\x06result\x126\n" +
+	"\afailure\x18\x02 \x01(\v2\x1c.ringmaster.workflow.FailureR\afailure\"\x97\x01\n" +
 	"\x06Action\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x16\n" +
 	"\x06method\x18\x03 \x01(\tR\x06method\x12.\n" +
 	"\arequest\x18\x04 \x01(\v2\x14.google.protobuf.AnyR\arequest\x12\x1f\n" +
 	"\vresult_type\x18\x05 \x01(\tR\n" +
-	"resultType\"|\n" +
+	"resultType\"\x96\x01\n" +
 	"\x06Signal\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12.\n" +
 	"\amessage\x18\x02 \x01(\v2\x14.google.protobuf.AnyR\amessage\x12.\n" +
-	"\x04time\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\".\n" +
+	"\x04time\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\x12\x18\n" +
+	"\aarrival\x18\x04 \x01(\x04R\aarrival\".\n" +
 	"\rStatusRequest\x12\x1d\n" +
 	"\n" +
 	"ended_only\x18\x01 \x01(\bR\tendedOnly\"=\n" +
@@ -1417,7 +2108,7 @@ const file_ringmaster_workflow_proto_rawDesc = "" +
 	"nextOffset\x123\n" +
 	"\x06queued\x18\x05 \x03(\v2\x1b.ringmaster.workflow.SignalR\x06queued\x12!\n" +
 	"\fqueued_count\x18\x06 \x01(\rR\vqueuedCount\x12\x18\n" +
-	"\asignals\x18\a \x03(\tR\asignals\"\xcf\x04\n" +
+	"\asignals\x18\a \x03(\tR\asignals\"\x9e\a\n" +
 	"\x03Run\x12-\n" +
 	"\x04info\x18\x01 \x01(\v2\x19.ringmaster.workflow.InfoR\x04info\x12#\n" +
 	"\rreverse_start\x18\x02 \x01(\x03R\freverseStart\x12*\n" +
@@ -1436,18 +2127,55 @@ const file_ringmaster_workflow_proto_rawDesc = "" +
 	"\x06forced\x18\r \x01(\bR\x06forced\x12\x12\n" +
 	"\x04wake\x18\x0e \x01(\x03R\x04wake\x128\n" +
 	"\bwatchers\x18\x0f \x03(\v2\x1c.ringmaster.workflow.WatcherR\bwatchers\x12\x14\n" +
-	"\x05stack\x18\x10 \x01(\tR\x05stack\x12\x14\n" +
+	"\x05stack\x18\x10 \x01(\tR\x05stack\x12\x16\n" +
+	"\x06level4\x18\x11 \x01(\bR\x06level4\x12\x18\n" +
+	"\aoverdue\x18\x12 \x01(\bR\aoverdue\x12;\n" +
+	"\vlast_replay\x18\x13 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
+	"lastReplay\x12\x1a\n" +
+	"\breturned\x18\x14 \x01(\bR\breturned\x12\x1f\n" +
+	"\vstale_steps\x18\x15 \x01(\rR\n" +
+	"staleSteps\x12\x1f\n" +
+	"\vstale_items\x18\x16 \x01(\x04R\n" +
+	"staleItems\x12!\n" +
+	"\fparent_nonce\x18\x17 \x01(\fR\vparentNonce\x126\n" +
+	"\x06worker\x18\x18 \x01(\v2\x1e.ringmaster.workflow.MapWorkerR\x06worker\x12%\n" +
+	"\x0elast_scheduled\x18\x19 \x01(\tR\rlastScheduled\x12\x14\n" +
 	"\x05trace\x18\x1e \x01(\fR\x05trace\"`\n" +
 	"\aWatcher\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x16\n" +
 	"\x06method\x18\x03 \x01(\tR\x06method\x12\x17\n" +
-	"\astep_id\x18\x04 \x01(\tR\x06stepId\"k\n" +
+	"\astep_id\x18\x04 \x01(\tR\x06stepId\"\xf0\x01\n" +
 	"\x06Launch\x12\x14\n" +
 	"\x05input\x18\x01 \x01(\fR\x05input\x12\x16\n" +
 	"\x06notify\x18\x02 \x01(\tR\x06notify\x12\x17\n" +
 	"\astep_id\x18\x03 \x01(\tR\x06stepId\x12\x1a\n" +
-	"\bschedule\x18\x04 \x01(\tR\bscheduleBp\n" +
+	"\bschedule\x18\x04 \x01(\tR\bschedule\x12!\n" +
+	"\fskip_overlap\x18\x05 \x01(\bR\vskipOverlap\x12!\n" +
+	"\fparent_nonce\x18\x06 \x01(\fR\vparentNonce\x12=\n" +
+	"\fparent_start\x18\a \x01(\v2\x1a.google.protobuf.TimestampR\vparentStart\"'\n" +
+	"\vCancelChild\x12\x18\n" +
+	"\aoverdue\x18\x01 \x01(\bR\aoverdue\"r\n" +
+	"\tMapWorker\x12\x10\n" +
+	"\x03run\x18\x01 \x01(\tR\x03run\x12\x17\n" +
+	"\astep_id\x18\x02 \x01(\tR\x06stepId\x12\x12\n" +
+	"\x04step\x18\x03 \x01(\tR\x04step\x12\x12\n" +
+	"\x04task\x18\x04 \x01(\tR\x04task\x12\x12\n" +
+	"\x04open\x18\x05 \x03(\rR\x04open\"\x9f\x01\n" +
+	"\tStartItem\x12\x17\n" +
+	"\astep_id\x18\x01 \x01(\tR\x06stepId\x12\x12\n" +
+	"\x04step\x18\x02 \x01(\tR\x04step\x12\x12\n" +
+	"\x04task\x18\x03 \x01(\tR\x04task\x12\x14\n" +
+	"\x05index\x18\x04 \x01(\rR\x05index\x12\x18\n" +
+	"\arequest\x18\x05 \x01(\fR\arequest\x12!\n" +
+	"\fawait_return\x18\x06 \x01(\bR\vawaitReturn\"%\n" +
+	"\tStopItems\x12\x18\n" +
+	"\aabandon\x18\x01 \x01(\bR\aabandon\"i\n" +
+	"\tItemEnded\x12\x17\n" +
+	"\astep_id\x18\x01 \x01(\tR\x06stepId\x12\x14\n" +
+	"\x05index\x18\x02 \x01(\rR\x05index\x12-\n" +
+	"\x04item\x18\x03 \x01(\v2\x19.ringmaster.workflow.ItemR\x04item\"\x0e\n" +
+	"\fEraseRequestBp\n" +
 	"\x13ringmaster.workflowB\rWorkflowProtoP\x01Z2github.com/ringmaster/ringmaster/messages/runpb\xaa\x02\x13Ringmaster.Workflowb\x06proto3"
 
 var (
@@ -1462,58 +2190,72 @@ func file_ringmaster_workflow_proto_rawDescGZIP() []byte {
 	return file_ringmaster_workflow_proto_rawDescData
 }
 
-var file_ringmaster_workflow_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
+var file_ringmaster_workflow_proto_msgTypes = make([]protoimpl.MessageInfo, 22)
 var file_ringmaster_workflow_proto_goTypes = []any{
 	(*Info)(nil),                  // 0: ringmaster.workflow.Info
 	(*Failure)(nil),               // 1: ringmaster.workflow.Failure
 	(*Parked)(nil),                // 2: ringmaster.workflow.Parked
 	(*Step)(nil),                  // 3: ringmaster.workflow.Step
-	(*Action)(nil),                // 4: ringmaster.workflow.Action
-	(*Signal)(nil),                // 5: ringmaster.workflow.Signal
-	(*StatusRequest)(nil),         // 6: ringmaster.workflow.StatusRequest
-	(*CancelRequest)(nil),         // 7: ringmaster.workflow.CancelRequest
-	(*RetryRequest)(nil),          // 8: ringmaster.workflow.RetryRequest
-	(*TimelineRequest)(nil),       // 9: ringmaster.workflow.TimelineRequest
-	(*Timeline)(nil),              // 10: ringmaster.workflow.Timeline
-	(*Run)(nil),                   // 11: ringmaster.workflow.Run
-	(*Watcher)(nil),               // 12: ringmaster.workflow.Watcher
-	(*Launch)(nil),                // 13: ringmaster.workflow.Launch
-	(*timestamppb.Timestamp)(nil), // 14: google.protobuf.Timestamp
-	(*anypb.Any)(nil),             // 15: google.protobuf.Any
+	(*Items)(nil),                 // 4: ringmaster.workflow.Items
+	(*Item)(nil),                  // 5: ringmaster.workflow.Item
+	(*Action)(nil),                // 6: ringmaster.workflow.Action
+	(*Signal)(nil),                // 7: ringmaster.workflow.Signal
+	(*StatusRequest)(nil),         // 8: ringmaster.workflow.StatusRequest
+	(*CancelRequest)(nil),         // 9: ringmaster.workflow.CancelRequest
+	(*RetryRequest)(nil),          // 10: ringmaster.workflow.RetryRequest
+	(*TimelineRequest)(nil),       // 11: ringmaster.workflow.TimelineRequest
+	(*Timeline)(nil),              // 12: ringmaster.workflow.Timeline
+	(*Run)(nil),                   // 13: ringmaster.workflow.Run
+	(*Watcher)(nil),               // 14: ringmaster.workflow.Watcher
+	(*Launch)(nil),                // 15: ringmaster.workflow.Launch
+	(*CancelChild)(nil),           // 16: ringmaster.workflow.CancelChild
+	(*MapWorker)(nil),             // 17: ringmaster.workflow.MapWorker
+	(*StartItem)(nil),             // 18: ringmaster.workflow.StartItem
+	(*StopItems)(nil),             // 19: ringmaster.workflow.StopItems
+	(*ItemEnded)(nil),             // 20: ringmaster.workflow.ItemEnded
+	(*EraseRequest)(nil),          // 21: ringmaster.workflow.EraseRequest
+	(*timestamppb.Timestamp)(nil), // 22: google.protobuf.Timestamp
+	(*anypb.Any)(nil),             // 23: google.protobuf.Any
 }
 var file_ringmaster_workflow_proto_depIdxs = []int32{
-	14, // 0: ringmaster.workflow.Info.start_time:type_name -> google.protobuf.Timestamp
-	14, // 1: ringmaster.workflow.Info.end_time:type_name -> google.protobuf.Timestamp
-	14, // 2: ringmaster.workflow.Info.deadline:type_name -> google.protobuf.Timestamp
+	22, // 0: ringmaster.workflow.Info.start_time:type_name -> google.protobuf.Timestamp
+	22, // 1: ringmaster.workflow.Info.end_time:type_name -> google.protobuf.Timestamp
+	22, // 2: ringmaster.workflow.Info.deadline:type_name -> google.protobuf.Timestamp
 	3,  // 3: ringmaster.workflow.Info.waiting:type_name -> ringmaster.workflow.Step
-	15, // 4: ringmaster.workflow.Info.result:type_name -> google.protobuf.Any
+	23, // 4: ringmaster.workflow.Info.result:type_name -> google.protobuf.Any
 	1,  // 5: ringmaster.workflow.Info.failure:type_name -> ringmaster.workflow.Failure
 	2,  // 6: ringmaster.workflow.Info.parked:type_name -> ringmaster.workflow.Parked
-	14, // 7: ringmaster.workflow.Parked.since:type_name -> google.protobuf.Timestamp
-	14, // 8: ringmaster.workflow.Parked.retry_time:type_name -> google.protobuf.Timestamp
-	14, // 9: ringmaster.workflow.Step.start_time:type_name -> google.protobuf.Timestamp
-	14, // 10: ringmaster.workflow.Step.end_time:type_name -> google.protobuf.Timestamp
-	14, // 11: ringmaster.workflow.Step.due_time:type_name -> google.protobuf.Timestamp
-	15, // 12: ringmaster.workflow.Step.request:type_name -> google.protobuf.Any
-	15, // 13: ringmaster.workflow.Step.result:type_name -> google.protobuf.Any
+	22, // 7: ringmaster.workflow.Parked.since:type_name -> google.protobuf.Timestamp
+	22, // 8: ringmaster.workflow.Parked.retry_time:type_name -> google.protobuf.Timestamp
+	22, // 9: ringmaster.workflow.Step.start_time:type_name -> google.protobuf.Timestamp
+	22, // 10: ringmaster.workflow.Step.end_time:type_name -> google.protobuf.Timestamp
+	22, // 11: ringmaster.workflow.Step.due_time:type_name -> google.protobuf.Timestamp
+	23, // 12: ringmaster.workflow.Step.request:type_name -> google.protobuf.Any
+	23, // 13: ringmaster.workflow.Step.result:type_name -> google.protobuf.Any
 	1,  // 14: ringmaster.workflow.Step.failure:type_name -> ringmaster.workflow.Failure
-	4,  // 15: ringmaster.workflow.Step.undo:type_name -> ringmaster.workflow.Action
-	15, // 16: ringmaster.workflow.Action.request:type_name -> google.protobuf.Any
-	15, // 17: ringmaster.workflow.Signal.message:type_name -> google.protobuf.Any
-	14, // 18: ringmaster.workflow.Signal.time:type_name -> google.protobuf.Timestamp
-	0,  // 19: ringmaster.workflow.Timeline.info:type_name -> ringmaster.workflow.Info
-	15, // 20: ringmaster.workflow.Timeline.input:type_name -> google.protobuf.Any
-	3,  // 21: ringmaster.workflow.Timeline.steps:type_name -> ringmaster.workflow.Step
-	5,  // 22: ringmaster.workflow.Timeline.queued:type_name -> ringmaster.workflow.Signal
-	0,  // 23: ringmaster.workflow.Run.info:type_name -> ringmaster.workflow.Info
-	15, // 24: ringmaster.workflow.Run.input:type_name -> google.protobuf.Any
-	14, // 25: ringmaster.workflow.Run.round_time:type_name -> google.protobuf.Timestamp
-	12, // 26: ringmaster.workflow.Run.watchers:type_name -> ringmaster.workflow.Watcher
-	27, // [27:27] is the sub-list for method output_type
-	27, // [27:27] is the sub-list for method input_type
-	27, // [27:27] is the sub-list for extension type_name
-	27, // [27:27] is the sub-list for extension extendee
-	0,  // [0:27] is the sub-list for field type_name
+	6,  // 15: ringmaster.workflow.Step.undo:type_name -> ringmaster.workflow.Action
+	4,  // 16: ringmaster.workflow.Step.items:type_name -> ringmaster.workflow.Items
+	1,  // 17: ringmaster.workflow.Item.failure:type_name -> ringmaster.workflow.Failure
+	23, // 18: ringmaster.workflow.Action.request:type_name -> google.protobuf.Any
+	23, // 19: ringmaster.workflow.Signal.message:type_name -> google.protobuf.Any
+	22, // 20: ringmaster.workflow.Signal.time:type_name -> google.protobuf.Timestamp
+	0,  // 21: ringmaster.workflow.Timeline.info:type_name -> ringmaster.workflow.Info
+	23, // 22: ringmaster.workflow.Timeline.input:type_name -> google.protobuf.Any
+	3,  // 23: ringmaster.workflow.Timeline.steps:type_name -> ringmaster.workflow.Step
+	7,  // 24: ringmaster.workflow.Timeline.queued:type_name -> ringmaster.workflow.Signal
+	0,  // 25: ringmaster.workflow.Run.info:type_name -> ringmaster.workflow.Info
+	23, // 26: ringmaster.workflow.Run.input:type_name -> google.protobuf.Any
+	22, // 27: ringmaster.workflow.Run.round_time:type_name -> google.protobuf.Timestamp
+	14, // 28: ringmaster.workflow.Run.watchers:type_name -> ringmaster.workflow.Watcher
+	22, // 29: ringmaster.workflow.Run.last_replay:type_name -> google.protobuf.Timestamp
+	17, // 30: ringmaster.workflow.Run.worker:type_name -> ringmaster.workflow.MapWorker
+	22, // 31: ringmaster.workflow.Launch.parent_start:type_name -> google.protobuf.Timestamp
+	5,  // 32: ringmaster.workflow.ItemEnded.item:type_name -> ringmaster.workflow.Item
+	33, // [33:33] is the sub-list for method output_type
+	33, // [33:33] is the sub-list for method input_type
+	33, // [33:33] is the sub-list for extension type_name
+	33, // [33:33] is the sub-list for extension extendee
+	0,  // [0:33] is the sub-list for field type_name
 }
 
 func init() { file_ringmaster_workflow_proto_init() }
@@ -1527,7 +2269,7 @@ func file_ringmaster_workflow_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ringmaster_workflow_proto_rawDesc), len(file_ringmaster_workflow_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   14,
+			NumMessages:   22,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
