@@ -72,6 +72,8 @@ type Activation struct {
 	cache any
 	// host is nil outside a node.
 	host *library.Host
+	// belowLevel4 comes from the input of the turn in progress.
+	belowLevel4 bool
 	// hookPanic is the value with which a lifecycle hook last panicked; see HookPanic.
 	hookPanic any
 }
@@ -161,7 +163,7 @@ func (a *Activation) Query(in Input) (Effects, error) {
 }
 
 func (a *Activation) run(in Input) (Effects, error) {
-	a.running, a.span = true, in.Span
+	a.running, a.span, a.belowLevel4 = true, in.Span, in.belowLevel4
 	a.caller, a.claims, a.callerRead = in.Caller, in.Claims, false
 	effects, err := in.Method.run(a, in)
 	a.running, a.span = a.broken, nil

@@ -57,6 +57,10 @@ type Input struct {
 	Failure *messages.Rejection
 	// Span is the span of the handler, or nil if the request is not traced.
 	Span TraceSpan
+
+	// belowLevel4 is set in the input of an [Execution] whose cluster was below feature level 4, so that the
+	// turn has the same effects when it runs again.
+	belowLevel4 bool
 }
 
 // Effects are the results of one turn. The engine may keep its slices and messages, but not
@@ -100,6 +104,9 @@ type Effects struct {
 	// task need not exist. Every task in Works with a label is listed, because it replaces its
 	// predecessor.
 	Canceled []CanceledTask
+	// Stopped identifies the tasks of earlier turns that a workflow stops, each once. A listed task need not
+	// exist, and is not in Canceled. It is for the engine.
+	Stopped []library.StoppedTask
 	// Spans is nil except in turns of workflows that belong to a trace. It is for the engine.
 	Spans *library.Spans
 }

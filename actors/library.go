@@ -1,6 +1,8 @@
 package actors
 
 import (
+	"slices"
+
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors/internal/library"
@@ -23,6 +25,8 @@ func (a *Activation) CacheBytes() int {
 
 // SetHost connects the libraries of an activation to its node. It is for the engine.
 func (a *Activation) SetHost(h *library.Host) { a.host = h }
+
+func (a *Activation) level4() bool { return !a.belowLevel4 && (a.host == nil || a.host.Level4()) }
 
 // libraryTurn implements [library.Turn].
 type libraryTurn struct{ t *turn }
@@ -54,9 +58,12 @@ func (l libraryTurn) Yield() {
 	}
 }
 
-func (l libraryTurn) Level4() bool {
-	h := l.t.activation.host
-	return h == nil || h.Level4()
+func (l libraryTurn) Level4() bool { return l.t.activation.level4() }
+
+func (l libraryTurn) requireLevel4(method string) {
+	if !l.Level4() {
+		l.t.fail("%s needs feature level 4", method)
+	}
 }
 
 func (l libraryTurn) RequireTaskOptions() { l.t.requireTaskUpgrade() }
@@ -64,6 +71,28 @@ func (l libraryTurn) RequireTaskOptions() { l.t.requireTaskUpgrade() }
 func (l libraryTurn) SetTaskID(id string) {
 	tasks := l.t.effects.tasks
 	tasks[len(tasks)-1].Uid = id
+}
+
+func (l libraryTurn) AwaitReturn() {
+	l.requireLevel4("AwaitReturn")
+	tasks := l.t.effects.tasks
+	tasks[len(tasks)-1].AwaitReturn = true
+}
+
+func (l libraryTurn) StopTask(name, label string) {
+	l.requireLevel4("StopTask")
+	if label == "" {
+		l.t.fail("StopTask of %s needs a label", name)
+	}
+	p, stop := l.t.addEffect(len(name)+len(label)), library.StoppedTask{Name: name, Label: label}
+	for _, row := range p.tasks {
+		if row.GetName() == name && row.GetLabel() == label {
+			row.Stopped = true
+		}
+	}
+	if !slices.Contains(p.canceled, CanceledTask(stop)) && !slices.Contains(p.stopped, stop) {
+		p.stopped = append(p.stopped, stop)
+	}
 }
 
 func (l libraryTurn) RequireOwnCommand(kind, name string) {

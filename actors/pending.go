@@ -41,6 +41,8 @@ type pendingEffects struct {
 	timers map[string]*messages.Timer // nil for a canceled timer
 	// canceled are the tasks that the turn cancels or replaces.
 	canceled []CanceledTask
+	// stopped are the tasks of earlier turns that the turn stops and does not cancel.
+	stopped []library.StoppedTask
 	// spans is nil until a library changes the tracing of the turn.
 	spans *library.Spans
 	// moreTimers is the number of timers that the turn adds, minus the number that it removes.
@@ -125,7 +127,7 @@ func refusal(m *Method, id ActorID, e *Error) *Error {
 
 // moveTo moves the effects into e, and applies them to the activation.
 func (p *pendingEffects) moveTo(a *Activation, e *Effects) {
-	e.Sends, e.Events, e.Works, e.Canceled = p.sends, p.events, p.tasks, p.canceled
+	e.Sends, e.Events, e.Works, e.Canceled, e.Stopped = p.sends, p.events, p.tasks, p.canceled, p.stopped
 	e.Spans, a.canceled = p.spans, append(a.canceled, p.canceled...)
 	if p.deleted {
 		e.Erased, a.erased = p.erased, a.erased || p.erased

@@ -12,6 +12,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
+	"github.com/ringmaster/ringmaster/actors/internal/library"
 	"github.com/ringmaster/ringmaster/internal/attempt"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -152,6 +153,7 @@ func (t *turn) cancelTask(c CanceledTask) {
 	t.requireTaskUpgrade()
 	p := t.addEffect(len(c.Name) + len(c.Label))
 	p.tasks = slices.DeleteFunc(p.tasks, func(row *messages.Work) bool { return c == CanceledTask{row.GetName(), row.GetLabel()} })
+	p.stopped = slices.DeleteFunc(p.stopped, func(s library.StoppedTask) bool { return c == CanceledTask(s) })
 	if !slices.Contains(p.canceled, c) {
 		p.canceled = append(p.canceled, c)
 	}

@@ -784,6 +784,8 @@ type Turn struct {
 	Offset uint32 `protobuf:"varint,31,opt,name=offset,proto3" json:"offset,omitempty"`
 	// IDs of the actor's tasks that the turn canceled or replaced. Written from level 3 on.
 	CanceledTasks []uint64 `protobuf:"varint,80,rep,packed,name=canceled_tasks,json=canceledTasks,proto3" json:"canceled_tasks,omitempty"`
+	// IDs of the actor's earlier tasks that the turn stopped; see Work.stopped. Written from level 4 on.
+	StoppedTasks []uint64 `protobuf:"varint,81,rep,packed,name=stopped_tasks,json=stoppedTasks,proto3" json:"stopped_tasks,omitempty"`
 	// The turn, which deletes its actor, also erases the actor's events and stored answers. It is the
 	// actor's last turn in its entry. Written from level 3 on.
 	Erasure       *Erasure `protobuf:"bytes,130,opt,name=erasure,proto3" json:"erasure,omitempty"`
@@ -971,6 +973,13 @@ func (x *Turn) GetOffset() uint32 {
 func (x *Turn) GetCanceledTasks() []uint64 {
 	if x != nil {
 		return x.CanceledTasks
+	}
+	return nil
+}
+
+func (x *Turn) GetStoppedTasks() []uint64 {
+	if x != nil {
+		return x.StoppedTasks
 	}
 	return nil
 }
@@ -2465,8 +2474,12 @@ type Work struct {
 	// The command that receives reports of progress; empty: none.
 	OnProgress string `protobuf:"bytes,81,opt,name=on_progress,json=onProgress,proto3" json:"on_progress,omitempty"`
 	// The ID that the task's function sees. Empty: it is derived from the other fields.
-	Uid           string     `protobuf:"bytes,82,opt,name=uid,proto3" json:"uid,omitempty"`
-	State         *TaskState `protobuf:"bytes,83,opt,name=state,proto3" json:"state,omitempty"`
+	Uid   string     `protobuf:"bytes,82,opt,name=uid,proto3" json:"uid,omitempty"`
+	State *TaskState `protobuf:"bytes,83,opt,name=state,proto3" json:"state,omitempty"`
+	// No attempt starts any more. The task ends through its commands once its function has returned.
+	Stopped bool `protobuf:"varint,84,opt,name=stopped,proto3" json:"stopped,omitempty"`
+	// A failure of the task waits for the functions of its attempts that still run, for a limited time.
+	AwaitReturn   bool `protobuf:"varint,85,opt,name=await_return,json=awaitReturn,proto3" json:"await_return,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2583,6 +2596,20 @@ func (x *Work) GetState() *TaskState {
 		return x.State
 	}
 	return nil
+}
+
+func (x *Work) GetStopped() bool {
+	if x != nil {
+		return x.Stopped
+	}
+	return false
+}
+
+func (x *Work) GetAwaitReturn() bool {
+	if x != nil {
+		return x.AwaitReturn
+	}
+	return false
 }
 
 // EventRow is a stored event. Its position is the log index of its entry and its number
@@ -5158,7 +5185,7 @@ const file_log_proto_rawDesc = "" +
 	"\revent_entries\x187 \x03(\v2\x1a.ringmaster.RestoredEventsR\feventEntries\"<\n" +
 	"\x0eRestoredEvents\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x14\n" +
-	"\x05count\x18\x02 \x01(\rR\x05count\"\xb6\x06\n" +
+	"\x05count\x18\x02 \x01(\rR\x05count\"\xdb\x06\n" +
 	"\x04Turn\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x16\n" +
@@ -5182,7 +5209,8 @@ const file_log_proto_rawDesc = "" +
 	"durationUs\x12\x16\n" +
 	"\x06caller\x18\x1e \x01(\tR\x06caller\x12\x16\n" +
 	"\x06offset\x18\x1f \x01(\rR\x06offset\x12%\n" +
-	"\x0ecanceled_tasks\x18P \x03(\x04R\rcanceledTasks\x12.\n" +
+	"\x0ecanceled_tasks\x18P \x03(\x04R\rcanceledTasks\x12#\n" +
+	"\rstopped_tasks\x18Q \x03(\x04R\fstoppedTasks\x12.\n" +
 	"\aerasure\x18\x82\x01 \x01(\v2\x13.ringmaster.ErasureR\aerasureJ\x04\b\n" +
 	"\x10\x14\"7\n" +
 	"\aErasure\x12,\n" +
@@ -5303,7 +5331,7 @@ const file_log_proto_rawDesc = "" +
 	"missed_max\x18* \x01(\rR\tmissedMax\"7\n" +
 	"\aEmitted\x12\x12\n" +
 	"\x04type\x18\x01 \x01(\tR\x04type\x12\x18\n" +
-	"\apayload\x18\x02 \x01(\fR\apayload\"\xdb\x02\n" +
+	"\apayload\x18\x02 \x01(\fR\apayload\"\x98\x03\n" +
 	"\x04Work\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x18\n" +
@@ -5317,7 +5345,9 @@ const file_log_proto_rawDesc = "" +
 	"\von_progress\x18Q \x01(\tR\n" +
 	"onProgress\x12\x10\n" +
 	"\x03uid\x18R \x01(\tR\x03uid\x12+\n" +
-	"\x05state\x18S \x01(\v2\x15.ringmaster.TaskStateR\x05state\"\x81\x02\n" +
+	"\x05state\x18S \x01(\v2\x15.ringmaster.TaskStateR\x05state\x12\x18\n" +
+	"\astopped\x18T \x01(\bR\astopped\x12!\n" +
+	"\fawait_return\x18U \x01(\bR\vawaitReturn\"\x81\x02\n" +
 	"\bEventRow\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x12\n" +

@@ -101,7 +101,9 @@ type AttemptPoll struct {
 	// Why that report did not take effect; absent: it did.
 	Rejection *Rejection `protobuf:"bytes,7,opt,name=rejection,proto3" json:"rejection,omitempty"`
 	// A committed entry has ended the attempt. There is no answer.
-	Stop          bool `protobuf:"varint,8,opt,name=stop,proto3" json:"stop,omitempty"`
+	Stop bool `protobuf:"varint,8,opt,name=stop,proto3" json:"stop,omitempty"`
+	// A committed entry has stopped the task. The attempt's context ends, and its events still count.
+	Stopping      bool `protobuf:"varint,9,opt,name=stopping,proto3" json:"stopping,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -188,6 +190,13 @@ func (x *AttemptPoll) GetRejection() *Rejection {
 func (x *AttemptPoll) GetStop() bool {
 	if x != nil {
 		return x.Stop
+	}
+	return false
+}
+
+func (x *AttemptPoll) GetStopping() bool {
+	if x != nil {
+		return x.Stopping
 	}
 	return false
 }
@@ -370,7 +379,7 @@ const file_ringmaster_tasks_proto_rawDesc = "" +
 	"\tAttemptID\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\x04R\tpartition\x12\x12\n" +
 	"\x04task\x18\x02 \x01(\x04R\x04task\x12\x16\n" +
-	"\x06number\x18\x03 \x01(\rR\x06number\"\x84\x02\n" +
+	"\x06number\x18\x03 \x01(\rR\x06number\"\xa0\x02\n" +
 	"\vAttemptPoll\x12/\n" +
 	"\aattempt\x18\x01 \x01(\v2\x15.ringmaster.AttemptIDR\aattempt\x12\x17\n" +
 	"\anode_id\x18\x02 \x01(\tR\x06nodeId\x12\x14\n" +
@@ -379,7 +388,8 @@ const file_ringmaster_tasks_proto_rawDesc = "" +
 	"\breceived\x18\x05 \x01(\x04R\breceived\x12\x1c\n" +
 	"\tcommitted\x18\x06 \x01(\x04R\tcommitted\x123\n" +
 	"\trejection\x18\a \x01(\v2\x15.ringmaster.RejectionR\trejection\x12\x12\n" +
-	"\x04stop\x18\b \x01(\bR\x04stop\"\xb3\x01\n" +
+	"\x04stop\x18\b \x01(\bR\x04stop\x12\x1a\n" +
+	"\bstopping\x18\t \x01(\bR\bstopping\"\xb3\x01\n" +
 	"\rAttemptStatus\x12/\n" +
 	"\aattempt\x18\x01 \x01(\v2\x15.ringmaster.AttemptIDR\aattempt\x12\x17\n" +
 	"\anode_id\x18\x02 \x01(\tR\x06nodeId\x12\x14\n" +

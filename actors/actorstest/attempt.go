@@ -49,6 +49,7 @@ func (w *World) RunTask(k *Task) {
 	if r != nil && slices.Contains(w.tasks, k) {
 		w.attemptEnded(k, r.reply, r.err)
 	}
+	w.endStopped()
 }
 
 // InterruptTask is RunTask on a node that crashes: after the given number of reports, the next report
@@ -58,6 +59,7 @@ func (w *World) InterruptTask(k *Task, reports int) {
 	w.t.Helper()
 	if w.begin(k) {
 		_, _ = w.runFunction(k, max(reports, 0))
+		w.endStopped()
 	}
 }
 
@@ -216,6 +218,10 @@ func (w *World) policyOf(k *Task) attempt.Policy {
 func (w *World) attemptEnded(k *Task, reply []byte, err error) {
 	if err == nil {
 		w.end(k, k.row.GetDone(), reply, nil)
+		return
+	}
+	if k.row.GetStopped() {
+		w.end(k, k.row.GetIfFailed().GetMethod(), k.row.GetIfFailed().GetPayload(), attempt.Failure(attempt.OfStopped(err)))
 		return
 	}
 	k.failures++

@@ -9,6 +9,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/internal/library"
+	"github.com/ringmaster/ringmaster/internal/attempt"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -56,7 +58,7 @@ func (t *Task) String() string { return fmt.Sprintf("%s %s", t.Actor, t.Name) }
 // Tasks returns the pending tasks, oldest first.
 func (w *World) Tasks() []*Task { return slices.Clone(w.tasks) }
 
-// changeTasks applies the cancellations of a turn, and then adds its tasks.
+// changeTasks applies the cancellations and stops of a turn, and then adds its tasks.
 func (w *World) changeTasks(id actors.ActorID, e actors.Effects) {
 	w.tasks = slices.DeleteFunc(w.tasks, func(k *Task) bool {
 		canceled := k.Actor == id && (e.Erased || slices.Contains(e.Canceled, actors.CanceledTask{Name: k.Name, Label: k.Label}))
@@ -65,12 +67,35 @@ func (w *World) changeTasks(id actors.ActorID, e actors.Effects) {
 		}
 		return canceled
 	})
+	for _, k := range w.tasks {
+		if k.Actor == id && slices.Contains(e.Stopped, library.StoppedTask{Name: k.Name, Label: k.Label}) {
+			k.row.Stopped = true
+			if k.running != nil {
+				k.running.cancel(attempt.ErrStopped)
+			}
+		}
+	}
 	for _, m := range e.Works {
 		w.lastTask++
 		row := proto.CloneOf(m)
 		row.Kind, row.Key = id.Kind, id.Key
 		w.tasks = append(w.tasks,
 			&Task{ID: w.lastTask, Actor: id, Name: m.GetName(), Label: m.GetLabel(), Payload: m.GetPayload(), row: row})
+	}
+}
+
+// endStopped ends the stopped tasks whose functions don't run, oldest first.
+func (w *World) endStopped() {
+	for {
+		k := first(w.tasks, func(k *Task) bool { return k.row.GetStopped() && k.running == nil })
+		switch {
+		case k == nil:
+			return
+		case k.late != nil:
+			w.attemptEnded(k, k.late.reply, k.late.err)
+		default:
+			w.attemptEnded(k, nil, attempt.ErrStopped)
+		}
 	}
 }
 

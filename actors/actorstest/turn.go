@@ -125,6 +125,7 @@ func (w *World) run(s *actorRecord, in actors.Input) *messages.Reply {
 	if explored {
 		w.trial.observe(s.id, w.timeline(s))
 	}
+	w.endStopped()
 	w.injectFaults()
 	return reply
 }

@@ -42,6 +42,8 @@ type orders struct {
 	*testGroup
 	t      *testing.T
 	policy actors.TaskPolicy
+	// lacksCharge removes that task from the programs that are deployed later.
+	lacksCharge bool
 	// attempts are all that have started, in order. current is the one that runs.
 	attempts []*testAttempt
 	current  *testAttempt
@@ -88,11 +90,26 @@ func (o *orders) behavior() *actors.Behavior {
 	}
 	note, failed := orderCommand("Note"), orderCommand("Failed")
 	ifFailed := actors.IfFailed(failed, nil)
+	task := charge
+	if o.lacksCharge {
+		task = actors.NewTask[text, text]("order", "Renamed")
+	}
 	return actors.Define("order",
 		on(orderCommand("Charge"), func(tx textTx, m text) error { charge.Go(tx, m, note, ifFailed); return nil }),
 		on(orderCommand("Mail"), func(tx textTx, m text) error { mail.Go(tx, m, note); return nil }),
 		on(orderCommand("Stream"), func(tx textTx, m text) error {
 			charge.Go(tx, m, note, ifFailed, actors.Labeled("x"), actors.OnProgress(note))
+			return nil
+		}),
+		on(orderCommand("Await"), func(tx textTx, m text) error {
+			charge.Go(tx, m, note, ifFailed, actors.Labeled("x"))
+			actors.ForLibrary(tx).AwaitReturn()
+			return nil
+		}),
+		on(orderCommand("Stop"), func(tx textTx, _ text) error { actors.ForLibrary(tx).StopTask("Charge", "x"); return nil }),
+		on(orderCommand("StartAndStop"), func(tx textTx, m text) error {
+			charge.Go(tx, m, note, ifFailed, actors.Labeled("x"))
+			actors.ForLibrary(tx).StopTask("Charge", "x")
 			return nil
 		}),
 		on(orderCommand("Cancel"), func(tx textTx, _ text) error { charge.Cancel(tx, "x"); return nil }),
@@ -110,7 +127,7 @@ func (o *orders) behavior() *actors.Behavior {
 			tx.State.Value += fmt.Sprintf("%s:%s@%d ", tx.Failure().GetCode(), tx.Failure().GetMessage(), tx.Task().Attempt)
 			return nil
 		}),
-		actors.DoWith(charge, o.policy, o.run), actors.Do(mail, o.run))
+		actors.DoWith(task, o.policy, o.run), actors.Do(mail, o.run))
 }
 
 // run is the function of both tasks. It ignores its context, as a careless one would.

@@ -120,6 +120,7 @@ func patient(do func(ctx context.Context) error) *actors.Behavior {
 	var (
 		begin = actors.NewCommand[nothing, nothing]("patient", "Begin")
 		stop  = actors.NewCommand[nothing, nothing]("patient", "Stop")
+		halt  = actors.NewCommand[nothing, nothing]("patient", "Halt")
 		heard = actors.NewInternalCommand[*trialpb.Part, nothing]("patient", "Heard")
 		done  = actors.NewInternalCommand[nothing, nothing]("patient", "Done")
 		lost  = actors.NewInternalCommand[nothing, nothing]("patient", "Lost")
@@ -131,6 +132,7 @@ func patient(do func(ctx context.Context) error) *actors.Behavior {
 			return nil, nil
 		}),
 		actors.On(stop, func(tx jobTx, _ nothing) (nothing, error) { wait.Cancel(tx, "wait"); return nil, nil }),
+		actors.On(halt, func(tx jobTx, _ nothing) (nothing, error) { actors.ForLibrary(tx).StopTask("Wait", "wait"); return nil, nil }),
 		actors.On(lost, func(tx jobTx, _ nothing) (nothing, error) { tx.State.Failed++; return nil, nil }),
 		actors.On(heard, func(tx jobTx, _ *trialpb.Part) (nothing, error) { tx.State.Asked++; return nil, nil }),
 		actors.On(done, func(tx jobTx, _ nothing) (nothing, error) { tx.State.Done = uint64(tx.Task().Attempt); return nil, nil }),
@@ -171,6 +173,42 @@ func TestCancelReachesAnotherNode(t *testing.T) {
 			w.Fail("after the cancellation, the context has the error %v; the old master runs: %v", attempts[0](), w.Running(old))
 		}
 		w.Start(old)
+	})
+}
+
+// The checks of the log accept stopped tasks, whether they run, wait for a retry, or lose their node.
+func TestStoppedTasksPassTheChecks(t *testing.T) {
+	started := 0
+	b := patient(func(ctx context.Context) error {
+		started++
+		if started%2 == 0 {
+			return errors.New("busy")
+		}
+		return Sleep(ctx, time.Hour)
+	})
+	Test(t, Config{Seed: 1, Partitions: 1, Behaviors: []*actors.Behavior{b}}, func(w *World) {
+		started = 0
+		w.Sleep(3 * time.Second)
+		c := w.Client()
+		call := func(method string) {
+			_, err := c.Invoke(c.Context(), actors.Invocation{Actor: actors.ActorID{Kind: "patient", Key: "p"}, Method: method})
+			if err != nil {
+				w.Fail("%s: %v", method, err)
+			}
+		}
+		for round := range 3 {
+			call("Begin")
+			w.Sleep(6 * time.Second)
+			master := w.MasterOf(1)
+			if round == 2 {
+				w.Crash(master)
+			}
+			call("Halt")
+			w.Sleep(6 * time.Second)
+			if round == 2 {
+				w.Start(master)
+			}
+		}
 	})
 }
 

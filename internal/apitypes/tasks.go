@@ -25,6 +25,8 @@ type TaskView struct {
 	Label string `json:"label,omitempty"`
 	// State is TaskRunning, TaskWaiting, TaskRetrying, TaskFinishing or TaskStuck.
 	State string `json:"state"`
+	// Stopping is set if a workflow has canceled the task, which ends once its function has returned.
+	Stopping bool `json:"stopping,omitempty"`
 	// Node runs the task or, between attempts, is its actor's master.
 	Node string `json:"node"`
 	// Attempt is the number of the newest attempt. Failures counts the attempts that failed.

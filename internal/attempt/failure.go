@@ -17,12 +17,25 @@ const (
 	CodeTimeout = "timeout"
 	// CodePanic is the code of an attempt that panicked.
 	CodePanic = "panic"
+	// CodeCanceled is the code of a task that a turn has stopped.
+	CodeCanceled = "canceled"
 	// messageBytesMax limits the stored text of an error, like the message of a rejection.
 	messageBytesMax = 1024
 )
 
 // ErrTimeout is the cause with which the context of an attempt ends at its timeout.
 var ErrTimeout = fmt.Errorf("the attempt ran past the Timeout of its policy: %w", context.DeadlineExceeded)
+
+// ErrStopped is the cause with which the context of a stopped task ends, and the error of such a task.
+var ErrStopped error = &Error{Code: CodeCanceled, Permanent: true, Err: errors.New("the task was canceled")}
+
+// OfStopped returns the error with which a stopped task ends, given what its function has returned.
+func OfStopped(err error) error {
+	if errors.Is(err, context.Canceled) || errors.Is(err, ErrStopped) {
+		return ErrStopped
+	}
+	return err
+}
 
 // WithTimeoutError returns a context whose Err is the same as with context.WithTimeout if ErrTimeout has ended it.
 func WithTimeoutError(ctx context.Context) context.Context { return timeoutContext{ctx} }

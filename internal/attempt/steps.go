@@ -42,6 +42,13 @@ func After(row *messages.Work, cause *messages.Cause, rejection *messages.Reject
 	return next
 }
 
+// Stopped returns a task's row after a turn has stopped the task. It does not change the row.
+func Stopped(row *messages.Work) *messages.Work {
+	next := shallowCopy(row, &messages.Work{})
+	next.Stopped = true
+	return next
+}
+
 // shallowCopy is cheaper than proto.Clone, which would copy the task's request at each report.
 func shallowCopy[M protoreflect.ProtoMessage](from, to M) M {
 	from.ProtoReflect().Range(func(field protoreflect.FieldDescriptor, value protoreflect.Value) bool {

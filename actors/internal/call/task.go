@@ -25,6 +25,8 @@ type Task struct {
 	Since time.Time
 	// RetryAt is when a retrying task may start again.
 	RetryAt time.Time
+	// Stopping is set if a workflow has canceled the task, which ends once its function has returned.
+	Stopping bool
 }
 
 // TaskClass is what the counts of tasks distinguish.

@@ -35,9 +35,21 @@ type Turn interface {
 	CheckSend(kind, key, name string) error
 	// SetTaskID sets the public ID of the task that the turn has just started.
 	SetTaskID(id string)
+	// AwaitReturn marks the task that the turn has just started. Its last failure, or its end after
+	// StopTask, waits up to a minute for the functions of the task that still run on the node, such as an
+	// attempt past its timeout. Retries don't wait. AwaitReturn fails the turn unless Level4 is true.
+	AwaitReturn()
+	// StopTask stops the actor's task with this label, if there is one. After the commit, the context of its
+	// attempt ends, and no attempt follows. The task ends through its commands once its function has returned or
+	// its attempt is lost: with its result, its own failure, or the failure code "canceled". A cancellation
+	// still ends the task at once. StopTask fails the turn unless Level4 is true.
+	StopTask(name, label string)
 	// Tracing gives access to the turn's trace.
 	Tracing() Tracing
 }
+
+// StoppedTask identifies a task within its actor; see [Turn.StopTask].
+type StoppedTask struct{ Name, Label string }
 
 // Host is what a node offers to the libraries of its activations. Without a host, all features are
 // allowed, and turns never yield.

@@ -167,6 +167,8 @@ func (p *partDecoder) task(data []byte, t *messages.Turn) error {
 		case 83<<3 | length:
 			w.State = &messages.TaskState{}
 			return p.taskState(value, w.GetState())
+		case 85<<3 | varint:
+			w.AwaitReturn = number != 0
 		default:
 			return errRare
 		}

@@ -34,7 +34,7 @@ func tasksView(tasks *node.Tasks, name string) *apitypes.TasksView {
 		view.Tasks = append(view.Tasks, apitypes.TaskView{
 			ID: t.ID, Actor: t.Actor.Kind + "/" + t.Actor.Key, Name: t.Name, Label: t.Label, State: t.State, Node: name,
 			Attempt: uint32(t.Attempt), Failures: uint32(t.Failures), Since: t.Since.UTC(), RetryAt: t.RetryAt.UTC(),
-			LastError: t.LastError.GetMessage(),
+			LastError: t.LastError.GetMessage(), Stopping: t.Stopping,
 		})
 	}
 	return view

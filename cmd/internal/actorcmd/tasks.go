@@ -111,7 +111,10 @@ func tasksText(p *term.Page, list *apitypes.TasksView, actors bool) {
 	var rows [][]string
 	for i := range list.Tasks {
 		t := &list.Tasks[i]
-		name, retry, failure := t.Name, "", t.LastError
+		name, state, retry, failure := t.Name, t.State, "", t.LastError
+		if t.Stopping {
+			state += " (stopping)"
+		}
 		if t.Label != "" {
 			name += " (" + valueCell(t.Label) + ")"
 		}
@@ -121,7 +124,7 @@ func tasksText(p *term.Page, list *apitypes.TasksView, actors bool) {
 		if !p.Wide {
 			failure = term.Shortened(failure, errorRunesMax)
 		}
-		rows = append(rows, cells(valueCell(t.Actor), t.ID, name, t.State, t.Node,
+		rows = append(rows, cells(valueCell(t.Actor), t.ID, name, state, t.Node,
 			strconv.Itoa(int(t.Attempt)), term.Ago(t.Since), retry, valueCell(failure)))
 	}
 	p.Linef("")

@@ -161,7 +161,7 @@ func (r *Rehearsal) checkTasks(a *Actor) {
 				payload: last, forResult: len(last) == 0,
 			}, report)
 		}
-		if state := w.GetState(); state.GetFailures() > 0 {
+		if state := w.GetState(); state.GetFailures() > 0 && !w.GetStopped() {
 			a.Report(Problem{
 				Check: "task", Subject: w.GetName(),
 				Text:   "These tasks were being retried at the time of the backup.",
@@ -173,6 +173,9 @@ func (r *Rehearsal) checkTasks(a *Actor) {
 
 // checkTaskFunction checks that a task can run. It returns the type of its result, or nil.
 func (r *Rehearsal) checkTaskFunction(a *Actor, w *messages.Work, report func(Problem, error)) protoreflect.MessageType {
+	if w.GetStopped() { // its function never starts again
+		return nil
+	}
 	p := Problem{Check: "task", Subject: w.GetName(), Severity: Breaks}
 	task, found := a.Behavior.Work(w.GetName())
 	if !found {

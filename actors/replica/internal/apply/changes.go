@@ -254,7 +254,7 @@ func (c *changes) finish(ops []rows.Op, arena *rows.Arena) []rows.Op {
 // HasOtherEffects reports whether a turn has effects besides state and answer; most have none.
 func HasOtherEffects(t *messages.Turn) bool {
 	return len(t.Buckets) > 0 || len(t.Sends) > 0 || len(t.Timers) > 0 || len(t.Events) > 0 || len(t.Works) > 0 || t.Cause != nil ||
-		len(t.CanceledTasks) > 0
+		len(t.CanceledTasks) > 0 || len(t.StoppedTasks) > 0
 }
 
 // Patch applies a delta; the version proves that it belongs to this state.

@@ -26,6 +26,11 @@ func (c *changes) taskEffects(actor actors.ActorID, t *messages.Turn) {
 	} else if row := c.task(id); row != nil {
 		c.changeTask(id, attempt.After(row, t.GetCause(), t.GetRejection()))
 	}
+	for _, id := range t.GetStoppedTasks() {
+		if row := c.task(id); row != nil {
+			c.changeTask(id, attempt.Stopped(row))
+		}
+	}
 	for _, id := range t.GetCanceledTasks() {
 		c.changeTask(id, nil)
 	}
@@ -85,5 +90,6 @@ func TaskOf(of actors.ActorID, task *messages.Work) *messages.Work {
 		Id: task.GetId(), Name: task.GetName(), Payload: task.GetPayload(), Done: task.GetDone(), IfFailed: task.GetIfFailed(),
 		Kind: of.Kind, Key: of.Key, Trace: task.GetTrace(),
 		Label: task.GetLabel(), OnProgress: task.GetOnProgress(), Uid: task.GetUid(), State: task.GetState(),
+		Stopped: task.GetStopped(), AwaitReturn: task.GetAwaitReturn(),
 	}
 }

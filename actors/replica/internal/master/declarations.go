@@ -133,7 +133,7 @@ func (ds *declarations) record(s *scheduledActor, stored, changes []*messages.Ti
 	ds.ledger.started(req)
 	ds.sets.Change(s.pt, s.id, stored, changes, &ds.pipeline.open.index)
 	e := &messages.Turn{Kind: s.id.Kind, Key: s.id.Key, Method: protocol.ScheduleMethod, Timers: changes}
-	ds.recorder.appendTurn(ds.ledger.newTurn(req), e, &messages.Reply{Code: messages.Code_CODE_OK}, 0)
+	ds.recorder.appendTurn(ds.ledger.newTurn(req), e, &messages.Reply{Code: messages.Code_CODE_OK}, 0, &actors.Effects{})
 	ds.env.Wake()
 }
 

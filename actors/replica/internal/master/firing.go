@@ -3,6 +3,7 @@ package master
 import (
 	"fmt"
 
+	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/failing"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/outbox"
@@ -111,7 +112,7 @@ func (f *firing) fireWithoutKind(d *timers.Due, t *turn) {
 	case t.Fired.GetGiveUp():
 		e := &messages.Turn{Kind: d.Actor.Kind, Key: d.Actor.Key, Timers: []*messages.TimerChange{{Name: d.Name, WasDue: d.At}}}
 		f.sets.Change(t.pt, d.Actor, list, e.GetTimers(), &f.pipeline.open.index)
-		f.recorder.appendTurn(t, e, &messages.Reply{Code: messages.Code_CODE_OK}, 0)
+		f.recorder.appendTurn(t, e, &messages.Reply{Code: messages.Code_CODE_OK}, 0, &actors.Effects{})
 		f.env.Wake()
 	default:
 		f.ledger.abandon(t, shared.WaitForProgram(shared.NoBehavior(d.Actor.Kind)))

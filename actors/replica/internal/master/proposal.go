@@ -54,7 +54,7 @@ func ordinary(t *messages.Turn) bool {
 	if t.State != nil && len(t.State.GetWhole()) == 0 || t.Rejection != nil || t.Cause != nil || t.Fenced || t.Erasure != nil {
 		return false
 	}
-	return len(t.Buckets)+len(t.Sends)+len(t.Timers)+len(t.Events)+len(t.Works)+len(t.CanceledTasks) == 0 &&
+	return len(t.Buckets)+len(t.Sends)+len(t.Timers)+len(t.Events)+len(t.Works)+len(t.CanceledTasks)+len(t.StoppedTasks) == 0 &&
 		(t.Request == nil || len(t.Request.ProtoReflect().GetUnknown()) == 0) &&
 		utf8.ValidString(t.Kind) && utf8.ValidString(t.Key) && utf8.ValidString(t.Method) && utf8.ValidString(t.Caller)
 }

@@ -86,7 +86,7 @@ func (rc *recorder) record(a *activation, t *turn, done *actors.Effects, reply *
 	if s := done.Spans; s != nil {
 		rc.pipeline.open.spans, t.untracedTimers = append(rc.pipeline.open.spans, s.Finished...), s.UntracedTimers
 	}
-	rc.appendTurn(t, e, reply, size, done.Canceled...)
+	rc.appendTurn(t, e, reply, size, done)
 }
 
 func (rc *recorder) recordState(a *activation, done *actors.Effects, e *messages.Turn) int {
@@ -148,13 +148,13 @@ func (rc *recorder) recordBuckets(a *activation, done *actors.Effects, e *messag
 // recordEnd ends a send or timer, or records the step of a task, without a handler. why may be nil.
 func (rc *recorder) recordEnd(id actors.ActorID, t *turn, why *messages.Rejection) {
 	e := &messages.Turn{Kind: id.Kind, Key: id.Key, Rejection: why}
-	rc.appendTurn(t, e, &messages.Reply{Code: messages.Code_CODE_REJECTED, Rejection: why}, 0)
+	rc.appendTurn(t, e, &messages.Reply{Code: messages.Code_CODE_REJECTED, Rejection: why}, 0, &actors.Effects{})
 	rc.env.Wake()
 }
 
 // appendTurn numbers the sends and tasks of a turn, adds its cause and its answer, and puts all
 // of it into the open entry.
-func (rc *recorder) appendTurn(t *turn, e *messages.Turn, reply *messages.Reply, size int, canceled ...actors.CanceledTask) {
+func (rc *recorder) appendTurn(t *turn, e *messages.Turn, reply *messages.Reply, size int, done *actors.Effects) {
 	b := rc.pipeline.open
 	e.Offset = t.pt.Offset
 	if cause := t.req.Call.GetCause(); cause != nil {
@@ -169,8 +169,8 @@ func (rc *recorder) appendTurn(t *turn, e *messages.Turn, reply *messages.Reply,
 	if t.req.Span != nil {
 		size += rc.traceEffects(t, e)
 	}
-	if len(e.GetWorks())+len(canceled) > 0 || e.GetCause().GetWork() != nil {
-		rc.tasks.Record(t.pt, e, canceled)
+	if len(e.GetWorks())+len(done.Canceled)+len(done.Stopped) > 0 || e.GetCause().GetWork() != nil {
+		rc.tasks.Record(t.pt, e, done.Canceled, done.Stopped)
 	}
 	if e.Erasure != nil {
 		rc.tasks.CancelAll(t.pt, e)
@@ -258,7 +258,7 @@ func otherEffectsBytes(e *messages.Turn) int {
 	for _, task := range e.GetWorks() {
 		n += proto.Size(task)
 	}
-	return n + binary.MaxVarintLen64*len(e.GetCanceledTasks())
+	return n + binary.MaxVarintLen64*(len(e.GetCanceledTasks())+len(e.GetStoppedTasks()))
 }
 
 // traceEffects puts a turn's trace context into its timers, and into its sends and tasks that have no context

@@ -20,9 +20,13 @@ const (
 	unlinkedMax = 2 * time.Second
 )
 
-// launch runs the attempt whose start is committed, unless a later turn has canceled the task.
+// launch runs the attempt whose start is committed, unless a later turn has canceled or stopped the task.
 func (tb *Table) launch(t *task) {
 	if t.ended {
+		return
+	}
+	if t.stopped {
+		tb.wake(t)
 		return
 	}
 	row, slot := t.row, t.slot
@@ -59,7 +63,7 @@ func (tb *Table) pollOf(t *task) *messages.AttemptPoll {
 		Attempt: &messages.AttemptID{Partition: t.pt.Number, Task: t.row.GetId(), Number: t.state().GetAttempt()},
 		NodeId:  tb.Env.Cfg.NodeID, Group: tb.Env.Group.First(), Term: tb.term,
 		Received:  max(t.event.GetSequence(), t.state().GetReports()),
-		Committed: t.state().GetReports(), Rejection: t.state().GetReportRejection(),
+		Committed: t.state().GetReports(), Rejection: t.state().GetReportRejection(), Stopping: t.row.GetStopped(),
 	}
 }
 
@@ -126,6 +130,7 @@ func (tb *Table) interrupted(t *task) {
 // Tick continues to load tasks, polls the attempts, and gives up the attempts whose nodes are silent.
 func (tb *Table) Tick() {
 	tb.continueLoad()
+	tb.wakeLingering()
 	if len(tb.polled) == 0 {
 		return
 	}

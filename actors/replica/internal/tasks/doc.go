@@ -15,6 +15,15 @@
 // once and in order, whichever masters get it. A canceled task takes no step from the moment at which the
 // canceling turn is recorded.
 //
+// # Stopped tasks
+//
+// A stopped task starts no attempt from the moment at which the stopping turn is recorded. After the commit, its row
+// and every poll say so. The pool then ends the attempt's context, and keeps the attempt until its function returns.
+// The task ends with the attempt's outcome, or as canceled if it has no attempt.
+//
+// If a row has await_return, the task's last failure also waits for earlier functions of the task, up to lingerMax.
+// A pool and a master know only the functions on their own node.
+//
 // # Waiting tasks
 //
 // A task that waits for a slot, for its retry or for the end of a pause is queued: it has an entry of 32 bytes

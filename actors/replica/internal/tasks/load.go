@@ -97,6 +97,12 @@ func (tb *Table) Recall(pt *apply.Partition, turn *messages.Turn, index uint64) 
 			tb.remove(t)
 		}
 	}
+	for _, id := range turn.GetStoppedTasks() {
+		if err := tb.recallRow(pt, id, false); err != nil {
+			return err
+		}
+		tb.stopCommitted(taskID{pt.Number, id}, index)
+	}
 	for _, id := range turn.GetCanceledTasks() {
 		if err := tb.recallRow(pt, id, true); err != nil {
 			return err
@@ -153,7 +159,7 @@ func (tb *Table) adopt(t *task) {
 		t.row, t.index = proto.CloneOf(t.row), math.MaxUint64
 		t.row.State.Failures, t.row.State.RetryAt = 0, 0
 	}
-	if !t.ended && t.state().GetNode() != "" && !tb.Env.Planted("task-handover-ignored") {
+	if !t.ended && !t.running && t.state().GetNode() != "" && !tb.Env.Planted("task-handover-ignored") {
 		tb.track(t)
 		tb.poll(t)
 	}
@@ -268,7 +274,7 @@ func (tb *Table) takePage(p *page) {
 	for _, row := range p.rows {
 		switch {
 		case l.recalled[row.GetId()]:
-		case row.GetState().GetNode() != "" || tb.forgetsFailures(row):
+		case row.GetState().GetNode() != "" || row.GetStopped() || tb.forgetsFailures(row):
 			t := tb.add(l.pt, row)
 			tb.wake(t)
 			tb.adopt(t)

@@ -21,6 +21,8 @@ const (
 	orphanTime = 10 * time.Second
 	// timeoutGrace is how long a function has to return its own error after its timeout.
 	timeoutGrace = time.Second
+	// lingerMax is how long the end of a task waits for functions whose contexts have ended; see Work.await_return.
+	lingerMax = time.Minute
 	// handoverBytesMax is the largest result that fits into a message between nodes, which has 16 MiB.
 	handoverBytesMax = 16<<20 - 4<<10
 )
@@ -44,6 +46,8 @@ type Pool struct {
 	runs map[key]*run
 	// functions holds the attempts whose functions have not returned, including dropped attempts.
 	functions map[*run]struct{}
+	// lingering counts the functions whose contexts have ended, by task, if the task awaits their return.
+	lingering map[taskID]int
 	// BlockedBytes is the memory of the masters' tasks that wait for another program. Scans counts
 	// the pages of stored tasks that masters read in the background.
 	BlockedBytes int
@@ -66,7 +70,7 @@ func keyOf(id *messages.AttemptID) key { return key{id.GetPartition(), id.GetTas
 func NewPool(node *shared.Node) *Pool {
 	return &Pool{
 		Slots: Slots{limit: node.Cfg.TasksMax, bytesMax: node.Cfg.Limits.TaskBytes, queues: map[*taskMethod]*poolQueue{}},
-		node:  node, runs: map[key]*run{}, functions: map[*run]struct{}{},
+		node:  node, runs: map[key]*run{}, functions: map[*run]struct{}{}, lingering: map[taskID]int{},
 	}
 }
 
@@ -107,17 +111,35 @@ func (p *Pool) Poll(m *messages.AttemptPoll) {
 	} else if r.movedAt == 0 {
 		r.movedAt = r.polledAt
 	}
+	if m.GetStopping() {
+		r.stopping = true
+		p.cancel(r, attempt.ErrStopped)
+	}
 	r.confirm(m)
 	p.sendNext(r)
 }
 
 // sendNext sends the master of an attempt the event that it needs, or else a sign of life.
 func (p *Pool) sendNext(r *run) {
-	if e := r.next(); r.movedAt != 0 && len(e.GetPayload()) > handoverBytesMax {
+	e := r.next()
+	if p.withholds(r, e) {
+		e = nil
+	}
+	if r.movedAt != 0 && len(e.GetPayload()) > handoverBytesMax {
 		p.interrupt(r, errTooLarge)
 	} else {
 		p.send(r.master, &messages.AttemptStatus{Event: e})
 	}
+}
+
+// withholds reports whether an event is a task's last failure, and has to wait for a function of that task.
+// The master's polls ask for the event again.
+func (p *Pool) withholds(r *run, e *messages.AttemptEvent) bool {
+	if e.GetFailure() == nil || p.lingering[r.task()] == 0 || p.node.Cfg.Steady()-r.endedAt >= int64(lingerMax) {
+		return false
+	}
+	failures := r.attempt.Row.GetState().GetFailures() + 1
+	return r.stopping || e.GetPermanent() || !attempt.Policy(r.slot.queue.method.Policy).Retries(failures, nil)
 }
 
 // Detach reports that the local master that sent a poll has dropped its tasks. The attempt waits for the next
@@ -169,6 +191,10 @@ func (p *Pool) cancel(r *run, cause error) {
 	if r.canceledAt == 0 {
 		r.canceledAt = p.node.Cfg.Steady()
 	}
+	if _, running := p.functions[r]; running && r.attempt.Row.GetAwaitReturn() && !r.lingers {
+		r.lingers = true
+		p.lingering[r.task()]++
+	}
 }
 
 // Tick ends the attempts that have run past a time limit, and reports the tasks that make no progress.
@@ -194,7 +220,7 @@ func (p *Pool) Tick() {
 }
 
 func (r *run) timedOut(now int64) bool {
-	return r.timeoutAt != 0 && now >= r.timeoutAt && r.endedAt == 0
+	return r.timeoutAt != 0 && now >= r.timeoutAt && r.endedAt == 0 && !r.stopping
 }
 
 // overdue returns why an attempt must be dropped now, or nil.

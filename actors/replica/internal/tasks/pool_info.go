@@ -13,7 +13,7 @@ func Describe(partition uint64, row *taskRow, id, state string, since int64) cal
 	return call.Task{
 		ID: id, Actor: actors.ActorID{Kind: row.GetKind(), Key: row.GetKey()}, Name: row.GetName(), Label: row.GetLabel(),
 		Partition: partition, State: state, Attempt: int(s.GetAttempt()), Failures: int(s.GetFailures()),
-		LastError: s.GetLastError(), Since: time.Unix(0, since),
+		LastError: s.GetLastError(), Since: time.Unix(0, since), Stopping: row.GetStopped(),
 	}
 }
 
@@ -36,7 +36,11 @@ func (p *Pool) each(visit func(*run)) {
 
 // Each visits the attempts, in no particular order.
 func (p *Pool) Each(visit func(call.Task)) {
-	p.each(func(r *run) { visit(Describe(r.id.GetPartition(), r.attempt.Row, r.attempt.ID, r.state(), r.since)) })
+	p.each(func(r *run) {
+		t := Describe(r.id.GetPartition(), r.attempt.Row, r.attempt.ID, r.state(), r.since)
+		t.Stopping = r.stopping
+		visit(t)
+	})
 }
 
 // Count adds the attempts to counts.

@@ -42,6 +42,8 @@ type run struct {
 	// context ended, or 0. stuck is set while the function is still running stuckAfter later.
 	workedAt, canceledAt int64
 	stuck                bool
+	// stopping is set once a turn has stopped the task, and lingers if Pool.lingering counts the function.
+	stopping, lingers bool
 
 	// events are the uncommitted events, oldest first. sequence is the number of the newest event.
 	events   []event
@@ -56,6 +58,8 @@ type run struct {
 	// polledAt is the time of that poll. movedAt is when the mastership left this node; 0 while the master is here.
 	polledAt, movedAt int64
 }
+
+func (r *run) task() taskID { return taskID{r.id.GetPartition(), r.id.GetTask()} }
 
 // event is a report or the end of an attempt. done answers a report.
 type event struct {
@@ -146,6 +150,15 @@ func (p *Pool) onReturn(m *returned) {
 	}
 	delete(p.functions, r)
 	r.stuck = false
+	if r.lingers {
+		p.lingering[r.task()]--
+		if p.lingering[r.task()] == 0 {
+			delete(p.lingering, r.task())
+		}
+	}
+	if r.stopping && m.err != nil {
+		m.end = r.end(nil, attempt.OfStopped(m.err))
+	}
 	p.logPanic(r, m.err)
 	p.node.ReachedIf(r.movedAt != 0, "a task ended after its mastership")
 	if r.endedAt == 0 {
@@ -211,6 +224,8 @@ func (p *Pool) add(r *run, e event) {
 		p.ended(r, call.AttemptSucceeded)
 	case e.GetFailure().GetCode() == attempt.CodeTimeout:
 		p.ended(r, call.AttemptTimedOut)
+	case r.stopping && e.GetFailure().GetCode() == attempt.CodeCanceled:
+		p.ended(r, call.AttemptCanceled)
 	default:
 		p.ended(r, call.AttemptFailed)
 	}

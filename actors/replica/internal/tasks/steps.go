@@ -58,6 +58,8 @@ func (tb *Table) next(t *task) *Step {
 	case t.failure.Discarding():
 		t.discarded = true
 		return tb.endStep(t, "", nil, failing.Discarded)
+	case t.stopped && (t.event.GetFailure() != nil || t.event == nil && !t.running):
+		return tb.stoppedStep(t)
 	case t.event != nil:
 		return tb.eventStep(t)
 	case t.running:
@@ -205,7 +207,7 @@ func (tb *Table) stepCommitted(t *task, step *messages.Cause, rejection *message
 // logFailure logs the first and the last failed attempt of a task.
 func (tb *Table) logFailure(t *task, step *messages.Cause) {
 	failure := t.event.GetFailure()
-	if failure == nil {
+	if failure == nil || t.stopped && failure.GetCode() == attempt.CodeCanceled {
 		return
 	}
 	logger := tb.Env.LoggerOf(&messages.Call{Trace: t.event.GetTrace()}).With(

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/internal/library"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/failing"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
@@ -61,6 +62,10 @@ type Table struct {
 	labeled map[taskLabel]*task
 	// ready are the tasks that may be able to take a step.
 	ready []*task
+	// lingering are the stopped tasks that wait for a function on this node. stoppedUnread holds the queued
+	// tasks that were stopped while their rows were damaged.
+	lingering     []*task
+	stoppedUnread map[taskID]bool
 	// polled lists the tasks that are running, or were running at the last round of polls.
 	polled []*task
 	// polledAt is the time of the newest round of polls, by the steady clock.
@@ -91,6 +96,10 @@ type task struct {
 	// busy is set while the turn that creates the task, or one of its steps, is not committed or waits
 	// to be repeated. ended is set once a turn is recorded that ends or cancels the task.
 	busy, ended bool
+	// stopped is set once a turn is recorded that stops the task; the row shows the commit. lingersSince is when
+	// the task's end began to wait for a function, by the steady clock.
+	stopped      bool
+	lingersSince int64
 	// queued is set while the task is in its line, unwritten while it is in Table.unwritten, and counted while
 	// Table.waiting counts it.
 	queued, unwritten, counted bool
@@ -135,6 +144,7 @@ func New(cfg Config) *Table {
 	return &Table{
 		Config: cfg, term: cfg.Env.Term, lastID: map[uint64]uint64{}, open: map[taskID]*task{}, labeled: map[taskLabel]*task{},
 		waiting: map[taskName]int{}, openIn: map[uint32]int{}, byName: map[taskName]*line{}, quota: cfg.Env.NewQuota(),
+		stoppedUnread: map[taskID]bool{},
 	}
 }
 
@@ -172,7 +182,9 @@ func (tb *Table) Close() {
 }
 
 func (tb *Table) newTask(pt *apply.Partition, row *taskRow) *task {
-	return &task{pt: pt, row: row, uid: protocol.TaskIDOf(tb.Env.Table().GetClusterId(), pt.Number, row), since: tb.Env.Cfg.Clock()}
+	t := &task{pt: pt, row: row, uid: protocol.TaskIDOf(tb.Env.Table().GetClusterId(), pt.Number, row), since: tb.Env.Cfg.Clock()}
+	t.stopped = row.GetStopped() || tb.stoppedUnread[t.id()]
+	return t
 }
 
 // add adds a task that the table did not know.
@@ -216,6 +228,7 @@ func (tb *Table) remove(t *task) {
 	tb.end(t)
 	tb.forget(t)
 	tb.countOpen(t.pt, -1)
+	delete(tb.stoppedUnread, t.id())
 }
 
 // cancel makes a turn end a task.
@@ -225,8 +238,8 @@ func (tb *Table) cancel(turn *messages.Turn, t *task) {
 }
 
 // Record completes a turn that is about to join the open entry: it ends the tasks with the canceled labels,
-// and numbers the new tasks.
-func (tb *Table) Record(pt *apply.Partition, turn *messages.Turn, canceled []actors.CanceledTask) {
+// stops those with the stopped labels, and numbers the new tasks.
+func (tb *Table) Record(pt *apply.Partition, turn *messages.Turn, canceled []actors.CanceledTask, stopped []library.StoppedTask) {
 	id := actors.ActorID{Kind: turn.GetKind(), Key: turn.GetKey()}
 	if t := tb.open[taskID{pt.Number, turn.GetCause().GetWork().GetId()}]; t != nil {
 		tb.end(t)
@@ -240,6 +253,9 @@ func (tb *Table) Record(pt *apply.Partition, turn *messages.Turn, canceled []act
 			hash := hashOf(id.Key, c.Label)
 			tb.cancelQueued(pt, turn, l, hash, hash, func(t *task) bool { return t.label() == label })
 		}
+	}
+	for _, s := range stopped {
+		tb.recordStop(pt, turn, taskLabel{id, s.Name, s.Label})
 	}
 	for _, row := range turn.GetWorks() {
 		tb.create(pt, id, row)
@@ -273,6 +289,9 @@ func (tb *Table) create(pt *apply.Partition, id actors.ActorID, row *taskRow) {
 	}
 	t := tb.add(pt, apply.TaskOf(id, row))
 	t.busy = true
+	if t.stopped {
+		return
+	}
 	if method, _ := tb.admit(t); method == nil || tb.Env.Paused(protocol.PauseTasks) || !tb.reserve(t, method) {
 		return
 	}
@@ -287,6 +306,9 @@ func (tb *Table) Committed(pt *apply.Partition, turn *messages.Turn, index uint6
 	if t := tb.open[taskID{pt.Number, attempt.TaskOf(turn.GetCause())}]; t != nil {
 		t.index = index
 		tb.stepCommitted(t, turn.GetCause(), turn.GetRejection())
+	}
+	for _, id := range turn.GetStoppedTasks() {
+		tb.stopCommitted(taskID{pt.Number, id}, index)
 	}
 	for _, id := range turn.GetCanceledTasks() {
 		t := tb.open[taskID{pt.Number, id}]

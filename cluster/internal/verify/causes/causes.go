@@ -123,7 +123,8 @@ func hasEffects(turn *committed.Turn) bool {
 		sends--
 	}
 	return m.GetState() != nil ||
-		len(m.GetBuckets())+sends+len(m.GetTimers())+len(m.GetWorks())+len(m.GetCanceledTasks())+len(m.GetEvents()) > 0
+		len(m.GetBuckets())+sends+len(m.GetTimers())+len(m.GetWorks())+len(m.GetCanceledTasks())+len(m.GetEvents()) > 0 ||
+		len(m.GetStoppedTasks()) > 0
 }
 
 // hasQuietSuspect reports whether a suspect has few turns. Those tell which turns of a busy one matter.

@@ -57,6 +57,11 @@ func (l *Log) Effects(r *Turn, before, after *consistency.ActorState) (effects [
 			effects = append(effects, fmt.Sprintf("cancels timer %q", c.GetName()))
 		}
 	}
+	for _, id := range t.GetStoppedTasks() {
+		if record := l.tasks[taskID{r.Partition, id}]; record != nil {
+			effects = append(effects, "stops "+TaskName(record.task.GetName(), record.task.GetUid()))
+		}
+	}
 	for _, id := range t.GetCanceledTasks() {
 		if record := l.tasks[taskID{r.Partition, id}]; record != nil {
 			effects = append(effects, "cancels "+TaskName(record.task.GetName(), record.task.GetUid()))

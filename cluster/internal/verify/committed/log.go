@@ -330,6 +330,9 @@ func (l *Log) turn(b *partitionLog, r *Turn) {
 		l.deleted(r)
 	}
 	r.labels = l.labels[r.Actor]
+	for _, id := range t.GetStoppedTasks() {
+		l.taskStopped(r, id)
+	}
 	for _, id := range t.GetCanceledTasks() {
 		l.taskCanceled(r, id)
 	}

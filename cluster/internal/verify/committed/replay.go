@@ -175,7 +175,7 @@ func (r *Turn) again(b *actors.Behavior, before *consistency.ActorState, in acto
 	e.Timers = slices.DeleteFunc(e.Timers, protocol.IsExpiry)
 	t := &messages.Turn{
 		Reply: e.Reply, Rejection: e.Rejection, Buckets: e.Buckets, Sends: e.Sends, Events: e.Events, Works: e.Works, Timers: e.Timers,
-		Cause: r.Message.GetCause(), CanceledTasks: r.labels.canceledIDs(e.Canceled),
+		Cause: r.Message.GetCause(), CanceledTasks: r.labels.canceledIDs(e.Canceled), StoppedTasks: r.labels.stoppedIDs(&e),
 	}
 	// An actor with buckets or timers has a state, even if it is empty.
 	begins := r.Message.GetVersion() == 1 && len(e.Buckets)+len(e.Timers) > 0
@@ -195,7 +195,7 @@ func (r *Turn) again(b *actors.Behavior, before *consistency.ActorState, in acto
 func outward(t *messages.Turn, state []byte) []byte {
 	o := &messages.Turn{
 		Reply: t.GetReply(), Rejection: t.GetRejection(), Buckets: t.GetBuckets(),
-		Events: t.GetEvents(), CanceledTasks: t.GetCanceledTasks(),
+		Events: t.GetEvents(), CanceledTasks: t.GetCanceledTasks(), StoppedTasks: t.GetStoppedTasks(),
 	}
 	if state != nil {
 		o.State = &messages.StateChange{Change: &messages.StateChange_Whole{Whole: state}}
@@ -212,6 +212,7 @@ func outward(t *messages.Turn, state []byte) []byte {
 		o.Works = append(o.Works, &messages.Work{
 			Name: w.GetName(), Payload: w.GetPayload(), Done: w.GetDone(),
 			IfFailed: w.GetIfFailed(), Label: w.GetLabel(), OnProgress: w.GetOnProgress(),
+			Stopped: w.GetStopped(), AwaitReturn: w.GetAwaitReturn(),
 		})
 	}
 	for _, c := range t.GetTimers() {

@@ -21,7 +21,10 @@ const (
 	ProbeRetriedLater = "a task was retried under a later master"
 )
 
-const guaranteeAttempts = "a task's attempts and failures are counted without gaps"
+const (
+	guaranteeAttempts = "a task's attempts and failures are counted without gaps"
+	guaranteeStopped  = "a stopped task starts no further attempt"
+)
 
 // taskUpdated checks the start or the failure of an attempt.
 func (l *Log) taskUpdated(r *Turn, u *messages.TaskUpdate) {
@@ -45,6 +48,9 @@ func (l *Log) attemptStarted(r *Turn, record *taskRecord, u *messages.TaskUpdate
 	if u.GetAttempt() != before.GetAttempt()+1 || u.GetFailures() != before.GetFailures() {
 		l.World.Violate(guaranteeAttempts, "%s starts attempt %d after %d failures; the log has %d attempts and %d failures",
 			r.Place(), u.GetAttempt(), u.GetFailures(), before.GetAttempt(), before.GetFailures())
+	}
+	if record.task.GetStopped() {
+		l.World.Violate(guaranteeStopped, "%s starts attempt %d", r.Place(), u.GetAttempt())
 	}
 	if early := before.GetRetryAt() - r.time; early > 0 {
 		l.World.Violate("a retry waits for its backoff", "%s starts attempt %d %v early", r.Place(), u.GetAttempt(), time.Duration(early))

@@ -7,6 +7,8 @@ import (
 	"maps"
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/internal/runlist"
 	"github.com/ringmaster/ringmaster/messages"
@@ -45,6 +47,9 @@ func (l *Log) taskStarted(b *partitionLog, r *Turn, task *messages.Work) {
 		return
 	}
 	b.tasks = task.GetId()
+	if task.GetStopped() && task.GetState() != nil {
+		l.World.Violate(guaranteeStopped, "%s stops its new task %d, and starts an attempt", r.Place(), task.GetId())
+	}
 	l.addTask(r, task)
 }
 
@@ -84,6 +89,16 @@ func (l *Log) setLabel(actor actors.ActorID, task *messages.Work, id uint64) {
 func (ls labels) canceledIDs(canceled []actors.CanceledTask) (ids []uint64) {
 	for _, c := range canceled {
 		if id := ls[c]; id != 0 {
+			ids = append(ids, id)
+		}
+	}
+	return ids
+}
+
+// stoppedIDs returns the open tasks among those that a handler stopped.
+func (ls labels) stoppedIDs(e *actors.Effects) (ids []uint64) {
+	for _, s := range e.Stopped {
+		if id := ls[actors.CanceledTask(s)]; id != 0 {
 			ids = append(ids, id)
 		}
 	}
@@ -171,6 +186,14 @@ func (l *Log) taskCanceled(r *Turn, id uint64) {
 	}
 }
 
+// taskStopped records that a turn stopped a task. The replay checks that its handler asked for it.
+func (l *Log) taskStopped(r *Turn, id uint64) {
+	if record := l.openTask(r, id); record != nil {
+		record.task = proto.CloneOf(record.task) // earlier turns share the row
+		record.task.Stopped = true
+	}
+}
+
 // taskDone checks that a task's result is handled once, by the actor that started the task.
 func (l *Log) taskDone(r *Turn, d *messages.WorkDone) {
 	record := l.taskStep(r, d.GetId())
@@ -183,7 +206,8 @@ func (l *Log) taskDone(r *Turn, d *messages.WorkDone) {
 		if d.GetError() != nil {
 			command = task.GetIfFailed().GetMethod()
 		}
-		if s := task.GetState(); s.GetNode() == "" || d.GetAttempt() != s.GetAttempt() || r.Method != command {
+		canceled := task.GetStopped() && d.GetError().GetCode() == "canceled" // needs no attempt
+		if s := task.GetState(); s.GetNode() == "" && !canceled || d.GetAttempt() != s.GetAttempt() || r.Method != command {
 			l.World.Violate("a task ends with the outcome of its last attempt", "%s takes {%v}; the task is at {%v}", r.Place(), d, s)
 		}
 		r.payload, r.known = l.resultOf(r, record.results[d.GetAttempt()])
@@ -204,7 +228,7 @@ func (l *Log) taskDone(r *Turn, d *messages.WorkDone) {
 // retries visits the times at which open tasks are to be retried, in no order.
 func (l *Log) retries(visit func(at int64)) {
 	for _, record := range l.tasks {
-		if at := record.task.GetState().GetRetryAt(); at != 0 && record.done == nil {
+		if at := record.task.GetState().GetRetryAt(); at != 0 && record.done == nil && !record.task.GetStopped() {
 			visit(at)
 		}
 	}
@@ -215,7 +239,8 @@ func (l *Log) retries(visit func(at int64)) {
 func (l *Log) openTasks() string {
 	var ids []taskID
 	for id, record := range l.tasks {
-		if record.done == nil && record.task.GetState().GetRetryAt() <= l.World.LatestClock() && !l.stranded(record.work()) {
+		due := record.task.GetStopped() || record.task.GetState().GetRetryAt() <= l.World.LatestClock()
+		if record.done == nil && due && !l.stranded(record.work()) {
 			ids = append(ids, id)
 		}
 	}

@@ -39,7 +39,7 @@ func (a *actorCopy) run(method string, in actors.Input) (turn *messages.Turn) {
 	}
 	turn = &messages.Turn{
 		Buckets: e.Buckets, Sends: e.Sends, Timers: e.Timers, Events: e.Events,
-		Works: e.Works, CanceledTasks: make([]uint64, len(e.Canceled)),
+		Works: e.Works, CanceledTasks: make([]uint64, len(e.Canceled)), StoppedTasks: make([]uint64, len(e.Stopped)),
 	}
 	if e.Deleted {
 		turn.State = &messages.StateChange{Change: &messages.StateChange_Deleted{Deleted: true}}

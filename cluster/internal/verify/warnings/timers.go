@@ -165,7 +165,8 @@ func hasEffect(t *messages.Turn, timer *messages.TimerChange) bool {
 		return isOwnTimer(c) && c.GetTimer().GetMethod() != timer.GetTimer().GetMethod()
 	}
 	return t.GetState() != nil || slices.ContainsFunc(t.GetTimers(), setsOther) ||
-		len(t.GetBuckets())+len(t.GetSends())+len(t.GetWorks())+len(t.GetEvents())+len(t.GetCanceledTasks()) > 0
+		len(t.GetBuckets())+len(t.GetSends())+len(t.GetWorks())+len(t.GetEvents())+len(t.GetCanceledTasks()) > 0 ||
+		len(t.GetStoppedTasks()) > 0
 }
 
 // predict judges a timer that the run did not wait for, on a copy of the actor.
