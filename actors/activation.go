@@ -2,6 +2,7 @@ package actors
 
 import (
 	"bytes"
+	"log/slog"
 	"slices"
 
 	"google.golang.org/protobuf/proto"
@@ -70,10 +71,13 @@ type Activation struct {
 	callerRead bool
 	// cache belongs to a library; see [library.Turn].
 	cache any
-	// host is nil outside a node.
+	// host is nil where turns are only repeated, as in checks.
 	host *library.Host
 	// belowLevel4 comes from the input of the turn in progress.
 	belowLevel4 bool
+	// method is the method that runs. logger is nil until its handler asks for it.
+	method *Method
+	logger *slog.Logger
 	// hookPanic is the value with which a lifecycle hook last panicked; see HookPanic.
 	hookPanic any
 }
@@ -163,10 +167,10 @@ func (a *Activation) Query(in Input) (Effects, error) {
 }
 
 func (a *Activation) run(in Input) (Effects, error) {
-	a.running, a.span, a.belowLevel4 = true, in.Span, in.belowLevel4
+	a.running, a.span, a.method, a.belowLevel4 = true, in.Span, in.Method, in.belowLevel4
 	a.caller, a.claims, a.callerRead = in.Caller, in.Claims, false
 	effects, err := in.Method.run(a, in)
-	a.running, a.span = a.broken, nil
+	a.running, a.span, a.logger = a.broken, nil, nil
 	a.caller, a.claims, effects.DependsOnCaller = "", nil, a.callerRead
 	return effects, err
 }

@@ -23,10 +23,12 @@ func (a *Activation) CacheBytes() int {
 	return 0
 }
 
-// SetHost connects the libraries of an activation to its node. It is for the engine.
+// SetHost connects an activation to its node or test. It is for the engine.
 func (a *Activation) SetHost(h *library.Host) { a.host = h }
 
-func (a *Activation) level4() bool { return !a.belowLevel4 && (a.host == nil || a.host.Level4()) }
+func (a *Activation) level4() bool {
+	return !a.belowLevel4 && (a.host == nil || a.host.Level4 == nil || a.host.Level4())
+}
 
 // libraryTurn implements [library.Turn].
 type libraryTurn struct{ t *turn }
@@ -64,6 +66,26 @@ func (l libraryTurn) requireLevel4(method string) {
 	if !l.Level4() {
 		l.t.fail("%s needs feature level 4", method)
 	}
+}
+
+func (l libraryTurn) Warn(message string, args ...any) {
+	a := l.t.activation
+	if a.host == nil {
+		return
+	}
+	suppressed, ok := a.host.Warnings.Allow(a.id.Kind, message)
+	if !ok {
+		return
+	}
+	if suppressed > 0 {
+		args = append(slices.Clip(args), library.SuppressedKey, suppressed)
+	}
+	a.turnLogger().Warn(message, args...)
+}
+
+func (l libraryTurn) SenderHandlesRejection() bool {
+	h := l.t.activation.host
+	return h != nil && h.Request.SenderHandlesRejection
 }
 
 func (l libraryTurn) RequireTaskOptions() { l.t.requireTaskUpgrade() }

@@ -115,6 +115,7 @@ func (w *World) nextSend() *Send {
 func (w *World) deliver(s *Send) error {
 	to, m, reply := w.method(s.To, s.Method)
 	if reply == nil {
+		to.host.Request.SenderHandlesRejection = s.compensation != nil
 		reply = w.run(to, actors.Input{Method: m, Payload: s.Payload, From: s.From, CorrelationID: s.CorrelationID, Failure: s.rejection})
 	}
 	switch reply.GetCode() {

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/internal/library"
 	"github.com/ringmaster/ringmaster/internal/runlist"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -132,6 +133,7 @@ func (w *World) run(s *actorRecord, in actors.Input) *messages.Reply {
 
 // handle runs the handler. After a panic, it drops the activation.
 func (w *World) handle(s *actorRecord, in actors.Input) (effects actors.Effects, err error) {
+	defer func() { s.host.Request = library.Request{} }()
 	if s.live == nil {
 		stored := s.stored
 		if s.version == 0 && len(stored.Timers)+len(s.shelf.sizes()) > 0 {
@@ -142,6 +144,7 @@ func (w *World) handle(s *actorRecord, in actors.Input) (effects actors.Effects,
 			return actors.Effects{}, err
 		}
 		s.live.Among(w.behaviors, w.complete)
+		s.live.SetHost(&s.host)
 	}
 	returned := false
 	w.running = s

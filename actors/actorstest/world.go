@@ -3,6 +3,7 @@ package actorstest
 import (
 	"cmp"
 	"context"
+	"log/slog"
 	"maps"
 	"math/rand/v2"
 	"slices"
@@ -12,6 +13,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/internal/library"
 )
 
 // Start is the time at which every World starts: noon on a Monday in the middle of a year, so
@@ -25,6 +27,7 @@ type World struct {
 	subjects  map[actors.ActorID]*actorRecord
 	now       time.Time
 	rand      *rand.Rand
+	logger    *slog.Logger
 	// complete is set if the program has no other behaviors; see Complete.
 	complete bool
 	// foreign holds the kinds that got sends but have no behavior.
@@ -58,6 +61,8 @@ type actorRecord struct {
 	version uint64
 	shelf   memoryBuckets
 	live    *actors.Activation
+	// host has no logger in the copies on which Explore repeats a turn.
+	host library.Host
 	// erasures counts how often the actor was erased.
 	erasures int
 }
@@ -71,6 +76,7 @@ func New(t testing.TB, behaviors ...*actors.Behavior) *World {
 		subjects: map[actors.ActorID]*actorRecord{}, answers: map[answerKey]answer{}, foreign: map[string]bool{},
 		fakes: map[string]func(context.Context, []byte) ([]byte, error){},
 	}
+	w.logger = newLogger(w)
 	w.install("New", behaviors)
 	w.Seed(1)
 	return w
@@ -161,7 +167,7 @@ func (w *World) record(id actors.ActorID) *actorRecord {
 	if b == nil {
 		return nil
 	}
-	s := &actorRecord{id: id, behavior: b}
+	s := &actorRecord{id: id, behavior: b, host: library.Host{Logger: w.logger}}
 	w.subjects[id] = s
 	return s
 }

@@ -100,6 +100,7 @@ func (h *Host) receive(ctx actor.Context) {
 		h.toReplica(protocol.GroupID(m.GetGroup()), m)
 	case *actor.Stopping:
 		h.masters.Tasks.Stop()
+		h.masters.Turns.Host.Warnings.Flush()
 	default:
 		if !h.masters.Tasks.Receive(m) {
 			h.masters.Rounds.Receive(m)
@@ -165,8 +166,12 @@ func (h *Host) Rest(is bool) { h.members.Network.Tick(is) }
 // Limits.HeartbeatTicks is longer.
 func (h *Host) RestTicks() uint64 { return h.members.Network.IdleTicks() }
 
-// TickTasks ends the attempts of tasks that have run past a time limit. The node calls it at each tick.
-func (h *Host) TickTasks() { h.masters.Tasks.Tick() }
+// TickTasks ends the attempts of tasks that have run past a time limit, and logs how many warnings of
+// turns were suppressed. The node calls it at each tick.
+func (h *Host) TickTasks() {
+	h.masters.Tasks.Tick()
+	h.masters.Turns.Host.Warnings.Tick()
+}
 
 // FinishTasks starts no more attempts, and calls done once none is left.
 func (h *Host) FinishTasks(done func()) { h.masters.Tasks.Finish(done) }

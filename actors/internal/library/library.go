@@ -4,9 +4,12 @@ package library
 
 import (
 	"errors"
+	"log/slog"
 
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"github.com/ringmaster/ringmaster/messages"
 )
 
 // Turn is a library's access to a turn in progress.
@@ -46,18 +49,38 @@ type Turn interface {
 	StopTask(name, label string)
 	// Tracing gives access to the turn's trace.
 	Tracing() Tracing
+	// Warn logs through the turn's logger at once, however the turn ends. A node writes at most one line a second
+	// for each kind and message, so the message must be a constant. The attribute "suppressed" counts the other lines.
+	Warn(message string, args ...any)
+	// SenderHandlesRejection reports whether the turn handles a send with IfRejected. The result must affect only
+	// logging: it is false when a check repeats the turn.
+	SenderHandlesRejection() bool
 }
 
 // StoppedTask identifies a task within its actor; see [Turn.StopTask].
 type StoppedTask struct{ Name, Label string }
 
-// Host is what a node offers to the libraries of its activations. Without a host, all features are
-// allowed, and turns never yield.
+// Host is what a node or a test offers to an activation and its libraries. Without a host, or with the zero
+// value, all features are allowed, turns never yield, and their loggers are silent.
 type Host struct {
 	// Level4 implements [Turn.Level4]. Any goroutine may call it.
 	Level4 func() bool
 	// Yields is set if the host runs a turn again after [ErrYielded].
 	Yields bool
+	// Logger receives what handlers log; nil: nothing is logged.
+	Logger *slog.Logger
+	// Warnings limits [Turn.Warn]; nil: there is no limit.
+	Warnings *WarningLimiter
+	// Request changes before each turn, so every activation has its own copy of the Host.
+	Request Request
+}
+
+// Request is what only the logging of a turn may know about its request.
+type Request struct {
+	// Trace is the trace that the request belongs to, recorded or not; nil: none.
+	Trace *messages.TraceContext
+	// SenderHandlesRejection implements [Turn.SenderHandlesRejection].
+	SenderHandlesRejection bool
 }
 
 // ErrYielded is the cause of the error of a turn that has called [Turn.Yield].

@@ -68,6 +68,8 @@ type Turn struct {
 	Request
 	// Span is the span of the request at this replica; nil: it is not traced.
 	Span actors.TraceSpan
+	// Trace is the request's trace, for the handler's logger. It is also set if the trace is not recorded.
+	Trace *messages.TraceContext
 	// Ran is false for the turns after a turn that panicked, for the turns that Batch.Yield left, and from a turn
 	// that has yielded on.
 	Ran     bool

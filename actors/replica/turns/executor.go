@@ -26,8 +26,8 @@ type Config struct {
 	Workers Workers
 	// Crashes refuses the handlers that crash nodes; it may be nil.
 	Crashes *crashes.Guard
-	// Host is for the libraries of the activations; it may be nil.
-	Host *library.Host
+	// Host is copied for each activation.
+	Host library.Host
 
 	// free are the executors without a batch, the most recently used last.
 	free []*actor.PID

@@ -30,7 +30,7 @@ type Runner struct {
 	Costs       *Costs
 
 	crashes *crashes.Guard
-	host    *library.Host
+	host    library.Host
 	live    *actors.Activation
 	// yielded is set if the last turn has more to prepare, which is slow; see library.Turn.
 	yielded bool
@@ -134,7 +134,7 @@ func (r *Runner) activate(s *Start) error {
 	live.Elsewhere(r.Elsewhere)
 	live.Replies(r.Replies)
 	live.TaskOptions(r.TaskOptions)
-	live.SetHost(r.host)
+	live.SetHost(&r.host)
 	r.live = live
 	return nil
 }
@@ -184,6 +184,7 @@ func (r *Runner) turn(b *Batch, t *Turn, number uint64) {
 	}
 	in.Caller, in.Claims = t.Caller, t.Claims
 	in.Task, in.Failure = t.Task, cmp.Or(t.Failure, t.Delivery.GetRejection())
+	r.host.Request = library.Request{Trace: t.Trace, SenderHandlesRejection: t.Delivery.GetIfRejected() != nil}
 	r.buckets.masks = t.Fired == nil && !t.NeedsState()
 	if t.Span != nil {
 		in.Span = t.Span.Phase("handler")

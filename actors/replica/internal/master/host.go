@@ -1,6 +1,8 @@
 package master
 
 import (
+	"cmp"
+	"log/slog"
 	"slices"
 
 	"github.com/ringmaster/ringmaster/actors/internal/library"
@@ -34,13 +36,16 @@ type Host struct {
 // NewHost returns the host of a node's masters.
 func NewHost(node *shared.Node) *Host {
 	cfg, p := &node.Cfg, programs{node}
+	logger := cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler))
 	return &Host{
 		Rounds: newRoundScheduler(node), Tasks: tasks.NewPool(node),
 		programs: p, schedules: timers.NewScheduleWatcher(node), Turns: turns.Config{
 			System: cfg.System, Loop: cfg.Loop, Behaviors: cfg.Behaviors,
 			Elsewhere: func(kind string) bool { return len(p.nodesWith(kind)) > 0 }, Replies: p.replies, TaskOptions: p.taskOptions,
 			Costs: turns.NewCosts(cfg.Behaviors, cfg.Steady), Workers: cfg.Workers, Crashes: cfg.Crashes,
-			Host: &library.Host{Level4: node.WritesLevel4, Yields: true},
+			Host: library.Host{
+				Level4: node.WritesLevel4, Yields: true, Logger: logger, Warnings: library.NewWarningLimiter(logger, cfg.Steady),
+			},
 		},
 	}
 }

@@ -108,7 +108,7 @@ func (rn *runner) start(a *activation) {
 	}
 	run.Make(len(run.requests))
 	for i, t := range run.requests {
-		run.Turns[i].Request, run.Turns[i].Span = t.Request, t.req.Span
+		run.Turns[i].Request, run.Turns[i].Span, run.Turns[i].Trace = t.Request, t.req.Span, t.req.Call.GetTrace()
 		if i > 0 && rn.env.Planted("caller-of-batch") {
 			run.Turns[i].Caller, run.Turns[i].Claims = run.Turns[0].Caller, run.Turns[0].Claims
 		}

@@ -144,7 +144,7 @@ func (rs *staleReaders) start(a *staleReader) {
 	for i, rd := range run.reads {
 		c := rd.req.Call
 		run.Turns[i].Request = turns.Request{Method: rd.method, Payload: c.GetPayload(), Caller: c.GetCaller(), Claims: c.GetClaims()}
-		run.Turns[i].Span = rd.req.Span
+		run.Turns[i].Span, run.Turns[i].Trace = rd.req.Span, c.GetTrace()
 	}
 	a.queue, a.start, a.running = nil, nil, run
 	rs.pool.Start(a, rs.env.Tick)

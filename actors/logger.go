@@ -1,0 +1,42 @@
+package actors
+
+import (
+	"encoding/hex"
+	"log/slog"
+)
+
+// Logger writes to the node's log, or to the test's log in actorstest. Each line has the attributes "actor"
+// and "method", and "trace_id" if the request belongs to a trace.
+//
+// Lines are written at once, and are not effects. They also appear if the turn then fails or never commits,
+// and again if it is retried. The logger is silent when a check only repeats a turn.
+func (t *turn) Logger() *slog.Logger {
+	t.check("Logger")
+	return t.activation.turnLogger()
+}
+
+// Logger is [Tx.Logger] for a query. A live query logs each time it runs.
+func (v View[S]) Logger() *slog.Logger {
+	if v.read == nil || v.read.ended {
+		panic("actors: View.Logger was called outside a handler; in tests, use actorstest")
+	}
+	return v.read.activation.turnLogger()
+}
+
+// silentLogger is the logger of activations whose host has none.
+var silentLogger = slog.New(slog.DiscardHandler)
+
+// turnLogger returns the logger of the handler that runs.
+func (a *Activation) turnLogger() *slog.Logger {
+	if a.host == nil || a.host.Logger == nil {
+		return silentLogger
+	}
+	if a.logger == nil {
+		attributes := []any{"actor", a.id.String(), "method", a.method.Name}
+		if id := a.host.Request.Trace.GetTraceId(); len(id) > 0 {
+			attributes = append(attributes, "trace_id", hex.EncodeToString(id))
+		}
+		a.logger = a.host.Logger.With(attributes...)
+	}
+	return a.logger
+}
