@@ -51,7 +51,7 @@ var knownPackages = map[string]knownPackage{
 	}},
 	"net/rpc":  {rule: networkAndFiles},
 	"net/smtp": {rule: networkAndFiles, harmless: []string{"PlainAuth", "CRAMMD5Auth"}},
-	"os": {rule: networkAndFiles, harmless: []string{
+	"os": {rule: networkAndFiles, names: map[string]ruleName{"Stdout": printing, "Stderr": printing}, harmless: []string{
 		"IsExist", "IsNotExist", "IsPermission", "IsTimeout", "IsPathSeparator", "ErrNotExist", "ErrExist", "ErrPermission", "ErrInvalid",
 		"ErrClosed", "ErrDeadlineExceeded", "FileMode", "PathError", "Expand",
 	}},

@@ -47,6 +47,7 @@ func (c *check) examineFunction(u *unit, body *ast.BlockStmt) {
 			}
 		case *ast.CallExpr:
 			c.checkWrapper(u, n)
+			c.checkTimeout(u, n)
 		}
 	})
 }

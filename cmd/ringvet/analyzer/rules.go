@@ -21,6 +21,7 @@ const (
 	waiting         ruleName = "waiting"
 	shared          ruleName = "shared-variables"
 	networkAndFiles ruleName = "network-and-files"
+	printing        ruleName = "network-and-files/output"
 	clock           ruleName = "clock"
 	timers          ruleName = "timers"
 	randomness      ruleName = "randomness"
@@ -73,6 +74,10 @@ var turnRules = map[ruleName]rule{
 	networkAndFiles: {
 		"it blocks the actor, is not undone if the turn fails, and is repeated if the turn runs again",
 		"do it in a task (Task.Go and actors.Do), or before the behavior is defined",
+	},
+	printing: {
+		"the output names neither the actor nor the trace, and repeats whenever a check runs the turn again",
+		"log with tx.Logger() or v.Logger()",
 	},
 	clock: {
 		"the node's clock differs from run to run, so a simulation cannot repeat the turn",

@@ -9,6 +9,7 @@ const (
 	nameTwice     ruleName = "step-names/twice"
 	nameInLoop    ruleName = "step-names/loop"
 	endless       ruleName = "endless-loops"
+	zeroTimeout   ruleName = "timeouts"
 	lostContinue  ruleName = "continue"
 	ignoredTimer  ruleName = "ignored-futures/timer"
 	ignoredSignal ruleName = "ignored-futures/signal"
@@ -35,6 +36,10 @@ var workflowRules = map[ruleName]rule{
 	networkAndFiles: {
 		"every replay repeats it, and may get another result",
 		"do it in a task, and run that with workflow.Task",
+	},
+	printing: {
+		"every replay repeats the output",
+		"log with r.Logger()",
 	},
 	clock: {
 		"every replay sees another time",
@@ -83,6 +88,10 @@ var workflowRules = map[ruleName]rule{
 	endless: {
 		"the journal grows until the run is parked",
 		"run one iteration per round, and end it with return Workflow.Continue(r, next)",
+	},
+	zeroTimeout: {
+		"it can become 0, which means no timeout, so the run would wait forever",
+		"pass the deadline to Signal.ReceiveUntil",
 	},
 	lostContinue: {
 		"the next round starts only if the function returns it",

@@ -23,7 +23,7 @@ func outside(db *sql.DB, conn net.Conn, client actors.Client) *actors.Behavior {
 		_, _ = net.Dial("tcp", "localhost:1")       // want `net.Dial in a turn`
 		_, _ = conn.Write(nil)                      // want `net.Conn.Write in a turn`
 		_ = os.WriteFile("x", nil, 0o600)           // want `os.WriteFile in a turn`
-		_, _ = os.Stdout.WriteString("x")           // want `os.Stdout in a turn` `os.File.WriteString in a turn`
+		_, _ = os.Stdout.WriteString("x")           // want `os.Stdout in a turn: .*tx.Logger\(\)` `os.File.WriteString in a turn`
 		_ = exec.Command("true").Run()              // want `exec.Command in a turn` `exec.Cmd.Run in a turn`
 		_, _ = db.ExecContext(ctx, "DELETE")        // want `sql.DB.ExecContext in a turn`
 		_, _ = Join.Call(ctx, client, "other", nil) // want `actors.Command.Call in a turn: two actors that call each other .*#calls`

@@ -193,3 +193,10 @@ func looks(tx *actors.Tx[*pb.Room]) {
 	_ = time.Now()
 	time.Sleep()
 }
+
+func logs(tx *actors.Tx[*pb.Room], v actors.View[*pb.Room]) {
+	for name, limit := range limits {
+		tx.Logger().With("name", name).Info("limit", "value", limit)
+	}
+	v.Logger().Debug("members", "all", v.State.GetMembers())
+}
