@@ -24,6 +24,9 @@ const (
 // The deletion is never early. It is late by up to a sixteenth of d, or an hour if that is less, which
 // saves most commands from writing a timer. d is between a second and a hundred years.
 //
+// If downtime or a backlog delays the deletion further, the next request to the actor deletes it first, unless timers
+// are paused or the actor has an earlier timer that has yet to fire. Lists and indexes show the actor until it is deleted.
+//
 // Actors that were stored before the declaration expire once they have handled a command, or after
 // 'ringmaster actor upgrade'.
 func ExpireAfter(d time.Duration) Option {

@@ -105,6 +105,20 @@ func TestExpiryIsNeitherEarlyNorLate(t *testing.T) {
 	})
 }
 
+func TestActorsExpireDuringDowntime(t *testing.T) {
+	for period, want := range map[time.Duration]bool{time.Minute: false, time.Hour: false, 3 * time.Hour: true, 0: true} {
+		w := actorstest.New(t, basket(time.Minute))
+		if _, err := basketDo.Call(t.Context(), w, "a", wrapperspb.String("store")); err != nil {
+			t.Fatal(err)
+		}
+		w.Deploy(basket(period))
+		w.Downtime(2 * time.Hour)
+		if got := basketExists(t, w); got != want {
+			t.Errorf("with a period of %v, the actor exists after two hours: %v", period, got)
+		}
+	}
+}
+
 func TestExpiryRarelyWritesItsTimer(t *testing.T) {
 	w := actorstest.New(t, basket(30*24*time.Hour))
 	dues := map[int64]bool{}

@@ -150,7 +150,7 @@ func (m *Master) admitQuestion(req *call.Request, read func()) {
 		m.dedup.askOutcome(req)
 		return
 	}
-	m.reads.arriveQuestion(req, func() {
+	answer := func() {
 		read()
 		if q.GetFailing() != nil {
 			m.failing.Operate(req)
@@ -161,7 +161,8 @@ func (m *Master) admitQuestion(req *call.Request, read func()) {
 			return
 		}
 		m.ledger.finished(req) // an open watch does not delay a transfer
-	})
+	}
+	m.reads.arriveQuestion(req, func() { m.answerAfterExpiry(req, answer) })
 }
 
 // sendsRetryMs is the pause that a client is asked for while its actor has too many undelivered sends.

@@ -4,7 +4,6 @@ import (
 	"fmt"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/failing"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/outbox"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
@@ -70,19 +69,9 @@ func (f *firing) fireReady() {
 func (f *firing) fire(d *timers.Due, slot shared.Slot) {
 	f.env.At("replica.fire")
 	fired := &messages.Fired{Name: d.Name, Due: d.At, GiveUp: d.Failure.Discarding()}
-	pt := f.ledger.parts[d.Offset].Partition
-	req := &call.Request{
-		Partition: pt.Number,
-		Call: &messages.Call{
-			Kind: d.Actor.Kind, Key: d.Actor.Key, Cause: &messages.Cause{Cause: &messages.Cause_Fired{Fired: fired}},
-		},
-		Done: func(reply *messages.Reply) {
-			f.env.Post(&timerEnded{firing: f, timer: d, slot: slot, discard: fired.GetGiveUp(), reply: reply})
-		},
-	}
-	f.ledger.started(req)
-	t := f.ledger.newTurn(req)
-	t.Fired = fired
+	t := f.ledger.startFiring(f.ledger.parts[d.Offset].Number, d.Actor, fired, func(reply *messages.Reply) {
+		f.env.Post(&timerEnded{firing: f, timer: d, slot: slot, discard: fired.GetGiveUp(), reply: reply})
+	})
 	if refusal := f.runner.refuseForSpace(d.Actor, t); refusal != nil {
 		f.ledger.abandon(t, refusal)
 		return

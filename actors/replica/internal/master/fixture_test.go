@@ -119,6 +119,8 @@ func (f *fixture) receive(ctx actor.Context) {
 	case *shared.Wakeup:
 		f.env.Woken = false
 		f.Work()
+	case *query.Batch:
+		f.reader.Finished(m)
 	case Result:
 		m.Deliver()
 	}

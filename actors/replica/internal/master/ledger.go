@@ -3,6 +3,7 @@ package master
 import (
 	"time"
 
+	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
@@ -93,6 +94,18 @@ func (l *ledger) newTurn(req *call.Request) *turn {
 			Erase: req.Call.GetDelete() && req.Call.GetMethod() == protocol.EraseMethod,
 		},
 	}
+}
+
+// startFiring returns the turn of a timer, and counts it as pending.
+func (l *ledger) startFiring(partition uint64, id actors.ActorID, fired *messages.Fired, done func(*messages.Reply)) *turn {
+	req := &call.Request{
+		Partition: partition, Done: done,
+		Call: &messages.Call{Kind: id.Kind, Key: id.Key, Cause: &messages.Cause{Cause: &messages.Cause_Fired{Fired: fired}}},
+	}
+	l.started(req)
+	t := l.newTurn(req)
+	t.Fired = fired
+	return t
 }
 
 // answer ends a request.

@@ -85,9 +85,10 @@ func (rs *reads) arrive() *read {
 
 // arriveQuestion queues a question: ask is called once it may be answered, or the request
 // is answered when the mastership ends.
-func (rs *reads) arriveQuestion(req *call.Request, ask func()) {
+func (rs *reads) arriveQuestion(req *call.Request, ask func()) *read {
 	rd := rs.arrive()
 	rd.executed, rd.gated.req, rd.ask = true, req, ask
+	return rd
 }
 
 // holdReply keeps the reply of a query that ran until it is safe to send.
@@ -164,14 +165,14 @@ func (rs *reads) tryAnswer(rd *read) {
 	if rd.answered || !rd.executed || !rd.confirmed {
 		return
 	}
+	if b := rd.saw; b != nil && (b.index == 0 || b.index > rs.state.Applied) {
+		return
+	}
 	if rd.ask != nil {
 		if rd.index <= rs.state.Applied {
 			rd.answered = true
 			rd.ask()
 		}
-		return
-	}
-	if b := rd.saw; b != nil && (b.index == 0 || b.index > rs.state.Applied) {
 		return
 	}
 	rd.answered = true

@@ -106,6 +106,7 @@ func (rn *runner) start(a *activation) {
 		rn.startOrIdle(a)
 		return
 	}
+	rn.expireFirst(a, run)
 	run.Make(len(run.requests))
 	for i, t := range run.requests {
 		run.Turns[i].Request, run.Turns[i].Span, run.Turns[i].Trace = t.Request, t.req.Span, t.req.Call.GetTrace()

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
@@ -34,6 +35,19 @@ func readActor(pt *apply.Partition, id actors.ActorID, budget *shared.Budget) (*
 		State: row.GetState(), Version: row.GetVersion(), BehaviorVersion: row.GetBehaviorVersion(), Timers: timers,
 		Buckets: buckets,
 	}, nil
+}
+
+// OverdueExpiry is [shared.Env.OverdueExpiry] for the committed state of the actor that a question reads. Other
+// questions have no firings.
+func (r *Reader) OverdueExpiry(req *call.Request) (id actors.ActorID, dues []int64) {
+	read := req.Call.GetQuestion().GetRead()
+	id = actors.ActorID{Kind: read.GetKind(), Key: read.GetKey()}
+	b, pt := r.env.Cfg.Behaviors[id.Kind], r.state.PartitionOf(req)
+	if !shared.Expires(b) || pt == nil {
+		return id, nil
+	}
+	timers, _ := pt.Timers(id) // readActor reports the error
+	return id, r.env.OverdueExpiry(b, timers, r.Now())
 }
 
 // bucketSizes counts the entries of each bucket, as far as the budget reaches.

@@ -36,6 +36,7 @@ type staleReader struct {
 	turns.Activation
 	buckets *turns.GuardedBuckets
 	version uint64
+	timers  []*messages.TimerChange
 	weight  int // its part of staleReaders.bytes
 	queue   []*staleRead
 	running *Batch
@@ -109,7 +110,7 @@ func (rs *staleReaders) activate(pt *apply.Partition, id actors.ActorID) (*stale
 	}
 	a := &staleReader{
 		Activation: turns.Activation{ID: id, Behavior: b},
-		version:    row.GetVersion(), buckets: turns.Guard(pt.Buckets(id)), weight: shared.ActivationBytes(row.GetState()),
+		version:    row.GetVersion(), timers: timers, buckets: turns.Guard(pt.Buckets(id)), weight: shared.ActivationBytes(row.GetState()),
 	}
 	rs.bytes += a.weight
 	a.start = &turns.Start{
@@ -124,6 +125,14 @@ func (rs *staleReaders) activate(pt *apply.Partition, id actors.ActorID) (*stale
 func (rs *staleReaders) start(a *staleReader) {
 	if a.running != nil || len(a.queue) == 0 {
 		return
+	}
+	if shared.Expires(a.Behavior) && rs.env.OverdueExpiry(a.Behavior, a.timers, rs.now()) != nil {
+		// Only the master can delete the actor, and only it knows whether a newer command has kept the actor.
+		expired := a.queue
+		a.queue, rs.queued = nil, rs.queued-len(expired)
+		for _, rd := range expired {
+			rs.stale.notMaster(rd)
+		}
 	}
 	a.queue = slices.DeleteFunc(a.queue, func(rd *staleRead) bool {
 		if rs.stale.freshFor(rd) {

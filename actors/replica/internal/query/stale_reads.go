@@ -189,6 +189,10 @@ func (r *Reader) runStale(rd *staleRead) {
 		r.readers.run(rd)
 		return
 	}
+	if _, dues := r.OverdueExpiry(rd.req); dues != nil {
+		r.stale.notMaster(rd)
+		return
+	}
 	if reply := r.answer(rd.req, true); reply != nil {
 		r.stale.answer(rd, reply, r.state.Applied, r.stale.age.fresh)
 	}

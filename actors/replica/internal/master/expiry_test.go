@@ -1,0 +1,183 @@
+package master
+
+import (
+	"testing"
+	"time"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
+	"github.com/ringmaster/ringmaster/internal/protocol"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+const expiryPeriod = 16 * time.Minute
+
+// expiringCounter expires after a period, or never with 0. Its value is the sum of its state and of a bucket's
+// entry. Remind sets a timer that adds 100 after some minutes.
+func expiringCounter(period time.Duration) *actors.Behavior {
+	type tx = *actors.Tx[*counterpb.Counter]
+	copies := actors.NewBucket[*counterpb.Counter]("copies")
+	value := func(from actors.Reader, state *counterpb.Counter) *counterpb.Count {
+		entry, _ := copies.Get(from, "copy")
+		return &counterpb.Count{Value: state.GetValue() + entry.GetValue()}
+	}
+	options := []actors.Option{
+		actors.On(add, func(tx tx, m *counterpb.AddRequest) (*counterpb.Count, error) {
+			before := value(tx, tx.State)
+			tx.State.Value += m.GetDelta()
+			copies.Put(tx, "copy", tx.State)
+			return before, nil
+		}),
+		actors.On(actors.NewCommand[*counterpb.AddRequest, *counterpb.Count]("counter", "Remind"),
+			func(tx tx, m *counterpb.AddRequest) (*counterpb.Count, error) {
+				add.Schedule(tx, &counterpb.AddRequest{Delta: 100}, actors.In(time.Duration(m.GetDelta())*time.Minute))
+				return nil, nil
+			}),
+		actors.Read(get, func(v actors.View[*counterpb.Counter], _ *counterpb.GetRequest) (*counterpb.Count, error) {
+			return value(v, v.State), nil
+		}),
+	}
+	if period > 0 {
+		options = append(options, actors.ExpireAfter(period))
+	}
+	return actors.Define("counter", options...)
+}
+
+// newExpiryFixture has the actor x, with the value 10 and the period expiryPeriod.
+func newExpiryFixture(t *testing.T) (*fixture, *messages.Table) {
+	f, table := newFixture(t, shared.Limits{}), &messages.Table{}
+	f.env.Cfg.Table = func() *messages.Table { return table }
+	f.env.Cfg.Behaviors["counter"] = expiringCounter(expiryPeriod)
+	f.host.Turns.TaskOptions = nil // expiry needs no feature level
+	if got := f.call(command("x", "Add", 5, 0)); got.value() != 0 {
+		t.Fatalf("got %v", got)
+	}
+	return f, table
+}
+
+// restart starts a new term with another period.
+func (f *fixture) restart(period time.Duration) {
+	f.flush()
+	f.End()
+	f.env.Cfg.Behaviors["counter"] = expiringCounter(period)
+	f.elect()
+	f.passes()
+}
+
+func readOf(key string) *messages.Call {
+	return &messages.Call{Question: &messages.Question{
+		Question: &messages.Question_Read{Read: &messages.ReadActor{Kind: "counter", Key: key}},
+	}}
+}
+
+// readStale gives a call to the replica as if it were not the master.
+func (f *fixture) readStale(c *messages.Call) *pending {
+	p := &pending{}
+	c.MaxLagMs = uint32((24 * time.Hour).Milliseconds())
+	f.reader.WithoutMaster(&call.Request{Call: c, Done: func(reply *messages.Reply) { p.Reply = reply }})
+	f.reader.Work()
+	f.passes()
+	return p
+}
+
+// No tick passes in this test, so the queue of timers fires nothing.
+func TestRequestsDoNotFindAnExpiredActor(t *testing.T) {
+	accesses := map[string]func(f *fixture) (found, missing bool){
+		"query": func(f *fixture) (bool, bool) {
+			got := f.call(getOf("x")).value()
+			return got == 10, got == 0
+		},
+		"command": func(f *fixture) (bool, bool) {
+			got := f.call(command("x", "Add", 1, 0)).value()
+			return got == 10, got == 0 && f.call(getOf("x")).value() == 2
+		},
+		"send": func(f *fixture) (bool, bool) {
+			c := command("x", "Add", 1, 1)
+			c.Cause = &messages.Cause{Cause: &messages.Cause_Delivery{Delivery: &messages.Delivery{
+				Source: 2, Sequence: 1, LowWater: 1, FromKind: "counter", FromKey: "y",
+			}}}
+			f.call(c)
+			got := f.call(getOf("x")).value()
+			return got == 12, got == 2
+		},
+		"read": func(f *fixture) (bool, bool) {
+			got := f.call(readOf("x"))
+			return got.Reply != nil && got.GetCode() == actors.CodeOK, got.GetCode() == actors.CodeNotFound
+		},
+		"stale query": func(f *fixture) (bool, bool) {
+			got := f.readStale(getOf("x"))
+			return got.value() == 10, got.GetCode() == messages.Code_CODE_NOT_MASTER
+		},
+		"stale read": func(f *fixture) (bool, bool) {
+			got := f.readStale(readOf("x"))
+			return got.Reply != nil && got.GetCode() == actors.CodeOK, got.GetCode() == messages.Code_CODE_NOT_MASTER
+		},
+	}
+	for _, c := range []struct {
+		name    string
+		prepare func(f *fixture, table *messages.Table)
+		idle    time.Duration
+		expired bool
+	}{
+		{"within the period", func(*fixture, *messages.Table) {}, expiryPeriod, false},
+		{"active", func(*fixture, *messages.Table) {}, time.Hour, true},
+		{"after downtime", func(f *fixture, _ *messages.Table) { f.restart(expiryPeriod) }, time.Hour, true},
+		{"period removed", func(f *fixture, _ *messages.Table) { f.restart(0) }, time.Hour, false},
+		{"within a longer period", func(f *fixture, _ *messages.Table) { f.restart(time.Hour) }, time.Hour, false},
+		{"after a longer period", func(f *fixture, _ *messages.Table) { f.restart(time.Hour) }, 2 * time.Hour, true},
+		{"earlier timer", func(f *fixture, _ *messages.Table) { f.call(command("x", "Remind", 10, 0)) }, time.Hour, false},
+		{"later timer", func(f *fixture, _ *messages.Table) { f.call(command("x", "Remind", 30, 0)) }, time.Hour, true},
+		{"paused", func(_ *fixture, table *messages.Table) {
+			table.PausedWork = &messages.PausedWork{Classes: []string{protocol.PauseTimers}}
+		}, time.Hour, false},
+	} {
+		for name, access := range accesses {
+			t.Run(c.name+"/"+name, func(t *testing.T) {
+				f, table := newExpiryFixture(t)
+				c.prepare(f, table)
+				f.call(getOf("y")) // confirms the age of the state, for stale reads
+				f.now += int64(c.idle)
+				if found, missing := access(f); found == c.expired || missing != c.expired || f.Pending() > 0 {
+					t.Errorf("found: %v, missing: %v, with %d pending requests; want expired: %v", found, missing, f.Pending(), c.expired)
+				}
+			})
+		}
+	}
+}
+
+func TestOverdueTimersSpareTheSuccessorOfAnExpiredActor(t *testing.T) {
+	f, _ := newExpiryFixture(t)
+	f.call(command("x", "Remind", 30, 0))
+	f.now += int64(time.Hour)
+	f.call(command("x", "Add", 1, 0))
+	f.ticks(5)
+	if got := f.call(getOf("x")).value(); got != 2 {
+		t.Errorf("got %d, want 2", got)
+	}
+}
+
+// A caller must not see a deletion that a failover can still undo.
+func TestAnswersWaitForTheCommitOfAnExpiry(t *testing.T) {
+	for _, commits := range []bool{true, false} {
+		f, _ := newExpiryFixture(t)
+		f.now += int64(time.Hour)
+		f.log.holdEntries = true
+		first, query, second := f.call(readOf("x")), f.call(getOf("x")), f.call(readOf("x"))
+		if first.Reply != nil || query.Reply != nil || second.Reply != nil {
+			t.Fatalf("answered before the commit: %v, %v, %v", first, query, second)
+		}
+		wantRead, wantQuery := actors.CodeNotFound, actors.CodeOK
+		if commits {
+			f.log.holdEntries = false
+			f.passes()
+		} else {
+			f.End()
+			wantRead, wantQuery = messages.Code_CODE_NOT_MASTER, messages.Code_CODE_NOT_MASTER
+		}
+		if first.GetCode() != wantRead || second.GetCode() != wantRead || query.GetCode() != wantQuery || f.Pending() > 0 {
+			t.Errorf("commits: %v; got %v, %v, %v, with %d pending requests", commits, first, query, second, f.Pending())
+		}
+	}
+}
