@@ -172,8 +172,8 @@ func TestForceEndsARunWhoseWatcherAndChildAreGone(t *testing.T) {
 }
 
 // Its cancellations and its notification are more than one turn may send.
-func TestForceEndsARunWithAChildInEveryStep(t *testing.T) {
-	f := newFixture(t, family(fanOut(workflow.StepsMax, func(r *workflow.Run, name string) *workflow.Future[Text] {
+func TestForceEndsARunWithManyChildren(t *testing.T) {
+	f := newFixture(t, family(fanOut(actors.SendsMax, func(r *workflow.Run, name string) *workflow.Future[Text] {
 		return workflow.Child(r, name, flow, name, nil)
 	}), broken))
 	f.in("book", func(tx *actors.Tx[Text]) { flow.SendAndNotify(tx, "top", nil, notified) })
@@ -181,7 +181,7 @@ func TestForceEndsARunWithAChildInEveryStep(t *testing.T) {
 	f.force()
 	f.Advance(0)
 	f.wantStatus(workflow.StatusCanceled)
-	if sent := f.Sent(); len(sent) != 2*workflow.StepsMax+1 || sent[len(sent)-1].Method != notified.Name() {
+	if sent := f.Sent(); len(sent) != 2*actors.SendsMax+1 || sent[len(sent)-1].Method != notified.Name() {
 		t.Errorf("the run has made %d sends, want a start and a cancellation for each child, and one notification", len(sent))
 	}
 }

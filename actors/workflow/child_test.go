@@ -126,3 +126,21 @@ func TestForceDoesNotWaitForAParkedChild(t *testing.T) {
 	f.Settle()
 	f.wantSteps("before done", "child interrupted", "undo before done")
 }
+
+func TestStartedRunIsIndependent(t *testing.T) {
+	f := started(t, family(func(r *workflow.Run, in Text) (Text, error) {
+		m, _ := ping.Receive(r, "job", 0)
+		workflow.Start(r, "start", flow, m.GetValue(), m)
+		return flow.Continue(r, in)
+	}, steps(func(r *workflow.Run) { r.Sleep("work", day) })))
+	f.signal(ping, "a", "b")
+	f.Settle()
+	f.cancel()
+	f.wantEnd(endCanceled)
+	for _, id := range []string{"a", "b"} {
+		if got := outcome(flow.Wait(t.Context(), f, id)); got != id {
+			t.Errorf("the run %s ended with %q", id, got)
+		}
+	}
+	f.wantElapsed(day)
+}

@@ -1,8 +1,6 @@
 package workflow
 
 import (
-	"slices"
-
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
@@ -10,13 +8,14 @@ import (
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
 
-// Compensation reverts a step if the run fails, is canceled or times out. Give it to the step as an
-// option, or to [Run.Compensate]. It is stored in the journal, and retried until it succeeds, even
-// after a rejection or a permanent error.
+// Compensation reverts a step if the run fails, is canceled or times out, or if the step is a loser; see [Future].
+// Give it to the step as an option, or to [Run.Compensate]. It is stored in the journal, and retried until it
+// succeeds, even after a rejection or a permanent error.
 //
-// The compensation of a call or child runs only if that step succeeded. The compensation of a task runs
-// even if the task failed or was canceled, because an attempt may have had its effect. That
-// compensation must therefore cope with nothing to revert, and with an attempt that is still under way.
+// The compensation of a call or child runs only if that step succeeded. The compensation of a task or map runs
+// even if the step failed or was canceled, because an attempt may have had its effect. That compensation must
+// therefore cope with nothing to revert. It starts after the task's function has returned, unless that takes
+// more than a minute, or the function's node is lost.
 type Compensation struct {
 	task              bool
 	kind, key, method string
@@ -56,31 +55,66 @@ func (u Compensation) apply(c *cursor, s *runpb.Step) {
 	s.Undo.Kind, s.Undo.Key = u.kind, u.key
 }
 
-// nextCompensation returns the step for the latest compensation that has not started, or nil.
-// Compensations are the last rows of the journal, so their number says how many to skip.
-func nextCompensation(steps []*runpb.Step) *runpb.Step {
-	started := 0
-	for _, s := range slices.Backward(steps) {
-		switch {
-		case s.GetCompensates() != "":
-			started++
-		case s.GetType() == journal.Commit:
-			return nil
-		case s.GetUndo() == nil, s.GetType() != journal.Task && s.GetStatus() != journal.Done:
-		case started > 0:
-			started--
-		default:
-			undo := s.GetUndo()
-			next := &runpb.Step{
-				Name: "undo " + s.GetName(), Compensates: s.GetName(), Type: journal.Call,
-				Kind: undo.GetKind(), Key: undo.GetKey(), Method: undo.GetMethod(),
-				Request: undo.GetRequest(), ResultType: undo.GetResultType(),
+// compensate starts the latest compensation that is wanted, once its predecessor has succeeded. It reports whether
+// none is left.
+func (st *steps) compensate(wanted func(position int) bool) (over bool) {
+	j := st.journal
+	if j.Len() > j.FunctionSteps() && j.Summary(j.Len()-1).Any(journal.IsOpen) {
+		return false
+	}
+	next := -1
+	for position := j.FunctionSteps() - 1; position >= 0 && !j.Summary(position).Any(journal.IsCommit); position-- {
+		m := j.Summary(position)
+		if m.Any(journal.HasUndo) && !m.Any(journal.IsCompensated) && m.Any(journal.RunsTasks|journal.IsDone) && wanted(position) {
+			next = position
+			if !actors.ForLibrary(st.tx).Planted("workflow-undo-forward") {
+				break
 			}
-			if undo.GetKind() == "" {
-				next.Type = journal.Task
-			}
-			return next
 		}
 	}
-	return nil
+	if next >= 0 && st.hasRoom() {
+		st.start(compensationOf(st.row(next)))
+	}
+	return next < 0
+}
+
+// compensateLosers is compensate for a round that succeeds. It reverts the tasks that were canceled, and the steps
+// that the function has dropped without a look at their results.
+func (st *steps) compensateLosers(uses []use) (over bool) {
+	j := st.journal
+	if j.Undos == 0 || !st.tx.State.GetLevel4() {
+		return true
+	}
+	lost := func(position int) bool { return uses[position] == dropped || j.Summary(position).Any(journal.IsCanceled) }
+	// Two tasks with the same compensation are tries of one effect, such as a charge. The winner's must stay.
+	var winners map[uint64]bool
+	return st.compensate(func(position int) bool {
+		m := j.Summary(position)
+		if !lost(position) || !m.Any(journal.RunsTasks) {
+			return lost(position)
+		}
+		if winners == nil {
+			winners = map[uint64]bool{}
+			for other := range uses {
+				if m := j.Summary(other); m.Any(journal.HasUndo) && m.Any(journal.IsDone) && !lost(other) {
+					winners[m.Undo] = true
+				}
+			}
+		}
+		return !winners[m.Undo]
+	})
+}
+
+// compensationOf returns the step that reverts s.
+func compensationOf(s *runpb.Step) *runpb.Step {
+	undo := s.GetUndo()
+	next := &runpb.Step{
+		Name: "undo " + s.GetName(), Compensates: s.GetName(), Type: journal.Call,
+		Kind: undo.GetKind(), Key: undo.GetKey(), Method: undo.GetMethod(),
+		Request: undo.GetRequest(), ResultType: undo.GetResultType(),
+	}
+	if undo.GetKind() == "" {
+		next.Type = journal.Task
+	}
+	return next
 }

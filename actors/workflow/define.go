@@ -58,9 +58,9 @@ func Define[In, Out proto.Message](w Workflow[In, Out], run func(r *Run, in In) 
 		functions: map[uint32]function{}, version: 1, retention: DefaultRetention,
 	}
 	d.options = append(handlers{d}.options(),
-		actors.On(w.start(), func(tx journal.Tx, in In) (*runpb.Info, error) { return handlers{d}.start(tx, in) }),
+		actors.On(w.start(), reported(func(tx journal.Tx, in In) (*runpb.Info, error) { return handlers{d}.start(tx, in) })),
 		actors.Index("info.status", "reverse_start"), actors.IdleAfter(idleAfter),
-		actors.MaxEffects(effectsBytesMax), actors.MaxReply(replyBytesMax))
+		actors.MaxState(stateBytesMax), actors.MaxValue(rowBytesMax), actors.MaxEffects(effectsBytesMax), actors.MaxReply(replyBytesMax))
 	for i, o := range options {
 		switch o := o.(type) {
 		case nil:
@@ -130,7 +130,7 @@ func KeepVersion[In, Out proto.Message](n uint32, run func(r *Run, in In) (Out, 
 }
 
 // Deadline limits the time from a run's start to its result, over all its rounds. After the deadline, the run
-// compensates and ends with [StatusTimedOut]. Open runs keep the deadline that they started with. By
+// compensates and ends with [StatusTimedOut], even if it or a child is parked. Open runs keep the deadline that they started with. By
 // default, there is no deadline.
 func Deadline(d time.Duration) actors.Option {
 	return setting{set: func(def *definition) {
@@ -149,43 +149,5 @@ func Retention(d time.Duration) actors.Option {
 		if d < time.Minute {
 			def.fail("Retention(%v) is less than a minute; callers that wait could miss the result", d)
 		}
-	}}
-}
-
-// Accept makes the workflow take a signal, as a command with the signal's name.
-func Accept[M proto.Message](s Signal[M]) actors.Option {
-	return setting{set: func(d *definition) {
-		if slices.Contains(d.signals, s.Name()) {
-			d.fail("signal %s is accepted twice", s.Name())
-		}
-		d.signals = append(d.signals, s.Name())
-		d.options = append(d.options, actors.On(s.Command, func(tx journal.Tx, m M) (*runpb.Info, error) {
-			return handlers{d}.signal(tx, s.Name(), m)
-		}))
-	}}
-}
-
-// schedulePrefix starts the key of the actor that owns a schedule's timer.
-const schedulePrefix = "schedule:"
-
-// Schedule starts a run with this input at each due time, exactly once in the cluster. It takes the
-// options of [actors.Schedule]. A run's ID is the name and the time, such as
-// nightly-2029-07-02T03:00:00Z. A run starts even if the previous run is still open.
-//
-//	workflow.Schedule("nightly", &pb.ReportRequest{}, actors.Cron("0 3 * * *", "UTC"))
-func Schedule[In proto.Message](name string, in In, options ...actors.SendOption) actors.Option {
-	return setting{set: func(d *definition) {
-		input, err := pack(in)
-		switch {
-		case err != nil:
-			d.fail("Schedule(%q): the input does not encode: %v", name, err)
-		case input.GetTypeUrl() != d.inURL:
-			d.fail("Schedule(%q): the input is a %s, which is not that of the workflow", name, input.MessageName())
-		case len(input.GetValue()) > MessageBytesMax:
-			d.fail("Schedule(%q): %s", name, tooLarge("the input", len(input.GetValue())))
-		}
-		tick := &runpb.Launch{Input: input.GetValue(), Schedule: name}
-		d.options = append(d.options,
-			actors.Schedule(d.methods.tick(), schedulePrefix+name, tick, append(slices.Clip(options), actors.Named(name))...))
 	}}
 }

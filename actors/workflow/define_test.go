@@ -39,7 +39,7 @@ func TestDefinePanicsOnMistakes(t *testing.T) {
 		{with(workflow.Accept(workflow.NewSignal[Text]("flow", "Cancel"))), "method Cancel is defined twice"},
 		{with(workflow.Accept(workflow.NewSignal[Text]("flow", "go on"))), `"go on" is not a method's name`},
 		{with(workflow.Schedule("a", &emptypb.Empty{}, daily)), "the input is a google.protobuf.Empty, which is not that of the workflow"},
-		{with(workflow.Schedule("a", say(large), daily)), "the input has 262148 bytes"},
+		{with(workflow.Schedule("a", say(large), daily)), "the input has 2097157 bytes"},
 		{with(workflow.Schedule("a", say("\xff"), daily)), "the input does not encode"},
 		{with(workflow.Schedule("a", say(""))), "it does not repeat"},
 		{with(workflow.Schedule("", say(""), daily)), "name"},

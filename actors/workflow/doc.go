@@ -16,7 +16,8 @@
 //
 // A run stores its steps in a journal. Whenever a step ends or a signal arrives, the function runs
 // again from the top. Steps in the journal return their stored results, and the first wait for an
-// open step leaves the function, by a panic that this package recovers.
+// open step leaves the function, by a panic that this package recovers. With a long journal, the function
+// stays suspended at that wait instead, and runs from the top only when its run has left the node's memory.
 //
 // The function must therefore depend only on its input and the results of its steps. It uses
 // [Run.Now] and [Run.Rand], does I/O in tasks, and has no goroutines, no defer, no recover and no
@@ -27,11 +28,11 @@
 // If the function panics, or its steps differ from the journal's steps, the run is parked. New
 // steps start only after the journal's last row, so such a turn commits only its input. The run
 // keeps all results and signals that arrive, and continues when the program has code that fits. To
-// change the steps of a workflow with open runs, use [Version] and [KeepVersion].
+// change the steps of a workflow with open runs, use [Version] and [KeepVersion]. A [Deadline] also ends a parked run.
 //
 // # Compensations
 //
 // If the function returns an error, the run is canceled or its [Deadline] passes, the run cancels
-// its open tasks and children, and waits for its open calls and children. Then its compensations run
+// its open tasks and children, and waits until its open steps have ended. Then its compensations run
 // one at a time, in reverse order. Each is retried until it succeeds. See [Compensation].
 package workflow

@@ -2,6 +2,7 @@ package workflow
 
 import (
 	"fmt"
+	"time"
 
 	"google.golang.org/protobuf/types/known/anypb"
 	"google.golang.org/protobuf/types/known/timestamppb"
@@ -15,28 +16,45 @@ import (
 // steps starts, ends and cancels steps. A step's row and its effect are part of the same turn, so
 // neither exists without the other.
 type steps struct {
+	*cache
 	tx      journal.Tx
 	methods methods
 	// behavior defines the workflow's tasks.
 	behavior *actors.Behavior
-	journal  *journal.Journal
 	now      *timestamppb.Timestamp
 	// starting is the name of the step whose effect is being requested.
 	starting string
-	// messages counts the turn's sends and tasks, and bytes their requests and the received signals.
-	messages, bytes int
+	// messages counts the turn's sends and tasks, rows its changes of steps, and bytes the size of both.
+	messages, rows, bytes int
 	// again is set if the run can continue at once, in another turn.
 	again bool
 	// late is set if the run has ended in an earlier turn, so it can no longer be parked.
 	late bool
 }
 
-// hasRoom reports whether the turn can take another message. If not, the run continues in the next turn.
-func (st *steps) hasRoom() bool {
-	room := st.messages < actors.SendsMax && st.bytes < JournalBytesMax
+// hasRoom reports whether the turn can change another step, and send a message for it. If not, the run continues
+// in the next turn.
+func (st *steps) hasRoom() bool { return st.hasRoomFor(1) }
+
+func (st *steps) hasRoomFor(messages int) bool {
+	room := st.messages+messages <= actors.SendsMax && st.rows < turnRows && st.bytes < turnBytes
 	st.again = st.again || !room
 	return room
 }
+
+// sent counts a send or a task.
+func (st *steps) sent(size int) { st.messages, st.bytes = st.messages+1, st.bytes+size }
+
+func (st *steps) row(position int) *runpb.Step { return st.journal.Step(st.tx, position) }
+
+// changed takes the changes of a step's row.
+func (st *steps) changed(position int) {
+	st.rows, st.bytes = st.rows+1, st.bytes+journal.Size(st.row(position))
+	st.journal.Changed(position)
+}
+
+// arrival orders the turn's input among all inputs of the run.
+func (st *steps) arrival() uint64 { return st.tx.State.GetRevision() + 1 }
 
 // ending is what a task, call or child reports at its end.
 type ending struct {
@@ -49,29 +67,32 @@ type ending struct {
 
 // isExternal reports whether a step does something outside the run, and so ends by itself.
 func isExternal(s *runpb.Step) bool {
-	return s.GetType() == journal.Task || s.GetType() == journal.Call || s.GetType() == journal.Child
+	return s.GetType() == journal.Task || s.GetType() == journal.Call || s.GetType() == journal.Child || s.GetType() == journal.Map
 }
 
-// start adds a step to the journal, requests its effect and returns its position.
-func (st *steps) start(s *runpb.Step) int {
+// start adds a step to the journal, and requests its effect.
+func (st *steps) start(s *runpb.Step) {
 	s.Status, s.StartTime = journal.Open, st.now
 	position := st.journal.Add(st.tx.State, s)
+	if s.GetType() == journal.Compensate || s.GetType() == journal.Commit || s.GetType() == journal.Map && s.GetItems().GetTotal() == 0 {
+		st.end(position, journal.Done, nanos(st.now), nil)
+		return
+	}
+	st.rows, st.bytes = st.rows+1, st.bytes+journal.Size(s)
 	st.launch(position)
-	return position
 }
 
-// restart starts a task or a failed compensation again, with the same ID.
+// restart starts a task, a child or a failed compensation again, with the same ID.
 func (st *steps) restart(position int) {
-	s := st.journal.Steps[position]
-	s.DueTime = nil
-	st.journal.Changed(position)
+	st.row(position).DueTime = nil
+	st.changed(position)
 	st.launch(position)
 }
 
-// launch requests a step's effect. A compensation whose task or command the program has lost fails like
-// any other compensation, so that it is retried and an operator can skip it.
+// launch requests the effect of a task, call or child. A compensation whose task or command the program has lost fails
+// like any other compensation, so that it is retried and an operator can skip it.
 func (st *steps) launch(position int) {
-	s := st.journal.Steps[position]
+	s := st.row(position)
 	if s.GetCompensates() != "" {
 		if err := st.checkCompensation(s); err != nil {
 			st.finish(position, ending{failure: &runpb.Failure{Code: actors.FailureError, Message: storedText(err.Error())}, attempts: 1})
@@ -79,11 +100,13 @@ func (st *steps) launch(position int) {
 		}
 	}
 	st.starting = s.GetName()
-	ended := st.methods.stepEnded()
-	switch s.GetType() {
+	switch ended := st.methods.stepEnded(); s.GetType() {
 	case journal.Task:
 		st.task(s).Go(st.tx, rawOf(s.GetRequest()), ended, actors.Labeled(s.GetName()), actors.IfFailed(ended, nil))
 		actors.ForLibrary(st.tx).SetTaskID(s.GetId())
+		if s.GetCompensates() == "" && st.awaitsTasks() {
+			actors.ForLibrary(st.tx).AwaitReturn()
+		}
 	case journal.Call:
 		send := actors.NewCommand[raw, raw](s.GetKind(), s.GetMethod()).Send
 		if s.GetQuery() {
@@ -91,12 +114,16 @@ func (st *steps) launch(position int) {
 		}
 		send(st.tx, s.GetKey(), rawOf(s.GetRequest()), actors.ReplyTo(ended), ifRejected(ended), actors.CorrelationID(s.GetId()))
 	case journal.Child:
-		launch := &runpb.Launch{Input: s.GetRequest().GetValue(), Notify: st.methods.childEnded().Name(), StepId: s.GetId()}
+		launch := &runpb.Launch{
+			Input: s.GetRequest().GetValue(), Notify: st.methods.childEnded().Name(), StepId: s.GetId(),
+			ParentNonce: st.tx.State.GetNonce(), ParentStart: st.tx.State.GetInfo().GetStartTime(),
+		}
 		methods(s.GetKind()).launch().Send(st.tx, s.GetKey(), launch, ifRejected(ended), actors.CorrelationID(s.GetId()))
+	default:
+		st.starting = ""
+		return
 	}
-	if isExternal(s) {
-		st.messages, st.bytes = st.messages+1, st.bytes+len(s.GetRequest().GetValue())
-	}
+	st.sent(len(s.GetRequest().GetValue()))
 	traceEffect(st.tx, s)
 	st.starting = ""
 }
@@ -125,132 +152,66 @@ func (st *steps) task(s *runpb.Step) actors.Task[raw, raw] {
 	return actors.NewTask[raw, raw](string(st.methods), s.GetMethod())
 }
 
-// end closes a step.
-func (st *steps) end(position int, status string, at *timestamppb.Timestamp, result *anypb.Any) {
-	s := st.journal.Steps[position]
-	if before(at, s.GetStartTime()) {
-		at = s.GetStartTime()
+// end closes a step at a time in nanoseconds.
+func (st *steps) end(position int, status string, at int64, result *anypb.Any) {
+	s := st.row(position)
+	s.Status, s.EndTime, s.Result, s.ResultType = status, st.now, result, ""
+	if at != nanos(st.now) || at < nanos(s.GetStartTime()) {
+		s.EndTime = timestamppb.New(time.Unix(0, max(at, nanos(s.GetStartTime()))))
 	}
-	s.Status, s.EndTime, s.Result, s.ResultType = status, at, result, ""
-	st.journal.Bytes += len(result.GetValue())
-	st.journal.Changed(position)
+	if isExternal(s) && s.GetCancelSent() {
+		s.DueTime = nil
+	}
+	st.changed(position)
 	traceEnd(st.tx, s)
 }
 
 // finish stores the end of a task, call or child. A compensation that has failed stays open, and
 // gets the time of its next attempt.
 func (st *steps) finish(position int, e ending) {
-	s := st.journal.Steps[position]
+	s, now := st.row(position), nanos(st.now)
 	compensation := s.GetCompensates() != ""
 	if s.GetType() == journal.Task || compensation {
 		s.Attempts += e.attempts
 	}
-	s.Failure = e.failure
-	switch oversized := st.checkResult(len(e.result)); {
+	s.Failure, s.Arrival = e.failure, st.arrival()
+	switch limit := limitsOf(st.tx.State.GetLevel4()); {
 	case e.failure != nil && compensation:
 		s.DueTime = stamp(st.tx.Now().Add(backoff.Delay(retryMin, undoRetryMax, s.GetAttempts()-1)))
-		st.journal.Changed(position)
-	case e.canceled && s.GetCancelSent() && st.tx.State.GetOutcome() != "":
-		st.end(position, journal.Interrupted, st.now, nil)
-	case e.canceled && s.GetCancelSent():
-		st.end(position, journal.Canceled, st.now, nil)
+		st.changed(position)
+	case s.GetCancelSent() && s.GetType() == journal.Task:
+		s.Failure = nil // whatever the task has returned, the function has given it up
+		st.end(position, st.stoppedStatus(), now, nil)
+	case s.GetCancelSent() && e.canceled:
+		st.end(position, st.stoppedStatus(), now, nil)
 	case e.failure != nil:
-		st.end(position, journal.Failed, st.now, nil)
-	case oversized != nil:
+		st.end(position, journal.Failed, now, nil)
+	case len(e.result) > limit.messageBytes:
 		// The step has had its effect, so it is done as far as compensations are concerned. The
 		// function gets the failure.
-		s.Failure = oversized
-		st.end(position, journal.Done, st.now, nil)
+		s.Failure = &runpb.Failure{Code: CodeTooLarge, Message: limit.tooLarge("the result", len(e.result))}
+		st.end(position, journal.Done, now, nil)
 	default:
-		st.end(position, journal.Done, st.now, &anypb.Any{TypeUrl: s.GetResultType(), Value: e.result})
+		st.end(position, journal.Done, now, &anypb.Any{TypeUrl: s.GetResultType(), Value: e.result})
 	}
 }
 
-// checkResult returns the failure for a result of this size, or nil if the journal takes it.
-func (st *steps) checkResult(size int) *runpb.Failure {
-	switch {
-	case size > MessageBytesMax:
-		return &runpb.Failure{Code: CodeTooLarge, Message: tooLarge("the result", size)}
-	case size > 0 && st.journal.Bytes+size > resultsBytesMax:
-		return &runpb.Failure{
-			Code: CodeTooLarge, Message: fmt.Sprintf(
-				"with this result, the journal would have more than %d bytes; return less, or use child workflows", resultsBytesMax,
-			),
+// handleDue retries the compensation whose delay is over, and gives up the tasks that have not stopped in time.
+func (st *steps) handleDue() {
+	var due []int
+	for _, position := range st.journal.Running() {
+		if at := st.journal.Summary(position).Time; at != 0 && at <= nanos(st.now) {
+			due = append(due, position)
 		}
 	}
-	return nil
-}
-
-// cancel ends an open step with a status. A call cannot be canceled, and a child only gets the
-// request: both stay open until they answer. An operator can still abandon them. If the turn has
-// no room for the request, the child is left as it is.
-func (st *steps) cancel(position int, status string) {
-	s := st.journal.Steps[position]
-	switch s.GetType() {
-	case journal.Task:
-		st.task(s).Cancel(st.tx, s.GetName())
-	case journal.Call:
-		if status != journal.Skipped {
-			return
-		}
-	case journal.Child:
-		if !s.GetCancelSent() && !st.abandons(s.GetKind(), s.GetKey(), st.methods.cancelChild().Name()) {
-			if !st.hasRoom() {
-				return
-			}
-			s.CancelSent = true
-			st.messages++
-			st.journal.Changed(position)
-			methods(s.GetKind()).cancelChild().Send(st.tx, s.GetKey(), nil, actors.CorrelationID(s.GetId()))
-			traceEffect(st.tx, s)
-		}
-		if !st.tx.State.GetForced() {
-			return
+	for _, position := range due {
+		switch {
+		case !st.journal.Summary(position).Any(journal.IsCompensation):
+			actors.ForLibrary(st.tx).Reached("a run gave up a task that did not stop")
+			st.cancel(position, st.stoppedStatus(), false)
+		case st.hasRoom():
+			actors.ForLibrary(st.tx).Reached("a compensation of a run was retried")
+			st.restart(position)
 		}
 	}
-	st.end(position, status, st.now, nil)
-}
-
-// abandons reports whether the run leaves out a send. A forced run ends even if the program has lost
-// the command of a child or watcher.
-func (st *steps) abandons(kind, key, method string) bool {
-	return (st.tx.State.GetForced() || st.late) && actors.ForLibrary(st.tx).CheckSend(kind, key, method) != nil
-}
-
-// interrupt cancels the function's open steps, and reports whether all have ended. A race stays
-// open while the function may still learn its winner.
-func (st *steps) interrupt() (ended bool) {
-	ended = true
-	for position, s := range st.journal.Steps {
-		if s.GetStatus() != journal.Open || s.GetCompensates() != "" || s.GetType() == journal.First && !st.tx.State.GetFunctionEnded() {
-			continue
-		}
-		st.cancel(position, journal.Interrupted)
-		ended = ended && s.GetStatus() != journal.Open
-	}
-	return ended
-}
-
-// closeRound cancels the steps that a function leaves open when it returns, and reports whether all
-// have ended. A task, call or child that the function never waited for has not lost a race, so it may finish.
-func (st *steps) closeRound(awaited []bool) (ended bool) {
-	ended = true
-	for position, s := range st.journal.Steps {
-		if s.GetStatus() == journal.Open && (awaited[position] || !isExternal(s)) {
-			st.cancel(position, journal.Canceled)
-		}
-		ended = ended && s.GetStatus() != journal.Open
-	}
-	return ended
-}
-
-// lostExternalStep reports whether the run has interrupted a task, call or child that closeRound would let
-// finish. The function's result is then void.
-func (st *steps) lostExternalStep(awaited []bool) bool {
-	for position, s := range st.journal.Steps {
-		if s.GetStatus() == journal.Interrupted && isExternal(s) && !awaited[position] {
-			return true
-		}
-	}
-	return false
 }

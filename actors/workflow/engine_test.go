@@ -2,6 +2,7 @@ package workflow_test
 
 import (
 	"testing"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 
@@ -12,9 +13,9 @@ import (
 )
 
 // turnsOf returns a function that takes a turn of a new run, with inputs that a World would not make.
-func turnsOf(t *testing.T, run function) func(method string, in actors.Input) (actors.Effects, *runpb.Info) {
+func turnsOf(t *testing.T, run function, options ...actors.Option) func(method string, in actors.Input) (actors.Effects, *runpb.Info) {
 	t.Helper()
-	b := (&fixture{}).define(run)
+	b := (&fixture{}).define(run, options...)
 	a, err := b.Activate(top, actors.Stored{}, nil)
 	if err != nil {
 		t.Fatal(err)
@@ -22,7 +23,9 @@ func turnsOf(t *testing.T, run function) func(method string, in actors.Input) (a
 	return func(method string, in actors.Input) (actors.Effects, *runpb.Info) {
 		t.Helper()
 		in.Method, _ = b.Method(method)
-		in.Now = actorstest.Start
+		if in.Now.IsZero() {
+			in.Now = actorstest.Start
+		}
 		effects, err := a.Command(in)
 		state := &runpb.Run{}
 		if err != nil || proto.Unmarshal(effects.State, state) != nil {
@@ -47,15 +50,29 @@ func TestRejectionWithoutAReasonFailsTheStep(t *testing.T) {
 // A restored run may take another path. A provider must not take its refund for the repetition of a
 // charge that the original has made since the backup.
 func TestOtherStepAtTheSamePositionHasAnotherID(t *testing.T) {
-	second := func(method string, in func(first string) actors.Input) string {
+	second := func(canceled bool) string {
 		take := turnsOf(t, tasks("a", "b"))
 		effects, _ := take("Start", actors.Input{})
-		effects, _ = take(method, in(effects.Works[0].GetUid()))
+		if canceled {
+			take("Cancel", actors.Input{})
+		}
+		effects, _ = take("StepEnded", actors.Input{Task: &actors.TaskInfo{ID: effects.Works[0].GetUid()}})
 		return effects.Works[0].GetUid()
 	}
-	done := func(first string) actors.Input { return actors.Input{Task: &actors.TaskInfo{ID: first}} }
-	original, repeated := second("StepEnded", done), second("StepEnded", done)
-	if undo := second("Cancel", func(string) actors.Input { return actors.Input{} }); repeated != original || undo == original {
+	original, repeated := second(false), second(false)
+	if undo := second(true); repeated != original || undo == original {
 		t.Errorf("step b has the IDs %s and %s, and the compensation in its place %s", original, repeated, undo)
+	}
+}
+
+// The timer of the deadline may fire late.
+func TestSignalAfterTheDeadlineIsRejected(t *testing.T) {
+	take := turnsOf(t, tasks("a"), workflow.Deadline(day))
+	take("Start", actors.Input{})
+	for late, want := range []string{"", "flow/top takes no signals any more: its deadline has passed"} {
+		effects, _ := take("Ping", actors.Input{Now: actorstest.Start.Add(day - 1 + time.Duration(late))})
+		if got := effects.Rejection.GetMessage(); got != want {
+			t.Errorf("the rejection is %q, want %q", got, want)
+		}
 	}
 }

@@ -33,15 +33,17 @@ const (
 	// CodeAlreadyStarted means that a run with this ID was started with another input or, for a child,
 	// already exists.
 	CodeAlreadyStarted = "already_started"
-	// CodeEnded means that the run has ended, is compensating or is past its deadline, and takes no signals.
+	// CodeEnded means that the run takes no signals: its function has returned, or it is compensating or past its deadline.
 	CodeEnded = "ended"
-	// CodeTooLarge means that a message exceeds [MessageBytesMax], or does not fit into the journal.
+	// CodeNotEnded means that the run must end first.
+	CodeNotEnded = "not_ended"
+	// CodeTooLarge means that a message exceeds [MessageBytesMax], or a run another limit.
 	CodeTooLarge = "too_large"
 	// CodeTooManySignals means that [SignalsMax] signals already wait for a step.
 	CodeTooManySignals = "too_many_signals"
 	// CodeNothingToRetry means that the run has nothing that a retry could start.
 	CodeNothingToRetry = "nothing_to_retry"
-	// CodeOperatorsOnly means that an end user has tried to force a cancellation or to skip a step.
+	// CodeOperatorsOnly means that an end user has tried something that only backends and operators may do.
 	CodeOperatorsOnly = "operators_only"
 	// CodeCanceled means that the step or run was canceled.
 	CodeCanceled = "canceled"
@@ -117,8 +119,8 @@ func noRun(id actors.ActorID) error {
 	return actors.Reject(CodeNoRun, "%s has no run %q; it was never started, or has been deleted after its retention", id.Kind, id.Key)
 }
 
-func tooLarge(what string, size int) string {
+func (l limits) tooLarge(what string, size int) string {
 	return fmt.Sprintf("%s has %d bytes, more than the %d that workflow.MessageBytesMax allows; "+
-		"keep large data in an actor or another store, and pass its key",
-		what, size, MessageBytesMax)
+		"keep large data in an actor or another store, and pass its key%s",
+		what, size, l.messageBytes, l.advice)
 }

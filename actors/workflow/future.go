@@ -1,10 +1,10 @@
 package workflow
 
 import (
+	"slices"
 	"time"
 
 	"google.golang.org/protobuf/proto"
-	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/workflow/internal/journal"
@@ -14,7 +14,8 @@ import (
 // Future is a step that has started. Steps run in parallel until the function waits for them.
 //
 // When the function returns a result, tasks and children that it has never waited for finish first,
-// and their errors are ignored. Tasks and children that lost a race are canceled.
+// and their errors are ignored. A step that only lost races, or that the function has canceled, is a loser:
+// it is canceled if it is still open, and its [Compensation] runs.
 type Future[T proto.Message] struct{ pending }
 
 // Pending is a [Future] of any type.
@@ -32,12 +33,8 @@ func newFuture[T proto.Message](r *Run, position int) *Future[T] {
 
 // Get waits for the step, and returns its result or an [*Error].
 func (f *Future[T]) Get() (T, error) {
-	if result, ok := f.succeeded(); ok {
-		if m, err := unpack[T](result); err == nil {
-			return m, nil
-		}
-	}
-	s := f.wait()
+	f.wait()
+	s := f.read()
 	if err := errorOf(s); err != nil {
 		var none T
 		return none, err
@@ -45,46 +42,69 @@ func (f *Future[T]) Get() (T, error) {
 	return decode[T](f.r, s.GetName(), s.GetResult()), nil
 }
 
-// Cancel cancels the step unless it has ended; Get then returns [CodeCanceled]. A child ends after
-// its compensations, and may complete all the same. A call cannot be canceled.
+// Cancel cancels the step unless it has ended; Get then returns [CodeCanceled]. If the run has compensations, a task
+// ends when its function has returned, or a minute later. A child ends after its compensations, and may complete
+// all the same. A call cannot be canceled.
 func (f *Future[T]) Cancel() {
 	c := &f.r.cursor
-	if s := f.row(); s.GetStatus() == journal.Open && s.GetType() != journal.Call && !s.GetCancelSent() {
+	if f.summary().Any(journal.IsCall) {
+		return
+	}
+	c.uses[f.position] |= dropped
+	for m := f.summary(); m.Any(journal.IsOpen) && !m.Any(journal.CancelSent); m = f.summary() {
+		if c.held() {
+			continue
+		}
 		c.requireEnd("cancels a step")
-		if s.GetType() == journal.Child && !c.t.steps.hasRoom() {
+		if c.t.steps.hasRoom() {
+			c.t.steps.cancel(f.position, journal.Canceled, c.t.steps.awaitsTasks())
+		} else {
 			c.suspend()
 		}
-		c.t.steps.cancel(f.position, journal.Canceled)
 	}
 }
 
 // All waits until all steps have ended. It returns the first error in the order of its arguments.
 // Get then returns each result without waiting.
 func All(r *Run, futures ...Pending) error {
-	var blocked []int
+	c := &r.cursor
+	// External steps end by themselves, so a turn looks only at the first one that is open.
+	var external, own []int
 	for _, f := range futures {
-		if p := f.step(); !p.settle() {
-			blocked = append(blocked, p.position)
+		p := f.step()
+		if p.summary().Any(journal.IsExternal) {
+			external = append(external, p.position)
+		} else {
+			own = append(own, p.position)
 		}
+		c.uses[p.position] |= kept
 	}
-	if len(blocked) > 0 {
-		r.cursor.suspend(blocked...)
+	for {
+		own = slices.DeleteFunc(own, func(position int) bool { return pending{r, position}.settle() })
+		for len(external) > 0 && c.journal.Summary(external[0]).Ended() {
+			external = external[1:]
+		}
+		if len(external)+len(own) == 0 {
+			break
+		}
+		if !c.held() {
+			c.suspend(own...)
+		}
 	}
 	var first error
 	for _, f := range futures {
-		if _, ok := f.step().succeeded(); ok {
-			continue
-		}
-		if s := f.step().wait(); first == nil {
-			first = errorOf(s)
+		p := f.step()
+		p.wait()
+		if first == nil && p.summary().Any(journal.HasFailure|journal.IsCanceled) {
+			first = errorOf(p.read())
 		}
 	}
 	return first
 }
 
-// First waits until one of the steps has ended, with a result or an error, and returns its index.
-// The other steps stay open, so the function can wait for them again. The race is a step of its own,
-// which stores the winner.
+// First waits until one of the steps has ended, with a result or an error, and returns its index. Of several such
+// steps, it returns the one whose result or signal arrived first. The other steps stay open, so the function can
+// wait for them again. The race is a step of its own, which stores the winner.
 //
 //	if workflow.First(r, "race", quote, r.Timer("patience", time.Minute)) == 0 {
 //		price, err := quote.Get()
@@ -95,144 +115,151 @@ func First(r *Run, name string, futures ...Pending) int {
 		c.park(parkedInvalid, name, "First needs at least one step")
 	}
 	for _, f := range futures {
-		c.awaited[f.step().position] = true
+		c.uses[f.step().position] |= dropped
 	}
-	if race.row().GetStatus() == journal.Open {
-		race.decide(futures)
-	}
-	winner := race.wait().GetWinner()
-	for i, f := range futures {
-		if f.step().row().GetName() == winner {
-			return i
+	for race.summary().Any(journal.IsOpen) {
+		if !c.held() {
+			race.decide(futures)
 		}
 	}
-	c.park(parkedMismatch, name, "step %q won the race %q, but the function does not wait for it there. %s", winner, name, restoreAdvice)
-	return 0
+	race.wait()
+	winner := race.read().GetWinner()
+	position := c.journal.Named(winner)
+	index := slices.IndexFunc(futures, func(f Pending) bool { return f.step().position == position })
+	if index < 0 {
+		c.park(parkedMismatch, name, "step %q won the race %q, but the function does not wait for it there. %s",
+			winner, name, restoreAdvice)
+	}
+	c.uses[position] |= kept
+	return index
 }
 
-// decide ends a race with the step that ended first, or suspends the function.
+// decide ends a race with the step that ended first, or leaves the function.
 func (p pending) decide(futures []Pending) {
 	c := &p.r.cursor
 	var winner pending
-	var at *timestamppb.Timestamp
+	var first end
 	blocked := make([]int, len(futures))
 	for i, f := range futures {
 		blocked[i] = f.step().position
-		if end, _, _ := f.step().endTime(); end != nil && (at == nil || before(end, at)) {
-			winner, at = f.step(), end
+		if e := f.step().end(); e.time != 0 && (first.time == 0 || e.before(first)) {
+			winner, first = f.step(), e
 		}
 	}
-	if at == nil {
+	if first.time == 0 || !winner.settle() {
 		c.suspend(blocked...)
+		return
 	}
-	winner.settle()
-	p.row().Winner = winner.row().GetName()
-	c.t.steps.end(p.position, journal.Done, at, nil)
+	c.row(p.position).Winner = c.row(winner.position).GetName()
+	c.t.steps.end(p.position, journal.Done, first.time, nil)
 }
 
 func (p pending) step() pending { return p }
 
-func (p pending) row() *runpb.Step {
+func (p pending) summary() journal.Summary {
 	p.r.cursor.check()
-	return p.r.cursor.t.journal.Steps[p.position]
+	return p.r.cursor.journal.Summary(p.position)
 }
 
-// succeeded is the fast form of wait, for a step that succeeded in an earlier turn.
-func (p pending) succeeded() (result []byte, ok bool) {
+// wait returns once the step has ended, and moves the function's time to that end.
+func (p pending) wait() {
 	c := &p.r.cursor
 	c.check()
-	result, end, ok := c.t.journal.Succeeded(p.position)
-	if ok {
-		c.awaited[p.position] = true
-		c.pass(end)
-	}
-	return result, ok
-}
-
-// pass moves the function's time to the end of a step that it has waited for.
-func (c *cursor) pass(end time.Time) {
-	if end.After(c.now) {
-		c.now = end
-	}
-}
-
-// wait returns the step once it has ended.
-func (p pending) wait() *runpb.Step {
-	c := &p.r.cursor
-	if _, ok := p.succeeded(); ok {
-		return p.row()
-	}
-	if !p.settle() {
+	c.uses[p.position] |= kept
+	for !p.settle() {
 		c.suspend(p.position)
 	}
-	s := p.row()
-	c.pass(s.GetEndTime().AsTime())
+	c.progress++
+	if at := time.Unix(0, p.summary().Time); at.After(c.now) {
+		c.now = at
+	}
+}
+
+// read returns the row of a step that has ended.
+func (p pending) read() *runpb.Step {
+	c := &p.r.cursor
+	s := c.row(p.position)
+	c.spend(journal.Size(s))
 	return s
 }
 
-// endTime returns when the step has ended, or nil if it has not. Sleeps and signals stay open in the
-// journal until the function waits for them; for a signal, it also returns the message and its key.
-func (p pending) endTime() (at *timestamppb.Timestamp, key string, signal *runpb.Signal) {
-	s, t := p.row(), p.r.cursor.t
-	due := s.GetDueTime()
+// end is when a step has ended, or would end if the function waited for it.
+type end struct {
+	// time is 0 if the step is open.
+	time int64
+	// arrival is 0 if a time has ended the step, or an older program has stored its input.
+	arrival uint64
+	// signal is the queued signal that the step would receive.
+	signal *journal.Queued
+}
+
+// before orders ends by their inputs if it can. All inputs of a batch have the same time.
+func (e end) before(other end) bool {
 	switch {
-	case s.GetStatus() == journal.Interrupted:
-		return nil, "", nil
-	case s.GetStatus() != journal.Open:
-		return s.GetEndTime(), "", nil
-	case s.GetType() == journal.Signal:
-		key, signal = journal.Oldest(t.tx, s.GetMethod())
-		if signal != nil && (due == nil || !before(due, signal.GetTime())) {
-			return signal.GetTime(), key, signal
+	case e.signal != nil && other.signal != nil:
+		return e.signal.Number < other.signal.Number
+	case e.arrival != 0 && other.arrival != 0:
+		return e.arrival < other.arrival
+	}
+	return e.time < other.time
+}
+
+// end returns the step's end. Sleeps and signals stay open in the journal until the function waits for them.
+func (p pending) end() end {
+	m, c := p.summary(), &p.r.cursor
+	switch {
+	case m.Ended():
+		return end{time: m.Time, arrival: m.Arrival}
+	case m.Any(journal.IsInterrupted | journal.IsExternal):
+		return end{}
+	}
+	if s := c.row(p.position); s.GetType() == journal.Signal {
+		if q := journal.Oldest(c.t.tx, s.GetMethod()); q != nil && (m.Time == 0 || nanos(q.GetTime()) <= m.Time) {
+			return end{time: nanos(q.GetTime()), arrival: q.GetArrival(), signal: q}
 		}
 	}
-	if due != nil && !before(t.now, due) {
-		return due, "", nil
+	if m.Time <= nanos(c.t.now) {
+		return end{time: m.Time}
 	}
-	return nil, "", nil
+	return end{}
 }
 
 // settle reports whether the step has ended, and stores the end of a sleep or a signal.
 func (p pending) settle() bool {
 	c := &p.r.cursor
-	c.check()
-	c.awaited[p.position] = true
-	if _, _, ok := c.t.journal.Succeeded(p.position); ok {
-		return true
-	}
-	at, key, signal := p.endTime()
-	s := p.row()
-	if at == nil || s.GetStatus() != journal.Open {
-		return at != nil
-	}
-	c.requireEnd("waits")
-	switch steps := c.t.steps; {
-	case signal != nil:
-		p.makeRoom(len(signal.GetMessage().GetValue()))
-		if !c.t.faults().Planted("workflow-signal-twice") {
-			journal.Dequeue(c.t.tx, key)
+	for !p.summary().Ended() {
+		if c.held() {
+			continue
 		}
-		steps.end(p.position, journal.Done, at, signal.GetMessage())
-	case s.GetType() == journal.Signal:
-		s.Failure = &runpb.Failure{Code: actors.FailureTimeout, Message: "no signal arrived in time"}
-		steps.end(p.position, journal.Failed, at, nil)
-	default:
-		steps.end(p.position, journal.Done, at, nil)
+		e := p.end()
+		if e.time == 0 {
+			return false
+		}
+		c.requireEnd("waits")
+		if !c.t.steps.hasRoom() {
+			return false
+		}
+		p.store(e)
 	}
 	return true
 }
 
-// makeRoom counts a signal that the step is about to receive, or leaves the function.
-func (p pending) makeRoom(size int) {
+// store ends a sleep or a wait for a signal.
+func (p pending) store(e end) {
 	c := &p.r.cursor
-	if !c.t.steps.hasRoom() {
-		c.suspend(p.position)
+	switch s, steps := c.row(p.position), &c.t.steps; {
+	case e.signal != nil:
+		if !c.t.faults().Planted("workflow-signal-twice") {
+			journal.Dequeue(c.t.tx, e.signal)
+		}
+		s.Arrival = e.arrival
+		steps.end(p.position, journal.Done, e.time, e.signal.GetMessage())
+	case s.GetType() == journal.Signal:
+		s.Failure = &runpb.Failure{Code: actors.FailureTimeout, Message: "no signal arrived in time"}
+		steps.end(p.position, journal.Failed, e.time, nil)
+	default:
+		steps.end(p.position, journal.Done, e.time, nil)
 	}
-	if size > 0 && c.t.journal.Bytes+size > resultsBytesMax {
-		c.park(CodeTooLarge, p.row().GetName(),
-			"with this signal, the journal would have more than %d bytes. Start a new round with Continue", resultsBytesMax)
-	}
-	c.t.steps.bytes += size
 }
 
 // errorOf returns the error of a step that has ended, or nil.

@@ -112,9 +112,9 @@ func TestResultCancelsLosersAndWaitsForOtherWork(t *testing.T) {
 	f.failures["unawaited failure"] = 1
 	f.run("winner")
 	f.wantStatus(workflow.StatusRunning)
-	f.wantEnd("in", "winner", "call", "unawaited", "undo part")
+	f.wantEnd("in", "winner", "call", "unawaited", "undo part", "undo task")
 	f.wantSteps("unawaited done", "unawaited failure failed", "unawaited timer canceled", "unawaited signal canceled",
-		"winner done", "task canceled", "call done", "child canceled", "race done")
+		"winner done", "task canceled", "call done", "child canceled", "race done", "undo task done")
 }
 
 func TestResultIsVoidIfUnawaitedWorkIsInterrupted(t *testing.T) {

@@ -3,29 +3,56 @@ package workflow
 import "time"
 
 const (
-	// StepsMax limits the steps of one round, not counting compensations that run. A run that needs
-	// more uses [Workflow.Continue] or children.
-	StepsMax = 1000
-	// JournalBytesMax limits the journal of one round: 2 MiB. A step counts for its messages and 256
-	// bytes. A run is parked if a new step would exceed the limit.
-	JournalBytesMax = 2 << 20
-	// MessageBytesMax limits each input, result, signal and request: 256 KiB.
-	MessageBytesMax = 256 << 10
+	// StepsMax limits the steps of one round, not counting compensations that run. A [Map] is one step. A run that
+	// needs more uses [Workflow.Continue] or children.
+	StepsMax = 100_000
+	// JournalBytesMax limits the journal of one round: 1 GiB. A step counts for its messages and 256 bytes. No
+	// step or item starts beyond the limit, and those that have started always keep their results.
+	JournalBytesMax = 1 << 30
+	// MessageBytesMax limits each input, result, signal and request: 2 MiB.
+	MessageBytesMax = 2 << 20
 	// NameBytesMax limits the name of a step.
 	NameBytesMax = 120
-	// SignalsMax limits the signals that a run keeps until steps receive them.
+	// ItemsMax limits the items of one [Map].
+	ItemsMax = 1_000_000
+	// DefaultConcurrency is the default of [Concurrency].
+	DefaultConcurrency = 100
+	// ConcurrencyMax limits [Concurrency].
+	ConcurrencyMax = 10_000
+	// SignalsMax is the number of queued signals from which a run rejects those of clients.
 	SignalsMax = 1000
 	// DefaultRetention is the default of [Retention]: 7 days.
 	DefaultRetention = 7 * 24 * time.Hour
 )
 
+// limits are the limits that depend on the cluster's feature level.
+type limits struct {
+	steps, journalBytes, messageBytes int
+	// advice ends the text of an error.
+	advice string
+}
+
+// limitsOf returns the limits at feature level 4, or else those that older programs can handle.
+func limitsOf(level4 bool) limits {
+	if level4 {
+		return limits{steps: StepsMax, journalBytes: JournalBytesMax, messageBytes: MessageBytesMax}
+	}
+	return limits{steps: 1000, journalBytes: 2 << 20, messageBytes: 256 << 10, advice: ". The limit is higher " + afterUpgrade}
+}
+
+const afterUpgrade = "once the upgrade is finalized; see 'ringmaster upgrade'"
+
 const (
-	// resultsBytesMax limits a journal with the results of the steps that had started below
-	// JournalBytesMax. Each turn may decode the whole journal.
-	resultsBytesMax = 8 * JournalBytesMax
-	// effectsBytesMax leaves room for a turn that starts or cancels all steps of a full journal;
-	// see steps.hasRoom.
-	effectsBytesMax = 4 * JournalBytesMax
+	// A turn takes no further step once it has changed turnRows rows or has turnBytes of effects; see steps.hasRoom.
+	turnRows, turnBytes = 2000, 2 << 20
+	// rowBytesMax leaves room for a request, a compensation and a result.
+	rowBytesMax = 3*MessageBytesMax + 64<<10
+	// effectsBytesMax leaves room for a signal, turnBytes, one more step, and the deletion of old rows.
+	effectsBytesMax = MessageBytesMax + turnBytes + rowBytesMax + 1<<20
+	// stateBytesMax leaves room for the input and the result.
+	stateBytesMax = 2*MessageBytesMax + 512<<10
+	// sentSignalsMax replaces SignalsMax for actors, which have no caller that could try again.
+	sentSignalsMax = 1_000_000
 	// watchersMax limits the actors that wait for one run.
 	watchersMax = 100
 	// waitingMax limits the steps in a run's status.
@@ -37,4 +64,8 @@ const (
 	// retryMin is the first delay before a parked run tries its code or a compensation runs again.
 	// parkedRetryMax and undoRetryMax are the longest delays.
 	retryMin, parkedRetryMax, undoRetryMax = time.Second, 5 * time.Minute, time.Minute
+	// stopGrace is how long a run waits for the function of a canceled task to return.
+	stopGrace = time.Minute
+	// lastReplayTime is how long an overdue run tries to replay its function; see turn.mayReplay.
+	lastReplayTime = 2 * time.Minute
 )

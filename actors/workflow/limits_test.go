@@ -11,7 +11,7 @@ import (
 	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
-// large exceeds the limit by the four bytes of its field's tag and length, and largest just fits.
+// large exceeds the limit by the five bytes of its field's tag and length. largest just fits, with a shorter length.
 var (
 	large   = strings.Repeat("x", workflow.MessageBytesMax)
 	largest = large[4:]
@@ -25,10 +25,11 @@ func TestLargestMessagesFitEverywhere(t *testing.T) {
 	})
 	_, err := flow.Start(t.Context(), f, "top", say(large))
 	wantRejection(t, err, workflow.CodeTooLarge,
-		"the input has 262148 bytes, more than the 262144 that workflow.MessageBytesMax allows; keep large data in")
+		"the input has 2097157 bytes, more than the 2097152 that workflow.MessageBytesMax allows; keep large data in")
 	f.must(flow.Start(t.Context(), f, "top", say(largest)))
 	f.signal(ping, largest)
 	f.Finish(f.Tasks()[0], say(largest))
+	f.Advance(0) // that turn had no room for another step
 	f.Finish(f.Tasks()[0], say(largest))
 	f.wantEnd(largest)
 	f.wantSteps("a done", "b done", "signal done") // on three pages
@@ -36,11 +37,11 @@ func TestLargestMessagesFitEverywhere(t *testing.T) {
 
 func TestOversizedResultFailsTheStepAndIsCompensated(t *testing.T) {
 	f := started(t, func(r *workflow.Run, _ Text) (Text, error) {
-		return workflow.Call(r, "a", record, "book", say(largest), undoCall("a")).Get()
+		return workflow.Task(r, "a", job, say(largest), undoCall("a")).Get()
 	})
 	f.wantEnd("failed a too_large", largest, "undo a")
 	_, err := flow.Wait(t.Context(), f, "top")
-	wantRejection(t, err, workflow.CodeTooLarge, "the result has 262145 bytes")
+	wantRejection(t, err, workflow.CodeTooLarge, "the result has 2097153 bytes")
 }
 
 // fanOut returns a function that starts n steps, and waits for all.
@@ -54,39 +55,48 @@ func fanOut(n int, start func(r *workflow.Run, name string) *workflow.Future[Tex
 	}
 }
 
-func TestOneStepTooManyParksTheRun(t *testing.T) {
-	f := started(t, fanOut(workflow.StepsMax+1, func(r *workflow.Run, name string) *workflow.Future[Text] { return task(r, name) }))
-	f.wantParked("too_large", "1000", "a round has at most 1000 steps (workflow.StepsMax). Start a new round with Continue")
+func TestOneStepTooManyParksTheRunBeforeItsEffect(t *testing.T) {
+	testkit.Slow(t)
+	f := started(t, func(r *workflow.Run, in Text) (Text, error) {
+		for i := range workflow.StepsMax - 1 {
+			r.Commit(fmt.Sprint(i))
+		}
+		task(r, "last").Get()
+		r.Compensate("still fits", undoTask("last"))
+		return task(r, "too many").Get()
+	})
+	f.Advance(0)
+	f.run("last")
+	f.wantParked("too_large", "too many", "a round has at most 100000 steps (workflow.StepsMax). Start a new round with Continue")
+	f.wantEffects("last")
 }
 
-func TestFullJournalIsCompensated(t *testing.T) {
-	f := started(t,
-		fanOut(workflow.StepsMax, func(r *workflow.Run, name string) *workflow.Future[Text] { return task(r, name, undoTask(name)) }))
-	if info := f.info(); len(f.Tasks()) != workflow.StepsMax || len(info.GetWaiting()) != 10 {
+func TestWideFanOutIsCompensated(t *testing.T) {
+	const width = 2*actors.SendsMax + 1
+	f := started(t, fanOut(width, func(r *workflow.Run, name string) *workflow.Future[Text] { return task(r, name, undoTask(name)) }))
+	f.Advance(0)
+	if info := f.info(); len(f.Tasks()) != width || len(info.GetWaiting()) != 10 {
 		t.Fatalf("%d tasks are open, and the status lists %d", len(f.Tasks()), len(info.GetWaiting()))
 	}
 	f.cancel()
 	var want []string
-	for i := range workflow.StepsMax {
-		want = append(want, fmt.Sprint("undo ", workflow.StepsMax-1-i))
+	for i := range width {
+		want = append(want, fmt.Sprint("undo ", width-1-i))
 	}
 	f.wantEnd(endCanceled, want...)
 }
 
-func TestJournalOfTooManyBytesParksTheRun(t *testing.T) {
-	f := started(t, fanOut(8, func(r *workflow.Run, name string) *workflow.Future[Text] {
-		return workflow.Task(r, name, job, say(largest))
+// The requests are more than one turn may have.
+func TestLargeRequestsStartOverSeveralTurns(t *testing.T) {
+	f := started(t, fanOut(5, func(r *workflow.Run, name string) *workflow.Future[Text] {
+		return workflow.Task(r, name, job, say(largest), workflow.UndoTask(job, say(largest)))
 	}))
-	f.wantParked("too_large", "7", "the journal would have 2099200 bytes, more than the 2097152 that workflow.JournalBytesMax allows")
-}
-
-func TestResultsOfAFanOutAreLimited(t *testing.T) {
-	f := started(t, fanOut(70, func(r *workflow.Run, name string) *workflow.Future[Text] { return task(r, name) }))
+	f.Advance(0)
 	for _, k := range f.Tasks() {
 		f.Finish(k, say(largest))
 	}
-	_, err := flow.Wait(t.Context(), f, "top")
-	wantRejection(t, err, workflow.CodeTooLarge, "with this result, the journal would have more than 16777216 bytes")
+	f.wantEnd("in")
+	f.wantElapsed(0)
 }
 
 // backlog returns a run that gets large signals during a task, and then receives all at once.
@@ -105,18 +115,9 @@ func backlog(t *testing.T, signals int) *fixture {
 }
 
 func TestBacklogOfLargeSignalsTakesSeveralTurns(t *testing.T) {
-	f := backlog(t, 40)
+	f := backlog(t, 8)
 	f.wantEnd("in", "busy")
 	f.wantElapsed(0)
-}
-
-func TestSignalsOfAFanOutAreLimited(t *testing.T) {
-	testkit.Slow(t)
-	f := backlog(t, 70)
-	f.wantParked("too_large", "63", "with this signal, the journal would have more than 16777216 bytes")
-	if info, queued := f.info(), f.timeline().GetQueuedCount(); info.GetWaiting()[0].GetName() != fmt.Sprint(70-queued) {
-		t.Errorf("%d signals are queued, and the first open step is %v", queued, info.GetWaiting()[0])
-	}
 }
 
 // The starts and the cancellations are more than one turn may send.
@@ -149,7 +150,7 @@ func TestManyChildrenAreStartedAndCanceledAtOnce(t *testing.T) {
 func TestLargeResultReachesManyWatchers(t *testing.T) {
 	f := started(t, func(r *workflow.Run, _ Text) (Text, error) { return ping.Next(r, "result").Get() })
 	var want []string
-	for i := range 40 {
+	for i := range 8 {
 		f.in(fmt.Sprint(i), func(tx *actors.Tx[Text]) { flow.SendAndNotify(tx, "top", say("in"), notified) })
 		want = append(want, fmt.Sprint(i, " learns ", largest))
 	}

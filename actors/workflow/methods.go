@@ -36,8 +36,8 @@ func (k methods) tick() actors.Command[*runpb.Launch, *emptypb.Empty] {
 	return actors.NewInternalCommand[*runpb.Launch, *emptypb.Empty](string(k), "Tick")
 }
 
-func (k methods) cancelChild() actors.Command[*emptypb.Empty, *emptypb.Empty] {
-	return actors.NewInternalCommand[*emptypb.Empty, *emptypb.Empty](string(k), "CancelChild")
+func (k methods) cancelChild() actors.Command[*runpb.CancelChild, *emptypb.Empty] {
+	return actors.NewInternalCommand[*runpb.CancelChild, *emptypb.Empty](string(k), "CancelChild")
 }
 
 func (k methods) childEnded() actors.Command[*runpb.Info, *emptypb.Empty] {
@@ -50,4 +50,30 @@ func (k methods) stepEnded() actors.Command[raw, *emptypb.Empty] {
 
 func (k methods) wake() actors.Command[*emptypb.Empty, *emptypb.Empty] {
 	return actors.NewInternalCommand[*emptypb.Empty, *emptypb.Empty](string(k), "Wake")
+}
+
+// Signals are commands too, so the following methods have names that no signal is likely to have.
+
+func (k methods) erase() actors.Command[*runpb.EraseRequest, *emptypb.Empty] {
+	return actors.NewCommand[*runpb.EraseRequest, *emptypb.Empty](string(k), "EraseRun")
+}
+
+func (k methods) lastRunChecked() actors.Command[*runpb.Info, *emptypb.Empty] {
+	return actors.NewInternalCommand[*runpb.Info, *emptypb.Empty](string(k), "LastRunChecked")
+}
+
+func (k methods) startItem() actors.Command[*runpb.StartItem, *emptypb.Empty] {
+	return actors.NewInternalCommand[*runpb.StartItem, *emptypb.Empty](string(k), "StartMapItem")
+}
+
+func (k methods) stopItems() actors.Command[*runpb.StopItems, *emptypb.Empty] {
+	return actors.NewInternalCommand[*runpb.StopItems, *emptypb.Empty](string(k), "StopMapItems")
+}
+
+func (k methods) itemReturned() actors.Command[raw, *emptypb.Empty] {
+	return actors.NewInternalCommand[raw, *emptypb.Empty](string(k), "MapItemReturned")
+}
+
+func (k methods) itemEnded() actors.Command[*runpb.ItemEnded, *emptypb.Empty] {
+	return actors.NewInternalCommand[*runpb.ItemEnded, *emptypb.Empty](string(k), "MapItemEnded")
 }

@@ -80,7 +80,7 @@ func (p programs) run(r *workflow.Run, in Text) (Text, error) {
 		case "race":
 			racer := task(r, b.name+" racer", undoTask(b.name+" racer"))
 			workflow.First(r, b.name+" race", racer, r.Timer(b.name+" limit", 20*time.Minute))
-			racer.Cancel()
+			racer.Get()
 		}
 		var futures []workflow.Pending
 		for _, a := range b.actions {

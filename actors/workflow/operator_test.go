@@ -2,7 +2,6 @@ package workflow_test
 
 import (
 	"testing"
-	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/workflow"
@@ -54,14 +53,4 @@ func TestEndUsersCannotForceOrSkip(t *testing.T) {
 	_, err = flow.Retry(t.Context(), ann, "top", &runpb.RetryRequest{Skip: true})
 	wantRejection(t, err, "operators_only", "skip")
 	f.wantEnd(endCanceled, "undo a")
-}
-
-// A parked run learns of its deadline only at its next try, up to five minutes later.
-func TestSignalAfterTheDeadlineIsRejected(t *testing.T) {
-	f := started(t, broken, workflow.Deadline(day))
-	f.Advance(day - time.Nanosecond)
-	f.signal(ping, "in time")
-	f.Advance(time.Nanosecond)
-	_, err := ping.Call(t.Context(), f, "top", say("late"))
-	wantRejection(t, err, workflow.CodeEnded, "its deadline has passed")
 }

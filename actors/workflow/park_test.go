@@ -142,7 +142,7 @@ func mistakes() map[string]parkCase {
 			then(func(r *workflow.Run) { workflow.Task(r, "x", job, say("\xff")) }), "invalid", "x", "the request does not encode",
 		},
 		"large request": {
-			then(func(r *workflow.Run) { workflow.Task(r, "x", job, say(large)) }), "too_large", "x", "the request has 262148 bytes",
+			then(func(r *workflow.Run) { workflow.Task(r, "x", job, say(large)) }), "too_large", "x", "the request has 2097157 bytes",
 		},
 		"large undo": {
 			then(func(r *workflow.Run) { task(r, "x", undoTask(large)) }), "too_large", "x", "the request of the compensation has",
@@ -276,24 +276,19 @@ func TestOnlyTheTimelineHasTheStackOfAPanic(t *testing.T) {
 	}
 }
 
-func TestParkedRunNeedsCodeOrForceToStop(t *testing.T) {
-	for want, stop := range map[string]func(f *fixture){
-		endCanceled: func(f *fixture) { f.cancel() },
-		endTimedOut: func(f *fixture) { f.Advance(2 * time.Hour) },
+func TestCanceledParkedRunNeedsCodeOrForceOrItsDeadline(t *testing.T) {
+	for _, end := range []func(f *fixture){
+		func(f *fixture) { f.deploy(tasks("a", "b")) },
+		func(f *fixture) { f.force() },
+		func(f *fixture) { f.Advance(time.Hour) },
 	} {
-		for _, forced := range []bool{false, true} {
-			f := started(t, tasks("a", "b"), workflow.Deadline(time.Hour))
-			f.deploy(broken)
-			f.run("a")
-			stop(f)
-			f.wantParked("panic", "", "a bug")
-			if forced {
-				f.force()
-			} else {
-				f.deploy(tasks("a", "b"))
-			}
-			f.wantEnd(want, "a", "undo a")
-		}
+		f := started(t, tasks("a", "b"), workflow.Deadline(time.Hour))
+		f.deploy(broken)
+		f.run("a")
+		f.cancel()
+		f.wantParked("panic", "", "a bug")
+		end(f)
+		f.wantEnd(endCanceled, "a", "undo a")
 	}
 }
 

@@ -16,7 +16,7 @@ const (
 	pageBytes = 512 << 10
 	// replyBytesMax leaves room for a page with one step, the input and the result, all of the
 	// largest size.
-	replyBytesMax = pageBytes + 6*MessageBytesMax
+	replyBytesMax = pageBytes + rowBytesMax + stateBytesMax
 	queuedShown   = 20
 )
 
@@ -64,7 +64,7 @@ func (q queries) timeline(v view, m *runpb.TimelineRequest) (*runpb.Timeline, er
 	if p := page.GetInfo().GetParked(); p != nil {
 		p.Stack = state.GetStack()
 	}
-	for _, s := range journal.Queued(v) {
+	for _, s := range journal.Signals(v) {
 		s.Message = nil
 		page.Queued = append(page.Queued, s)
 		if len(page.GetQueued()) == queuedShown {
@@ -72,7 +72,7 @@ func (q queries) timeline(v view, m *runpb.TimelineRequest) (*runpb.Timeline, er
 		}
 	}
 	size := 0
-	for _, s := range journal.Read(v, m.GetOffset()) {
+	for _, s := range journal.Read(v, state, m.GetOffset()) {
 		if size >= pageBytes {
 			page.NextOffset = m.GetOffset() + uint32(len(page.GetSteps()))
 			break

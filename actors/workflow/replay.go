@@ -15,33 +15,53 @@ import (
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
 
-// replayed is how one execution of the function has ended. One of parked, suspended, failure, next
-// and result is set.
-type replayed struct {
+// outcome is where the function has got to. One of parked, suspended, failure, next and result is set.
+type outcome struct {
 	parked    *runpb.Parked
 	suspended bool
 	failure   *runpb.Failure
 	// next is the input of the next round.
 	next, result *anypb.Any
 
-	// awaited records for each step whether the function has waited for it. blocked are the positions
-	// of the steps at which the function is suspended.
-	awaited []bool
+	// uses has an element for each step that the function has started. blocked are the positions of the
+	// steps at which the function is suspended; they may leave out external steps.
+	uses    []use
 	blocked []int
+	// progress is 1, plus the number of steps that the function has started or waited for.
+	progress uint64
 }
+
+// use is what the function has done with a step.
+type use uint8
+
+const (
+	// kept: the function has waited for the step, or the step has won a race.
+	kept use = 1 << iota
+	// dropped: the step was in a race, or the function has canceled it. It is a loser unless it is also kept.
+	dropped
+)
 
 // cursor matches the steps of the function with the rows of the journal. The function has no
 // concurrency, so the same code starts the same steps in the same order. Only after the last row can
 // a step be new: a renamed step therefore never runs beside its predecessor.
+//
+// In a [coroutine], a call that leaves the function returns in a later turn. Its caller must then
+// check its condition again, and must not have kept the turn or a row of an open step.
 type cursor struct {
-	t *turn
-	// position is the next step's position in the journal.
-	position int
+	// t is nil while a coroutine is suspended.
+	t       *turn
+	journal *journal.Journal
 	// now is the latest end of a step that the function has waited for.
 	now time.Time
 	// left is set once the function must not continue.
 	left bool
-	replayed
+	outcome
+
+	// yield suspends a coroutine. It is nil for a function that runs from the top in each turn.
+	yield      func(struct{}) bool
+	catchingUp bool
+	// budget is how much of the journal a coroutine may still read at a time. readBytes is how much it has read in all.
+	budget, readBytes int
 }
 
 // target is what must be equal for a step to match a row.
@@ -72,41 +92,46 @@ func (leaveError) Error() string {
 
 const restoreAdvice = "Restore the code that started the run, and make the change in a new workflow.Version"
 
-// replay runs the function from the top.
-func replay(t *turn) (result replayed) {
-	version := t.state.GetInfo().GetVersion()
-	f := t.def.functions[version]
-	if f == nil {
-		return replayed{parked: parkedf(parkedVersion, firstOpen(t.journal),
-			"the run has version %d, and this program has %v. Deploy one with workflow.KeepVersion(%d, ...)",
-			version, slices.Sorted(maps.Keys(t.def.functions)), version)}
-	}
-	r := &Run{cursor: cursor{t: t, now: t.state.GetRoundTime().AsTime()}}
+func newRun(t *turn) *Run {
+	return &Run{cursor: cursor{
+		journal: t.journal, now: t.state.GetRoundTime().AsTime(),
+		outcome: outcome{uses: make([]use, 0, t.journal.Len()+4), progress: 1},
+	}}
+}
+
+// execute runs the function from the top, and leaves the outcome in the cursor.
+func execute(r *Run) {
 	c := &r.cursor
-	c.awaited = make([]bool, len(t.journal.Steps), len(t.journal.Steps)+4)
 	defer func() {
 		switch p := recover(); {
-		case actors.ForLibrary(t.tx).Failed():
+		case c.t == nil: // the coroutine was stopped
+		case actors.ForLibrary(c.t.tx).Failed():
+			c.t.cache.take(c.t.tx)
 			panic(leaveError{}) // the turn has the error, also if the function recovered from it
 		case p != nil && !c.left:
 			c.parked = parkedf(parkedPanic, c.lastName(), "the function panicked: %v", p)
 			c.parked.Stack = actors.ErrorText(panicStack(), stackBytesMax)
 		}
-		c.left, result = true, c.replayed
+		c.left = true
 	}()
-	c.returned(f(r, t.state.GetInput()))
-	return c.replayed
+	version := c.t.state.GetInfo().GetVersion()
+	f := c.t.def.functions[version]
+	if f == nil {
+		c.park(parkedVersion, c.firstOpen(),
+			"the run has version %d, and this program has %v. Deploy one with workflow.KeepVersion(%d, ...)",
+			version, slices.Sorted(maps.Keys(c.t.def.functions)), version)
+	}
+	c.returned(f(r, c.t.state.GetInput()))
 }
 
 // firstOpen returns the name of the first open step, or else of the last step.
-func firstOpen(j *journal.Journal) (name string) {
-	for _, s := range j.Steps {
-		name = s.GetName()
-		if s.GetStatus() == journal.Open {
-			break
+func (c *cursor) firstOpen() string {
+	for position := range c.journal.Len() {
+		if c.journal.Summary(position).Any(journal.IsOpen) || position == c.journal.Len()-1 {
+			return c.row(position).GetName()
 		}
 	}
-	return name
+	return ""
 }
 
 // returned takes what the function has returned.
@@ -118,43 +143,80 @@ func (c *cursor) returned(out proto.Message, err error) {
 	} else if err != nil {
 		c.failure = failureOf(err)
 	} else {
-		c.result = c.encode(c.lastName(), "the run's result", out)
+		c.result = c.encode("", "the run's result", out)
 	}
 }
 
 // check keeps a function that has recovered from its exit, and its deferred calls, from going on.
 func (c *cursor) check() {
-	if c.left {
+	if c.left || c.t == nil {
 		panic(leaveError{})
 	}
 }
 
+// position is the next step's position in the journal.
+func (c *cursor) position() int { return len(c.uses) }
+
+func (c *cursor) row(position int) *runpb.Step { return c.journal.Step(c.t.tx, position) }
+
 func (c *cursor) lastName() string {
-	if c.position == 0 {
+	if c.position() == 0 {
 		return ""
 	}
-	return c.t.journal.Steps[c.position-1].GetName()
+	return c.row(c.position() - 1).GetName()
 }
+
+func (c *cursor) limits() limits { return limitsOf(c.t.state.GetLevel4()) }
 
 func (c *cursor) park(code, step, format string, args ...any) {
 	c.parked, c.left = parkedf(code, step, format, args...), true
 	panic(leaveError{})
 }
 
-// suspend leaves the function until one of the steps ends.
+// leave gives control back to the turn. Only in a coroutine does it return.
+func (c *cursor) leave() {
+	if c.yield == nil || !c.yield(struct{}{}) {
+		c.left = true
+		panic(leaveError{})
+	}
+}
+
+// suspend leaves the function until one of the steps ends, or the run takes another turn.
 func (c *cursor) suspend(blocked ...int) {
 	c.requireEnd("waits")
-	c.suspended, c.blocked, c.left = true, blocked, true
-	panic(leaveError{})
+	c.suspended, c.blocked = true, blocked
+	c.leave()
+}
+
+// held leaves a function that is catching up, and reports whether it did. It comes before anything that depends
+// on the turn's input or time, or has an effect.
+func (c *cursor) held() bool {
+	if !c.catchingUp {
+		return false
+	}
+	c.leave()
+	return true
+}
+
+// spend counts a read of the journal. A coroutine that has read a whole slice continues later.
+func (c *cursor) spend(size int) {
+	c.budget, c.readBytes = c.budget-journal.ReadBytes-size, c.readBytes+size
+	if c.yield == nil || c.budget > 0 {
+		return
+	}
+	if !c.catchingUp {
+		c.suspended, c.t.steps.again = true, true
+	}
+	c.leave()
 }
 
 // requireEnd parks the run unless the function has started all steps of the journal. Whatever it
 // does now, the code that wrote the journal started another step here.
 func (c *cursor) requireEnd(action string) {
-	if rows := c.t.journal.Steps; c.position < len(rows) {
-		s := rows[c.position]
+	if c.position() < c.journal.FunctionSteps() {
+		s := c.row(c.position())
 		c.park(parkedMismatch, s.GetName(), "step %d of the journal is %v, but the function %s before it. %s",
-			c.position+1, targetOf(s), action, restoreAdvice)
+			c.position()+1, targetOf(s), action, restoreAdvice)
 	}
 }
 
@@ -162,61 +224,83 @@ func (c *cursor) requireEnd(action string) {
 // and the step starts.
 func (c *cursor) step(want target, fill func(s *runpb.Step)) int {
 	c.check()
-	switch j := c.t.journal; {
-	case c.position == len(j.Steps):
-		c.add(want, fill)
-	case j.Matches(c.position, want.name, want.typ, want.kind, want.key, want.method):
-	case c.t.faults().Planted("workflow-mismatch-ignored"):
-		if j.Named(want.name) < 0 {
+	j, position := c.journal, c.position()
+	for position == j.Len() {
+		if !c.held() {
 			c.add(want, fill)
 		}
-		c.position = j.Named(want.name)
-	default:
-		have := targetOf(j.Steps[c.position])
-		c.park(parkedMismatch, have.name, "step %d of the journal is %v, but the function has %v there. %s",
-			c.position+1, have, want, restoreAdvice)
 	}
-	c.position++
-	return c.position - 1
+	switch {
+	case j.Matches(position, want.name, want.typ, want.kind, want.key, want.method):
+	case c.t.faults().Planted("workflow-mismatch-ignored"):
+		for j.Named(want.name) < 0 {
+			if !c.held() {
+				c.add(want, fill)
+			}
+		}
+		position = j.Named(want.name)
+		c.uses = slices.Grow(c.uses, j.Len())[:position]
+	default:
+		have := targetOf(c.row(position))
+		c.park(parkedMismatch, have.name, "step %d of the journal is %v, but the function has %v there. %s",
+			position+1, have, want, restoreAdvice)
+	}
+	c.uses = append(c.uses, 0)
+	c.progress++
+	return position
 }
 
+// add starts a new step, or leaves the function.
 func (c *cursor) add(want target, fill func(s *runpb.Step)) {
-	j := c.t.journal
+	j, limit := c.journal, c.limits()
 	bookkeeping := want.typ == journal.Compensate || want.typ == journal.Commit || want.typ == journal.First
 	switch {
 	case c.t.stopping() && !bookkeeping:
 		c.suspend()
+		return
 	case len(want.name) > NameBytesMax || actors.ValidateKey(want.name) != nil:
 		c.park(parkedInvalid, "", "the name of step %d, %.40q, is not 1 to %d bytes of printable UTF-8",
-			c.position+1, want.name, NameBytesMax)
+			c.position()+1, want.name, NameBytesMax)
 	case j.Named(want.name) >= 0:
 		c.park(parkedDuplicate, want.name, "two steps are named %q. Give each its own name; in a loop, add the index", want.name)
-	case len(j.Steps) >= StepsMax:
+	case j.Len() >= limit.steps && !bookkeeping || j.Len() >= 2*limit.steps:
 		c.park(CodeTooLarge, want.name, "the journal is full: a round has at most %d steps (workflow.StepsMax). "+
-			"Start a new round with Continue, or use child workflows", StepsMax)
-	case !bookkeeping && !c.t.steps.hasRoom():
+			"Start a new round with Continue, or use workflow.Map or child workflows%s", limit.steps, limit.advice)
+	case !c.t.steps.hasRoom():
 		c.suspend()
+		return
 	}
 	s := &runpb.Step{Name: want.name, Type: want.typ, Kind: want.kind, Key: want.key, Method: want.method}
 	fill(s)
-	if size := j.Bytes + journal.Size(s); size > JournalBytesMax && !c.t.stopping() {
-		c.park(CodeTooLarge, want.name, "the journal would have %d bytes, more than the %d that workflow.JournalBytesMax allows. "+
-			"Start a new round with Continue, or use child workflows", size, JournalBytesMax)
+	if !bookkeeping {
+		c.requireSpace(want.name, journal.Size(s))
 	}
 	c.t.steps.start(s)
-	c.awaited = append(c.awaited, false)
 }
 
-// encode packs a message of the function, or parks the run.
+// requireSpace parks the run unless the journal can grow by this much.
+func (c *cursor) requireSpace(step string, size int) {
+	if limit := c.limits(); c.journal.Bytes+size > limit.journalBytes {
+		c.park(CodeTooLarge, step, "the journal would have %d bytes, more than the %d that workflow.JournalBytesMax allows. "+
+			"Start a new round with Continue, or use child workflows%s", c.journal.Bytes+size, limit.journalBytes, limit.advice)
+	}
+}
+
+// encode packs a message of the function, or parks the run. An empty step means the last one.
 func (c *cursor) encode(step, what string, m proto.Message) *anypb.Any {
 	a, err := pack(m)
+	size, limit := len(a.GetValue()), c.limits()
+	if err == nil && size <= limit.messageBytes {
+		return a
+	}
+	if step == "" {
+		step = c.lastName()
+	}
 	if err != nil {
 		c.park(parkedInvalid, step, "%s does not encode: %v", what, err)
 	}
-	if size := len(a.GetValue()); size > MessageBytesMax {
-		c.park(CodeTooLarge, step, "%s", tooLarge(what, size))
-	}
-	return a
+	c.park(CodeTooLarge, step, "%s", limit.tooLarge(what, size))
+	return nil
 }
 
 // decode unpacks a stored message for the function, or parks the run.

@@ -7,6 +7,7 @@ import (
 
 	"google.golang.org/protobuf/types/known/anypb"
 	"google.golang.org/protobuf/types/known/emptypb"
+	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/ringmaster/ringmaster/actors/workflow/internal/journal"
 	"github.com/ringmaster/ringmaster/messages/runpb"
@@ -61,50 +62,44 @@ func (r *Run) Rand() *rand.Rand {
 func (r *Run) NextStepIs(name string) bool {
 	c := &r.cursor
 	c.check()
-	rows := c.t.journal.Steps
-	return c.position < len(rows) && rows[c.position].GetName() == name
+	return c.journal.Named(name) == c.position()
 }
 
 // Timer starts a step that ends after d. It is for [First]; to wait, use [Run.Sleep].
 func (r *Run) Timer(name string, d time.Duration) *Future[*emptypb.Empty] {
-	r.cursor.check()
-	return r.timer(name, r.cursor.t.tx.Now().Add(d))
-}
-
-func (r *Run) timer(name string, due time.Time) *Future[*emptypb.Empty] {
 	c := &r.cursor
 	return newFuture[*emptypb.Empty](r, c.step(target{name: name, typ: journal.Sleep}, func(s *runpb.Step) {
-		s.DueTime = stamp(due)
-		if due.Before(c.t.tx.Now()) {
-			s.DueTime = c.t.now
-		}
+		s.DueTime = c.dueAt(c.t.tx.Now().Add(d))
 	}))
+}
+
+// dueAt returns the due time of a new step, which is not in the past.
+func (c *cursor) dueAt(due time.Time) *timestamppb.Timestamp {
+	if due.Before(c.t.tx.Now()) {
+		return c.t.now
+	}
+	return stamp(due)
 }
 
 // Sleep waits for d. A sleeping run is only rows on disk.
 func (r *Run) Sleep(name string, d time.Duration) { r.Timer(name, d).wait() }
 
 // SleepUntil waits until t. With a time in the past, it returns at once.
-func (r *Run) SleepUntil(name string, t time.Time) { r.timer(name, t).wait() }
+func (r *Run) SleepUntil(name string, t time.Time) {
+	c := &r.cursor
+	pending{r, c.step(target{name: name, typ: journal.Sleep}, func(s *runpb.Step) { s.DueTime = c.dueAt(t) })}.wait()
+}
 
 // Compensate registers a compensation as a step of its own. Use it for a compensation that needs a
 // step's result; pass any other compensation to its step as an option.
 func (r *Run) Compensate(name string, undo Compensation) {
-	r.mark(target{name: name, typ: journal.Compensate}, func(s *runpb.Step) { undo.apply(&r.cursor, s) })
+	r.cursor.step(target{name: name, typ: journal.Compensate}, func(s *runpb.Step) { undo.apply(&r.cursor, s) })
 }
 
 // Commit marks a point of no return, such as a shipment: the compensations of all earlier steps will
 // not run.
 func (r *Run) Commit(name string) {
-	r.mark(target{name: name, typ: journal.Commit}, func(*runpb.Step) {})
-}
-
-// mark adds a step that is done at once.
-func (r *Run) mark(want target, fill func(s *runpb.Step)) {
-	position := r.cursor.step(want, fill)
-	if t := r.cursor.t; t.journal.Steps[position].GetStatus() == journal.Open {
-		t.steps.end(position, journal.Done, t.now, nil)
-	}
+	r.cursor.step(target{name: name, typ: journal.Commit}, func(*runpb.Step) {})
 }
 
 // Continue ends the round, and starts the function again with a new input and an empty journal, so
@@ -113,7 +108,8 @@ func (r *Run) mark(want target, fill func(s *runpb.Step)) {
 //	return Subscription.Continue(r, next)
 //
 // The new round has the program's current [Version]. The run keeps its ID, its deadline and the
-// signals that no step has received. The round's compensations will not run.
+// signals that no step has received. The round's compensations will not run, except for those of its
+// losers. A run that is canceled or past its deadline starts no new round, and compensates this one.
 func (w Workflow[In, Out]) Continue(r *Run, in In) (Out, error) {
 	c := &r.cursor
 	c.check()
@@ -122,7 +118,7 @@ func (w Workflow[In, Out]) Continue(r *Run, in In) (Out, error) {
 			c.t.def.methods, w)
 	}
 	var none Out
-	return none, &continueError{c.encode(c.lastName(), "the input of the next round", in)}
+	return none, &continueError{c.encode("", "the input of the next round", in)}
 }
 
 // continueError carries the input of the next round out of the function.

@@ -106,7 +106,7 @@ func TestRejectedSignals(t *testing.T) {
 	wantRejection(t, send("early"), workflow.CodeNoRun, `flow has no run "top"`)
 	f.start()
 	wantRejection(t, send(large), workflow.CodeTooLarge,
-		"the signal has 262148 bytes, more than the 262144 that workflow.MessageBytesMax allows")
+		"the signal has 2097157 bytes, more than the 2097152 that workflow.MessageBytesMax allows")
 	f.cancel()
 	wantRejection(t, send("late"), workflow.CodeEnded, "its status is compensating")
 	f.wantEnd(endCanceled, "undo a")
@@ -151,4 +151,88 @@ func TestRepeatedSignalWithAKeyIsQueuedOnce(t *testing.T) {
 		f.must(ping.Call(t.Context(), f, "top", say("a"), actors.Idempotent("click-1")))
 	}
 	f.wantEnd("a-", "busy")
+}
+
+func TestSendsAreQueuedBeyondTheLimitOfClients(t *testing.T) {
+	const n = workflow.SignalsMax + 200
+	f := started(t, receive(make([]time.Duration, n)...))
+	for range 2 {
+		f.in("book", func(tx *actors.Tx[Text]) {
+			for range n / 2 {
+				ping.Send(tx, "top", say("a"))
+			}
+		})
+	}
+	f.Settle()
+	f.wantEnd(strings.Repeat("a", n), "busy")
+}
+
+func TestSignalsThatNoStepReceivesAreCounted(t *testing.T) {
+	f := started(t, func(r *workflow.Run, in Text) (Text, error) {
+		task(r, "busy").Get()
+		task(r, "unawaited")
+		return in, nil
+	})
+	f.signal(ping, "a", "b")
+	f.run("busy")
+	_, err := ping.Call(t.Context(), f, "top", say("c"))
+	wantRejection(t, err, workflow.CodeEnded, "its function has returned")
+	f.wantEnd("in", "busy", "unawaited")
+	if n := f.info().GetSignalsUnreceived(); n != 2 {
+		t.Errorf("the status has %d signals that no step received", n)
+	}
+}
+
+// All inputs have the same time here, as in a batch of turns.
+func TestFirstGoesByTheOrderOfArrival(t *testing.T) {
+	f := started(t, func(r *workflow.Run, _ Text) (Text, error) {
+		open := []*workflow.Future[Text]{task(r, "task"), ping.Next(r, "ping"), pong.Next(r, "pong")}
+		task(r, "busy").Get()
+		text := ""
+		for i := range 5 {
+			first := workflow.First(r, fmt.Sprint("race ", i), open[0], open[1], open[2])
+			text += outcome(open[first].Get())
+			open[first] = []workflow.Signal[Text]{pong, ping, pong}[first].Next(r, fmt.Sprint(i))
+		}
+		return say(text), nil
+	})
+	f.signal(pong, "1")
+	f.signal(ping, "2")
+	f.run("task")
+	f.signal(pong, "3")
+	f.signal(ping, "4")
+	f.wantEnd("12task!34", "task", "busy")
+}
+
+func TestReceiveUntilAPastDeadlineDoesNotWait(t *testing.T) {
+	f := started(t, func(r *workflow.Run, _ Text) (Text, error) {
+		deadline := r.Now().Add(time.Hour)
+		_, early := pong.ReceiveUntil(r, "answer", deadline)
+		_, late := pong.ReceiveUntil(r, "last call", deadline)
+		queued, _ := ping.ReceiveUntil(r, "queued", time.Time{})
+		return say(fmt.Sprintf("%v %v %s", early, late, queued.GetValue())), nil
+	})
+	f.signal(ping, "a")
+	f.wantEnd("false false a")
+	f.wantElapsed(time.Hour)
+}
+
+func TestSignalStartsItsRun(t *testing.T) {
+	add := workflow.NewSignal[Text]("flow", "Add")
+	f := newFixture(t, func(r *workflow.Run, in Text) (Text, error) {
+		first, _ := add.Receive(r, "first", -1)
+		second, _ := add.Receive(r, "second", 0)
+		return say(in.GetValue() + first.GetValue() + second.GetValue()), nil
+	}, workflow.AcceptAndStart(add, func(id string, m Text) (Text, error) {
+		if m.GetValue() == "" {
+			return nil, actors.Reject("empty", "add something")
+		}
+		return say(id + ":"), nil
+	}))
+	_, err := add.Call(t.Context(), f, "top", nil)
+	wantRejection(t, err, "empty", "")
+	f.signal(add, "a", "b")
+	f.wantEnd("top:ab")
+	_, err = add.Call(t.Context(), f, "top", say("c"))
+	wantRejection(t, err, workflow.CodeEnded, "")
 }

@@ -16,7 +16,7 @@ func panicStack() string {
 	callers := make([]uintptr, framesMax)
 	frames := runtime.CallersFrames(callers[:runtime.Callers(1, callers)])
 	self, more := frames.Next()
-	entry := strings.TrimSuffix(self.Function, "panicStack") + "replay"
+	entry := strings.TrimSuffix(self.Function, "panicStack") + "execute"
 	var calls []string
 	for panicking := false; more; {
 		var f runtime.Frame

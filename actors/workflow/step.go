@@ -8,7 +8,8 @@ import (
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
 
-// StepOption is an option of [Task], [Call] and [Child]: a [Compensation].
+// StepOption is an option of [Task], [Call], [Child], [Start] and [Map]: a [Compensation]. Map also takes
+// [Concurrency] and [CollectErrors].
 type StepOption interface {
 	apply(c *cursor, s *runpb.Step)
 }
@@ -49,12 +50,19 @@ func Query[Req, Rep proto.Message](r *Run, name string, query actors.Query[Req, 
 
 // Child starts a run of a workflow, as a step that ends when the child run ends. The child is canceled
 // with its parent. If a run with this ID exists, the step fails with [CodeAlreadyStarted], so derive
-// the ID from [Run.ID] and, in a loop, [Run.Round].
+// the ID from [Run.ID] and, in a loop, [Run.Round]. The ended child of an earlier run with the parent's ID is replaced.
 func Child[In, Out proto.Message](r *Run, name string, w Workflow[In, Out], id string, in In, options ...StepOption) *Future[Out] {
 	c := &r.cursor
 	return newFuture[Out](r, c.step(target{name: name, typ: journal.Child, kind: w.Kind(), key: id}, func(s *runpb.Step) {
 		c.fill(s, in, typeURL[Out](), options)
 	}))
+}
+
+// Start starts an independent run of a workflow, as a step that ends once the start is durable. It returns that run's
+// status. The run is not canceled with this one, and no round waits for it. As with [Workflow.Start], a run that exists
+// with the same input counts as started.
+func Start[In, Out proto.Message](r *Run, name string, w Workflow[In, Out], id string, in In, options ...StepOption) *Future[*runpb.Info] {
+	return Call(r, name, w.start(), id, in, options...)
 }
 
 // fill completes a new task, call or child.

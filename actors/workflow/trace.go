@@ -46,7 +46,7 @@ func spanID(s *runpb.Step) [8]byte {
 // traceEffect puts the task or send that the turn has just requested beneath the span of its step.
 func traceEffect(tx journal.Tx, s *runpb.Step) {
 	span := traceOf(tx.State)
-	if span == nil || !isExternal(s) {
+	if span == nil {
 		return
 	}
 	id := spanID(s)

@@ -2,7 +2,6 @@ package workflow
 
 import (
 	"fmt"
-	"slices"
 	"time"
 
 	"google.golang.org/protobuf/types/known/anypb"
@@ -14,27 +13,26 @@ import (
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
 
-// timerName is the name of a run's only timer.
-const timerName = "wake"
-
 // turn takes a run as far as it gets with one input.
 type turn struct {
-	def     *definition
-	tx      journal.Tx
-	state   *runpb.Run
-	now     *timestamppb.Timestamp
-	journal *journal.Journal
-	steps   *steps
-	// blocked are the positions of the steps that the run waits for.
+	*cache
+	def   *definition
+	tx    journal.Tx
+	state *runpb.Run
+	now   *timestamppb.Timestamp
+	steps steps
+	// blocked are the positions of the sleeps and signals that the function waits for.
 	blocked []int
 }
 
 // takeTurn stores an input and continues the run. If the run cannot continue, everything is
 // reverted, and the turn only stores the input and parks the run. So no step of code that doesn't fit
-// takes effect, and no input is lost. store must be repeatable.
+// takes effect, and no input is lost. store must be repeatable, and the handler must have no effects yet.
 func takeTurn(d *definition, tx journal.Tx, store func(t *turn)) {
-	engine := actors.ForLibrary(tx)
-	t := newTurn(d, tx)
+	engine, c := actors.ForLibrary(tx), load(tx)
+	t, stored := newTurn(d, tx, c), c.journal
+	t.catchUp()
+	c.take(tx)
 	var parked *runpb.Parked
 	err := engine.Try(func() {
 		store(t)
@@ -50,10 +48,15 @@ func takeTurn(d *definition, tx journal.Tx, store func(t *turn)) {
 	if parked == nil {
 		return
 	}
-	tried := len(t.journal.Steps)
+	tried := c.journal.Len()
+	c.dropFunction()
 	engine.Revert(tx.State)
-	t = newTurn(d, tx)
-	t.reachedIf(tried > len(t.journal.Steps), "a run was parked after it had started a step")
+	c.journal = stored
+	if !engine.Planted("workflow-cache-kept") {
+		stored.Rollback()
+	}
+	t = newTurn(d, tx, c)
+	t.reachedIf(tried > stored.Len(), "a run was parked after it had started a step")
 	if t.state.GetInfo() == nil || !engine.Planted("workflow-parked-input-lost") {
 		store(t)
 	}
@@ -61,18 +64,23 @@ func takeTurn(d *definition, tx journal.Tx, store func(t *turn)) {
 	t.save(parked)
 }
 
+func newTurn(d *definition, tx journal.Tx, c *cache) *turn {
+	t := &turn{cache: c, def: d, tx: tx, state: tx.State, now: stamp(tx.Now())}
+	t.state.Level4 = atLevel4(tx)
+	t.steps = steps{tx: tx, methods: d.methods, behavior: d.behavior, cache: c, now: t.now, late: t.state.GetInfo().GetEnded()}
+	return t
+}
+
+// atLevel4 reports whether the run may use feature level 4. A new master may learn of the level later than
+// its predecessor did, so the run remembers it.
+func atLevel4(tx journal.Tx) bool { return tx.State.GetLevel4() || actors.ForLibrary(tx).Level4() }
+
 func (t *turn) faults() library.Faults { return actors.ForLibrary(t.tx) }
 
 func (t *turn) reachedIf(holds bool, state string) {
 	if holds {
 		t.faults().Reached(state)
 	}
-}
-
-func newTurn(d *definition, tx journal.Tx) *turn {
-	t := &turn{def: d, tx: tx, state: tx.State, now: stamp(tx.Now()), journal: journal.Load(tx)}
-	t.steps = &steps{tx: tx, methods: d.methods, behavior: d.behavior, journal: t.journal, now: t.now, late: t.state.GetInfo().GetEnded()}
-	return t
 }
 
 // lastTime is the end of the range of timers.
@@ -86,9 +94,9 @@ func stamp(t time.Time) *timestamppb.Timestamp {
 	return timestamppb.New(t)
 }
 
-// before reports whether a is earlier than b.
-func before(a, b *timestamppb.Timestamp) bool {
-	return a.GetSeconds() < b.GetSeconds() || a.GetSeconds() == b.GetSeconds() && a.GetNanos() < b.GetNanos()
+// nanos converts a time from stamp to nanoseconds since 1970, and nil to 0.
+func nanos(t *timestamppb.Timestamp) int64 {
+	return t.GetSeconds()*int64(time.Second) + int64(t.GetNanos())
 }
 
 // stop sets how the run ends, unless that is already decided.
@@ -100,108 +108,160 @@ func (t *turn) stop(outcome string, failure *runpb.Failure) {
 
 func (t *turn) stopping() bool { return t.state.GetOutcome() != "" }
 
+// pastDeadline reports whether the run's own deadline has passed by at least this much.
+func pastDeadline(tx journal.Tx, by time.Duration) bool {
+	deadline := tx.State.GetInfo().GetDeadline()
+	return deadline != nil && tx.Now().Sub(deadline.AsTime()) >= by
+}
+
 func (t *turn) checkDeadline() {
-	info := t.state.GetInfo()
-	if deadline := info.GetDeadline(); deadline != nil && !info.GetEnded() && !before(t.now, deadline) {
-		limit := deadline.AsTime().Sub(info.GetStartTime().AsTime())
+	if info := t.state.GetInfo(); !info.GetEnded() && pastDeadline(t.tx, 0) {
+		limit := info.GetDeadline().AsTime().Sub(info.GetStartTime().AsTime())
 		t.stop(StatusTimedOut, &runpb.Failure{Code: CodeTimedOut, Message: fmt.Sprintf("the run did not complete within %v", limit)})
+		t.state.Overdue = true
 	}
+}
+
+// mayReplay reports whether the turn may run the function. A function that hangs, or ends its process, fails
+// every turn that runs it, so a time limit must do without it at some point. An overdue run tries it for
+// lastReplayTime after its deadline. If the run gets there later, as after a downtime, it first commits the start
+// of another such period.
+func (t *turn) mayReplay() bool {
+	switch last := t.state.GetLastReplay(); {
+	case t.state.GetFunctionEnded(), t.state.GetForced():
+		return false
+	case last != nil:
+		return t.tx.Now().Sub(last.AsTime()) < lastReplayTime
+	case pastDeadline(t.tx, 0):
+		return !pastDeadline(t.tx, lastReplayTime)
+	}
+	return !t.state.GetOverdue()
+}
+
+// catchUp brings the function of a long journal to its current step; see coroutine.
+func (t *turn) catchUp() {
+	if !t.journal.Long() || !t.mayReplay() {
+		t.dropFunction()
+		return
+	}
+	if t.function == nil {
+		t.function = newCoroutine(t)
+	}
+	for !t.function.catchUp(t) {
+		t.faults().Reached("a long replay was divided")
+		actors.ForLibrary(t.tx).Yield()
+	}
+}
+
+// replay runs the function as far as it gets: from where its coroutine waits, or else from the top.
+func (t *turn) replay() *cursor {
+	if t.function != nil {
+		t.function.resume(t, false)
+		return &t.function.run.cursor
+	}
+	r := newRun(t)
+	r.cursor.t = t
+	execute(r)
+	return &r.cursor
 }
 
 // advance runs the function and then the compensations, until the run waits or ends. It returns why
 // the run must be parked, or nil.
-//
-// After a cancellation or the deadline, the function runs once more, when the open calls and
-// children have ended. It starts nothing, but it may register compensations for their results, or
-// return a result after all.
 func (t *turn) advance() *runpb.Parked {
+	t.steps.handleDue()
+	if parked := t.advanceFunction(); parked != nil || !t.state.GetFunctionEnded() {
+		return parked
+	}
+	if !t.state.GetInfo().GetEnded() && t.steps.interrupt() && t.steps.compensate(func(int) bool { return true }) {
+		t.end(t.state.GetOutcome())
+	}
+	if t.state.GetInfo().GetEnded() {
+		t.notifyWatchers()
+	}
+	return nil
+}
+
+// advanceFunction runs the function until it waits, parks the run, or will not run again.
+//
+// After a cancellation or the deadline, the function runs once more, when the open steps have ended. It starts
+// nothing, but it may register compensations for their results, or return a result after all.
+func (t *turn) advanceFunction() *runpb.Parked {
 	for continued := false; !t.state.GetFunctionEnded(); continued = true {
-		if t.stopping() && !t.steps.interrupt() {
-			return nil
-		}
-		if t.state.GetForced() {
-			t.state.FunctionEnded = true
-			break
-		}
-		r := replay(t)
 		switch {
-		case r.parked != nil:
-			return r.parked
-		case r.suspended && !t.stopping():
-			t.blocked = r.blocked
+		case t.stopping() && !t.steps.interrupt():
 			return nil
-		case r.failure != nil:
-			t.stop(StatusFailed, r.failure)
+		case t.mayReplay():
+		case t.state.GetForced():
 			t.state.FunctionEnded = true
-		case r.suspended, t.steps.lostExternalStep(r.awaited):
-			t.state.FunctionEnded = true
-		case !t.steps.closeRound(r.awaited):
 			return nil
-		case r.next == nil:
-			t.reachedIf(t.stopping(), "a run completed after its cancellation or deadline")
-			t.state.Info.Result, t.state.Info.Failure = r.result, nil
-			t.end(StatusCompleted)
+		case t.state.GetLastReplay() != nil:
+			t.giveUpFunction(actors.FailureTimeout, fmt.Sprintf("no replay has ended within %v", lastReplayTime))
 			return nil
 		default:
-			// Rounds that never wait must not make an endless turn, or outlast a cancellation.
-			t.nextRound(r.next)
-			if continued && t.stopping() {
-				t.state.FunctionEnded = true
-			} else if continued {
+			t.state.LastReplay, t.steps.again = t.now, true
+			return nil
+		}
+		c := t.replay()
+		t.state.Returned, t.state.Reached = c.result != nil, c.progress
+		switch {
+		case c.parked != nil && !t.state.GetOverdue():
+			return c.parked
+		case c.parked != nil:
+			t.giveUpFunction(c.parked.GetCode(), c.parked.GetReason())
+		case c.suspended && (!t.stopping() || t.steps.again):
+			t.blocked = c.blocked
+			return nil
+		case c.failure != nil:
+			t.stop(StatusFailed, c.failure)
+			t.state.FunctionEnded = true
+		case c.suspended, c.next != nil && t.stopping(), t.steps.lostExternalStep(c.uses):
+			t.state.FunctionEnded = true
+		case !t.steps.closeRound(c.uses):
+			return nil
+		case c.next == nil:
+			t.reachedIf(t.stopping(), "a run completed after its cancellation or deadline")
+			t.state.Info.Result, t.state.Info.Failure = c.result, nil
+			t.end(StatusCompleted)
+		default:
+			t.nextRound(c.next)
+			if continued { // rounds that never wait must not make an endless turn
 				t.steps.again = true
 				return nil
 			}
 		}
 	}
-	switch {
-	case t.state.GetInfo().GetEnded():
-		t.notifyWatchers()
-	case t.steps.interrupt() && t.steps.hasRoom():
-		t.compensate()
-	}
 	return nil
+}
+
+// giveUpFunction lets an overdue run compensate what its journal has. End users can read the failure, so only the
+// log gets the reason.
+func (t *turn) giveUpFunction(code, reason string) {
+	t.faults().Reached("a run ended after its deadline without its function")
+	actors.ForLibrary(t.tx).Warn("a run is past its deadline, and ends without its function", "code", code, "reason", reason)
+	failure := t.state.GetInfo().GetFailure()
+	failure.Message = storedText(fmt.Sprintf("%s; the function could not finish (%s)", failure.GetMessage(), code))
+	t.state.FunctionEnded = true
 }
 
 func (t *turn) nextRound(input *anypb.Any) {
 	t.reachedIf(t.state.GetSignalsQueued() > 0, "a run kept signals for its next round")
-	t.journal.Clear(t.state)
-	t.state.Input, t.state.RoundTime, t.state.Info.Version = input, t.now, t.def.version
+	t.dropFunction()
+	t.journal = t.journal.NextRound(t.state)
+	t.state.Input, t.state.RoundTime, t.state.Info.Version, t.state.Reached = input, t.now, t.def.version, 0
 	t.state.Info.Round++
-}
-
-// compensate starts the next compensation once its predecessor has succeeded, and ends the run after
-// the last compensation.
-func (t *turn) compensate() {
-	all := t.journal.Steps
-	last := len(all) - 1
-	if last >= 0 && all[last].GetCompensates() != "" && all[last].GetStatus() == journal.Open {
-		if due := all[last].GetDueTime(); due != nil && !before(t.now, due) {
-			t.faults().Reached("a compensation of a run was retried")
-			t.steps.restart(last)
-		}
-		t.blocked = []int{last}
-		return
-	}
-	if t.faults().Planted("workflow-undo-forward") {
-		all = slices.Clone(all)
-		slices.Reverse(all[:slices.IndexFunc(append(all, nil), func(s *runpb.Step) bool { return s == nil || s.GetCompensates() != "" })])
-	}
-	if step := nextCompensation(all); step != nil {
-		t.blocked = []int{t.steps.start(step)}
-		return
-	}
-	t.end(t.state.GetOutcome())
 }
 
 func (t *turn) end(status string) {
 	info := t.state.GetInfo()
 	info.Status, info.Ended, info.EndTime, info.Waiting, info.Parked = status, true, t.now, nil, nil
-	info.Steps = uint32(len(t.journal.Steps))
+	info.Steps, info.SignalsUnreceived = uint32(t.journal.Len()), t.state.GetSignalsQueued()
+	if n := info.GetSignalsUnreceived(); n > 0 {
+		actors.ForLibrary(t.tx).Warn("a run ended with signals that no step has received", "signals", n, "status", status)
+	}
 	if status == StatusCanceled && t.faults().Planted("workflow-child-end-lost") {
 		t.state.Watchers = nil
 	}
-	t.state.FunctionEnded = true
-	t.notifyWatchers()
+	t.state.FunctionEnded, t.state.Returned, t.state.Reached = true, false, 0
 }
 
 // notifyWatchers sends the run's end to as many watchers as the turn has room for.
@@ -211,7 +271,7 @@ func (t *turn) notifyWatchers() {
 		if w := t.state.GetWatchers()[0]; !t.steps.abandons(w.GetKind(), w.GetKey(), w.GetMethod()) {
 			notify(t.tx, w, info)
 			traceNotification(t.tx)
-			t.steps.messages, t.steps.bytes = t.steps.messages+1, t.steps.bytes+len(info.GetResult().GetValue())
+			t.steps.sent(len(info.GetResult().GetValue()))
 		}
 	}
 }
@@ -223,88 +283,4 @@ func notify(tx journal.Tx, w *runpb.Watcher, info *runpb.Info) {
 		options = append(options, actors.CorrelationID(w.GetStepId()))
 	}
 	actors.NewCommand[*runpb.Info, raw](w.GetKind(), w.GetMethod()).Send(tx, w.GetKey(), info, options...)
-}
-
-// save writes the run's status, journal and timer.
-func (t *turn) save(parked *runpb.Parked) {
-	info := t.state.GetInfo()
-	t.state.Stack = parked.GetStack()
-	switch {
-	case parked != nil:
-		parked.Stack, parked.Since = "", t.now
-		if info.GetParked() != nil {
-			parked.Since = info.GetParked().GetSince()
-		}
-		delay := t.tx.Now().Sub(parked.GetSince().AsTime()) / 4
-		parked.RetryTime = stamp(t.tx.Now().Add(min(max(delay, retryMin), parkedRetryMax)))
-		info.Status = StatusParked
-	case info.GetEnded():
-	case t.stopping():
-		info.Status = StatusCompensating
-	default:
-		info.Status = StatusRunning
-	}
-	t.reachedIf(parked == nil && info.GetParked() != nil, "a run continued after it was parked")
-	t.reachedIf(parked != nil && t.stopping(), "a run was parked after its cancellation or deadline")
-	info.Parked = parked
-	info.Waiting = t.waiting()
-	t.journal.Save(t.tx)
-	if parked != nil || info.GetEnded() {
-		t.state.Wake = 0 // waiting callers see this status only if the timer is set, even to the same time
-	}
-	t.setTimer(t.wakeTime())
-}
-
-// waiting describes the steps that the run waits for. Open sleeps and signals count only while the
-// function waits for them.
-func (t *turn) waiting() (list []*runpb.Step) {
-	parked := t.state.GetInfo().GetParked() != nil
-	for i, s := range t.journal.Steps {
-		if !t.journal.IsOpen(i) || s.GetType() == journal.First || !isExternal(s) && !parked && !slices.Contains(t.blocked, i) {
-			continue
-		}
-		list = append(list, &runpb.Step{
-			Name: s.GetName(), Type: s.GetType(), Status: s.GetStatus(), Kind: s.GetKind(), Key: s.GetKey(), Method: s.GetMethod(),
-			StartTime: s.GetStartTime(), DueTime: s.GetDueTime(), Failure: s.GetFailure(), Attempts: s.GetAttempts(),
-			Compensates: s.GetCompensates(), Id: s.GetId(),
-		})
-		if len(list) == waitingMax {
-			break
-		}
-	}
-	return list
-}
-
-// wakeTime returns when the run must take its next turn without an input, or nil.
-func (t *turn) wakeTime() (wake *timestamppb.Timestamp) {
-	switch info := t.state.GetInfo(); {
-	case info.GetParked() != nil:
-		return info.GetParked().GetRetryTime()
-	case t.steps.again:
-		return t.now
-	case info.GetEnded():
-		return stamp(info.GetEndTime().AsTime().Add(t.def.retention))
-	case !t.stopping():
-		wake = info.GetDeadline()
-	}
-	for _, position := range t.blocked {
-		s := t.journal.Steps[position]
-		if due := s.GetDueTime(); due != nil && s.GetStatus() == journal.Open && (wake == nil || before(due, wake)) {
-			wake = due
-		}
-	}
-	return wake
-}
-
-func (t *turn) setTimer(wake *timestamppb.Timestamp) {
-	switch nanos := wake.AsTime().UnixNano(); {
-	case nanos == t.state.GetWake():
-	case wake == nil:
-		t.state.Wake = 0
-		t.tx.Cancel(timerName)
-	default:
-		t.state.Wake = nanos
-		t.def.methods.wake().Schedule(t.tx, nil, actors.At(wake.AsTime()), actors.Named(timerName))
-		actors.ForLibrary(t.tx).Tracing().UntraceTimers() // the retention would extend a trace by days
-	}
 }

@@ -4,6 +4,7 @@
 //   command Start(the workflow's input) returns Info
 //   command Cancel(CancelRequest) returns Info
 //   command Retry(RetryRequest) returns Info
+//   command EraseRun(EraseRequest) returns google.protobuf.Empty
 //   query Status(StatusRequest) returns Info
 //   query Timeline(TimelineRequest) returns Timeline
 
@@ -1260,6 +1261,8 @@ type Run struct {
 	Worker *MapWorker `protobuf:"bytes,24,opt,name=worker,proto3" json:"worker,omitempty"`
 	// If the actor is a schedule that skips overlaps, the ID of its newest run.
 	LastScheduled string `protobuf:"bytes,25,opt,name=last_scheduled,json=lastScheduled,proto3" json:"last_scheduled,omitempty"`
+	// How far the function has got in this round: 1, plus its starts of steps and its waits. Its logger is silent up to there.
+	Reached uint64 `protobuf:"varint,26,opt,name=reached,proto3" json:"reached,omitempty"`
 	// The span that started the run, as an encoded TraceContext; empty if the run is not traced.
 	Trace         []byte `protobuf:"bytes,30,opt,name=trace,proto3" json:"trace,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1469,6 +1472,13 @@ func (x *Run) GetLastScheduled() string {
 		return x.LastScheduled
 	}
 	return ""
+}
+
+func (x *Run) GetReached() uint64 {
+	if x != nil {
+		return x.Reached
+	}
+	return 0
 }
 
 func (x *Run) GetTrace() []byte {
@@ -2108,7 +2118,7 @@ const file_ringmaster_workflow_proto_rawDesc = "" +
 	"nextOffset\x123\n" +
 	"\x06queued\x18\x05 \x03(\v2\x1b.ringmaster.workflow.SignalR\x06queued\x12!\n" +
 	"\fqueued_count\x18\x06 \x01(\rR\vqueuedCount\x12\x18\n" +
-	"\asignals\x18\a \x03(\tR\asignals\"\x9e\a\n" +
+	"\asignals\x18\a \x03(\tR\asignals\"\xb8\a\n" +
 	"\x03Run\x12-\n" +
 	"\x04info\x18\x01 \x01(\v2\x19.ringmaster.workflow.InfoR\x04info\x12#\n" +
 	"\rreverse_start\x18\x02 \x01(\x03R\freverseStart\x12*\n" +
@@ -2139,7 +2149,8 @@ const file_ringmaster_workflow_proto_rawDesc = "" +
 	"staleItems\x12!\n" +
 	"\fparent_nonce\x18\x17 \x01(\fR\vparentNonce\x126\n" +
 	"\x06worker\x18\x18 \x01(\v2\x1e.ringmaster.workflow.MapWorkerR\x06worker\x12%\n" +
-	"\x0elast_scheduled\x18\x19 \x01(\tR\rlastScheduled\x12\x14\n" +
+	"\x0elast_scheduled\x18\x19 \x01(\tR\rlastScheduled\x12\x18\n" +
+	"\areached\x18\x1a \x01(\x04R\areached\x12\x14\n" +
 	"\x05trace\x18\x1e \x01(\fR\x05trace\"`\n" +
 	"\aWatcher\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x10\n" +

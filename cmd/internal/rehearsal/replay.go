@@ -31,7 +31,7 @@ func (r *Rehearsal) replay(run *storedRun) (*replayProblem, error) {
 	if stopping {
 		// Such a run calls its function once more, but only after its open calls and children have ended.
 		going := proto.CloneOf(run.State)
-		going.Outcome, going.Info.Deadline = "", nil
+		going.Outcome, going.Info.Deadline, going.Overdue, going.LastReplay = "", nil, false, nil
 		var err error
 		stored.State, err = proto.Marshal(going)
 		if err != nil {

@@ -183,6 +183,7 @@ var exceptions = []exception{
 	{"sleep", "cluster/storage/faulty_disk.go", "injects a slow disk"},
 	{"world", "actors/actorstest/turn.go", "runtime/debug names the line of a handler that panicked"},
 	{"world", "actors/workflow/stack.go", "runtime names the line of a function that panicked"},
+	{"world", "actors/workflow/coroutine.go", "runtime ends the coroutine of an activation that is gone"},
 	{"world", "actors/task.go", "runtime/debug names the line of a task that panicked"},
 	{"sleep", "cmd/ringvet/analyzer/testdata/bad/waiting.go", "a sample that ringvet must report"},
 	{"sleep", "cmd/ringvet/analyzer/testdata/good/good.go", "a sample that ringvet must accept"},

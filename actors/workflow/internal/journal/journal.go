@@ -1,13 +1,11 @@
-// Package journal stores the steps of a run and the signals that wait for a step, in buckets of
-// the run's actor.
+// Package journal stores the steps of a run, the outcomes of its maps' items, and the signals that wait for a
+// step, in buckets of the run's actor.
+//
+// A journal can be larger than a node's memory. So a [Journal] has only a [Summary] of each step, and reads a
+// step's row when it is needed.
 package journal
 
 import (
-	"bytes"
-	"crypto/sha256"
-	"encoding/binary"
-	"encoding/hex"
-	"iter"
 	"slices"
 	"strconv"
 
@@ -18,173 +16,167 @@ import (
 // Tx is a turn of a run.
 type Tx = *actors.Tx[*runpb.Run]
 
-// The types of steps.
-const (
-	// Task runs a task.
-	Task = "task"
-	// Call sends a command or query to an actor.
-	Call = "call"
-	// Child starts another run.
-	Child = "child"
-	// Sleep waits for a time.
-	Sleep = "sleep"
-	// Signal waits for a signal.
-	Signal = "signal"
-	// First stores the winner of a race.
-	First = "first"
-	// Compensate only registers a compensation.
-	Compensate = "compensate"
-	// Commit drops the compensations before it.
-	Commit = "commit"
-)
-
-// The statuses of steps. Only an open step changes.
-const (
-	// Open means that the step has not ended.
-	Open = "open"
-	// Done means that the step has succeeded.
-	Done = "done"
-	// Failed means that the step has a failure.
-	Failed = "failed"
-	// Canceled means that the function has canceled the step, or has returned without it.
-	Canceled = "canceled"
-	// Interrupted means that the run has failed, was canceled or timed out during the step. The
-	// function never gets past a wait for such a step.
-	Interrupted = "interrupted"
-	// Skipped means that an operator has given up a compensation, or a call of a forced run.
-	Skipped = "skipped"
-)
-
-// stepBytes is what a step counts for, besides its messages.
-const stepBytes = 256
-
-// decodedBytes is about what a step takes in memory, besides its [Size].
-const decodedBytes = 768
-
-// rows has the steps of the current round, by their positions.
-var rows = actors.NewBucket[*runpb.Step]("journal")
-
-// Journal is the decoded journal of a run's current round.
+// Journal is the journal of a run's current round. The zero value is empty.
 type Journal struct {
-	// Steps are in the order of their start. Call [Journal.Changed] after changing one.
-	Steps []*runpb.Step
-	// Bytes is the size of all steps.
+	totals
+	summaries []Summary
+	// running are the positions of the external steps that are open, in order.
+	running []int
+	// names maps the hashes of the function's step names to positions. It is nil while the journal has few steps.
+	names map[uint64]int32
+
+	// used are the rows of this turn, and kept the open rows of the last turn. A short journal has all its rows
+	// in used.
+	used, kept map[int]*runpb.Step
+	rowBytes   int
+
+	// saved, savedLen and replaced describe the journal as it is stored, for Rollback.
+	saved    totals
+	savedLen int
+	replaced []replacement
+}
+
+// totals are sums over the steps.
+type totals struct {
+	// Bytes is the size of all rows and items.
 	Bytes int
-
-	packed  packed
-	changed []int
-	// stored is the number of rows in the bucket.
-	stored int
-	// nonce and revision identify the state that the journal was saved with.
-	nonce    []byte
-	revision uint64
+	// Items is the number of items of all maps.
+	Items uint64
+	// Undos counts the steps that have a compensation.
+	Undos int
+	// compensations counts the steps that revert another. They are the last rows.
+	compensations int
 }
 
-// Load returns the journal of a run. It takes it out of the activation's cache if it is that of the
-// current state, so the changes of a turn that fails never reach the next one.
-func Load(tx Tx) *Journal {
-	cache, state := actors.ForLibrary(tx).Cache(), tx.State
-	j, _ := (*cache).(*Journal)
-	if !actors.ForLibrary(tx).Planted("workflow-cache-kept") {
-		*cache = nil
+// replacement is a summary from before a change.
+type replacement struct {
+	position int
+	summary  Summary
+}
+
+// A journal is long from longSteps steps or longBytes on.
+const longSteps, longBytes = 32, 64 << 10
+
+// Long reports whether a replay costs clearly more than the rest of a turn.
+func (j *Journal) Long() bool { return j.Len() >= longSteps || j.Bytes >= longBytes || j.Items > 0 }
+
+// Len is the number of steps.
+func (j *Journal) Len() int { return len(j.summaries) }
+
+// FunctionSteps is the number of steps without the compensations that follow them.
+func (j *Journal) FunctionSteps() int { return j.Len() - j.compensations }
+
+// Summary returns the summary of the step at a position.
+func (j *Journal) Summary(position int) Summary { return j.summaries[position] }
+
+// Running returns the positions of the open tasks, calls, children and maps, in order. The next change
+// of a step invalidates the slice.
+func (j *Journal) Running() []int { return j.running }
+
+// MemoryBytes estimates the memory of the journal.
+func (j *Journal) MemoryBytes() int { return j.Len()*summaryBytes + j.rowBytes }
+
+// Matches reports whether the step at a position has this target: what must be equal for a step of the
+// function to match a row.
+func (j *Journal) Matches(position int, name, typ, kind, key, method string) bool {
+	return j.summaries[position].target == hash(name, typ, kind, key, method)
+}
+
+// Named returns the position of the function's step with this name, or -1.
+func (j *Journal) Named(name string) int {
+	h := hash(name)
+	if j.names == nil {
+		return slices.IndexFunc(j.summaries[:j.FunctionSteps()], func(s Summary) bool { return s.name == h })
 	}
-	if j != nil && j.revision == state.GetRevision() && bytes.Equal(j.nonce, state.GetNonce()) {
-		return j
+	if position, ok := j.names[h]; ok {
+		return int(position)
 	}
-	j = &Journal{stored: int(state.GetInfo().GetSteps())}
-	if j.stored > 0 {
-		for _, s := range rows.All(tx) {
-			j.Steps = append(j.Steps, s)
-			j.Bytes += Size(s)
-			j.packTarget()
-			j.packEnd(len(j.Steps) - 1)
-		}
-	}
-	return j
-}
-
-// Read iterates over the stored steps from a position on.
-func Read(from actors.Reader, offset uint32) iter.Seq2[string, *runpb.Step] {
-	return rows.Range(from, key(int(offset)), "")
-}
-
-func key(position int) string { return actors.OrderedKey(uint64(position)) }
-
-// Size is what a step counts for in [Journal.Bytes].
-func Size(s *runpb.Step) int {
-	return stepBytes + len(s.GetRequest().GetValue()) + len(s.GetResult().GetValue()) + len(s.GetUndo().GetRequest().GetValue())
-}
-
-// MemoryBytes estimates the memory of the decoded journal.
-func (j *Journal) MemoryBytes() int { return j.Bytes + len(j.Steps)*decodedBytes }
-
-// Add appends a step, gives it its ID and returns its position.
-func (j *Journal) Add(state *runpb.Run, s *runpb.Step) int {
-	position := len(j.Steps)
-	s.Id = stepID(state.GetNonce(), s, state.GetStepBase()+uint64(position))
-	j.Steps = append(j.Steps, s)
-	j.Bytes += Size(s)
-	j.packTarget()
-	j.Changed(position)
-	return position
-}
-
-// stepID returns a UUID of version 8 that ends with the low half of the step's number in its run. It
-// also depends on the step's name and method: a restored run may take another step at a position
-// than the original did, and other systems must not take that one for a repetition.
-func stepID(nonce []byte, s *runpb.Step, number uint64) string {
-	var u [16]byte
-	seed := binary.BigEndian.AppendUint64(append(make([]byte, 0, 128), nonce...), number)
-	sum := sha256.Sum256(append(append(append(seed, s.GetMethod()...), ' '), s.GetName()...))
-	copy(u[:12], sum[:])
-	binary.BigEndian.PutUint32(u[12:], uint32(number))
-	u[6], u[8] = u[6]&0x0f|0x80, u[8]&0x3f|0x80
-	text := hex.AppendEncode(make([]byte, 0, 36), u[:4])
-	for _, group := range [][]byte{u[4:6], u[6:8], u[8:10], u[10:]} {
-		text = hex.AppendEncode(append(text, '-'), group)
-	}
-	return string(text)
+	return -1
 }
 
 // FindOpen returns the position of the open step with this ID. It finds nothing for a late message:
 // to a step that has ended, to an earlier round, or to an earlier run with the same ID.
-func (j *Journal) FindOpen(state *runpb.Run, id string) (position int, ok bool) {
+func (j *Journal) FindOpen(tx Tx, id string) (position int, ok bool) {
 	number, err := strconv.ParseUint(id[max(len(id)-8, 0):], 16, 32)
-	offset := uint64(uint32(number) - uint32(state.GetStepBase()))
-	if err != nil || offset >= uint64(len(j.Steps)) {
+	offset := uint64(uint32(number) - uint32(tx.State.GetStepBase()))
+	if err != nil || offset >= uint64(j.Len()) || !j.summaries[offset].Any(IsOpen) {
 		return 0, false
 	}
-	s := j.Steps[offset]
-	return int(offset), s.GetId() == id && s.GetStatus() == Open
+	return int(offset), j.Step(tx, int(offset)).GetId() == id
 }
 
-// Changed marks a step for [Journal.Save].
+// Add appends a step, gives it its ID and returns its position.
+func (j *Journal) Add(state *runpb.Run, s *runpb.Step) int {
+	position := j.Len()
+	s.Id = stepID(state.GetNonce(), s, state.GetStepBase()+uint64(position))
+	if items := s.GetItems(); items != nil {
+		items.Base = j.Items
+	}
+	j.append(s)
+	j.use(position, s)
+	return position
+}
+
+// append adds the summary of a step.
+func (j *Journal) append(s *runpb.Step) {
+	position, m := j.Len(), summarize(s)
+	if m.Any(IsCompensation) {
+		if undone := j.Named(s.GetCompensates()); undone >= 0 {
+			j.replaced = append(j.replaced, replacement{undone, j.summaries[undone]})
+			j.summaries[undone].flags |= IsCompensated
+		}
+		j.compensations++
+	} else if j.names != nil {
+		j.names[m.name] = int32(position)
+	}
+	j.summaries = append(j.summaries, m)
+	j.Bytes += int(m.size) + int(s.GetItems().GetBytes())
+	j.Items += uint64(s.GetItems().GetTotal())
+	if m.Any(HasUndo) {
+		j.Undos++
+	}
+	if m.Running() {
+		j.running = append(j.running, position)
+	}
+	if j.names == nil && j.Len() >= longSteps {
+		j.indexNames()
+	}
+}
+
+func (j *Journal) indexNames() {
+	j.names = make(map[uint64]int32, j.Len())
+	for position, m := range j.summaries[:j.FunctionSteps()] {
+		j.names[m.name] = int32(position)
+	}
+}
+
+// Changed takes the changes of an open step that [Journal.Step] has returned in this turn.
 func (j *Journal) Changed(position int) {
-	j.changed = append(j.changed, position)
-	j.packed.steps[position].ended, j.packed.steps[position].succeeded = false, false
+	was, now := j.summaries[position], summarize(j.used[position])
+	if last := len(j.replaced) - 1; position < j.savedLen && (last < 0 || j.replaced[last].position != position) {
+		j.replaced = append(j.replaced, replacement{position, was})
+	}
+	j.summaries[position] = now
+	j.Bytes += int(now.size - was.size)
+	if was.Running() && !now.Running() {
+		i, _ := slices.BinarySearch(j.running, position)
+		j.running = slices.Delete(j.running, i, i+1)
+	}
 }
 
-// Clear removes all steps, for a new round.
-func (j *Journal) Clear(state *runpb.Run) {
-	state.StepBase += uint64(len(j.Steps))
-	j.Steps, j.Bytes, j.packed, j.changed = nil, 0, packed{}, j.changed[:0]
-}
-
-// Save writes the changes. It caches the journal unless the run has ended.
-func (j *Journal) Save(tx Tx) {
-	slices.Sort(j.changed)
-	for _, position := range slices.Compact(j.changed) {
-		rows.Put(tx, key(position), j.Steps[position])
-		j.packEnd(position)
+// Rollback discards the changes since the journal was loaded or saved.
+func (j *Journal) Rollback() {
+	for _, r := range slices.Backward(j.replaced) {
+		j.summaries[r.position] = r.summary
 	}
-	for position := len(j.Steps); position < j.stored; position++ {
-		rows.Delete(tx, key(position))
+	j.summaries, j.totals, j.replaced = j.summaries[:j.savedLen], j.saved, nil
+	j.used, j.kept, j.running = nil, nil, nil
+	for position, m := range j.summaries {
+		if m.Running() {
+			j.running = append(j.running, position)
+		}
 	}
-	state := tx.State
-	state.Revision++
-	state.Info.Steps = uint32(len(j.Steps))
-	j.changed, j.stored, j.nonce, j.revision = j.changed[:0], len(j.Steps), state.GetNonce(), state.GetRevision()
-	if !state.GetInfo().GetEnded() {
-		*actors.ForLibrary(tx).Cache() = j
+	if j.names != nil {
+		j.indexNames()
 	}
 }

@@ -10,28 +10,37 @@ import (
 // signals has the signals that no step has received, by name and then in the order of their arrival.
 var signals = actors.NewBucket[*runpb.Signal]("signals")
 
+// Queued is a signal that no step has received.
+type Queued struct {
+	*runpb.Signal
+	// Number counts the run's signals of all names, in the order of their arrival.
+	Number uint64
+}
+
+func signalKey(name string, number uint64) string { return name + "/" + actors.OrderedKey(number) }
+
 // Enqueue stores a signal until a step receives it.
 func Enqueue(tx Tx, s *runpb.Signal) {
 	tx.State.SignalsSeen++
 	tx.State.SignalsQueued++
-	signals.Put(tx, s.GetName()+"/"+actors.OrderedKey(tx.State.GetSignalsSeen()), s)
+	signals.Put(tx, signalKey(s.GetName(), tx.State.GetSignalsSeen()), s)
 }
 
-// Oldest returns the oldest signal with this name and its key, or nil.
-func Oldest(tx Tx, name string) (key string, s *runpb.Signal) {
+// Oldest returns the oldest signal with this name, or nil.
+func Oldest(tx Tx, name string) *Queued {
 	if tx.State.GetSignalsQueued() > 0 {
-		for key, s = range signals.Prefix(tx, name+"/") {
-			break
+		for key, s := range signals.Prefix(tx, name+"/") {
+			return &Queued{s, actors.KeyNumber(key[len(name)+1:])}
 		}
 	}
-	return key, s
+	return nil
 }
 
-// Dequeue removes the signal with a key from [Oldest].
-func Dequeue(tx Tx, key string) {
+// Dequeue removes a signal.
+func Dequeue(tx Tx, q *Queued) {
 	tx.State.SignalsQueued--
-	signals.Delete(tx, key)
+	signals.Delete(tx, signalKey(q.GetName(), q.Number))
 }
 
-// Queued iterates over the signals that no step has received.
-func Queued(from actors.Reader) iter.Seq2[string, *runpb.Signal] { return signals.All(from) }
+// Signals iterates over the signals that no step has received.
+func Signals(from actors.Reader) iter.Seq2[string, *runpb.Signal] { return signals.All(from) }

@@ -1,0 +1,179 @@
+package workflow
+
+import (
+	"fmt"
+
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/anypb"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/workflow/internal/journal"
+	"github.com/ringmaster/ringmaster/messages/runpb"
+)
+
+// Map runs a task of the workflow's kind for each item, on all nodes, and returns the results in the order of the
+// items. It is one step, and waits for its end. Items start in order, up to [Concurrency] at a time. Each has the task's
+// policy, and an ID of its own in [actors.RunningTask].
+//
+//	thumbnails, err := workflow.Map(r, "resize", Resize, images, workflow.Concurrency(50))
+//
+// When an item has no attempt left, Map cancels the running items, and returns an [*Error]; see also [CollectErrors].
+// A [Compensation] reverts the whole map, however many items have run.
+//
+// The journal has the results, but not the items, so every replay must pass the same items.
+func Map[Req, Rep proto.Message](r *Run, name string, task actors.Task[Req, Rep], items []Req, options ...StepOption) ([]Rep, error) {
+	c := &r.cursor
+	step := mapStep{name: name, total: len(items), item: func(i int) proto.Message { return items[i] }}
+	step.pending = pending{r, c.step(target{name: name, typ: journal.Map, method: task.Name()}, func(s *runpb.Step) {
+		c.checkTask(name, task.Kind(), task.Name())
+		step.fill(c, s, options)
+	})}
+	step.feed()
+	step.wait()
+	s := step.read()
+	step.requireTotal(s)
+	if err := errorOf(s); err != nil {
+		return nil, err
+	}
+	results, result := make([]Rep, len(items)), &anypb.Any{TypeUrl: typeURL[Rep]()}
+	var failures []error
+	for i := range results {
+		item := journal.Item(c.t.tx, s.GetItems(), i)
+		c.spend(len(item.GetResult()))
+		if f := item.GetFailure(); f == nil {
+			result.Value = item.GetResult()
+			results[i] = decode[Rep](r, name, result)
+		} else {
+			if failures == nil {
+				failures = make([]error, len(items))
+			}
+			failures[i] = &Error{Step: name, Code: f.GetCode(), Message: f.GetMessage()}
+		}
+	}
+	if failures != nil {
+		return results, &MapError{Errors: failures}
+	}
+	return results, nil
+}
+
+// mapOption is an option that only [Map] takes.
+type mapOption func(c *cursor, s *runpb.Step)
+
+func (o mapOption) apply(c *cursor, s *runpb.Step) {
+	if s.GetItems() == nil {
+		c.park(parkedInvalid, s.GetName(), "workflow.Concurrency and workflow.CollectErrors are options of workflow.Map")
+	}
+	o(c, s)
+}
+
+// Concurrency limits the items of a [Map] that run or wait for a retry at a time, from 1 to [ConcurrencyMax]. The
+// default is [DefaultConcurrency]. A map keeps the limit that it started with.
+func Concurrency(n int) StepOption {
+	return mapOption(func(c *cursor, s *runpb.Step) {
+		if n < 1 || n > ConcurrencyMax {
+			c.park(parkedInvalid, s.GetName(), "Concurrency(%d) is not between 1 and %d", n, ConcurrencyMax)
+		}
+		s.Items.Concurrency = uint32(n)
+	})
+}
+
+// CollectErrors makes a [Map] run all items, even if some fail. Map then returns the results, with nil for each failed
+// item, together with a [*MapError].
+func CollectErrors() StepOption {
+	return mapOption(func(_ *cursor, s *runpb.Step) { s.Items.CollectErrors = true })
+}
+
+// MapError is the error of a [Map] with [CollectErrors].
+type MapError struct {
+	// Errors has an element for each item: nil, or the item's [*Error].
+	Errors []error
+}
+
+// Error counts the failed items, and describes the first.
+func (e *MapError) Error() string {
+	first, failed := e.first()
+	if failed == 0 {
+		return "no item failed"
+	}
+	return fmt.Sprintf("%d of %d items failed; the first is item %d: %v", failed, len(e.Errors), first, e.Errors[first])
+}
+
+// Unwrap returns the error of the first failed item.
+func (e *MapError) Unwrap() error {
+	if first, failed := e.first(); failed > 0 {
+		return e.Errors[first]
+	}
+	return nil
+}
+
+func (e *MapError) first() (index, failed int) {
+	for i, err := range e.Errors {
+		if err != nil && failed == 0 {
+			index = i
+		}
+		if err != nil {
+			failed++
+		}
+	}
+	return index, failed
+}
+
+// mapStep is the function's side of a map, without its types.
+type mapStep struct {
+	pending
+	name  string
+	total int
+	item  func(index int) proto.Message
+}
+
+// fill completes the row of a new map. It checks all items, so that a bad one shows before any has had an effect.
+func (m *mapStep) fill(c *cursor, s *runpb.Step, options []StepOption) {
+	switch {
+	case !c.t.state.GetLevel4():
+		c.park(parkedInvalid, m.name, "workflow.Map works %s", afterUpgrade)
+	case m.total > ItemsMax:
+		c.park(CodeTooLarge, m.name, "the map has %d items, more than the %d that workflow.ItemsMax allows. "+
+			"Divide them among several maps", m.total, ItemsMax)
+	}
+	s.Items = &runpb.Items{Total: uint32(m.total), Concurrency: DefaultConcurrency}
+	for _, o := range options {
+		o.apply(c, s)
+	}
+	var buffer []byte
+	for i := range m.total {
+		var err error
+		buffer, err = proto.MarshalOptions{}.MarshalAppend(buffer[:0], m.item(i))
+		if err != nil || len(buffer) > MessageBytesMax {
+			c.encode(m.name, fmt.Sprint("item ", i), m.item(i))
+		}
+	}
+}
+
+// feed starts the items as others end, and returns when the map has ended. The function holds the items, so they cost
+// the journal nothing.
+func (m *mapStep) feed() {
+	c := &m.r.cursor
+	for m.summary().Any(journal.IsOpen) {
+		if c.held() {
+			continue
+		}
+		c.requireEnd("waits")
+		s := c.row(m.position)
+		m.requireTotal(s)
+		items := s.GetItems()
+		if s.GetCancelSent() || items.GetStarted() == items.GetTotal() || runningItems(items) >= items.GetConcurrency() ||
+			!c.t.steps.hasRoom() {
+			c.suspend()
+			continue
+		}
+		c.requireSpace(m.name, 0)
+		c.t.steps.startItem(m.position, c.encode(m.name, "an item", m.item(int(items.GetStarted()))))
+	}
+}
+
+func (m *mapStep) requireTotal(s *runpb.Step) {
+	if total := int(s.GetItems().GetTotal()); total != m.total {
+		m.r.cursor.park(parkedMismatch, m.name, "the map %q has %d items in the journal, but the function passes %d. %s",
+			m.name, total, m.total, restoreAdvice)
+	}
+}

@@ -1,0 +1,104 @@
+package workflow
+
+import (
+	"fmt"
+
+	"google.golang.org/protobuf/types/known/anypb"
+	"google.golang.org/protobuf/types/known/emptypb"
+
+	"github.com/ringmaster/ringmaster/actors/workflow/internal/journal"
+	"github.com/ringmaster/ringmaster/messages/runpb"
+)
+
+// A task runs on the master of its actor. So a run deals the items of a map to workers: actors of its own kind, whose
+// keys spread over all partitions. The run only counts the items, and stores their outcomes.
+
+// mapWorkers is the number of workers of a map. It covers the nodes of a large cluster, and a stop fits into a turn.
+const mapWorkers = 128
+
+func workerKey(stepID string, index uint32) string {
+	return fmt.Sprintf("map:%s:%d", stepID, index%mapWorkers)
+}
+
+func runningItems(items *runpb.Items) uint32 {
+	return items.GetStarted() - items.GetDone() - items.GetFailed() - items.GetCanceled()
+}
+
+// startItem sends the next item of a map to its worker.
+func (st *steps) startItem(position int, request *anypb.Any) {
+	s := st.row(position)
+	start := &runpb.StartItem{
+		StepId: s.GetId(), Step: s.GetName(), Task: s.GetMethod(), Index: s.GetItems().GetStarted(), Request: request.GetValue(),
+		AwaitReturn: st.awaitsTasks(),
+	}
+	st.methods.startItem().Send(st.tx, workerKey(s.GetId(), start.GetIndex()), start)
+	st.sent(len(request.GetValue()))
+	traceEffect(st.tx, s)
+	s.Items.Started++
+	st.journal.Changed(position) // the row is written once, however many items start
+}
+
+func (h handlers) itemEnded(tx journal.Tx, m *runpb.ItemEnded) (*emptypb.Empty, error) {
+	h.withOpenStep(tx, m.GetStepId(), func(t *turn, position int) { t.steps.finishItem(position, m.GetIndex(), m.GetItem()) })
+	return nil, nil
+}
+
+// finishItem stores the outcome of an item, and ends the map after its last one.
+func (st *steps) finishItem(position int, index uint32, item *runpb.Item) {
+	s := st.row(position)
+	items, failure := s.GetItems(), item.GetFailure()
+	switch {
+	case failure == nil:
+		items.Done++
+	case s.GetCancelSent():
+		items.Canceled++
+	default:
+		items.Failed++
+	}
+	st.journal.PutItem(st.tx, items, index, item)
+	st.bytes += len(item.GetResult())
+	st.journal.Changed(position)
+	switch {
+	case s.GetCancelSent():
+		if runningItems(items) == 0 {
+			st.endMap(position)
+		}
+	case failure != nil && !items.GetCollectErrors():
+		s.Failure = &runpb.Failure{Code: failure.GetCode(), Message: storedText(fmt.Sprintf("item %d: %s", index, failure.GetMessage()))}
+		st.stopMap(position, st.awaitsTasks())
+	case items.GetDone()+items.GetFailed() == items.GetTotal():
+		st.end(position, journal.Done, nanos(st.now), nil)
+	}
+}
+
+// stopMap starts no further item, and cancels those that run. With await, the map stays open until they have stopped.
+func (st *steps) stopMap(position int, await bool) {
+	s := st.row(position)
+	if runningItems(s.GetItems()) == 0 {
+		st.endMap(position)
+		return
+	}
+	workers := min(s.GetItems().GetStarted(), mapWorkers)
+	if !st.hasRoomFor(int(workers)) {
+		return
+	}
+	for worker := range workers {
+		st.methods.stopItems().Send(st.tx, workerKey(s.GetId(), worker), &runpb.StopItems{Abandon: !await})
+		st.sent(0)
+	}
+	if await {
+		st.awaitStop(position)
+	} else {
+		st.endMap(position)
+	}
+}
+
+// endMap ends a map that has failed or was stopped.
+func (st *steps) endMap(position int) {
+	s, status := st.row(position), journal.Failed
+	s.Items.Canceled += runningItems(s.GetItems())
+	if s.GetFailure() == nil {
+		status = st.stoppedStatus()
+	}
+	st.end(position, status, nanos(st.now), nil)
+}
