@@ -10,6 +10,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/index"
 	"github.com/ringmaster/ringmaster/actors/internal/library"
+	"github.com/ringmaster/ringmaster/internal/attempt"
 )
 
 const (
@@ -37,6 +38,8 @@ type Behavior struct {
 	service *Service
 
 	tasks map[string]*WorkMethod
+	// limits are given to Limit and LimitBy, by task; Define passes them to the tasks.
+	limits map[string]*attempt.Limits
 	// internal are the names given to Internal.
 	internal []string
 	// schedules lists the declared schedules, sorted by key and name.
@@ -151,6 +154,7 @@ func Define(kind string, options ...Option) *Behavior {
 		programmerError(kind, "it has no methods; give it handlers with actors.On and actors.Read")
 	}
 	b.bindService()
+	b.bindLimits()
 	b.markInternal()
 	b.defineBuiltins()
 	b.defineIndexes()

@@ -250,6 +250,8 @@ type WorkMethod struct {
 	Request, Result protoreflect.MessageType
 	// Policy is the policy given to [DoWith].
 	Policy TaskPolicy
+	// Limits is nil without [Limit] and [LimitBy].
+	Limits *attempt.Limits
 
 	run func(ctx context.Context, payload []byte) ([]byte, error)
 	// method finds a method of the task's behavior.

@@ -23,6 +23,7 @@ type TaskPolicy struct {
 	Timeout time.Duration
 	// Concurrency is how many attempts of this task run on one node at a time, for all actors
 	// together; with 0, only the task's share of the node's limit applies, which is at most three quarters.
+	// For a limit in the whole cluster, see [Limit].
 	Concurrency int
 }
 

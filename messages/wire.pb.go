@@ -625,6 +625,7 @@ type Question struct {
 	//	*Question_Outcome
 	//	*Question_Failing
 	//	*Question_Erasures
+	//	*Question_Permits
 	Question      isQuestion_Question `protobuf_oneof:"question"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -748,6 +749,15 @@ func (x *Question) GetErasures() *AskErasures {
 	return nil
 }
 
+func (x *Question) GetPermits() *AskPermits {
+	if x != nil {
+		if x, ok := x.Question.(*Question_Permits); ok {
+			return x.Permits
+		}
+	}
+	return nil
+}
+
 type isQuestion_Question interface {
 	isQuestion_Question()
 }
@@ -797,6 +807,11 @@ type Question_Erasures struct {
 	Erasures *AskErasures `protobuf:"bytes,130,opt,name=erasures,proto3,oneof"`
 }
 
+type Question_Permits struct {
+	// Answered by GrantedPermits. Only nodes ask it, and only partition 0.
+	Permits *AskPermits `protobuf:"bytes,140,opt,name=permits,proto3,oneof"`
+}
+
 func (*Question_List) isQuestion_Question() {}
 
 func (*Question_Find) isQuestion_Question() {}
@@ -814,6 +829,8 @@ func (*Question_Outcome) isQuestion_Question() {}
 func (*Question_Failing) isQuestion_Question() {}
 
 func (*Question_Erasures) isQuestion_Question() {}
+
+func (*Question_Permits) isQuestion_Question() {}
 
 // AskErasures requests the summary of a partition's erasures.
 type AskErasures struct {
@@ -5346,7 +5363,7 @@ const file_wire_proto_rawDesc = "" +
 	"\n" +
 	"\n" +
 	"wire.proto\x12\n" +
-	"ringmaster\x1a\tlog.proto\x1a\x18ringmaster_backlog.proto\x1a\x17ringmaster_damage.proto\x1a\x16ringmaster_index.proto\"\xc6\x05\n" +
+	"ringmaster\x1a\tlog.proto\x1a\x18ringmaster_backlog.proto\x1a\x17ringmaster_damage.proto\x1a\x16ringmaster_index.proto\x1a\x17ringmaster_limits.proto\"\xc6\x05\n" +
 	"\x04Call\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x10\n" +
@@ -5381,7 +5398,7 @@ const file_wire_proto_rawDesc = "" +
 	"\x06claims\x18\x02 \x03(\v2\x17.ringmaster.CallerClaimR\x06claims\"9\n" +
 	"\vCallerClaim\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
-	"\x06values\x18\x02 \x03(\tR\x06values\"\xd1\x03\n" +
+	"\x06values\x18\x02 \x03(\tR\x06values\"\x86\x04\n" +
 	"\bQuestion\x12,\n" +
 	"\x04list\x18\x01 \x01(\v2\x16.ringmaster.ListActorsH\x00R\x04list\x12,\n" +
 	"\x04find\x18< \x01(\v2\x16.ringmaster.FindActorsH\x00R\x04find\x123\n" +
@@ -5391,7 +5408,8 @@ const file_wire_proto_rawDesc = "" +
 	"\x05watch\x18\x03 \x01(\v2\x17.ringmaster.WatchEventsH\x00R\x05watch\x122\n" +
 	"\aoutcome\x18\x04 \x01(\v2\x16.ringmaster.AskOutcomeH\x00R\aoutcome\x122\n" +
 	"\afailing\x18\x05 \x01(\v2\x16.ringmaster.AskFailingH\x00R\afailing\x126\n" +
-	"\berasures\x18\x82\x01 \x01(\v2\x17.ringmaster.AskErasuresH\x00R\berasuresB\n" +
+	"\berasures\x18\x82\x01 \x01(\v2\x17.ringmaster.AskErasuresH\x00R\berasures\x123\n" +
+	"\apermits\x18\x8c\x01 \x01(\v2\x16.ringmaster.AskPermitsH\x00R\apermitsB\n" +
 	"\n" +
 	"\bquestion\"\r\n" +
 	"\vAskErasures\"z\n" +
@@ -5888,22 +5906,23 @@ var file_wire_proto_goTypes = []any{
 	(*FindActors)(nil),         // 63: ringmaster.FindActors
 	(*ListIndexes)(nil),        // 64: ringmaster.ListIndexes
 	(*AskFailing)(nil),         // 65: ringmaster.AskFailing
-	(*IndexStatus)(nil),        // 66: ringmaster.IndexStatus
-	(*TimerChange)(nil),        // 67: ringmaster.TimerChange
-	(*EventRow)(nil),           // 68: ringmaster.EventRow
-	(*Rejection)(nil),          // 69: ringmaster.Rejection
-	(*Member)(nil),             // 70: ringmaster.Member
-	(*AppliedRow)(nil),         // 71: ringmaster.AppliedRow
-	(*LogSplit)(nil),           // 72: ringmaster.LogSplit
-	(*DamageReport)(nil),       // 73: ringmaster.DamageReport
-	(*Backlog)(nil),            // 74: ringmaster.Backlog
-	(*Assignment)(nil),         // 75: ringmaster.Assignment
-	(*ReplicaAddress)(nil),     // 76: ringmaster.ReplicaAddress
-	(StandingState)(0),         // 77: ringmaster.StandingState
-	(*Table)(nil),              // 78: ringmaster.Table
-	(*BootstrapPlan)(nil),      // 79: ringmaster.BootstrapPlan
-	(*Purges)(nil),             // 80: ringmaster.Purges
-	(*CrashRecords)(nil),       // 81: ringmaster.CrashRecords
+	(*AskPermits)(nil),         // 66: ringmaster.AskPermits
+	(*IndexStatus)(nil),        // 67: ringmaster.IndexStatus
+	(*TimerChange)(nil),        // 68: ringmaster.TimerChange
+	(*EventRow)(nil),           // 69: ringmaster.EventRow
+	(*Rejection)(nil),          // 70: ringmaster.Rejection
+	(*Member)(nil),             // 71: ringmaster.Member
+	(*AppliedRow)(nil),         // 72: ringmaster.AppliedRow
+	(*LogSplit)(nil),           // 73: ringmaster.LogSplit
+	(*DamageReport)(nil),       // 74: ringmaster.DamageReport
+	(*Backlog)(nil),            // 75: ringmaster.Backlog
+	(*Assignment)(nil),         // 76: ringmaster.Assignment
+	(*ReplicaAddress)(nil),     // 77: ringmaster.ReplicaAddress
+	(StandingState)(0),         // 78: ringmaster.StandingState
+	(*Table)(nil),              // 79: ringmaster.Table
+	(*BootstrapPlan)(nil),      // 80: ringmaster.BootstrapPlan
+	(*Purges)(nil),             // 81: ringmaster.Purges
+	(*CrashRecords)(nil),       // 82: ringmaster.CrashRecords
 }
 var file_wire_proto_depIdxs = []int32{
 	60, // 0: ringmaster.Call.request:type_name -> ringmaster.RequestID
@@ -5922,66 +5941,67 @@ var file_wire_proto_depIdxs = []int32{
 	23, // 13: ringmaster.Question.outcome:type_name -> ringmaster.AskOutcome
 	65, // 14: ringmaster.Question.failing:type_name -> ringmaster.AskFailing
 	7,  // 15: ringmaster.Question.erasures:type_name -> ringmaster.AskErasures
-	8,  // 16: ringmaster.ReadPage.list:type_name -> ringmaster.ListActors
-	63, // 17: ringmaster.ReadPage.find:type_name -> ringmaster.FindActors
-	11, // 18: ringmaster.ActorList.actors:type_name -> ringmaster.ListedActor
-	66, // 19: ringmaster.FoundActors.index:type_name -> ringmaster.IndexStatus
-	13, // 20: ringmaster.FoundActors.actors:type_name -> ringmaster.FoundActor
-	12, // 21: ringmaster.FoundActors.others:type_name -> ringmaster.FoundActors
-	11, // 22: ringmaster.FoundActor.actor:type_name -> ringmaster.ListedActor
-	67, // 23: ringmaster.ActorState.timers:type_name -> ringmaster.TimerChange
-	18, // 24: ringmaster.ActorState.buckets:type_name -> ringmaster.BucketSize
-	16, // 25: ringmaster.ActorState.sends:type_name -> ringmaster.PendingSends
-	17, // 26: ringmaster.PendingSends.sends:type_name -> ringmaster.PendingSend
-	20, // 27: ringmaster.WatchEvents.after:type_name -> ringmaster.EventPosition
-	22, // 28: ringmaster.EventList.events:type_name -> ringmaster.Event
-	20, // 29: ringmaster.EventList.next:type_name -> ringmaster.EventPosition
-	20, // 30: ringmaster.Event.position:type_name -> ringmaster.EventPosition
-	68, // 31: ringmaster.Event.event:type_name -> ringmaster.EventRow
-	60, // 32: ringmaster.AskOutcome.request:type_name -> ringmaster.RequestID
-	0,  // 33: ringmaster.OutcomeOf.state:type_name -> ringmaster.OutcomeState
-	69, // 34: ringmaster.OutcomeOf.rejection:type_name -> ringmaster.Rejection
-	1,  // 35: ringmaster.Reply.code:type_name -> ringmaster.Code
-	69, // 36: ringmaster.Reply.rejection:type_name -> ringmaster.Rejection
-	2,  // 37: ringmaster.CallBatch.calls:type_name -> ringmaster.Call
-	25, // 38: ringmaster.ReplyBatch.replies:type_name -> ringmaster.Reply
-	28, // 39: ringmaster.ReplyBatch.route:type_name -> ringmaster.Route
-	70, // 40: ringmaster.Route.members:type_name -> ringmaster.Member
-	31, // 41: ringmaster.SnapshotChunk.rows:type_name -> ringmaster.Row
-	71, // 42: ringmaster.SnapshotChunk.applied:type_name -> ringmaster.AppliedRow
-	72, // 43: ringmaster.SnapshotChunk.splits:type_name -> ringmaster.LogSplit
-	70, // 44: ringmaster.NodeReport.member:type_name -> ringmaster.Member
-	34, // 45: ringmaster.NodeReport.replicas:type_name -> ringmaster.ReplicaReport
-	73, // 46: ringmaster.NodeReport.damage:type_name -> ringmaster.DamageReport
-	49, // 47: ringmaster.ReplicaReport.troubled:type_name -> ringmaster.TroubledActor
-	36, // 48: ringmaster.ReplicaReport.copies:type_name -> ringmaster.CopyProgress
-	35, // 49: ringmaster.ReplicaReport.figures:type_name -> ringmaster.PartitionFigures
-	74, // 50: ringmaster.ReplicaReport.backlog:type_name -> ringmaster.Backlog
-	47, // 51: ringmaster.OwnerView.moves:type_name -> ringmaster.OwnerMove
-	48, // 52: ringmaster.OwnerView.members:type_name -> ringmaster.OwnerMember
-	75, // 53: ringmaster.OwnerView.plan:type_name -> ringmaster.Assignment
-	43, // 54: ringmaster.OwnerView.health:type_name -> ringmaster.ClusterHealth
-	44, // 55: ringmaster.OwnerView.joining:type_name -> ringmaster.JoiningNode
-	45, // 56: ringmaster.ClusterHealth.partitions:type_name -> ringmaster.PartitionHealth
-	46, // 57: ringmaster.ClusterHealth.members:type_name -> ringmaster.MemberHealth
-	74, // 58: ringmaster.ClusterHealth.backlog:type_name -> ringmaster.Backlog
-	44, // 59: ringmaster.ClusterHealth.joining:type_name -> ringmaster.JoiningNode
-	73, // 60: ringmaster.MemberHealth.damage:type_name -> ringmaster.DamageReport
-	76, // 61: ringmaster.OwnerMove.from:type_name -> ringmaster.ReplicaAddress
-	76, // 62: ringmaster.OwnerMove.to:type_name -> ringmaster.ReplicaAddress
-	36, // 63: ringmaster.OwnerMove.copies:type_name -> ringmaster.CopyProgress
-	77, // 64: ringmaster.OwnerMember.state:type_name -> ringmaster.StandingState
-	78, // 65: ringmaster.TableUpdate.table:type_name -> ringmaster.Table
-	79, // 66: ringmaster.BootstrapOffer.plan:type_name -> ringmaster.BootstrapPlan
-	79, // 67: ringmaster.BootstrapDone.plan:type_name -> ringmaster.BootstrapPlan
-	59, // 68: ringmaster.MasterAnnounce.masters:type_name -> ringmaster.Mastership
-	80, // 69: ringmaster.MasterAnnounce.purges:type_name -> ringmaster.Purges
-	81, // 70: ringmaster.MasterAnnounce.crashes:type_name -> ringmaster.CrashRecords
-	71, // [71:71] is the sub-list for method output_type
-	71, // [71:71] is the sub-list for method input_type
-	71, // [71:71] is the sub-list for extension type_name
-	71, // [71:71] is the sub-list for extension extendee
-	0,  // [0:71] is the sub-list for field type_name
+	66, // 16: ringmaster.Question.permits:type_name -> ringmaster.AskPermits
+	8,  // 17: ringmaster.ReadPage.list:type_name -> ringmaster.ListActors
+	63, // 18: ringmaster.ReadPage.find:type_name -> ringmaster.FindActors
+	11, // 19: ringmaster.ActorList.actors:type_name -> ringmaster.ListedActor
+	67, // 20: ringmaster.FoundActors.index:type_name -> ringmaster.IndexStatus
+	13, // 21: ringmaster.FoundActors.actors:type_name -> ringmaster.FoundActor
+	12, // 22: ringmaster.FoundActors.others:type_name -> ringmaster.FoundActors
+	11, // 23: ringmaster.FoundActor.actor:type_name -> ringmaster.ListedActor
+	68, // 24: ringmaster.ActorState.timers:type_name -> ringmaster.TimerChange
+	18, // 25: ringmaster.ActorState.buckets:type_name -> ringmaster.BucketSize
+	16, // 26: ringmaster.ActorState.sends:type_name -> ringmaster.PendingSends
+	17, // 27: ringmaster.PendingSends.sends:type_name -> ringmaster.PendingSend
+	20, // 28: ringmaster.WatchEvents.after:type_name -> ringmaster.EventPosition
+	22, // 29: ringmaster.EventList.events:type_name -> ringmaster.Event
+	20, // 30: ringmaster.EventList.next:type_name -> ringmaster.EventPosition
+	20, // 31: ringmaster.Event.position:type_name -> ringmaster.EventPosition
+	69, // 32: ringmaster.Event.event:type_name -> ringmaster.EventRow
+	60, // 33: ringmaster.AskOutcome.request:type_name -> ringmaster.RequestID
+	0,  // 34: ringmaster.OutcomeOf.state:type_name -> ringmaster.OutcomeState
+	70, // 35: ringmaster.OutcomeOf.rejection:type_name -> ringmaster.Rejection
+	1,  // 36: ringmaster.Reply.code:type_name -> ringmaster.Code
+	70, // 37: ringmaster.Reply.rejection:type_name -> ringmaster.Rejection
+	2,  // 38: ringmaster.CallBatch.calls:type_name -> ringmaster.Call
+	25, // 39: ringmaster.ReplyBatch.replies:type_name -> ringmaster.Reply
+	28, // 40: ringmaster.ReplyBatch.route:type_name -> ringmaster.Route
+	71, // 41: ringmaster.Route.members:type_name -> ringmaster.Member
+	31, // 42: ringmaster.SnapshotChunk.rows:type_name -> ringmaster.Row
+	72, // 43: ringmaster.SnapshotChunk.applied:type_name -> ringmaster.AppliedRow
+	73, // 44: ringmaster.SnapshotChunk.splits:type_name -> ringmaster.LogSplit
+	71, // 45: ringmaster.NodeReport.member:type_name -> ringmaster.Member
+	34, // 46: ringmaster.NodeReport.replicas:type_name -> ringmaster.ReplicaReport
+	74, // 47: ringmaster.NodeReport.damage:type_name -> ringmaster.DamageReport
+	49, // 48: ringmaster.ReplicaReport.troubled:type_name -> ringmaster.TroubledActor
+	36, // 49: ringmaster.ReplicaReport.copies:type_name -> ringmaster.CopyProgress
+	35, // 50: ringmaster.ReplicaReport.figures:type_name -> ringmaster.PartitionFigures
+	75, // 51: ringmaster.ReplicaReport.backlog:type_name -> ringmaster.Backlog
+	47, // 52: ringmaster.OwnerView.moves:type_name -> ringmaster.OwnerMove
+	48, // 53: ringmaster.OwnerView.members:type_name -> ringmaster.OwnerMember
+	76, // 54: ringmaster.OwnerView.plan:type_name -> ringmaster.Assignment
+	43, // 55: ringmaster.OwnerView.health:type_name -> ringmaster.ClusterHealth
+	44, // 56: ringmaster.OwnerView.joining:type_name -> ringmaster.JoiningNode
+	45, // 57: ringmaster.ClusterHealth.partitions:type_name -> ringmaster.PartitionHealth
+	46, // 58: ringmaster.ClusterHealth.members:type_name -> ringmaster.MemberHealth
+	75, // 59: ringmaster.ClusterHealth.backlog:type_name -> ringmaster.Backlog
+	44, // 60: ringmaster.ClusterHealth.joining:type_name -> ringmaster.JoiningNode
+	74, // 61: ringmaster.MemberHealth.damage:type_name -> ringmaster.DamageReport
+	77, // 62: ringmaster.OwnerMove.from:type_name -> ringmaster.ReplicaAddress
+	77, // 63: ringmaster.OwnerMove.to:type_name -> ringmaster.ReplicaAddress
+	36, // 64: ringmaster.OwnerMove.copies:type_name -> ringmaster.CopyProgress
+	78, // 65: ringmaster.OwnerMember.state:type_name -> ringmaster.StandingState
+	79, // 66: ringmaster.TableUpdate.table:type_name -> ringmaster.Table
+	80, // 67: ringmaster.BootstrapOffer.plan:type_name -> ringmaster.BootstrapPlan
+	80, // 68: ringmaster.BootstrapDone.plan:type_name -> ringmaster.BootstrapPlan
+	59, // 69: ringmaster.MasterAnnounce.masters:type_name -> ringmaster.Mastership
+	81, // 70: ringmaster.MasterAnnounce.purges:type_name -> ringmaster.Purges
+	82, // 71: ringmaster.MasterAnnounce.crashes:type_name -> ringmaster.CrashRecords
+	72, // [72:72] is the sub-list for method output_type
+	72, // [72:72] is the sub-list for method input_type
+	72, // [72:72] is the sub-list for extension type_name
+	72, // [72:72] is the sub-list for extension extendee
+	0,  // [0:72] is the sub-list for field type_name
 }
 
 func init() { file_wire_proto_init() }
@@ -5993,6 +6013,7 @@ func file_wire_proto_init() {
 	file_ringmaster_backlog_proto_init()
 	file_ringmaster_damage_proto_init()
 	file_ringmaster_index_proto_init()
+	file_ringmaster_limits_proto_init()
 	file_wire_proto_msgTypes[4].OneofWrappers = []any{
 		(*Question_List)(nil),
 		(*Question_Find)(nil),
@@ -6003,6 +6024,7 @@ func file_wire_proto_init() {
 		(*Question_Outcome)(nil),
 		(*Question_Failing)(nil),
 		(*Question_Erasures)(nil),
+		(*Question_Permits)(nil),
 	}
 	file_wire_proto_msgTypes[7].OneofWrappers = []any{
 		(*ReadPage_List)(nil),

@@ -46,7 +46,7 @@
 // Outside of Explore, nothing fails on its own. There are no network errors, no failovers and no calls
 // with an unknown outcome. Package cluster/sim tests these faults, with the same behaviors on whole
 // simulated clusters. Turns never overlap and are never slow, so time limits, idle times and back-off
-// do not apply.
+// do not apply. Neither do the limits of [actors.Limit] and [actors.LimitBy].
 //
 // There is no operator. A cluster keeps any other send, timer or task result that keeps failing. A
 // World discards such failing work after eight failures, with a line in the test's log.

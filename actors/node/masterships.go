@@ -4,6 +4,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/replica"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/actors/ringowner"
 	"github.com/ringmaster/ringmaster/messages"
@@ -40,8 +41,10 @@ func (r *root) learnMaster(ctx actor.Context, m *call.MasterChanged) bool {
 	r.routeChanged = true
 	r.coordinators.send(ctx, m.Partition, m)
 	if m.Partition == ring.SystemPartition {
-		if pid, ok := r.PID(ringowner.Name); ok {
-			ctx.Send(pid, m)
+		for _, name := range []string{ringowner.Name, replica.InboxName} {
+			if pid, ok := r.PID(name); ok {
+				ctx.Send(pid, m)
+			}
 		}
 	}
 	return true

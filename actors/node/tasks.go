@@ -64,6 +64,8 @@ type TaskCount struct {
 	Kind, Name                            string
 	Running, Waiting, Retrying, Finishing int
 	Stuck                                 int
+	// Limited counts the waiting tasks that wait for a cluster-wide limit.
+	Limited int
 }
 
 type (
@@ -110,6 +112,9 @@ func (t *Tasks) add(class call.TaskClass, n int) {
 		c.Running += n
 	case TaskWaiting:
 		c.Waiting += n
+		if class.Limited {
+			c.Limited += n
+		}
 	case TaskRetrying:
 		c.Retrying += n
 	case TaskFinishing:

@@ -172,7 +172,7 @@ type TaskQuery = apitypes.TaskQuery
 const (
 	// TaskRunning: an attempt runs on the master of the task's actor.
 	TaskRunning = apitypes.TaskRunning
-	// TaskWaiting: the task waits for a concurrency limit, or for a node that can run it.
+	// TaskWaiting: the task waits for a limit of concurrency or rate, or for a node that can run it.
 	TaskWaiting = apitypes.TaskWaiting
 	// TaskRetrying: an attempt failed, and the task waits for the time of the next one.
 	TaskRetrying = apitypes.TaskRetrying

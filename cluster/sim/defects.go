@@ -144,6 +144,7 @@ var defects = []Defect{
 	{"task-attempts-forgotten", "a task's failures count across failovers", NeedsTasks},
 	{"task-canceled-delivered", "nothing of a canceled task takes effect", NeedsTasks},
 	{"task-handover-ignored", "a planned transfer starts no task again", NeedsTasks},
+	{"task-limit-forgotten", "a task's limits hold through a failover", NeedsTasks},
 	{"task-report-twice", "a task's reports take effect once and in order", NeedsTasks},
 	{"task-result-twice", "a task's result takes effect once", NeedsTasks},
 	{"timer-early", "a timer fires when it is due", NeedsTimers},

@@ -34,6 +34,7 @@ var stages = map[string]func(seed uint64) (Config, func(w *World)){
 	"task-canceled-delivered":   stageQueuedCancel,
 	"task-report-twice":         stageDistantAttempt,
 	"task-handover-ignored":     stageHandover,
+	"task-limit-forgotten":      stageLimits,
 	"vote-unsynced":             stageElections,
 }
 

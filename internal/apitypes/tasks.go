@@ -27,6 +27,8 @@ type TaskView struct {
 	State string `json:"state"`
 	// Stopping is set if a workflow has canceled the task, which ends once its function has returned.
 	Stopping bool `json:"stopping,omitempty"`
+	// Limited is set if a waiting task waits for a cluster-wide limit of its name or key.
+	Limited bool `json:"limited,omitempty"`
 	// Node runs the task or, between attempts, is its actor's master.
 	Node string `json:"node"`
 	// Attempt is the number of the newest attempt. Failures counts the attempts that failed.
@@ -43,7 +45,7 @@ type TaskView struct {
 const (
 	// TaskRunning: an attempt runs on the master of the task's actor.
 	TaskRunning = "running"
-	// TaskWaiting: the task waits for a concurrency limit, or for a node that can run it.
+	// TaskWaiting: the task waits for a limit of concurrency or rate, or for a node that can run it.
 	TaskWaiting = "waiting"
 	// TaskRetrying: an attempt failed, and the task waits for the time of the next one.
 	TaskRetrying = "retrying"
@@ -61,12 +63,14 @@ type TaskStates struct {
 	Retrying  uint64 `json:"retrying"`
 	Finishing uint64 `json:"finishing"`
 	Stuck     uint64 `json:"stuck,omitempty"`
+	// Limited is the part of Waiting that waits for a cluster-wide limit.
+	Limited uint64 `json:"limited,omitempty"`
 }
 
 // Add adds other counts.
 func (s *TaskStates) Add(o TaskStates) {
 	s.Running, s.Waiting, s.Retrying, s.Finishing = s.Running+o.Running, s.Waiting+o.Waiting, s.Retrying+o.Retrying, s.Finishing+o.Finishing
-	s.Stuck += o.Stuck
+	s.Stuck, s.Limited = s.Stuck+o.Stuck, s.Limited+o.Limited
 }
 
 // Total returns the number of tasks in all states.

@@ -17,6 +17,8 @@ type Task struct {
 	Partition   uint64
 	// State is one of the constants of package node, such as TaskRunning.
 	State string
+	// Limited is set if a waiting task waits for a cluster-wide limit.
+	Limited bool
 	// Attempt is the number of the newest attempt; 0: none has started. Failures counts the failed attempts,
 	// and LastError is the error of the last failure, or nil. LastError must not be changed.
 	Attempt, Failures int
@@ -30,10 +32,13 @@ type Task struct {
 }
 
 // TaskClass is what the counts of tasks distinguish.
-type TaskClass struct{ Kind, Name, State string }
+type TaskClass struct {
+	Kind, Name, State string
+	Limited           bool
+}
 
 // Class returns the class in which a task is counted.
-func (t *Task) Class() TaskClass { return TaskClass{t.Actor.Kind, t.Name, t.State} }
+func (t *Task) Class() TaskClass { return TaskClass{t.Actor.Kind, t.Name, t.State, t.Limited} }
 
 // TaskCounts counts open tasks.
 type TaskCounts map[TaskClass]int

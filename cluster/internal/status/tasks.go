@@ -34,7 +34,7 @@ func tasksView(tasks *node.Tasks, name string) *apitypes.TasksView {
 		view.Tasks = append(view.Tasks, apitypes.TaskView{
 			ID: t.ID, Actor: t.Actor.Kind + "/" + t.Actor.Key, Name: t.Name, Label: t.Label, State: t.State, Node: name,
 			Attempt: uint32(t.Attempt), Failures: uint32(t.Failures), Since: t.Since.UTC(), RetryAt: t.RetryAt.UTC(),
-			LastError: t.LastError.GetMessage(), Stopping: t.Stopping,
+			LastError: t.LastError.GetMessage(), Stopping: t.Stopping, Limited: t.Limited,
 		})
 	}
 	return view
@@ -43,7 +43,7 @@ func tasksView(tasks *node.Tasks, name string) *apitypes.TasksView {
 func statesOf(c node.TaskCount) apitypes.TaskStates {
 	return apitypes.TaskStates{
 		Running: uint64(c.Running), Waiting: uint64(c.Waiting), Retrying: uint64(c.Retrying), Finishing: uint64(c.Finishing),
-		Stuck: uint64(c.Stuck),
+		Stuck: uint64(c.Stuck), Limited: uint64(c.Limited),
 	}
 }
 

@@ -89,6 +89,11 @@ func taskCountsText(p *term.Page, counts []apitypes.TaskCount) {
 		rows = append(rows, row)
 	}
 	p.Table([]string{"KIND", "TASK", "RUNNING", "WAITING", "RETRYING", "FINISHING", "STUCK"}, rows)
+	for _, c := range counts {
+		if c.Limited > 0 {
+			p.Linef("%s.%s: %d waiting for the task's cluster-wide limit", c.Kind, c.Name, c.Limited)
+		}
+	}
 }
 
 // errorRunesMax limits an error in a table that is not wide.
@@ -114,6 +119,9 @@ func tasksText(p *term.Page, list *apitypes.TasksView, actors bool) {
 		name, state, retry, failure := t.Name, t.State, "", t.LastError
 		if t.Stopping {
 			state += " (stopping)"
+		}
+		if t.Limited {
+			state += " (limit)"
 		}
 		if t.Label != "" {
 			name += " (" + valueCell(t.Label) + ")"

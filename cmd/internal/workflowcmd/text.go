@@ -138,6 +138,9 @@ func taskState(t *apitypes.TaskView) string {
 	case apitypes.TaskRetrying:
 		return "next attempt " + until(t.RetryAt)
 	case apitypes.TaskWaiting:
+		if t.Limited {
+			return "waits for the task's cluster-wide limit"
+		}
 		return "waits to start on " + t.Node
 	}
 	return fmt.Sprintf("running on %s for %s", t.Node, term.Ago(t.Since))

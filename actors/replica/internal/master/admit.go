@@ -138,6 +138,10 @@ func (m *Master) admitQuestion(req *call.Request, read func()) {
 	m.ledger.started(req)
 	q := req.Call.GetQuestion()
 	m.env.ObserveAt(m.env.PartitionOf(req), shared.EventRequest, 0, "", query.Name(q))
+	if q.GetPermits() != nil && m.limiter != nil {
+		m.askLimiter(req)
+		return
+	}
 	if err := query.Check(q); err != nil {
 		m.ledger.answer(req, actors.ToReply(err))
 		return

@@ -6,7 +6,9 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/internal/live"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/query"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/tasks"
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
+	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -54,6 +56,8 @@ type Master struct {
 	backups     backups
 	failures    turns.Failures
 	liveQueries *live.Queries
+	// limiter is nil except in partition 0.
+	limiter *tasks.Limiter
 	// The parts in speculation are replaced by each reset.
 	speculation
 
@@ -80,6 +84,9 @@ func New(env *shared.Env, state *apply.State, log Log, blocked *shared.Mode, rea
 		env: env, state: state, log: log, mode: blocked, ledger: &m.ledger, reads: &m.reads, handle: m.handlePostponed,
 	}
 	m.liveQueries = live.New(env, state, m, &host.live)
+	if env.Group.First() == ring.SystemPartition {
+		m.limiter = tasks.NewLimiter(env.Node)
+	}
 	m.speculate()
 	if env.Planted("early-exec") {
 		m.load()

@@ -49,6 +49,8 @@ func Name(q *messages.Question) string {
 		return "failing"
 	case *messages.Question_Erasures:
 		return "erasures"
+	case *messages.Question_Permits:
+		return "permits"
 	}
 	return "unknown question"
 }

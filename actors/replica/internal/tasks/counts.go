@@ -40,18 +40,18 @@ func (tb *Table) CountByPartition(figures []*messages.PartitionFigures) {
 
 // CountWaiting adds the tasks without an attempt to counts. The pools count the tasks with an attempt.
 func (tb *Table) CountWaiting(counts call.TaskCounts) {
-	add := func(name taskName, state string, n int) {
+	add := func(class call.TaskClass, n int) {
 		if n > 0 {
-			counts[name.class(state)] += n
+			counts[class] += n
 		}
 	}
 	for name, n := range tb.waiting {
-		add(name, call.TaskWaiting, n)
+		add(name.class(call.TaskWaiting), n)
 	}
 	for _, l := range tb.lines {
 		tb.hasReady(l)
-		add(l.taskName, call.TaskWaiting, l.ready)
-		add(l.taskName, call.TaskRetrying, l.len-l.ready)
+		add(l.waitingClass(), l.waitingLen())
+		add(l.class(call.TaskRetrying), l.len-l.waitingLen())
 	}
 }
 

@@ -31,6 +31,13 @@
 // master reads the row again to start, cancel or list the task. A new master builds the lines from the rows, a
 // page at a time.
 //
+// # Limits
+//
+// A task with a cluster-wide limit always waits in its line, and leaves it only with a permit from the [Limiter].
+// The node asks for permits for all of its lines together, and for no more than it has slots. A permit belongs to
+// the attempt's slot, so it stays with the function when the mastership moves. With a limit by key, a ready task has
+// a second entry, sorted by the hash of its key. A key has no other record on a master.
+//
 // # Handover
 //
 // A new master polls the node in the row of each task, and starts the next attempt only if that node says that

@@ -42,6 +42,8 @@ var (
 // Pool runs the attempts of a node.
 type Pool struct {
 	Slots
+	permits *permits
+
 	node *shared.Node
 	runs map[key]*run
 	// functions holds the attempts whose functions have not returned, including dropped attempts.
@@ -68,10 +70,12 @@ func keyOf(id *messages.AttemptID) key { return key{id.GetPartition(), id.GetTas
 
 // NewPool returns the pool of a node.
 func NewPool(node *shared.Node) *Pool {
-	return &Pool{
+	p := &Pool{
 		Slots: Slots{limit: node.Cfg.TasksMax, bytesMax: node.Cfg.Limits.TaskBytes, queues: map[*taskMethod]*poolQueue{}},
 		node:  node, runs: map[key]*run{}, functions: map[*run]struct{}{}, lingering: map[taskID]int{},
 	}
+	p.permits = newPermits(p)
+	return p
 }
 
 // Receive handles a message to the node's inbox, and reports whether it was for the pool.
@@ -83,6 +87,13 @@ func (p *Pool) Receive(message any) bool {
 		p.onReport(m)
 	case *returned:
 		p.onReturn(m)
+	case *askDue:
+		p.permits.scheduled = false
+		p.permits.ask()
+	case *permitRequest:
+		p.permits.answered(m)
+	case *call.MasterChanged: // of partition 0
+		p.permits.limiterChanged()
 	default:
 		return false
 	}
@@ -216,6 +227,7 @@ func (p *Pool) Tick() {
 	}
 	p.watchFunctions(now)
 	p.watchQueues(now)
+	p.permits.ask()
 	p.continueFinish()
 }
 
@@ -230,6 +242,8 @@ func (p *Pool) overdue(r *run, now int64) error {
 		return errHandover
 	case r.movedAt != 0 && now-r.polledAt >= int64(orphanTime):
 		return errOrphaned
+	case p.permits.lapsed(r, now):
+		return errLeaseExpired
 	case p.closed && r.endedAt != 0 && now-r.endedAt >= int64(orphanTime):
 		return errShutdown // the command of its result keeps failing
 	}

@@ -126,6 +126,10 @@ func (p *Pool) Start(master *messages.AttemptPoll, row *taskRow, id string, slot
 	cfg.Work(func() {
 		result, err := []byte(nil), errGoexit
 		defer func() { finish(result, err) }()
+		if !slot.permit.begin(cfg.Steady) {
+			err = errPermitExpired
+			return
+		}
 		defer cfg.Crashes.Begin(crashes.Task(row, id)).End()
 		result, err = method.Run(ctx, row.GetPayload())
 	})
@@ -147,6 +151,12 @@ func (p *Pool) onReturn(m *returned) {
 	r := m.run
 	if p.node.Cfg.TaskContext.Err() != nil {
 		p.Stop() // the closing of the node may have caused the outcome
+	}
+	if errors.Is(m.err, errPermitExpired) && r.endedAt == 0 {
+		p.interrupt(r, errPermitExpired)
+	}
+	if r.slot.permit != nil {
+		p.permits.returned(r.slot.permit)
 	}
 	delete(p.functions, r)
 	r.stuck = false

@@ -23,6 +23,8 @@ type Slot struct {
 	// place is set while the slot waits, and granted is called when the slot is granted.
 	place   *list.Element
 	granted func()
+	// permit is nil unless the task has limits.
+	permit *permit
 }
 
 // slotState says which limits a slot counts toward.
@@ -109,6 +111,22 @@ func (ss *Slots) Reserve(method *taskMethod, bytes int, granted func()) *Slot {
 		q.listed, ss.backlog = true, append(ss.backlog, q)
 	}
 	return s
+}
+
+// room returns how many slots Reserve would grant at once, up to most.
+func (ss *Slots) room(method *taskMethod, bytes, most int) int {
+	var taken []*Slot
+	for len(taken) < most {
+		s := ss.Reserve(method, bytes, nil)
+		if s == nil {
+			break
+		}
+		taken = append(taken, s)
+	}
+	for _, s := range taken {
+		ss.count(s, slotUnused, 0)
+	}
+	return len(taken)
 }
 
 func runningBytes(row int) int { return attemptBytes + requestCopies*row }

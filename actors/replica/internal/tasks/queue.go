@@ -13,7 +13,7 @@ type entry struct {
 	// hash combines the hash of the actor's key (upper half) and the hash of the label (lower half).
 	hash uint64
 	id   uint64
-	// due is the time of the retry, by the group's clock; 0: the task is ready.
+	// due is the time of the retry, by the group's clock; 0: the task is ready. See also keyedDue.
 	due int64
 	// since is when the task began to wait, in seconds of the wall clock.
 	since uint32
@@ -111,12 +111,13 @@ func (q *queue) add(e entry) {
 	}
 }
 
-// remove removes the entry with the hash, ID and offset of e, which must exist.
-func (q *queue) remove(e entry) {
+// remove removes the entry with the hash, ID and offset of e, which must exist, and returns it.
+func (q *queue) remove(e entry) entry {
 	blockAt, at := q.find(e)
 	b := &q.blocks[blockAt]
 	q.len--
-	if b.entries[at].due == 0 {
+	removed := b.entries[at]
+	if removed.due == 0 {
 		q.ready--
 	}
 	b.entries = slices.Delete(b.entries, at, at+1)
@@ -128,6 +129,32 @@ func (q *queue) remove(e entry) {
 	default:
 		b.summarize()
 	}
+	return removed
+}
+
+// isReady reports whether the queue has a ready entry with the hash, ID and offset of e.
+func (q *queue) isReady(e entry) bool {
+	if q.len == 0 {
+		return false
+	}
+	blockAt, at := q.find(e)
+	entries := q.blocks[blockAt].entries
+	return at < len(entries) && compareEntries(entries[at], e) == 0 && entries[at].due == 0
+}
+
+// someReady returns up to count ready entries.
+func (q *queue) someReady(count int) (list []entry) {
+	for i := 0; i < len(q.blocks) && len(list) < count; i++ {
+		if !q.blocks[i].hasReady {
+			continue
+		}
+		for _, e := range q.blocks[i].entries {
+			if e.due == 0 && len(list) < count {
+				list = append(list, e)
+			}
+		}
+	}
+	return list
 }
 
 // advance makes the entries ready whose time has come.
@@ -160,6 +187,27 @@ func (q *queue) oldest() entry {
 		}
 	}
 	return *oldest
+}
+
+// oldestOf returns the ready entry with a hash that has waited longest, if there is one.
+func (q *queue) oldestOf(hash uint64) (oldest entry, found bool) {
+	if q.len == 0 {
+		return oldest, false
+	}
+	var summary block
+	for i, _ := q.find(entry{hash: hash}); i < len(q.blocks) && q.blocks[i].entries[0].hash <= hash; i++ {
+		b := &q.blocks[i]
+		if b.hasReady && b.oldest.hash == hash {
+			summary.include(&b.oldest)
+			continue
+		}
+		for j := range b.entries {
+			if b.entries[j].hash == hash {
+				summary.include(&b.entries[j])
+			}
+		}
+	}
+	return summary.oldest, summary.hasReady
 }
 
 // between yields the entries whose hashes are in [first, last]. The queue must not change meanwhile.

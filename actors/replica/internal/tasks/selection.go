@@ -93,24 +93,24 @@ func (tb *Table) Select(s *Selection) {
 	}
 	for _, l := range tb.lines {
 		tb.hasReady(l)
-		s.addEntries(tb, l, call.TaskWaiting, first, last)
-		s.addEntries(tb, l, call.TaskRetrying, first, last)
+		s.addEntries(tb, l, l.waitingClass(), first, last)
+		s.addEntries(tb, l, l.class(call.TaskRetrying), first, last)
 	}
 }
 
-func (s *Selection) addEntries(tb *Table, l *line, state string, first, last uint64) {
-	ready, count := state == call.TaskWaiting, 0
-	if !s.Query.Selects(l.class(state)) || ready && l.ready == 0 || !ready && l.ready == l.len {
+func (s *Selection) addEntries(tb *Table, l *line, class call.TaskClass, first, last uint64) {
+	ready, count := class.State == call.TaskWaiting, 0
+	if !s.Query.Selects(class) || ready && l.waitingLen() == 0 || !ready && l.waitingLen() == l.len {
 		return
 	}
 	for e := range l.between(first, last) {
-		if ready == (e.due == 0) {
+		if ready == e.waits() {
 			count++
 			s.offer(candidate{since: int64(e.since) * int64(time.Second), table: tb, entry: e})
 		}
 	}
 	if count > 0 {
-		s.Counts[l.class(state)] += count
+		s.Counts[class] += count
 	}
 }
 
@@ -128,7 +128,9 @@ func (tb *Table) describe(e entry) (info call.Task, readable bool) {
 	}
 	id := protocol.TaskIDOf(tb.Env.Table().GetClusterId(), pt.Number, row)
 	info = Describe(pt.Number, row, id, call.TaskWaiting, int64(e.since)*int64(time.Second))
-	if e.due != 0 {
+	if e.waits() {
+		info.Limited = tb.byName[nameOf(row)].waitingClass().Limited
+	} else {
 		info.State, info.RetryAt = call.TaskRetrying, time.Unix(0, e.due)
 	}
 	return info, true

@@ -42,6 +42,7 @@ func (tb *Table) Advance(take func(*Step)) {
 			}
 		}
 	}
+	tb.startLimited(take)
 	tb.startQueued(take)
 }
 

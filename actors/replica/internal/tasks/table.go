@@ -50,8 +50,8 @@ type Table struct {
 	nextLine int
 	// unwritten lists the queued tasks that stay in memory until their rows are written.
 	unwritten []*task
-	// quota limits the queued tasks that start at a time.
-	quota *shared.Quota
+	// quota limits the queued tasks that start at a time, and keyQuota those whose keys are computed.
+	quota, keyQuota *shared.Quota
 	// waiting counts the tasks without an attempt that are not queued. count is the number of all open tasks,
 	// and openIn their number by the partition's offset. Metrics and reports read them, so they must not cost
 	// a pass over the tasks.
@@ -144,7 +144,7 @@ func New(cfg Config) *Table {
 	return &Table{
 		Config: cfg, term: cfg.Env.Term, lastID: map[uint64]uint64{}, open: map[taskID]*task{}, labeled: map[taskLabel]*task{},
 		waiting: map[taskName]int{}, openIn: map[uint32]int{}, byName: map[taskName]*line{}, quota: cfg.Env.NewQuota(),
-		stoppedUnread: map[taskID]bool{},
+		stoppedUnread: map[taskID]bool{}, keyQuota: cfg.Env.NewQuota(),
 	}
 }
 
@@ -162,6 +162,7 @@ func (tb *Table) Close() {
 	}
 	for _, l := range tb.lines {
 		tb.Pool.Release(l.slot)
+		tb.leaveLimits(l)
 	}
 	var holders []*task
 	for _, t := range tb.open {

@@ -36,6 +36,7 @@ type taskName struct{ kind, name string }
 type line struct {
 	taskName
 	queue
+	limitedLine
 	// slot is for its oldest ready task. A line has only one place in the pool's queue, so groups take turns.
 	slot *Slot
 }
@@ -47,6 +48,7 @@ func (tb *Table) lineOf(row *taskRow) *line {
 	if l == nil {
 		l = &line{taskName: nameOf(row)}
 		tb.byName[l.taskName], tb.lines = l, append(tb.lines, l)
+		tb.joinLimits(l)
 	}
 	return l
 }
@@ -73,7 +75,11 @@ func (tb *Table) enqueue(t *task, due int64) {
 	tb.recount(t)
 	e := entryOf(t.pt, t.row, t.since)
 	e.due = due
-	tb.lineOf(t.row).add(e)
+	l := tb.lineOf(t.row)
+	l.add(e)
+	if l.limited != nil {
+		tb.Pool.permits.askSoon()
+	}
 	if tb.evict(t) || t.unwritten {
 		return
 	}
@@ -159,17 +165,22 @@ func (tb *Table) startOldest(l *line, start shared.Slot, take func(*Step)) (byte
 		t.start, t.slot, l.slot = start, l.slot, nil
 		tb.takeStep(t, take)
 	} else {
-		l.remove(e)
-		e.due = tb.Clock.Now() + int64(damagedPause)
-		l.add(e)
+		tb.awaitRepair(&l.queue, e)
 	}
 	return taskBytes + int(e.kib)<<10
 }
 
+// awaitRepair postpones a ready entry whose row is damaged.
+func (tb *Table) awaitRepair(q *queue, e entry) {
+	q.remove(e)
+	e.due = tb.Clock.Now() + int64(damagedPause)
+	q.add(e)
+}
+
 // mayStart reports whether the oldest ready task of a line can take a step: it has a slot, or needs none to
-// become failing work.
+// become failing work. Tasks with limits start in startLimited.
 func (tb *Table) mayStart(l *line) bool {
-	if !tb.hasReady(l) || tb.Env.Paused(protocol.PauseTasks) {
+	if l.limited != nil || !tb.hasReady(l) || tb.Env.Paused(protocol.PauseTasks) {
 		tb.Pool.Release(l.slot)
 		l.slot = nil
 		return false
@@ -203,9 +214,10 @@ func (tb *Table) function(n taskName) *taskMethod {
 	return nil
 }
 
-// reserve reports whether a task holds a slot. It gets none before the tasks in its line.
+// reserve reports whether a task holds a slot. It gets none before the tasks in its line. A task with limits
+// gets one only in its line, with a permit.
 func (tb *Table) reserve(t *task, method *taskMethod) bool {
-	if t.slot == nil && !tb.hasReady(tb.byName[nameOf(t.row)]) {
+	if t.slot == nil && method.Limits == nil && !tb.hasReady(tb.byName[nameOf(t.row)]) {
 		t.slot = tb.Pool.Reserve(method, RowBytes(t.row), nil)
 	}
 	return t.slot.Held()
