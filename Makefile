@@ -1,7 +1,7 @@
 # Requires Go, a C compiler for the race detector, and npm for buf. Other tools run at
 # pinned versions, from the user's cache.
 .DEFAULT_GOAL := all
-.PHONY: all help build builds release image deploy package profile test modules clients chat nats nginx s3 protoactor upgrade race slow long lint ringvet checkpython fix generate reference checkgenerate breaking released cover bench scalebench writebench fuzz sim seeds plants mistakes reach model dashboard checkdashboard dashboardtest screenshots clean
+.PHONY: all help build builds release image deploy package profile test modules clients chat nats nginx s3 protoactor upgrade race slow slowtests long lint ringvet checkpython fix generate reference checkgenerate breaking released cover bench scalebench writebench fuzz sim seeds plants mistakes reach model dashboard checkdashboard dashboardtest screenshots clean
 
 GO            ?= go
 # .ci/golangci-lint has the version.
@@ -117,12 +117,16 @@ race: ## run the tests of RACE with the race detector, in short mode
 
 # The names of the tests that call testkit.Slow, and their packages. The simulations and the
 # documentation start first, because they take longest.
-SLOW_FILES    = $(shell grep -rl --include='*_test.go' --exclude-dir=node_modules 'testkit\.Slow[()]' .)
+SLOW_DIRS     = .
+SLOW_FILES    = $(shell grep -rl --include='*_test.go' --exclude-dir=node_modules 'testkit\.Slow[()]' $(SLOW_DIRS))
 SLOW_TESTS    = $(shell awk -F '[ ()]' '/^func / {name = $$2} /testkit\.Slow[()]/ {printf "%s%s", bar, name; bar = "|"}' $(SLOW_FILES))
 SLOW_PACKAGES = ./cluster/sim ./internal/dev/doctest $(sort $(dir $(SLOW_FILES)))
 
 slow: ## run the tests that 'go test ./...' leaves out for time
 	SLOW=1 $(GO) test -count=1 -timeout 30m -vet=off -run '^($(SLOW_TESTS))$$' -skip '$(value SKIP)' $(SLOW_PACKAGES)
+
+slowtests:
+	@echo '$(SLOW_TESTS)'
 
 long: ## run all tests in full, with real network splits and gigabytes of state
 	LONG=1 $(call resumable,tests,./...)
