@@ -22,10 +22,12 @@ import (
 const IndexesMax = 16
 
 // Index declares an index on up to four fields of the state, for [Find]. A field is a scalar,
-// an enum or a google.protobuf.Timestamp, and may be inside other messages.
+// an enum or a google.protobuf.Timestamp, and may be inside other messages. The first field may also be a
+// list of strings: a filter then finds the actors that have one element among the first 100 of their lists.
 //
 //	actors.Index("email"),
 //	actors.Index("address.country", "age"),
+//	actors.Index("tags", "age"),
 //
 // A running cluster builds a new index for its existing actors.
 func Index(field string, more ...string) Option {

@@ -270,7 +270,10 @@ type IndexField struct {
 	// A google.protobuf.FieldDescriptorProto.Type. A message is a Timestamp.
 	Type int32 `protobuf:"varint,2,opt,name=type,proto3" json:"type,omitempty"`
 	// An absent field has no value. Otherwise it has the zero value.
-	HasPresence   bool `protobuf:"varint,3,opt,name=has_presence,json=hasPresence,proto3" json:"has_presence,omitempty"`
+	HasPresence bool `protobuf:"varint,3,opt,name=has_presence,json=hasPresence,proto3" json:"has_presence,omitempty"`
+	// The field is a list of strings, and each element has an entry. Only the first field of an index can be a
+	// list, and only at feature level 4.
+	Repeated      bool `protobuf:"varint,4,opt,name=repeated,proto3" json:"repeated,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -322,6 +325,13 @@ func (x *IndexField) GetType() int32 {
 func (x *IndexField) GetHasPresence() bool {
 	if x != nil {
 		return x.HasPresence
+	}
+	return false
+}
+
+func (x *IndexField) GetRepeated() bool {
+	if x != nil {
+		return x.Repeated
 	}
 	return false
 }
@@ -622,12 +632,13 @@ const file_ringmaster_index_proto_rawDesc = "" +
 	"\x05total\x18\a \x01(\x04R\x05total\x12\x1d\n" +
 	"\n" +
 	"counted_to\x18\b \x01(\tR\tcountedTo\x12\x18\n" +
-	"\acounted\x18\t \x01(\bR\acounted\"W\n" +
+	"\acounted\x18\t \x01(\bR\acounted\"s\n" +
 	"\n" +
 	"IndexField\x12\x12\n" +
 	"\x04path\x18\x01 \x03(\x05R\x04path\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\x05R\x04type\x12!\n" +
-	"\fhas_presence\x18\x03 \x01(\bR\vhasPresence\"\x90\x01\n" +
+	"\fhas_presence\x18\x03 \x01(\bR\vhasPresence\x12\x1a\n" +
+	"\brepeated\x18\x04 \x01(\bR\brepeated\"\x90\x01\n" +
 	"\n" +
 	"FindActors\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x14\n" +

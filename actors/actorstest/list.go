@@ -78,10 +78,11 @@ func (a *actorRecord) listPosition(q actors.ListQuery, matching *index.Selection
 		}
 		return key
 	}
-	entry := index.Entry(matching.Index.ID, matching.Index.Fields, key, a.stored.State)
-	for _, b := range matching.Branches {
-		if slices.ContainsFunc(b.Ranges, func(r index.Range) bool { return r.Contains(entry) }) {
-			return string(b.Position(entry))
+	for entry := range index.Entries(matching.Index.ID, matching.Index.Fields, key, a.stored.State) {
+		for _, b := range matching.Branches {
+			if slices.ContainsFunc(b.Ranges, func(r index.Range) bool { return r.Contains(entry) }) {
+				return string(b.Position(entry))
+			}
 		}
 	}
 	return ""

@@ -37,6 +37,12 @@ func locate(f *messages.IndexField, state []byte) (value []byte, hasValue bool) 
 
 // wireField finds a field in a message. States are encoded canonically, so it occurs once.
 func wireField(message []byte, number int32, want protowire.Type) (value []byte, found bool) {
+	value, _, found = nextWireField(message, number, want)
+	return value, found
+}
+
+// nextWireField finds the first occurrence of a field, and also returns what follows it.
+func nextWireField(message []byte, number int32, want protowire.Type) (value, rest []byte, found bool) {
 	for len(message) > 0 {
 		field, wire, n := protowire.ConsumeTag(message)
 		if n < 0 {
@@ -52,11 +58,11 @@ func wireField(message []byte, number int32, want protowire.Type) (value []byte,
 			if wire == protowire.BytesType {
 				value, _ = protowire.ConsumeBytes(value)
 			}
-			return value, true
+			return value, message[n:], true
 		}
 		message = message[n:]
 	}
-	return nil, false
+	return nil, nil, false
 }
 
 func wireType(kind protoreflect.Kind) protowire.Type {

@@ -37,6 +37,8 @@ type Index struct {
 
 	names       []string
 	descriptors []protoreflect.FieldDescriptor
+	// element is set in the index of a lookup on a list. It is the element that the filter names.
+	element *string
 }
 
 // New defines an index on fields of a state, such as "email" or "address.city".
@@ -52,11 +54,15 @@ func New(state protoreflect.MessageDescriptor, paths ...string) (*Index, error) 
 			return nil, err
 		case fd.Message() != nil && (fd.Kind() != protoreflect.MessageKind || fd.Message().FullName() != "google.protobuf.Timestamp"):
 			return nil, fmt.Errorf("%s is a message; name one of its fields, as in %s.FIELD", name, name)
+		case fd.IsList() && len(x.names) > 0:
+			return nil, fmt.Errorf("%s is a list, which can only be the first field of an index", name)
 		case slices.Contains(x.names, name):
 			return nil, fmt.Errorf("%s is given twice", name)
 		}
 		x.names, x.descriptors = append(x.names, name), append(x.descriptors, fd)
-		x.Fields = append(x.Fields, &messages.IndexField{Path: numbers, Type: int32(fd.Kind()), HasPresence: fd.HasPresence()})
+		x.Fields = append(x.Fields, &messages.IndexField{
+			Path: numbers, Type: int32(fd.Kind()), HasPresence: fd.HasPresence() || fd.IsList(), Repeated: fd.IsList(),
+		})
 	}
 	x.Name, x.ID = strings.Join(x.names, ","), ID(x.Fields)
 	return x, nil
@@ -64,12 +70,15 @@ func New(state protoreflect.MessageDescriptor, paths ...string) (*Index, error) 
 
 var errRepeated = errors.New("is a list or a map, which cannot be indexed or compared")
 
-// resolve finds a field by a path of proto or JSON names. The returned path uses proto names.
+// resolve finds a single field or a list of strings by a path of proto or JSON names. The returned path uses proto names.
 func resolve(
 	message protoreflect.MessageDescriptor, path string,
 ) (name string, numbers []int32, fd protoreflect.FieldDescriptor, err error) {
 	var names []string
 	for part := range strings.SplitSeq(path, ".") {
+		if fd != nil && fd.IsList() {
+			return "", nil, nil, fmt.Errorf("%s %w", fd.Name(), errRepeated)
+		}
 		if fd != nil && fd.Kind() != protoreflect.MessageKind {
 			return "", nil, nil, fmt.Errorf("%s is not a message, so it has no field %.80q", fd.Name(), part)
 		}
@@ -80,7 +89,7 @@ func resolve(
 		if fd == nil {
 			return "", nil, nil, fmt.Errorf("%s has no field %.80q", message.FullName(), part)
 		}
-		if fd.Cardinality() == protoreflect.Repeated {
+		if fd.Cardinality() == protoreflect.Repeated && fd.Kind() != protoreflect.StringKind {
 			return "", nil, nil, fmt.Errorf("%s %w", fd.Name(), errRepeated)
 		}
 		names, numbers, message = append(names, string(fd.Name())), append(numbers, int32(fd.Number())), fd.Message()
@@ -93,6 +102,9 @@ func ID(fields []*messages.IndexField) uint64 {
 	h := fnv.New64a()
 	for _, f := range fields {
 		_, _ = fmt.Fprintf(h, "%d %d %t;", f.GetPath(), f.GetType(), f.GetHasPresence()) // a hash accepts every write
+		if f.GetRepeated() {
+			_, _ = fmt.Fprint(h, "list;")
+		}
 	}
 	return h.Sum64()
 }
@@ -100,7 +112,8 @@ func ID(fields []*messages.IndexField) uint64 {
 // Prefix starts all entries of an index.
 func Prefix(id uint64) []byte { return binary.BigEndian.AppendUint64(make([]byte, 0, 64), id) }
 
-// Entry returns the entry of an actor; nil if the first field has no value.
+// Entry returns the entry of an actor; nil if the first field has no value. Of a list, it covers only the first
+// element; see [Entries].
 func Entry(id uint64, fields []*messages.IndexField, key string, state []byte) []byte {
 	entry := Prefix(id)
 	for _, f := range fields {
@@ -112,8 +125,12 @@ func Entry(id uint64, fields []*messages.IndexField, key string, state []byte) [
 	return append(append(entry, 0), key...)
 }
 
-// Unchanged reports whether two states certainly have the same entry. It does not allocate.
+// Unchanged reports whether two states certainly have the same entries. It allocates only for a list with elements.
 func Unchanged(fields []*messages.IndexField, before, after []byte) bool {
+	if len(fields) > 0 && fields[0].GetRepeated() {
+		a, b := elements(fields[0], before), elements(fields[0], after)
+		return slices.EqualFunc(a, b, bytes.Equal) && (len(a) == 0 || Unchanged(fields[1:], before, after))
+	}
 	for _, f := range fields {
 		a, hasA := locate(f, before)
 		b, hasB := locate(f, after)

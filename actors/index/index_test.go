@@ -32,7 +32,8 @@ var stateType = func() protoreflect.MessageDescriptor {
 	fields := `field {name: "enum" number: 20 type: TYPE_ENUM type_name: ".Color"}
 		field {name: "seen_at" number: 21 type: TYPE_MESSAGE type_name: ".google.protobuf.Timestamp"}
 		field {name: "inner" number: 22 type: TYPE_MESSAGE type_name: ".State"}
-		field {name: "tags" number: 23 type: TYPE_STRING label: LABEL_REPEATED}`
+		field {name: "tags" number: 23 type: TYPE_STRING label: LABEL_REPEATED}
+		field {name: "numbers" number: 24 type: TYPE_INT32 label: LABEL_REPEATED}`
 	for i, name := range strings.Fields(
 		"string bytes bool int32 int64 sint32 sint64 sfixed32 sfixed64 uint32 uint64 fixed32 fixed64 float double",
 	) {
@@ -195,7 +196,8 @@ func TestErrorsNameTheCause(t *testing.T) {
 		}
 	}
 	for fields, want := range map[string]string{
-		"tags": "list or a map", "inner": "is a message", "bool.x": "not a message", "seen_at seenAt": "twice", "a b c d e": "1 to 4",
+		"numbers": "list or a map", "tags.x": "list or a map", "bool tags": "only be the first field",
+		"inner": "is a message", "bool.x": "not a message", "seen_at seenAt": "twice", "a b c d e": "1 to 4",
 	} {
 		if _, err := New(stateType, strings.Fields(fields)...); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("an index on %s: got %v, want %q", fields, err, want)

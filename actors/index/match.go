@@ -39,6 +39,9 @@ func NewFilter(message protoreflect.MessageDescriptor, filter string) (*Filter, 
 	f := &Filter{}
 	for _, c := range conditions {
 		x, err := New(message, c.field)
+		if err == nil && x.Fields[0].GetRepeated() {
+			err = fmt.Errorf("%s %w", x.Name, errRepeated)
+		}
 		if errors.Is(err, errRepeated) {
 			return nil, fmt.Errorf(
 				"%w; let the query return a single field for the condition, such as a count, or follow it and check each reply", err,

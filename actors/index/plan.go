@@ -60,6 +60,12 @@ func choose(state protoreflect.MessageDescriptor, indexes []*Index, filter strin
 		return nil, nil, fmt.Errorf("%w: %s", ErrNoIndex, describe(indexes))
 	}
 	x := fitting[max(0, slices.IndexFunc(fitting, func(x *Index) bool { return bytes.HasPrefix(after, Prefix(x.ID)) }))]
+	if x.Fields[0].GetRepeated() {
+		x, err = x.forElement(byField[x.names[0]])
+		if err != nil {
+			return nil, nil, err
+		}
+	}
 	fields := make([][]comparison, len(byField))
 	for i := range fields {
 		for _, c := range byField[x.names[i]] {

@@ -87,13 +87,17 @@ func floatBits(fd protoreflect.FieldDescriptor) int {
 }
 
 // Values returns the indexed values of an encoded state as text; empty for a field without a
-// value. A text of more than TextBytesMax bytes is cut off and ends with an ellipsis.
+// value. A text of more than TextBytesMax bytes is cut off and ends with an ellipsis. The value of a list is
+// the element that a lookup has selected, or else the first one.
 func (x *Index) Values(state []byte) []string {
 	values := make([]string, len(x.Fields))
 	for i, f := range x.Fields {
 		if value := appendField(nil, f, state); value[0] == present {
 			values[i] = formatValue(x.descriptors[i], value[1:])
 		}
+	}
+	if x.element != nil {
+		values[0] = *x.element
 	}
 	return values
 }

@@ -100,9 +100,10 @@ func (env *clientEnv) compareLookup(partition, at uint64, ask *messages.FindActo
 	states, _ := env.committed.StatesAt(partition, ask.GetKind(), at)
 	var entries [][]byte
 	for key, row := range states {
-		entry := index.Entry(matching.Index.ID, matching.Index.Fields, key, row.GetState())
-		if matching.Contains(entry) && (len(found.GetNext()) == 0 || bytes.Compare(entry, found.GetNext()) <= 0) {
-			entries = append(entries, entry)
+		for entry := range index.Entries(matching.Index.ID, matching.Index.Fields, key, row.GetState()) {
+			if matching.Contains(entry) && (len(found.GetNext()) == 0 || bytes.Compare(entry, found.GetNext()) <= 0) {
+				entries = append(entries, entry)
+			}
 		}
 	}
 	slices.SortFunc(entries, bytes.Compare)
@@ -120,6 +121,8 @@ func (env *clientEnv) compareLookup(partition, at uint64, ask *messages.FindActo
 	}
 }
 
+func isBuilding(s *messages.IndexStatus) bool { return s.GetDeclared() && !s.GetReady() && !s.GetAwaitsUpgrade() }
+
 // awaitIndexes waits until the declared indexes of a kind are ready, while builds advance.
 func (c *Client) awaitIndexes(partition uint64, kind string) {
 	c.patience = c.env.cfg.Deadline
@@ -127,8 +130,7 @@ func (c *Client) awaitIndexes(partition uint64, kind string) {
 	for before := (*messages.IndexList)(nil); ; c.Sleep(progressTime) {
 		list := &messages.IndexList{}
 		err := c.Ask(partition, question, list)
-		if deploy.Explained(err) || err == nil &&
-			!slices.ContainsFunc(list.GetIndexes(), func(s *messages.IndexStatus) bool { return s.GetDeclared() && !s.GetReady() }) {
+		if deploy.Explained(err) || err == nil && !slices.ContainsFunc(list.GetIndexes(), isBuilding) {
 			return
 		}
 		if err != nil || proto.Equal(list, before) {

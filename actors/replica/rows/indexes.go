@@ -94,7 +94,7 @@ func (c *IndexCheck) Add(key []byte, p *Parsed) {
 			if x.row.GetKind() != p.Kind || !IndexCovers(x.row, p.Key) {
 				continue
 			}
-			if entry := index.Entry(x.id, x.row.GetFields(), p.Key, v.GetState()); entry != nil {
+			for entry := range index.Entries(x.id, x.row.GetFields(), p.Key, v.GetState()) {
 				x.want.add(IndexEntryKey(p.Kind, entry))
 			}
 		}

@@ -36,19 +36,17 @@ func (r *Rehearsal) indexCheck() Check {
 }
 
 func sameIndex(x *index.Index, row *messages.IndexRow) bool {
-	return slices.EqualFunc(x.Fields, row.GetFields(), func(a, b *messages.IndexField) bool {
-		return slices.Equal(a.GetPath(), b.GetPath()) && a.GetType() == b.GetType() && a.GetHasPresence() == b.GetHasPresence()
-	})
+	return x.ID == index.ID(row.GetFields())
 }
 
 func (a *Actor) checkIndex(x *index.Index) {
 	note := func(text, advice string) {
 		a.Report(Problem{Check: "index", Subject: x.Name, Severity: Note, Text: text, Advice: advice}, "")
 	}
-	entry := func(state []byte) []byte { return index.Entry(x.ID, x.Fields, a.ID.Key, state) }
+	entries := func(state []byte) [][]byte { return slices.Collect(index.Entries(x.ID, x.Fields, a.ID.Key, state)) }
 	stored := a.Row.GetState()
 	if a.Activation != nil && a.older() && !index.Unchanged(x.Fields, stored, a.Upgraded) &&
-		!bytes.Equal(entry(stored), entry(a.Upgraded)) {
+		!slices.EqualFunc(entries(stored), entries(a.Upgraded), bytes.Equal) {
 		note("The upgrade changes the indexed values of these actors. Lookups see the old values until an actor handles a command.",
 			fmt.Sprintf("After the rollout, run 'ringmaster actor upgrade %s'.", a.ID.Kind))
 	}
@@ -61,7 +59,7 @@ func (a *Actor) checkIndex(x *index.Index) {
 	default:
 		note("The cluster builds this index for these actors. Its lookups fail until it is ready.", watchIndexes)
 	}
-	if entry(stored) == nil && entry(a.Upgraded) == nil {
+	if !x.Fields[0].GetRepeated() && entries(stored) == nil && entries(a.Upgraded) == nil { // an empty list is no surprise
 		note("The new index leaves out these actors, because its first field has no value in their states.", "")
 	}
 }

@@ -35,6 +35,8 @@ type indexes struct {
 	checked *actors.Behavior
 	// searched is set once the store was searched for actors of the kinds in missing.
 	searched bool
+	// level4 is set once a tick has seen feature level 4. Until then, indexes on lists may have stayed in missing.
+	level4 bool
 	loadedAt uint64 // tick
 }
 
@@ -99,9 +101,9 @@ func (ix *indexes) record(a *activation, done *actors.Effects) {
 	}
 }
 
-// changeEntry puts or deletes the index entry of a state, if the state has one.
+// changeEntry puts or deletes the index entries of a state.
 func (ix *indexes) changeEntry(x *liveIndex, b *batch, operation messages.IndexOperation, key string, state []byte) {
-	if entry := index.Entry(x.id, x.row.GetFields(), key, state); entry != nil {
+	for entry := range index.Entries(x.id, x.row.GetFields(), key, state) {
 		ix.change(b, operation, rows.IndexEntryKey(x.row.GetKind(), entry), nil)
 	}
 }
@@ -117,6 +119,9 @@ func (ix *indexes) change(b *batch, operation messages.IndexOperation, key, valu
 func (ix *indexes) ticked() {
 	if len(ix.all)+len(ix.missing) == 0 || (ix.env.Tick+ix.pt.Number)%buildTicks != 0 {
 		return
+	}
+	if !ix.level4 && ix.env.WritesLevel4() {
+		ix.level4, ix.searched, ix.checked = true, false, nil
 	}
 	if !ix.searched && ix.env.WritesLevel2() {
 		ix.searched = true
@@ -140,14 +145,23 @@ func (ix *indexes) ticked() {
 	}
 }
 
-// create adds the missing indexes of a kind. With few actors, the first step completes them.
+// create adds the missing indexes of a kind, as far as the feature level allows. With few actors, the first step
+// completes them.
 func (ix *indexes) create(kind string) {
+	var waiting []*index.Index
 	for _, declared := range ix.missing[kind] {
+		if !ix.env.WritesIndex(declared) {
+			waiting = append(waiting, declared)
+			continue
+		}
 		x := &liveIndex{id: declared.ID, row: &messages.IndexRow{Kind: kind, Name: declared.Name, Fields: declared.Fields}}
 		ix.all = append(ix.all, x)
 		ix.build(x)
 	}
 	delete(ix.missing, kind)
+	if len(waiting) > 0 {
+		ix.missing[kind] = waiting
+	}
 }
 
 func (ix *indexes) drop(x *liveIndex) {

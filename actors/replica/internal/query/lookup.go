@@ -121,7 +121,7 @@ func (l lookup) declaredIndex(pt *apply.Partition, kind string, x *index.Index) 
 	first, err := ListActors(pt, &messages.ListActors{Kind: kind, Limit: 1}, l.env.Budget())
 	empty := len(first.GetActors()) == 0 && !first.GetMore()
 	return &messages.IndexStatus{
-		Id: x.ID, Name: x.Name, Declared: true, Ready: empty, AwaitsUpgrade: !empty && !l.env.WritesLevel2(),
+		Id: x.ID, Name: x.Name, Declared: true, Ready: empty, AwaitsUpgrade: !empty && !l.env.WritesIndex(x),
 	}, err
 }
 

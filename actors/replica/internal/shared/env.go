@@ -12,6 +12,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/actors/index"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
@@ -80,6 +81,15 @@ func (n *Node) WritesLevel3() bool {
 func (n *Node) WritesLevel4() bool {
 	table := n.Table()
 	return ring.Allows(table, ring.Level4) || table.GetUpgrade().GetFromStart() && ring.Finalized(table) >= ring.Level4
+}
+
+// WritesIndex reports whether the feature level allows an index. Every master maintains the stored indexes, so all
+// programs must know how.
+func (n *Node) WritesIndex(x *index.Index) bool {
+	if x.Fields[0].GetRepeated() {
+		return n.WritesLevel4()
+	}
+	return n.WritesLevel2()
 }
 
 // DiskFull reports whether the node's store should get no more data.
