@@ -34,6 +34,8 @@ var (
 // none, "spam" is rejected, "error" fails the check, and "panic" parks the run.
 func reviewBehavior() *actors.Behavior {
 	run := func(r *workflow.Run, text diaryText) (diaryText, error) {
+		r.SetAttribute("text", text.GetValue())
+		r.SetAttribute("desk", "a=1")
 		switch _, err := workflow.Task(r, "check", reviewCheck, text).Get(); {
 		case err != nil:
 			return nil, err
@@ -130,6 +132,7 @@ func TestWorkflowsOverHTTP(t *testing.T) {
 		{"GET a/timeline?offset=-1", "", 400, "nextOffset"},
 		{"GET /v1/workflows/diary/a", "", 404, `there is no workflow \"diary\"; this node has review`},
 		{"GET ?status=done", "", 400, "there is no status"},
+		{"GET ?attribute=text", "", 400, "NAME=VALUE"},
 		{"GET ?limit=1001", "", 400, "1 to 1000"},
 	} {
 		if !strings.Contains(step.line, " /") {
@@ -140,6 +143,7 @@ func TestWorkflowsOverHTTP(t *testing.T) {
 	for query, want := range map[string]string{
 		"limit=1": "watch c/live b a", "limit=3&since=1h": "watch c/live b a",
 		"status=completed,failed&limit=2": "c/live b a", "before=1h": "", "status=open": "",
+		"attribute=text=text&attribute=desk=a=1&limit=1": "watch c/live", "attribute=text=text&status=completed": "c/live",
 	} {
 		if got := s.listRuns(query); got != want {
 			t.Errorf("%s: got %q, want %q", query, got, want)
@@ -213,6 +217,7 @@ func TestPermissionsForRuns(t *testing.T) {
 	s.expect("neighbor", httpRequest("GET "+reviews+"p", ""), 403, `not only diary"`)
 	for _, test := range []struct{ line, allowed, seeCause string }{
 		{"GET ", "viewer support operator", "support"},
+		{"GET ?attribute=text=panic", "support", "support"},
 		{"GET p", "support", "support"},
 		{"GET p?wait=1ms", "support", "support"},
 		{"GET p/live", "support", "support"},

@@ -60,6 +60,7 @@ func Define[In, Out proto.Message](w Workflow[In, Out], run func(r *Run, in In) 
 	d.options = append(handlers{d}.options(),
 		actors.On(w.start(), reported(func(tx journal.Tx, in In) (*runpb.Info, error) { return handlers{d}.start(tx, in) })),
 		actors.Index("info.status", "reverse_start"), actors.IdleAfter(idleAfter),
+		actors.Index("attribute_pairs", "info.status", "reverse_start"),
 		actors.MaxState(stateBytesMax), actors.MaxValue(rowBytesMax), actors.MaxEffects(effectsBytesMax), actors.MaxReply(replyBytesMax))
 	for i, o := range options {
 		switch o := o.(type) {

@@ -20,13 +20,17 @@ type Filter struct {
 	// Since and Before select the runs that started at or after Since, and earlier than Before. A
 	// zero time is no limit.
 	Since, Before time.Time
+	// Attributes selects the runs that have all these attributes; see [Run.SetAttribute].
+	Attributes map[string]string
 }
 
 // List iterates over the runs that match a filter, newest first. It reads one state for each run,
 // and activates none. No run appears twice, but a run whose status changes meanwhile may be missing.
 // An error is the last element.
 func (w Workflow[In, Out]) List(ctx context.Context, d actors.Directory, f Filter) iter.Seq2[*runpb.Info, error] {
-	q := runlist.Query{Kind: w.Kind(), Statuses: f.Statuses, Since: f.Since, Before: f.Before, PageSize: listPageSize}
+	q := runlist.Query{
+		Kind: w.Kind(), Statuses: f.Statuses, Since: f.Since, Before: f.Before, Attributes: f.Attributes, PageSize: listPageSize,
+	}
 	return func(yield func(*runpb.Info, error) bool) {
 		for entry, err := range q.Entries(ctx, d.ListActors) {
 			var info *runpb.Info

@@ -55,6 +55,8 @@ type cursor struct {
 	now time.Time
 	// left is set once the function must not continue.
 	left bool
+	// attributes are those of the run at this point of the function; nil until the function sets one.
+	attributes map[string]string
 	outcome
 
 	// yield suspends a coroutine. It is nil for a function that runs from the top in each turn.

@@ -48,7 +48,7 @@ func takeTurn(d *definition, tx journal.Tx, store func(t *turn)) {
 	if parked == nil {
 		return
 	}
-	tried := c.journal.Len()
+	tried, attributes := c.journal.Len(), t.state.GetInfo().GetAttributes()
 	c.dropFunction()
 	engine.Revert(tx.State)
 	c.journal = stored
@@ -60,6 +60,7 @@ func takeTurn(d *definition, tx journal.Tx, store func(t *turn)) {
 	if t.state.GetInfo() == nil || !engine.Planted("workflow-parked-input-lost") {
 		store(t)
 	}
+	t.keepFirstAttributes(attributes)
 	t.checkDeadline()
 	t.save(parked)
 }
@@ -156,11 +157,13 @@ func (t *turn) catchUp() {
 // replay runs the function as far as it gets: from where its coroutine waits, or else from the top.
 func (t *turn) replay() *cursor {
 	if t.function != nil {
+		defer t.keepAttributes(&t.function.run.cursor)
 		t.function.resume(t, false)
 		return &t.function.run.cursor
 	}
 	r := newRun(t)
 	r.cursor.t = t
+	defer t.keepAttributes(&r.cursor) // also if an impossible effect ends the function
 	execute(r)
 	return &r.cursor
 }

@@ -134,7 +134,7 @@ var table = []Route{
 	{"POST /ringmaster.batch.BatchService/Stream", Call, "", "Runs a stream of calls, and streams their results as they finish."},
 
 	{"GET /v1/workflows", View, "", "Lists the workflows with their signals, and counts their runs."},
-	{"GET /v1/workflows/{kind}", View, "", "Lists the runs of a workflow, newest first; their failures and steps need read_state."},
+	{"GET /v1/workflows/{kind}", View, "", "Lists the runs of a workflow, newest first; failures, steps and attributes need read_state."},
 	{"POST /v1/workflows/{kind}/{id}", Call, "", "Starts a run (the method Start). With `wait`, waits for its end (Status)."},
 	{"GET /v1/workflows/{kind}/{id}", Call, "", "Shows the status of a run (Status). With `wait`, waits for its end."},
 	{"GET /v1/workflows/{kind}/{id}/live", Call, "", "Streams the status of a run until its end (Status)."},
@@ -147,7 +147,7 @@ var table = []Route{
 	{OperatorRetryRun, Operate, "retry run", "The POST that retries a run, from an operator. It needs no permission to call."},
 	{
 		"POST /ringmaster.workflow.WorkflowService/ListRuns", View, "",
-		"Lists the runs of a workflow, newest first; their failures and steps need read_state.",
+		"Lists the runs of a workflow, newest first; failures, steps and attributes need read_state.",
 	},
 	{"POST /ringmaster.workflow.WorkflowService/StartRun", Call, "", "Starts a run (Start), and may wait for its end (Status)."},
 	{"POST /ringmaster.workflow.WorkflowService/GetRun", Call, "", "Returns the status of a run, and may wait for its end (Status)."},

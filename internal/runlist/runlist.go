@@ -1,5 +1,6 @@
 // Package runlist finds the runs of workflows, for the Go library and for the API of nodes. It
-// merges the ranges of the index on info.status and reverse_start, and activates no run.
+// merges the ranges of the index on info.status and reverse_start, or intersects those of the index on attributes. It
+// activates no run.
 package runlist
 
 import (
@@ -73,6 +74,8 @@ type Query struct {
 	Statuses []string
 	// Since and Before limit the start time, unless they are zero. Since is inclusive.
 	Since, Before time.Time
+	// Attributes selects the runs that have all of them.
+	Attributes map[string]string
 	// After is the Cursor of an entry. Only later entries are returned.
 	After string
 	// PageSize is how many entries one lookup reads.
@@ -129,7 +132,7 @@ func (q Query) Current(e Entry, state *messages.ActorState, readErr error) (*run
 		}
 	}
 	selected, err := Statuses(q.Statuses)
-	if run.GetReverseStart() != e.reverseStart || !slices.Contains(selected, run.GetInfo().GetStatus()) {
+	if run.GetReverseStart() != e.reverseStart || !slices.Contains(selected, run.GetInfo().GetStatus()) || !q.hasAttributes(run.GetInfo()) {
 		return nil, err
 	}
 	return run.GetInfo(), nil
@@ -142,9 +145,13 @@ type Lookup func(context.Context, actors.ListQuery) (*actors.ListPage, error)
 func (q Query) Entries(ctx context.Context, lookup Lookup) iter.Seq2[Entry, error] {
 	return func(yield func(Entry, error) bool) {
 		last, ranges, err := q.ranges()
+		next := advance
+		if len(q.Attributes) > 0 {
+			next = intersect
+		}
 		for err == nil {
-			var newest *statusRange
-			newest, err = advance(ctx, lookup, ranges, last)
+			var newest *runRange
+			newest, err = next(ctx, lookup, ranges, last)
 			if newest == nil {
 				break
 			}
@@ -159,10 +166,10 @@ func (q Query) Entries(ctx context.Context, lookup Lookup) iter.Seq2[Entry, erro
 	}
 }
 
-// ranges returns the position of After, and one range for each status.
-func (q Query) ranges() (after Entry, ranges []*statusRange, err error) {
+// ranges returns the position of After, and one range for each attribute, or else for each status.
+func (q Query) ranges() (after Entry, ranges []*runRange, err error) {
 	selected, err := Statuses(q.Statuses)
-	if err != nil {
+	if err := cmp.Or(err, checkAttributes(q.Attributes)); err != nil {
 		return Entry{}, nil, err
 	}
 	after, err = parseCursor(q.After)
@@ -176,9 +183,13 @@ func (q Query) ranges() (after Entry, ranges []*statusRange, err error) {
 	if !q.Before.IsZero() {
 		from = max(from, reverse(q.Before.Add(-time.Nanosecond)))
 	}
+	if len(q.Attributes) > 0 {
+		return after, q.attributeRanges(selected, from, to), nil
+	}
 	for _, status := range selected {
-		where := fmt.Sprintf("%s and reverse_start >= %d and reverse_start <= %d", Where(status), from, to)
-		ranges = append(ranges, &statusRange{status: status, next: actors.ListQuery{Kind: q.Kind, Where: where, Limit: q.PageSize}})
+		r := &runRange{filter: Where(status), to: to, next: actors.ListQuery{Kind: q.Kind, Limit: q.PageSize}}
+		r.startAt(from)
+		ranges = append(ranges, r)
 	}
 	return after, ranges, nil
 }
@@ -187,7 +198,7 @@ func (q Query) ranges() (after Entry, ranges []*statusRange, err error) {
 func reverse(t time.Time) int64 { return math.MaxInt64 - int64(max(t.Sub(time.Unix(0, 0)), 0)) }
 
 // advance moves all ranges past an entry, and returns the one with the newest run; nil at the end.
-func advance(ctx context.Context, lookup Lookup, ranges []*statusRange, past Entry) (newest *statusRange, err error) {
+func advance(ctx context.Context, lookup Lookup, ranges []*runRange, past Entry) (newest *runRange, err error) {
 	for _, r := range ranges {
 		if err := r.skip(ctx, lookup, past); err != nil {
 			return nil, err
@@ -200,16 +211,27 @@ func advance(ctx context.Context, lookup Lookup, ranges []*statusRange, past Ent
 	return newest, nil
 }
 
-// statusRange reads the entries of one status.
-type statusRange struct {
-	status  string
+// runRange reads the entries of one status or attribute.
+type runRange struct {
+	// filter has the conditions on the fields before reverse_start, and to is the last reverse_start.
+	filter string
+	to     int64
+	// statusColumn is the place of info.status in the index. reverse_start follows it.
+	statusColumn int
+
 	entries []Entry
 	next    actors.ListQuery
 	read    bool
 }
 
+// startAt makes the range start anew, at a reverse_start.
+func (r *runRange) startAt(from int64) {
+	r.next.Where = fmt.Sprintf("%s and reverse_start >= %d and reverse_start <= %d", r.filter, from, r.to)
+	r.next.After, r.entries, r.read = "", nil, false
+}
+
 // skip drops the entries up to past. If none is left, the range has ended.
-func (r *statusRange) skip(ctx context.Context, lookup Lookup, past Entry) error {
+func (r *runRange) skip(ctx context.Context, lookup Lookup, past Entry) error {
 	for {
 		for len(r.entries) > 0 && r.entries[0].compare(past) <= 0 {
 			r.entries = r.entries[1:]
@@ -223,12 +245,12 @@ func (r *statusRange) skip(ctx context.Context, lookup Lookup, past Entry) error
 		}
 		r.next.After, r.read = page.Next, true
 		for _, a := range page.Actors {
-			values := append(a.GetValues(), "", "")
+			values := append(a.GetValues(), "", "", "")[r.statusColumn:]
 			reverseStart, err := strconv.ParseInt(values[1], 10, 64)
 			if err != nil {
 				return invalid("%s has no index of runs", r.next.Kind)
 			}
-			r.entries = append(r.entries, Entry{ID: a.GetKey(), Status: r.status, reverseStart: reverseStart})
+			r.entries = append(r.entries, Entry{ID: a.GetKey(), Status: values[0], reverseStart: reverseStart})
 		}
 	}
 }

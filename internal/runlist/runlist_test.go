@@ -27,8 +27,9 @@ type runs struct {
 
 func newRuns(t *testing.T) runs {
 	return runs{t: t, World: actorstest.New(t, actors.Define("job", actors.Index("info.status", "reverse_start"),
+		actors.Index("attribute_pairs", "info.status", "reverse_start"),
 		actors.On(put, func(tx *actors.Tx[*runpb.Run], run *runpb.Run) (*runpb.Info, error) {
-			tx.State.Info, tx.State.ReverseStart = run.GetInfo(), run.GetReverseStart()
+			tx.State.Info, tx.State.ReverseStart, tx.State.AttributePairs = run.GetInfo(), run.GetReverseStart(), run.GetAttributePairs()
 			return run.GetInfo(), nil
 		})))}
 }

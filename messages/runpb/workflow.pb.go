@@ -65,8 +65,10 @@ type Info struct {
 	Parent string `protobuf:"bytes,14,opt,name=parent,proto3" json:"parent,omitempty"`
 	// The signals that were still queued when the run ended.
 	SignalsUnreceived uint32 `protobuf:"varint,15,opt,name=signals_unreceived,json=signalsUnreceived,proto3" json:"signals_unreceived,omitempty"`
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	// What the function has set with SetAttribute. Lists can select runs by their attributes.
+	Attributes    map[string]string `protobuf:"bytes,50,rep,name=attributes,proto3" json:"attributes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Info) Reset() {
@@ -202,6 +204,13 @@ func (x *Info) GetSignalsUnreceived() uint32 {
 		return x.SignalsUnreceived
 	}
 	return 0
+}
+
+func (x *Info) GetAttributes() map[string]string {
+	if x != nil {
+		return x.Attributes
+	}
+	return nil
 }
 
 // Failure is the error of a run or a step.
@@ -1264,9 +1273,15 @@ type Run struct {
 	// How far the function has got in this round: 1, plus its starts of steps and its waits. Its logger is silent up to there.
 	Reached uint64 `protobuf:"varint,26,opt,name=reached,proto3" json:"reached,omitempty"`
 	// The span that started the run, as an encoded TraceContext; empty if the run is not traced.
-	Trace         []byte `protobuf:"bytes,30,opt,name=trace,proto3" json:"trace,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Trace []byte `protobuf:"bytes,30,opt,name=trace,proto3" json:"trace,omitempty"`
+	// The attributes of info as NAME=VALUE, sorted. The index on this field, info.status and reverse_start finds
+	// runs by an attribute.
+	AttributePairs []string `protobuf:"bytes,50,rep,name=attribute_pairs,json=attributePairs,proto3" json:"attribute_pairs,omitempty"`
+	// The last round that has changed an attribute, and the attributes at the start of that round.
+	AttributesRound     uint64            `protobuf:"varint,51,opt,name=attributes_round,json=attributesRound,proto3" json:"attributes_round,omitempty"`
+	InheritedAttributes map[string]string `protobuf:"bytes,52,rep,name=inherited_attributes,json=inheritedAttributes,proto3" json:"inherited_attributes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	unknownFields       protoimpl.UnknownFields
+	sizeCache           protoimpl.SizeCache
 }
 
 func (x *Run) Reset() {
@@ -1484,6 +1499,27 @@ func (x *Run) GetReached() uint64 {
 func (x *Run) GetTrace() []byte {
 	if x != nil {
 		return x.Trace
+	}
+	return nil
+}
+
+func (x *Run) GetAttributePairs() []string {
+	if x != nil {
+		return x.AttributePairs
+	}
+	return nil
+}
+
+func (x *Run) GetAttributesRound() uint64 {
+	if x != nil {
+		return x.AttributesRound
+	}
+	return 0
+}
+
+func (x *Run) GetInheritedAttributes() map[string]string {
+	if x != nil {
+		return x.InheritedAttributes
 	}
 	return nil
 }
@@ -2015,7 +2051,7 @@ var File_ringmaster_workflow_proto protoreflect.FileDescriptor
 
 const file_ringmaster_workflow_proto_rawDesc = "" +
 	"\n" +
-	"\x19ringmaster/workflow.proto\x12\x13ringmaster.workflow\x1a\x19google/protobuf/any.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xcb\x04\n" +
+	"\x19ringmaster/workflow.proto\x12\x13ringmaster.workflow\x1a\x19google/protobuf/any.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xd5\x05\n" +
 	"\x04Info\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06status\x18\x02 \x01(\tR\x06status\x12\x14\n" +
@@ -2033,7 +2069,13 @@ const file_ringmaster_workflow_proto_rawDesc = "" +
 	"\afailure\x18\f \x01(\v2\x1c.ringmaster.workflow.FailureR\afailure\x123\n" +
 	"\x06parked\x18\r \x01(\v2\x1b.ringmaster.workflow.ParkedR\x06parked\x12\x16\n" +
 	"\x06parent\x18\x0e \x01(\tR\x06parent\x12-\n" +
-	"\x12signals_unreceived\x18\x0f \x01(\rR\x11signalsUnreceived\"K\n" +
+	"\x12signals_unreceived\x18\x0f \x01(\rR\x11signalsUnreceived\x12I\n" +
+	"\n" +
+	"attributes\x182 \x03(\v2).ringmaster.workflow.Info.AttributesEntryR\n" +
+	"attributes\x1a=\n" +
+	"\x0fAttributesEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"K\n" +
 	"\aFailure\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x12\n" +
@@ -2118,7 +2160,7 @@ const file_ringmaster_workflow_proto_rawDesc = "" +
 	"nextOffset\x123\n" +
 	"\x06queued\x18\x05 \x03(\v2\x1b.ringmaster.workflow.SignalR\x06queued\x12!\n" +
 	"\fqueued_count\x18\x06 \x01(\rR\vqueuedCount\x12\x18\n" +
-	"\asignals\x18\a \x03(\tR\asignals\"\xb8\a\n" +
+	"\asignals\x18\a \x03(\tR\asignals\"\xba\t\n" +
 	"\x03Run\x12-\n" +
 	"\x04info\x18\x01 \x01(\v2\x19.ringmaster.workflow.InfoR\x04info\x12#\n" +
 	"\rreverse_start\x18\x02 \x01(\x03R\freverseStart\x12*\n" +
@@ -2151,7 +2193,13 @@ const file_ringmaster_workflow_proto_rawDesc = "" +
 	"\x06worker\x18\x18 \x01(\v2\x1e.ringmaster.workflow.MapWorkerR\x06worker\x12%\n" +
 	"\x0elast_scheduled\x18\x19 \x01(\tR\rlastScheduled\x12\x18\n" +
 	"\areached\x18\x1a \x01(\x04R\areached\x12\x14\n" +
-	"\x05trace\x18\x1e \x01(\fR\x05trace\"`\n" +
+	"\x05trace\x18\x1e \x01(\fR\x05trace\x12'\n" +
+	"\x0fattribute_pairs\x182 \x03(\tR\x0eattributePairs\x12)\n" +
+	"\x10attributes_round\x183 \x01(\x04R\x0fattributesRound\x12d\n" +
+	"\x14inherited_attributes\x184 \x03(\v21.ringmaster.workflow.Run.InheritedAttributesEntryR\x13inheritedAttributes\x1aF\n" +
+	"\x18InheritedAttributesEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"`\n" +
 	"\aWatcher\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x16\n" +
@@ -2201,7 +2249,7 @@ func file_ringmaster_workflow_proto_rawDescGZIP() []byte {
 	return file_ringmaster_workflow_proto_rawDescData
 }
 
-var file_ringmaster_workflow_proto_msgTypes = make([]protoimpl.MessageInfo, 22)
+var file_ringmaster_workflow_proto_msgTypes = make([]protoimpl.MessageInfo, 24)
 var file_ringmaster_workflow_proto_goTypes = []any{
 	(*Info)(nil),                  // 0: ringmaster.workflow.Info
 	(*Failure)(nil),               // 1: ringmaster.workflow.Failure
@@ -2225,48 +2273,52 @@ var file_ringmaster_workflow_proto_goTypes = []any{
 	(*StopItems)(nil),             // 19: ringmaster.workflow.StopItems
 	(*ItemEnded)(nil),             // 20: ringmaster.workflow.ItemEnded
 	(*EraseRequest)(nil),          // 21: ringmaster.workflow.EraseRequest
-	(*timestamppb.Timestamp)(nil), // 22: google.protobuf.Timestamp
-	(*anypb.Any)(nil),             // 23: google.protobuf.Any
+	nil,                           // 22: ringmaster.workflow.Info.AttributesEntry
+	nil,                           // 23: ringmaster.workflow.Run.InheritedAttributesEntry
+	(*timestamppb.Timestamp)(nil), // 24: google.protobuf.Timestamp
+	(*anypb.Any)(nil),             // 25: google.protobuf.Any
 }
 var file_ringmaster_workflow_proto_depIdxs = []int32{
-	22, // 0: ringmaster.workflow.Info.start_time:type_name -> google.protobuf.Timestamp
-	22, // 1: ringmaster.workflow.Info.end_time:type_name -> google.protobuf.Timestamp
-	22, // 2: ringmaster.workflow.Info.deadline:type_name -> google.protobuf.Timestamp
+	24, // 0: ringmaster.workflow.Info.start_time:type_name -> google.protobuf.Timestamp
+	24, // 1: ringmaster.workflow.Info.end_time:type_name -> google.protobuf.Timestamp
+	24, // 2: ringmaster.workflow.Info.deadline:type_name -> google.protobuf.Timestamp
 	3,  // 3: ringmaster.workflow.Info.waiting:type_name -> ringmaster.workflow.Step
-	23, // 4: ringmaster.workflow.Info.result:type_name -> google.protobuf.Any
+	25, // 4: ringmaster.workflow.Info.result:type_name -> google.protobuf.Any
 	1,  // 5: ringmaster.workflow.Info.failure:type_name -> ringmaster.workflow.Failure
 	2,  // 6: ringmaster.workflow.Info.parked:type_name -> ringmaster.workflow.Parked
-	22, // 7: ringmaster.workflow.Parked.since:type_name -> google.protobuf.Timestamp
-	22, // 8: ringmaster.workflow.Parked.retry_time:type_name -> google.protobuf.Timestamp
-	22, // 9: ringmaster.workflow.Step.start_time:type_name -> google.protobuf.Timestamp
-	22, // 10: ringmaster.workflow.Step.end_time:type_name -> google.protobuf.Timestamp
-	22, // 11: ringmaster.workflow.Step.due_time:type_name -> google.protobuf.Timestamp
-	23, // 12: ringmaster.workflow.Step.request:type_name -> google.protobuf.Any
-	23, // 13: ringmaster.workflow.Step.result:type_name -> google.protobuf.Any
-	1,  // 14: ringmaster.workflow.Step.failure:type_name -> ringmaster.workflow.Failure
-	6,  // 15: ringmaster.workflow.Step.undo:type_name -> ringmaster.workflow.Action
-	4,  // 16: ringmaster.workflow.Step.items:type_name -> ringmaster.workflow.Items
-	1,  // 17: ringmaster.workflow.Item.failure:type_name -> ringmaster.workflow.Failure
-	23, // 18: ringmaster.workflow.Action.request:type_name -> google.protobuf.Any
-	23, // 19: ringmaster.workflow.Signal.message:type_name -> google.protobuf.Any
-	22, // 20: ringmaster.workflow.Signal.time:type_name -> google.protobuf.Timestamp
-	0,  // 21: ringmaster.workflow.Timeline.info:type_name -> ringmaster.workflow.Info
-	23, // 22: ringmaster.workflow.Timeline.input:type_name -> google.protobuf.Any
-	3,  // 23: ringmaster.workflow.Timeline.steps:type_name -> ringmaster.workflow.Step
-	7,  // 24: ringmaster.workflow.Timeline.queued:type_name -> ringmaster.workflow.Signal
-	0,  // 25: ringmaster.workflow.Run.info:type_name -> ringmaster.workflow.Info
-	23, // 26: ringmaster.workflow.Run.input:type_name -> google.protobuf.Any
-	22, // 27: ringmaster.workflow.Run.round_time:type_name -> google.protobuf.Timestamp
-	14, // 28: ringmaster.workflow.Run.watchers:type_name -> ringmaster.workflow.Watcher
-	22, // 29: ringmaster.workflow.Run.last_replay:type_name -> google.protobuf.Timestamp
-	17, // 30: ringmaster.workflow.Run.worker:type_name -> ringmaster.workflow.MapWorker
-	22, // 31: ringmaster.workflow.Launch.parent_start:type_name -> google.protobuf.Timestamp
-	5,  // 32: ringmaster.workflow.ItemEnded.item:type_name -> ringmaster.workflow.Item
-	33, // [33:33] is the sub-list for method output_type
-	33, // [33:33] is the sub-list for method input_type
-	33, // [33:33] is the sub-list for extension type_name
-	33, // [33:33] is the sub-list for extension extendee
-	0,  // [0:33] is the sub-list for field type_name
+	22, // 7: ringmaster.workflow.Info.attributes:type_name -> ringmaster.workflow.Info.AttributesEntry
+	24, // 8: ringmaster.workflow.Parked.since:type_name -> google.protobuf.Timestamp
+	24, // 9: ringmaster.workflow.Parked.retry_time:type_name -> google.protobuf.Timestamp
+	24, // 10: ringmaster.workflow.Step.start_time:type_name -> google.protobuf.Timestamp
+	24, // 11: ringmaster.workflow.Step.end_time:type_name -> google.protobuf.Timestamp
+	24, // 12: ringmaster.workflow.Step.due_time:type_name -> google.protobuf.Timestamp
+	25, // 13: ringmaster.workflow.Step.request:type_name -> google.protobuf.Any
+	25, // 14: ringmaster.workflow.Step.result:type_name -> google.protobuf.Any
+	1,  // 15: ringmaster.workflow.Step.failure:type_name -> ringmaster.workflow.Failure
+	6,  // 16: ringmaster.workflow.Step.undo:type_name -> ringmaster.workflow.Action
+	4,  // 17: ringmaster.workflow.Step.items:type_name -> ringmaster.workflow.Items
+	1,  // 18: ringmaster.workflow.Item.failure:type_name -> ringmaster.workflow.Failure
+	25, // 19: ringmaster.workflow.Action.request:type_name -> google.protobuf.Any
+	25, // 20: ringmaster.workflow.Signal.message:type_name -> google.protobuf.Any
+	24, // 21: ringmaster.workflow.Signal.time:type_name -> google.protobuf.Timestamp
+	0,  // 22: ringmaster.workflow.Timeline.info:type_name -> ringmaster.workflow.Info
+	25, // 23: ringmaster.workflow.Timeline.input:type_name -> google.protobuf.Any
+	3,  // 24: ringmaster.workflow.Timeline.steps:type_name -> ringmaster.workflow.Step
+	7,  // 25: ringmaster.workflow.Timeline.queued:type_name -> ringmaster.workflow.Signal
+	0,  // 26: ringmaster.workflow.Run.info:type_name -> ringmaster.workflow.Info
+	25, // 27: ringmaster.workflow.Run.input:type_name -> google.protobuf.Any
+	24, // 28: ringmaster.workflow.Run.round_time:type_name -> google.protobuf.Timestamp
+	14, // 29: ringmaster.workflow.Run.watchers:type_name -> ringmaster.workflow.Watcher
+	24, // 30: ringmaster.workflow.Run.last_replay:type_name -> google.protobuf.Timestamp
+	17, // 31: ringmaster.workflow.Run.worker:type_name -> ringmaster.workflow.MapWorker
+	23, // 32: ringmaster.workflow.Run.inherited_attributes:type_name -> ringmaster.workflow.Run.InheritedAttributesEntry
+	24, // 33: ringmaster.workflow.Launch.parent_start:type_name -> google.protobuf.Timestamp
+	5,  // 34: ringmaster.workflow.ItemEnded.item:type_name -> ringmaster.workflow.Item
+	35, // [35:35] is the sub-list for method output_type
+	35, // [35:35] is the sub-list for method input_type
+	35, // [35:35] is the sub-list for extension type_name
+	35, // [35:35] is the sub-list for extension extendee
+	0,  // [0:35] is the sub-list for field type_name
 }
 
 func init() { file_ringmaster_workflow_proto_init() }
@@ -2280,7 +2332,7 @@ func file_ringmaster_workflow_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ringmaster_workflow_proto_rawDesc), len(file_ringmaster_workflow_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   22,
+			NumMessages:   24,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

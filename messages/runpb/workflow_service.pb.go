@@ -508,7 +508,9 @@ type ListRunsRequest struct {
 	// The most runs on the page: at most 1000, and 100 by default.
 	Limit uint32 `protobuf:"varint,5,opt,name=limit,proto3" json:"limit,omitempty"`
 	// The next of the previous page.
-	After         string `protobuf:"bytes,6,opt,name=after,proto3" json:"after,omitempty"`
+	After string `protobuf:"bytes,6,opt,name=after,proto3" json:"after,omitempty"`
+	// Only runs that have all these attributes. It needs the permission to read states.
+	Attributes    map[string]string `protobuf:"bytes,50,rep,name=attributes,proto3" json:"attributes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -583,6 +585,13 @@ func (x *ListRunsRequest) GetAfter() string {
 		return x.After
 	}
 	return ""
+}
+
+func (x *ListRunsRequest) GetAttributes() map[string]string {
+	if x != nil {
+		return x.Attributes
+	}
+	return nil
 }
 
 type ListRunsResponse struct {
@@ -677,14 +686,20 @@ const file_ringmaster_workflow_service_proto_rawDesc = "" +
 	"\x12GetTimelineRequest\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x16\n" +
-	"\x06offset\x18\x03 \x01(\rR\x06offset\"\xd3\x01\n" +
+	"\x06offset\x18\x03 \x01(\rR\x06offset\"\xe8\x02\n" +
 	"\x0fListRunsRequest\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x1a\n" +
 	"\bstatuses\x18\x02 \x03(\tR\bstatuses\x120\n" +
 	"\x05since\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\x122\n" +
 	"\x06before\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\x06before\x12\x14\n" +
 	"\x05limit\x18\x05 \x01(\rR\x05limit\x12\x14\n" +
-	"\x05after\x18\x06 \x01(\tR\x05after\"U\n" +
+	"\x05after\x18\x06 \x01(\tR\x05after\x12T\n" +
+	"\n" +
+	"attributes\x182 \x03(\v24.ringmaster.workflow.ListRunsRequest.AttributesEntryR\n" +
+	"attributes\x1a=\n" +
+	"\x0fAttributesEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"U\n" +
 	"\x10ListRunsResponse\x12-\n" +
 	"\x04runs\x18\x01 \x03(\v2\x19.ringmaster.workflow.InfoR\x04runs\x12\x12\n" +
 	"\x04next\x18\x02 \x01(\tR\x04next2\x93\x05\n" +
@@ -711,7 +726,7 @@ func file_ringmaster_workflow_service_proto_rawDescGZIP() []byte {
 	return file_ringmaster_workflow_service_proto_rawDescData
 }
 
-var file_ringmaster_workflow_service_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
+var file_ringmaster_workflow_service_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
 var file_ringmaster_workflow_service_proto_goTypes = []any{
 	(*StartRunRequest)(nil),       // 0: ringmaster.workflow.StartRunRequest
 	(*GetRunRequest)(nil),         // 1: ringmaster.workflow.GetRunRequest
@@ -722,41 +737,43 @@ var file_ringmaster_workflow_service_proto_goTypes = []any{
 	(*GetTimelineRequest)(nil),    // 6: ringmaster.workflow.GetTimelineRequest
 	(*ListRunsRequest)(nil),       // 7: ringmaster.workflow.ListRunsRequest
 	(*ListRunsResponse)(nil),      // 8: ringmaster.workflow.ListRunsResponse
-	(*anypb.Any)(nil),             // 9: google.protobuf.Any
-	(*durationpb.Duration)(nil),   // 10: google.protobuf.Duration
-	(*timestamppb.Timestamp)(nil), // 11: google.protobuf.Timestamp
-	(*Info)(nil),                  // 12: ringmaster.workflow.Info
-	(*Timeline)(nil),              // 13: ringmaster.workflow.Timeline
+	nil,                           // 9: ringmaster.workflow.ListRunsRequest.AttributesEntry
+	(*anypb.Any)(nil),             // 10: google.protobuf.Any
+	(*durationpb.Duration)(nil),   // 11: google.protobuf.Duration
+	(*timestamppb.Timestamp)(nil), // 12: google.protobuf.Timestamp
+	(*Info)(nil),                  // 13: ringmaster.workflow.Info
+	(*Timeline)(nil),              // 14: ringmaster.workflow.Timeline
 }
 var file_ringmaster_workflow_service_proto_depIdxs = []int32{
-	9,  // 0: ringmaster.workflow.StartRunRequest.input:type_name -> google.protobuf.Any
-	10, // 1: ringmaster.workflow.StartRunRequest.wait:type_name -> google.protobuf.Duration
-	10, // 2: ringmaster.workflow.GetRunRequest.wait:type_name -> google.protobuf.Duration
-	9,  // 3: ringmaster.workflow.SignalRunRequest.message:type_name -> google.protobuf.Any
-	11, // 4: ringmaster.workflow.ListRunsRequest.since:type_name -> google.protobuf.Timestamp
-	11, // 5: ringmaster.workflow.ListRunsRequest.before:type_name -> google.protobuf.Timestamp
-	12, // 6: ringmaster.workflow.ListRunsResponse.runs:type_name -> ringmaster.workflow.Info
-	0,  // 7: ringmaster.workflow.WorkflowService.StartRun:input_type -> ringmaster.workflow.StartRunRequest
-	1,  // 8: ringmaster.workflow.WorkflowService.GetRun:input_type -> ringmaster.workflow.GetRunRequest
-	2,  // 9: ringmaster.workflow.WorkflowService.FollowRun:input_type -> ringmaster.workflow.FollowRunRequest
-	3,  // 10: ringmaster.workflow.WorkflowService.SignalRun:input_type -> ringmaster.workflow.SignalRunRequest
-	4,  // 11: ringmaster.workflow.WorkflowService.CancelRun:input_type -> ringmaster.workflow.CancelRunRequest
-	5,  // 12: ringmaster.workflow.WorkflowService.RetryRun:input_type -> ringmaster.workflow.RetryRunRequest
-	6,  // 13: ringmaster.workflow.WorkflowService.GetTimeline:input_type -> ringmaster.workflow.GetTimelineRequest
-	7,  // 14: ringmaster.workflow.WorkflowService.ListRuns:input_type -> ringmaster.workflow.ListRunsRequest
-	12, // 15: ringmaster.workflow.WorkflowService.StartRun:output_type -> ringmaster.workflow.Info
-	12, // 16: ringmaster.workflow.WorkflowService.GetRun:output_type -> ringmaster.workflow.Info
-	12, // 17: ringmaster.workflow.WorkflowService.FollowRun:output_type -> ringmaster.workflow.Info
-	12, // 18: ringmaster.workflow.WorkflowService.SignalRun:output_type -> ringmaster.workflow.Info
-	12, // 19: ringmaster.workflow.WorkflowService.CancelRun:output_type -> ringmaster.workflow.Info
-	12, // 20: ringmaster.workflow.WorkflowService.RetryRun:output_type -> ringmaster.workflow.Info
-	13, // 21: ringmaster.workflow.WorkflowService.GetTimeline:output_type -> ringmaster.workflow.Timeline
-	8,  // 22: ringmaster.workflow.WorkflowService.ListRuns:output_type -> ringmaster.workflow.ListRunsResponse
-	15, // [15:23] is the sub-list for method output_type
-	7,  // [7:15] is the sub-list for method input_type
-	7,  // [7:7] is the sub-list for extension type_name
-	7,  // [7:7] is the sub-list for extension extendee
-	0,  // [0:7] is the sub-list for field type_name
+	10, // 0: ringmaster.workflow.StartRunRequest.input:type_name -> google.protobuf.Any
+	11, // 1: ringmaster.workflow.StartRunRequest.wait:type_name -> google.protobuf.Duration
+	11, // 2: ringmaster.workflow.GetRunRequest.wait:type_name -> google.protobuf.Duration
+	10, // 3: ringmaster.workflow.SignalRunRequest.message:type_name -> google.protobuf.Any
+	12, // 4: ringmaster.workflow.ListRunsRequest.since:type_name -> google.protobuf.Timestamp
+	12, // 5: ringmaster.workflow.ListRunsRequest.before:type_name -> google.protobuf.Timestamp
+	9,  // 6: ringmaster.workflow.ListRunsRequest.attributes:type_name -> ringmaster.workflow.ListRunsRequest.AttributesEntry
+	13, // 7: ringmaster.workflow.ListRunsResponse.runs:type_name -> ringmaster.workflow.Info
+	0,  // 8: ringmaster.workflow.WorkflowService.StartRun:input_type -> ringmaster.workflow.StartRunRequest
+	1,  // 9: ringmaster.workflow.WorkflowService.GetRun:input_type -> ringmaster.workflow.GetRunRequest
+	2,  // 10: ringmaster.workflow.WorkflowService.FollowRun:input_type -> ringmaster.workflow.FollowRunRequest
+	3,  // 11: ringmaster.workflow.WorkflowService.SignalRun:input_type -> ringmaster.workflow.SignalRunRequest
+	4,  // 12: ringmaster.workflow.WorkflowService.CancelRun:input_type -> ringmaster.workflow.CancelRunRequest
+	5,  // 13: ringmaster.workflow.WorkflowService.RetryRun:input_type -> ringmaster.workflow.RetryRunRequest
+	6,  // 14: ringmaster.workflow.WorkflowService.GetTimeline:input_type -> ringmaster.workflow.GetTimelineRequest
+	7,  // 15: ringmaster.workflow.WorkflowService.ListRuns:input_type -> ringmaster.workflow.ListRunsRequest
+	13, // 16: ringmaster.workflow.WorkflowService.StartRun:output_type -> ringmaster.workflow.Info
+	13, // 17: ringmaster.workflow.WorkflowService.GetRun:output_type -> ringmaster.workflow.Info
+	13, // 18: ringmaster.workflow.WorkflowService.FollowRun:output_type -> ringmaster.workflow.Info
+	13, // 19: ringmaster.workflow.WorkflowService.SignalRun:output_type -> ringmaster.workflow.Info
+	13, // 20: ringmaster.workflow.WorkflowService.CancelRun:output_type -> ringmaster.workflow.Info
+	13, // 21: ringmaster.workflow.WorkflowService.RetryRun:output_type -> ringmaster.workflow.Info
+	14, // 22: ringmaster.workflow.WorkflowService.GetTimeline:output_type -> ringmaster.workflow.Timeline
+	8,  // 23: ringmaster.workflow.WorkflowService.ListRuns:output_type -> ringmaster.workflow.ListRunsResponse
+	16, // [16:24] is the sub-list for method output_type
+	8,  // [8:16] is the sub-list for method input_type
+	8,  // [8:8] is the sub-list for extension type_name
+	8,  // [8:8] is the sub-list for extension extendee
+	0,  // [0:8] is the sub-list for field type_name
 }
 
 func init() { file_ringmaster_workflow_service_proto_init() }
@@ -771,7 +788,7 @@ func file_ringmaster_workflow_service_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ringmaster_workflow_service_proto_rawDesc), len(file_ringmaster_workflow_service_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   9,
+			NumMessages:   10,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -51,6 +51,8 @@ type RunQuery struct {
 	Kind          string
 	Statuses      []string
 	Since, Before time.Time
+	// Attributes must all match. Each is NAME=VALUE.
+	Attributes []string
 	// After is the Next of a page.
 	After string
 	Limit int
@@ -58,7 +60,7 @@ type RunQuery struct {
 
 // Each passes the runs to visit in pages, newest first, until the limit or an error.
 func (r RunReader) Each(ctx context.Context, q RunQuery, visit func(*RunPage) error) error {
-	query := url.Values{}
+	query := url.Values{"attribute": q.Attributes}
 	if len(q.Statuses) > 0 {
 		query.Set("status", strings.Join(q.Statuses, ","))
 	}

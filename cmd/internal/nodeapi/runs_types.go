@@ -26,6 +26,7 @@ type RunInfo struct {
 	Result                       RunMessage
 	Failure                      *RunFailure
 	Parked                       *ParkedRun
+	Attributes                   map[string]string
 
 	raw json.RawMessage
 }

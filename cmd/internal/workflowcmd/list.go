@@ -16,6 +16,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/runlist"
 )
 
 var (
@@ -33,7 +34,7 @@ const listTimeout = 15 * time.Second
 
 // listFlags are the flags of 'list' that select runs.
 type listFlags struct {
-	statuses             []string
+	statuses, attributes []string
 	since, before, after string
 	limit                int
 }
@@ -49,10 +50,14 @@ stopped early. With KIND, lists its runs, newest first.
 
 --since and --before select by a run's start. They take an age (90m, 7d,
 "2 hours ago"), today, yesterday, 14:30, 2030-01-31 or 2030-01-31T14:30:00Z.
-Times without a zone are local.`,
+Times without a zone are local.
+
+--attribute selects by what a run has set with Run.SetAttribute. If it is
+repeated, all must match. It needs the permission to read states.`,
 		Example: `  ringmaster workflow list
   ringmaster workflow list checkout --status parked,compensating
   ringmaster workflow list checkout --status open --before 1h -o name
+  ringmaster workflow list checkout --attribute customer=ann
   ringmaster workflow list checkout --since yesterday --before today`,
 		Args: cli.Between(0, 1, "no arguments, or one workflow"),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -72,7 +77,7 @@ Times without a zone are local.`,
 				if err == nil && page.Next != "" && v.Out.Format == "name" {
 					env.Say("%s", moreRuns)
 				}
-				return showRuns(page, len(q.Statuses) > 0 || flags.since+flags.before+flags.after != ""), err
+				return showRuns(page, len(q.Statuses)+len(q.Attributes) > 0 || flags.since+flags.before+flags.after != ""), err
 			})
 		},
 		ValidArgsFunction: complete(&v.Remote, kinds("")),
@@ -80,12 +85,13 @@ Times without a zone are local.`,
 	v.AddFlagsWithTimeout(c, listTimeout)
 	f := c.Flags()
 	f.StringSliceVar(&flags.statuses, "status", nil, "only these statuses: "+strings.Join(statusWords, ", "))
+	f.StringArrayVar(&flags.attributes, "attribute", nil, "only runs with this attribute, as NAME=VALUE; repeatable")
 	f.StringVar(&flags.since, "since", "", "only runs that started at this time or later")
 	f.StringVar(&flags.before, "before", "", "only runs that started before this time")
 	f.StringVar(&flags.after, "after", "", "continue a list from its field next in JSON")
 	f.IntVar(&flags.limit, "limit", 100, "maximum number of runs; 0: all")
 	// Variables that were set for 'events' or 'actors' must not hide runs.
-	cli.DisableVariables(c.Flags(), "status", "since", "before", "after")
+	cli.DisableVariables(c.Flags(), "status", "attribute", "since", "before", "after")
 	_ = c.RegisterFlagCompletionFunc("status", cobra.FixedCompletions(statusWords, cobra.ShellCompDirectiveNoFileComp))
 	return c
 }
@@ -100,7 +106,7 @@ func kindOf(arg string) (string, error) {
 }
 
 func (f *listFlags) query(now time.Time) (nodeapi.RunQuery, error) {
-	q := nodeapi.RunQuery{After: f.after, Limit: f.limit}
+	q := nodeapi.RunQuery{Attributes: f.attributes, After: f.after, Limit: f.limit}
 	if f.limit < 0 {
 		return q, exit.Errorf(exit.Usage, "--limit %d must not be negative; 0 means all", f.limit)
 	}
@@ -114,7 +120,10 @@ func (f *listFlags) query(now time.Time) (nodeapi.RunQuery, error) {
 		}
 		q.Statuses = append(q.Statuses, status)
 	}
-	var err error
+	_, err := runlist.ParseAttributes(f.attributes)
+	if err != nil {
+		return q, exit.Errorf(exit.Usage, "--attribute: %s", actors.ToReply(err).GetMessage())
+	}
 	q.Since, err = timeFlag("since", f.since, now)
 	if err != nil {
 		return q, err
@@ -142,9 +151,9 @@ func timeFlag(name, text string, now time.Time) (time.Time, error) {
 }
 
 func listWorkflows(ctx context.Context, r nodeapi.RunReader, q nodeapi.RunQuery) (*cli.Result, error) {
-	if len(q.Statuses) > 0 || !q.Since.IsZero() || !q.Before.IsZero() || q.After != "" {
-		return nil, exit.Errorf(exit.Usage,
-			"--status, --since, --before and --after select runs of one workflow; add its name, which 'ringmaster workflow list' shows")
+	if len(q.Statuses)+len(q.Attributes) > 0 || !q.Since.IsZero() || !q.Before.IsZero() || q.After != "" {
+		return nil, exit.Errorf(exit.Usage, "--status, --attribute, --since, --before and --after select runs of one workflow; "+
+			"add its name, which 'ringmaster workflow list' shows")
 	}
 	view, err := r.Counts(ctx)
 	var names []string

@@ -13,6 +13,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/runlist"
 )
 
 func statusCommand(env *cli.Env) *cobra.Command {
@@ -104,6 +105,9 @@ func (s *status) text(p *term.Page) {
 	}
 	if info.Parent != "" {
 		field(p, "parent", term.Printable(info.Parent))
+	}
+	for _, pair := range runlist.AttributePairs(info.Attributes) {
+		field(p, "attribute", term.Printable(pair))
 	}
 	for _, step := range info.Waiting {
 		task := s.tasks.of(step)

@@ -23,6 +23,10 @@ func TestStatusAndSummary(t *testing.T) {
 			&nodeapi.RunInfo{Waiting: fanOut}, "there may be more; see: ringmaster workflow steps k/a", `waits for "0", "1", "2", and more`,
 		},
 		"three steps": {&nodeapi.RunInfo{Waiting: fanOut[:3]}, `waits for  "2": task`, `waits for "0", "1", "2"`},
+		"attributes": {
+			&nodeapi.RunInfo{Attributes: map[string]string{"region": "eu", "customer": "ann"}},
+			"attribute  customer=ann\n  attribute  region=eu", "",
+		},
 		"wrapped error": {
 			&nodeapi.RunInfo{Failure: &nodeapi.RunFailure{Code: "corrupt", Step: "a", Message: wrapped}}, "failure    " + wrapped, wrapped,
 		},

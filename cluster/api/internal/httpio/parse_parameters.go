@@ -21,6 +21,11 @@ const PageSizeDefault = 100
 
 // ParseQuery reads the parameters of a URL. It accepts only the given names, each once.
 func ParseQuery(r *http.Request, names ...string) (url.Values, *Problem) {
+	return ParseRepeatingQuery(r, "", names...)
+}
+
+// ParseRepeatingQuery is like ParseQuery, but one of the names may be given several times.
+func ParseRepeatingQuery(r *http.Request, repeatable string, names ...string) (url.Values, *Problem) {
 	values, err := url.ParseQuery(r.URL.RawQuery)
 	if err != nil {
 		return nil, Invalid("invalid encoding of the URL parameters: %v", err)
@@ -33,7 +38,7 @@ func ParseQuery(r *http.Request, names ...string) (url.Values, *Problem) {
 				text += fmt.Sprintf(". Did you mean %q?", near)
 			}
 			return nil, Invalid("%s", text)
-		case len(given) > 1:
+		case len(given) > 1 && name != repeatable:
 			return nil, Invalid("the parameter %s is given %d times; give it once", name, len(given))
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
@@ -77,7 +78,7 @@ func (h *HTTP) serveRuns(r *http.Request, wf *workflow) (any, *httpio.Problem) {
 }
 
 func parseList(r *http.Request, wf *workflow) (q runlist.Query, limit int, p *httpio.Problem) {
-	values, p := httpio.ParseQuery(r, "status", "since", "before", "limit", "after")
+	values, p := httpio.ParseRepeatingQuery(r, "attribute", "status", "since", "before", "attribute", "limit", "after")
 	if p != nil {
 		return q, 0, p
 	}
@@ -93,6 +94,10 @@ func parseList(r *http.Request, wf *workflow) (q runlist.Query, limit int, p *ht
 	limit, err := strconv.Atoi(cmp.Or(values.Get("limit"), strconv.Itoa(httpio.PageSizeDefault)))
 	if err != nil {
 		return q, 0, httpio.Invalid("limit=%.20q is not a number", values.Get("limit"))
+	}
+	q.Attributes, err = runlist.ParseAttributes(values["attribute"])
+	if err != nil {
+		return q, 0, httpio.Invalid("%s", actors.ToReply(err).GetMessage())
 	}
 	return q, limit, nil
 }

@@ -40,6 +40,11 @@ func (ls *Lists) page(ctx context.Context, q runlist.Query, limit int, timeout t
 			Code: actors.CodeInvalid, Message: fmt.Sprintf("the limit is %d; a page has 1 to %d runs", limit, directory.ListLimitMax),
 		}
 	}
+	caller := ls.Callers.Of(ctx)
+	readsStates := caller.Allows(access.ReadState, q.Kind, "")
+	if len(q.Attributes) > 0 && !readsStates { // even the number of matches tells about the values
+		return nil, actors.FromReply(auth.ForbiddenReply(caller.Identity, access.ReadState, actors.ActorID{Kind: q.Kind}, ""))
+	}
 	ctx, cancel := context.WithTimeout(ctx, timeout+time.Second)
 	defer cancel()
 	lookup := func(ctx context.Context, ask actors.ListQuery) (*actors.ListPage, error) {
@@ -62,7 +67,7 @@ func (ls *Lists) page(ctx context.Context, q runlist.Query, limit int, timeout t
 		}
 		entries, page.Runs = append(entries, e), append(page.Runs, e.Info())
 	}
-	if !ls.Callers.Of(ctx).Allows(access.ReadState, q.Kind, "") {
+	if !readsStates {
 		return page, nil
 	}
 	err := each(len(entries), func(i int) error {

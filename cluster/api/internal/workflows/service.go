@@ -228,6 +228,7 @@ func (s *Service) list(
 	}
 	q := runlist.Query{
 		Kind: in.GetKind(), Statuses: in.GetStatuses(), Since: timeOf(in.GetSince()), Before: timeOf(in.GetBefore()), After: in.GetAfter(),
+		Attributes: in.GetAttributes(),
 	}
 	page, err := s.Lists.page(ctx, q, int(cmp.Or(in.GetLimit(), httpio.PageSizeDefault)), s.Parser.Timeouts.OfContext(ctx))
 	if err != nil {
