@@ -35,7 +35,7 @@ func (s schemas) field(fd protoreflect.FieldDescriptor) object {
 	case fd.IsList():
 		return arrayOf(value)
 	case oneof == nil && fd.HasPresence(): // replies have null for such a field if it is not set
-		return object{"anyOf": []object{value, typed("null")}}
+		return nullable(value)
 	case oneof != nil && !oneof.IsSynthetic():
 		value["description"] = "At most one field of the group " + string(oneof.Name()) + " is set."
 	}

@@ -5,13 +5,12 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/internal/runlist"
-	"github.com/ringmaster/ringmaster/messages/runpb"
 )
 
 // addWorkflow describes a workflow below /v1/workflows/. It returns the methods that have no route there.
 func addWorkflow(paths object, b *actors.Behavior, types schemas) (others []*actors.Method) {
 	kind, runs := b.Kind(), "/v1/workflows/"+b.Kind()
-	info := types.message((*runpb.Info)(nil).ProtoReflect().Descriptor())
+	info, timeline := types.runSchemas(b)
 	id, wait := required("path", "id", "The run's ID."), optional("query", "wait", "How long to wait for the run's end, such as `30s`.")
 	op := func(name, summary string, reply object, parameters ...object) object {
 		return object{
@@ -40,11 +39,15 @@ func addWorkflow(paths object, b *actors.Behavior, types schemas) (others []*act
 		return o
 	}
 	run, key := runs+"/{id}", ref("parameters", "Idempotency-Key")
+	attribute := optional("query", "attribute",
+		"NAME=VALUE selects the runs with this attribute; all must match. It needs the permission to read states.")
+	attribute["schema"] = arrayOf(typed("string"))
 	paths[runs] = object{"get": op("list", "List the runs of "+kind+", newest first",
 		object{"type": "object", "properties": object{"kind": typed("string"), "runs": arrayOf(info), "next": typed("string")}},
 		optional("query", "status", "Statuses, separated by commas. `open` selects the runs that have not ended."),
 		optional("query", "since", "The earliest start: an age such as `1h`, or a time in RFC 3339."),
 		optional("query", "before", "Selects runs that started before this age or time."),
+		attribute,
 		optional("query", "limit", "The most runs on the page, from 1 to 1000; 100 by default."),
 		optional("query", "after", "The `next` of the previous page."))}
 	for _, m := range b.Methods() {
@@ -61,7 +64,7 @@ func addWorkflow(paths object, b *actors.Behavior, types schemas) (others []*act
 		case "Retry":
 			paths[run+"/retry"] = object{"post": command(m, "Retry a parked run, a task or a compensation now", false, key)}
 		case "Timeline":
-			paths[run+"/timeline"] = object{"get": op(m.Name, "List the steps of a run", types.message(m.Reply.Descriptor()),
+			paths[run+"/timeline"] = object{"get": op(m.Name, "List the steps of a run", timeline,
 				id, optional("query", "offset", "The `nextOffset` of the previous page."))}
 		case "Status":
 			live := liveOperation(m, types)
