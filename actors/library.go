@@ -2,6 +2,7 @@ package actors
 
 import (
 	"slices"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 
@@ -62,9 +63,12 @@ func (l libraryTurn) Yield() {
 
 func (l libraryTurn) Level4() bool { return l.t.activation.level4() }
 
+// requireLevel4 refuses the turn for now: a library has learned of the level from another node, so this one soon will.
 func (l libraryTurn) requireLevel4(method string) {
 	if !l.Level4() {
-		l.t.fail("%s needs feature level 4", method)
+		l.t.refuse(&Error{
+			Code: CodeOverloaded, RetryAfter: 100 * time.Millisecond, Message: method + " needs feature level 4; retry in a moment",
+		})
 	}
 }
 

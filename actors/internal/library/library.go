@@ -40,12 +40,12 @@ type Turn interface {
 	SetTaskID(id string)
 	// AwaitReturn marks the task that the turn has just started. Its last failure, or its end after
 	// StopTask, waits up to a minute for the functions of the task that still run on the node, such as an
-	// attempt past its timeout. Retries don't wait. AwaitReturn fails the turn unless Level4 is true.
+	// attempt past its timeout. Retries don't wait. AwaitReturn refuses the turn unless Level4 is true.
 	AwaitReturn()
 	// StopTask stops the actor's task with this label, if there is one. After the commit, the context of its
 	// attempt ends, and no attempt follows. The task ends through its commands once its function has returned or
 	// its attempt is lost: with its result, its own failure, or the failure code "canceled". A cancellation
-	// still ends the task at once. StopTask fails the turn unless Level4 is true.
+	// still ends the task at once. StopTask refuses the turn unless Level4 is true.
 	StopTask(name, label string)
 	// Tracing gives access to the turn's trace.
 	Tracing() Tracing
