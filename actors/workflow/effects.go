@@ -191,6 +191,9 @@ func (st *steps) finish(position int, e ending) {
 		// function gets the failure.
 		s.Failure = &runpb.Failure{Code: CodeTooLarge, Message: limit.tooLarge("the result", len(e.result))}
 		st.end(position, journal.Done, now, nil)
+	case len(e.result) > max(limit.resultsBytes-st.journal.Bytes, 0):
+		s.Failure = &runpb.Failure{Code: CodeTooLarge, Message: limit.journalFull("result")}
+		st.end(position, journal.Done, now, nil)
 	default:
 		st.end(position, journal.Done, now, &anypb.Any{TypeUrl: s.GetResultType(), Value: e.result})
 	}

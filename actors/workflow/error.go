@@ -124,3 +124,7 @@ func (l limits) tooLarge(what string, size int) string {
 		"keep large data in an actor or another store, and pass its key%s",
 		what, size, l.messageBytes, l.advice)
 }
+
+func (l limits) journalFull(what string) string {
+	return fmt.Sprintf("with this %s, the journal would have more than %d bytes%s", what, l.resultsBytes, l.advice)
+}

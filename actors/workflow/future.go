@@ -62,6 +62,7 @@ func (f *Future[T]) Cancel() {
 			c.suspend()
 		}
 	}
+	c.progress++
 }
 
 // All waits until all steps have ended. It returns the first error in the order of its arguments.
@@ -249,6 +250,9 @@ func (p pending) store(e end) {
 	c := &p.r.cursor
 	switch s, steps := c.row(p.position), &c.t.steps; {
 	case e.signal != nil:
+		if limit := c.limits(); len(e.signal.GetMessage().GetValue()) > max(limit.resultsBytes-c.journal.Bytes, 0) {
+			c.park(CodeTooLarge, s.GetName(), "%s", limit.journalFull("signal"))
+		}
 		if !c.t.faults().Planted("workflow-signal-twice") {
 			journal.Dequeue(c.t.tx, e.signal)
 		}

@@ -1,6 +1,9 @@
 package workflow
 
-import "time"
+import (
+	"math"
+	"time"
+)
 
 const (
 	// StepsMax limits the steps of one round, not counting compensations that run. A [Map] is one step. A run that
@@ -28,6 +31,8 @@ const (
 // limits are the limits that depend on the cluster's feature level.
 type limits struct {
 	steps, journalBytes, messageBytes int
+	// resultsBytes limits a journal with the results of the steps that have started below journalBytes.
+	resultsBytes int
 	// advice ends the text of an error.
 	advice string
 }
@@ -35,9 +40,12 @@ type limits struct {
 // limitsOf returns the limits at feature level 4, or else those that older programs can handle.
 func limitsOf(level4 bool) limits {
 	if level4 {
-		return limits{steps: StepsMax, journalBytes: JournalBytesMax, messageBytes: MessageBytesMax}
+		return limits{steps: StepsMax, journalBytes: JournalBytesMax, messageBytes: MessageBytesMax, resultsBytes: math.MaxInt}
 	}
-	return limits{steps: 1000, journalBytes: 2 << 20, messageBytes: 256 << 10, advice: ". The limit is higher " + afterUpgrade}
+	return limits{
+		steps: 1000, journalBytes: 2 << 20, messageBytes: 256 << 10, resultsBytes: 16 << 20,
+		advice: ". The limit is higher " + afterUpgrade,
+	}
 }
 
 const afterUpgrade = "once the upgrade is finalized; see 'ringmaster upgrade'"

@@ -27,7 +27,7 @@ type outcome struct {
 	// steps at which the function is suspended; they may leave out external steps.
 	uses    []use
 	blocked []int
-	// progress is 1, plus the number of steps that the function has started or waited for.
+	// progress is 1, plus the number of points that the function has passed at which a turn can leave it.
 	progress uint64
 }
 
@@ -203,13 +203,13 @@ func (c *cursor) held() bool {
 // spend counts a read of the journal. A coroutine that has read a whole slice continues later.
 func (c *cursor) spend(size int) {
 	c.budget, c.readBytes = c.budget-journal.ReadBytes-size, c.readBytes+size
-	if c.yield == nil || c.budget > 0 {
-		return
+	if c.yield != nil && c.budget <= 0 {
+		if !c.catchingUp {
+			c.suspended, c.t.steps.again = true, true
+		}
+		c.leave()
 	}
-	if !c.catchingUp {
-		c.suspended, c.t.steps.again = true, true
-	}
-	c.leave()
+	c.progress++
 }
 
 // requireEnd parks the run unless the function has started all steps of the journal. Whatever it

@@ -196,3 +196,15 @@ func TestOnlyAnEndedRunIsErased(t *testing.T) {
 		t.Errorf("after the erasure, reading the run returns %v", err)
 	}
 }
+
+// The time for the last replay limits the function, not the steps that are open when it returns.
+func TestLateRunMayTakeLongToCompensateItsLosers(t *testing.T) {
+	f := started(t, func(r *workflow.Run, _ Text) (Text, error) {
+		task(r, "loser", undoTask("loser")).Cancel()
+		return call(r, "last").Get()
+	}, workflow.Deadline(time.Hour))
+	f.Downtime(day)
+	f.Settle()
+	f.Advance(time.Hour)
+	f.wantEnd("last!", "last", "undo loser")
+}

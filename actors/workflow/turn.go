@@ -142,7 +142,6 @@ func (t *turn) mayReplay() bool {
 // catchUp brings the function of a long journal to its current step; see coroutine.
 func (t *turn) catchUp() {
 	if !t.journal.Long() || !t.mayReplay() {
-		t.dropFunction()
 		return
 	}
 	if t.function == nil {
@@ -220,6 +219,7 @@ func (t *turn) advanceFunction() *runpb.Parked {
 		case c.suspended, c.next != nil && t.stopping(), t.steps.lostExternalStep(c.uses):
 			t.state.FunctionEnded = true
 		case !t.steps.closeRound(c.uses):
+			t.state.LastReplay = nil // the function has returned in time, and its remaining steps may take longer
 			return nil
 		case c.next == nil:
 			t.reachedIf(t.stopping(), "a run completed after its cancellation or deadline")
