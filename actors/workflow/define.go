@@ -13,6 +13,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/library"
 	"github.com/ringmaster/ringmaster/actors/workflow/internal/journal"
+	"github.com/ringmaster/ringmaster/internal/rundebug"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
 
@@ -62,6 +63,7 @@ func Define[In, Out proto.Message](w Workflow[In, Out], run func(r *Run, in In) 
 		actors.Index("info.status", "reverse_start"), actors.IdleAfter(idleAfter),
 		actors.Index("attribute_pairs", "info.status", "reverse_start"),
 		actors.MaxState(stateBytesMax), actors.MaxValue(rowBytesMax), actors.MaxEffects(effectsBytesMax), actors.MaxReply(replyBytesMax))
+	d.options = append(d.options, handlers{d}.debugOptions()...)
 	for i, o := range options {
 		switch o := o.(type) {
 		case nil:
@@ -93,6 +95,7 @@ func Define[In, Out proto.Message](w Workflow[In, Out], run func(r *Run, in In) 
 		EmptyUntilTimers: d.methods.status().Name(), // see turn.save
 		Workflow: &library.Workflow{
 			Version: d.version, Versions: slices.Sorted(maps.Keys(d.functions)), Result: result.ProtoReflect().Type(),
+			Replayer: rundebug.Replayer(d.replaySaved),
 		},
 	}
 	return d.behavior

@@ -162,6 +162,9 @@ func (st *steps) end(position int, status string, at int64, result *anypb.Any) {
 	if isExternal(s) && s.GetCancelSent() {
 		s.DueTime = nil
 	}
+	if isWait(s) && st.tx.State.GetLevel4() {
+		s.StepsAtEnd = uint32(st.journal.Len()) // for forks
+	}
 	st.changed(position)
 	traceEnd(st.tx, s)
 }

@@ -43,6 +43,9 @@ const (
 	CodeTooManySignals = "too_many_signals"
 	// CodeNothingToRetry means that the run has nothing that a retry could start.
 	CodeNothingToRetry = "nothing_to_retry"
+	// CodeCannotFork means that a run cannot be forked at this step. In the failure of a fork, it means that the
+	// source was deleted or started a new round during the copy.
+	CodeCannotFork = "cannot_fork"
 	// CodeOperatorsOnly means that an end user has tried something that only backends and operators may do.
 	CodeOperatorsOnly = "operators_only"
 	// CodeCanceled means that the step or run was canceled.

@@ -34,7 +34,7 @@ func (h handlers) retry(tx journal.Tx, m *runpb.RetryRequest) (*runpb.Info, erro
 func retried(tx journal.Tx, m *runpb.RetryRequest) (position int, err error) {
 	info := tx.State.GetInfo()
 	if info.GetEnded() {
-		return 0, actors.Reject(CodeNothingToRetry, "%s has ended as %s; to run it again, start a run with another ID",
+		return 0, actors.Reject(CodeNothingToRetry, "%s has ended as %s; to run it again, fork it, or start a run with another ID",
 			tx.Actor(), info.GetStatus())
 	}
 	if info.GetParked() != nil && m.GetStep() == "" && !m.GetSkip() {

@@ -45,7 +45,7 @@ func (r *Run) Now() time.Time {
 // for secrets.
 func (r *Run) Rand() *rand.Rand {
 	if s := r.state(); r.rand == nil {
-		r.rand = rand.New(rand.NewPCG(binary.BigEndian.Uint64(s.GetNonce()), s.GetInfo().GetRound()))
+		r.rand = rand.New(rand.NewPCG(binary.BigEndian.Uint64(seedOf(s)), s.GetInfo().GetRound()))
 	}
 	return r.rand
 }

@@ -58,11 +58,13 @@ func (h handlers) begin(tx journal.Tx, input *anypb.Any, watcher *runpb.Watcher,
 	return nil
 }
 
-// newNonce returns 12 bytes that no other run has. The turn's random numbers have only 64 bits.
+const nonceBytes = 12
+
+// newNonce returns bytes that no other run has. The turn's random numbers have only 64 bits.
 func newNonce(tx journal.Tx) []byte {
 	seed := binary.BigEndian.AppendUint64([]byte(tx.Actor().String()), tx.Rand().Uint64())
 	sum := sha256.Sum256(binary.BigEndian.AppendUint64(seed, uint64(tx.Now().UnixNano())))
-	return sum[:12]
+	return sum[:nonceBytes]
 }
 
 // join handles the start of a run that exists.

@@ -23,6 +23,8 @@ type turn struct {
 	steps steps
 	// blocked are the positions of the sleeps and signals that the function waits for.
 	blocked []int
+	// copying is set if the run is a fork that lacked some of its steps when the turn began.
+	copying bool
 }
 
 // takeTurn stores an input and continues the run. If the run cannot continue, everything is
@@ -67,7 +69,7 @@ func takeTurn(d *definition, tx journal.Tx, store func(t *turn)) {
 
 func newTurn(d *definition, tx journal.Tx, c *cache) *turn {
 	t := &turn{cache: c, def: d, tx: tx, state: tx.State, now: stamp(tx.Now())}
-	t.state.Level4 = atLevel4(tx)
+	t.state.Level4, t.copying = atLevel4(tx), t.state.GetInfo().GetForkedFrom().GetCopying()
 	t.steps = steps{tx: tx, methods: d.methods, behavior: d.behavior, cache: c, now: t.now, late: t.state.GetInfo().GetEnded()}
 	return t
 }
@@ -129,7 +131,7 @@ func (t *turn) checkDeadline() {
 // of another such period.
 func (t *turn) mayReplay() bool {
 	switch last := t.state.GetLastReplay(); {
-	case t.state.GetFunctionEnded(), t.state.GetForced():
+	case t.state.GetFunctionEnded(), t.state.GetForced(), t.copying:
 		return false
 	case last != nil:
 		return t.tx.Now().Sub(last.AsTime()) < lastReplayTime
@@ -193,7 +195,9 @@ func (t *turn) advanceFunction() *runpb.Parked {
 		case t.stopping() && !t.steps.interrupt():
 			return nil
 		case t.mayReplay():
-		case t.state.GetForced():
+		case t.copying && !t.stopping():
+			return nil
+		case t.state.GetForced(), t.copying:
 			t.state.FunctionEnded = true
 			return nil
 		case t.state.GetLastReplay() != nil:

@@ -5,6 +5,9 @@
 //   command Cancel(CancelRequest) returns Info
 //   command Retry(RetryRequest) returns Info
 //   command EraseRun(EraseRequest) returns google.protobuf.Empty
+//   command PlanRunFork(ForkRequest) returns ForkPlan
+//   command StartRunFork(ForkPlan) returns ForkStarted
+//   query ExportJournal(JournalRequest) returns JournalPage
 //   query Status(StatusRequest) returns Info
 //   query Timeline(TimelineRequest) returns Timeline
 
@@ -66,7 +69,9 @@ type Info struct {
 	// The signals that were still queued when the run ended.
 	SignalsUnreceived uint32 `protobuf:"varint,15,opt,name=signals_unreceived,json=signalsUnreceived,proto3" json:"signals_unreceived,omitempty"`
 	// What the function has set with SetAttribute. Lists can select runs by their attributes.
-	Attributes    map[string]string `protobuf:"bytes,50,rep,name=attributes,proto3" json:"attributes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	Attributes map[string]string `protobuf:"bytes,50,rep,name=attributes,proto3" json:"attributes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// Set if the run has started with the steps of another run.
+	ForkedFrom    *ForkOrigin `protobuf:"bytes,40,opt,name=forked_from,json=forkedFrom,proto3" json:"forked_from,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -209,6 +214,13 @@ func (x *Info) GetSignalsUnreceived() uint32 {
 func (x *Info) GetAttributes() map[string]string {
 	if x != nil {
 		return x.Attributes
+	}
+	return nil
+}
+
+func (x *Info) GetForkedFrom() *ForkOrigin {
+	if x != nil {
+		return x.ForkedFrom
 	}
 	return nil
 }
@@ -412,7 +424,11 @@ type Step struct {
 	// Set once a child has been told that its parent is past its deadline.
 	OverdueSent bool `protobuf:"varint,22,opt,name=overdue_sent,json=overdueSent,proto3" json:"overdue_sent,omitempty"`
 	// The progress of a map.
-	Items         *Items `protobuf:"bytes,23,opt,name=items,proto3" json:"items,omitempty"`
+	Items *Items `protobuf:"bytes,23,opt,name=items,proto3" json:"items,omitempty"`
+	// For a sleep or a wait for a signal, the number of steps that had started when it ended; 0 before feature level 4.
+	StepsAtEnd uint32 `protobuf:"varint,40,opt,name=steps_at_end,json=stepsAtEnd,proto3" json:"steps_at_end,omitempty"`
+	// Set if a fork has copied the step from another run.
+	Copied        bool `protobuf:"varint,41,opt,name=copied,proto3" json:"copied,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -606,6 +622,20 @@ func (x *Step) GetItems() *Items {
 		return x.Items
 	}
 	return nil
+}
+
+func (x *Step) GetStepsAtEnd() uint32 {
+	if x != nil {
+		return x.StepsAtEnd
+	}
+	return 0
+}
+
+func (x *Step) GetCopied() bool {
+	if x != nil {
+		return x.Copied
+	}
+	return false
 }
 
 // Items counts the items of a map. An item that has started is running until it is done, failed or canceled.
@@ -1280,8 +1310,13 @@ type Run struct {
 	// The last round that has changed an attribute, and the attributes at the start of that round.
 	AttributesRound     uint64            `protobuf:"varint,51,opt,name=attributes_round,json=attributesRound,proto3" json:"attributes_round,omitempty"`
 	InheritedAttributes map[string]string `protobuf:"bytes,52,rep,name=inherited_attributes,json=inheritedAttributes,proto3" json:"inherited_attributes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
-	unknownFields       protoimpl.UnknownFields
-	sizeCache           protoimpl.SizeCache
+	// For a fork, the nonce of its source, and what replaces its own nonce as the seed of its random numbers.
+	SourceNonce []byte `protobuf:"bytes,40,opt,name=source_nonce,json=sourceNonce,proto3" json:"source_nonce,omitempty"`
+	Seed        []byte `protobuf:"bytes,41,opt,name=seed,proto3" json:"seed,omitempty"`
+	// For a fork, ForkPlan.step_time.
+	ForkTime      *timestamppb.Timestamp `protobuf:"bytes,42,opt,name=fork_time,json=forkTime,proto3" json:"fork_time,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Run) Reset() {
@@ -1524,6 +1559,641 @@ func (x *Run) GetInheritedAttributes() map[string]string {
 	return nil
 }
 
+func (x *Run) GetSourceNonce() []byte {
+	if x != nil {
+		return x.SourceNonce
+	}
+	return nil
+}
+
+func (x *Run) GetSeed() []byte {
+	if x != nil {
+		return x.Seed
+	}
+	return nil
+}
+
+func (x *Run) GetForkTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.ForkTime
+	}
+	return nil
+}
+
+// ForkOrigin describes the source of a fork.
+type ForkOrigin struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The ID of the source, a run of the same workflow.
+	Id string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	// The first step that is not copied. It is empty if all steps are.
+	Step string `protobuf:"bytes,2,opt,name=step,proto3" json:"step,omitempty"`
+	// The number of steps to copy.
+	Steps uint32 `protobuf:"varint,3,opt,name=steps,proto3" json:"steps,omitempty"`
+	// Set until the copy is complete. The function does not run meanwhile.
+	Copying       bool `protobuf:"varint,4,opt,name=copying,proto3" json:"copying,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ForkOrigin) Reset() {
+	*x = ForkOrigin{}
+	mi := &file_ringmaster_workflow_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ForkOrigin) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ForkOrigin) ProtoMessage() {}
+
+func (x *ForkOrigin) ProtoReflect() protoreflect.Message {
+	mi := &file_ringmaster_workflow_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ForkOrigin.ProtoReflect.Descriptor instead.
+func (*ForkOrigin) Descriptor() ([]byte, []int) {
+	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *ForkOrigin) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *ForkOrigin) GetStep() string {
+	if x != nil {
+		return x.Step
+	}
+	return ""
+}
+
+func (x *ForkOrigin) GetSteps() uint32 {
+	if x != nil {
+		return x.Steps
+	}
+	return 0
+}
+
+func (x *ForkOrigin) GetCopying() bool {
+	if x != nil {
+		return x.Copying
+	}
+	return false
+}
+
+// ForkRequest starts a new run with the steps of this one.
+type ForkRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	NewId string                 `protobuf:"bytes,1,opt,name=new_id,json=newId,proto3" json:"new_id,omitempty"`
+	// The first step that runs again. If it is empty, all steps are copied.
+	Step          string `protobuf:"bytes,2,opt,name=step,proto3" json:"step,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ForkRequest) Reset() {
+	*x = ForkRequest{}
+	mi := &file_ringmaster_workflow_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ForkRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ForkRequest) ProtoMessage() {}
+
+func (x *ForkRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_ringmaster_workflow_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ForkRequest.ProtoReflect.Descriptor instead.
+func (*ForkRequest) Descriptor() ([]byte, []int) {
+	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *ForkRequest) GetNewId() string {
+	if x != nil {
+		return x.NewId
+	}
+	return ""
+}
+
+func (x *ForkRequest) GetStep() string {
+	if x != nil {
+		return x.Step
+	}
+	return ""
+}
+
+// ForkPlan is what the source of a fork has agreed to. Callers pass it unchanged to the new run.
+type ForkPlan struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Origin *ForkOrigin            `protobuf:"bytes,1,opt,name=origin,proto3" json:"origin,omitempty"`
+	// These are from the source's Run.
+	Nonce     []byte                 `protobuf:"bytes,2,opt,name=nonce,proto3" json:"nonce,omitempty"`
+	Seed      []byte                 `protobuf:"bytes,3,opt,name=seed,proto3" json:"seed,omitempty"`
+	Round     uint64                 `protobuf:"varint,4,opt,name=round,proto3" json:"round,omitempty"`
+	RoundTime *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=round_time,json=roundTime,proto3" json:"round_time,omitempty"`
+	Input     []byte                 `protobuf:"bytes,6,opt,name=input,proto3" json:"input,omitempty"`
+	Revision  uint64                 `protobuf:"varint,8,opt,name=revision,proto3" json:"revision,omitempty"`
+	// When the first step that is not copied has started.
+	StepTime *timestamppb.Timestamp `protobuf:"bytes,7,opt,name=step_time,json=stepTime,proto3" json:"step_time,omitempty"`
+	// The attributes at the start of the round.
+	Attributes    map[string]string `protobuf:"bytes,9,rep,name=attributes,proto3" json:"attributes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ForkPlan) Reset() {
+	*x = ForkPlan{}
+	mi := &file_ringmaster_workflow_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ForkPlan) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ForkPlan) ProtoMessage() {}
+
+func (x *ForkPlan) ProtoReflect() protoreflect.Message {
+	mi := &file_ringmaster_workflow_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ForkPlan.ProtoReflect.Descriptor instead.
+func (*ForkPlan) Descriptor() ([]byte, []int) {
+	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *ForkPlan) GetOrigin() *ForkOrigin {
+	if x != nil {
+		return x.Origin
+	}
+	return nil
+}
+
+func (x *ForkPlan) GetNonce() []byte {
+	if x != nil {
+		return x.Nonce
+	}
+	return nil
+}
+
+func (x *ForkPlan) GetSeed() []byte {
+	if x != nil {
+		return x.Seed
+	}
+	return nil
+}
+
+func (x *ForkPlan) GetRound() uint64 {
+	if x != nil {
+		return x.Round
+	}
+	return 0
+}
+
+func (x *ForkPlan) GetRoundTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.RoundTime
+	}
+	return nil
+}
+
+func (x *ForkPlan) GetInput() []byte {
+	if x != nil {
+		return x.Input
+	}
+	return nil
+}
+
+func (x *ForkPlan) GetRevision() uint64 {
+	if x != nil {
+		return x.Revision
+	}
+	return 0
+}
+
+func (x *ForkPlan) GetStepTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.StepTime
+	}
+	return nil
+}
+
+func (x *ForkPlan) GetAttributes() map[string]string {
+	if x != nil {
+		return x.Attributes
+	}
+	return nil
+}
+
+// ForkStarted has the status of a fork. Only signals return a plain Info besides Start, Cancel and Retry.
+type ForkStarted struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Info          *Info                  `protobuf:"bytes,1,opt,name=info,proto3" json:"info,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ForkStarted) Reset() {
+	*x = ForkStarted{}
+	mi := &file_ringmaster_workflow_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ForkStarted) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ForkStarted) ProtoMessage() {}
+
+func (x *ForkStarted) ProtoReflect() protoreflect.Message {
+	mi := &file_ringmaster_workflow_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ForkStarted.ProtoReflect.Descriptor instead.
+func (*ForkStarted) Descriptor() ([]byte, []int) {
+	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *ForkStarted) GetInfo() *Info {
+	if x != nil {
+		return x.Info
+	}
+	return nil
+}
+
+// JournalRequest selects a page of a run's stored data. The empty request selects the first one.
+type JournalRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// 0 for steps, 1 for the items of maps, 2 for queued signals.
+	Part uint32 `protobuf:"varint,1,opt,name=part,proto3" json:"part,omitempty"`
+	// The first key.
+	From []byte `protobuf:"bytes,2,opt,name=from,proto3" json:"from,omitempty"`
+	// If set, the pages end before this key of the same part.
+	To            []byte `protobuf:"bytes,3,opt,name=to,proto3" json:"to,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *JournalRequest) Reset() {
+	*x = JournalRequest{}
+	mi := &file_ringmaster_workflow_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *JournalRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*JournalRequest) ProtoMessage() {}
+
+func (x *JournalRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_ringmaster_workflow_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use JournalRequest.ProtoReflect.Descriptor instead.
+func (*JournalRequest) Descriptor() ([]byte, []int) {
+	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{18}
+}
+
+func (x *JournalRequest) GetPart() uint32 {
+	if x != nil {
+		return x.Part
+	}
+	return 0
+}
+
+func (x *JournalRequest) GetFrom() []byte {
+	if x != nil {
+		return x.From
+	}
+	return nil
+}
+
+func (x *JournalRequest) GetTo() []byte {
+	if x != nil {
+		return x.To
+	}
+	return nil
+}
+
+// JournalPage is a page of a run's stored data. Its messages stay encoded, so any program can read it.
+type JournalPage struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Kind  string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
+	// Pages belong together only if they have the same nonce and round.
+	Nonce []byte `protobuf:"bytes,2,opt,name=nonce,proto3" json:"nonce,omitempty"`
+	Round uint64 `protobuf:"varint,3,opt,name=round,proto3" json:"round,omitempty"`
+	// When the page was read.
+	Time *timestamppb.Timestamp `protobuf:"bytes,4,opt,name=time,proto3" json:"time,omitempty"`
+	// On the first page, the encoded Run.
+	State []byte `protobuf:"bytes,5,opt,name=state,proto3" json:"state,omitempty"`
+	// Ordered by part and key.
+	Entries []*JournalEntry `protobuf:"bytes,6,rep,name=entries,proto3" json:"entries,omitempty"`
+	// The request for the next page; unset on the last one.
+	Next          *JournalRequest `protobuf:"bytes,7,opt,name=next,proto3" json:"next,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *JournalPage) Reset() {
+	*x = JournalPage{}
+	mi := &file_ringmaster_workflow_proto_msgTypes[19]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *JournalPage) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*JournalPage) ProtoMessage() {}
+
+func (x *JournalPage) ProtoReflect() protoreflect.Message {
+	mi := &file_ringmaster_workflow_proto_msgTypes[19]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use JournalPage.ProtoReflect.Descriptor instead.
+func (*JournalPage) Descriptor() ([]byte, []int) {
+	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{19}
+}
+
+func (x *JournalPage) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *JournalPage) GetNonce() []byte {
+	if x != nil {
+		return x.Nonce
+	}
+	return nil
+}
+
+func (x *JournalPage) GetRound() uint64 {
+	if x != nil {
+		return x.Round
+	}
+	return 0
+}
+
+func (x *JournalPage) GetTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.Time
+	}
+	return nil
+}
+
+func (x *JournalPage) GetState() []byte {
+	if x != nil {
+		return x.State
+	}
+	return nil
+}
+
+func (x *JournalPage) GetEntries() []*JournalEntry {
+	if x != nil {
+		return x.Entries
+	}
+	return nil
+}
+
+func (x *JournalPage) GetNext() *JournalRequest {
+	if x != nil {
+		return x.Next
+	}
+	return nil
+}
+
+// JournalEntry is an encoded Step, Item or Signal.
+type JournalEntry struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Part          uint32                 `protobuf:"varint,1,opt,name=part,proto3" json:"part,omitempty"`
+	Key           []byte                 `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
+	Value         []byte                 `protobuf:"bytes,3,opt,name=value,proto3" json:"value,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *JournalEntry) Reset() {
+	*x = JournalEntry{}
+	mi := &file_ringmaster_workflow_proto_msgTypes[20]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *JournalEntry) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*JournalEntry) ProtoMessage() {}
+
+func (x *JournalEntry) ProtoReflect() protoreflect.Message {
+	mi := &file_ringmaster_workflow_proto_msgTypes[20]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use JournalEntry.ProtoReflect.Descriptor instead.
+func (*JournalEntry) Descriptor() ([]byte, []int) {
+	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{20}
+}
+
+func (x *JournalEntry) GetPart() uint32 {
+	if x != nil {
+		return x.Part
+	}
+	return 0
+}
+
+func (x *JournalEntry) GetKey() []byte {
+	if x != nil {
+		return x.Key
+	}
+	return nil
+}
+
+func (x *JournalEntry) GetValue() []byte {
+	if x != nil {
+		return x.Value
+	}
+	return nil
+}
+
+// ReplayReport says how far a workflow's function gets with a saved run.
+type ReplayReport struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Kind  string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
+	// The status of the run when it was saved.
+	Recorded *Info `protobuf:"bytes,2,opt,name=recorded,proto3" json:"recorded,omitempty"`
+	// The function returns a result ("completed") or an error ("failed"), starts a new round ("continued"), waits for a
+	// step of the journal ("waiting"), starts a step that the journal lacks ("new_step"), or cannot continue ("parked").
+	Outcome string `protobuf:"bytes,3,opt,name=outcome,proto3" json:"outcome,omitempty"`
+	// For "waiting", "new_step" and "parked", the step.
+	Step string `protobuf:"bytes,4,opt,name=step,proto3" json:"step,omitempty"`
+	// The result, or the input of the next round.
+	Result  *anypb.Any `protobuf:"bytes,5,opt,name=result,proto3" json:"result,omitempty"`
+	Failure *Failure   `protobuf:"bytes,6,opt,name=failure,proto3" json:"failure,omitempty"`
+	Parked  *Parked    `protobuf:"bytes,7,opt,name=parked,proto3" json:"parked,omitempty"`
+	// Set if the result or the failure equals the recorded one.
+	Same          bool `protobuf:"varint,8,opt,name=same,proto3" json:"same,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReplayReport) Reset() {
+	*x = ReplayReport{}
+	mi := &file_ringmaster_workflow_proto_msgTypes[21]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReplayReport) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReplayReport) ProtoMessage() {}
+
+func (x *ReplayReport) ProtoReflect() protoreflect.Message {
+	mi := &file_ringmaster_workflow_proto_msgTypes[21]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReplayReport.ProtoReflect.Descriptor instead.
+func (*ReplayReport) Descriptor() ([]byte, []int) {
+	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{21}
+}
+
+func (x *ReplayReport) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *ReplayReport) GetRecorded() *Info {
+	if x != nil {
+		return x.Recorded
+	}
+	return nil
+}
+
+func (x *ReplayReport) GetOutcome() string {
+	if x != nil {
+		return x.Outcome
+	}
+	return ""
+}
+
+func (x *ReplayReport) GetStep() string {
+	if x != nil {
+		return x.Step
+	}
+	return ""
+}
+
+func (x *ReplayReport) GetResult() *anypb.Any {
+	if x != nil {
+		return x.Result
+	}
+	return nil
+}
+
+func (x *ReplayReport) GetFailure() *Failure {
+	if x != nil {
+		return x.Failure
+	}
+	return nil
+}
+
+func (x *ReplayReport) GetParked() *Parked {
+	if x != nil {
+		return x.Parked
+	}
+	return nil
+}
+
+func (x *ReplayReport) GetSame() bool {
+	if x != nil {
+		return x.Same
+	}
+	return false
+}
+
 // Watcher is an actor that waits for a run's end.
 type Watcher struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
@@ -1538,7 +2208,7 @@ type Watcher struct {
 
 func (x *Watcher) Reset() {
 	*x = Watcher{}
-	mi := &file_ringmaster_workflow_proto_msgTypes[14]
+	mi := &file_ringmaster_workflow_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1550,7 +2220,7 @@ func (x *Watcher) String() string {
 func (*Watcher) ProtoMessage() {}
 
 func (x *Watcher) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_workflow_proto_msgTypes[14]
+	mi := &file_ringmaster_workflow_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1563,7 +2233,7 @@ func (x *Watcher) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Watcher.ProtoReflect.Descriptor instead.
 func (*Watcher) Descriptor() ([]byte, []int) {
-	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{14}
+	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Watcher) GetKind() string {
@@ -1615,7 +2285,7 @@ type Launch struct {
 
 func (x *Launch) Reset() {
 	*x = Launch{}
-	mi := &file_ringmaster_workflow_proto_msgTypes[15]
+	mi := &file_ringmaster_workflow_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1627,7 +2297,7 @@ func (x *Launch) String() string {
 func (*Launch) ProtoMessage() {}
 
 func (x *Launch) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_workflow_proto_msgTypes[15]
+	mi := &file_ringmaster_workflow_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1640,7 +2310,7 @@ func (x *Launch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Launch.ProtoReflect.Descriptor instead.
 func (*Launch) Descriptor() ([]byte, []int) {
-	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{15}
+	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Launch) GetInput() []byte {
@@ -1703,7 +2373,7 @@ type CancelChild struct {
 
 func (x *CancelChild) Reset() {
 	*x = CancelChild{}
-	mi := &file_ringmaster_workflow_proto_msgTypes[16]
+	mi := &file_ringmaster_workflow_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1715,7 +2385,7 @@ func (x *CancelChild) String() string {
 func (*CancelChild) ProtoMessage() {}
 
 func (x *CancelChild) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_workflow_proto_msgTypes[16]
+	mi := &file_ringmaster_workflow_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1728,7 +2398,7 @@ func (x *CancelChild) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelChild.ProtoReflect.Descriptor instead.
 func (*CancelChild) Descriptor() ([]byte, []int) {
-	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{16}
+	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *CancelChild) GetOverdue() bool {
@@ -1754,7 +2424,7 @@ type MapWorker struct {
 
 func (x *MapWorker) Reset() {
 	*x = MapWorker{}
-	mi := &file_ringmaster_workflow_proto_msgTypes[17]
+	mi := &file_ringmaster_workflow_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1766,7 +2436,7 @@ func (x *MapWorker) String() string {
 func (*MapWorker) ProtoMessage() {}
 
 func (x *MapWorker) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_workflow_proto_msgTypes[17]
+	mi := &file_ringmaster_workflow_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1779,7 +2449,7 @@ func (x *MapWorker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapWorker.ProtoReflect.Descriptor instead.
 func (*MapWorker) Descriptor() ([]byte, []int) {
-	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{17}
+	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *MapWorker) GetRun() string {
@@ -1833,7 +2503,7 @@ type StartItem struct {
 
 func (x *StartItem) Reset() {
 	*x = StartItem{}
-	mi := &file_ringmaster_workflow_proto_msgTypes[18]
+	mi := &file_ringmaster_workflow_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1845,7 +2515,7 @@ func (x *StartItem) String() string {
 func (*StartItem) ProtoMessage() {}
 
 func (x *StartItem) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_workflow_proto_msgTypes[18]
+	mi := &file_ringmaster_workflow_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1858,7 +2528,7 @@ func (x *StartItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartItem.ProtoReflect.Descriptor instead.
 func (*StartItem) Descriptor() ([]byte, []int) {
-	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{18}
+	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *StartItem) GetStepId() string {
@@ -1914,7 +2584,7 @@ type StopItems struct {
 
 func (x *StopItems) Reset() {
 	*x = StopItems{}
-	mi := &file_ringmaster_workflow_proto_msgTypes[19]
+	mi := &file_ringmaster_workflow_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1926,7 +2596,7 @@ func (x *StopItems) String() string {
 func (*StopItems) ProtoMessage() {}
 
 func (x *StopItems) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_workflow_proto_msgTypes[19]
+	mi := &file_ringmaster_workflow_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1939,7 +2609,7 @@ func (x *StopItems) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StopItems.ProtoReflect.Descriptor instead.
 func (*StopItems) Descriptor() ([]byte, []int) {
-	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{19}
+	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *StopItems) GetAbandon() bool {
@@ -1961,7 +2631,7 @@ type ItemEnded struct {
 
 func (x *ItemEnded) Reset() {
 	*x = ItemEnded{}
-	mi := &file_ringmaster_workflow_proto_msgTypes[20]
+	mi := &file_ringmaster_workflow_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1973,7 +2643,7 @@ func (x *ItemEnded) String() string {
 func (*ItemEnded) ProtoMessage() {}
 
 func (x *ItemEnded) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_workflow_proto_msgTypes[20]
+	mi := &file_ringmaster_workflow_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1986,7 +2656,7 @@ func (x *ItemEnded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ItemEnded.ProtoReflect.Descriptor instead.
 func (*ItemEnded) Descriptor() ([]byte, []int) {
-	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{20}
+	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ItemEnded) GetStepId() string {
@@ -2019,7 +2689,7 @@ type EraseRequest struct {
 
 func (x *EraseRequest) Reset() {
 	*x = EraseRequest{}
-	mi := &file_ringmaster_workflow_proto_msgTypes[21]
+	mi := &file_ringmaster_workflow_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2031,7 +2701,7 @@ func (x *EraseRequest) String() string {
 func (*EraseRequest) ProtoMessage() {}
 
 func (x *EraseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_workflow_proto_msgTypes[21]
+	mi := &file_ringmaster_workflow_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2044,14 +2714,14 @@ func (x *EraseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseRequest.ProtoReflect.Descriptor instead.
 func (*EraseRequest) Descriptor() ([]byte, []int) {
-	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{21}
+	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{29}
 }
 
 var File_ringmaster_workflow_proto protoreflect.FileDescriptor
 
 const file_ringmaster_workflow_proto_rawDesc = "" +
 	"\n" +
-	"\x19ringmaster/workflow.proto\x12\x13ringmaster.workflow\x1a\x19google/protobuf/any.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xd5\x05\n" +
+	"\x19ringmaster/workflow.proto\x12\x13ringmaster.workflow\x1a\x19google/protobuf/any.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\x97\x06\n" +
 	"\x04Info\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06status\x18\x02 \x01(\tR\x06status\x12\x14\n" +
@@ -2072,7 +2742,9 @@ const file_ringmaster_workflow_proto_rawDesc = "" +
 	"\x12signals_unreceived\x18\x0f \x01(\rR\x11signalsUnreceived\x12I\n" +
 	"\n" +
 	"attributes\x182 \x03(\v2).ringmaster.workflow.Info.AttributesEntryR\n" +
-	"attributes\x1a=\n" +
+	"attributes\x12@\n" +
+	"\vforked_from\x18( \x01(\v2\x1f.ringmaster.workflow.ForkOriginR\n" +
+	"forkedFrom\x1a=\n" +
 	"\x0fAttributesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"K\n" +
@@ -2087,7 +2759,7 @@ const file_ringmaster_workflow_proto_rawDesc = "" +
 	"\x05since\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\x05since\x129\n" +
 	"\n" +
 	"retry_time\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\tretryTime\x12\x14\n" +
-	"\x05stack\x18\x06 \x01(\tR\x05stack\"\xa1\x06\n" +
+	"\x05stack\x18\x06 \x01(\tR\x05stack\"\xdb\x06\n" +
 	"\x04Step\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\tR\x04type\x12\x16\n" +
@@ -2115,7 +2787,10 @@ const file_ringmaster_workflow_proto_rawDesc = "" +
 	"resultType\x12\x18\n" +
 	"\aarrival\x18\x15 \x01(\x04R\aarrival\x12!\n" +
 	"\foverdue_sent\x18\x16 \x01(\bR\voverdueSent\x120\n" +
-	"\x05items\x18\x17 \x01(\v2\x1a.ringmaster.workflow.ItemsR\x05items\"\xf2\x01\n" +
+	"\x05items\x18\x17 \x01(\v2\x1a.ringmaster.workflow.ItemsR\x05items\x12 \n" +
+	"\fsteps_at_end\x18( \x01(\rR\n" +
+	"stepsAtEnd\x12\x16\n" +
+	"\x06copied\x18) \x01(\bR\x06copied\"\xf2\x01\n" +
 	"\x05Items\x12\x14\n" +
 	"\x05total\x18\x01 \x01(\rR\x05total\x12\x18\n" +
 	"\astarted\x18\x02 \x01(\rR\astarted\x12\x12\n" +
@@ -2160,7 +2835,8 @@ const file_ringmaster_workflow_proto_rawDesc = "" +
 	"nextOffset\x123\n" +
 	"\x06queued\x18\x05 \x03(\v2\x1b.ringmaster.workflow.SignalR\x06queued\x12!\n" +
 	"\fqueued_count\x18\x06 \x01(\rR\vqueuedCount\x12\x18\n" +
-	"\asignals\x18\a \x03(\tR\asignals\"\xba\t\n" +
+	"\asignals\x18\a \x03(\tR\asignals\"\xaa\n" +
+	"\n" +
 	"\x03Run\x12-\n" +
 	"\x04info\x18\x01 \x01(\v2\x19.ringmaster.workflow.InfoR\x04info\x12#\n" +
 	"\rreverse_start\x18\x02 \x01(\x03R\freverseStart\x12*\n" +
@@ -2196,10 +2872,65 @@ const file_ringmaster_workflow_proto_rawDesc = "" +
 	"\x05trace\x18\x1e \x01(\fR\x05trace\x12'\n" +
 	"\x0fattribute_pairs\x182 \x03(\tR\x0eattributePairs\x12)\n" +
 	"\x10attributes_round\x183 \x01(\x04R\x0fattributesRound\x12d\n" +
-	"\x14inherited_attributes\x184 \x03(\v21.ringmaster.workflow.Run.InheritedAttributesEntryR\x13inheritedAttributes\x1aF\n" +
+	"\x14inherited_attributes\x184 \x03(\v21.ringmaster.workflow.Run.InheritedAttributesEntryR\x13inheritedAttributes\x12!\n" +
+	"\fsource_nonce\x18( \x01(\fR\vsourceNonce\x12\x12\n" +
+	"\x04seed\x18) \x01(\fR\x04seed\x127\n" +
+	"\tfork_time\x18* \x01(\v2\x1a.google.protobuf.TimestampR\bforkTime\x1aF\n" +
 	"\x18InheritedAttributesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"`\n" +
+	"\n" +
+	"ForkOrigin\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
+	"\x04step\x18\x02 \x01(\tR\x04step\x12\x14\n" +
+	"\x05steps\x18\x03 \x01(\rR\x05steps\x12\x18\n" +
+	"\acopying\x18\x04 \x01(\bR\acopying\"8\n" +
+	"\vForkRequest\x12\x15\n" +
+	"\x06new_id\x18\x01 \x01(\tR\x05newId\x12\x12\n" +
+	"\x04step\x18\x02 \x01(\tR\x04step\"\xb7\x03\n" +
+	"\bForkPlan\x127\n" +
+	"\x06origin\x18\x01 \x01(\v2\x1f.ringmaster.workflow.ForkOriginR\x06origin\x12\x14\n" +
+	"\x05nonce\x18\x02 \x01(\fR\x05nonce\x12\x12\n" +
+	"\x04seed\x18\x03 \x01(\fR\x04seed\x12\x14\n" +
+	"\x05round\x18\x04 \x01(\x04R\x05round\x129\n" +
+	"\n" +
+	"round_time\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\troundTime\x12\x14\n" +
+	"\x05input\x18\x06 \x01(\fR\x05input\x12\x1a\n" +
+	"\brevision\x18\b \x01(\x04R\brevision\x127\n" +
+	"\tstep_time\x18\a \x01(\v2\x1a.google.protobuf.TimestampR\bstepTime\x12M\n" +
+	"\n" +
+	"attributes\x18\t \x03(\v2-.ringmaster.workflow.ForkPlan.AttributesEntryR\n" +
+	"attributes\x1a=\n" +
+	"\x0fAttributesEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"<\n" +
+	"\vForkStarted\x12-\n" +
+	"\x04info\x18\x01 \x01(\v2\x19.ringmaster.workflow.InfoR\x04info\"H\n" +
+	"\x0eJournalRequest\x12\x12\n" +
+	"\x04part\x18\x01 \x01(\rR\x04part\x12\x12\n" +
+	"\x04from\x18\x02 \x01(\fR\x04from\x12\x0e\n" +
+	"\x02to\x18\x03 \x01(\fR\x02to\"\x89\x02\n" +
+	"\vJournalPage\x12\x12\n" +
+	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x14\n" +
+	"\x05nonce\x18\x02 \x01(\fR\x05nonce\x12\x14\n" +
+	"\x05round\x18\x03 \x01(\x04R\x05round\x12.\n" +
+	"\x04time\x18\x04 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\x12\x14\n" +
+	"\x05state\x18\x05 \x01(\fR\x05state\x12;\n" +
+	"\aentries\x18\x06 \x03(\v2!.ringmaster.workflow.JournalEntryR\aentries\x127\n" +
+	"\x04next\x18\a \x01(\v2#.ringmaster.workflow.JournalRequestR\x04next\"J\n" +
+	"\fJournalEntry\x12\x12\n" +
+	"\x04part\x18\x01 \x01(\rR\x04part\x12\x10\n" +
+	"\x03key\x18\x02 \x01(\fR\x03key\x12\x14\n" +
+	"\x05value\x18\x03 \x01(\fR\x05value\"\xb6\x02\n" +
+	"\fReplayReport\x12\x12\n" +
+	"\x04kind\x18\x01 \x01(\tR\x04kind\x125\n" +
+	"\brecorded\x18\x02 \x01(\v2\x19.ringmaster.workflow.InfoR\brecorded\x12\x18\n" +
+	"\aoutcome\x18\x03 \x01(\tR\aoutcome\x12\x12\n" +
+	"\x04step\x18\x04 \x01(\tR\x04step\x12,\n" +
+	"\x06result\x18\x05 \x01(\v2\x14.google.protobuf.AnyR\x06result\x126\n" +
+	"\afailure\x18\x06 \x01(\v2\x1c.ringmaster.workflow.FailureR\afailure\x123\n" +
+	"\x06parked\x18\a \x01(\v2\x1b.ringmaster.workflow.ParkedR\x06parked\x12\x12\n" +
+	"\x04same\x18\b \x01(\bR\x04same\"`\n" +
 	"\aWatcher\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x16\n" +
@@ -2249,7 +2980,7 @@ func file_ringmaster_workflow_proto_rawDescGZIP() []byte {
 	return file_ringmaster_workflow_proto_rawDescData
 }
 
-var file_ringmaster_workflow_proto_msgTypes = make([]protoimpl.MessageInfo, 24)
+var file_ringmaster_workflow_proto_msgTypes = make([]protoimpl.MessageInfo, 33)
 var file_ringmaster_workflow_proto_goTypes = []any{
 	(*Info)(nil),                  // 0: ringmaster.workflow.Info
 	(*Failure)(nil),               // 1: ringmaster.workflow.Failure
@@ -2265,60 +2996,83 @@ var file_ringmaster_workflow_proto_goTypes = []any{
 	(*TimelineRequest)(nil),       // 11: ringmaster.workflow.TimelineRequest
 	(*Timeline)(nil),              // 12: ringmaster.workflow.Timeline
 	(*Run)(nil),                   // 13: ringmaster.workflow.Run
-	(*Watcher)(nil),               // 14: ringmaster.workflow.Watcher
-	(*Launch)(nil),                // 15: ringmaster.workflow.Launch
-	(*CancelChild)(nil),           // 16: ringmaster.workflow.CancelChild
-	(*MapWorker)(nil),             // 17: ringmaster.workflow.MapWorker
-	(*StartItem)(nil),             // 18: ringmaster.workflow.StartItem
-	(*StopItems)(nil),             // 19: ringmaster.workflow.StopItems
-	(*ItemEnded)(nil),             // 20: ringmaster.workflow.ItemEnded
-	(*EraseRequest)(nil),          // 21: ringmaster.workflow.EraseRequest
-	nil,                           // 22: ringmaster.workflow.Info.AttributesEntry
-	nil,                           // 23: ringmaster.workflow.Run.InheritedAttributesEntry
-	(*timestamppb.Timestamp)(nil), // 24: google.protobuf.Timestamp
-	(*anypb.Any)(nil),             // 25: google.protobuf.Any
+	(*ForkOrigin)(nil),            // 14: ringmaster.workflow.ForkOrigin
+	(*ForkRequest)(nil),           // 15: ringmaster.workflow.ForkRequest
+	(*ForkPlan)(nil),              // 16: ringmaster.workflow.ForkPlan
+	(*ForkStarted)(nil),           // 17: ringmaster.workflow.ForkStarted
+	(*JournalRequest)(nil),        // 18: ringmaster.workflow.JournalRequest
+	(*JournalPage)(nil),           // 19: ringmaster.workflow.JournalPage
+	(*JournalEntry)(nil),          // 20: ringmaster.workflow.JournalEntry
+	(*ReplayReport)(nil),          // 21: ringmaster.workflow.ReplayReport
+	(*Watcher)(nil),               // 22: ringmaster.workflow.Watcher
+	(*Launch)(nil),                // 23: ringmaster.workflow.Launch
+	(*CancelChild)(nil),           // 24: ringmaster.workflow.CancelChild
+	(*MapWorker)(nil),             // 25: ringmaster.workflow.MapWorker
+	(*StartItem)(nil),             // 26: ringmaster.workflow.StartItem
+	(*StopItems)(nil),             // 27: ringmaster.workflow.StopItems
+	(*ItemEnded)(nil),             // 28: ringmaster.workflow.ItemEnded
+	(*EraseRequest)(nil),          // 29: ringmaster.workflow.EraseRequest
+	nil,                           // 30: ringmaster.workflow.Info.AttributesEntry
+	nil,                           // 31: ringmaster.workflow.Run.InheritedAttributesEntry
+	nil,                           // 32: ringmaster.workflow.ForkPlan.AttributesEntry
+	(*timestamppb.Timestamp)(nil), // 33: google.protobuf.Timestamp
+	(*anypb.Any)(nil),             // 34: google.protobuf.Any
 }
 var file_ringmaster_workflow_proto_depIdxs = []int32{
-	24, // 0: ringmaster.workflow.Info.start_time:type_name -> google.protobuf.Timestamp
-	24, // 1: ringmaster.workflow.Info.end_time:type_name -> google.protobuf.Timestamp
-	24, // 2: ringmaster.workflow.Info.deadline:type_name -> google.protobuf.Timestamp
+	33, // 0: ringmaster.workflow.Info.start_time:type_name -> google.protobuf.Timestamp
+	33, // 1: ringmaster.workflow.Info.end_time:type_name -> google.protobuf.Timestamp
+	33, // 2: ringmaster.workflow.Info.deadline:type_name -> google.protobuf.Timestamp
 	3,  // 3: ringmaster.workflow.Info.waiting:type_name -> ringmaster.workflow.Step
-	25, // 4: ringmaster.workflow.Info.result:type_name -> google.protobuf.Any
+	34, // 4: ringmaster.workflow.Info.result:type_name -> google.protobuf.Any
 	1,  // 5: ringmaster.workflow.Info.failure:type_name -> ringmaster.workflow.Failure
 	2,  // 6: ringmaster.workflow.Info.parked:type_name -> ringmaster.workflow.Parked
-	22, // 7: ringmaster.workflow.Info.attributes:type_name -> ringmaster.workflow.Info.AttributesEntry
-	24, // 8: ringmaster.workflow.Parked.since:type_name -> google.protobuf.Timestamp
-	24, // 9: ringmaster.workflow.Parked.retry_time:type_name -> google.protobuf.Timestamp
-	24, // 10: ringmaster.workflow.Step.start_time:type_name -> google.protobuf.Timestamp
-	24, // 11: ringmaster.workflow.Step.end_time:type_name -> google.protobuf.Timestamp
-	24, // 12: ringmaster.workflow.Step.due_time:type_name -> google.protobuf.Timestamp
-	25, // 13: ringmaster.workflow.Step.request:type_name -> google.protobuf.Any
-	25, // 14: ringmaster.workflow.Step.result:type_name -> google.protobuf.Any
-	1,  // 15: ringmaster.workflow.Step.failure:type_name -> ringmaster.workflow.Failure
-	6,  // 16: ringmaster.workflow.Step.undo:type_name -> ringmaster.workflow.Action
-	4,  // 17: ringmaster.workflow.Step.items:type_name -> ringmaster.workflow.Items
-	1,  // 18: ringmaster.workflow.Item.failure:type_name -> ringmaster.workflow.Failure
-	25, // 19: ringmaster.workflow.Action.request:type_name -> google.protobuf.Any
-	25, // 20: ringmaster.workflow.Signal.message:type_name -> google.protobuf.Any
-	24, // 21: ringmaster.workflow.Signal.time:type_name -> google.protobuf.Timestamp
-	0,  // 22: ringmaster.workflow.Timeline.info:type_name -> ringmaster.workflow.Info
-	25, // 23: ringmaster.workflow.Timeline.input:type_name -> google.protobuf.Any
-	3,  // 24: ringmaster.workflow.Timeline.steps:type_name -> ringmaster.workflow.Step
-	7,  // 25: ringmaster.workflow.Timeline.queued:type_name -> ringmaster.workflow.Signal
-	0,  // 26: ringmaster.workflow.Run.info:type_name -> ringmaster.workflow.Info
-	25, // 27: ringmaster.workflow.Run.input:type_name -> google.protobuf.Any
-	24, // 28: ringmaster.workflow.Run.round_time:type_name -> google.protobuf.Timestamp
-	14, // 29: ringmaster.workflow.Run.watchers:type_name -> ringmaster.workflow.Watcher
-	24, // 30: ringmaster.workflow.Run.last_replay:type_name -> google.protobuf.Timestamp
-	17, // 31: ringmaster.workflow.Run.worker:type_name -> ringmaster.workflow.MapWorker
-	23, // 32: ringmaster.workflow.Run.inherited_attributes:type_name -> ringmaster.workflow.Run.InheritedAttributesEntry
-	24, // 33: ringmaster.workflow.Launch.parent_start:type_name -> google.protobuf.Timestamp
-	5,  // 34: ringmaster.workflow.ItemEnded.item:type_name -> ringmaster.workflow.Item
-	35, // [35:35] is the sub-list for method output_type
-	35, // [35:35] is the sub-list for method input_type
-	35, // [35:35] is the sub-list for extension type_name
-	35, // [35:35] is the sub-list for extension extendee
-	0,  // [0:35] is the sub-list for field type_name
+	30, // 7: ringmaster.workflow.Info.attributes:type_name -> ringmaster.workflow.Info.AttributesEntry
+	14, // 8: ringmaster.workflow.Info.forked_from:type_name -> ringmaster.workflow.ForkOrigin
+	33, // 9: ringmaster.workflow.Parked.since:type_name -> google.protobuf.Timestamp
+	33, // 10: ringmaster.workflow.Parked.retry_time:type_name -> google.protobuf.Timestamp
+	33, // 11: ringmaster.workflow.Step.start_time:type_name -> google.protobuf.Timestamp
+	33, // 12: ringmaster.workflow.Step.end_time:type_name -> google.protobuf.Timestamp
+	33, // 13: ringmaster.workflow.Step.due_time:type_name -> google.protobuf.Timestamp
+	34, // 14: ringmaster.workflow.Step.request:type_name -> google.protobuf.Any
+	34, // 15: ringmaster.workflow.Step.result:type_name -> google.protobuf.Any
+	1,  // 16: ringmaster.workflow.Step.failure:type_name -> ringmaster.workflow.Failure
+	6,  // 17: ringmaster.workflow.Step.undo:type_name -> ringmaster.workflow.Action
+	4,  // 18: ringmaster.workflow.Step.items:type_name -> ringmaster.workflow.Items
+	1,  // 19: ringmaster.workflow.Item.failure:type_name -> ringmaster.workflow.Failure
+	34, // 20: ringmaster.workflow.Action.request:type_name -> google.protobuf.Any
+	34, // 21: ringmaster.workflow.Signal.message:type_name -> google.protobuf.Any
+	33, // 22: ringmaster.workflow.Signal.time:type_name -> google.protobuf.Timestamp
+	0,  // 23: ringmaster.workflow.Timeline.info:type_name -> ringmaster.workflow.Info
+	34, // 24: ringmaster.workflow.Timeline.input:type_name -> google.protobuf.Any
+	3,  // 25: ringmaster.workflow.Timeline.steps:type_name -> ringmaster.workflow.Step
+	7,  // 26: ringmaster.workflow.Timeline.queued:type_name -> ringmaster.workflow.Signal
+	0,  // 27: ringmaster.workflow.Run.info:type_name -> ringmaster.workflow.Info
+	34, // 28: ringmaster.workflow.Run.input:type_name -> google.protobuf.Any
+	33, // 29: ringmaster.workflow.Run.round_time:type_name -> google.protobuf.Timestamp
+	22, // 30: ringmaster.workflow.Run.watchers:type_name -> ringmaster.workflow.Watcher
+	33, // 31: ringmaster.workflow.Run.last_replay:type_name -> google.protobuf.Timestamp
+	25, // 32: ringmaster.workflow.Run.worker:type_name -> ringmaster.workflow.MapWorker
+	31, // 33: ringmaster.workflow.Run.inherited_attributes:type_name -> ringmaster.workflow.Run.InheritedAttributesEntry
+	33, // 34: ringmaster.workflow.Run.fork_time:type_name -> google.protobuf.Timestamp
+	14, // 35: ringmaster.workflow.ForkPlan.origin:type_name -> ringmaster.workflow.ForkOrigin
+	33, // 36: ringmaster.workflow.ForkPlan.round_time:type_name -> google.protobuf.Timestamp
+	33, // 37: ringmaster.workflow.ForkPlan.step_time:type_name -> google.protobuf.Timestamp
+	32, // 38: ringmaster.workflow.ForkPlan.attributes:type_name -> ringmaster.workflow.ForkPlan.AttributesEntry
+	0,  // 39: ringmaster.workflow.ForkStarted.info:type_name -> ringmaster.workflow.Info
+	33, // 40: ringmaster.workflow.JournalPage.time:type_name -> google.protobuf.Timestamp
+	20, // 41: ringmaster.workflow.JournalPage.entries:type_name -> ringmaster.workflow.JournalEntry
+	18, // 42: ringmaster.workflow.JournalPage.next:type_name -> ringmaster.workflow.JournalRequest
+	0,  // 43: ringmaster.workflow.ReplayReport.recorded:type_name -> ringmaster.workflow.Info
+	34, // 44: ringmaster.workflow.ReplayReport.result:type_name -> google.protobuf.Any
+	1,  // 45: ringmaster.workflow.ReplayReport.failure:type_name -> ringmaster.workflow.Failure
+	2,  // 46: ringmaster.workflow.ReplayReport.parked:type_name -> ringmaster.workflow.Parked
+	33, // 47: ringmaster.workflow.Launch.parent_start:type_name -> google.protobuf.Timestamp
+	5,  // 48: ringmaster.workflow.ItemEnded.item:type_name -> ringmaster.workflow.Item
+	49, // [49:49] is the sub-list for method output_type
+	49, // [49:49] is the sub-list for method input_type
+	49, // [49:49] is the sub-list for extension type_name
+	49, // [49:49] is the sub-list for extension extendee
+	0,  // [0:49] is the sub-list for field type_name
 }
 
 func init() { file_ringmaster_workflow_proto_init() }
@@ -2332,7 +3086,7 @@ func file_ringmaster_workflow_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ringmaster_workflow_proto_rawDesc), len(file_ringmaster_workflow_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   24,
+			NumMessages:   33,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -436,6 +436,75 @@ func (x *RetryRunRequest) GetIdempotencyKey() string {
 	return ""
 }
 
+type ForkRunRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Kind  string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
+	Id    string                 `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
+	// As in ForkRequest.
+	NewId         string `protobuf:"bytes,3,opt,name=new_id,json=newId,proto3" json:"new_id,omitempty"`
+	Step          string `protobuf:"bytes,4,opt,name=step,proto3" json:"step,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ForkRunRequest) Reset() {
+	*x = ForkRunRequest{}
+	mi := &file_ringmaster_workflow_service_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ForkRunRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ForkRunRequest) ProtoMessage() {}
+
+func (x *ForkRunRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_ringmaster_workflow_service_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ForkRunRequest.ProtoReflect.Descriptor instead.
+func (*ForkRunRequest) Descriptor() ([]byte, []int) {
+	return file_ringmaster_workflow_service_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *ForkRunRequest) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *ForkRunRequest) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *ForkRunRequest) GetNewId() string {
+	if x != nil {
+		return x.NewId
+	}
+	return ""
+}
+
+func (x *ForkRunRequest) GetStep() string {
+	if x != nil {
+		return x.Step
+	}
+	return ""
+}
+
 type GetTimelineRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Kind  string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
@@ -448,7 +517,7 @@ type GetTimelineRequest struct {
 
 func (x *GetTimelineRequest) Reset() {
 	*x = GetTimelineRequest{}
-	mi := &file_ringmaster_workflow_service_proto_msgTypes[6]
+	mi := &file_ringmaster_workflow_service_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -460,7 +529,7 @@ func (x *GetTimelineRequest) String() string {
 func (*GetTimelineRequest) ProtoMessage() {}
 
 func (x *GetTimelineRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_workflow_service_proto_msgTypes[6]
+	mi := &file_ringmaster_workflow_service_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -473,7 +542,7 @@ func (x *GetTimelineRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTimelineRequest.ProtoReflect.Descriptor instead.
 func (*GetTimelineRequest) Descriptor() ([]byte, []int) {
-	return file_ringmaster_workflow_service_proto_rawDescGZIP(), []int{6}
+	return file_ringmaster_workflow_service_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *GetTimelineRequest) GetKind() string {
@@ -517,7 +586,7 @@ type ListRunsRequest struct {
 
 func (x *ListRunsRequest) Reset() {
 	*x = ListRunsRequest{}
-	mi := &file_ringmaster_workflow_service_proto_msgTypes[7]
+	mi := &file_ringmaster_workflow_service_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -529,7 +598,7 @@ func (x *ListRunsRequest) String() string {
 func (*ListRunsRequest) ProtoMessage() {}
 
 func (x *ListRunsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_workflow_service_proto_msgTypes[7]
+	mi := &file_ringmaster_workflow_service_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -542,7 +611,7 @@ func (x *ListRunsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRunsRequest.ProtoReflect.Descriptor instead.
 func (*ListRunsRequest) Descriptor() ([]byte, []int) {
-	return file_ringmaster_workflow_service_proto_rawDescGZIP(), []int{7}
+	return file_ringmaster_workflow_service_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ListRunsRequest) GetKind() string {
@@ -607,7 +676,7 @@ type ListRunsResponse struct {
 
 func (x *ListRunsResponse) Reset() {
 	*x = ListRunsResponse{}
-	mi := &file_ringmaster_workflow_service_proto_msgTypes[8]
+	mi := &file_ringmaster_workflow_service_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -619,7 +688,7 @@ func (x *ListRunsResponse) String() string {
 func (*ListRunsResponse) ProtoMessage() {}
 
 func (x *ListRunsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_workflow_service_proto_msgTypes[8]
+	mi := &file_ringmaster_workflow_service_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -632,7 +701,7 @@ func (x *ListRunsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRunsResponse.ProtoReflect.Descriptor instead.
 func (*ListRunsResponse) Descriptor() ([]byte, []int) {
-	return file_ringmaster_workflow_service_proto_rawDescGZIP(), []int{8}
+	return file_ringmaster_workflow_service_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ListRunsResponse) GetRuns() []*Info {
@@ -682,7 +751,12 @@ const file_ringmaster_workflow_service_proto_rawDesc = "" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x12\n" +
 	"\x04step\x18\x03 \x01(\tR\x04step\x12\x12\n" +
 	"\x04skip\x18\x04 \x01(\bR\x04skip\x12'\n" +
-	"\x0fidempotency_key\x18\x05 \x01(\tR\x0eidempotencyKey\"P\n" +
+	"\x0fidempotency_key\x18\x05 \x01(\tR\x0eidempotencyKey\"_\n" +
+	"\x0eForkRunRequest\x12\x12\n" +
+	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x0e\n" +
+	"\x02id\x18\x02 \x01(\tR\x02id\x12\x15\n" +
+	"\x06new_id\x18\x03 \x01(\tR\x05newId\x12\x12\n" +
+	"\x04step\x18\x04 \x01(\tR\x04step\"P\n" +
 	"\x12GetTimelineRequest\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x16\n" +
@@ -702,14 +776,15 @@ const file_ringmaster_workflow_service_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"U\n" +
 	"\x10ListRunsResponse\x12-\n" +
 	"\x04runs\x18\x01 \x03(\v2\x19.ringmaster.workflow.InfoR\x04runs\x12\x12\n" +
-	"\x04next\x18\x02 \x01(\tR\x04next2\x93\x05\n" +
+	"\x04next\x18\x02 \x01(\tR\x04next2\xde\x05\n" +
 	"\x0fWorkflowService\x12K\n" +
 	"\bStartRun\x12$.ringmaster.workflow.StartRunRequest\x1a\x19.ringmaster.workflow.Info\x12G\n" +
 	"\x06GetRun\x12\".ringmaster.workflow.GetRunRequest\x1a\x19.ringmaster.workflow.Info\x12O\n" +
 	"\tFollowRun\x12%.ringmaster.workflow.FollowRunRequest\x1a\x19.ringmaster.workflow.Info0\x01\x12M\n" +
 	"\tSignalRun\x12%.ringmaster.workflow.SignalRunRequest\x1a\x19.ringmaster.workflow.Info\x12M\n" +
 	"\tCancelRun\x12%.ringmaster.workflow.CancelRunRequest\x1a\x19.ringmaster.workflow.Info\x12K\n" +
-	"\bRetryRun\x12$.ringmaster.workflow.RetryRunRequest\x1a\x19.ringmaster.workflow.Info\x12U\n" +
+	"\bRetryRun\x12$.ringmaster.workflow.RetryRunRequest\x1a\x19.ringmaster.workflow.Info\x12I\n" +
+	"\aForkRun\x12#.ringmaster.workflow.ForkRunRequest\x1a\x19.ringmaster.workflow.Info\x12U\n" +
 	"\vGetTimeline\x12'.ringmaster.workflow.GetTimelineRequest\x1a\x1d.ringmaster.workflow.Timeline\x12W\n" +
 	"\bListRuns\x12$.ringmaster.workflow.ListRunsRequest\x1a%.ringmaster.workflow.ListRunsResponseBw\n" +
 	"\x13ringmaster.workflowB\x14WorkflowServiceProtoP\x01Z2github.com/ringmaster/ringmaster/messages/runpb\xaa\x02\x13Ringmaster.Workflowb\x06proto3"
@@ -726,7 +801,7 @@ func file_ringmaster_workflow_service_proto_rawDescGZIP() []byte {
 	return file_ringmaster_workflow_service_proto_rawDescData
 }
 
-var file_ringmaster_workflow_service_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
+var file_ringmaster_workflow_service_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
 var file_ringmaster_workflow_service_proto_goTypes = []any{
 	(*StartRunRequest)(nil),       // 0: ringmaster.workflow.StartRunRequest
 	(*GetRunRequest)(nil),         // 1: ringmaster.workflow.GetRunRequest
@@ -734,43 +809,46 @@ var file_ringmaster_workflow_service_proto_goTypes = []any{
 	(*SignalRunRequest)(nil),      // 3: ringmaster.workflow.SignalRunRequest
 	(*CancelRunRequest)(nil),      // 4: ringmaster.workflow.CancelRunRequest
 	(*RetryRunRequest)(nil),       // 5: ringmaster.workflow.RetryRunRequest
-	(*GetTimelineRequest)(nil),    // 6: ringmaster.workflow.GetTimelineRequest
-	(*ListRunsRequest)(nil),       // 7: ringmaster.workflow.ListRunsRequest
-	(*ListRunsResponse)(nil),      // 8: ringmaster.workflow.ListRunsResponse
-	nil,                           // 9: ringmaster.workflow.ListRunsRequest.AttributesEntry
-	(*anypb.Any)(nil),             // 10: google.protobuf.Any
-	(*durationpb.Duration)(nil),   // 11: google.protobuf.Duration
-	(*timestamppb.Timestamp)(nil), // 12: google.protobuf.Timestamp
-	(*Info)(nil),                  // 13: ringmaster.workflow.Info
-	(*Timeline)(nil),              // 14: ringmaster.workflow.Timeline
+	(*ForkRunRequest)(nil),        // 6: ringmaster.workflow.ForkRunRequest
+	(*GetTimelineRequest)(nil),    // 7: ringmaster.workflow.GetTimelineRequest
+	(*ListRunsRequest)(nil),       // 8: ringmaster.workflow.ListRunsRequest
+	(*ListRunsResponse)(nil),      // 9: ringmaster.workflow.ListRunsResponse
+	nil,                           // 10: ringmaster.workflow.ListRunsRequest.AttributesEntry
+	(*anypb.Any)(nil),             // 11: google.protobuf.Any
+	(*durationpb.Duration)(nil),   // 12: google.protobuf.Duration
+	(*timestamppb.Timestamp)(nil), // 13: google.protobuf.Timestamp
+	(*Info)(nil),                  // 14: ringmaster.workflow.Info
+	(*Timeline)(nil),              // 15: ringmaster.workflow.Timeline
 }
 var file_ringmaster_workflow_service_proto_depIdxs = []int32{
-	10, // 0: ringmaster.workflow.StartRunRequest.input:type_name -> google.protobuf.Any
-	11, // 1: ringmaster.workflow.StartRunRequest.wait:type_name -> google.protobuf.Duration
-	11, // 2: ringmaster.workflow.GetRunRequest.wait:type_name -> google.protobuf.Duration
-	10, // 3: ringmaster.workflow.SignalRunRequest.message:type_name -> google.protobuf.Any
-	12, // 4: ringmaster.workflow.ListRunsRequest.since:type_name -> google.protobuf.Timestamp
-	12, // 5: ringmaster.workflow.ListRunsRequest.before:type_name -> google.protobuf.Timestamp
-	9,  // 6: ringmaster.workflow.ListRunsRequest.attributes:type_name -> ringmaster.workflow.ListRunsRequest.AttributesEntry
-	13, // 7: ringmaster.workflow.ListRunsResponse.runs:type_name -> ringmaster.workflow.Info
+	11, // 0: ringmaster.workflow.StartRunRequest.input:type_name -> google.protobuf.Any
+	12, // 1: ringmaster.workflow.StartRunRequest.wait:type_name -> google.protobuf.Duration
+	12, // 2: ringmaster.workflow.GetRunRequest.wait:type_name -> google.protobuf.Duration
+	11, // 3: ringmaster.workflow.SignalRunRequest.message:type_name -> google.protobuf.Any
+	13, // 4: ringmaster.workflow.ListRunsRequest.since:type_name -> google.protobuf.Timestamp
+	13, // 5: ringmaster.workflow.ListRunsRequest.before:type_name -> google.protobuf.Timestamp
+	10, // 6: ringmaster.workflow.ListRunsRequest.attributes:type_name -> ringmaster.workflow.ListRunsRequest.AttributesEntry
+	14, // 7: ringmaster.workflow.ListRunsResponse.runs:type_name -> ringmaster.workflow.Info
 	0,  // 8: ringmaster.workflow.WorkflowService.StartRun:input_type -> ringmaster.workflow.StartRunRequest
 	1,  // 9: ringmaster.workflow.WorkflowService.GetRun:input_type -> ringmaster.workflow.GetRunRequest
 	2,  // 10: ringmaster.workflow.WorkflowService.FollowRun:input_type -> ringmaster.workflow.FollowRunRequest
 	3,  // 11: ringmaster.workflow.WorkflowService.SignalRun:input_type -> ringmaster.workflow.SignalRunRequest
 	4,  // 12: ringmaster.workflow.WorkflowService.CancelRun:input_type -> ringmaster.workflow.CancelRunRequest
 	5,  // 13: ringmaster.workflow.WorkflowService.RetryRun:input_type -> ringmaster.workflow.RetryRunRequest
-	6,  // 14: ringmaster.workflow.WorkflowService.GetTimeline:input_type -> ringmaster.workflow.GetTimelineRequest
-	7,  // 15: ringmaster.workflow.WorkflowService.ListRuns:input_type -> ringmaster.workflow.ListRunsRequest
-	13, // 16: ringmaster.workflow.WorkflowService.StartRun:output_type -> ringmaster.workflow.Info
-	13, // 17: ringmaster.workflow.WorkflowService.GetRun:output_type -> ringmaster.workflow.Info
-	13, // 18: ringmaster.workflow.WorkflowService.FollowRun:output_type -> ringmaster.workflow.Info
-	13, // 19: ringmaster.workflow.WorkflowService.SignalRun:output_type -> ringmaster.workflow.Info
-	13, // 20: ringmaster.workflow.WorkflowService.CancelRun:output_type -> ringmaster.workflow.Info
-	13, // 21: ringmaster.workflow.WorkflowService.RetryRun:output_type -> ringmaster.workflow.Info
-	14, // 22: ringmaster.workflow.WorkflowService.GetTimeline:output_type -> ringmaster.workflow.Timeline
-	8,  // 23: ringmaster.workflow.WorkflowService.ListRuns:output_type -> ringmaster.workflow.ListRunsResponse
-	16, // [16:24] is the sub-list for method output_type
-	8,  // [8:16] is the sub-list for method input_type
+	6,  // 14: ringmaster.workflow.WorkflowService.ForkRun:input_type -> ringmaster.workflow.ForkRunRequest
+	7,  // 15: ringmaster.workflow.WorkflowService.GetTimeline:input_type -> ringmaster.workflow.GetTimelineRequest
+	8,  // 16: ringmaster.workflow.WorkflowService.ListRuns:input_type -> ringmaster.workflow.ListRunsRequest
+	14, // 17: ringmaster.workflow.WorkflowService.StartRun:output_type -> ringmaster.workflow.Info
+	14, // 18: ringmaster.workflow.WorkflowService.GetRun:output_type -> ringmaster.workflow.Info
+	14, // 19: ringmaster.workflow.WorkflowService.FollowRun:output_type -> ringmaster.workflow.Info
+	14, // 20: ringmaster.workflow.WorkflowService.SignalRun:output_type -> ringmaster.workflow.Info
+	14, // 21: ringmaster.workflow.WorkflowService.CancelRun:output_type -> ringmaster.workflow.Info
+	14, // 22: ringmaster.workflow.WorkflowService.RetryRun:output_type -> ringmaster.workflow.Info
+	14, // 23: ringmaster.workflow.WorkflowService.ForkRun:output_type -> ringmaster.workflow.Info
+	15, // 24: ringmaster.workflow.WorkflowService.GetTimeline:output_type -> ringmaster.workflow.Timeline
+	9,  // 25: ringmaster.workflow.WorkflowService.ListRuns:output_type -> ringmaster.workflow.ListRunsResponse
+	17, // [17:26] is the sub-list for method output_type
+	8,  // [8:17] is the sub-list for method input_type
 	8,  // [8:8] is the sub-list for extension type_name
 	8,  // [8:8] is the sub-list for extension extendee
 	0,  // [0:8] is the sub-list for field type_name
@@ -788,7 +866,7 @@ func file_ringmaster_workflow_service_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ringmaster_workflow_service_proto_rawDesc), len(file_ringmaster_workflow_service_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   10,
+			NumMessages:   11,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -106,6 +106,8 @@ type Workflow struct {
 	Versions []uint32
 	// Result is the type of a run's result.
 	Result protoreflect.MessageType
+	// Replayer is a rundebug.Replayer, whose package imports this one through package actors.
+	Replayer any
 }
 
 // Sized is a value that estimates its memory.

@@ -27,7 +27,7 @@ var layers = []layer{
 	}},
 	{name: "behaviors", deterministic: true, packages: []string{"actors"}},
 	{name: "libraries", deterministic: true, packages: []string{
-		"actors/workflow/...", "actors/scenario", "actors/actorstest", "internal/runlist",
+		"actors/workflow/...", "actors/scenario", "actors/actorstest", "internal/runlist", "internal/rundebug",
 	}},
 	{name: "engine", deterministic: true, except: "libraries", packages: []string{"actors/...", "internal/ringstore"}},
 	{name: "support", packages: []string{"internal/..."}},
@@ -182,6 +182,7 @@ var exceptions = []exception{
 	{"sleep", "cluster/internal/runner/pacer.go", "pauses a loaded loop for fractions of a millisecond, so that passes carry more work"},
 	{"sleep", "cluster/storage/faulty_disk.go", "injects a slow disk"},
 	{"world", "actors/actorstest/turn.go", "runtime/debug names the line of a handler that panicked"},
+	{"world", "actors/actorstest/saved_run.go", "a test names the file of a saved run"},
 	{"world", "actors/workflow/stack.go", "runtime names the line of a function that panicked"},
 	{"world", "actors/workflow/coroutine.go", "runtime ends the coroutine of an activation that is gone"},
 	{"world", "actors/task.go", "runtime/debug names the line of a task that panicked"},

@@ -79,7 +79,8 @@ func (j *Journal) MemoryBytes() int { return j.Len()*summaryBytes + j.rowBytes }
 // Matches reports whether the step at a position has this target: what must be equal for a step of the
 // function to match a row.
 func (j *Journal) Matches(position int, name, typ, kind, key, method string) bool {
-	return j.summaries[position].target == hash(name, typ, kind, key, method)
+	m := j.summaries[position]
+	return m.target == m.targetHash(name, typ, kind, key, method)
 }
 
 // Named returns the position of the function's step with this name, or -1.

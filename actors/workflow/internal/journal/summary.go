@@ -57,6 +57,8 @@ const (
 	CancelSent
 	// OverdueSent is the step's field of that name.
 	OverdueSent
+	// IsCopied is set if a fork has copied the step.
+	IsCopied
 
 	// IsExternal has the types that do something outside the run, and so end by themselves.
 	IsExternal = RunsTasks | IsCall | IsChild
@@ -74,8 +76,8 @@ func (s Summary) Running() bool { return s.Any(IsOpen) && s.Any(IsExternal) }
 func summarize(s *runpb.Step) Summary {
 	m := Summary{
 		Arrival: s.GetArrival(), size: int32(Size(s)), flags: flagsOf(s), name: hash(s.GetName()),
-		target: hash(s.GetName(), s.GetType(), s.GetKind(), s.GetKey(), s.GetMethod()),
 	}
+	m.target = m.targetHash(s.GetName(), s.GetType(), s.GetKind(), s.GetKey(), s.GetMethod())
 	if undo := s.GetUndo(); undo != nil {
 		m.Undo = hash(undo.GetKind(), undo.GetKey(), undo.GetMethod(), string(undo.GetRequest().GetValue()))
 	}
@@ -85,6 +87,14 @@ func summarize(s *runpb.Step) Summary {
 		m.Time = at.AsTime().UnixNano()
 	}
 	return m
+}
+
+// targetHash leaves out the key of a copied step, which the function may derive from the ID of its run.
+func (s Summary) targetHash(name, typ, kind, key, method string) uint64 {
+	if s.Any(IsCopied) {
+		key = ""
+	}
+	return hash(name, typ, kind, key, method)
 }
 
 func flagsOf(s *runpb.Step) (flags Flags) {
@@ -107,6 +117,7 @@ func flagsOf(s *runpb.Step) (flags Flags) {
 	set(HasUndo, s.GetUndo() != nil)
 	set(CancelSent, s.GetCancelSent())
 	set(OverdueSent, s.GetOverdueSent())
+	set(IsCopied, s.GetCopied())
 	return flags
 }
 

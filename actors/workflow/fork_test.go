@@ -1,0 +1,216 @@
+package workflow_test
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/internal/library"
+	"github.com/ringmaster/ringmaster/actors/workflow"
+	"github.com/ringmaster/ringmaster/internal/rundebug"
+	"github.com/ringmaster/ringmaster/messages/runpb"
+)
+
+const forkID = "copy"
+
+func (f *fixture) fork(step string) (*runpb.Info, error) {
+	return flow.Fork(f.t.Context(), f, top.Key, forkID, step)
+}
+
+// wantForkEnd waits for the fork, and checks its outcome and the effects since the call.
+func (f *fixture) wantForkEnd(want string, effects ...string) {
+	f.t.Helper()
+	f.effects = nil
+	if got := outcome(flow.Wait(f.t.Context(), f, forkID)); got != want {
+		f.t.Errorf("the fork ended with %.200q, want %.200q", got, want)
+	}
+	f.wantEffects(effects...)
+}
+
+// wantRefusal checks that a fork is rejected, and leaves its ID free.
+func (f *fixture) wantRefusal(step, message string) {
+	f.t.Helper()
+	_, err := f.fork(step)
+	wantRejection(f.t, err, workflow.CodeCannotFork, message)
+	f.Settle()
+	_, err = flow.Status(f.t.Context(), f, forkID)
+	wantRejection(f.t, err, workflow.CodeNoRun, "")
+}
+
+func TestForkRepeatsOnlyTheStepsFromTheChosenOne(t *testing.T) {
+	run := func(r *workflow.Run, in Text) (Text, error) {
+		if r.Round() == 1 {
+			r.SetAttribute("customer", "ann")
+			return flow.Continue(r, say("second"))
+		}
+		random, began := r.Rand().Uint64(), r.Now()
+		a, _ := workflow.Call(r, "a", record, r.ID(), say("a"), undoCall("a")).Get()
+		b, err := task(r, "b").Get()
+		return say(fmt.Sprint(in.GetValue(), random, began, a.GetValue(), b.GetValue())), err
+	}
+	f := started(t, run)
+	want := outcome(flow.Wait(t.Context(), f, top.Key))
+	f.Advance(time.Hour)
+	f.deploy(run, workflow.Version(2), workflow.Deadline(time.Minute))
+
+	info := f.must(f.fork("b"))
+	if o := info.GetForkedFrom(); o.GetId() != top.Key || o.GetStep() != "b" || o.GetSteps() != 1 || info.GetVersion() != 2 {
+		t.Errorf("the fork starts as %v", info)
+	}
+	if got := f.must(f.fork("b")).GetAttributes(); got["customer"] != "ann" {
+		t.Errorf("the fork has the attributes %v, want those of the earlier round", got)
+	}
+	f.wantForkEnd(want, "b")
+	if ids := f.ids["b"]; ids[0] == ids[1] {
+		t.Errorf("both runs have the task ID %s", ids[0])
+	}
+	_, err := f.fork("a")
+	wantRejection(t, err, workflow.CodeAlreadyStarted, "is not this fork")
+	_, err = flow.Fork(t.Context(), f, top.Key, top.Key, "b")
+	wantRejection(t, err, workflow.CodeAlreadyStarted, "is not this fork")
+
+	if err := flow.Erase(t.Context(), f, top.Key); err != nil {
+		t.Fatal(err)
+	}
+	if info := f.must(f.fork("b")); !info.GetEnded() {
+		t.Errorf("without its source, a repeated fork returns %v", info)
+	}
+	f.must(flow.Fork(t.Context(), f, forkID, "third", "a"))
+	if got := outcome(flow.Wait(t.Context(), f, "third")); got != want {
+		t.Errorf("the fork of the fork ended with %q, want %q", got, want)
+	}
+}
+
+func TestForkCopiesPagesThroughRestarts(t *testing.T) {
+	f := started(t, bulky)
+	want := outcome(flow.Wait(t.Context(), f, top.Key))
+	f.must(f.fork("last"))
+	deliveries := 0
+	for _, ok := f.Deliver(); ok; _, ok = f.Deliver() {
+		deliveries++
+		f.Restart()
+	}
+	if deliveries < 4 {
+		t.Errorf("the copy took %d deliveries, want several pages of steps and of items", deliveries)
+	}
+	f.wantForkEnd(want, "last")
+}
+
+func TestForkStopsDuringItsCopy(t *testing.T) {
+	for want, disturb := range map[string]func(f *fixture){
+		endCanceled:          func(f *fixture) { f.must(flow.Cancel(t.Context(), f, forkID, nil)) },
+		"failed cannot_fork": func(f *fixture) { _ = flow.Erase(t.Context(), f, top.Key) },
+	} {
+		f := started(t, bulky)
+		_, _ = flow.Wait(t.Context(), f, top.Key)
+		f.must(f.fork("last"))
+		f.Deliver()
+		f.Deliver()
+		disturb(f)
+		f.wantForkEnd(want)
+		_, err := flow.Fork(t.Context(), f, forkID, "third", "")
+		wantRejection(t, err, workflow.CodeCannotFork, "has not copied all steps")
+	}
+}
+
+func TestForkAcceptsNoPagesOfAnotherRun(t *testing.T) {
+	f := started(t, tasks("a"))
+	f.wantEnd("a!", "a")
+	plan, err := rundebug.PlanFork(top.Kind).Call(t.Context(), f, top.Key, &runpb.ForkRequest{})
+	if err := errors.Join(err, flow.Erase(t.Context(), f, top.Key)); err != nil {
+		t.Fatal(err)
+	}
+	f.start()
+	f.run("a")
+	if _, err := rundebug.StartFork(top.Kind).Call(t.Context(), f, forkID, plan); err != nil {
+		t.Fatal(err)
+	}
+	f.wantForkEnd("failed cannot_fork")
+}
+
+func TestForkRefusesStepsThatItCannotRelyOn(t *testing.T) {
+	f := started(t, func(r *workflow.Run, _ Text) (Text, error) {
+		_, _ = task(r, "kept", undoTask("kept")).Get()
+		r.Commit("commit")
+		_, _ = task(r, "charge", undoTask("charge")).Get()
+		return task(r, "ship").Get()
+	})
+	f.run("kept")
+	f.wantRefusal("", `step "charge" of flow/top cannot be copied: it is open`)
+	f.run("charge")
+	f.wantRefusal("chrage", `Did you mean "charge"?`)
+	f.wantRefusal("ship", `may still compensate it. Fork from "charge" instead`)
+	f.cancel()
+	f.wantEnd(endCanceled, "kept", "charge", "undo charge")
+	f.wantRefusal("ship", `has compensated it. Fork from "charge" instead`)
+	f.must(f.fork("charge"))
+	f.wantForkEnd("ship!", "charge", "ship")
+
+	f = started(t, func(r *workflow.Run, _ Text) (Text, error) {
+		_, _ = task(r, "charge").Get()
+		_, _ = task(r, "notify").Get()
+		r.Compensate("refund", undoTask("charge"))
+		return nil, actors.Reject("no", "no")
+	})
+	f.wantEnd("failed no", "charge", "notify", "undo charge")
+	f.wantRefusal("notify", `step "refund" may have reverted it. Fork from "charge" instead`)
+
+	f = started(t, func(r *workflow.Run, _ Text) (Text, error) { return task(r, "a").Get() })
+	f.cancel()
+	f.wantRefusal("", "it is interrupted")
+}
+
+func TestForkDoesNotCompensateCopiedSteps(t *testing.T) {
+	f := started(t, tasks("a", "b"))
+	f.wantEnd("b!", "a", "b")
+	f.deploy(followedBy(tasks("a", "b"), func(*workflow.Run, Text) (Text, error) { return nil, actors.Reject("no", "no") }))
+	f.must(f.fork("b"))
+	f.wantForkEnd("failed no", "b", "undo b")
+}
+
+func TestForkReopensWaitsThatEndedAfterTheChosenStepStarted(t *testing.T) {
+	f := started(t, func(r *workflow.Run, _ Text) (Text, error) {
+		early, late, unused := ping.Next(r, "early"), pong.Next(r, "late"), r.Timer("unused", day)
+		workflow.First(r, "race", early, late, unused)
+		a, _ := early.Get()
+		_, _ = task(r, "chosen").Get()
+		b, err := late.Get()
+		return say(a.GetValue() + b.GetValue()), err
+	})
+	f.signal(ping, "a")
+	f.signal(pong, "b")
+	f.wantEnd("ab", "chosen")
+	f.must(f.fork("chosen"))
+	f.must(pong.Call(t.Context(), f, forkID, say("c")))
+	f.wantForkEnd("ac", "chosen")
+}
+
+func TestForkOfAllStepsOfAParkedRun(t *testing.T) {
+	first := func(r *workflow.Run, _ Text) (Text, error) { return task(r, "a").Get() }
+	broken := followedBy(first, func(*workflow.Run, Text) (Text, error) { panic("oops") })
+	f := started(t, broken)
+	f.run("a")
+	f.wantRefusal("next", "copy all steps")
+	f.deploy(followedBy(first, tasks("next")), workflow.Version(2), workflow.KeepVersion(1, broken))
+	f.must(f.fork(""))
+	f.wantForkEnd("next!", "next")
+}
+
+func TestForkNeedsFeatureLevel4(t *testing.T) {
+	b := workflow.Define(flow, tasks())
+	a, err := b.Activate(top, actors.Stored{}, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	a.SetHost(&library.Host{Level4: func() bool { return false }})
+	for _, name := range []string{rundebug.PlanForkName, rundebug.StartForkName} {
+		m, _ := b.Method(name)
+		effects, err := a.Command(actors.Input{Method: m})
+		if err != nil || !strings.Contains(effects.Rejection.GetMessage(), "upgrade is finalized") {
+			t.Errorf("%s: got %v, %v; want a rejection that names the upgrade", name, effects.Rejection, err)
+		}
+	}
+}
