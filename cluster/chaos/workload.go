@@ -10,6 +10,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
+	"github.com/ringmaster/ringmaster/internal/rundebug"
 	"github.com/ringmaster/ringmaster/internal/scenarios"
 )
 
@@ -112,7 +113,7 @@ func notDerivable(cfg Config, b *actors.Behavior) string {
 
 // publicMethods returns the methods that clients may call.
 func publicMethods(b *actors.Behavior) []*actors.Method {
-	return slices.DeleteFunc(slices.Clone(b.Methods()), func(m *actors.Method) bool { return m.Internal })
+	return slices.DeleteFunc(slices.Clone(b.Methods()), func(m *actors.Method) bool { return m.Internal || rundebug.IsMethod(b, m) })
 }
 
 // behavior returns the behavior of a kind; nil if there is none.

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/internal/rundebug"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -60,7 +61,9 @@ func New(behaviors ...*actors.Behavior) *Report {
 	}
 	for _, b := range behaviors {
 		for _, m := range b.Methods() {
-			r.Method(m.String())
+			if !rundebug.IsMethod(b, m) {
+				r.Method(m.String())
+			}
 		}
 		for _, t := range b.Works() {
 			r.Expect(Task(t.Kind, t.Name))

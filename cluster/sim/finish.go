@@ -167,8 +167,8 @@ func (f *finalChecks) finalQuestions() {
 			continue
 		}
 		asked[op.Actor] = true
-		for _, m := range f.cfg.behavior(op.Actor.Kind).Methods() {
-			if m.Query && !m.Internal {
+		for _, m := range openMethods(f.cfg.behavior(op.Actor.Kind)) {
+			if m.Query {
 				f.finalQuestion(c, op.Actor, m)
 			}
 		}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
+	"github.com/ringmaster/ringmaster/internal/rundebug"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -35,7 +36,7 @@ func RandomCalls(c *Client) {
 
 // openMethods returns the methods that clients may call.
 func openMethods(b *actors.Behavior) []*actors.Method {
-	return slices.DeleteFunc(slices.Clone(b.Methods()), func(m *actors.Method) bool { return m.Internal })
+	return slices.DeleteFunc(slices.Clone(b.Methods()), func(m *actors.Method) bool { return m.Internal || rundebug.IsMethod(b, m) })
 }
 
 // Think waits as long as a client does between two operations: usually some dozen

@@ -8,6 +8,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
+	"github.com/ringmaster/ringmaster/internal/rundebug"
 	"github.com/ringmaster/ringmaster/internal/runlist"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -62,7 +63,7 @@ func (e *Explorer) addKind(b *actors.Behavior) {
 		name: b.Kind(), created: e.FirstKey, workflow: runlist.IsWorkflow(b), keys: slices.Concat(e.Hints.keys[b.Kind()], e.Keys[b.Kind()]),
 	}
 	for _, m := range b.Methods() {
-		if !m.Internal {
+		if !m.Internal && !rundebug.IsMethod(b, m) {
 			k.methods = append(k.methods, &method{Method: m, outcomes: map[feature]bool{}})
 		}
 	}
