@@ -27,6 +27,9 @@ func runRequests(id string) map[string][]siteRequest {
 		"POST" + route + "/signal/{name}": {httpRequest("POST"+at+"/signal/Decide", `"yes"`)},
 		"POST" + route + "/cancel":        {httpRequest("POST"+at+"/cancel", "")},
 		"POST" + route + "/retry":         {httpRequest("POST"+at+"/retry", "")},
+		"POST" + route + "/fork":          {httpRequest("POST"+at+"/fork", `{"newId":"alice/fork"}`)},
+		"GET" + route + "/journal":        {httpRequest("GET"+at+"/journal", "")},
+		routes.OperatorForkRun:            {httpRequest("POST"+at+"/fork", `{"newId":"bob"}`)},
 		routes.InspectRun:                 {httpRequest("HEAD"+at, "")},
 		routes.OperatorCancelRun:          {httpRequest("POST"+at+"/cancel", `{"force":true}`)},
 		routes.OperatorRetryRun:           {httpRequest("POST"+at+"/retry", `{"skip":true}`)},
@@ -35,7 +38,7 @@ func runRequests(id string) map[string][]siteRequest {
 	}
 	for method, more := range map[string]string{
 		"StartRun": `,"input":` + text, "GetRun": `,"wait":"0.001s"`, "GetTimeline": "", "CancelRun": "", "RetryRun": "",
-		"SignalRun": `,"name":"Decide","message":` + text,
+		"SignalRun": `,"name":"Decide","message":` + text, "ForkRun": `,"newId":"alice/fork"`,
 	} {
 		requests["POST "+workflowService+method] = []siteRequest{rpcRequest(workflowService+method, named(more))}
 	}

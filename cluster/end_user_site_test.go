@@ -84,7 +84,8 @@ oidc:
         role: user
         kinds: [diary, cart, review]
         keys: ["{sub}", "{sub}/*"]
-        methods: [Write, Read, Who, Fail, AddItem, GetCart, (delete), Start, Status, Timeline, Decide, Cancel, Retry]
+        methods: [Write, Read, Who, Fail, AddItem, GetCart, (delete), Start, Status, Timeline, Decide, Cancel, Retry,
+          ExportJournal, PlanRunFork, StartRunFork]
         read_state: true
       - {role: user, kinds: [diary, cart], keys: ["{sub}", "{sub}/*", shared]}
 `

@@ -114,6 +114,10 @@ func TestWorkflowsOverGRPC(t *testing.T) {
 			t.Errorf("the page with %s: %v", want, page)
 		}
 	}
+	c.must(c.Invoke(ctx, workflowService+"ForkRun", &runpb.ForkRunRequest{Kind: "review", Id: "c", NewId: "fork"}, info))
+	if info.GetId() != "fork" || info.GetForkedFrom().GetSteps() != 2 {
+		t.Errorf("the fork: %v", info)
+	}
 	c.checkErrors(ctx)
 	c.checkReflection(ctx)
 }
@@ -128,6 +132,7 @@ func (c runClient) checkErrors(ctx context.Context) {
 		{"StartRun", c.start("a", "other", 0), codes.FailedPrecondition, "already_started", ""},
 		{"GetRun", &runpb.GetRunRequest{Kind: "review", Id: "none"}, codes.FailedPrecondition, "no_run", ""},
 		{"RetryRun", &runpb.RetryRunRequest{Kind: "review", Id: "none"}, codes.FailedPrecondition, "no_run", ""},
+		{"ForkRun", &runpb.ForkRunRequest{Kind: "review", Id: "c", NewId: "a"}, codes.FailedPrecondition, "already_started", ""},
 		{"StartRun", c.start("", "text", 0), codes.InvalidArgument, "", "empty"},
 		{"StartRun", c.start("e", "text", -time.Second), codes.InvalidArgument, "", "below zero"},
 		{"StartRun", &runpb.StartRunRequest{Kind: "review", Id: "e"}, codes.InvalidArgument, "", "has no message"},

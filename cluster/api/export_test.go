@@ -21,6 +21,7 @@ func Routes(s *Server) []string {
 		httpio.RouteListRuns, httpio.RouteStartRun, httpio.RouteGetRun, httpio.RouteGetTimeline,
 		httpio.RouteFollowRun, httpio.RouteSignalRun, httpio.RouteCancelRun,
 		httpio.RouteRetryRun, routes.InspectRun, routes.OperatorCancelRun, routes.OperatorRetryRun,
+		httpio.RouteForkRun, httpio.RouteGetJournal, routes.OperatorForkRun,
 	}
 	for path, e := range s.router.endpoints {
 		for _, method := range e.Methods {

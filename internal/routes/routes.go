@@ -36,6 +36,7 @@ const (
 	InspectRun        = "inspect run"
 	OperatorCancelRun = "cancel run"
 	OperatorRetryRun  = "retry run"
+	OperatorForkRun   = "fork run"
 )
 
 // Deletion stands for the deletion of an actor in a list of methods.
@@ -142,9 +143,12 @@ var table = []Route{
 	{"POST /v1/workflows/{kind}/{id}/signal/{name}", Call, "", "Sends a signal to a run (the method with the signal's name)."},
 	{"POST /v1/workflows/{kind}/{id}/cancel", Call, "", "Cancels a run (Cancel)."},
 	{"POST /v1/workflows/{kind}/{id}/retry", Call, "", "Retries a parked run, a task or a compensation now (Retry)."},
+	{"POST /v1/workflows/{kind}/{id}/fork", Call, "", "Starts a new run from the steps of a run (PlanRunFork, StartRunFork)."},
+	{"GET /v1/workflows/{kind}/{id}/journal", Call, "", "Returns a page of a run's stored data, for `workflow save` (ExportJournal)."},
 	{InspectRun, ReadState, "", "A GET for one run, from a client that may read states. It needs no permission to call."},
 	{OperatorCancelRun, Operate, "cancel run", "The POST that cancels a run, from an operator. It needs no permission to call."},
 	{OperatorRetryRun, Operate, "retry run", "The POST that retries a run, from an operator. It needs no permission to call."},
+	{OperatorForkRun, Operate, "fork run", "The POST that forks a run, from an operator. It needs no permission to call."},
 	{
 		"POST /ringmaster.workflow.WorkflowService/ListRuns", View, "",
 		"Lists the runs of a workflow, newest first; failures, steps and attributes need read_state.",
@@ -156,6 +160,10 @@ var table = []Route{
 	{"POST /ringmaster.workflow.WorkflowService/SignalRun", Call, "", "Sends a signal to a run (the method with the signal's name)."},
 	{"POST /ringmaster.workflow.WorkflowService/CancelRun", Call, "", "Cancels a run (Cancel)."},
 	{"POST /ringmaster.workflow.WorkflowService/RetryRun", Call, "", "Retries a parked run, a task or a compensation now (Retry)."},
+	{
+		"POST /ringmaster.workflow.WorkflowService/ForkRun", Call, "",
+		"Starts a new run from the steps of a run (PlanRunFork, StartRunFork).",
+	},
 
 	// Each request on a link is checked again.
 	{"GET /v1/link", Describe, "", "Upgrades the connection to the link of a Go client."},

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/internal/rundebug"
 	"github.com/ringmaster/ringmaster/internal/runlist"
 )
 
@@ -63,6 +64,9 @@ func addWorkflow(paths object, b *actors.Behavior, types schemas) (others []*act
 			paths[run+"/cancel"] = object{"post": command(m, "Cancel a run", false, key)}
 		case "Retry":
 			paths[run+"/retry"] = object{"post": command(m, "Retry a parked run, a task or a compensation now", false, key)}
+		case rundebug.PlanForkName:
+			paths[run+"/fork"] = object{"post": command(m, "Start a new run from the steps of a run before a chosen one", true, key)}
+		case rundebug.ExportName, rundebug.StartForkName: // only Ringmaster's own clients call them
 		case "Timeline":
 			paths[run+"/timeline"] = object{"get": op(m.Name, "List the steps of a run", timeline,
 				id, optional("query", "offset", "The `nextOffset` of the previous page."))}

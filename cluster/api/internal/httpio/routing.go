@@ -80,6 +80,8 @@ const (
 	RouteSignalRun   = "POST /v1/workflows/{kind}/{id}/signal/{name}"
 	RouteCancelRun   = "POST /v1/workflows/{kind}/{id}/cancel"
 	RouteRetryRun    = "POST /v1/workflows/{kind}/{id}/retry"
+	RouteForkRun     = "POST /v1/workflows/{kind}/{id}/fork"
+	RouteGetJournal  = "GET /v1/workflows/{kind}/{id}/journal"
 )
 
 // RouteDecision returns the route that changes the state of a member, for a verb such as "drain".

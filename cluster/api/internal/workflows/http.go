@@ -10,6 +10,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/internal/routes"
+	"github.com/ringmaster/ringmaster/internal/rundebug"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -47,6 +48,8 @@ var (
 		httpio.LiveName: {httpio.RouteFollowRun, routes.InspectRun, http.MethodGet, statusName, (*HTTP).serveLive},
 		"cancel":        {httpio.RouteCancelRun, routes.OperatorCancelRun, http.MethodPost, cancelName, (*HTTP).serveCommand},
 		"retry":         {httpio.RouteRetryRun, routes.OperatorRetryRun, http.MethodPost, retryName, (*HTTP).serveCommand},
+		"journal":       {httpio.RouteGetJournal, routes.InspectRun, http.MethodGet, rundebug.ExportName, (*HTTP).serveJournal},
+		"fork":          {httpio.RouteForkRun, routes.OperatorForkRun, http.MethodPost, rundebug.PlanForkName, (*HTTP).serveFork},
 	}
 )
 
@@ -113,7 +116,7 @@ func operationOf(r *http.Request, wf *workflow, rest []string) (op operation, p 
 		op, allow = operation{httpio.RouteSignalRun, "", http.MethodPost, rest[1], (*HTTP).serveCommand}, http.MethodPost
 	default:
 		u := httpio.Unknown("operation", strings.Join(rest, "/"), "a run has",
-			[]string{"cancel", httpio.LiveName, "retry", "signal/{name}", "timeline"})
+			[]string{"cancel", "fork", "journal", httpio.LiveName, "retry", "signal/{name}", "timeline"})
 		u.Message = "a / within an ID is written %2F, and " + u.Message
 		return op, httpio.NotFound(u)
 	}

@@ -3,7 +3,7 @@
 //
 // A run is an actor, so a request for one is an ordinary call: it needs the permission for the
 // run's kind, ID and method, and its headers mean what they mean below /v1/actors/. Over
-// HTTP, the permission to read states also shows a run, and that to operate cancels or retries it.
+// HTTP, the permission to read states also shows a run, and that to operate cancels, retries or forks it.
 //
 // All exported fields are required. They do not change once the server runs, so the types are safe
 // for concurrent use.

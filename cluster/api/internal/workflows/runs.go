@@ -93,8 +93,8 @@ func (rs *Runs) do(ctx context.Context, q *request, in, out http.Header, reply p
 		return err
 	}
 	info, _ := reply.(*runpb.Info)
-	if q.needs == access.Operate && !c.Has(access.ReadState) { // such an operator sees no more than in a list
-		*info = runpb.Info{Id: info.GetId(), Status: info.GetStatus(), Ended: info.GetEnded(), StartTime: info.GetStartTime()}
+	if q.needs == access.Operate && !c.Has(access.ReadState) {
+		redactAsInList(info)
 	}
 	if info.GetEnded() || q.wait <= 0 {
 		return nil
@@ -108,6 +108,11 @@ func (rs *Runs) do(ctx context.Context, q *request, in, out http.Header, reply p
 	}
 	// The error of a wait would wrongly say that the start did not happen.
 	return nil
+}
+
+// redactAsInList leaves what an operator may see without the permission to read states.
+func redactAsInList(info *runpb.Info) {
+	*info = runpb.Info{Id: info.GetId(), Status: info.GetStatus(), Ended: info.GetEnded(), StartTime: info.GetStartTime()}
 }
 
 // await returns the status of a run at its end, or at the end of the wait. The run was open at a log index.

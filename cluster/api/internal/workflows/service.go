@@ -52,6 +52,7 @@ func (s *Service) Endpoints(options []connect.HandlerOption) httpio.Endpoints {
 		path + "SignalRun":   httpio.RPC(connect.NewUnaryHandler(path+"SignalRun", s.signal, with)),
 		path + "CancelRun":   httpio.RPC(connect.NewUnaryHandler(path+"CancelRun", s.cancel, with)),
 		path + "RetryRun":    httpio.RPC(connect.NewUnaryHandler(path+"RetryRun", s.retry, with)),
+		path + "ForkRun":     httpio.RPC(connect.NewUnaryHandler(path+"ForkRun", s.fork, with)),
 		path + "GetTimeline": httpio.RPC(connect.NewUnaryHandler(path+"GetTimeline", s.timeline, with)),
 		path + "ListRuns":    httpio.RPC(connect.NewUnaryHandler(path+"ListRuns", s.list, with)),
 		path + "FollowRun":   httpio.RPC(s.Watches.Streaming(connect.NewServerStreamHandler(path+"FollowRun", s.follow, with))),
@@ -115,6 +116,21 @@ func call[T any, P interface {
 	*T
 	proto.Message
 }](ctx context.Context, s *Service, header http.Header, in rpc, reply P) (*connect.Response[T], error) {
+	q, err := s.prepare(ctx, header, in)
+	if err != nil {
+		return nil, err
+	}
+	response := connect.NewResponse[T](reply)
+	if err := s.Runs.do(ctx, q, header, response.Header(), reply); err != nil {
+		failure := rpcError(err)
+		maps.Copy(failure.Meta(), response.Header())
+		return nil, failure
+	}
+	return response, nil
+}
+
+// prepare is request for a unary RPC, whose headers apply to the call.
+func (s *Service) prepare(ctx context.Context, header http.Header, in rpc) (*request, error) {
 	q, err := s.request(ctx, in)
 	if err != nil {
 		return nil, err
@@ -129,13 +145,7 @@ func call[T any, P interface {
 	if p := s.Parser.RPCHeaders(ctx, header, q.method, q.call); p != nil {
 		return nil, invalid("%s", p.Message)
 	}
-	response := connect.NewResponse[T](reply)
-	if err := s.Runs.do(ctx, q, header, response.Header(), reply); err != nil {
-		failure := rpcError(err)
-		maps.Copy(failure.Meta(), response.Header())
-		return nil, failure
-	}
-	return response, nil
+	return q, nil
 }
 
 // request checks an RPC and its client's permissions. The guard cannot, because the run is in the message.
