@@ -27,6 +27,7 @@ type RunInfo struct {
 	Failure                      *RunFailure
 	Parked                       *ParkedRun
 	Attributes                   map[string]string
+	ForkedFrom                   *ForkOrigin
 
 	raw json.RawMessage
 }
@@ -52,6 +53,13 @@ func (i *RunInfo) FailingCompensation() *RunStep {
 		}
 	}
 	return nil
+}
+
+// ForkOrigin describes the source of a fork.
+type ForkOrigin struct {
+	ID, Step string
+	Steps    uint32
+	Copying  bool
 }
 
 // RunFailure is the error of a run or a step.

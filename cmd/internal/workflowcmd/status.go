@@ -109,6 +109,9 @@ func (s *status) text(p *term.Page) {
 	for _, pair := range runlist.AttributePairs(info.Attributes) {
 		field(p, "attribute", term.Printable(pair))
 	}
+	if info.ForkedFrom != nil {
+		field(p, "forked", originText(s.run.Kind, info))
+	}
 	for _, step := range info.Waiting {
 		task := s.tasks.of(step)
 		text := fmt.Sprintf("%q: %s", step.Name, action(step))

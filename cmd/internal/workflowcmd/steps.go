@@ -73,11 +73,8 @@ func (t *timeline) text(p *term.Page) {
 		p.Linef("")
 		p.Table(head, rows)
 	}
-	if parked := t.Info.Parked; parked != nil && parked.Stack != "" {
-		p.Linef("")
-		for line := range strings.SplitSeq(strings.TrimSpace(parked.Stack), "\n") {
-			p.Data(term.Printable(strings.ReplaceAll(line, "\t", "    ")))
-		}
+	if parked := t.Info.Parked; parked != nil {
+		stackText(p, parked.Stack)
 	}
 }
 

@@ -22,7 +22,8 @@ func Workflow(env *cli.Env) *cobra.Command {
 		Aliases: []string{"workflows"},
 		Short:   "Start, inspect and repair runs of workflows",
 		Long: `A run is one execution of a workflow, named KIND/ID. These commands get the
-workflows from the nodes, so they work from any program.`,
+workflows from the nodes, so they work from any program. Only replay needs
+the workflow's code.`,
 		Example: `  ringmaster workflow list
   ringmaster workflow start billing/ann '{"cents":1500}'
   ringmaster workflow steps billing/ann
@@ -31,7 +32,8 @@ workflows from the nodes, so they work from any program.`,
 		RunE: func(c *cobra.Command, _ []string) error { return c.Help() },
 	}
 	c.AddCommand(listCommand(env), versionsCommand(env), statusCommand(env), stepsCommand(env), waitCommand(env),
-		startCommand(env), signalCommand(env), cancelCommand(env), retryCommand(env))
+		startCommand(env), signalCommand(env), cancelCommand(env), retryCommand(env),
+		saveCommand(env), replayCommand(env), forkCommand(env))
 	return c
 }
 
@@ -72,5 +74,8 @@ func explained(err error, run nodeapi.RunRef) error {
 			"or was deleted after its retention time\n  see: ringmaster workflow list %s", run, nodeapi.RunArgument(run.Kind))
 	}
 	p.Rejection.Message = term.Printable(p.Rejection.Message)
+	if p.Rejection.Code == workflow.CodeCannotFork {
+		return fmt.Errorf("%w\n  see: %s", p, run.Command("steps"))
+	}
 	return fmt.Errorf("%w\n  see: %s", p, run.Command("status"))
 }

@@ -1,0 +1,87 @@
+package workflowcmd
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/ringmaster/ringmaster/actors/workflow"
+	"github.com/ringmaster/ringmaster/cmd/internal/cli"
+	"github.com/ringmaster/ringmaster/cmd/internal/exit"
+	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
+	"github.com/ringmaster/ringmaster/cmd/internal/term"
+)
+
+func forkCommand(env *cli.Env) *cobra.Command {
+	var v cli.View
+	var step string
+	var all bool
+	c := &cobra.Command{
+		Use:   "fork KIND/ID NEW_ID --from STEP",
+		Short: "Start a new run from the steps before a chosen one",
+		Long: `Starts the run NEW_ID with the input of KIND/ID and its steps before STEP.
+These return their recorded results; STEP and all later steps run again, with
+the workflow's current version. --all-steps copies all steps, for a run that
+is parked before its next one. The command is safe to repeat.
+
+Copied steps have no compensations. The command refuses to copy a step that
+the source has compensated or may still compensate, or that has not finished.
+It does not change the source: cancel one that is open, or both runs continue.`,
+		Example: `  ringmaster workflow fork checkout/1001 1001-b --from ship
+  ringmaster workflow fork report/march march-b --all-steps`,
+		Args: cli.Between(2, 2, "KIND/ID NEW_ID"),
+		RunE: func(c *cobra.Command, args []string) error {
+			return onRun(c, env, &v, args[0], func(ctx context.Context, r nodeapi.RunReader, run nodeapi.RunRef) (*cli.Result, error) {
+				if all == (step != "") {
+					return nil, exit.Errorf(exit.Usage,
+						"name the first step that runs again with --from, or else use --all-steps\n  see: %s", run.Command("steps"))
+				}
+				return fork(ctx, env, r, run, strings.TrimPrefix(args[1], run.Kind+"/"), step)
+			})
+		},
+		ValidArgsFunction: complete(&v.Remote, newestRuns()),
+	}
+	v.AddRequestFlags(c, cli.CallTimeout, "request timeout")
+	c.Flags().StringVar(&step, "from", "", "the first step that runs again")
+	c.Flags().BoolVar(&all, "all-steps", false, "copy all steps, instead of those before --from")
+	cli.DisableVariables(c.Flags(), "from", "all-steps")
+	return c
+}
+
+func fork(ctx context.Context, env *cli.Env, r nodeapi.RunReader, source nodeapi.RunRef, id, step string) (*cli.Result, error) {
+	body, err := json.Marshal(map[string]string{"newId": id, "step": step})
+	if err != nil {
+		return nil, err
+	}
+	run := nodeapi.RunRef{Kind: source.Kind, ID: id}
+	info, err := (&change{run: source, path: "/fork", body: string(body), ifUnknown: safeToRepeat}).send(ctx, r.Nodes)
+	if rejection(err) == workflow.CodeAlreadyStarted {
+		return nil, exit.Errorf(exit.Failed, "%s exists, and is not this fork; use another ID\n  see: %s", run, run.Command("status"))
+	}
+	if err != nil {
+		return nil, err
+	}
+	if was, err := r.Status(ctx, source); err == nil && !was.Ended { // only for advice
+		env.Say("warning: %s is still %s, and may also take the next steps; to stop it: %s", source, was.Status, source.Command("cancel"))
+	}
+	if !info.Ended {
+		env.Say("to wait for the result: %s", run.Command("wait"))
+	}
+	return showChanged(run, info, "forked "+source.String()+"; "), nil
+}
+
+// originText describes the source of a fork.
+func originText(kind string, info *nodeapi.RunInfo) string {
+	origin := info.ForkedFrom
+	text := fmt.Sprintf("from %s, with its %s", nodeapi.RunRef{Kind: kind, ID: origin.ID}, term.Quantity(int(origin.Steps), "step"))
+	if origin.Step != "" {
+		text += fmt.Sprintf(" before %q", origin.Step)
+	}
+	if origin.Copying {
+		text += "; the copy is not complete"
+	}
+	return text
+}
