@@ -85,6 +85,9 @@ func (st *steps) start(s *runpb.Step) {
 // restart starts a task, a child or a failed compensation again, with the same ID.
 func (st *steps) restart(position int) {
 	st.row(position).DueTime = nil
+	if s := st.row(position); st.publishes(s) {
+		journal.Restarted(st.tx, s.GetId())
+	}
 	st.changed(position)
 	st.launch(position)
 }
@@ -102,7 +105,8 @@ func (st *steps) launch(position int) {
 	st.starting = s.GetName()
 	switch ended := st.methods.stepEnded(); s.GetType() {
 	case journal.Task:
-		st.task(s).Go(st.tx, rawOf(s.GetRequest()), ended, actors.Labeled(s.GetName()), actors.IfFailed(ended, nil))
+		options := st.withProgress(s, actors.Labeled(s.GetName()), actors.IfFailed(ended, nil))
+		st.task(s).Go(st.tx, rawOf(s.GetRequest()), ended, options...)
 		actors.ForLibrary(st.tx).SetTaskID(s.GetId())
 		if s.GetCompensates() == "" && st.awaitsTasks() {
 			actors.ForLibrary(st.tx).AwaitReturn()

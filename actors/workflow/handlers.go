@@ -19,7 +19,7 @@ func (h handlers) options() []actors.Option {
 	k, q, w := h.methods, queries(h), mapWorker(h)
 	return []actors.Option{
 		actors.On(k.cancel(), reported(h.cancel)), actors.On(k.retry(), h.retry), actors.On(k.erase(), h.erase),
-		actors.Read(k.status(), q.status), actors.Read(k.timeline(), q.timeline),
+		actors.Read(k.status(), q.status), actors.Read(k.timeline(), q.timeline), actors.Read(k.readProgress(), readProgress),
 		actors.On(k.launch(), reported(h.launch)), actors.On(k.wake(), h.wake),
 		actors.On(k.tick(), h.tick), actors.On(k.lastRunChecked(), h.lastRunChecked),
 		actors.On(k.stepEnded(), h.stepEnded), actors.On(k.childEnded(), h.childEnded), actors.On(k.cancelChild(), h.cancelChild),

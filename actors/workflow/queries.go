@@ -1,6 +1,8 @@
 package workflow
 
 import (
+	"slices"
+
 	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/anypb"
@@ -57,8 +59,10 @@ func (q queries) timeline(v view, m *runpb.TimelineRequest) (*runpb.Timeline, er
 	}
 	page := &runpb.Timeline{
 		Info:        proto.CloneOf(q.info(state)),
-		Input:       readable(&anypb.Any{TypeUrl: q.inURL, Value: state.GetInput().GetValue()}),
 		QueuedCount: state.GetSignalsQueued(), Signals: q.signals,
+	}
+	if !m.GetOmitInput() {
+		page.Input = readable(&anypb.Any{TypeUrl: q.inURL, Value: state.GetInput().GetValue()})
 	}
 	page.Info.Result = readable(page.GetInfo().GetResult())
 	if p := page.GetInfo().GetParked(); p != nil {
@@ -71,21 +75,40 @@ func (q queries) timeline(v view, m *runpb.TimelineRequest) (*runpb.Timeline, er
 			break
 		}
 	}
+	fillSteps(v, m, page)
+	page.Info = visibleInfo(v, page.GetInfo())
+	redactSteps(v, page.GetSteps())
+	return page, nil
+}
+
+// fillSteps adds the steps that a request selects to a page.
+func fillSteps(v view, m *runpb.TimelineRequest, page *runpb.Timeline) {
+	total := v.State.GetInfo().GetSteps()
+	end, steps := min(m.GetBefore(), total), journal.Read(v, v.State, m.GetOffset())
+	if m.GetBefore() > 0 {
+		steps = journal.ReadBackward(v, end)
+	}
 	size := 0
-	for _, s := range journal.Read(v, state, m.GetOffset()) {
-		if size >= pageBytes {
-			page.NextOffset = m.GetOffset() + uint32(len(page.GetSteps()))
-			break
-		}
+	for _, s := range steps {
 		s.Request, s.Result = readable(s.GetRequest()), readable(s.GetResult())
 		if s.GetUndo() != nil {
 			s.Undo.Request = readable(s.GetUndo().GetRequest())
 		}
 		page.Steps, size = append(page.Steps, s), size+proto.Size(s)
+		if size >= pageBytes || len(page.GetSteps()) == int(m.GetLimit()) {
+			break
+		}
 	}
-	page.Info = visibleInfo(v, page.GetInfo())
-	redactSteps(v, page.GetSteps())
-	return page, nil
+	count := uint32(len(page.GetSteps()))
+	if m.GetBefore() > 0 {
+		slices.Reverse(page.GetSteps())
+		page.Offset = end - count
+		return
+	}
+	page.Offset = min(m.GetOffset(), total)
+	if next := page.GetOffset() + count; next < total && count > 0 {
+		page.NextOffset = next
+	}
 }
 
 // readable returns a message as bytes if it has no JSON form in this program. One such message would

@@ -1111,7 +1111,14 @@ func (x *RetryRequest) GetSkip() bool {
 type TimelineRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The number of steps to leave out.
-	Offset        uint32 `protobuf:"varint,1,opt,name=offset,proto3" json:"offset,omitempty"`
+	Offset uint32 `protobuf:"varint,1,opt,name=offset,proto3" json:"offset,omitempty"`
+	// If set, the page has the newest of the first so many steps instead, and no next_offset. Any number above
+	// Info.steps selects the newest steps of all.
+	Before uint32 `protobuf:"varint,60,opt,name=before,proto3" json:"before,omitempty"`
+	// If set, the most steps on the page.
+	Limit uint32 `protobuf:"varint,61,opt,name=limit,proto3" json:"limit,omitempty"`
+	// Leaves out the input, for a reader that has it.
+	OmitInput     bool `protobuf:"varint,62,opt,name=omit_input,json=omitInput,proto3" json:"omit_input,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1153,6 +1160,27 @@ func (x *TimelineRequest) GetOffset() uint32 {
 	return 0
 }
 
+func (x *TimelineRequest) GetBefore() uint32 {
+	if x != nil {
+		return x.Before
+	}
+	return 0
+}
+
+func (x *TimelineRequest) GetLimit() uint32 {
+	if x != nil {
+		return x.Limit
+	}
+	return 0
+}
+
+func (x *TimelineRequest) GetOmitInput() bool {
+	if x != nil {
+		return x.OmitInput
+	}
+	return false
+}
+
 // Timeline is a run with its journal. A message whose type the program lacks is a
 // google.protobuf.BytesValue.
 type Timeline struct {
@@ -1168,7 +1196,9 @@ type Timeline struct {
 	Queued      []*Signal `protobuf:"bytes,5,rep,name=queued,proto3" json:"queued,omitempty"`
 	QueuedCount uint32    `protobuf:"varint,6,opt,name=queued_count,json=queuedCount,proto3" json:"queued_count,omitempty"`
 	// The names of the workflow's signals, which are also those of their commands.
-	Signals       []string `protobuf:"bytes,7,rep,name=signals,proto3" json:"signals,omitempty"`
+	Signals []string `protobuf:"bytes,7,rep,name=signals,proto3" json:"signals,omitempty"`
+	// The number of steps before this page.
+	Offset        uint32 `protobuf:"varint,60,opt,name=offset,proto3" json:"offset,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1250,6 +1280,13 @@ func (x *Timeline) GetSignals() []string {
 		return x.Signals
 	}
 	return nil
+}
+
+func (x *Timeline) GetOffset() uint32 {
+	if x != nil {
+		return x.Offset
+	}
+	return 0
 }
 
 // Run is the state of a run's actor. Only its info is for callers.
@@ -2824,9 +2861,13 @@ const file_ringmaster_workflow_proto_rawDesc = "" +
 	"\x05force\x18\x02 \x01(\bR\x05force\"6\n" +
 	"\fRetryRequest\x12\x12\n" +
 	"\x04step\x18\x01 \x01(\tR\x04step\x12\x12\n" +
-	"\x04skip\x18\x02 \x01(\bR\x04skip\")\n" +
+	"\x04skip\x18\x02 \x01(\bR\x04skip\"v\n" +
 	"\x0fTimelineRequest\x12\x16\n" +
-	"\x06offset\x18\x01 \x01(\rR\x06offset\"\xa9\x02\n" +
+	"\x06offset\x18\x01 \x01(\rR\x06offset\x12\x16\n" +
+	"\x06before\x18< \x01(\rR\x06before\x12\x14\n" +
+	"\x05limit\x18= \x01(\rR\x05limit\x12\x1d\n" +
+	"\n" +
+	"omit_input\x18> \x01(\bR\tomitInput\"\xc1\x02\n" +
 	"\bTimeline\x12-\n" +
 	"\x04info\x18\x01 \x01(\v2\x19.ringmaster.workflow.InfoR\x04info\x12*\n" +
 	"\x05input\x18\x02 \x01(\v2\x14.google.protobuf.AnyR\x05input\x12/\n" +
@@ -2835,7 +2876,8 @@ const file_ringmaster_workflow_proto_rawDesc = "" +
 	"nextOffset\x123\n" +
 	"\x06queued\x18\x05 \x03(\v2\x1b.ringmaster.workflow.SignalR\x06queued\x12!\n" +
 	"\fqueued_count\x18\x06 \x01(\rR\vqueuedCount\x12\x18\n" +
-	"\asignals\x18\a \x03(\tR\asignals\"\xaa\n" +
+	"\asignals\x18\a \x03(\tR\asignals\x12\x16\n" +
+	"\x06offset\x18< \x01(\rR\x06offset\"\xaa\n" +
 	"\n" +
 	"\x03Run\x12-\n" +
 	"\x04info\x18\x01 \x01(\v2\x19.ringmaster.workflow.InfoR\x04info\x12#\n" +

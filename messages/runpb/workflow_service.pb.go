@@ -210,6 +210,75 @@ func (x *FollowRunRequest) GetId() string {
 	return ""
 }
 
+type FollowProgressRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Kind  string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
+	Id    string                 `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
+	// As in ProgressRequest.
+	After         uint64 `protobuf:"varint,3,opt,name=after,proto3" json:"after,omitempty"`
+	Last          uint32 `protobuf:"varint,4,opt,name=last,proto3" json:"last,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FollowProgressRequest) Reset() {
+	*x = FollowProgressRequest{}
+	mi := &file_ringmaster_workflow_service_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FollowProgressRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FollowProgressRequest) ProtoMessage() {}
+
+func (x *FollowProgressRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_ringmaster_workflow_service_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FollowProgressRequest.ProtoReflect.Descriptor instead.
+func (*FollowProgressRequest) Descriptor() ([]byte, []int) {
+	return file_ringmaster_workflow_service_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *FollowProgressRequest) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *FollowProgressRequest) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *FollowProgressRequest) GetAfter() uint64 {
+	if x != nil {
+		return x.After
+	}
+	return 0
+}
+
+func (x *FollowProgressRequest) GetLast() uint32 {
+	if x != nil {
+		return x.Last
+	}
+	return 0
+}
+
 type SignalRunRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Kind  string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
@@ -226,7 +295,7 @@ type SignalRunRequest struct {
 
 func (x *SignalRunRequest) Reset() {
 	*x = SignalRunRequest{}
-	mi := &file_ringmaster_workflow_service_proto_msgTypes[3]
+	mi := &file_ringmaster_workflow_service_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -238,7 +307,7 @@ func (x *SignalRunRequest) String() string {
 func (*SignalRunRequest) ProtoMessage() {}
 
 func (x *SignalRunRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_workflow_service_proto_msgTypes[3]
+	mi := &file_ringmaster_workflow_service_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -251,7 +320,7 @@ func (x *SignalRunRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignalRunRequest.ProtoReflect.Descriptor instead.
 func (*SignalRunRequest) Descriptor() ([]byte, []int) {
-	return file_ringmaster_workflow_service_proto_rawDescGZIP(), []int{3}
+	return file_ringmaster_workflow_service_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *SignalRunRequest) GetKind() string {
@@ -302,7 +371,7 @@ type CancelRunRequest struct {
 
 func (x *CancelRunRequest) Reset() {
 	*x = CancelRunRequest{}
-	mi := &file_ringmaster_workflow_service_proto_msgTypes[4]
+	mi := &file_ringmaster_workflow_service_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -314,7 +383,7 @@ func (x *CancelRunRequest) String() string {
 func (*CancelRunRequest) ProtoMessage() {}
 
 func (x *CancelRunRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_workflow_service_proto_msgTypes[4]
+	mi := &file_ringmaster_workflow_service_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -327,7 +396,7 @@ func (x *CancelRunRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelRunRequest.ProtoReflect.Descriptor instead.
 func (*CancelRunRequest) Descriptor() ([]byte, []int) {
-	return file_ringmaster_workflow_service_proto_rawDescGZIP(), []int{4}
+	return file_ringmaster_workflow_service_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *CancelRunRequest) GetKind() string {
@@ -373,7 +442,7 @@ type RetryRunRequest struct {
 
 func (x *RetryRunRequest) Reset() {
 	*x = RetryRunRequest{}
-	mi := &file_ringmaster_workflow_service_proto_msgTypes[5]
+	mi := &file_ringmaster_workflow_service_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -385,7 +454,7 @@ func (x *RetryRunRequest) String() string {
 func (*RetryRunRequest) ProtoMessage() {}
 
 func (x *RetryRunRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_workflow_service_proto_msgTypes[5]
+	mi := &file_ringmaster_workflow_service_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -398,7 +467,7 @@ func (x *RetryRunRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RetryRunRequest.ProtoReflect.Descriptor instead.
 func (*RetryRunRequest) Descriptor() ([]byte, []int) {
-	return file_ringmaster_workflow_service_proto_rawDescGZIP(), []int{5}
+	return file_ringmaster_workflow_service_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *RetryRunRequest) GetKind() string {
@@ -449,7 +518,7 @@ type ForkRunRequest struct {
 
 func (x *ForkRunRequest) Reset() {
 	*x = ForkRunRequest{}
-	mi := &file_ringmaster_workflow_service_proto_msgTypes[6]
+	mi := &file_ringmaster_workflow_service_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -461,7 +530,7 @@ func (x *ForkRunRequest) String() string {
 func (*ForkRunRequest) ProtoMessage() {}
 
 func (x *ForkRunRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_workflow_service_proto_msgTypes[6]
+	mi := &file_ringmaster_workflow_service_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -474,7 +543,7 @@ func (x *ForkRunRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForkRunRequest.ProtoReflect.Descriptor instead.
 func (*ForkRunRequest) Descriptor() ([]byte, []int) {
-	return file_ringmaster_workflow_service_proto_rawDescGZIP(), []int{6}
+	return file_ringmaster_workflow_service_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ForkRunRequest) GetKind() string {
@@ -510,14 +579,18 @@ type GetTimelineRequest struct {
 	Kind  string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
 	Id    string                 `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
 	// The next_offset of the previous page.
-	Offset        uint32 `protobuf:"varint,3,opt,name=offset,proto3" json:"offset,omitempty"`
+	Offset uint32 `protobuf:"varint,3,opt,name=offset,proto3" json:"offset,omitempty"`
+	// As in TimelineRequest.
+	Before        uint32 `protobuf:"varint,60,opt,name=before,proto3" json:"before,omitempty"`
+	Limit         uint32 `protobuf:"varint,61,opt,name=limit,proto3" json:"limit,omitempty"`
+	OmitInput     bool   `protobuf:"varint,62,opt,name=omit_input,json=omitInput,proto3" json:"omit_input,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *GetTimelineRequest) Reset() {
 	*x = GetTimelineRequest{}
-	mi := &file_ringmaster_workflow_service_proto_msgTypes[7]
+	mi := &file_ringmaster_workflow_service_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -529,7 +602,7 @@ func (x *GetTimelineRequest) String() string {
 func (*GetTimelineRequest) ProtoMessage() {}
 
 func (x *GetTimelineRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_workflow_service_proto_msgTypes[7]
+	mi := &file_ringmaster_workflow_service_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -542,7 +615,7 @@ func (x *GetTimelineRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTimelineRequest.ProtoReflect.Descriptor instead.
 func (*GetTimelineRequest) Descriptor() ([]byte, []int) {
-	return file_ringmaster_workflow_service_proto_rawDescGZIP(), []int{7}
+	return file_ringmaster_workflow_service_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *GetTimelineRequest) GetKind() string {
@@ -566,6 +639,27 @@ func (x *GetTimelineRequest) GetOffset() uint32 {
 	return 0
 }
 
+func (x *GetTimelineRequest) GetBefore() uint32 {
+	if x != nil {
+		return x.Before
+	}
+	return 0
+}
+
+func (x *GetTimelineRequest) GetLimit() uint32 {
+	if x != nil {
+		return x.Limit
+	}
+	return 0
+}
+
+func (x *GetTimelineRequest) GetOmitInput() bool {
+	if x != nil {
+		return x.OmitInput
+	}
+	return false
+}
+
 type ListRunsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Kind  string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
@@ -586,7 +680,7 @@ type ListRunsRequest struct {
 
 func (x *ListRunsRequest) Reset() {
 	*x = ListRunsRequest{}
-	mi := &file_ringmaster_workflow_service_proto_msgTypes[8]
+	mi := &file_ringmaster_workflow_service_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -598,7 +692,7 @@ func (x *ListRunsRequest) String() string {
 func (*ListRunsRequest) ProtoMessage() {}
 
 func (x *ListRunsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_workflow_service_proto_msgTypes[8]
+	mi := &file_ringmaster_workflow_service_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -611,7 +705,7 @@ func (x *ListRunsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRunsRequest.ProtoReflect.Descriptor instead.
 func (*ListRunsRequest) Descriptor() ([]byte, []int) {
-	return file_ringmaster_workflow_service_proto_rawDescGZIP(), []int{8}
+	return file_ringmaster_workflow_service_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ListRunsRequest) GetKind() string {
@@ -676,7 +770,7 @@ type ListRunsResponse struct {
 
 func (x *ListRunsResponse) Reset() {
 	*x = ListRunsResponse{}
-	mi := &file_ringmaster_workflow_service_proto_msgTypes[9]
+	mi := &file_ringmaster_workflow_service_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -688,7 +782,7 @@ func (x *ListRunsResponse) String() string {
 func (*ListRunsResponse) ProtoMessage() {}
 
 func (x *ListRunsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_workflow_service_proto_msgTypes[9]
+	mi := &file_ringmaster_workflow_service_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -701,7 +795,7 @@ func (x *ListRunsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRunsResponse.ProtoReflect.Descriptor instead.
 func (*ListRunsResponse) Descriptor() ([]byte, []int) {
-	return file_ringmaster_workflow_service_proto_rawDescGZIP(), []int{9}
+	return file_ringmaster_workflow_service_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ListRunsResponse) GetRuns() []*Info {
@@ -722,7 +816,7 @@ var File_ringmaster_workflow_service_proto protoreflect.FileDescriptor
 
 const file_ringmaster_workflow_service_proto_rawDesc = "" +
 	"\n" +
-	"!ringmaster/workflow_service.proto\x12\x13ringmaster.workflow\x1a\x19google/protobuf/any.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x19ringmaster/workflow.proto\"\x90\x01\n" +
+	"!ringmaster/workflow_service.proto\x12\x13ringmaster.workflow\x1a\x19google/protobuf/any.proto\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x19ringmaster/workflow.proto\x1a\"ringmaster/workflow_progress.proto\"\x90\x01\n" +
 	"\x0fStartRunRequest\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12*\n" +
@@ -734,7 +828,12 @@ const file_ringmaster_workflow_service_proto_rawDesc = "" +
 	"\x04wait\x18\x03 \x01(\v2\x19.google.protobuf.DurationR\x04wait\"6\n" +
 	"\x10FollowRunRequest\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x0e\n" +
-	"\x02id\x18\x02 \x01(\tR\x02id\"\xa3\x01\n" +
+	"\x02id\x18\x02 \x01(\tR\x02id\"e\n" +
+	"\x15FollowProgressRequest\x12\x12\n" +
+	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x0e\n" +
+	"\x02id\x18\x02 \x01(\tR\x02id\x12\x14\n" +
+	"\x05after\x18\x03 \x01(\x04R\x05after\x12\x12\n" +
+	"\x04last\x18\x04 \x01(\rR\x04last\"\xa3\x01\n" +
 	"\x10SignalRunRequest\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x12\n" +
@@ -756,11 +855,15 @@ const file_ringmaster_workflow_service_proto_rawDesc = "" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x15\n" +
 	"\x06new_id\x18\x03 \x01(\tR\x05newId\x12\x12\n" +
-	"\x04step\x18\x04 \x01(\tR\x04step\"P\n" +
+	"\x04step\x18\x04 \x01(\tR\x04step\"\x9d\x01\n" +
 	"\x12GetTimelineRequest\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x16\n" +
-	"\x06offset\x18\x03 \x01(\rR\x06offset\"\xe8\x02\n" +
+	"\x06offset\x18\x03 \x01(\rR\x06offset\x12\x16\n" +
+	"\x06before\x18< \x01(\rR\x06before\x12\x14\n" +
+	"\x05limit\x18= \x01(\rR\x05limit\x12\x1d\n" +
+	"\n" +
+	"omit_input\x18> \x01(\bR\tomitInput\"\xe8\x02\n" +
 	"\x0fListRunsRequest\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x1a\n" +
 	"\bstatuses\x18\x02 \x03(\tR\bstatuses\x120\n" +
@@ -776,11 +879,12 @@ const file_ringmaster_workflow_service_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"U\n" +
 	"\x10ListRunsResponse\x12-\n" +
 	"\x04runs\x18\x01 \x03(\v2\x19.ringmaster.workflow.InfoR\x04runs\x12\x12\n" +
-	"\x04next\x18\x02 \x01(\tR\x04next2\xde\x05\n" +
+	"\x04next\x18\x02 \x01(\tR\x04next2\xbb\x06\n" +
 	"\x0fWorkflowService\x12K\n" +
 	"\bStartRun\x12$.ringmaster.workflow.StartRunRequest\x1a\x19.ringmaster.workflow.Info\x12G\n" +
 	"\x06GetRun\x12\".ringmaster.workflow.GetRunRequest\x1a\x19.ringmaster.workflow.Info\x12O\n" +
-	"\tFollowRun\x12%.ringmaster.workflow.FollowRunRequest\x1a\x19.ringmaster.workflow.Info0\x01\x12M\n" +
+	"\tFollowRun\x12%.ringmaster.workflow.FollowRunRequest\x1a\x19.ringmaster.workflow.Info0\x01\x12[\n" +
+	"\x0eFollowProgress\x12*.ringmaster.workflow.FollowProgressRequest\x1a\x1b.ringmaster.workflow.Report0\x01\x12M\n" +
 	"\tSignalRun\x12%.ringmaster.workflow.SignalRunRequest\x1a\x19.ringmaster.workflow.Info\x12M\n" +
 	"\tCancelRun\x12%.ringmaster.workflow.CancelRunRequest\x1a\x19.ringmaster.workflow.Info\x12K\n" +
 	"\bRetryRun\x12$.ringmaster.workflow.RetryRunRequest\x1a\x19.ringmaster.workflow.Info\x12I\n" +
@@ -801,54 +905,58 @@ func file_ringmaster_workflow_service_proto_rawDescGZIP() []byte {
 	return file_ringmaster_workflow_service_proto_rawDescData
 }
 
-var file_ringmaster_workflow_service_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
+var file_ringmaster_workflow_service_proto_msgTypes = make([]protoimpl.MessageInfo, 12)
 var file_ringmaster_workflow_service_proto_goTypes = []any{
 	(*StartRunRequest)(nil),       // 0: ringmaster.workflow.StartRunRequest
 	(*GetRunRequest)(nil),         // 1: ringmaster.workflow.GetRunRequest
 	(*FollowRunRequest)(nil),      // 2: ringmaster.workflow.FollowRunRequest
-	(*SignalRunRequest)(nil),      // 3: ringmaster.workflow.SignalRunRequest
-	(*CancelRunRequest)(nil),      // 4: ringmaster.workflow.CancelRunRequest
-	(*RetryRunRequest)(nil),       // 5: ringmaster.workflow.RetryRunRequest
-	(*ForkRunRequest)(nil),        // 6: ringmaster.workflow.ForkRunRequest
-	(*GetTimelineRequest)(nil),    // 7: ringmaster.workflow.GetTimelineRequest
-	(*ListRunsRequest)(nil),       // 8: ringmaster.workflow.ListRunsRequest
-	(*ListRunsResponse)(nil),      // 9: ringmaster.workflow.ListRunsResponse
-	nil,                           // 10: ringmaster.workflow.ListRunsRequest.AttributesEntry
-	(*anypb.Any)(nil),             // 11: google.protobuf.Any
-	(*durationpb.Duration)(nil),   // 12: google.protobuf.Duration
-	(*timestamppb.Timestamp)(nil), // 13: google.protobuf.Timestamp
-	(*Info)(nil),                  // 14: ringmaster.workflow.Info
-	(*Timeline)(nil),              // 15: ringmaster.workflow.Timeline
+	(*FollowProgressRequest)(nil), // 3: ringmaster.workflow.FollowProgressRequest
+	(*SignalRunRequest)(nil),      // 4: ringmaster.workflow.SignalRunRequest
+	(*CancelRunRequest)(nil),      // 5: ringmaster.workflow.CancelRunRequest
+	(*RetryRunRequest)(nil),       // 6: ringmaster.workflow.RetryRunRequest
+	(*ForkRunRequest)(nil),        // 7: ringmaster.workflow.ForkRunRequest
+	(*GetTimelineRequest)(nil),    // 8: ringmaster.workflow.GetTimelineRequest
+	(*ListRunsRequest)(nil),       // 9: ringmaster.workflow.ListRunsRequest
+	(*ListRunsResponse)(nil),      // 10: ringmaster.workflow.ListRunsResponse
+	nil,                           // 11: ringmaster.workflow.ListRunsRequest.AttributesEntry
+	(*anypb.Any)(nil),             // 12: google.protobuf.Any
+	(*durationpb.Duration)(nil),   // 13: google.protobuf.Duration
+	(*timestamppb.Timestamp)(nil), // 14: google.protobuf.Timestamp
+	(*Info)(nil),                  // 15: ringmaster.workflow.Info
+	(*Report)(nil),                // 16: ringmaster.workflow.Report
+	(*Timeline)(nil),              // 17: ringmaster.workflow.Timeline
 }
 var file_ringmaster_workflow_service_proto_depIdxs = []int32{
-	11, // 0: ringmaster.workflow.StartRunRequest.input:type_name -> google.protobuf.Any
-	12, // 1: ringmaster.workflow.StartRunRequest.wait:type_name -> google.protobuf.Duration
-	12, // 2: ringmaster.workflow.GetRunRequest.wait:type_name -> google.protobuf.Duration
-	11, // 3: ringmaster.workflow.SignalRunRequest.message:type_name -> google.protobuf.Any
-	13, // 4: ringmaster.workflow.ListRunsRequest.since:type_name -> google.protobuf.Timestamp
-	13, // 5: ringmaster.workflow.ListRunsRequest.before:type_name -> google.protobuf.Timestamp
-	10, // 6: ringmaster.workflow.ListRunsRequest.attributes:type_name -> ringmaster.workflow.ListRunsRequest.AttributesEntry
-	14, // 7: ringmaster.workflow.ListRunsResponse.runs:type_name -> ringmaster.workflow.Info
+	12, // 0: ringmaster.workflow.StartRunRequest.input:type_name -> google.protobuf.Any
+	13, // 1: ringmaster.workflow.StartRunRequest.wait:type_name -> google.protobuf.Duration
+	13, // 2: ringmaster.workflow.GetRunRequest.wait:type_name -> google.protobuf.Duration
+	12, // 3: ringmaster.workflow.SignalRunRequest.message:type_name -> google.protobuf.Any
+	14, // 4: ringmaster.workflow.ListRunsRequest.since:type_name -> google.protobuf.Timestamp
+	14, // 5: ringmaster.workflow.ListRunsRequest.before:type_name -> google.protobuf.Timestamp
+	11, // 6: ringmaster.workflow.ListRunsRequest.attributes:type_name -> ringmaster.workflow.ListRunsRequest.AttributesEntry
+	15, // 7: ringmaster.workflow.ListRunsResponse.runs:type_name -> ringmaster.workflow.Info
 	0,  // 8: ringmaster.workflow.WorkflowService.StartRun:input_type -> ringmaster.workflow.StartRunRequest
 	1,  // 9: ringmaster.workflow.WorkflowService.GetRun:input_type -> ringmaster.workflow.GetRunRequest
 	2,  // 10: ringmaster.workflow.WorkflowService.FollowRun:input_type -> ringmaster.workflow.FollowRunRequest
-	3,  // 11: ringmaster.workflow.WorkflowService.SignalRun:input_type -> ringmaster.workflow.SignalRunRequest
-	4,  // 12: ringmaster.workflow.WorkflowService.CancelRun:input_type -> ringmaster.workflow.CancelRunRequest
-	5,  // 13: ringmaster.workflow.WorkflowService.RetryRun:input_type -> ringmaster.workflow.RetryRunRequest
-	6,  // 14: ringmaster.workflow.WorkflowService.ForkRun:input_type -> ringmaster.workflow.ForkRunRequest
-	7,  // 15: ringmaster.workflow.WorkflowService.GetTimeline:input_type -> ringmaster.workflow.GetTimelineRequest
-	8,  // 16: ringmaster.workflow.WorkflowService.ListRuns:input_type -> ringmaster.workflow.ListRunsRequest
-	14, // 17: ringmaster.workflow.WorkflowService.StartRun:output_type -> ringmaster.workflow.Info
-	14, // 18: ringmaster.workflow.WorkflowService.GetRun:output_type -> ringmaster.workflow.Info
-	14, // 19: ringmaster.workflow.WorkflowService.FollowRun:output_type -> ringmaster.workflow.Info
-	14, // 20: ringmaster.workflow.WorkflowService.SignalRun:output_type -> ringmaster.workflow.Info
-	14, // 21: ringmaster.workflow.WorkflowService.CancelRun:output_type -> ringmaster.workflow.Info
-	14, // 22: ringmaster.workflow.WorkflowService.RetryRun:output_type -> ringmaster.workflow.Info
-	14, // 23: ringmaster.workflow.WorkflowService.ForkRun:output_type -> ringmaster.workflow.Info
-	15, // 24: ringmaster.workflow.WorkflowService.GetTimeline:output_type -> ringmaster.workflow.Timeline
-	9,  // 25: ringmaster.workflow.WorkflowService.ListRuns:output_type -> ringmaster.workflow.ListRunsResponse
-	17, // [17:26] is the sub-list for method output_type
-	8,  // [8:17] is the sub-list for method input_type
+	3,  // 11: ringmaster.workflow.WorkflowService.FollowProgress:input_type -> ringmaster.workflow.FollowProgressRequest
+	4,  // 12: ringmaster.workflow.WorkflowService.SignalRun:input_type -> ringmaster.workflow.SignalRunRequest
+	5,  // 13: ringmaster.workflow.WorkflowService.CancelRun:input_type -> ringmaster.workflow.CancelRunRequest
+	6,  // 14: ringmaster.workflow.WorkflowService.RetryRun:input_type -> ringmaster.workflow.RetryRunRequest
+	7,  // 15: ringmaster.workflow.WorkflowService.ForkRun:input_type -> ringmaster.workflow.ForkRunRequest
+	8,  // 16: ringmaster.workflow.WorkflowService.GetTimeline:input_type -> ringmaster.workflow.GetTimelineRequest
+	9,  // 17: ringmaster.workflow.WorkflowService.ListRuns:input_type -> ringmaster.workflow.ListRunsRequest
+	15, // 18: ringmaster.workflow.WorkflowService.StartRun:output_type -> ringmaster.workflow.Info
+	15, // 19: ringmaster.workflow.WorkflowService.GetRun:output_type -> ringmaster.workflow.Info
+	15, // 20: ringmaster.workflow.WorkflowService.FollowRun:output_type -> ringmaster.workflow.Info
+	16, // 21: ringmaster.workflow.WorkflowService.FollowProgress:output_type -> ringmaster.workflow.Report
+	15, // 22: ringmaster.workflow.WorkflowService.SignalRun:output_type -> ringmaster.workflow.Info
+	15, // 23: ringmaster.workflow.WorkflowService.CancelRun:output_type -> ringmaster.workflow.Info
+	15, // 24: ringmaster.workflow.WorkflowService.RetryRun:output_type -> ringmaster.workflow.Info
+	15, // 25: ringmaster.workflow.WorkflowService.ForkRun:output_type -> ringmaster.workflow.Info
+	17, // 26: ringmaster.workflow.WorkflowService.GetTimeline:output_type -> ringmaster.workflow.Timeline
+	10, // 27: ringmaster.workflow.WorkflowService.ListRuns:output_type -> ringmaster.workflow.ListRunsResponse
+	18, // [18:28] is the sub-list for method output_type
+	8,  // [8:18] is the sub-list for method input_type
 	8,  // [8:8] is the sub-list for extension type_name
 	8,  // [8:8] is the sub-list for extension extendee
 	0,  // [0:8] is the sub-list for field type_name
@@ -860,13 +968,14 @@ func file_ringmaster_workflow_service_proto_init() {
 		return
 	}
 	file_ringmaster_workflow_proto_init()
+	file_ringmaster_workflow_progress_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ringmaster_workflow_service_proto_rawDesc), len(file_ringmaster_workflow_service_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   11,
+			NumMessages:   12,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -35,6 +35,11 @@ func Read(from actors.Reader, state *runpb.Run, offset uint32) iter.Seq2[string,
 	return rows.Range(from, key(int(offset)), key(int(state.GetInfo().GetSteps())))
 }
 
+// ReadBackward iterates over the stored steps before a position, newest first.
+func ReadBackward(from actors.Reader, end uint32) iter.Seq2[string, *runpb.Step] {
+	return rows.Backward(from, key(0), key(int(end)))
+}
+
 // Load reads the next slice of the stored steps, and reports whether the journal is complete.
 func (j *Journal) Load(tx Tx) (complete bool) {
 	if j.Len() == int(tx.State.GetInfo().GetSteps()) {
