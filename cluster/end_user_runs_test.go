@@ -23,6 +23,7 @@ func runRequests(id string) map[string][]siteRequest {
 		"POST" + route:                    {httpRequest("POST"+at, `"own"`), httpRequest("POST"+at+"?wait=1ms", `"own"`)},
 		"GET" + route:                     {httpRequest("GET"+at, ""), httpRequest("GET"+at+"?wait=1ms", "")},
 		"GET" + route + "/live":           {httpRequest("GET"+at+"/live", "")},
+		"GET" + route + "/progress":       {httpRequest("GET"+at+"/progress?after=1", "")},
 		"GET" + route + "/timeline":       {httpRequest("GET"+at+"/timeline", "")},
 		"POST" + route + "/signal/{name}": {httpRequest("POST"+at+"/signal/Decide", `"yes"`)},
 		"POST" + route + "/cancel":        {httpRequest("POST"+at+"/cancel", "")},
@@ -34,7 +35,8 @@ func runRequests(id string) map[string][]siteRequest {
 		routes.OperatorCancelRun:          {httpRequest("POST"+at+"/cancel", `{"force":true}`)},
 		routes.OperatorRetryRun:           {httpRequest("POST"+at+"/retry", `{"skip":true}`)},
 
-		"POST " + workflowService + "FollowRun": {streamRequest(workflowService+"FollowRun", named(""))},
+		"POST " + workflowService + "FollowRun":      {streamRequest(workflowService+"FollowRun", named(""))},
+		"POST " + workflowService + "FollowProgress": {streamRequest(workflowService+"FollowProgress", named(`,"after":1`))},
 	}
 	for method, more := range map[string]string{
 		"StartRun": `,"input":` + text, "GetRun": `,"wait":"0.001s"`, "GetTimeline": "", "CancelRun": "", "RetryRun": "",

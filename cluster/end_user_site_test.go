@@ -85,7 +85,7 @@ oidc:
         kinds: [diary, cart, review]
         keys: ["{sub}", "{sub}/*"]
         methods: [Write, Read, Who, Fail, AddItem, GetCart, (delete), Start, Status, Timeline, Decide, Cancel, Retry,
-          ExportJournal, PlanRunFork, StartRunFork]
+          ExportJournal, PlanRunFork, StartRunFork, ReadProgress]
         read_state: true
       - {role: user, kinds: [diary, cart], keys: ["{sub}", "{sub}/*", shared]}
 `

@@ -19,7 +19,7 @@ func Routes(s *Server) []string {
 		httpio.RouteLive, httpio.RouteOutcome, httpio.RouteService,
 		httpio.RouteDecisionPreview, httpio.RouteFault, httpio.RouteFaultPreview,
 		httpio.RouteListRuns, httpio.RouteStartRun, httpio.RouteGetRun, httpio.RouteGetTimeline,
-		httpio.RouteFollowRun, httpio.RouteSignalRun, httpio.RouteCancelRun,
+		httpio.RouteFollowRun, httpio.RouteFollowProgress, httpio.RouteSignalRun, httpio.RouteCancelRun,
 		httpio.RouteRetryRun, routes.InspectRun, routes.OperatorCancelRun, routes.OperatorRetryRun,
 		httpio.RouteForkRun, httpio.RouteGetJournal, routes.OperatorForkRun,
 	}

@@ -208,7 +208,7 @@ func (s *Server) wireWorkflows(p *parts, actors *calls.Actors) []string {
 	lists := &workflows.Lists{Reader: p.reader, Callers: p.callers}
 	s.router.workflows = &workflows.HTTP{
 		Registry: known, Runs: runs, Lists: lists, Parser: actors.Parser, Forwarder: actors.Forwarder, Live: actors.ServeLive,
-		Names: p.names, BodyBytes: s.cfg.Limits.BodyBytes,
+		Names: p.names, BodyBytes: s.cfg.Limits.BodyBytes, Events: actors.ServeEvents,
 	}
 	service := &workflows.Service{Registry: known, Runs: runs, Lists: lists, Parser: actors.Parser, Watches: p.watches, Callers: p.callers}
 	s.add(s.router.workflows.Endpoints(), service.Endpoints(p.rpcOptions))

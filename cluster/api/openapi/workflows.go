@@ -69,7 +69,11 @@ func addWorkflow(paths object, b *actors.Behavior, types schemas) (others []*act
 		case rundebug.ExportName, rundebug.StartForkName: // only Ringmaster's own clients call them
 		case "Timeline":
 			paths[run+"/timeline"] = object{"get": op(m.Name, "List the steps of a run", timeline,
-				id, optional("query", "offset", "The `nextOffset` of the previous page."))}
+				id, optional("query", "offset", "The `nextOffset` of the previous page."),
+				optional("query", "before", "Selects the newest of the first so many steps instead: the `offset` of the previous page."),
+				optional("query", "limit", "The most steps on the page."), optional("query", "input", "`false` leaves out the input."))}
+		case "ReadProgress":
+			paths[run+"/progress"] = object{"get": progressOperation(m, id)}
 		case "Status":
 			live := liveOperation(m, types)
 			live["summary"], live["parameters"] = "Stream the status of a run until its end", []object{id}
@@ -83,4 +87,24 @@ func addWorkflow(paths object, b *actors.Behavior, types schemas) (others []*act
 		}
 	}
 	return others
+}
+
+// progressOperation describes the stream of a run's reports.
+func progressOperation(m *actors.Method, id object) object {
+	return object{
+		"operationId": m.String(), "summary": "Stream the reports of a run's tasks until its end", "tags": []string{m.Kind},
+		"parameters": []object{
+			id, optional("query", "after", "The number of the last report that the client has."),
+			optional("query", "last", "Begins with at most this many of the reports so far."),
+			optional("header", "Last-Event-ID", "The ID of the last event. It replaces `after` and `last`."),
+		},
+		"responses": object{
+			"200": object{
+				"description": "Server-sent events. Those without a name have a ringmaster.workflow.Report as JSON, and its number as " +
+					"their ID. `done` follows the run's end. `problem` has an error, and ends the stream.",
+				"content": object{"text/event-stream": object{"schema": typed("string")}},
+			},
+			"default": ref("responses", "Problem"),
+		},
+	}
 }

@@ -34,13 +34,24 @@ func (a *Actors) ServeLive(w http.ResponseWriter, r *http.Request, m *dispatch.M
 
 // push gives events their subscriber, and sends them.
 func (a *Actors) push(w http.ResponseWriter, r *http.Request, events *liveEvents, call *messages.Call) {
+	a.ServeEvents(w, r, events.method, call, func(sub *Subscriber, first *hub.Value) (streams.Source, error) {
+		events.subscriber, events.first = sub, first
+		events.firstIsKnown = r.Header.Get(apitypes.HeaderLastEventID) == eventID(first)
+		return events, nil
+	})
+}
+
+// EventSource makes the events of a subscriber that has taken its first value. The source closes the subscriber.
+type EventSource func(sub *Subscriber, first *hub.Value) (streams.Source, error)
+
+// ServeEvents subscribes to a query, and answers with the server-sent events of a source.
+func (a *Actors) ServeEvents(w http.ResponseWriter, r *http.Request, m *dispatch.Method, call *messages.Call, source EventSource) {
 	timeout, p := a.Parser.Timeouts.OfHeader(r.Header)
 	if p != nil {
 		p.Write(w)
 		return
 	}
-	var err *actors.Error
-	events.subscriber, err = a.Subscribers.open(r.Context(), events.method, call, streams.TakesOver(r))
+	sub, err := a.Subscribers.open(r.Context(), m, call, streams.TakesOver(r))
 	if err != nil {
 		// The idle connections of refused browsers would take the memory that the limit saves.
 		if c := streams.ConnectionOf(r.Context()); err.RetryAfter >= hub.MemoryRetry && c != nil && !c.HasStreams() {
@@ -50,13 +61,18 @@ func (a *Actors) push(w http.ResponseWriter, r *http.Request, events *liveEvents
 		return
 	}
 	// The status waits for the first value, so that a query that fails gets an ordinary error.
-	events.first, err = events.subscriber.First(r.Context(), timeout)
+	first, err := sub.First(r.Context(), timeout)
 	if err != nil {
-		events.Close()
+		sub.Close()
 		httpio.Error(w, err, a.Names)
 		return
 	}
-	events.firstIsKnown = r.Header.Get(apitypes.HeaderLastEventID) == eventID(events.first)
+	events, refusal := source(sub, first)
+	if refusal != nil {
+		sub.Close()
+		httpio.Error(w, refusal, a.Names)
+		return
+	}
 	a.Pusher.Serve(w, r, events)
 }
 
@@ -126,7 +142,7 @@ func (e *liveEvents) Take(wake func()) (event []byte, last bool) {
 		var err *actors.Error
 		v, err = e.subscriber.Take(wake)
 		if err != nil {
-			return e.problem(apitypes.EventProblem, err), true
+			return ProblemEvent(apitypes.EventProblem, err, e.names), true
 		}
 	}
 	if v == nil {
@@ -135,7 +151,7 @@ func (e *liveEvents) Take(wake func()) (event []byte, last bool) {
 	event, err := v.Encoded(hub.Event, func() ([]byte, error) { return e.encode(v) })
 	switch {
 	case err != nil:
-		return e.problem(apitypes.EventProblem, err), true
+		return ProblemEvent(apitypes.EventProblem, err, e.names), true
 	case meets(v, e.until):
 		return slices.Concat([]byte("event: "+apitypes.EventDone+"\n"), event), true
 	}
@@ -149,14 +165,15 @@ func (e *liveEvents) Close() { e.subscriber.Close() }
 // onmessage.
 func (e *liveEvents) encode(v *hub.Value) ([]byte, error) {
 	if err := actors.FromReply(v.Reply); err != nil {
-		return fmt.Appendf(nil, "id: %s\n%s", eventID(v), e.problem(apitypes.EventRejected, err)), nil
+		return fmt.Appendf(nil, "id: %s\n%s", eventID(v), ProblemEvent(apitypes.EventRejected, err, e.names)), nil
 	}
 	line, err := valueJSON(e.method, v)
 	return fmt.Appendf(nil, "id: %s\ndata: %s\n", eventID(v), line), err
 }
 
-func (e *liveEvents) problem(name string, err error) []byte {
-	text, _ := apitypes.JSONText(httpio.ProblemOf(err, e.names)) // a problem has only texts and numbers
+// ProblemEvent returns a server-sent event with an error.
+func ProblemEvent(name string, err error, names *httpio.Names) []byte {
+	text, _ := apitypes.JSONText(httpio.ProblemOf(err, names)) // a problem has only texts and numbers
 	return fmt.Appendf(nil, "event: %s\ndata: %s\n\n", name, text)
 }
 

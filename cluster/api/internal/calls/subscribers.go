@@ -23,7 +23,11 @@ type Subscribers struct {
 // Subscriber reads a live query until its client's credentials end.
 type Subscriber struct {
 	*hub.Subscriber
+	hub    *hub.Hub
 	caller *access.Identity
+	// stream ends when the client loses its rights. Until unwatch is called, that ends the hub's subscriber.
+	stream  context.Context
+	unwatch func() bool
 	// release ends its count among the client's streams, and refund that of its memory.
 	release, refund func()
 }
@@ -43,27 +47,48 @@ func (ss *Subscribers) open(ctx context.Context, m *dispatch.Method, call *messa
 	if p != nil {
 		return nil, httpio.ErrorOf(httpio.OverloadedReply(p))
 	}
-	caller := ss.Callers.Of(ctx).Identity
-	auth.SetCaller(call, caller)
 	refund, err := streams.Charge(ctx, ss.Hub, takenOver)
 	if err != nil {
 		release()
 		return nil, err
 	}
-	subscriber, err := ss.Hub.Subscribe(call)
-	if err != nil {
+	sub := &Subscriber{hub: ss.Hub, caller: ss.Callers.Of(ctx).Identity, stream: stream, release: release, refund: refund}
+	if err := sub.subscribe(call); err != nil {
 		refund()
 		release()
 		return nil, err
 	}
-	if stream.Done() != nil {
-		context.AfterFunc(stream, func() {
+	return sub, nil
+}
+
+func (sub *Subscriber) subscribe(call *messages.Call) *actors.Error {
+	auth.SetCaller(call, sub.caller)
+	subscriber, err := sub.hub.Subscribe(call)
+	if err != nil {
+		return err
+	}
+	sub.Subscriber = subscriber
+	if stream := sub.stream; stream.Done() != nil {
+		sub.unwatch = context.AfterFunc(stream, func() {
 			if ended := auth.Ended(stream); ended != nil {
 				subscriber.End(ended)
 			}
 		})
 	}
-	return &Subscriber{Subscriber: subscriber, caller: caller, release: release, refund: refund}, nil
+	return nil
+}
+
+// Move follows another request of the same query and actor instead. After an error, the owner may only close the
+// subscriber.
+func (sub *Subscriber) Move(call *messages.Call) *actors.Error {
+	if sub.unwatch != nil {
+		sub.unwatch()
+	}
+	sub.Subscriber.Close()
+	if ended := auth.Ended(sub.stream); ended != nil {
+		return ended
+	}
+	return sub.subscribe(call)
 }
 
 func notAQuery(m *dispatch.Method) string {

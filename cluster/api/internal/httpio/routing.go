@@ -31,6 +31,9 @@ const WatchName = "watch"
 // LiveName after a query's name follows the query.
 const LiveName = "live"
 
+// ProgressName after a run's ID follows its reports.
+const ProgressName = "progress"
+
 // OpensStream reports whether a request has the path of server-sent events.
 func OpensStream(r *http.Request) bool {
 	path := r.URL.EscapedPath()
@@ -38,7 +41,7 @@ func OpensStream(r *http.Request) bool {
 		return strings.HasSuffix(rest, "/"+LiveName)
 	}
 	if rest, ok := strings.CutPrefix(path, WorkflowsPath); ok {
-		return strings.Count(rest, "/") == 2 && strings.HasSuffix(rest, "/"+LiveName)
+		return strings.Count(rest, "/") == 2 && (strings.HasSuffix(rest, "/"+LiveName) || strings.HasSuffix(rest, "/"+ProgressName))
 	}
 	return strings.HasSuffix(r.URL.Path, "/"+WatchName)
 }
@@ -82,6 +85,8 @@ const (
 	RouteRetryRun    = "POST /v1/workflows/{kind}/{id}/retry"
 	RouteForkRun     = "POST /v1/workflows/{kind}/{id}/fork"
 	RouteGetJournal  = "GET /v1/workflows/{kind}/{id}/journal"
+
+	RouteFollowProgress = "GET /v1/workflows/{kind}/{id}/progress"
 )
 
 // RouteDecision returns the route that changes the state of a member, for a verb such as "drain".

@@ -22,8 +22,10 @@ type HTTP struct {
 	Parser    calls.Parser
 	Forwarder *calls.Forwarder
 	// Live is [calls.Actors.ServeLive].
-	Live  func(http.ResponseWriter, *http.Request, *dispatch.Method, *messages.Call, *index.Filter)
-	Names *httpio.Names
+	Live func(http.ResponseWriter, *http.Request, *dispatch.Method, *messages.Call, *index.Filter)
+	// Events is [calls.Actors.ServeEvents].
+	Events func(http.ResponseWriter, *http.Request, *dispatch.Method, *messages.Call, calls.EventSource)
+	Names  *httpio.Names
 	// BodyBytes limits the body of a request.
 	BodyBytes int
 }
@@ -50,6 +52,8 @@ var (
 		"retry":         {httpio.RouteRetryRun, routes.OperatorRetryRun, http.MethodPost, retryName, (*HTTP).serveCommand},
 		"journal":       {httpio.RouteGetJournal, routes.InspectRun, http.MethodGet, rundebug.ExportName, (*HTTP).serveJournal},
 		"fork":          {httpio.RouteForkRun, routes.OperatorForkRun, http.MethodPost, rundebug.PlanForkName, (*HTTP).serveFork},
+
+		httpio.ProgressName: {httpio.RouteFollowProgress, routes.InspectRun, http.MethodGet, progressName, (*HTTP).serveProgress},
 	}
 )
 
@@ -116,7 +120,7 @@ func operationOf(r *http.Request, wf *workflow, rest []string) (op operation, p 
 		op, allow = operation{httpio.RouteSignalRun, "", http.MethodPost, rest[1], (*HTTP).serveCommand}, http.MethodPost
 	default:
 		u := httpio.Unknown("operation", strings.Join(rest, "/"), "a run has",
-			[]string{"cancel", "fork", "journal", httpio.LiveName, "retry", "signal/{name}", "timeline"})
+			[]string{"cancel", "fork", "journal", httpio.LiveName, httpio.ProgressName, "retry", "signal/{name}", "timeline"})
 		u.Message = "a / within an ID is written %2F, and " + u.Message
 		return op, httpio.NotFound(u)
 	}

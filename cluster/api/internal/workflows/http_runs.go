@@ -57,17 +57,25 @@ func (h *HTTP) serveCommand(w http.ResponseWriter, r *http.Request, q *request) 
 
 // serveTimeline answers GET /v1/workflows/{kind}/{id}/timeline.
 func (h *HTTP) serveTimeline(w http.ResponseWriter, r *http.Request, q *request) *httpio.Problem {
-	values, p := httpio.ParseQuery(r, "offset")
+	values, p := httpio.ParseQuery(r, "offset", "before", "limit", "input")
 	if p != nil {
 		return p
 	}
-	if text := values.Get("offset"); text != "" {
-		offset, err := strconv.ParseUint(text, 10, 32)
+	var numbers [3]uint32
+	for i, name := range [...]string{"offset", "before", "limit"} {
+		n, err := strconv.ParseUint(cmp.Or(values.Get(name), "0"), 10, 32)
 		if err != nil {
-			return httpio.Invalid("offset=%.20q is not a number of steps; use the nextOffset of the previous page", text)
+			return httpio.Invalid("%s=%.20q is not a number of steps; use the nextOffset or offset of the previous page",
+				name, values.Get(name))
 		}
-		q.call.Payload, _ = proto.Marshal(&runpb.TimelineRequest{Offset: uint32(offset)}) // a number always encodes
+		numbers[i] = uint32(n)
 	}
+	input, err := strconv.ParseBool(cmp.Or(values.Get("input"), "true"))
+	if err != nil {
+		return httpio.Invalid("input=%.20q is neither true nor false", values.Get("input"))
+	}
+	page := &runpb.TimelineRequest{Offset: numbers[0], Before: numbers[1], Limit: numbers[2], OmitInput: !input}
+	q.call.Payload, _ = proto.Marshal(page) // numbers always encode
 	return h.answer(w, r, q, &runpb.Timeline{})
 }
 
@@ -184,7 +192,7 @@ func noJSON(err error) *httpio.Problem {
 	return httpio.Internal("the request ran, but its reply has no JSON form: " + err.Error())
 }
 
-// jsonOf returns the JSON form of an Info or a Timeline. An embedded message without a JSON form, for example
+// jsonOf returns the JSON form of a message about a run. An embedded message without a JSON form, for example
 // of a type that only a newer program knows, becomes a BytesValue, so that the other fields stay readable.
 func jsonOf(m proto.Message) (json.RawMessage, error) {
 	if text, err := apitypes.ProtoJSON(m); err == nil {

@@ -25,6 +25,7 @@ const (
 	startName    = "Start"
 	statusName   = "Status"
 	timelineName = "Timeline"
+	progressName = "ReadProgress"
 	cancelName   = "Cancel"
 	retryName    = "Retry"
 )

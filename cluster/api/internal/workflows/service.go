@@ -56,6 +56,8 @@ func (s *Service) Endpoints(options []connect.HandlerOption) httpio.Endpoints {
 		path + "GetTimeline": httpio.RPC(connect.NewUnaryHandler(path+"GetTimeline", s.timeline, with)),
 		path + "ListRuns":    httpio.RPC(connect.NewUnaryHandler(path+"ListRuns", s.list, with)),
 		path + "FollowRun":   httpio.RPC(s.Watches.Streaming(connect.NewServerStreamHandler(path+"FollowRun", s.follow, with))),
+
+		path + "FollowProgress": httpio.RPC(s.Watches.Streaming(connect.NewServerStreamHandler(path+"FollowProgress", s.progress, with))),
 	}
 }
 
@@ -107,7 +109,8 @@ func (s *Service) retry(ctx context.Context, req *connect.Request[runpb.RetryRun
 }
 
 func (s *Service) timeline(ctx context.Context, req *connect.Request[runpb.GetTimelineRequest]) (*connect.Response[runpb.Timeline], error) {
-	message := &runpb.TimelineRequest{Offset: req.Msg.GetOffset()}
+	in := req.Msg
+	message := &runpb.TimelineRequest{Offset: in.GetOffset(), Before: in.GetBefore(), Limit: in.GetLimit(), OmitInput: in.GetOmitInput()}
 	return call(ctx, s, req.Header(), rpc{run: req.Msg, method: timelineName, message: message}, &runpb.Timeline{})
 }
 
