@@ -132,7 +132,7 @@ func (r RunReader) Timeline(ctx context.Context, run RunRef) (*RunTimeline, erro
 	}
 }
 
-// tasksMax is the most tasks that a node lists, and the most steps that a round has.
+// tasksMax is the most tasks that a node lists.
 const tasksMax = 1000
 
 // Tasks returns the open tasks of a run. Each task has the ID of its step.

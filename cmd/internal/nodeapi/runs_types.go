@@ -28,6 +28,7 @@ type RunInfo struct {
 	Parked                       *ParkedRun
 	Attributes                   map[string]string
 	ForkedFrom                   *ForkOrigin
+	SignalsUnreceived            int
 
 	raw json.RawMessage
 }
@@ -99,6 +100,8 @@ type RunStep struct {
 	Request, Result             RunMessage
 	Failure                     *RunFailure
 	Attempts                    uint32
+	CancelSent                  bool
+	Items                       *RunItems
 
 	raw json.RawMessage
 }
@@ -112,6 +115,23 @@ func (s *RunStep) UnmarshalJSON(text []byte) error {
 
 // MarshalJSON implements json.Marshaler.
 func (s *RunStep) MarshalJSON() ([]byte, error) { return s.raw, nil }
+
+// RunItems counts the items of a map.
+type RunItems struct{ Total, Started, Done, Failed, Canceled int }
+
+// String returns the counts that are not zero: "70 of 100 done, 2 failed, 8 running".
+func (i *RunItems) String() string {
+	text := fmt.Sprintf("%d of %d done", i.Done, i.Total)
+	add := func(count int, state string) {
+		if count > 0 {
+			text += fmt.Sprintf(", %d %s", count, state)
+		}
+	}
+	add(i.Failed, "failed")
+	add(i.Canceled, "canceled")
+	add(i.Started-i.Done-i.Failed-i.Canceled, "running")
+	return text
+}
 
 // RunSignal is a signal that no step has received yet.
 type RunSignal struct {
@@ -127,6 +147,8 @@ type RunTimeline struct {
 	Queued      []RunSignal `json:"queued"`
 	QueuedCount int         `json:"queuedCount"`
 	Signals     []string    `json:"signals"`
+	// Offset is the number of steps before Steps.
+	Offset int `json:"offset"`
 }
 
 // RunPage is a part of a list of runs.

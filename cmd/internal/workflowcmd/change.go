@@ -159,7 +159,8 @@ func cancelCommand(env *cli.Env) *cobra.Command {
 		Use:   "cancel KIND/ID",
 		Short: "Cancel a run and start its compensations",
 		Long: `Cancels the run's open tasks and children, waits for its open calls, and runs
-its compensations. A parked run does this once its code is back.
+its compensations. A parked run does this once its code is back, or at its
+deadline.
 
 --force ends a run without its function, and without waiting for children.
 Only the compensations in the journal run. Use it for a parked run whose code
@@ -181,7 +182,7 @@ will not return.`,
 				switch {
 				case err != nil:
 				case info.Status == workflow.StatusParked:
-					env.Say("the cancellation is stored, but the run needs its code to act on it; if that will not return, add --force")
+					env.Say("the cancellation is stored, but the run waits for its code or its deadline; to end it now, add --force")
 				case info.Status == workflow.StatusCompleted:
 					env.Say("the cancellation came too late, so no step is undone")
 				}

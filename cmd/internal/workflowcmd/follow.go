@@ -48,7 +48,7 @@ wait continues at the next address of --addr.`,
 // follow passes each status of a run to changed, until the run or the context ends. It returns the last
 // one, or nil.
 func follow(
-	ctx context.Context, env *cli.Env, remote nodeapi.Remote, run nodeapi.RunRef, changed func(*nodeapi.RunInfo) error,
+	ctx context.Context, say func(string, ...any), remote nodeapi.Remote, run nodeapi.RunRef, changed func(*nodeapi.RunInfo) error,
 ) (*nodeapi.RunInfo, error) {
 	nodes, err := remote.NewClient()
 	if err != nil {
@@ -57,7 +57,7 @@ func follow(
 	defer nodes.Close()
 	var last *nodeapi.RunInfo
 	var failure error
-	stream := &nodeapi.Stream{Client: nodes, Path: run.Path() + "/live", Live: true, Say: env.Say}
+	stream := &nodeapi.Stream{Client: nodes, Path: run.Path() + "/live", Live: true, Say: say}
 	stream.Handle = func(name, _, data string) error {
 		switch name {
 		case apitypes.EventRejected:
@@ -93,7 +93,7 @@ func followRun(ctx context.Context, env *cli.Env, v *cli.View, arg string) error
 	if format == "json" {
 		format = "jsonl"
 	}
-	_, err = follow(ctx, env, v.Remote, run, func(info *nodeapi.RunInfo) error {
+	_, err = follow(ctx, env.Say, v.Remote, run, func(info *nodeapi.RunInfo) error {
 		text, err := env.Render(format, info, func(p *term.Page) { changeText(p, info) }, cli.Name(info.Status))
 		if err != nil || string(text) == printed {
 			return err
@@ -132,7 +132,7 @@ func waitFor(c *cobra.Command, env *cli.Env, v *cli.View, run nodeapi.RunRef) er
 		remote.Timeout = min(remote.Timeout, cli.CallTimeout) // one silent node must not use up a long wait
 	}
 	said := ""
-	info, err := follow(ctx, env, remote, run, func(info *nodeapi.RunInfo) error {
+	info, err := follow(ctx, env.Say, remote, run, func(info *nodeapi.RunInfo) error {
 		if text := summary(info); text != said && (info.Parked != nil || info.FailingCompensation() != nil) {
 			said = text
 			env.Say("%s\n  still waiting; see: %s", headline(run, info), run.Command("status"))

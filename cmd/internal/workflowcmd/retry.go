@@ -81,18 +81,24 @@ func (m *retryRequest) check(ctx context.Context, r nodeapi.RunReader, run nodea
 	if *m == (retryRequest{}) {
 		return nil
 	}
-	t, err := r.Timeline(ctx, run)
+	t, err := r.NewestSteps(ctx, run, 0, stepsShown)
 	if exit.Code(err) == exit.Forbidden && m.Step != "" && (confirmed || !m.Skip) {
 		return nil // an operator may retry a run without reading it, and the run checks the name too
 	}
 	if err != nil {
 		return err
 	}
+	if t.Offset > 0 {
+		t.Steps = append(t.Steps, t.Info.Waiting...)
+	}
 	var names []string
 	for _, s := range t.Steps {
 		names = append(names, s.Name)
 	}
 	if m.Step != "" && !slices.Contains(names, m.Step) {
+		if t.Offset > 0 {
+			return m.checkUnread(run, confirmed)
+		}
 		if near := actors.Nearest(m.Step, names); near != "" {
 			return exit.Errorf(exit.NotFound, "%s has no step %q. Did you mean %q?", run, m.Step, near)
 		}
@@ -122,6 +128,15 @@ func (m *retryRequest) check(ctx context.Context, r nodeapi.RunReader, run nodea
 			names[i], t.Steps[i].Compensates, run.Command("retry"), nodeapi.RunArgument(names[i]))
 	}
 	return nil
+}
+
+// checkUnread is check for a step that is not among the newest of a long journal. The run checks its name.
+func (m *retryRequest) checkUnread(run nodeapi.RunRef, confirmed bool) error {
+	if !m.Skip || confirmed {
+		return nil
+	}
+	return exit.Errorf(exit.Usage, "skipping %q may leave an effect that nothing reverts\n  confirm with: %s --skip --step %s --yes",
+		m.Step, run.Command("retry"), nodeapi.RunArgument(m.Step))
 }
 
 func (m *retryRequest) send(ctx context.Context, nodes *nodeapi.Client, run nodeapi.RunRef) (*nodeapi.RunInfo, error) {

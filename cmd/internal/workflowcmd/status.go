@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -122,6 +123,9 @@ func (s *status) text(p *term.Page) {
 			text += "; " + detail
 		}
 		field(p, "waits for", text)
+		if step.Compensates != "" && info.Status == workflow.StatusRunning {
+			field(p, "reverts", fmt.Sprintf("%q, which was canceled or has lost a race; the run has not failed", step.Compensates))
+		}
 	}
 	if len(info.Waiting) == waitingMax {
 		p.Linef("  there may be more; see: %s", s.run.Command("steps"))
@@ -149,6 +153,9 @@ func (s *status) outcomeText(p *term.Page) {
 	} else if f != nil {
 		field(p, "failure", failureText(f))
 	}
+	if n := info.SignalsUnreceived; n > 0 {
+		field(p, "warning", "the run ended with "+term.Quantity(n, "signal")+" that no step has received")
+	}
 	if parked := info.Parked; parked != nil {
 		field(p, "parked", fmt.Sprintf("%s for %s (%s); next try %s",
 			parked.Place(), term.Ago(parked.Since), parked.Code, until(parked.RetryTime)))
@@ -158,6 +165,9 @@ func (s *status) outcomeText(p *term.Page) {
 			p.Linef("to see the stack: %s", s.run.Command("steps"))
 		}
 		p.Linef("the run continues by itself once the nodes have code that fits")
+		if time.Until(info.Deadline) > 0 {
+			p.Linef("otherwise it compensates and ends at its deadline, %s", until(info.Deadline))
+		}
 		if parked.Code == "mismatch" {
 			p.Linef("if a rollback parks other runs, let one function continue both with Run.NextStepIs")
 		}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
@@ -34,6 +35,21 @@ func TestStatusAndSummary(t *testing.T) {
 			&nodeapi.RunInfo{Failure: &nodeapi.RunFailure{Code: "canceled", Message: "asked twice"}},
 			"canceled   asked twice", "asked twice",
 		},
+		"map": {
+			&nodeapi.RunInfo{Waiting: []*nodeapi.RunStep{
+				{Name: "m", Type: "map", Items: &nodeapi.RunItems{Total: 100, Started: 80, Done: 70, Failed: 2}},
+			}},
+			`"m": map; 70 of 100 done, 2 failed, 8 running`, `waits for "m" (70 of 100 done, 2 failed, 8 running)`,
+		},
+		"stopping": {
+			&nodeapi.RunInfo{Waiting: []*nodeapi.RunStep{{Name: "a", Type: "task", CancelSent: true, DueTime: time.Unix(1, 0)}}},
+			"task; stopping; the run gives it up now", `waits for "a" (stopping)`,
+		},
+		"loser": {
+			&nodeapi.RunInfo{Status: "running", Waiting: []*nodeapi.RunStep{{Name: "undo a", Compensates: "a"}}},
+			"the run has not failed", `waits for "undo a"`,
+		},
+		"unreceived signals": {&nodeapi.RunInfo{Ended: true, SignalsUnreceived: 2}, "ended with 2 signals that no step has received", ""},
 		"mismatch": {
 			&nodeapi.RunInfo{Parked: &nodeapi.ParkedRun{Code: "mismatch", Step: "a", Reason: "renamed"}},
 			"Run.NextStepIs", `at step "a": renamed`,

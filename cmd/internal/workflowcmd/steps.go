@@ -8,24 +8,36 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
+	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 )
 
+// stepsShown covers a whole journal from before feature level 4, with its compensations.
+const stepsShown = 2000
+
 func stepsCommand(env *cli.Env) *cobra.Command {
 	var v cli.View
+	var limit, before uint32
 	c := &cobra.Command{
 		Use:     "steps KIND/ID",
 		Aliases: []string{"timeline"},
 		Short:   "Show the steps of a run as a timeline",
 		Long: `Lists the steps of the run's current round in the order of their start, with
 their results and errors, and the attempts of open tasks. START counts from
-the first step. -o wide adds times, IDs and requests, and shortens nothing.`,
+the first step in the list. -o wide adds times, IDs and requests, and shortens
+nothing.
+
+Of a long journal, the command lists the newest steps: up to --limit, and up to
+about 4 MiB. --before lists earlier ones.`,
 		Example: "  ringmaster workflow steps checkout/1001\n  ringmaster workflow steps checkout/1001 -w",
 		Args:    cli.Between(1, 1, oneRun),
 		RunE: func(c *cobra.Command, args []string) error {
+			if limit == 0 {
+				return exit.Errorf(exit.Usage, "--limit must be at least 1")
+			}
 			return onRun(c, env, &v, args[0], func(ctx context.Context, r nodeapi.RunReader, run nodeapi.RunRef) (*cli.Result, error) {
-				journal, err := r.Timeline(ctx, run)
+				journal, err := r.NewestSteps(ctx, run, before, int(limit))
 				if err != nil {
 					return nil, err
 				}
@@ -37,6 +49,9 @@ the first step. -o wide adds times, IDs and requests, and shortens nothing.`,
 		ValidArgsFunction: complete(&v.Remote, newestRuns()),
 	}
 	v.AddFlags(c)
+	c.Flags().Uint32Var(&limit, "limit", stepsShown, "most steps to list")
+	c.Flags().Uint32Var(&before, "before", 0, "list only steps among the first `N` of the round")
+	cli.DisableVariables(c.Flags(), "limit", "before")
 	return c
 }
 
@@ -73,6 +88,11 @@ func (t *timeline) text(p *term.Page) {
 		p.Linef("")
 		p.Table(head, rows)
 	}
+	if t.Offset > 0 {
+		p.Linef("")
+		p.Linef("these are steps %d to %d of %d; for earlier ones: %s --before %d",
+			t.Offset+1, t.Offset+len(t.Steps), t.Info.Steps, t.run.Command("steps"), t.Offset)
+	}
 	if parked := t.Info.Parked; parked != nil {
 		stackText(p, parked.Stack)
 	}
@@ -93,6 +113,10 @@ func (t *timeline) row(p *term.Page, s *nodeapi.RunStep) []string {
 	switch {
 	case s.Status == stepOpen:
 		detail = progress(s, task)
+	case s.Items != nil && s.Failure != nil:
+		detail = s.Items.String() + "; " + s.Failure.String()
+	case s.Items != nil:
+		detail = s.Items.String()
 	case s.Failure != nil:
 		detail = s.Failure.String()
 	case s.Winner != "":

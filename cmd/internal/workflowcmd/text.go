@@ -72,7 +72,7 @@ func summary(info *nodeapi.RunInfo) string {
 	case len(info.Waiting) > 0:
 		var names []string
 		for _, s := range info.Waiting[:min(len(info.Waiting), namesMax)] {
-			names = append(names, fmt.Sprintf("%q", s.Name))
+			names = append(names, waitText(s))
 		}
 		if len(info.Waiting) > namesMax {
 			names = append(names, "and more")
@@ -82,6 +82,17 @@ func summary(info *nodeapi.RunInfo) string {
 		return failureText(info.Failure)
 	}
 	return ""
+}
+
+// waitText names an open step in a summary.
+func waitText(s *nodeapi.RunStep) string {
+	switch {
+	case s.CancelSent:
+		return fmt.Sprintf("%q (stopping)", s.Name)
+	case s.Items != nil:
+		return fmt.Sprintf("%q (%s)", s.Name, s.Items)
+	}
+	return fmt.Sprintf("%q", s.Name)
 }
 
 func failureText(f *nodeapi.RunFailure) string {
@@ -113,7 +124,14 @@ func progress(s *nodeapi.RunStep, task *apitypes.TaskView) string {
 	if s.Failure != nil {
 		lastError = s.Failure.String()
 	}
+	if s.Items != nil {
+		parts = append(parts, s.Items.String())
+	}
 	switch {
+	case s.CancelSent && s.DueTime.IsZero():
+		parts = append(parts, "stopping")
+	case s.CancelSent:
+		parts = append(parts, "stopping; the run gives it up "+until(s.DueTime))
 	case task != nil:
 		if task.LastError != "" {
 			lastError = term.Printable(task.LastError)

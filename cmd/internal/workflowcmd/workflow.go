@@ -31,7 +31,7 @@ the workflow's code.`,
 		Args: cli.KnownCommand,
 		RunE: func(c *cobra.Command, _ []string) error { return c.Help() },
 	}
-	c.AddCommand(listCommand(env), versionsCommand(env), statusCommand(env), stepsCommand(env), waitCommand(env),
+	c.AddCommand(listCommand(env), versionsCommand(env), statusCommand(env), stepsCommand(env), followCommand(env), waitCommand(env),
 		startCommand(env), signalCommand(env), cancelCommand(env), retryCommand(env),
 		saveCommand(env), replayCommand(env), forkCommand(env))
 	return c
