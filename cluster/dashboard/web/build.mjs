@@ -15,6 +15,14 @@ const dist = join(here, "..", "dist");
 // The limit for the script and the stylesheet together, compressed.
 const budget = 80 * 1024;
 
+/** linesOnly leaves out uPlot's other types of charts. uPlot assigns them to its export, so esbuild would keep them. */
+const linesOnly = {
+  name: "lines only",
+  setup({ onLoad }) {
+    onLoad({ filter: /uPlot\.esm\.js$/ }, ({ path }) => ({ contents: readFileSync(path, "utf8").replace(/^\t\(paths\.(stepped|bars|spline) += \w+\);$/gm, "") }));
+  },
+};
+
 /** bundle returns the files of dist by name, not compressed. */
 export async function bundle() {
   const result = await build({
@@ -30,6 +38,7 @@ export async function bundle() {
     outdir: "out",
     write: false,
     logLevel: "warning",
+    plugins: [linesOnly],
   });
   const files = new Map();
   const name = {};

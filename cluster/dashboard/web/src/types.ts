@@ -140,6 +140,7 @@ export interface Task {
   name: string;
   label?: string;
   state: TaskState;
+  stopping?: boolean;
   node: string;
   attempt: number;
   failures?: number;

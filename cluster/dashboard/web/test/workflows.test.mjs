@@ -242,6 +242,60 @@ test("a full journal with large messages and markup in its names stays usable, a
   await page.getByRole("group", { name: "Input of this round" }).getByText('"second"').waitFor();
 });
 
+test("a journal that the page cannot hold has pages", { skip }, async (t) => {
+  const { page, summary } = await begin(t, "batch", "long", { steps: 1100, name: "part", wait: true });
+  await summary.getByText("signal Next").waitFor();
+  await page.getByRole("heading", { name: "steps 102 to 1,101 of 1,101" }).waitFor();
+  await review(page, "paged");
+  await page.getByRole("button", { name: "Earlier" }).click();
+  await page.getByRole("heading", { name: "steps 1 to 101 of 1,101" }).waitFor();
+  await summary.getByText("signal Next").waitFor();
+  await page.getByRole("button", { name: "Newest" }).click();
+  await step(page, "part 1100").waitFor();
+});
+
+test("a run shows its reports live, the items of its map, and what is stopping", { skip }, async (t) => {
+  const [think, fetch] = [fault(t, "Think-slow"), fault(t, "Fetch-slow")];
+  const { page, summary } = await begin(t, "agent", "oslo", { answer: `Take the ${markup} train, and then the ferry.` });
+  const progress = page.getByRole("group", { name: "Reports" });
+  await progress.getByText(`Take the ${markup} train, and`).waitFor();
+  think();
+  await progress.getByText("and then the ferry.").waitFor();
+  await step(page, "sources").getByText("5 of 10 done, 1 failed, 2 running").waitFor();
+  await post(`${pathOf("agent", "oslo")}/signal/Hint`, "by night");
+  await review(page, "progress");
+  await post(`${pathOf("agent", "oslo")}/cancel`, {});
+  await summary.getByText("which is stopping").waitFor();
+  await review(page, "stopping");
+  const tasks = await visit(t, "/tasks?kind=agent");
+  await tasks.page.getByText("stopping", { exact: true }).first().waitFor();
+  await tasks.page.locator('a[href^="/actors/agent/map"]').first().waitFor();
+  await review(tasks.page, "stopping-tasks");
+  fetch();
+  await summary.getByText("The run ended with 1 signal that no step has received.").waitFor();
+});
+
+test("attributes filter the list, and a fork leads to its source", { skip }, async (t) => {
+  const { page, summary } = await begin(t, "approval", "chair", { title: "A chair" });
+  const more = { attributes: { customer: "ann & bob", region: markup }, forkedFrom: { id: "stool", step: "ask", steps: 1 } };
+  await page.route("**/timeline*", async (route) => {
+    const json = await (await route.fetch()).json();
+    await route.fulfill({ json: { ...json, info: { ...json.info, ...more } } });
+  });
+  await page.route("**/v1/workflows/approval?*", (route) => {
+    const matches = new URL(route.request().url()).searchParams.get("attribute") === "customer=ann & bob";
+    return route.fulfill({ json: { runs: matches ? [{ id: "chair", status: "running", startTime: new Date().toISOString(), ...more }] : [] } });
+  });
+  assert.equal(await summary.getByRole("link", { name: "stool" }).getAttribute("href"), "/workflows/approval/stool?step=ask");
+  await review(page, "fork");
+  await summary.getByRole("link", { name: "customer=ann & bob" }).click();
+  await page.getByRole("row", { name: /chair running .*customer=ann & bob/ }).waitFor();
+  await review(page, "attributes");
+  await page.getByLabel("Attribute", { exact: true }).fill("customer=eve");
+  await page.keyboard.press("Enter");
+  await page.getByText("No run matches this filter.").waitFor();
+});
+
 test("the buttons follow the permissions", { skip }, async (t) => {
   const { page, summary } = await begin(t, "approval", "desk", { title: "A desk" });
   for (const [permission, buttons] of [["view", []], ["operate", ["Cancel run"]], ["call", ["Send signal", "Cancel run"]]]) {

@@ -1,28 +1,35 @@
 import type { ComponentChildren } from "preact";
 import { ApiError, get, may, query } from "../api";
 import { clock, number, plural } from "../format";
-import { Ago, Due, Empty, Failure, Panel, Status, Text, useLoad, useRefresh } from "../parts";
-import { path } from "../router";
+import { Ago, Due, Empty, Failure, Mark, Panel, Status, Text, useLoad, useRefresh } from "../parts";
+import { parameters, path } from "../router";
 import { Table } from "../table";
 import type { Task, TaskList } from "../types";
 import { type Subject, cancel, mayChange, retryParked, sendSignal } from "../workflows/actions";
+import { Attributes } from "../workflows/attributes";
 import { instant } from "../workflows/axis";
 import { pageOf, useTimeline } from "../workflows/data";
+import { Progress } from "../workflows/progress";
 import { Fact, LastError, StepActions, StepLink, attemptsOf, isFailing } from "../workflows/step";
 import { Journal } from "../workflows/timeline";
 import type { Parked, Run, Step, Timeline } from "../workflows/types";
 import { Cause, Lines, Payload, Wait, elapsed, levels, titled } from "../workflows/words";
 
+/** knownSteps returns the steps on the page, after the open ones that only the run's status has. */
+function knownSteps({ info, steps }: Timeline): Step[] {
+  return [...(info.waiting ?? []).filter((w) => !steps.some((s) => s.id === w.id)), ...steps];
+}
+
 /** useOpenTasks returns the tasks of a run by their IDs. Each load asks every node, so it needs an open task. */
 function useOpenTasks(kind: string, key: string, timeline?: Timeline): Map<string, Task> {
-  const needed = may("view") && Boolean(timeline?.steps.some((s) => s.type === "task" && s.status === "open"));
+  const needed = may("view") && Boolean(timeline && knownSteps(timeline).some((s) => s.type === "task" && s.status === "open"));
   const list = useLoad<TaskList | undefined>(`tasks ${needed}`, async (signal) => (needed ? get(`/v1/tasks${query({ kind, key, limit: 1000 })}`, { signal }) : undefined));
   useRefresh(list, needed ? 2000 : undefined);
   return new Map(list.data?.tasks.map((t) => [t.id, t]));
 }
 
 export function RunPage({ kind, id }: { kind: string; id: string }) {
-  const { data, error, again } = useTimeline(kind, id);
+  const { data, error, again } = useTimeline(kind, id, Number(parameters.value.before) || undefined);
   const missing = error instanceof ApiError && error.problem.rejection?.code === "no_run";
   const timeline = missing ? undefined : data;
   const tasks = useOpenTasks(kind, id, timeline);
@@ -45,7 +52,8 @@ export function RunPage({ kind, id }: { kind: string; id: string }) {
       {run && (
         <>
           <Summary run={run} timeline={timeline} tasks={tasks} />
-          <Journal run={run} steps={timeline.steps} tasks={tasks} />
+          <Progress key={run.info.startTime} kind={kind} id={id} />
+          <Journal run={run} steps={timeline.steps} offset={timeline.offset} tasks={tasks} />
           {timeline.queuedCount > 0 && <Queued of={timeline} />}
           {(timeline.input || run.info.result) && (
             <section class="panel payloads" aria-label="Input and result">
@@ -100,7 +108,7 @@ function Summary({ run, timeline, tasks }: { run: Subject; timeline: Timeline; t
         <p class="word" role="status">
           <Status level={level}>{titled(info.status)}</Status>
         </p>
-        {info.parked && <ParkedReason of={info.parked} />}
+        {info.parked && <ParkedReason of={info.parked} deadline={info.deadline} />}
         {info.failure && (
           <Line label={info.failure.step ? <>In step <StepLink name={info.failure.step} /></> : "Cause"}>
             <Cause of={info.failure} />
@@ -108,12 +116,20 @@ function Summary({ run, timeline, tasks }: { run: Subject; timeline: Timeline; t
         )}
         {info.ended && compensations.length > 0 && (
           <p class="hint">
+            {timeline.steps.length < (info.steps ?? 0) && "Among the steps on this page, "}
             {plural(compensations.length - skipped, "compensation")} ran{skipped > 0 && `, and an operator skipped ${number(skipped)}`}.
           </p>
         )}
+        {Boolean(info.signalsUnreceived) && (
+          <p>
+            <Mark level="warn" /> The run ended with {plural(info.signalsUnreceived ?? 0, "signal")} that no step has received.
+          </p>
+        )}
+        {info.status === "running" && info.waiting?.some((s) => s.compensates) && <p class="hint">The run reverts a step that was canceled or has lost a race. The run has not failed.</p>}
         <Waits run={run} timeline={timeline} tasks={tasks} />
+        <Attributes kind={run.kind} of={info} />
       </div>
-      <Facts of={info} />
+      <Facts kind={run.kind} of={info} />
       {info.parked?.stack && (
         <pre tabIndex={0} role="group" aria-label="Stack of the panic">
           {info.parked.stack}
@@ -129,13 +145,14 @@ const Line = ({ label, children }: { label: ComponentChildren; children: Compone
   </p>
 );
 
-const ParkedReason = ({ of: p }: { of: Parked }) => (
+const ParkedReason = ({ of: p, deadline }: { of: Parked; deadline?: string | null }) => (
   <>
     <Line label={<>{titled(p.code)}{p.step && <> at step <b><Text of={p.step} /></b></>}</>}>
       <Lines of={p.reason} />
     </Line>
     <p class="hint">
-      Parked for <Ago time={p.since ?? undefined} />. It loses no input, and continues when the program's code fits. {p.retryTime && <>Next try: <Due time={p.retryTime} />.</>}
+      Parked for <Ago time={p.since ?? undefined} />. It loses no input, and continues when the program's code fits. {deadline && <>Otherwise it compensates and ends at its deadline. </>}
+      {p.retryTime && <>Next try: <Due time={p.retryTime} />.</>}
     </p>
   </>
 );
@@ -146,8 +163,8 @@ const waitsMax = 4;
 function Waits({ run, timeline, tasks }: { run: Subject; timeline: Timeline; tasks: Map<string, Task> }) {
   const failing = (s: Step) => isFailing(s, tasks.get(s.id));
   // A sleep or a signal can be open while the function waits for something else.
-  const awaited = (s: Step) => s.type === "task" || s.type === "call" || s.type === "child" || run.info.waiting?.some((w) => w.name === s.name);
-  const open = timeline.steps.filter((s) => s.status === "open" && awaited(s)).sort((a, b) => Number(failing(b)) - Number(failing(a)));
+  const awaited = (s: Step) => s.type === "task" || s.type === "call" || s.type === "child" || s.type === "map" || run.info.waiting?.some((w) => w.name === s.name);
+  const open = knownSteps(timeline).filter((s) => s.status === "open" && awaited(s)).sort((a, b) => Number(failing(b)) - Number(failing(a)));
   return (
     <>
       {open.slice(0, waitsMax).map((s) =>
@@ -164,12 +181,12 @@ function Waits({ run, timeline, tasks }: { run: Subject; timeline: Timeline; tas
           </p>
         ),
       )}
-      {open.length > waitsMax && <p class="hint">It also waits for <a href="?find=open">{plural(open.length - waitsMax, "more step")}</a>.</p>}
+      {open.length > waitsMax && <p class="hint">It also waits for {timeline.steps.length < (run.info.steps ?? 0) && "at least "}<a href="?find=open">{plural(open.length - waitsMax, "more step")}</a>.</p>}
     </>
   );
 }
 
-const Facts = ({ of: r }: { of: Run }) => (
+const Facts = ({ kind, of: r }: { kind: string; of: Run }) => (
   <dl class="facts">
     <Fact of="Started">{clock(r.startTime)}</Fact>
     <Fact of="Ended">{r.endTime && clock(r.endTime)}</Fact>
@@ -178,6 +195,14 @@ const Facts = ({ of: r }: { of: Run }) => (
     <Fact of="Version">{r.version}</Fact>
     <Fact of="Round">{Number(r.round) > 1 && number(Number(r.round))}</Fact>
     <Fact of="Parent">{r.parent && <a href={pageOf(r.parent)}><Text of={r.parent} /></a>}</Fact>
+    <Fact of="Forked from">
+      {r.forkedFrom && (
+        <a href={path("workflows", kind, r.forkedFrom.id) + query({ step: r.forkedFrom.step })}>
+          <Text of={r.forkedFrom.id} />
+        </a>
+      )}
+    </Fact>
+    <Fact of="Copied steps">{r.forkedFrom && `${r.forkedFrom.copying ? `${number(r.steps)} of ` : ""}${number(r.forkedFrom.steps)}`}</Fact>
   </dl>
 );
 

@@ -146,6 +146,7 @@ function Item({ of: t, actor }: { of: Task; actor: boolean }) {
     <li>
       <p>
         <Status level={levels[t.state]}>{t.state}</Status>
+        {t.stopping && <span class="tag" title="Its workflow has canceled it, and waits until its function has returned.">stopping</span>}
         {actor && (
           <a href={pageOf(t.actor, t.id)}>
             <Text of={t.actor} />

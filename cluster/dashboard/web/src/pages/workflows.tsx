@@ -1,9 +1,10 @@
 import { useSignal } from "@preact/signals";
 import { get, may, query } from "../api";
-import { clock, number, shell } from "../format";
+import { clock, number, plural, shell } from "../format";
 import { Ago, Command, Empty, Failure, Mark, Panel, Text, cli, useLoad, useRefresh } from "../parts";
 import { go, parameters, path, setParameters } from "../router";
 import { type Column, Table } from "../table";
+import { Attributes, hasAttributes } from "../workflows/attributes";
 import { instant } from "../workflows/axis";
 import type { Run, RunList, RunStatus, Workflow } from "../workflows/types";
 import { RunState, Wait, elapsed, levels, spaced, statuses, titled } from "../workflows/words";
@@ -17,7 +18,7 @@ const ages: [string, string][] = [
   ["168h", "in the last 7 days"],
 ];
 
-type Filter = { status: string; since: string; before: string };
+type Filter = { status: string; since: string; before: string; attribute: string };
 
 export function Workflows() {
   // Counting asks all partitions. The names come first, so that the list doesn't wait for it, or fail with it.
@@ -25,7 +26,7 @@ export function Workflows() {
   const counts = useLoad<{ workflows: Workflow[] }>("counts", (signal) => get("/v1/workflows?count=true", { signal }));
   useRefresh(counts, 10_000);
   const workflows = (counts.data ?? names.data)?.workflows;
-  const { kind = workflows?.[0]?.kind, status = "", since = "", before = "" } = parameters.value;
+  const { kind = workflows?.[0]?.kind, status = "", since = "", before = "", attribute = "" } = parameters.value;
   const uncounted = workflows?.find((w) => w.count_error);
   const error = names.error ?? counts.error;
   return (
@@ -46,8 +47,8 @@ export function Workflows() {
       )}
       {kind && (
         <>
-          <Filters kind={kind} filter={{ status, since, before }} />
-          <Runs key={query({ kind, status, since, before })} kind={kind} filter={{ status, since, before }} />
+          <Filters kind={kind} filter={{ status, since, before, attribute }} />
+          <Runs key={query({ kind, status, since, before, attribute })} kind={kind} filter={{ status, since, before, attribute }} />
         </>
       )}
     </>
@@ -76,7 +77,7 @@ function Count({ of: w, status }: { of: Workflow; status: RunStatus }) {
   );
 }
 
-function Filters({ kind, filter: { status, since, before } }: { kind: string; filter: Filter }) {
+function Filters({ kind, filter: { status, since, before, attribute } }: { kind: string; filter: Filter }) {
   const id = useSignal("");
   const listed = ages.some(([age]) => age === since) && !before;
   const moment = (label: string, name: string, value: string) => (
@@ -119,6 +120,12 @@ function Filters({ kind, filter: { status, since, before } }: { kind: string; fi
       </label>
       {!listed && moment("From", "since", since)}
       {!listed && moment("To", "before", before)}
+      {may("read-state") && (
+        <label class="grow">
+          Attribute
+          <input key={attribute} type="search" placeholder="name=value" defaultValue={attribute} spellcheck={false} autocomplete="off" dir="auto" onChange={(e) => setParameters({ kind, attribute: e.currentTarget.value })} />
+        </label>
+      )}
       <label class="grow">
         Run ID
         <input
@@ -167,7 +174,7 @@ function Runs({ kind, filter }: { kind: string; filter: Filter }) {
     <Panel title={<>Runs of <Text of={kind} /></>} class="runs" aside={after ? `page ${pages.value.length + 1}` : "newest first"}>
       {list.error !== undefined && <Failure error={list.error} />}
       {!list.data && list.busy && <Empty>Loading…</Empty>}
-      {list.data && <Table label="Runs" rows={list.data.runs} id={(r) => r.id} empty={none} columns={runColumns(kind)} hidden={may("read-state") ? [] : ["Details", "Steps", "Version", "Duration"]} />}
+      {list.data && <Table label="Runs" rows={list.data.runs} id={(r) => r.id} empty={none} columns={runColumns(kind)} hidden={[...(may("read-state") ? [] : ["Details", "Steps", "Version", "Duration"]), ...(list.data.runs.some(hasAttributes) ? [] : ["Attributes"])]} />}
       {(after || next) && (
         <p class="actions more">
           {after && turn("Newer", pages.value.slice(0, -1))}
@@ -182,6 +189,7 @@ const runColumns = (kind: string): Column<Run>[] => [
   { title: "Run", cell: (r) => <a href={path("workflows", kind, r.id)}><Text of={r.id} /></a> },
   { title: "Status", cell: (r) => <RunState of={r.status} /> },
   { title: "Details", wide: true, minor: true, cell: (r) => <Details of={r} /> },
+  { title: "Attributes", minor: true, cell: (r) => <Attributes kind={kind} of={r} most={2} /> },
   { title: "Steps", number: true, minor: true, cell: (r) => number(r.steps) },
   { title: "Version", number: true, minor: true, cell: (r) => r.version || "–" },
   { title: "Duration", number: true, minor: true, cell: (r) => (r.endTime ? elapsed(instant(r.endTime) - instant(r.startTime)) : r.ended ? "–" : <Ago time={r.startTime} />) },
@@ -193,6 +201,7 @@ function Details({ of: r }: { of: Run }) {
   const waits = r.waiting ?? [];
   const [step, why] = r.parked ? [r.parked.step, r.parked.reason] : [r.failure?.step, r.failure?.message || r.failure?.code];
   if (why) return <Text of={step ? `${step}: ${why}` : why} class="reason" />;
+  if (r.signalsUnreceived) return <span class="reason">{plural(r.signalsUnreceived, "signal")} not received</span>;
   if (waits.length === 0) return null;
   return (
     <span class="reason">

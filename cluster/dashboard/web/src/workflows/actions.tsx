@@ -81,7 +81,7 @@ export function cancel(run: Subject) {
     dangerous: true,
     run: async () => {
       const { status, ended } = await send(run, "cancel", JSON.stringify({ reason: reason.value, force: force.value }));
-      if (status === "parked") return "The cancellation is recorded. The run acts on it when its code fits again.";
+      if (status === "parked") return "The cancellation is recorded. The run acts on it when its code fits again, or at its deadline.";
       return ended ? `The run has ended. Its status is ${spaced(status)}.` : "The run is being canceled.";
     },
   });
@@ -103,7 +103,7 @@ const CancelForm = ({ parked, reason, force }: { parked: boolean; reason: Signal
     </label>
     {parked && (
       <>
-        <p>A parked run acts on a cancellation only when its code fits again.</p>
+        <p>A parked run acts on a cancellation only when its code fits again, or at its deadline.</p>
         <label class="check">
           <input
             type="checkbox"

@@ -4,7 +4,7 @@ import { useRef } from "preact/hooks";
 import { ApiError, get, query } from "../api";
 import { type Loaded, useLoad, useRefresh } from "../parts";
 import { path } from "../router";
-import type { Run, Timeline, Workflow } from "./types";
+import type { Run, Step, Timeline, Workflow } from "./types";
 
 /** runPath is the API path of a run. */
 export function runPath(kind: string, id: string): string {
@@ -15,6 +15,9 @@ export function runPath(kind: string, id: string): string {
 
 const kinds = signal<string[]>([]);
 let asked = false;
+
+/** mapWorker matches the key of an actor that runs items of a map. */
+const mapWorker = /^map:[0-9a-f-]{36}:\d+$/;
 
 /** isRun reports whether an actor is a run. The first call loads the workflows, and its component renders again then. */
 export function isRun(kind: string, key: string): boolean {
@@ -31,7 +34,7 @@ export function isRun(kind: string, key: string): boolean {
       },
     );
   }
-  return kinds.value.includes(kind) && !key.startsWith("schedule:");
+  return kinds.value.includes(kind) && !key.startsWith("schedule:") && !mapWorker.test(key);
 }
 
 /** pageOf is the page of an actor given as KIND/KEY. That of a run shows a step, given by name or ID. */
@@ -43,29 +46,58 @@ export function pageOf(actor: string, step?: string): string {
 
 const sameJournal = (a: Run, b: Run) => a.startTime === b.startTime && a.round === b.round;
 
-/** readTimeline reads all pages. A journal can have megabytes, so it keeps the old steps before the first open one. */
-async function readTimeline(url: string, old: Timeline | undefined, signal: AbortSignal): Promise<Timeline> {
-  const open = old?.steps.findIndex((s) => s.status === "open") ?? -1;
-  const steps = old?.steps.slice(0, open < 0 ? undefined : open) ?? [];
-  let last = old;
-  for (;;) {
-    const page = await get<Timeline>(url + query({ offset: steps.length || undefined }), { signal });
-    // A new round has another journal. A change of the status can change steps that have ended.
-    if (last && steps.length > 0 && (!sameJournal(last.info, page.info) || last.info.status !== page.info.status)) steps.length = 0;
-    else {
-      steps.push(...page.steps);
-      if (!page.nextOffset) return { ...page, steps, input: old && sameJournal(old.info, page.info) ? old.input : page.input };
-    }
-    last = page;
+/** The page holds up to stepsMax steps. It takes no earlier one once they have charactersMax as JSON. */
+const stepsMax = 1000;
+const charactersMax = 4 << 20;
+
+/** newest is a value of the parameter "before" that is above any journal's length. */
+const newest = 2 ** 32 - 1;
+
+const sizes = new WeakMap<Step, number>();
+
+/** trimmed drops the oldest steps beyond the limits. full says that no earlier step fits. */
+function trimmed(t: Timeline): Timeline & { full: boolean } {
+  let [kept, size] = [0, 0];
+  for (; kept < Math.min(t.steps.length, stepsMax) && size < charactersMax; kept++) {
+    const step = t.steps[t.steps.length - 1 - kept];
+    if (!sizes.has(step)) sizes.set(step, JSON.stringify(step).length);
+    size += sizes.get(step) ?? 0;
   }
+  const dropped = t.steps.length - kept;
+  return { ...t, steps: t.steps.slice(dropped), offset: t.offset + dropped, full: kept === stepsMax || size >= charactersMax };
 }
 
-/** useTimeline loads a run with its journal, and keeps it current until the run ends. */
-export function useTimeline(kind: string, id: string): Loaded<Timeline> {
-  const last = useRef<Timeline>(undefined);
-  const timeline = useLoad<Timeline>("timeline", async (signal) => {
-    last.current = await readTimeline(`${runPath(kind, id)}/timeline`, last.current, signal);
-    return last.current;
+/** readSteps reads the newest steps before a position, as many as the page holds. */
+async function readSteps(url: string, before: number, signal: AbortSignal): Promise<Timeline> {
+  let all = trimmed(await get<Timeline>(url + query({ before, limit: stepsMax }), { signal }));
+  while (all.offset > 0 && !all.full) {
+    const page = await get<Timeline>(url + query({ input: "false", before: all.offset, limit: stepsMax - all.steps.length }), { signal });
+    if (!sameJournal(all.info, page.info)) return readSteps(url, before, signal);
+    all = trimmed({ ...all, steps: [...page.steps, ...all.steps], offset: page.offset });
+  }
+  return all;
+}
+
+/** update reads only what may have changed: the steps from the first open one on. It returns nothing if it cannot catch up. */
+async function update(url: string, old: Timeline, before: number, signal: AbortSignal): Promise<Timeline | undefined> {
+  const open = old.steps.findIndex((s) => s.status === "open");
+  const ended = old.steps.slice(0, open < 0 ? undefined : open);
+  const offset = old.offset + ended.length;
+  const page = await get<Timeline>(url + query({ input: "false", limit: Math.max(1, Math.min(before - offset, stepsMax)), offset }), { signal });
+  // A new round has another journal. A change of the status can change steps that have ended.
+  if (!sameJournal(old.info, page.info) || old.info.status !== page.info.status) return undefined;
+  if (page.nextOffset > 0 && page.nextOffset < before) return undefined;
+  return trimmed({ ...page, input: old.input, offset: old.offset, steps: [...ended, ...page.steps].slice(0, before - old.offset) });
+}
+
+/** useTimeline loads a run with its newest steps, or those before a position, and keeps them current until the run ends. */
+export function useTimeline(kind: string, id: string, before = newest): Loaded<Timeline> {
+  const last = useRef<{ before: number; timeline: Timeline }>(undefined);
+  const timeline = useLoad<Timeline>(`timeline ${before}`, async (signal) => {
+    const url = `${runPath(kind, id)}/timeline`;
+    const updated = last.current?.before === before ? await update(url, last.current.timeline, before, signal) : undefined;
+    last.current = { before, timeline: updated ?? (await readSteps(url, before, signal)) };
+    return last.current.timeline;
   });
   const refused = timeline.error instanceof ApiError && [400, 403, 404].includes(timeline.error.status);
   useRefresh(timeline, timeline.data?.info.ended || refused ? undefined : 1000);

@@ -5,6 +5,7 @@ import { Due, Text } from "../parts";
 import { path } from "../router";
 import type { Task } from "../types";
 import { type Subject, mayChange, retryStep, skipCompensation } from "./actions";
+import { ItemCounts } from "./items";
 import type { Step } from "./types";
 import { Cause, Lines, Payload, Target, titled, typeOf } from "./words";
 
@@ -21,7 +22,7 @@ export const Fact = ({ of, children }: { of: string; children: ComponentChildren
 export const attemptsOf = (s: Step, task?: Task) => s.attempts + (task?.attempt ?? 0);
 
 /** isFailing reports whether an open step has had an attempt that failed. */
-export const isFailing = (s: Step, task?: Task) => s.status === "open" && Boolean(s.failure || task?.last_error);
+export const isFailing = (s: Step, task?: Task) => s.status === "open" && !s.cancelSent && s.type !== "map" && Boolean(s.failure || task?.last_error);
 
 /** StepLink opens a step in the timeline. */
 export const StepLink = ({ name }: { name: string }) => (
@@ -42,7 +43,7 @@ export function LastError({ of: s, task }: { of: Step; task?: Task }) {
 }
 
 export function StepActions({ run, step: s }: { run: Subject; step: Step }) {
-  if (s.status !== "open" || !mayChange(run.info)) return null;
+  if (s.status !== "open" || s.cancelSent || !mayChange(run.info)) return null;
   return (
     <span class="actions">
       {(s.type === "task" || (s.compensates && s.dueTime)) && (
@@ -69,10 +70,11 @@ export function StepDetails({ run, step: s, task }: { run: Subject; step: Step; 
       <dl class="facts">
         <Fact of="Step"><Text of={s.name} /></Fact>
         <Fact of={titled(typeOf(s))}>{(s.kind || s.method) && <Target of={s} link />}</Fact>
-        <Fact of="Status">{task ? <>{task.state} on <a href={path("nodes", task.node)}>{visible(task.node)}</a></> : (endings[s.status] ?? s.status)}</Fact>
+        <Fact of="Status">{s.status === "open" && s.cancelSent ? "stopping" : task ? <>{task.state} on <a href={path("nodes", task.node)}>{visible(task.node)}</a></> : (endings[s.status] ?? s.status)}</Fact>
         <Fact of="Started">{clock(s.startTime, true)}</Fact>
         <Fact of="Ended">{s.endTime && clock(s.endTime, true)}</Fact>
-        <Fact of={dues[s.type] ?? "Next attempt"}>{s.dueTime && clock(s.dueTime)}</Fact>
+        <Fact of={s.cancelSent ? "Given up at" : (dues[s.type] ?? "Next attempt")}>{s.dueTime && clock(s.dueTime)}</Fact>
+        <Fact of="Items">{s.items && <ItemCounts of={s.items} />}</Fact>
         <Fact of="Attempts">{attempts > 0 && number(attempts)}</Fact>
         <Fact of="Winner">{s.winner && <StepLink name={s.winner} />}</Fact>
         <Fact of="Reverts">{s.compensates && <StepLink name={s.compensates} />}</Fact>

@@ -9,6 +9,7 @@ import { parameters, setParameters } from "../router";
 import type { Task } from "../types";
 import type { Subject } from "./actions";
 import { type Axis, axisOf, instant } from "./axis";
+import { ItemCounts } from "./items";
 import { StepDetails, attemptsOf, isFailing } from "./step";
 import type { Step } from "./types";
 import { Target, elapsed, typeOf } from "./words";
@@ -38,7 +39,7 @@ function levelOf(s: Step, task?: Task): Level {
   return s.failure ? "bad" : "ok";
 }
 
-export function Journal({ run, steps, tasks }: { run: Subject; steps: Step[]; tasks: Map<string, Task> }) {
+export function Journal({ run, steps, offset, tasks }: { run: Subject; steps: Step[]; offset: number; tasks: Map<string, Task> }) {
   const { step: wanted, find = "", scale = "fit" } = parameters.value;
   const unfolded = useSignal(false);
   const selected = wanted ? steps.find((s) => s.name === wanted || s.id === wanted) : undefined;
@@ -59,10 +60,15 @@ export function Journal({ run, steps, tasks }: { run: Subject; steps: Step[]; ta
       <Choice label="Time axis" value={scale} options={[["fit", "Shortened"], ["linear", "To scale"]]} set={(v) => setParameters({ scale: v === "fit" ? "" : v })} />
     </span>
   );
+  const total = run.info.steps ?? 0;
+  const partial = offset > 0 || steps.length < total;
+  const range = partial ? `steps ${number(offset + 1)} to ${number(offset + steps.length)} of ${number(total)}` : plural(steps.length, "step");
   return (
-    <Panel title={<>Timeline <small>{find ? `${number(found.length)} of ` : ""}{plural(steps.length, "step")}</small></>} aside={tools}>
+    <Panel title={<>Timeline <small>{find ? `${number(found.length)} of ` : ""}{range}</small></>} aside={tools}>
+      {partial && <Pager start={offset} end={offset + steps.length} total={total} />}
+      {partial && wanted && !selected && <Elsewhere run={run} wanted={wanted} tasks={tasks} />}
       {shown.length === 0 ? (
-        <Empty>{find ? "No step matches this text." : "The journal of this round has no step."}</Empty>
+        <Empty>{find ? `No step ${partial ? "on this page " : ""}matches this text.` : "The journal of this round has no step."}</Empty>
       ) : (
         <div class={shown.length > 100 ? "journal long" : "journal"} style={{ "--past": past }}>
           <Ruler axis={axis} start={Math.min(...times)} live={present > 0} />
@@ -99,6 +105,31 @@ export function Journal({ run, steps, tasks }: { run: Subject; steps: Step[]; ta
       )}
     </Panel>
   );
+}
+
+/** Pager moves through a journal that the page cannot hold. */
+function Pager({ start, end, total }: { start: number; end: number; total: number }) {
+  const length = end - start;
+  const turn = (label: string, before: number) => (
+    <button type="button" onClick={() => setParameters({ before: before < total ? String(before) : "" })}>
+      {label}
+    </button>
+  );
+  return (
+    <p class="actions pager">
+      {start > 0 && turn("First", Math.min(length, start))}
+      {start > 0 && turn("Earlier", start)}
+      {end < total && turn("Later", end + length)}
+      {end < total && turn("Newest", total)}
+    </p>
+  );
+}
+
+/** Elsewhere stands in for a selected step that is not on this page. The run's status has open steps, without their messages. */
+function Elsewhere({ run, wanted, tasks }: { run: Subject; wanted: string; tasks: Map<string, Task> }) {
+  const step = run.info.waiting?.find((s) => s.name === wanted || s.id === wanted);
+  if (step) return <StepDetails run={run} step={step} task={tasks.get(step.id)} />;
+  return <p class="hint">The step <Text of={wanted} /> is not on this page.</p>;
 }
 
 /** Ruler labels the axis, and shades its shortened stretches behind all rows. */
@@ -146,6 +177,7 @@ function ticks(ms: number): number[] {
 /** outcome is what a row says besides the time that its step took. */
 function outcome(s: Step, task?: Task): string {
   const attempts = attemptsOf(s, task);
+  if (s.status === "open" && s.cancelSent) return "stopping";
   if (s.status === "open" && s.dueTime && isWait(s)) return instant(s.dueTime) > now.peek() ? `${duration(instant(s.dueTime) - now.peek())} left` : "due";
   if (s.status === "open") return task?.state === "waiting" ? "queued" : attempts > 1 || isFailing(s, task) ? `attempt ${number(attempts)}` : "open";
   if (s.status !== "done") return timedOut(s) ? "timed out" : s.status;
@@ -170,7 +202,7 @@ function Row({ run, step: s, task, selected, from, to, ms }: RowProps) {
   const level = levelOf(s, task);
   const error = !timedOut(s) && (task?.last_error ?? s.failure?.message);
   const parked = run.info.parked?.step === s.name;
-  // A journal has up to 1,000 rows, and renders every second. Unchanged parts keep their nodes.
+  // The page has up to 1,000 rows, and renders every second. Unchanged parts keep their nodes.
   const name = useMemo(
     () => (
       <span class="name">
@@ -194,6 +226,7 @@ function Row({ run, step: s, task, selected, from, to, ms }: RowProps) {
         <span class="took">
           {elapsed(ms)} <small>{outcome(s, task)}</small>
         </span>
+        {s.items && <span class="why"><ItemCounts of={s.items} /></span>}
         {error && !selected && <span class={`why ${level}`}><Text of={error} /></span>}
         {parked && <span class="why warn">The run is parked here.</span>}
       </button>

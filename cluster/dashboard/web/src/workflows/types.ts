@@ -23,7 +23,7 @@ export interface Parked {
 export interface Step {
   id: string;
   name: string;
-  type: "task" | "call" | "child" | "sleep" | "signal" | "first" | "compensate" | "commit";
+  type: "task" | "call" | "child" | "sleep" | "signal" | "map" | "first" | "compensate" | "commit";
   status: "open" | "done" | "failed" | "canceled" | "interrupted" | "skipped";
   kind: string;
   key: string;
@@ -39,6 +39,25 @@ export interface Step {
   winner: string;
   undo: { kind: string; key: string; method: string; request: Packed | null } | null;
   compensates: string;
+  cancelSent: boolean;
+  items: Items | null;
+}
+
+export interface Items {
+  total: number;
+  started: number;
+  done: number;
+  failed: number;
+  canceled: number;
+}
+
+export interface Report {
+  number: string;
+  step: string;
+  round: string;
+  attempt: number;
+  time: string;
+  message: Packed;
 }
 
 /** Run is the status of a run. Without the permission read-state, lists have only its first four fields. */
@@ -57,12 +76,17 @@ export interface Run {
   failure?: RunFailure | null;
   parked?: Parked | null;
   parent?: string;
+  signalsUnreceived?: number;
+  attributes?: Record<string, string>;
+  forkedFrom?: { id: string; step: string; steps: number; copying: boolean } | null;
 }
 
 export interface Timeline {
   info: Run;
   input: Packed | null;
   steps: Step[];
+  /** offset is the number of steps before these. */
+  offset: number;
   nextOffset: number;
   queued: { name: string; time: string }[];
   queuedCount: number;

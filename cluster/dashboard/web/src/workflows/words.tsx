@@ -4,6 +4,7 @@ import { useMemo } from "preact/hooks";
 import { bytes, millis, visible } from "../format";
 import { Copy, Due, type Level, Status, Text } from "../parts";
 import { pageOf } from "./data";
+import { ItemCounts } from "./items";
 import type { Packed, RunFailure, RunStatus, Step } from "./types";
 
 export const levels: Record<RunStatus, Level> = { running: "note", parked: "warn", compensating: "warn", completed: "ok", failed: "bad", canceled: "idle", timed_out: "bad" };
@@ -38,6 +39,8 @@ export function Wait({ of: s, link }: { of: Step; link?: boolean }) {
   return (
     <>
       {typeOf(s)} <Target of={s} link={link} />
+      {s.cancelSent && <>, which is stopping{s.dueTime && <>; the run gives it up <Due time={s.dueTime} /></>}</>}
+      {s.items && <> · <ItemCounts of={s.items} /></>}
       {s.type === "signal" && s.dueTime && <>, times out <Due time={s.dueTime} /></>}
     </>
   );

@@ -39,6 +39,11 @@ var (
 	next  = workflow.NewSignal[object]("batch", "Next")
 	echo  = actors.NewTask[text, text]("batch", "Echo")
 
+	agent = workflow.New[object, text]("agent")
+	hint  = workflow.NewSignal[text]("agent", "Hint")
+	think = actors.NewTask[text, text]("agent", "Think")
+	fetch = actors.NewTask[text, text]("agent", "Fetch")
+
 	send      = actors.NewCommand[text, text]("mailer", "Send")
 	delivered = actors.NewInternalCommand[text, text]("mailer", "Delivered")
 	deliver   = actors.NewTask[text, text]("mailer", "Deliver")
@@ -50,6 +55,8 @@ func main() {
 		workflow.Define(trip, travel, workflow.Accept(confirm), workflow.Accept(note), workflow.Deadline(30*24*time.Hour),
 			actors.DoWith(book, actors.TaskPolicy{MaxAttempts: 5, Backoff: 100 * time.Millisecond}, provide),
 			actors.DoWith(charge, patient, provide), actors.Do(release, provide)),
+		workflow.Define(agent, research, workflow.Accept(hint), workflow.Progress[text](think),
+			actors.Do(think, answer), actors.Do(fetch, download)),
 		workflow.Define(batch, repeat, workflow.Accept(next),
 			actors.Do(echo, func(_ context.Context, m text) (text, error) { return m, nil })))
 }
@@ -138,6 +145,50 @@ func repeat(r *workflow.Run, in object) (text, error) {
 		return batch.Continue(r, input)
 	}
 	return wrapperspb.String("done"), nil
+}
+
+// research streams an answer, and then runs a map.
+func research(r *workflow.Run, in object) (text, error) {
+	out, err := workflow.Task(r, "answer", think, wrapperspb.String(in.GetFields()["answer"].GetStringValue())).Get()
+	if err != nil {
+		return nil, err
+	}
+	var pages []text
+	for _, page := range strings.Fields("ok ok ok ok ok missing slow slow ok ok") {
+		pages = append(pages, wrapperspb.String(page))
+	}
+	_, _ = workflow.Map(r, "sources", fetch, pages, workflow.Concurrency(2), workflow.CollectErrors(), workflow.UndoTask(fetch, out))
+	return out, nil
+}
+
+// answer reports each word. It pauses before the word "then".
+func answer(ctx context.Context, m text) (text, error) {
+	for word := range strings.FieldsSeq(m.GetValue()) {
+		if word == "then" {
+			pause("Think-slow")
+		}
+		if err := actors.Report(ctx, wrapperspb.String(word+" ")); err != nil {
+			return nil, err
+		}
+	}
+	return m, nil
+}
+
+func download(_ context.Context, m text) (text, error) {
+	switch m.GetValue() {
+	case "missing":
+		return nil, errors.New("404 Not Found")
+	case "slow":
+		pause("Fetch-slow")
+	}
+	return m, nil
+}
+
+// pause waits while a file exists. It ignores contexts, like a task that is slow to stop.
+func pause(name string) {
+	for exists(name) {
+		time.Sleep(20 * time.Millisecond)
+	}
 }
 
 func fields(pairs ...any) object {
