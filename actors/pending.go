@@ -218,6 +218,9 @@ func (a *Activation) reset(e *Effects, changed map[string]*messages.Timer) {
 	e.Deleted, e.Changed, e.State, e.Buckets, e.Timers = true, false, nil, nil, a.changeTimers(canceled)
 	a.state, a.last, a.dirty, a.older = a.behavior.state.New().Interface(), nil, false, false
 	a.dropRecent()
+	if cache, ok := a.cache.(library.Closer); ok {
+		cache.Close()
+	}
 	a.cleared, a.cache, a.exists, a.withheld = true, nil, false, false
 }
 

@@ -29,6 +29,9 @@ func (c *cache) MemoryBytes() int {
 	return size
 }
 
+// Close implements library.Closer.
+func (c *cache) Close() { c.dropFunction() }
+
 // load returns the cache of a run, with its whole journal. A long journal makes the turn yield, so call load
 // before any effect.
 func load(tx journal.Tx) *cache {

@@ -161,8 +161,8 @@ func (m *mapStep) feed() {
 		s := c.row(m.position)
 		m.requireTotal(s)
 		items := s.GetItems()
-		if s.GetCancelSent() || items.GetStarted() == items.GetTotal() || runningItems(items) >= items.GetConcurrency() ||
-			!c.t.steps.hasRoom() {
+		full := runningItems(items) >= items.GetConcurrency() && !c.t.faults().Planted("workflow-map-unlimited")
+		if s.GetCancelSent() || items.GetStarted() == items.GetTotal() || full || !c.t.steps.hasRoom() {
 			c.suspend()
 			continue
 		}

@@ -10,6 +10,9 @@ import (
 // or its parent could otherwise overtake the effect that it reverts.
 func (st *steps) awaitsTasks() bool {
 	state := st.tx.State
+	if actors.ForLibrary(st.tx).Planted("workflow-stop-not-awaited") {
+		return false
+	}
 	return state.GetLevel4() && !state.GetForced() && (st.journal.Undos > 0 || state.GetInfo().GetParent() != "")
 }
 

@@ -32,7 +32,7 @@ const (
 	NeedsLiveQueries Need = "live queries"
 	// NeedsTasks: a behavior whose tasks report, fail and are canceled.
 	NeedsTasks Need = "tasks"
-	// NeedsWorkflows: a workflow with signals, children and compensations. NeedsParkedRuns: nodes that
+	// NeedsWorkflows: a workflow with signals, children, maps and compensations. NeedsParkedRuns: nodes that
 	// restart with code that does not fit its runs, as in the tests of this package.
 	NeedsWorkflows  Need = "workflows"
 	NeedsParkedRuns Need = "parked runs"
@@ -158,8 +158,10 @@ var defects = []Defect{
 	{"vote-unsynced", "a vote outlives a power loss", NeedsCommands},
 	{"workflow-cache-kept", "a parked run starts no step", NeedsParkedRuns},
 	{"workflow-child-end-lost", "a parent learns of its child's end", NeedsWorkflows},
+	{"workflow-map-unlimited", "each item of a map runs once, within the concurrency", NeedsWorkflows},
 	{"workflow-mismatch-ignored", "a renamed step does not run again", NeedsParkedRuns},
 	{"workflow-parked-input-lost", "a run loses no input", NeedsParkedRuns},
 	{"workflow-signal-twice", "a signal is received once, in order", NeedsWorkflows},
+	{"workflow-stop-not-awaited", "no compensation overtakes a task", NeedsWorkflows},
 	{"workflow-undo-forward", "compensations run once each, in reverse order", NeedsWorkflows},
 }

@@ -81,7 +81,7 @@ func TestGeneratedRunsReachDeepSteps(t *testing.T) {
 	}
 }
 
-// Each turn of a run reads its journal, so a few wide runs would take most of a simulation's time.
+// The checks replay a run's journal for each turn, so a few wide runs would take most of a simulation's time.
 func TestGeneratedFanOutsAreMostlySmall(t *testing.T) {
 	testkit.Slow(t)
 	cfg := tiny(loanOf(func(r *workflow.Run, n integer) (integer, error) {
@@ -142,6 +142,14 @@ func TestWorkflowBugsAreFound(t *testing.T) {
 			},
 			[]string{"handlers are deterministic"},
 		},
+		"goroutine of a long run": {
+			func(r *workflow.Run, m integer) {
+				_, _ = workflow.Map(r, "all", score, []integer{m})
+				go func() { <-t.Context().Done() }()
+				r.Sleep("nap", time.Second)
+			},
+			[]string{"handlers start no goroutines", "workflows_test.go:"},
+		},
 		"unknown kind": {
 			func(r *workflow.Run, m integer) { workflow.Call(r, "lend", lend, "main", m) },
 			[]string{`is parked at step "lend" (invalid)`, "vault"},
@@ -174,6 +182,70 @@ func TestWorkflowBugsAreFound(t *testing.T) {
 			}
 		})
 	}
+}
+
+// The call is still open at the deadline, so the function reaches its panic only afterwards.
+func TestFunctionThatFailsAfterTheDeadlineIsFound(t *testing.T) {
+	testkit.Slow(t)
+	r := sim.Run(tiny(loanOf(func(r *workflow.Run, m integer) (integer, error) {
+		_, _ = workflow.Call(r, "lend", lend, "main", m).Get()
+		panic("too late")
+	}, workflow.Deadline(time.Nanosecond)),
+		actors.Define("vault", actors.On(lend, func(_ *actors.Tx[integer], m integer) (integer, error) { return m, nil }))), startLoan)
+	if r.OK() {
+		t.Fatal(r)
+	}
+	mustContain(t, r.Violations[0], "is past its deadline, and its function fails (panic)")
+}
+
+// Generated inputs choose the size of the map, and get past it. Its workers and the schedule get no requests.
+func TestGeneratedRunsWithMapsAreClean(t *testing.T) {
+	testkit.Slow(t)
+	cfg := tiny(loanOf(func(r *workflow.Run, n integer) (integer, error) {
+		if n.GetValue() < 0 || n.GetValue() > 5000 {
+			return nil, actors.Reject("size", "the limit is 5000")
+		}
+		_, err := workflow.Map(r, "all", score, make([]integer, n.GetValue()), workflow.CollectErrors(), workflow.UndoTask(score, n))
+		r.Sleep("nap", time.Second)
+		return n, err
+	}, workflow.ScheduleWithoutOverlap("often", wrapperspb.Int64(2), actors.Every(time.Second))))
+	cfg.Duration = 5 * time.Second
+	sim.PretendWorks(cfg.Behaviors...)
+	r := mustPass(t, cfg, nil)
+	if missing := r.Coverage.Missing(); len(missing) > 0 || len(r.Coverage.Warnings) > 0 {
+		t.Errorf("the coverage is not clean:\n%s", r.Coverage)
+	}
+}
+
+// One turn fails the map, gives up its other items, and starts the next round.
+func TestRoundMayEndWithAFailedMap(t *testing.T) {
+	testkit.Slow(t)
+	mustPass(t, tiny(workflow.Define(loan, func(r *workflow.Run, m integer) (integer, error) {
+		if r.Round() > 1 {
+			return m, nil
+		}
+		_, _ = workflow.Map(r, "all", score, make([]integer, 3))
+		return loan.Continue(r, m)
+	}, actors.Do(score, func(context.Context, integer) (integer, error) { return nil, actors.Reject("no", "never") }))), startLoan)
+}
+
+func TestChildOfAnErasedRunIsReplaced(t *testing.T) {
+	testkit.Slow(t)
+	mustPass(t, tiny(
+		loanOf(func(r *workflow.Run, m integer) (integer, error) { return workflow.Child(r, "review", review, r.ID(), m).Get() }),
+		workflow.Define(review, func(_ *workflow.Run, m integer) (integer, error) { return m, nil }),
+	), func(w *sim.World) {
+		c := w.Client()
+		c.Typical()
+		for range 2 {
+			if _, err := loan.Execute(c.Context(), c, "l1", nil); err != nil {
+				w.Fail("%v", err)
+			}
+			if err := loan.Erase(c.Context(), c, "l1"); err != nil {
+				w.Fail("%v", err)
+			}
+		}
+	})
 }
 
 func TestEndlessRunsAreCanceled(t *testing.T) {

@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"iter"
 	"math"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -46,6 +47,17 @@ func Signals(b *actors.Behavior) []*actors.Method {
 		return m.Query || m.Internal || m.Name == "Start" || m.Name == "Cancel" || m.Name == "Retry" ||
 			m.Reply.Descriptor().FullName() != (*runpb.Info)(nil).ProtoReflect().Descriptor().FullName()
 	})
+}
+
+// functionFailure matches the end of the failure of a run that went on without its function.
+var functionFailure = regexp.MustCompile(`; the function could not finish \((\w+)\)$`)
+
+// FunctionFailure returns the code with which a run would have been parked, had it not been past its deadline; or "".
+func FunctionFailure(info *runpb.Info) string {
+	if m := functionFailure.FindStringSubmatch(info.GetFailure().GetMessage()); m != nil && m[1] != actors.FailureTimeout {
+		return m[1]
+	}
+	return ""
 }
 
 // Statuses checks the statuses of a filter, and returns those that it selects, each once. An empty

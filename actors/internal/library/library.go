@@ -113,6 +113,9 @@ type Workflow struct {
 // Sized is a value that estimates its memory.
 type Sized interface{ MemoryBytes() int }
 
+// Closer is a cache that holds more than memory. The deletion of its actor closes it.
+type Closer interface{ Close() }
+
 // Option marks an option that only a library's own Define takes.
 type Option interface{ LibraryOption() }
 

@@ -71,7 +71,10 @@ func (l *Log) repeats(m *actors.Method) int {
 func (l *Log) repeatable(b *actors.Behavior, before *consistency.ActorState, r *Turn, in actors.Input, first result) bool {
 	for range l.repeats(in.Method) {
 		var second result
-		if l.startsGoroutine(r.Actor, r.Method, r.At, func() { second = r.again(b, before, in) }) {
+		if l.startsGoroutine(r.Actor, r.Method, r.At, func() (end func()) {
+			second, end = r.run(b, before, in)
+			return end
+		}) {
 			return false
 		}
 		var difference string
@@ -91,7 +94,7 @@ func (l *Log) repeatable(b *actors.Behavior, before *consistency.ActorState, r *
 	return true
 }
 
-func (l *Log) startsGoroutine(actor actors.ActorID, method string, at int64, handler func()) bool {
+func (l *Log) startsGoroutine(actor actors.ActorID, method string, at int64, handler func() (endCoroutine func())) bool {
 	const guarantee = HandlersStartNoGoroutine
 	if slices.Contains(l.mistakes, [3]string{guarantee, actor.Kind, method}) {
 		return true
@@ -117,7 +120,10 @@ func (l *Log) repeatQueries(paths map[actors.ActorID][]TurnState) {
 		first := answer(b, op.Actor, state, op.Input())
 		for range l.repeats(op.Method) {
 			second := first
-			l.startsGoroutine(op.Actor, op.Method.Name, op.ReturnTime, func() { second = answer(b, op.Actor, state, op.Input()) })
+			l.startsGoroutine(op.Actor, op.Method.Name, op.ReturnTime, func() func() {
+				second = answer(b, op.Actor, state, op.Input())
+				return nil
+			})
 			if !bytes.Equal(first.Reply, second.Reply) || first.Rejected != second.Rejected {
 				l.Mistake(HandlersAreDeterministic, op.Actor, op.Method.Name, op.ReturnTime,
 					"%s of %s: run twice with the same state, request and time, it answers differently. %s%s",

@@ -1,6 +1,8 @@
 package committed
 
 import (
+	"google.golang.org/protobuf/proto"
+
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/internal/verify/record"
 	"github.com/ringmaster/ringmaster/internal/runlist"
@@ -22,6 +24,11 @@ func (l *Log) CheckOverflows(paths map[actors.ActorID][]TurnState) {
 			for _, s := range r.Message.GetSends() {
 				if to := l.method(s.GetKind(), s.GetMethod()); to != nil {
 					outputs = append(outputs, record.CheckedMessage{Type: to.Request, Encoded: s.GetPayload()})
+				}
+				if item := new(runpb.StartItem); s.GetMethod() == "StartMapItem" && proto.Unmarshal(s.GetPayload(), item) == nil {
+					if request, _ := TaskTypes(b, item.GetTask()); request != nil {
+						outputs = append(outputs, record.CheckedMessage{Type: request, Encoded: item.GetRequest()})
+					}
 				}
 			}
 			for _, w := range r.Message.GetBuckets() {

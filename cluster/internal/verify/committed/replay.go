@@ -151,7 +151,16 @@ func (r *Turn) whole(before *consistency.ActorState) []byte {
 }
 
 // again runs the turn on a state and returns its effects in a comparable form.
-func (r *Turn) again(b *actors.Behavior, before *consistency.ActorState, in actors.Input) (got result) {
+func (r *Turn) again(b *actors.Behavior, before *consistency.ActorState, in actors.Input) result {
+	got, endCoroutine := r.run(b, before, in)
+	if endCoroutine != nil {
+		endCoroutine()
+	}
+	return got
+}
+
+// run is again, but leaves the function of a long run suspended; see record.LeakedGoroutine.
+func (r *Turn) run(b *actors.Behavior, before *consistency.ActorState, in actors.Input) (got result, endCoroutine func()) {
 	defer func() {
 		if p := recover(); p != nil {
 			got = result{failure: fmt.Sprint("it panics: ", p)}
@@ -159,10 +168,11 @@ func (r *Turn) again(b *actors.Behavior, before *consistency.ActorState, in acto
 	}()
 	a, err := b.Activate(r.Actor, before.Stored(b), before)
 	if err != nil {
-		return result{failure: err.Error()}
+		return result{failure: err.Error()}, nil
 	}
-	if runlist.IsWorkflow(b) { // a call of an unknown kind parks the run, and so commits
-		a.Among(r.receivers, true)
+	if runlist.IsWorkflow(b) {
+		a.Among(r.receivers, true) // a call of an unknown kind parks the run, and so commits
+		endCoroutine = func() { a.Delete() }
 	}
 	run := a.Command
 	if in.Method.Query {
@@ -170,7 +180,7 @@ func (r *Turn) again(b *actors.Behavior, before *consistency.ActorState, in acto
 	}
 	e, err := run(in)
 	if err != nil {
-		return result{failure: err.Error()}
+		return result{failure: err.Error()}, endCoroutine
 	}
 	e.Timers = slices.DeleteFunc(e.Timers, protocol.IsExpiry)
 	t := &messages.Turn{
@@ -187,7 +197,7 @@ func (r *Turn) again(b *actors.Behavior, before *consistency.ActorState, in acto
 		got.dues = append(got.dues, c.GetTimer().GetDue())
 	}
 	got.effects = outward(t, state)
-	return got
+	return got, endCoroutine
 }
 
 // outward returns the effects of a turn without what the engine adds, and without the times

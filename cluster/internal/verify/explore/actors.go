@@ -8,6 +8,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
+	"github.com/ringmaster/ringmaster/cluster/internal/verify/workflows"
 	"github.com/ringmaster/ringmaster/internal/rundebug"
 	"github.com/ringmaster/ringmaster/internal/runlist"
 	"github.com/ringmaster/ringmaster/messages"
@@ -63,7 +64,8 @@ func (e *Explorer) addKind(b *actors.Behavior) {
 		name: b.Kind(), created: e.FirstKey, workflow: runlist.IsWorkflow(b), keys: slices.Concat(e.Hints.keys[b.Kind()], e.Keys[b.Kind()]),
 	}
 	for _, m := range b.Methods() {
-		if !m.Internal && !rundebug.IsMethod(b, m) {
+		// After an erasure, a repeated start would be another run, which users don't intend.
+		if erases := k.workflow && m.Name == workflows.Erase; !m.Internal && !erases && !rundebug.IsMethod(b, m) {
 			k.methods = append(k.methods, &method{Method: m, outcomes: map[feature]bool{}})
 		}
 	}

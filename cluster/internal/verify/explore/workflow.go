@@ -30,6 +30,8 @@ const (
 	turnsAhead = 24
 	// A run with more than wideSteps steps is wide. narrowCandidates limits the search for one with fewer.
 	wideSteps, narrowCandidates = 50, 4
+	// itemBytes is what an item of a map counts for in the size of a course.
+	itemBytes = 16
 )
 
 func (k *kind) method(name string) *method {
@@ -89,7 +91,8 @@ func (e *Explorer) runChanged(k *kind, a *actor, t *messages.Turn) {
 	if t.GetCause() == nil || t.GetState() == nil || i >= 0 || a.requests >= e.RequestsMax {
 		return
 	}
-	if run := workflows.State(&a.state); !run.GetInfo().GetEnded() &&
+	// Schedules and the workers of maps have no Info.
+	if run := workflows.State(&a.state); run.GetInfo() != nil && !run.GetInfo().GetEnded() &&
 		(e.oneIn(returnOneIn) || len(awaitedSignals(run)) > 0 && !e.oneIn(4)) {
 		a.idle = 0
 		k.active[e.Rand.IntN(len(k.active))] = a
@@ -116,12 +119,12 @@ type course struct {
 	// reason is the message of its failure. refused: it fails before its first step.
 	reason  string
 	refused bool
-	// bytes is the size of its writes to the journal, and steps the number of its steps.
+	// bytes is the size of its writes to the journal, and steps the number of its steps. Both include items.
 	bytes, steps int
 }
 
-// narrowed usually replaces a candidate that starts a wide run. Each step's turn reads the whole
-// journal, so a run's cost grows with the square of its steps, and its chance to stay falls with it.
+// narrowed usually replaces a candidate that starts a wide run. The checks replay the whole
+// journal for each turn, so a run's cost grows with the square of its steps, and its chance to stay falls with it.
 func (e *Explorer) narrowed(a *actor, best *trial) *trial {
 	if best.steps <= wideSteps || e.Rand.IntN(best.steps*best.steps) < wideSteps*wideSteps {
 		return best
@@ -145,6 +148,7 @@ func (e *Explorer) runAhead(a *actor, in actors.Input) step {
 	round := max(1, workflows.State(state).GetInfo().GetRound())
 	var sorts []string
 	var info *runpb.Info
+	items := 0
 	for s, n := first, 0; s.Changed && n < turnsAhead; n++ {
 		state.Apply(&messages.Turn{
 			State: &messages.StateChange{Change: &messages.StateChange_Whole{Whole: s.State}}, Buckets: s.Buckets, Timers: s.Timers,
@@ -154,19 +158,21 @@ func (e *Explorer) runAhead(a *actor, in actors.Input) step {
 		}
 		for _, row := range workflows.Written(s.Buckets) {
 			workflows.Expect(e.Coverage, a.id.Kind, row)
+			items = max(items, int(row.GetItems().GetBase())+int(row.GetItems().GetTotal()))
 			sorts = append(sorts, row.GetType()+" "+row.GetKind()+" "+row.GetMethod()+" "+row.GetStatus())
 		}
 		info = workflows.State(state).GetInfo()
 		if info.GetRound() != round || info.GetStatus() != workflows.Running || len(info.GetWaiting()) == 0 {
 			break
 		}
-		if len(info.GetWaiting()) > 1 && info.GetSteps() > wideSteps {
+		if len(info.GetWaiting()) > 1 && info.GetSteps() > wideSteps || items > wideSteps {
 			break // the remaining turns would not get past a fan-out
 		}
 		in = e.endOf(a.id, state, oneOf(r, info.GetWaiting()), in, r)
 		s = e.run(a.id, state, in)
 	}
-	first.ahead.reason, first.ahead.steps = info.GetFailure().GetMessage(), int(info.GetSteps())
+	first.ahead.reason, first.ahead.steps = info.GetFailure().GetMessage(), int(info.GetSteps())+items
+	first.ahead.bytes += items * itemBytes
 	first.ahead.refused = info.GetEnded() && info.GetFailure() != nil && info.GetSteps() == 0
 	first.ahead.path = feature(1).withText(info.GetStatus()).withText(info.GetFailure().GetCode()).withText(wording(first.ahead.reason))
 	slices.Sort(sorts)
@@ -176,7 +182,7 @@ func (e *Explorer) runAhead(a *actor, in actors.Input) step {
 	return first
 }
 
-// endOf returns an input that ends a step of a run. A call gets the answer of its actor. Tasks and
+// endOf returns an input that ends a step of a run. A call gets the answer of its actor. Tasks, items and
 // children succeed, and signals arrive.
 func (e *Explorer) endOf(id actors.ActorID, state *consistency.ActorState, s *runpb.Step, last actors.Input, r *rand.Rand) actors.Input {
 	b := e.behaviors[id.Kind]
@@ -188,6 +194,14 @@ func (e *Explorer) endOf(id actors.ActorID, state *consistency.ActorState, s *ru
 			in.Payload, in.Task = RandomMessage(r, task.Result), &actors.TaskInfo{
 				ID: s.GetId(), Actor: id, Name: task.Name, Label: s.GetName(), Attempt: 1,
 			}
+		}
+	case workflows.Map:
+		if task, ok := b.Work(s.GetMethod()); ok {
+			items := s.GetItems()
+			in.Method, _ = b.Method(workflows.ItemEnded)
+			in.Payload, _ = proto.Marshal(&runpb.ItemEnded{ // it always encodes
+				StepId: s.GetId(), Index: items.GetDone() + items.GetFailed(), Item: &runpb.Item{Result: RandomMessage(r, task.Result)},
+			})
 		}
 	case workflows.Call:
 		in.Payload, in.Failure = e.answer(id, state, s, in)

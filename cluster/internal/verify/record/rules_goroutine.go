@@ -10,9 +10,14 @@ import (
 
 // LeakedGoroutine calls handler and returns where it started a goroutine that is still alive when it
 // returns; "" if there is none. It may call handler several times.
-func LeakedGoroutine(handler func()) string {
+//
+// The handler of a workflow may leave its function suspended in a coroutine. It then returns the function that ends that
+// coroutine; otherwise nil. The goroutines that the coroutine has started count, but not the coroutine itself.
+func LeakedGoroutine(handler func() (endCoroutine func())) string {
 	before := runtime.NumGoroutine()
-	handler()
+	if end := handler(); end != nil {
+		end()
+	}
 	if runtime.NumGoroutine() <= before {
 		return ""
 	}
@@ -21,15 +26,29 @@ func LeakedGoroutine(handler func()) string {
 	go func() {
 		stacks := make([]byte, 1<<20)
 		self := bytes.Fields(stacks[:runtime.Stack(stacks, false)])[1]
-		child := regexp.MustCompile(`created by (\S+) in goroutine ` + string(self) + `\n\t(.+:\d+)`)
-		handler()
-		for _, m := range child.FindAllSubmatch(stacks[:runtime.Stack(stacks, true)], -1) {
-			if !bytes.HasPrefix(m[1], []byte("runtime.")) {
-				found <- string(m[2])
-				return
-			}
+		end := handler()
+		site := childSite(stacks[:runtime.Stack(stacks, true)], self, end != nil)
+		if end != nil {
+			end()
 		}
-		found <- ""
+		found <- site
 	}()
 	return <-found
+}
+
+// childSite returns where a goroutine has started one of those in the stack traces, or "".
+func childSite(stacks, parent []byte, hasCoroutine bool) string {
+	child := regexp.MustCompile(`created by (\S+) in goroutine ` + string(parent) + `\n\t(.+:\d+)`)
+	for stack := range bytes.SplitSeq(stacks, []byte("\n\n")) {
+		switch m := child.FindSubmatch(stack); {
+		case m == nil || bytes.HasPrefix(m[1], []byte("runtime.")):
+		case !hasCoroutine || !bytes.HasPrefix(m[1], []byte("iter.Pull")):
+			return string(m[2])
+		default:
+			if site := childSite(stacks, bytes.Fields(stack)[1], false); site != "" {
+				return site
+			}
+		}
+	}
+	return ""
 }

@@ -47,7 +47,7 @@ func TestGoroutinesOfOtherCodeAreIgnored(t *testing.T) {
 			started <- true
 		}
 	}()
-	if site := LeakedGoroutine(func() { start <- true; <-started }); site != "" {
+	if site := LeakedGoroutine(func() func() { start <- true; <-started; return nil }); site != "" {
 		t.Errorf("the handler is blamed for the goroutine at %s", site)
 	}
 }

@@ -41,6 +41,9 @@ func (c *checker) checkRetries() {
 	}
 	for _, t := range c.log.Ordered() {
 		if c.log.IsWorkflow(t.Actor.Kind) {
+			if t.Method == workflows.StartItem {
+				continue // the end of an item only makes room for the next one
+			}
 			r.noteRound(t)
 		}
 		if end := t.Message.GetCause().GetWork(); end != nil {

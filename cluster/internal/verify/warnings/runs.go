@@ -25,6 +25,8 @@ const (
 	failuresMin = 5
 	// turnsAhead is enough to fill a journal.
 	turnsAhead = 2 * workflow.StepsMax
+	// bytesAhead limits the memory for that journal.
+	bytesAhead = 64 << 20
 )
 
 // run is an open run.
@@ -186,8 +188,8 @@ func (c *checker) checkLoop(r run) {
 	}
 	turns := c.log.Turns()[r.id]
 	ahead, now := c.copyOf(r.id, r.stored), time.Unix(0, turns[len(turns)-1].Time())
-	info := r.info
-	for n := 0; n < turnsAhead && info.GetStatus() == workflows.Running && info.GetRound() == r.info.GetRound(); n++ {
+	info, size := r.info, 0
+	for n := 0; n < turnsAhead && size < bytesAhead && info.GetStatus() == workflows.Running && info.GetRound() == r.info.GetRound(); n++ {
 		i := slices.IndexFunc(info.GetWaiting(), isLimited)
 		if i < 0 {
 			return
@@ -200,7 +202,7 @@ func (c *checker) checkLoop(r run) {
 			if due.AsTime().After(now) {
 				now = due.AsTime()
 			}
-		} else if answer := answers[target(s)]; answer == nil || s.GetType() == workflows.Child {
+		} else if answer := answers[target(s)]; answer == nil || s.GetType() == workflows.Child || s.GetType() == workflows.Map {
 			return
 		} else {
 			in.Payload = answer.GetResult().GetValue()
@@ -209,8 +211,12 @@ func (c *checker) checkLoop(r run) {
 			}
 		}
 		in.Now = now
-		if ahead.run(method, in).GetState() == nil {
+		turn := ahead.run(method, in)
+		if turn.GetState() == nil {
 			return
+		}
+		for _, w := range turn.GetBuckets() {
+			size += len(w.GetValue())
 		}
 		info = workflows.State(ahead.stored).GetInfo()
 	}

@@ -32,7 +32,7 @@ func Busy(log *committed.Log) (stops []Stop) {
 		}
 		switch info := State(log.Stored(id)).GetInfo(); {
 		case info == nil || info.GetEnded() || info.GetParked() != nil:
-		case len(info.GetWaiting()) == 1 && info.GetWaiting()[0].GetFailure() != nil:
+		case len(info.GetWaiting()) == 1 && info.GetWaiting()[0].GetCompensates() != "" && info.GetWaiting()[0].GetFailure() != nil:
 			stops = append(stops, Stop{id, Retry, &runpb.RetryRequest{Skip: true}})
 		default:
 			stops = append(stops, Stop{id, Cancel, &runpb.CancelRequest{}})

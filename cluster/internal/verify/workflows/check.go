@@ -20,6 +20,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/internal/verify/committed"
 	"github.com/ringmaster/ringmaster/internal/runlist"
 	"github.com/ringmaster/ringmaster/internal/schema"
+	"github.com/ringmaster/ringmaster/messages"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
 
@@ -29,6 +30,10 @@ const (
 	guaranteeInput         = "a run loses no input"
 	guaranteeSignal        = "a signal is received once, in order"
 	guaranteeCompensations = "compensations run once each, in reverse order"
+	guaranteeStopped       = "no compensation overtakes a task"
+	guaranteeItems         = "each item of a map runs once, within the concurrency"
+	guaranteeRound         = "a stopping run starts no new round"
+	guaranteeDeadline      = "a deadline ends a run"
 	guaranteeChild         = "a parent learns of its child's end"
 	guaranteeProgress      = "a run that nothing blocks continues"
 	guaranteeParkedIdle    = "a parked run starts no step"
@@ -153,10 +158,13 @@ func (r *run) take(t *committed.Turn) {
 		return
 	}
 	checks := []func(*change) *violation{
-		r.checkLife, r.checkParked, r.checkEffects, r.checkSteps, r.checkSignals, r.checkCompensations, r.checkWatchers, r.checkProgress,
+		r.checkLife, r.checkParked, r.checkGivenUp, r.checkItems, r.checkEffects, r.checkSteps, r.checkSignals, r.checkCompensations,
+		r.checkWatchers, r.checkDeadline, r.checkOldRows, r.checkProgress,
 	}
 	c := r.advance(t)
-	if t.Message.GetState().GetDeleted() {
+	if isWorkerMethod(t.Method) {
+		checks = []func(*change) *violation{checkWorker}
+	} else if t.Message.GetState().GetDeleted() {
 		checks = []func(*change) *violation{r.checkDeletion}
 	}
 	for _, check := range checks {
@@ -180,7 +188,8 @@ func (r *run) advance(t *committed.Turn) *change {
 		return c
 	}
 	for _, w := range t.Message.GetBuckets() {
-		if position := int(actors.KeyNumber(string(w.GetKey()))); w.GetBucket() == journalBucket {
+		position := int(actors.KeyNumber(string(w.GetKey())))
+		if w.GetBucket() == journalBucket && (!w.GetDeleted() || position < len(r.steps)) { // or else it is of an earlier round
 			r.steps = append(r.steps, make([]*runpb.Step, max(0, position+1-len(r.steps)))...)
 			r.steps[position] = decode(&runpb.Step{}, w.GetValue())
 		}
@@ -193,16 +202,29 @@ func (r *run) readBackup() {
 	r.state, r.steps, r.signals = State(&r.stored), Journal(&r.stored), queued(&r.stored)
 	r.watchers = slices.Clone(r.state.GetWatchers())
 	for _, s := range r.steps {
-		if isExternal(s) {
-			r.effects[s.GetId()] = &effect{step: s, running: s.GetStatus() == open && s.GetDueTime() == nil, failed: s.GetDueTime() != nil}
+		if !isExternal(s) {
+			continue
 		}
+		retries := s.GetCompensates() != "" && s.GetDueTime() != nil
+		e := &effect{step: s, running: s.GetStatus() == open && !retries, failed: retries, stopped: s.GetCancelSent()}
+		if items := s.GetItems(); items != nil {
+			e.items = itemCounts{started: items.GetStarted(), ended: endedItems(items)}
+			e.running = e.running && e.items.running() > 0
+		}
+		r.effects[s.GetId()] = e
 	}
 }
 
 func (r *run) checkDeletion(c *change) *violation {
+	info, watchers := c.before.GetInfo(), r.watchers
 	r.model, r.restored = newModel(), false
-	if info := c.before.GetInfo(); c.Method == Wake && !info.GetEnded() {
-		return violated(guaranteeOnce, "is deleted while it is %s", info.GetStatus())
+	switch {
+	case !slices.Contains([]string{Wake, Erase, Launch}, c.Method): // an operator may delete anything
+	case c.Method == Erase && info == nil:
+	case !info.GetEnded():
+		return violated(guaranteeOnce, "is deleted in %s while it is %s", c.Method, info.GetStatus())
+	case len(watchers) > 0:
+		return violated(guaranteeChild, "is deleted before it has reported its end to %s/%s", watchers[0].GetKind(), watchers[0].GetKey())
 	}
 	return nil
 }
@@ -219,8 +241,53 @@ func (r *run) checkLife(c *change) *violation {
 		return violated(guaranteeOnce, "changes after its end: %v", schema.Diff(before, after))
 	case c.accepted && c.Method == Cancel && !after.GetEnded() && r.state.GetOutcome() == "":
 		return violated(guaranteeInput, "accepts its cancellation, and does not store it")
+	case c.continued && r.state.GetLevel4() &&
+		(c.before.GetOutcome() != "" || !slices.Contains([]string{"", failed}, r.state.GetOutcome())):
+		return violated(guaranteeRound, "begins round %d, although it is to end as %s", after.GetRound(), r.state.GetOutcome())
 	}
 	return nil
+}
+
+// checkDeadline checks that the deadline takes effect whatever the run does, even if it is parked.
+func (r *run) checkDeadline(c *change) *violation {
+	switch info := r.state.GetInfo(); {
+	case info.GetEnded() || !r.state.GetLevel4():
+	case r.state.GetOverdue():
+		if p := info.GetParked(); r.state.GetOutcome() == "" || p != nil && p.GetCode() != "invalid" {
+			return violated(guaranteeDeadline, "is overdue, and stays %s", info.GetStatus())
+		}
+	case info.GetDeadline() == nil:
+	case c.accepted && c.Method == Wake && c.Message.GetCause().GetFired().GetDue() >= info.GetDeadline().AsTime().UnixNano():
+		return violated(guaranteeDeadline, "wakes after its deadline, and is not overdue")
+	case !r.wakesBy(info.GetDeadline()):
+		return violated(guaranteeDeadline, "is %s, and has no timer for its deadline", info.GetStatus())
+	}
+	return nil
+}
+
+// checkGivenUp reports a function that fails after the deadline as the program's bug. It would have parked the run before.
+func (r *run) checkGivenUp(c *change) *violation {
+	code := runlist.FunctionFailure(r.state.GetInfo())
+	if code == "" || r.parks || len(r.releases) > 1 || c.before.GetFunctionEnded() || !r.state.GetOverdue() ||
+		c.before.GetInfo().GetParked() != nil {
+		return nil
+	}
+	return violated(guaranteeNotParked, "is past its deadline, and its function fails (%s). Without the deadline, it would be parked", code)
+}
+
+// checkOldRows checks that the rows of earlier rounds are deleted.
+func (r *run) checkOldRows(c *change) (v *violation) {
+	steps := r.state.GetInfo().GetSteps()
+	_ = r.stored.Scan(journalBucket, []byte(actors.OrderedKey(uint64(max(steps, r.state.GetStaleSteps())))), nil, false,
+		func(key, _ []byte) bool { // it never fails
+			v = violated(guaranteeStep, "has %d steps, and keeps a row at position %d", steps, actors.KeyNumber(string(key)))
+			return false
+		})
+	stale := r.state.GetStaleSteps() > 0 || r.state.GetStaleItems() > 0
+	if stale && r.state.GetInfo().GetParked() == nil && !r.wakesAtOnce(c) {
+		return violated(guaranteeProgress, "does not go on to delete the rows of an earlier round")
+	}
+	return v
 }
 
 // checkParked checks that a parked run does nothing, and reports it as the program's bug.
@@ -232,6 +299,8 @@ func (r *run) checkParked(c *change) *violation {
 	case len(r.steps) > len(c.steps) || c.continued:
 		return violated(guaranteeParkedIdle, "is parked (%s), and its journal goes from %d to %d steps",
 			p.GetCode(), len(c.previous), len(r.steps))
+	case slices.ContainsFunc(c.Message.GetSends(), func(s *messages.Send) bool { return s.GetMethod() == StartItem }):
+		return violated(guaranteeParkedIdle, "is parked (%s), and starts an item", p.GetCode())
 	case r.parks, len(r.releases) > 1: // the checks of the deploy know which release is to blame
 		return nil
 	case c.before.GetInfo().GetParked() != nil: // it is from a backup, and gets a warning
@@ -289,6 +358,11 @@ func (r *run) wakesAtOnce(c *change) bool {
 	return len(r.stored.Timers) > 0 && r.stored.Timers[0].GetTimer().GetDue() <= c.Time()
 }
 
+// wakesBy reports whether the run's timer is due by a time.
+func (r *run) wakesBy(t *timestamppb.Timestamp) bool {
+	return len(r.stored.Timers) > 0 && r.stored.Timers[0].GetTimer().GetDue() <= t.AsTime().UnixNano()
+}
+
 // checkProgress checks that something will give an open run its next turn. The simulation's end shows
 // that all tasks, sends and timers do.
 func (r *run) checkProgress(c *change) *violation {
@@ -296,16 +370,15 @@ func (r *run) checkProgress(c *change) *violation {
 	if info == nil {
 		return nil
 	}
-	wakesBy := func(t *timestamppb.Timestamp) bool {
-		return len(r.stored.Timers) > 0 && r.stored.Timers[0].GetTimer().GetDue() <= t.AsTime().UnixNano()
-	}
 	stopping := r.state.GetOutcome() != ""
 	continues := func(s *runpb.Step) bool {
 		switch {
 		case s.GetStatus() != open || s.GetType() == Signal && (stopping || len(r.signals[s.GetMethod()]) > 0):
 			return false
 		case s.GetDueTime() != nil:
-			return wakesBy(s.GetDueTime())
+			return r.wakesBy(s.GetDueTime())
+		case s.GetType() == Map:
+			return r.effects[s.GetId()].running
 		}
 		return isExternal(s) || s.GetType() == Signal
 	}
@@ -314,7 +387,7 @@ func (r *run) checkProgress(c *change) *violation {
 		if len(r.stored.Timers) == 0 {
 			return violated(guaranteeProgress, "is %s, and has no timer", info.GetStatus())
 		}
-	case !stopping && info.GetDeadline() != nil && !wakesBy(info.GetDeadline()):
+	case !stopping && info.GetDeadline() != nil && !r.wakesBy(info.GetDeadline()):
 		return violated(guaranteeProgress, "has no timer for its deadline")
 	case !slices.ContainsFunc(r.steps, continues) && !r.wakesAtOnce(c):
 		return violated(guaranteeProgress, "is %s, but waits for no task, call, child, timer or signal", info.GetStatus())

@@ -75,7 +75,7 @@ func (r *run) count(c *change) {
 			}
 		}
 	}
-	if c.answer != nil {
+	if c.answer != nil && !isWorkerMethod(c.Method) {
 		r.countAnswer(c, r.effects[c.answer.stepID].step)
 	}
 	switch info := r.state.GetInfo(); {
@@ -95,7 +95,7 @@ func (r *run) countAnswer(c *change, s *runpb.Step) {
 // Cover adds the runs to the coverage. Call it after the last turn.
 //
 // It leaves in the coverage what the program has written, and drops the library's own methods,
-// sends and timers. A workflow may never give Cancel or Retry a reason to succeed.
+// sends and timers. A workflow may never give Cancel, Retry or EraseRun a reason to succeed.
 func (c *Checker) Cover() {
 	report := c.log.Coverage
 	for _, b := range c.log.Behaviors {
@@ -108,7 +108,7 @@ func (c *Checker) Cover() {
 			report.Expect(signalEffect(kind, m.Name))
 		}
 		for _, m := range b.Methods() {
-			optional := m.Name == Cancel || m.Name == Retry
+			optional := m.Name == Cancel || m.Name == Retry || m.Name == Erase
 			if counts := report.Method(m.String()); counts.Error == "" && (m.Internal || optional && counts.Succeeded == 0) {
 				delete(report.Methods, m.String())
 			}

@@ -16,11 +16,14 @@ import (
 
 // IsRequest reports whether a method of a run starts, signals or changes it, and is not part of a step.
 func IsRequest(method string) bool {
-	return method != "" && method != StepEnded && method != ChildEnded && method != Wake
+	return method != "" && method != StepEnded && method != ChildEnded && method != ItemEnded && method != Wake && !isWorkerMethod(method)
 }
 
 // Headline describes a turn whose request means nothing to the author of the function; "" for the others.
 func Headline(t *committed.Turn, before *consistency.ActorState) string {
+	if t.Method == itemReturned {
+		return fmt.Sprintf("%s reports the end of item %q", t.Actor, t.Task().GetLabel())
+	}
 	if a := answerOf(t); a != nil {
 		for _, s := range Journal(before) {
 			if s.GetId() == a.stepID {
@@ -32,6 +35,12 @@ func Headline(t *committed.Turn, before *consistency.ActorState) string {
 	switch t.Method {
 	case Wake:
 		return t.Actor.String() + " wakes"
+	case StartItem:
+		m := decode(&runpb.StartItem{}, t.Payload())
+		return fmt.Sprintf("%s starts item %d of step %q", t.Actor, m.GetIndex(), m.GetStep())
+	case ItemEnded:
+		m := decode(&runpb.ItemEnded{}, t.Payload())
+		return fmt.Sprintf("%s continues after item %d%s", t.Actor, m.GetIndex(), outcome(nil, m.GetItem().GetFailure()))
 	case Launch:
 		return "Start of " + t.Actor.String()
 	}
@@ -51,7 +60,7 @@ func Describe(before, after *consistency.ActorState, t *messages.Turn) (lines []
 		lines = append(lines, describeStep(s))
 	}
 	switch {
-	case t.GetState().GetDeleted():
+	case t.GetState().GetDeleted() && was != nil:
 		lines = append(lines, "deletes the run")
 	case is.GetStatus() == was.GetStatus():
 	case is.GetParked() != nil:
@@ -71,7 +80,10 @@ func describeStep(s *runpb.Step) string {
 		what += fmt.Sprintf(" %q", s.GetKind()+"/"+s.GetKey())
 	}
 	what = strings.TrimSpace(what + " " + s.GetMethod() + text(s.GetRequest()))
-	if due := s.GetDueTime(); due != nil {
+	if items := s.GetItems(); items != nil {
+		what += fmt.Sprintf(", %d of %d items have ended", endedItems(items), items.GetTotal())
+	}
+	if due := s.GetDueTime(); due != nil && !s.GetCancelSent() {
 		what += fmt.Sprint(" for ", due.AsTime().Sub(s.GetStartTime().AsTime()))
 	}
 	if s.GetCancelSent() {

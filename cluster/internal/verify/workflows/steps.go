@@ -13,13 +13,16 @@ import (
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
 
-// effect is the task or the send of a step, as the log has it.
+// effect is the task, the send or the items of a step, as the log has it.
 type effect struct {
 	step *runpb.Step
 	// task is the engine's number of the newest task.
 	task uint64
 	// running: it has started, and the run has no answer. failed: the last answer was a failure.
 	running, failed bool
+	// stopped: its task was told to stop.
+	stopped bool
+	items itemCounts
 }
 
 // answer is the end of a task, call or child.
@@ -32,6 +35,7 @@ type answer struct {
 // answerOf returns the answer that a turn takes, or nil.
 func answerOf(t *committed.Turn) *answer {
 	switch s, end := t.Send(), t.Message.GetCause().GetWork(); {
+	case makesRoom(t):
 	case end != nil:
 		return &answer{t.Task().GetUid(), end.GetError() != nil, t.Payload()}
 	case s.GetMethod() == StepEnded:
@@ -41,6 +45,11 @@ func answerOf(t *committed.Turn) *answer {
 		return &answer{s.GetCorrelationId(), info.GetStatus() != Completed, info.GetResult().GetValue()}
 	}
 	return nil
+}
+
+// makesRoom reports whether a turn takes the news that the child of an earlier run has freed the ID of a child.
+func makesRoom(t *committed.Turn) bool {
+	return t.Send().GetMethod() == ChildEnded && !decode(&runpb.Info{}, t.Send().GetPayload()).GetEnded()
 }
 
 func (r *run) step(id string) *runpb.Step {
@@ -57,19 +66,14 @@ func (r *run) checkEffects(c *change) *violation {
 	} else {
 		c.answer = nil // a late one must change no step
 	}
-	if canceled := c.Message.GetCanceledTasks(); len(canceled) > 0 {
-		for _, e := range r.effects {
-			// The number of a restored task is unknown.
-			if e.step.GetType() == Task &&
-				(slices.Contains(canceled, e.task) || e.task == 0 && (c.Method == Retry || r.step(e.step.GetId()).GetStatus() != open)) {
-				e.running = false
-			}
-		}
+	if v := r.checkCanceledTasks(c); v != nil {
+		return v
 	}
 	for _, w := range c.Message.GetWorks() {
 		if v := r.started(c, w.GetUid(), w.GetId(), &runpb.Step{Type: Task, Method: w.GetName()}, w.GetPayload()); v != nil {
 			return v
 		}
+		r.effects[w.GetUid()].stopped = w.GetStopped()
 	}
 	for _, s := range c.Message.GetSends() {
 		if v := r.sent(c, s); v != nil {
@@ -89,13 +93,38 @@ func (r *run) checkEffects(c *change) *violation {
 	return nil
 }
 
+// checkCanceledTasks takes the tasks that a turn stops or cancels.
+func (r *run) checkCanceledTasks(c *change) *violation {
+	stopped, dropped := c.Message.GetStoppedTasks(), c.Message.GetCanceledTasks()
+	if len(stopped)+len(dropped) == 0 {
+		return nil
+	}
+	for _, id := range slices.Sorted(maps.Keys(r.effects)) {
+		e := r.effects[id]
+		if e.step.GetType() != Task || !e.running {
+			continue
+		}
+		s, restored := r.step(id), e.task == 0 // the number of a restored task is unknown
+		e.stopped = e.stopped || slices.Contains(stopped, e.task) || restored && len(stopped) > 0 && s.GetCancelSent()
+		retried := slices.ContainsFunc(c.Message.GetWorks(), func(w *messages.Work) bool { return w.GetUid() == id })
+		if slices.Contains(dropped, e.task) || restored && len(dropped) > 0 && (retried || s.GetStatus() != open) {
+			e.running = false
+			if v := r.checkAbandoned(c, s); v != nil {
+				return v
+			}
+		}
+	}
+	return nil
+}
+
 func (r *run) sent(c *change, s *messages.Send) *violation {
 	target := &runpb.Step{Kind: s.GetKind(), Key: s.GetKey()}
 	switch {
+	case r.state.GetInfo() == nil: // the actor of a schedule is not a run
 	case s.GetReplyTo() != "":
 		target.Type, target.Method = Call, s.GetMethod()
 		return r.started(c, s.GetCorrelationId(), 0, target, s.GetPayload())
-	case s.GetMethod() == Launch && r.state.GetInfo() != nil: // the actor of a schedule is not a run
+	case s.GetMethod() == Launch:
 		target.Type = Child
 		return r.started(c, s.GetCorrelationId(), 0, target, decode(&runpb.Launch{}, s.GetPayload()).GetInput())
 	}
@@ -103,18 +132,31 @@ func (r *run) sent(c *change, s *messages.Send) *violation {
 }
 
 // started checks the start of a task, call or child. A step starts again only if it is a compensation
-// that has failed, or a task that a client retries. It then keeps its ID.
+// that has failed, a task that a client retries, or a child whose ID was taken. It then keeps its ID.
 func (r *run) started(c *change, id string, task uint64, target *runpb.Step, request []byte) *violation {
 	s, e := r.step(id), r.effects[id]
 	switch {
 	case s == nil || !sameTarget(s, target) || !bytes.Equal(request, s.GetRequest().GetValue()):
 		return violated(guaranteeStep, "starts %s with the ID %q, which has the step %s", schema.Text(target), id, schema.Text(s))
 	case e == nil:
+	case s.GetType() == Child && makesRoom(c.Turn) && c.Send().GetCorrelationId() == id && !slices.ContainsFunc(c.previous, isStopping(id)):
 	case e.running, (s.GetCompensates() == "" || !e.failed) && (s.GetType() != Task || c.Method != Retry):
 		return violated(guaranteeStep, "starts the %s of step %q again in %s", s.GetType(), s.GetName(), c.Method)
 	}
 	r.effects[id] = &effect{step: s, task: task, running: true}
 	return nil
+}
+
+// launches reports whether a turn starts the child of a step.
+func (c *change) launches(s *runpb.Step) bool {
+	return slices.ContainsFunc(c.Message.GetSends(), func(send *messages.Send) bool {
+		return send.GetMethod() == Launch && send.GetCorrelationId() == s.GetId()
+	})
+}
+
+// isStopping matches the row with this ID if its step was told to stop.
+func isStopping(id string) func(*runpb.Step) bool {
+	return func(s *runpb.Step) bool { return s.GetId() == id && s.GetCancelSent() }
 }
 
 func sameTarget(a, b *runpb.Step) bool {
@@ -135,12 +177,15 @@ func (r *run) checkSteps(c *change) *violation {
 			return violated(guaranteeStep, "has two steps with the name %q or its ID", s.GetName())
 		case before != nil && before != s && !follows(before, s):
 			return violated(guaranteeStep, "changes step %q: %v", before.GetName(), schema.Diff(before, s))
-		case !isExternal(s) || before != nil && before.GetStatus() != open:
+		case !isExternal(s) || s.GetType() == Map || before != nil && before.GetStatus() != open:
 		default:
 			if v := r.checkExternal(c, s); v != nil {
 				return v
 			}
 		}
+	}
+	if n := r.state.GetInfo().GetSteps(); int(n) != len(r.steps) {
+		return violated(guaranteeStep, "counts %d steps, and its journal has %d", n, len(r.steps))
 	}
 	return nil
 }
@@ -164,7 +209,12 @@ func follows(before, after *runpb.Step) bool {
 func (r *run) checkExternal(c *change, s *runpb.Step) *violation {
 	e, a := r.effects[s.GetId()], c.answer
 	answered, running := a != nil && a.stepID == s.GetId(), e != nil && e.running
+	stoppedTask := s.GetType() == Task && s.GetCancelSent()
 	switch status := s.GetStatus(); {
+	case stoppedTask && status == open && running && (!e.stopped || !r.wakesBy(s.GetDueTime()) && r.state.GetInfo().GetParked() == nil):
+		return violated(guaranteeProgress, "waits for step %q to stop, but has not stopped its task, or has no timer for it", s.GetName())
+	case status == open && !s.GetCancelSent() && makesRoom(c.Turn) && c.Send().GetCorrelationId() == s.GetId() && !c.launches(s):
+		return violated(guaranteeInput, "learns that the ID of step %q is free, and does not start that child", s.GetName())
 	case status == open && (running || (e == nil || e.failed) && s.GetCompensates() != "" && s.GetDueTime() != nil):
 	case status == open && answered:
 		return violated(guaranteeInput, "gets the end of step %q, and leaves it open", s.GetName())
@@ -175,7 +225,7 @@ func (r *run) checkExternal(c *change, s *runpb.Step) *violation {
 		return violated(guaranteeStep, "ends step %q as %s%s in %s, which brings no such answer",
 			s.GetName(), s.GetStatus(), outcome(s.GetResult(), s.GetFailure()), c.Method)
 	case status == done, status == failed:
-	case status == skipped && c.Method != Retry, status != skipped && answered && !a.failed,
+	case status == skipped && c.Method != Retry, status != skipped && answered && !a.failed && !stoppedTask,
 		running && status != skipped && (s.GetType() != Child || !r.state.GetForced()):
 		return violated(guaranteeStep, "gives up step %q as %s in %s, although its %s has an effect",
 			s.GetName(), status, c.Method, s.GetType())

@@ -3,6 +3,7 @@ package workflows
 import (
 	"google.golang.org/protobuf/proto"
 
+	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
 	"github.com/ringmaster/ringmaster/messages"
 	"github.com/ringmaster/ringmaster/messages/runpb"
@@ -16,17 +17,25 @@ const (
 	Cancel = "Cancel"
 	// Retry starts a task or compensation again.
 	Retry = "Retry"
+	// Erase erases a run that has ended.
+	Erase = "EraseRun"
 	// Status is the query for a run's Info.
 	Status = "Status"
 	// StepEnded takes the end of a task or call.
 	StepEnded = "StepEnded"
 	// ChildEnded takes the end of a child.
 	ChildEnded = "ChildEnded"
+	// ItemEnded takes the end of an item of a map.
+	ItemEnded = "MapItemEnded"
+	// StartItem starts an item at a worker of a map.
+	StartItem = "StartMapItem"
 	// Wake takes the run's timer.
 	Wake = "Wake"
 	// Launch starts a run for another actor.
-	Launch      = "Launch"
-	cancelChild = "CancelChild"
+	Launch       = "Launch"
+	cancelChild  = "CancelChild"
+	stopItems    = "StopMapItems"
+	itemReturned = "MapItemReturned"
 )
 
 // IsFromLibrary reports whether only the library sends this method to a run, without a way for the
@@ -43,6 +52,8 @@ const (
 	Call = "call"
 	// Child starts another run.
 	Child = "child"
+	// Map runs a task for each of many items.
+	Map = "map"
 	// Signal waits for a signal.
 	Signal = "signal"
 	sleep  = "sleep"
@@ -58,10 +69,10 @@ const (
 )
 
 // The statuses of steps.
-const open, done, failed, skipped = "open", "done", "failed", "skipped"
+const open, done, failed, canceled, interrupted, skipped = "open", "done", "failed", "canceled", "interrupted", "skipped"
 
 // The buckets of a run.
-const journalBucket, signalsBucket = "journal", "signals"
+const journalBucket, itemsBucket, signalsBucket = "journal", "items", "signals"
 
 // decode returns as much of a message as it can decode. What is missing fails the checks.
 func decode[M proto.Message](m M, encoded []byte) M {
@@ -69,12 +80,13 @@ func decode[M proto.Message](m M, encoded []byte) M {
 	return m
 }
 
-// State returns the state of a run. It has no Info if the run does not exist.
+// State returns the state of a run. It has no Info if the run does not exist, or the actor is a schedule or a worker of a map.
 func State(s *consistency.ActorState) *runpb.Run { return decode(&runpb.Run{}, s.State) }
 
 // Journal returns the steps of a run's current round.
 func Journal(s *consistency.ActorState) (steps []*runpb.Step) {
-	_ = s.Scan(journalBucket, nil, nil, false, func(_, value []byte) bool { // it never fails
+	end := actors.OrderedKey(uint64(State(s).GetInfo().GetSteps())) // rows of earlier rounds may follow
+	_ = s.Scan(journalBucket, nil, []byte(end), false, func(_, value []byte) bool { // it never fails
 		steps = append(steps, decode(&runpb.Step{}, value))
 		return true
 	})
@@ -104,5 +116,8 @@ func queued(s *consistency.ActorState) map[string][]string {
 
 // isExternal reports whether a step has an effect outside its run.
 func isExternal(s *runpb.Step) bool {
-	return s.GetType() == Task || s.GetType() == Call || s.GetType() == Child
+	return runsTasks(s) || s.GetType() == Call || s.GetType() == Child
 }
+
+// runsTasks reports whether a step may have had an effect, whatever its status.
+func runsTasks(s *runpb.Step) bool { return s.GetType() == Task || s.GetType() == Map }
