@@ -2,6 +2,7 @@ package compat
 
 import (
 	"fmt"
+	"iter"
 	"slices"
 	"sync"
 
@@ -47,10 +48,11 @@ type Actor struct {
 	Tasks  []*messages.Work
 	// Entries visits the entries of its buckets. It is nil if there are none.
 	Entries func(visit func(bucket string, key, value []byte) bool) error
-	// Run is the decoded state of a workflow's run. Steps and Signals are set only for an open run.
+	// Run is the decoded state of a workflow's run. Steps, Signals and the Items of a map are read only for an open run.
 	Run     *runpb.Run
-	Steps   []*runpb.Step
-	Signals []*runpb.Signal
+	Steps   iter.Seq[*runpb.Step]
+	Signals iter.Seq[*runpb.Signal]
+	Items func(of *runpb.Items) iter.Seq[*runpb.Item]
 }
 
 // place is what stores a message.
@@ -202,11 +204,18 @@ func (v *visit) run(k *kindRoles, a Actor) {
 	replays := !a.Run.GetFunctionEnded()
 	if replays {
 		v.scan(k.requests[startMethod], a.Run.GetInput().GetValue(), inInput, "")
-		for _, s := range a.Signals {
+		for s := range a.Signals {
 			v.scan(k.requests[s.GetName()], s.GetMessage().GetValue(), inSignal, s.GetName())
 		}
 	}
-	for _, s := range a.Steps {
+	for s := range a.Steps {
+		if status := s.GetStatus(); replays && s.GetItems() != nil && (status == "open" || status == "done") {
+			for item := range a.Items(s.GetItems()) {
+				if item.GetFailure() == nil {
+					v.scan(k.taskResult[s.GetMethod()], item.GetResult(), inStep, s.GetName())
+				}
+			}
+		}
 		if replays && s.GetResult() != nil {
 			v.scan(v.resultOf(k, s), s.GetResult().GetValue(), inStep, s.GetName())
 		}
@@ -244,6 +253,9 @@ func (c *Checker) Send(s *messages.Send) (receiver, sender []Hit) {
 			method, payload = startMethod, launch.GetInput()
 		}
 		to.scan(k.requests[method], payload, inSend, method)
+		if item := new(runpb.StartItem); k.now.GetWorkflow() != nil && method == startItemMethod && proto.Unmarshal(payload, item) == nil {
+			to.scan(k.taskRequests[item.GetTask()], item.GetRequest(), inSend, item.GetTask())
+		}
 	}
 	if k, rejected := c.pairing.kinds[from.kind], s.GetIfRejected(); k != nil && rejected != nil {
 		from.scan(k.requests[rejected.GetMethod()], rejected.GetPayload(), inSend, s.GetMethod()+", for "+rejected.GetMethod())

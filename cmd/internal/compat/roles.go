@@ -10,7 +10,7 @@ import (
 )
 
 // A workflow's input is the request of its method Start. Other actors pass it through Launch.
-const startMethod, launchMethod = "Start", "Launch"
+const startMethod, launchMethod, startItemMethod = "Start", "Launch", "StartMapItem"
 
 // kindRoles holds a scanner for each role that a message can have in a kind. A scanner is nil if the
 // new program lacks the role.

@@ -48,7 +48,7 @@ func newFieldCheck(p programs) *fieldCheck {
 func (c *fieldCheck) actor(a *Actor, run *storedRun) {
 	data := compat.Actor{Kind: a.ID.Kind, Row: a.Row, Timers: a.Timers, Tasks: a.Tasks}
 	if run != nil {
-		data.Run, data.Steps, data.Signals = run.State, run.Steps, run.Signals
+		data.Run, data.Steps, data.Signals, data.Items = run.State, run.Steps, run.Signals, run.Items
 	} else if !a.Buckets.Empty() {
 		data.Entries = a.Buckets.Each
 	}

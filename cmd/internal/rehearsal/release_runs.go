@@ -69,7 +69,7 @@ func (c *runCheck) replay(a *Actor, run *storedRun) {
 	}
 	var parked *replayProblem
 	var err error
-	if panicked := a.Limit(replayHangs, func() { parked, err = c.rehearsal.replay(run) }); panicked != nil {
+	if panicked := a.limitWith(run.replayTime, replayHangs, func() { parked, err = c.rehearsal.replay(run) }); panicked != nil {
 		err = fmt.Errorf("panic: %v", panicked)
 	}
 	if err != nil {

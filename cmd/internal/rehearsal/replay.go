@@ -67,8 +67,11 @@ func (r *storedRun) parkedAt(parked *runpb.Parked) *replayProblem {
 	reason, _, _ := strings.Cut(parked.GetReason(), ". Restore the code")
 	reason, _, _ = strings.Cut(reason, ". Deploy one with")
 	problem := &replayProblem{Step: parked.GetStep(), Detail: reason, replayCause: replayCause{Parks: true, Existing: r.Parked()}}
-	if i := slices.IndexFunc(r.Steps, func(s *runpb.Step) bool { return s.GetName() == parked.GetStep() }); i >= 0 {
-		problem.target = targetOf(r.Steps[i])
+	for s := range r.Steps {
+		if s.GetName() == parked.GetStep() {
+			problem.target = targetOf(s)
+			break
+		}
 	}
 	const newVersion = "Restore the function, and make the change in a new workflow.Version, with KeepVersion for the open runs."
 	switch version := r.State.GetInfo().GetVersion(); parked.GetCode() {
@@ -91,60 +94,4 @@ func (r *storedRun) parkedAt(parked *runpb.Parked) *replayProblem {
 		problem.reason = "the function starts an invalid step"
 	}
 	return problem
-}
-
-// The buckets of a run.
-const stepsBucket, signalsBucket = "journal", "signals"
-
-// storedRun is a stored run.
-type storedRun struct {
-	ID    actors.ActorID
-	State *runpb.Run
-	// Steps and Signals are read only if the run is open. Signals lists the signals that no step has received.
-	Steps   []*runpb.Step
-	Signals []*runpb.Signal
-
-	stored  actors.Stored
-	buckets actors.Buckets
-}
-
-// readRun decodes an actor of a workflow's kind. It returns nil if the actor is not a run, but has a schedule.
-func readRun(a *Actor) (*storedRun, error) {
-	r := &storedRun{ID: a.ID, State: &runpb.Run{}, stored: a.Stored(), buckets: a.Buckets}
-	if err := proto.Unmarshal(r.stored.State, r.State); err != nil {
-		return nil, fmt.Errorf("decode the state: %w", err)
-	}
-	if r.State.GetInfo() == nil {
-		return nil, nil
-	}
-	if !r.Open() {
-		return r, nil
-	}
-	var err error
-	r.Steps, err = readBucket[runpb.Step](r.buckets, stepsBucket)
-	if err == nil && r.State.GetSignalsQueued() > 0 {
-		r.Signals, err = readBucket[runpb.Signal](r.buckets, signalsBucket)
-	}
-	return r, err
-}
-
-// Open reports whether the run has not ended.
-func (r *storedRun) Open() bool { return !r.State.GetInfo().GetEnded() }
-
-// Parked reports whether the run was parked at the time of the backup.
-func (r *storedRun) Parked() bool { return r.State.GetInfo().GetParked() != nil }
-
-func readBucket[M any, P interface {
-	*M
-	proto.Message
-}](buckets actors.Buckets, name string) (list []P, err error) {
-	failed := buckets.Scan(name, nil, nil, false, func(_, value []byte) bool {
-		list = append(list, new(M))
-		err = proto.Unmarshal(value, list[len(list)-1])
-		return err == nil
-	})
-	if err != nil {
-		return nil, fmt.Errorf("decode the bucket %s: %w", name, err)
-	}
-	return list, failed
 }

@@ -2,7 +2,6 @@ package rehearsal
 
 import (
 	"fmt"
-	"slices"
 
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
@@ -17,7 +16,7 @@ import (
 func (r *Rehearsal) laterProblems(run *storedRun) (problems []*replayProblem) {
 	problems = r.compensations(run)
 	takesSignals := run.State.GetOutcome() == "" && !run.State.GetFunctionEnded()
-	for _, s := range run.Steps {
+	for s := range run.Steps {
 		var cause replayCause
 		switch child := r.Behaviors[s.GetKind()]; {
 		case s.GetStatus() != "open":
@@ -26,6 +25,10 @@ func (r *Rehearsal) laterProblems(run *storedRun) (problems []*replayProblem) {
 			cause.reason, cause.Advice = "waits for a child of the workflow "+s.GetKind()+
 				", which the program lacks", "Keep the workflow until its runs have ended."
 			cause.Existing = r.deployed.lacksMethod(s.GetKind(), wakeMethod, true)
+		case s.GetType() == "map" && run.State.GetOutcome() == "" && r.lacksItemTask(run, s):
+			cause.reason, cause.Advice = "has items left for the task "+s.GetMethod()+", which the program lacks",
+				"Keep "+s.GetMethod()+" until these runs have ended."
+			cause.Existing = r.deployed.lacksTask(run.ID.Kind, s.GetMethod())
 		case s.GetType() == "signal" && takesSignals && r.signal(run, s.GetMethod()) == nil:
 			cause.reason, cause.Advice = "waits for the signal "+s.GetMethod()+", which the workflow no longer accepts", keepSignal
 			cause.Existing = r.deployed.lacksMethod(run.ID.Kind, s.GetMethod(), true)
@@ -34,7 +37,7 @@ func (r *Rehearsal) laterProblems(run *storedRun) (problems []*replayProblem) {
 		}
 		problems = append(problems, &replayProblem{replayCause: cause, Step: s.GetName()})
 	}
-	for _, s := range run.Signals {
+	for s := range run.Signals {
 		cause := replayCause{signal: s.GetName()}
 		switch message := r.signal(run, s.GetName()); {
 		case !takesSignals:
@@ -49,9 +52,17 @@ func (r *Rehearsal) laterProblems(run *storedRun) (problems []*replayProblem) {
 		default:
 			continue
 		}
-		problems = append(problems, &replayProblem{replayCause: cause, Step: s.GetName()})
+		if n := len(problems); n == 0 || problems[n-1].replayCause != cause { // a queue can have a million signals of one name
+			problems = append(problems, &replayProblem{replayCause: cause, Step: s.GetName()})
+		}
 	}
 	return problems
+}
+
+// lacksItemTask reports whether an open map needs a task that the program lacks. Only the items that run are stored tasks.
+func (r *Rehearsal) lacksItemTask(run *storedRun, s *runpb.Step) bool {
+	_, ok := r.Behaviors[run.ID.Kind].Work(s.GetMethod())
+	return !ok && !s.GetCancelSent()
 }
 
 const (
@@ -69,15 +80,15 @@ func (r *Rehearsal) signal(run *storedRun, name string) protoreflect.MessageType
 
 // compensations checks the compensations that the run can still start.
 func (r *Rehearsal) compensations(run *storedRun) (problems []*replayProblem) {
-	var ended []string
-	for _, s := range slices.Backward(run.Steps) {
+	ended := map[string]bool{}
+	for s := range run.stepsBackward {
 		switch status := s.GetStatus(); {
 		case s.GetType() == "commit":
 			return problems
 		case s.GetCompensates() != "" && status != "open":
-			ended = append(ended, s.GetCompensates())
-		case s.GetUndo() == nil, slices.Contains(ended, s.GetName()):
-		case s.GetType() == "task", status == "open", status == "done":
+			ended[s.GetCompensates()] = true
+		case s.GetUndo() == nil, ended[s.GetName()]:
+		case s.GetType() == "task", s.GetType() == "map", status == "open", status == "done":
 			if cause := r.compensation(run, s.GetUndo()); cause.reason != "" {
 				problems = append(problems, &replayProblem{replayCause: cause, Step: s.GetName()})
 			}

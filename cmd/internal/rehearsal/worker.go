@@ -94,10 +94,13 @@ func turnLimit(a *Actor) time.Duration {
 // Limit calls f, which runs code of the program, and returns the value that it panicked with. If f
 // exceeds the behavior's turn limit, the actor has the problem hangs, its remaining checks are skipped,
 // and Limit does not return. After a few such actors, the rest of the kind gets no Activation.
-func (a *Actor) Limit(hangs Problem, f func()) (panicked any) {
+func (a *Actor) Limit(hangs Problem, f func()) (panicked any) { return a.limitWith(0, hangs, f) }
+
+// limitWith is Limit with extra time.
+func (a *Actor) limitWith(extra time.Duration, hangs Problem, f func()) (panicked any) {
 	w := a.worker
 	w.mu.Lock()
-	w.running, w.hangs, w.elapsed = a, hangs, 0
+	w.running, w.hangs, w.elapsed = a, hangs, -extra
 	w.mu.Unlock()
 	defer func() {
 		panicked = recover()
