@@ -1,0 +1,117 @@
+package actorstest_test
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/encoding/protojson"
+	"google.golang.org/protobuf/types/known/wrapperspb"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/actorstest"
+	"github.com/ringmaster/ringmaster/messages"
+	"github.com/ringmaster/ringmaster/messages/runpb"
+)
+
+// releasedRun describes a run in testdata/b8f22ad1. Its step "a" has ended.
+type releasedRun struct {
+	// stored is its status, with the reason or the first step that it waits for.
+	stored string
+	// end is its result or its status, with the effects from the upgrade on. finalEnd replaces it at feature level 4.
+	end, finalEnd string
+}
+
+var releasedRuns = map[string]releasedRun{
+	"task":           {stored: "running b", end: "b! [b]"},
+	"call":           {stored: "running b", end: "b! [b]"},
+	"child":          {stored: "running b", end: "yes []"},
+	"sleep":          {stored: "running nap", end: "b! [b]"},
+	"signal":         {stored: "running answer", end: "yes []"},
+	"undecided race": {stored: "running answer", end: "winner 1! [winner 1]"},
+	"decided race":   {stored: "running winner 0", end: "winner 0! [winner 0]"},
+	"lost race":      {stored: "running slow", end: "b! [slow b]", finalEnd: "b! [slow b undo slow]"},
+	"long":           {stored: "running nap 35", end: "b! [b]"},
+	"mismatch":       {stored: "parked mismatch", end: "b! [b]"},
+	"panic":          {stored: "parked panic", end: "b! [b]"},
+	"too large":      {stored: "parked too_large", end: "parked []", finalEnd: "b! [b]"},
+	"overdue":        {stored: "parked panic", end: "timed_out [undo a]"},
+	"failed":         {stored: "compensating undo b, which has failed", end: "failed [undo b undo a]"},
+	"canceled":       {stored: "compensating undo b", end: "canceled [undo b undo a]"},
+}
+
+// The runs that commit b8f22ad1 has left open finish before the upgrade is finalized, and afterwards. Only
+// a run that needs the higher limits waits for that.
+func TestRunsOfB8f22ad1Finish(t *testing.T) {
+	data, err := os.ReadFile("testdata/b8f22ad1/runs.txt")
+	if n := strings.Count(string(data), "\n"); err != nil || n != len(releasedRuns) {
+		t.Fatalf("read %d of %d runs: %v", n, len(releasedRuns), err)
+	}
+	for line := range strings.Lines(string(data)) {
+		id, encoded, _ := strings.Cut(line, "\t")
+		for _, finalized := range []bool{false, true} {
+			t.Run(fmt.Sprintf("%s/finalized=%t", id, finalized), func(t *testing.T) {
+				entry := &messages.Entry{}
+				if err := protojson.Unmarshal([]byte(encoded), entry); err != nil {
+					t.Fatal(err)
+				}
+				finishReleasedRun(t, id, entry, finalized)
+			})
+		}
+	}
+}
+
+func finishReleasedRun(t *testing.T, id string, entry *messages.Entry, finalized bool) {
+	t.Helper()
+	p, want := &errands{}, releasedRuns[id]
+	w := actorstest.New(t, p.behaviors()...)
+	w.Load(entry, func() bool { return finalized })
+	status := func() *runpb.Info {
+		info, err := errand.Status(t.Context(), w, id)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return info
+	}
+	if got := storedText(status()); got != want.stored {
+		t.Fatalf("the stored run is %q, want %q", got, want.stored)
+	}
+	_, _ = errandAnswer.Call(t.Context(), w, "signal", wrapperspb.String("yes")) // most Worlds have no such run
+	wantEnd := func(want string) {
+		t.Helper()
+		for hours := 0; hours < 25 && !status().GetEnded(); hours++ {
+			w.Advance(time.Hour)
+			w.Settle()
+			w.RunTasks()
+		}
+		result, _ := errand.Result(status())
+		if got := fmt.Sprint(cmp.Or(result.GetValue(), status().GetStatus()), " ", p.effects); got != want {
+			t.Fatalf("got the end and effects %q, want %q", got, want)
+		}
+	}
+	if !finalized {
+		wantEnd(want.end)
+		if actorstest.State[*runpb.Run](w, actors.ActorID{Kind: errand.Kind(), Key: id}).GetLevel4() {
+			t.Fatal("the run uses feature level 4 before the upgrade is finalized")
+		}
+		if status().GetEnded() {
+			return
+		}
+		finalized = true
+	}
+	wantEnd(cmp.Or(want.finalEnd, want.end))
+}
+
+func storedText(info *runpb.Info) string {
+	if p := info.GetParked(); p != nil {
+		return "parked " + p.GetCode()
+	}
+	step := info.GetWaiting()[0]
+	if step.GetFailure() != nil {
+		return fmt.Sprintf("%s %s, which has failed", info.GetStatus(), step.GetName())
+	}
+	return info.GetStatus() + " " + step.GetName()
+}
