@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/internal/runlist"
 )
 
 const (
@@ -45,6 +46,7 @@ const (
 //	delay S past T     the result arrives after the sleep or timeout T is due
 //	delay S past the deadline
 //
+// In a map, the first and the last item get the faults of a task, as in "repeat S[0]".
 // A task with unlimited attempts fails three times. Steps that only a fault leads to, such as
 // compensations, get their faults in nested subtests, up to three faults in a row. Every turn of a run
 // is also computed twice, and a difference fails the test: the function is not deterministic.
@@ -105,6 +107,12 @@ func (e *explorer) try(t *testing.T, faults []fault) *trial {
 		if w.trial.byID[f.step] == nil && !t.Failed() {
 			t.Errorf("actorstest.Explore: this time, %s did not reach step %q; "+
 				"the scenario must start the same runs each time, with new fakes and no random IDs", f.step.run, f.step.name)
+		}
+	}
+	for _, id := range w.trial.runs {
+		if code := runlist.FunctionFailure(w.runState(id).GetInfo()); code != "" && !t.Failed() {
+			t.Errorf("actorstest.Explore: the function of %s failed (%s), and only a deadline ended the run; the log has the reason",
+				id, code)
 		}
 	}
 	return w.trial

@@ -44,6 +44,10 @@ const mistakeVariable = "ACTORSTEST_MISTAKE"
 // TestPlantedMistake passes unless TestExploreFindsMistakes runs it with a mistake.
 func TestPlantedMistake(t *testing.T) {
 	mistake, trials := os.Getenv(mistakeVariable), 0
+	var options []actors.Option
+	if mistake == "panic before the deadline" {
+		options = append(options, workflow.Deadline(time.Minute))
+	}
 	actorstest.Explore(t, func(t *testing.T, w *actorstest.World) {
 		t.Log("trial")
 		paid, seen := int64(0), map[string]bool{}
@@ -74,7 +78,7 @@ func TestPlantedMistake(t *testing.T) {
 		if err == nil && (paid != 900 || sold != 1) || err != nil && (paid != 0 || sold != 0) {
 			t.Fatalf("paid %d for %d", paid, sold)
 		}
-	}, define(checkoutWith(mistake)), stock())
+	}, define(checkoutWith(mistake), options...), stock())
 }
 
 // checkoutWith returns a checkout whose charge has to beat a timer.
@@ -99,6 +103,8 @@ func checkoutWith(mistake string) func(r *workflow.Run, price Cents) (Text, erro
 			return receipt, err
 		case "clock":
 			return workflow.Task(r, "charge", charge, price, workflow.UndoTask(refund, wrapperspb.String(time.Now().String()))).Get()
+		case "panic before the deadline":
+			panic("unreachable")
 		case "random result":
 			return wrapperspb.String(rand.Text()), nil
 		}
@@ -135,6 +141,7 @@ func TestExploreFindsMistakes(t *testing.T) {
 		"panic after a timeout": {"is parked", "unreachable", "delay charge past limit: "},
 		"clock":                 {"is not deterministic", `differ at step "charge"`, "failed without any fault"},
 		"random result":         {"is not deterministic", "differ in the result"},
+		"panic before the deadline": {"the function of checkout/order-7 failed (panic)", "unreachable"},
 		"random ID":             {`checkout/1 did not reach step "charge"`},
 	} {
 		t.Run(mistake, func(t *testing.T) {
@@ -225,4 +232,43 @@ func TestExploreInjectsEachFault(t *testing.T) {
 				name, got[name], want, slices.Sorted(maps.Keys(got)))
 		}
 	}
+}
+
+func TestExploreInjectsFaultsIntoItems(t *testing.T) {
+	got := map[string]string{}
+	actorstest.Explore(t, func(t *testing.T, w *actorstest.World) {
+		var effects []any
+		actorstest.Fake(w, charge, func(_ context.Context, price Cents) (Text, error) {
+			effects = append(effects, price.GetValue())
+			return nil, nil
+		})
+		actorstest.Fake(w, refund, func(context.Context, Text) (Empty, error) {
+			effects = append(effects, "refund")
+			return nil, nil
+		})
+		_, err := Checkout.Execute(t.Context(), w, "o", nil)
+		_, name, _ := strings.Cut(t.Name(), "/")
+		got[name] = fmt.Sprint(effects, actors.RejectionOf(err).GetCode())
+	}, define(installments, workflow.Deadline(day)))
+	for name, want := range map[string]string{
+		"":                               "[0 1 2]",
+		"repeat_pay[0]":                  "[0 0 1 2]",
+		"repeat_pay[2]":                  "[0 1 2 2]",
+		"fail_before_pay[0]":             "[refund]failed",
+		"fail_after_pay[2]":              "[0 1 2 2 2 refund]timeout",
+		"cancel_before_pay":              "[refund]canceled",
+		"cancel_during_pay[0]":           "[0 refund]canceled",
+		"delay_pay[2]_past_the_deadline": "[0 1 2 refund]timed_out",
+	} {
+		if got[name] != want {
+			t.Errorf("%s: got the effects and code %q, want %q; the trials were %v", name, got[name], want, slices.Sorted(maps.Keys(got)))
+		}
+	}
+}
+
+// installments charges three items, one at a time.
+func installments(r *workflow.Run, _ Cents) (Text, error) {
+	items := []Cents{wrapperspb.Int64(0), wrapperspb.Int64(1), wrapperspb.Int64(2)}
+	_, err := workflow.Map(r, "pay", charge, items, workflow.Concurrency(1), workflow.UndoTask(refund, nil))
+	return nil, err
 }

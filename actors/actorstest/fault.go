@@ -2,7 +2,9 @@ package actorstest
 
 import (
 	"errors"
+	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -55,6 +57,8 @@ var errInjected = errors.New("actorstest.Explore failed this attempt")
 type fault struct {
 	kind faultKind
 	step stepID
+	// label is that of the item's task if the fault is at an item of a map.
+	label string
 	// name is the name of the fault's subtest.
 	name string
 	// until is the end of a delayResult.
@@ -66,32 +70,56 @@ func faultsAt(step *trialStep, name string) []fault {
 	at := func(kind faultKind, verb string) fault {
 		return fault{kind: kind, step: step.id, name: verb + " " + name}
 	}
-	past := func(what string, due time.Time) fault {
-		return fault{kind: delayResult, step: step.id, name: "delay " + name + " past " + what, until: due.Add(moment)}
-	}
 	faults := []fault{at(crashBefore, "crash before"), at(crashAfter, "crash after")}
 	if isWait(step.row) {
 		return append(faults, at(cancelDuring, "cancel during"))
 	}
-	if step.row.GetKind() == "" {
-		faults = append(faults, at(repeat, "repeat"), at(failBefore, "fail before"), at(failAfter, "fail after"))
+	if step.row.GetCompensates() == "" {
+		faults = append(faults, at(cancelBefore, "cancel before"))
 	}
-	faults = append(faults, at(delayStart, "delay"))
-	if step.row.GetCompensates() != "" { // neither a cancellation nor a timeout affects it
-		return faults
+	items := step.row.GetItems()
+	if items == nil {
+		return append(faults, effectFaults(step, name, "")...)
 	}
-	faults = append(faults, at(cancelBefore, "cancel before"), at(cancelDuring, "cancel during"))
-	if step.timeout != nil {
-		faults = append(faults, past(subtestName(step.timeout.GetName()), step.timeout.GetDueTime().AsTime()))
-	}
-	if !step.deadline.IsZero() {
-		faults = append(faults, past("the deadline", step.deadline))
+	// A fault at the first item stops a map before most of its effects, and one at the last item after them.
+	for _, index := range slices.Compact([]uint32{0, max(items.GetStarted(), 1) - 1}) {
+		suffix := fmt.Sprintf("[%d]", index)
+		faults = append(faults, effectFaults(step, name+suffix, step.id.name+suffix)...)
 	}
 	return faults
 }
 
-// hasTask reports whether a task belongs to the step.
+// effectFaults returns the faults at the task, call or child of a step, or at the item with this label.
+func effectFaults(step *trialStep, name, label string) (faults []fault) {
+	add := func(kind faultKind, name string, until time.Time) {
+		faults = append(faults, fault{kind: kind, step: step.id, label: label, name: name, until: until})
+	}
+	at := func(kind faultKind, verb string) { add(kind, verb+" "+name, time.Time{}) }
+	past := func(what string, due time.Time) { add(delayResult, "delay "+name+" past "+what, due.Add(moment)) }
+	if step.row.GetKind() == "" {
+		at(repeat, "repeat")
+		at(failBefore, "fail before")
+		at(failAfter, "fail after")
+	}
+	at(delayStart, "delay")
+	if step.row.GetCompensates() != "" { // neither a cancellation nor a timeout affects it
+		return faults
+	}
+	at(cancelDuring, "cancel during")
+	if step.timeout != nil {
+		past(subtestName(step.timeout.GetName()), step.timeout.GetDueTime().AsTime())
+	}
+	if !step.deadline.IsZero() {
+		past("the deadline", step.deadline)
+	}
+	return faults
+}
+
+// hasTask reports whether a task belongs to the step. The key of a map's worker has the ID of its step.
 func (s *trialStep) hasTask(k *Task) bool {
+	if s.row.GetItems() != nil {
+		return k.Actor.Kind == s.id.run.Kind && strings.HasPrefix(k.Actor.Key, "map:"+s.row.GetId())
+	}
 	return k.Actor == s.id.run && k.row.GetUid() == s.row.GetId()
 }
 
@@ -121,7 +149,8 @@ func (w *World) injectFaults() {
 
 // inject injects a fault at a step that has started. It returns false if the fault's moment has not come yet.
 func (w *World) inject(f fault, step *trialStep) bool {
-	task, request, result := first(w.tasks, step.hasTask), first(w.sends, step.hasRequest), first(w.sends, step.hasResult)
+	task := first(w.tasks, func(k *Task) bool { return step.hasTask(k) && (f.label == "" || k.Label == f.label) })
+	request, result := first(w.sends, step.hasRequest), first(w.sends, step.hasResult)
 	switch {
 	case f.kind == crashBefore, f.kind == crashAfter && step.ended:
 		w.crash(task)
@@ -187,7 +216,7 @@ func (w *World) attemptWithFault(k *Task) *result {
 	case failAfter:
 		return &result{err: attempt.TimedOut(nil)}
 	case cancelDuring:
-		w.cancelRun(k.Actor)
+		w.cancelRun(f.step.run)
 	case delayResult:
 		k.late, k.RetryAt = r, f.until
 		return nil

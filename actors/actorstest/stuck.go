@@ -24,13 +24,36 @@ const (
 	attemptsMax = 2000
 )
 
-// openRun returns the status of a run, or nil if the actor is not a run or has ended.
-func (w *World) openRun(id actors.ActorID) *runpb.Info {
+// runState returns the state of an actor of a workflow, or nil.
+func (w *World) runState(id actors.ActorID) *runpb.Run {
 	s, run := w.subjects[id], &runpb.Run{}
-	if s == nil || !runlist.IsWorkflow(s.behavior) || proto.Unmarshal(s.stored.State, run) != nil || run.GetInfo().GetEnded() {
+	if s == nil || !runlist.IsWorkflow(s.behavior) || proto.Unmarshal(s.stored.State, run) != nil {
 		return nil
 	}
-	return run.GetInfo()
+	return run
+}
+
+// openRun returns the status of a run, or nil if the actor is not a run or has ended.
+func (w *World) openRun(id actors.ActorID) *runpb.Info {
+	if info := w.runState(id).GetInfo(); !info.GetEnded() {
+		return info
+	}
+	return nil
+}
+
+// worksFor reports whether a task is a step of a run, or an item of one of its maps.
+func (w *World) worksFor(k *Task, run actors.ActorID) bool {
+	return k.Actor == run || k.Actor.Kind == run.Kind && w.runState(k.Actor).GetWorker().GetRun() == run.Key
+}
+
+// awaitsDeadline reports whether the deadline of a run or of an ancestor is yet to end the run.
+func (w *World) awaitsDeadline(id actors.ActorID) bool {
+	info := w.openRun(id)
+	if info == nil || w.runState(id).GetOverdue() {
+		return false
+	}
+	kind, key, _ := strings.Cut(info.GetParent(), "/")
+	return info.GetDeadline() != nil || w.awaitsDeadline(actors.ActorID{Kind: kind, Key: key})
 }
 
 // failIfStuck fails the test if the passing of time will not help a run, or a child that it waits
@@ -75,10 +98,10 @@ func (w *World) awaited(id actors.ActorID) []actors.ActorID {
 	return runs
 }
 
-// problemOf describes what a run retries in vain, or returns "".
+// problemOf describes what a run retries in vain, or returns "". A deadline ends a parked run, but must not hide it from Explore.
 func (w *World) problemOf(id actors.ActorID) string {
 	info := w.openRun(id)
-	if p := info.GetParked(); p != nil && w.now.Sub(w.lastAction) >= parkedMax {
+	if p := info.GetParked(); p != nil && w.now.Sub(w.lastAction) >= parkedMax && (w.trial != nil || !w.awaitsDeadline(id)) {
 		place := ""
 		if p.GetStep() != "" {
 			place = fmt.Sprintf(" at step %q", p.GetStep())
@@ -92,7 +115,7 @@ func (w *World) problemOf(id actors.ActorID) string {
 		}
 	}
 	for _, k := range w.tasks {
-		if k.Actor == id && k.Attempts >= attemptsMax {
+		if k.Attempts >= attemptsMax && w.worksFor(k, id) {
 			return fmt.Sprintf("the task %s has failed %d times: %s", k, k.Attempts, k.LastError.GetMessage())
 		}
 	}
@@ -102,7 +125,7 @@ func (w *World) problemOf(id actors.ActorID) string {
 // expectsInput reports whether a run has a timer, a task or a send that the World will deliver.
 func (w *World) expectsInput(id actors.ActorID) bool {
 	return len(w.subjects[id].stored.Timers) > 0 ||
-		slices.ContainsFunc(w.tasks, func(k *Task) bool { return k.Actor == id }) ||
+		slices.ContainsFunc(w.tasks, func(k *Task) bool { return w.worksFor(k, id) }) ||
 		slices.ContainsFunc(w.sends, func(s *Send) bool { return !s.heldUntil.IsZero() })
 }
 

@@ -57,6 +57,12 @@ func timelineText(id actors.ActorID, timeline *runpb.Timeline) string {
 	for _, step := range timeline.GetSteps() {
 		start := step.GetStartTime().AsTime().Sub(info.GetStartTime().AsTime()).Round(time.Millisecond)
 		fmt.Fprintf(table, "  +%v\t%q\t%s\t%s", start, step.GetName(), actionText(step), step.GetStatus())
+		if items := step.GetItems(); items != nil {
+			fmt.Fprint(table, ", ", itemsText(items))
+		}
+		if step.GetCancelSent() && step.GetStatus() == "open" {
+			fmt.Fprint(table, ", stopping")
+		}
 		if step.GetAttempts() > 1 {
 			fmt.Fprintf(table, " after %d attempts", step.GetAttempts())
 		}
@@ -80,6 +86,20 @@ func actionText(step *runpb.Step) string {
 	}
 	parts := []string{step.GetType(), target, step.GetMethod(), step.GetWinner(), messageText(step.GetRequest()), length}
 	return strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }), " ")
+}
+
+// itemsText returns the progress of a map: 2 of 5 items done, 1 failed.
+func itemsText(items *runpb.Items) string {
+	text := fmt.Sprintf("%d of %d items done", items.GetDone(), items.GetTotal())
+	add := func(n uint32, status string) {
+		if n > 0 {
+			text += fmt.Sprintf(", %d %s", n, status)
+		}
+	}
+	add(items.GetFailed(), "failed")
+	add(items.GetCanceled(), "canceled")
+	add(items.GetStarted()-items.GetDone()-items.GetFailed()-items.GetCanceled(), "running")
+	return text
 }
 
 // outcomeText returns a failure or result after a colon, or nothing.

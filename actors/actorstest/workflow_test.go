@@ -114,6 +114,19 @@ func TestDeployRefusesWhatAClusterWould(t *testing.T) {
 	fails(t, `Deploy: two behaviors have the kind "toy"`, func(b *bench) { b.Deploy(b.toy.behavior(), b.toy.behavior()) })
 }
 
+func TestDeadlineEndsTheWaitForAParkedChild(t *testing.T) {
+	part := workflow.New[Cents, Text]("part")
+	w := actorstest.New(t,
+		define(func(r *workflow.Run, in Cents) (Text, error) {
+			return workflow.Child(r, "part", part, "p", in).Get()
+		}, workflow.Deadline(time.Hour)),
+		workflow.Define(part, func(*workflow.Run, Cents) (Text, error) { panic("out of tea") }))
+	_, err := Checkout.Execute(t.Context(), w, "order-7", nil)
+	if took := w.Now().Sub(actorstest.Start); actors.RejectionOf(err).GetCode() != workflow.CodeTimedOut || took != time.Hour {
+		t.Errorf("the run ended with %v after %v, want a timeout after an hour", err, took)
+	}
+}
+
 func TestWaitForAStuckRunFailsTheTest(t *testing.T) {
 	waitForever := func(r *workflow.Run, _ Cents) (Text, error) { return Approve.Next(r, "approval").Get() }
 	asChild := func(run func(*workflow.Run, Cents) (Text, error)) *actors.Behavior {
@@ -130,8 +143,10 @@ func TestWaitForAStuckRunFailsTheTest(t *testing.T) {
 	}
 	panicsAtOnce := func(*workflow.Run, Cents) (Text, error) { panic("out of tea") }
 	monthly := (&toy{}).behavior(actors.Schedule(add, "a", one(1), actors.Every(30*day)))
-	endless := workflow.Define(Checkout, renamed, actors.DoWith(charge, actors.TaskPolicy{MaxAttempts: actors.UnlimitedAttempts},
-		func(context.Context, Cents) (Text, error) { return nil, errors.New("503") }))
+	endlessCharge := actors.DoWith(charge, actors.TaskPolicy{MaxAttempts: actors.UnlimitedAttempts},
+		func(context.Context, Cents) (Text, error) { return nil, errors.New("503") })
+	endless := workflow.Define(Checkout, renamed, endlessCharge)
+	endlessItem := workflow.Define(Checkout, installments, endlessCharge, actors.Do(refund, newBank().Refund))
 	for name, c := range map[string]struct {
 		behaviors []*actors.Behavior
 		want      []string
@@ -154,6 +169,7 @@ func TestWaitForAStuckRunFailsTheTest(t *testing.T) {
 			[]*actors.Behavior{define(checkout), stock()},
 			[]string{`step "undo charge" of checkout/order-7 has failed 2000 times: the bank is closed`},
 		},
+		"item": {[]*actors.Behavior{endlessItem}, []string{"Charge has failed 2000 times: 503", "open, 0 of 3 items done, 1 running"}},
 		"task": {[]*actors.Behavior{endless}, []string{"the task checkout/order-7 Charge has failed 2000 times: 503"}},
 	} {
 		t.Run(name, func(t *testing.T) {
