@@ -2,11 +2,12 @@ package actors
 
 import (
 	"bytes"
-	"encoding/json"
 	"fmt"
 
 	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
+
+	"github.com/ringmaster/ringmaster/internal/protocol"
 )
 
 // DecodeJSON converts a request from protobuf's JSON form to a payload. Field names may be in
@@ -37,15 +38,9 @@ func (m *Method) EncodeJSON(reply []byte) ([]byte, error) {
 	if err := proto.Unmarshal(reply, rep); err != nil {
 		return nil, fmt.Errorf("%s: the reply is not a %s: %w; caller and behavior have different contracts", m, name, err)
 	}
-	loose, err := protojson.MarshalOptions{EmitUnpopulated: true}.Marshal(rep)
+	text, err := protocol.JSON(rep)
 	if err != nil {
 		return nil, fmt.Errorf("%s: the reply has no JSON form: %w", m, err)
 	}
-	// protojson adds spaces at random.
-	var line bytes.Buffer
-	line.Grow(len(loose))
-	if err := json.Compact(&line, loose); err != nil {
-		return nil, fmt.Errorf("%s: the reply has no JSON form: %w", m, err)
-	}
-	return line.Bytes(), nil
+	return text, nil
 }

@@ -6,8 +6,9 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
+
+	"github.com/ringmaster/ringmaster/internal/protocol"
 )
 
 // JSONText encodes a value as JSON on one line. Unlike json.Marshal it does
@@ -22,17 +23,7 @@ func JSONText(value any) ([]byte, error) {
 
 // ProtoJSON returns protobuf's JSON form on one line: zero values included, 64-bit
 // integers as strings, no spaces.
-func ProtoJSON(m proto.Message) (json.RawMessage, error) {
-	loose, err := protojson.MarshalOptions{EmitUnpopulated: true}.Marshal(m)
-	if err != nil {
-		return nil, err
-	}
-	// protojson adds random spaces so that no caller relies on its exact bytes.
-	var line bytes.Buffer
-	line.Grow(len(loose))
-	err = json.Compact(&line, loose)
-	return line.Bytes(), err
-}
+func ProtoJSON(m proto.Message) (json.RawMessage, error) { return protocol.JSON(m) }
 
 // Content is a message in human-readable form: JSON, or base64 with a note why.
 type Content struct {

@@ -1,6 +1,6 @@
 // Package protocol defines the rules on which masters, coordinators, clients and test doubles must agree: request
-// numbers, IDs of groups and tasks, claims, declared timers, the long polls of live queries, pauses and erasures.
-// Package messages defines the messages that carry them.
+// numbers, IDs of groups and tasks, claims, declared timers, the long polls of live queries, pauses, erasures and
+// the JSON form of replies. Package messages defines the messages that carry them.
 //
 // The engine runs this code, so it uses no clock, goroutine or I/O. It imports neither package actors nor the
 // engine.
