@@ -16,6 +16,9 @@ var daysPattern = regexp.MustCompile(`^([0-9]+(?:\.[0-9]+)?)d`)
 // "1d 12h". A number without a unit is an error, since some users mean seconds and others
 // milliseconds. So is a negative duration.
 func ParseDuration(text string) (time.Duration, error) {
+	if d, err := time.ParseDuration(text); err == nil && d >= 0 {
+		return d, nil
+	}
 	compact := strings.Join(strings.Fields(text), "")
 	n, err := strconv.ParseFloat(compact, 64)
 	switch {
