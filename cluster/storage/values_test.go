@@ -95,6 +95,16 @@ func TestValueFilesWaitForTheirFormat(t *testing.T) {
 	must(t, r.Close())
 }
 
+// A log entry of many small turns has this form.
+func TestValueWithASmallSpliceStaysWithItsRow(t *testing.T) {
+	s, data := openWithValues(t, Config{FS: Memory()}, 1<<20), noise(1, 100<<10)
+	must(t, write(t, s, true, rows.Op{Key: []byte("entry"), Value: data, Splice: &rows.Splice{Data: []byte("head")}}))
+	if size := s.engine.values.log.Bytes(); size != 0 {
+		t.Errorf("the value files have %d bytes", size)
+	}
+	wantValue(t, s, "entry", slices.Concat([]byte("head"), data))
+}
+
 func TestRepeatedBytesAreWrittenOnce(t *testing.T) {
 	entry := &rows.Source{Key: []byte("entry"), Head: []byte("head"), Data: noise(1, 64<<10)}
 	other := &rows.Source{Key: entry.Key, Head: entry.Head, Data: noise(2, 64<<10)}

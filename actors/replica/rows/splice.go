@@ -18,8 +18,8 @@ func HasLargeTurn(data []byte) bool {
 	return false
 }
 
-// Splice is the large part of a value. It is not copied into Op.Value, and a store may keep it apart
-// from its rows.
+// Splice is a part of a value that is not copied into Op.Value. If it has at least SpliceBytes, a store may keep
+// the value apart from its rows.
 type Splice struct {
 	// Data belongs between Value[:At] and Value[At:].
 	At   int

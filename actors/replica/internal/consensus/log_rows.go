@@ -44,15 +44,18 @@ func PutEntry(g protocol.GroupID, e *pb.Entry) rows.Op {
 	return rows.Op{Kind: rows.Put, Key: rows.LogKey(g.First(), e.GetIndex()), Value: encodeEntry(e)}
 }
 
-// spliceEntry is PutEntry, but an entry that rows can refer to becomes a splice.
+// spliceEntry is PutEntry, but does not copy the data of a large entry. Data that rows can refer to becomes the
+// splice. An entry of many small turns has its head as the splice instead, so the store keeps the entry with its rows.
 func spliceEntry(g protocol.GroupID, e *pb.Entry) rows.Op {
-	if !rows.HasLargeTurn(e.GetData()) {
+	data := e.GetData()
+	if len(data) <= rows.SpliceBytes {
 		return PutEntry(g, e)
 	}
-	head := rows.EncodeLogEntry(e.GetTerm(), byte(e.GetType()), nil)
-	return rows.Op{
-		Kind: rows.Put, Key: rows.LogKey(g.First(), e.GetIndex()), Value: head, Splice: &rows.Splice{At: len(head), Data: e.GetData()},
+	key, head := rows.LogKey(g.First(), e.GetIndex()), rows.EncodeLogEntry(e.GetTerm(), byte(e.GetType()), nil)
+	if rows.HasLargeTurn(data) {
+		return rows.Op{Kind: rows.Put, Key: key, Value: head, Splice: &rows.Splice{At: len(head), Data: data}}
 	}
+	return rows.Op{Kind: rows.Put, Key: key, Value: data, Splice: &rows.Splice{Data: head}}
 }
 
 // EffectsTime is the time of an entry's effects; 0 if it has none.

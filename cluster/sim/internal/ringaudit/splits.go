@@ -56,7 +56,7 @@ func (r *Audit) wroteSplits(h Machine, w *rows.Write) {
 		at := groupOnDisk{h.Store, numberAt(op.Key)}
 		switch {
 		case op.Key[0] == prefixLog:
-			if term, kind, data, err := rows.DecodeLogEntry(op.Value); err == nil && kind == 0 && rows.HasSplit(data) {
+			if term, kind, data, err := rows.DecodeLogEntry(slices.Concat(op.Parts())); err == nil && kind == 0 && rows.HasSplit(data) {
 				r.logged[loggedSplit{r.held[at], at.partition, rows.LogIndex(op.Key), term}] = true
 			}
 		case op.Key[0] == prefixReplica && op.Key[prefixSize] == rowApplied && r.held[at] != 0:

@@ -116,11 +116,11 @@ func (w *Writer) Separate(writes []*rows.Write) ([]*rows.Write, error) {
 	return separated, err
 }
 
-// largeSize returns the size of a large value with a splice; 0 for any other value. A log entry of many
-// small turns has no splice: it is cheaper in Pebble's log, where it needs no second sync.
+// largeSize returns the size of a large value with a large splice; 0 for any other value. A log entry of many
+// small turns has no large splice: it is cheaper in Pebble's log, where it needs no second sync.
 func largeSize(op *rows.Op) uint64 {
 	head, data, tail := op.Parts()
-	if size := len(head) + len(data) + len(tail); op.Splice != nil && size >= largeBytes {
+	if size := len(head) + len(data) + len(tail); op.Splice != nil && len(data) >= rows.SpliceBytes && size >= largeBytes {
 		return uint64(size)
 	}
 	return 0
