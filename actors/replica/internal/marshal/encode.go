@@ -1,4 +1,4 @@
-// Package marshal encodes the states of actors. It writes exactly the bytes of protobuf's
+// Package marshal encodes the states and turns of actors. It writes exactly the bytes of protobuf's
 // deterministic Marshal, in a fraction of the time.
 //
 // The library reads maps by reflection and sorts their keys, after a first pass for the size. This
@@ -15,6 +15,7 @@ import (
 	"sync"
 	"unicode/utf8"
 
+	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
 )
 
@@ -37,6 +38,20 @@ func Encode(m proto.Message, previous []byte) ([]byte, error) {
 		return library.MarshalAppend(nil, m)
 	}
 	return encoded, nil
+}
+
+// AppendField appends m as the field with this number of an enclosing message. It is Encode for a caller that has its
+// own buffer.
+func AppendField(b []byte, number protowire.Number, m proto.Message) ([]byte, error) {
+	tag, v := protowire.EncodeTag(number, protowire.BytesType), reflect.ValueOf(m)
+	if l := layoutOf(v.Type()); l.supported {
+		var w writer
+		opened := w.open(b, tag)
+		if longer := w.close(w.message(opened, l, v.UnsafePointer(), nil), len(opened)); !w.failed {
+			return longer, nil
+		}
+	}
+	return library.MarshalAppend(protowire.AppendVarint(protowire.AppendVarint(b, tag), uint64(library.Size(m))), m)
 }
 
 // encode is Encode. It returns false if the library has to decide.

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"unsafe"
 
+	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/dynamicpb"
 	"google.golang.org/protobuf/types/known/structpb"
@@ -32,6 +33,10 @@ func check(t *testing.T, m proto.Message, previous []byte) []byte {
 	}
 	if err == nil && (!bytes.Equal(got, want) || (got == nil) != (want == nil)) {
 		t.Fatalf("encoded\n%.400x, want\n%.400x", got, want)
+	}
+	field, err := AppendField([]byte("before"), 3, m)
+	if (err == nil) != (wantErr == nil) || err == nil && !bytes.Equal(field, protowire.AppendBytes([]byte("before\x1a"), want)) {
+		t.Fatalf("as a field: %.400x, %v; want the content %.400x", field, err, want)
 	}
 	if !bytes.Equal(previous, kept) {
 		t.Fatal("the previous encoding was changed")

@@ -8,11 +8,12 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/ringmaster/ringmaster/actors/replica/internal/marshal"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// entryEncoder produces the same bytes as proto.Marshal, but encodes ordinary turns without reflection, in one
-// pass, into reused memory.
+// entryEncoder produces the same bytes as proto.Marshal, but encodes turns in one pass, into reused memory.
+// Ordinary turns, which have only a state and an answer, have the fastest path.
 
 // keptMax limits the buffer that an entryEncoder keeps. Only unusually large turns exceed it.
 const keptMax = 1 << 20
@@ -26,13 +27,11 @@ func (enc *entryEncoder) Encode(e *messages.Entry) (b []byte, err error) {
 	b = appendNumber(enc.buf[:0], 1, e.GetTerm())
 	b = appendNumber(b, 2, uint64(e.GetTime()))
 	for _, t := range e.GetTurns() {
-		b = protowire.AppendTag(b, 3, protowire.BytesType)
 		if ordinary(t) {
-			b = appendTurn(b, t)
+			b = appendTurn(protowire.AppendTag(b, 3, protowire.BytesType), t)
 			continue
 		}
-		b = protowire.AppendVarint(b, uint64(proto.Size(t)))
-		b, err = (proto.MarshalOptions{UseCachedSize: true}).MarshalAppend(b, t)
+		b, err = marshal.AppendField(b, 3, t)
 		if err != nil {
 			return nil, err
 		}

@@ -209,6 +209,9 @@ func (rc *recorder) appendTurn(t *turn, e *messages.Turn, reply *messages.Reply,
 // a rejection the compensation, in the same entry.
 func (rc *recorder) recordCause(e *messages.Turn, cause *messages.Cause) int {
 	e.Cause = cause
+	if done := cause.GetWork(); done != nil && done.GetError() == nil {
+		return causeOverhead // it has only two numbers
+	}
 	d := cause.GetDelivery()
 	if d == nil {
 		return causeOverhead + proto.Size(cause)
