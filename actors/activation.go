@@ -306,7 +306,7 @@ func (a *Activation) unchanged() bool {
 }
 
 func (a *Activation) encodeReply(m *Method, rep proto.Message) ([]byte, error) {
-	reply, err := encode(rep)
+	reply, err := a.encode(rep)
 	if err != nil {
 		return nil, failed(err, "%s of %s: the reply does not encode: %s", m.Name, a.id, plainText(err))
 	}

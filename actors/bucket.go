@@ -66,7 +66,7 @@ func (b Bucket[V]) String() string { return b.name }
 // value means the empty message.
 func (b Bucket[V]) Put(tx Turn, key string, value V) {
 	t := inTurn(tx, "Put")
-	data, err := encode(value)
+	data, err := t.activation.encode(value)
 	if err != nil {
 		t.fail("bucket %q: the value of %q does not encode: %s", b.name, key, plainText(err))
 	}
@@ -93,7 +93,7 @@ func (t *turn) write(bucket, key string, w write) {
 	}
 	t.addEffect(len(key) + len(w.value))
 	if p.writes == nil {
-		p.writes = make(map[entry]write)
+		p.writes = t.activation.emptyWrites()
 	}
 	p.writes[k] = w
 }

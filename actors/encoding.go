@@ -16,6 +16,18 @@ func encode(m proto.Message) ([]byte, error) {
 	return proto.MarshalOptions{Deterministic: true}.MarshalAppend(nil, m)
 }
 
+// encode is the function encode with the activation's encoder, which may be faster.
+func (a *Activation) encode(m proto.Message) ([]byte, error) {
+	if m == nil {
+		return nil, nil
+	}
+	data, err := a.encoder(m, nil)
+	if err != nil {
+		return nil, err
+	}
+	return data, proto.CheckInitialized(m)
+}
+
 // encodePartial and decodePartial accept a message that lacks required fields, as the state of a
 // new actor does. Only a command must leave them set. encodePartial is the default [library.Encoder].
 func encodePartial(m proto.Message, _ []byte) ([]byte, error) {

@@ -3,6 +3,7 @@ package actors
 import (
 	"bytes"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -138,11 +139,12 @@ func (p *pendingEffects) moveTo(a *Activation, e *Effects) {
 		return
 	}
 	e.Buckets = make([]*messages.BucketWrite, 0, len(p.writes))
-	if a.recent == nil {
-		a.recent = make(map[entry]write)
+	if len(a.recent) == 0 {
+		a.recent = p.writes
+	} else {
+		maps.Copy(a.recent, p.writes)
 	}
 	for k, w := range p.writes {
-		a.recent[k] = w
 		e.Buckets = append(e.Buckets, &messages.BucketWrite{Bucket: k.bucket, Key: []byte(k.key), Value: w.value, Deleted: w.deleted})
 	}
 	slices.SortFunc(e.Buckets, func(x, y *messages.BucketWrite) int {
@@ -230,6 +232,16 @@ func (a *Activation) reset(e *Effects, changed map[string]*messages.Timer) {
 func (a *Activation) Taken() {
 	a.dropRecent()
 	a.cleared, a.canceled, a.erased = false, nil, false
+}
+
+// emptyWrites returns a map for the writes of a turn. Most turns find no recent writes, and borrow their map.
+func (a *Activation) emptyWrites() map[entry]write {
+	if a.recent == nil || len(a.recent) > 0 {
+		return map[entry]write{}
+	}
+	writes := a.recent
+	a.recent = nil
+	return writes
 }
 
 // recentKept is the size above which the map of recent writes is replaced: clearing a map does not

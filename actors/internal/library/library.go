@@ -127,7 +127,7 @@ type Faults interface {
 	Planted(defect string) bool
 }
 
-// Encoder returns the deterministic encoding of a state, without checking its required fields.
+// Encoder returns the deterministic encoding of a state or another message, without checking its required fields.
 // Previous is empty, or bytes that decode as the state's type. If the encoding equals previous, the
 // result may be previous itself.
 //
