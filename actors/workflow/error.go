@@ -14,7 +14,8 @@ const (
 	StatusRunning = "running"
 	// StatusParked means that the program cannot continue the run; see [runpb.Parked].
 	StatusParked = "parked"
-	// StatusCompensating means that the run has failed, was canceled or timed out, and is ending.
+	// StatusCompensating means that the run has failed, was canceled or timed out, and is ending. It is also the
+	// status while the compensation of a loser fails; see [Future].
 	StatusCompensating = "compensating"
 	// StatusCompleted means that the function has returned a result.
 	StatusCompleted = "completed"

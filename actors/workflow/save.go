@@ -28,7 +28,7 @@ func (t *turn) save(parked *runpb.Parked) {
 		parked.RetryTime = stamp(t.tx.Now().Add(min(max(delay, retryMin), parkedRetryMax)))
 		info.Status, t.state.Returned = StatusParked, false
 	case info.GetEnded():
-	case t.stopping():
+	case t.stopping(), t.compensationFails():
 		info.Status = StatusCompensating
 	default:
 		info.Status = StatusRunning
@@ -50,6 +50,16 @@ func (t *turn) save(parked *runpb.Parked) {
 		t.state.Wake = 0 // waiting callers see this status only if the timer is set, even to the same time
 	}
 	t.setTimer(t.wakeTime())
+}
+
+// compensationFails reports whether the open compensation has failed. If it is a loser's, the run has not stopped, but
+// operators look for such failures among the compensating runs.
+func (t *turn) compensationFails() bool {
+	if t.journal.Len() == t.journal.FunctionSteps() {
+		return false
+	}
+	last := t.journal.Summary(t.journal.Len() - 1)
+	return last.Any(journal.IsOpen) && last.Any(journal.HasFailure)
 }
 
 // waiting describes the first steps that the run waits for. Open sleeps and signals count only while the

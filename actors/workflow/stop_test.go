@@ -106,8 +106,10 @@ func TestLoserIsCompensatedOnceIfTheRunStopsMeanwhile(t *testing.T) {
 		return flow.Continue(r, in)
 	})
 	f.failures["undo y"] = 1
-	f.run("x", "undo y")
+	f.run("x")
 	f.wantStatus(workflow.StatusRunning)
+	f.run("undo y")
+	f.wantStatus(workflow.StatusCompensating)
 	f.Restart()
 	f.cancel()
 	f.wantEnd(endCanceled, "x", "undo y", "undo x")
