@@ -230,13 +230,14 @@ func (sn *snapshotSender) sendAll() {
 
 // maySpend reports whether a snapshot may send one more piece in this tick: the node has
 // some of its rate left, and the snapshot some of its share. A piece may exceed both; the
-// excess counts for the next ticks.
+// excess counts for the next ticks. It never holds a stream back until it counts as stalled: at a low
+// rate, a snapshot with one large row would then start again forever.
 func (sn *snapshotSender) maySpend(o *outgoing) bool {
 	s, limits := &sn.host.streams, &sn.env.Cfg.Limits
 	perTick := max(1, int(float64(limits.SnapshotRate)*limits.Tick.Seconds()))
 	if s.refilled < sn.env.Tick {
 		s.refilled = sn.env.Tick
-		s.left = min(s.left+perTick, perTick)
+		s.left = min(max(s.left, -perTick*int(limits.SnapshotStallTicks/4))+perTick, perTick)
 	}
 	return s.left > 0 && o.spent <= perTick/max(1, s.sending)
 }
