@@ -159,7 +159,7 @@ func (h handlers) withOpenStep(tx journal.Tx, id string, store func(t *turn, pos
 	if info := tx.State.GetInfo(); info == nil || info.GetEnded() {
 		return
 	}
-	takeTurn(h.definition, tx, func(t *turn) {
+	takeInput(h.definition, tx, func(t *turn) {
 		position, ok := t.journal.FindOpen(tx, id)
 		t.reachedIf(!ok, "a run got the end of a step that was not open")
 		t.reachedIf(ok && t.state.GetInfo().GetParked() != nil, "a run got the end of a step while it was parked")

@@ -123,6 +123,26 @@ func TestLongRunIsParkedAndContinues(t *testing.T) {
 	f.wantEnd("c!", "a", "b", "c")
 }
 
+func TestParkedLongRunIsNotReplayedForEachInput(t *testing.T) {
+	const n = 50
+	run := fanOut(n, func(r *workflow.Run, name string) *workflow.Future[Text] { return workflow.Task(r, name, job, say("a")) })
+	f := started(t, run)
+	replays := 0
+	f.deploy(func(r *workflow.Run, in Text) (Text, error) {
+		replays++
+		return broken(r, in)
+	})
+	f.RunTasks()
+	f.signal(ping, "wake up")
+	f.wantParked("panic", "", "a bug")
+	if stack := f.timeline().GetInfo().GetParked().GetStack(); replays != 1 || stack == "" {
+		t.Errorf("the function ran %d times, and its stack is %q", replays, stack)
+	}
+	f.deploy(run)
+	f.wantEnd("in", slices.Repeat([]string{"a"}, n)...)
+	f.wantElapsed(time.Second)
+}
+
 func TestRowsOfALongRoundAreDeletedOverSeveralTurns(t *testing.T) {
 	f := started(t, func(r *workflow.Run, in Text) (Text, error) {
 		if r.Round() == 2 {

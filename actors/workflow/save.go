@@ -14,7 +14,7 @@ import (
 // timerName is the name of a run's only timer.
 const timerName = "wake"
 
-// save writes the run's status, journal and timer.
+// save sets the run's status, and writes it with the journal and the timer.
 func (t *turn) save(parked *runpb.Parked) {
 	info := t.state.GetInfo()
 	t.state.Stack = parked.GetStack()
@@ -36,6 +36,12 @@ func (t *turn) save(parked *runpb.Parked) {
 	t.reachedIf(parked == nil && info.GetParked() != nil, "a run continued after it was parked")
 	t.reachedIf(parked != nil && t.stopping(), "a run was parked after its cancellation or deadline")
 	info.Parked = parked
+	t.write()
+}
+
+// write is save for a run whose status is set.
+func (t *turn) write() {
+	info := t.state.GetInfo()
 	info.Waiting = t.waiting()
 	if t.journal.Save(t.tx) {
 		t.steps.again = true
@@ -46,7 +52,7 @@ func (t *turn) save(parked *runpb.Parked) {
 	if !info.GetEnded() || t.steps.again {
 		t.keep(t.tx)
 	}
-	if parked != nil || info.GetEnded() {
+	if info.GetParked() != nil || info.GetEnded() {
 		t.state.Wake = 0 // waiting callers see this status only if the timer is set, even to the same time
 	}
 	t.setTimer(t.wakeTime())

@@ -141,7 +141,7 @@ func (h handlers) signal(tx journal.Tx, name string, enqueue func(t *turn)) erro
 		return actors.Reject(CodeTooManySignals, "%s has %d signals that no step has received; try again when it has caught up",
 			tx.Actor(), s.GetSignalsQueued())
 	}
-	takeTurn(h.definition, tx, enqueue)
+	takeInput(h.definition, tx, enqueue)
 	return nil
 }
 

@@ -67,6 +67,20 @@ func takeTurn(d *definition, tx journal.Tx, store func(t *turn)) {
 	t.save(parked)
 }
 
+// takeInput is takeTurn for a step's end or a signal. A parked run with a long journal only stores such an input, and
+// tries its code when its timer is due. Otherwise each of many open steps would cost a whole replay.
+func takeInput(d *definition, tx journal.Tx, store func(t *turn)) {
+	c, parked := load(tx), tx.State.GetInfo().GetParked()
+	if parked == nil || !c.journal.Long() || !tx.Now().Before(parked.GetRetryTime().AsTime()) || pastDeadline(tx, 0) {
+		takeTurn(d, tx, store)
+		return
+	}
+	t := newTurn(d, tx, c)
+	c.take(tx)
+	store(t)
+	t.write()
+}
+
 func newTurn(d *definition, tx journal.Tx, c *cache) *turn {
 	t := &turn{cache: c, def: d, tx: tx, state: tx.State, now: stamp(tx.Now())}
 	t.state.Level4, t.copying = atLevel4(tx), t.state.GetInfo().GetForkedFrom().GetCopying()
