@@ -36,9 +36,9 @@ func StartFork(kind string) actors.Command[*runpb.ForkPlan, *runpb.ForkStarted] 
 	return actors.NewCommand[*runpb.ForkPlan, *runpb.ForkStarted](kind, StartForkName)
 }
 
-// IsMethod reports whether a method is one of this package. Generated workloads and their coverage leave those out.
-func IsMethod(b *actors.Behavior, m *actors.Method) bool {
-	return runlist.IsWorkflow(b) && (m.Name == ExportName || m.Name == PlanForkName || m.Name == StartForkName)
+// IsMaintenance reports whether a method saves, forks or erases runs. Generated workloads leave such methods out.
+func IsMaintenance(b *actors.Behavior, m *actors.Method) bool {
+	return runlist.IsWorkflow(b) && (m.Name == ExportName || m.Name == PlanForkName || m.Name == StartForkName || m.Name == "EraseRun")
 }
 
 // Fork forks a run, and returns the status of the new run. The source only checks the request, so nothing is left over if

@@ -8,7 +8,6 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
-	"github.com/ringmaster/ringmaster/cluster/internal/verify/workflows"
 	"github.com/ringmaster/ringmaster/internal/rundebug"
 	"github.com/ringmaster/ringmaster/internal/runlist"
 	"github.com/ringmaster/ringmaster/messages"
@@ -65,7 +64,7 @@ func (e *Explorer) addKind(b *actors.Behavior) {
 	}
 	for _, m := range b.Methods() {
 		// After an erasure, a repeated start would be another run, which users don't intend.
-		if erases := k.workflow && m.Name == workflows.Erase; !m.Internal && !erases && !rundebug.IsMethod(b, m) {
+		if !m.Internal && !rundebug.IsMaintenance(b, m) {
 			k.methods = append(k.methods, &method{Method: m, outcomes: map[feature]bool{}})
 		}
 	}

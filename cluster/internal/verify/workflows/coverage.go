@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/ringmaster/ringmaster/cluster/coverage"
+	"github.com/ringmaster/ringmaster/internal/rundebug"
 	"github.com/ringmaster/ringmaster/internal/runlist"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
@@ -95,7 +96,7 @@ func (r *run) countAnswer(c *change, s *runpb.Step) {
 // Cover adds the runs to the coverage. Call it after the last turn.
 //
 // It leaves in the coverage what the program has written, and drops the library's own methods,
-// sends and timers. A workflow may never give Cancel, Retry or EraseRun a reason to succeed.
+// sends and timers. A scenario need not cancel, retry, follow, save, fork or erase a run.
 func (c *Checker) Cover() {
 	report := c.log.Coverage
 	for _, b := range c.log.Behaviors {
@@ -108,7 +109,7 @@ func (c *Checker) Cover() {
 			report.Expect(signalEffect(kind, m.Name))
 		}
 		for _, m := range b.Methods() {
-			optional := m.Name == Cancel || m.Name == Retry || m.Name == Erase
+			optional := m.Name == Cancel || m.Name == Retry || m.Name == ReadProgress || rundebug.IsMaintenance(b, m)
 			if counts := report.Method(m.String()); counts.Error == "" && (m.Internal || optional && counts.Succeeded == 0) {
 				delete(report.Methods, m.String())
 			}
