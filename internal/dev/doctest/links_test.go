@@ -15,6 +15,8 @@ import (
 var (
 	// link matches a link within the project, with its file and its anchor. Either may be empty.
 	link    = regexp.MustCompile(`\]\(([^)#:\s"]*)(?:#([^)]*))?\)`)
+	// goBlock matches a block of Go, where the call of a generic function looks like a link.
+	goBlock = regexp.MustCompile("(?s)\n```go[^\n]*\n.*?\n```")
 	heading = regexp.MustCompile(`(?m)^#+ (.*)$`)
 	// notInAnchor matches the characters of a heading that its anchor leaves out.
 	notInAnchor = regexp.MustCompile(`[^\pL\pN _-]`)
@@ -27,7 +29,7 @@ func TestLinks(t *testing.T) {
 		if path.Ext(f.Path) != ".md" && f.Path != "llms.txt" {
 			continue
 		}
-		for _, m := range link.FindAllStringSubmatch(f.Text, -1) {
+		for _, m := range link.FindAllStringSubmatch(goBlock.ReplaceAllString(f.Text, ""), -1) {
 			target, anchor := f.Path, m[2]
 			if m[1] != "" {
 				target = path.Join(path.Dir(f.Path), m[1])
