@@ -116,7 +116,7 @@ type Limits struct {
 	// SnapshotRate is how many bytes of snapshots a node sends in a second, in total.
 	// Default 32 MiB: a group of 2 GB takes a minute, a gigabit link and its disk keep
 	// three quarters of their capacity, and reading and writing the rows takes a fraction
-	// of a core.
+	// of a core. A row that would take over a quarter of SnapshotStallTicks exceeds the rate.
 	SnapshotRate int
 	// SnapshotsSent is how many snapshots a node sends at a time; others wait. Default 2:
 	// one may be waiting for a slow slave.
