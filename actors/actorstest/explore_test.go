@@ -134,15 +134,15 @@ func TestExploreFindsMistakes(t *testing.T) {
 		"charge without a key": {
 			"paid 1800 for 1", "repeat charge: the task ran, its result was lost", `"charge"`, "done after 2 attempts",
 		},
-		"missing compensation":  {"paid 0 for 1", "fail before charge: ", "checkout/order-7: failed"},
-		"late compensation":     {"paid 900 for 0", "fail after charge: "},
-		"refund of nothing":     {"paid -900 for 0", "fail before charge: "},
-		"refund without a key":  {"paid -900 for 0", "fail after charge: ", "repeat undo charge: "},
-		"panic after a timeout": {"is parked", "unreachable", "delay charge past limit: "},
-		"clock":                 {"is not deterministic", `differ at step "charge"`, "failed without any fault"},
-		"random result":         {"is not deterministic", "differ in the result"},
+		"missing compensation":      {"paid 0 for 1", "fail before charge: ", "checkout/order-7: failed"},
+		"late compensation":         {"paid 900 for 0", "fail after charge: "},
+		"refund of nothing":         {"paid -900 for 0", "fail before charge: "},
+		"refund without a key":      {"paid -900 for 0", "fail after charge: ", "repeat undo charge: "},
+		"panic after a timeout":     {"is parked", "unreachable", "delay charge past limit: "},
+		"clock":                     {"is not deterministic", `differ at step "charge"`, "failed without any fault"},
+		"random result":             {"is not deterministic", "differ in the result"},
 		"panic before the deadline": {"the function of checkout/order-7 failed (panic)", "unreachable"},
-		"random ID":             {`checkout/1 did not reach step "charge"`},
+		"random ID":                 {`checkout/1 did not reach step "charge"`},
 	} {
 		t.Run(mistake, func(t *testing.T) {
 			out := run(t, mistake, "^TestPlantedMistake$")

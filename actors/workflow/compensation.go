@@ -85,7 +85,9 @@ func (st *steps) compensateLosers(uses []use) (over bool) {
 	if j.Undos == 0 || !st.tx.State.GetLevel4() {
 		return true
 	}
-	lost := func(position int) bool { return uses[position] == dropped || j.Summary(position).Any(journal.IsCanceled) }
+	lost := func(position int) bool {
+		return uses[position] == dropped || j.Summary(position).Any(journal.IsCanceled)
+	}
 	// Two tasks with the same compensation are tries of one effect, such as a charge. The winner's must stay.
 	var winners map[uint64]bool
 	return st.compensate(func(position int) bool {

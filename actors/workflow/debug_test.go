@@ -164,7 +164,9 @@ func TestSavedRunsOfManyPages(t *testing.T) {
 // clientFunc is a client that a function implements.
 type clientFunc func(context.Context, actors.Invocation) ([]byte, error)
 
-func (c clientFunc) Invoke(ctx context.Context, inv actors.Invocation) ([]byte, error) { return c(ctx, inv) }
+func (c clientFunc) Invoke(ctx context.Context, inv actors.Invocation) ([]byte, error) {
+	return c(ctx, inv)
+}
 
 func TestSaveNoticesANewRound(t *testing.T) {
 	f := started(t, followedBy(bulky, func(r *workflow.Run, in Text) (Text, error) {

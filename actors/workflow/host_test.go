@@ -202,7 +202,8 @@ func TestFullJournalRefusesTheNextStep(t *testing.T) {
 		t.Errorf("the run has started %v", effects.Works)
 	}
 	h.wantParked("too_large", "more than the 1073741824 that workflow.JournalBytesMax allows")
-	if h.call("Cancel", nil); h.tasks["undo refund"] == "" {
+	h.call("Cancel", nil)
+	if h.tasks["undo refund"] == "" {
 		t.Errorf("after its cancellation, the run is %v", h.state().GetInfo())
 	}
 }
@@ -340,7 +341,8 @@ func TestLoggerWritesEachLineOnce(t *testing.T) {
 		task(r, "b").Get()
 		kept.Info("large")
 		r.Sleep("nap", 0)
-		if kept.Info("end"); r.Round() == 1 {
+		kept.Info("end")
+		if r.Round() == 1 {
 			return flow.Continue(r, in)
 		}
 		return in, nil
@@ -353,7 +355,8 @@ func TestLoggerWritesEachLineOnce(t *testing.T) {
 				h.call("Start", nil)
 				for range 2 {
 					for _, step := range [][2]string{{"a", ""}, {"b", largest}} {
-						if h.call("Ping", nil); restarts {
+						h.call("Ping", nil)
+						if restarts {
 							h.live = nil
 						}
 						h.finish(step[0], step[1])

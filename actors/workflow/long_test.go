@@ -125,7 +125,9 @@ func TestLongRunIsParkedAndContinues(t *testing.T) {
 
 func TestParkedLongRunIsNotReplayedForEachInput(t *testing.T) {
 	const n = 50
-	run := fanOut(n, func(r *workflow.Run, name string) *workflow.Future[Text] { return workflow.Task(r, name, job, say("a")) })
+	run := fanOut(n, func(r *workflow.Run, name string) *workflow.Future[Text] {
+		return workflow.Task(r, name, job, say("a"))
+	})
 	f := started(t, run)
 	replays := 0
 	f.deploy(func(r *workflow.Run, in Text) (Text, error) {

@@ -16,7 +16,9 @@ import (
 type mapWorker struct{ *definition }
 
 // itemLabel is the label of an item's task. It fits a label, even for the longest name and the last index.
-func itemLabel(w *runpb.MapWorker, index uint32) string { return fmt.Sprintf("%s[%d]", w.GetStep(), index) }
+func itemLabel(w *runpb.MapWorker, index uint32) string {
+	return fmt.Sprintf("%s[%d]", w.GetStep(), index)
+}
 
 func (h mapWorker) task(w *runpb.MapWorker) actors.Task[raw, raw] {
 	return actors.NewTask[raw, raw](string(h.methods), w.GetTask())

@@ -121,7 +121,9 @@ func (env *clientEnv) compareLookup(partition, at uint64, ask *messages.FindActo
 	}
 }
 
-func isBuilding(s *messages.IndexStatus) bool { return s.GetDeclared() && !s.GetReady() && !s.GetAwaitsUpgrade() }
+func isBuilding(s *messages.IndexStatus) bool {
+	return s.GetDeclared() && !s.GetReady() && !s.GetAwaitsUpgrade()
+}
 
 // awaitIndexes waits until the declared indexes of a kind are ready, while builds advance.
 func (c *Client) awaitIndexes(partition uint64, kind string) {

@@ -132,7 +132,10 @@ func patient(do func(ctx context.Context) error) *actors.Behavior {
 			return nil, nil
 		}),
 		actors.On(stop, func(tx jobTx, _ nothing) (nothing, error) { wait.Cancel(tx, "wait"); return nil, nil }),
-		actors.On(halt, func(tx jobTx, _ nothing) (nothing, error) { actors.ForLibrary(tx).StopTask("Wait", "wait"); return nil, nil }),
+		actors.On(halt, func(tx jobTx, _ nothing) (nothing, error) {
+			actors.ForLibrary(tx).StopTask("Wait", "wait")
+			return nil, nil
+		}),
 		actors.On(lost, func(tx jobTx, _ nothing) (nothing, error) { tx.State.Failed++; return nil, nil }),
 		actors.On(heard, func(tx jobTx, _ *trialpb.Part) (nothing, error) { tx.State.Asked++; return nil, nil }),
 		actors.On(done, func(tx jobTx, _ nothing) (nothing, error) { tx.State.Done = uint64(tx.Task().Attempt); return nil, nil }),

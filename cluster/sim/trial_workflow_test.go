@@ -308,7 +308,7 @@ func bookedOnce(w *World) func(c *Client) error {
 func workflowsTrial() trial {
 	return trial{
 		name: "workflows", behaviors: func() []*actors.Behavior { return trips(1, soundTrip) },
-		clients: []func(c *Client){traveling}, 
+		clients: []func(c *Client){traveling},
 		finally: finals{"every run ends": tripsEnded, "a call takes effect once": bookedOnce, "only losers are undone": onlyLosersUndone},
 		states: []string{
 			"a compensation of a run was retried", "a run completed after its cancellation or deadline",

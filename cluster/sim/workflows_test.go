@@ -232,7 +232,9 @@ func TestRoundMayEndWithAFailedMap(t *testing.T) {
 func TestChildOfAnErasedRunIsReplaced(t *testing.T) {
 	testkit.Slow(t)
 	mustPass(t, tiny(
-		loanOf(func(r *workflow.Run, m integer) (integer, error) { return workflow.Child(r, "review", review, r.ID(), m).Get() }),
+		loanOf(func(r *workflow.Run, m integer) (integer, error) {
+			return workflow.Child(r, "review", review, r.ID(), m).Get()
+		}),
 		workflow.Define(review, func(_ *workflow.Run, m integer) (integer, error) { return m, nil }),
 	), func(w *sim.World) {
 		c := w.Client()

@@ -28,7 +28,8 @@ import (
 func JSON(m proto.Message) ([]byte, error) {
 	if m != nil && isPlain(m.ProtoReflect().Descriptor()) {
 		w := jsonWriter{text: make([]byte, 0, jsonBytes)}
-		if w.object(m.ProtoReflect()); !w.failed {
+		w.object(m.ProtoReflect())
+		if !w.failed {
 			return w.text, nil
 		}
 	}

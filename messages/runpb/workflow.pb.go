@@ -1337,7 +1337,8 @@ type Run struct {
 	Worker *MapWorker `protobuf:"bytes,24,opt,name=worker,proto3" json:"worker,omitempty"`
 	// If the actor is a schedule that skips overlaps, the ID of its newest run.
 	LastScheduled string `protobuf:"bytes,25,opt,name=last_scheduled,json=lastScheduled,proto3" json:"last_scheduled,omitempty"`
-	// How far the function has got in this round: 1, plus its starts of steps and its waits. Its logger is silent up to there.
+	// How far the function has got in this round: 1, plus the points at which a turn can leave it. Its logger is
+	// silent up to there.
 	Reached uint64 `protobuf:"varint,26,opt,name=reached,proto3" json:"reached,omitempty"`
 	// The span that started the run, as an encoded TraceContext; empty if the run is not traced.
 	Trace []byte `protobuf:"bytes,30,opt,name=trace,proto3" json:"trace,omitempty"`

@@ -52,7 +52,7 @@ type Actor struct {
 	Run     *runpb.Run
 	Steps   iter.Seq[*runpb.Step]
 	Signals iter.Seq[*runpb.Signal]
-	Items func(of *runpb.Items) iter.Seq[*runpb.Item]
+	Items   func(of *runpb.Items) iter.Seq[*runpb.Item]
 }
 
 // place is what stores a message.

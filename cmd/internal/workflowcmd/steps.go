@@ -28,8 +28,8 @@ their results and errors, and the attempts of open tasks. START counts from
 the first step in the list. -o wide adds times, IDs and requests, and shortens
 nothing.
 
-Of a long journal, the command lists the newest steps: up to --limit, and up to
-about 4 MiB. --before lists earlier ones.`,
+Of a long journal, the command lists the newest steps: up to --limit, and up
+to about 4 MiB. --before lists earlier ones.`,
 		Example: "  ringmaster workflow steps checkout/1001\n  ringmaster workflow steps checkout/1001 -w",
 		Args:    cli.Between(1, 1, oneRun),
 		RunE: func(c *cobra.Command, args []string) error {

@@ -52,10 +52,13 @@ type limitSection struct {
 
 var limitSections = []limitSection{
 	{
-		title:     "Workflow",
-		intro:     "Constants of package {{actors/workflow}}. [Workflows](../concepts/workflows.md#limits) says what happens beyond them.",
-		folder:    "actors/workflow",
-		constants: []string{"StepsMax", "JournalBytesMax", "MessageBytesMax", "NameBytesMax", "SignalsMax", "DefaultRetention"},
+		title:  "Workflow",
+		intro:  "Constants of package {{actors/workflow}}. [Workflows](../concepts/workflows.md#limits) says what happens beyond them.",
+		folder: "actors/workflow",
+		constants: []string{
+			"StepsMax", "JournalBytesMax", "MessageBytesMax", "NameBytesMax", "ItemsMax", "DefaultConcurrency", "ConcurrencyMax",
+			"SignalsMax", "ReportsMax", "ReportsBytesMax", "DefaultRetention",
+		},
 	},
 	{
 		title:  "Node",

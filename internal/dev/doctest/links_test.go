@@ -14,7 +14,7 @@ import (
 
 var (
 	// link matches a link within the project, with its file and its anchor. Either may be empty.
-	link    = regexp.MustCompile(`\]\(([^)#:\s"]*)(?:#([^)]*))?\)`)
+	link = regexp.MustCompile(`\]\(([^)#:\s"]*)(?:#([^)]*))?\)`)
 	// goBlock matches a block of Go, where the call of a generic function looks like a link.
 	goBlock = regexp.MustCompile("(?s)\n```go[^\n]*\n.*?\n```")
 	heading = regexp.MustCompile(`(?m)^#+ (.*)$`)

@@ -36,7 +36,7 @@ type indexes struct {
 	// searched is set once the store was searched for actors of the kinds in missing.
 	searched bool
 	// level4 is set once a tick has seen feature level 4. Until then, indexes on lists may have stayed in missing.
-	level4 bool
+	level4   bool
 	loadedAt uint64 // tick
 }
 

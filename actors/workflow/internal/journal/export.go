@@ -19,7 +19,9 @@ const (
 func Parts() []string { return []string{rows.String(), items.String(), signals.String()} }
 
 // encoded returns a bucket whose values stay encoded: an Empty keeps what it decodes as unknown fields.
-func encoded(name string) actors.Bucket[*emptypb.Empty] { return actors.NewBucket[*emptypb.Empty](name) }
+func encoded(name string) actors.Bucket[*emptypb.Empty] {
+	return actors.NewBucket[*emptypb.Empty](name)
+}
 
 // Export returns entries until they have reached a size, and the request for the following ones, or nil.
 func Export(

@@ -26,9 +26,13 @@ type itemCounts struct {
 
 func (n itemCounts) running() uint32 { return n.started - n.ended }
 
-func endedItems(items *runpb.Items) uint32 { return items.GetDone() + items.GetFailed() + items.GetCanceled() }
+func endedItems(items *runpb.Items) uint32 {
+	return items.GetDone() + items.GetFailed() + items.GetCanceled()
+}
 
-func isWorkerMethod(method string) bool { return method == StartItem || method == stopItems || method == itemReturned }
+func isWorkerMethod(method string) bool {
+	return method == StartItem || method == stopItems || method == itemReturned
+}
 
 // checkItems checks the items that a turn of a run ends and starts, and that the rows of its maps agree.
 func (r *run) checkItems(c *change) *violation {

@@ -22,7 +22,7 @@ type effect struct {
 	running, failed bool
 	// stopped: its task was told to stop.
 	stopped bool
-	items itemCounts
+	items   itemCounts
 }
 
 // answer is the end of a task, call or child.

@@ -87,7 +87,7 @@ func State(s *consistency.ActorState) *runpb.Run { return decode(&runpb.Run{}, s
 
 // Journal returns the steps of a run's current round.
 func Journal(s *consistency.ActorState) (steps []*runpb.Step) {
-	end := actors.OrderedKey(uint64(State(s).GetInfo().GetSteps())) // rows of earlier rounds may follow
+	end := actors.OrderedKey(uint64(State(s).GetInfo().GetSteps()))                 // rows of earlier rounds may follow
 	_ = s.Scan(journalBucket, nil, []byte(end), false, func(_, value []byte) bool { // it never fails
 		steps = append(steps, decode(&runpb.Step{}, value))
 		return true
