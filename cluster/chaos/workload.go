@@ -113,7 +113,7 @@ func notDerivable(cfg Config, b *actors.Behavior) string {
 
 // publicMethods returns the methods that clients may call.
 func publicMethods(b *actors.Behavior) []*actors.Method {
-	return slices.DeleteFunc(slices.Clone(b.Methods()), func(m *actors.Method) bool { return m.Internal || rundebug.IsMaintenance(b, m) })
+	return slices.DeleteFunc(slices.Clone(b.Methods()), func(m *actors.Method) bool { return m.Internal || rundebug.IsOptional(b, m) })
 }
 
 // behavior returns the behavior of a kind; nil if there is none.

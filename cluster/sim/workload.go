@@ -36,7 +36,7 @@ func RandomCalls(c *Client) {
 
 // openMethods returns the methods that clients may call.
 func openMethods(b *actors.Behavior) []*actors.Method {
-	return slices.DeleteFunc(slices.Clone(b.Methods()), func(m *actors.Method) bool { return m.Internal || rundebug.IsMaintenance(b, m) })
+	return slices.DeleteFunc(slices.Clone(b.Methods()), func(m *actors.Method) bool { return m.Internal || rundebug.IsOptional(b, m) })
 }
 
 // Think waits as long as a client does between two operations: usually some dozen

@@ -5,6 +5,7 @@ package rundebug
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/internal/runlist"
@@ -36,9 +37,10 @@ func StartFork(kind string) actors.Command[*runpb.ForkPlan, *runpb.ForkStarted] 
 	return actors.NewCommand[*runpb.ForkPlan, *runpb.ForkStarted](kind, StartForkName)
 }
 
-// IsMaintenance reports whether a method saves, forks or erases runs. Generated workloads leave such methods out.
-func IsMaintenance(b *actors.Behavior, m *actors.Method) bool {
-	return runlist.IsWorkflow(b) && (m.Name == ExportName || m.Name == PlanForkName || m.Name == StartForkName || m.Name == "EraseRun")
+// IsOptional reports whether a method saves, forks or erases runs, or reads their reports. Generated workloads leave
+// such methods out.
+func IsOptional(b *actors.Behavior, m *actors.Method) bool {
+	return runlist.IsWorkflow(b) && slices.Contains([]string{ExportName, PlanForkName, StartForkName, "EraseRun", "ReadProgress"}, m.Name)
 }
 
 // Fork forks a run, and returns the status of the new run. The source only checks the request, so nothing is left over if

@@ -64,7 +64,7 @@ func (e *Explorer) addKind(b *actors.Behavior) {
 	}
 	for _, m := range b.Methods() {
 		// After an erasure, a repeated start would be another run, which users don't intend.
-		if !m.Internal && !rundebug.IsMaintenance(b, m) {
+		if !m.Internal && !rundebug.IsOptional(b, m) {
 			k.methods = append(k.methods, &method{Method: m, outcomes: map[feature]bool{}})
 		}
 	}

@@ -109,7 +109,7 @@ func (c *Checker) Cover() {
 			report.Expect(signalEffect(kind, m.Name))
 		}
 		for _, m := range b.Methods() {
-			optional := m.Name == Cancel || m.Name == Retry || m.Name == ReadProgress || rundebug.IsMaintenance(b, m)
+			optional := m.Name == Cancel || m.Name == Retry || rundebug.IsOptional(b, m)
 			if counts := report.Method(m.String()); counts.Error == "" && (m.Internal || optional && counts.Succeeded == 0) {
 				delete(report.Methods, m.String())
 			}

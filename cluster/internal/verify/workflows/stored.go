@@ -21,8 +21,6 @@ const (
 	Erase = "EraseRun"
 	// Status is the query for a run's Info.
 	Status = "Status"
-	// ReadProgress is the query for the reports of a run's tasks.
-	ReadProgress = "ReadProgress"
 	// StepEnded takes the end of a task or call.
 	StepEnded = "StepEnded"
 	// ChildEnded takes the end of a child.
