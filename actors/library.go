@@ -84,7 +84,7 @@ func (l libraryTurn) Warn(message string, args ...any) {
 	if suppressed > 0 {
 		args = append(slices.Clip(args), library.SuppressedKey, suppressed)
 	}
-	a.turnLogger().Warn(message, args...)
+	a.turnLogger().Warn(message, args...) //nolint:sloglint // callers pass constants
 }
 
 func (l libraryTurn) SenderHandlesRejection() bool {

@@ -114,6 +114,7 @@ func TestJournalsCountTowardTheMemoryOfActors(t *testing.T) {
 	cfg.Behaviors = []*actors.Behavior{workflow.Define(hoard,
 		func(r *workflow.Run, _ *emptypb.Empty) (*emptypb.Empty, error) {
 			_, err := workflow.Task(r, "fetch", fetch, nil).Get()
+			r.Sleep("moment", time.Millisecond) // from the next turn on, the suspended function may hold the result
 			r.Sleep("day", 24*time.Hour)
 			return nil, err
 		},

@@ -61,7 +61,7 @@ func New(behaviors ...*actors.Behavior) *Report {
 	}
 	for _, b := range behaviors {
 		for _, m := range b.Methods() {
-			if !rundebug.IsMaintenance(b, m) {
+			if !rundebug.IsOptional(b, m) {
 				r.Method(m.String())
 			}
 		}

@@ -15,6 +15,8 @@ import (
 // Turn is a library's access to a turn in progress.
 type Turn interface {
 	Faults
+	Effects
+	Warnings
 	// Try calls f. If f requests an impossible effect, Try returns that error, and the caller must
 	// Revert. Failed reads and effects that the engine refuses for now still end the turn.
 	Try(f func()) error
@@ -30,12 +32,18 @@ type Turn interface {
 	Yield()
 	// Level4 reports whether the cluster uses feature level 4.
 	Level4() bool
-	// RequireTaskOptions refuses the turn unless the cluster's feature level allows labeled tasks.
-	RequireTaskOptions()
+	// Tracing gives access to the turn's trace.
+	Tracing() Tracing
+}
+
+// Effects is the part of a [Turn] that concerns its sends and tasks.
+type Effects interface {
 	// RequireOwnCommand fails the turn unless its own behavior has this command.
 	RequireOwnCommand(kind, name string)
 	// CheckSend returns the error with which a send of this command would fail the turn, or nil.
 	CheckSend(kind, key, name string) error
+	// RequireTaskOptions refuses the turn unless the cluster's feature level allows labeled tasks.
+	RequireTaskOptions()
 	// SetTaskID sets the public ID of the task that the turn has just started.
 	SetTaskID(id string)
 	// AwaitReturn marks the task that the turn has just started. Its last failure, or its end after
@@ -47,8 +55,10 @@ type Turn interface {
 	// its attempt is lost: with its result, its own failure, or the failure code "canceled". A cancellation
 	// still ends the task at once. StopTask refuses the turn unless Level4 is true.
 	StopTask(name, label string)
-	// Tracing gives access to the turn's trace.
-	Tracing() Tracing
+}
+
+// Warnings is the part of a [Turn] that only logs.
+type Warnings interface {
 	// Warn logs through the turn's logger at once, however the turn ends. A node writes at most one line a second
 	// for each kind and message, so the message must be a constant. The attribute "suppressed" counts the other lines.
 	Warn(message string, args ...any)
@@ -57,7 +67,7 @@ type Turn interface {
 	SenderHandlesRejection() bool
 }
 
-// StoppedTask identifies a task within its actor; see [Turn.StopTask].
+// StoppedTask identifies a task within its actor; see [Effects.StopTask].
 type StoppedTask struct{ Name, Label string }
 
 // Host is what a node or a test offers to an activation and its libraries. Without a host, or with the zero
@@ -69,7 +79,7 @@ type Host struct {
 	Yields bool
 	// Logger receives what handlers log; nil: nothing is logged.
 	Logger *slog.Logger
-	// Warnings limits [Turn.Warn]; nil: there is no limit.
+	// Warnings limits [Warnings.Warn]; nil: there is no limit.
 	Warnings *WarningLimiter
 	// Request changes before each turn, so every activation has its own copy of the Host.
 	Request Request
@@ -79,7 +89,7 @@ type Host struct {
 type Request struct {
 	// Trace is the trace that the request belongs to, recorded or not; nil: none.
 	Trace *messages.TraceContext
-	// SenderHandlesRejection implements [Turn.SenderHandlesRejection].
+	// SenderHandlesRejection implements [Warnings.SenderHandlesRejection].
 	SenderHandlesRejection bool
 }
 

@@ -17,7 +17,7 @@ const (
 	SuppressedKey = "suppressed"
 )
 
-// WarningLimiter limits the lines of [Turn.Warn] on one node. Any goroutine may use it.
+// WarningLimiter limits the lines of [Warnings.Warn] on one node. Any goroutine may use it.
 type WarningLimiter struct {
 	logger *slog.Logger
 	steady func() int64
@@ -86,6 +86,6 @@ func (l *WarningLimiter) logCounts(age time.Duration) {
 	l.mu.Unlock()
 	slices.SortFunc(counts, func(a, b count) int { return cmp.Or(cmp.Compare(a.kind, b.kind), cmp.Compare(a.message, b.message)) })
 	for _, c := range counts {
-		l.logger.Warn(c.message, "kind", c.kind, SuppressedKey, c.suppressed)
+		l.logger.Warn(c.message, "kind", c.kind, SuppressedKey, c.suppressed) //nolint:sloglint // it repeats a constant
 	}
 }

@@ -16,9 +16,10 @@ var (
 )
 
 const (
-	// SliceBytes is how much of a journal one turn reads at a time, which takes a few milliseconds. Each row or item
-	// counts for its size and ReadBytes.
-	SliceBytes, ReadBytes = 2 << 20, 2 << 10
+	// SliceBytes is how much of a journal one turn reads at a time, which takes a few milliseconds.
+	SliceBytes = 2 << 20
+	// ReadBytes is what the read of a row or item counts for in a slice, besides its size.
+	ReadBytes = 2 << 10
 	// decodedBytes is about what a row takes in memory, besides its [Size].
 	decodedBytes = 768
 	// itemBytes is what an item counts for, besides its result or failure.

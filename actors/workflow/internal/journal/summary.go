@@ -27,9 +27,9 @@ const summaryBytes = 80
 type Flags uint32
 
 const (
-	// IsOpen, IsDone, IsCanceled and IsInterrupted are statuses.
+	// IsOpen is the status Open.
 	IsOpen Flags = 1 << iota
-	// IsDone includes a step whose result was too large.
+	// IsDone is the status Done, also of a step whose result was too large.
 	IsDone
 	// IsCanceled is the status Canceled.
 	IsCanceled
