@@ -53,7 +53,9 @@ func (s limitSearch) search(most int64) {
 	low, below := int64(0), s.with(0)
 	for high := int64(1); low < most; high = min(high, most/16+1) * 16 {
 		above := s.with(high)
-		if above.size() > below.size()+safeMax {
+		// A run that takes another path has other steps, which says nothing about the number.
+		branched := above.ahead.path != below.ahead.path && above.ahead.steps <= wideSteps/2
+		if above.size() > below.size()+safeMax && !branched {
 			s.field.isSize = true
 			return
 		}
