@@ -3,6 +3,7 @@ package doctest
 import (
 	"bufio"
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
@@ -197,28 +198,33 @@ func (s *session) listens(text string) string {
 func (s *session) ready(c command, file string) {
 	s.t.Helper()
 	for _, addr := range s.waitFor {
-		s.await(c, addr+" to be ready", readyWithin, func() bool { return answers(s.t, addr) }, file)
+		s.await(c, addr+" to be ready", readyWithin, func() bool { return answers(s.t, "http", addr) }, file)
 	}
 	s.waitFor = nil
 }
 
-func answers(t *testing.T, addr string) bool {
+// prober asks only whether a node of the test is ready, so it does not need the node's authority.
+var prober = &http.Client{Transport: &http.Transport{
+	TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, DisableKeepAlives: true,
+}}
+
+func answers(t *testing.T, scheme, addr string) bool {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 	defer cancel()
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+addr+"/readyz", nil)
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, scheme+"://"+addr+"/readyz", nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	resp, err := http.DefaultClient.Do(req)
+	resp, err := prober.Do(req)
 	if err != nil {
 		return false
 	}
 	defer resp.Body.Close()
 	if resp.StatusCode == http.StatusBadRequest {
-		// A node with TLS rejects plain HTTP as soon as it listens.
+		// A node with TLS rejects plain HTTP as soon as it listens, which is before it is ready.
 		text, err := io.ReadAll(resp.Body)
-		return err == nil && strings.Contains(string(text), "HTTPS server")
+		return err == nil && strings.Contains(string(text), "HTTPS server") && answers(t, "https", addr)
 	}
 	return resp.StatusCode == http.StatusOK
 }
