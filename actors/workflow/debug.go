@@ -51,7 +51,7 @@ func (d *definition) replaySaved(file *rundebug.File, among map[string]*actors.B
 	replay := actors.NewInternalCommand[*emptypb.Empty, *emptypb.Empty](file.Actor.Kind, "ReplaySavedRun")
 	b := actors.Define(file.Actor.Kind, append(slices.Clip(d.options),
 		actors.On(replay, func(tx journal.Tx, _ *emptypb.Empty) (*emptypb.Empty, error) {
-			report = d.replayTurn(tx)
+			report = d.replayTurn(tx) //ringmaster:allow the activation is private, and its only turn is discarded
 			return nil, actors.Reject(CodeCanceled, "a replay has no effects")
 		}))...)
 	a, err := b.Activate(file.Actor, actors.Stored{State: file.State, Version: b.Version()}, file.Buckets(journal.Parts()))
