@@ -210,10 +210,10 @@ func TestReceiveUntilAPastDeadlineDoesNotWait(t *testing.T) {
 		_, early := pong.ReceiveUntil(r, "answer", deadline)
 		_, late := pong.ReceiveUntil(r, "last call", deadline)
 		queued, _ := ping.ReceiveUntil(r, "queued", time.Time{})
-		return say(fmt.Sprintf("%v, %v, %s", early, late, queued.GetValue())), nil
+		return say(fmt.Sprintf("early %v, late %v, %s", early, late, queued.GetValue())), nil
 	})
 	f.signal(ping, "a")
-	f.wantEnd("false, false, a")
+	f.wantEnd("early false, late false, a")
 	f.wantElapsed(time.Hour)
 }
 
