@@ -17,8 +17,9 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// patience limits how long a test waits for an event.
-const patience = 20 * time.Second
+// patience limits how long a test waits for an event. With the race detector on a busy machine, a purge takes
+// tens of seconds.
+const patience = 2 * time.Minute
 
 func quiet(cfg Config) Config {
 	cfg.Logger = slog.New(slog.DiscardHandler)
