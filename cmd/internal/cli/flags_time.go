@@ -10,51 +10,110 @@ import (
 	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
-// timeLayouts are the notations of a date. None has day and month in an order that depends on the country.
-var timeLayouts = func() (layouts []string) {
-	for _, clock := range []string{" 15:04:05", " 15:04", ""} {
-		for _, zone := range []string{"", "Z07:00", " Z07:00", "Z0700", " Z0700", " UTC"} {
-			layouts = append(layouts, "2006-1-2"+clock+zone)
-		}
+// TimeFlag is a flag with a point in time: what [ParseTime] reads, or "latest".
+type TimeFlag struct {
+	// Text is what the user typed.
+	Text string
+	// Time is zero if Latest is set, until the command has found the newest time.
+	Time   time.Time
+	Latest bool
+	// Relative means that the same text names another time when the command is repeated.
+	Relative bool
+}
+
+// Set implements pflag.Value.
+func (t *TimeFlag) Set(text string) error {
+	if strings.EqualFold(strings.TrimSpace(unquote(text)), "latest") {
+		*t = TimeFlag{Text: text, Latest: true, Relative: true}
+		return nil
 	}
-	return layouts
-}()
+	now := time.Now().Truncate(time.Millisecond)
+	at, err := ParseTime(text, now)
+	if err != nil {
+		return err
+	}
+	earlier, err := ParseTime(text, now.Add(-time.Nanosecond))
+	*t = TimeFlag{Text: text, Time: at, Relative: err != nil || !earlier.Equal(at)}
+	return nil
+}
+
+func (t *TimeFlag) String() string { return t.Text }
+
+// Type implements pflag.Value.
+func (*TimeFlag) Type() string { return "time" }
+
+// IsSet reports whether the flag was given.
+func (t *TimeFlag) IsSet() bool { return t.Text != "" }
+
+// Explain tells the user how the value of a flag was understood.
+func (t *TimeFlag) Explain(env *Env, flag string) {
+	env.Say("--%s %s is %s", strings.TrimPrefix(flag, "--"), strings.Join(strings.Fields(t.Text), " "), DescribeTime(t.Time))
+}
+
+// DescribeTime shows a time in its own zone and in UTC, with its age.
+func DescribeTime(t time.Time) string {
+	const layout = "2006-01-02 15:04:05.999 MST"
+	text := t.Format(layout)
+	if _, offset := t.Zone(); offset != 0 {
+		text += " (" + t.UTC().Format(layout) + ")"
+	}
+	age := time.Since(t).Round(time.Second)
+	if age < 0 {
+		return text + ", in " + (-age).String()
+	}
+	return text + ", " + age.String() + " ago"
+}
+
+// ExactTime returns a text for which [ParseTime] returns the same time on any machine.
+func ExactTime(t time.Time) string { return t.UTC().Format(time.RFC3339Nano) }
 
 var (
-	dateAndClock = regexp.MustCompile(`(\d)T(\d)`)
-	dayAndClock  = regexp.MustCompile(`^(today|yesterday)? ?(\d\d?:\d\d.*)?$`)
-	weeks        = regexp.MustCompile(`^(\d{1,4}) ?(?:weeks?|w)`)
-	unitWords    = regexp.MustCompile(`(d)ays?|(h)(?:ou)?rs?|(m)in(?:ute)?s?|(s)ec(?:ond)?s?`)
+	// dateClockZone has no notation with day and month in an order that depends on the country.
+	dateClockZone = regexp.MustCompile(`(?i)^(today|yesterday|\d{4}-\d\d?-\d\d?)?` +
+		`(?:(?:^|[ t])(\d\d?(?::\d\d){0,2} ?[ap]m\b|\d\d?:\d\d(?::\d\d(?:[.,]\d+)?)?))? ?([-+a-z].*)?$`)
+	weeks     = regexp.MustCompile(`^(\d{1,4}) ?(?:weeks?|w)`)
+	unitWords = regexp.MustCompile(`(d)ays?|(h)(?:ou)?rs?|(m)in(?:ute)?s?|(s)ec(?:ond)?s?`)
+
+	errTimeNotation = errors.New(`use an age (-10m, 7d, "2 hours ago"), today, yesterday, 14:30, "14:30 Europe/Berlin", ` +
+		`2030-01-31 or 2030-01-31T14:30:00Z`)
 )
 
 // ParseTime reads a point in time as people type it: an age such as 2h or "3 days ago", now, today,
 // yesterday, a time of today, or a date with an optional time and zone. The default zone is that of now.
+// A time that a change of daylight saving time skips or repeats is an error.
 func ParseTime(text string, now time.Time) (time.Time, error) {
-	text = strings.ToLower(strings.Join(strings.Fields(unquote(text)), " "))
-	if text == "now" {
+	text = strings.Join(strings.Fields(unquote(text)), " ")
+	if strings.EqualFold(text, "now") {
 		return now, nil
 	}
-	if parts := dayAndClock.FindStringSubmatch(text); parts != nil && text != "" {
-		day := now
-		if parts[1] == "yesterday" {
-			day = now.AddDate(0, 0, -1)
+	parts := dateClockZone.FindStringSubmatch(text)
+	if parts == nil || parts[1]+parts[2] == "" {
+		age, err := parseAge(strings.ToLower(text))
+		if err != nil {
+			return time.Time{}, errTimeNotation
 		}
-		text = strings.TrimSpace(day.Format(time.DateOnly) + " " + parts[2])
-	}
-	date := dateAndClock.ReplaceAllString(strings.ToUpper(text), "$1 $2")
-	for _, layout := range timeLayouts {
-		zone := now.Location()
-		if strings.HasSuffix(layout, "UTC") {
-			zone = time.UTC
-		}
-		if t, err := time.ParseInLocation(layout, date, zone); err == nil {
-			return t, nil
-		}
-	}
-	if age, err := parseAge(text); err == nil {
 		return now.Add(-age), nil
 	}
-	return time.Time{}, errors.New(`use an age (90m, 7d, "2 hours ago"), today, yesterday, 14:30, 2030-01-31 or 2030-01-31T14:30:00Z`)
+	in, err := parseZone(parts[3], now)
+	if err != nil {
+		return time.Time{}, err
+	}
+	day, clock := strings.ToLower(parts[1]), strings.ToUpper(strings.ReplaceAll(parts[2], " ", ""))
+	switch day {
+	case "", "today":
+		day = now.In(in.location).Format(time.DateOnly)
+	case "yesterday":
+		day = now.In(in.location).AddDate(0, 0, -1).Format(time.DateOnly)
+	}
+	if start, err := time.ParseInLocation("2006-1-2", day, in.location); err == nil && clock == "" {
+		return start, nil
+	}
+	for _, layout := range []string{"15:04:05", "15:04", "3:04:05PM", "3:04PM", "3PM"} {
+		if shown, err := time.Parse("2006-1-2 "+layout, day+" "+clock); err == nil {
+			return in.resolve(shown)
+		}
+	}
+	return time.Time{}, errTimeNotation
 }
 
 func parseAge(text string) (time.Duration, error) {
