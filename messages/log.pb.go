@@ -4387,7 +4387,10 @@ type Table struct {
 	// entry, so they may be forgotten when they are silent.
 	Blank []string `protobuf:"bytes,21,rep,name=blank,proto3" json:"blank,omitempty"`
 	// Absent: no work is paused. Written from level 3 on.
-	PausedWork    *PausedWork `protobuf:"bytes,95,opt,name=paused_work,json=pausedWork,proto3" json:"paused_work,omitempty"`
+	PausedWork *PausedWork `protobuf:"bytes,95,opt,name=paused_work,json=pausedWork,proto3" json:"paused_work,omitempty"`
+	// The epoch at which the current chain of the log's archive began; 0: the log is not archived. Written
+	// from level 4 on.
+	Archive       uint64 `protobuf:"varint,150,opt,name=archive,proto3" json:"archive,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4539,6 +4542,13 @@ func (x *Table) GetPausedWork() *PausedWork {
 		return x.PausedWork
 	}
 	return nil
+}
+
+func (x *Table) GetArchive() uint64 {
+	if x != nil {
+		return x.Archive
+	}
+	return 0
 }
 
 // PausedWork is the work that no node starts until an operator resumes it.
@@ -5494,7 +5504,7 @@ const file_log_proto_rawDesc = "" +
 	"cluster_id\x18\x01 \x01(\tR\tclusterId\x12\x1a\n" +
 	"\bproposer\x18\x02 \x01(\tR\bproposer\x12'\n" +
 	"\x05table\x18\x03 \x01(\v2\x11.ringmaster.TableR\x05table\x12\x12\n" +
-	"\x04time\x18\x04 \x01(\x03R\x04time\"\xc4\x05\n" +
+	"\x04time\x18\x04 \x01(\x03R\x04time\"\xdf\x05\n" +
 	"\x05Table\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x01 \x01(\tR\tclusterId\x12\x14\n" +
@@ -5515,7 +5525,8 @@ const file_log_proto_rawDesc = "" +
 	"\aupgrade\x18\x0e \x01(\v2\x13.ringmaster.UpgradeR\aupgrade\x12\x14\n" +
 	"\x05blank\x18\x15 \x03(\tR\x05blank\x127\n" +
 	"\vpaused_work\x18_ \x01(\v2\x16.ringmaster.PausedWorkR\n" +
-	"pausedWork\"[\n" +
+	"pausedWork\x12\x19\n" +
+	"\aarchive\x18\x96\x01 \x01(\x04R\aarchive\"[\n" +
 	"\n" +
 	"PausedWork\x12\x18\n" +
 	"\aclasses\x18\x01 \x03(\tR\aclasses\x12\x14\n" +

@@ -1,8 +1,10 @@
 package backups
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 
@@ -26,6 +28,33 @@ func CheckRecipients(keys []string) error {
 func CheckIdentities(texts []string) error {
 	_, err := parseIdentities(texts)
 	return err
+}
+
+// Encrypt returns a writer that encrypts for the public keys. Its Close writes the rest.
+func Encrypt(out io.Writer, keys []string) (io.WriteCloser, error) {
+	recipients, err := parseRecipients(keys)
+	if err != nil {
+		return nil, err
+	}
+	return age.Encrypt(out, recipients...)
+}
+
+// Decrypt decrypts the output of Encrypt. Each identity is the text of an identity file.
+func Decrypt(content []byte, identities []string) ([]byte, error) {
+	keys, err := parseIdentities(identities)
+	if err != nil {
+		return nil, err
+	}
+	if len(keys) == 0 {
+		return nil, ErrNoIdentity
+	}
+	plain, err := age.Decrypt(bytes.NewReader(content), keys...)
+	if _, wrong := errors.AsType[*age.NoIdentityMatchError](err); wrong {
+		return nil, ErrWrongIdentity
+	} else if err != nil {
+		return nil, err
+	}
+	return io.ReadAll(plain)
 }
 
 // parseRecipients never quotes a key in an error: it may be a secret one.

@@ -50,6 +50,8 @@ type Schedule struct {
 	TimeoutMillis int64 `json:"timeout_ms"`
 	// Local means that the nodes did not share the directory when the schedule was set.
 	Local bool `json:"local,omitempty"`
+	// LogEveryMillis is the interval at which the nodes archive their logs in the location; 0: they do not.
+	LogEveryMillis int64 `json:"log_every_ms,omitempty"`
 }
 
 func millis(n int64) time.Duration { return time.Duration(n) * time.Millisecond }
@@ -80,6 +82,8 @@ func (s *Schedule) Complete(now time.Time) error {
 		return errors.New("durations must be between 0 and 100 years")
 	case s.Cron == "" && s.Every() < time.Second:
 		return fmt.Errorf("the interval %v is too short; use at least 1s", s.Every())
+	case s.LogEveryMillis != 0 && (s.LogEveryMillis < LogEveryMin.Milliseconds() || s.LogEveryMillis > LogEveryMax.Milliseconds()):
+		return fmt.Errorf("--log-every must be between %v and %gs, or 0 for no archive", LogEveryMin, LogEveryMax.Seconds())
 	case s.Keep < 0 || s.Keep > KeepMax:
 		return fmt.Errorf("cannot keep %d backups; the limit is %d", s.Keep, KeepMax)
 	case len(s.Recipients) > RecipientsMax:

@@ -79,6 +79,7 @@ type Attempt struct {
 	Place
 	Number  uint64 `json:"number"`
 	Started Stamp  `json:"started"`
+	Base    Base   `json:"base,omitzero"`
 }
 
 // Result describes a backup that was written and verified.
@@ -159,7 +160,7 @@ func (s *ScheduleState) scheduled(now time.Time) time.Time {
 func (s *ScheduleState) Begin(clusterID, node string, now time.Time) Attempt {
 	s.Attempts++
 	name := fmt.Sprintf("%s-%.8s-%d", now.UTC().Format("20060102T150405Z"), clusterID, s.Attempts)
-	s.Running = &Attempt{Place{s.Schedule.Location, name, node}, s.Attempts, Stamp{now, s.Elapsed}}
+	s.Running = &Attempt{Place: Place{s.Schedule.Location, name, node}, Number: s.Attempts, Started: Stamp{now, s.Elapsed}}
 	return *s.Running
 }
 

@@ -44,6 +44,8 @@ type View struct {
 	FailuresInARow int `json:"failures_in_a_row"`
 	// PruneError is why old backups could not be listed or deleted.
 	PruneError string `json:"prune_error,omitempty"`
+	// Archive is nil unless the schedule archives the log.
+	Archive *ArchiveView `json:"archive,omitempty"`
 	// Wanted is the lowest number of an attempt that satisfies the request that was answered.
 	Wanted uint64 `json:"wanted,omitempty"`
 	// Warnings are the findings of the check when a schedule is set.

@@ -1,0 +1,95 @@
+package archive
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/ringmaster/ringmaster/internal/backups"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// newestHeadersMax limits the headers that List reads of one chain. With more nodes than that, its recovery
+// point may be one interval early.
+const newestHeadersMax = 64
+
+// Summary describes a chain. A restore also needs a backup of the chain, from before its time and after the last
+// gap before that.
+type Summary struct {
+	Chain
+	// From is the time of the oldest segment, and RecoveryPoint the time up to which all partitions are archived.
+	From, RecoveryPoint time.Time
+	Gaps                []backups.Gap
+	Encrypted           bool
+	// Problem is set if one of the newest segments is damaged.
+	Problem string
+}
+
+// List describes the chains in a store, the newest first. It reads a few headers of each, and needs no identity.
+func List(ctx context.Context, s Store) (all []Summary, err error) {
+	chains, err := Chains(ctx, s)
+	if err != nil {
+		return nil, err
+	}
+	for _, c := range chains {
+		summary, err := (&Reader{Store: s, Chain: c}).Describe(ctx)
+		if err != nil {
+			return nil, err
+		}
+		if !summary.From.IsZero() {
+			all = append(all, summary)
+		}
+	}
+	slices.SortStableFunc(all, func(a, b Summary) int { return b.RecoveryPoint.Compare(a.RecoveryPoint) })
+	return all, nil
+}
+
+// Describe describes the reader's chain. From is zero if it has no segment.
+func (r *Reader) Describe(ctx context.Context) (Summary, error) {
+	s := Summary{Chain: r.Chain}
+	for o, err := range r.Segments(ctx, time.Time{}) {
+		if err != nil {
+			return s, err
+		}
+		s.From = o.Time
+		break
+	}
+	// The newest segment has the progress before it. Segments that its writer did not know of are not older than that.
+	var headers []*messages.ArchiveHeader
+	var progress *messages.ArchiveProgress
+	read := 0
+	for o, err := range r.list(ctx, true, func(string) bool { return true }, func(Object) bool { return true }) {
+		if err != nil {
+			return s, err
+		}
+		if read == newestHeadersMax || progress != nil && !o.Time.After(NeededFrom(progress)) {
+			break
+		}
+		read++
+		switch h, err := r.Header(ctx, o); {
+		case backups.ReadFailure(err) != nil:
+			return s, err
+		case err != nil:
+			s.Problem = err.Error()
+		default:
+			if progress == nil {
+				progress, s.Encrypted = h.GetProgress(), h.GetEncrypted()
+			}
+			headers = append(headers, h)
+		}
+	}
+	for _, h := range slices.Backward(headers) {
+		Record(progress, h)
+	}
+	s.RecoveryPoint = Complete(progress)
+	s.Gaps = slices.DeleteFunc(Gaps(progress), func(g backups.Gap) bool { return !g.To.IsZero() && !g.To.After(s.From) })
+	return s, nil
+}
+
+// Gaps returns the newest gaps of a chain, oldest first.
+func Gaps(p *messages.ArchiveProgress) (gaps []backups.Gap) {
+	for _, g := range p.GetGaps() {
+		gaps = append(gaps, backups.Gap{Number: g.GetNumber(), From: timeOf(g.GetFrom()), To: timeOf(g.GetTo())})
+	}
+	return gaps
+}
