@@ -3,6 +3,7 @@ package node
 import (
 	"github.com/asynkron/protoactor-go/actor"
 
+	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -54,6 +55,12 @@ func (n *Node) Restore(partition uint64, s *replica.Restore) {
 	n.send(&directed{partition, &own, func() {
 		s.Reply(&messages.RestoreState{Partition: partition, Elsewhere: true})
 	}})
+}
+
+// CommittedLog reports which entries this node's replica of a partition has for the archive. reply is called like the
+// Reply of Hold, with nil if no replica can tell. A master first asks a majority.
+func (n *Node) CommittedLog(partition uint64, reply func(*messages.CommittedLog)) {
+	n.send(&directed{partition, &call.AskCommittedLog{Reply: reply}, func() { reply(nil) }})
 }
 
 // Learn gives the node a table of the ring that may be new to it. The node passes it on

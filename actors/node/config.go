@@ -98,6 +98,10 @@ type Config struct {
 	SyncedAtStart uint64
 	// DiskFull reports whether the store should get no more data; see replica.Config.
 	DiskFull func() bool
+	// DiskLow reports whether the disk will soon be full; see replica.Config.
+	DiskLow func() bool
+	// Archived returns how far a partition's log is archived; see replica.Config.
+	Archived func(epoch, partition uint64) uint64
 	// Purge removes the deleted data of a scope from the store's files, and then calls done, from any
 	// goroutine. It must not block. If the store fails or closes, it never calls done. Nil: the store
 	// keeps no deleted data.

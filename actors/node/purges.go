@@ -1,6 +1,8 @@
 package node
 
 import (
+	"math"
+
 	"github.com/asynkron/protoactor-go/actor"
 
 	"github.com/ringmaster/ringmaster/actors/replica"
@@ -36,14 +38,14 @@ func (n *purgedNode) Holds(partition uint64) bool {
 }
 
 // PurgeLogs implements purge.Node. Any group that starts at the partition or before may once have had it.
-func (n *purgedNode) PurgeLogs(partition uint64) bool {
-	done := true
+func (n *purgedNode) PurgeLogs(partition uint64) int64 {
+	purged := int64(math.MaxInt64)
 	for _, g := range n.local.groups {
 		if g.First() != ring.SystemPartition && g.First() <= partition {
-			done = n.PurgeLog(g.First(), partition) && done
+			purged = min(purged, n.PurgeLogUpTo(g.First(), partition))
 		}
 	}
-	return done
+	return purged
 }
 
 // PurgeFiles implements purge.Node.

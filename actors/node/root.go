@@ -114,7 +114,7 @@ func newRoot(cfg Config, gateway *gateway, behaviors map[string]*actors.Behavior
 		TaskClient: cfg.TaskClient, TaskContext: cfg.TaskContext, TaskTimeout: cfg.TaskTimeout,
 		TasksMax: cfg.TasksMax, TaskHandover: cfg.TaskHandover, TaskAttempt: cfg.Observer.TaskAttempt,
 		DiskFull: cfg.DiskFull, MemoryShare: cfg.MemoryShare, Linked: func(node string) bool { return v.up[node] },
-		SchedulesOf: cfg.SchedulesOf, AwaitRestore: cfg.AwaitRestore, Crashes: cfg.Crashes,
+		SchedulesOf: cfg.SchedulesOf, AwaitRestore: cfg.AwaitRestore, Crashes: cfg.Crashes, DiskLow: cfg.DiskLow, Archived: cfg.Archived,
 		Mark: r.mark, Heard: r.records.onFrame, Tick: func() uint64 { return r.clock.number },
 		Forgot: func(g uint64, master string, last, known uint64) bool {
 			return r.onLostEntries(protocol.GroupID(g), master, last, known)

@@ -68,6 +68,23 @@ func (r *Replica) release(u *Release) {
 	}
 }
 
+// committedLog reports the applied entries. A master reads its clock before a majority confirms it. So no write was
+// acknowledged before that time that the report lacks, not even by a successor.
+func (r *Replica) committedLog(reply func(*messages.CommittedLog)) {
+	m := r.master()
+	if m == nil {
+		reply(r.member.CommittedLog(0))
+		return
+	}
+	now, _ := r.env.Cfg.ClusterTime()
+	m.Confirm(func(confirmed bool) {
+		if !confirmed {
+			now = 0
+		}
+		reply(r.member.CommittedLog(now))
+	})
+}
+
 func (r *Replica) restore(a *Restore) {
 	number := max(a.Partition, r.env.Group.First())
 	if m := r.master(); m != nil {

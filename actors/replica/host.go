@@ -242,7 +242,14 @@ func (h *Host) EachErasure(visit func(partition uint64, e *messages.Erasures)) {
 
 // PurgeLog deletes the entries of a group that may have erased data of a partition. False means that
 // the replica cannot do so yet.
-func (h *Host) PurgeLog(first, partition uint64) bool {
+func (h *Host) PurgeLog(first, partition uint64) bool { return h.PurgeLogUpTo(first, partition) == math.MaxInt64 }
+
+// PurgeLogUpTo is PurgeLog, but may leave the newest erasures for later, because the archive needs their entries. It
+// returns the messages.Erasures.newest up to which the log is purged: math.MaxInt64 for all, or 0 for none.
+func (h *Host) PurgeLogUpTo(first, partition uint64) int64 {
 	r := h.replicas[protocol.GroupID(first)]
-	return r != nil && r.member.PurgeLog(partition)
+	if r == nil {
+		return 0
+	}
+	return r.member.PurgeLog(partition)
 }

@@ -120,6 +120,8 @@ func (r *Replica) handle(message any) {
 		r.restore(m)
 	case *AskCopy:
 		m.Reply(r.member.RecoveryReport())
+	case *call.AskCommittedLog:
+		r.committedLog(m.Reply)
 	default:
 		r.member.Receive(m)
 	}
@@ -172,6 +174,8 @@ func (r *Replica) answerUnready(message any, state string) {
 	case *Restore:
 		m.Reply(&messages.RestoreState{Partition: max(m.Partition, r.env.Group.First()), Elsewhere: true})
 	case *AskCopy:
+		m.Reply(nil)
+	case *call.AskCommittedLog:
 		m.Reply(nil)
 	case *Campaign:
 		r.member.BeginCampaign()

@@ -76,6 +76,7 @@ func Behavior() *actors.Behavior {
 		actors.On(AwaitUpgrade, onceFormed(awaitUpgrade)),
 		actors.On(Restore, onceFormed(restore)),
 		actors.On(PauseWork, onceFormed(pauseWork)),
+		actors.On(SetArchive, onceFormed(setArchive)),
 		actors.On(Recover, onceFormed(recordRecovery)),
 		actors.Read(GetTable, getTable),
 		actors.MaxState(tableBytesMax),

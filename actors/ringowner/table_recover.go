@@ -59,6 +59,7 @@ func recordRecovery(tx *actors.Tx[*messages.Table], m *messages.RecoverRequest) 
 		markLost(table, node, m.GetReason(), now)
 	}
 	table.NextReplicaId = max(table.GetNextReplicaId(), m.GetNextReplicaId())
+	table.Archive = 0 // the recovered groups reuse indexes
 	table.Epoch = max(table.GetEpoch(), m.GetEpoch())
 	return advance(table), nil
 }

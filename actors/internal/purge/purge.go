@@ -31,8 +31,9 @@ type Node interface {
 	EachErasure(visit func(partition uint64, e *messages.Erasures))
 	// Holds reports whether the node has a replica of a partition.
 	Holds(partition uint64) bool
-	// PurgeLogs deletes the log entries with erased data of a partition. False means: not yet.
-	PurgeLogs(partition uint64) bool
+	// PurgeLogs deletes the log entries with erased data of a partition. It returns the messages.Erasures.newest
+	// up to which they are gone, or more if all are; 0 means: not yet.
+	PurgeLogs(partition uint64) int64
 	// PurgeFiles removes what was deleted so far from the files, and then calls done on the loop.
 	PurgeFiles(partitions []uint64, done func())
 	// Submit queues a write after the replicas' writes.
@@ -189,8 +190,11 @@ func (t *Tracker) start(newest map[uint64]int64) {
 		if t.node.Holds(number) {
 			target = p.GetErased() // its rows still have what later erasures remove
 		}
-		if target > p.GetPurged() && t.node.PurgeLogs(number) {
-			targets[number] = target
+		if target <= p.GetPurged() {
+			continue
+		}
+		if purged := min(target, t.node.PurgeLogs(number)); purged > p.GetPurged() {
+			targets[number] = purged
 		}
 	}
 	if len(targets) == 0 {

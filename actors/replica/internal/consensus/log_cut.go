@@ -3,6 +3,7 @@ package consensus
 import (
 	"errors"
 	"math"
+	"slices"
 
 	"go.etcd.io/raft/v3"
 
@@ -145,20 +146,31 @@ func (l *Log) cutFor(keep int, limit uint64) uint64 {
 	return cut
 }
 
+// BytesAfter returns at least the size of the entries after an index.
+func (l *Log) BytesAfter(index uint64) int {
+	bytes := l.Bytes
+	for _, k := range l.Kept {
+		if k.GetTo() > index {
+			bytes += int(k.GetBytes())
+		}
+	}
+	return bytes
+}
+
 // Has reports whether the store may have an entry, or an earlier one.
 func (l *Log) Has(index uint64) bool {
 	// After a restart, the floor is the oldest kept entry.
 	return index > l.floor.index || index == l.floor.index && len(l.Kept) > 0
 }
 
-// Purge deletes the entries up to an index, whose rows must be written, and all entries that were cut from memory.
+// Purge deletes the entries up to an index, whose rows must be written.
 func (l *Log) Purge(index uint64) []rows.Op {
 	if index > l.Start() {
 		err := l.tail.Compact(index)
 		shared.Invariant(err == nil, "cut the log at %d: %v", index, err)
 		l.measure()
 	}
-	l.Kept = nil
-	ops, _ := l.truncate(l.Start(), 1, l.Start())
+	l.Kept = slices.DeleteFunc(l.Kept, func(k *messages.KeptLog) bool { return k.GetTo() <= index })
+	ops, _ := l.truncate(l.Start(), 1, index)
 	return ops
 }

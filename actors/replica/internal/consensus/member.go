@@ -86,6 +86,9 @@ type Member struct {
 	receiver  snapshotReceiver
 	repairs   repairer
 
+	// purges are those that wait for the archive, by partition.
+	purges map[uint64]*pendingPurge
+
 	inbox inbox
 	// loadedAt is the number of the write that brings the rows of the newest snapshot.
 	loadedAt uint64
@@ -94,7 +97,7 @@ type Member struct {
 // New returns a member that knows the addresses of some peers. Until Load has succeeded, messages
 // go to Note instead of Receive.
 func New(env *shared.Env, state *apply.State, host *Host, peers []*messages.ReplicaAddress) *Member {
-	mb := &Member{env: env, state: state, host: host, roster: newRoster(env, state, host)}
+	mb := &Member{env: env, state: state, host: host, roster: newRoster(env, state, host), purges: map[uint64]*pendingPurge{}}
 	ro, ra := &mb.roster, &mb.raft
 	ro.peers.learnAll(peers)
 	mb.raft = machine{env: env, state: state, roster: ro, advance: mb.Advance}

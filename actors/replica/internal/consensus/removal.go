@@ -34,6 +34,8 @@ type removal struct {
 	moves     *moves
 	// muted is set when the node may remove the replica: the replica no longer votes or acknowledges entries.
 	muted bool
+	// wait keeps the replica while it may be the only one with entries for the archive.
+	wait archiveWait
 }
 
 // due reports whether the newest table has the group, but not this replica.
@@ -43,7 +45,11 @@ func (rm *removal) due() bool {
 
 // ticked asks every Limits.CheckTicks whether this replica may be removed.
 func (rm *removal) ticked() {
-	if !rm.due() || !rm.env.Every(rm.env.Cfg.Limits.CheckTicks) {
+	if !rm.due() {
+		rm.wait = archiveWait{}
+		return
+	}
+	if !rm.env.Every(rm.env.Cfg.Limits.CheckTicks) || !rm.muted && rm.wait.continues(rm.roster, rm.state.Applied) {
 		return
 	}
 	if rm.muted || rm.env.Planted("remove-unasked") {

@@ -59,7 +59,7 @@ const logSharesMax = 16
 const historyShare = 8
 
 // cutLog removes old entries whose rows are written from memory, and from the store unless a
-// lagging member or an audit needs them.
+// lagging member, an audit or the archive needs them.
 func (mb *Member) cutLog() {
 	cut := mb.raft.log.Cuttable()
 	if cut == 0 {
@@ -101,7 +101,7 @@ func (mb *Member) logToKeep(cut uint64) int {
 	if mb.sender.needs(cut) || len(mb.roster.conf.state.GetLearners()) > 0 {
 		keep = max(keep, limits.SnapshotLogBytes)
 	}
-	return keep
+	return max(keep, mb.keptForArchive(cut))
 }
 
 // memberLacks reports whether another replica may lack an entry. A slave knows only which

@@ -233,6 +233,16 @@ func (bs *backups) confirm(then func(problem string)) {
 	})
 }
 
+// Confirm asks a majority whether this replica is still the master, and calls then once. If it is, everything that
+// was committed before the call is applied by then.
+func (m *Master) Confirm(then func(confirmed bool)) {
+	if !m.mode.Allows(shared.ActivityServe) {
+		then(false)
+		return
+	}
+	m.backups.confirm(func(problem string) { then(problem == "") })
+}
+
 // reportPause reports to the driver that the partition is paused.
 func (bs *backups) reportPause(h *hold, problem string) {
 	if h.answered {

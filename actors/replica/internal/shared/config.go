@@ -123,6 +123,11 @@ type Config struct {
 	Forgot func(partition uint64, master string, last, known uint64) (ends bool)
 	// DiskFull reports whether the store should get no more data. Nil: never.
 	DiskFull func() bool
+	// DiskLow reports whether the disk will soon be full. Nil: never.
+	DiskLow func() bool
+	// Archived returns the newest entry of a partition that the archive's chain of an epoch has; 0: unknown. While the
+	// table names a chain, replicas keep the later entries; see Limits.ArchiveLogBytes. Nil: they do not.
+	Archived func(epoch, partition uint64) uint64
 	// MemoryShare returns the part of Limits.ActivationBytes and Limits.UnwrittenBytes that the node can
 	// afford now, above 0 and up to 1. Nil: 1.
 	MemoryShare func() float64

@@ -183,6 +183,13 @@ type Limits struct {
 	// HoldTicks limits the pause of a group for a backup. Default 40, two seconds:
 	// callers wait, and most have a timeout of five.
 	HoldTicks int
+	// ArchiveLogBytes is the most log that a node keeps on disk for the archive while its store is down, in equal
+	// shares for its groups. Beyond it, the archive has a gap. With little disk space, a group keeps
+	// LogBytesMax. Default 1 GiB: about 100 minutes of 1,000 small writes a second.
+	ArchiveLogBytes int
+	// ArchiveWaitTicks is how long an erasure or the removal of a replica waits for the archive to get the
+	// entries that it deletes. Default 6000, five minutes: several times the longest interval of segments.
+	ArchiveWaitTicks uint64
 }
 
 // WithDefaults returns l with the default in each zero field.
@@ -243,6 +250,8 @@ func WithDefaults(l Limits) Limits {
 	set(&l.PromoteLag, 64)
 	set(&l.CheckTicks, 20)
 	set(&l.HoldTicks, 40)
+	set(&l.ArchiveLogBytes, 1<<30)
+	set(&l.ArchiveWaitTicks, 6000)
 	return l
 }
 

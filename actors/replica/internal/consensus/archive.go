@@ -1,0 +1,69 @@
+package consensus
+
+import (
+	"slices"
+
+	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// While the ring's table names a chain of the archive, the node reads committed entries from the store and uploads them.
+// Any replica may be the one that has to supply them, so each keeps what is not archived yet. Writes never wait for the
+// archive. Past Limits.ArchiveLogBytes or Limits.ArchiveWaitTicks, the entries are deleted, and the archive has a gap.
+
+// archived returns the newest entry that the archive has, or false if it needs none of this group.
+func (ro *roster) archived() (index uint64, needed bool) {
+	epoch := ro.env.Table().GetArchive()
+	if epoch == 0 || ro.env.Cfg.Archived == nil || ro.env.Group.First() == ring.SystemPartition {
+		return 0, false
+	}
+	return ro.env.Cfg.Archived(epoch, ro.env.Group.First()), true
+}
+
+// archiveWait limits how long a deletion waits for the archive.
+type archiveWait struct {
+	// until is the tick at which the wait ends; 0 before it has begun.
+	until uint64
+}
+
+// continues reports whether the deletion of the entries up to an index must still wait.
+func (w *archiveWait) continues(ro *roster, index uint64) bool {
+	if archived, needed := ro.archived(); !needed || archived >= index {
+		return false
+	}
+	if w.until == 0 {
+		w.until = ro.env.Tick + ro.env.Cfg.Limits.ArchiveWaitTicks
+	}
+	return ro.env.Tick < w.until
+}
+
+// keptForArchive returns how many bytes of the log up to an entry stay in the store for the archive.
+func (mb *Member) keptForArchive(cut uint64) int {
+	archived, needed := mb.roster.archived()
+	if !needed || archived >= cut {
+		return 0
+	}
+	limits := &mb.env.Cfg.Limits
+	limit := limits.ArchiveLogBytes / max(mb.env.Groups, 1)
+	if low := mb.env.Cfg.DiskLow; low != nil && low() {
+		limit = min(limit, limits.LogBytesMax)
+	}
+	return min(limit, mb.raft.log.BytesAfter(archived))
+}
+
+// CommittedLog reports the applied entries, which the store has unless they were deleted. It returns nil while the
+// report would mislead: a split is not written yet, or a recovery has reused indexes and the table does not know it.
+func (mb *Member) CommittedLog(confirmed int64) *messages.CommittedLog {
+	table, limits := mb.env.Table(), &mb.env.Cfg.Limits
+	if mb.state.Splitting() || mb.state.Base.GetTableEpoch() > table.GetEpoch() {
+		return nil
+	}
+	return &messages.CommittedLog{
+		Group: mb.env.Group.First(), Count: uint32(mb.state.Count()), Applied: mb.state.Applied, Confirmed: confirmed,
+		Splits: slices.Clone(mb.state.Base.GetSplits()), Epoch: table.GetArchive(),
+		Limits: &messages.ArchiveLimits{
+			EventsKept: uint64(limits.EventsKept), EventTtl: limits.EventTTL, SessionTtl: limits.SessionTTL,
+			StoredReplyBytes: uint64(limits.StoredReplyBytes),
+		},
+	}
+}
