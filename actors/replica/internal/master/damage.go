@@ -69,8 +69,12 @@ func (rn *runner) activateDamaged(a *activation, run *turnRun, cause error) {
 }
 
 // deltaBase returns the state against which an actor's next state may be logged as a delta. It returns nil if
-// the actor's row is damaged, so that the next turn replaces the row.
+// the actor's row is damaged, so that the next turn replaces the row. It also returns nil for subscriptions: a
+// backup rewrites their cursors, so an archived delta would not fit the backup's state.
 func (rc *recorder) deltaBase(a *activation) []byte {
+	if a.ID.Kind == actors.SubscriptionKind {
+		return nil
+	}
 	if len(rc.env.Repairs) > 0 && rc.env.Repairs[string(rows.ActorKey(a.pt.Space, a.ID))] != nil {
 		return nil
 	}
