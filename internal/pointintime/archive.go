@@ -1,0 +1,191 @@
+package pointintime
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/ringmaster/ringmaster/cluster/backup"
+	"github.com/ringmaster/ringmaster/internal/archive"
+	"github.com/ringmaster/ringmaster/internal/backups"
+)
+
+// ErrUnavailable marks a time that the backups and the archive do not cover.
+var ErrUnavailable = errors.New("cannot recover")
+
+// ErrSeveralClusters means that a location has the backups of several clusters, and none was chosen.
+var ErrSeveralClusters = errors.New("it has backups of several clusters")
+
+// Archive is the backups and the segments of one cluster at a location.
+type Archive struct {
+	location, cluster string
+	identities        []string
+	folder            *backups.Folder
+	chains            []archive.Summary
+	// bases are the complete backups, the newest first.
+	bases []base
+	// waitingBytes is a field for tests.
+	waitingBytes int
+}
+
+// base is a backup, with the time up to which the archive continues it.
+type base struct {
+	backups.Entry
+	until time.Time
+}
+
+// Open lists the backups and the chains at a location. cluster may be empty if all backups are of one cluster. If
+// the location is a backup itself, Open uses the location above it, with that backup and the older ones of its cluster.
+// The caller closes the result.
+func Open(ctx context.Context, location, cluster string, identities []string) (*Archive, error) {
+	entries, itself, err := backups.Survey(ctx, location)
+	if err == nil && itself {
+		named := entries[0]
+		location, cluster = parent(named.Location), named.Cluster
+		entries, err = backups.List(ctx, location)
+		entries = slices.DeleteFunc(entries, func(e backups.Entry) bool { return e.Time.After(named.Time) })
+	}
+	if err != nil {
+		return nil, err
+	}
+	entries = slices.DeleteFunc(entries, func(e backups.Entry) bool {
+		return e.State != backups.Complete || cluster != "" && e.Cluster != cluster
+	})
+	switch {
+	case len(entries) == 0 && cluster != "":
+		return nil, fmt.Errorf("%w: %s has no complete backup of the cluster %s", ErrUnavailable, location, cluster)
+	case len(entries) == 0:
+		return nil, fmt.Errorf("%w: %s has no complete backup; see 'ringmaster backup list %[2]s'", ErrUnavailable, location)
+	case slices.ContainsFunc(entries, func(e backups.Entry) bool { return e.Cluster != entries[0].Cluster }):
+		return nil, fmt.Errorf("%s: %w", location, ErrSeveralClusters)
+	}
+	a := &Archive{location: location, cluster: entries[0].Cluster, identities: identities, waitingBytes: waitingBytes}
+	a.folder, err = archive.Open(location)
+	if err != nil {
+		return nil, err
+	}
+	a.chains, err = archive.List(ctx, a.folder)
+	if err != nil {
+		a.Close()
+		return nil, err
+	}
+	a.chains = slices.DeleteFunc(a.chains, func(c archive.Summary) bool { return c.Cluster != a.cluster })
+	for _, e := range entries {
+		a.bases = append(a.bases, base{e, a.reach(e.Time)})
+	}
+	return a, nil
+}
+
+func parent(location string) string {
+	if backups.IsRemote(location) {
+		return location[:strings.LastIndexByte(location, '/')]
+	}
+	return filepath.Join(location, "..")
+}
+
+// reach returns the time up to which the archive continues a backup.
+func (a *Archive) reach(from time.Time) time.Time {
+	for _, chain := range a.chains {
+		until := chain.RecoveryPoint
+		for _, gap := range chain.Gaps {
+			if (gap.To.IsZero() || gap.To.After(from)) && gap.From.Before(until) {
+				until = gap.From
+			}
+		}
+		if !chain.From.After(from) && until.After(from) {
+			return until
+		}
+	}
+	return from
+}
+
+// Close closes the connections to the store.
+func (a *Archive) Close() { a.folder.Close() }
+
+// ClusterID returns the cluster whose backups are used.
+func (a *Archive) ClusterID() string { return a.cluster }
+
+// Latest returns the recovery point.
+func (a *Archive) Latest() time.Time { return a.periods()[0].to }
+
+// NewestBackup returns the time of the newest complete backup.
+func (a *Archive) NewestBackup() time.Time { return a.bases[0].Time }
+
+// Problem names a damaged segment among the newest, without which Latest may be earlier; empty if there is none.
+func (a *Archive) Problem() string {
+	if len(a.chains) == 0 {
+		return ""
+	}
+	return a.chains[0].Problem
+}
+
+// Earliest returns the oldest time from which the archive is complete up to Latest.
+func (a *Archive) Earliest() time.Time { return a.periods()[0].from }
+
+// period is a range of times that can all be recovered.
+type period struct{ from, to time.Time }
+
+// periods returns the newest period first.
+func (a *Archive) periods() (all []period) {
+	for _, b := range slices.Backward(a.bases) {
+		if len(all) == 0 || b.Time.After(all[0].to) {
+			all = slices.Insert(all, 0, period{b.Time, b.until})
+		} else if b.until.After(all[0].to) {
+			all[0].to = b.until
+		}
+	}
+	return all
+}
+
+// openBase opens the newest backup that is not after from, and that the archive continues up to to.
+func (a *Archive) openBase(ctx context.Context, from, to time.Time) (*backup.Reader, error) {
+	for _, b := range a.bases {
+		if !b.Time.After(from) && !b.until.Before(to) {
+			return backup.OpenFrom(ctx, b.Location, a.identities...)
+		}
+	}
+	periods := a.periods()
+	at, why := to, "the archive has a gap there"
+	switch {
+	case len(a.chains) == 0:
+		return nil, fmt.Errorf("%w to %s: %s has backups, but no archive of the log; 'ringmaster backup schedule set --log-every' starts one",
+			ErrUnavailable, exact(to, to), a.location)
+	case to.After(periods[0].to):
+		why = "the archive ends before it"
+	case from.Before(periods[len(periods)-1].from):
+		at, why = from, "it is before the oldest backup"
+	case !from.Equal(to):
+		why = "the archive has a gap after " + exact(from, to)
+	}
+	return nil, fmt.Errorf("%w to %s: %s. These times can be recovered:%s", ErrUnavailable, exact(at, at), why, periodsText(periods, at))
+}
+
+// periodsShown limits the periods in an error. Each backup without an archive is one.
+const periodsShown = 6
+
+// periodsText lists the periods around a time, one on each line.
+func periodsText(periods []period, at time.Time) string {
+	older := slices.IndexFunc(periods, func(p period) bool { return p.from.Before(at) })
+	if older < 0 {
+		older = len(periods)
+	}
+	first := max(0, min(older-periodsShown/2, len(periods)-periodsShown))
+	var text strings.Builder
+	for _, p := range slices.Backward(periods[first:min(first+periodsShown, len(periods))]) {
+		// Whole seconds are easier to read, but must be within the period.
+		from, to := p.from.Add(time.Second-1).Truncate(time.Second), p.to.Truncate(time.Second)
+		if from.Before(to) {
+			fmt.Fprintf(&text, "\n  %s to %s", exact(from, at), exact(to, at))
+		} else {
+			fmt.Fprintf(&text, "\n  %s", exact(p.to, at))
+		}
+	}
+	return text.String()
+}
+
+// exact writes a time as --at takes it, in the zone of the time that the user asked for.
+func exact(t, asked time.Time) string { return t.In(asked.Location()).Format(time.RFC3339Nano) }

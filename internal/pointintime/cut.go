@@ -1,0 +1,146 @@
+package pointintime
+
+import (
+	"encoding/binary"
+	"fmt"
+	"math"
+
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// A cut merges the logs of all groups, so that the entries that have passed are consistent at every moment.
+//
+// Ending each log at the same time is not enough, because the masters' clocks differ. One log could then have
+// received a send that the other has not sent, which doubles money. Or one log could have deleted a send from its
+// outbox that the other has not received, which loses money. So an entry waits until the sends that it receives
+// were sent, and the sends that it reports as delivered were received.
+//
+// Both events were committed before the entry was proposed, so entries never wait for each other in a cycle. What
+// still waits at the end depends on an entry after the time. The entries that have passed are thus the newest
+// consistent cut, and no second pass is needed.
+type cut struct {
+	// apply gets the entries with effects that pass.
+	apply   func(*entry, *messages.Entry) error
+	streams streams
+	// passed is the newest entry of each partition that has passed.
+	passed []uint64
+	// logs has the entries that wait, by group; groups lists its keys in the order of their first use.
+	logs   map[uint64]*waitingLog
+	groups []uint64
+	// store takes the waiting entries beyond memory bytes. Many wait if a node uploads a backlog after an outage.
+	store  *scratch
+	memory int
+}
+
+// waitingBytes is the initial value of cut.memory. It is enough for several segments of each node.
+const waitingBytes = 64 << 20
+
+// waitingLog is a queue of consecutive entries: first those in memory, then those in the store.
+type waitingLog struct {
+	entries []*entry
+	// stored counts the entries in the store, and next is the index of the first.
+	stored, next uint64
+	// effects is the first entry once it is decoded. Its turns before checked depend on nothing that waits.
+	decoder rows.Decoder
+	effects *messages.Entry
+	checked int
+}
+
+// add queues the next entry of a group.
+func (c *cut) add(e *entry) error {
+	log := c.logs[e.group]
+	if log == nil {
+		log = &waitingLog{}
+		c.logs[e.group], c.groups = log, append(c.groups, e.group)
+	}
+	if len(log.entries) == 0 || log.stored == 0 && c.memory >= e.size() {
+		log.entries, c.memory = append(log.entries, e), c.memory-e.size()
+		return nil
+	}
+	if log.stored == 0 {
+		log.next = e.index
+	}
+	log.stored++
+	value := binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(nil, uint64(e.count)), uint64(e.time))
+	return c.store.write(rows.Op{Kind: rows.Put, Key: rows.LogKey(e.group, e.index), Value: append(value, e.data...)})
+}
+
+// advance lets all entries pass that can.
+func (c *cut) advance() error {
+	for moved := true; moved; {
+		moved = false
+		for _, group := range c.groups {
+			for log := c.logs[group]; len(log.entries) > 0; {
+				passed, err := c.pass(log)
+				if err != nil {
+					return err
+				}
+				if !passed {
+					break
+				}
+				moved = true
+			}
+		}
+	}
+	return nil
+}
+
+// pass applies the first entry of a log, unless it must wait.
+func (c *cut) pass(log *waitingLog) (passed bool, err error) {
+	e := log.entries[0]
+	if c.passed[e.group] < e.index-1 {
+		return false, nil // the entry that splits this group off is still waiting
+	}
+	if len(e.data) > 0 {
+		if log.effects == nil {
+			log.effects, err = e.decode(&log.decoder)
+			if err != nil {
+				return false, err
+			}
+		}
+		if !c.streams.allow(e.group, log.effects, &log.checked) {
+			return false, nil
+		}
+		c.streams.record(e.group, log.effects)
+		if err := c.apply(e, log.effects); err != nil {
+			return false, err
+		}
+	}
+	for p := e.group; p < e.group+uint64(e.count); p++ {
+		c.passed[p] = max(c.passed[p], e.index)
+	}
+	log.entries[0], log.effects, log.checked = nil, nil, 0
+	log.entries, c.memory = log.entries[1:], c.memory+e.size()
+	return true, c.refill(e.group, log)
+}
+
+// refill moves the next entry from the store to memory, if the log has none there.
+func (c *cut) refill(group uint64, log *waitingLog) error {
+	if len(log.entries) > 0 || log.stored == 0 {
+		return nil
+	}
+	key := rows.LogKey(group, log.next)
+	value, found, err := c.store.Get(key)
+	if !found {
+		return temporaryError(fmt.Errorf("read entry %d of group %d: %w", log.next, group, err))
+	}
+	e := &entry{
+		group: group, index: log.next, data: value[16:],
+		count: int(binary.BigEndian.Uint64(value)), time: int64(binary.BigEndian.Uint64(value[8:])),
+	}
+	log.entries, c.memory = append(log.entries, e), c.memory-e.size()
+	log.stored, log.next = log.stored-1, log.next+1
+	return c.store.write(rows.Op{Kind: rows.Delete, Key: key})
+}
+
+// complete returns the time up to which no entry waits.
+func (c *cut) complete() int64 {
+	until := int64(math.MaxInt64)
+	for _, log := range c.logs {
+		if log.effects != nil {
+			until = min(until, log.entries[0].time-1)
+		}
+	}
+	return until
+}

@@ -1,0 +1,162 @@
+package pointintime
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/replica"
+	"github.com/ringmaster/ringmaster/cluster/backup"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// Config describes a replay.
+type Config struct {
+	At time.Time
+	// Since selects a base backup that is not newer, so that Keep sees all later turns. Default: At.
+	Since time.Time
+	// Only limits the result to the states, buckets, timers and tasks of a kind or, with a key, of one actor. Such a
+	// result cannot be restored into a new cluster.
+	Only actors.ActorID
+	// Keep, if set, gets the turns of Only, each actor's in order, and decides whether to apply them. Once it has
+	// refused a turn, it must refuse the actor's later ones, whose states may be deltas.
+	Keep func(Turn) (bool, error)
+	// Progress, if set, gets the number of turns so far and the time of the newest.
+	Progress func(turns uint64, at time.Time)
+}
+
+// batchBytes of entries change the rows together. A larger batch writes a busy actor less often.
+const batchBytes = 8 << 20
+
+// replay applies entries to the rows of a base backup.
+type replay struct {
+	*State
+	cfg     Config
+	base    *backup.Reader
+	logs    *logs
+	streams streams
+	// batches has the unwritten changes by group, and unwritten their size.
+	batches   map[uint64]*replica.Replay
+	unwritten int
+}
+
+// Replay returns the state of the cluster at a time. The caller closes it.
+func (a *Archive) Replay(ctx context.Context, cfg Config) (*State, error) {
+	base, err := a.openBase(ctx, cmp.Or(cfg.Since, cfg.At), cfg.At)
+	if err != nil {
+		return nil, err
+	}
+	defer base.Close()
+	state, err := newState(base, cfg.At)
+	if err != nil {
+		return nil, err
+	}
+	r := &replay{
+		State: state, cfg: cfg, base: base, logs: a.logsAfter(base.Manifest(), cfg.Only, cfg.At),
+		streams: streams{}, batches: map[uint64]*replica.Replay{},
+	}
+	if err := r.run(ctx, a.waitingBytes); err != nil {
+		state.Close()
+		return nil, err
+	}
+	return state, nil
+}
+
+func (r *replay) run(ctx context.Context, memory int) (err error) {
+	for p := r.logs.first; p <= r.logs.last; p++ {
+		if err := r.load(ctx, p); err != nil {
+			return fmt.Errorf("the base backup %s: %w", r.Base, err)
+		}
+	}
+	c := &cut{
+		apply: r.apply, streams: r.streams, passed: slices.Clone(r.logs.index),
+		logs: map[uint64]*waitingLog{}, store: r.store, memory: memory,
+	}
+	if r.cfg.Only.Key != "" {
+		err = r.logs.readPartition(ctx, r.apply) // one partition is consistent with itself
+	} else {
+		err = r.logs.read(ctx, c.add, c.advance)
+	}
+	if err != nil {
+		return err
+	}
+	if err := r.flush(); err != nil {
+		return err
+	}
+	r.describe(min(r.logs.reached, c.complete()))
+	return nil
+}
+
+// apply adds an entry to its group's batch.
+func (r *replay) apply(e *entry, effects *messages.Entry) error {
+	if r.cfg.Only.Kind != "" {
+		if err := r.filter(e, effects); err != nil {
+			return err
+		}
+	}
+	batch := r.batches[e.group]
+	if batch == nil {
+		batch = replica.NewReplay(r.store, r.logs.limits, e.group, r.applied[e.group:][:e.count])
+		r.batches[e.group] = batch
+	}
+	patched, err := batch.Add(e.index, effects)
+	r.Turns += uint64(len(effects.GetTurns()))
+	r.unwritten += e.size() + patched
+	// After a split, other batches continue with some of this batch's partitions.
+	if err != nil || r.unwritten < batchBytes && len(effects.GetSplit()) == 0 {
+		return err
+	}
+	if r.cfg.Progress != nil {
+		r.cfg.Progress(r.Turns, time.Unix(0, e.time))
+	}
+	return r.flush()
+}
+
+// selects reports whether the result has an actor.
+func (r *replay) selects(kind, key string) bool {
+	only := r.cfg.Only
+	return only.Kind == "" || kind == only.Kind && (only.Key == "" || key == only.Key)
+}
+
+// filter removes the effects that the result does not need. Sends stay, because they may be for a selected actor.
+func (r *replay) filter(e *entry, effects *messages.Entry) (err error) {
+	kept := effects.GetTurns()[:0]
+	for _, t := range effects.GetTurns() {
+		keep := r.selects(t.GetKind(), t.GetKey())
+		if keep && r.cfg.Keep != nil {
+			keep, err = r.cfg.Keep(e.turn(t))
+			if err != nil {
+				return err
+			}
+		}
+		if keep {
+			t.Request, t.Events = nil, nil
+			kept = append(kept, t)
+		} else if len(t.GetSends()) > 0 {
+			kept = append(kept, &messages.Turn{Kind: t.GetKind(), Key: t.GetKey(), Offset: t.GetOffset(), Sends: t.GetSends()})
+		}
+	}
+	effects.Turns, effects.Indexes = kept, nil
+	return nil
+}
+
+// flush writes all batches.
+func (r *replay) flush() error {
+	for _, group := range slices.Sorted(maps.Keys(r.batches)) {
+		applied, ops, err := r.batches[group].Finish()
+		if err != nil {
+			return err
+		}
+		if err := r.store.write(ops...); err != nil {
+			return err
+		}
+		copy(r.applied[group:], applied)
+	}
+	clear(r.batches)
+	r.unwritten = 0
+	return nil
+}

@@ -1,0 +1,81 @@
+package pointintime
+
+import (
+	"maps"
+
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// streams has both ends of the sends between partitions, as of the entries that have passed a [cut].
+type streams map[route]*stream
+
+type route struct{ from, to uint64 }
+
+// stream counts the sends of one route.
+type stream struct {
+	sent uint64
+	// The receiver has all sends up to received, and those in early.
+	received uint64
+	early    map[uint64]bool
+}
+
+func (all streams) of(from, to uint64) *stream {
+	s := all[route{from, to}]
+	if s == nil {
+		s = &stream{early: map[uint64]bool{}}
+		all[route{from, to}] = s
+	}
+	return s
+}
+
+// allow reports whether an entry's received sends were sent, and its delivered sends were received. It skips the
+// turns before *checked, and advances that.
+func (all streams) allow(group uint64, e *messages.Entry, checked *int) bool {
+	for ; *checked < len(e.GetTurns()); *checked++ {
+		t := e.GetTurns()[*checked]
+		if d := t.GetCause().GetDelivery(); d != nil && all.of(d.GetSource(), group+uint64(t.GetOffset())).sent < d.GetSequence() {
+			return false
+		}
+	}
+	for _, d := range e.GetDelivered() {
+		if all.of(group+uint64(d.GetOffset()), d.GetPartition()).received < d.GetSequence() {
+			return false
+		}
+	}
+	return true
+}
+
+// record adds the sends that an entry sends and receives.
+func (all streams) record(group uint64, e *messages.Entry) {
+	for _, t := range e.GetTurns() {
+		partition := group + uint64(t.GetOffset())
+		for _, send := range t.GetSends() {
+			all.of(partition, send.GetPartition()).sent = send.GetSequence()
+		}
+		if d := t.GetCause().GetDelivery(); d != nil {
+			s := all.of(d.GetSource(), partition)
+			s.receiveBelow(t.GetRequest().GetLowWater())
+			s.receive(d.GetSequence())
+		}
+	}
+}
+
+// receiveBelow takes a low-water mark. It skips numbers only after a partition was lost.
+func (s *stream) receiveBelow(lowWater uint64) {
+	if lowWater > s.received+1 {
+		s.received = lowWater - 2
+		maps.DeleteFunc(s.early, func(number uint64, _ bool) bool { return number < lowWater })
+		s.receive(lowWater - 1)
+	}
+}
+
+func (s *stream) receive(number uint64) {
+	switch {
+	case number > s.received+1:
+		s.early[number] = true
+	case number == s.received+1:
+		for s.received++; s.early[s.received+1]; s.received++ {
+			delete(s.early, s.received+1)
+		}
+	}
+}
