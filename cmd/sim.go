@@ -101,6 +101,7 @@ simulation makes up their results.`,
 	f.StringVar(&cfg.Backup, "backup", "", "start each run from this backup and call its actors first")
 	f.IntVar(&cfg.SampleSize, "sample", 0, "use at most this many actors of the backup; default: all")
 	cfg.from.AddFlags(c)
+	cfg.from.AddAtFlag(c)
 	f.IntVar(&cfg.jobs, "jobs", runtime.GOMAXPROCS(0), "number of concurrent runs, each in its own process")
 	f.DurationVar(&cfg.timeLimit, "patience", simdriver.DefaultTimeLimit, "real time limit of one run")
 	f.IntVar(&cfg.shrink, "shrink", 200, "number of runs to reduce a failure")
@@ -130,6 +131,7 @@ func runSim(ctx context.Context, env *cli.Env, cfg *simConfig) error {
 		return simFaults(env, cfg)
 	}
 	defer env.ReserveOut()()
+	defer cfg.from.Close()
 	if err := simCheck(ctx, env, cfg); err != nil {
 		return err
 	}
@@ -169,12 +171,15 @@ func simCheck(ctx context.Context, env *cli.Env, cfg *simConfig) error {
 	if cfg.SampleSize < 0 || cfg.SampleSize > 0 && cfg.Backup == "" {
 		return exit.Errorf(exit.Usage, "--sample must be positive, and needs --backup")
 	}
+	if cfg.from.At.IsSet() && cfg.Backup == "" {
+		return exit.Errorf(exit.Usage, "--at needs --backup with the location of the backups and their archive")
+	}
 	if cfg.Backup != "" {
 		found, err := cfg.from.Find(ctx, env, cfg.Backup)
 		if err != nil {
 			return err
 		}
-		cfg.Backup, cfg.Identities, cfg.IdentityFiles = found.Location, found.Identities, cfg.from.IdentityFiles
+		cfg.Backup, cfg.Identities, cfg.From = found.Location, found.Identities, &cfg.from
 	}
 	if err := cfg.CheckBackup(ctx, env.Behaviors); err != nil {
 		return cli.ExplainBackupError(err)

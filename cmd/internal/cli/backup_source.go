@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,11 +11,13 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/backup"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 	"github.com/ringmaster/ringmaster/internal/backups"
 	"github.com/ringmaster/ringmaster/internal/files"
+	"github.com/ringmaster/ringmaster/internal/pointintime"
 	"github.com/ringmaster/ringmaster/internal/s3"
 )
 
@@ -25,6 +28,20 @@ import (
 type BackupSource struct {
 	// IdentityFiles are the values of --identity-file.
 	IdentityFiles []string
+	// At is the value of --at. The other fields apply only if it is set.
+	At TimeFlag
+	// Cluster chooses among the backups of several clusters. Only limits the replay to a kind or an actor.
+	Cluster string
+	Only    actors.ActorID
+	// BeforeReplay can end the command before the long part. At is resolved by then.
+	BeforeReplay func(*pointintime.Archive) error
+	// Erased are the actors of the result that were erased later, sorted. Find sets it.
+	Erased []actors.ActorID
+
+	// identities are the texts of IdentityFiles, which may be pipes that can be read only once.
+	identities []string
+	// temporary is the directory with the result of the replay, and base the backup that it started from.
+	temporary, base string
 }
 
 // AddFlags adds --identity-file to a command.
@@ -57,25 +74,16 @@ func (f FoundBackup) Open(ctx context.Context) (*backup.Reader, error) {
 }
 
 // Find returns the backup at a location. If the location has backups below it, Find takes the newest
-// complete one and tells the user. It does not choose between the backups of different clusters.
+// complete one and tells the user. It does not choose between the backups of different clusters. With --at,
+// it returns a temporary backup of that time, which lasts until Close.
 func (s *BackupSource) Find(ctx context.Context, env *Env, location string) (FoundBackup, error) {
-	if err := CheckBackupLocation(location); err != nil {
+	if s.At.IsSet() {
+		return s.replay(ctx, env, location)
+	}
+	if err := cmp.Or(CheckBackupLocation(location), s.readIdentities()); err != nil {
 		return FoundBackup{}, err
 	}
-	found := FoundBackup{Location: location}
-	for _, name := range s.IdentityFiles {
-		if strings.Contains(name, "AGE-SECRET-KEY-") {
-			return FoundBackup{}, exit.Errorf(exit.Usage, "--identity-file takes the name of a file, not the key")
-		}
-		text, err := files.ReadText(name)
-		if err == nil {
-			err = backups.CheckIdentities([]string{string(text)})
-		}
-		if err != nil {
-			return FoundBackup{}, exit.Errorf(exit.Usage, "--identity-file %s: %w", name, err)
-		}
-		found.Identities = append(found.Identities, string(text))
-	}
+	found := FoundBackup{Location: location, Identities: s.identities}
 	entries, itself, err := backups.Survey(ctx, location)
 	switch {
 	case err != nil:
@@ -89,6 +97,23 @@ func (s *BackupSource) Find(ctx context.Context, env *Env, location string) (Fou
 	newest, err := newestComplete(env, location, entries)
 	found.Location, found.Encrypted = newest.Location, newest.Encrypted
 	return found, err
+}
+
+func (s *BackupSource) readIdentities() error {
+	for _, name := range s.IdentityFiles[len(s.identities):] {
+		if strings.Contains(name, "AGE-SECRET-KEY-") {
+			return exit.Errorf(exit.Usage, "--identity-file takes the name of a file, not the key")
+		}
+		text, err := files.ReadText(name)
+		if err == nil {
+			err = backups.CheckIdentities([]string{string(text)})
+		}
+		if err != nil {
+			return exit.Errorf(exit.Usage, "--identity-file %s: %w", name, err)
+		}
+		s.identities = append(s.identities, string(text))
+	}
+	return nil
 }
 
 func newestComplete(env *Env, location string, entries []backups.Entry) (backups.Entry, error) {
@@ -136,10 +161,12 @@ func IsExplainedBackupError(err error) bool {
 	return store || errors.Is(err, backups.ErrNoIdentity) || errors.Is(err, backups.ErrWrongIdentity)
 }
 
-// ExplainBackupError adds the exit code to an error of a store or of keys, and the flag that helps. It returns
-// other errors unchanged.
+// ExplainBackupError adds the exit code to an error of a store, of keys or of a time, and the flag that helps. It
+// returns other errors unchanged.
 func ExplainBackupError(err error) error {
 	switch {
+	case errors.Is(err, pointintime.ErrUnavailable):
+		return exit.With(exit.NotFound, err)
 	case errors.Is(err, backups.ErrNoIdentity):
 		return exit.Errorf(exit.Forbidden, "%w; pass the file with its secret key as --identity-file", err)
 	case errors.Is(err, backups.ErrWrongIdentity):

@@ -285,19 +285,22 @@ func backupVerifyCommand(env *cli.Env) *cobra.Command {
 		Long: `Verifies all checksums, reads every row and checks that the partitions are
 consistent: every received message was sent, and every sent message is
 received or still in an outbox. Exits with 8 if it finds a problem, or if the
-backup is partial.`,
+backup is partial. With --at, it verifies the state of that time, and thus the
+archive of the log since the backup before it.`,
 		Example: "  ringmaster backup verify monday.tar\n  ringmaster backup verify s3://backups/shop --identity-file backup.key",
 		Args:    cli.Between(1, 1, "one backup"),
 		RunE: func(c *cobra.Command, args []string) error {
+			defer from.Close()
 			r, err := from.Open(c.Context(), env, args[0])
 			if err != nil {
 				return failedCheck(err)
 			}
 			defer r.Close()
-			return backupVerify(env, r, &out)
+			return backupVerify(env, from.Origin(r.Location()), r, &out)
 		},
 	}
 	from.AddFlags(c)
+	from.AddAtFlag(c)
 	out.AddFlags(c)
 	return c
 }
@@ -308,12 +311,12 @@ type verifyView struct {
 	*backup.Report
 }
 
-func backupVerify(env *cli.Env, r *backup.Reader, out *cli.Output) error {
+func backupVerify(env *cli.Env, location string, r *backup.Reader, out *cli.Output) error {
 	report, err := backup.Verify(r)
 	if err != nil {
 		return failedCheck(cli.ExplainBackupError(err))
 	}
-	v := &verifyView{r.Location(), r.Manifest().GetId(), report}
+	v := &verifyView{location, r.Manifest().GetId(), report}
 	if err := env.Print(out, v, v.text, func() []string { return []string{v.ID} }); err != nil {
 		return err
 	}

@@ -50,7 +50,8 @@ has only the states, and is safe to open in a spreadsheet. A FILE that ends in
 .csv or .csv.gz selects CSV, and .gz compresses. 'ringmaster import' reads all
 of them. Timers, tasks and undelivered sends are not exported.`,
 		Example: "  ringmaster export account\n  ringmaster export account " +
-			"accounts.jsonl.gz\n  ringmaster export account accounts.csv --backup monday.tar",
+			"accounts.jsonl.gz\n  ringmaster export account accounts.csv --backup monday.tar\n" +
+			"  ringmaster export account --backup s3://backups/shop --at 14:04",
 		Args: cli.Between(1, 2, "KIND [FILE]"),
 		RunE: func(c *cobra.Command, args []string) error {
 			e.kind = args[0]
@@ -59,6 +60,9 @@ of them. Timers, tasks and undelivered sends are not exported.`,
 			}
 			if c.Flags().Changed("backup") && e.backup == "" {
 				return exit.Errorf(exit.Usage, "--backup is empty; leave it out to export the running cluster")
+			}
+			if e.source.At.IsSet() && e.backup == "" {
+				return exit.Errorf(exit.Usage, "--at needs --backup with the location of the backups and their archive")
 			}
 			if err := e.check(); err != nil {
 				return err
@@ -69,6 +73,7 @@ of them. Timers, tasks and undelivered sends are not exported.`,
 	}
 	cli.RemoteFlags(c, &e.remote, time.Hour, "time limit for reading from the cluster")
 	e.source.AddFlags(c)
+	e.source.AddAtFlag(c)
 	f := c.Flags()
 	f.StringVar(&e.backup, "backup", "", "export from this `backup` instead of the running cluster")
 	f.StringVar(&e.format, "format", "", "jsonl or csv; default: by the name of FILE, else jsonl")
@@ -190,6 +195,8 @@ func (e *export) fetchTypes(ctx context.Context) (*actordata.Types, error) {
 
 // readBackup needs a cluster only if this program lacks the kind.
 func (e *export) readBackup(ctx context.Context, data *actordata.KindCopy) (types *actordata.Types, at string, err error) {
+	defer e.source.Close()
+	e.source.Only.Kind = e.kind
 	from, err := e.source.Open(ctx, e.env, e.backup)
 	if err != nil {
 		return nil, "", err

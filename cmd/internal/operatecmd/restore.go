@@ -12,6 +12,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/pointintime"
 )
 
 // Restore returns the command 'restore'.
@@ -26,6 +27,9 @@ func Restore(env *cli.Env) *cobra.Command {
 		Long: `Restores a backup into an empty cluster with any number of nodes and
 partitions. The backup is verified first; a cluster that has data is rejected.
 
+With --at, it restores the cluster as it was at that time, from the backups
+and the archive of the log at LOCATION.
+
 The backup's timers and tasks run as soon as the restore is complete. For a
 copy of production, pass --paused: no timer fires, no task starts and no
 subscription posts until 'ringmaster resume'.
@@ -38,7 +42,7 @@ The cluster serves no clients until the restore is complete. If the command is
 interrupted, run it again to finish, or run it with --abort to delete the
 restored data and reopen the cluster.`,
 		Example: "  ringmaster restore monday.tar\n  ringmaster restore monday.tar --dry-run\n " +
-			" ringmaster restore monday.tar --paused\n  ringmaster restore --abort",
+			" ringmaster restore monday.tar --paused\n  ringmaster restore s3://backups/shop --at latest\n  ringmaster restore --abort",
 		Args: func(c *cobra.Command, args []string) error {
 			if abort {
 				return cli.Between(0, 0, "no arguments with --abort")(c, args)
@@ -49,16 +53,22 @@ restored data and reopen the cluster.`,
 			if abort {
 				return abortRestore(c.Context(), env, &r)
 			}
+			defer from.Close()
+			from.BeforeReplay = func(a *pointintime.Archive) error { return checkTarget(c.Context(), r, a, from.At) }
 			found, err := from.Find(c.Context(), env, args[0])
 			if err != nil {
 				return err
 			}
+			if !from.At.IsSet() && found.Location != args[0] {
+				mentionArchive(c.Context(), env, found.Location)
+			}
 			cfg.Path, cfg.Identities = found.Location, found.Identities
-			return runRestore(c.Context(), env, &r, cfg)
+			return runRestore(c.Context(), env, &r, cfg, &from)
 		},
 	}
 	cli.RemoteFlags(c, &r, time.Hour, "time limit")
 	from.AddFlags(c)
+	from.AddAtFlag(c)
 	f := c.Flags()
 	f.BoolVar(&cfg.Check, "dry-run", false, "only verify the backup and check that it fits the cluster")
 	f.BoolVar(&abort, "abort", false, "abort an interrupted restore: delete its data and reopen the cluster")
@@ -68,16 +78,20 @@ restored data and reopen the cluster.`,
 	f.BoolVar(&cfg.ResetTime, "reset-time", false, "set the time of actors back to the date of the backup, if it is ahead")
 	cli.DisableVariables(f, "reset-time", "paused", "abort", "partial")
 	c.MarkFlagsMutuallyExclusive("abort", "dry-run")
+	c.MarkFlagsMutuallyExclusive("abort", "at")
 	f.IntVar(&cfg.Parallel, "parallel", operator.DefaultRestoreParallel, "number of partitions to restore concurrently")
 	f.DurationVar(&cfg.Patience, "patience", operator.DefaultRestorePatience, "time limit for a partition without progress")
 	return c
 }
 
-func runRestore(ctx context.Context, env *cli.Env, r *nodeapi.Remote, cfg operator.RestoreConfig) error {
+func runRestore(ctx context.Context, env *cli.Env, r *nodeapi.Remote, cfg operator.RestoreConfig, from *cli.BackupSource) error {
 	done, err := operate(ctx, env, r, func(ctx context.Context, o *operator.Operator) (*operator.Restored, error) {
 		return o.Restore(ctx, cfg)
 	})
 	if err != nil {
+		if from.At.Relative && done == nil { // the result of a failed check is not nil
+			env.Say("to continue this restore, replace --at %s with --at %s", term.Quote(from.At.Text), cli.ExactTime(from.At.Time))
+		}
 		return err
 	}
 	m := done.Manifest
@@ -99,6 +113,7 @@ func runRestore(ctx context.Context, env *cli.Env, r *nodeapi.Remote, cfg operat
 	repartitionedText(p, done.Repartitioned)
 	restoredTimeText(p, done, cfg.ResetTime)
 	restoredWorkText(p, done, cfg.Check)
+	erasedText(p, from.Erased)
 	return env.Write(p)
 }
 

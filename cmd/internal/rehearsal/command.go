@@ -37,7 +37,7 @@ those of the deployed program, replays every open workflow, and tells whether
 a rollback would be possible. If nothing breaks, it simulates the scenarios
 under faults, starting from a sample of the backup.
 
-BACKUP is a directory, an archive or s3://BUCKET/PREFIX. If several backups
+BACKUP is a directory, a tar file or s3://BUCKET/PREFIX. If several backups
 are below it, the newest complete one is used. Large partitions need an
 encrypted temporary file in TMPDIR.
 
@@ -49,6 +49,7 @@ Exits with 8 if the release breaks something. Notes don't fail it.`,
 		RunE: func(c *cobra.Command, args []string) error { return f.run(c.Context(), env, args[0]) },
 	}
 	f.from.AddFlags(c)
+	f.from.AddAtFlag(c)
 	c.Flags().StringArrayVar(&f.accept, "accept", nil,
 		"`ID` of a finding that must not fail the rehearsal, or its start, such as timer/order; repeatable")
 	f.simulation.addFlags(c)
@@ -64,6 +65,7 @@ func (f *flags) run(ctx context.Context, env *cli.Env, location string) error {
 	if err := f.simulation.prepare(env); err != nil {
 		return err
 	}
+	defer f.from.Close()
 	source, err := f.from.Open(ctx, env, location)
 	if err != nil {
 		return err
@@ -75,10 +77,10 @@ func (f *flags) run(ctx context.Context, env *cli.Env, location string) error {
 	}})
 	progress.Clear()
 	if err != nil {
-		return unreadable(ctx, source.Location(), err)
+		return unreadable(ctx, f.from.Origin(source.Location()), err)
 	}
-	report.Backup.Location = source.Location()
-	if err := f.simulation.run(ctx, env, source, f.from.IdentityFiles, report); err != nil {
+	report.Backup.Location = f.from.Origin(source.Location())
+	if err := f.simulation.run(ctx, env, source, &f.from, report); err != nil {
 		return err
 	}
 	if err := env.Print(&f.out, report, func(p *term.Page) {

@@ -50,7 +50,7 @@ func (s *simulation) prepare(env *cli.Env) (err error) {
 }
 
 // run simulates a sample of the backup, unless the scan has failed.
-func (s *simulation) run(ctx context.Context, env *cli.Env, source *backup.Reader, identityFiles []string, r *Report) (err error) {
+func (s *simulation) run(ctx context.Context, env *cli.Env, source *backup.Reader, from *cli.BackupSource, r *Report) (err error) {
 	switch {
 	case s.seeds == 0:
 		r.AddSimulation(&Simulation{Skipped: "--seeds is 0"})
@@ -60,11 +60,11 @@ func (s *simulation) run(ctx context.Context, env *cli.Env, source *backup.Reade
 		return nil
 	}
 	job := &s.driver.Job
-	job.Backup, job.IdentityFiles = source.Location(), identityFiles
+	job.Backup, job.From = source.Location(), from
 	env.Say("taking a sample of up to %s", counted(job.SampleSize, "actor"))
 	job.Sample, err = simdriver.TakeSample(ctx, source, env.Behaviors, job.SampleSize)
 	if err != nil {
-		return unreadable(ctx, source.Location(), err)
+		return unreadable(ctx, from.Origin(source.Location()), err)
 	}
 	env.Say("simulating %s with %s", counted(s.seeds, "seed"), counted(job.Sample.Actors, "actor"))
 	sum, err := s.driver.Test(ctx, s.seeds, s.shrink, s.report)

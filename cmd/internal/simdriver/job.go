@@ -51,8 +51,8 @@ type Job struct {
 	SampleSize int     `json:"-"`
 	// Identities decrypt the backup. Workers get them through a pipe, so the files may be pipes too.
 	Identities []string `json:"identities,omitempty"`
-	// IdentityFiles are for the command that repeats a run.
-	IdentityFiles []string `json:"-"`
+	// From has the flags of the backup, for the command that repeats a run.
+	From *cli.BackupSource `json:"-"`
 }
 
 // result is the result of a job.
@@ -196,13 +196,16 @@ func (j *Job) command(repeat string) string {
 		add("tasks", "true")
 	}
 	if j.Backup != "" {
-		add("backup", j.Backup)
+		add("backup", j.From.Origin(j.Backup))
+		if j.From.At.IsSet() {
+			add("at", cli.ExactTime(j.From.At.Time))
+		}
 	}
 	if j.SampleSize > 0 {
 		add("sample", fmt.Sprint(j.SampleSize))
 	}
-	if len(j.IdentityFiles) > 0 {
-		add("identity-file", strings.Join(j.IdentityFiles, ","))
+	if j.Backup != "" && len(j.From.IdentityFiles) > 0 {
+		add("identity-file", strings.Join(j.From.IdentityFiles, ","))
 	}
 	if j.AllowOverflow {
 		add("allow-overflow", "true")

@@ -1,0 +1,140 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/cmd/internal/exit"
+	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/backups"
+	"github.com/ringmaster/ringmaster/internal/english"
+	"github.com/ringmaster/ringmaster/internal/pointintime"
+)
+
+// AddAtFlag adds --at to a command, which must then call Close.
+func (s *BackupSource) AddAtFlag(c *cobra.Command) {
+	c.Flags().Var(&s.At, "at", `use the state at this time, from the archive of the log: 14:04, -10m, "2030-01-31 14:04 CET" or latest`)
+	DisableVariables(c.Flags(), "at")
+}
+
+// Close deletes the temporary backup of --at.
+func (s *BackupSource) Close() {
+	if s.temporary != "" {
+		_ = os.RemoveAll(s.temporary) // what remains is encrypted, and its key ends with the process
+	}
+}
+
+// Origin returns a location that the user knows, for the location of the backup that Find returned.
+func (s *BackupSource) Origin(found string) string { return cmp.Or(s.base, found) }
+
+// OpenArchive opens the backups and the archive at a location. The caller closes it.
+func (s *BackupSource) OpenArchive(ctx context.Context, _ *Env, location string) (*pointintime.Archive, error) {
+	if err := cmp.Or(CheckBackupLocation(location), s.readIdentities()); err != nil {
+		return nil, err
+	}
+	a, err := pointintime.Open(ctx, location, s.Cluster, s.identities)
+	if errors.Is(err, pointintime.ErrSeveralClusters) {
+		entries, _ := backups.List(ctx, location) // only for the message
+		return nil, exit.Errorf(exit.Usage, "%w; to choose a cluster, name its newest backup instead:\n%s",
+			err, strings.Join(newestOfEachCluster(entries), "\n"))
+	}
+	return a, ExplainBackupError(err)
+}
+
+// replay writes the state at --at as a backup. That needs a second copy of the rows, but the result works wherever a
+// backup does, also in other processes.
+func (s *BackupSource) replay(ctx context.Context, env *Env, location string) (FoundBackup, error) {
+	a, err := s.OpenArchive(ctx, env, location)
+	if err != nil {
+		return FoundBackup{}, err
+	}
+	defer a.Close()
+	if err := s.resolve(env, a); err != nil {
+		return FoundBackup{}, err
+	}
+	progress := env.Progress()
+	state, err := a.Replay(ctx, pointintime.Config{At: s.At.Time, Only: s.Only, Progress: func(turns uint64, at time.Time) {
+		progress.Update(fmt.Sprintf("replayed %s turns, up to %s", term.Thousands(int64(turns)), at.In(s.At.Time.Location()).Format(time.DateTime)))
+	}})
+	progress.Clear()
+	if err != nil {
+		return FoundBackup{}, ExplainBackupError(err)
+	}
+	defer state.Close()
+	s.base = state.Base
+	env.Say("reached %s, from the backup %s", DescribeTime(state.Reached), term.Printable(s.base))
+	if s.At.Time.Sub(state.Reached) >= time.Second {
+		env.Say("warning: the nodes' clocks differed; the result has only some of the changes between that time and --at")
+	}
+	s.findErased(ctx, env, a, state)
+
+	identity, recipient, err := backups.NewKey()
+	if err != nil {
+		return FoundBackup{}, err
+	}
+	s.temporary, err = os.MkdirTemp("", "ringmaster-at-")
+	if err != nil {
+		return FoundBackup{}, fmt.Errorf("create a temporary directory: %w; TMPDIR selects another one", err)
+	}
+	found := FoundBackup{Location: filepath.Join(s.temporary, "backup"), Identities: []string{identity}, Encrypted: true}
+	return found, state.Save(ctx, found.Location, recipient)
+}
+
+// resolve finds the time of --at, and shows it.
+func (s *BackupSource) resolve(env *Env, a *pointintime.Archive) error {
+	if s.At.Latest {
+		s.At.Time = a.Latest().Local()
+		if problem := a.Problem(); problem != "" {
+			env.Say("warning: %s", term.Printable(problem))
+		}
+	}
+	s.At.Explain(env, "at")
+	if s.At.Time.After(time.Now()) && s.At.Time.After(a.Latest()) {
+		return exit.Errorf(exit.Usage, "--at is in the future; check its date and its zone. The archive reaches from %s to %s (--at latest)",
+			a.Earliest().In(s.At.Time.Location()).Format(time.RFC3339), a.Latest().In(s.At.Time.Location()).Format(time.RFC3339))
+	}
+	if s.BeforeReplay == nil {
+		return nil
+	}
+	return s.BeforeReplay(a)
+}
+
+// erasedShown limits the actors in the warning about later erasures.
+const erasedShown = 3
+
+// findErased sets Erased, and warns. A failure must not prevent the recovery.
+func (s *BackupSource) findErased(ctx context.Context, env *Env, a *pointintime.Archive, state *pointintime.State) {
+	erased := map[actors.ActorID]bool{}
+	err := a.Erasures(ctx, state.Reached, func(t pointintime.Turn) error {
+		id := actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}
+		has, err := state.Has(id)
+		if has {
+			erased[id] = true
+		}
+		return err
+	})
+	if err != nil && ctx.Err() == nil {
+		env.Say("warning: some later erasures may be unknown: %v", err)
+	}
+	s.Erased = slices.SortedFunc(maps.Keys(erased), rows.CompareActors)
+	var names []string
+	for _, id := range s.Erased {
+		names = append(names, term.Printable(id.String()))
+	}
+	if len(names) > 0 {
+		env.Say("warning: the data of that time includes %s erased later: %s",
+			term.Quantity(len(names), "actor"), english.List(names, erasedShown))
+	}
+}
