@@ -3,8 +3,8 @@ package actors
 import (
 	"bytes"
 	"cmp"
-	"hash/fnv"
 
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -42,56 +42,92 @@ func (a *Activation) put(in Input) (Effects, error) {
 	if err := a.checkPut(step); err != nil {
 		return Effects{}, err
 	}
-	result, next, first := &messages.PutResult{}, a, step.StateDigest == nil
-	var effects Effects
-	if first {
-		var err error
-		next, effects.State, err = a.withState(step)
-		if err != nil {
-			return Effects{}, err
-		}
-		result.Created = !a.exists
-		result.StateChanged = !a.exists || a.withheld || a.older && !next.older || !bytes.Equal(a.last, next.last)
+	if step.Patch != nil || step.GetDelete() {
+		return a.patch(in.Method, step)
 	}
-	result.StateDigest = digestOf(next.last)
+	first := step.StateDigest == nil
+	plan, err := a.planPut(step, first)
+	if err != nil {
+		return Effects{}, err
+	}
+	result := plan.result
 	if !first && !in.Method.Query && (!a.exists || a.withheld || result.GetStateDigest() != step.GetStateDigest()) {
 		return Effects{}, failed(nil,
 			"%s changed while its buckets were stored, so it has only a part of the entries; stop its commands and store it again", a.id)
 	}
-	diff := bucketDiff{given: step.GetEntries(), position: string(step.GetAfter()), toEnd: step.GetToEnd()}
-	if err := diff.compare(a); CodeOf(err) == CodeUnavailable {
+	diff := &plan.diff
+	diff.given, diff.position, diff.toEnd = step.GetEntries(), string(step.GetAfter()), step.GetToEnd()
+	if err := a.readBuckets(diff.compare); err != nil {
 		return Effects{}, err
-	} else if err != nil {
-		return Effects{}, failed(err, "%s: %v", a.id, err)
 	}
-	result.Written, result.Removed = uint32(len(diff.writes)-diff.removed), uint32(diff.removed)
 	result.Partial = diff.partial
 	if diff.partial || !diff.toEnd {
 		result.Position = []byte(diff.position)
 	}
-	differs := result.GetStateChanged() || len(diff.writes) > 0
 	// Without Replace, a step may only continue an actor that has exactly the data before it.
-	if a.exists && !step.GetReplace() && (first && differs || diff.inserted || diff.removed+diff.overwritten > 0) {
-		result, differs = &messages.PutResult{Exists: true}, false
+	if a.exists && !step.GetReplace() && (first && plan.differs() || diff.inserted || diff.removed+diff.overwritten > 0) {
+		plan = &putPlan{result: &messages.PutResult{Exists: true}}
 	}
-	reply, err := encode(result)
-	if err != nil || !differs || in.Method.Query {
+	return a.carryOut(in.Method, plan)
+}
+
+// putPlan is what a step changes.
+type putPlan struct {
+	result *messages.PutResult
+	// next is the actor after the step, and state and version are what it stores; see withState.
+	next    *Activation
+	state   []byte
+	version uint64
+	diff    bucketDiff
+}
+
+func (p *putPlan) differs() bool { return p.result.GetStateChanged() || len(p.diff.writes) > 0 }
+
+// planPut compares the state of a step, if it has one, with the actor's.
+func (a *Activation) planPut(step *messages.PutStep, hasState bool) (*putPlan, error) {
+	p := &putPlan{result: &messages.PutResult{Repair: step.GetRepair()}, next: a, version: step.GetBehaviorVersion()}
+	if hasState {
+		var err error
+		p.next, p.state, err = a.withState(step)
+		if err != nil {
+			return nil, err
+		}
+		p.result.Created = !a.exists
+		p.result.StateChanged = !a.exists || a.withheld || a.older && !p.next.older || !bytes.Equal(a.last, p.next.last)
+	}
+	p.result.StateDigest = protocol.PutDigest(p.next.last)
+	return p, nil
+}
+
+// carryOut returns the effects of a plan; for a query, only its reply.
+func (a *Activation) carryOut(m *Method, p *putPlan) (Effects, error) {
+	p.result.Written, p.result.Removed = uint32(len(p.diff.writes)-p.diff.removed), uint32(p.diff.removed)
+	reply, err := encode(p.result)
+	if err != nil || m.Query || !p.differs() && !p.result.GetDeleted() {
 		return Effects{Reply: reply}, err
 	}
-	writes := &pendingEffects{writes: diff.writes, bytes: diff.bytes}
-	if err := a.checkSize(in.Method, len(effects.State), len(reply), writes); err != nil {
-		return Effects{}, err
-	}
-	writes.moveTo(a, &effects)
-	effects.Reply, effects.Changed = reply, result.GetStateChanged()
-	if !effects.Changed {
-		effects.State = nil
+	if p.result.GetDeleted() {
+		if err := a.Deletable(); err != nil {
+			return Effects{}, err
+		}
+		effects := a.Delete()
+		effects.Reply = reply
 		return effects, nil
 	}
-	a.state, a.last, a.dirty, a.older = next.state, next.last, next.dirty, next.older
+	writes := &pendingEffects{writes: p.diff.writes, bytes: p.diff.bytes}
+	if err := a.checkSize(m, len(p.state), len(reply), writes); err != nil {
+		return Effects{}, err
+	}
+	effects := Effects{Reply: reply, Changed: p.result.GetStateChanged()}
+	writes.moveTo(a, &effects)
+	if !effects.Changed {
+		return effects, nil
+	}
+	effects.State = p.state
+	a.state, a.last, a.dirty, a.older = p.next.state, p.next.last, p.next.dirty, p.next.older
 	a.exists, a.withheld = true, false
-	if next.older {
-		effects.Version = step.GetBehaviorVersion()
+	if p.next.older {
+		effects.Version = p.version
 	}
 	return effects, nil
 }
@@ -108,23 +144,34 @@ func (a *Activation) checkPut(step *messages.PutStep) error {
 		return invalidf("%s: version %d of its behavior wrote the given state, "+
 			"but its master runs version %d; deploy a program with version %[2]d or later",
 			a.id, version, b.version)
+	case step.GetRepair() != "" && ValidateKind(step.GetRepair()) != nil:
+		return invalidf("%.80q is not the ID of a repair: use a-z, 0-9, _ and -, and start with a letter", step.GetRepair())
+	case (step.GetRepair() != "" || step.GetDelete() || step.Patch != nil) && !a.level4():
+		return failed(nil, "repairs need a finalized upgrade: once every node runs the new version, run 'ringmaster upgrade finalize'")
 	}
 	last := string(step.GetAfter())
 	for _, e := range step.GetEntries() {
 		position := messages.EntryPosition(e.GetBucket(), e.GetKey())
-		switch {
-		case ValidateKind(e.GetBucket()) != nil:
-			return invalidf("%s: %.80q is not the name of a bucket: use a-z, 0-9, _ and -, and start with a letter", a.id, e.GetBucket())
-		case len(e.GetKey()) == 0 || len(e.GetKey()) > BucketKeyBytesMax:
-			return invalidf("%s: bucket %q: a key has 1 to %d bytes, and this one %d",
-				a.id, e.GetBucket(), BucketKeyBytesMax, len(e.GetKey()))
-		case len(e.GetValue()) > b.valueBytesMax:
-			return invalidf("%s: bucket %q: the value of %q has %d bytes, more than the %d that actors.MaxValue allows",
-				a.id, e.GetBucket(), e.GetKey(), len(e.GetValue()), b.valueBytesMax)
-		case position <= last || e.GetDeleted():
+		if err := a.checkEntry(e); err != nil {
+			return err
+		}
+		if position <= last || e.GetDeleted() {
 			return invalidf("%s: bucket %q: the entry %q is out of order, repeated or marked as deleted", a.id, e.GetBucket(), e.GetKey())
 		}
 		last = position
+	}
+	return nil
+}
+
+func (a *Activation) checkEntry(e *messages.BucketWrite) error {
+	switch limit := a.behavior.valueBytesMax; {
+	case ValidateKind(e.GetBucket()) != nil:
+		return invalidf("%s: %.80q is not the name of a bucket: use a-z, 0-9, _ and -, and start with a letter", a.id, e.GetBucket())
+	case len(e.GetKey()) == 0 || len(e.GetKey()) > BucketKeyBytesMax:
+		return invalidf("%s: bucket %q: a key has 1 to %d bytes, and this one %d", a.id, e.GetBucket(), BucketKeyBytesMax, len(e.GetKey()))
+	case len(e.GetValue()) > limit:
+		return invalidf("%s: bucket %q: the value of %q has %d bytes, more than the %d that actors.MaxValue allows",
+			a.id, e.GetBucket(), e.GetKey(), len(e.GetValue()), limit)
 	}
 	return nil
 }
@@ -149,10 +196,4 @@ func (a *Activation) withState(step *messages.PutStep) (next *Activation, state 
 	}
 	next.last = state
 	return next, state, next.upgrade(version)
-}
-
-func digestOf(state []byte) uint64 {
-	hash := fnv.New64a()
-	hash.Write(state)
-	return hash.Sum64()
 }

@@ -41,15 +41,23 @@ type bucketDiff struct {
 	partial bool
 }
 
+// readBuckets runs a function that reads the actor's buckets, and returns the error that ended it.
+func (a *Activation) readBuckets(f func(*bucketReader) error) (err error) {
+	read := &bucketReader{activation: a}
+	defer func() {
+		if read.err != nil && recover() != nil {
+			err = read.err
+		}
+		if err != nil && CodeOf(err) != CodeUnavailable {
+			err = failed(err, "%s: %v", a.id, err)
+		}
+	}()
+	return f(read)
+}
+
 // compare visits the stored entries of the range.
-func (d *bucketDiff) compare(a *Activation) (err error) {
-	if a.exists && d.open() {
-		read := &bucketReader{activation: a}
-		defer func() {
-			if read.err != nil && recover() != nil {
-				err = read.err
-			}
-		}()
+func (d *bucketDiff) compare(read *bucketReader) error {
+	if read.activation.exists && d.open() {
 		names, err := read.names()
 		if err != nil {
 			return err

@@ -42,7 +42,13 @@ type PutStep struct {
 	StateDigest *uint64 `protobuf:"fixed64,5,opt,name=state_digest,json=stateDigest,proto3,oneof" json:"state_digest,omitempty"`
 	After       []byte  `protobuf:"bytes,6,opt,name=after,proto3" json:"after,omitempty"`
 	// Sorted by position.
-	Entries       []*BucketWrite `protobuf:"bytes,7,rep,name=entries,proto3" json:"entries,omitempty"`
+	Entries []*BucketWrite `protobuf:"bytes,7,rep,name=entries,proto3" json:"entries,omitempty"`
+	// The ID of the repair that the step belongs to.
+	Repair string `protobuf:"bytes,8,opt,name=repair,proto3" json:"repair,omitempty"`
+	// The step deletes the actor, and has no state.
+	Delete bool `protobuf:"varint,9,opt,name=delete,proto3" json:"delete,omitempty"`
+	// Makes the step conditional. Of the fields above, only state, behavior_version, repair and delete apply.
+	Patch         *PutPatch `protobuf:"bytes,10,opt,name=patch,proto3" json:"patch,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -126,6 +132,145 @@ func (x *PutStep) GetEntries() []*BucketWrite {
 	return nil
 }
 
+func (x *PutStep) GetRepair() string {
+	if x != nil {
+		return x.Repair
+	}
+	return ""
+}
+
+func (x *PutStep) GetDelete() bool {
+	if x != nil {
+		return x.Delete
+	}
+	return false
+}
+
+func (x *PutStep) GetPatch() *PutPatch {
+	if x != nil {
+		return x.Patch
+	}
+	return nil
+}
+
+// PutPatch changes single entries instead of a range. The step is rejected, and changes nothing, unless the
+// actor has the expected data. A step that deletes the actor must list all its entries.
+type PutPatch struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The digest of the state that the actor must have; see PutResult.state_digest.
+	ExpectedState uint64 `protobuf:"fixed64,1,opt,name=expected_state,json=expectedState,proto3" json:"expected_state,omitempty"`
+	// The step leaves the state as it is.
+	KeepState     bool          `protobuf:"varint,2,opt,name=keep_state,json=keepState,proto3" json:"keep_state,omitempty"`
+	Entries       []*EntryPatch `protobuf:"bytes,3,rep,name=entries,proto3" json:"entries,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PutPatch) Reset() {
+	*x = PutPatch{}
+	mi := &file_ringmaster_put_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PutPatch) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PutPatch) ProtoMessage() {}
+
+func (x *PutPatch) ProtoReflect() protoreflect.Message {
+	mi := &file_ringmaster_put_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PutPatch.ProtoReflect.Descriptor instead.
+func (*PutPatch) Descriptor() ([]byte, []int) {
+	return file_ringmaster_put_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *PutPatch) GetExpectedState() uint64 {
+	if x != nil {
+		return x.ExpectedState
+	}
+	return 0
+}
+
+func (x *PutPatch) GetKeepState() bool {
+	if x != nil {
+		return x.KeepState
+	}
+	return false
+}
+
+func (x *PutPatch) GetEntries() []*EntryPatch {
+	if x != nil {
+		return x.Entries
+	}
+	return nil
+}
+
+// EntryPatch sets or removes an entry. An entry that needs no write meets any expectation.
+type EntryPatch struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Write *BucketWrite           `protobuf:"bytes,1,opt,name=write,proto3" json:"write,omitempty"`
+	// The digest of the value that the entry must have.
+	Expected      uint64 `protobuf:"fixed64,2,opt,name=expected,proto3" json:"expected,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EntryPatch) Reset() {
+	*x = EntryPatch{}
+	mi := &file_ringmaster_put_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EntryPatch) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EntryPatch) ProtoMessage() {}
+
+func (x *EntryPatch) ProtoReflect() protoreflect.Message {
+	mi := &file_ringmaster_put_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EntryPatch.ProtoReflect.Descriptor instead.
+func (*EntryPatch) Descriptor() ([]byte, []int) {
+	return file_ringmaster_put_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *EntryPatch) GetWrite() *BucketWrite {
+	if x != nil {
+		return x.Write
+	}
+	return nil
+}
+
+func (x *EntryPatch) GetExpected() uint64 {
+	if x != nil {
+		return x.Expected
+	}
+	return 0
+}
+
 // PutResult is what a step changed, or would change.
 type PutResult struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -141,14 +286,17 @@ type PutResult struct {
 	Partial  bool   `protobuf:"varint,6,opt,name=partial,proto3" json:"partial,omitempty"`
 	Position []byte `protobuf:"bytes,7,opt,name=position,proto3" json:"position,omitempty"`
 	// Identifies the state. The next step fails if a command has changed it.
-	StateDigest   uint64 `protobuf:"fixed64,8,opt,name=state_digest,json=stateDigest,proto3" json:"state_digest,omitempty"`
+	StateDigest uint64 `protobuf:"fixed64,8,opt,name=state_digest,json=stateDigest,proto3" json:"state_digest,omitempty"`
+	// PutStep.repair. The log stores replies, so this marks the turns of a repair.
+	Repair        string `protobuf:"bytes,9,opt,name=repair,proto3" json:"repair,omitempty"`
+	Deleted       bool   `protobuf:"varint,10,opt,name=deleted,proto3" json:"deleted,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *PutResult) Reset() {
 	*x = PutResult{}
-	mi := &file_ringmaster_put_proto_msgTypes[1]
+	mi := &file_ringmaster_put_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -160,7 +308,7 @@ func (x *PutResult) String() string {
 func (*PutResult) ProtoMessage() {}
 
 func (x *PutResult) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_put_proto_msgTypes[1]
+	mi := &file_ringmaster_put_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -173,7 +321,7 @@ func (x *PutResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutResult.ProtoReflect.Descriptor instead.
 func (*PutResult) Descriptor() ([]byte, []int) {
-	return file_ringmaster_put_proto_rawDescGZIP(), []int{1}
+	return file_ringmaster_put_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *PutResult) GetCreated() bool {
@@ -232,12 +380,26 @@ func (x *PutResult) GetStateDigest() uint64 {
 	return 0
 }
 
+func (x *PutResult) GetRepair() string {
+	if x != nil {
+		return x.Repair
+	}
+	return ""
+}
+
+func (x *PutResult) GetDeleted() bool {
+	if x != nil {
+		return x.Deleted
+	}
+	return false
+}
+
 var File_ringmaster_put_proto protoreflect.FileDescriptor
 
 const file_ringmaster_put_proto_rawDesc = "" +
 	"\n" +
 	"\x14ringmaster_put.proto\x12\n" +
-	"ringmaster\x1a\tlog.proto\"\xfd\x01\n" +
+	"ringmaster\x1a\tlog.proto\"\xd9\x02\n" +
 	"\aPutStep\x12\x14\n" +
 	"\x05state\x18\x01 \x01(\fR\x05state\x12)\n" +
 	"\x10behavior_version\x18\x02 \x01(\x04R\x0fbehaviorVersion\x12\x18\n" +
@@ -245,8 +407,21 @@ const file_ringmaster_put_proto_rawDesc = "" +
 	"\x06to_end\x18\x04 \x01(\bR\x05toEnd\x12&\n" +
 	"\fstate_digest\x18\x05 \x01(\x06H\x00R\vstateDigest\x88\x01\x01\x12\x14\n" +
 	"\x05after\x18\x06 \x01(\fR\x05after\x121\n" +
-	"\aentries\x18\a \x03(\v2\x17.ringmaster.BucketWriteR\aentriesB\x0f\n" +
-	"\r_state_digest\"\xef\x01\n" +
+	"\aentries\x18\a \x03(\v2\x17.ringmaster.BucketWriteR\aentries\x12\x16\n" +
+	"\x06repair\x18\b \x01(\tR\x06repair\x12\x16\n" +
+	"\x06delete\x18\t \x01(\bR\x06delete\x12*\n" +
+	"\x05patch\x18\n" +
+	" \x01(\v2\x14.ringmaster.PutPatchR\x05patchB\x0f\n" +
+	"\r_state_digest\"\x82\x01\n" +
+	"\bPutPatch\x12%\n" +
+	"\x0eexpected_state\x18\x01 \x01(\x06R\rexpectedState\x12\x1d\n" +
+	"\n" +
+	"keep_state\x18\x02 \x01(\bR\tkeepState\x120\n" +
+	"\aentries\x18\x03 \x03(\v2\x16.ringmaster.EntryPatchR\aentries\"W\n" +
+	"\n" +
+	"EntryPatch\x12-\n" +
+	"\x05write\x18\x01 \x01(\v2\x17.ringmaster.BucketWriteR\x05write\x12\x1a\n" +
+	"\bexpected\x18\x02 \x01(\x06R\bexpected\"\xa1\x02\n" +
 	"\tPutResult\x12\x18\n" +
 	"\acreated\x18\x01 \x01(\bR\acreated\x12#\n" +
 	"\rstate_changed\x18\x02 \x01(\bR\fstateChanged\x12\x18\n" +
@@ -255,7 +430,10 @@ const file_ringmaster_put_proto_rawDesc = "" +
 	"\x06exists\x18\x05 \x01(\bR\x06exists\x12\x18\n" +
 	"\apartial\x18\x06 \x01(\bR\apartial\x12\x1a\n" +
 	"\bposition\x18\a \x01(\fR\bposition\x12!\n" +
-	"\fstate_digest\x18\b \x01(\x06R\vstateDigestB.Z,github.com/ringmaster/ringmaster/messagesb\x06proto3"
+	"\fstate_digest\x18\b \x01(\x06R\vstateDigest\x12\x16\n" +
+	"\x06repair\x18\t \x01(\tR\x06repair\x12\x18\n" +
+	"\adeleted\x18\n" +
+	" \x01(\bR\adeletedB.Z,github.com/ringmaster/ringmaster/messagesb\x06proto3"
 
 var (
 	file_ringmaster_put_proto_rawDescOnce sync.Once
@@ -269,19 +447,24 @@ func file_ringmaster_put_proto_rawDescGZIP() []byte {
 	return file_ringmaster_put_proto_rawDescData
 }
 
-var file_ringmaster_put_proto_msgTypes = make([]protoimpl.MessageInfo, 2)
+var file_ringmaster_put_proto_msgTypes = make([]protoimpl.MessageInfo, 4)
 var file_ringmaster_put_proto_goTypes = []any{
 	(*PutStep)(nil),     // 0: ringmaster.PutStep
-	(*PutResult)(nil),   // 1: ringmaster.PutResult
-	(*BucketWrite)(nil), // 2: ringmaster.BucketWrite
+	(*PutPatch)(nil),    // 1: ringmaster.PutPatch
+	(*EntryPatch)(nil),  // 2: ringmaster.EntryPatch
+	(*PutResult)(nil),   // 3: ringmaster.PutResult
+	(*BucketWrite)(nil), // 4: ringmaster.BucketWrite
 }
 var file_ringmaster_put_proto_depIdxs = []int32{
-	2, // 0: ringmaster.PutStep.entries:type_name -> ringmaster.BucketWrite
-	1, // [1:1] is the sub-list for method output_type
-	1, // [1:1] is the sub-list for method input_type
-	1, // [1:1] is the sub-list for extension type_name
-	1, // [1:1] is the sub-list for extension extendee
-	0, // [0:1] is the sub-list for field type_name
+	4, // 0: ringmaster.PutStep.entries:type_name -> ringmaster.BucketWrite
+	1, // 1: ringmaster.PutStep.patch:type_name -> ringmaster.PutPatch
+	2, // 2: ringmaster.PutPatch.entries:type_name -> ringmaster.EntryPatch
+	4, // 3: ringmaster.EntryPatch.write:type_name -> ringmaster.BucketWrite
+	4, // [4:4] is the sub-list for method output_type
+	4, // [4:4] is the sub-list for method input_type
+	4, // [4:4] is the sub-list for extension type_name
+	4, // [4:4] is the sub-list for extension extendee
+	0, // [0:4] is the sub-list for field type_name
 }
 
 func init() { file_ringmaster_put_proto_init() }
@@ -297,7 +480,7 @@ func file_ringmaster_put_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ringmaster_put_proto_rawDesc), len(file_ringmaster_put_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   2,
+			NumMessages:   4,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

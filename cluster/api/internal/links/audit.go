@@ -21,6 +21,8 @@ const (
 	auditDelay = 250 * time.Millisecond
 	// auditedActors limits the actors that a line names.
 	auditedActors = 10
+	// repairRunesMax clips the ID of a repair, which only the actor's master checks.
+	repairRunesMax = 64
 )
 
 // auditor records the calls that store an actor's data without a handler. Its methods are safe for
@@ -38,33 +40,36 @@ type auditor struct {
 type auditLine struct {
 	// entry names only the kind as its target, without a key.
 	entry access.Entry
-	time  time.Time
-	count int
-	names []string
+	// repair is the ID of the repair that the calls belong to, if any.
+	repair string
+	time   time.Time
+	count  int
+	names  []string
 }
 
-// actionOf returns the name of a call in the audit log; empty: it is not recorded.
-func actionOf(c *messages.Call) string {
+// actionOf returns the name of a call in the audit log; empty: it is not recorded. repair is the ID of
+// the call's repair, if any.
+func actionOf(c *messages.Call) (action, repair string) {
 	switch c.GetMethod() {
 	case messages.MethodUpgrade:
-		return "upgrade actors"
+		return "upgrade actors", ""
 	case messages.MethodPut:
 		step := &messages.PutStep{}
 		switch err := proto.Unmarshal(c.GetPayload(), step); {
 		case err != nil: // the call fails too
-		case step.GetReplace():
-			return "replace actors"
+		case step.GetReplace() || step.GetDelete() || step.Patch != nil:
+			return "replace actors", fmt.Sprintf("%.*s", repairRunesMax, step.GetRepair())
 		default:
-			return "import actors"
+			return "import actors", ""
 		}
 	}
-	return ""
+	return "", ""
 }
 
 // begin returns the function that records the reply to a call; nil if the call is not recorded. That
 // function runs on the engine's loop, so it writes nothing itself.
 func (a *auditor) begin(l *link, caller *access.Identity, c *messages.Call) func(*messages.Reply) {
-	action := actionOf(c)
+	action, repair := actionOf(c)
 	if action == "" || a.log == nil {
 		return nil
 	}
@@ -76,7 +81,7 @@ func (a *auditor) begin(l *link, caller *access.Identity, c *messages.Call) func
 		if r.GetCode() != messages.Code_CODE_OK {
 			e.Result, e.Cause = access.ResultFailed, actors.CodeName(r.GetCode())
 		}
-		a.add(e, id.String())
+		a.add(e, repair, id.String())
 	}
 }
 
@@ -90,15 +95,15 @@ func (a *auditor) rejected(l *link, caller *access.Identity, c *messages.Call, c
 	a.log.Record(e)
 }
 
-func (a *auditor) add(e access.Entry, actor string) {
+func (a *auditor) add(e access.Entry, repair, actor string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if len(a.pending) == 0 {
 		time.AfterFunc(auditDelay, a.flush)
 	}
-	i := slices.IndexFunc(a.pending, func(line *auditLine) bool { return line.entry == e })
+	i := slices.IndexFunc(a.pending, func(line *auditLine) bool { return line.entry == e && line.repair == repair })
 	if i < 0 {
-		i, a.pending = len(a.pending), append(a.pending, &auditLine{entry: e, time: time.Now()})
+		i, a.pending = len(a.pending), append(a.pending, &auditLine{entry: e, repair: repair, time: time.Now()})
 	}
 	line := a.pending[i]
 	if slices.Contains(line.names, actor) { // a large actor takes several calls
@@ -126,6 +131,9 @@ func (a *auditor) flush() {
 		}
 		if line.count > 1 {
 			e.Target = fmt.Sprintf("%d actors: %s", line.count, e.Target)
+		}
+		if line.repair != "" {
+			e.Target += " (repair " + line.repair + ")"
 		}
 		a.log.Record(e)
 	}

@@ -1,0 +1,39 @@
+package protocol
+
+import (
+	"hash/fnv"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// The values that stand for a digest in a messages.PutPatch, where there is no data to compute one from.
+const (
+	// DigestAbsent means that the actor or the entry does not exist.
+	DigestAbsent = 0
+	// DigestUnreadable means that the master's behavior cannot read the actor's state.
+	DigestUnreadable = 1
+)
+
+// PatchEntriesMax limits the entries of a messages.PutPatch, and so the reads of its turn.
+const PatchEntriesMax = 4096
+
+// PutConflict is the code that rejects a messages.PutPatch whose actor has other data than it expects.
+const PutConflict = "conflict"
+
+// PutDigest identifies a state or the value of a bucket entry.
+func PutDigest(data []byte) uint64 {
+	hash := fnv.New64a()
+	hash.Write(data)
+	return hash.Sum64()
+}
+
+// RepairOf returns the ID of the repair that a turn belongs to; empty if there is none.
+func RepairOf(t *messages.Turn) string {
+	result := &messages.PutResult{}
+	if t.GetMethod() != messages.MethodPut || proto.Unmarshal(t.GetReply(), result) != nil {
+		return ""
+	}
+	return result.GetRepair()
+}
