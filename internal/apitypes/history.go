@@ -11,7 +11,7 @@ import (
 // actor, the newest first, as far back as the log of its partition goes. Queries and failed
 // calls leave no entry in the log.
 type HistoryView struct {
-	// Node is the node whose log was read.
+	// Node is the node whose log was read; empty for turns from the archive.
 	Node      string     `json:"node"`
 	Actor     string     `json:"actor"`
 	Partition uint64     `json:"partition"`
@@ -55,6 +55,33 @@ type TurnView struct {
 	Events int `json:"events"`
 	Sends  int `json:"sends"`
 	Tasks  int `json:"tasks"`
+	// Repair is the ID of the repair that the turn belongs to.
+	Repair string `json:"repair,omitempty"`
+	// Changes are the turn's first changes of the state and of buckets, and MoreChanges counts the others. They need
+	// the parameter show.
+	Changes     []TurnChange `json:"changes,omitempty"`
+	MoreChanges int          `json:"more_changes,omitempty"`
+	// State is the state after a turn that changed it. It needs show=states.
+	State json.RawMessage `json:"state,omitempty"`
+	// Note says why Changes lack those of the state, or why State is absent.
+	Note string `json:"note,omitempty"`
+}
+
+// The values of the parameter show of an actor's history. ShowStates includes ShowChanges.
+const (
+	ShowChanges = "changes"
+	ShowStates  = "states"
+)
+
+// TurnChange is one thing that a turn changed.
+type TurnChange struct {
+	// Action is "created" or "deleted" for the actor; "changed", "added" or "removed" for a value in the state; and
+	// "set" or "removed" for a bucket entry, whose previous value the log lacks.
+	Action string `json:"action"`
+	// Path leads to the value, such as seats["a3"].holder. Before and After are shortened texts.
+	Path   string `json:"path,omitempty"`
+	Before string `json:"before,omitempty"`
+	After  string `json:"after,omitempty"`
 }
 
 // TurnPage has some turns of an actor, the newest first.

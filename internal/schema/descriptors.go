@@ -28,6 +28,8 @@ type Kind struct {
 	Buckets map[string]string `json:"buckets"`
 	// Requests maps each command that clients may call to its request type.
 	Requests map[string]string `json:"requests"`
+	// Replies maps each method to its reply type. Older programs omit it.
+	Replies map[string]string `json:"replies"`
 	// Files is a google.protobuf.FileDescriptorSet. Each file follows its imports.
 	Files []byte `json:"files"`
 }
@@ -36,13 +38,11 @@ type Kind struct {
 func OfKind(b *actors.Behavior) (*Kind, error) {
 	k := &Kind{
 		Kind: b.Kind(), Version: b.Version(), State: string(b.State().Descriptor().FullName()),
-		Buckets: map[string]string{}, Requests: map[string]string{},
+		Buckets: map[string]string{}, Requests: map[string]string{}, Replies: map[string]string{},
 	}
-	var files fileSet
-	files.add(b.State().Descriptor().ParentFile())
+	files := filesOf(b)
 	for _, m := range b.Methods() {
-		files.add(m.Request.Descriptor().ParentFile())
-		files.add(m.Reply.Descriptor().ParentFile())
+		k.Replies[m.Name] = string(m.Reply.Descriptor().FullName())
 		if !m.Query && !m.Internal {
 			k.Requests[m.Name] = string(m.Request.Descriptor().FullName())
 		}
@@ -56,6 +56,22 @@ func OfKind(b *actors.Behavior) (*Kind, error) {
 		return nil, fmt.Errorf("encode the descriptors of %s: %w", b.Kind(), err)
 	}
 	return k, nil
+}
+
+// BucketTypes returns the value types of the buckets in [Kind.Buckets].
+func BucketTypes(b *actors.Behavior) map[string]protoreflect.MessageDescriptor {
+	return protocol.BucketTypes(filesOf(b).has)
+}
+
+// filesOf returns the files with a behavior's state, requests and replies.
+func filesOf(b *actors.Behavior) *fileSet {
+	files := &fileSet{}
+	files.add(b.State().Descriptor().ParentFile())
+	for _, m := range b.Methods() {
+		files.add(m.Request.Descriptor().ParentFile())
+		files.add(m.Reply.Descriptor().ParentFile())
+	}
+	return files
 }
 
 // fileSet collects proto files, each after its imports. The zero value is empty.

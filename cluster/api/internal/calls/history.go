@@ -2,7 +2,6 @@ package calls
 
 import (
 	"context"
-	"encoding/hex"
 	"fmt"
 	"net/http"
 	"slices"
@@ -13,7 +12,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
-	"github.com/ringmaster/ringmaster/internal/protocol"
+	"github.com/ringmaster/ringmaster/internal/turnview"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -41,7 +40,7 @@ func (h *History) serve(w http.ResponseWriter, r *http.Request, path *actorPath)
 		httpio.ProblemOf(err, h.Names).Write(w)
 		return
 	}
-	before, limit, p := historyPage(r)
+	q, p := parseHistoryQuery(r)
 	if p != nil {
 		p.Write(w)
 		return
@@ -60,7 +59,7 @@ func (h *History) serve(w http.ResponseWriter, r *http.Request, path *actorPath)
 		})
 		return
 	}
-	page, err := h.Turns(r.Context(), partition, id, before, limit)
+	page, err := h.Turns(r.Context(), partition, id, q.before, q.limit)
 	if err != nil {
 		httpio.Error(w, err, h.Names)
 		return
@@ -69,33 +68,51 @@ func (h *History) serve(w http.ResponseWriter, r *http.Request, path *actorPath)
 		Node: h.Names.Self(), Actor: id.String(), Partition: partition, Turns: []apitypes.TurnView{}, Next: page.Next,
 		LogBegins: apitypes.LogBegins{Index: page.Begins, Time: page.BeginsAt},
 	}
+	types := turnview.TypesOf(path.kind.Behavior)
 	for i := range page.Turns {
-		view.Turns = append(view.Turns, turnView(path.kind, &page.Turns[i]))
+		view.Turns = append(view.Turns, types.View(&page.Turns[i]))
+	}
+	if q.show != "" {
+		earlier, err := h.earlierTurns(r.Context(), partition, id, page)
+		if err != nil {
+			httpio.Error(w, err, h.Names)
+			return
+		}
+		addChanges(&view, types, page.Turns, earlier, q.show)
 	}
 	httpio.WriteJSON(w, http.StatusOK, view)
 }
 
-// historyPage reads the parameters before and limit.
-func historyPage(r *http.Request) (before uint64, limit int, p *httpio.Problem) {
-	values, p := httpio.ParseQuery(r, "before", "limit")
+// historyQuery has the parameters of a request.
+type historyQuery struct {
+	before uint64
+	limit  int
+	show   string
+}
+
+func parseHistoryQuery(r *http.Request) (q historyQuery, p *httpio.Problem) {
+	values, p := httpio.ParseQuery(r, "before", "limit", "show")
 	if p != nil {
-		return 0, 0, p
+		return q, p
 	}
-	limit = historyDefault
+	q.limit, q.show = historyDefault, values.Get("show")
 	var err error
 	if text := values.Get("limit"); text != "" {
-		limit, err = strconv.Atoi(text)
-		if err != nil || limit < 1 || limit > historyMax {
-			return 0, 0, httpio.Invalid("limit=%.20q is not a number from 1 to %d", text, historyMax)
+		q.limit, err = strconv.Atoi(text)
+		if err != nil || q.limit < 1 || q.limit > historyMax {
+			return q, httpio.Invalid("limit=%.20q is not a number from 1 to %d", text, historyMax)
 		}
 	}
 	if text := values.Get("before"); text != "" {
-		before, err = strconv.ParseUint(text, 10, 64)
-		if err != nil || before == 0 {
-			return 0, 0, httpio.Invalid("before=%.20q is not the index of a log entry", text)
+		q.before, err = strconv.ParseUint(text, 10, 64)
+		if err != nil || q.before == 0 {
+			return q, httpio.Invalid("before=%.20q is not the index of a log entry", text)
 		}
 	}
-	return before, limit, nil
+	if q.show != "" && q.show != apitypes.ShowChanges && q.show != apitypes.ShowStates {
+		return q, httpio.Invalid("show=%.20q is neither %s nor %s", q.show, apitypes.ShowChanges, apitypes.ShowStates)
+	}
+	return q, nil
 }
 
 // logElsewhere returns the node that should read the log of a partition; empty: this node. The
@@ -117,50 +134,4 @@ func (h *History) logElsewhere(r *http.Request, partition uint64) string {
 		return ""
 	}
 	return h.Names.Of(replicas[0].GetNodeId())
-}
-
-// turnView converts a turn.
-func turnView(k *dispatch.Kind, t *apitypes.LoggedTurn) apitypes.TurnView {
-	v := apitypes.TurnView{
-		Index: t.Index, Term: t.Term, Time: t.Time, Cause: "call", Method: t.GetMethod(), Caller: t.GetCaller(), Result: "ok",
-		Version: t.GetVersion(), Events: len(t.GetEvents()), Sends: len(t.GetSends()), Tasks: len(t.GetWorks()),
-	}
-	if us := t.GetDurationUs(); us > 0 {
-		ms := float64(us) / 1000
-		v.DurationMillis = &ms
-	}
-	if client := t.GetRequest().GetClient(); v.Caller == "" && len(client) >= 4 && t.GetCause() == nil {
-		v.Caller = "client " + hex.EncodeToString(client[:4])
-	}
-	switch cause := t.GetCause().GetCause().(type) {
-	case *messages.Cause_Delivery:
-		v.Cause, v.From = "send", cause.Delivery.GetFromKind()+"/"+cause.Delivery.GetFromKey()
-	case *messages.Cause_Fired:
-		v.Cause, v.Timer = "timer", cause.Fired.GetName()
-	case *messages.Cause_Work, *messages.Cause_Report:
-		v.Cause = "task"
-	case *messages.Cause_Update:
-		u := cause.Update
-		v.Cause, v.Message = "task", fmt.Sprintf("attempt %d starts", u.GetAttempt())
-		if u.GetNode() == "" {
-			v.Message = fmt.Sprintf("attempt %d failed and will be retried: %s", u.GetAttempt(), u.GetLastError().GetMessage())
-		}
-	default:
-		if t.GetState().GetDeleted() && k.Methods[t.GetMethod()] == nil {
-			v.Cause, v.Method = "delete", ""
-		} else if t.GetMethod() == protocol.ScheduleMethod {
-			v.Cause = "release"
-		}
-	}
-	switch {
-	case t.GetFenced():
-		v.Result, v.Message = "fenced", "a client resolved the outcome of this request before it ran, so it never runs"
-	case t.GetRejection() != nil:
-		v.Result, v.Message = "rejected", t.GetRejection().GetMessage()
-	default:
-		if m := k.Methods[t.GetMethod()]; m != nil {
-			v.Reply = apitypes.ContentOf("", m.Reply.New().Interface(), t.GetReply()).JSON
-		}
-	}
-	return v
 }

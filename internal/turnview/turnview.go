@@ -1,0 +1,87 @@
+// Package turnview describes logged turns, and what they changed, for the history of an actor. Nodes use it for their
+// logs, and the command line for the archive.
+package turnview
+
+import (
+	"encoding/hex"
+	"fmt"
+
+	"google.golang.org/protobuf/reflect/protoreflect"
+	"google.golang.org/protobuf/types/dynamicpb"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/protocol"
+	"github.com/ringmaster/ringmaster/internal/schema"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// Types has the message types of a kind. Data without a type is shown as bytes.
+type Types struct {
+	State protoreflect.MessageType
+	// Replies is indexed by method, and Buckets by the bucket's name.
+	Replies, Buckets map[string]protoreflect.MessageType
+}
+
+// TypesOf returns the types of a behavior, which may be nil.
+func TypesOf(b *actors.Behavior) *Types {
+	k := &Types{Replies: map[string]protoreflect.MessageType{}, Buckets: map[string]protoreflect.MessageType{}}
+	if b == nil {
+		return k
+	}
+	k.State = b.State()
+	for _, m := range b.Methods() {
+		k.Replies[m.Name] = m.Reply
+	}
+	for bucket, md := range schema.BucketTypes(b) {
+		k.Buckets[bucket] = dynamicpb.NewMessageType(md)
+	}
+	return k
+}
+
+// View converts a turn.
+func (k *Types) View(t *apitypes.LoggedTurn) apitypes.TurnView {
+	v := apitypes.TurnView{
+		Index: t.Index, Term: t.Term, Time: t.Time, Cause: "call", Method: t.GetMethod(), Caller: t.GetCaller(), Result: "ok",
+		Version: t.GetVersion(), Events: len(t.GetEvents()), Sends: len(t.GetSends()), Tasks: len(t.GetWorks()),
+		Repair: protocol.RepairOf(t.Turn),
+	}
+	if us := t.GetDurationUs(); us > 0 {
+		ms := float64(us) / 1000
+		v.DurationMillis = &ms
+	}
+	if client := t.GetRequest().GetClient(); v.Caller == "" && len(client) >= 4 && t.GetCause() == nil {
+		v.Caller = "client " + hex.EncodeToString(client[:4])
+	}
+	switch cause := t.GetCause().GetCause().(type) {
+	case *messages.Cause_Delivery:
+		v.Cause, v.From = "send", cause.Delivery.GetFromKind()+"/"+cause.Delivery.GetFromKey()
+	case *messages.Cause_Fired:
+		v.Cause, v.Timer = "timer", cause.Fired.GetName()
+	case *messages.Cause_Work, *messages.Cause_Report:
+		v.Cause = "task"
+	case *messages.Cause_Update:
+		u := cause.Update
+		v.Cause, v.Message = "task", fmt.Sprintf("attempt %d starts", u.GetAttempt())
+		if u.GetNode() == "" {
+			v.Message = fmt.Sprintf("attempt %d failed and will be retried: %s", u.GetAttempt(), u.GetLastError().GetMessage())
+		}
+	default:
+		if t.GetState().GetDeleted() && k.Replies[t.GetMethod()] == nil && !messages.IsBuiltin(t.GetMethod()) {
+			v.Cause, v.Method = "delete", ""
+		} else if t.GetMethod() == protocol.ScheduleMethod {
+			v.Cause = "release"
+		}
+	}
+	switch {
+	case t.GetFenced():
+		v.Result, v.Message = "fenced", "a client resolved the outcome of this request before it ran, so it never runs"
+	case t.GetRejection() != nil:
+		v.Result, v.Message = "rejected", t.GetRejection().GetMessage()
+	default:
+		if reply := k.Replies[t.GetMethod()]; reply != nil {
+			v.Reply = apitypes.ContentOf("", reply.New().Interface(), t.GetReply()).JSON
+		}
+	}
+	return v
+}
