@@ -15,11 +15,11 @@ const dist = join(here, "..", "dist");
 // The limit for the script and the stylesheet together, compressed.
 const budget = 80 * 1024;
 
-/** linesOnly leaves out uPlot's other types of charts. uPlot assigns them to its export, so esbuild would keep them. */
+/** linesOnly leaves out uPlot's other types of charts, and its join of tables. uPlot assigns them to its export, so esbuild would keep them. */
 const linesOnly = {
   name: "lines only",
   setup({ onLoad }) {
-    onLoad({ filter: /uPlot\.esm\.js$/ }, ({ path }) => ({ contents: readFileSync(path, "utf8").replace(/^\t\(paths\.(stepped|bars|spline) += \w+\);$/gm, "") }));
+    onLoad({ filter: /uPlot\.esm\.js$/ }, ({ path }) => ({ contents: readFileSync(path, "utf8").replace(/^\t(\(paths\.(stepped|bars|spline) += \w+\)|uPlot\.join = join);$/gm, "") }));
   },
 };
 

@@ -160,7 +160,7 @@ export async function listen({ port = 45700, busy = false, token = "", permissio
       return res.write(`id: 1\nevent: room.Post\ndata: ${JSON.stringify({ kind, key, type: "room.Post", time: iso(), event: { author: "ann", text: "<b>hello</b>" } })}\n\n`);
     }
     if (method === "history") {
-      const turns = Array.from({ length: 12 }, (_, i) => ({ index: 900 - i, term: 3, time: new Date(Date.now() - i * 5300).toISOString(), cause: i % 4 ? "call" : "timer", method: "Add", caller: "10.0.0.7", result: i === 3 ? "rejected" : "ok", message: i === 3 ? "the balance is too low" : "", duration_ms: 0.21 + i / 10, reply: { value: String(40 - i) }, version: 40 - i, events: i % 3, sends: 0 }));
+      const turns = Array.from({ length: 12 }, (_, i) => ({ index: 900 - i, term: 3, time: new Date(Date.now() - i * 5300).toISOString(), cause: i % 4 ? "call" : "timer", method: "Add", caller: "10.0.0.7", result: i === 3 ? "rejected" : "ok", message: i === 3 ? "the balance is too low" : "", duration_ms: 0.21 + i / 10, reply: { value: String(40 - i) }, version: 40 - i, events: i % 3, sends: 0, changes: i === 3 ? [] : [{ action: "changed", path: "value", before: String(39 - i), after: String(40 - i) }], state: { value: String(40 - i) } }));
       return answer(res, 200, { turns, log_begins: { index: 812, time: new Date(Date.now() - 7e5).toISOString() } });
     }
     if (method) {

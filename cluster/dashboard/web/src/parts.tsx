@@ -102,6 +102,18 @@ export const Command = ({ text }: { text: string }) => (
   </div>
 );
 
+export const Json = ({ of, label }: { of: unknown; label: string }) => {
+  const text = JSON.stringify(of, null, 2) ?? "";
+  return (
+    <div class="json">
+      <pre tabIndex={0} role="region" aria-label={label} dir="ltr">
+        {text}
+      </pre>
+      <Copy text={text} label={`Copy ${label}`} />
+    </div>
+  );
+};
+
 /** Fix shows a recommendation. A command at its end can be copied; a quoted one is part of the sentence. */
 export function Fix({ text }: { text: string }) {
   const at = text.search(/(?<!['"])\bringmaster [a-z]/);

@@ -334,6 +334,18 @@ export interface Turn {
   events?: number;
   sends?: number;
   tasks?: number;
+  repair?: string;
+  changes?: TurnChange[];
+  more_changes?: number;
+  state?: unknown;
+  note?: string;
+}
+
+export interface TurnChange {
+  action: "created" | "deleted" | "changed" | "added" | "removed" | "set";
+  path?: string;
+  before?: string;
+  after?: string;
 }
 
 export interface Turns {

@@ -41,6 +41,25 @@ test("call actors from the form, whatever their keys", { skip }, async () => {
   await page.close();
 });
 
+test("an actor's turns show their changes and earlier states", { skip }, async () => {
+  const markup = "<img src=x onerror=alert(1)>";
+  const run = (method, request) => nodes.command("call", "room/history", method, JSON.stringify(request), "--addr", nodes.address(0));
+  run("Join", { member: "alice" });
+  run("Join", { member: markup });
+  run("Post", { author: "alice", text: "hello" });
+  const { page, errors } = await open(browser, `${nodes.url(0)}/actors/room/history`);
+  const rows = page.getByRole("region", { name: "Recent turns" }).getByRole("row");
+  await rows.filter({ hasText: "posts: 0 → 1" }).filter({ hasText: 'text:"hello"' }).waitFor();
+  await rows.filter({ hasText: `added "${markup}"` }).waitFor();
+  await rows.filter({ hasText: "created" }).getByText("State after this turn").click();
+  const first = await page.getByRole("region", { name: /^version 1 in entry/ }).textContent();
+  assert.deepEqual(JSON.parse(first).members, ["alice"]);
+  await page.getByText("actor history room/history --diff --since 24h").waitFor();
+  assert.deepEqual(await violations(page), []);
+  assert.deepEqual(errors, []);
+  await page.close();
+});
+
 test("an actor's page shows its schedule", { skip }, async () => {
   const schedule = { cron: "0 9 * * MON-FRI", zone: "Europe/Berlin", missed: "all", missed_max: 3, times: 10 };
   nodes.command("call", "schedule/report", "Start", JSON.stringify(schedule), "--addr", nodes.address(0));

@@ -1,29 +1,18 @@
 import { useSignal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
-import { ApiError, actorPath, get, may, open, query } from "../api";
+import { TurnHistory } from "../actors/turns";
+import { ApiError, actorPath, get, may, open } from "../api";
 import { failing } from "../cluster";
-import { bytes, clock, millis, number, plural, shell } from "../format";
-import { Ago, Copy, Empty, Failure, Panel, Status, Text, cli, confirm, useLoad } from "../parts";
+import { bytes, clock, number, plural, shell } from "../format";
+import { Ago, Empty, Failure, Json, Panel, Text, cli, confirm, useLoad } from "../parts";
 import { path } from "../router";
 import { events } from "../sse";
 import { Table } from "../table";
-import type { Actor, Send, Timer, Turn, Turns } from "../types";
+import type { Actor, Send, Timer } from "../types";
 import { isRun } from "../workflows/data";
 import { Call } from "./call";
 import { FailingActors } from "./methods";
 import { ActorTasks } from "./tasks";
-
-export const Json = ({ of, label }: { of: unknown; label: string }) => {
-  const text = JSON.stringify(of, null, 2) ?? "";
-  return (
-    <div class="json">
-      <pre tabIndex={0} role="region" aria-label={label} dir="ltr">
-        {text}
-      </pre>
-      <Copy text={text} label={`Copy ${label}`} />
-    </div>
-  );
-};
 
 export function ActorPage({ kind, name }: { kind: string; name: string }) {
   const id = `${kind}/${name}`;
@@ -127,7 +116,7 @@ export function ActorPage({ kind, name }: { kind: string; name: string }) {
         {may("read-state") && (
           <>
             <Panel title="Recent turns" class="full">
-              <History path={`${actorPathOr(kind, name)}/history`} changes={changes.value} />
+              <TurnHistory id={id} path={`${actorPathOr(kind, name)}/history`} revision={changes.value} />
             </Panel>
             <Panel title="Events" class="full">
               <Events path={`${actorPathOr(kind, name)}/watch?from=start`} />
@@ -179,75 +168,6 @@ const Sends = ({ list }: { list: Send[] }) => (
     ]}
   />
 );
-
-/** effects lists what a turn did besides its reply. */
-function effects(t: Turn): string {
-  const parts = [t.version && `version ${t.version}`, t.events && plural(t.events, "event"), t.sends && plural(t.sends, "send"), t.tasks && plural(t.tasks, "task")];
-  return parts.filter(Boolean).join(", ") || "none";
-}
-
-function History({ path, changes }: { path: string; changes: number }) {
-  const older = useSignal<Turns | undefined>(undefined);
-  const first = useLoad<Turns>(`${path} ${changes}`, (signal) => {
-    older.value = undefined;
-    return get(`${path}?limit=25`, { signal });
-  });
-  const error = useSignal<unknown>(undefined);
-  const last = older.value ?? first.data;
-  const turns = [...(first.data?.turns ?? []), ...(older.value?.turns ?? [])];
-  if (first.error !== undefined) return <Failure error={first.error} />;
-  if (!first.data) return <Empty>Loading…</Empty>;
-  return (
-    <>
-      <Table
-        label="Recent turns"
-        rows={turns}
-        page={Number.POSITIVE_INFINITY}
-        id={(t) => `${t.index} ${turns.indexOf(t)}`}
-        empty="The log has no turn of this actor."
-        columns={[
-          { title: "Time", cell: (t) => (t.time ? clock(t.time, true) : "–") },
-          { title: "Method", cell: (t) => t.method || t.cause },
-          { title: "Result", cell: (t) => <Status level={t.result === "ok" ? "ok" : "warn"}>{t.result.replaceAll("_", " ")}</Status> },
-          { title: "Duration", number: true, cell: (t) => millis(t.duration_ms) },
-          { title: "Effects", minor: true, cell: effects },
-          { title: "From", minor: true, cell: (t) => <Text of={t.from || t.caller || t.timer || t.cause} /> },
-          {
-            title: "Reply",
-            minor: true,
-            wide: true,
-            cell: (t) => (
-              <>
-                {t.message && <span class="reason">{t.message} </span>}
-                {t.reply !== undefined && <Text of={JSON.stringify(t.reply)} class="code" />}
-              </>
-            ),
-          },
-        ]}
-      />
-      {last?.next !== undefined && (
-        <button
-          type="button"
-          class="more"
-          onClick={async () => {
-            try {
-              const page = await get<Turns>(`${path}${query({ limit: 100, before: last.next })}`);
-              older.value = { ...page, turns: [...(older.value?.turns ?? []), ...page.turns] };
-            } catch (e) {
-              error.value = e;
-            }
-          }}
-        >
-          Show older turns
-        </button>
-      )}
-      {error.value !== undefined && <Failure error={error.value} />}
-      {last?.log_begins && last.next === undefined && (
-        <p class="hint">The log begins at {last.log_begins.time ? clock(last.log_begins.time) : `index ${last.log_begins.index}`}. Older turns are not kept.</p>
-      )}
-    </>
-  );
-}
 
 interface ActorEvent {
   id: string;

@@ -3,11 +3,10 @@ import { useEffect } from "preact/hooks";
 import { ApiError, actorPath, get, newKey, open } from "../api";
 import { Message } from "../form";
 import { millis } from "../format";
-import { Choice, Copy, Empty, Failure, Panel, Status, Text, cli, confirm, useLoad } from "../parts";
+import { Choice, Copy, Empty, Failure, Json, Panel, Status, Text, cli, confirm, useLoad } from "../parts";
 import { parameters, setParameters } from "../router";
 import { type CallParts, commandLine, curl, go } from "../snippets";
 import type { Schema } from "../types";
-import { Json } from "./actor";
 
 interface Result {
   reply?: unknown;

@@ -2,11 +2,10 @@ import { useEffect } from "preact/hooks";
 import { get, may, post, query } from "../api";
 import { health } from "../cluster";
 import { number, plural, shell, visible } from "../format";
-import { Ago, Empty, Failure, Mark, Panel, Text, cli, confirm, useLoad } from "../parts";
+import { Ago, Empty, Failure, Json, Mark, Panel, Text, cli, confirm, useLoad } from "../parts";
 import { parameters, setParameters } from "../router";
 import type { Work, WorkList, WorkResult } from "../types";
 import { pageOf } from "../workflows/data";
-import { Json } from "./actor";
 import { FailingTasks, useFailingTasks } from "./tasks";
 
 type Filter = { kind: string; key: string };
