@@ -126,7 +126,18 @@ func (c *KindCopy) Add(chunk *messages.BackupChunk) error {
 	if chunk.GetLast() {
 		p.endCount()
 	}
-	for _, r := range []*run{&p.states, &p.entries, &p.counts} {
+	if err := c.write(&p.states, &p.entries, &p.counts); err != nil {
+		return err
+	}
+	if c.Progress != nil {
+		c.Progress(c.totals)
+	}
+	return nil
+}
+
+// write appends the pending records of runs to the file.
+func (c *KindCopy) write(runs ...*run) error {
+	for _, r := range runs {
 		if len(r.pending) == 0 {
 			continue
 		}
@@ -135,9 +146,6 @@ func (c *KindCopy) Add(chunk *messages.BackupChunk) error {
 		}
 		size := int64(len(r.pending))
 		r.parts, r.pending, c.size = append(r.parts, part{c.size, size}), nil, c.size+size
-	}
-	if c.Progress != nil {
-		c.Progress(c.totals)
 	}
 	return nil
 }

@@ -25,6 +25,8 @@ type Options struct {
 	Replace bool
 	// DryRun only finds out what would change.
 	DryRun bool
+	// Repair is the ID that marks the turns as those of a repair. It needs feature level 4.
+	Repair string
 }
 
 // Outcome is what happened to an actor.
@@ -39,6 +41,10 @@ const (
 	Replaced
 	// Exists means that the actor has other data, which stays because Options.Replace is not set.
 	Exists
+	// Deleted means that the actor existed, and should not.
+	Deleted
+	// Conflict means that the actor has other data than [Patch] expects.
+	Conflict
 )
 
 // Result describes what changed, or would change in a dry run.
@@ -57,6 +63,8 @@ func (r *Result) add(step *messages.PutResult) {
 		r.Outcome = Exists
 	case step.GetCreated():
 		r.Outcome = Created
+	case step.GetDeleted():
+		r.Outcome = Deleted
 	case r.Outcome == Unchanged && (r.StateChanged || r.Written+r.Removed > 0):
 		r.Outcome = Replaced
 	}
@@ -111,8 +119,8 @@ func (p *putter) add(ctx context.Context, e *Entry) error {
 	if err := p.checkSize("an entry", e.GetValue()); err != nil {
 		return err
 	}
-	size := len(e.GetBucket()) + len(e.GetKey()) + len(e.GetValue()) + entryBytes
-	if len(p.step.GetEntries()) > 0 && p.bytes+size > stepBytes || p.bytes > 0 && p.bytes+size > messageBytesMax {
+	size := sizeOf(e)
+	if p.full(len(p.step.GetEntries()), size) {
 		if err := p.flush(ctx); err != nil {
 			return err
 		}
@@ -121,31 +129,53 @@ func (p *putter) add(ctx context.Context, e *Entry) error {
 	return nil
 }
 
+func sizeOf(e *Entry) int {
+	return len(e.GetBucket()) + len(e.GetKey()) + len(e.GetValue()) + entryBytes
+}
+
+// full reports whether the next step, which has some entries, lacks room for one of this size.
+func (p *putter) full(entries, size int) bool {
+	return entries > 0 && p.bytes+size > stepBytes || p.bytes > 0 && p.bytes+size > messageBytesMax
+}
+
+// send runs the next step.
+func (p *putter) send(ctx context.Context) (*messages.PutResult, error) {
+	p.step.Repair = p.options.Repair
+	payload, err := encode(p.step)
+	if err != nil {
+		return nil, err
+	}
+	inv := actors.Invocation{Actor: p.actor.ID(), Method: messages.MethodPut, Payload: payload}
+	if p.options.DryRun {
+		inv.Method, inv.Query = messages.MethodCompare, true
+	}
+	reply, err := p.client.Invoke(ctx, inv)
+	if err != nil {
+		return nil, err
+	}
+	result := &messages.PutResult{}
+	if err := proto.Unmarshal(reply, result); err != nil {
+		return nil, fmt.Errorf("invalid reply of %s: %w", inv.Actor, err)
+	}
+	if result.GetRepair() != p.options.Repair && !result.GetExists() {
+		return nil, fmt.Errorf("the master of %s runs a release without repairs; upgrade all nodes first", inv.Actor)
+	}
+	p.result.add(result)
+	return result, nil
+}
+
 // flush sends the next step, and again what a turn has left of it.
 func (p *putter) flush(ctx context.Context) error {
 	for {
-		payload, err := encode(p.step)
+		result, err := p.send(ctx)
 		if err != nil {
 			return err
-		}
-		inv := actors.Invocation{Actor: actors.ActorID{Kind: p.actor.Kind, Key: p.actor.Key}, Method: messages.MethodPut, Payload: payload}
-		if p.options.DryRun {
-			inv.Method, inv.Query = messages.MethodCompare, true
-		}
-		reply, err := p.client.Invoke(ctx, inv)
-		if err != nil {
-			return err
-		}
-		result := &messages.PutResult{}
-		if err := proto.Unmarshal(reply, result); err != nil {
-			return fmt.Errorf("invalid reply of %s: %w", inv.Actor, err)
 		}
 		left := p.step.GetEntries()
 		for len(left) > 0 &&
 			(!result.GetPartial() || messages.EntryPosition(left[0].GetBucket(), left[0].GetKey()) <= string(result.GetPosition())) {
 			left = left[1:]
 		}
-		p.result.add(result)
 		p.step = &messages.PutStep{
 			Replace: p.options.Replace, ToEnd: p.step.GetToEnd(),
 			StateDigest: new(result.GetStateDigest()), After: result.GetPosition(), Entries: left,
@@ -167,6 +197,13 @@ func (p *putter) checkSize(what string, message []byte) error {
 
 func invalid(format string, args ...any) error {
 	return &actors.Error{Code: actors.CodeInvalid, Message: fmt.Sprintf(format, args...)}
+}
+
+// Delete deletes an actor. Unlike a plain deletion, it can be part of a repair.
+func Delete(ctx context.Context, c actors.Client, a Actor, o Options) (Result, error) {
+	p := &putter{client: c, actor: a, options: o, step: &messages.PutStep{Delete: true}}
+	_, err := p.send(ctx)
+	return p.result, err
 }
 
 // CheckPut returns an error if no actor of a kind can be stored: because of the caller's role, the

@@ -2,7 +2,6 @@ package actordata
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"iter"
 	"maps"
@@ -40,7 +39,11 @@ func (o *oneActor) Invoke(_ context.Context, inv actors.Invocation) ([]byte, err
 			return nil, err
 		}
 	}
-	a, err := o.behavior.Activate(inv.Actor, o.stored, o)
+	stored := o.stored
+	if stored.Version > o.behavior.Version() {
+		stored = actors.Stored{Withheld: true}
+	}
+	a, err := o.behavior.Activate(inv.Actor, stored, o)
 	if err != nil {
 		return nil, err
 	}
@@ -50,6 +53,12 @@ func (o *oneActor) Invoke(_ context.Context, inv actors.Invocation) ([]byte, err
 		run = a.Query
 	}
 	effects, err := run(actors.Input{Method: method, Payload: inv.Payload})
+	if effects.Rejection != nil {
+		return nil, &actors.Error{Code: actors.CodeRejected, Rejection: effects.Rejection}
+	}
+	if effects.Deleted {
+		o.stored, o.entries = actors.Stored{}, map[string]string{}
+	}
 	if effects.Changed {
 		o.stored = actors.Stored{State: effects.State, Version: 1}
 	}
@@ -63,8 +72,16 @@ func (o *oneActor) Invoke(_ context.Context, inv actors.Invocation) ([]byte, err
 	return effects.Reply, err
 }
 
-func (o *oneActor) Get(string, []byte) ([]byte, bool, error) {
-	return nil, false, errors.ErrUnsupported
+func (o *oneActor) ReadActor(context.Context, actors.ActorID) (*messages.ActorState, error) {
+	if o.stored.Version == 0 {
+		return nil, &actors.Error{Code: actors.CodeNotFound}
+	}
+	return &messages.ActorState{State: o.stored.State, BehaviorVersion: o.stored.Version}, nil
+}
+
+func (o *oneActor) Get(bucket string, key []byte) ([]byte, bool, error) {
+	value, found := o.entries[messages.EntryPosition(bucket, key)]
+	return []byte(value), found, nil
 }
 
 func (o *oneActor) Scan(bucket string, from, _ []byte, _ bool, visit func(key, value []byte) bool) error {

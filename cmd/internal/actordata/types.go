@@ -20,6 +20,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/schema"
+	"github.com/ringmaster/ringmaster/internal/turnview"
 )
 
 // Types holds the message types of one kind. It is safe for concurrent use.
@@ -106,6 +107,18 @@ func (t *Types) message(name string) (protoreflect.MessageType, bool) {
 // Request returns the request of a command that clients may call.
 func (t *Types) Request(method string) (protoreflect.MessageType, bool) {
 	return t.message(t.described.Requests[method])
+}
+
+// ForHistory returns the types with which turns are described.
+func (t *Types) ForHistory() *turnview.Types {
+	find := func(names map[string]string) map[string]protoreflect.MessageType {
+		types := map[string]protoreflect.MessageType{}
+		for key, name := range names {
+			types[key], _ = t.message(name)
+		}
+		return types
+	}
+	return &turnview.Types{State: t.State, Replies: find(t.described.Replies), Buckets: find(t.described.Buckets)}
 }
 
 // Resolver finds the types in fields of type Any, and extensions. It finds only the types in the kind's files, so that all

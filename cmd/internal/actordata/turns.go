@@ -1,0 +1,108 @@
+package actordata
+
+import (
+	"bytes"
+	"encoding/binary"
+	"fmt"
+	"iter"
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// runBytes is how many bytes of turns are sorted in memory at a time. Each turn counts turnBytes more than its encoding.
+const runBytes, turnBytes = 16 << 20, 96
+
+// Turn is a turn with the time of its log entry.
+type Turn struct {
+	*messages.Turn
+	Time time.Time
+}
+
+// TurnSorter sorts the turns that changed the actors of one kind by actor, and keeps each actor's order. Memory does not
+// grow with the number of turns: sorted runs go to a temporary file, and are merged like the partitions of a copy.
+type TurnSorter struct {
+	// runs has a turn's sort key, time and encoding in place of an actor's key, version and state.
+	runs     *KindCopy
+	runBytes int
+	pending  []pendingTurn
+	// bytes is the size of pending. count is the number of all turns so far.
+	bytes int
+	count uint64
+}
+
+type pendingTurn struct {
+	sortKey, data []byte
+	time          int64
+}
+
+// NewTurnSorter returns an empty sorter. The caller closes it.
+func NewTurnSorter(kind string) (*TurnSorter, error) {
+	runs, err := NewKindCopy(kind, "", "")
+	return &TurnSorter{runs: runs, runBytes: runBytes}, err
+}
+
+// Close deletes the file.
+func (s *TurnSorter) Close() { s.runs.Close() }
+
+// Changes reports whether a turn wrote the state or the buckets of its actor, or deleted it.
+func Changes(t *messages.Turn) bool { return t.GetState() != nil || len(t.GetBuckets()) > 0 }
+
+// Add takes the next turn, and keeps only what a repair needs of it.
+func (s *TurnSorter) Add(t Turn) error {
+	kept := &messages.Turn{
+		Key: t.GetKey(), Method: t.GetMethod(), BehaviorVersion: t.GetBehaviorVersion(),
+		State: t.GetState(), Buckets: t.GetBuckets(), Erasure: t.GetErasure(),
+	}
+	if t.GetMethod() == messages.MethodPut {
+		kept.Reply = t.GetReply()
+	}
+	data, err := proto.Marshal(kept)
+	if err != nil {
+		return err
+	}
+	s.count++
+	sortKey := binary.BigEndian.AppendUint64([]byte(t.GetKey()+"\x00"), s.count)
+	s.pending, s.bytes = append(s.pending, pendingTurn{sortKey, data, t.Time.UnixNano()}), s.bytes+len(sortKey)+len(data)+turnBytes
+	if s.bytes < s.runBytes {
+		return nil
+	}
+	return s.endRun()
+}
+
+func (s *TurnSorter) endRun() error {
+	slices.SortFunc(s.pending, func(a, b pendingTurn) int { return bytes.Compare(a.sortKey, b.sortKey) })
+	p := &partition{}
+	for _, t := range s.pending {
+		p.states.addBytes(t.sortKey, binary.AppendUvarint(nil, uint64(t.time)), t.data)
+	}
+	s.runs.partitions[uint64(len(s.runs.partitions))] = p
+	s.pending, s.bytes = nil, 0
+	return s.runs.write(&p.states)
+}
+
+// sorted iterates over the turns. An error is the last element.
+func (s *TurnSorter) sorted() iter.Seq2[Turn, error] {
+	return func(yield func(Turn, error) bool) {
+		if err := s.endRun(); err != nil {
+			yield(Turn{}, err)
+			return
+		}
+		for record, err := range s.runs.Actors() {
+			t := Turn{Turn: &messages.Turn{}, Time: time.Unix(0, int64(record.Version))}
+			if err == nil {
+				err = proto.Unmarshal(record.State, t.Turn)
+			}
+			if err != nil {
+				yield(t, fmt.Errorf("sort the turns: %w", err))
+				return
+			}
+			if !yield(t, nil) {
+				return
+			}
+		}
+	}
+}
