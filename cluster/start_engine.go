@@ -48,6 +48,10 @@ func (p *parts) startEngine(o *opening) error {
 	p.backups = autobackup.New(&autobackup.Config{
 		Self: p.self, Engine: engine, Linked: p.members.Linked, Space: p.store.Space, Logger: p.logger,
 		Peers: api.Peers{Transport: p.trust.OneShotTransport(), Secure: p.trust.Secure()}, TLS: p.trust.CurrentAPI, Token: p.trust.Token,
+		Store: p.store, Now: func() time.Time {
+			now, _ := o.clusterTime.Now()
+			return time.Unix(0, now)
+		},
 	})
 	p.certificates = trust.NewCertificateWatch(p.trust, p.self, p.members, p.gossip.Members, p.logger)
 	p.status = status.New(status.Config{
@@ -98,6 +102,8 @@ func (p *parts) engineConfig(o *opening, l *loop.Loop, awake chan<- struct{}) no
 
 		Store: p.store, Identities: p.store, Synced: p.store.Synced, SyncedAtStart: p.store.SyncedAtStart(),
 		DiskFull:    func() bool { return p.store.Space().Full },
+		DiskLow:     func() bool { return p.store.Space().Low },
+		Archived:    func(epoch, partition uint64) uint64 { return p.backups.Archived(epoch, partition) },
 		MemoryShare: p.memory.Share, Purge: p.store.Purge,
 		RejoinWait: p.cfg.RejoinWait, Checked: sync.OnceFunc(func() { close(o.checked) }),
 

@@ -242,7 +242,9 @@ func (h *Host) EachErasure(visit func(partition uint64, e *messages.Erasures)) {
 
 // PurgeLog deletes the entries of a group that may have erased data of a partition. False means that
 // the replica cannot do so yet.
-func (h *Host) PurgeLog(first, partition uint64) bool { return h.PurgeLogUpTo(first, partition) == math.MaxInt64 }
+func (h *Host) PurgeLog(first, partition uint64) bool {
+	return h.PurgeLogUpTo(first, partition) == math.MaxInt64
+}
 
 // PurgeLogUpTo is PurgeLog, but may leave the newest erasures for later, because the archive needs their entries. It
 // returns the messages.Erasures.newest up to which the log is purged: math.MaxInt64 for all, or 0 for none.

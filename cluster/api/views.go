@@ -21,6 +21,9 @@ type Alert = apitypes.Alert
 // BackupStatus sums up a cluster's scheduled backups.
 type BackupStatus = apitypes.BackupStatus
 
+// ArchiveStatus sums up the archive of a cluster's log.
+type ArchiveStatus = apitypes.ArchiveStatus
+
 // AuditView is the response of GET /v1/audit: the newest administrative actions that clients
 // requested from this node, oldest first.
 type AuditView = apitypes.AuditView

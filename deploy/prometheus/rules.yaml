@@ -238,6 +238,19 @@ groups:
         annotations:
           summary: Old backups cannot be listed or deleted
           description: Run 'ringmaster backup schedule show' for the cause. Let the nodes list and delete in the location.
+      - alert: RingmasterArchiveBehind
+        expr: max by (job) (ringmaster_archive_lag_seconds and ringmaster_archive_behind == 1)
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: 'The recovery point is {{ $value | humanizeDuration }} old'
+          description: Run 'ringmaster backup schedule show' for the cause. The nodes keep a limited log until they can archive it.
+      - alert: RingmasterArchiveGap
+        expr: max by (job) (ringmaster_archive_gap) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: The archive has a gap
+          description: Run 'ringmaster backup schedule show'. A base backup closes the gap as soon as the location works.
       - alert: RingmasterPartitionsLost
         expr: max by (job) (ringmaster_partitions_lost) > 0
         labels: { severity: critical }

@@ -176,4 +176,18 @@ type BackupStatus struct {
 	// cause of the newest of them.
 	FailuresInARow int    `json:"failures_in_a_row,omitempty"`
 	LastFailure    string `json:"last_failure,omitempty"`
+	// Archive is nil unless the schedule archives the log.
+	Archive *ArchiveStatus `json:"archive,omitempty"`
+}
+
+// ArchiveStatus sums up the archive of a cluster's log.
+type ArchiveStatus struct {
+	// RecoveryPoint is the newest time to which the cluster can be restored; zero: there is none.
+	RecoveryPoint time.Time `json:"recovery_point,omitzero"`
+	// LagMillis is its age. Without one, it is the time since the location was set.
+	LagMillis int64 `json:"lag_ms"`
+	// Gap means that entries were lost, and no base backup follows them yet.
+	Gap bool `json:"gap,omitempty"`
+	// Problem has the node and the cause of an upload that failed.
+	Problem string `json:"problem,omitempty"`
 }

@@ -86,6 +86,32 @@ func (r *Reader) Describe(ctx context.Context) (Summary, error) {
 	return s, nil
 }
 
+// Period is a time span to which a cluster can be restored.
+type Period struct {
+	From time.Time `json:"from"`
+	To   time.Time `json:"to"`
+}
+
+// Periods returns what the chain and the backups of its location can restore, oldest first. A period begins with a
+// backup, and ends with a gap or the recovery point.
+func (s *Summary) Periods(all []backups.Entry) (periods []Period) {
+	for _, b := range slices.SortedFunc(slices.Values(all), func(a, b backups.Entry) int { return a.Time.Compare(b.Time) }) {
+		if b.State != backups.Complete || (Chain{b.Cluster, b.Chain}) != s.Chain || b.Time.Before(s.From) {
+			continue
+		}
+		end := s.RecoveryPoint
+		for _, g := range s.Gaps {
+			if (g.To.IsZero() || g.To.After(b.Time)) && g.From.Before(end) {
+				end = g.From
+			}
+		}
+		if n := len(periods); end.After(b.Time) && (n == 0 || periods[n-1].To.Before(b.Time)) {
+			periods = append(periods, Period{b.Time, end})
+		}
+	}
+	return periods
+}
+
 // Gaps returns the newest gaps of a chain, oldest first.
 func Gaps(p *messages.ArchiveProgress) (gaps []backups.Gap) {
 	for _, g := range p.GetGaps() {

@@ -1,9 +1,11 @@
 package archive
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"path"
+	"path/filepath"
 	"regexp"
 	"strconv"
 	"strings"
@@ -48,8 +50,18 @@ func (c Chain) URL(location string) string {
 	return backups.Join(backups.Join(location, FolderName), c.Name())
 }
 
-// ParseChain is the inverse of Chain.Name.
-func ParseChain(name string) (c Chain, ok bool) {
+// SplitURL is the inverse of Chain.URL.
+func SplitURL(url string) (location string, c Chain, ok bool) {
+	if !backups.IsRemote(url) {
+		url, _ = filepath.Abs(url) // an empty path is no chain
+	}
+	folder, name := path.Split(strings.TrimSuffix(filepath.ToSlash(url), "/"))
+	location, inArchive := strings.CutSuffix(folder, "/"+FolderName+"/")
+	c, ok = parseChain(name)
+	return cmp.Or(location, "/"), c, ok && inArchive
+}
+
+func parseChain(name string) (c Chain, ok bool) {
 	at := strings.LastIndexByte(name, '-')
 	epoch, err := strconv.ParseUint(name[at+1:], 10, 64)
 	c = Chain{name[:max(at, 0)], epoch}
@@ -60,7 +72,7 @@ func ParseChain(name string) (c Chain, ok bool) {
 func Chains(ctx context.Context, s Store) (chains []Chain, err error) {
 	_, folders, err := s.List(ctx, "")
 	for _, name := range folders {
-		if c, ok := ParseChain(name); ok {
+		if c, ok := parseChain(name); ok {
 			chains = append(chains, c)
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 
 	"github.com/ringmaster/ringmaster/internal/s3"
 )
@@ -91,7 +92,9 @@ func (f *Folder) List(ctx context.Context, folder string) (files []Object, folde
 		return f.listStore(ctx, folder)
 	}
 	entries, err := os.ReadDir(f.path(folder))
-	if err != nil {
+	if errors.Is(err, syscall.ENOTDIR) {
+		return nil, nil, nil
+	} else if err != nil {
 		return nil, nil, ignoreMissing(err)
 	}
 	for _, e := range entries {

@@ -43,6 +43,8 @@ type Entry struct {
 	// Bytes is the stored size, without pending uploads.
 	Bytes     uint64 `json:"bytes"`
 	Encrypted bool   `json:"encrypted"`
+	// Chain is the epoch of the archive's chain that continues the backup; 0: none does.
+	Chain uint64 `json:"chain,omitempty"`
 	// Problem says how the backup is damaged.
 	Problem string `json:"problem,omitempty"`
 }
@@ -156,7 +158,7 @@ func describe(ctx context.Context, p place, bucket *s3.Bucket, begun time.Time) 
 		e.State, e.Problem = Damaged, err.Error()
 		return e, nil
 	}
-	e.State, e.ID, e.Cluster, e.Time = Complete, sum.ID, sum.Cluster, sum.Time
+	e.State, e.ID, e.Cluster, e.Time, e.Chain = Complete, sum.ID, sum.Cluster, sum.Time, sum.Chain
 	if len(sum.Lost)+sum.Skipped > 0 {
 		e.State = Partial
 	}

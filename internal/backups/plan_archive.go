@@ -1,6 +1,7 @@
 package backups
 
 import (
+	"cmp"
 	"slices"
 	"time"
 )
@@ -27,7 +28,9 @@ type Base struct {
 }
 
 // continuedBy reports whether the chain has had no gap between two of its states.
-func (b Base) continuedBy(now Base) bool { return b.Running && b.Epoch == now.Epoch && b.Gaps == now.Gaps }
+func (b Base) continuedBy(now Base) bool {
+	return b.Running && b.Epoch == now.Epoch && b.Gaps == now.Gaps
+}
 
 // Gap is a period to which a cluster cannot be restored.
 type Gap struct {
@@ -81,8 +84,22 @@ func (s *ScheduleState) NeedsBase(now Base) bool {
 		!slices.ContainsFunc(s.Backups, func(b RunRecord) bool { return s.current(&b) && b.Base.continuedBy(now) })
 }
 
+// SetBase records the state of the archive in the attempt that has just begun, and returns that attempt.
+func (s *ScheduleState) SetBase(b Base) Attempt {
+	s.Running.Base, s.FirstChain = b, cmp.Or(s.FirstChain, b.Epoch)
+	return *s.Running
+}
+
+// LastGoodBase returns the Base of the last good backup; zero without one.
+func (s *ScheduleState) LastGoodBase() Base {
+	if b := s.lastGood(); b != nil {
+		return b.Base
+	}
+	return Base{}
+}
+
 // Needs returns the time of the oldest segment of a chain that a backup in the schedule's location may need, or false if
-// none needs the chain. A backup counts from its start until it is deleted.
+// none needs the chain. The running attempt counts too.
 func (s *ScheduleState) Needs(epoch uint64) (from time.Time, needed bool) {
 	note := func(b Base) {
 		if b.Epoch == epoch && (!needed || b.Needs.Before(from)) {
@@ -117,7 +134,7 @@ func (s *ScheduleState) ArchiveView(chain ChainState, now time.Time) *ArchiveVie
 	}
 	lag := max(0, now.Sub(since))
 	v.LagMillis = lag.Milliseconds()
-	// The first base backup of a chain may take long. Its time limit ends it.
+	// A base backup may take long. Its time limit ends it.
 	awaitsBase := s.Running != nil && s.Streak == 0 && s.Running.Base.continuedBy(chain.Base)
 	if awaitsBase {
 		lag = now.Sub(chain.Complete)

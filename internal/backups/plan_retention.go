@@ -38,13 +38,13 @@ type Inventory struct {
 // The rules apply only if the inventory covers all backups in the location. So nothing is deleted
 // in favor of a backup that is gone.
 func (s *ScheduleState) Reconcile(inv Inventory) (pruned bool) {
-	s.PruneError = shorten(inv.Error)
+	s.PruneError = Shorten(inv.Error)
 	s.Garbage = slices.DeleteFunc(s.Garbage, func(g Garbage) bool { return inv.Deleted[g.Place] && s.Elapsed >= g.Until })
 	covered := s.Schedule != nil
 	for i := range s.Backups {
 		b := &s.Backups[i]
 		if why, ok := inv.Unavailable[b.Place]; ok {
-			b.Unavailable = shorten(why)
+			b.Unavailable = Shorten(why)
 		} else if s.current(b) {
 			covered = false
 		}

@@ -58,6 +58,8 @@ type ScheduleState struct {
 	// Garbage is to be deleted. PruneError is why the last try failed.
 	Garbage    []Garbage `json:"garbage,omitempty"`
 	PruneError string    `json:"prune_error,omitempty"`
+	// FirstChain is the epoch of the oldest chain of the archive that an attempt has begun in; 0: there is none.
+	FirstChain uint64 `json:"first_chain,omitempty"`
 }
 
 // Stamp is a moment by the clock, and in the measured time of State.Elapsed.
@@ -217,12 +219,12 @@ func (s *ScheduleState) abandon() {
 
 func (s *ScheduleState) noteFailure(a Attempt, cause string, now time.Time) {
 	s.Streak++
-	s.Failures = slices.Insert(s.Failures, 0, Failure{a.Number, now, a.Node, shorten(cause)})
+	s.Failures = slices.Insert(s.Failures, 0, Failure{a.Number, now, a.Node, Shorten(cause)})
 	s.Failures = s.Failures[:min(len(s.Failures), failuresMax)]
 }
 
-// shorten makes one printable line of limited length from an error's text, which may quote a store.
-func shorten(cause string) string {
+// Shorten makes one printable line of limited length from an error's text, which may quote a store.
+func Shorten(cause string) string {
 	cause = strings.Map(func(r rune) rune {
 		if !unicode.IsGraphic(r) {
 			return ' '

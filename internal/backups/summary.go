@@ -31,6 +31,8 @@ type summary struct {
 	Lost    []uint64  `json:"lost_partitions,omitempty"`
 	// Skipped counts the damaged actors that the backup lacks. The summary is not encrypted, so it has no keys.
 	Skipped int `json:"skipped,omitempty"`
+	// Chain is the epoch of the archive's chain that continues the backup; 0: none does.
+	Chain uint64 `json:"chain,omitempty"`
 	// Files maps each file that was written before the summary to its stored size.
 	Files map[string]int64 `json:"files"`
 }
@@ -38,7 +40,7 @@ type summary struct {
 func summaryOf(m *messages.BackupManifest) *summary {
 	return &summary{
 		ID: m.GetId(), Cluster: m.GetClusterId(), Time: time.Unix(0, m.GetTime()).UTC(), Lost: m.GetLost(), Skipped: len(m.GetSkipped()),
-		Files: map[string]int64{},
+		Chain: m.GetTable().GetArchive(), Files: map[string]int64{},
 	}
 }
 

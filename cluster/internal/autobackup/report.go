@@ -2,6 +2,8 @@ package autobackup
 
 import (
 	"fmt"
+	"slices"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
@@ -56,7 +58,35 @@ func (s *Service) Status() (*apitypes.BackupStatus, []apitypes.Alert) {
 			Fix: "let the nodes list and delete in the location; they retry every minute",
 		})
 	}
+	if a := v.Archive; a != nil {
+		status.Archive = &apitypes.ArchiveStatus{RecoveryPoint: a.RecoveryPoint, LagMillis: a.LagMillis, Gap: a.Gap, Problem: a.Problem}
+		alerts = append(alerts, archiveAlerts(a)...)
+	}
 	return status, alerts
+}
+
+func archiveAlerts(a *backups.ArchiveView) []apitypes.Alert {
+	state := "the cluster has no recovery point"
+	if !a.RecoveryPoint.IsZero() {
+		state = "the cluster can be recovered only up to " + a.RecoveryPoint.Format(time.RFC3339)
+	}
+	if a.Problem != "" {
+		state += "; the last upload failed on " + a.Problem
+	}
+	switch {
+	case a.Gap:
+		return []apitypes.Alert{{
+			Name: "archive_gap", Message: "the archive has a gap, so " + state,
+			Fix: "a base backup closes the gap as soon as the location works; see 'ringmaster backup schedule show'",
+		}}
+	case a.Behind:
+		return []apitypes.Alert{{
+			Name: "archive_behind", Message: "the archive is behind, so " + state,
+			Fix: "check that all nodes can write to the location, and that all partitions have a master; " +
+				"see 'ringmaster backup schedule show'",
+		}}
+	}
+	return nil
 }
 
 func overdueMessage(v *backups.View) string {
@@ -111,6 +141,26 @@ var gauges = []gauge{
 	},
 }
 
+func archiveDesc(name, help string) *prometheus.Desc {
+	return prometheus.NewDesc("ringmaster_"+name, help+" Only the ring owner of a cluster with an archive has it.", nil, nil)
+}
+
+var archiveGauges = []gauge{
+	{
+		archiveDesc("archive_lag_seconds",
+			"Age of the recovery point, the newest time that a restore can reach; without one, the time since the location was set."),
+		func(v *backups.View) float64 { return float64(v.Archive.LagMillis) / 1000 },
+	},
+	{
+		archiveDesc("archive_behind", "1 if the recovery point is older than a minute and three intervals."),
+		func(v *backups.View) float64 { return oneIf(v.Archive.Behind) },
+	},
+	{
+		archiveDesc("archive_gap", "1 if the archive lacks entries, and no base backup follows them yet."),
+		func(v *backups.View) float64 { return oneIf(v.Archive.Gap) },
+	},
+}
+
 func oneIf(b bool) float64 {
 	if b {
 		return 1
@@ -127,7 +177,7 @@ func lastResult(v *backups.View) backups.Result {
 
 // Describe implements prometheus.Collector.
 func (s *Service) Describe(ch chan<- *prometheus.Desc) {
-	for _, g := range gauges {
+	for _, g := range slices.Concat(gauges, archiveGauges) {
 		ch <- g.desc
 	}
 }
@@ -138,7 +188,11 @@ func (s *Service) Collect(ch chan<- prometheus.Metric) {
 	if v == nil {
 		return
 	}
-	for _, g := range gauges {
+	all := gauges
+	if v.Archive != nil {
+		all = slices.Concat(gauges, archiveGauges)
+	}
+	for _, g := range all {
 		ch <- prometheus.MustNewConstMetric(g.desc, prometheus.GaugeValue, g.value(v))
 	}
 }

@@ -94,7 +94,15 @@ func (s *Service) showOwn(ctx context.Context, _ request) (*backups.View, error)
 		w.learn(v)
 		return w.view(), nil
 	}
-	return v.View(time.Now().UTC(), backups.Join), nil
+	return s.viewOf(v), nil
+}
+
+// viewOf describes a state without the ring owner.
+func (s *Service) viewOf(v version) *backups.View {
+	now := time.Now().UTC()
+	view := v.View(now, backups.Join)
+	view.Archive = v.ArchiveView(chainState(s.cfg.Engine.Table(), s.archived.Load(), v.Schedule), now)
+	return view
 }
 
 // change commits a change and returns the view after it.
@@ -105,7 +113,7 @@ func (s *Service) change(ctx context.Context, change func(*backups.ScheduleState
 	}
 	v, err := s.show(ctx, request{})
 	if err != nil { // the change is committed nevertheless
-		v = committed.View(time.Now().UTC(), backups.Join)
+		v = s.viewOf(committed)
 	}
 	v.Wanted = committed.Wanted
 	return v, nil
@@ -124,12 +132,20 @@ func (s *Service) set(ctx context.Context, r request) (*backups.View, error) {
 	if err := errors.Join(m.Complete(time.Now()), backups.CheckRecipients(m.Recipients)); err != nil {
 		return nil, invalid(err)
 	}
-	if err := s.awaitLevel(ctx); err != nil {
+	feature, level := "scheduled backups need", uint32(ring.Level3)
+	if m.LogEvery() > 0 {
+		feature, level = "the archive (--log-every) needs", ring.Level4
+	}
+	if err := s.awaitLevel(ctx, feature, level); err != nil {
 		return nil, err
 	}
 	found := s.checkAll(ctx, m.Location)
 	if len(found.problems) > 0 && !m.Force {
 		return nil, rejected(strings.Join(found.problems, "; ") + ". The schedule is unchanged; fix that, or set it with --force")
+	}
+	if found.local && m.LogEvery() > 0 {
+		return nil, rejected(fmt.Sprintf("the nodes do not share the directory %s, so no restore would find the whole archive. "+
+			"The schedule is unchanged; mount one file system there on all nodes, use s3://, or pass --log-every 0", m.Location))
 	}
 	m.Local = found.local
 	v, err := s.change(ctx, func(s *backups.ScheduleState) error {
@@ -165,25 +181,24 @@ func cleanLocation(location string) (string, error) {
 
 // awaitLevel rejects a schedule while a node may still run a program that would not follow it. A
 // new cluster reaches its feature level a moment after it is ready.
-func (s *Service) awaitLevel(ctx context.Context) error {
+func (s *Service) awaitLevel(ctx context.Context, featureNeeds string, level uint32) error {
 	ctx, cancel := context.WithTimeout(ctx, levelTimeout)
 	defer cancel()
 	for {
 		switch table := s.cfg.Engine.Table(); {
 		case table == nil:
 			return directory.NoCluster()
-		case ring.Allows(table, ring.Level3):
+		case ring.Allows(table, level):
 			return nil
-		case ring.Finalized(table) < ring.Level3:
-			return rejected(
-				"scheduled backups need feature level 3: once every node runs the new version, run 'ringmaster upgrade finalize'",
-			)
+		case ring.Finalized(table) < level:
+			return rejected(fmt.Sprintf(
+				"%s feature level %d: once every node runs the new version, run 'ringmaster upgrade finalize'", featureNeeds, level))
 		}
 		if sched.Sleep(ctx, 20*time.Millisecond) != nil {
 			return &api.RouteError{
 				Status: http.StatusServiceUnavailable, Code: apitypes.CodeNotReady,
-				Message: "the nodes are preparing their stores for feature level 3; " +
-					"retry when all are up, or see 'ringmaster upgrade status'",
+				Message: fmt.Sprintf("the nodes are preparing their stores for feature level %d; "+
+					"retry when all are up, or see 'ringmaster upgrade status'", level),
 			}
 		}
 	}

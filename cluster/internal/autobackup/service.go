@@ -13,6 +13,9 @@
 // A new writer first ends the attempt of its predecessor and deletes its files. If the predecessor
 // was only slow, it fails at step 4 or 5, and its manifest would have no data.
 //
+// With an archive, every node also uploads the logs that it masters; see package archive. The ring owner
+// starts the chain, makes a base backup whenever the chain continues none, and prunes the segments.
+//
 // No call of a client waits for this package, and a stopping node does not wait for the location.
 package autobackup
 
@@ -22,10 +25,14 @@ import (
 	"errors"
 	"log/slog"
 	"sync"
+	"sync/atomic"
+	"time"
 
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/storage"
+	"github.com/ringmaster/ringmaster/internal/archive"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -34,6 +41,7 @@ type Engine interface {
 	Submit(c *messages.Call, done func(*messages.Reply))
 	Route() *messages.Route
 	Table() *messages.Table
+	CommittedLog(partition uint64, reply func(*messages.CommittedLog))
 }
 
 // Config holds the parts of a node that backups need.
@@ -46,6 +54,9 @@ type Config struct {
 	Token string
 	// Linked reports whether this node has a link to another.
 	Linked func(nodeID string) bool
+	// Store has the logs of the node's replicas, and Now returns the cluster's time.
+	Store rows.Store
+	Now   func() time.Time
 	// Space describes the disk with the node's data.
 	Space  func() storage.Space
 	Logger *slog.Logger
@@ -56,13 +67,17 @@ type Service struct {
 	cfg   *Config
 	nodes nodes
 	files *files
+	// archived is the newest state of the archive that the node has read; nil: none.
+	archived atomic.Pointer[messages.ArchiveState]
 
 	mu sync.Mutex
 	// writer is set while the node is the ring owner, and resign ends it.
-	writer  *writer
-	resign  context.CancelCauseFunc
-	closed  bool
-	writers sync.WaitGroup
+	writer *writer
+	resign context.CancelCauseFunc
+	// stopArchiver is set while the archiver runs.
+	stopArchiver context.CancelFunc
+	closed       bool
+	writers      sync.WaitGroup
 }
 
 // New returns a Service. It does nothing before the first Tick or request.
@@ -70,8 +85,8 @@ func New(cfg *Config) *Service {
 	return &Service{cfg: cfg, nodes: nodes{cfg}, files: newFiles(cfg.Self.GetName(), cfg.Space)}
 }
 
-// Tick starts or stops the writer if the node has become the ring owner, or no longer is. It does
-// not block.
+// Tick starts or stops the writer if the node has become the ring owner, or no longer is, and the
+// archiver if the archive has been switched on or off. It does not block.
 func (s *Service) Tick(route *messages.Route, table *messages.Table) {
 	owner := ownerOf(route) == s.cfg.Self.GetNodeId() && ring.Allows(table, ring.Level3)
 	s.mu.Lock()
@@ -79,13 +94,28 @@ func (s *Service) Tick(route *messages.Route, table *messages.Table) {
 	switch {
 	case owner && s.writer == nil && !s.closed:
 		ctx, cancel := context.WithCancelCause(context.Background())
-		w := newWriter(s.cfg, s.files)
+		w := newWriter(s.cfg, s.files, &s.archived)
 		s.writer, s.resign = w, cancel
 		s.writers.Go(func() { w.run(ctx) })
 	case !owner && s.writer != nil:
 		s.resign(errors.New("the node is no longer the ring owner"))
 		s.writer = nil
 	}
+	switch archives := table.GetArchive() != 0 || s.writer.archives(); {
+	case archives && s.stopArchiver == nil && !s.closed:
+		ctx, cancel := context.WithCancel(context.Background())
+		a := &archiver{cfg: s.cfg, catalog: catalog{s.cfg.Engine}, files: s.files, owner: s.ownWriter, known: &s.archived}
+		s.stopArchiver = cancel
+		s.writers.Go(func() { a.run(ctx) })
+	case !archives && s.stopArchiver != nil:
+		s.stopArchiver()
+		s.stopArchiver = nil
+	}
+}
+
+// Archived returns the newest entry of a partition that the chain of an epoch has; 0: unknown. It does not block.
+func (s *Service) Archived(epoch, partition uint64) uint64 {
+	return archive.Archived(s.archived.Load().GetProgress(), epoch, partition)
 }
 
 // Close ends a running backup. The next ring owner repeats it.
@@ -95,6 +125,9 @@ func (s *Service) Close() {
 	if s.writer != nil {
 		s.resign(errors.New("the node is stopping"))
 		s.writer = nil
+	}
+	if s.stopArchiver != nil {
+		s.stopArchiver()
 	}
 	s.mu.Unlock()
 	s.writers.Wait()

@@ -19,6 +19,8 @@ type sweepInputs struct {
 	// up names the members that run, if the location is a directory: their backups come and go
 	// with them.
 	up string
+	// archiveFails is set if a node cannot write a segment to a directory, which may have been deleted.
+	archiveFails bool
 }
 
 func (w *writer) sweepInputs(s *backups.ScheduleState) sweepInputs {
@@ -27,6 +29,7 @@ func (w *writer) sweepInputs(s *backups.ScheduleState) sweepInputs {
 	}
 	in := sweepInputs{location: s.Schedule.Location, keep: s.Schedule.Keep, maxAge: s.Schedule.MaxAge()}
 	if !backups.IsRemote(in.location) {
+		in.archiveFails = w.chain(s).Problem != ""
 		for _, m := range w.cfg.Engine.Table().GetMembers() {
 			if w.nodes.up(m) {
 				in.up += m.GetName() + " "
@@ -36,11 +39,19 @@ func (w *writer) sweepInputs(s *backups.ScheduleState) sweepInputs {
 	return in
 }
 
-// sweep deletes the garbage, finds out which backups are still there, and applies the retention
+// sweep deletes the garbage and old segments, finds out which backups are still there, and applies the retention
 // rules.
 func (w *writer) sweep(ctx context.Context) error {
 	s := w.state()
 	inputs, inventory, pruned := w.sweepInputs(s), w.inventory(ctx, s), false
+	unfinished := false
+	if inventory.Error == "" && s.FirstChain != 0 { // else garbage may remain, whose segments must outlast it
+		var err error
+		unfinished, err = w.sweepArchive(ctx)
+		if err != nil {
+			inventory.Error = err.Error()
+		}
+	}
 	err := w.update(ctx, func(s *backups.ScheduleState) error {
 		pruned = s.Reconcile(inventory)
 		return nil
@@ -52,7 +63,7 @@ func (w *writer) sweep(ctx context.Context) error {
 	case inventory.Error != "":
 		w.cfg.Logger.Warn("cannot list or delete old backups", "error", inventory.Error)
 		fallthrough
-	case err != nil:
+	case err != nil, unfinished:
 		w.nextSweep = time.Now().Add(sweepRetry)
 	}
 	return err

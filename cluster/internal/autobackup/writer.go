@@ -5,10 +5,12 @@ import (
 	"context"
 	"errors"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/ringmaster/ringmaster/internal/backups"
 	"github.com/ringmaster/ringmaster/internal/sched"
+	"github.com/ringmaster/ringmaster/messages"
 )
 
 const (
@@ -32,11 +34,15 @@ type writer struct {
 	catalog catalog
 	nodes   nodes
 	files   *files
+	// archived is Service.archived.
+	archived *atomic.Pointer[messages.ArchiveState]
 	// changed signals a newer state.
 	changed chan struct{}
 	// nextSweep is when to list the location, and swept describes the last time. Only run uses them.
 	nextSweep time.Time
 	swept     sweepInputs
+	// dueSince is since when a backup waits for the archive to start. Only run uses it.
+	dueSince time.Time
 
 	mu     sync.Mutex
 	known  version // its State is nil until the first load, and is never changed
@@ -46,8 +52,8 @@ type writer struct {
 	running *attempt
 }
 
-func newWriter(cfg *Config, f *files) *writer {
-	return &writer{cfg: cfg, catalog: catalog{cfg.Engine}, nodes: nodes{cfg}, files: f, changed: make(chan struct{}, 1)}
+func newWriter(cfg *Config, f *files, archived *atomic.Pointer[messages.ArchiveState]) *writer {
+	return &writer{cfg: cfg, catalog: catalog{cfg.Engine}, nodes: nodes{cfg}, files: f, archived: archived, changed: make(chan struct{}, 1)}
 }
 
 func (w *writer) run(ctx context.Context) {
@@ -88,7 +94,7 @@ func (w *writer) step(ctx context.Context) error {
 		return nil
 	case !time.Now().Before(w.nextSweep) || w.swept != w.sweepInputs(s):
 		return w.sweep(ctx)
-	case s.Due(time.Now()):
+	case w.due(s):
 		return w.backUp(ctx)
 	}
 	return nil
@@ -141,6 +147,16 @@ func (w *writer) state() *backups.ScheduleState {
 	return &s
 }
 
+// archives reports whether the known schedule has an archive. w may be nil.
+func (w *writer) archives() bool {
+	if w == nil {
+		return false
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.known.ScheduleState != nil && w.known.Schedule.LogEvery() > 0
+}
+
 // update commits a change, together with the elapsed time.
 func (w *writer) update(ctx context.Context, change func(*backups.ScheduleState) error) error {
 	v, err := w.catalog.update(ctx, func(s *backups.ScheduleState) error {
@@ -161,10 +177,11 @@ func (w *writer) update(ctx context.Context, change func(*backups.ScheduleState)
 func (w *writer) backUp(ctx context.Context) error {
 	a := &attempt{cfg: w.cfg, files: w.files, phase: phaseChecking}
 	err := w.update(ctx, func(s *backups.ScheduleState) error {
-		if !s.Due(time.Now()) {
+		if !w.due(s) {
 			return errNotDue
 		}
-		a.Attempt, a.schedule = s.Begin(w.cfg.Engine.Route().GetClusterId(), w.cfg.Self.GetName(), time.Now().UTC()), *s.Schedule
+		s.Begin(w.cfg.Engine.Route().GetClusterId(), w.cfg.Self.GetName(), time.Now().UTC())
+		a.Attempt, a.schedule = s.SetBase(w.chain(s).Base), *s.Schedule
 		return nil
 	})
 	if err != nil {
@@ -214,6 +231,7 @@ func (w *writer) view() *backups.View {
 		return nil
 	}
 	v := s.View(time.Now().UTC(), backups.Join)
+	v.Archive = s.ArchiveView(w.chain(s), time.Now().UTC())
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if a := w.running; a != nil && s.Runs(a.Attempt) {

@@ -137,7 +137,7 @@ func (o *overview) text(p *term.Page) {
 	}
 }
 
-// backupText prints the age of the last good backup, if the cluster has a schedule.
+// backupText prints the age of the last good backup and the recovery point, if the cluster has a schedule.
 func (o *overview) backupText(p *term.Page) {
 	b := o.Backup
 	if b == nil {
@@ -153,6 +153,19 @@ func (o *overview) backupText(p *term.Page) {
 	p.Linef("  last good backup: %s; %s", last, next)
 	if b.LastFailure != "" && !o.hasAlert("backup_failing") {
 		p.Wrapped("    ", "    ", "the last attempt failed on "+b.LastFailure)
+	}
+	a := b.Archive
+	switch {
+	case a == nil:
+		return
+	case a.RecoveryPoint.IsZero():
+		p.Linef("  recovery point: none before the first backup")
+	default:
+		p.Linef("  recovery point: %s, %s ago",
+			a.RecoveryPoint.Format(time.RFC3339), apitypes.FormatDuration(time.Duration(a.LagMillis)*time.Millisecond))
+	}
+	if a.Problem != "" && !o.hasAlert("archive_gap") && !o.hasAlert("archive_behind") {
+		p.Wrapped("    ", "    ", "the last upload failed on "+a.Problem)
 	}
 }
 

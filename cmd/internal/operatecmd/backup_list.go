@@ -10,6 +10,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/archive"
 	"github.com/ringmaster/ringmaster/internal/backups"
 )
 
@@ -17,6 +18,7 @@ import (
 type backupListView struct {
 	Location string          `json:"location"`
 	Backups  []backups.Entry `json:"backups"`
+	Archives []archiveEntry  `json:"archives,omitempty"`
 }
 
 func backupListCommand(env *cli.Env) *cobra.Command {
@@ -30,18 +32,27 @@ neither a cluster nor a key, and reads no rows. A backup is
   complete    if all its files exist and have their sizes
   partial     if it lacks partitions that its cluster had lost
   incomplete  while it is being written, and after an interruption
-  damaged     if its files do not match its manifest`,
+  damaged     if its files do not match its manifest
+
+If the location has an archive of the log, the periods follow that a restore
+with --at can reach.`,
 		Example: "  ringmaster backup list /mnt/backups\n  ringmaster backup list s3://backups/shop -o json",
 		Args:    cli.Between(1, 1, "one location"),
 		RunE: func(c *cobra.Command, args []string) error {
 			if err := cmp.Or(out.Check(), cli.CheckBackupLocation(args[0])); err != nil {
 				return err
 			}
-			entries, err := backups.List(c.Context(), args[0])
+			entries, itself, err := backups.Survey(c.Context(), args[0])
 			if err != nil {
 				return cli.ExplainBackupError(err)
 			}
-			v := &backupListView{args[0], append([]backups.Entry{}, entries...)}
+			v := &backupListView{Location: args[0], Backups: append([]backups.Entry{}, entries...)}
+			if !itself {
+				v.Archives, err = listArchives(c.Context(), args[0], entries)
+			}
+			if err != nil {
+				return cli.ExplainBackupError(err)
+			}
 			return env.Print(&out, v, v.text, v.locations)
 		},
 	}
@@ -58,6 +69,7 @@ func (v *backupListView) locations() []string {
 }
 
 func (v *backupListView) text(p *term.Page) {
+	defer archivesText(p, v.Archives)
 	if len(v.Backups) == 0 {
 		p.Linef("no backups in %s", v.Location)
 		return
@@ -93,7 +105,10 @@ func backupDeleteCommand(env *cli.Env) *cobra.Command {
 		Short: "Delete a backup, or what an interrupted one has left",
 		Long: `Deletes one backup with its temporary files and unfinished uploads. Other
 files stay. A backup that is still being written fails. Only an incomplete
-backup can be deleted without --yes.`,
+backup can be deleted without --yes.
+
+Given a chain of an archive, as 'backup list' shows it, the command deletes its
+segments. A schedule prunes its own chains.`,
 		Example: "  ringmaster backup delete s3://backups/shop/monday --yes",
 		Args:    cli.Between(1, 1, "one backup"),
 		RunE: func(c *cobra.Command, args []string) error {
@@ -108,6 +123,9 @@ backup can be deleted without --yes.`,
 func backupDelete(ctx context.Context, env *cli.Env, location string, yes bool) error {
 	if err := cli.CheckBackupLocation(location); err != nil {
 		return err
+	}
+	if parent, chain, is := archive.SplitURL(location); is {
+		return deleteChain(ctx, env, parent, chain, yes)
 	}
 	entries, itself, err := backups.Survey(ctx, location)
 	switch {

@@ -26,6 +26,7 @@ type setFlags struct {
 	given                    func(name string) bool
 	cron, zone               string
 	every, maxAge, timeLimit time.Duration
+	logEvery                 time.Duration
 	keep, rate               int
 	recipients               cli.RecipientsFlag
 	noEncryption, force      bool
@@ -39,10 +40,15 @@ func setCommand(env *cli.Env) *cobra.Command {
 be able to write there, with the AWS_* variables of its own environment. The
 first backup starts at once.
 
+With --log-every, the nodes also archive their logs there, so that a restore
+with --at reaches any time since the oldest backup. A directory must then be
+shared by all nodes.
+
 If a schedule exists, what you leave out stays as it is. --keep and --max-age
 are one setting: give both to have both. The last good backup always stays.`,
 		Example: `  ringmaster backup schedule set /mnt/backups --every 6h --keep 28
   ringmaster backup schedule set s3://backups/shop --cron '0 3 * * *'
+  ringmaster backup schedule set --log-every 5s
   ringmaster backup schedule set --max-age 30d --recipients-file backup.pub`,
 		Args: cli.Between(0, 1, "one location"),
 	}
@@ -66,6 +72,7 @@ func (f *setFlags) add(c *cobra.Command) {
 	flags.DurationVar(&f.every, "every", 0, "interval, counted from midnight UTC")
 	flags.StringVar(&f.cron, "cron", "", "cron expression, such as '0 3 * * *' or @daily")
 	flags.StringVar(&f.zone, "time-zone", "UTC", "time zone of --cron, such as Europe/Berlin")
+	flags.DurationVar(&f.logEvery, "log-every", 0, "archive the log at this interval, from 1s to 1m; 0: no archive")
 	flags.IntVar(&f.keep, "keep", 0, "number of backups to keep; 30 without --max-age")
 	flags.DurationVar(&f.maxAge, "max-age", 0, "delete backups that are older")
 	flags.Var(cli.RateFlag(&f.rate), "rate", "read rate per second over all nodes; default unit: MiB; 0: no limit")
@@ -88,6 +95,9 @@ func (f *setFlags) check() error {
 		return exit.Errorf(exit.Usage, "--keep must be at least 1; for no limit on the number, give only --max-age")
 	case f.given("max-age") && f.maxAge < time.Second:
 		return exit.Errorf(exit.Usage, "--max-age must be at least 1s; for no limit on the age, give only --keep")
+	case f.logEvery != 0 && (f.logEvery < backups.LogEveryMin || f.logEvery > backups.LogEveryMax):
+		return exit.Errorf(exit.Usage, "--log-every must be between %s and %s, or 0 for no archive",
+			duration(backups.LogEveryMin), duration(backups.LogEveryMax))
 	case f.timeLimit < time.Second:
 		return exit.Errorf(exit.Usage, "--time-limit must be at least 1s")
 	}
@@ -120,11 +130,18 @@ func (f *setFlags) set(ctx context.Context, env *cli.Env, client *nodeapi.Client
 		env.Say("warning: %s", term.Printable(warning))
 	}
 	if old := before.Schedule; old != nil && old.Location != view.Schedule.Location && len(before.Backups) > 0 {
-		env.Say("the backups in %s stay, and no longer expire", old.Location)
+		env.Say("the backups%s in %s stay, and no longer expire", andArchive(old), old.Location)
 	}
 	return &cli.Result{Value: view, Names: func() []string { return []string{view.Schedule.Location} }, Text: func(p *term.Page) {
 		scheduleText(p, &view)
 	}}, nil
+}
+
+func andArchive(s *backups.Schedule) string {
+	if s.LogEvery() == 0 {
+		return ""
+	}
+	return " and the archive"
 }
 
 // apply changes what the flags name.
@@ -134,6 +151,9 @@ func (f *setFlags) apply(s *backups.Schedule) error {
 	}
 	if f.given("cron") {
 		s.Cron, s.EveryMillis = f.cron, 0
+	}
+	if f.given("log-every") {
+		s.LogEveryMillis = f.logEvery.Milliseconds()
 	}
 	if f.given("time-zone") {
 		s.Zone = f.zone

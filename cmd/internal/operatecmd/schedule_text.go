@@ -37,6 +37,9 @@ func scheduleText(p *term.Page, v *backups.View) {
 			p.Paint(term.Yellow, "not shared:")+" each backup is only on the node that wrote it, and is lost with that node")
 	}
 	p.Data("schedule:    " + when)
+	if s.LogEvery() > 0 {
+		p.Data("archive:     the log, every " + duration(s.LogEvery()))
+	}
 	p.Data("keeps:       " + strings.Join(keep, ", "))
 	p.Data("encryption:  " + encryption)
 	switch wait := time.Until(v.NextRun); {
@@ -82,11 +85,40 @@ func viewText(p *term.Page, v *backups.View) {
 		last += " " + p.Paint(term.Red, "(overdue)")
 	}
 	p.Data("last good:   " + last)
+	if v.Archive != nil {
+		archiveText(p, v.Archive)
+	}
 	if v.PruneError != "" {
 		p.Wrapped("problem:     ", "             ", "old backups cannot be listed or deleted: "+v.PruneError)
 	}
 	backupsText(p, v.Backups)
 	failuresText(p, v)
+}
+
+// archiveText shows the recovery point, and what keeps a restore from reaching other times.
+func archiveText(p *term.Page, a *backups.ArchiveView) {
+	point := "nothing before the first backup"
+	if !a.RecoveryPoint.IsZero() {
+		point = fmt.Sprintf("up to %s, %s ago",
+			a.RecoveryPoint.Format(time.RFC3339), apitypes.FormatDuration(time.Duration(a.LagMillis)*time.Millisecond))
+	}
+	if a.Behind {
+		point += " " + p.Paint(term.Red, "(behind)")
+	}
+	p.Data("recovers:    " + point)
+	for _, g := range a.Gaps {
+		p.Data("gap:         " + gapText(p, g))
+	}
+	if a.Problem != "" {
+		p.Wrapped("problem:     ", "             ", "the last upload failed on "+a.Problem)
+	}
+}
+
+func gapText(p *term.Page, g backups.Gap) string {
+	if g.To.IsZero() {
+		return p.Paint(term.Red, "since "+g.From.Format(time.RFC3339)) + ", until the next base backup"
+	}
+	return fmt.Sprintf("from %s to %s", g.From.Format(time.RFC3339), g.To.Format(time.RFC3339))
 }
 
 func backupsText(p *term.Page, all []backups.Backup) {

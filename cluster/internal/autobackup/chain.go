@@ -1,0 +1,176 @@
+package autobackup
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/actors/ringowner"
+	"github.com/ringmaster/ringmaster/internal/archive"
+	"github.com/ringmaster/ringmaster/internal/backups"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// This file has the ring owner's part of the archive: it starts, ends and prunes chains.
+
+// startWait limits how long a backup waits for a chain to start. The chain would not continue an earlier backup, so a
+// second one would follow.
+const startWait = 10 * time.Second
+
+// followSchedule takes the next step toward the chain that the schedule calls for. The table gets a chain first, so
+// that the replicas keep their logs before a node reads them.
+func (a *archiver) followSchedule(ctx context.Context, w *writer, s *messages.ArchiveState) error {
+	plan, table := w.state(), a.cfg.Engine.Table()
+	if plan == nil {
+		return nil
+	}
+	schedule, epoch := plan.Schedule, table.GetArchive()
+	switch stored := s.GetProgress().GetEpoch(); {
+	case epoch == 0 && schedule.LogEvery() > 0 && table.GetRestoring() == 0:
+		return setArchive(ctx, a.catalog, true)
+	case epoch == 0, stored > epoch:
+		return nil
+	case schedule.LogEvery() == 0, stored == epoch && !writesFor(s, schedule):
+		return setArchive(ctx, a.catalog, false)
+	case stored == epoch && s.GetEvery() == int64(schedule.LogEvery()):
+		return nil
+	}
+	if err := a.files.createChain(ctx, schedule.Location, archive.ChainOf(table)); err != nil {
+		return err
+	}
+	_, err := a.update(ctx, func(s *messages.ArchiveState) {
+		if s.GetProgress().GetEpoch() < epoch {
+			s.Progress, s.Location, s.Recipients = archive.NewProgress(table), schedule.Location, schedule.Recipients
+			s.FailedNode, s.Failure = "", ""
+		}
+		s.Every = int64(schedule.LogEvery())
+	})
+	return err
+}
+
+func setArchive(ctx context.Context, c catalog, on bool) error {
+	_, err := ringowner.SetArchive.Call(ctx, c, ring.TableKey, &messages.ArchiveRequest{On: on})
+	return err
+}
+
+// writesFor reports whether a chain has the location and the recipients of a schedule.
+func writesFor(s *messages.ArchiveState, schedule *backups.Schedule) bool {
+	return schedule != nil && s.GetLocation() == schedule.Location && slices.Equal(s.GetRecipients(), schedule.Recipients)
+}
+
+func (f *files) createChain(ctx context.Context, location string, c archive.Chain) error {
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	_, err := detach(ctx, f, func() (any, error) {
+		folder, err := archive.Open(location)
+		if err != nil {
+			return nil, err
+		}
+		defer folder.Close()
+		return nil, folder.Create(c.Name())
+	})
+	return err
+}
+
+// chainState describes the chain of a schedule. While the chain starts, the result has at most its epoch.
+func chainState(table *messages.Table, s *messages.ArchiveState, schedule *backups.Schedule) backups.ChainState {
+	p := s.GetProgress()
+	if table.GetArchive() == 0 || p.GetEpoch() != table.GetArchive() || !writesFor(s, schedule) {
+		return backups.ChainState{Base: backups.Base{Epoch: table.GetArchive()}}
+	}
+	state := backups.ChainState{
+		Base: backups.Base{Epoch: p.GetEpoch(), Gaps: archive.GapCount(p), Running: archive.Running(p), Needs: archive.NeededFrom(p)},
+		URL:  archive.ChainOf(table).URL(schedule.Location), Complete: archive.Complete(p), Gaps: archive.Gaps(p),
+	}
+	if s.GetFailure() != "" {
+		state.Problem = s.GetFailedNode() + ": " + s.GetFailure()
+	}
+	return state
+}
+
+func (w *writer) chain(s *backups.ScheduleState) backups.ChainState {
+	return chainState(w.cfg.Engine.Table(), w.archived.Load(), s.Schedule)
+}
+
+// due reports whether a backup should start, by the schedule or for the archive.
+func (w *writer) due(s *backups.ScheduleState) bool {
+	chain := w.chain(s).Base
+	switch {
+	case !s.Due(time.Now()):
+		w.dueSince = time.Time{}
+		return s.NeedsBase(chain)
+	case s.Schedule.LogEvery() == 0 || chain.Running:
+		return true
+	case w.dueSince.IsZero():
+		w.dueSince = time.Now()
+	}
+	return time.Since(w.dueSince) > startWait
+}
+
+// sweepArchive deletes the segments that no backup needs. If the current chain has lost segments, it starts a new one.
+// It reports whether it ran out of time.
+func (w *writer) sweepArchive(ctx context.Context) (unfinished bool, err error) {
+	// The state is newer than the table, so it has every backup of a chain that has ended.
+	table := w.cfg.Engine.Table()
+	if err := w.reload(ctx); err != nil {
+		return false, err
+	}
+	s := w.state()
+	if s.Schedule == nil {
+		return false, nil
+	}
+	chain := w.chain(s)
+	sweeping, cancel := context.WithTimeout(ctx, sweepTimeout)
+	defer cancel()
+	intact, err := detach(sweeping, w.files, func() (bool, error) {
+		folder, err := archive.Open(s.Schedule.Location)
+		if err != nil {
+			return false, err
+		}
+		defer folder.Close()
+		if intact, err := isIntact(sweeping, folder, archive.ChainOf(table), chain, s); err != nil || !intact {
+			return false, err
+		}
+		return true, prune(sweeping, folder, table, s)
+	})
+	if errors.Is(err, context.DeadlineExceeded) {
+		return true, nil
+	}
+	if err != nil || intact {
+		return false, err
+	}
+	w.cfg.Logger.Error("segments of the archive were deleted; starting a new chain with a base backup", "archive", chain.URL)
+	return false, setArchive(ctx, w.catalog, false)
+}
+
+// isIntact reports whether the current chain still has the first segment that the last good backup needs. That finds a
+// deleted folder, and the rules of a bucket that delete old objects.
+func isIntact(ctx context.Context, store archive.Store, c archive.Chain, chain backups.ChainState, s *backups.ScheduleState) (bool, error) {
+	base := s.LastGoodBase()
+	if chain.Base.Epoch != c.Epoch || base.Epoch != c.Epoch || !base.Running {
+		return true, nil
+	}
+	for o, err := range (&archive.Reader{Store: store, Chain: c}).Segments(ctx, base.Needs) {
+		return o.Time.Equal(base.Needs), err
+	}
+	return false, nil
+}
+
+// prune deletes only in the chains that the state has known. After the loss of the system partition, older ones belong
+// to backups that it has forgotten.
+func prune(ctx context.Context, store archive.Store, table *messages.Table, s *backups.ScheduleState) error {
+	chains, err := archive.Chains(ctx, store)
+	for _, c := range chains {
+		if c.Cluster != table.GetClusterId() || c.Epoch < s.FirstChain || c.Epoch > table.GetEpoch() || err != nil {
+			continue
+		}
+		if from, needed := s.Needs(c.Epoch); needed {
+			err = archive.Prune(ctx, store, c, from)
+		} else if c.Epoch != table.GetArchive() {
+			err = archive.Delete(ctx, store, c)
+		}
+	}
+	return err
+}
