@@ -14,13 +14,8 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-const (
-	// headerBytes is the first guess for the size of a header.
-	headerBytes = 16 << 10
-	// startMargin is how long before a backup the search for its first segment begins. It covers a segment that a slow
-	// node has written twice.
-	startMargin = time.Minute
-)
+// headerBytes is the first guess for the size of a header.
+const headerBytes = 16 << 10
 
 // ErrDamaged marks the error of a segment whose content is wrong, as opposed to a store that fails.
 var ErrDamaged = errors.New("damaged")
@@ -108,31 +103,29 @@ func segmentError(o Object, err error) error {
 	return fmt.Errorf("the segment %s/%s is %w: %w", FolderName, o.Key, ErrDamaged, err)
 }
 
-// Start returns the time of the first segment that may have entries after the given index of each partition. near is
-// about the time of those entries. The clocks may have disagreed, so Start goes back from there until the headers
-// confirm it.
+// Start returns the time from which the segments have all entries after the given index of each partition. near is about
+// the time of those entries, and only saves reads: clocks may have disagreed. So Start goes back until the progress in a
+// header is at or below each index. All segments that continue a position sort after the one that has set it.
 func (r *Reader) Start(ctx context.Context, after map[uint64]uint64, near time.Time) (time.Time, error) {
-	start, open := near.Add(-startMargin), maps.Clone(after)
+	start, open := near, maps.Clone(after)
 	delete(open, ring.SystemPartition)
-	for o, err := range r.segmentsBefore(ctx, start) {
+	for o, err := range r.segmentsBefore(ctx, near) {
 		if err != nil {
-			return start, err
+			return time.Time{}, err
 		}
-		start = o.Time
 		h, err := r.Header(ctx, o)
-		if backups.ReadFailure(err) != nil {
-			return start, err
+		if err != nil && !errors.Is(err, ErrDamaged) { // an older header serves as well as a damaged one
+			return time.Time{}, err
 		}
-		for _, g := range h.GetRanges() {
-			for p := g.GetGroup(); p < g.GetGroup()+uint64(g.GetCount()); p++ {
-				if index, wanted := open[p]; wanted && g.GetAfter() <= index {
-					delete(open, p)
-				}
+		for partition, index := range open {
+			if p := positionOf(h.GetProgress(), partition); p != nil && p.GetIndex() <= index {
+				start = slices.MinFunc([]time.Time{start, timeOf(p.GetSegment())}, time.Time.Compare)
+				delete(open, partition)
 			}
 		}
 		if len(open) == 0 {
-			break
+			return start, nil
 		}
 	}
-	return start, nil
+	return time.Time{}, nil
 }
