@@ -109,11 +109,11 @@ func (a backupAdmin) stores(location string, count int, others ...string) {
 	})
 }
 
-// scheduleIdleBackups gives a node the metrics of a backup schedule.
+// scheduleIdleBackups gives a node the metrics of a backup schedule with an archive.
 func scheduleIdleBackups(t *testing.T, n *Node) {
 	t.Helper()
 	admin := backupAdmin{t, n}
-	admin.good(admin.set(t.TempDir(), yearly))
+	admin.good(admin.set(t.TempDir(), everySecond))
 }
 
 // pauses counts the requests to pause for a backup that the nodes got.
