@@ -152,6 +152,7 @@ func (l *logs) readRange(s *segment, number int, visit func(*entry) error) error
 			return err
 		}
 	}
+	index = min(index, r.GetLast()) // beyond a repeated range, the group may have fewer partitions
 	for p := first; p <= last; p++ {
 		l.index[p], l.complete[p] = max(l.index[p], index), max(l.complete[p], complete)
 	}

@@ -73,6 +73,23 @@ func TestBacklogAndSplit(t *testing.T) {
 	}
 }
 
+// A second node archives the entries before a split again, when the group's own log is past them.
+func TestRepeatedRangeBeforeSplit(t *testing.T) {
+	c := newCluster(t, 1, 2)
+	c.commit(1, 1, &messages.Entry{Split: []uint64{2}})
+	again := *c.logs[1]
+	c.segment(2, 1)
+	c.logs[1].count, c.logs[2] = 1, &groupLog{count: 1, archived: c.logs[1].archived}
+	c.turns(1, 3, c.set(1, 1, "parent"))
+	c.turns(2, 3, c.set(2, 2, "child"))
+	c.segment(4, 1)
+	c.logs[1], again = new(again), *c.logs[1]
+	c.segment(5, 1)
+	c.logs[1] = &again
+	c.segment(6, 1, 2)
+	c.expect(c.open(), map[float64]string{6: "1:parent 2:child "})
+}
+
 // After a wrong clock was corrected, the times of a log stay in the future.
 func TestLogAheadOfClocks(t *testing.T) {
 	c := newCluster(t, 1, 1)
