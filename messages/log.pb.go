@@ -788,7 +788,9 @@ type Turn struct {
 	StoppedTasks []uint64 `protobuf:"varint,81,rep,packed,name=stopped_tasks,json=stoppedTasks,proto3" json:"stopped_tasks,omitempty"`
 	// The turn, which deletes its actor, also erases the actor's events and stored answers. It is the
 	// actor's last turn in its entry. Written from level 3 on.
-	Erasure       *Erasure `protobuf:"bytes,130,opt,name=erasure,proto3" json:"erasure,omitempty"`
+	Erasure *Erasure `protobuf:"bytes,130,opt,name=erasure,proto3" json:"erasure,omitempty"`
+	// Set if the turn changes the cursor of a change feed. Written from level 4 on.
+	Feed          *FeedUpdate `protobuf:"bytes,150,opt,name=feed,proto3" json:"feed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -987,6 +989,13 @@ func (x *Turn) GetStoppedTasks() []uint64 {
 func (x *Turn) GetErasure() *Erasure {
 	if x != nil {
 		return x.Erasure
+	}
+	return nil
+}
+
+func (x *Turn) GetFeed() *FeedUpdate {
+	if x != nil {
+		return x.Feed
 	}
 	return nil
 }
@@ -3265,14 +3274,18 @@ type AppliedRow struct {
 	// The highest value of time without leaps: the time that masters measured.
 	Measured int64 `protobuf:"varint,21,opt,name=measured,proto3" json:"measured,omitempty"`
 	// One encoded AppliedRow for each further partition of the group. It has only the fields
-	// that differ between partitions: turns, tasks, sends, events, erasures and restore.
+	// that differ between partitions: turns, tasks, sends, events, erasures, feeds and restore.
 	Others [][]byte `protobuf:"bytes,22,rep,name=others,proto3" json:"others,omitempty"`
 	// The entries of this log that split it.
 	Splits []*LogSplit `protobuf:"bytes,23,rep,name=splits,proto3" json:"splits,omitempty"`
 	// Absent if the partition has erased no actor. Written from level 3 on.
-	Erasures      *Erasures `protobuf:"bytes,130,opt,name=erasures,proto3" json:"erasures,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Erasures *Erasures `protobuf:"bytes,130,opt,name=erasures,proto3" json:"erasures,omitempty"`
+	// The backlogs of the partition's change feeds. Written from level 4 on, as is recovered_index.
+	Feeds []*FeedBacklog `protobuf:"bytes,150,rep,name=feeds,proto3" json:"feeds,omitempty"`
+	// Where the log ended when the group last recovered from the loss of its majority. Later entries were lost.
+	RecoveredIndex uint64 `protobuf:"varint,151,opt,name=recovered_index,json=recoveredIndex,proto3" json:"recovered_index,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *AppliedRow) Reset() {
@@ -3471,6 +3484,20 @@ func (x *AppliedRow) GetErasures() *Erasures {
 		return x.Erasures
 	}
 	return nil
+}
+
+func (x *AppliedRow) GetFeeds() []*FeedBacklog {
+	if x != nil {
+		return x.Feeds
+	}
+	return nil
+}
+
+func (x *AppliedRow) GetRecoveredIndex() uint64 {
+	if x != nil {
+		return x.RecoveredIndex
+	}
+	return 0
 }
 
 // LogSplit is an entry after which some partitions continue in other logs.
@@ -5150,7 +5177,7 @@ var File_log_proto protoreflect.FileDescriptor
 const file_log_proto_rawDesc = "" +
 	"\n" +
 	"\tlog.proto\x12\n" +
-	"ringmaster\x1a\x16ringmaster_index.proto\"\\\n" +
+	"ringmaster\x1a\x15ringmaster_feed.proto\x1a\x16ringmaster_index.proto\"\\\n" +
 	"\tRequestID\x12\x16\n" +
 	"\x06client\x18\x01 \x01(\fR\x06client\x12\x1a\n" +
 	"\bsequence\x18\x02 \x01(\x04R\bsequence\x12\x1b\n" +
@@ -5195,7 +5222,7 @@ const file_log_proto_rawDesc = "" +
 	"\revent_entries\x187 \x03(\v2\x1a.ringmaster.RestoredEventsR\feventEntries\"<\n" +
 	"\x0eRestoredEvents\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x14\n" +
-	"\x05count\x18\x02 \x01(\rR\x05count\"\xdb\x06\n" +
+	"\x05count\x18\x02 \x01(\rR\x05count\"\x88\a\n" +
 	"\x04Turn\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x16\n" +
@@ -5221,7 +5248,8 @@ const file_log_proto_rawDesc = "" +
 	"\x06offset\x18\x1f \x01(\rR\x06offset\x12%\n" +
 	"\x0ecanceled_tasks\x18P \x03(\x04R\rcanceledTasks\x12#\n" +
 	"\rstopped_tasks\x18Q \x03(\x04R\fstoppedTasks\x12.\n" +
-	"\aerasure\x18\x82\x01 \x01(\v2\x13.ringmaster.ErasureR\aerasureJ\x04\b\n" +
+	"\aerasure\x18\x82\x01 \x01(\v2\x13.ringmaster.ErasureR\aerasure\x12+\n" +
+	"\x04feed\x18\x96\x01 \x01(\v2\x16.ringmaster.FeedUpdateR\x04feedJ\x04\b\n" +
 	"\x10\x14\"7\n" +
 	"\aErasure\x12,\n" +
 	"\x05sends\x18\x01 \x03(\v2\x16.ringmaster.ErasedSendR\x05sends\"\\\n" +
@@ -5405,7 +5433,7 @@ const file_log_proto_rawDesc = "" +
 	"\acontent\x18\b \x01(\x04R\acontent\x12\x16\n" +
 	"\x06method\x18F \x01(\tR\x06method\x12\x15\n" +
 	"\x05actor\x18\x82\x01 \x01(\aR\x05actor\x12\x17\n" +
-	"\x06erased\x18\x83\x01 \x01(\bR\x06erased\"\xc6\x06\n" +
+	"\x06erased\x18\x83\x01 \x01(\bR\x06erased\"\xa0\a\n" +
 	"\n" +
 	"AppliedRow\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x12\n" +
@@ -5437,7 +5465,9 @@ const file_log_proto_rawDesc = "" +
 	"\bmeasured\x18\x15 \x01(\x03R\bmeasured\x12\x16\n" +
 	"\x06others\x18\x16 \x03(\fR\x06others\x12,\n" +
 	"\x06splits\x18\x17 \x03(\v2\x14.ringmaster.LogSplitR\x06splits\x121\n" +
-	"\berasures\x18\x82\x01 \x01(\v2\x14.ringmaster.ErasuresR\berasures\"^\n" +
+	"\berasures\x18\x82\x01 \x01(\v2\x14.ringmaster.ErasuresR\berasures\x12.\n" +
+	"\x05feeds\x18\x96\x01 \x03(\v2\x17.ringmaster.FeedBacklogR\x05feeds\x12(\n" +
+	"\x0frecovered_index\x18\x97\x01 \x01(\x04R\x0erecoveredIndex\"^\n" +
 	"\bLogSplit\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x14\n" +
@@ -5664,6 +5694,8 @@ var file_log_proto_goTypes = []any{
 	(*Member)(nil),          // 56: ringmaster.Member
 	(*Assignment)(nil),      // 57: ringmaster.Assignment
 	(*IndexChange)(nil),     // 58: ringmaster.IndexChange
+	(*FeedUpdate)(nil),      // 59: ringmaster.FeedUpdate
+	(*FeedBacklog)(nil),     // 60: ringmaster.FeedBacklog
 }
 var file_log_proto_depIdxs = []int32{
 	9,  // 0: ringmaster.Entry.turns:type_name -> ringmaster.Turn
@@ -5681,60 +5713,62 @@ var file_log_proto_depIdxs = []int32{
 	28, // 12: ringmaster.Turn.works:type_name -> ringmaster.Work
 	15, // 13: ringmaster.Turn.cause:type_name -> ringmaster.Cause
 	10, // 14: ringmaster.Turn.erasure:type_name -> ringmaster.Erasure
-	11, // 15: ringmaster.Erasure.sends:type_name -> ringmaster.ErasedSend
-	11, // 16: ringmaster.Erasures.sends:type_name -> ringmaster.ErasedSend
-	14, // 17: ringmaster.Purges.partitions:type_name -> ringmaster.PartitionPurge
-	16, // 18: ringmaster.Cause.delivery:type_name -> ringmaster.Delivery
-	18, // 19: ringmaster.Cause.fired:type_name -> ringmaster.Fired
-	19, // 20: ringmaster.Cause.work:type_name -> ringmaster.WorkDone
-	20, // 21: ringmaster.Cause.report:type_name -> ringmaster.TaskReport
-	21, // 22: ringmaster.Cause.update:type_name -> ringmaster.TaskUpdate
-	17, // 23: ringmaster.Delivery.if_rejected:type_name -> ringmaster.Compensation
-	4,  // 24: ringmaster.Delivery.rejection:type_name -> ringmaster.Rejection
-	4,  // 25: ringmaster.WorkDone.error:type_name -> ringmaster.Rejection
-	4,  // 26: ringmaster.TaskUpdate.last_error:type_name -> ringmaster.Rejection
-	4,  // 27: ringmaster.TaskState.last_error:type_name -> ringmaster.Rejection
-	4,  // 28: ringmaster.TaskState.report_rejection:type_name -> ringmaster.Rejection
-	17, // 29: ringmaster.Send.if_rejected:type_name -> ringmaster.Compensation
-	3,  // 30: ringmaster.Send.trace:type_name -> ringmaster.TraceContext
-	4,  // 31: ringmaster.Send.rejection:type_name -> ringmaster.Rejection
-	26, // 32: ringmaster.TimerChange.timer:type_name -> ringmaster.Timer
-	3,  // 33: ringmaster.TimerChange.trace:type_name -> ringmaster.TraceContext
-	0,  // 34: ringmaster.Timer.policy:type_name -> ringmaster.TimerPolicy
-	17, // 35: ringmaster.Work.if_failed:type_name -> ringmaster.Compensation
-	3,  // 36: ringmaster.Work.trace:type_name -> ringmaster.TraceContext
-	22, // 37: ringmaster.Work.state:type_name -> ringmaster.TaskState
-	32, // 38: ringmaster.StateChange.delta:type_name -> ringmaster.StateDelta
-	35, // 39: ringmaster.SessionRow.answers:type_name -> ringmaster.Answer
-	4,  // 40: ringmaster.Answer.rejection:type_name -> ringmaster.Rejection
-	30, // 41: ringmaster.AppliedRow.last_sends:type_name -> ringmaster.Delivered
-	38, // 42: ringmaster.AppliedRow.kinds:type_name -> ringmaster.KindVersion
-	45, // 43: ringmaster.AppliedRow.peers:type_name -> ringmaster.ReplicaAddress
-	7,  // 44: ringmaster.AppliedRow.restore:type_name -> ringmaster.RestoreProgress
-	37, // 45: ringmaster.AppliedRow.splits:type_name -> ringmaster.LogSplit
-	12, // 46: ringmaster.AppliedRow.erasures:type_name -> ringmaster.Erasures
-	40, // 47: ringmaster.TruncatedRow.kept:type_name -> ringmaster.KeptLog
-	45, // 48: ringmaster.ReplicaRow.peers:type_name -> ringmaster.ReplicaAddress
-	45, // 49: ringmaster.ChangeContext.added:type_name -> ringmaster.ReplicaAddress
-	49, // 50: ringmaster.Identity.plan:type_name -> ringmaster.BootstrapPlan
-	48, // 51: ringmaster.Acquaintances.members:type_name -> ringmaster.Acquaintance
-	50, // 52: ringmaster.BootstrapPlan.table:type_name -> ringmaster.Table
-	56, // 53: ringmaster.Table.members:type_name -> ringmaster.Member
-	57, // 54: ringmaster.Table.assignments:type_name -> ringmaster.Assignment
-	53, // 55: ringmaster.Table.standings:type_name -> ringmaster.Standing
-	54, // 56: ringmaster.Table.former:type_name -> ringmaster.FormerMember
-	55, // 57: ringmaster.Table.approved:type_name -> ringmaster.ApprovedPlan
-	52, // 58: ringmaster.Table.upgrade:type_name -> ringmaster.Upgrade
-	51, // 59: ringmaster.Table.paused_work:type_name -> ringmaster.PausedWork
-	1,  // 60: ringmaster.Standing.state:type_name -> ringmaster.StandingState
-	57, // 61: ringmaster.ApprovedPlan.assignments:type_name -> ringmaster.Assignment
-	45, // 62: ringmaster.Assignment.replicas:type_name -> ringmaster.ReplicaAddress
-	45, // 63: ringmaster.Assignment.target:type_name -> ringmaster.ReplicaAddress
-	64, // [64:64] is the sub-list for method output_type
-	64, // [64:64] is the sub-list for method input_type
-	64, // [64:64] is the sub-list for extension type_name
-	64, // [64:64] is the sub-list for extension extendee
-	0,  // [0:64] is the sub-list for field type_name
+	59, // 15: ringmaster.Turn.feed:type_name -> ringmaster.FeedUpdate
+	11, // 16: ringmaster.Erasure.sends:type_name -> ringmaster.ErasedSend
+	11, // 17: ringmaster.Erasures.sends:type_name -> ringmaster.ErasedSend
+	14, // 18: ringmaster.Purges.partitions:type_name -> ringmaster.PartitionPurge
+	16, // 19: ringmaster.Cause.delivery:type_name -> ringmaster.Delivery
+	18, // 20: ringmaster.Cause.fired:type_name -> ringmaster.Fired
+	19, // 21: ringmaster.Cause.work:type_name -> ringmaster.WorkDone
+	20, // 22: ringmaster.Cause.report:type_name -> ringmaster.TaskReport
+	21, // 23: ringmaster.Cause.update:type_name -> ringmaster.TaskUpdate
+	17, // 24: ringmaster.Delivery.if_rejected:type_name -> ringmaster.Compensation
+	4,  // 25: ringmaster.Delivery.rejection:type_name -> ringmaster.Rejection
+	4,  // 26: ringmaster.WorkDone.error:type_name -> ringmaster.Rejection
+	4,  // 27: ringmaster.TaskUpdate.last_error:type_name -> ringmaster.Rejection
+	4,  // 28: ringmaster.TaskState.last_error:type_name -> ringmaster.Rejection
+	4,  // 29: ringmaster.TaskState.report_rejection:type_name -> ringmaster.Rejection
+	17, // 30: ringmaster.Send.if_rejected:type_name -> ringmaster.Compensation
+	3,  // 31: ringmaster.Send.trace:type_name -> ringmaster.TraceContext
+	4,  // 32: ringmaster.Send.rejection:type_name -> ringmaster.Rejection
+	26, // 33: ringmaster.TimerChange.timer:type_name -> ringmaster.Timer
+	3,  // 34: ringmaster.TimerChange.trace:type_name -> ringmaster.TraceContext
+	0,  // 35: ringmaster.Timer.policy:type_name -> ringmaster.TimerPolicy
+	17, // 36: ringmaster.Work.if_failed:type_name -> ringmaster.Compensation
+	3,  // 37: ringmaster.Work.trace:type_name -> ringmaster.TraceContext
+	22, // 38: ringmaster.Work.state:type_name -> ringmaster.TaskState
+	32, // 39: ringmaster.StateChange.delta:type_name -> ringmaster.StateDelta
+	35, // 40: ringmaster.SessionRow.answers:type_name -> ringmaster.Answer
+	4,  // 41: ringmaster.Answer.rejection:type_name -> ringmaster.Rejection
+	30, // 42: ringmaster.AppliedRow.last_sends:type_name -> ringmaster.Delivered
+	38, // 43: ringmaster.AppliedRow.kinds:type_name -> ringmaster.KindVersion
+	45, // 44: ringmaster.AppliedRow.peers:type_name -> ringmaster.ReplicaAddress
+	7,  // 45: ringmaster.AppliedRow.restore:type_name -> ringmaster.RestoreProgress
+	37, // 46: ringmaster.AppliedRow.splits:type_name -> ringmaster.LogSplit
+	12, // 47: ringmaster.AppliedRow.erasures:type_name -> ringmaster.Erasures
+	60, // 48: ringmaster.AppliedRow.feeds:type_name -> ringmaster.FeedBacklog
+	40, // 49: ringmaster.TruncatedRow.kept:type_name -> ringmaster.KeptLog
+	45, // 50: ringmaster.ReplicaRow.peers:type_name -> ringmaster.ReplicaAddress
+	45, // 51: ringmaster.ChangeContext.added:type_name -> ringmaster.ReplicaAddress
+	49, // 52: ringmaster.Identity.plan:type_name -> ringmaster.BootstrapPlan
+	48, // 53: ringmaster.Acquaintances.members:type_name -> ringmaster.Acquaintance
+	50, // 54: ringmaster.BootstrapPlan.table:type_name -> ringmaster.Table
+	56, // 55: ringmaster.Table.members:type_name -> ringmaster.Member
+	57, // 56: ringmaster.Table.assignments:type_name -> ringmaster.Assignment
+	53, // 57: ringmaster.Table.standings:type_name -> ringmaster.Standing
+	54, // 58: ringmaster.Table.former:type_name -> ringmaster.FormerMember
+	55, // 59: ringmaster.Table.approved:type_name -> ringmaster.ApprovedPlan
+	52, // 60: ringmaster.Table.upgrade:type_name -> ringmaster.Upgrade
+	51, // 61: ringmaster.Table.paused_work:type_name -> ringmaster.PausedWork
+	1,  // 62: ringmaster.Standing.state:type_name -> ringmaster.StandingState
+	57, // 63: ringmaster.ApprovedPlan.assignments:type_name -> ringmaster.Assignment
+	45, // 64: ringmaster.Assignment.replicas:type_name -> ringmaster.ReplicaAddress
+	45, // 65: ringmaster.Assignment.target:type_name -> ringmaster.ReplicaAddress
+	66, // [66:66] is the sub-list for method output_type
+	66, // [66:66] is the sub-list for method input_type
+	66, // [66:66] is the sub-list for extension type_name
+	66, // [66:66] is the sub-list for extension extendee
+	0,  // [0:66] is the sub-list for field type_name
 }
 
 func init() { file_log_proto_init() }
@@ -5742,6 +5776,7 @@ func file_log_proto_init() {
 	if File_log_proto != nil {
 		return
 	}
+	file_ringmaster_feed_proto_init()
 	file_ringmaster_index_proto_init()
 	file_log_proto_msgTypes[13].OneofWrappers = []any{
 		(*Cause_Delivery)(nil),

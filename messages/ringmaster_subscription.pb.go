@@ -24,7 +24,7 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// Subscription delivers the events of a kind to an HTTP endpoint.
+// Subscription delivers the events or the changes of a kind to an HTTP endpoint.
 type Subscription struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
@@ -38,7 +38,11 @@ type Subscription struct {
 	// backup has another ID, so its subscriptions start paused.
 	ClusterId string `protobuf:"bytes,6,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
 	// It was paused because its endpoint answered 410 Gone.
-	Gone          bool `protobuf:"varint,70,opt,name=gone,proto3" json:"gone,omitempty"`
+	Gone bool `protobuf:"varint,70,opt,name=gone,proto3" json:"gone,omitempty"`
+	// It is a change feed, which keeps up to backlog_bytes of undelivered changes in each partition. Written
+	// from level 4 on.
+	Changes       bool   `protobuf:"varint,150,opt,name=changes,proto3" json:"changes,omitempty"`
+	BacklogBytes  uint64 `protobuf:"varint,151,opt,name=backlog_bytes,json=backlogBytes,proto3" json:"backlog_bytes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -120,6 +124,20 @@ func (x *Subscription) GetGone() bool {
 		return x.Gone
 	}
 	return false
+}
+
+func (x *Subscription) GetChanges() bool {
+	if x != nil {
+		return x.Changes
+	}
+	return false
+}
+
+func (x *Subscription) GetBacklogBytes() uint64 {
+	if x != nil {
+		return x.BacklogBytes
+	}
+	return 0
 }
 
 // SubscriptionState is the state of an actor of the subscriptions' kind. One field is set.
@@ -257,7 +275,10 @@ type SubscriptionCursor struct {
 	Gaps    uint64 `protobuf:"varint,11,opt,name=gaps,proto3" json:"gaps,omitempty"`
 	LastGap int64  `protobuf:"varint,12,opt,name=last_gap,json=lastGap,proto3" json:"last_gap,omitempty"`
 	// Short hashes of the keys that were erased since the last round, which may have read their events.
-	Erased        []uint32 `protobuf:"fixed32,130,rep,packed,name=erased,proto3" json:"erased,omitempty"`
+	Erased []uint32 `protobuf:"fixed32,130,rep,packed,name=erased,proto3" json:"erased,omitempty"`
+	// A change feed has these instead of a position and queues. failure describes its next batch, if that has failed.
+	Feed          *FeedProgress     `protobuf:"bytes,150,opt,name=feed,proto3" json:"feed,omitempty"`
+	Failure       *UndeliveredEvent `protobuf:"bytes,151,opt,name=failure,proto3" json:"failure,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -383,6 +404,20 @@ func (x *SubscriptionCursor) GetErased() []uint32 {
 	return nil
 }
 
+func (x *SubscriptionCursor) GetFeed() *FeedProgress {
+	if x != nil {
+		return x.Feed
+	}
+	return nil
+}
+
+func (x *SubscriptionCursor) GetFailure() *UndeliveredEvent {
+	if x != nil {
+		return x.Failure
+	}
+	return nil
+}
+
 // EventQueue describes the undelivered events of one actor, which are in a bucket.
 type EventQueue struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -481,9 +516,11 @@ func (x *EventQueue) GetDue() int64 {
 
 // OutboundEvent is an event with the ID that its endpoint sees.
 type OutboundEvent struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	Event         *EventRow              `protobuf:"bytes,2,opt,name=event,proto3" json:"event,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Id    string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Event *EventRow              `protobuf:"bytes,2,opt,name=event,proto3" json:"event,omitempty"`
+	// The changes that a feed posts in one request. They are never stored in a cursor.
+	Batch         *ChangeBatch `protobuf:"bytes,150,opt,name=batch,proto3" json:"batch,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -528,6 +565,13 @@ func (x *OutboundEvent) GetId() string {
 func (x *OutboundEvent) GetEvent() *EventRow {
 	if x != nil {
 		return x.Event
+	}
+	return nil
+}
+
+func (x *OutboundEvent) GetBatch() *ChangeBatch {
+	if x != nil {
+		return x.Batch
 	}
 	return nil
 }
@@ -838,8 +882,11 @@ type DeliveryRound struct {
 	Gap            bool           `protobuf:"varint,4,opt,name=gap,proto3" json:"gap,omitempty"`
 	Delivered      uint64         `protobuf:"varint,5,opt,name=delivered,proto3" json:"delivered,omitempty"`
 	Changes        []*QueueChange `protobuf:"bytes,6,rep,name=changes,proto3" json:"changes,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// For a change feed: its progress if a batch was delivered, or why it was not. With gap, a new copy starts.
+	Feed          *FeedProgress `protobuf:"bytes,150,opt,name=feed,proto3" json:"feed,omitempty"`
+	Failure       *FeedFailure  `protobuf:"bytes,151,opt,name=failure,proto3" json:"failure,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *DeliveryRound) Reset() {
@@ -914,6 +961,83 @@ func (x *DeliveryRound) GetChanges() []*QueueChange {
 	return nil
 }
 
+func (x *DeliveryRound) GetFeed() *FeedProgress {
+	if x != nil {
+		return x.Feed
+	}
+	return nil
+}
+
+func (x *DeliveryRound) GetFailure() *FeedFailure {
+	if x != nil {
+		return x.Failure
+	}
+	return nil
+}
+
+// FeedFailure is a failed attempt to read or to post a batch.
+type FeedFailure struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The ID and the time of the batch's first change.
+	Event *OutboundEvent `protobuf:"bytes,1,opt,name=event,proto3" json:"event,omitempty"`
+	Error string         `protobuf:"bytes,2,opt,name=error,proto3" json:"error,omitempty"`
+	// See QueueChange.
+	RetryAfter    int64 `protobuf:"varint,3,opt,name=retry_after,json=retryAfter,proto3" json:"retry_after,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FeedFailure) Reset() {
+	*x = FeedFailure{}
+	mi := &file_ringmaster_subscription_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FeedFailure) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FeedFailure) ProtoMessage() {}
+
+func (x *FeedFailure) ProtoReflect() protoreflect.Message {
+	mi := &file_ringmaster_subscription_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FeedFailure.ProtoReflect.Descriptor instead.
+func (*FeedFailure) Descriptor() ([]byte, []int) {
+	return file_ringmaster_subscription_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *FeedFailure) GetEvent() *OutboundEvent {
+	if x != nil {
+		return x.Event
+	}
+	return nil
+}
+
+func (x *FeedFailure) GetError() string {
+	if x != nil {
+		return x.Error
+	}
+	return ""
+}
+
+func (x *FeedFailure) GetRetryAfter() int64 {
+	if x != nil {
+		return x.RetryAfter
+	}
+	return 0
+}
+
 // QueueChange is the effect of a round on the queue of one actor.
 type QueueChange struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -933,7 +1057,7 @@ type QueueChange struct {
 
 func (x *QueueChange) Reset() {
 	*x = QueueChange{}
-	mi := &file_ringmaster_subscription_proto_msgTypes[12]
+	mi := &file_ringmaster_subscription_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -945,7 +1069,7 @@ func (x *QueueChange) String() string {
 func (*QueueChange) ProtoMessage() {}
 
 func (x *QueueChange) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_subscription_proto_msgTypes[12]
+	mi := &file_ringmaster_subscription_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -958,7 +1082,7 @@ func (x *QueueChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueueChange.ProtoReflect.Descriptor instead.
 func (*QueueChange) Descriptor() ([]byte, []int) {
-	return file_ringmaster_subscription_proto_rawDescGZIP(), []int{12}
+	return file_ringmaster_subscription_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *QueueChange) GetKey() string {
@@ -1013,7 +1137,7 @@ type UndeliveredEvents struct {
 
 func (x *UndeliveredEvents) Reset() {
 	*x = UndeliveredEvents{}
-	mi := &file_ringmaster_subscription_proto_msgTypes[13]
+	mi := &file_ringmaster_subscription_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1025,7 +1149,7 @@ func (x *UndeliveredEvents) String() string {
 func (*UndeliveredEvents) ProtoMessage() {}
 
 func (x *UndeliveredEvents) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_subscription_proto_msgTypes[13]
+	mi := &file_ringmaster_subscription_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1038,7 +1162,7 @@ func (x *UndeliveredEvents) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndeliveredEvents.ProtoReflect.Descriptor instead.
 func (*UndeliveredEvents) Descriptor() ([]byte, []int) {
-	return file_ringmaster_subscription_proto_rawDescGZIP(), []int{13}
+	return file_ringmaster_subscription_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *UndeliveredEvents) GetEvents() []*UndeliveredEvent {
@@ -1061,7 +1185,7 @@ type UndeliveredEvent struct {
 
 func (x *UndeliveredEvent) Reset() {
 	*x = UndeliveredEvent{}
-	mi := &file_ringmaster_subscription_proto_msgTypes[14]
+	mi := &file_ringmaster_subscription_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1073,7 +1197,7 @@ func (x *UndeliveredEvent) String() string {
 func (*UndeliveredEvent) ProtoMessage() {}
 
 func (x *UndeliveredEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_subscription_proto_msgTypes[14]
+	mi := &file_ringmaster_subscription_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1086,7 +1210,7 @@ func (x *UndeliveredEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndeliveredEvent.ProtoReflect.Descriptor instead.
 func (*UndeliveredEvent) Descriptor() ([]byte, []int) {
-	return file_ringmaster_subscription_proto_rawDescGZIP(), []int{14}
+	return file_ringmaster_subscription_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *UndeliveredEvent) GetEvent() *OutboundEvent {
@@ -1112,17 +1236,19 @@ func (x *UndeliveredEvent) GetSkipped() bool {
 
 // SelectEvents names one event, all failing ones, or all skipped ones.
 type SelectEvents struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	Failing       bool                   `protobuf:"varint,2,opt,name=failing,proto3" json:"failing,omitempty"`
-	Skipped       bool                   `protobuf:"varint,3,opt,name=skipped,proto3" json:"skipped,omitempty"`
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Id      string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Failing bool                   `protobuf:"varint,2,opt,name=failing,proto3" json:"failing,omitempty"`
+	Skipped bool                   `protobuf:"varint,3,opt,name=skipped,proto3" json:"skipped,omitempty"`
+	// Everything that a change feed mirrors.
+	All           bool `protobuf:"varint,150,opt,name=all,proto3" json:"all,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SelectEvents) Reset() {
 	*x = SelectEvents{}
-	mi := &file_ringmaster_subscription_proto_msgTypes[15]
+	mi := &file_ringmaster_subscription_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1134,7 +1260,7 @@ func (x *SelectEvents) String() string {
 func (*SelectEvents) ProtoMessage() {}
 
 func (x *SelectEvents) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_subscription_proto_msgTypes[15]
+	mi := &file_ringmaster_subscription_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1147,7 +1273,7 @@ func (x *SelectEvents) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SelectEvents.ProtoReflect.Descriptor instead.
 func (*SelectEvents) Descriptor() ([]byte, []int) {
-	return file_ringmaster_subscription_proto_rawDescGZIP(), []int{15}
+	return file_ringmaster_subscription_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *SelectEvents) GetId() string {
@@ -1171,6 +1297,13 @@ func (x *SelectEvents) GetSkipped() bool {
 	return false
 }
 
+func (x *SelectEvents) GetAll() bool {
+	if x != nil {
+		return x.All
+	}
+	return false
+}
+
 // SelectedEvents counts the events that a command applied to.
 type SelectedEvents struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1181,7 +1314,7 @@ type SelectedEvents struct {
 
 func (x *SelectedEvents) Reset() {
 	*x = SelectedEvents{}
-	mi := &file_ringmaster_subscription_proto_msgTypes[16]
+	mi := &file_ringmaster_subscription_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1193,7 +1326,7 @@ func (x *SelectedEvents) String() string {
 func (*SelectedEvents) ProtoMessage() {}
 
 func (x *SelectedEvents) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_subscription_proto_msgTypes[16]
+	mi := &file_ringmaster_subscription_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1206,7 +1339,7 @@ func (x *SelectedEvents) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SelectedEvents.ProtoReflect.Descriptor instead.
 func (*SelectedEvents) Descriptor() ([]byte, []int) {
-	return file_ringmaster_subscription_proto_rawDescGZIP(), []int{16}
+	return file_ringmaster_subscription_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *SelectedEvents) GetCount() uint64 {
@@ -1221,8 +1354,8 @@ var File_ringmaster_subscription_proto protoreflect.FileDescriptor
 const file_ringmaster_subscription_proto_rawDesc = "" +
 	"\n" +
 	"\x1dringmaster_subscription.proto\x12\n" +
-	"ringmaster\x1a\tlog.proto\x1a\n" +
-	"wire.proto\"\xa3\x01\n" +
+	"ringmaster\x1a\tlog.proto\x1a\x15ringmaster_feed.proto\x1a\n" +
+	"wire.proto\"\xe4\x01\n" +
 	"\fSubscription\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\x04R\x02id\x12\x12\n" +
@@ -1231,7 +1364,9 @@ const file_ringmaster_subscription_proto_rawDesc = "" +
 	"\x06secret\x18\x05 \x01(\fR\x06secret\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x06 \x01(\tR\tclusterId\x12\x12\n" +
-	"\x04gone\x18F \x01(\bR\x04gone\"\x86\x01\n" +
+	"\x04gone\x18F \x01(\bR\x04gone\x12\x19\n" +
+	"\achanges\x18\x96\x01 \x01(\bR\achanges\x12$\n" +
+	"\rbacklog_bytes\x18\x97\x01 \x01(\x04R\fbacklogBytes\"\x86\x01\n" +
 	"\x11SubscriptionState\x129\n" +
 	"\acatalog\x18\x01 \x01(\v2\x1f.ringmaster.SubscriptionCatalogR\acatalog\x126\n" +
 	"\x06cursor\x18\x02 \x01(\v2\x1e.ringmaster.SubscriptionCursorR\x06cursor\"\x8e\x01\n" +
@@ -1240,7 +1375,7 @@ const file_ringmaster_subscription_proto_rawDesc = "" +
 	"\alast_id\x18\x02 \x01(\x04R\x06lastId\x12\x1e\n" +
 	"\n" +
 	"partitions\x18\x03 \x01(\x04R\n" +
-	"partitions\"\xdc\x03\n" +
+	"partitions\"\xc4\x04\n" +
 	"\x12SubscriptionCursor\x12<\n" +
 	"\fsubscription\x18\x01 \x01(\v2\x18.ringmaster.SubscriptionR\fsubscription\x12/\n" +
 	"\x05after\x18\x02 \x01(\v2\x19.ringmaster.EventPositionR\x05after\x12(\n" +
@@ -1256,7 +1391,9 @@ const file_ringmaster_subscription_proto_rawDesc = "" +
 	" \x01(\x04R\fskippedBytes\x12\x12\n" +
 	"\x04gaps\x18\v \x01(\x04R\x04gaps\x12\x19\n" +
 	"\blast_gap\x18\f \x01(\x03R\alastGap\x12\x17\n" +
-	"\x06erased\x18\x82\x01 \x03(\aR\x06erased\"\xa8\x01\n" +
+	"\x06erased\x18\x82\x01 \x03(\aR\x06erased\x12-\n" +
+	"\x04feed\x18\x96\x01 \x01(\v2\x18.ringmaster.FeedProgressR\x04feed\x127\n" +
+	"\afailure\x18\x97\x01 \x01(\v2\x1c.ringmaster.UndeliveredEventR\afailure\"\xa8\x01\n" +
 	"\n" +
 	"EventQueue\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x16\n" +
@@ -1265,10 +1402,11 @@ const file_ringmaster_subscription_proto_rawDesc = "" +
 	"\x06length\x18\x04 \x01(\x04R\x06length\x12\x1a\n" +
 	"\battempts\x18\x05 \x01(\rR\battempts\x12\x14\n" +
 	"\x05error\x18\x06 \x01(\tR\x05error\x12\x10\n" +
-	"\x03due\x18\a \x01(\x03R\x03due\"K\n" +
+	"\x03due\x18\a \x01(\x03R\x03due\"{\n" +
 	"\rOutboundEvent\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12*\n" +
-	"\x05event\x18\x02 \x01(\v2\x14.ringmaster.EventRowR\x05event\"\x85\x01\n" +
+	"\x05event\x18\x02 \x01(\v2\x14.ringmaster.EventRowR\x05event\x12.\n" +
+	"\x05batch\x18\x96\x01 \x01(\v2\x17.ringmaster.ChangeBatchR\x05batch\"\x85\x01\n" +
 	"\x12CreateSubscription\x12<\n" +
 	"\fsubscription\x18\x01 \x01(\v2\x18.ringmaster.SubscriptionR\fsubscription\x121\n" +
 	"\x06starts\x18\x02 \x03(\v2\x19.ringmaster.EventPositionR\x06starts\"\xa0\x01\n" +
@@ -1288,14 +1426,21 @@ const file_ringmaster_subscription_proto_rawDesc = "" +
 	"\tDueEvents\x126\n" +
 	"\x06cursor\x18\x01 \x01(\v2\x1e.ringmaster.SubscriptionCursorR\x06cursor\x121\n" +
 	"\x06events\x18\x02 \x03(\v2\x19.ringmaster.OutboundEventR\x06events\x12\x12\n" +
-	"\x04wait\x18\x03 \x01(\x03R\x04wait\"\xe2\x01\n" +
+	"\x04wait\x18\x03 \x01(\x03R\x04wait\"\xc5\x02\n" +
 	"\rDeliveryRound\x12'\n" +
 	"\x0fsubscription_id\x18\x01 \x01(\x04R\x0esubscriptionId\x12\x14\n" +
 	"\x05round\x18\x02 \x01(\x04R\x05round\x12/\n" +
 	"\x05after\x18\x03 \x01(\v2\x19.ringmaster.EventPositionR\x05after\x12\x10\n" +
 	"\x03gap\x18\x04 \x01(\bR\x03gap\x12\x1c\n" +
 	"\tdelivered\x18\x05 \x01(\x04R\tdelivered\x121\n" +
-	"\achanges\x18\x06 \x03(\v2\x17.ringmaster.QueueChangeR\achanges\"\xbd\x01\n" +
+	"\achanges\x18\x06 \x03(\v2\x17.ringmaster.QueueChangeR\achanges\x12-\n" +
+	"\x04feed\x18\x96\x01 \x01(\v2\x18.ringmaster.FeedProgressR\x04feed\x122\n" +
+	"\afailure\x18\x97\x01 \x01(\v2\x17.ringmaster.FeedFailureR\afailure\"u\n" +
+	"\vFeedFailure\x12/\n" +
+	"\x05event\x18\x01 \x01(\v2\x19.ringmaster.OutboundEventR\x05event\x12\x14\n" +
+	"\x05error\x18\x02 \x01(\tR\x05error\x12\x1f\n" +
+	"\vretry_after\x18\x03 \x01(\x03R\n" +
+	"retryAfter\"\xbd\x01\n" +
 	"\vQueueChange\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x1c\n" +
 	"\tdelivered\x18\x02 \x03(\tR\tdelivered\x12/\n" +
@@ -1309,11 +1454,12 @@ const file_ringmaster_subscription_proto_rawDesc = "" +
 	"\x10UndeliveredEvent\x12/\n" +
 	"\x05event\x18\x01 \x01(\v2\x19.ringmaster.OutboundEventR\x05event\x12,\n" +
 	"\x05queue\x18\x02 \x01(\v2\x16.ringmaster.EventQueueR\x05queue\x12\x18\n" +
-	"\askipped\x18\x03 \x01(\bR\askipped\"R\n" +
+	"\askipped\x18\x03 \x01(\bR\askipped\"e\n" +
 	"\fSelectEvents\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
 	"\afailing\x18\x02 \x01(\bR\afailing\x12\x18\n" +
-	"\askipped\x18\x03 \x01(\bR\askipped\"&\n" +
+	"\askipped\x18\x03 \x01(\bR\askipped\x12\x11\n" +
+	"\x03all\x18\x96\x01 \x01(\bR\x03all\"&\n" +
 	"\x0eSelectedEvents\x12\x14\n" +
 	"\x05count\x18\x01 \x01(\x04R\x05countB.Z,github.com/ringmaster/ringmaster/messagesb\x06proto3"
 
@@ -1329,7 +1475,7 @@ func file_ringmaster_subscription_proto_rawDescGZIP() []byte {
 	return file_ringmaster_subscription_proto_rawDescData
 }
 
-var file_ringmaster_subscription_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
+var file_ringmaster_subscription_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
 var file_ringmaster_subscription_proto_goTypes = []any{
 	(*Subscription)(nil),        // 0: ringmaster.Subscription
 	(*SubscriptionState)(nil),   // 1: ringmaster.SubscriptionState
@@ -1343,39 +1489,48 @@ var file_ringmaster_subscription_proto_goTypes = []any{
 	(*LoadDueEvents)(nil),       // 9: ringmaster.LoadDueEvents
 	(*DueEvents)(nil),           // 10: ringmaster.DueEvents
 	(*DeliveryRound)(nil),       // 11: ringmaster.DeliveryRound
-	(*QueueChange)(nil),         // 12: ringmaster.QueueChange
-	(*UndeliveredEvents)(nil),   // 13: ringmaster.UndeliveredEvents
-	(*UndeliveredEvent)(nil),    // 14: ringmaster.UndeliveredEvent
-	(*SelectEvents)(nil),        // 15: ringmaster.SelectEvents
-	(*SelectedEvents)(nil),      // 16: ringmaster.SelectedEvents
-	(*EventPosition)(nil),       // 17: ringmaster.EventPosition
-	(*EventRow)(nil),            // 18: ringmaster.EventRow
+	(*FeedFailure)(nil),         // 12: ringmaster.FeedFailure
+	(*QueueChange)(nil),         // 13: ringmaster.QueueChange
+	(*UndeliveredEvents)(nil),   // 14: ringmaster.UndeliveredEvents
+	(*UndeliveredEvent)(nil),    // 15: ringmaster.UndeliveredEvent
+	(*SelectEvents)(nil),        // 16: ringmaster.SelectEvents
+	(*SelectedEvents)(nil),      // 17: ringmaster.SelectedEvents
+	(*EventPosition)(nil),       // 18: ringmaster.EventPosition
+	(*FeedProgress)(nil),        // 19: ringmaster.FeedProgress
+	(*EventRow)(nil),            // 20: ringmaster.EventRow
+	(*ChangeBatch)(nil),         // 21: ringmaster.ChangeBatch
 }
 var file_ringmaster_subscription_proto_depIdxs = []int32{
 	2,  // 0: ringmaster.SubscriptionState.catalog:type_name -> ringmaster.SubscriptionCatalog
 	3,  // 1: ringmaster.SubscriptionState.cursor:type_name -> ringmaster.SubscriptionCursor
 	0,  // 2: ringmaster.SubscriptionCatalog.subscriptions:type_name -> ringmaster.Subscription
 	0,  // 3: ringmaster.SubscriptionCursor.subscription:type_name -> ringmaster.Subscription
-	17, // 4: ringmaster.SubscriptionCursor.after:type_name -> ringmaster.EventPosition
+	18, // 4: ringmaster.SubscriptionCursor.after:type_name -> ringmaster.EventPosition
 	4,  // 5: ringmaster.SubscriptionCursor.queues:type_name -> ringmaster.EventQueue
-	18, // 6: ringmaster.OutboundEvent.event:type_name -> ringmaster.EventRow
-	0,  // 7: ringmaster.CreateSubscription.subscription:type_name -> ringmaster.Subscription
-	17, // 8: ringmaster.CreateSubscription.starts:type_name -> ringmaster.EventPosition
-	0,  // 9: ringmaster.ConfigureCursor.subscription:type_name -> ringmaster.Subscription
-	17, // 10: ringmaster.ConfigureCursor.start:type_name -> ringmaster.EventPosition
-	3,  // 11: ringmaster.DueEvents.cursor:type_name -> ringmaster.SubscriptionCursor
-	5,  // 12: ringmaster.DueEvents.events:type_name -> ringmaster.OutboundEvent
-	17, // 13: ringmaster.DeliveryRound.after:type_name -> ringmaster.EventPosition
-	12, // 14: ringmaster.DeliveryRound.changes:type_name -> ringmaster.QueueChange
-	5,  // 15: ringmaster.QueueChange.added:type_name -> ringmaster.OutboundEvent
-	14, // 16: ringmaster.UndeliveredEvents.events:type_name -> ringmaster.UndeliveredEvent
-	5,  // 17: ringmaster.UndeliveredEvent.event:type_name -> ringmaster.OutboundEvent
-	4,  // 18: ringmaster.UndeliveredEvent.queue:type_name -> ringmaster.EventQueue
-	19, // [19:19] is the sub-list for method output_type
-	19, // [19:19] is the sub-list for method input_type
-	19, // [19:19] is the sub-list for extension type_name
-	19, // [19:19] is the sub-list for extension extendee
-	0,  // [0:19] is the sub-list for field type_name
+	19, // 6: ringmaster.SubscriptionCursor.feed:type_name -> ringmaster.FeedProgress
+	15, // 7: ringmaster.SubscriptionCursor.failure:type_name -> ringmaster.UndeliveredEvent
+	20, // 8: ringmaster.OutboundEvent.event:type_name -> ringmaster.EventRow
+	21, // 9: ringmaster.OutboundEvent.batch:type_name -> ringmaster.ChangeBatch
+	0,  // 10: ringmaster.CreateSubscription.subscription:type_name -> ringmaster.Subscription
+	18, // 11: ringmaster.CreateSubscription.starts:type_name -> ringmaster.EventPosition
+	0,  // 12: ringmaster.ConfigureCursor.subscription:type_name -> ringmaster.Subscription
+	18, // 13: ringmaster.ConfigureCursor.start:type_name -> ringmaster.EventPosition
+	3,  // 14: ringmaster.DueEvents.cursor:type_name -> ringmaster.SubscriptionCursor
+	5,  // 15: ringmaster.DueEvents.events:type_name -> ringmaster.OutboundEvent
+	18, // 16: ringmaster.DeliveryRound.after:type_name -> ringmaster.EventPosition
+	13, // 17: ringmaster.DeliveryRound.changes:type_name -> ringmaster.QueueChange
+	19, // 18: ringmaster.DeliveryRound.feed:type_name -> ringmaster.FeedProgress
+	12, // 19: ringmaster.DeliveryRound.failure:type_name -> ringmaster.FeedFailure
+	5,  // 20: ringmaster.FeedFailure.event:type_name -> ringmaster.OutboundEvent
+	5,  // 21: ringmaster.QueueChange.added:type_name -> ringmaster.OutboundEvent
+	15, // 22: ringmaster.UndeliveredEvents.events:type_name -> ringmaster.UndeliveredEvent
+	5,  // 23: ringmaster.UndeliveredEvent.event:type_name -> ringmaster.OutboundEvent
+	4,  // 24: ringmaster.UndeliveredEvent.queue:type_name -> ringmaster.EventQueue
+	25, // [25:25] is the sub-list for method output_type
+	25, // [25:25] is the sub-list for method input_type
+	25, // [25:25] is the sub-list for extension type_name
+	25, // [25:25] is the sub-list for extension extendee
+	0,  // [0:25] is the sub-list for field type_name
 }
 
 func init() { file_ringmaster_subscription_proto_init() }
@@ -1384,6 +1539,7 @@ func file_ringmaster_subscription_proto_init() {
 		return
 	}
 	file_log_proto_init()
+	file_ringmaster_feed_proto_init()
 	file_wire_proto_init()
 	file_ringmaster_subscription_proto_msgTypes[7].OneofWrappers = []any{}
 	type x struct{}
@@ -1392,7 +1548,7 @@ func file_ringmaster_subscription_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ringmaster_subscription_proto_rawDesc), len(file_ringmaster_subscription_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   17,
+			NumMessages:   18,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

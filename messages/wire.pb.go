@@ -626,6 +626,7 @@ type Question struct {
 	//	*Question_Failing
 	//	*Question_Erasures
 	//	*Question_Permits
+	//	*Question_Changes
 	Question      isQuestion_Question `protobuf_oneof:"question"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -758,6 +759,15 @@ func (x *Question) GetPermits() *AskPermits {
 	return nil
 }
 
+func (x *Question) GetChanges() *ReadChanges {
+	if x != nil {
+		if x, ok := x.Question.(*Question_Changes); ok {
+			return x.Changes
+		}
+	}
+	return nil
+}
+
 type isQuestion_Question interface {
 	isQuestion_Question()
 }
@@ -812,6 +822,11 @@ type Question_Permits struct {
 	Permits *AskPermits `protobuf:"bytes,140,opt,name=permits,proto3,oneof"`
 }
 
+type Question_Changes struct {
+	// Answered by ChangeBatch. Only nodes ask it.
+	Changes *ReadChanges `protobuf:"bytes,150,opt,name=changes,proto3,oneof"`
+}
+
 func (*Question_List) isQuestion_Question() {}
 
 func (*Question_Find) isQuestion_Question() {}
@@ -831,6 +846,8 @@ func (*Question_Failing) isQuestion_Question() {}
 func (*Question_Erasures) isQuestion_Question() {}
 
 func (*Question_Permits) isQuestion_Question() {}
+
+func (*Question_Changes) isQuestion_Question() {}
 
 // AskErasures requests the summary of a partition's erasures.
 type AskErasures struct {
@@ -5363,7 +5380,7 @@ const file_wire_proto_rawDesc = "" +
 	"\n" +
 	"\n" +
 	"wire.proto\x12\n" +
-	"ringmaster\x1a\tlog.proto\x1a\x18ringmaster_backlog.proto\x1a\x17ringmaster_damage.proto\x1a\x16ringmaster_index.proto\x1a\x17ringmaster_limits.proto\"\xc6\x05\n" +
+	"ringmaster\x1a\tlog.proto\x1a\x18ringmaster_backlog.proto\x1a\x17ringmaster_damage.proto\x1a\x15ringmaster_feed.proto\x1a\x16ringmaster_index.proto\x1a\x17ringmaster_limits.proto\"\xc6\x05\n" +
 	"\x04Call\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x10\n" +
@@ -5398,7 +5415,7 @@ const file_wire_proto_rawDesc = "" +
 	"\x06claims\x18\x02 \x03(\v2\x17.ringmaster.CallerClaimR\x06claims\"9\n" +
 	"\vCallerClaim\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
-	"\x06values\x18\x02 \x03(\tR\x06values\"\x86\x04\n" +
+	"\x06values\x18\x02 \x03(\tR\x06values\"\xbc\x04\n" +
 	"\bQuestion\x12,\n" +
 	"\x04list\x18\x01 \x01(\v2\x16.ringmaster.ListActorsH\x00R\x04list\x12,\n" +
 	"\x04find\x18< \x01(\v2\x16.ringmaster.FindActorsH\x00R\x04find\x123\n" +
@@ -5409,7 +5426,8 @@ const file_wire_proto_rawDesc = "" +
 	"\aoutcome\x18\x04 \x01(\v2\x16.ringmaster.AskOutcomeH\x00R\aoutcome\x122\n" +
 	"\afailing\x18\x05 \x01(\v2\x16.ringmaster.AskFailingH\x00R\afailing\x126\n" +
 	"\berasures\x18\x82\x01 \x01(\v2\x17.ringmaster.AskErasuresH\x00R\berasures\x123\n" +
-	"\apermits\x18\x8c\x01 \x01(\v2\x16.ringmaster.AskPermitsH\x00R\apermitsB\n" +
+	"\apermits\x18\x8c\x01 \x01(\v2\x16.ringmaster.AskPermitsH\x00R\apermits\x124\n" +
+	"\achanges\x18\x96\x01 \x01(\v2\x17.ringmaster.ReadChangesH\x00R\achangesB\n" +
 	"\n" +
 	"\bquestion\"\r\n" +
 	"\vAskErasures\"z\n" +
@@ -5907,22 +5925,23 @@ var file_wire_proto_goTypes = []any{
 	(*ListIndexes)(nil),        // 64: ringmaster.ListIndexes
 	(*AskFailing)(nil),         // 65: ringmaster.AskFailing
 	(*AskPermits)(nil),         // 66: ringmaster.AskPermits
-	(*IndexStatus)(nil),        // 67: ringmaster.IndexStatus
-	(*TimerChange)(nil),        // 68: ringmaster.TimerChange
-	(*EventRow)(nil),           // 69: ringmaster.EventRow
-	(*Rejection)(nil),          // 70: ringmaster.Rejection
-	(*Member)(nil),             // 71: ringmaster.Member
-	(*AppliedRow)(nil),         // 72: ringmaster.AppliedRow
-	(*LogSplit)(nil),           // 73: ringmaster.LogSplit
-	(*DamageReport)(nil),       // 74: ringmaster.DamageReport
-	(*Backlog)(nil),            // 75: ringmaster.Backlog
-	(*Assignment)(nil),         // 76: ringmaster.Assignment
-	(*ReplicaAddress)(nil),     // 77: ringmaster.ReplicaAddress
-	(StandingState)(0),         // 78: ringmaster.StandingState
-	(*Table)(nil),              // 79: ringmaster.Table
-	(*BootstrapPlan)(nil),      // 80: ringmaster.BootstrapPlan
-	(*Purges)(nil),             // 81: ringmaster.Purges
-	(*CrashRecords)(nil),       // 82: ringmaster.CrashRecords
+	(*ReadChanges)(nil),        // 67: ringmaster.ReadChanges
+	(*IndexStatus)(nil),        // 68: ringmaster.IndexStatus
+	(*TimerChange)(nil),        // 69: ringmaster.TimerChange
+	(*EventRow)(nil),           // 70: ringmaster.EventRow
+	(*Rejection)(nil),          // 71: ringmaster.Rejection
+	(*Member)(nil),             // 72: ringmaster.Member
+	(*AppliedRow)(nil),         // 73: ringmaster.AppliedRow
+	(*LogSplit)(nil),           // 74: ringmaster.LogSplit
+	(*DamageReport)(nil),       // 75: ringmaster.DamageReport
+	(*Backlog)(nil),            // 76: ringmaster.Backlog
+	(*Assignment)(nil),         // 77: ringmaster.Assignment
+	(*ReplicaAddress)(nil),     // 78: ringmaster.ReplicaAddress
+	(StandingState)(0),         // 79: ringmaster.StandingState
+	(*Table)(nil),              // 80: ringmaster.Table
+	(*BootstrapPlan)(nil),      // 81: ringmaster.BootstrapPlan
+	(*Purges)(nil),             // 82: ringmaster.Purges
+	(*CrashRecords)(nil),       // 83: ringmaster.CrashRecords
 }
 var file_wire_proto_depIdxs = []int32{
 	60, // 0: ringmaster.Call.request:type_name -> ringmaster.RequestID
@@ -5942,66 +5961,67 @@ var file_wire_proto_depIdxs = []int32{
 	65, // 14: ringmaster.Question.failing:type_name -> ringmaster.AskFailing
 	7,  // 15: ringmaster.Question.erasures:type_name -> ringmaster.AskErasures
 	66, // 16: ringmaster.Question.permits:type_name -> ringmaster.AskPermits
-	8,  // 17: ringmaster.ReadPage.list:type_name -> ringmaster.ListActors
-	63, // 18: ringmaster.ReadPage.find:type_name -> ringmaster.FindActors
-	11, // 19: ringmaster.ActorList.actors:type_name -> ringmaster.ListedActor
-	67, // 20: ringmaster.FoundActors.index:type_name -> ringmaster.IndexStatus
-	13, // 21: ringmaster.FoundActors.actors:type_name -> ringmaster.FoundActor
-	12, // 22: ringmaster.FoundActors.others:type_name -> ringmaster.FoundActors
-	11, // 23: ringmaster.FoundActor.actor:type_name -> ringmaster.ListedActor
-	68, // 24: ringmaster.ActorState.timers:type_name -> ringmaster.TimerChange
-	18, // 25: ringmaster.ActorState.buckets:type_name -> ringmaster.BucketSize
-	16, // 26: ringmaster.ActorState.sends:type_name -> ringmaster.PendingSends
-	17, // 27: ringmaster.PendingSends.sends:type_name -> ringmaster.PendingSend
-	20, // 28: ringmaster.WatchEvents.after:type_name -> ringmaster.EventPosition
-	22, // 29: ringmaster.EventList.events:type_name -> ringmaster.Event
-	20, // 30: ringmaster.EventList.next:type_name -> ringmaster.EventPosition
-	20, // 31: ringmaster.Event.position:type_name -> ringmaster.EventPosition
-	69, // 32: ringmaster.Event.event:type_name -> ringmaster.EventRow
-	60, // 33: ringmaster.AskOutcome.request:type_name -> ringmaster.RequestID
-	0,  // 34: ringmaster.OutcomeOf.state:type_name -> ringmaster.OutcomeState
-	70, // 35: ringmaster.OutcomeOf.rejection:type_name -> ringmaster.Rejection
-	1,  // 36: ringmaster.Reply.code:type_name -> ringmaster.Code
-	70, // 37: ringmaster.Reply.rejection:type_name -> ringmaster.Rejection
-	2,  // 38: ringmaster.CallBatch.calls:type_name -> ringmaster.Call
-	25, // 39: ringmaster.ReplyBatch.replies:type_name -> ringmaster.Reply
-	28, // 40: ringmaster.ReplyBatch.route:type_name -> ringmaster.Route
-	71, // 41: ringmaster.Route.members:type_name -> ringmaster.Member
-	31, // 42: ringmaster.SnapshotChunk.rows:type_name -> ringmaster.Row
-	72, // 43: ringmaster.SnapshotChunk.applied:type_name -> ringmaster.AppliedRow
-	73, // 44: ringmaster.SnapshotChunk.splits:type_name -> ringmaster.LogSplit
-	71, // 45: ringmaster.NodeReport.member:type_name -> ringmaster.Member
-	34, // 46: ringmaster.NodeReport.replicas:type_name -> ringmaster.ReplicaReport
-	74, // 47: ringmaster.NodeReport.damage:type_name -> ringmaster.DamageReport
-	49, // 48: ringmaster.ReplicaReport.troubled:type_name -> ringmaster.TroubledActor
-	36, // 49: ringmaster.ReplicaReport.copies:type_name -> ringmaster.CopyProgress
-	35, // 50: ringmaster.ReplicaReport.figures:type_name -> ringmaster.PartitionFigures
-	75, // 51: ringmaster.ReplicaReport.backlog:type_name -> ringmaster.Backlog
-	47, // 52: ringmaster.OwnerView.moves:type_name -> ringmaster.OwnerMove
-	48, // 53: ringmaster.OwnerView.members:type_name -> ringmaster.OwnerMember
-	76, // 54: ringmaster.OwnerView.plan:type_name -> ringmaster.Assignment
-	43, // 55: ringmaster.OwnerView.health:type_name -> ringmaster.ClusterHealth
-	44, // 56: ringmaster.OwnerView.joining:type_name -> ringmaster.JoiningNode
-	45, // 57: ringmaster.ClusterHealth.partitions:type_name -> ringmaster.PartitionHealth
-	46, // 58: ringmaster.ClusterHealth.members:type_name -> ringmaster.MemberHealth
-	75, // 59: ringmaster.ClusterHealth.backlog:type_name -> ringmaster.Backlog
-	44, // 60: ringmaster.ClusterHealth.joining:type_name -> ringmaster.JoiningNode
-	74, // 61: ringmaster.MemberHealth.damage:type_name -> ringmaster.DamageReport
-	77, // 62: ringmaster.OwnerMove.from:type_name -> ringmaster.ReplicaAddress
-	77, // 63: ringmaster.OwnerMove.to:type_name -> ringmaster.ReplicaAddress
-	36, // 64: ringmaster.OwnerMove.copies:type_name -> ringmaster.CopyProgress
-	78, // 65: ringmaster.OwnerMember.state:type_name -> ringmaster.StandingState
-	79, // 66: ringmaster.TableUpdate.table:type_name -> ringmaster.Table
-	80, // 67: ringmaster.BootstrapOffer.plan:type_name -> ringmaster.BootstrapPlan
-	80, // 68: ringmaster.BootstrapDone.plan:type_name -> ringmaster.BootstrapPlan
-	59, // 69: ringmaster.MasterAnnounce.masters:type_name -> ringmaster.Mastership
-	81, // 70: ringmaster.MasterAnnounce.purges:type_name -> ringmaster.Purges
-	82, // 71: ringmaster.MasterAnnounce.crashes:type_name -> ringmaster.CrashRecords
-	72, // [72:72] is the sub-list for method output_type
-	72, // [72:72] is the sub-list for method input_type
-	72, // [72:72] is the sub-list for extension type_name
-	72, // [72:72] is the sub-list for extension extendee
-	0,  // [0:72] is the sub-list for field type_name
+	67, // 17: ringmaster.Question.changes:type_name -> ringmaster.ReadChanges
+	8,  // 18: ringmaster.ReadPage.list:type_name -> ringmaster.ListActors
+	63, // 19: ringmaster.ReadPage.find:type_name -> ringmaster.FindActors
+	11, // 20: ringmaster.ActorList.actors:type_name -> ringmaster.ListedActor
+	68, // 21: ringmaster.FoundActors.index:type_name -> ringmaster.IndexStatus
+	13, // 22: ringmaster.FoundActors.actors:type_name -> ringmaster.FoundActor
+	12, // 23: ringmaster.FoundActors.others:type_name -> ringmaster.FoundActors
+	11, // 24: ringmaster.FoundActor.actor:type_name -> ringmaster.ListedActor
+	69, // 25: ringmaster.ActorState.timers:type_name -> ringmaster.TimerChange
+	18, // 26: ringmaster.ActorState.buckets:type_name -> ringmaster.BucketSize
+	16, // 27: ringmaster.ActorState.sends:type_name -> ringmaster.PendingSends
+	17, // 28: ringmaster.PendingSends.sends:type_name -> ringmaster.PendingSend
+	20, // 29: ringmaster.WatchEvents.after:type_name -> ringmaster.EventPosition
+	22, // 30: ringmaster.EventList.events:type_name -> ringmaster.Event
+	20, // 31: ringmaster.EventList.next:type_name -> ringmaster.EventPosition
+	20, // 32: ringmaster.Event.position:type_name -> ringmaster.EventPosition
+	70, // 33: ringmaster.Event.event:type_name -> ringmaster.EventRow
+	60, // 34: ringmaster.AskOutcome.request:type_name -> ringmaster.RequestID
+	0,  // 35: ringmaster.OutcomeOf.state:type_name -> ringmaster.OutcomeState
+	71, // 36: ringmaster.OutcomeOf.rejection:type_name -> ringmaster.Rejection
+	1,  // 37: ringmaster.Reply.code:type_name -> ringmaster.Code
+	71, // 38: ringmaster.Reply.rejection:type_name -> ringmaster.Rejection
+	2,  // 39: ringmaster.CallBatch.calls:type_name -> ringmaster.Call
+	25, // 40: ringmaster.ReplyBatch.replies:type_name -> ringmaster.Reply
+	28, // 41: ringmaster.ReplyBatch.route:type_name -> ringmaster.Route
+	72, // 42: ringmaster.Route.members:type_name -> ringmaster.Member
+	31, // 43: ringmaster.SnapshotChunk.rows:type_name -> ringmaster.Row
+	73, // 44: ringmaster.SnapshotChunk.applied:type_name -> ringmaster.AppliedRow
+	74, // 45: ringmaster.SnapshotChunk.splits:type_name -> ringmaster.LogSplit
+	72, // 46: ringmaster.NodeReport.member:type_name -> ringmaster.Member
+	34, // 47: ringmaster.NodeReport.replicas:type_name -> ringmaster.ReplicaReport
+	75, // 48: ringmaster.NodeReport.damage:type_name -> ringmaster.DamageReport
+	49, // 49: ringmaster.ReplicaReport.troubled:type_name -> ringmaster.TroubledActor
+	36, // 50: ringmaster.ReplicaReport.copies:type_name -> ringmaster.CopyProgress
+	35, // 51: ringmaster.ReplicaReport.figures:type_name -> ringmaster.PartitionFigures
+	76, // 52: ringmaster.ReplicaReport.backlog:type_name -> ringmaster.Backlog
+	47, // 53: ringmaster.OwnerView.moves:type_name -> ringmaster.OwnerMove
+	48, // 54: ringmaster.OwnerView.members:type_name -> ringmaster.OwnerMember
+	77, // 55: ringmaster.OwnerView.plan:type_name -> ringmaster.Assignment
+	43, // 56: ringmaster.OwnerView.health:type_name -> ringmaster.ClusterHealth
+	44, // 57: ringmaster.OwnerView.joining:type_name -> ringmaster.JoiningNode
+	45, // 58: ringmaster.ClusterHealth.partitions:type_name -> ringmaster.PartitionHealth
+	46, // 59: ringmaster.ClusterHealth.members:type_name -> ringmaster.MemberHealth
+	76, // 60: ringmaster.ClusterHealth.backlog:type_name -> ringmaster.Backlog
+	44, // 61: ringmaster.ClusterHealth.joining:type_name -> ringmaster.JoiningNode
+	75, // 62: ringmaster.MemberHealth.damage:type_name -> ringmaster.DamageReport
+	78, // 63: ringmaster.OwnerMove.from:type_name -> ringmaster.ReplicaAddress
+	78, // 64: ringmaster.OwnerMove.to:type_name -> ringmaster.ReplicaAddress
+	36, // 65: ringmaster.OwnerMove.copies:type_name -> ringmaster.CopyProgress
+	79, // 66: ringmaster.OwnerMember.state:type_name -> ringmaster.StandingState
+	80, // 67: ringmaster.TableUpdate.table:type_name -> ringmaster.Table
+	81, // 68: ringmaster.BootstrapOffer.plan:type_name -> ringmaster.BootstrapPlan
+	81, // 69: ringmaster.BootstrapDone.plan:type_name -> ringmaster.BootstrapPlan
+	59, // 70: ringmaster.MasterAnnounce.masters:type_name -> ringmaster.Mastership
+	82, // 71: ringmaster.MasterAnnounce.purges:type_name -> ringmaster.Purges
+	83, // 72: ringmaster.MasterAnnounce.crashes:type_name -> ringmaster.CrashRecords
+	73, // [73:73] is the sub-list for method output_type
+	73, // [73:73] is the sub-list for method input_type
+	73, // [73:73] is the sub-list for extension type_name
+	73, // [73:73] is the sub-list for extension extendee
+	0,  // [0:73] is the sub-list for field type_name
 }
 
 func init() { file_wire_proto_init() }
@@ -6012,6 +6032,7 @@ func file_wire_proto_init() {
 	file_log_proto_init()
 	file_ringmaster_backlog_proto_init()
 	file_ringmaster_damage_proto_init()
+	file_ringmaster_feed_proto_init()
 	file_ringmaster_index_proto_init()
 	file_ringmaster_limits_proto_init()
 	file_wire_proto_msgTypes[4].OneofWrappers = []any{
@@ -6025,6 +6046,7 @@ func file_wire_proto_init() {
 		(*Question_Failing)(nil),
 		(*Question_Erasures)(nil),
 		(*Question_Permits)(nil),
+		(*Question_Changes)(nil),
 	}
 	file_wire_proto_msgTypes[7].OneofWrappers = []any{
 		(*ReadPage_List)(nil),

@@ -102,9 +102,9 @@ func replyTimeout(r *call.Request) int64 {
 	return int64(waitOf(r)) + backoff.Delay(replyTimeoutMin, replyTimeoutMin<<8, r.Trail.Unanswered)
 }
 
-// waitOf is how long a watch or the long poll of a live query may wait for a change.
+// waitOf is how long a watch, a change feed or the long poll of a live query may wait for a change.
 func waitOf(r *call.Request) time.Duration {
-	return time.Duration(r.Call.GetQuestion().GetWatch().GetWaitMs())*time.Millisecond + protocol.LiveWait(r.Call)
+	return protocol.QuestionWait(r.Call.GetQuestion()) + protocol.LiveWait(r.Call)
 }
 
 // resendOverdue sends overdue requests again. They keep their numbers, so a duplicate has no

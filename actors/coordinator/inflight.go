@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/cespare/xxhash/v2"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/messages"
@@ -155,6 +156,10 @@ func forwardedCall(r *call.Request, now int64) *messages.Call {
 // withoutWait removes the wait for events from a question. A probe needs an immediate
 // answer to find out whether the node is the master; the client then continues the watch.
 func withoutWait(q *messages.Question) *messages.Question {
+	if q.GetChanges().GetWaitMs() > 0 {
+		q = proto.CloneOf(q)
+		q.GetChanges().WaitMs = 0
+	}
 	w := q.GetWatch()
 	if w.GetWaitMs() == 0 {
 		return q

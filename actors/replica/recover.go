@@ -109,6 +109,9 @@ func (h *Host) recovery(row *messages.ReplicaRow, m *messages.RecoverCopy) (*mes
 	alone := &messages.ReplicaRow{Partition: p, ReplicaId: id, Peers: self}
 	consensus.WithConfState(applied, &pb.ConfState{Voters: []uint64{id}})
 	applied.Peers, applied.TableEpoch = self, max(applied.GetTableEpoch(), m.GetEpoch())
+	if h.node.WritesLevel4() {
+		applied.RecoveredIndex = lastIndex
+	}
 	from, to := rows.GroupSpan(rows.NextGeneration(applied.GetGeneration()), p, rows.Count(applied))
 	term := max(hs.GetTerm()+1, m.GetTerm())
 	if kept := int(m.GetOthers()) + 1; m.Others != nil && kept < rows.Count(applied) {

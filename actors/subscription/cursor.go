@@ -41,7 +41,14 @@ func onConfigure(tx turn, m *messages.ConfigureCursor) (*emptypb.Empty, error) {
 			// the restored log.
 			c.After, c.StartClusterId = nil, ""
 		}
+		if m.GetStart() != nil {
+			// The cursor has outlived a lost catalog, and now belongs to a new subscription.
+			c.Feed, c.Failure = nil, nil
+		}
 		c.Subscription = s
+		if f := c.GetFailure(); f != nil {
+			f.Queue.Due = tx.Now().UnixNano()
+		}
 		for _, q := range c.GetQueues() {
 			q.Due = tx.Now().UnixNano() // the change may have fixed the failure
 		}
@@ -55,6 +62,10 @@ func onProgress(v view, _ *emptypb.Empty) (*messages.SubscriptionCursor, error) 
 
 func onLoadDue(v view, m *messages.LoadDueEvents) (*messages.DueEvents, error) {
 	reply := &messages.DueEvents{Cursor: v.State.GetCursor(), Wait: int64(idleWait)}
+	if reply.GetCursor().GetSubscription().GetChanges() {
+		reply.Wait = max(reply.GetCursor().GetFailure().GetQueue().GetDue()-v.Now().UnixNano(), 0)
+		return reply, nil
+	}
 	var due []*messages.EventQueue
 	for _, q := range reply.GetCursor().GetQueues() {
 		if slices.Contains(m.GetBusy(), q.GetKey()) {
@@ -93,6 +104,10 @@ func onCommitRound(tx turn, m *messages.DeliveryRound) (*emptypb.Empty, error) {
 		return nil, actors.Reject(rejectStale, "the cursor has changed since round %d started", m.GetRound())
 	}
 	c.Round++
+	if c.GetSubscription().GetChanges() {
+		commitFeedRound(tx, m)
+		return &emptypb.Empty{}, nil
+	}
 	if mayQueueErased(c, m) {
 		c.Erased = nil
 		return &emptypb.Empty{}, nil // the next round reads the events again, without the erased ones
@@ -131,10 +146,15 @@ func changeQueue(tx turn, change *messages.QueueChange) {
 		push(tx, e)
 	}
 	if q := startingWith(change.GetFailed()); q != nil {
-		delay := backoff.Delay(retryFirst, retryMax, q.GetAttempts())
-		// Up to a fifth less, so that queues that failed together don't retry together.
-		jitter := tx.Rand().Int64N(int64(delay / 5))
-		q.Attempts++
-		q.Error, q.Due = change.GetError(), tx.Now().UnixNano()+max(int64(delay)-jitter, change.GetRetryAfter())
+		postpone(tx, q, change.GetError(), change.GetRetryAfter(), retryMax)
 	}
+}
+
+// postpone records a failed attempt, and sets the time of the next one.
+func postpone(tx turn, q *messages.EventQueue, reason string, retryAfter int64, delayMax time.Duration) {
+	delay := backoff.Delay(retryFirst, delayMax, q.GetAttempts())
+	// Up to a fifth less, so that queues that failed together don't retry together.
+	jitter := tx.Rand().Int64N(int64(delay / 5))
+	q.Attempts++
+	q.Error, q.Due = reason, tx.Now().UnixNano()+max(int64(delay)-jitter, retryAfter)
 }

@@ -1,6 +1,7 @@
 package subscription
 
 import (
+	"errors"
 	"log/slog"
 	"maps"
 	"slices"
@@ -22,7 +23,7 @@ type Environment interface {
 	Route() *messages.Route
 	// Submit runs a call on the master of its partition.
 	Submit(c *messages.Call, done func(*messages.Reply))
-	// Post makes one attempt to deliver an event, within a time limit.
+	// Post makes one attempt to deliver an event or a batch of changes, within a time limit.
 	Post(s *messages.Subscription, e *messages.OutboundEvent, done func(error))
 	After(d time.Duration, f func())
 	// Steady returns a monotonic time.
@@ -74,7 +75,9 @@ func (d *Deliverer) Wake(key string) {
 		w.round.interrupt()
 		return
 	}
-	w.load()
+	if !w.feed.busy {
+		w.load()
+	}
 }
 
 // Cursors visits the cursors that this node delivers for, in no particular order.
@@ -106,6 +109,9 @@ type worker struct {
 	loads uint64
 	// overloaded makes the next read return immediately: the partition may have no free watch.
 	overloaded bool
+	feed       feedWorker
+	// term is that of the master which answered the newest call.
+	term uint64
 }
 
 // reload loads the cursor again, unless a running round will do so or the worker has ended.
@@ -117,7 +123,7 @@ func (w *worker) reload() {
 
 func (w *worker) load() {
 	w.loads++
-	w.round = nil
+	w.round, w.feed.busy = nil, false
 	ask, due := &messages.LoadDueEvents{}, &messages.DueEvents{}
 	for _, key := range slices.Sorted(maps.Keys(w.overdue)) {
 		if w.posting(key) {
@@ -134,6 +140,8 @@ func (w *worker) load() {
 			w.after(idleWait, w.load) // paused
 		case w.allPaused():
 			w.awaitResume(idleWait)
+		case w.cursor.GetSubscription().GetChanges():
+			w.readChanges(time.Duration(due.GetWait()))
 		case !Full(w.cursor):
 			w.read(due)
 		case len(due.GetEvents()) > 0:
@@ -190,7 +198,10 @@ func (w *worker) commit(result *messages.DeliveryRound) {
 	c := &messages.Call{Kind: kind, Key: w.key, Method: commitRound.Name(), Payload: payload, TimeoutMs: uint32(callTimeout.Milliseconds())}
 	w.env.Submit(c, func(r *messages.Reply) {
 		switch r.GetCode() {
-		case messages.Code_CODE_OK, messages.Code_CODE_REJECTED:
+		case messages.Code_CODE_OK:
+			w.feed.claimed = w.term
+			w.load()
+		case messages.Code_CODE_REJECTED:
 			w.load()
 		case messages.Code_CODE_FAILED, messages.Code_CODE_INVALID:
 			giveUp(actors.FromReply(r))
@@ -216,16 +227,19 @@ func (w *worker) pauseGone(s *messages.Subscription) {
 // call reads from the partition, and continues with next if this node is still its master.
 func (w *worker) call(c *messages.Call, answer proto.Message, next func()) {
 	loads := w.loads
-	c.TimeoutMs = uint32(callTimeout.Milliseconds()) + c.GetQuestion().GetWatch().GetWaitMs()
+	c.TimeoutMs = uint32((callTimeout + protocol.QuestionWait(c.GetQuestion())).Milliseconds())
 	w.env.Submit(c, func(r *messages.Reply) {
 		switch {
 		case w.loads != loads:
+		case r.GetCode() == messages.Code_CODE_FAILED && c.GetQuestion().GetChanges() != nil:
+			w.failBatch(nil, errors.New(r.GetMessage()))
 		case r.GetCode() != messages.Code_CODE_OK || proto.Unmarshal(r.GetPayload(), answer) != nil:
 			w.overloaded = r.GetCode() == messages.Code_CODE_OVERLOADED
 			w.after(callRetry, w.load)
 		case r.GetMasterNode() != w.env.Route().GetNodeId():
 			delete(w.workers, w.key)
 		default:
+			w.term = r.GetTerm()
 			next()
 		}
 	})

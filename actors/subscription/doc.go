@@ -25,4 +25,6 @@
 //  3. It posts them, several actors at a time.
 //  4. It commits the new position and the changes of the queues in one turn of the cursor. After
 //     a crash, the next master repeats the round.
+//
+// A change feed is a subscription whose rounds post one batch of changes, and have no queues; see feed.go.
 package subscription

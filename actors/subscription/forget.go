@@ -23,6 +23,10 @@ func onForget(tx turn, erasedAt *wrapperspb.Int64Value) (*emptypb.Empty, error) 
 	if c.GetSubscription().GetKind() != id.Kind {
 		return &emptypb.Empty{}, nil
 	}
+	if c.GetSubscription().GetChanges() {
+		forgetCopied(c, id.Key)
+		return &emptypb.Empty{}, nil
+	}
 	erased := func(e *messages.OutboundEvent) bool {
 		return e.GetEvent().GetKey() == id.Key && precedesErasure(e.GetEvent().GetTime(), erasedAt.GetValue(), tx.Now().UnixNano())
 	}
@@ -43,12 +47,29 @@ func onForget(tx turn, erasedAt *wrapperspb.Int64Value) (*emptypb.Empty, error) 
 			removeSkipped(tx, key, u)
 		}
 	}
-	c.Erased = append(c.Erased, keyTag(id.Key))
+	noteErased(c, id.Key)
+	return &emptypb.Empty{}, nil
+}
+
+// forgetCopied removes an erased key from the progress of a feed's copy, which then repeats some rows.
+func forgetCopied(c *messages.SubscriptionCursor, key string) {
+	at := c.GetFeed().GetCopy()
+	if at == nil {
+		return
+	}
+	if at.GetKey() == key {
+		at.Key, at.Bucket, at.Entry = "", "", nil
+	}
+	noteErased(c, key)
+}
+
+// noteErased keeps a round in progress from storing what it has read of an actor.
+func noteErased(c *messages.SubscriptionCursor, key string) {
+	c.Erased = append(c.Erased, keyTag(key))
 	if len(c.GetErased()) > erasedMax {
 		c.Round++ // a round in progress no longer counts
 		c.Erased = nil
 	}
-	return &emptypb.Empty{}, nil
 }
 
 // precedesErasure reports whether an event was emitted before an erasure, by their times. An event with
@@ -60,4 +81,9 @@ func mayQueueErased(c *messages.SubscriptionCursor, m *messages.DeliveryRound) b
 	return slices.ContainsFunc(m.GetChanges(), func(change *messages.QueueChange) bool {
 		return len(change.GetAdded()) > 0 && slices.Contains(c.GetErased(), keyTag(change.GetKey()))
 	})
+}
+
+// mayStoreErased reports whether the progress of a feed has a key that its round may have read before it was erased.
+func mayStoreErased(c *messages.SubscriptionCursor, to *messages.FeedProgress) bool {
+	return to.GetCopy() != nil && slices.Contains(c.GetErased(), keyTag(to.GetCopy().GetKey()))
 }

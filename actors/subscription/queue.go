@@ -24,8 +24,12 @@ func Full(c *messages.SubscriptionCursor) bool {
 	return len(c.GetQueues()) >= queuesMax || c.GetQueuedBytes() >= queuedBytesMax
 }
 
-// Count returns the number of queued events, and how many of them are failing.
+// Count returns the number of queued events, and how many of them are failing. The failing batch of a feed
+// counts as one event.
 func Count(c *messages.SubscriptionCursor) (events, failing uint64) {
+	if c.GetFailure() != nil {
+		return 1, 1
+	}
 	for _, q := range c.GetQueues() {
 		events += q.GetLength()
 		if q.GetAttempts() > 0 {

@@ -19,6 +19,9 @@ var skipped = actors.NewBucket[*messages.UndeliveredEvent]("skipped")
 // failing returns the selected events among the events that block a queue.
 func failing(from actors.Reader, c *messages.SubscriptionCursor, m *messages.SelectEvents) []*messages.UndeliveredEvent {
 	var list []*messages.UndeliveredEvent
+	if f := c.GetFailure(); f != nil && (m.GetFailing() || m.GetId() == f.GetEvent().GetId()) {
+		list = append(list, f)
+	}
 	for _, q := range c.GetQueues() {
 		if q.GetAttempts() == 0 {
 			continue
@@ -44,6 +47,9 @@ func onUndelivered(v view, _ *emptypb.Empty) (*messages.UndeliveredEvents, error
 func onSkip(tx turn, m *messages.SelectEvents) (*messages.SelectedEvents, error) {
 	c := tx.State.GetCursor()
 	list := failing(tx, c, m)
+	if c.GetSubscription().GetChanges() && len(list) > 0 {
+		return restartFeed(tx), nil
+	}
 	for _, u := range list {
 		u.Skipped = true
 		c.LastNumber++
@@ -62,6 +68,9 @@ func onSkip(tx turn, m *messages.SelectEvents) (*messages.SelectedEvents, error)
 }
 
 func onResend(tx turn, m *messages.SelectEvents) (*messages.SelectedEvents, error) {
+	if m.GetAll() && tx.State.GetCursor().GetSubscription().GetChanges() {
+		return restartFeed(tx), nil
+	}
 	reply := &messages.SelectedEvents{}
 	for _, u := range failing(tx, tx.State.GetCursor(), m) {
 		u.Queue.Due = tx.Now().UnixNano()

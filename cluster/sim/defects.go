@@ -38,6 +38,8 @@ const (
 	NeedsParkedRuns Need = "parked runs"
 	// NeedsSubscriptions: a subscription; see World.Subscribe.
 	NeedsSubscriptions Need = "subscriptions"
+	// NeedsFeeds: a change feed; see World.Mirror.
+	NeedsFeeds Need = "change feeds"
 	// NeedsIndexes: a behavior with an index. NeedsIndexChanges: nodes that restart with other
 	// indexes, as in the tests of this package.
 	NeedsIndexes      Need = "indexes"
@@ -95,6 +97,8 @@ var defects = []Defect{
 	{"dup-ungated", "a retry is answered when the first attempt is committed", NeedsCommands},
 	{"early-exec", "a new master runs no turn before it has applied all committed entries", NeedsCommands},
 	{"events-by-flush", "all replicas of a partition keep the same events", NeedsEvents},
+	{"feed-deletion-lost", "a mirror loses a deleted actor", NeedsFeeds},
+	{"feed-overflow-hidden", "a mirror gets a new copy for lost changes", NeedsFeeds},
 	{"fence-forgotten", "a request that is reported as fenced never runs", NeedsOutcomes},
 	{"fsync-retried", "a failed write or fsync stops the node", NeedsCommands},
 	{"gap-untold", "a watcher gets a gap event for missed events", NeedsEvents},

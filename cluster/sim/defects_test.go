@@ -26,6 +26,8 @@ func proving(d Defect, seed uint64) (Config, func(w *World)) {
 	switch {
 	case d.Needs == NeedsSubscriptions:
 		return subscribed(seed)
+	case d.Needs == NeedsFeeds:
+		return mirrored(seed)
 	case d.Needs == NeedsSplits:
 		return stageCalmSplit(seed)
 	case d.Needs == NeedsMoves:

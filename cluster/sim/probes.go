@@ -201,6 +201,7 @@ var probes = []Probe{
 	{"states were read after their mastership", false},
 	{"stored tasks were read in the background", false},
 	{"the answer to a retry was too large to be kept", false},
+	{"the backlog of a feed was discarded", false},
 	{ringaudit.ProbeRemovable, false},
 	{"the receiver of a send was busy", false},
 	{"the ring owner did not learn the outcome of its command", false},

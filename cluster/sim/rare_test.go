@@ -32,6 +32,7 @@ var rare = []struct {
 		machine.ProbeDamage, "a clock jumped ahead on a replica that serves stale reads", "each node saw a majority, and no two the same",
 	}},
 	{stageGaps, []string{probeGap}},
+	{mirrored, []string{"the backlog of a feed was discarded"}},
 	{stageErasures, []string{"a log was cut after an erasure"}},
 }
 

@@ -17,9 +17,19 @@ import (
 // is slow at times, fails, loses responses and rejects some actors for a while. An operator
 // pauses and resumes the subscription, and skips and resends events. Every committed event must
 // arrive, with one ID and in its actor's order, unless it expired and a gap event reports that.
-func (w *World) Subscribe(name, kind string) {
+func (w *World) Subscribe(name, kind string) { w.subscribe(name, kind, 0) }
+
+// Mirror creates a change feed of a kind; for the body of a test. Its endpoint and its operator behave like those of
+// [World.Subscribe], and its backlog overflows at times. Changes must arrive in order and without a silent gap. In
+// the end, the endpoint's mirror must equal the committed states and buckets.
+func (w *World) Mirror(name, kind string) {
+	w.subscribe(name, kind, 1<<(9+virtual.Stream(w.cfg.Seed, "backlog "+name).IntN(8)))
+}
+
+// subscribe creates a change feed if it gets the size of a backlog.
+func (w *World) subscribe(name, kind string, backlogBytes uint64) {
 	e := subscriber{launch.NewEndpoint(launch.EndpointConfig{
-		Name: name, Kind: kind, Scheduler: w.scheduler, Journal: w.journal, Log: w.committed,
+		Name: name, Kind: kind, BacklogBytes: backlogBytes, Scheduler: w.scheduler, Journal: w.journal, Log: w.committed,
 		Rand: virtual.Stream(w.cfg.Seed+w.cfg.Shuffle, "endpoint "+name), Partitions: w.cfg.Partitions, Limits: w.cfg.Limits,
 	})}
 	w.nodes.Endpoints[name] = e.Endpoint
@@ -52,7 +62,9 @@ func (e subscriber) create(c *Client) bool {
 	if c.env.fleet.ClusterID() == "" {
 		return false
 	}
-	m := &messages.CreateSubscription{Subscription: &messages.Subscription{Name: e.Name, Kind: e.Kind, ClusterId: c.env.fleet.ClusterID()}}
+	m := &messages.CreateSubscription{Subscription: &messages.Subscription{
+		Name: e.Name, Kind: e.Kind, ClusterId: c.env.fleet.ClusterID(), Changes: e.BacklogBytes > 0, BacklogBytes: e.BacklogBytes,
+	}}
 	for range e.Partitions {
 		m.Starts = append(m.Starts, &messages.EventPosition{})
 	}
@@ -74,6 +86,9 @@ func (e subscriber) operate(c *Client) {
 		e.allow(c, "")
 		c.Sleep(virtual.Between(e.Rand, 0, 5*time.Second))
 		e.allow(c, c.env.fleet.ClusterID())
+	case action == 5 && e.BacklogBytes > 0:
+		key = ring.CursorKey(1+e.Rand.Uint64N(uint64(e.Partitions)), e.Name)
+		e.command(c, key, subscription.Resend.Name(), &messages.SelectEvents{All: true})
 	case id == "":
 	case action < 3:
 		e.Skipped[id] = true

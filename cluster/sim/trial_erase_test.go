@@ -77,6 +77,7 @@ func stageErasures(seed uint64) (Config, func(w *World)) {
 	cfg.Duration, cfg.OpsMax = 15*time.Second, 40
 	return cfg, func(w *World) {
 		w.Subscribe("readers", "diary")
+		w.Mirror("copies", "diary")
 		var watchers []*Watcher
 		for p := range uint64(w.cfg.Partitions) {
 			watchers = append(watchers, w.Watch(p+1, "diary", ""))

@@ -40,3 +40,33 @@ func TestSubscriptions(t *testing.T) {
 		}
 	}
 }
+
+// mirrored is a run with a change feed of shelves, which have buckets and large states, and are deleted at times. The
+// feed starts late, so that it has rows to copy, and its batches are small.
+func mirrored(seed uint64) (Config, func(w *World)) {
+	tr := trial{behaviors: func() []*actors.Behavior { return []*actors.Behavior{shelf()} }, clients: []func(c *Client){shelving}}
+	cfg := tr.config(seed)
+	cfg.Duration, cfg.Limits.AnswerBytes = 30*time.Second, 400<<(seed%4)
+	return cfg, func(w *World) {
+		w.Go(shelving)
+		w.Sleep(3 * time.Second)
+		w.Mirror("shelves", "shelf")
+		tr.body(w)
+	}
+}
+
+func TestChangeFeeds(t *testing.T) {
+	probes, list := map[string]int{}, seeds(t, 3)
+	for _, seed := range list {
+		t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) {
+			cfg, body := mirrored(seed)
+			addUp(probes, Test(t, cfg, body).Probes)
+		})
+	}
+	for _, state := range []string{launch.ProbeStaleChange, launch.ProbeVanished, launch.ProbeMirrorLost} {
+		t.Logf("%s: %d times", state, probes[state])
+		if probes[state] == 0 && len(list) >= 20 {
+			t.Errorf("no seed reached the state %q", state)
+		}
+	}
+}

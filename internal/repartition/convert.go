@@ -24,6 +24,7 @@ var rules = map[string]func(*conversion, *messages.Row, *rows.Parsed) error{
 	"send":        (*conversion).send,
 	"work":        (*conversion).task,
 	"event":       (*conversion).event,
+	"change":      func(*conversion, *messages.Row, *rows.Parsed) error { return nil }, // feeds start with a new copy
 }
 
 // conversion converts one part.

@@ -34,13 +34,13 @@ func PartOf(group *messages.AppliedRow, offset int) (*messages.AppliedRow, error
 func Standalone(group, part *messages.AppliedRow) *messages.AppliedRow {
 	return proto.CloneOf(&messages.AppliedRow{
 		Index: group.GetIndex(), Term: group.GetTerm(), Generation: group.GetGeneration(), Kinds: group.GetKinds(),
-		Time: group.GetTime(), Leaps: group.GetLeaps(), Measured: group.GetMeasured(),
+		Time: group.GetTime(), Leaps: group.GetLeaps(), Measured: group.GetMeasured(), RecoveredIndex: group.GetRecoveredIndex(),
 		Voters: group.GetVoters(), VotersOutgoing: group.GetVotersOutgoing(), AutoLeave: group.GetAutoLeave(),
 		Learners: group.GetLearners(), LearnersNext: group.GetLearnersNext(), Peers: group.GetPeers(), TableEpoch: group.GetTableEpoch(),
 
 		Turns: part.GetTurns(), LastWork: part.GetLastWork(), LastSends: part.GetLastSends(), Restore: part.GetRestore(),
 		Events: part.GetEvents(), EventsCutIndex: part.GetEventsCutIndex(), EventsCutNumber: part.GetEventsCutNumber(),
-		Erasures: part.GetErasures(),
+		Erasures: part.GetErasures(), Feeds: part.GetFeeds(),
 	})
 }
 

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 )
 
 // The rows of a node's store, by their first byte. All numbers are big-endian, so
@@ -35,6 +36,7 @@ import (
 //	0x04 space 'o' partition number             messages.Send: not yet delivered
 //	0x04 space 'k' id                           messages.Work: not yet done
 //	0x04 space 'e' index number                 messages.EventRow
+//	0x04 space 'c' cursor 0 epoch offset        messages.Change: the backlog of a change feed
 //
 // The log is separate from the state because its rows are deleted by ranges, mostly before they
 // leave the store's memtable.
@@ -60,6 +62,7 @@ const (
 	rowSend    = 'o'
 	rowTask    = 'k'
 	rowEvent   = 'e'
+	rowChange  = protocol.ChangeRow
 )
 
 // Meta names a row that a replica keeps about itself.

@@ -14,7 +14,7 @@ import (
 
 // Parsed is a decoded row of a partition.
 type Parsed struct {
-	// Sort is "actor", "session", "bucket", "timer", "due", "send", "work", "event",
+	// Sort is "actor", "session", "bucket", "timer", "due", "send", "work", "event", "change",
 	// "index" or "index entry". The last two have the index's ID as Number; an index has
 	// its kind as Name.
 	Sort string
@@ -30,7 +30,7 @@ type Parsed struct {
 	At  *messages.EventPosition
 	Due int64
 	// Value is the row's message: messages.ActorRow, SessionRow, TimerChange, Send,
-	// Work, EventRow or IndexRow; nil for entries of buckets and indexes, and for a due row.
+	// Work, EventRow, Change or IndexRow; nil for entries of buckets and indexes, and for a due row.
 	Value proto.Message
 }
 
@@ -80,6 +80,9 @@ func parseKey(rowType byte, key []byte) (*Parsed, error) {
 		}
 		p.Due = int64(binary.BigEndian.Uint64(key))
 		return p, p.names(string(key[8:]), &p.Name)
+	case rowChange:
+		p.Sort, p.Value = "change", &messages.Change{}
+		return p, nil
 	case rowSession:
 		p.Sort, p.Value, p.Client = "session", &messages.SessionRow{}, string(key)
 		p.Stream = IsSendSession(p.Client)

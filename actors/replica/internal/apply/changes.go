@@ -70,6 +70,12 @@ func newChanges(g *groupTotals, pt *Partition) *changes {
 func (c *changes) turn(t *messages.Turn, time int64, index uint64) {
 	id := actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}
 	c.state(id, t)
+	if t.Feed != nil {
+		c.updateFeed(id.Key, t.GetFeed(), time, index)
+	}
+	if len(c.next.Feeds) > 0 {
+		c.feedTurn(id, t, time, index)
+	}
 	if t.GetRequest() != nil {
 		if a := c.session(t, c.group.sessionTime(), index); !c.group.tagsAnswers {
 			a.Actor = unknownActor

@@ -9,7 +9,7 @@
 //   - The applied index is in the same write as the rows that it describes.
 //   - A read of a [Partition] shows every applied entry, whether the store has it yet or not.
 //
-// An erasure also empties the actor's events and stored answers, in the write that deletes its state.
+// An erasure also removes the actor's events, stored answers and changes, in the write that deletes its state.
 //
 // # Assumptions
 //

@@ -2,6 +2,7 @@ package apply
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"slices"
@@ -23,14 +24,14 @@ func (c *changes) erase(id actors.ActorID, t *messages.Turn, time int64, index u
 	}
 }
 
-// finishErasures erases the stored answers and the events of the erased actors. It must run before expire,
+// finishErasures erases the stored answers, events and changes of the erased actors. It must run before expire,
 // because its writes would otherwise bring expired rows back.
 func (g *groupChanges) finishErasures() {
 	for _, c := range g.parts {
 		if c == nil || c.erased.Empty() {
 			continue
 		}
-		err := c.eraseEvents()
+		err := cmp.Or(c.eraseEvents(), c.eraseChanges())
 		if err == nil && !c.discarded {
 			err = c.eraseStoredAnswers()
 		}

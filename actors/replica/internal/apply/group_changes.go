@@ -32,6 +32,8 @@ type groupTotals struct {
 	actors int
 	// patched is the size of the states that were computed from deltas, which the entries don't show.
 	patched int
+	// fed is set if a change feed has a new change.
+	fed bool
 	// entry is the log entry that is being added.
 	entry loggedEntry
 	// tagsAnswers is Entry.TagsAnswers of that entry.

@@ -171,6 +171,7 @@ func (c *changes) restore(s *messages.RestoreStep, index uint64) {
 				v, max(s.GetLater(), 0)-c.group.next.GetLeaps(), index))
 		case *messages.Work:
 			c.tasks[v.GetId()] = taskRow{row: v}
+		case *messages.Change: // a restored feed starts with a new copy
 		case *messages.EventRow:
 			v.Measured = 0 // measured in another log
 			c.ops.add(rows.PutMessage(rows.EventKey(c.space, index, number), v))

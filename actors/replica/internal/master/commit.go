@@ -193,4 +193,5 @@ func (m *Master) RowsWritten(index uint64) {
 	m.outbox.Written(index)
 	m.sessions.erasuresWritten(index)
 	m.sessions.forget(index)
+	m.reader.RowsWritten()
 }

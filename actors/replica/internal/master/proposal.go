@@ -50,7 +50,8 @@ func (enc *entryEncoder) Encode(e *messages.Entry) (b []byte, err error) {
 // ordinary reports whether appendTurn can encode a turn. Masters create their turns, so only a
 // request ID can have unknown fields.
 func ordinary(t *messages.Turn) bool {
-	if t.State != nil && len(t.State.GetWhole()) == 0 || t.Rejection != nil || t.Cause != nil || t.Fenced || t.Erasure != nil {
+	if t.State != nil && len(t.State.GetWhole()) == 0 || t.Rejection != nil || t.Cause != nil || t.Fenced ||
+		t.Erasure != nil || t.Feed != nil {
 		return false
 	}
 	return len(t.Buckets)+len(t.Sends)+len(t.Timers)+len(t.Events)+len(t.Works)+len(t.CanceledTasks)+len(t.StoppedTasks) == 0 &&

@@ -58,6 +58,7 @@ func (rc *recorder) record(a *activation, t *turn, done *actors.Effects, reply *
 		Reply: done.Reply, Rejection: done.Rejection,
 	}
 	rc.indexes[a.pt.Offset].record(a, done)
+	before := a.state
 	size := rc.recordState(a, done, e)
 	if !done.Deleted {
 		size += rc.recordBuckets(a, done, e)
@@ -78,7 +79,7 @@ func (rc *recorder) record(a *activation, t *turn, done *actors.Effects, reply *
 	}
 	reply.Version, a.changed = a.version, rc.pipeline.open
 	if a.ID.Kind == actors.SubscriptionKind {
-		subscriptionChanged(rc.env, e)
+		recordSubscription(rc.env, e, before, a.state)
 	}
 	if rc.env.WritesLevel2() {
 		e.DurationUs, e.Caller = uint32(min(t.took.Microseconds(), math.MaxUint32)), t.req.Call.GetCaller()

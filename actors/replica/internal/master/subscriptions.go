@@ -5,6 +5,8 @@ import (
 	"maps"
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
@@ -17,12 +19,31 @@ import (
 // commitRound is the method with which the deliverer stores its own progress.
 const commitRound = "CommitRound"
 
-// subscriptionChanged reports a turn before its commit. The deliverer then queries the actor,
-// which waits for the commit.
-func subscriptionChanged(env *shared.Env, t *messages.Turn) {
-	if notify := env.Cfg.Subscription; notify != nil && t.GetMethod() != commitRound {
+// recordSubscription completes the turn of a subscription actor, given its states before and after. It reports
+// the turn before its commit. The deliverer then queries the actor, which waits for the commit.
+func recordSubscription(env *shared.Env, t *messages.Turn, before, after []byte) {
+	cursor := cursorIn(after)
+	s, feed := cursor.GetSubscription(), cursor.GetFeed()
+	// Replicas need not decode the state, which may be damaged on some of them.
+	if was := cursorIn(before).GetFeed(); was.GetEpoch() != feed.GetEpoch() {
+		t.Feed = &messages.FeedUpdate{Restart: true, Epoch: feed.GetEpoch(), Kind: s.GetKind(), BacklogBytes: s.GetBacklogBytes()}
+	} else if was.GetAfter() != feed.GetAfter() {
+		t.Feed = &messages.FeedUpdate{Epoch: feed.GetEpoch(), After: feed.GetAfter()}
+	}
+	// A feed delivers an erasure like any change. Many erasures would interrupt each of its reads.
+	quiet := t.GetMethod() == commitRound || t.GetMethod() == forgetMethod && s.GetChanges()
+	if notify := env.Cfg.Subscription; notify != nil && !quiet {
 		notify(t.GetKey())
 	}
+}
+
+// cursorIn returns the cursor in the state of a subscription actor; nil if it has none.
+func cursorIn(state []byte) *messages.SubscriptionCursor {
+	s := &messages.SubscriptionState{}
+	if proto.Unmarshal(state, s) != nil {
+		return nil // only a deletion runs on such a state
+	}
+	return s.GetCursor()
 }
 
 // announceSubscriptions reports the subscriptions of a new master.

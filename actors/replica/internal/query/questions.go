@@ -43,6 +43,8 @@ func Name(q *messages.Question) string {
 		return "read"
 	case *messages.Question_Watch:
 		return "watch"
+	case *messages.Question_Changes:
+		return "changes"
 	case *messages.Question_Outcome:
 		return "outcome"
 	case *messages.Question_Failing:
@@ -78,7 +80,7 @@ func Check(q *messages.Question) error {
 		return actors.ValidateKind(q.Watch.GetKind())
 	case *messages.Question_Outcome:
 		return checkRequest(q.Outcome.GetRequest())
-	case *messages.Question_Failing, *messages.Question_Erasures:
+	case *messages.Question_Failing, *messages.Question_Erasures, *messages.Question_Changes:
 	default:
 		return invalid("the question is empty or unknown to this node; use list, read, watch or outcome, or upgrade the node")
 	}

@@ -44,6 +44,7 @@ type Reader struct {
 	master Master
 
 	events  eventLog
+	feeds   feedReads
 	stale   staleReads
 	readers staleReaders
 }
@@ -52,6 +53,7 @@ type Reader struct {
 func New(env *shared.Env, state *apply.State, log Log, run *turns.Config) *Reader {
 	r := &Reader{env: env, state: state, log: log}
 	r.events = eventLog{env: env, state: state, log: log}
+	r.feeds = feedReads{env: env, state: state}
 	r.stale = staleReads{env: env, log: log, age: stateAge{env: env, state: state, log: log}}
 	r.readers = staleReaders{env: env, state: state, stale: &r.stale, turns: run, now: r.Now}
 	return r
@@ -62,6 +64,7 @@ func (r *Reader) SetMaster(m Master) {
 	r.master = m
 	if m == nil {
 		r.events.drop(false)
+		r.feeds.drop()
 	}
 }
 
@@ -105,9 +108,15 @@ func (r *Reader) WithoutMaster(req *call.Request) {
 	req.Answer(reply)
 }
 
-// Answer answers a valid question on the master. It returns nil for a watch that waits for events; the Reader
-// answers such a watch later.
-func (r *Reader) Answer(req *call.Request) *messages.Reply { return r.answer(req, false) }
+// Answer answers a valid question on the master. It returns nil for a watch that waits for events, and for
+// the read of a change feed; the Reader answers those itself.
+func (r *Reader) Answer(req *call.Request) *messages.Reply {
+	if req.Call.GetQuestion().GetChanges() != nil {
+		r.feeds.add(req)
+		return nil
+	}
+	return r.answer(req, false)
+}
 
 // answer answers from the applied state. anywhere is set if any replica may answer.
 func (r *Reader) answer(req *call.Request, anywhere bool) *messages.Reply {
@@ -166,6 +175,9 @@ func (r *Reader) Applied() {
 	r.events.applied()
 }
 
+// RowsWritten is called on the master after a write of rows.
+func (r *Reader) RowsWritten() { r.feeds.answerReady() }
+
 // RowsReplaced is called after a snapshot has replaced all rows.
 func (r *Reader) RowsReplaced() {
 	r.readers.dropAll()
@@ -178,6 +190,7 @@ func (r *Reader) RowsRestored() { r.readers.dropAll() }
 // Shrunk is called after a split. All watches start again, in the group that has their partition now.
 func (r *Reader) Shrunk() {
 	r.events.drop(true)
+	r.feeds.drop()
 	r.readers.dropAll()
 }
 
@@ -187,10 +200,11 @@ func (r *Reader) Tick() {
 	r.stale.age.ticked()
 	r.stale.ticked()
 	r.events.ticked()
+	r.feeds.ticked()
 }
 
-// Watching reports whether a watch waits for events.
-func (r *Reader) Watching() bool { return len(r.events.list) > 0 }
+// Watching reports whether a watch waits for events, or a feed for changes.
+func (r *Reader) Watching() bool { return len(r.events.list)+len(r.feeds.waiting) > 0 }
 
 // Reading reports whether a stale read or a check of the state's age is pending.
 func (r *Reader) Reading() bool { return len(r.stale.waiting) > 0 || r.stale.age.asked != 0 }
@@ -203,4 +217,5 @@ func (r *Reader) Stop() {
 	}
 	r.stale.waiting = nil
 	r.events.drop(true)
+	r.feeds.drop()
 }

@@ -35,6 +35,8 @@ type EndpointConfig struct {
 	Partitions int
 	// Limits decide when events may expire.
 	Limits replica.Limits
+	// BacklogBytes is set for a change feed.
+	BacklogBytes uint64
 }
 
 // States of subscriptions.
@@ -62,6 +64,8 @@ type Endpoint struct {
 	// gaps is when each partition's newest gap event first arrived.
 	gaps   map[uint64]int64
 	gapIDs map[string]bool
+	// mirrors has the rows of a change feed, by partition.
+	mirrors map[uint64]*mirror
 }
 
 // NewEndpoint returns an Endpoint that has received nothing.
@@ -69,11 +73,15 @@ func NewEndpoint(cfg EndpointConfig) *Endpoint {
 	return &Endpoint{
 		EndpointConfig: cfg, rejectUntil: map[string]int64{}, Skipped: map[string]bool{}, ids: map[*committed.Event]string{},
 		newest: map[string]*messages.EventPosition{}, gaps: map[uint64]int64{}, gapIDs: map[string]bool{},
+		mirrors: map[uint64]*mirror{},
 	}
 }
 
 // Serve handles one request.
 func (e *Endpoint) Serve(m *messages.OutboundEvent) error {
+	if m.GetBatch() != nil {
+		return e.serveBatch(m.GetId(), m.GetBatch())
+	}
 	key := m.GetEvent().GetKey()
 	if e.Rand.IntN(60) == 0 {
 		e.rejectUntil[key] = e.Scheduler.Now() + int64(virtual.Between(e.Rand, time.Millisecond, 6*time.Second))
@@ -155,6 +163,9 @@ func (e *Endpoint) mayHaveExpired(event *committed.Event) bool {
 
 // CheckComplete checks that each event has arrived, or has expired before a gap event.
 func (e *Endpoint) CheckComplete() {
+	if e.BacklogBytes > 0 {
+		return // Pending has compared the mirror
+	}
 	for p := uint64(1); p <= uint64(e.Partitions); p++ {
 		for _, event := range e.Log.Events(p) {
 			if event.By.Actor.Kind == e.Kind && e.ids[event] == "" && !event.Erased &&
@@ -188,8 +199,11 @@ func (e *Endpoint) Paused() bool {
 	return err != nil || s.GetClusterId() == ""
 }
 
-// Pending describes a cursor that has work left; "" if there is none.
+// Pending describes a cursor that has work left, or what a mirror lacks; "" if there is none.
 func (e *Endpoint) Pending() string {
+	if e.BacklogBytes > 0 {
+		return e.mirrorDifference()
+	}
 	for p := uint64(1); p <= uint64(e.Partitions); p++ {
 		c, events := e.Cursor(p), e.Log.Events(p)
 		if len(c.GetQueues()) > 0 || len(events) > 0 && committed.ComparePositions(c.GetAfter(), events[len(events)-1].Position) < 0 {
