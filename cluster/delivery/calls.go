@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -35,13 +36,22 @@ func (c caller) call(ctx context.Context, call *messages.Call) ([]byte, error) {
 }
 
 func (c caller) events(ctx context.Context, partition uint64, watch *messages.WatchEvents) (*messages.EventList, error) {
-	payload, err := c.call(ctx,
-		&messages.Call{Partition: partition, Question: &messages.Question{Question: &messages.Question_Watch{Watch: watch}}})
-	if err != nil {
-		return nil, err
-	}
 	list := &messages.EventList{}
-	return list, proto.Unmarshal(payload, list)
+	return list, c.ask(ctx, partition, &messages.Question{Question: &messages.Question_Watch{Watch: watch}}, list)
+}
+
+// peekChanges describes the undelivered changes of a feed's cursor.
+func (c caller) peekChanges(ctx context.Context, key string, at *messages.FeedProgress) (*messages.ChangeBatch, error) {
+	batch, peek := &messages.ChangeBatch{}, &messages.ReadChanges{Cursor: key, Progress: at, Peek: true}
+	return batch, c.ask(ctx, ring.CursorPartition(key), &messages.Question{Question: &messages.Question_Changes{Changes: peek}}, batch)
+}
+
+func (c caller) ask(ctx context.Context, partition uint64, q *messages.Question, answer proto.Message) error {
+	payload, err := c.call(ctx, &messages.Call{Partition: partition, Question: q})
+	if err != nil {
+		return err
+	}
+	return proto.Unmarshal(payload, answer)
 }
 
 // poll reports whether done returned true within callTimeout.

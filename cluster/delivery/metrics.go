@@ -22,7 +22,7 @@ func newMetrics() metrics {
 	}
 	return metrics{
 		attempts: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: prefix + "attempts_total", Help: "Attempts to deliver an event, by result: ok or failed.",
+			Name: prefix + "attempts_total", Help: "Attempts to deliver an event or a batch of changes, by result: ok or failed.",
 		}, []string{label, "result"}),
 		// From 5 ms to about 14 hours, since retries can delay an event that long.
 		lag: prometheus.NewHistogramVec(prometheus.HistogramOpts{
@@ -32,7 +32,7 @@ func newMetrics() metrics {
 		failing: gauge("failing_events", "Events whose last attempt failed."),
 		stopped: gauge("stopped_partitions", "Partitions that read no new events, because they are paused or their queues are full."),
 		stalled: gauge("stalled_partitions", "Partitions that read no new events, because their queues are full."),
-		gaps:    gauge("gaps", "How often events expired before their delivery."),
+		gaps:    gauge("gaps", "How often events expired before their delivery, or a change feed started a new copy."),
 	}
 }
 

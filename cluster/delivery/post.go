@@ -16,6 +16,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/webhook"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -42,12 +43,17 @@ func newTransport() *http.Transport {
 	}
 }
 
-// post makes one attempt. It uses no http.Client, which would follow redirects and put the URL
-// into errors. Errors are stored and shown, so they have nothing of the response's body.
+// post makes one attempt to deliver an event.
 func post(ctx context.Context, transport http.RoundTripper, to *messages.Subscription, e *messages.OutboundEvent) error {
+	return send(ctx, transport, to, e.GetId(), webhook.ContentType, cloudEvent(e))
+}
+
+// send posts a value as JSON. It uses no http.Client, which would follow redirects and put the URL
+// into errors. Errors are stored and shown, so they have nothing of the response's body.
+func send(ctx context.Context, transport http.RoundTripper, to *messages.Subscription, id, contentType string, value any) error {
 	ctx, cancel := context.WithTimeout(ctx, postTimeout)
 	defer cancel()
-	body, err := apitypes.JSONText(cloudEvent(e))
+	body, err := apitypes.JSONText(value)
 	if err != nil {
 		return err
 	}
@@ -55,9 +61,9 @@ func post(ctx context.Context, transport http.RoundTripper, to *messages.Subscri
 	if err != nil {
 		return err
 	}
-	request.Header.Set("Content-Type", webhook.ContentType)
+	request.Header.Set("Content-Type", contentType)
 	request.Header.Set("User-Agent", "ringmaster")
-	webhook.Secret(to.GetSecret()).Sign(request.Header, e.GetId(), time.Now(), body)
+	webhook.Secret(to.GetSecret()).Sign(request.Header, id, time.Now(), body)
 	response, err := transport.RoundTrip(request)
 	if errors.Is(err, context.DeadlineExceeded) {
 		return fmt.Errorf("no response within %v", postTimeout)
@@ -72,6 +78,9 @@ func post(ctx context.Context, transport http.RoundTripper, to *messages.Subscri
 	case 3:
 		return fmt.Errorf("HTTP %d: redirects are not followed; use the final URL", status)
 	default:
+		if status == http.StatusConflict && to.GetChanges() {
+			return protocol.ErrCopyWanted
+		}
 		wait := retryAfter(response.Header, time.Now())
 		return &subscription.EndpointError{
 			Message: strings.TrimSpace(fmt.Sprintf("HTTP %d %s", status, http.StatusText(status))), RetryAfter: wait,
@@ -100,10 +109,7 @@ func retryAfter(h http.Header, now time.Time) time.Duration {
 
 func cloudEvent(e *messages.OutboundEvent) *webhook.Event {
 	row := e.GetEvent()
-	out := &webhook.Event{
-		SpecVersion: "1.0", ID: e.GetId(), Source: "/actors/" + row.GetKind(), Subject: row.GetKey(), Type: row.GetType(),
-		Time: timeOf(row.GetTime()), DataContentType: "application/json",
-	}
+	out := envelope(e.GetId(), row.GetKind(), row.GetKey(), row.GetType(), row.GetTime())
 	if row.GetType() == subscription.GapType {
 		out.Data = fmt.Appendf(nil, `{"partition":%d}`, subscription.PartitionOf(e.GetId()))
 	} else {
@@ -113,6 +119,14 @@ func cloudEvent(e *messages.OutboundEvent) *webhook.Event {
 		out.DataContentType, out.Binary = "application/protobuf", row.GetPayload()
 	}
 	return out
+}
+
+// envelope returns a CloudEvent without its data.
+func envelope(id, kind, key, eventType string, at int64) *webhook.Event {
+	return &webhook.Event{
+		SpecVersion: "1.0", ID: id, Source: "/actors/" + kind, Subject: key, Type: eventType, Time: timeOf(at),
+		DataContentType: "application/json",
+	}
 }
 
 func timeOf(nanos int64) time.Time { return time.Unix(0, nanos).UTC() }

@@ -172,8 +172,12 @@ func (s *Service) create(ctx context.Context, r *request) (any, error) {
 	if from != "now" && from != "start" {
 		return nil, invalid("a subscription starts from now or start, not from %.40q", from)
 	}
+	backlog, err := s.feedBacklog(&m)
+	if err != nil {
+		return nil, err
+	}
 	starts, errs := eachPartition(s.engine, func(p uint64) (*messages.EventPosition, error) {
-		if from == "start" {
+		if from == "start" || m.Changes {
 			return &messages.EventPosition{}, nil
 		}
 		list, err := caller{s.engine}.events(ctx, p, &messages.WatchEvents{Kind: kind, FromNow: true})
@@ -188,6 +192,7 @@ func (s *Service) create(ctx context.Context, r *request) (any, error) {
 	created, err := subscription.Create.Call(ctx, caller{s.engine}, subscription.CatalogKey, &messages.CreateSubscription{
 		Starts: starts, Subscription: &messages.Subscription{
 			Name: r.name, Kind: kind, Url: address, Secret: secret, ClusterId: s.engine.Route().GetClusterId(),
+			Changes: m.Changes, BacklogBytes: backlog,
 		},
 	})
 	v := s.definition(created)
@@ -264,7 +269,7 @@ func (s *Service) awaitCursors(ctx context.Context, name string, want *messages.
 }
 
 func (s *Service) skip(ctx context.Context, r *request) (any, error) {
-	if r.event == "" || r.event == "skipped" {
+	if r.event == "" || r.event == "skipped" || r.event == "all" {
 		return nil, invalid("the event to skip must be an ID or the word failing")
 	}
 	return s.selectEvents(ctx, r, subscription.Skip, "failing")
@@ -272,7 +277,7 @@ func (s *Service) skip(ctx context.Context, r *request) (any, error) {
 
 func (s *Service) resend(ctx context.Context, r *request) (any, error) {
 	if r.event == "" {
-		return nil, invalid("the event to resend must be an ID, or the word failing or skipped")
+		return nil, invalid("the event to resend must be an ID, or the word failing, skipped or all")
 	}
 	return s.selectEvents(ctx, r, subscription.Resend, "failing or skipped")
 }
@@ -281,11 +286,15 @@ func (s *Service) resend(ctx context.Context, r *request) (any, error) {
 func (s *Service) selectEvents(
 	ctx context.Context, r *request, command actors.Command[*messages.SelectEvents, *messages.SelectedEvents], eligible string,
 ) (any, error) {
-	if _, err := s.find(ctx, r.name); err != nil {
+	sub, err := s.find(ctx, r.name)
+	if err != nil {
 		return nil, err
 	}
-	m := &messages.SelectEvents{Id: r.event, Failing: r.event == "failing", Skipped: r.event == "skipped"}
-	one := !m.GetFailing() && !m.GetSkipped()
+	m := &messages.SelectEvents{Id: r.event, Failing: r.event == "failing", Skipped: r.event == "skipped", All: r.event == "all"}
+	if m.GetAll() && !sub.GetChanges() {
+		return nil, invalid("only a change feed can resend all; %s delivers events, so give an ID, or the word failing or skipped", r.name)
+	}
+	one := !m.GetFailing() && !m.GetSkipped() && !m.GetAll()
 	ask := func(wanted func(p uint64) bool) ([]uint64, []error) {
 		return eachPartition(s.engine, func(p uint64) (uint64, error) {
 			if !wanted(p) {
@@ -301,7 +310,7 @@ func (s *Service) selectEvents(
 		// The ID may name a partition of a backup that had another number of them.
 		counts, errs = ask(func(p uint64) bool { return p != named })
 	}
-	var v Selected
+	v := Selected{Changes: sub.GetChanges()}
 	for _, n := range counts {
 		v.Events += n
 	}

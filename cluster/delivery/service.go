@@ -30,6 +30,8 @@ type Service struct {
 	life      context.Context //nolint:containedctx // ends the posts when the node stops
 	end       context.CancelFunc
 	posts     sync.WaitGroup
+	// types maps each kind with a change feed to its valueTypes.
+	types sync.Map
 
 	mu        sync.Mutex
 	deliverer *subscription.Deliverer
@@ -79,7 +81,12 @@ func (e environment) Submit(c *messages.Call, done func(*messages.Reply)) {
 
 func (e environment) Post(to *messages.Subscription, event *messages.OutboundEvent, done func(error)) {
 	e.posts.Go(func() {
-		err := post(e.life, e.transport, to, event)
+		var err error
+		if batch := event.GetBatch(); batch != nil {
+			err = e.postBatch(to, batch)
+		} else {
+			err = post(e.life, e.transport, to, event)
+		}
 		e.metrics.attempted(to, event, err)
 		e.run(func() { done(err) })
 	})

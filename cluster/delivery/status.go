@@ -26,7 +26,10 @@ func (s *Service) definition(m *messages.Subscription) Definition {
 		address += "?..."
 	}
 	own, all := m.GetClusterId() != s.engine.Route().GetClusterId(), protocol.IsPaused(s.engine.Table(), protocol.PauseSubscriptions)
-	return Definition{Name: m.GetName(), Kind: m.GetKind(), URL: address, Paused: own || all, Gone: own && m.GetGone(), AllPaused: all}
+	return Definition{
+		Name: m.GetName(), Kind: m.GetKind(), URL: address, Paused: own || all, Gone: own && m.GetGone(), AllPaused: all,
+		Changes: m.GetChanges(), BacklogBytesMax: m.GetBacklogBytes(),
+	}
 }
 
 func (s *Service) catalog(ctx context.Context) (*messages.SubscriptionCatalog, error) {
@@ -67,6 +70,8 @@ type progress struct {
 	undelivered *messages.UndeliveredEvents
 	// unread holds the next event that the cursor will read, if there is one.
 	unread []*messages.Event
+	// backlog describes the undelivered changes of a feed.
+	backlog *messages.ChangeBatch
 }
 
 func (s *Service) progress(ctx context.Context, m *messages.Subscription, partition uint64, withEvents bool) (p progress, err error) {
@@ -75,7 +80,12 @@ func (s *Service) progress(ctx context.Context, m *messages.Subscription, partit
 	if err != nil || c.GetSubscription().GetId() != m.GetId() {
 		return p, err // a new subscription may not have arrived yet
 	}
-	next, err := calls.events(ctx, partition, &messages.WatchEvents{Kind: m.GetKind(), After: c.GetAfter(), Limit: 1})
+	var next *messages.EventList
+	if m.GetChanges() {
+		p.backlog, err = calls.peekChanges(ctx, key, c.GetFeed())
+	} else {
+		next, err = calls.events(ctx, partition, &messages.WatchEvents{Kind: m.GetKind(), After: c.GetAfter(), Limit: 1})
+	}
 	if err != nil {
 		return p, err
 	}
@@ -100,6 +110,9 @@ func (s *Service) status(ctx context.Context, m *messages.Subscription, withEven
 			continue
 		}
 		v.add(p.cursor)
+		if m.GetChanges() {
+			v.addFeed(p)
+		}
 		for _, e := range p.unread {
 			v.addPending(timeOf(e.GetEvent().GetTime()))
 		}
@@ -122,6 +135,8 @@ func (s *Service) status(ctx context.Context, m *messages.Subscription, withEven
 		v.State = StateFailing
 	case len(v.Unavailable) > 0:
 		v.State = StateUnknown
+	case v.Copying > 0:
+		v.State = stateCopying
 	}
 	return v
 }
@@ -135,6 +150,16 @@ func (s *Status) add(c *messages.SubscriptionCursor) {
 	s.Gaps += c.GetGaps()
 	if at := timeOf(c.GetLastGap()); c.GetLastGap() != 0 && at.After(s.LastGap) {
 		s.LastGap = at
+	}
+}
+
+func (s *Status) addFeed(p progress) {
+	if feed := p.cursor.GetFeed(); feed == nil || feed.GetCopy() != nil || p.backlog.GetGap() {
+		s.Copying++
+	}
+	s.BacklogBytes += p.backlog.GetBacklogBytes()
+	if oldest := p.backlog.GetOldest(); oldest != 0 {
+		s.addPending(timeOf(oldest))
 	}
 }
 

@@ -13,6 +13,10 @@ type CreateRequest struct {
 	From string `json:"from,omitempty"`
 	// Secret is generated if it is empty.
 	Secret string `json:"secret,omitempty"`
+	// Changes creates a change feed, which starts with a copy of the existing actors.
+	Changes bool `json:"changes,omitempty"`
+	// BacklogBytesMax limits a feed's undelivered changes in each partition; the default is 16 MiB.
+	BacklogBytesMax int `json:"backlog_bytes_max,omitempty"`
 }
 
 // UpdateRequest is the body of POST /v1/subscriptions/update. Empty fields change nothing.
@@ -33,6 +37,9 @@ type Definition struct {
 	Gone bool `json:"gone,omitempty"`
 	// AllPaused means that the cluster has paused all subscriptions. Paused is then set too.
 	AllPaused bool `json:"all_paused,omitempty"`
+	// Changes and BacklogBytesMax are set for a change feed.
+	Changes         bool   `json:"changes,omitempty"`
+	BacklogBytesMax uint64 `json:"backlog_bytes_max,omitempty"`
 	// Secret is set only in the response to the request that generated it.
 	Secret string `json:"secret,omitempty"`
 }
@@ -45,6 +52,8 @@ const (
 	StateFailing = "failing"
 	// StateUnknown: a partition did not answer.
 	StateUnknown = "unknown"
+	// stateCopying: a change feed has not delivered all existing actors yet.
+	stateCopying = "copying"
 	StateActive  = "active"
 )
 
@@ -57,7 +66,11 @@ type Status struct {
 	Queued  uint64 `json:"queued"`
 	Failing uint64 `json:"failing"`
 	Skipped uint64 `json:"skipped"`
-	// Gaps counts how often events expired before their delivery.
+	// Copying counts the partitions in which a change feed has no complete copy, and BacklogBytes is the size of its
+	// undelivered changes. If both are 0 and the state is active, the endpoint has every change.
+	Copying      uint64 `json:"copying,omitempty"`
+	BacklogBytes uint64 `json:"backlog_bytes,omitempty"`
+	// Gaps counts how often events expired before their delivery, or how often a partition of a feed was copied again.
 	Gaps    uint64    `json:"gaps"`
 	LastGap time.Time `json:"last_gap,omitzero"`
 	// OldestPending is the time of the oldest event that is failing or not read yet. Its age is the
@@ -94,4 +107,6 @@ type List struct {
 // Selected is the response of POST /v1/subscriptions/skip and /resend.
 type Selected struct {
 	Events uint64 `json:"events"`
+	// Changes is set for a change feed. Events then counts partitions.
+	Changes bool `json:"changes,omitempty"`
 }

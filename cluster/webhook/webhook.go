@@ -1,5 +1,6 @@
 // Package webhook is the format in which subscriptions deliver events: CloudEvents 1.0 in
-// structured JSON mode, signed according to Standard Webhooks. Receivers in Go can use [Receive].
+// structured JSON mode, signed according to Standard Webhooks. Receivers in Go can use [Receive], and
+// [ReceiveBatch] for a change feed.
 package webhook
 
 import (
@@ -18,8 +19,11 @@ import (
 	"time"
 )
 
-// ContentType is the media type of every delivery.
-const ContentType = "application/cloudevents+json; charset=utf-8"
+// The media types of deliveries: one event, and the batch of a change feed.
+const (
+	ContentType      = "application/cloudevents+json; charset=utf-8"
+	BatchContentType = "application/cloudevents-batch+json; charset=utf-8"
+)
 
 // Event is the body of a delivery.
 type Event struct {
@@ -89,6 +93,18 @@ func (s Secret) signature(h http.Header, body []byte) string {
 
 // Receive verifies a delivery and returns its event.
 func Receive(r *http.Request, s Secret) (*Event, error) {
+	events, err := ReceiveBatch(r, s)
+	switch {
+	case err != nil:
+		return nil, err
+	case isBatch(r):
+		return nil, errors.New("the delivery is the batch of a change feed; use ReceiveBatch")
+	}
+	return events[0], nil
+}
+
+// ReceiveBatch verifies a delivery and returns its events in order. The data of a change feed's events is a [Change].
+func ReceiveBatch(r *http.Request, s Secret) ([]*Event, error) {
 	seconds, err := strconv.ParseInt(r.Header.Get(headerTimestamp), 10, 64)
 	if err != nil || time.Since(time.Unix(seconds, 0)).Abs() > tolerance {
 		return nil, fmt.Errorf("the timestamp is missing or differs from this clock by more than %v", tolerance)
@@ -101,9 +117,18 @@ func Receive(r *http.Request, s Secret) (*Event, error) {
 	if !slices.ContainsFunc(strings.Fields(r.Header.Get(headerSignature)), func(got string) bool { return hmac.Equal([]byte(got), want) }) {
 		return nil, errors.New("the signature does not match the secret")
 	}
-	e := &Event{}
-	if err := json.Unmarshal(body, e); err != nil {
+	events := []*Event{{}}
+	var into any = events[0]
+	if isBatch(r) {
+		into = &events
+	}
+	if err := json.Unmarshal(body, into); err != nil {
 		return nil, fmt.Errorf("decode the event: %w", err)
 	}
-	return e, nil
+	return events, nil
+}
+
+func isBatch(r *http.Request) bool {
+	mediaType, _, _ := strings.Cut(BatchContentType, ";")
+	return strings.HasPrefix(r.Header.Get("Content-Type"), mediaType)
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/http"
 	"net/url"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -28,10 +29,11 @@ func Subscription(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:     "subscription",
 		Aliases: []string{"subscriptions"},
-		Short:   "Deliver events to HTTP endpoints",
+		Short:   "Deliver events or changes to HTTP endpoints",
 		Long: `A subscription posts the events of a kind to a URL, as signed CloudEvents: at
 least once, and in order for each actor. A failing event is retried until it
-succeeds or you skip it. These commands need the role admin.`,
+succeeds or you skip it. A change feed posts every change of the kind's states
+and buckets instead. These commands need the role admin.`,
 		Example: "  ringmaster subscription create chat --kind room --url http://localhost:7450\n  ringmaster subscription show chat",
 		Args:    cli.KnownCommand,
 		RunE:    func(c *cobra.Command, _ []string) error { return c.Help() },
@@ -47,10 +49,15 @@ succeeds or you skip it. These commands need the role admin.`,
 		}),
 		selectsEvents(env, "skipped", &cobra.Command{
 			Use: "skip NAME ID|failing", Short: "Set a failing event aside, so that later ones are delivered",
+			Long: `Sets failing events aside, so that later ones are delivered. A change feed
+leaves nothing out: it replaces the undelivered changes of each failing
+partition with a new copy.`,
 			Example: "  ringmaster subscription skip chat 12-40-0-18864a3c5e1f2b00\n  ringmaster subscription skip chat failing",
 		}),
 		selectsEvents(env, "resending", &cobra.Command{
-			Use: "resend NAME ID|failing|skipped", Short: "Send failing or skipped events again now",
+			Use: "resend NAME ID|failing|skipped|all", Short: "Send failing or skipped events again now",
+			Long: `Sends failing or skipped events again now. With all, a change feed starts a
+new copy of its kind.`,
 			Example: "  ringmaster subscription resend chat 12-40-0-18864a3c5e1f2b00\n  ringmaster subscription resend chat skipped",
 		}))
 	return c
@@ -69,11 +76,19 @@ func subscriptionCreateCommand(env *cli.Env) *cobra.Command {
 		Use:   "create NAME --kind KIND --url URL",
 		Short: "Create a subscription",
 		Long: `Creates a subscription. Without --secret-file, it prints a new signing secret
-to standard output. The secret is never shown again.`,
-		Example: "  ringmaster subscription create chat --kind room --url http://localhost:7450",
+to standard output. The secret is never shown again.
+
+With --changes, it delivers a copy of the kind's actors, and then every change
+of their states and buckets.`,
+		Example: "  ringmaster subscription create chat --kind room --url http://localhost:7450\n" +
+			"  ringmaster subscription create mirror --kind room --changes --url http://localhost:7450",
 	})
 	c.Flags().StringVar(&m.Kind, "kind", "", "kind of the actors whose events are delivered")
-	c.Flags().StringVar(&m.From, "from", "now", "now, or start for the oldest events that are kept")
+	c.Flags().StringVar(&m.From, "from", "", "now (the default), or start for the oldest events that are kept")
+	c.Flags().BoolVar(&m.Changes, "changes", false, "deliver changes of states and buckets instead of events")
+	c.Flags().Var(cli.SizeFlag(&m.BacklogBytesMax, 1<<20), "backlog",
+		"MiB of undelivered changes that each partition keeps before it starts a new copy (default 16)")
+	cli.OnlyGiven(c.Flags(), "changes")
 	endpointFlags(c, &m.URL, &secretFile)
 	return c
 }
@@ -160,7 +175,14 @@ func selectsEvents(env *cli.Env, done string, c *cobra.Command) *cobra.Command {
 			s, err := nodeapi.Ask[delivery.Selected](ctx, client, http.MethodPost,
 				subscriptionPath(c, args[0])+"&event="+url.QueryEscape(args[1]), nil)
 			return &cli.Result{Value: s, Names: func() []string { return args[:1] }, Text: func(p *term.Page) {
-				p.Linef("%s %s", done, term.Quantity(int(s.Events), "event"))
+				switch n := int(s.Events); {
+				case !s.Changes:
+					p.Linef("%s %s", done, term.Quantity(n, "event"))
+				case c.Name() == "skip" || strings.EqualFold(strings.TrimSpace(args[1]), "all"):
+					p.Linef("started a new copy of %s", term.Quantity(n, "partition"))
+				default:
+					p.Linef("%s the changes of %s", done, term.Quantity(n, "partition"))
+				}
 			}}, err
 		})
 	}

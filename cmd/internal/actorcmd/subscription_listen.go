@@ -51,7 +51,7 @@ func printDeliveries(ctx context.Context, env *cli.Env, address string, secret w
 		if r.Method == http.MethodGet {
 			return // a health check
 		}
-		e, err := webhook.Receive(r, secret)
+		events, err := webhook.ReceiveBatch(r, secret)
 		printing.Lock()
 		defer printing.Unlock()
 		if err != nil {
@@ -59,12 +59,15 @@ func printDeliveries(ctx context.Context, env *cli.Env, address string, secret w
 			w.WriteHeader(http.StatusUnauthorized)
 			return
 		}
-		line, err := apitypes.JSONText(e)
-		if err == nil {
-			_, err = fmt.Fprintf(env.Out, "%s\n", line)
-		}
-		if err != nil {
-			w.WriteHeader(http.StatusInternalServerError)
+		for _, e := range events {
+			line, err := apitypes.JSONText(e)
+			if err == nil {
+				_, err = fmt.Fprintf(env.Out, "%s\n", line)
+			}
+			if err != nil {
+				w.WriteHeader(http.StatusInternalServerError)
+				return
+			}
 		}
 	})}
 	defer context.AfterFunc(ctx, func() { _ = server.Close() })()

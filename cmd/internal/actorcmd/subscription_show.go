@@ -62,6 +62,10 @@ func subscriptionsText(p *term.Page, list ...*delivery.Status) {
 	}
 	p.Table([]string{"NAME", "KIND", "STATE", "DELIVERED", "QUEUED", "FAILING", "SKIPPED", "GAPS", "URL"}, rows)
 	for _, s := range list {
+		risk := "its events can expire"
+		if s.Changes {
+			risk = "its endpoint falls behind"
+		}
 		switch s.State {
 		case delivery.StatePaused:
 			if s.Gone {
@@ -69,19 +73,33 @@ func subscriptionsText(p *term.Page, list ...*delivery.Status) {
 					"or set another with 'ringmaster subscription update %[1]s --url URL'", s.Name)
 			}
 			if s.AllPaused {
-				p.Linef("%s is paused with all subscriptions, and its events can expire; run 'ringmaster resume subscriptions'", s.Name)
+				p.Linef("%s is paused with all subscriptions, and %s; run 'ringmaster resume subscriptions'", s.Name, risk)
 				break
 			}
-			p.Linef("%s is paused, and its events can expire; run 'ringmaster subscription resume %[1]s'", s.Name)
+			p.Linef("%s is paused, and %s; run 'ringmaster subscription resume %[1]s'", s.Name, risk)
 		case delivery.StateStalled:
 			p.Linef("%s has full queues, and newer events can expire; check its endpoint", s.Name)
 		}
-		if s.Gaps > 0 {
+		if s.Changes {
+			feedText(p, s)
+		} else if s.Gaps > 0 {
 			p.Linef("%s has gaps: events expired before their delivery", s.Name)
 		}
 		if n := len(s.Unavailable); n > 0 {
 			p.Linef("the counts of %s lack %s that did not answer; see 'ringmaster status'", s.Name, term.Quantity(n, "partition"))
 		}
+	}
+}
+
+func feedText(p *term.Page, s *delivery.Status) {
+	if s.Copying > 0 {
+		p.Linef("%s has yet to copy %s", s.Name, term.Quantity(int(s.Copying), "partition"))
+	}
+	if s.BacklogBytes > 0 && !s.OldestPending.IsZero() {
+		p.Linef("%s is %s behind", s.Name, apitypes.FormatDuration(max(time.Since(s.OldestPending), time.Second).Round(time.Second)))
+	}
+	if s.Gaps > 0 {
+		p.Linef("%s has replaced each gap with a new copy of its partition", s.Name)
 	}
 }
 

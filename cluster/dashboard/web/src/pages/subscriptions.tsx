@@ -13,6 +13,7 @@ interface Subscription {
   url: string;
   state: string;
   gone?: boolean;
+  changes?: boolean;
   delivered: number;
   queued: number;
   failing: number;
@@ -170,6 +171,17 @@ function Advice({ of: s }: { of: Subscription }) {
     </>
   );
   const all = pausedWork.value?.work?.includes("subscriptions");
+  if (s.changes) {
+    return (
+      <div class="fixes">
+        {all && step("All subscriptions of this cluster are paused. The endpoint falls behind.")}
+        {s.state === "paused" && !all && step(s.gone ? "The endpoint answered 410 Gone. Fix it, then resume:" : "The endpoint falls behind while the change feed is paused. To resume:", "resume")}
+        {s.state === "copying" && step("The change feed is copying the existing actors.")}
+        {s.failing > 0 && s.state !== "paused" && step("A failing batch blocks the later changes of its partition. After you fix the endpoint, retry without the delay:", "resend", "failing")}
+        {s.gaps > 0 && step("The change feed has replaced each gap with a new copy of its partition.")}
+      </div>
+    );
+  }
   return (
     <div class="fixes">
       {all && step("All subscriptions of this cluster are paused. Unread events can expire.")}

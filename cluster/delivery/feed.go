@@ -1,0 +1,159 @@
+package delivery
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"math"
+	"math/bits"
+	"unicode"
+	"unicode/utf8"
+
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
+	"google.golang.org/protobuf/reflect/protoregistry"
+
+	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/cluster/webhook"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/protocol"
+	"github.com/ringmaster/ringmaster/internal/schema"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// The default and the bounds of a feed's backlog in each partition. The default holds about 100,000 small changes,
+// as many as a partition keeps events. An erasure scans the backlog on the loop, which sets the upper bound.
+const (
+	backlogDefault = 16 << 20
+	backlogMin     = 1 << 20
+	backlogMax     = 256 << 20
+)
+
+// feedBacklog checks the fields of a request that concern change feeds, and returns the limit of the backlog.
+func (s *Service) feedBacklog(m *CreateRequest) (uint64, error) {
+	switch {
+	case !m.Changes && m.BacklogBytesMax != 0:
+		return 0, invalid("only a change feed has a backlog; ask for changes, or leave the backlog out")
+	case !m.Changes:
+		return 0, nil
+	case normal(m.From) == "now":
+		return 0, invalid("a change feed always starts with a copy of the existing actors, not from now")
+	case m.BacklogBytesMax != 0 && (m.BacklogBytesMax < backlogMin || m.BacklogBytesMax > backlogMax):
+		return 0, invalid("the backlog of a partition must be from %d to %d MiB", backlogMin>>20, backlogMax>>20)
+	case !ring.Allows(s.engine.Table(), ring.Level4):
+		return 0, rejected("change feeds need feature level 4: once every node runs the new version, run 'ringmaster upgrade finalize'")
+	case m.BacklogBytesMax == 0:
+		return backlogDefault, nil
+	}
+	return uint64(m.BacklogBytesMax), nil
+}
+
+var changeTypes = map[messages.ChangeType]string{
+	messages.ChangeType_CHANGE_TYPE_STATE_UNSPECIFIED: webhook.StatePut,
+	messages.ChangeType_CHANGE_TYPE_ENTRY:             webhook.EntryPut,
+	messages.ChangeType_CHANGE_TYPE_ENTRY_DELETED:     webhook.EntryDeleted,
+	messages.ChangeType_CHANGE_TYPE_ACTOR_DELETED:     webhook.ActorDeleted,
+	messages.ChangeType_CHANGE_TYPE_ACTOR_ERASED:      webhook.ActorErased,
+	messages.ChangeType_CHANGE_TYPE_COPY_STARTED:      webhook.CopyStarted,
+	messages.ChangeType_CHANGE_TYPE_COPY_ENDED:        webhook.CopyEnded,
+}
+
+// postBatch makes one attempt to deliver a batch of changes. The request has the ID of its last event, because the
+// next attempt may have further events.
+func (s *Service) postBatch(to *messages.Subscription, batch *messages.ChangeBatch) error {
+	types, err := s.typesOf(to.GetKind())
+	if err != nil {
+		return err
+	}
+	events := make([]*webhook.Event, len(batch.GetChanges()))
+	for i, c := range batch.GetChanges() {
+		data := types.change(batch, c)
+		if i == 0 {
+			data.Previous = batch.GetFrom().GetVersion()
+		}
+		id := fmt.Sprintf("%d-%s", batch.GetPartition(), c.GetVersion())
+		events[i] = envelope(id, to.GetKind(), c.GetKey(), changeTypes[c.GetType()], c.GetTime())
+		events[i].Data, err = apitypes.JSONText(data)
+		if err != nil {
+			return err
+		}
+	}
+	return send(s.life, s.transport, to, events[len(events)-1].ID, webhook.BatchContentType, events)
+}
+
+// valueTypes maps the buckets of a kind to the types of their values, and the empty name to the type of its states.
+type valueTypes map[string]protoreflect.MessageType
+
+// typesOf returns the types that an export of a kind uses; none if this node lacks the kind.
+func (s *Service) typesOf(kind string) (valueTypes, error) {
+	if known, ok := s.types.Load(kind); ok {
+		return known.(valueTypes), nil
+	}
+	types := valueTypes{}
+	for _, b := range s.engine.Kinds() {
+		if b.Kind() != kind {
+			continue
+		}
+		described, err := schema.OfKind(b)
+		if err != nil {
+			return nil, err
+		}
+		types[""] = b.State()
+		for bucket, name := range described.Buckets {
+			types[bucket], _ = protoregistry.GlobalTypes.FindMessageByName(protoreflect.FullName(name)) // without it, values are binary
+		}
+	}
+	s.types.Store(kind, types)
+	return types, nil
+}
+
+func (t valueTypes) change(batch *messages.ChangeBatch, c *messages.Change) *webhook.Change {
+	data := &webhook.Change{
+		Partition: batch.GetPartition(), Version: c.GetVersion(), Bucket: c.GetBucket(), Entry: c.GetEntry(),
+		BehaviorVersion: c.GetBehaviorVersion(),
+	}
+	if c.GetKey() != "" {
+		data.Hash = hashText(ring.Position(c.GetKey()))
+	}
+	if utf8.Valid(c.GetEntry()) && !bytes.ContainsFunc(c.GetEntry(), unicode.IsControl) {
+		data.EntryText = string(c.GetEntry())
+	}
+	switch changeTypes[c.GetType()] {
+	case webhook.StatePut, webhook.EntryPut:
+		data.Value, data.Binary = t.value(c)
+	case webhook.CopyEnded:
+		first, last := hashesOf(batch.GetPartition(), uint64(batch.GetPartitions()))
+		data.FirstHash, data.LastHash, data.Since = hashText(first), hashText(last), protocol.ChangeVersion(batch.GetTo().GetEpoch(), 0, 0)
+	}
+	return data
+}
+
+// value returns the JSON form of a change's value, and the binary form unless the JSON has all of it.
+func (t valueTypes) value(c *messages.Change) (text json.RawMessage, binary []byte) {
+	if t[c.GetBucket()] == nil {
+		return nil, c.GetValue()
+	}
+	m := t[c.GetBucket()].New().Interface()
+	if (proto.UnmarshalOptions{DiscardUnknown: true}).Unmarshal(c.GetValue(), m) != nil {
+		return nil, c.GetValue()
+	}
+	text, err := apitypes.ProtoJSON(m)
+	if err != nil || proto.Size(m) != len(c.GetValue()) {
+		return text, c.GetValue()
+	}
+	return text, nil
+}
+
+func hashText(position uint64) string { return fmt.Sprintf("%016x", position) }
+
+// hashesOf returns the first and the last position on the ring that ring.Partition maps to a partition.
+func hashesOf(partition, count uint64) (first, last uint64) {
+	start := func(p uint64) uint64 {
+		position, _ := bits.Div64(p-1, count-1, count) // rounds up
+		return position
+	}
+	if partition == count {
+		return start(partition), math.MaxUint64
+	}
+	return start(partition), start(partition+1) - 1
+}
