@@ -1,7 +1,7 @@
 # Requires Go, a C compiler for the race detector, and npm for buf. Other tools run at
 # pinned versions, from the user's cache.
 .DEFAULT_GOAL := all
-.PHONY: all help build builds release image deploy package profile test modules clients chat nats nginx s3 protoactor upgrade race slow slowtests long lint ringvet checkpython fix generate reference checkgenerate breaking released cover bench scalebench writebench fuzz sim seeds plants mistakes reach model dashboard checkdashboard dashboardtest screenshots clean
+.PHONY: all help build builds release image deploy package profile test modules clients chat nats postgres nginx s3 protoactor upgrade race slow slowtests long lint ringvet checkpython fix generate reference checkgenerate breaking released cover bench scalebench writebench fuzz sim seeds plants mistakes reach model dashboard checkdashboard dashboardtest screenshots clean
 
 GO            ?= go
 # .ci/golangci-lint has the version.
@@ -22,7 +22,7 @@ VERSION       ?= 0.0.0
 SEEDS         ?= 200
 FIRST         ?= 1
 SEED          ?=
-SIM           ?= ^(TestSwarm|TestTrials|TestBacklogOnStarvedNodes|TestCrashingWorkIsHeld|TestHiddenDamageAndALostDisk)$$
+SIM           ?= ^(TestSwarm|TestTrials|TestBacklogOnStarvedNodes|TestCrashingWorkIsHeld|TestHiddenDamageAndALostDisk|TestChangeFeeds)$$
 # race: the packages to test. Simulations run on one goroutine and have no races.
 RACE          ?= $$($(GO) list ./actors/... ./cluster/... ./cmd/... | grep -v -e /cluster/sim$$ -e /cmd$$)
 # race, slow: a pattern of tests to leave out.
@@ -72,6 +72,9 @@ deploy: ## check the Helm chart, and update the manifests in deploy/kubernetes f
 
 nats: ## test the adapter in examples/nats; needs nats-server
 	cd examples/nats && $(GO) vet . && $(GO) test -count=1 .
+
+postgres: ## test the adapter in examples/postgres; needs PostgreSQL's server programs
+	cd examples/postgres && $(GO) test -mod=mod -count=1 .
 
 nginx: ## call a node's API through nginx; NGINX=path selects the program
 	$(GO) test ./cluster/api -count=1 -v -run '^TestBehindNginx$$' -args -nginx=$(or $(NGINX),/usr/sbin/nginx)

@@ -1,0 +1,120 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgxpool"
+)
+
+const (
+	entriesSuffix = "_entries"
+	// nameBytesMax is PostgreSQL's limit, beyond which it truncates names. The name of a kind always fits.
+	nameBytesMax = 63
+	// writeTimeout is much longer than a node waits, so that the removal of millions of rows can finish. The next
+	// attempt then finds it done.
+	writeTimeout = time.Hour
+)
+
+// errOutOfStep makes the partition start a new copy.
+var errOutOfStep = errors.New("asking for a new copy")
+
+// mirror stores batches in PostgreSQL. It is safe for concurrent use.
+type mirror struct {
+	pool   *pgxpool.Pool
+	schema string
+	// tables maps the kinds whose tables are known to exist to their names.
+	tables sync.Map
+}
+
+func openMirror(ctx context.Context, database, schema string) (*mirror, error) {
+	if limit := nameBytesMax - len(entriesSuffix); schema == "" || len(schema) > limit {
+		return nil, fmt.Errorf("-schema must have 1 to %d bytes", limit)
+	}
+	cfg, err := pgxpool.ParseConfig(database)
+	if err != nil {
+		return nil, fmt.Errorf("-database: %w", err)
+	}
+	cfg.ConnConfig.RuntimeParams["client_encoding"] = "UTF8"
+	pool, err := pgxpool.NewWithConfig(context.WithoutCancel(ctx), cfg)
+	if err != nil {
+		return nil, fmt.Errorf("-database: %w", err)
+	}
+	var encoding string
+	if err := pool.QueryRow(ctx, "SHOW server_encoding").Scan(&encoding); err != nil {
+		return nil, fmt.Errorf("connect to PostgreSQL: %w", err)
+	}
+	if encoding != "UTF8" {
+		return nil, fmt.Errorf("the database has the encoding %s; create one with UTF8", encoding)
+	}
+	return &mirror{pool: pool, schema: schema}, nil
+}
+
+// store writes a batch and its partition's progress in one transaction.
+func (m *mirror) store(ctx context.Context, b *batch) error {
+	t, err := m.tablesOf(ctx, b.kind)
+	if err != nil {
+		return fmt.Errorf("create the tables of %s: %w", b.kind, err)
+	}
+	first, last := b.changes[0], b.changes[len(b.changes)-1]
+	writing, cancel := context.WithTimeout(context.WithoutCancel(ctx), writeTimeout)
+	defer cancel()
+	tx, err := m.pool.BeginTx(ctx, pgx.TxOptions{IsoLevel: pgx.ReadCommitted})
+	if err != nil {
+		return err
+	}
+	defer tx.Rollback(writing) //nolint:errcheck // it does nothing after the commit, and a failure closes the connection
+	err = func() error {
+		newest, err := t.lockProgress(ctx, tx, first.Partition)
+		if err != nil {
+			return err
+		}
+		if err := checkOrder(first, newest); err != nil || last.Version <= newest {
+			return err
+		}
+		o, err := b.outcomeAfter(newest)
+		if err != nil {
+			return err
+		}
+		if err := tx.SendBatch(writing, t.writes(o, last)).Close(); err != nil {
+			return err
+		}
+		return tx.Commit(writing)
+	}()
+	if err != nil {
+		m.tables.Delete(b.kind) // somebody may have dropped them
+		return fmt.Errorf("%s, partition %d: %w", b.kind, first.Partition, err)
+	}
+	return nil
+}
+
+// checkOrder checks that a batch continues or repeats what the mirror has of its partition.
+func checkOrder(first *change, newest string) error {
+	epoch, _, _ := strings.Cut(newest, "-")
+	switch {
+	case first.Previous > newest:
+		return fmt.Errorf("the mirror lacks earlier changes (if it was emptied or restored, "+
+			"run 'ringmaster subscription resend NAME all' to refill the idle partitions too); %w", errOutOfStep)
+	case first.Version < epoch:
+		// The response to a late duplicate does not count. Any other sender must not see its changes ignored.
+		return fmt.Errorf("the mirror has a later copy (from a second feed of this kind, or a clock that was ahead); %w", errOutOfStep)
+	}
+	return nil
+}
+
+func (m *mirror) tablesOf(ctx context.Context, kind string) (*tables, error) {
+	if known, ok := m.tables.Load(kind); ok {
+		return known.(*tables), nil
+	}
+	t := newTables(m.schema, kind)
+	if err := pgx.BeginFunc(ctx, m.pool, func(tx pgx.Tx) error { return t.create(ctx, tx) }); err != nil {
+		return nil, err
+	}
+	m.tables.Store(kind, t)
+	return t, nil
+}
