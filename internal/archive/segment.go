@@ -7,10 +7,10 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
-	"sync"
 
-	"github.com/klauspost/compress/zstd"
+	"github.com/klauspost/compress/s2"
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
 
@@ -27,8 +27,9 @@ import (
 //	digest  SHA-256 of the header
 //	body    the digest again, then the compressed entries; as a whole encrypted with age, if the header says so
 //
-// The second digest ties an encrypted body to its header. The entries are one zstd frame with a checksum, or
-// nothing. Each has the form of rows.EncodeLogEntry, after its length as a uvarint.
+// The second digest ties an encrypted body to its header. Each entry has the form of rows.EncodeLogEntry, after its
+// length as a uvarint. Together they are a stream of S2, which has checksums. zstd is smaller, but takes 3 % of a busy
+// node's processor time.
 const (
 	magic       = "RMARCH01"
 	headerStart = len(magic) + 4
@@ -69,20 +70,12 @@ func Encode(h *messages.ArchiveHeader, values [][]byte, recipients []string) (*U
 	return e.finish(h, recipients)
 }
 
-// compressors keeps the tables of idle compressors, which take megabytes.
-var compressors = sync.Pool{New: func() any {
-	// It fails only for invalid options. A concurrency of 1 starts no goroutine.
-	w, _ := zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderConcurrency(1), zstd.WithWindowSize(1<<20))
-	return w
-}}
+// blockBytes is the unit of compression. Larger blocks gain little, and leave the processor's cache.
+const blockBytes = 256 << 10
 
-var decompressor = sync.OnceValues(func() (*zstd.Decoder, error) {
-	return zstd.NewReader(nil, zstd.WithDecoderConcurrency(0), zstd.WithDecoderMaxMemory(segmentBytesMax))
-})
-
-// encoder compresses entries as they arrive.
+// encoder compresses entries as they arrive. Its zero value is ready.
 type encoder struct {
-	compressor *zstd.Encoder
+	compressor *s2.Writer
 	compressed bytes.Buffer
 	// bytes is the size of the entries before compression.
 	bytes  int
@@ -97,8 +90,7 @@ func (e *encoder) add(value []byte) (time int64, err error) {
 		return 0, err
 	}
 	if e.compressor == nil {
-		e.compressor, _ = compressors.Get().(*zstd.Encoder)
-		e.compressor.Reset(&e.compressed)
+		e.compressor = s2.NewWriter(&e.compressed, s2.WriterConcurrency(1), s2.WriterBlockSize(blockBytes)) // without goroutines
 	}
 	if entry.Time != 0 && (e.oldest == 0 || entry.Time < e.oldest) {
 		e.oldest = entry.Time
@@ -114,8 +106,6 @@ func (e *encoder) finish(h *messages.ArchiveHeader, recipients []string) (*Uploa
 		if err := e.compressor.Close(); err != nil {
 			return nil, err
 		}
-		e.compressor.Reset(nil)
-		compressors.Put(e.compressor)
 	}
 	h.Oldest, h.Erases, h.Encrypted = cmp.Or(e.oldest, h.GetTime()), e.erases, len(recipients) > 0
 	header, err := proto.MarshalOptions{Deterministic: true}.Marshal(h)
@@ -245,14 +235,12 @@ func decode(key string, content []byte, identities []string) (*Segment, error) {
 	if !matches {
 		return nil, errors.New("its entries do not belong to its header")
 	}
-	d, err := decompressor()
-	if err != nil {
+	plain := bytes.NewBuffer(make([]byte, 0, 2*len(compressed)))
+	in := s2.NewReader(bytes.NewReader(compressed), s2.ReaderMaxBlockSize(blockBytes))
+	if _, err := plain.ReadFrom(io.LimitReader(in, segmentBytesMax)); err != nil {
 		return nil, err
 	}
-	values, err := d.DecodeAll(compressed, nil)
-	if err != nil {
-		return nil, err
-	}
+	values := plain.Bytes()
 	s := &Segment{Header: h, Entries: make([][]Entry, len(h.GetRanges()))}
 	for i, r := range h.GetRanges() {
 		for index := r.GetAfter(); index < r.GetLast(); index++ {
