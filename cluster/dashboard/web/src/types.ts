@@ -24,6 +24,7 @@ export interface BackupSummary {
   running?: boolean;
   failures_in_a_row?: number;
   last_failure?: string;
+  archive?: { recovery_point?: string; problem?: string };
 }
 
 /** OpenState is a state of the cluster that lasts until a command ends it. */

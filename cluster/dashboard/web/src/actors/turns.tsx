@@ -96,7 +96,7 @@ export function TurnHistory({ id, path, revision }: { id: string; path: string; 
             { title: "Duration", number: true, minor: true, cell: (t) => millis(t.duration_ms) },
             { title: "Effects", minor: true, cell: effects },
             { title: "From", minor: true, cell: (t) => <Text of={t.from || t.caller || t.timer || t.cause} /> },
-            { title: "Reply", minor: true, cell: (t) => t.reply !== undefined && <span class="reply"><Text of={JSON.stringify(t.reply)} class="code" /></span> },
+            { title: "Reply", minor: true, cell: (t) => t.reply !== undefined && <Text of={JSON.stringify(t.reply)} class="code" /> },
           ]}
         />
       </div>

@@ -9,11 +9,13 @@ import type { Workflow } from "../workflows/types";
 /** Linked is an alert that may name its own page. */
 type Linked = Alert & { link?: [href: string, text: string] };
 
+export const concernsBackups = (a: Alert) => /^(backup|archive)_/.test(a.name);
+
 function linkOf(a: Linked): Linked["link"] {
   if (["failing_work", "overdue_timers", "stalled_sends"].includes(a.name)) return ["/failing", "Show failing work"];
   if (["stuck_tasks", "stalled_tasks"].includes(a.name)) return ["/tasks", "Show tasks"];
   if (a.name.startsWith("subscription_")) return ["/subscriptions", "Show subscriptions"];
-  if (a.name.startsWith("backup_")) return ["/backups", "Show backups"];
+  if (concernsBackups(a)) return ["/backups", "Show backups"];
   return a.link;
 }
 

@@ -4,7 +4,7 @@ import { bytes, clock, millis, number, plural, shell, visible } from "../format"
 import { Ago, Command, Copy, Due, Empty, Fact, Failure, Mark, Panel, Status, Text, cli, confirm, useLoad, useRefresh } from "../parts";
 import { type Column, Table } from "../table";
 import type { BackupSummary } from "../types";
-import { Alerts } from "./alerts";
+import { Alerts, concernsBackups } from "./alerts";
 
 interface Schedule {
   location: string;
@@ -38,6 +38,7 @@ interface View {
   backups: Backup[];
   failures: { number: number; time: string; node: string; cause: string }[];
   failures_in_a_row: number;
+  archive?: BackupSummary["archive"];
 }
 
 export function Backups() {
@@ -45,7 +46,7 @@ export function Backups() {
   return (
     <>
       <h1 tabIndex={-1}>Backups</h1>
-      <Alerts of={h?.alerts?.filter((a) => a.name.startsWith("backup_"))} />
+      <Alerts of={h?.alerts?.filter(concernsBackups)} />
       {may("admin") ? (
         <Details />
       ) : h?.backup ? (
@@ -76,9 +77,11 @@ const Unscheduled = () => (
 const Summary = ({ of: s }: { of: BackupSummary }) => (
   <dl class="facts large">
     <Fact name="Last good backup">{s.last_good ? <><Ago time={s.last_good} /> ago</> : "none"}</Fact>
+    {s.archive && <Fact name="Recovery point">{s.archive.recovery_point ? <><Ago time={s.archive.recovery_point} /> ago</> : "none"}</Fact>}
     <Fact name={s.failures_in_a_row ? "Next attempt" : "Next backup"}>{s.running ? "running" : s.next_run ? <Due time={s.next_run} /> : "–"}</Fact>
     {Boolean(s.failures_in_a_row) && <Fact name="Failures in a row"><Status level="bad">{number(s.failures_in_a_row)}</Status></Fact>}
     {s.last_failure && <Fact name="Last failure"><Text of={s.last_failure} /></Fact>}
+    {s.archive?.problem && <Fact name="Archive failure"><Text of={s.archive.problem} /></Fact>}
   </dl>
 );
 
