@@ -99,7 +99,7 @@ func (a *app) addCommands(root *cobra.Command) {
 	}
 	env := a.Env
 	actor, backup := actorcmd.Actor(env), operatecmd.Backup(env)
-	actor.AddCommand(operatecmd.RestoreActors(env))
+	actor.AddCommand(operatecmd.RestoreActors(env), operatecmd.UndoTurns(env))
 	backup.AddCommand(operatecmd.BackupSchedule(env))
 	group("Develop", newProjectCommand(env), a.devCommand(), generateCommand(env), labCommand(env))
 	group("Use", actorcmd.Kinds(env), actorcmd.Call(env), actorcmd.Outcome(env), inspectcmd.Watch(env), actorcmd.Actors(env), actor,

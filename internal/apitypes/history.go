@@ -30,7 +30,7 @@ type LogBegins struct {
 
 // TurnView is one turn of an actor.
 type TurnView struct {
-	// Index and Term identify the turn's log entry. Time is by the master's clock.
+	// Index and Term identify the turn's log entry; Term is 0 for a turn from the archive. Time is by the master's clock.
 	Index uint64    `json:"index"`
 	Term  uint64    `json:"term"`
 	Time  time.Time `json:"time"`

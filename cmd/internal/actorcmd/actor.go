@@ -24,7 +24,7 @@ import (
 func Actor(env *cli.Env) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "actor",
-		Short: "Inspect, delete, erase or restore an actor",
+		Short: "Inspect, delete, erase, restore or repair actors",
 		Example: "  ringmaster actor inspect counter/alice\n  ringmaster actor " +
 			"history counter/alice\n  ringmaster actor delete counter/alice --yes",
 		Args: cli.KnownCommand,

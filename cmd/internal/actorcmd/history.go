@@ -4,103 +4,204 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"net/http"
 	"net/url"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
+// history is the command 'actor history'.
+type history struct {
+	env          *cli.Env
+	view         cli.View
+	id           actors.ActorID
+	limit        int
+	before       uint64
+	diff, states bool
+
+	// Any of since, until and from selects the archive.
+	source       cli.BackupSource
+	since, until cli.TimeFlag
+	from         string
+}
+
 func historyCommand(env *cli.Env) *cobra.Command {
-	var v cli.View
-	var limit int
-	var before uint64
+	h := &history{env: env}
 	c := &cobra.Command{
 		Use:   "history KIND/KEY",
-		Short: "Show the recent turns of an actor",
+		Short: "Show the turns of an actor, and what they changed",
 		Long: `Shows the recent turns of an actor, the newest first: time, method, caller or
 sender, result and duration. They come from the log of the actor's group.
-Its oldest entry is at the end of the output; older turns are unknown. Queries
-and failed calls leave no entry in the log.`,
-		Example: "  ringmaster actor history counter/alice\n  ringmaster actor history counter/alice --limit 10 -o json",
-		Args:    cli.Between(1, 1, "one actor, KIND/KEY"),
+Its oldest entry is at the end of the output. Queries and failed calls leave no
+entry in the log.
+
+With --since, --until or --from, the turns come from the archive of the log,
+which reaches further back and lacks the last seconds.`,
+		Example: "  ringmaster actor history counter/alice\n  ringmaster actor history counter/alice --limit 10 -o json\n" +
+			"  ringmaster actor history counter/alice --diff --since 14:00",
+		Args: cli.Between(1, 1, "one actor, KIND/KEY"),
 		RunE: func(c *cobra.Command, args []string) error {
 			kind, key, err := actorOf(args[0])
 			if err != nil {
 				return err
 			}
-			query := url.Values{"limit": {strconv.Itoa(limit)}}
-			if before > 0 {
-				query.Set("before", strconv.FormatUint(before, 10))
-			}
-			return v.Run(c.Context(), env, func(ctx context.Context, c *nodeapi.Client) (*cli.Result, error) {
-				h, err := nodeapi.Ask[apitypes.HistoryView](ctx, c, http.MethodGet,
-					nodeapi.ActorPath(kind, key)+"/history?"+query.Encode(), nil)
-				if err != nil {
-					return nil, withKindHint(err, kind)
-				}
-				names := cli.Names(h.Turns, func(t apitypes.TurnView) string { return cmp.Or(t.Method, t.Cause) })
-				return &cli.Result{Value: h, Text: func(p *term.Page) { historyText(p, &h) }, Names: names}, nil
-			})
+			h.id = actors.ActorID{Kind: kind, Key: key}
+			return h.view.Run(c.Context(), env, h.look)
 		},
 		ValidArgsFunction: env.CompleteActor,
 	}
-	v.AddFlags(c)
-	c.Flags().IntVar(&limit, "limit", 20, "maximum number of turns")
-	c.Flags().Uint64Var(&before, "before", 0, "only turns before this log entry, to get the next page")
+	h.view.AddFlags(c)
+	h.source.AddFlags(c)
+	f := c.Flags()
+	f.IntVar(&h.limit, "limit", 20, "maximum number of turns")
+	f.Uint64Var(&h.before, "before", 0, "only turns before this log entry, to get the next page")
+	f.BoolVar(&h.diff, "diff", false, "show what each turn changed in the state and in buckets")
+	f.BoolVar(&h.states, "states", false, "like --diff, and show the state after each turn")
+	f.Var(&h.since, "since", "read the archive from this time on")
+	f.Var(&h.until, "until", "read the archive up to this time")
+	f.StringVar(&h.from, "from", "", "the `location` of the archive; default: that of the backup schedule")
+	cli.DisableVariables(f, "since", "until", "from")
 	return c
 }
 
-func historyText(p *term.Page, h *apitypes.HistoryView) {
-	if len(h.Turns) == 0 {
-		p.Linef("no turns of %s in the log", h.Actor)
-	} else {
+func (h *history) readsArchive() bool { return h.since.IsSet() || h.until.IsSet() || h.from != "" }
+
+func (h *history) look(ctx context.Context, nodes *nodeapi.Client) (*cli.Result, error) {
+	read := h.readNode
+	if h.readsArchive() {
+		read = h.readArchive
+	}
+	view, err := read(ctx, nodes)
+	if err != nil {
+		return nil, withKindHint(err, h.id.Kind)
+	}
+	names := cli.Names(view.Turns, func(t apitypes.TurnView) string { return cmp.Or(t.Method, t.Cause) })
+	return &cli.Result{Value: view, Text: func(p *term.Page) { h.text(p, &view) }, Names: names}, nil
+}
+
+func (h *history) readNode(ctx context.Context, nodes *nodeapi.Client) (apitypes.HistoryView, error) {
+	query := url.Values{"limit": {strconv.Itoa(h.limit)}}
+	if h.before > 0 {
+		query.Set("before", strconv.FormatUint(h.before, 10))
+	}
+	if h.states {
+		query.Set("show", apitypes.ShowStates)
+	} else if h.diff {
+		query.Set("show", apitypes.ShowChanges)
+	}
+	return nodeapi.Get[apitypes.HistoryView](ctx, nodes, nodeapi.ActorPath(h.id.Kind, h.id.Key)+"/history?"+query.Encode())
+}
+
+func (h *history) text(p *term.Page, view *apitypes.HistoryView) {
+	switch {
+	case len(view.Turns) == 0 && h.readsArchive():
+		p.Linef("the archive has no turns of %s in this period", view.Actor)
+	case len(view.Turns) == 0:
+		p.Linef("no turns of %s in the log", view.Actor)
+	case h.diff || h.states:
+		for i := range view.Turns {
+			changesText(p, &view.Turns[i])
+		}
+	default:
 		head := []string{"TIME", "METHOD", "BY", "RESULT", "DURATION", "VERSION"}
 		if p.Wide {
 			head = append(head, "ENTRY", "TERM", "REPLY")
 		}
 		var rows [][]string
-		for i := range h.Turns {
-			rows = append(rows, turnRow(p, &h.Turns[i]))
+		for i := range view.Turns {
+			rows = append(rows, turnRow(p, &view.Turns[i]))
 		}
 		p.Table(head, rows)
 	}
-	if h.Next > 0 {
-		p.Linef("more turns: --before %d", h.Next)
+	if view.Next > 0 {
+		p.Linef("more turns: --before %d", view.Next)
 	}
-	if h.LogBegins.Index > 0 {
-		p.Linef("the log of partition %d begins at %s", h.Partition, h.LogBegins.Time.Local().Format(time.DateTime))
+	if view.LogBegins.Index > 0 {
+		p.Linef("the log of partition %d begins at %s", view.Partition, view.LogBegins.Time.Local().Format(time.DateTime))
+	}
+	if (h.diff || h.states || len(view.Turns) == 0) && !h.readsArchive() {
+		p.Linef("if the cluster archives its log, --since shows older turns and all states")
 	}
 }
 
-func turnRow(p *term.Page, t *apitypes.TurnView) []string {
-	by := cmp.Or(t.Caller, t.From)
-	if t.Timer != "" {
-		by = "timer " + t.Timer
+// changesText adds a turn with its changes and its state.
+func changesText(p *term.Page, t *apitypes.TurnView) {
+	head := t.Time.Local().Format(turnTimeLayout) + "  " + methodCell(t) + " by " + causeCell(t)
+	if t.Version > 0 {
+		head += fmt.Sprintf(", version %d", t.Version)
 	}
-	duration, version := "", ""
+	if t.Result != "ok" || t.Message != "" {
+		head += ", " + resultCell(t)
+	}
+	p.Data(head)
+	for _, c := range t.Changes {
+		line := strings.TrimSpace(c.Action + " " + p.Paint(term.Red, c.Before) + p.Paint(term.Green, c.After))
+		if c.Before != "" && c.After != "" {
+			line = p.Paint(term.Red, c.Before) + " -> " + p.Paint(term.Green, c.After)
+		}
+		if c.Path != "" {
+			line = term.Printable(c.Path) + ": " + line
+		}
+		p.Data("  " + line)
+	}
+	if t.MoreChanges > 0 {
+		p.Data(fmt.Sprintf("  and %d more", t.MoreChanges))
+	}
+	if t.Note != "" {
+		p.Data("  (" + term.Printable(t.Note) + ")")
+	}
+	if len(t.State) > 0 {
+		p.Data("  state: " + term.Printable(string(t.State)))
+	}
+}
+
+const turnTimeLayout = "2006-01-02 15:04:05.000"
+
+func methodCell(t *apitypes.TurnView) string {
+	if t.Repair != "" {
+		return "repair " + t.Repair
+	}
+	return cmp.Or(t.Method, t.Cause)
+}
+
+func causeCell(t *apitypes.TurnView) string {
+	if t.Timer != "" {
+		return valueCell("timer " + t.Timer)
+	}
+	return valueCell(cmp.Or(t.Caller, t.From, t.Cause))
+}
+
+func resultCell(t *apitypes.TurnView) string {
+	if t.Message != "" {
+		return t.Result + ": " + valueCell(t.Message)
+	}
+	return t.Result
+}
+
+// numberCell leaves out 0, which stands for an absent or unknown number.
+func numberCell(n uint64) string {
+	if n == 0 {
+		return ""
+	}
+	return strconv.FormatUint(n, 10)
+}
+
+func turnRow(p *term.Page, t *apitypes.TurnView) []string {
+	duration := ""
 	if t.DurationMillis != nil {
 		duration = fmt.Sprintf("%.2f ms", *t.DurationMillis)
 	}
-	if t.Version > 0 {
-		version = strconv.FormatUint(t.Version, 10)
-	}
-	result := t.Result
-	if t.Message != "" {
-		result += ": " + valueCell(t.Message)
-	}
-	row := []string{
-		t.Time.Local().Format("2006-01-02 15:04:05.000"), cmp.Or(t.Method, t.Cause),
-		valueCell(cmp.Or(by, t.Cause)), result, duration, version,
-	}
+	row := []string{t.Time.Local().Format(turnTimeLayout), methodCell(t), causeCell(t), resultCell(t), duration, numberCell(t.Version)}
 	if p.Wide {
-		row = append(row, strconv.FormatUint(t.Index, 10), strconv.FormatUint(t.Term, 10), string(t.Reply))
+		row = append(row, numberCell(t.Index), numberCell(t.Term), string(t.Reply))
 	}
 	return row
 }

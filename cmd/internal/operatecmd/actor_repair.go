@@ -3,14 +3,19 @@ package operatecmd
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"iter"
 	"strings"
+	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cmd/internal/actordata"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
+	"github.com/ringmaster/ringmaster/cmd/internal/exit"
+	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 )
 
 // action is what a repair does with an actor.
@@ -22,51 +27,107 @@ const (
 	deleted
 	unchanged
 	kept
+	// skipped is for an actor that has changed again, and erased for one that was erased.
+	skipped
+	erased
 	failed
 )
 
 // actionNames are the words of a repair and of its dry run.
 var actionNames = [...][2]string{
 	replaced: {"replaced", "would replace"}, created: {"created", "would create"}, deleted: {"deleted", "would delete"},
-	unchanged: {"unchanged", "unchanged"}, kept: {"kept", "would keep"}, failed: {"failed", "would fail"},
+	unchanged: {"unchanged", "unchanged"}, kept: {"kept", "would keep"}, skipped: {"skipped", "would skip"},
+	erased: {"left out", "would leave out"}, failed: {"failed", "would fail"},
+}
+
+var outcomeActions = map[actordata.Outcome]action{
+	actordata.Unchanged: unchanged, actordata.Created: created, actordata.Replaced: replaced, actordata.Deleted: deleted,
+	actordata.Conflict: skipped,
 }
 
 // The limits of the actors in flight: their number, and the size of their states in bytes. Each
 // also has up to one step of bucket entries in memory.
 const repairsMax, repairBytesMax = 128, 8 << 20
 
-// repair makes the actors of a cluster equal to the actors in a backup, and prints each change.
+// repair gives actors of a running cluster their earlier data, and prints each change.
 type repair struct {
-	env               *cli.Env
-	cluster           actors.Directory
-	types             *actordata.Types
-	id                actors.ActorID
-	dryRun, deleteNew bool
-	progress          *term.Progress
-	counts            [len(actionNames)]int
+	env     *cli.Env
+	nodes   *nodeapi.Client
+	cluster actors.Directory
+	types   *actordata.Types
+	// id has no key for a whole kind.
+	id actors.ActorID
+	// options has the ID of the repair if the cluster archives its log. undo is then the command that undoes the repair.
+	options actordata.Options
+	undo    string
+	// again is the command that does the same repair, if the same flags may not: they can have relative times.
+	again    string
+	progress *term.Progress
+	counts   [len(actionNames)]int
 }
 
-// repaired is the result for one actor.
+// repairJob is the work for one actor, which keeps that many bytes in memory.
+type repairJob struct {
+	bytes int
+	run   func() repaired
+}
+
+// repaired is the result for one actor. An unchanged actor without a detail is not printed.
 type repaired struct {
 	key    string
 	action action
 	detail string
-	// bytes is the size of its state in the backup.
-	bytes int
-	err   error
+	err    error
 }
 
-// run handles several actors at a time, and prints them in the order of their keys. After an error
-// that is not an actor's own, it only waits for the actors in flight.
-func (p *repair) run(ctx context.Context, data *actordata.KindCopy) (err error) {
+// repairedBy describes the result of a write.
+func repairedBy(key string, result actordata.Result, err error) repaired {
+	var details []string
+	if result.StateChanged {
+		details = append(details, "state")
+	}
+	if result.Written+result.Removed > 0 {
+		details = append(details, fmt.Sprintf("bucket entries (%d written, %d removed)", result.Written, result.Removed))
+	}
+	return repaired{key: key, action: outcomeActions[result.Outcome], detail: strings.Join(details, ", "), err: err}
+}
+
+// run does the jobs, and prints a summary that starts with source.
+func (p *repair) run(jobs iter.Seq2[repairJob, error], source string) error {
+	if p.undo != "" && !p.options.DryRun {
+		p.env.Say("starting repair %s", p.options.Repair) // a killed command prints nothing later
+	}
+	err := p.runJobs(jobs)
+	page := p.env.Page()
+	page.Linef("%s: %s", source, p.summary())
+	if p.undo != "" && !p.options.DryRun && (err != nil || p.changes()+p.counts[failed] > 0) {
+		page.Linef("to undo this repair: %s", p.undo)
+	}
+	err = errors.Join(err, p.env.Write(page))
+	switch {
+	case err == nil || p.options.DryRun:
+		return err
+	case p.again != "":
+		return fmt.Errorf("%w\n  the repair is incomplete; to continue: %s", err, p.again)
+	}
+	return fmt.Errorf("%w\n  the repair is incomplete; run the same command again to continue", err)
+}
+
+// runJobs runs several jobs at a time, and prints their results in order. After an error that is not an actor's own,
+// it only waits for the jobs in flight.
+func (p *repair) runJobs(jobs iter.Seq2[repairJob, error]) (err error) {
 	defer p.progress.Clear()
-	var running []chan repaired
+	type started struct {
+		bytes int
+		done  chan repaired
+	}
+	var running []started
 	size := 0
 	finishOldest := func() {
-		r := <-running[0]
-		running, size, err = running[1:], size-r.bytes, cmp.Or(err, p.record(r))
+		oldest := running[0]
+		running, size, err = running[1:], size-oldest.bytes, cmp.Or(err, p.record(<-oldest.done))
 	}
-	for a, listErr := range p.allActors(ctx, data) {
+	for job, listErr := range jobs {
 		for len(running) >= repairsMax || size > repairBytesMax {
 			finishOldest()
 		}
@@ -75,8 +136,8 @@ func (p *repair) run(ctx context.Context, data *actordata.KindCopy) (err error) 
 			break
 		}
 		done := make(chan repaired, 1)
-		running, size = append(running, done), size+len(a.State)
-		go func() { done <- p.one(ctx, a) }()
+		running, size = append(running, started{job.bytes, done}), size+job.bytes
+		go func() { done <- job.run() }()
 	}
 	for len(running) > 0 {
 		finishOldest()
@@ -84,79 +145,17 @@ func (p *repair) run(ctx context.Context, data *actordata.KindCopy) (err error) 
 	return err
 }
 
-// allActors merges the backup's actors with the actors that only the cluster has, which have nil Buckets.
-func (p *repair) allActors(ctx context.Context, data *actordata.KindCopy) iter.Seq2[actordata.CopiedActor, error] {
-	return func(yield func(actordata.CopiedActor, error) bool) {
-		next, stop := iter.Pull2(data.Actors())
-		defer stop()
-		saved, savedErr, more := next()
-		for listed, err := range actors.List(ctx, p.cluster, p.id.Kind, p.id.Key) {
-			if err != nil {
-				yield(actordata.CopiedActor{}, err)
-				return
-			}
-			key, found := listed.GetKey(), false
-			if p.id.Key != "" && key != p.id.Key { // the actor itself comes before others with its key as prefix
-				break
-			}
-			for ; more && (saved.Key <= key || savedErr != nil); saved, savedErr, more = next() {
-				found = saved.Key == key
-				if !yield(saved, savedErr) || savedErr != nil {
-					return
-				}
-			}
-			if !found && !yield(actordata.CopiedActor{Actor: actordata.Actor{Kind: p.id.Kind, Key: key}}, nil) {
-				return
-			}
-		}
-		for more && yield(saved, savedErr) {
-			saved, savedErr, more = next()
-		}
-	}
-}
+// The limits of the changed fields that are listed for an actor: if it is the only one, and otherwise.
+const fieldsShown, fieldsShownOfMany = 40, 3
 
-func (p *repair) one(ctx context.Context, a actordata.CopiedActor) repaired {
-	r, id := repaired{key: a.Key, bytes: len(a.State)}, actors.ActorID{Kind: a.Kind, Key: a.Key}
-	if a.Buckets == nil {
-		r.action, r.detail = kept, "not in the backup"
-		if p.deleteNew {
-			r.action = deleted
-		}
-		if p.deleteNew && !p.dryRun {
-			r.err = p.cluster.DeleteActor(ctx, id)
-		}
-		return r
-	}
-	fields := ""
+// fieldChanges returns a line for each field in which two states differ.
+func (p *repair) fieldChanges(from, to []byte) string {
+	most := fieldsShownOfMany
 	if p.id.Key != "" {
-		fields = p.fieldChanges(ctx, id, a.State)
-	}
-	result, err := actordata.Put(ctx, p.cluster, a.Actor, a.Buckets, actordata.Options{Replace: true, DryRun: p.dryRun})
-	var details []string
-	if result.StateChanged {
-		details = append(details, "state")
-	}
-	if result.Written+result.Removed > 0 {
-		details = append(details, fmt.Sprintf("bucket entries (%d written, %d removed)", result.Written, result.Removed))
-	}
-	r.action = map[actordata.Outcome]action{
-		actordata.Unchanged: unchanged, actordata.Created: created, actordata.Replaced: replaced,
-	}[result.Outcome]
-	r.detail, r.err = strings.Join(details, ", ")+fields, err
-	return r
-}
-
-// fieldsShown limits the changed fields of an actor that are listed.
-const fieldsShown = 40
-
-// fieldChanges returns a line for each field in which an actor's state differs from a saved one.
-func (p *repair) fieldChanges(ctx context.Context, id actors.ActorID, saved []byte) string {
-	stored, err := p.cluster.ReadActor(ctx, id)
-	if err != nil {
-		return "" // it does not exist, or Put reports the error
+		most = fieldsShown
 	}
 	var lines strings.Builder
-	for _, line := range p.types.StateChanges(stored.GetState(), saved).Lines(fieldsShown) {
+	for _, line := range p.types.StateChanges(from, to).Lines(most) {
 		lines.WriteString("\n  " + line)
 	}
 	return lines.String()
@@ -171,7 +170,7 @@ func (p *repair) record(r repaired) error {
 		r.action, r.detail = failed, term.Printable(r.err.Error())
 	}
 	p.counts[r.action]++
-	if r.action == unchanged {
+	if r.action == unchanged && r.detail == "" {
 		p.progress.Update(term.Quantity(p.counts[unchanged], "actor") + " unchanged so far")
 		return nil
 	}
@@ -181,22 +180,53 @@ func (p *repair) record(r repaired) error {
 }
 
 func (p *repair) name(a action) string {
-	if p.dryRun {
+	if p.options.DryRun {
 		return actionNames[a][1]
 	}
 	return actionNames[a][0]
 }
 
-func (p *repair) summary(backupTime string) string {
+func (p *repair) summary() string {
 	var parts []string
 	for a, n := range p.counts {
 		if n > 0 {
 			parts = append(parts, p.name(action(a))+" "+term.Thousands(int64(n)))
 		}
 	}
-	text := fmt.Sprintf("from the backup of %s: %s", backupTime, cmp.Or(strings.Join(parts, ", "), "no actors"))
-	if p.dryRun {
+	text := cmp.Or(strings.Join(parts, ", "), "no actors")
+	if p.options.DryRun {
 		text += "; nothing was changed"
 	}
 	return text
 }
+
+// changes counts the actors that the repair changes.
+func (p *repair) changes() int { return p.counts[replaced] + p.counts[created] + p.counts[deleted] }
+
+// failure returns the error for the actors that failed, or nil.
+func (p *repair) failure() error {
+	if p.counts[failed] == 0 {
+		return nil
+	}
+	return exit.Errorf(exit.Failed, "%s could not be restored; fix the reported problems and run the command again",
+		term.Quantity(p.counts[failed], "actor"))
+}
+
+// warnOfErasures warns, even with --quiet, if the cluster has erased any actor after the time up to which the repair
+// knows of erasures. The cluster keeps no list of them.
+func (p *repair) warnOfErasures(ctx context.Context, known time.Time, advice string) {
+	// An interrupted repair may have brought one back too.
+	status, err := nodeapi.Get[protocol.ErasureStatus](context.WithoutCancel(ctx), p.nodes, protocol.ErasuresPath)
+	var finding string
+	switch {
+	case status.Newest.After(known):
+		finding = "the cluster last erased an actor at " + clockText(status.Newest) + ", and keeps no list of erased actors"
+	case err != nil || len(status.Unanswered) > 0:
+		finding = "the cluster did not report all its erasures"
+	default:
+		return
+	}
+	fmt.Fprintf(p.env.Err, "warning: this can bring back actors that were erased after %s: %s\n  %s\n", clockText(known), finding, advice)
+}
+
+func clockText(t time.Time) string { return t.Local().Format(time.DateTime) }

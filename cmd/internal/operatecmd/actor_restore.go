@@ -5,18 +5,22 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cluster/backup"
 	"github.com/ringmaster/ringmaster/cmd/internal/actordata"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/pointintime"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -29,57 +33,77 @@ type actorRestore struct {
 	id                     actors.ActorID
 	from                   string
 	yes, dryRun, deleteNew bool
-	partial                bool
+	partial, includeErased bool
+	// archiveEnd is set with --at. Up to this time, the command knows which actors were erased.
+	archiveEnd time.Time
 }
 
 // RestoreActors returns the command 'actor restore'.
 func RestoreActors(env *cli.Env) *cobra.Command {
 	r := &actorRestore{env: env}
 	c := &cobra.Command{
-		Use:   "restore KIND[/KEY] --from BACKUP",
+		Use:   "restore KIND[/KEY] {--from BACKUP | --at TIME}",
 		Short: "Put an actor or a kind back from a backup into the running cluster",
 		Long: `Gives one actor, or all actors of a kind, the state and buckets that they have
-in a backup. Their changes since the backup are lost. Nothing else rolls back:
-other actors, sends, events, timers and tasks stay as they are.
+in a backup, or had at a time. Their later changes are lost. Nothing else rolls
+back: other actors, sends, events, timers and tasks stay as they are. To put
+back only what one method has damaged, use 'ringmaster actor undo'.
 
 Without --yes, the command only shows what would change. Actors that the
 backup lacks are kept, unless --delete-new is set. After an interruption, run
 the command again.`,
 		Example: "  ringmaster actor restore account/alice --from monday.tar " +
-			"--dry-run\n  ringmaster actor restore account --from monday.tar --yes",
+			"--dry-run\n  ringmaster actor restore account --from monday.tar --yes\n" +
+			"  ringmaster actor restore account/alice --at 14:04 --yes",
 		Args: cli.Between(1, 1, "a kind, or one actor as KIND/KEY"),
-		RunE: func(c *cobra.Command, args []string) error {
-			kind, key, one := strings.Cut(args[0], "/")
-			err := checkUserKind(kind)
-			if one && err == nil {
-				err = actors.ValidateKey(key)
-			}
-			if err == nil && r.from == "" {
-				err = exit.Errorf(exit.Usage, "--from is missing; it names the backup")
+		RunE: func(c *cobra.Command, args []string) (err error) {
+			r.id, err = kindOrActor(args[0])
+			if err == nil && r.from == "" && !r.source.At.IsSet() {
+				err = exit.Errorf(exit.Usage, "--from is missing; it names the backup. Or read the cluster's archive with --at")
 			}
 			if err != nil {
 				return err
 			}
-			r.id = actors.ActorID{Kind: kind, Key: key}
 			return r.run(c.Context())
 		},
 		ValidArgsFunction: env.CompleteActor,
 	}
-	cli.RemoteFlags(c, &r.remote, 30*time.Second, "time limit of each request")
+	cli.RemoteFlags(c, &r.remote, repairTimeout, "time limit of each request")
 	r.source.AddFlags(c)
+	r.source.AddAtFlag(c)
 	f := c.Flags()
-	f.StringVar(&r.from, "from", "", "the `backup` to read")
+	f.StringVar(&r.from, "from", "", "the `backup` to read; default with --at: the location of the backup schedule")
 	f.BoolVar(&r.dryRun, "dry-run", false, "only show what would change")
 	f.BoolVar(&r.yes, "yes", false, "confirm")
 	f.BoolVar(&r.deleteNew, "delete-new", false, "delete the actors that the backup lacks")
 	f.BoolVar(&r.partial, "partial", false, "accept a backup that lacks lost partitions or damaged actors")
-	cli.DisableVariables(f, "from", "yes", "delete-new", "partial")
+	f.BoolVar(&r.includeErased, "include-erased", false, "with --at, also bring back the actors that were erased later")
+	cli.DisableVariables(f, "from", "yes", "delete-new", "partial", "include-erased")
 	c.MarkFlagsMutuallyExclusive("delete-new", "partial") // the actors of lost partitions would look new
 	return c
 }
 
+// repairTimeout is the default of --timeout.
+const repairTimeout = 30 * time.Second
+
+// kindOrActor reads the argument KIND[/KEY].
+func kindOrActor(arg string) (actors.ActorID, error) {
+	kind, key, one := strings.Cut(arg, "/")
+	err := checkUserKind(kind)
+	if one && err == nil {
+		err = actors.ValidateKey(key)
+	}
+	return actors.ActorID{Kind: kind, Key: key}, err
+}
+
 func (r *actorRestore) run(ctx context.Context) error {
-	from, err := r.source.Open(ctx, r.env, r.from)
+	nodes, err := r.remote.NewClient()
+	if err != nil {
+		return err
+	}
+	defer nodes.Close()
+	defer r.source.Close()
+	from, err := r.open(ctx, nodes)
 	if err != nil {
 		return err
 	}
@@ -89,7 +113,7 @@ func (r *actorRestore) run(ctx context.Context) error {
 		checkSkipped(r.env, m, r.id, r.partial)); err != nil {
 		return err
 	}
-	types, err := r.checkCluster(ctx, m)
+	types, err := r.checkCluster(ctx, nodes, m)
 	if err != nil {
 		return err
 	}
@@ -110,30 +134,63 @@ func (r *actorRestore) run(ctx context.Context) error {
 	if err := copyBackup(ctx, r.env, from, data, r.id); err != nil {
 		return err
 	}
+	source := "the backup of " + backupTimeText(m)
+	if r.source.At.IsSet() {
+		source = "the archive at " + backupTimeText(m)
+	}
 	if r.id.Key != "" && data.Totals().Actors == 0 && !r.deleteNew {
-		return exit.Errorf(exit.NotFound, "the backup of %s has no actor %s", backupTimeText(m), term.Printable(r.id.String()))
+		return exit.Errorf(exit.NotFound, "%s has no actor %s", source, term.Printable(r.id.String()))
 	}
 	p := &repair{
-		env: r.env, cluster: cluster, types: types, id: r.id, dryRun: r.dryRun || !r.yes,
-		deleteNew: r.deleteNew, progress: r.env.Progress(),
+		env: r.env, nodes: nodes, cluster: cluster, types: types, id: r.id, progress: r.env.Progress(),
+		options: actordata.Options{Replace: true, DryRun: r.dryRun || !r.yes},
 	}
-	err = p.run(ctx, data)
-	page := r.env.Page()
-	page.Linef("%s", p.summary(backupTimeText(m)))
-	err = errors.Join(err, r.env.Write(page))
-	if err != nil && !p.dryRun {
-		return fmt.Errorf("%w\n  the restore is incomplete; run the same command again to continue", err)
+	// A cluster that cannot report its schedule is restored all the same, as one without an archive is.
+	archiving, err := askArchiving(ctx, nodes)
+	if err == nil {
+		location := ""
+		if r.source.At.IsSet() {
+			location = r.from
+		}
+		p.makeUndoable(archiving, &r.remote, &r.source, location)
+	}
+	err = p.run(r.jobs(ctx, p, data), "from "+source)
+	if err != nil && !p.options.DryRun && r.source.At.Relative {
+		err = fmt.Errorf("%w, with --at %s", err, cli.ExactTime(r.source.At.Time))
+	}
+	if p.undo != "" && !p.options.DryRun && p.changes() > 0 {
+		r.env.Say("the data from before this repair is in the archive: --at %s", cli.ExactTime(archiving.now))
+	}
+	if p.counts[created]+p.counts[replaced] > 0 {
+		known := cmp.Or(r.archiveEnd, time.Unix(0, m.GetTime()))
+		p.warnOfErasures(ctx, known, "check the actors above against your own list, and erase those again")
 	}
 	return cmp.Or(err, r.advise(p, data.Totals()))
 }
 
-// checkCluster returns the cluster's types, and warns if the backup is not its own.
-func (r *actorRestore) checkCluster(ctx context.Context, m *messages.BackupManifest) (*actordata.Types, error) {
-	nodes, err := r.remote.NewClient()
-	if err != nil {
-		return nil, err
+// open opens the backup, or the one that --at makes.
+func (r *actorRestore) open(ctx context.Context, nodes *nodeapi.Client) (*backup.Reader, error) {
+	if r.from == "" {
+		status, err := nodeapi.Get[apitypes.Status](ctx, nodes, "/v1/status")
+		if err != nil {
+			return nil, err
+		}
+		r.source.Cluster = status.ClusterID
+		r.from, err = cli.ArchiveLocation(ctx, nodes)
+		if err != nil {
+			return nil, err
+		}
 	}
-	defer nodes.Close()
+	r.source.Only = r.id
+	r.source.BeforeReplay = func(a *pointintime.Archive) error {
+		r.archiveEnd = a.Latest()
+		return nil
+	}
+	return r.source.Open(ctx, r.env, r.from)
+}
+
+// checkCluster returns the cluster's types, and warns if the backup is not its own.
+func (r *actorRestore) checkCluster(ctx context.Context, nodes *nodeapi.Client, m *messages.BackupManifest) (*actordata.Types, error) {
 	types, err := actordata.FetchTypes(ctx, nodes, r.id.Kind, r.env.Behavior(r.id.Kind))
 	if err != nil {
 		return nil, err
@@ -146,6 +203,83 @@ func (r *actorRestore) checkCluster(ctx context.Context, m *messages.BackupManif
 	return types, err
 }
 
+// jobs merges the backup's actors with the actors that only the cluster has.
+func (r *actorRestore) jobs(ctx context.Context, p *repair, data *actordata.KindCopy) iter.Seq2[repairJob, error] {
+	return func(yieldJob func(repairJob, error) bool) {
+		yield := func(a actordata.CopiedActor, err error) bool {
+			return yieldJob(repairJob{len(a.State), func() repaired { return r.one(ctx, p, a) }}, err)
+		}
+		next, stop := iter.Pull2(data.Actors())
+		defer stop()
+		saved, savedErr, more := next()
+		for listed, err := range actors.List(ctx, p.cluster, p.id.Kind, p.id.Key) {
+			if err != nil {
+				yield(actordata.CopiedActor{}, err)
+				return
+			}
+			key, found := listed.GetKey(), false
+			if p.id.Key != "" && key != p.id.Key { // the actor itself comes before others with its key as prefix
+				break
+			}
+			for ; more && (saved.Key <= key || savedErr != nil); saved, savedErr, more = next() {
+				found = saved.Key == key
+				if !yield(saved, savedErr) || savedErr != nil {
+					return
+				}
+			}
+			if !found && !yield(actordata.CopiedActor{Actor: actordata.Actor{Kind: p.id.Kind, Key: key}}, nil) {
+				return
+			}
+		}
+		for more && yield(saved, savedErr) {
+			saved, savedErr, more = next()
+		}
+	}
+}
+
+// one restores an actor. It has nil Buckets if the backup lacks it.
+func (r *actorRestore) one(ctx context.Context, p *repair, a actordata.CopiedActor) repaired {
+	if a.Buckets == nil {
+		return r.notInBackup(ctx, p, a.Actor)
+	}
+	_, wasErased := slices.BinarySearchFunc(r.source.Erased, a.Key, func(id actors.ActorID, key string) int {
+		return strings.Compare(id.Key, key)
+	})
+	if wasErased && !r.includeErased {
+		return repaired{key: a.Key, action: erased, detail: "it was erased later"}
+	}
+	fields := ""
+	if r.id.Key != "" {
+		// After an error, the actor does not exist, or Put reports the error too.
+		if stored, err := p.cluster.ReadActor(ctx, r.id); err == nil {
+			fields = p.fieldChanges(stored.GetState(), a.State)
+		}
+	}
+	result, err := actordata.Put(ctx, p.cluster, a.Actor, a.Buckets, p.options)
+	done := repairedBy(a.Key, result, err)
+	if wasErased && done.action != unchanged {
+		done.detail += "; this brings back erased data"
+	}
+	if done.action != unchanged {
+		done.detail += fields
+	}
+	return done
+}
+
+func (r *actorRestore) notInBackup(ctx context.Context, p *repair, a actordata.Actor) repaired {
+	done := repaired{key: a.Key, action: deleted, detail: "not in the backup"}
+	switch {
+	case !r.deleteNew:
+		done.action = kept
+	case p.options.DryRun:
+	case p.options.Repair != "":
+		_, done.err = actordata.Delete(ctx, p.cluster, a, p.options)
+	default:
+		done.err = p.cluster.DeleteActor(ctx, a.ID())
+	}
+	return done
+}
+
 // advise says what is left to do, and returns the command's error.
 func (r *actorRestore) advise(p *repair, source actordata.CopyTotals) error {
 	if work := workText(source); work != "" {
@@ -154,13 +288,16 @@ func (r *actorRestore) advise(p *repair, source actordata.CopyTotals) error {
 	if p.counts[kept] > 0 {
 		r.env.Say("to delete the actors that the backup lacks, add --delete-new")
 	}
-	switch changes := p.counts[replaced] + p.counts[created] + p.counts[deleted]; {
-	case p.counts[failed] > 0:
-		return exit.Errorf(exit.Failed, "%s could not be restored; fix the reported problems and run the command again",
-			term.Quantity(p.counts[failed], "actor"))
-	case changes > 0 && !r.yes && !r.dryRun:
-		return exit.Errorf(exit.Usage, "this permanently overwrites %s, and rolls back no other actor; confirm with --yes",
-			term.Quantity(changes, "actor"))
+	if p.counts[erased] > 0 {
+		r.env.Say("to bring back the actors that were erased, add --include-erased")
 	}
-	return nil
+	if err := p.failure(); err != nil || p.changes() == 0 || r.yes || r.dryRun {
+		return err
+	}
+	how := "permanently overwrites"
+	if p.undo != "" {
+		how = "overwrites"
+	}
+	return exit.Errorf(exit.Usage, "this %s %s, and rolls back no other actor; confirm with --yes",
+		how, term.Quantity(p.changes(), "actor"))
 }

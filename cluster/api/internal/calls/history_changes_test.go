@@ -70,7 +70,8 @@ func TestChangesOfTurns(t *testing.T) {
 		"the log begins here": {roomLog(50, 1)[49:], "[]the previous state is not in the node's recent log", true},
 		"only differences":    {roomLog(50, 2000)[1:], "[]the node's recent log has only differences of this large state", false},
 		"a deletion": {
-			then(&messages.Turn{State: &messages.StateChange{Change: &messages.StateChange_Deleted{Deleted: true}}}), "[{deleted   }]", false,
+			then(&messages.Turn{State: &messages.StateChange{Change: &messages.StateChange_Deleted{Deleted: true}}}),
+			"[{deleted   }]", false,
 		},
 		"entries": {
 			then(&messages.Turn{Buckets: []*messages.BucketWrite{

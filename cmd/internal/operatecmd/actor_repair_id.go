@@ -1,0 +1,107 @@
+package operatecmd
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cmd/internal/cli"
+	"github.com/ringmaster/ringmaster/cmd/internal/exit"
+	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
+	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/backups"
+)
+
+// The ID of a repair marks its turns in the log, so the archive has all that is needed to undo it. The ID contains a
+// time before those turns, in nanoseconds, from which the archive must be read. A random suffix makes it unique.
+const (
+	repairPrefix       = "r"
+	repairTimeBase     = 36
+	repairSuffixLength = 4
+)
+
+func newRepairID(before time.Time) string {
+	return repairPrefix + strconv.FormatInt(before.UnixNano(), repairTimeBase) + "-" + strings.ToLower(rand.Text()[:repairSuffixLength])
+}
+
+func timeOfRepair(id string) (time.Time, error) {
+	text, suffix, _ := strings.Cut(id, "-")
+	text, prefixed := strings.CutPrefix(text, repairPrefix)
+	nanos, err := strconv.ParseInt(text, repairTimeBase, 64)
+	if err != nil || !prefixed || len(suffix) != repairSuffixLength {
+		return time.Time{}, exit.Errorf(exit.Usage,
+			"--repair %q is not the ID of a repair; the repair's output, the actor's history and the audit log have it", id)
+	}
+	return time.Unix(0, nanos), nil
+}
+
+// archiving is what a cluster reports about its archive.
+type archiving struct {
+	backups.View
+	// now is the time of the request, within a second of the node's clock.
+	now time.Time
+}
+
+func askArchiving(ctx context.Context, nodes *nodeapi.Client) (*archiving, error) {
+	header, body, err := nodes.First(ctx, http.MethodGet, backups.Path, "", nil)
+	a := &archiving{now: time.Now()}
+	if err == nil {
+		err = json.Unmarshal(body, &a.View)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("read the backup schedule: %w", err)
+	}
+	// The log has the times of the nodes, and this machine's clock may be wrong.
+	if date, err := http.ParseTime(header.Get("Date")); err == nil && (a.now.Before(date) || a.now.Sub(date) > 2*time.Second) {
+		a.now = date
+	}
+	return a, nil
+}
+
+// makeUndoable gives a repair an ID and the command that undoes it, if the cluster archives its log. from is the location
+// at which this machine has read the archive, if the user has named one.
+func (p *repair) makeUndoable(a *archiving, remote *nodeapi.Remote, source *cli.BackupSource, from string) {
+	if a.Archive == nil || a.Archive.RecoveryPoint.IsZero() {
+		return
+	}
+	p.options.Repair = newRepairID(a.Archive.RecoveryPoint)
+	if strings.HasPrefix(from, a.Schedule.Location) { // one of the schedule's backups would hide the newer ones
+		from = ""
+	}
+	p.undo = undoCommand(p.id, remote, source, from, "--repair", p.options.Repair)
+	if a.Archive.Gap || a.Archive.Behind || a.Archive.Problem != "" {
+		fmt.Fprintln(p.env.Err, p.env.Pasteable("warning: the archive is failing, and a repair can be undone only once it is archived; "+
+			"see 'ringmaster backup schedule show'"))
+	}
+}
+
+// undoCommand returns a confirmed command 'actor undo' with some flags, and those with which this command reaches the
+// archive. Printing it adds the address of the cluster.
+func undoCommand(id actors.ActorID, remote *nodeapi.Remote, source *cli.BackupSource, from string, flags ...string) string {
+	target := id.Kind
+	if id.Key != "" {
+		target = id.String()
+	}
+	words := slices.Concat([]string{target}, flags, []string{"--yes"})
+	if from != "" {
+		words = append(words, "--from", from)
+	}
+	if remote.TokenFile != "" {
+		words = append(words, "--token-file", remote.TokenFile)
+	}
+	for _, file := range source.IdentityFiles {
+		words = append(words, "--identity-file", file)
+	}
+	command := "ringmaster actor undo"
+	for _, word := range words {
+		command += " " + term.Quote(word)
+	}
+	return command
+}
