@@ -75,7 +75,7 @@ func Open(ctx context.Context, location, cluster string, identities []string) (*
 	}
 	a.chains = slices.DeleteFunc(a.chains, func(c archive.Summary) bool { return c.Cluster != a.cluster })
 	for _, e := range entries {
-		a.bases = append(a.bases, base{e, a.reach(e.Time)})
+		a.bases = append(a.bases, base{e, a.reach(e)})
 	}
 	return a, nil
 }
@@ -88,19 +88,13 @@ func parent(location string) string {
 }
 
 // reach returns the time up to which the archive continues a backup.
-func (a *Archive) reach(from time.Time) time.Time {
+func (a *Archive) reach(e backups.Entry) time.Time {
 	for _, chain := range a.chains {
-		until := chain.RecoveryPoint
-		for _, gap := range chain.Gaps {
-			if (gap.To.IsZero() || gap.To.After(from)) && gap.From.Before(until) {
-				until = gap.From
-			}
-		}
-		if !chain.From.After(from) && until.After(from) {
-			return until
+		if periods := chain.Periods([]backups.Entry{e}); len(periods) > 0 {
+			return periods[0].To
 		}
 	}
-	return from
+	return e.Time
 }
 
 // Close closes the connections to the store.
@@ -110,7 +104,7 @@ func (a *Archive) Close() { a.folder.Close() }
 func (a *Archive) ClusterID() string { return a.cluster }
 
 // Latest returns the recovery point.
-func (a *Archive) Latest() time.Time { return a.periods()[0].to }
+func (a *Archive) Latest() time.Time { return a.periods()[0].To }
 
 // NewestBackup returns the time of the newest complete backup.
 func (a *Archive) NewestBackup() time.Time { return a.bases[0].Time }
@@ -124,18 +118,15 @@ func (a *Archive) Problem() string {
 }
 
 // Earliest returns the oldest time from which the archive is complete up to Latest.
-func (a *Archive) Earliest() time.Time { return a.periods()[0].from }
+func (a *Archive) Earliest() time.Time { return a.periods()[0].From }
 
-// period is a range of times that can all be recovered.
-type period struct{ from, to time.Time }
-
-// periods returns the newest period first.
-func (a *Archive) periods() (all []period) {
+// periods returns the times that can be recovered, the newest first. Each backup without a chain is a period of its own.
+func (a *Archive) periods() (all []archive.Period) {
 	for _, b := range slices.Backward(a.bases) {
-		if len(all) == 0 || b.Time.After(all[0].to) {
-			all = slices.Insert(all, 0, period{b.Time, b.until})
-		} else if b.until.After(all[0].to) {
-			all[0].to = b.until
+		if len(all) == 0 || b.Time.After(all[0].To) {
+			all = slices.Insert(all, 0, archive.Period{From: b.Time, To: b.until})
+		} else if b.until.After(all[0].To) {
+			all[0].To = b.until
 		}
 	}
 	return all
@@ -154,9 +145,9 @@ func (a *Archive) openBase(ctx context.Context, from, to time.Time) (*backup.Rea
 	case len(a.chains) == 0:
 		return nil, fmt.Errorf("%w to %s: %s has backups, but no archive of the log; 'ringmaster backup schedule set --log-every' starts one",
 			ErrUnavailable, exact(to, to), a.location)
-	case to.After(periods[0].to):
+	case to.After(periods[0].To):
 		why = "the archive ends before it"
-	case from.Before(periods[len(periods)-1].from):
+	case from.Before(periods[len(periods)-1].From):
 		at, why = from, "it is before the oldest backup"
 	case !from.Equal(to):
 		why = "the archive has a gap after " + exact(from, to)
@@ -164,12 +155,12 @@ func (a *Archive) openBase(ctx context.Context, from, to time.Time) (*backup.Rea
 	return nil, fmt.Errorf("%w to %s: %s. These times can be recovered:%s", ErrUnavailable, exact(at, at), why, periodsText(periods, at))
 }
 
-// periodsShown limits the periods in an error. Each backup without an archive is one.
+// periodsShown limits the periods in an error.
 const periodsShown = 6
 
 // periodsText lists the periods around a time, one on each line.
-func periodsText(periods []period, at time.Time) string {
-	older := slices.IndexFunc(periods, func(p period) bool { return p.from.Before(at) })
+func periodsText(periods []archive.Period, at time.Time) string {
+	older := slices.IndexFunc(periods, func(p archive.Period) bool { return p.From.Before(at) })
 	if older < 0 {
 		older = len(periods)
 	}
@@ -177,11 +168,11 @@ func periodsText(periods []period, at time.Time) string {
 	var text strings.Builder
 	for _, p := range slices.Backward(periods[first:min(first+periodsShown, len(periods))]) {
 		// Whole seconds are easier to read, but must be within the period.
-		from, to := p.from.Add(time.Second-1).Truncate(time.Second), p.to.Truncate(time.Second)
+		from, to := p.From.Add(time.Second-1).Truncate(time.Second), p.To.Truncate(time.Second)
 		if from.Before(to) {
 			fmt.Fprintf(&text, "\n  %s to %s", exact(from, at), exact(to, at))
 		} else {
-			fmt.Fprintf(&text, "\n  %s", exact(p.to, at))
+			fmt.Fprintf(&text, "\n  %s", exact(p.To, at))
 		}
 	}
 	return text.String()

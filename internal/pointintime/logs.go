@@ -3,6 +3,7 @@ package pointintime
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -88,7 +89,7 @@ func (l *logs) read(ctx context.Context, visit func(*entry) error, pause func() 
 		return err
 	}
 	for s := range loadSegments(ctx, l.reader, l.reader.Segments(ctx, start)) {
-		if s.damaged() {
+		if errors.Is(s.err, archive.ErrDamaged) {
 			l.damage = s.err
 			continue
 		} else if s.err != nil {

@@ -2,14 +2,12 @@ package pointintime
 
 import (
 	"context"
-	"errors"
 	"iter"
 	"sync"
 
 	"golang.org/x/sync/semaphore"
 
 	"github.com/ringmaster/ringmaster/internal/archive"
-	"github.com/ringmaster/ringmaster/internal/backups"
 )
 
 // Segments are loaded ahead of their use: many small ones, because each costs a round trip, or a few large ones.
@@ -25,12 +23,6 @@ type segment struct {
 	err    error
 	loaded chan struct{}
 	weight int64
-}
-
-// damaged reports whether the segment's content is bad. Other errors would recur with the next segment.
-func (s *segment) damaged() bool {
-	return s.key != "" && s.err != nil && backups.ReadFailure(s.err) == nil &&
-		!errors.Is(s.err, backups.ErrNoIdentity) && !errors.Is(s.err, backups.ErrWrongIdentity)
 }
 
 // loadSegments returns the listed segments in order. An error of the listing is the last one. The sequence also ends

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -99,7 +100,7 @@ func (a *Archive) Erasures(ctx context.Context, after time.Time, visit func(Turn
 			}
 		}
 		for s := range loadSegments(ctx, reader, erasing) {
-			if s.damaged() {
+			if errors.Is(s.err, archive.ErrDamaged) {
 				damage = s.err
 			} else if s.err != nil {
 				return s.err
