@@ -65,6 +65,8 @@ const (
 	// NeedsSteps: a configuration change that is interrupted at one particular step. Seeds
 	// rarely do that; the step-by-step tests of actors/replica detect these defects.
 	NeedsSteps Need = "steps"
+	// NeedsArchive: the archive of the log and backups to compare it with, as in the tests of this package.
+	NeedsArchive Need = "archive"
 	// NeedsBackups: backups, which a simulation does not take, or a restore. The tests of
 	// actors/node and cluster detect these defects.
 	NeedsBackups Need = "backups"
@@ -76,6 +78,9 @@ func Defects() []Defect { return slices.Clone(defects) }
 var defects = []Defect{
 	{"ack-before-fsync", "an acknowledged command is on the disks of a majority", NeedsCommands},
 	{"applied-before-rows", "the applied index changes atomically with its rows", NeedsCommands},
+	{"archive-backlog-hidden", "the archive has every write before its recovery point", NeedsArchive},
+	{"archive-log-cut", "replicas keep the log until it is archived", NeedsArchive},
+	{"archive-split-ignored", "the archive has a partition's entries from before its split", NeedsArchive},
 	{"backlog-unthrottled", "a backlog causes no election, and delays no call", NeedsTimers},
 	{"backup-unconfirmed", "only the current master takes a backup", NeedsBackups},
 	{"backup-without-hold", "a backup is consistent across partitions", NeedsBackups},

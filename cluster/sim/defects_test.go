@@ -28,6 +28,8 @@ func proving(d Defect, seed uint64) (Config, func(w *World)) {
 		return subscribed(seed)
 	case d.Needs == NeedsFeeds:
 		return mirrored(seed)
+	case d.Needs == NeedsArchive:
+		return stageArchiveOutage(seed)
 	case d.Needs == NeedsSplits:
 		return stageCalmSplit(seed)
 	case d.Needs == NeedsMoves:
@@ -138,7 +140,7 @@ func TestDefectsAreListed(t *testing.T) {
 func named(t *testing.T, pattern *regexp.Regexp) []string {
 	t.Helper()
 	var names []string
-	for _, dir := range []string{"../../actors", "../../cluster"} {
+	for _, dir := range []string{"../../actors", "../../cluster", "../../internal/archive"} {
 		err := filepath.WalkDir(dir, func(path string, _ os.DirEntry, err error) error {
 			if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") ||
 				strings.HasSuffix(path, "actors/fault/fault.go") {

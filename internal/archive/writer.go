@@ -9,6 +9,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/ringmaster/ringmaster/actors/fault"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -34,6 +35,8 @@ type Writer struct {
 	Every      time.Duration
 	// SegmentBytes is the size of the entries at which a segment is full; 0: the default.
 	SegmentBytes int
+	// Faults is set only in simulations.
+	Faults fault.Points
 }
 
 // Due reports whether any partition waits for a segment.
@@ -172,7 +175,7 @@ func (w *Writer) read(l *messages.CommittedLog, after uint64, e *encoder, now ti
 	if _, damaged := rows.AsDamage(err); err != nil && !damaged && !errors.Is(err, rows.ErrStop) {
 		return nil, err
 	}
-	if r.GetLast() == l.GetApplied() && l.GetConfirmed() != 0 {
+	if (r.GetLast() == l.GetApplied() || fault.Planted(w.Faults, "archive-backlog-hidden")) && l.GetConfirmed() != 0 {
 		if r.GetCount() != l.GetCount() { // the master does not speak for the partitions that a split has just moved
 			r = newRange(l, r.GetLast())
 			ranges = append(ranges, r)

@@ -40,7 +40,7 @@ func (w *archiveWait) continues(ro *roster, index uint64) bool {
 // keptForArchive returns how many bytes of the log up to an entry stay in the store for the archive.
 func (mb *Member) keptForArchive(cut uint64) int {
 	archived, needed := mb.roster.archived()
-	if !needed || archived >= cut {
+	if !needed || archived >= cut || mb.env.Planted("archive-log-cut") {
 		return 0
 	}
 	limits := &mb.env.Cfg.Limits
@@ -58,9 +58,13 @@ func (mb *Member) CommittedLog(confirmed int64) *messages.CommittedLog {
 	if mb.state.Splitting() || mb.state.Base.GetTableEpoch() > table.GetEpoch() {
 		return nil
 	}
+	splits := slices.Clone(mb.state.Base.GetSplits())
+	if mb.env.Planted("archive-split-ignored") {
+		splits = nil
+	}
 	return &messages.CommittedLog{
 		Group: mb.env.Group.First(), Count: uint32(mb.state.Count()), Applied: mb.state.Applied, Confirmed: confirmed,
-		Splits: slices.Clone(mb.state.Base.GetSplits()), Epoch: table.GetArchive(),
+		Splits: splits, Epoch: table.GetArchive(),
 		Limits: &messages.ArchiveLimits{
 			EventsKept: uint64(limits.EventsKept), EventTtl: limits.EventTTL, SessionTtl: limits.SessionTTL,
 			StoredReplyBytes: uint64(limits.StoredReplyBytes),

@@ -21,6 +21,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/machine"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/ringaudit"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/virtual"
+	"github.com/ringmaster/ringmaster/internal/archive"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -63,6 +64,8 @@ type Launcher struct {
 	Previous  []*actors.Behavior
 	// ProgramOf, if set, replaces both with behaviors that can end their process.
 	ProgramOf func(*Process) []*actors.Behavior
+	// Archive is how far the log is archived; nil until a test starts the archive.
+	Archive *messages.ArchiveProgress
 
 	fleet     *machine.Fleet
 	committed *committed.Log
@@ -114,6 +117,7 @@ func (s *Launcher) Start(h *machine.Host, l *machine.Life) (machine.Program, err
 		Replication: uint32(cfg.Replicas), SharedLogs: cfg.SharedLogs,
 		ReplicaLimits: cfg.Limits, CoordinatorLimits: cfg.CoordinatorLimits, OwnerLimits: cfg.OwnerLimits,
 		Manual: cfg.Manual, Faults: l.Points, Logger: h.Logger(), Observer: s.observer(h, l, release),
+		Archived:  func(epoch, partition uint64) uint64 { return archive.Archived(s.Archive, epoch, partition) },
 		DiskFull:  func() bool { return h.Disk.ReserveOnly },
 		Checked:   func() { h.Resumed = h.Resumed || h.Boot == l.Boot },
 		Clustered: func(id string) { h.ClusterID = id },
