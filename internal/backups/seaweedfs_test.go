@@ -7,15 +7,12 @@ import (
 	"math/rand/v2"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/minio/minio-go/v7"
-	"github.com/minio/minio-go/v7/pkg/credentials"
-
 	"github.com/ringmaster/ringmaster/internal/dev/s3test"
+	"github.com/ringmaster/ringmaster/internal/dev/seaweedfs"
 	"github.com/ringmaster/ringmaster/internal/machine"
 	"github.com/ringmaster/ringmaster/internal/s3"
 	"github.com/ringmaster/ringmaster/internal/sched"
@@ -28,27 +25,15 @@ func startSeaweedFS(t *testing.T) {
 	port, release, err := machine.ClaimPorts(t.Context())
 	check(t, err)
 	t.Cleanup(release)
-	address := fmt.Sprint("127.0.0.1:", port)
-	s3test.Setenv(t, s3test.Env("http://"+address))
+	store := seaweedfs.Server{Dir: t.TempDir(), Port: port}
+	s3test.Setenv(t, s3test.Env("http://"+store.Address()))
 	t.Setenv("AWS_MAX_ATTEMPTS", "")
-	key, secret := os.Getenv("AWS_ACCESS_KEY_ID"), os.Getenv("AWS_SECRET_ACCESS_KEY")
-
-	dir := t.TempDir()
-	config := fmt.Appendf(nil, `{"identities": [{"name": "test", "credentials": [{"accessKey": `+
-		`%q, "secretKey": %q}], "actions": ["Admin", "Read", "List", "Write"]}]}`, key, secret)
-	check(t, os.WriteFile(filepath.Join(dir, "s3.json"), config, 0o600))
-	args := []string{
-		"server", "-dir=.", "-ip=127.0.0.1", "-ip.bind=127.0.0.1",
-		"-master.telemetry=false", "-master.peers=none", "-master.volumeSizeLimitMB=64",
-		"-volume.max=32", "-volume.minFreeSpace=0", "-filer.localSocket=filer.sock",
-		"-s3", "-s3.config=s3.json", "-s3.localSocket=s3.sock", "-s3.port.iceberg=0",
-	}
-	for i, part := range []string{"s3", "master", "volume", "filer"} {
-		args = append(args, fmt.Sprintf("-%s.port=%d", part, port+2*i), fmt.Sprintf("-%s.port.grpc=%d", part, port+2*i+1))
-	}
+	store.Key, store.Secret = os.Getenv("AWS_ACCESS_KEY_ID"), os.Getenv("AWS_SECRET_ACCESS_KEY")
+	args, env, err := store.Prepare()
+	check(t, err)
 	var output strings.Builder
 	server := exec.Command(*weed, args...)
-	server.Dir, server.Env, server.Stdout, server.Stderr = dir, []string{"HOME=" + dir, "TMPDIR=" + dir}, &output, &output
+	server.Dir, server.Env, server.Stdout, server.Stderr = store.Dir, env, &output, &output
 	check(t, server.Start())
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	ended := make(chan struct{})
@@ -65,10 +50,8 @@ func startSeaweedFS(t *testing.T) {
 		}
 	})
 
-	client, err := minio.New(address, &minio.Options{Creds: credentials.NewStaticV4(key, secret, ""), Region: "us-east-1", MaxRetries: 1})
-	check(t, err)
 	for {
-		client.MakeBucket(ctx, s3test.Bucket, minio.MakeBucketOptions{}) // the probe fails if this never succeeds
+		store.MakeBucket(ctx, s3test.Bucket) // the probe fails if this never succeeds
 		err = Probe(ctx, "s3://"+s3test.Bucket)
 		if err == nil {
 			return
@@ -91,6 +74,8 @@ func TestSeaweedFS(t *testing.T) {
 	for i := range 5 {
 		raceForName(t, fmt.Sprint(root, "/race/", i))
 	}
+
+	folderLifeCycle(t, root+"/prod/archive")
 
 	large := make([]byte, 2*s3.PartBytes+1000)
 	rand.NewChaCha8([32]byte{}).Read(large)

@@ -31,6 +31,8 @@ type system struct {
 	name string
 	// start starts the nodes, waits until they serve, and sets the cluster's addresses and version.
 	start func(ctx context.Context, o options, c *cluster) error
+	// check, if set, runs after a measurement, and fails if that does not count.
+	check func(ctx context.Context, c *cluster) error
 }
 
 // A cluster is the processes, ports and files of one run.
@@ -43,6 +45,8 @@ type cluster struct {
 	// addresses are those that clients call.
 	addresses []string
 	version   string
+	// env has further variables for the processes.
+	env []string
 }
 
 type process struct {
@@ -73,17 +77,22 @@ func (c *cluster) listeners(purpose int) (addresses []string) {
 }
 
 func (c *cluster) spawn(name, program string, args ...string) error {
+	cmd := exec.Command(program, args...)
+	// These variables could point a server at another cluster or store.
+	cmd.Env = slices.DeleteFunc(os.Environ(), func(v string) bool {
+		return slices.ContainsFunc([]string{"RINGMASTER_", "ETCD_", "RESTATE_", "AWS_"}, func(p string) bool { return strings.HasPrefix(v, p) })
+	})
+	cmd.Env = append(cmd.Env, c.env...)
+	return c.start(name, cmd)
+}
+
+func (c *cluster) start(name string, cmd *exec.Cmd) error {
 	log, err := os.Create(filepath.Join(c.dir, name+".log"))
 	if err != nil {
 		return err
 	}
 	defer log.Close()
-	cmd := exec.Command(program, args...)
 	cmd.Stdout, cmd.Stderr = log, log
-	// These variables could point a server at another cluster.
-	cmd.Env = slices.DeleteFunc(os.Environ(), func(v string) bool {
-		return strings.HasPrefix(v, "RINGMASTER_") || strings.HasPrefix(v, "ETCD_") || strings.HasPrefix(v, "RESTATE_")
-	})
 	// Restate links the AWS SDK, which must not look for a cloud's metadata service.
 	cmd.Env = append(cmd.Env, "AWS_EC2_METADATA_DISABLED=true")
 	// Ctrl-C reaches only this program, and the servers don't outlive it even after kill -9.

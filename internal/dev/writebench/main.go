@@ -1,8 +1,8 @@
 //go:build linux
 
 // Writebench compares Ringmaster with etcd, Restate and Proto.Actor: durable writes, reads, workflows and
-// slow handlers. It prints the tables behind docs/scale.md. Each run starts a new cluster of three
-// processes. Run it with "make writebench".
+// slow handlers. It also measures what an archive costs. It prints the tables behind docs/scale.md.
+// Each run starts a new cluster of three processes. Run it with "make writebench".
 //
 // It is a module of its own, so that Ringmaster depends on neither etcd's client nor Proto.Actor's cluster.
 package main
@@ -39,8 +39,8 @@ type options struct {
 	alone            bool
 	dir              string
 	// The servers, and the program with Restate's handlers.
-	program, etcd, restate, restateHandler string
-	nodeFlags                              []string
+	program, etcd, restate, restateHandler, weed string
+	nodeFlags                                    []string
 }
 
 func main() {
@@ -75,6 +75,7 @@ func parseFlags() (options, error) {
 	flag.StringVar(&o.etcd, "etcd", filepath.Join(bin, "etcd"), "etcd's server")
 	flag.StringVar(&o.restate, "restate", "restate-server", "Restate's server; without it, its rows are skipped")
 	flag.StringVar(&o.restateHandler, "restate-handler", filepath.Join(bin, "restate-handlers"), "the counter and the workflow for Restate")
+	flag.StringVar(&o.weed, "weed", "weed", "SeaweedFS's program, for the client archived; .ci/weed prints its path")
 	flag.Func("node-flags", "`flags` for Ringmaster's nodes, such as \"--memory 512MiB\"", func(s string) error {
 		o.nodeFlags = append(o.nodeFlags, strings.Fields(s)...)
 		return nil

@@ -51,7 +51,11 @@ func measure(ctx context.Context, o options, j job) (r result, err error) {
 	if err := j.client.start(active); err != nil {
 		return r, err
 	}
-	return observe(o, c, active)
+	r, err = observe(o, c, active)
+	if check := j.client.system.check; err == nil && check != nil {
+		err = check(ctx, c)
+	}
+	return r, err
 }
 
 // observe lets a run warm up, records its calls and their cost, and stops it.

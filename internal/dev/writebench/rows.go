@@ -48,12 +48,16 @@ var (
 	protoactorBusy  = &client{"protoactor", "Proto.Actor", protoactor, computing, computeOnProtoactor, nil}
 )
 
+// unarchived is what the client "archived" is compared with.
+var unarchived = &client{"unarchived", "without an archive", scheduledRingmaster, writes, writeGo, nil}
+
 var stepsPath = "/v1/workflows/steps/%d?wait=" + callTimeout.String()
 
 // clients are those that a row can name.
 var clients = byName(
 	etcdPut,
 	&client{"go", "Go", ringmaster, writes, writeGo, etcdPut},
+	&client{"archived", "Go, with an archive", archivingRingmaster, writes, writeGo, unarchived},
 	&client{"call", "Go, a goroutine per caller", ringmaster, writes, writeGoBlocking, etcdPut},
 	&client{"grpc", "stock gRPC", ringmaster, writes, writeGRPC, etcdPut},
 	&client{"typed", "stock gRPC, typed service", ringmaster, writes, writeTyped, etcdPut},
