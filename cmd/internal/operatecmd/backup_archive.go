@@ -61,7 +61,11 @@ func deleteChain(ctx context.Context, env *cli.Env, location string, c archive.C
 		return err
 	}
 	defer folder.Close()
-	switch s, err := (&archive.Reader{Store: folder, Chain: c}).Describe(ctx); {
+	s, err := (&archive.Reader{Store: folder, Chain: c}).Describe(ctx)
+	if err == nil && time.Since(s.RecoveryPoint) < 2*backups.LogEveryMax {
+		env.Say("warning: a cluster may still write to this archive; end it with 'ringmaster backup schedule set --log-every 0'")
+	}
+	switch {
 	case err != nil:
 		return err
 	case s.From.IsZero():

@@ -51,7 +51,7 @@ with --at can reach.`,
 				v.Archives, err = listArchives(c.Context(), args[0], entries)
 			}
 			if err != nil {
-				return cli.ExplainBackupError(err)
+				env.Say("warning: cannot list the archive: %s", term.Printable(err.Error()))
 			}
 			return env.Print(&out, v, v.text, v.locations)
 		},

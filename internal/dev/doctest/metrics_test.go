@@ -103,7 +103,8 @@ func startObservedNode(t *testing.T) (scrape func() string) {
 	t.Cleanup(receiver.Close)
 	ringmaster(t, "subscription", "create", "chat", "--kind", "room", "--from", "start", "--url", receiver.URL,
 		"--addr", node.Addr(), "--certs-dir", dir)
-	ringmaster(t, "backup", "schedule", "set", backups, "--every", "24h", "--addr", node.Addr(), "--certs-dir", dir)
+	ringmaster(t, "backup", "schedule", "set", backups, "--every", "24h", "--log-every", "5s",
+		"--addr", node.Addr(), "--certs-dir", dir)
 
 	client := &http.Client{Transport: &http.Transport{TLSClientConfig: source(certs.ClientOwner).Config()}}
 	t.Cleanup(client.CloseIdleConnections)
