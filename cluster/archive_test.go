@@ -154,7 +154,9 @@ func archiveSurvivesAnOutage(t *testing.T, store *outage) {
 	splitAt(t, n1, table.GetAssignments()[slices.IndexFunc(table.GetAssignments(), (*messages.Assignment).GetShared)].GetPartition())
 	cfg.Name, cfg.Dir, cfg.Join = "n4", filepath.Join(cfg.Dir, "n4"), []string{n1.GossipAddr()}
 	n4 := startNode(t, cfg)
-	waitFor(t, "the new node to be a master", func() bool { return slices.Contains(n1.engine.Route().GetMasters()[1:], n4.self.GetNodeId()) })
+	waitFor(t, "the new node to be a master", func() bool {
+		return slices.Contains(n1.engine.Route().GetMasters()[1:], n4.self.GetNodeId())
+	})
 	if err := l.Kill("n2"); err != nil {
 		t.Fatal(err)
 	}

@@ -427,7 +427,7 @@ func TestInvalidLocations(t *testing.T) {
 		"s3://backups//b":          "invalid part",
 		"s3://backups":             "needs a name",
 		"s3://backups/shop/":       "needs a name",
-		"s3://backups/b.tar":       "not an archive",
+		"s3://backups/b.tar":       "not a tar file",
 		"s3://backups/b.partial-1": "name of an incomplete backup",
 	} {
 		_, err := Create(t.Context(), location, nil)

@@ -37,7 +37,7 @@ func Delete(ctx context.Context, location string) error {
 		return err
 	default:
 		s.close()
-		if !s.isBackup() && !temporary.MatchString(p.name()) && (s.foreign != nil || s.archive || len(s.files) > 0) {
+		if !s.isBackup() && !temporary.MatchString(p.name()) && (s.foreign != nil || s.packed || len(s.files) > 0) {
 			return fmt.Errorf("%s is not a backup", p)
 		}
 	}
@@ -53,7 +53,7 @@ func Delete(ctx context.Context, location string) error {
 			return err
 		}
 	}
-	if s != nil && s.archive {
+	if s != nil && s.packed {
 		return bucket.Remove(ctx, p.key)
 	}
 	return deleteObjects(ctx, p, bucket)

@@ -20,8 +20,8 @@ const (
 	fileMode      = 0o600
 )
 
-// directory is a target that works in a temporary directory. It packs the files if the backup is an
-// archive, and renames the result last.
+// directory is a target that works in a temporary directory. It packs the files if the backup is a
+// tar file, and renames the result last.
 type directory struct {
 	path    string
 	partial string
@@ -76,20 +76,20 @@ func (d *directory) written() (*stored, error) {
 }
 
 func (d *directory) abort() error {
-	return errors.Join(os.RemoveAll(d.partial), os.RemoveAll(d.partial+archiveSuffix))
+	return errors.Join(os.RemoveAll(d.partial), os.RemoveAll(d.partial+tarSuffix))
 }
 
 func (d *directory) publish(names []string, at time.Time) error {
 	from := d.partial
-	if strings.HasSuffix(d.path, archiveSuffix) {
-		from += archiveSuffix
+	if strings.HasSuffix(d.path, tarSuffix) {
+		from += tarSuffix
 		if err := d.pack(from, names, at); err != nil {
 			return err
 		}
 	} else if err := d.checkHas(names); err != nil {
 		return err
 	}
-	// A rename would replace the archive of another writer; a link does not. Directories have no
+	// A rename would replace the tar file of another writer; a link does not. Directories have no
 	// links, nor have some file systems.
 	if os.Link(from, d.path) != nil {
 		if err := checkFree(d.path); err != nil {
@@ -126,11 +126,11 @@ func syncDirectory(path string) error {
 	return nil
 }
 
-// pack creates an archive of the files.
+// pack creates a tar file of the files.
 func (d *directory) pack(path string, names []string, at time.Time) error {
 	out, err := createFile(path)
 	if err != nil {
-		return fmt.Errorf("create the archive: %w", err)
+		return fmt.Errorf("create the tar file: %w", err)
 	}
 	t := tar.NewWriter(out)
 	for _, name := range names {
@@ -140,7 +140,7 @@ func (d *directory) pack(path string, names []string, at time.Time) error {
 		}
 	}
 	if err := errors.Join(t.Close(), out.commit()); err != nil {
-		return fmt.Errorf("write the archive: %w", err)
+		return fmt.Errorf("write the tar file: %w", err)
 	}
 	return nil
 }

@@ -1,4 +1,4 @@
-// Package backups keeps the files of backups in directories, tar archives and S3-compatible
+// Package backups keeps the files of backups in directories, tar files and S3-compatible
 // stores, and encrypts them with age. Package backup defines what the files contain.
 //
 // An encrypted backup has each file of an ordinary backup as NAME.age, and two files in the clear:
@@ -8,7 +8,7 @@
 //
 // It guarantees:
 //
-//  1. A backup is complete or visibly incomplete. A directory or an archive gets its name last. In a
+//  1. A backup is complete or visibly incomplete. A directory or a tar file gets its name last. In a
 //     store, the manifest or the summary is written last and deleted first.
 //  2. Of several writers of one name, at most one succeeds, and it has only its own files.
 //  3. [Delete] removes only files that have the names of a backup's files.

@@ -24,7 +24,7 @@ type target interface {
 	create(name string) (fileWriter, error)
 	// written opens the finished files.
 	written() (*stored, error)
-	// publish gives the backup its name. names has all files, in the order for an archive.
+	// publish gives the backup its name. names has all files, in the order for a tar file.
 	publish(names []string, at time.Time) error
 	// abort deletes the files, unless publish has succeeded.
 	abort() error

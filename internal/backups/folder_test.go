@@ -19,7 +19,8 @@ func folderLifeCycle(t *testing.T, location string) {
 	defer f.Close()
 	want := func(folder string, wantFiles []Object, wantFolders ...string) {
 		t.Helper()
-		if files, folders, err := f.List(ctx, folder); err != nil || !slices.Equal(files, wantFiles) || !slices.Equal(folders, wantFolders) {
+		files, folders, err := f.List(ctx, folder)
+		if err != nil || !slices.Equal(files, wantFiles) || !slices.Equal(folders, wantFolders) {
 			t.Errorf("%s has in %q: %v and %q, %v", location, folder, files, folders, err)
 		}
 	}

@@ -174,7 +174,7 @@ func childrenOnDisk(path string) (map[string]time.Time, error) {
 	children := map[string]time.Time{}
 	for _, e := range entries {
 		// A link, such as "latest", would count its backup twice.
-		if e.IsDir() && e.Name() != "lost+found" || e.Type().IsRegular() && strings.HasSuffix(e.Name(), archiveSuffix) {
+		if e.IsDir() && e.Name() != "lost+found" || e.Type().IsRegular() && strings.HasSuffix(e.Name(), tarSuffix) {
 			children[e.Name()] = time.Time{}
 		}
 	}
@@ -205,7 +205,7 @@ func childrenInStore(ctx context.Context, p place, bucket *s3.Bucket) (map[strin
 	for _, o := range objects {
 		if key := claimed(o); key != "" {
 			add(key, o.Modified)
-		} else if strings.HasSuffix(o.Key, archiveSuffix) {
+		} else if strings.HasSuffix(o.Key, tarSuffix) {
 			add(o.Key, time.Time{})
 		}
 	}

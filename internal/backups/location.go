@@ -23,7 +23,7 @@ const (
 	partitionPrefix = "partition-"
 	summaryName     = "summary.json"
 	encryptedSuffix = ".age"
-	archiveSuffix   = ".tar"
+	tarSuffix       = ".tar"
 	// partialInfix follows a backup's name in the names of its temporary directory and of its writer's claim in a store.
 	partialInfix = ".partial-"
 )
@@ -40,7 +40,7 @@ func isFileName(name string) bool {
 	return isRows || plain == ManifestName || plain == SumsName || name == summaryName
 }
 
-// temporary matches the names of temporary directories and archives, and of claims.
+// temporary matches the names of temporary directories and tar files, and of claims.
 var temporary = regexp.MustCompile(`^(.+)\.partial-[0-9]+(\.tar)?$`)
 
 const scheme = "s3://"

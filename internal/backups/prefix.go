@@ -47,8 +47,8 @@ func claim(ctx context.Context, p place, location string) (*prefix, error) {
 	switch {
 	case p.key == "" || strings.HasSuffix(location, "/"):
 		return nil, fmt.Errorf("the backup needs a name, as in %s", p.child("monday"))
-	case strings.HasSuffix(p.key, archiveSuffix):
-		return nil, fmt.Errorf("a backup in a store is not an archive; write %s", strings.TrimSuffix(p.String(), archiveSuffix))
+	case strings.HasSuffix(p.key, tarSuffix):
+		return nil, fmt.Errorf("a backup in a store is not a tar file; write %s", strings.TrimSuffix(p.String(), tarSuffix))
 	}
 	bucket, err := s3.Open(p.bucket)
 	if err != nil {

@@ -29,7 +29,7 @@ type file struct {
 type stored struct {
 	files    map[string]file
 	modified time.Time
-	archive  bool
+	packed   bool
 	// foreign describes the first thing that no backup has.
 	foreign error
 	closers []io.Closer
@@ -138,7 +138,7 @@ func (s *stored) scanPath(path string) error {
 		return err
 	}
 	s.closers = append(s.closers, f)
-	return s.scanArchive(sectionOf(f), info.Size())
+	return s.scanTar(sectionOf(f), info.Size())
 }
 
 // scanDirectory opens the files of a directory. It follows no links.
@@ -178,9 +178,9 @@ func (s *stored) scanDirectory(path string) error {
 	return nil
 }
 
-// scanArchive finds the files in an archive, which are read in place.
-func (s *stored) scanArchive(read section, size int64) error {
-	s.archive = true
+// scanTar finds the files in a tar file, which are read in place.
+func (s *stored) scanTar(read section, size int64) error {
+	s.packed = true
 	in := io.NewSectionReader(read, 0, size)
 	t := tar.NewReader(in)
 	for s.foreign == nil {
@@ -192,13 +192,13 @@ func (s *stored) scanArchive(read section, size int64) error {
 			return err
 		}
 		if err != nil {
-			s.reject("not an archive of a backup: %w", err)
+			s.reject("not a tar file of a backup: %w", err)
 			return nil
 		}
 		// The tar reader has read the header and nothing after it.
 		at, _ := in.Seek(0, io.SeekCurrent)
 		if h.Size < 0 || h.Size > size-at {
-			s.reject("the archive ends within %.100q, which has %d bytes", h.Name, h.Size)
+			s.reject("the tar file ends within %.100q, which has %d bytes", h.Name, h.Size)
 		} else if s.accepts(h.Name, h.Typeflag == tar.TypeReg) {
 			s.files[h.Name] = read.file(at, h.Size)
 		}
@@ -235,13 +235,13 @@ func (s *stored) scanStore(ctx context.Context, p place, bucket *s3.Bucket) erro
 		s.touch(o.Modified)
 		return func(offset, length int64) io.ReadCloser { return bucket.Read(ctx, o, offset, length) }
 	}
-	if strings.HasSuffix(p.key, archiveSuffix) {
+	if strings.HasSuffix(p.key, tarSuffix) {
 		objects, _, err := bucket.List(ctx, p.key)
 		if err != nil {
 			return err
 		}
 		if i := slices.IndexFunc(objects, func(o s3.Object) bool { return o.Key == p.key }); i >= 0 {
-			return s.scanArchive(read(objects[i]), objects[i].Size)
+			return s.scanTar(read(objects[i]), objects[i].Size)
 		}
 	}
 	objects, folders, err := bucket.List(ctx, p.prefix())

@@ -100,15 +100,24 @@ var dependencies = []dependency{
 	},
 	{
 		"golang.org/x/sync",
-		[]string{"cluster/api/internal/dispatch", "cluster/api/internal/batch", "cmd/internal/actorcmd", "internal/backups"},
+		[]string{
+			"cluster/api/internal/dispatch", "cluster/api/internal/batch", "cmd/internal/actorcmd", "internal/backups",
+			"internal/archive",
+		},
 		nil,
 		"the weighted semaphore at which large bodies and streams of calls wait in turn, and groups of concurrent requests",
 	},
 	{
 		"github.com/minio/minio-go/v7",
+		[]string{"internal/s3", "internal/dev/seaweedfs"},
 		[]string{"internal/s3"},
-		[]string{"internal/s3", "internal/backups"},
 		"signs requests to S3-compatible stores and finds credentials, in far fewer packages than the SDK of AWS",
+	},
+	{
+		"github.com/klauspost/compress",
+		[]string{"internal/archive"},
+		nil,
+		"compresses the segments of the archive at little cost; Pebble links it already",
 	},
 	{
 		"gopkg.in/ini.v1",

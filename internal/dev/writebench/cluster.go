@@ -80,7 +80,8 @@ func (c *cluster) spawn(name, program string, args ...string) error {
 	cmd := exec.Command(program, args...)
 	// These variables could point a server at another cluster or store.
 	cmd.Env = slices.DeleteFunc(os.Environ(), func(v string) bool {
-		return slices.ContainsFunc([]string{"RINGMASTER_", "ETCD_", "RESTATE_", "AWS_"}, func(p string) bool { return strings.HasPrefix(v, p) })
+		prefix, _, _ := strings.Cut(v, "_")
+		return slices.Contains([]string{"RINGMASTER", "ETCD", "RESTATE", "AWS"}, prefix)
 	})
 	cmd.Env = append(cmd.Env, c.env...)
 	return c.start(name, cmd)

@@ -185,7 +185,7 @@ type Limits struct {
 	HoldTicks int
 	// ArchiveLogBytes is the most log that a node keeps on disk for the archive while its store is down, in equal
 	// shares for its groups. Beyond it, the archive has a gap. With little disk space, a group keeps
-	// LogBytesMax. Default 1 GiB: about 100 minutes of 1,000 small writes a second.
+	// LogBytesMax. Default 1 GiB: as much as one move may keep.
 	ArchiveLogBytes int
 	// ArchiveWaitTicks is how long an erasure or the removal of a replica waits for the archive to get the
 	// entries that it deletes. Default 6000, five minutes: several times the longest interval of segments.
