@@ -123,7 +123,7 @@ func (w *worker) reload() {
 
 func (w *worker) load() {
 	w.loads++
-	w.round, w.feed.busy = nil, false
+	w.round, w.feed.busy, w.feed.large = nil, false, false
 	ask, due := &messages.LoadDueEvents{}, &messages.DueEvents{}
 	for _, key := range slices.Sorted(maps.Keys(w.overdue)) {
 		if w.posting(key) {

@@ -22,9 +22,10 @@ import (
 // during a copy, a master commits an empty round before its first post, which makes all earlier rounds stale.
 
 const (
-	// batchBytesMin is the size of a full batch, however many partitions share readBytes. It lets a single
-	// partition deliver more than 10,000 small changes a second.
-	batchBytesMin = 256 << 10
+	// A batch gets its partition's share of readBytes. So that a few busy partitions can catch up, a node also
+	// reads up to largeBatchesMax batches of the full size at a time.
+	batchBytesMax   = 256 << 10
+	largeBatchesMax = readBytes / batchBytesMax
 	// A batch costs as much as dozens of changes. So a cursor that is up to date pauses between two batches, for
 	// batchPause times the number of partitions, and at most for batchPauseMax.
 	batchPause    = 4 * time.Millisecond
@@ -35,8 +36,8 @@ const (
 
 // feedWorker is what a worker needs for a change feed.
 type feedWorker struct {
-	// busy is set from a post until the commit of its result.
-	busy bool
+	// busy is set from a post until the commit of its result, and large in a round with a batch of the full size.
+	busy, large bool
 	// claimed is the term in which the newest committed round was read.
 	claimed uint64
 	// behind is set if the newest batch was full. Otherwise, the next one is read at readAt.
@@ -51,14 +52,25 @@ func (w *worker) readChanges(retryIn time.Duration) {
 		return
 	}
 	ask := &messages.ReadChanges{
-		Cursor: w.key, Progress: w.cursor.GetFeed(), MaxBytes: max(readBytes/max(w.env.Route().GetPartitionCount(), 1), batchBytesMin),
+		Cursor: w.key, Progress: w.cursor.GetFeed(), MaxBytes: min(readBytes/max(w.env.Route().GetPartitionCount(), 1), batchBytesMax),
 	}
 	if !w.feed.behind {
 		ask.WaitMs = uint32(idleWait.Milliseconds())
+	} else if w.largeBatches() < largeBatchesMax {
+		ask.MaxBytes, w.feed.large = batchBytesMax, true
 	}
 	batch := &messages.ChangeBatch{}
 	c := &messages.Call{Partition: w.partition, Question: &messages.Question{Question: &messages.Question_Changes{Changes: ask}}}
 	w.after(max(w.feed.readAt-w.env.Steady(), 0), func() { w.call(c, batch, func() { w.startBatch(batch) }) })
+}
+
+func (d *Deliverer) largeBatches() (n int) {
+	for _, w := range d.workers {
+		if w.feed.large {
+			n++
+		}
+	}
+	return n
 }
 
 func (w *worker) startBatch(batch *messages.ChangeBatch) {

@@ -202,6 +202,7 @@ var probes = []Probe{
 	{"stored tasks were read in the background", false},
 	{"the answer to a retry was too large to be kept", false},
 	{"the backlog of a feed was discarded", false},
+	{"the change of a damaged state was left to a repair", false},
 	{ringaudit.ProbeRemovable, false},
 	{"the receiver of a send was busy", false},
 	{"the ring owner did not learn the outcome of its command", false},

@@ -42,11 +42,14 @@ func TestSubscriptions(t *testing.T) {
 }
 
 // mirrored is a run with a change feed of shelves, which have buckets and large states, and are deleted at times. The
-// feed starts late, so that it has rows to copy, and its batches are small.
+// feed starts late, so that it has rows to copy, and its batches are small. In every third run, groups split and move.
 func mirrored(seed uint64) (Config, func(w *World)) {
 	tr := trial{behaviors: func() []*actors.Behavior { return []*actors.Behavior{shelf()} }, clients: []func(c *Client){shelving}}
 	cfg := tr.config(seed)
 	cfg.Duration, cfg.Limits.AnswerBytes = 30*time.Second, 400<<(seed%4)
+	if seed%3 == 0 {
+		cfg = growing(cfg)
+	}
 	return cfg, func(w *World) {
 		w.Go(shelving)
 		w.Sleep(3 * time.Second)
@@ -68,5 +71,16 @@ func TestChangeFeeds(t *testing.T) {
 		if probes[state] == 0 && len(list) >= 20 {
 			t.Errorf("no seed reached the state %q", state)
 		}
+	}
+}
+
+// stageDamagedFeed damages the states and the backlog of a change feed.
+func stageDamagedFeed(seed uint64) (Config, func(w *World)) {
+	tr := valuesTrial()
+	cfg := tr.config(seed)
+	cfg.Duration = 30 * time.Second
+	return cfg, func(w *World) {
+		w.subscribe("vaults", "vault", 1<<20)
+		tr.body(w)
 	}
 }

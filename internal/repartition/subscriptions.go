@@ -68,9 +68,10 @@ func (c *cursor) store(t *target) error {
 	return t.put(rows.ActorKey(0, c.actor(t)), &messages.ActorRow{State: state, BehaviorVersion: cursorVersion, Version: 1})
 }
 
-// hasRead reports whether a subscription has read event n of the partition, counted from 1.
+// hasRead reports whether a subscription has read event n of the partition, counted from 1. A change feed
+// needs no events.
 func (s *source) hasRead(sub *messages.Subscription, n uint64) bool {
-	return n <= uint64(s.cursors[sub.GetId()].GetAfter().GetNumber())
+	return sub.GetChanges() || n <= uint64(s.cursors[sub.GetId()].GetAfter().GetNumber())
 }
 
 // eventRound returns the round of event n of an old partition: the number of subscriptions that

@@ -66,7 +66,11 @@ new copy of its kind.`,
 func subscriptionCreateCommand(env *cli.Env) *cobra.Command {
 	var m delivery.CreateRequest
 	var secretFile string
-	c := changesSubscription(env, "created", func() (_ any, err error) {
+	var c *cobra.Command
+	c = changesSubscription(env, "created", func() (_ any, err error) {
+		if m.Changes && !c.Flags().Changed("from") {
+			m.From = "" // a feed has only one start
+		}
 		if m.Kind == "" || m.URL == "" {
 			return nil, exit.Errorf(exit.Usage, "a subscription needs --kind and --url")
 		}
@@ -84,11 +88,11 @@ of their states and buckets.`,
 			"  ringmaster subscription create mirror --kind room --changes --url http://localhost:7450",
 	})
 	c.Flags().StringVar(&m.Kind, "kind", "", "kind of the actors whose events are delivered")
-	c.Flags().StringVar(&m.From, "from", "", "now (the default), or start for the oldest events that are kept")
+	c.Flags().StringVar(&m.From, "from", "now", "now, or start for the oldest events that are kept")
 	c.Flags().BoolVar(&m.Changes, "changes", false, "deliver changes of states and buckets instead of events")
 	c.Flags().Var(cli.SizeFlag(&m.BacklogBytesMax, 1<<20), "backlog",
 		"MiB of undelivered changes that each partition keeps before it starts a new copy (default 16)")
-	cli.OnlyGiven(c.Flags(), "changes")
+	cli.DisableVariables(c.Flags(), "changes", "backlog")
 	endpointFlags(c, &m.URL, &secretFile)
 	return c
 }
@@ -178,6 +182,8 @@ func selectsEvents(env *cli.Env, done string, c *cobra.Command) *cobra.Command {
 				switch n := int(s.Events); {
 				case !s.Changes:
 					p.Linef("%s %s", done, term.Quantity(n, "event"))
+				case n == 0:
+					p.Linef("no changes are failing")
 				case c.Name() == "skip" || strings.EqualFold(strings.TrimSpace(args[1]), "all"):
 					p.Linef("started a new copy of %s", term.Quantity(n, "partition"))
 				default:

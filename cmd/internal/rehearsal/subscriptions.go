@@ -25,7 +25,7 @@ func (r *Rehearsal) showSubscriptions(a *Actor) error {
 		r.checkSubscription(s)
 	}
 	cursor := state.GetCursor()
-	if cursor == nil {
+	if cursor == nil || cursor.GetSubscription().GetChanges() {
 		return nil
 	}
 	err := a.Buckets.Scan(queuedBucket, nil, nil, false, func(_, value []byte) bool {

@@ -123,6 +123,7 @@ func (c *changes) feedTurn(id actors.ActorID, t *messages.Turn, time int64, inde
 func (c *changes) feedState(b *messages.FeedBacklog, t *messages.Turn, s stateRow, change *messages.Change) {
 	switch {
 	case s.lost:
+		c.env.Reached("the change of a damaged state was left to a repair")
 		// The offset must be the same as on the replicas that have the state.
 		d := t.GetState().GetDelta()
 		b.Newest += changeBytes(change) + d.GetPrefix() + uint64(len(d.GetMiddle())) + d.GetSuffix()
