@@ -133,11 +133,16 @@ type backingUp struct {
 }
 
 func startBackingUp(t *testing.T, node, program string) *backingUp {
+	return startCluster(t, program, ProcessConfig{Program: node, Nodes: 3})
+}
+
+// startCluster starts nodes, for which program is the command line.
+func startCluster(t *testing.T, program string, cfg ProcessConfig) *backingUp {
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute)
 	t.Cleanup(cancel)
 	// No node is replaced, however slow the machine is.
-	p, err := StartProcesses(ctx,
-		ProcessConfig{Program: node, Dir: t.TempDir(), Nodes: 3, Partitions: 8, Flags: []string{"--replace-after", "1h"}})
+	cfg.Dir, cfg.Partitions, cfg.Flags = t.TempDir(), 8, []string{"--replace-after", "1h"}
+	p, err := StartProcesses(ctx, cfg)
 	t.Cleanup(func() { _ = p.Close() }) // the test has destroyed some clusters
 	c := &backingUp{&upgrading{t: t, ctx: ctx, p: p}, program}
 	c.do(err)
