@@ -152,14 +152,15 @@ func (a *Archive) openBase(ctx context.Context, from, to time.Time) (*backup.Rea
 	case !from.Equal(to):
 		why = "the archive has a gap after " + exact(from, to)
 	}
-	return nil, fmt.Errorf("%w to %s: %s. These times can be recovered:%s", ErrUnavailable, exact(at, at), why, periodsText(periods, at))
+	return nil, fmt.Errorf("%w to %s: %s. These times can be recovered:%s", ErrUnavailable, exact(at, at), why, a.PeriodsAround(at))
 }
 
 // periodsShown limits the periods in an error.
 const periodsShown = 6
 
-// periodsText lists the periods around a time, one on each line.
-func periodsText(periods []archive.Period, at time.Time) string {
+// PeriodsAround lists the recoverable periods near a time, for an error. Each is on a new line.
+func (a *Archive) PeriodsAround(at time.Time) string {
+	periods := a.periods()
 	older := slices.IndexFunc(periods, func(p archive.Period) bool { return p.From.Before(at) })
 	if older < 0 {
 		older = len(periods)

@@ -34,6 +34,9 @@ func (r *replay) load(ctx context.Context, partition uint64) error {
 	}
 	// The sessions of a backup have wall times, as in a log without leaps.
 	applied.Measured, applied.Leaps, applied.Generation = applied.GetMeasured()+applied.GetLeaps(), 0, 0
+	if r.cfg.Only.Kind != "" {
+		applied.Feeds = nil // the result needs no backlog
+	}
 	r.applied[partition] = applied
 	for _, d := range applied.GetLastSends() {
 		r.streams.of(partition, d.GetPartition()).sent = d.GetSequence()

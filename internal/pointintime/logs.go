@@ -163,10 +163,10 @@ func (l *logs) readRange(s *segment, number int, visit func(*entry) error) error
 // broken returns the error for a log that ends too early.
 func (l *logs) broken(why string) error {
 	if l.damage != nil {
-		why += "; " + l.damage.Error()
+		why = l.damage.Error() + "\n" + why
 	}
-	return fmt.Errorf("%w to %s: %s. Times up to %s can be recovered, and those after the next backup",
-		ErrUnavailable, exact(l.until, l.until), why, exact(l.covered(), l.until))
+	return fmt.Errorf("cannot recover to %s: %s\nTimes up to %s can be recovered, and those after the next backup",
+		exact(l.until, l.until), why, exact(l.covered(), l.until))
 }
 
 // readPartition is read for one partition. It visits the entries that the partition would have in a group of its own.

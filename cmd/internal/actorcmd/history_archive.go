@@ -33,7 +33,7 @@ func (h *history) readArchive(ctx context.Context, nodes *nodeapi.Client) (apity
 	if err != nil {
 		return view, err
 	}
-	archive, err := h.source.OpenOwnArchive(ctx, h.env, nodes, h.from)
+	archive, err := h.source.OpenOwnArchive(ctx, nodes, h.from)
 	if err != nil {
 		return view, err
 	}

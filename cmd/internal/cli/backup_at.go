@@ -40,7 +40,7 @@ func (s *BackupSource) Close() {
 func (s *BackupSource) Origin(found string) string { return cmp.Or(s.base, found) }
 
 // OpenArchive opens the backups and the archive at a location. The caller closes it.
-func (s *BackupSource) OpenArchive(ctx context.Context, _ *Env, location string) (*pointintime.Archive, error) {
+func (s *BackupSource) OpenArchive(ctx context.Context, location string) (*pointintime.Archive, error) {
 	if err := cmp.Or(CheckBackupLocation(location), s.readIdentities()); err != nil {
 		return nil, err
 	}
@@ -56,7 +56,7 @@ func (s *BackupSource) OpenArchive(ctx context.Context, _ *Env, location string)
 // replay writes the state at --at as a backup. That needs a second copy of the rows, but the result works wherever a
 // backup does, also in other processes.
 func (s *BackupSource) replay(ctx context.Context, env *Env, location string) (FoundBackup, error) {
-	a, err := s.OpenArchive(ctx, env, location)
+	a, err := s.OpenArchive(ctx, location)
 	if err != nil {
 		return FoundBackup{}, err
 	}
@@ -64,9 +64,14 @@ func (s *BackupSource) replay(ctx context.Context, env *Env, location string) (F
 	if err := s.resolve(env, a); err != nil {
 		return FoundBackup{}, err
 	}
+	s.temporary, err = os.MkdirTemp("", "ringmaster-at-")
+	if err != nil {
+		return FoundBackup{}, exit.Errorf(exit.Failed, "create a temporary directory: %w; TMPDIR selects another one", err)
+	}
 	progress := env.Progress()
 	state, err := a.Replay(ctx, pointintime.Config{At: s.At.Time, Only: s.Only, Progress: func(turns uint64, at time.Time) {
-		progress.Update(fmt.Sprintf("replayed %s turns, up to %s", term.Thousands(int64(turns)), at.In(s.At.Time.Location()).Format(time.DateTime)))
+		at = at.In(s.At.Time.Location())
+		progress.Update(fmt.Sprintf("replayed %s turns, up to %s", term.Thousands(int64(turns)), at.Format(time.DateTime)))
 	}})
 	progress.Clear()
 	if err != nil {
@@ -74,7 +79,7 @@ func (s *BackupSource) replay(ctx context.Context, env *Env, location string) (F
 	}
 	defer state.Close()
 	s.base = state.Base
-	env.Say("reached %s, from the backup %s", DescribeTime(state.Reached), term.Printable(s.base))
+	env.Say("reached %s, from the backup %s and %s", DescribeTime(state.Reached), term.Printable(s.base), english.Count(state.Turns, "turn"))
 	if s.At.Time.Sub(state.Reached) >= time.Second {
 		env.Say("warning: the nodes' clocks differed; the result has only some of the changes between that time and --at")
 	}
@@ -84,10 +89,6 @@ func (s *BackupSource) replay(ctx context.Context, env *Env, location string) (F
 	if err != nil {
 		return FoundBackup{}, err
 	}
-	s.temporary, err = os.MkdirTemp("", "ringmaster-at-")
-	if err != nil {
-		return FoundBackup{}, fmt.Errorf("create a temporary directory: %w; TMPDIR selects another one", err)
-	}
 	found := FoundBackup{Location: filepath.Join(s.temporary, "backup"), Identities: []string{identity}, Encrypted: true}
 	return found, state.Save(ctx, found.Location, recipient)
 }
@@ -96,14 +97,17 @@ func (s *BackupSource) replay(ctx context.Context, env *Env, location string) (F
 func (s *BackupSource) resolve(env *Env, a *pointintime.Archive) error {
 	if s.At.Latest {
 		s.At.Time = a.Latest().Local()
+		if shown := s.At.Time.Truncate(time.Millisecond); !shown.Before(a.Earliest()) {
+			s.At.Time = shown
+		}
 		if problem := a.Problem(); problem != "" {
 			env.Say("warning: %s", term.Printable(problem))
 		}
 	}
 	s.At.Explain(env, "at")
 	if s.At.Time.After(time.Now()) && s.At.Time.After(a.Latest()) {
-		return exit.Errorf(exit.Usage, "--at is in the future; check its date and its zone. The archive reaches from %s to %s (--at latest)",
-			a.Earliest().In(s.At.Time.Location()).Format(time.RFC3339), a.Latest().In(s.At.Time.Location()).Format(time.RFC3339))
+		return exit.Errorf(exit.Usage, "--at is in the future; check its date and its zone. These times can be recovered:%s",
+			a.PeriodsAround(s.At.Time))
 	}
 	if s.BeforeReplay == nil {
 		return nil

@@ -27,7 +27,7 @@ func ArchiveLocation(ctx context.Context, nodes *nodeapi.Client) (string, error)
 
 // OpenOwnArchive opens the archive of a running cluster, and refuses that of another one. An empty location means
 // [ArchiveLocation]. The caller closes the archive.
-func (s *BackupSource) OpenOwnArchive(ctx context.Context, env *Env, nodes *nodeapi.Client, location string) (*pointintime.Archive, error) {
+func (s *BackupSource) OpenOwnArchive(ctx context.Context, nodes *nodeapi.Client, location string) (*pointintime.Archive, error) {
 	status, err := nodeapi.Get[apitypes.Status](ctx, nodes, "/v1/status")
 	if err != nil {
 		return nil, err
@@ -42,7 +42,7 @@ func (s *BackupSource) OpenOwnArchive(ctx context.Context, env *Env, nodes *node
 		}
 	}
 	s.Cluster = status.ClusterID
-	archive, err := s.OpenArchive(ctx, env, location)
+	archive, err := s.OpenArchive(ctx, location)
 	if err == nil && archive.ClusterID() != status.ClusterID { // the location names one backup, which chooses the cluster
 		archive.Close()
 		return nil, exit.Errorf(exit.Usage, "%s belongs to another cluster, %s; this one is %s",

@@ -145,7 +145,7 @@ func (s *turnSelection) read(ctx context.Context, nodes *nodeapi.Client) (*selec
 	if err != nil {
 		return nil, err
 	}
-	archive, err := s.source.OpenOwnArchive(ctx, s.env, nodes, s.from)
+	archive, err := s.source.OpenOwnArchive(ctx, nodes, s.from)
 	if err != nil {
 		return nil, err
 	}

@@ -90,7 +90,7 @@ func runRestore(ctx context.Context, env *cli.Env, r *nodeapi.Remote, cfg operat
 	})
 	if err != nil {
 		if from.At.Relative && done == nil { // the result of a failed check is not nil
-			env.Say("to continue this restore, replace --at %s with --at %s", term.Quote(from.At.Text), cli.ExactTime(from.At.Time))
+			env.Say("to repeat this restore, replace --at %s with --at %s", term.Quote(from.At.Text), cli.ExactTime(from.At.Time))
 		}
 		return err
 	}
