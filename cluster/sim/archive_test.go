@@ -51,14 +51,14 @@ type archivist struct {
 
 // archived returns a run with the archive, outages of its store, and backups. The seed chooses the behaviors.
 func archived(seed uint64) (Config, func(w *World)) {
-	stages := []func(uint64) (Config, func(w *World)){subscribed, stageErasures}
+	stages := []func(uint64) (Config, func(w *World)){subscribed, stageErasures, mirrored}
 	for _, tr := range trials() {
 		if slices.Contains([]string{"sends", "timers", "buckets", "indexes", "attempts"}, tr.name) {
 			stages = append(stages, func(seed uint64) (Config, func(w *World)) { return tr.config(seed), tr.body })
 		}
 	}
 	cfg, body := stages[seed%uint64(len(stages))](seed)
-	if seed%2 == 0 {
+	if seed%3 != 1 {
 		cfg = growing(cfg)
 	}
 	// The backups need a time that separates the entries before them from those after them.
