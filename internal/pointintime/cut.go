@@ -6,7 +6,6 @@ import (
 	"math"
 
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
-	"github.com/ringmaster/ringmaster/messages"
 )
 
 // A cut merges the logs of all groups, so that the entries that have passed are consistent at every moment.
@@ -20,8 +19,8 @@ import (
 // still waits at the end depends on an entry after the time. The entries that have passed are thus the newest
 // consistent cut, and no second pass is needed.
 type cut struct {
-	// apply gets the entries with effects that pass.
-	apply   func(*entry, *messages.Entry) error
+	// apply gets the entries with effects that pass, decoded.
+	apply   func(*entry) error
 	streams streams
 	// passed is the newest entry of each partition that has passed.
 	passed []uint64
@@ -41,9 +40,7 @@ type waitingLog struct {
 	entries []*entry
 	// stored counts the entries in the store, and next is the index of the first.
 	stored, next uint64
-	// effects is the first entry once it is decoded. Its turns before checked depend on nothing that waits.
-	decoder rows.Decoder
-	effects *messages.Entry
+	// The first entry's turns before checked depend on nothing that waits.
 	checked int
 }
 
@@ -93,24 +90,23 @@ func (c *cut) pass(log *waitingLog) (passed bool, err error) {
 		return false, nil // the entry that splits this group off is still waiting
 	}
 	if len(e.data) > 0 {
-		if log.effects == nil {
-			log.effects, err = e.decode(&log.decoder)
-			if err != nil {
+		if e.effects == nil {
+			if err := e.decode(); err != nil {
 				return false, err
 			}
 		}
-		if !c.streams.allow(e.group, log.effects, &log.checked) {
+		if !c.streams.allow(e.group, e.effects, &log.checked) {
 			return false, nil
 		}
-		c.streams.record(e.group, log.effects)
-		if err := c.apply(e, log.effects); err != nil {
+		c.streams.record(e.group, e.effects)
+		if err := c.apply(e); err != nil {
 			return false, err
 		}
 	}
 	for p := e.group; p < e.group+uint64(e.count); p++ {
 		c.passed[p] = max(c.passed[p], e.index)
 	}
-	log.entries[0], log.effects, log.checked = nil, nil, 0
+	log.entries[0], log.checked = nil, 0
 	log.entries, c.memory = log.entries[1:], c.memory+e.size()
 	return true, c.refill(e.group, log)
 }
@@ -138,7 +134,7 @@ func (c *cut) refill(group uint64, log *waitingLog) error {
 func (c *cut) complete() int64 {
 	until := int64(math.MaxInt64)
 	for _, log := range c.logs {
-		if log.effects != nil {
+		if len(log.entries) > 0 && log.entries[0].effects != nil {
 			until = min(until, log.entries[0].time-1)
 		}
 	}

@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
@@ -23,6 +25,9 @@ type entry struct {
 	time         int64
 	// data is empty for an entry without effects.
 	data []byte
+	// effects are the decoded data, in the memory of decoder.
+	effects *messages.Entry
+	decoder *rows.Decoder
 }
 
 // entryOverhead is the memory of an entry besides its data, in bytes.
@@ -30,13 +35,19 @@ const entryOverhead = 80
 
 func (e *entry) size() int { return entryOverhead + len(e.data) }
 
-func (e *entry) decode(d *rows.Decoder) (*messages.Entry, error) {
-	effects, err := d.Decode(e.data)
+var decoders = sync.Pool{New: func() any { return new(rows.Decoder) }}
+
+func (e *entry) decode() (err error) {
+	e.decoder = decoders.Get().(*rows.Decoder)
+	e.effects, err = e.decoder.Decode(e.data)
 	if err != nil {
-		return nil, fmt.Errorf("entry %d of group %d cannot be read: %w; use a newer program", e.index, e.group, err)
+		return fmt.Errorf("entry %d of group %d cannot be read: %w; use a newer program", e.index, e.group, err)
 	}
-	return effects, nil
+	return nil
 }
+
+// release lets another entry use the memory of the effects.
+func (e *entry) release() { decoders.Put(e.decoder) }
 
 // logs turns the segments after a base backup into one unbroken log for each partition, up to a time.
 type logs struct {
@@ -50,7 +61,7 @@ type logs struct {
 	// reached is until, unless the time of a log was ahead.
 	reached int64
 	// limits are those of the node that wrote the current segment.
-	limits replica.Limits
+	limits atomic.Pointer[replica.Limits]
 	// damage is the error of the newest segment that was skipped. A duplicate may have its entries.
 	damage error
 }
@@ -96,8 +107,10 @@ func (l *logs) read(ctx context.Context, visit func(*entry) error, pause func() 
 			return s.err
 		}
 		limits := s.Header.GetLimits()
-		l.limits.EventsKept, l.limits.EventTTL = int(limits.GetEventsKept()), limits.GetEventTtl()
-		l.limits.StoredReplyBytes, l.limits.SessionTTL = int(limits.GetStoredReplyBytes()), limits.GetSessionTtl()
+		l.limits.Store(&replica.Limits{
+			EventsKept: int(limits.GetEventsKept()), EventTTL: limits.GetEventTtl(),
+			StoredReplyBytes: int(limits.GetStoredReplyBytes()), SessionTTL: limits.GetSessionTtl(),
+		})
 		for i := range s.Header.GetRanges() {
 			if err := l.readRange(s, i, visit); err != nil {
 				return err
@@ -170,18 +183,17 @@ func (l *logs) broken(why string) error {
 }
 
 // readPartition is read for one partition. It visits the entries that the partition would have in a group of its own.
-func (l *logs) readPartition(ctx context.Context, visit func(*entry, *messages.Entry) error) error {
-	var decoder rows.Decoder
+func (l *logs) readPartition(ctx context.Context, visit func(*entry) error) error {
 	return l.read(ctx, func(e *entry) error {
 		if len(e.data) == 0 {
 			return nil
 		}
-		effects, err := e.decode(&decoder)
-		if err != nil {
+		if err := e.decode(); err != nil {
 			return err
 		}
-		effects = rows.SeparateEffects(effects, e.group, e.count)[l.first-e.group]
+		defer e.release()
+		e.effects = rows.SeparateEffects(e.effects, e.group, e.count)[l.first-e.group]
 		e.group, e.count = l.first, 1
-		return visit(e, effects)
+		return visit(e)
 	}, func() error { return nil })
 }

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica"
 	"github.com/ringmaster/ringmaster/cluster/backup"
@@ -72,16 +74,13 @@ func (r *replay) run(ctx context.Context, memory int) (err error) {
 			return fmt.Errorf("the base backup %s: %w", r.Base, err)
 		}
 	}
-	c := &cut{
-		apply: r.apply, streams: r.streams, passed: slices.Clone(r.logs.index),
-		logs: map[uint64]*waitingLog{}, store: r.store, memory: memory,
-	}
+	c := &cut{streams: r.streams, passed: slices.Clone(r.logs.index), logs: map[uint64]*waitingLog{}, store: r.store, memory: memory}
 	if r.cfg.Only.Key != "" {
 		err = r.logs.readPartition(ctx, r.apply) // one partition is consistent with itself
 	} else {
-		err = r.logs.read(ctx, c.add, c.advance)
+		err = r.applyCut(ctx, c)
 	}
-	if err != nil {
+	if err := cmp.Or(err, ctx.Err()); err != nil {
 		return err
 	}
 	if err := r.flush(); err != nil {
@@ -91,23 +90,55 @@ func (r *replay) run(ctx context.Context, memory int) (err error) {
 	return nil
 }
 
+// passedEntries may wait between the two goroutines of applyCut.
+const passedEntries = 32
+
+// applyCut applies the entries that pass a cut. Decoding and cutting take a third of the time, so they have a
+// goroutine of their own.
+func (r *replay) applyCut(ctx context.Context, c *cut) error {
+	group, ctx := errgroup.WithContext(ctx)
+	passed := make(chan *entry, passedEntries)
+	c.apply = func(e *entry) error {
+		select {
+		case passed <- e:
+			return nil
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+	group.Go(func() error {
+		defer close(passed)
+		return r.logs.read(ctx, c.add, c.advance)
+	})
+	group.Go(func() error {
+		for e := range passed {
+			if err := r.apply(e); err != nil {
+				return err
+			}
+			e.release()
+		}
+		return nil
+	})
+	return group.Wait()
+}
+
 // apply adds an entry to its group's batch.
-func (r *replay) apply(e *entry, effects *messages.Entry) error {
+func (r *replay) apply(e *entry) error {
 	if r.cfg.Only.Kind != "" {
-		if err := r.filter(e, effects); err != nil {
+		if err := r.filter(e); err != nil {
 			return err
 		}
 	}
 	batch := r.batches[e.group]
 	if batch == nil {
-		batch = replica.NewReplay(r.store, r.logs.limits, e.group, r.applied[e.group:][:e.count])
+		batch = replica.NewReplay(r.store, *r.logs.limits.Load(), e.group, r.applied[e.group:][:e.count])
 		r.batches[e.group] = batch
 	}
-	patched, err := batch.Add(e.index, effects)
-	r.Turns += uint64(len(effects.GetTurns()))
+	patched, err := batch.Add(e.index, e.effects)
+	r.Turns += uint64(len(e.effects.GetTurns()))
 	r.unwritten += e.size() + patched
 	// After a split, other batches continue with some of this batch's partitions.
-	if err != nil || r.unwritten < batchBytes && len(effects.GetSplit()) == 0 {
+	if err != nil || r.unwritten < batchBytes && len(e.effects.GetSplit()) == 0 {
 		return err
 	}
 	if r.cfg.Progress != nil {
@@ -123,9 +154,9 @@ func (r *replay) selects(kind, key string) bool {
 }
 
 // filter removes the effects that the result does not need. Sends stay, because they may be for a selected actor.
-func (r *replay) filter(e *entry, effects *messages.Entry) (err error) {
-	kept := effects.GetTurns()[:0]
-	for _, t := range effects.GetTurns() {
+func (r *replay) filter(e *entry) (err error) {
+	kept := e.effects.GetTurns()[:0]
+	for _, t := range e.effects.GetTurns() {
 		keep := r.selects(t.GetKind(), t.GetKey())
 		if keep && r.cfg.Keep != nil {
 			keep, err = r.cfg.Keep(e.turn(t))
@@ -140,7 +171,7 @@ func (r *replay) filter(e *entry, effects *messages.Entry) (err error) {
 			kept = append(kept, &messages.Turn{Kind: t.GetKind(), Key: t.GetKey(), Offset: t.GetOffset(), Sends: t.GetSends()})
 		}
 	}
-	effects.Turns, effects.Indexes = kept, nil
+	e.effects.Turns, e.effects.Indexes = kept, nil
 	return nil
 }
 

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"sync"
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/bloom"
@@ -30,6 +31,8 @@ type scratch struct {
 	fs *scratchFS
 	// failure ends with the first error of Pebble's background work, such as a full disk.
 	failure context.Context
+
+	mu sync.Mutex
 	// unflushed is the size of the writes since the last flush began. flushed is closed when that flush ends.
 	unflushed int
 	flushed   <-chan struct{}
@@ -79,6 +82,8 @@ func (s *scratch) write(ops ...rows.Op) (err error) {
 			return err
 		}
 	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	s.unflushed += batch.Len()
 	if err := batch.Commit(pebble.NoSync); err != nil || s.unflushed < flushBytes {
 		return err

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"golang.org/x/sync/errgroup"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
@@ -20,8 +21,12 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// chunkBytes is the size of a chunk of the result.
-const chunkBytes = 1 << 20
+const (
+	// chunkBytes is the size of a chunk of the result.
+	chunkBytes = 1 << 20
+	// savedAtOnce partitions are written at a time, because each waits for an fsync.
+	savedAtOnce = 4
+)
 
 // State is the result of a replay. It implements [backup.Source].
 type State struct {
@@ -130,12 +135,19 @@ func (s *State) Save(ctx context.Context, location, recipient string) error {
 		return temporaryError(err)
 	}
 	m, sum := proto.CloneOf(s.manifest), sha256.New()
+	group, saving := errgroup.WithContext(ctx)
+	group.SetLimit(savedAtOnce)
 	for p := range m.GetFiles() {
-		m.Files[p], err = s.savePartition(ctx, w, uint64(p))
-		if err != nil {
-			return errors.Join(cmp.Or(ctx.Err(), temporaryError(err)), w.Abort())
-		}
-		sum.Write(m.Files[p].GetSha256())
+		group.Go(func() (err error) {
+			m.Files[p], err = s.savePartition(saving, w, uint64(p))
+			return err
+		})
+	}
+	if err := group.Wait(); err != nil {
+		return errors.Join(cmp.Or(ctx.Err(), temporaryError(err)), w.Abort())
+	}
+	for _, f := range m.GetFiles() {
+		sum.Write(f.GetSha256())
 	}
 	m.Id = fmt.Sprintf("%.8x@%s", sum.Sum(nil), s.at.UTC().Format(time.RFC3339Nano))
 	if err := w.Finish(m); err != nil {

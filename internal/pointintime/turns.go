@@ -53,8 +53,8 @@ func (a *Archive) History(
 	if err != nil {
 		return fmt.Errorf("the base backup %s: %w", base.Location(), err)
 	}
-	return logs.readPartition(ctx, func(e *entry, effects *messages.Entry) (err error) {
-		for _, t := range effects.GetTurns() {
+	return logs.readPartition(ctx, func(e *entry) (err error) {
+		for _, t := range e.effects.GetTurns() {
 			if t.GetKey() != id.Key || t.GetKind() != id.Kind {
 				continue
 			}
@@ -113,19 +113,19 @@ func (a *Archive) Erasures(ctx context.Context, after time.Time, visit func(Turn
 }
 
 func (s *segment) erasures(after time.Time, visit func(Turn) error) error {
-	var decoder rows.Decoder
 	for i, r := range s.Header.GetRanges() {
 		for _, stored := range s.Entries[i] {
 			if stored.Time <= after.UnixNano() {
 				continue
 			}
 			e := &entry{group: r.GetGroup(), index: stored.Index, time: stored.Time, data: stored.Data}
-			effects, err := e.decode(&decoder)
-			for _, t := range effects.GetTurns() {
+			err := e.decode()
+			for _, t := range e.effects.GetTurns() {
 				if err == nil && t.Erasure != nil {
 					err = visit(e.turn(t))
 				}
 			}
+			e.release()
 			if err != nil {
 				return err
 			}
