@@ -60,7 +60,7 @@ type repair struct {
 	// options has the ID of the repair if the cluster archives its log. undo is then the command that undoes the repair.
 	options actordata.Options
 	undo    string
-	// again is the command that does the same repair, if the same flags may not: they can have relative times.
+	// again says how to do the same repair again. The same flags may not do, because they can have relative times.
 	again    string
 	progress *term.Progress
 	counts   [len(actionNames)]int
@@ -103,14 +103,10 @@ func (p *repair) run(jobs iter.Seq2[repairJob, error], source string) error {
 	if p.undo != "" && !p.options.DryRun && (err != nil || p.changes()+p.counts[failed] > 0) {
 		page.Linef("to undo this repair: %s", p.undo)
 	}
-	err = errors.Join(err, p.env.Write(page))
-	switch {
-	case err == nil || p.options.DryRun:
-		return err
-	case p.again != "":
-		return fmt.Errorf("%w\n  the repair is incomplete; to continue: %s", err, p.again)
+	if err != nil && !p.options.DryRun { // not in the error, which an interrupt replaces
+		page.Linef("the repair is incomplete; to continue: %s", p.again)
 	}
-	return fmt.Errorf("%w\n  the repair is incomplete; run the same command again to continue", err)
+	return errors.Join(err, p.env.Write(page))
 }
 
 // runJobs runs several jobs at a time, and prints their results in order. After an error that is not an actor's own,

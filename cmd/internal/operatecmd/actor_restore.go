@@ -143,7 +143,7 @@ func (r *actorRestore) run(ctx context.Context) error {
 	}
 	p := &repair{
 		env: r.env, nodes: nodes, cluster: cluster, types: types, id: r.id, progress: r.env.Progress(),
-		options: actordata.Options{Replace: true, DryRun: r.dryRun || !r.yes},
+		options: actordata.Options{Replace: true, DryRun: r.dryRun || !r.yes}, again: "run the same command again",
 	}
 	// A cluster that cannot report its schedule is restored all the same, as one without an archive is.
 	archiving, err := askArchiving(ctx, nodes)
@@ -154,10 +154,10 @@ func (r *actorRestore) run(ctx context.Context) error {
 		}
 		p.makeUndoable(archiving, &r.remote, &r.source, location)
 	}
-	err = p.run(r.jobs(ctx, p, data), "from "+source)
-	if err != nil && !p.options.DryRun && r.source.At.Relative {
-		err = fmt.Errorf("%w, with --at %s", err, cli.ExactTime(r.source.At.Time))
+	if r.source.At.Relative {
+		p.again += ", with --at " + cli.ExactTime(r.source.At.Time)
 	}
+	err = p.run(r.jobs(ctx, p, data), "from "+source)
 	if p.undo != "" && !p.options.DryRun && p.changes() > 0 {
 		r.env.Say("the data from before this repair is in the archive: --at %s", cli.ExactTime(archiving.now))
 	}
