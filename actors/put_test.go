@@ -2,11 +2,13 @@ package actors_test
 
 import (
 	"errors"
+	"strings"
 	"testing"
 
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/internal/library"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -53,5 +55,22 @@ func TestPutOnAnUnreadableStore(t *testing.T) {
 				t.Errorf("got %v: %v, want %v", actors.CodeOf(err), err, actors.CodeUnavailable)
 			}
 		})
+	}
+}
+
+// The next master may be an older program, which would ignore a condition.
+func TestRepairsNeedLevel4(t *testing.T) {
+	b := newCrate(t).behavior
+	put, _ := b.Builtin(messages.MethodPut)
+	for _, step := range []*messages.PutStep{{Repair: "r1"}, {Delete: true}, {Patch: &messages.PutPatch{}}} {
+		live, err := b.Activate(box, actors.Stored{}, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		live.SetHost(&library.Host{Level4: func() bool { return false }})
+		payload, _ := proto.Marshal(step)
+		if _, err := live.Command(actors.Input{Method: put, Payload: payload}); err == nil || !strings.Contains(err.Error(), "finalize") {
+			t.Errorf("%v: got %v, want the advice to finalize the upgrade", step, err)
+		}
 	}
 }
