@@ -34,7 +34,7 @@ type actorRestore struct {
 	from                   string
 	yes, dryRun, deleteNew bool
 	partial, includeErased bool
-	// archiveEnd is set with --at. Up to this time, the command knows which actors were erased.
+	// archiveEnd is set if the archive is complete from --at on. Up to this time, the command knows which actors were erased.
 	archiveEnd time.Time
 }
 
@@ -183,7 +183,9 @@ func (r *actorRestore) open(ctx context.Context, nodes *nodeapi.Client) (*backup
 	}
 	r.source.Only = r.id
 	r.source.BeforeReplay = func(a *pointintime.Archive) error {
-		r.archiveEnd = a.Latest()
+		if !r.source.At.Time.Before(a.Earliest()) { // a gap may hide erasures
+			r.archiveEnd = a.Latest()
+		}
 		return nil
 	}
 	return r.source.Open(ctx, r.env, r.from)
