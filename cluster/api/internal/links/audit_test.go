@@ -18,9 +18,9 @@ func TestAuditCountsEveryActorOfALargeImport(t *testing.T) {
 	a := &auditor{log: log}
 	a.writing.Lock() // the timer must not split the line
 	for i := range 5000 {
-		a.add(access.Entry{Action: "import actors", Target: "user"}, fmt.Sprint("user/", i))
+		a.add(access.Entry{Action: "import actors", Target: "user"}, "", fmt.Sprint("user/", i))
 	}
-	a.add(access.Entry{Action: "import actors", Target: "cart"}, "cart/a")
+	a.add(access.Entry{Action: "import actors", Target: "cart"}, "", "cart/a")
 	a.writing.Unlock()
 	a.flush()
 	got := log.Newest(time.Time{})
