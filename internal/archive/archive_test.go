@@ -390,3 +390,30 @@ func TestFileInPlaceOfTheArchive(t *testing.T) {
 		t.Errorf("got %v, %v", all, err)
 	}
 }
+
+// The store returns after an outage in which two groups have lost entries, one later than the other.
+func TestOneOutageIsOneGap(t *testing.T) {
+	r, w := newRig(t, NewMemory())
+	logs := func(applied uint64) []*messages.CommittedLog {
+		return []*messages.CommittedLog{r.master(1, 2, applied), r.master(3, 2, applied)}
+	}
+	r.commit(1, 11, 11, w)
+	hanging, err := w.Build(r.progress, logs(11)[:1], r.now)
+	check(t, err)
+	w.Store = memstore.New()
+	w.Review(r.progress, logs(20)[:1], r.now)
+	r.now = r.now.Add(lostAfter + 1)
+	w.Review(r.progress, logs(20), r.now)
+
+	r.put(hanging)
+	for range 3 {
+		r.round(w, logs(20)...)
+		if Running(r.progress) && (Archived(r.progress, 7, 1) != 20 || Archived(r.progress, 7, 3) != 20) {
+			t.Fatalf("a base backup would start too early: %v", r.progress)
+		}
+		r.now = r.now.Add(lostAfter + 1)
+	}
+	if !Running(r.progress) || GapCount(r.progress) != 1 {
+		t.Errorf("the progress is %v", r.progress)
+	}
+}

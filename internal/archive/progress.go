@@ -56,7 +56,8 @@ func continues(p *messages.ArchivePosition) bool { return p.GetIndex() != 0 && !
 // Running reports whether all partitions are being archived. Then the chain continues any backup that begins
 // later, up to the next gap.
 func Running(p *messages.ArchiveProgress) bool {
-	return p != nil && !slices.ContainsFunc(p.GetPositions(), func(p *messages.ArchivePosition) bool { return !continues(p) })
+	return p != nil && openGap(p) == nil &&
+		!slices.ContainsFunc(p.GetPositions(), func(p *messages.ArchivePosition) bool { return !continues(p) })
 }
 
 // Complete returns the time up to which all partitions are archived; zero if one has no segment yet.
@@ -86,6 +87,13 @@ func newestGap(p *messages.ArchiveProgress) *messages.ArchiveGap {
 		return nil
 	}
 	return p.GetGaps()[len(p.GetGaps())-1]
+}
+
+func openGap(p *messages.ArchiveProgress) *messages.ArchiveGap {
+	if gap := newestGap(p); gap.GetTo() == 0 {
+		return gap
+	}
+	return nil
 }
 
 // change calls a function for the positions of some partitions. It divides positions that have other partitions too, and
@@ -135,8 +143,11 @@ func Record(p *messages.ArchiveProgress, h *messages.ArchiveHeader) {
 				continues(position) && r.GetAfter() > position.GetIndex() {
 				return
 			}
-			if !continues(position) {
-				position.Lost, position.Missing = false, 0
+			if position.GetLost() {
+				if continues(positionOf(h.GetProgress(), position.GetFirst())) {
+					return // an upload from before the loss; the entries after it are gone too
+				}
+				position.Lost = false
 			}
 			position.Index, position.Segment = r.GetLast(), h.GetTime()
 			if r.GetComplete() != 0 {
@@ -144,7 +155,9 @@ func Record(p *messages.ArchiveProgress, h *messages.ArchiveHeader) {
 			}
 		})
 	}
-	if gap := newestGap(p); gap != nil && gap.GetTo() == 0 && Running(p) {
+	// Entries that are missing may turn out to be lost in the same outage.
+	inDoubt := func(p *messages.ArchivePosition) bool { return p.GetLost() || p.GetMissing() != 0 }
+	if gap := openGap(p); gap != nil && !slices.ContainsFunc(p.GetPositions(), inDoubt) {
 		gap.To = h.GetTime()
 	}
 }
@@ -152,7 +165,7 @@ func Record(p *messages.ArchiveProgress, h *messages.ArchiveHeader) {
 // lose records that no replica has the entry after a position. Losses count as one gap until all partitions continue.
 func lose(p *messages.ArchiveProgress, position *messages.ArchivePosition) {
 	position.Lost, position.Missing = true, 0
-	if gap := newestGap(p); gap != nil && gap.GetTo() == 0 {
+	if gap := openGap(p); gap != nil {
 		gap.From = min(gap.GetFrom(), position.GetComplete())
 		return
 	}

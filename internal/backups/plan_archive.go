@@ -155,7 +155,7 @@ func (b Base) continuedUntil(chain ChainState) time.Time {
 	return slices.MinFunc([]time.Time{chain.Complete, chain.Gaps[i].From}, time.Time.Compare)
 }
 
-// gapsBetweenBackups extends each gap to the next good backup that the chain continues.
+// gapsBetweenBackups extends each gap to the next good backup that the chain continues, and joins those that overlap.
 func (s *ScheduleState) gapsBetweenBackups(chain ChainState) (gaps []Gap) {
 	for _, g := range chain.Gaps {
 		g.To = time.Time{}
@@ -169,7 +169,10 @@ func (s *ScheduleState) gapsBetweenBackups(chain ChainState) (gaps []Gap) {
 				follows = true
 			}
 		}
-		if follows || g.To.IsZero() {
+		switch n := len(gaps); {
+		case n > 0 && (gaps[n-1].To.IsZero() || !g.From.After(gaps[n-1].To)):
+			gaps[n-1].To = g.To
+		case follows || g.To.IsZero():
 			gaps = append(gaps, g)
 		}
 	}
