@@ -95,13 +95,19 @@ func TestMirrorEqualsExportAfterFaults(t *testing.T) {
 	defer ch.stop()
 	ch.await(t)
 	c.createFeed("room", "--backlog", "1MiB")
-	for _, node := range c.nodes {
-		node.kill()
+	delivered := 0
+	progress := func() {
 		ch.await(t)
-		node.start()
-		adapter.kill()
-		adapter.start()
+		delivered = c.awaitStatus("room", "more deliveries", func(s feedStatus) bool { return s.Delivered > delivered }).Delivered
+	}
+	for i, other := range []*process{adapter, s.postgres, adapter} {
+		c.nodes[i].kill()
 		ch.await(t)
+		c.nodes[i].start()
+		progress()
+		other.kill()
+		other.start()
+		progress()
 	}
 	load("odd.jsonl", oddRooms)
 	c.ringmaster("backup", "create", "early.tar")

@@ -253,19 +253,25 @@ type feedStatus struct {
 	Backlog         int `json:"backlog_bytes"`
 }
 
-// awaitFeed waits until a feed reports that its endpoint has every change.
-func (c *testCluster) awaitFeed(name string) (status feedStatus) {
+// awaitStatus waits for a status of a feed. It cuts the delays of failing batches short.
+func (c *testCluster) awaitStatus(name, what string, reached func(feedStatus) bool) (status feedStatus) {
 	c.t.Helper()
 	eventually(c.t, func() error {
 		c.ringmaster("subscription", "resend", name, "failing")
 		out := c.ringmaster("subscription", "show", name, "-o", "json")
 		status = feedStatus{}
-		if err := json.Unmarshal(out, &status); err != nil || status.State != "active" || status.Backlog > 0 {
-			return fmt.Errorf("the feed is not up to date: %s", out)
+		if err := json.Unmarshal(out, &status); err != nil || !reached(status) {
+			return fmt.Errorf("want %s, got %s", what, out)
 		}
 		return nil
 	})
 	return status
+}
+
+// awaitFeed waits until a feed reports that its endpoint has every change.
+func (c *testCluster) awaitFeed(name string) feedStatus {
+	c.t.Helper()
+	return c.awaitStatus(name, "a feed that is up to date", func(s feedStatus) bool { return s.State == "active" && s.Backlog == 0 })
 }
 
 func eventually(t testing.TB, try func() error) {
