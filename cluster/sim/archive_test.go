@@ -92,7 +92,8 @@ func stageArchiveOutage(seed uint64) (Config, func(w *World)) {
 		for range 4 {
 			w.Go(func(c *Client) {
 				for ; busy; c.Think() {
-					_, _ = ledgerPush.Call(c.Context(), c, c.Pick("ledger", 6).Key, &trialpb.PushRequest{To: c.Pick("ledger", 6).Key, Count: 2})
+					from, to := c.Pick("ledger", 6).Key, c.Pick("ledger", 6).Key
+					_, _ = ledgerPush.Call(c.Context(), c, from, &trialpb.PushRequest{To: to, Count: 2})
 				}
 			})
 		}
@@ -172,7 +173,9 @@ func (a *archivist) tick() {
 }
 
 func (a *archivist) write(h *machine.Host, life *machine.Life, progress *messages.ArchiveProgress, logs []*messages.CommittedLog) {
-	writer := &archive.Writer{Node: h.Name, Store: life.Store, Every: time.Second, SegmentBytes: 4 << 10 << a.random.IntN(8), Faults: life.Points}
+	writer := &archive.Writer{
+		Node: h.Name, Store: life.Store, Every: time.Second, SegmentBytes: 4 << 10 << a.random.IntN(8), Faults: life.Points,
+	}
 	now, shared := time.Unix(0, h.Clock()), a.w.nodes.Archive
 	if proto.Equal(progress, shared) { // as the compare-and-swap of a real node
 		writer.Review(shared, logs, now)
@@ -205,7 +208,8 @@ func (a *archivist) takeBackup(c *Client) {
 		if !assignment.GetShared() {
 			group = uint64(p)
 		}
-		if masters[p] = fleet.MasterOf(group); masters[p] == nil {
+		masters[p] = fleet.MasterOf(group)
+		if masters[p] == nil {
 			return
 		}
 	}
@@ -252,7 +256,8 @@ func readView(v *rows.View) (chunks []*messages.BackupChunk) {
 		if err != nil {
 			return nil
 		}
-		if chunks = append(chunks, chunk); chunk.GetLast() {
+		chunks = append(chunks, chunk)
+		if chunk.GetLast() {
 			return chunks
 		}
 	}
@@ -281,7 +286,7 @@ func (a *archivist) conclude(c *Client) {
 	a.takeBackup(c)
 	for end, waited := time.Unix(0, a.w.fleet.Clocks.Latest()), 0; !archive.Complete(a.w.nodes.Archive).After(end); waited++ {
 		if waited == 120 {
-			a.w.journal.Violate("the archive catches up", "it is complete only up to %v: %v", archive.Complete(a.w.nodes.Archive), a.w.nodes.Archive)
+			a.w.journal.Violate("the archive catches up", "its progress is only %v", a.w.nodes.Archive)
 			break
 		}
 		c.Sleep(time.Second)
@@ -368,7 +373,8 @@ func sameRows(got, want backup.Source, partition uint64) error {
 	for _, key := range slices.Concat(slices.Sorted(maps.Keys(all[0])), slices.Sorted(maps.Keys(all[1]))) {
 		replayed, inReplay := all[0][key]
 		if stored, inBackup := all[1][key]; inReplay != inBackup || !bytes.Equal(replayed, stored) {
-			return fmt.Errorf("the row %q is %.200q (%t) in the replay and %.200q (%t) in the backup", key, replayed, inReplay, stored, inBackup)
+			return fmt.Errorf("the row %q is %.200q (%t) in the replay and %.200q (%t) in the backup",
+				key, replayed, inReplay, stored, inBackup)
 		}
 	}
 	if !proto.Equal(counters[0], counters[1]) {

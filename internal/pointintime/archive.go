@@ -143,8 +143,8 @@ func (a *Archive) openBase(ctx context.Context, from, to time.Time) (*backup.Rea
 	at, why := to, "the archive has a gap there"
 	switch {
 	case len(a.chains) == 0:
-		return nil, fmt.Errorf("%w to %s: %s has backups, but no archive of the log; 'ringmaster backup schedule set --log-every' starts one",
-			ErrUnavailable, exact(to, to), a.location)
+		return nil, fmt.Errorf("%w to %s: %s has backups, but no archive of the log; "+
+			"'ringmaster backup schedule set --log-every' starts one", ErrUnavailable, exact(to, to), a.location)
 	case to.After(periods[0].To):
 		why = "the archive ends before it"
 	case from.Before(periods[len(periods)-1].From):

@@ -49,7 +49,8 @@ func BenchmarkReplay(b *testing.B) {
 				c.check(err)
 				c.check(s.Save(b.Context(), filepath.Join(b.TempDir(), "saved"), c.recipient))
 				s.Close()
-				if turns += s.Turns; s.Turns < uint64(load.turns) {
+				turns += s.Turns
+				if s.Turns < uint64(load.turns) {
 					b.Fatalf("replayed only %d turns", s.Turns)
 				}
 			}

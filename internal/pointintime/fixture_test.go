@@ -133,7 +133,9 @@ func (c *cluster) turns(group uint64, seconds float64, turns ...*messages.Turn) 
 // segment archives the new entries of some groups, and returns the file.
 func (c *cluster) segment(seconds float64, groups ...uint64) string {
 	now := at(seconds).UnixNano()
-	h := &messages.ArchiveHeader{ClusterId: c.table.GetClusterId(), Epoch: c.table.GetArchive(), Time: now, Progress: proto.CloneOf(c.progress)}
+	h := &messages.ArchiveHeader{
+		ClusterId: c.table.GetClusterId(), Epoch: c.table.GetArchive(), Time: now, Progress: proto.CloneOf(c.progress),
+	}
 	var values [][]byte
 	for _, group := range groups {
 		log := c.logs[group]

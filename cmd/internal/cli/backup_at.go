@@ -79,7 +79,8 @@ func (s *BackupSource) replay(ctx context.Context, env *Env, location string) (F
 	}
 	defer state.Close()
 	s.base = state.Base
-	env.Say("reached %s, from the backup %s and %s", DescribeTime(state.Reached), term.Printable(s.base), english.Count(state.Turns, "turn"))
+	env.Say("reached %s, from the backup %s and %s",
+		DescribeTime(state.Reached), term.Printable(s.base), english.Count(state.Turns, "turn"))
 	if s.At.Time.Sub(state.Reached) >= time.Second {
 		env.Say("warning: the nodes' clocks differed; the result has only some of the changes between that time and --at")
 	}

@@ -46,7 +46,8 @@ func mentionArchive(ctx context.Context, env *cli.Env, backup string) {
 	}
 	defer a.Close()
 	if a.Latest().After(a.NewestBackup()) {
-		env.Say("warning: the archive has later changes, up to %s; to restore them too, add --at latest", a.Latest().UTC().Format(time.RFC3339))
+		env.Say("warning: the archive has later changes, up to %s; to restore them too, add --at latest",
+			a.Latest().UTC().Format(time.RFC3339))
 	}
 }
 

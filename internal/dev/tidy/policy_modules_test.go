@@ -58,7 +58,10 @@ var dependencies = []dependency{
 	},
 	{
 		"github.com/cockroachdb/pebble/v2",
-		[]string{"cluster/storage", "cluster/storage/internal/parity", "cluster/storage/internal/valuelog", "internal/dev/remains"},
+		[]string{
+			"cluster/storage", "cluster/storage/internal/parity", "cluster/storage/internal/valuelog", "internal/dev/remains",
+			"internal/pointintime",
+		},
 		[]string{"cluster/storage", "cluster/sim", "cluster"},
 		"logs and rows on disk, with a test disk that loses unsynced data",
 	},
@@ -102,6 +105,7 @@ var dependencies = []dependency{
 		"golang.org/x/sync",
 		[]string{
 			"cluster/api/internal/dispatch", "cluster/api/internal/batch", "cmd/internal/actorcmd", "internal/backups",
+			"internal/pointintime",
 			"internal/archive",
 		},
 		nil,
