@@ -77,7 +77,8 @@ func archiveAlerts(a *backups.ArchiveView) []apitypes.Alert {
 	case a.Gap:
 		return []apitypes.Alert{{
 			Name: "archive_gap", Message: "the archive has a gap, so " + state,
-			Fix: "a base backup closes the gap as soon as the location works; see 'ringmaster backup schedule show'",
+			Fix: "a base backup closes the gap as soon as the location works; see 'ringmaster backup schedule show'. " +
+				"If the location was up, raise --archive-log-max or lower --log-every",
 		}}
 	case a.Behind:
 		return []apitypes.Alert{{

@@ -134,7 +134,7 @@ func (s *Settings) storageFlags(g cli.FlagGroup) {
 	g.Add("keep-log", cli.SizeFlag(&replicas.KeptLogBytes, 1<<20),
 		"old log to keep per group, such as 1GB, so that 'ringmaster audit' can verify older receipts; default unit: MiB")
 	g.Add("archive-log-max", cli.SizeFlag(&replicas.ArchiveLogBytes, 1<<20),
-		"most log that the node keeps while the archive's location is down; default unit: MiB; 0: 1GiB")
+		"most log that the node keeps until the archive has it; default unit: MiB; 0: 1GiB")
 	g.Add("disk-check-interval", cli.Default(&s.DiskCheckInterval, cluster.DefaultDiskCheckInterval),
 		"longest time in which the node reads all its data to find damage")
 }

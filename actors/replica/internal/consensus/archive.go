@@ -37,18 +37,23 @@ func (w *archiveWait) continues(ro *roster, index uint64) bool {
 	return ro.env.Tick < w.until
 }
 
-// keptForArchive returns how many bytes of the log up to an entry stay in the store for the archive.
-func (mb *Member) keptForArchive(cut uint64) int {
+// reserveForArchive returns how many bytes of the log up to an entry stay in the store for the archive. A group gets an
+// equal share of the node's limit, or what the others leave: with its share alone, one busy group among many would
+// cause gaps while the store works.
+func (mb *Member) reserveForArchive(cut uint64) int {
+	mb.archiveUsage.Set(&mb.host.archiveBytes, 0)
 	archived, needed := mb.roster.archived()
 	if !needed || archived >= cut || mb.env.Planted("archive-log-cut") {
 		return 0
 	}
 	limits := &mb.env.Cfg.Limits
-	limit := limits.ArchiveLogBytes / max(mb.env.Groups, 1)
+	limit := max(limits.ArchiveLogBytes/max(mb.env.Groups, 1), limits.ArchiveLogBytes-mb.host.archiveBytes)
 	if low := mb.env.Cfg.DiskLow; low != nil && low() {
 		limit = min(limit, limits.LogBytesMax)
 	}
-	return min(limit, mb.raft.log.BytesAfter(archived))
+	keep := min(limit, mb.raft.log.BytesAfter(archived))
+	mb.archiveUsage.Set(&mb.host.archiveBytes, keep)
+	return keep
 }
 
 // CommittedLog reports the applied entries, which the store has unless they were deleted. It returns nil while the

@@ -10,11 +10,13 @@ import (
 )
 
 // TestLogKeptForArchive cuts a log while the archive follows at its own pace, and the disk is sometimes low on space.
-// Unarchived entries are deleted only past the limit, and the kept log never exceeds that.
+// Unarchived entries are deleted only past the limit, and the kept log never exceeds that. The limit is the group's share,
+// or all of the node's if the other group needs nothing.
 func TestLogKeptForArchive(t *testing.T) {
 	const limit, lowLimit, size = 2000, 300, 50
 	rapid.Check(t, func(t *rapid.T) {
 		archived, low := uint64(10), false
+		others := rapid.SampledFrom([]int{0, 2 * limit}).Draw(t, "bytes of the other group")
 		env := shared.NewEnv(shared.NewNode(shared.Config{
 			Table:    func() *messages.Table { return &messages.Table{Archive: 7} },
 			Archived: func(uint64, uint64) uint64 { return archived },
@@ -23,16 +25,16 @@ func TestLogKeptForArchive(t *testing.T) {
 		}), 1, 1)
 		env.Groups = 2
 		l := &Log{Bytes: 2 * size}
-		mb := &Member{env: env, roster: roster{env: env}, raft: machine{log: l}}
+		mb := &Member{env: env, host: &Host{archiveBytes: others}, roster: roster{env: env}, raft: machine{log: l}}
 		for cut := archived + 1; cut < 100; cut++ {
 			if rapid.IntRange(0, 30).Draw(t, "upload") == 30 {
 				archived = rapid.Uint64Range(archived, cut).Draw(t, "archived")
 			}
 			low = rapid.IntRange(0, 30).Draw(t, "low") == 30
-			allowed := map[bool]uint64{false: limit, true: lowLimit}[low]
-			from, gone := l.keep(mb.keptForArchive(cut), cut, cut, size)
+			allowed := map[bool]uint64{false: uint64(max(limit, 2*limit-others)), true: lowLimit}[low]
+			from, gone := l.keep(mb.reserveForArchive(cut), cut, cut, size)
 			// The oldest part is deleted as a whole.
-			if waiting := (cut - archived) * size; gone >= from && gone > archived && waiting+limit/keptParts <= allowed {
+			if waiting := (cut - archived) * size; gone >= from && gone > archived && waiting+2*limit/keptParts <= allowed {
 				t.Fatalf("entry %d is deleted, although only %d bytes follow the archived entry %d", gone, waiting, archived)
 			}
 			if kept := uint64(l.BytesAfter(0) - l.Bytes); kept > allowed {

@@ -60,6 +60,8 @@ type Host struct {
 	streams streams
 	// repairRounds numbers the requests for damaged rows.
 	repairRounds uint64
+	// archiveBytes is the log that the members keep for the archive.
+	archiveBytes int
 }
 
 // NewHost returns the host of a node's members.
@@ -88,6 +90,8 @@ type Member struct {
 
 	// purges are those that wait for the archive, by partition.
 	purges map[uint64]*pendingPurge
+	// archiveUsage is this member's part of Host.archiveBytes.
+	archiveUsage shared.Usage
 
 	inbox inbox
 	// loadedAt is the number of the write that brings the rows of the newest snapshot.
@@ -310,4 +314,5 @@ func (mb *Member) EndTerm() {
 func (mb *Member) Stop() {
 	mb.sender.stop()
 	mb.receiver.stop()
+	mb.archiveUsage.Set(&mb.host.archiveBytes, 0)
 }

@@ -87,6 +87,8 @@ func (mb *Member) trimLog() {
 			mb.env.Reached("an idle replica deleted log that it had kept")
 			mb.host.Disk.Add(ops, false, nil)
 		}
+	} else {
+		mb.archiveUsage.Set(&mb.host.archiveBytes, 0)
 	}
 }
 
@@ -101,7 +103,7 @@ func (mb *Member) logToKeep(cut uint64) int {
 	if mb.sender.needs(cut) || len(mb.roster.conf.state.GetLearners()) > 0 {
 		keep = max(keep, limits.SnapshotLogBytes)
 	}
-	return max(keep, mb.keptForArchive(cut))
+	return max(keep, mb.reserveForArchive(cut))
 }
 
 // memberLacks reports whether another replica may lack an entry. A slave knows only which

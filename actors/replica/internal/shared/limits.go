@@ -183,8 +183,8 @@ type Limits struct {
 	// HoldTicks limits the pause of a group for a backup. Default 40, two seconds:
 	// callers wait, and most have a timeout of five.
 	HoldTicks int
-	// ArchiveLogBytes is the most log that a node keeps on disk for the archive while its store is down, in equal
-	// shares for its groups. Beyond it, the archive has a gap. With little disk space, a group keeps
+	// ArchiveLogBytes is the most log that a node keeps on disk for the archive until its store has it.
+	// Beyond it, the archive has a gap. With little disk space, a group keeps
 	// LogBytesMax. Default 1 GiB: as much as one move may keep.
 	ArchiveLogBytes int
 	// ArchiveWaitTicks is how long an erasure or the removal of a replica waits for the archive to get the
