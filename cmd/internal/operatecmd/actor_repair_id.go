@@ -99,9 +99,8 @@ func undoCommand(id actors.ActorID, remote *nodeapi.Remote, source *cli.BackupSo
 	for _, file := range source.IdentityFiles {
 		words = append(words, "--identity-file", file)
 	}
-	command := "ringmaster actor undo"
-	for _, word := range words {
-		command += " " + term.Quote(word)
+	for i, word := range words {
+		words[i] = term.Quote(word)
 	}
-	return command
+	return "ringmaster actor undo " + strings.Join(words, " ")
 }
