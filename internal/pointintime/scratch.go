@@ -68,7 +68,7 @@ func (quietLogger) Errorf(string, ...any) {}
 // write applies operations in order.
 func (s *scratch) write(ops ...rows.Op) (err error) {
 	batch := s.db.NewBatch()
-	defer batch.Close()
+	defer func() { _ = batch.Close() }() // fails only if it is called twice
 	for _, op := range ops {
 		switch op.Kind {
 		case rows.Put:
