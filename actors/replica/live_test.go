@@ -8,6 +8,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
@@ -54,6 +55,62 @@ func TestPollIsAnsweredByACommit(t *testing.T) {
 	}
 	if at.Index != g.master().state.Applied {
 		t.Errorf("the value has the index %d, want %d", at.Index, g.master().state.Applied)
+	}
+}
+
+// A caller that has the empty value needs no evaluation until the timers change, unless they have changed already.
+func TestEmptyValueWaitsForTheTimers(t *testing.T) {
+	g := newGroup(t, 1, 1, Limits{})
+	add := actors.NewCommand[*counterpb.AddRequest, *counterpb.Count]("counter", "Add")
+	get := actors.NewQuery[*counterpb.GetRequest, *counterpb.Count]("counter", "Get")
+	evaluations := 0
+	tens := actors.Define("counter",
+		actors.On(add, func(tx *actors.Tx[*counterpb.Counter], m *counterpb.AddRequest) (*counterpb.Count, error) {
+			tx.State.Value += m.GetDelta()
+			if tx.State.GetValue() >= 10 {
+				add.Schedule(tx, m, actors.In(time.Hour), actors.Named("later"))
+			}
+			return nil, nil
+		}),
+		actors.Read(get, func(v actors.View[*counterpb.Counter], _ *counterpb.GetRequest) (*counterpb.Count, error) {
+			evaluations++
+			return &counterpb.Count{Value: v.State.GetValue() / 10}, nil
+		}))
+	tens.Hints().EmptyUntilTimers = "Get"
+	g.nodes["A"].host.node.Cfg.Behaviors["counter"] = tens
+	sequence := uint64(0)
+	change := func(key string, delta int64) uint64 {
+		sequence++
+		return g.do(command(t, key, "Add", delta, sequence)).GetIndex()
+	}
+	poll := func(key string, index uint64) func() *messages.Reply {
+		at := protocol.ResumeLive(protocol.LiveDigest(&messages.Reply{Code: messages.Code_CODE_OK}), index)
+		c := pollOf(&at, protocol.LiveWaitMax)
+		c.Key = key
+		reply := g.try(c)
+		g.ticks(2)
+		return reply
+	}
+	one := []byte{1 << 3, 1}
+
+	early := poll("x", change("x", 1))
+	change("x", 1)
+	if early() != nil || evaluations > 0 {
+		t.Fatalf("got %v after %d evaluations, before a change of the timers", early(), evaluations)
+	}
+	change("x", 8)
+	if !bytes.Equal(early().GetPayload(), one) || evaluations != 1 {
+		t.Errorf("got %v after %d evaluations, want the new value after one", early(), evaluations)
+	}
+
+	before := change("y", 1)
+	change("y", 9)
+	if got := poll("y", before)(); !bytes.Equal(got.GetPayload(), one) {
+		t.Errorf("a poll that arrives after the change got %v", got)
+	}
+	change("z", 1)
+	if got := poll("z", change("z", 9))(); !bytes.Equal(got.GetPayload(), one) {
+		t.Errorf("a poll from the entry with the change got %v", got)
 	}
 }
 

@@ -1,6 +1,7 @@
 package live
 
 import (
+	"bytes"
 	"fmt"
 	"slices"
 
@@ -19,6 +20,9 @@ type Master interface {
 	Evaluate(*call.Request)
 	// Check answers with CODE_OK once a majority has confirmed the master.
 	Check(*call.Request)
+	// TimersUnchanged reports whether the master knows that no turn from a log index on has changed an actor's
+	// timers or deleted the actor.
+	TimersUnchanged(id actors.ActorID, from uint64) bool
 }
 
 // Usage counts the long polls and the memory of the live queries at all masters of a node.
@@ -118,7 +122,28 @@ func (qs *Queries) Add(req *call.Request) {
 		}
 	}
 	q.longPolls = append(q.longPolls, p)
+	if qs.staysEmpty(q, &p) {
+		q.untilTimers = true
+		return
+	}
 	qs.schedule(q)
+}
+
+// emptyDigest identifies an empty reply.
+var emptyDigest = protocol.LiveDigest(&messages.Reply{Code: messages.Code_CODE_OK})
+
+// staysEmpty reports whether the first evaluation of a query can wait until the actor's timers change, because the
+// long poll's caller has the empty value. The query does not take that value over, so a wrong claim delays
+// no other caller.
+func (qs *Queries) staysEmpty(q *query, p *longPoll) bool {
+	return q.rounds == 0 && !q.due && p.needsRound == 0 && bytes.Equal(p.digest(), emptyDigest) &&
+		qs.emptyUntilTimers(q) && qs.master.TimersUnchanged(q.key.actor, p.after)
+}
+
+// emptyUntilTimers reports whether an empty value of a query holds until the actor's timers change.
+func (qs *Queries) emptyUntilTimers(q *query) bool {
+	b := qs.env.Cfg.Behaviors[q.key.actor.Kind]
+	return b != nil && b.Hints().EmptyUntilTimers == q.key.method
 }
 
 // queryOf returns the query of a long poll, which may be new.

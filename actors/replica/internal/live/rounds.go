@@ -107,7 +107,7 @@ func (qs *Queries) finish(q *query, r round, reply *messages.Reply) {
 	case r.evaluate:
 		q.digest, q.index, q.evaluated = protocol.LiveDigest(reply), reply.GetIndex(), qs.env.Tick
 		q.byTime, q.byCaller = reply.GetDependsOnTime(), reply.GetDependsOnCaller()
-		q.untilTimers = qs.holdsUntilTimers(q, reply)
+		q.untilTimers = reply.GetCode() == messages.Code_CODE_OK && len(reply.GetPayload()) == 0 && qs.emptyUntilTimers(q)
 		qs.env.ReachedIf(!q.current(), "an actor changed while its live query ran")
 		if qs.env.Planted("live-wakeup-lost") {
 			q.actor.changed = min(q.actor.changed, q.index)
@@ -122,14 +122,6 @@ func (qs *Queries) finish(q *query, r round, reply *messages.Reply) {
 	case len(q.longPolls) > 0:
 		qs.schedule(q) // a change has overtaken the check
 	}
-}
-
-func (qs *Queries) holdsUntilTimers(q *query, value *messages.Reply) bool {
-	if value.GetCode() != messages.Code_CODE_OK || len(value.GetPayload()) > 0 {
-		return false
-	}
-	b := qs.env.Cfg.Behaviors[q.key.actor.Kind]
-	return b != nil && b.Hints().EmptyUntilTimers == q.key.method
 }
 
 // publish answers the long polls that a round has served, and schedules another round if a long poll still

@@ -59,8 +59,12 @@ type activation struct {
 	timers []*messages.TimerChange
 	// changed is the newest batch that may have a turn of the actor, or nil.
 	changed *batch
-	queue   []*turn
-	running *turnRun
+	// timersChanged is the newest batch that may have changed the actor's timers or deleted it. If it is nil, no
+	// entry after activatedAt has.
+	timersChanged *batch
+	activatedAt   uint64
+	queue         []*turn
+	running       *turnRun
 	// afterBatch, if set, is called once before the next batch starts.
 	afterBatch func()
 	backoff    turns.Backoff

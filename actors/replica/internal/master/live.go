@@ -22,6 +22,16 @@ func (m *Master) Check(req *call.Request) {
 	}
 }
 
+// TimersUnchanged implements live.Master.
+func (m *Master) TimersUnchanged(id actors.ActorID, from uint64) bool {
+	a := m.active.pool.Get(id)
+	if a == nil || !a.warm || a.activatedAt >= from {
+		return false
+	}
+	b := a.timersChanged
+	return b == nil || b.index != 0 && b.index < from
+}
+
 // tickLiveQueries ends the waits of live queries. A master without a majority learns of no more changes,
 // so it sends their subscribers elsewhere.
 func (m *Master) tickLiveQueries() {

@@ -46,6 +46,7 @@ const (
 	deliveryOverhead    = 48
 	sendOverhead        = 64
 	timerOverhead       = 64
+	taskOverhead        = 72
 	eventOverhead       = 48
 	indexChangeOverhead = 16
 )
@@ -78,6 +79,9 @@ func (rc *recorder) record(a *activation, t *turn, done *actors.Effects, reply *
 		rc.recordErasure(a, e)
 	}
 	reply.Version, a.changed = a.version, rc.pipeline.open
+	if done.Deleted || len(done.Timers) > 0 {
+		a.timersChanged = a.changed
+	}
 	if a.ID.Kind == actors.SubscriptionKind {
 		recordSubscription(rc.env, e, before, a.state)
 	}
@@ -260,9 +264,19 @@ func otherEffectsBytes(e *messages.Turn) int {
 		n += len(v.GetType()) + len(v.GetPayload()) + eventOverhead
 	}
 	for _, task := range e.GetWorks() {
-		n += proto.Size(task)
+		n += taskBytes(task)
 	}
 	return n + binary.MaxVarintLen64*(len(e.GetCanceledTasks())+len(e.GetStoppedTasks()))
+}
+
+// taskBytes estimates what a new task adds to its entry.
+func taskBytes(task *messages.Work) int {
+	n := tasks.RowBytes(task) + len(task.GetName()) + len(task.GetDone()) + len(task.GetIfFailed().GetMethod()) +
+		len(task.GetLabel()) + len(task.GetOnProgress()) + len(task.GetUid()) + len(task.GetState().GetNode()) + taskOverhead
+	if trace := task.GetTrace(); trace != nil {
+		n += proto.Size(trace)
+	}
+	return n
 }
 
 // traceEffects puts a turn's trace context into its timers, and into its sends and tasks that have no context

@@ -141,6 +141,7 @@ func (rn *runner) activate(a *activation, run *turnRun) {
 		return
 	}
 	a.state, a.version, a.changed = row.GetState(), row.GetVersion(), rn.pipeline.newest[a.pt.Offset]
+	a.timersChanged, a.activatedAt = a.changed, rn.reads.state.Applied
 	run.Start = &turns.Start{
 		Stored:     actors.Stored{State: a.state, Version: row.GetBehaviorVersion(), Timers: a.timers},
 		Buckets:    &a.buckets,
