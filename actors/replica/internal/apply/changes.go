@@ -51,12 +51,8 @@ type stateRow struct {
 }
 
 func newChanges(g *groupTotals, pt *Partition) *changes {
-	c := &changes{
-		env: pt.env, group: g, pt: pt, space: pt.Space, next: g.next,
-		states: make(map[actors.ActorID]stateRow, pt.changedActors), sessions: map[string]*Session{},
-		sends: map[uint64]uint64{}, tasks: map[uint64]taskRow{},
-	}
-	c.ops.points = make([]listedOp, 0, pt.changedRows)
+	c := emptyChanges(pt.changedActors, pt.changedRows)
+	c.env, c.group, c.pt, c.space, c.next = pt.env, g, pt, pt.Space, g.next
 	if pt.Offset > 0 {
 		c.next = proto.CloneOf(pt.Base)
 	}

@@ -38,6 +38,8 @@ type groupTotals struct {
 	entry loggedEntry
 	// tagsAnswers is Entry.TagsAnswers of that entry.
 	tagsAnswers bool
+	// spareTasks are the rows of tasks that have ended. A workflow's turn ends one task and starts the next.
+	spareTasks []*messages.Work
 }
 
 func newGroupChanges(env *shared.Env, base *messages.AppliedRow, partitions []*Partition) *groupChanges {
@@ -122,6 +124,8 @@ func (g *groupChanges) finish(arena *rows.Arena) []rows.Op {
 		if offset > 0 {
 			g.next.Others[offset-1] = rows.PutMessage(nil, c.next).Value
 		}
+		c.release()
+		g.parts[offset] = nil
 	}
 	g.next.Kinds = nil
 	for _, kind := range slices.Sorted(maps.Keys(g.kinds)) {

@@ -36,18 +36,30 @@ func (c *changes) taskEffects(actor actors.ActorID, t *messages.Turn) {
 	}
 	for _, task := range t.GetWorks() {
 		c.next.LastWork = max(c.next.GetLastWork(), task.GetId())
-		c.tasks[task.GetId()] = taskRow{row: TaskOf(actor, task), created: true}
+		c.tasks[task.GetId()] = taskRow{row: copyTask(c.group.spareTask(), actor, task), created: true}
 	}
 }
 
 // changeTask replaces the row of a task. Most tasks end before their rows are written, and leave
 // nothing to delete.
 func (c *changes) changeTask(id uint64, row *messages.Work) {
-	if created := c.tasks[id].created; created && row == nil {
+	if was := c.tasks[id]; was.created && row == nil {
+		c.group.spareTasks = append(c.group.spareTasks, was.row)
 		delete(c.tasks, id)
 	} else {
-		c.tasks[id] = taskRow{row, created}
+		c.tasks[id] = taskRow{row, was.created}
 	}
+}
+
+// spareTask returns memory for the row of a task.
+func (g *groupTotals) spareTask() *messages.Work {
+	last := len(g.spareTasks) - 1
+	if last < 0 {
+		return &messages.Work{}
+	}
+	row := g.spareTasks[last]
+	g.spareTasks = g.spareTasks[:last]
+	return row
 }
 
 // task returns the row of a task after the turns so far, or nil. No task has the ID 0.
@@ -86,10 +98,16 @@ func (c *changes) finishTasks() {
 
 // TaskOf is a task with its actor, as it is stored.
 func TaskOf(of actors.ActorID, task *messages.Work) *messages.Work {
-	return &messages.Work{
+	return copyTask(&messages.Work{}, of, task)
+}
+
+// copyTask is TaskOf, in the memory of row.
+func copyTask(row *messages.Work, of actors.ActorID, task *messages.Work) *messages.Work {
+	*row = messages.Work{
 		Id: task.GetId(), Name: task.GetName(), Payload: task.GetPayload(), Done: task.GetDone(), IfFailed: task.GetIfFailed(),
 		Kind: of.Kind, Key: of.Key, Trace: task.GetTrace(),
 		Label: task.GetLabel(), OnProgress: task.GetOnProgress(), Uid: task.GetUid(), State: task.GetState(),
 		Stopped: task.GetStopped(), AwaitReturn: task.GetAwaitReturn(),
 	}
+	return row
 }

@@ -1,0 +1,41 @@
+package apply
+
+import (
+	"sync"
+
+	"github.com/ringmaster/ringmaster/actors"
+)
+
+// spareChanges holds the memory of finished changes. With many partitions, each has a small and varying number of
+// changes, so their maps and lists would otherwise grow again for every write.
+var spareChanges sync.Pool
+
+// Larger changes are not kept: after a while, each spare would have served the busiest partition.
+const spareActorsMax, spareRowsMax = 256, 1024
+
+// emptyChanges returns changes with room for about that many actors and other operations.
+func emptyChanges(actorCount, rowCount int) *changes {
+	if actorCount <= spareActorsMax && rowCount <= spareRowsMax {
+		if c, ok := spareChanges.Get().(*changes); ok {
+			return c
+		}
+	}
+	return &changes{
+		states: make(map[actors.ActorID]stateRow, actorCount), ops: opList{points: make([]listedOp, 0, rowCount)},
+		sessions: map[string]*Session{}, sends: map[uint64]uint64{}, tasks: map[uint64]taskRow{},
+	}
+}
+
+// release leaves the memory of finished changes to later ones.
+func (c *changes) release() {
+	if max(len(c.states), len(c.sessions), len(c.tasks)) > spareActorsMax || cap(c.ops.points) > spareRowsMax {
+		return
+	}
+	clear(c.states)
+	clear(c.sessions)
+	clear(c.sends)
+	clear(c.tasks)
+	clear(c.ops.points)
+	*c = changes{states: c.states, sessions: c.sessions, sends: c.sends, tasks: c.tasks, ops: opList{points: c.ops.points[:0]}}
+	spareChanges.Put(c)
+}
