@@ -35,11 +35,10 @@ func JSON[T any](serve func(*http.Request) (T, *Problem)) http.HandlerFunc {
 
 // WriteBody sends a complete response that browsers neither cache nor reinterpret.
 func WriteBody(w http.ResponseWriter, status int, contentType string, body []byte) {
-	h := w.Header()
-	h.Set("Content-Type", contentType)
-	h.Set("Content-Length", strconv.Itoa(len(body)))
-	h.Set("Cache-Control", "no-store")
-	h.Set("X-Content-Type-Options", "nosniff")
+	h, values := w.Header(), []string{contentType, strconv.Itoa(len(body)), "no-store", "nosniff"}
+	for i, name := range [...]string{"Content-Type", "Content-Length", "Cache-Control", "X-Content-Type-Options"} {
+		h[name] = values[i : i+1 : i+1] // Set would allocate for each header
+	}
 	w.WriteHeader(status)
 	// It fails only if the client is gone.
 	_, _ = w.Write(body)

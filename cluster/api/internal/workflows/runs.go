@@ -85,6 +85,15 @@ func (rs *Runs) do(ctx context.Context, q *request, in, out http.Header, reply p
 	r := rs.Dispatcher.CallNeeding(ctx, q.needs, q.method, q.call)
 	rs.Dispatcher.ReportTrace(q.call, out)
 	calls.ReceiptHeaders(out, rs.Names, r, rs.Dispatcher.PartitionOf(q.call), q.call.GetMaxLagMs() > 0)
+	if q.wait > 0 && r.GetCode() == messages.Code_CODE_OK && !hasEnded(r) {
+		last, err := rs.await(ctx, q, r.GetIndex())
+		switch {
+		case last != nil:
+			return decode(last, reply)
+		case err != nil && q.method.Query: // after a start, the error would wrongly say that nothing ran
+			return err
+		}
+	}
 	if err := decode(r, reply); err != nil {
 		if e := httpio.ErrorOf(r); e.Code == actors.CodeOutcomeUnknown && q.method.Name == startName {
 			e.Message += ". A start is safe to repeat, even without a key"
@@ -92,21 +101,9 @@ func (rs *Runs) do(ctx context.Context, q *request, in, out http.Header, reply p
 		}
 		return err
 	}
-	info, _ := reply.(*runpb.Info)
-	if q.needs == access.Operate && !c.Has(access.ReadState) {
+	if info, ok := reply.(*runpb.Info); ok && q.needs == access.Operate && !c.Has(access.ReadState) {
 		redactAsInList(info)
 	}
-	if info.GetEnded() || q.wait <= 0 {
-		return nil
-	}
-	last, err := rs.await(ctx, q, r.GetIndex())
-	switch {
-	case last != nil:
-		return decode(last, reply)
-	case err != nil && q.method.Query:
-		return err
-	}
-	// The error of a wait would wrongly say that the start did not happen.
 	return nil
 }
 
@@ -186,12 +183,21 @@ func (rs *Runs) subscribe(ctx context.Context, q *request, wait time.Duration) (
 
 // isFinal reports whether a reply to endedOnly has the run's end, or says that the run is gone.
 func isFinal(r *messages.Reply) bool {
-	if r.GetCode() != messages.Code_CODE_OK {
-		return r.GetCode() == messages.Code_CODE_REJECTED
+	return r.GetCode() == messages.Code_CODE_REJECTED || r.GetCode() == messages.Code_CODE_OK && hasEnded(r)
+}
+
+// endedField is the number of Info.ended.
+const endedField = 3
+
+// hasEnded reports whether a reply has the Info of a run that has ended. Decoding would copy the result.
+func hasEnded(r *messages.Reply) bool {
+	for rest := r.GetPayload(); ; {
+		field, _, size := protowire.ConsumeField(rest)
+		if size < 0 || field == endedField { // false is not encoded
+			return size >= 0
+		}
+		rest = rest[size:]
 	}
-	// Only the Info of a run that has ended has the first field, its ID. Decoding would copy the result.
-	field, _, _ := protowire.ConsumeTag(r.GetPayload())
-	return field == 1
 }
 
 // decode returns the error of a reply, or decodes its payload.
