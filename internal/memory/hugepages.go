@@ -7,25 +7,34 @@ import (
 	"sync"
 )
 
-// This file puts the Go heap on Linux's transparent huge pages. A node touches many small
-// objects for each call, so fewer TLB misses and page faults save about a tenth of its CPU time.
+// This file puts the Go heap and the program's code on Linux's transparent huge pages. A node touches many small
+// objects and functions for each call, so fewer TLB misses and page faults save about a tenth of its CPU time.
 //
 // Where the kernel's mode is "always", the heap has huge pages anyway. In the mode "madvise", a
-// program must ask for them, and Go's runtime does not.
+// program must ask for them, and Go's runtime does not. Code gets them in neither mode.
 
-// advisedMax limits the part of the heap that gets huge pages.
-const advisedMax = 1 << 30
+const (
+	// advisedMax limits the part of the heap that gets huge pages.
+	advisedMax = 1 << 30
+	// collapseLimitMin is the lowest memory limit with room for the whole program. Huge pages also make
+	// its unused parts resident, about 15 MiB.
+	collapseLimitMin = 1 << 30
+)
 
 var once sync.Once
 
-// UseHugePages asks for huge pages for the heap's next addresses, without using memory. Call it after the
+// UseHugePages asks for huge pages for the heap's next addresses, and for the program. Call it after the
 // runtime's memory limit is set, and before the heap grows. Only the first call has an effect.
 func UseHugePages() {
 	once.Do(func() {
 		mode, _ := os.ReadFile("/sys/kernel/mm/transparent_hugepage/enabled")
 		overcommit, _ := os.ReadFile("/proc/sys/vm/overcommit_memory")
-		if wanted(string(mode), string(overcommit), os.Getenv("GODEBUG")) {
-			advise(advisedBytes(debug.SetMemoryLimit(-1)))
+		godebug, limit := os.Getenv("GODEBUG"), debug.SetMemoryLimit(-1)
+		if wanted(string(mode), string(overcommit), godebug) {
+			advise(advisedBytes(limit))
+		}
+		if allowed(string(mode), godebug) && limit >= collapseLimitMin {
+			go collapseProgram() // it may have to read the program from the disk
 		}
 	})
 }
@@ -33,8 +42,12 @@ func UseHugePages() {
 // wanted reports whether the advice has an effect, and costs nothing. Strict overcommit accounting
 // would charge the addresses as memory.
 func wanted(mode, overcommit, godebug string) bool {
-	return strings.Contains(mode, "[madvise]") && strings.TrimSpace(overcommit) != "2" &&
-		!strings.Contains(godebug, "disablethp=1")
+	return allowed(mode, godebug) && strings.Contains(mode, "[madvise]") && strings.TrimSpace(overcommit) != "2"
+}
+
+// allowed reports whether the kernel has huge pages, and the operator has not turned them off.
+func allowed(mode, godebug string) bool {
+	return mode != "" && !strings.Contains(mode, "[never]") && !strings.Contains(godebug, "disablethp=1")
 }
 
 // advisedBytes leaves the upper half of a memory limit on small pages. The runtime returns the

@@ -42,3 +42,19 @@ func TestLaterAllocationsAreAdvised(t *testing.T) {
 		t.Error("a new allocation has no advice")
 	}
 }
+
+func TestOnlyConstantPartsOfTheProgramAreCollapsed(t *testing.T) {
+	const maps = `00402000-0208f000 r-xp 00002000 fe:00 101    /opt/my shop/shop
+0208f000-03f66000 r--p 01c8f000 fe:00 101    /opt/my shop/shop
+03f66000-040c5000 rw-p 03b65000 fe:00 101    /opt/my shop/shop
+040c5000-06152000 r--p 00000000 00:00 0 
+06152000-06153000 r-xp 00000000 fe:00 102    /old/opt/my shop/shop
+`
+	want := []mapping{{0x402000, 0x208f000}, {0x208f000, 0x3f66000}}
+	if got := readOnlyMappings(maps, "/opt/my shop/shop"); !reflect.DeepEqual(got, want) {
+		t.Errorf("got %x, want %x", got, want)
+	}
+	if got := readOnlyMappings(maps, ""); got != nil {
+		t.Errorf("an unknown program has the mappings %x", got)
+	}
+}

@@ -3,3 +3,5 @@
 package memory
 
 func advise(int) {}
+
+func collapseProgram() {}

@@ -33,7 +33,7 @@ only". A command ignores the keys that it has no flag for.
 | {{RINGMASTER_TOKEN}} | access token of a command that calls nodes; {{--token-file}} takes precedence |
 | {{NO_COLOR}} | turns colors off if {{--color}} is {{auto}} |
 | {{GOGC}} | Go's own setting; without it, the program collects garbage less often while its heap is small and few streams are open |
-| {{GODEBUG}} | Go's own setting; {{disablethp=1}} keeps a node's heap off Linux's transparent huge pages |
+| {{GODEBUG}} | Go's own setting; {{disablethp=1}} keeps a node's heap and code off Linux's transparent huge pages |
 | {{OTEL_*}} | OpenTelemetry's settings for [traces](../operating/observe.md) |
 `
 
