@@ -4,6 +4,7 @@ package main
 
 import (
 	"bufio"
+	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -18,7 +19,8 @@ import (
 type httpConn struct {
 	net.Conn
 	responses *bufio.Reader
-	request   []byte
+	// request and length are buffers.
+	request, length []byte
 }
 
 // dialHTTP returns connections that are spread across the nodes.
@@ -43,11 +45,29 @@ func (c *httpConn) post(ctx context.Context, path string, body []byte) ([]byte, 
 	if _, err := c.Write(c.request); err != nil {
 		return nil, err
 	}
+	if body, ok := c.readUsual(); ok {
+		return body, nil
+	}
 	response, err := http.ReadResponse(c.responses, nil)
 	if err != nil {
 		return nil, err
 	}
 	return readBody(response)
+}
+
+// readUsual reads a response with status 200 and a Content-Length, if it has arrived whole. It builds no map of
+// headers, and the body is valid until the next request.
+func (c *httpConn) readUsual() (body []byte, ok bool) {
+	_, _ = c.responses.Peek(1) // http.ReadResponse reports the error
+	text, _ := c.responses.Peek(c.responses.Buffered())
+	head, body, ok := bytes.Cut(text, []byte("\r\n\r\n"))
+	c.length = strconv.AppendInt(append(c.length[:0], "ength: "...), int64(len(body)), 10) // servers differ in letter case
+	_, rest, found := bytes.Cut(head, c.length)
+	if !ok || !found || len(rest) > 0 && rest[0] != '\r' || !bytes.HasPrefix(head, []byte("HTTP/1.1 200 ")) {
+		return nil, false
+	}
+	_, _ = c.responses.Discard(len(text))
+	return body, true
 }
 
 const addOne = `{"delta":1}`
@@ -91,10 +111,11 @@ func executeOverHTTP(path string, result func(response []byte) (int, error)) fun
 	}
 }
 
+// ringmasterResult finds the result in the status of a run. Decoding all of it would take as long as sending the request.
 func ringmasterResult(response []byte) (int, error) {
-	var view struct{ Result struct{ Value int } }
-	err := json.Unmarshal(response, &view)
-	return view.Result.Value, err
+	_, rest, _ := bytes.Cut(response, []byte(`UInt32Value","value":`))
+	digits, _, _ := bytes.Cut(rest, []byte("}"))
+	return strconv.Atoi(string(digits))
 }
 
 func restateResult(response []byte) (result int, err error) {
