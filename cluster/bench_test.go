@@ -1,9 +1,11 @@
 package cluster
 
 import (
-	"context"
 	"fmt"
+	"io"
 	"log/slog"
+	"net/http"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -28,6 +30,15 @@ func BenchmarkWrites(b *testing.B) {
 
 // dialThreeNodes starts three nodes with disks, and returns a client.
 func dialThreeNodes(b *testing.B, cfg Config) *client.Client {
+	c, err := client.Dial(within(b, patience), startThreeNodes(b, cfg).Addrs())
+	if err != nil {
+		b.Fatal(err)
+	}
+	b.Cleanup(c.Close)
+	return c
+}
+
+func startThreeNodes(b *testing.B, cfg Config) *Local {
 	cfg.Partitions, cfg.Dir = DefaultPartitions, b.TempDir()
 	cfg.Logger = slog.New(slog.DiscardHandler)
 	l, err := StartLocal(b.Context(), 3, cfg)
@@ -35,17 +46,10 @@ func dialThreeNodes(b *testing.B, cfg Config) *client.Client {
 		b.Fatal(err)
 	}
 	b.Cleanup(func() { _ = l.Kill() }) // its data is not needed again
-	ctx, cancel := context.WithTimeout(b.Context(), patience)
-	defer cancel()
-	if err := l.Ready(ctx); err != nil {
+	if err := l.Ready(within(b, patience)); err != nil {
 		b.Fatal(err)
 	}
-	c, err := client.Dial(ctx, l.Addrs())
-	if err != nil {
-		b.Fatal(err)
-	}
-	b.Cleanup(c.Close)
-	return c
+	return l
 }
 
 func benchmarkWrites(b *testing.B, inFlight int) {
@@ -90,24 +94,59 @@ func benchmarkWrites(b *testing.B, inFlight int) {
 func BenchmarkWorkflows(b *testing.B) {
 	for _, load := range []struct{ steps, callers int }{{3, 256}, {100, 16}} {
 		b.Run(fmt.Sprintf("steps=%d", load.steps), func(b *testing.B) {
-			cfg := testConfig(b)
-			cfg.Behaviors = []*actors.Behavior{steps.Behavior()}
-			c := dialThreeNodes(b, cfg)
-			var started atomic.Int64
-			var callers sync.WaitGroup
-			b.ResetTimer()
-			for range load.callers {
-				callers.Go(func() {
-					for n := started.Add(1); int(n-1)*load.steps < b.N; n = started.Add(1) {
-						if _, err := steps.Steps.Execute(b.Context(), c, fmt.Sprint(n), wrapperspb.UInt32(uint32(load.steps))); err != nil {
-							b.Error(err)
-							return
-						}
-					}
-				})
-			}
-			callers.Wait()
-			b.StopTimer()
+			c := dialThreeNodes(b, stepsConfig(b))
+			executeRuns(b, load.steps, load.callers, func(n int64) error {
+				_, err := steps.Steps.Execute(b.Context(), c, fmt.Sprint(n), wrapperspb.UInt32(uint32(load.steps)))
+				return err
+			})
 		})
 	}
+	b.Run("http", func(b *testing.B) {
+		const callers = 256
+		addresses, web := startThreeNodes(b, stepsConfig(b)).Addrs(), &http.Transport{MaxIdleConnsPerHost: callers}
+		defer web.CloseIdleConnections()
+		executeRuns(b, 3, callers, func(n int64) error {
+			url := fmt.Sprintf("http://%s/v1/workflows/steps/%d?wait=30s", addresses[int(n)%len(addresses)], n)
+			request, err := http.NewRequestWithContext(b.Context(), http.MethodPost, url, strings.NewReader("3"))
+			if err != nil {
+				return err
+			}
+			request.Header.Set("Content-Type", "application/json")
+			response, err := web.RoundTrip(request)
+			if err != nil {
+				return err
+			}
+			defer response.Body.Close()
+			if response.StatusCode != http.StatusOK {
+				return fmt.Errorf("run %d: %s", n, response.Status)
+			}
+			_, err = io.Copy(io.Discard, response.Body)
+			return err
+		})
+	})
+}
+
+func stepsConfig(b *testing.B) Config {
+	cfg := testConfig(b)
+	cfg.Behaviors = []*actors.Behavior{steps.Behavior()}
+	return cfg
+}
+
+// executeRuns executes numbered runs until they have b.N steps in total.
+func executeRuns(b *testing.B, stepsEach, callers int, execute func(n int64) error) {
+	var started atomic.Int64
+	var running sync.WaitGroup
+	b.ResetTimer()
+	for range callers {
+		running.Go(func() {
+			for n := started.Add(1); int(n-1)*stepsEach < b.N; n = started.Add(1) {
+				if err := execute(n); err != nil {
+					b.Error(err)
+					return
+				}
+			}
+		})
+	}
+	running.Wait()
+	b.StopTimer()
 }

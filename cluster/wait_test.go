@@ -7,7 +7,7 @@ import (
 )
 
 // within returns a context that ends when the test should have ended long ago.
-func within(t *testing.T, d time.Duration) context.Context {
+func within(t testing.TB, d time.Duration) context.Context {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), d)
 	t.Cleanup(cancel)
