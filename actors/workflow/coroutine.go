@@ -36,7 +36,7 @@ func newCoroutine(t *turn) *coroutine {
 		execute(r)
 	})
 	co := &coroutine{run: r, next: next, stop: stop}
-	// Activations end in many ways, and none tells its cache. Between turns, the goroutine has no path to co.
+	// Activations end in many ways, and only a deletion closes the cache. Between turns, the goroutine has no path to co.
 	runtime.AddCleanup(co, func(stop func()) { stop() }, stop)
 	return co
 }
