@@ -44,3 +44,26 @@ func TestUnwrittenRowsStayWithinTheirLimit(t *testing.T) {
 	}
 	g.verify()
 }
+
+// A busy group delays its rows to merge repeated changes. New actors have none.
+func TestRowsOfNewActorsAreWrittenEarly(t *testing.T) {
+	const ticks, never = 5, 1 << 30
+	for _, test := range []struct {
+		actors  int
+		written bool
+	}{{actors: 10}, {actors: 1000, written: true}} {
+		g := newGroup(t, 1, 1, Limits{FlushTicks: ticks, BusyFlushTicks: never})
+		g.add("first")
+		g.ticks(3 * ticks)
+		before := g.master().state.Stored
+		for n := range 2 * ticks * 50 {
+			g.add(strconv.Itoa(n % test.actors))
+			if n%50 == 49 {
+				g.ticks(1)
+			}
+		}
+		if written := g.master().state.Stored > before; written != test.written {
+			t.Errorf("%d actors: rows written: %v, want %v", test.actors, written, test.written)
+		}
+	}
+}

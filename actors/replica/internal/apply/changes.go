@@ -120,6 +120,9 @@ func (c *changes) state(id actors.ActorID, t *messages.Turn) {
 		state: state, behaviorVersion: t.GetBehaviorVersion(), version: t.GetVersion(), splice: c.group.entry.splice(state),
 	}
 	c.group.actors += len(c.states) - known
+	if t.GetVersion() == 1 {
+		c.group.created++
+	}
 }
 
 // before returns the state to which an actor's next delta applies; false if that state is damaged.

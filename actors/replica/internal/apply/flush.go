@@ -43,6 +43,8 @@ const (
 	foldedBytes  = 128 << 10
 	// flushedActors changed actors cause a write of rows: encoding more would block the loop.
 	flushedActors = 8192
+	// createdActors are enough to share the cost of a write that does not depend on its size.
+	createdActors = 128
 )
 
 // Writing reports whether a write of rows is pending.
@@ -151,10 +153,17 @@ func (s *State) FlushDue(logBytes int) bool {
 	due := p.bytes > limits.FlushBytes || p.urgent > s.Base.GetIndex()
 	if s.env.Every(limits.FlushTicks) {
 		quiet, read := s.Applied == p.seen, s.recent.turns != nil
-		due = due || quiet || read || s.env.Tick-p.wroteAt >= limits.BusyFlushTicks || logBytes > limits.LogBytesMax
+		late := s.env.Tick-p.wroteAt >= limits.BusyFlushTicks || logBytes > limits.LogBytesMax
+		due = due || quiet || read || late || p.coming.mostlyNew()
 		p.seen = s.Applied
 	}
 	return due
+}
+
+// mostlyNew reports whether the changes are those of many new actors, such as runs of workflows. A later write would
+// merge little more, and their changes would fill the heap until then. g may be nil.
+func (g *groupChanges) mostlyNew() bool {
+	return g != nil && g.created >= createdActors && 2*g.created > g.actors
 }
 
 // Build returns the rows up to NextIndex, each once, in the order of their keys. term is the term of the entry

@@ -28,8 +28,8 @@ type groupTotals struct {
 	// next is the group's applied row after the changes.
 	next  *messages.AppliedRow
 	kinds map[string]uint64
-	// actors counts the changed actors.
-	actors int
+	// actors counts the changed actors, and created those that did not exist before.
+	actors, created int
 	// patched is the size of the states that were computed from deltas, which the entries don't show.
 	patched int
 	// fed is set if a change feed has a new change.
