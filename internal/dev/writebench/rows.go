@@ -58,6 +58,7 @@ var clients = byName(
 	etcdPut,
 	&client{"go", "Go", ringmaster, writes, writeGo, etcdPut},
 	&client{"archived", "Go, with an archive", archivingRingmaster, writes, writeGo, unarchived},
+	unarchived,
 	&client{"call", "Go, a goroutine per caller", ringmaster, writes, writeGoBlocking, etcdPut},
 	&client{"grpc", "stock gRPC", ringmaster, writes, writeGRPC, etcdPut},
 	&client{"typed", "stock gRPC, typed service", ringmaster, writes, writeTyped, etcdPut},
