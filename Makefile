@@ -24,7 +24,7 @@ FIRST         ?= 1
 SEED          ?=
 SIM           ?= ^(TestSwarm|TestTrials|TestBacklogOnStarvedNodes|TestCrashingWorkIsHeld|TestHiddenDamageAndALostDisk|TestChangeFeeds)$$
 # race: the packages to test. Simulations run on one goroutine and have no races.
-RACE          ?= $$($(GO) list ./actors/... ./cluster/... ./cmd/... | grep -v -e /cluster/sim$$ -e /cmd$$)
+RACE          ?= $$($(GO) list ./actors/... ./cluster/... ./cmd/... ./internal/pointintime | grep -v -e /cluster/sim$$ -e /cmd$$)
 # race, slow: a pattern of tests to leave out.
 SKIP          ?=
 # plants: the defects to plant. reach: the time limit.
