@@ -31,7 +31,7 @@ func loadLogAround(env *shared.Env, meta Meta) (*Log, []*pb.Entry, error) {
 func (l *Log) Repair(d rows.Damage) (ops []rows.Op) {
 	g, first := l.env.Group, l.Start()+1
 	if start, _ := rows.LogSpan(g.First()); len(l.Kept) > 0 && d.Overlaps(start, rows.LogKey(g.First(), first)) {
-		ops = l.Purge(0)
+		ops = l.Purge(l.Start())
 	}
 	ops = append(ops, d.Deletion())
 	at := func(key []byte) uint64 {
