@@ -138,6 +138,7 @@ func linkCalls(key string, partitions uint32) map[string][]*messages.Call {
 			ask(&messages.Question{Question: &messages.Question_Failing{Failing: &messages.AskFailing{}}}),
 			ask(&messages.Question{Question: &messages.Question_Erasures{Erasures: &messages.AskErasures{}}}),
 			ask(&messages.Question{Question: &messages.Question_Permits{Permits: &messages.AskPermits{}}}),
+			ask(&messages.Question{Question: &messages.Question_Changes{Changes: &messages.ReadChanges{}}}),
 		},
 		access.RouteLinkWatch: {
 			ask(&messages.Question{Question: &messages.Question_Watch{Watch: &messages.WatchEvents{Kind: "diary", Key: key}}}),
