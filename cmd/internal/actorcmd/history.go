@@ -40,8 +40,8 @@ func historyCommand(env *cli.Env) *cobra.Command {
 		Short: "Show the turns of an actor, and what they changed",
 		Long: `Shows the recent turns of an actor, the newest first: time, method, caller or
 sender, result and duration. They come from the log of the actor's group.
-Its oldest entry is at the end of the output. Queries and failed calls leave no
-entry in the log.
+Its oldest entry is at the end of the output. Queries and failed calls leave
+no entry in the log.
 
 With --since, --until or --from, the turns come from the archive of the log,
 which reaches further back and lacks the last seconds.`,

@@ -85,7 +85,7 @@ to standard output. The secret is never shown again.
 With --changes, it delivers a copy of the kind's actors, and then every change
 of their states and buckets.`,
 		Example: "  ringmaster subscription create chat --kind room --url http://localhost:7450\n" +
-			"  ringmaster subscription create mirror --kind room --changes --url http://localhost:7450",
+			"  ringmaster subscription create mirror --kind room --changes \\\n    --url http://localhost:7450",
 	})
 	c.Flags().StringVar(&m.Kind, "kind", "", "kind of the actors whose events are delivered")
 	c.Flags().StringVar(&m.From, "from", "now", "now, or start for the oldest events that are kept")

@@ -45,9 +45,9 @@ func RestoreActors(env *cli.Env) *cobra.Command {
 		Use:   "restore KIND[/KEY] {--from BACKUP | --at TIME}",
 		Short: "Put an actor or a kind back from a backup into the running cluster",
 		Long: `Gives one actor, or all actors of a kind, the state and buckets that they have
-in a backup, or had at a time. Their later changes are lost. Nothing else rolls
-back: other actors, sends, events, timers and tasks stay as they are. To put
-back only what one method has damaged, use 'ringmaster actor undo'.
+in a backup, or had at a time. Their later changes are lost. Nothing else
+rolls back: other actors, sends, events, timers and tasks stay as they are. To
+put back only what one method has damaged, use 'ringmaster actor undo'.
 
 Without --yes, the command only shows what would change. Actors that the
 backup lacks are kept, unless --delete-new is set. After an interruption, run

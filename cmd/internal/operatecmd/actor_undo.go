@@ -44,8 +44,8 @@ changed again since, unless --overwrite is set, and leaves out erased ones.
 After an interruption, run the command again. Each repair prints the command
 that undoes it.`,
 		Example: "  ringmaster actor undo order --method Discount --since 14:05 --dry-run\n" +
-			"  ringmaster actor undo order --method Discount --since 14:05 --until 14:40 --yes\n" +
-			"  ringmaster actor undo order/1042 --method Discount --since 14:05 --until now --overwrite --yes",
+			"  ringmaster actor undo order --method Discount --since 14:05 \\\n    --until 14:40 --yes\n" +
+			"  ringmaster actor undo order/1042 --method Discount --since 14:05 \\\n    --until now --overwrite --yes",
 		Args: cli.Between(1, 1, "a kind, or one actor as KIND/KEY"),
 		RunE: func(c *cobra.Command, args []string) error {
 			if err := u.turns.check(args[0]); err != nil {

@@ -107,8 +107,8 @@ func backupDeleteCommand(env *cli.Env) *cobra.Command {
 files stay. A backup that is still being written fails. Only an incomplete
 backup can be deleted without --yes.
 
-Given a chain of an archive, as 'backup list' shows it, the command deletes its
-segments. A schedule prunes its own chains.`,
+Given a chain of an archive, as 'backup list' shows it, the command deletes
+its segments. A schedule prunes its own chains.`,
 		Example: "  ringmaster backup delete s3://backups/shop/monday --yes",
 		Args:    cli.Between(1, 1, "one backup"),
 		RunE: func(c *cobra.Command, args []string) error {
