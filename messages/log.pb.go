@@ -289,9 +289,11 @@ func (x *TraceContext) GetHops() uint32 {
 
 // Rejection is a behavior's durable refusal, with a code and a reason.
 type Rejection struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Code          string                 `protobuf:"bytes,1,opt,name=code,proto3" json:"code,omitempty"`
-	Message       string                 `protobuf:"bytes,2,opt,name=message,proto3" json:"message,omitempty"`
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Code    string                 `protobuf:"bytes,1,opt,name=code,proto3" json:"code,omitempty"`
+	Message string                 `protobuf:"bytes,2,opt,name=message,proto3" json:"message,omitempty"`
+	// Only between the actors of a transaction: no behavior rejected. Written from level 4 on.
+	Abort         Abort `protobuf:"varint,160,opt,name=abort,proto3,enum=ringmaster.Abort" json:"abort,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -338,6 +340,13 @@ func (x *Rejection) GetMessage() string {
 		return x.Message
 	}
 	return ""
+}
+
+func (x *Rejection) GetAbort() Abort {
+	if x != nil {
+		return x.Abort
+	}
+	return Abort_ABORT_UNSPECIFIED
 }
 
 // Entry is the data of one log entry: the effects of many turns.
@@ -790,7 +799,16 @@ type Turn struct {
 	// actor's last turn in its entry. Written from level 3 on.
 	Erasure *Erasure `protobuf:"bytes,130,opt,name=erasure,proto3" json:"erasure,omitempty"`
 	// Set if the turn changes the cursor of a change feed. Written from level 4 on.
-	Feed          *FeedUpdate `protobuf:"bytes,150,opt,name=feed,proto3" json:"feed,omitempty"`
+	Feed *FeedUpdate `protobuf:"bytes,150,opt,name=feed,proto3" json:"feed,omitempty"`
+	// The turn locks its actor for a transaction. It has no effects, no answer and no cause of its own.
+	Prepared *PreparedTurn `protobuf:"bytes,160,opt,name=prepared,proto3" json:"prepared,omitempty"`
+	// The turn ends the actor's prepared turn. Without a rejection, it has the prepared effects. If the
+	// first actor of a transaction gets a Rejection.abort, the turn has no request and no cause: the
+	// request may run again.
+	Decides bool `protobuf:"varint,161,opt,name=decides,proto3" json:"decides,omitempty"`
+	// An entry that was committed before this turn ran, and that it depends on: the previous actor's
+	// prepared turn or, with decides, the next actor's answer.
+	After         *LogPosition `protobuf:"bytes,162,opt,name=after,proto3" json:"after,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1000,6 +1018,243 @@ func (x *Turn) GetFeed() *FeedUpdate {
 	return nil
 }
 
+func (x *Turn) GetPrepared() *PreparedTurn {
+	if x != nil {
+		return x.Prepared
+	}
+	return nil
+}
+
+func (x *Turn) GetDecides() bool {
+	if x != nil {
+		return x.Decides
+	}
+	return false
+}
+
+func (x *Turn) GetAfter() *LogPosition {
+	if x != nil {
+		return x.After
+	}
+	return nil
+}
+
+// PreparedTurn is a turn whose effects depend on its atomic sends. It is also a row. Until it is
+// decided, its actor runs nothing else.
+type PreparedTurn struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The effects, with the whole state. Sends and tasks have no numbers yet, and the cause is complete.
+	Turn          *Turn        `protobuf:"bytes,1,opt,name=turn,proto3" json:"turn,omitempty"`
+	CanceledTasks []*TaskLabel `protobuf:"bytes,2,rep,name=canceled_tasks,json=canceledTasks,proto3" json:"canceled_tasks,omitempty"`
+	// The transaction's remaining atomic sends, in order, with their senders.
+	Sends []*Send `protobuf:"bytes,3,rep,name=sends,proto3" json:"sends,omitempty"`
+	// Numbers the first of them. The transaction's first actor has reserved consecutive numbers for all.
+	Request *RequestID `protobuf:"bytes,4,opt,name=request,proto3" json:"request,omitempty"`
+	// When the transaction's first attempt began, nanoseconds since 1970.
+	Began int64         `protobuf:"varint,5,opt,name=began,proto3" json:"began,omitempty"`
+	Trace *TraceContext `protobuf:"bytes,6,opt,name=trace,proto3" json:"trace,omitempty"`
+	// The transaction is known to be committed, so nothing is sent. Set by a restore into another number
+	// of partitions.
+	Committed     bool `protobuf:"varint,7,opt,name=committed,proto3" json:"committed,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PreparedTurn) Reset() {
+	*x = PreparedTurn{}
+	mi := &file_log_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PreparedTurn) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PreparedTurn) ProtoMessage() {}
+
+func (x *PreparedTurn) ProtoReflect() protoreflect.Message {
+	mi := &file_log_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PreparedTurn.ProtoReflect.Descriptor instead.
+func (*PreparedTurn) Descriptor() ([]byte, []int) {
+	return file_log_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *PreparedTurn) GetTurn() *Turn {
+	if x != nil {
+		return x.Turn
+	}
+	return nil
+}
+
+func (x *PreparedTurn) GetCanceledTasks() []*TaskLabel {
+	if x != nil {
+		return x.CanceledTasks
+	}
+	return nil
+}
+
+func (x *PreparedTurn) GetSends() []*Send {
+	if x != nil {
+		return x.Sends
+	}
+	return nil
+}
+
+func (x *PreparedTurn) GetRequest() *RequestID {
+	if x != nil {
+		return x.Request
+	}
+	return nil
+}
+
+func (x *PreparedTurn) GetBegan() int64 {
+	if x != nil {
+		return x.Began
+	}
+	return 0
+}
+
+func (x *PreparedTurn) GetTrace() *TraceContext {
+	if x != nil {
+		return x.Trace
+	}
+	return nil
+}
+
+func (x *PreparedTurn) GetCommitted() bool {
+	if x != nil {
+		return x.Committed
+	}
+	return false
+}
+
+// AtomicSend is the cause of a turn that continues a transaction. The turn's answer is the decision.
+type AtomicSend struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The actor whose handler sent the command.
+	FromKind string `protobuf:"bytes,1,opt,name=from_kind,json=fromKind,proto3" json:"from_kind,omitempty"`
+	FromKey  string `protobuf:"bytes,2,opt,name=from_key,json=fromKey,proto3" json:"from_key,omitempty"`
+	// The actors that have prepared their turns, the first one first.
+	Locked []*ActorName `protobuf:"bytes,3,rep,name=locked,proto3" json:"locked,omitempty"`
+	// See Send.
+	ReplyTo       string `protobuf:"bytes,4,opt,name=reply_to,json=replyTo,proto3" json:"reply_to,omitempty"`
+	CorrelationId string `protobuf:"bytes,5,opt,name=correlation_id,json=correlationId,proto3" json:"correlation_id,omitempty"`
+	// The atomic sends that follow this one, with their senders.
+	Rest []*Send `protobuf:"bytes,6,rep,name=rest,proto3" json:"rest,omitempty"`
+	// See PreparedTurn.began.
+	Began int64 `protobuf:"varint,7,opt,name=began,proto3" json:"began,omitempty"`
+	// See Turn.after.
+	After *LogPosition `protobuf:"bytes,8,opt,name=after,proto3" json:"after,omitempty"`
+	// Unless it has an answer, the command does not run, and this becomes its answer.
+	GiveUp        *Rejection `protobuf:"bytes,9,opt,name=give_up,json=giveUp,proto3" json:"give_up,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AtomicSend) Reset() {
+	*x = AtomicSend{}
+	mi := &file_log_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AtomicSend) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AtomicSend) ProtoMessage() {}
+
+func (x *AtomicSend) ProtoReflect() protoreflect.Message {
+	mi := &file_log_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AtomicSend.ProtoReflect.Descriptor instead.
+func (*AtomicSend) Descriptor() ([]byte, []int) {
+	return file_log_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *AtomicSend) GetFromKind() string {
+	if x != nil {
+		return x.FromKind
+	}
+	return ""
+}
+
+func (x *AtomicSend) GetFromKey() string {
+	if x != nil {
+		return x.FromKey
+	}
+	return ""
+}
+
+func (x *AtomicSend) GetLocked() []*ActorName {
+	if x != nil {
+		return x.Locked
+	}
+	return nil
+}
+
+func (x *AtomicSend) GetReplyTo() string {
+	if x != nil {
+		return x.ReplyTo
+	}
+	return ""
+}
+
+func (x *AtomicSend) GetCorrelationId() string {
+	if x != nil {
+		return x.CorrelationId
+	}
+	return ""
+}
+
+func (x *AtomicSend) GetRest() []*Send {
+	if x != nil {
+		return x.Rest
+	}
+	return nil
+}
+
+func (x *AtomicSend) GetBegan() int64 {
+	if x != nil {
+		return x.Began
+	}
+	return 0
+}
+
+func (x *AtomicSend) GetAfter() *LogPosition {
+	if x != nil {
+		return x.After
+	}
+	return nil
+}
+
+func (x *AtomicSend) GetGiveUp() *Rejection {
+	if x != nil {
+		return x.GiveUp
+	}
+	return nil
+}
+
 // Erasure is what a turn that erases its actor adds to a deletion.
 type Erasure struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1011,7 +1266,7 @@ type Erasure struct {
 
 func (x *Erasure) Reset() {
 	*x = Erasure{}
-	mi := &file_log_proto_msgTypes[8]
+	mi := &file_log_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1023,7 +1278,7 @@ func (x *Erasure) String() string {
 func (*Erasure) ProtoMessage() {}
 
 func (x *Erasure) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[8]
+	mi := &file_log_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1036,7 +1291,7 @@ func (x *Erasure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Erasure.ProtoReflect.Descriptor instead.
 func (*Erasure) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{8}
+	return file_log_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Erasure) GetSends() []*ErasedSend {
@@ -1059,7 +1314,7 @@ type ErasedSend struct {
 
 func (x *ErasedSend) Reset() {
 	*x = ErasedSend{}
-	mi := &file_log_proto_msgTypes[9]
+	mi := &file_log_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1071,7 +1326,7 @@ func (x *ErasedSend) String() string {
 func (*ErasedSend) ProtoMessage() {}
 
 func (x *ErasedSend) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[9]
+	mi := &file_log_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1084,7 +1339,7 @@ func (x *ErasedSend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ErasedSend.ProtoReflect.Descriptor instead.
 func (*ErasedSend) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{9}
+	return file_log_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ErasedSend) GetPartition() uint64 {
@@ -1124,7 +1379,7 @@ type Erasures struct {
 
 func (x *Erasures) Reset() {
 	*x = Erasures{}
-	mi := &file_log_proto_msgTypes[10]
+	mi := &file_log_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1136,7 +1391,7 @@ func (x *Erasures) String() string {
 func (*Erasures) ProtoMessage() {}
 
 func (x *Erasures) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[10]
+	mi := &file_log_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1149,7 +1404,7 @@ func (x *Erasures) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Erasures.ProtoReflect.Descriptor instead.
 func (*Erasures) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{10}
+	return file_log_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Erasures) GetNewest() int64 {
@@ -1184,7 +1439,7 @@ type Purges struct {
 
 func (x *Purges) Reset() {
 	*x = Purges{}
-	mi := &file_log_proto_msgTypes[11]
+	mi := &file_log_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1196,7 +1451,7 @@ func (x *Purges) String() string {
 func (*Purges) ProtoMessage() {}
 
 func (x *Purges) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[11]
+	mi := &file_log_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1209,7 +1464,7 @@ func (x *Purges) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Purges.ProtoReflect.Descriptor instead.
 func (*Purges) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{11}
+	return file_log_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Purges) GetPartitions() []*PartitionPurge {
@@ -1235,7 +1490,7 @@ type PartitionPurge struct {
 
 func (x *PartitionPurge) Reset() {
 	*x = PartitionPurge{}
-	mi := &file_log_proto_msgTypes[12]
+	mi := &file_log_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1247,7 +1502,7 @@ func (x *PartitionPurge) String() string {
 func (*PartitionPurge) ProtoMessage() {}
 
 func (x *PartitionPurge) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[12]
+	mi := &file_log_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1260,7 +1515,7 @@ func (x *PartitionPurge) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionPurge.ProtoReflect.Descriptor instead.
 func (*PartitionPurge) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{12}
+	return file_log_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *PartitionPurge) GetPartition() uint64 {
@@ -1301,6 +1556,8 @@ type Cause struct {
 	//	*Cause_Work
 	//	*Cause_Report
 	//	*Cause_Update
+	//	*Cause_Atomic
+	//	*Cause_Lock
 	Cause         isCause_Cause `protobuf_oneof:"cause"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1308,7 +1565,7 @@ type Cause struct {
 
 func (x *Cause) Reset() {
 	*x = Cause{}
-	mi := &file_log_proto_msgTypes[13]
+	mi := &file_log_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1320,7 +1577,7 @@ func (x *Cause) String() string {
 func (*Cause) ProtoMessage() {}
 
 func (x *Cause) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[13]
+	mi := &file_log_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1333,7 +1590,7 @@ func (x *Cause) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cause.ProtoReflect.Descriptor instead.
 func (*Cause) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{13}
+	return file_log_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Cause) GetCause() isCause_Cause {
@@ -1388,6 +1645,24 @@ func (x *Cause) GetUpdate() *TaskUpdate {
 	return nil
 }
 
+func (x *Cause) GetAtomic() *AtomicSend {
+	if x != nil {
+		if x, ok := x.Cause.(*Cause_Atomic); ok {
+			return x.Atomic
+		}
+	}
+	return nil
+}
+
+func (x *Cause) GetLock() *ReadLock {
+	if x != nil {
+		if x, ok := x.Cause.(*Cause_Lock); ok {
+			return x.Lock
+		}
+	}
+	return nil
+}
+
 type isCause_Cause interface {
 	isCause_Cause()
 }
@@ -1417,6 +1692,16 @@ type Cause_Update struct {
 	Update *TaskUpdate `protobuf:"bytes,81,opt,name=update,proto3,oneof"`
 }
 
+type Cause_Atomic struct {
+	// An atomic send of another actor. Written from level 4 on.
+	Atomic *AtomicSend `protobuf:"bytes,160,opt,name=atomic,proto3,oneof"`
+}
+
+type Cause_Lock struct {
+	// A node reads several actors as of one moment. Only queries have this cause, so no log has it.
+	Lock *ReadLock `protobuf:"bytes,161,opt,name=lock,proto3,oneof"`
+}
+
 func (*Cause_Delivery) isCause_Cause() {}
 
 func (*Cause_Fired) isCause_Cause() {}
@@ -1426,6 +1711,10 @@ func (*Cause_Work) isCause_Cause() {}
 func (*Cause_Report) isCause_Cause() {}
 
 func (*Cause_Update) isCause_Cause() {}
+
+func (*Cause_Atomic) isCause_Cause() {}
+
+func (*Cause_Lock) isCause_Cause() {}
 
 // Delivery identifies a send at its receiver by source and sequence. The receiving
 // partition keeps one session per sending partition, so that each send takes effect once.
@@ -1459,7 +1748,7 @@ type Delivery struct {
 
 func (x *Delivery) Reset() {
 	*x = Delivery{}
-	mi := &file_log_proto_msgTypes[14]
+	mi := &file_log_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1471,7 +1760,7 @@ func (x *Delivery) String() string {
 func (*Delivery) ProtoMessage() {}
 
 func (x *Delivery) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[14]
+	mi := &file_log_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1484,7 +1773,7 @@ func (x *Delivery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Delivery.ProtoReflect.Descriptor instead.
 func (*Delivery) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{14}
+	return file_log_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Delivery) GetSource() uint64 {
@@ -1576,7 +1865,7 @@ type Compensation struct {
 
 func (x *Compensation) Reset() {
 	*x = Compensation{}
-	mi := &file_log_proto_msgTypes[15]
+	mi := &file_log_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1588,7 +1877,7 @@ func (x *Compensation) String() string {
 func (*Compensation) ProtoMessage() {}
 
 func (x *Compensation) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[15]
+	mi := &file_log_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1601,7 +1890,7 @@ func (x *Compensation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Compensation.ProtoReflect.Descriptor instead.
 func (*Compensation) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{15}
+	return file_log_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Compensation) GetMethod() string {
@@ -1633,7 +1922,7 @@ type Fired struct {
 
 func (x *Fired) Reset() {
 	*x = Fired{}
-	mi := &file_log_proto_msgTypes[16]
+	mi := &file_log_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1645,7 +1934,7 @@ func (x *Fired) String() string {
 func (*Fired) ProtoMessage() {}
 
 func (x *Fired) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[16]
+	mi := &file_log_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1658,7 +1947,7 @@ func (x *Fired) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fired.ProtoReflect.Descriptor instead.
 func (*Fired) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{16}
+	return file_log_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Fired) GetName() string {
@@ -1696,7 +1985,7 @@ type WorkDone struct {
 
 func (x *WorkDone) Reset() {
 	*x = WorkDone{}
-	mi := &file_log_proto_msgTypes[17]
+	mi := &file_log_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1708,7 +1997,7 @@ func (x *WorkDone) String() string {
 func (*WorkDone) ProtoMessage() {}
 
 func (x *WorkDone) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[17]
+	mi := &file_log_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1721,7 +2010,7 @@ func (x *WorkDone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WorkDone.ProtoReflect.Descriptor instead.
 func (*WorkDone) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{17}
+	return file_log_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *WorkDone) GetId() uint64 {
@@ -1760,7 +2049,7 @@ type TaskReport struct {
 
 func (x *TaskReport) Reset() {
 	*x = TaskReport{}
-	mi := &file_log_proto_msgTypes[18]
+	mi := &file_log_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1772,7 +2061,7 @@ func (x *TaskReport) String() string {
 func (*TaskReport) ProtoMessage() {}
 
 func (x *TaskReport) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[18]
+	mi := &file_log_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1785,7 +2074,7 @@ func (x *TaskReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TaskReport.ProtoReflect.Descriptor instead.
 func (*TaskReport) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{18}
+	return file_log_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *TaskReport) GetId() uint64 {
@@ -1831,7 +2120,7 @@ type TaskUpdate struct {
 
 func (x *TaskUpdate) Reset() {
 	*x = TaskUpdate{}
-	mi := &file_log_proto_msgTypes[19]
+	mi := &file_log_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1843,7 +2132,7 @@ func (x *TaskUpdate) String() string {
 func (*TaskUpdate) ProtoMessage() {}
 
 func (x *TaskUpdate) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[19]
+	mi := &file_log_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1856,7 +2145,7 @@ func (x *TaskUpdate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TaskUpdate.ProtoReflect.Descriptor instead.
 func (*TaskUpdate) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{19}
+	return file_log_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *TaskUpdate) GetId() uint64 {
@@ -1927,7 +2216,7 @@ type TaskState struct {
 
 func (x *TaskState) Reset() {
 	*x = TaskState{}
-	mi := &file_log_proto_msgTypes[20]
+	mi := &file_log_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1939,7 +2228,7 @@ func (x *TaskState) String() string {
 func (*TaskState) ProtoMessage() {}
 
 func (x *TaskState) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[20]
+	mi := &file_log_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1952,7 +2241,7 @@ func (x *TaskState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TaskState.ProtoReflect.Descriptor instead.
 func (*TaskState) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{20}
+	return file_log_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *TaskState) GetAttempt() uint32 {
@@ -2025,7 +2314,7 @@ type BucketWrite struct {
 
 func (x *BucketWrite) Reset() {
 	*x = BucketWrite{}
-	mi := &file_log_proto_msgTypes[21]
+	mi := &file_log_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2037,7 +2326,7 @@ func (x *BucketWrite) String() string {
 func (*BucketWrite) ProtoMessage() {}
 
 func (x *BucketWrite) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[21]
+	mi := &file_log_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2050,7 +2339,7 @@ func (x *BucketWrite) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BucketWrite.ProtoReflect.Descriptor instead.
 func (*BucketWrite) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{21}
+	return file_log_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *BucketWrite) GetBucket() string {
@@ -2111,7 +2400,7 @@ type Send struct {
 
 func (x *Send) Reset() {
 	*x = Send{}
-	mi := &file_log_proto_msgTypes[22]
+	mi := &file_log_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2123,7 +2412,7 @@ func (x *Send) String() string {
 func (*Send) ProtoMessage() {}
 
 func (x *Send) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[22]
+	mi := &file_log_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2136,7 +2425,7 @@ func (x *Send) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Send.ProtoReflect.Descriptor instead.
 func (*Send) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{22}
+	return file_log_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Send) GetPartition() uint64 {
@@ -2246,7 +2535,7 @@ type TimerChange struct {
 
 func (x *TimerChange) Reset() {
 	*x = TimerChange{}
-	mi := &file_log_proto_msgTypes[23]
+	mi := &file_log_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2258,7 +2547,7 @@ func (x *TimerChange) String() string {
 func (*TimerChange) ProtoMessage() {}
 
 func (x *TimerChange) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[23]
+	mi := &file_log_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2271,7 +2560,7 @@ func (x *TimerChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TimerChange.ProtoReflect.Descriptor instead.
 func (*TimerChange) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{23}
+	return file_log_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *TimerChange) GetName() string {
@@ -2323,7 +2612,7 @@ type Timer struct {
 
 func (x *Timer) Reset() {
 	*x = Timer{}
-	mi := &file_log_proto_msgTypes[24]
+	mi := &file_log_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2335,7 +2624,7 @@ func (x *Timer) String() string {
 func (*Timer) ProtoMessage() {}
 
 func (x *Timer) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[24]
+	mi := &file_log_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2348,7 +2637,7 @@ func (x *Timer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Timer.ProtoReflect.Descriptor instead.
 func (*Timer) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{24}
+	return file_log_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Timer) GetDue() int64 {
@@ -2419,7 +2708,7 @@ type Emitted struct {
 
 func (x *Emitted) Reset() {
 	*x = Emitted{}
-	mi := &file_log_proto_msgTypes[25]
+	mi := &file_log_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2431,7 +2720,7 @@ func (x *Emitted) String() string {
 func (*Emitted) ProtoMessage() {}
 
 func (x *Emitted) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[25]
+	mi := &file_log_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2444,7 +2733,7 @@ func (x *Emitted) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Emitted.ProtoReflect.Descriptor instead.
 func (*Emitted) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{25}
+	return file_log_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Emitted) GetType() string {
@@ -2495,7 +2784,7 @@ type Work struct {
 
 func (x *Work) Reset() {
 	*x = Work{}
-	mi := &file_log_proto_msgTypes[26]
+	mi := &file_log_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2507,7 +2796,7 @@ func (x *Work) String() string {
 func (*Work) ProtoMessage() {}
 
 func (x *Work) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[26]
+	mi := &file_log_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2520,7 +2809,7 @@ func (x *Work) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Work.ProtoReflect.Descriptor instead.
 func (*Work) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{26}
+	return file_log_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Work) GetId() uint64 {
@@ -2647,7 +2936,7 @@ type EventRow struct {
 
 func (x *EventRow) Reset() {
 	*x = EventRow{}
-	mi := &file_log_proto_msgTypes[27]
+	mi := &file_log_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2659,7 +2948,7 @@ func (x *EventRow) String() string {
 func (*EventRow) ProtoMessage() {}
 
 func (x *EventRow) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[27]
+	mi := &file_log_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2672,7 +2961,7 @@ func (x *EventRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventRow.ProtoReflect.Descriptor instead.
 func (*EventRow) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{27}
+	return file_log_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *EventRow) GetKind() string {
@@ -2754,7 +3043,7 @@ type Delivered struct {
 
 func (x *Delivered) Reset() {
 	*x = Delivered{}
-	mi := &file_log_proto_msgTypes[28]
+	mi := &file_log_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2766,7 +3055,7 @@ func (x *Delivered) String() string {
 func (*Delivered) ProtoMessage() {}
 
 func (x *Delivered) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[28]
+	mi := &file_log_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2779,7 +3068,7 @@ func (x *Delivered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Delivered.ProtoReflect.Descriptor instead.
 func (*Delivered) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{28}
+	return file_log_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Delivered) GetPartition() uint64 {
@@ -2825,7 +3114,7 @@ type StateChange struct {
 
 func (x *StateChange) Reset() {
 	*x = StateChange{}
-	mi := &file_log_proto_msgTypes[29]
+	mi := &file_log_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2837,7 +3126,7 @@ func (x *StateChange) String() string {
 func (*StateChange) ProtoMessage() {}
 
 func (x *StateChange) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[29]
+	mi := &file_log_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2850,7 +3139,7 @@ func (x *StateChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StateChange.ProtoReflect.Descriptor instead.
 func (*StateChange) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{29}
+	return file_log_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *StateChange) GetChange() isStateChange_Change {
@@ -2925,7 +3214,7 @@ type StateDelta struct {
 
 func (x *StateDelta) Reset() {
 	*x = StateDelta{}
-	mi := &file_log_proto_msgTypes[30]
+	mi := &file_log_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2937,7 +3226,7 @@ func (x *StateDelta) String() string {
 func (*StateDelta) ProtoMessage() {}
 
 func (x *StateDelta) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[30]
+	mi := &file_log_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2950,7 +3239,7 @@ func (x *StateDelta) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StateDelta.ProtoReflect.Descriptor instead.
 func (*StateDelta) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{30}
+	return file_log_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *StateDelta) GetPrefix() uint64 {
@@ -2987,7 +3276,7 @@ type ActorRow struct {
 
 func (x *ActorRow) Reset() {
 	*x = ActorRow{}
-	mi := &file_log_proto_msgTypes[31]
+	mi := &file_log_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2999,7 +3288,7 @@ func (x *ActorRow) String() string {
 func (*ActorRow) ProtoMessage() {}
 
 func (x *ActorRow) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[31]
+	mi := &file_log_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3012,7 +3301,7 @@ func (x *ActorRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorRow.ProtoReflect.Descriptor instead.
 func (*ActorRow) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{31}
+	return file_log_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ActorRow) GetState() []byte {
@@ -3050,7 +3339,7 @@ type SessionRow struct {
 
 func (x *SessionRow) Reset() {
 	*x = SessionRow{}
-	mi := &file_log_proto_msgTypes[32]
+	mi := &file_log_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3062,7 +3351,7 @@ func (x *SessionRow) String() string {
 func (*SessionRow) ProtoMessage() {}
 
 func (x *SessionRow) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[32]
+	mi := &file_log_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3075,7 +3364,7 @@ func (x *SessionRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SessionRow.ProtoReflect.Descriptor instead.
 func (*SessionRow) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{32}
+	return file_log_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *SessionRow) GetTouched() int64 {
@@ -3128,7 +3417,7 @@ type Answer struct {
 
 func (x *Answer) Reset() {
 	*x = Answer{}
-	mi := &file_log_proto_msgTypes[33]
+	mi := &file_log_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3140,7 +3429,7 @@ func (x *Answer) String() string {
 func (*Answer) ProtoMessage() {}
 
 func (x *Answer) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[33]
+	mi := &file_log_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3153,7 +3442,7 @@ func (x *Answer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Answer.ProtoReflect.Descriptor instead.
 func (*Answer) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{33}
+	return file_log_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Answer) GetSequence() uint64 {
@@ -3284,13 +3573,15 @@ type AppliedRow struct {
 	Feeds []*FeedBacklog `protobuf:"bytes,150,rep,name=feeds,proto3" json:"feeds,omitempty"`
 	// Where the log ended when the group last recovered from the loss of its majority. Later entries were lost.
 	RecoveredIndex uint64 `protobuf:"varint,151,opt,name=recovered_index,json=recoveredIndex,proto3" json:"recovered_index,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The highest number that a transaction has reserved in this group; see PreparedTurn.request. Written from level 4 on.
+	LastAtomic    uint64 `protobuf:"varint,160,opt,name=last_atomic,json=lastAtomic,proto3" json:"last_atomic,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *AppliedRow) Reset() {
 	*x = AppliedRow{}
-	mi := &file_log_proto_msgTypes[34]
+	mi := &file_log_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3302,7 +3593,7 @@ func (x *AppliedRow) String() string {
 func (*AppliedRow) ProtoMessage() {}
 
 func (x *AppliedRow) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[34]
+	mi := &file_log_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3315,7 +3606,7 @@ func (x *AppliedRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppliedRow.ProtoReflect.Descriptor instead.
 func (*AppliedRow) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{34}
+	return file_log_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *AppliedRow) GetIndex() uint64 {
@@ -3500,6 +3791,13 @@ func (x *AppliedRow) GetRecoveredIndex() uint64 {
 	return 0
 }
 
+func (x *AppliedRow) GetLastAtomic() uint64 {
+	if x != nil {
+		return x.LastAtomic
+	}
+	return 0
+}
+
 // LogSplit is an entry after which some partitions continue in other logs.
 type LogSplit struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -3514,7 +3812,7 @@ type LogSplit struct {
 
 func (x *LogSplit) Reset() {
 	*x = LogSplit{}
-	mi := &file_log_proto_msgTypes[35]
+	mi := &file_log_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3526,7 +3824,7 @@ func (x *LogSplit) String() string {
 func (*LogSplit) ProtoMessage() {}
 
 func (x *LogSplit) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[35]
+	mi := &file_log_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3539,7 +3837,7 @@ func (x *LogSplit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogSplit.ProtoReflect.Descriptor instead.
 func (*LogSplit) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{35}
+	return file_log_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *LogSplit) GetIndex() uint64 {
@@ -3581,7 +3879,7 @@ type KindVersion struct {
 
 func (x *KindVersion) Reset() {
 	*x = KindVersion{}
-	mi := &file_log_proto_msgTypes[36]
+	mi := &file_log_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3593,7 +3891,7 @@ func (x *KindVersion) String() string {
 func (*KindVersion) ProtoMessage() {}
 
 func (x *KindVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[36]
+	mi := &file_log_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3606,7 +3904,7 @@ func (x *KindVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KindVersion.ProtoReflect.Descriptor instead.
 func (*KindVersion) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{36}
+	return file_log_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *KindVersion) GetKind() string {
@@ -3636,7 +3934,7 @@ type TruncatedRow struct {
 
 func (x *TruncatedRow) Reset() {
 	*x = TruncatedRow{}
-	mi := &file_log_proto_msgTypes[37]
+	mi := &file_log_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3648,7 +3946,7 @@ func (x *TruncatedRow) String() string {
 func (*TruncatedRow) ProtoMessage() {}
 
 func (x *TruncatedRow) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[37]
+	mi := &file_log_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3661,7 +3959,7 @@ func (x *TruncatedRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TruncatedRow.ProtoReflect.Descriptor instead.
 func (*TruncatedRow) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{37}
+	return file_log_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *TruncatedRow) GetIndex() uint64 {
@@ -3698,7 +3996,7 @@ type KeptLog struct {
 
 func (x *KeptLog) Reset() {
 	*x = KeptLog{}
-	mi := &file_log_proto_msgTypes[38]
+	mi := &file_log_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3710,7 +4008,7 @@ func (x *KeptLog) String() string {
 func (*KeptLog) ProtoMessage() {}
 
 func (x *KeptLog) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[38]
+	mi := &file_log_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3723,7 +4021,7 @@ func (x *KeptLog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeptLog.ProtoReflect.Descriptor instead.
 func (*KeptLog) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{38}
+	return file_log_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *KeptLog) GetTo() uint64 {
@@ -3755,7 +4053,7 @@ type ReplicaRow struct {
 
 func (x *ReplicaRow) Reset() {
 	*x = ReplicaRow{}
-	mi := &file_log_proto_msgTypes[39]
+	mi := &file_log_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3767,7 +4065,7 @@ func (x *ReplicaRow) String() string {
 func (*ReplicaRow) ProtoMessage() {}
 
 func (x *ReplicaRow) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[39]
+	mi := &file_log_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3780,7 +4078,7 @@ func (x *ReplicaRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaRow.ProtoReflect.Descriptor instead.
 func (*ReplicaRow) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{39}
+	return file_log_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *ReplicaRow) GetPartition() uint64 {
@@ -3832,7 +4130,7 @@ type IncomingRow struct {
 
 func (x *IncomingRow) Reset() {
 	*x = IncomingRow{}
-	mi := &file_log_proto_msgTypes[40]
+	mi := &file_log_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3844,7 +4142,7 @@ func (x *IncomingRow) String() string {
 func (*IncomingRow) ProtoMessage() {}
 
 func (x *IncomingRow) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[40]
+	mi := &file_log_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3857,7 +4155,7 @@ func (x *IncomingRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IncomingRow.ProtoReflect.Descriptor instead.
 func (*IncomingRow) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{40}
+	return file_log_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *IncomingRow) GetFromReplica() uint64 {
@@ -3927,7 +4225,7 @@ type TombstoneRow struct {
 
 func (x *TombstoneRow) Reset() {
 	*x = TombstoneRow{}
-	mi := &file_log_proto_msgTypes[41]
+	mi := &file_log_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3939,7 +4237,7 @@ func (x *TombstoneRow) String() string {
 func (*TombstoneRow) ProtoMessage() {}
 
 func (x *TombstoneRow) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[41]
+	mi := &file_log_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3952,7 +4250,7 @@ func (x *TombstoneRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TombstoneRow.ProtoReflect.Descriptor instead.
 func (*TombstoneRow) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{41}
+	return file_log_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *TombstoneRow) GetReplicaId() uint64 {
@@ -3975,7 +4273,7 @@ type ChangeContext struct {
 
 func (x *ChangeContext) Reset() {
 	*x = ChangeContext{}
-	mi := &file_log_proto_msgTypes[42]
+	mi := &file_log_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3987,7 +4285,7 @@ func (x *ChangeContext) String() string {
 func (*ChangeContext) ProtoMessage() {}
 
 func (x *ChangeContext) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[42]
+	mi := &file_log_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4000,7 +4298,7 @@ func (x *ChangeContext) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeContext.ProtoReflect.Descriptor instead.
 func (*ChangeContext) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{42}
+	return file_log_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *ChangeContext) GetAdded() []*ReplicaAddress {
@@ -4028,7 +4326,7 @@ type ReplicaAddress struct {
 
 func (x *ReplicaAddress) Reset() {
 	*x = ReplicaAddress{}
-	mi := &file_log_proto_msgTypes[43]
+	mi := &file_log_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4040,7 +4338,7 @@ func (x *ReplicaAddress) String() string {
 func (*ReplicaAddress) ProtoMessage() {}
 
 func (x *ReplicaAddress) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[43]
+	mi := &file_log_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4053,7 +4351,7 @@ func (x *ReplicaAddress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaAddress.ProtoReflect.Descriptor instead.
 func (*ReplicaAddress) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{43}
+	return file_log_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *ReplicaAddress) GetReplicaId() uint64 {
@@ -4095,7 +4393,7 @@ type Identity struct {
 
 func (x *Identity) Reset() {
 	*x = Identity{}
-	mi := &file_log_proto_msgTypes[44]
+	mi := &file_log_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4107,7 +4405,7 @@ func (x *Identity) String() string {
 func (*Identity) ProtoMessage() {}
 
 func (x *Identity) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[44]
+	mi := &file_log_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4120,7 +4418,7 @@ func (x *Identity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Identity.ProtoReflect.Descriptor instead.
 func (*Identity) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{44}
+	return file_log_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *Identity) GetNodeId() string {
@@ -4190,7 +4488,7 @@ type Acquaintances struct {
 
 func (x *Acquaintances) Reset() {
 	*x = Acquaintances{}
-	mi := &file_log_proto_msgTypes[45]
+	mi := &file_log_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4202,7 +4500,7 @@ func (x *Acquaintances) String() string {
 func (*Acquaintances) ProtoMessage() {}
 
 func (x *Acquaintances) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[45]
+	mi := &file_log_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4215,7 +4513,7 @@ func (x *Acquaintances) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Acquaintances.ProtoReflect.Descriptor instead.
 func (*Acquaintances) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{45}
+	return file_log_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *Acquaintances) GetMembers() []*Acquaintance {
@@ -4242,7 +4540,7 @@ type Acquaintance struct {
 
 func (x *Acquaintance) Reset() {
 	*x = Acquaintance{}
-	mi := &file_log_proto_msgTypes[46]
+	mi := &file_log_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4254,7 +4552,7 @@ func (x *Acquaintance) String() string {
 func (*Acquaintance) ProtoMessage() {}
 
 func (x *Acquaintance) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[46]
+	mi := &file_log_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4267,7 +4565,7 @@ func (x *Acquaintance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Acquaintance.ProtoReflect.Descriptor instead.
 func (*Acquaintance) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{46}
+	return file_log_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *Acquaintance) GetNodeId() string {
@@ -4320,7 +4618,7 @@ type BootstrapPlan struct {
 
 func (x *BootstrapPlan) Reset() {
 	*x = BootstrapPlan{}
-	mi := &file_log_proto_msgTypes[47]
+	mi := &file_log_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4332,7 +4630,7 @@ func (x *BootstrapPlan) String() string {
 func (*BootstrapPlan) ProtoMessage() {}
 
 func (x *BootstrapPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[47]
+	mi := &file_log_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4345,7 +4643,7 @@ func (x *BootstrapPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapPlan.ProtoReflect.Descriptor instead.
 func (*BootstrapPlan) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{47}
+	return file_log_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *BootstrapPlan) GetClusterId() string {
@@ -4424,7 +4722,7 @@ type Table struct {
 
 func (x *Table) Reset() {
 	*x = Table{}
-	mi := &file_log_proto_msgTypes[48]
+	mi := &file_log_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4436,7 +4734,7 @@ func (x *Table) String() string {
 func (*Table) ProtoMessage() {}
 
 func (x *Table) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[48]
+	mi := &file_log_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4449,7 +4747,7 @@ func (x *Table) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Table.ProtoReflect.Descriptor instead.
 func (*Table) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{48}
+	return file_log_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *Table) GetClusterId() string {
@@ -4593,7 +4891,7 @@ type PausedWork struct {
 
 func (x *PausedWork) Reset() {
 	*x = PausedWork{}
-	mi := &file_log_proto_msgTypes[49]
+	mi := &file_log_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4605,7 +4903,7 @@ func (x *PausedWork) String() string {
 func (*PausedWork) ProtoMessage() {}
 
 func (x *PausedWork) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[49]
+	mi := &file_log_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4618,7 +4916,7 @@ func (x *PausedWork) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PausedWork.ProtoReflect.Descriptor instead.
 func (*PausedWork) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{49}
+	return file_log_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *PausedWork) GetClasses() []string {
@@ -4659,7 +4957,7 @@ type Upgrade struct {
 
 func (x *Upgrade) Reset() {
 	*x = Upgrade{}
-	mi := &file_log_proto_msgTypes[50]
+	mi := &file_log_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4671,7 +4969,7 @@ func (x *Upgrade) String() string {
 func (*Upgrade) ProtoMessage() {}
 
 func (x *Upgrade) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[50]
+	mi := &file_log_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4684,7 +4982,7 @@ func (x *Upgrade) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Upgrade.ProtoReflect.Descriptor instead.
 func (*Upgrade) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{50}
+	return file_log_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *Upgrade) GetFinalized() uint32 {
@@ -4726,7 +5024,7 @@ type Standing struct {
 
 func (x *Standing) Reset() {
 	*x = Standing{}
-	mi := &file_log_proto_msgTypes[51]
+	mi := &file_log_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4738,7 +5036,7 @@ func (x *Standing) String() string {
 func (*Standing) ProtoMessage() {}
 
 func (x *Standing) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[51]
+	mi := &file_log_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4751,7 +5049,7 @@ func (x *Standing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standing.ProtoReflect.Descriptor instead.
 func (*Standing) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{51}
+	return file_log_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *Standing) GetNodeId() string {
@@ -4802,7 +5100,7 @@ type FormerMember struct {
 
 func (x *FormerMember) Reset() {
 	*x = FormerMember{}
-	mi := &file_log_proto_msgTypes[52]
+	mi := &file_log_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4814,7 +5112,7 @@ func (x *FormerMember) String() string {
 func (*FormerMember) ProtoMessage() {}
 
 func (x *FormerMember) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[52]
+	mi := &file_log_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4827,7 +5125,7 @@ func (x *FormerMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FormerMember.ProtoReflect.Descriptor instead.
 func (*FormerMember) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{52}
+	return file_log_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *FormerMember) GetNodeId() string {
@@ -4871,7 +5169,7 @@ type ApprovedPlan struct {
 
 func (x *ApprovedPlan) Reset() {
 	*x = ApprovedPlan{}
-	mi := &file_log_proto_msgTypes[53]
+	mi := &file_log_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4883,7 +5181,7 @@ func (x *ApprovedPlan) String() string {
 func (*ApprovedPlan) ProtoMessage() {}
 
 func (x *ApprovedPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[53]
+	mi := &file_log_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4896,7 +5194,7 @@ func (x *ApprovedPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApprovedPlan.ProtoReflect.Descriptor instead.
 func (*ApprovedPlan) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{53}
+	return file_log_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *ApprovedPlan) GetId() string {
@@ -4951,7 +5249,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_log_proto_msgTypes[54]
+	mi := &file_log_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4963,7 +5261,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[54]
+	mi := &file_log_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4976,7 +5274,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{54}
+	return file_log_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *Member) GetNodeId() string {
@@ -5095,7 +5393,7 @@ type Assignment struct {
 
 func (x *Assignment) Reset() {
 	*x = Assignment{}
-	mi := &file_log_proto_msgTypes[55]
+	mi := &file_log_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5107,7 +5405,7 @@ func (x *Assignment) String() string {
 func (*Assignment) ProtoMessage() {}
 
 func (x *Assignment) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[55]
+	mi := &file_log_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5120,7 +5418,7 @@ func (x *Assignment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Assignment.ProtoReflect.Descriptor instead.
 func (*Assignment) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{55}
+	return file_log_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *Assignment) GetPartition() uint64 {
@@ -5177,7 +5475,7 @@ var File_log_proto protoreflect.FileDescriptor
 const file_log_proto_rawDesc = "" +
 	"\n" +
 	"\tlog.proto\x12\n" +
-	"ringmaster\x1a\x15ringmaster_feed.proto\x1a\x16ringmaster_index.proto\"\\\n" +
+	"ringmaster\x1a\x15ringmaster_feed.proto\x1a\x16ringmaster_index.proto\x1a\x1cringmaster_transaction.proto\"\\\n" +
 	"\tRequestID\x12\x16\n" +
 	"\x06client\x18\x01 \x01(\fR\x06client\x12\x1a\n" +
 	"\bsequence\x18\x02 \x01(\x04R\bsequence\x12\x1b\n" +
@@ -5187,10 +5485,11 @@ const file_log_proto_rawDesc = "" +
 	"\aspan_id\x18\x02 \x01(\fR\x06spanId\x12\x18\n" +
 	"\asampled\x18\x03 \x01(\bR\asampled\x12\x14\n" +
 	"\x05state\x18\x04 \x01(\tR\x05state\x12\x12\n" +
-	"\x04hops\x18\x05 \x01(\rR\x04hops\"9\n" +
+	"\x04hops\x18\x05 \x01(\rR\x04hops\"c\n" +
 	"\tRejection\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12\x18\n" +
-	"\amessage\x18\x02 \x01(\tR\amessage\"\xc0\x02\n" +
+	"\amessage\x18\x02 \x01(\tR\amessage\x12(\n" +
+	"\x05abort\x18\xa0\x01 \x01(\x0e2\x11.ringmaster.AbortR\x05abort\"\xc0\x02\n" +
 	"\x05Entry\x12\x12\n" +
 	"\x04term\x18\x01 \x01(\x04R\x04term\x12\x12\n" +
 	"\x04time\x18\x02 \x01(\x03R\x04time\x12&\n" +
@@ -5222,7 +5521,7 @@ const file_log_proto_rawDesc = "" +
 	"\revent_entries\x187 \x03(\v2\x1a.ringmaster.RestoredEventsR\feventEntries\"<\n" +
 	"\x0eRestoredEvents\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x14\n" +
-	"\x05count\x18\x02 \x01(\rR\x05count\"\x88\a\n" +
+	"\x05count\x18\x02 \x01(\rR\x05count\"\x8a\b\n" +
 	"\x04Turn\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x16\n" +
@@ -5249,8 +5548,30 @@ const file_log_proto_rawDesc = "" +
 	"\x0ecanceled_tasks\x18P \x03(\x04R\rcanceledTasks\x12#\n" +
 	"\rstopped_tasks\x18Q \x03(\x04R\fstoppedTasks\x12.\n" +
 	"\aerasure\x18\x82\x01 \x01(\v2\x13.ringmaster.ErasureR\aerasure\x12+\n" +
-	"\x04feed\x18\x96\x01 \x01(\v2\x16.ringmaster.FeedUpdateR\x04feedJ\x04\b\n" +
-	"\x10\x14\"7\n" +
+	"\x04feed\x18\x96\x01 \x01(\v2\x16.ringmaster.FeedUpdateR\x04feed\x125\n" +
+	"\bprepared\x18\xa0\x01 \x01(\v2\x18.ringmaster.PreparedTurnR\bprepared\x12\x19\n" +
+	"\adecides\x18\xa1\x01 \x01(\bR\adecides\x12.\n" +
+	"\x05after\x18\xa2\x01 \x01(\v2\x17.ringmaster.LogPositionR\x05afterJ\x04\b\n" +
+	"\x10\x14\"\xaf\x02\n" +
+	"\fPreparedTurn\x12$\n" +
+	"\x04turn\x18\x01 \x01(\v2\x10.ringmaster.TurnR\x04turn\x12<\n" +
+	"\x0ecanceled_tasks\x18\x02 \x03(\v2\x15.ringmaster.TaskLabelR\rcanceledTasks\x12&\n" +
+	"\x05sends\x18\x03 \x03(\v2\x10.ringmaster.SendR\x05sends\x12/\n" +
+	"\arequest\x18\x04 \x01(\v2\x15.ringmaster.RequestIDR\arequest\x12\x14\n" +
+	"\x05began\x18\x05 \x01(\x03R\x05began\x12.\n" +
+	"\x05trace\x18\x06 \x01(\v2\x18.ringmaster.TraceContextR\x05trace\x12\x1c\n" +
+	"\tcommitted\x18\a \x01(\bR\tcommitted\"\xd0\x02\n" +
+	"\n" +
+	"AtomicSend\x12\x1b\n" +
+	"\tfrom_kind\x18\x01 \x01(\tR\bfromKind\x12\x19\n" +
+	"\bfrom_key\x18\x02 \x01(\tR\afromKey\x12-\n" +
+	"\x06locked\x18\x03 \x03(\v2\x15.ringmaster.ActorNameR\x06locked\x12\x19\n" +
+	"\breply_to\x18\x04 \x01(\tR\areplyTo\x12%\n" +
+	"\x0ecorrelation_id\x18\x05 \x01(\tR\rcorrelationId\x12$\n" +
+	"\x04rest\x18\x06 \x03(\v2\x10.ringmaster.SendR\x04rest\x12\x14\n" +
+	"\x05began\x18\a \x01(\x03R\x05began\x12-\n" +
+	"\x05after\x18\b \x01(\v2\x17.ringmaster.LogPositionR\x05after\x12.\n" +
+	"\agive_up\x18\t \x01(\v2\x15.ringmaster.RejectionR\x06giveUp\"7\n" +
 	"\aErasure\x12,\n" +
 	"\x05sends\x18\x01 \x03(\v2\x16.ringmaster.ErasedSendR\x05sends\"\\\n" +
 	"\n" +
@@ -5270,13 +5591,15 @@ const file_log_proto_rawDesc = "" +
 	"\tpartition\x18\x01 \x01(\x04R\tpartition\x12\x16\n" +
 	"\x06erased\x18\x02 \x01(\x03R\x06erased\x12\x16\n" +
 	"\x06purged\x18\x03 \x01(\x03R\x06purged\x12\x14\n" +
-	"\x05since\x18\x04 \x01(\x03R\x05since\"\xff\x01\n" +
+	"\x05since\x18\x04 \x01(\x03R\x05since\"\xdf\x02\n" +
 	"\x05Cause\x122\n" +
 	"\bdelivery\x18\x01 \x01(\v2\x14.ringmaster.DeliveryH\x00R\bdelivery\x12)\n" +
 	"\x05fired\x18\x02 \x01(\v2\x11.ringmaster.FiredH\x00R\x05fired\x12*\n" +
 	"\x04work\x18\x03 \x01(\v2\x14.ringmaster.WorkDoneH\x00R\x04work\x120\n" +
 	"\x06report\x18P \x01(\v2\x16.ringmaster.TaskReportH\x00R\x06report\x120\n" +
-	"\x06update\x18Q \x01(\v2\x16.ringmaster.TaskUpdateH\x00R\x06updateB\a\n" +
+	"\x06update\x18Q \x01(\v2\x16.ringmaster.TaskUpdateH\x00R\x06update\x121\n" +
+	"\x06atomic\x18\xa0\x01 \x01(\v2\x16.ringmaster.AtomicSendH\x00R\x06atomic\x12+\n" +
+	"\x04lock\x18\xa1\x01 \x01(\v2\x14.ringmaster.ReadLockH\x00R\x04lockB\a\n" +
 	"\x05cause\"\xf4\x02\n" +
 	"\bDelivery\x12\x16\n" +
 	"\x06source\x18\x01 \x01(\x04R\x06source\x12\x1a\n" +
@@ -5433,7 +5756,7 @@ const file_log_proto_rawDesc = "" +
 	"\acontent\x18\b \x01(\x04R\acontent\x12\x16\n" +
 	"\x06method\x18F \x01(\tR\x06method\x12\x15\n" +
 	"\x05actor\x18\x82\x01 \x01(\aR\x05actor\x12\x17\n" +
-	"\x06erased\x18\x83\x01 \x01(\bR\x06erased\"\xa0\a\n" +
+	"\x06erased\x18\x83\x01 \x01(\bR\x06erased\"\xc2\a\n" +
 	"\n" +
 	"AppliedRow\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x12\n" +
@@ -5467,7 +5790,9 @@ const file_log_proto_rawDesc = "" +
 	"\x06splits\x18\x17 \x03(\v2\x14.ringmaster.LogSplitR\x06splits\x121\n" +
 	"\berasures\x18\x82\x01 \x01(\v2\x14.ringmaster.ErasuresR\berasures\x12.\n" +
 	"\x05feeds\x18\x96\x01 \x03(\v2\x17.ringmaster.FeedBacklogR\x05feeds\x12(\n" +
-	"\x0frecovered_index\x18\x97\x01 \x01(\x04R\x0erecoveredIndex\"^\n" +
+	"\x0frecovered_index\x18\x97\x01 \x01(\x04R\x0erecoveredIndex\x12 \n" +
+	"\vlast_atomic\x18\xa0\x01 \x01(\x04R\n" +
+	"lastAtomic\"^\n" +
 	"\bLogSplit\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x14\n" +
@@ -5633,7 +5958,7 @@ func file_log_proto_rawDescGZIP() []byte {
 }
 
 var file_log_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_log_proto_msgTypes = make([]protoimpl.MessageInfo, 56)
+var file_log_proto_msgTypes = make([]protoimpl.MessageInfo, 58)
 var file_log_proto_goTypes = []any{
 	(TimerPolicy)(0),        // 0: ringmaster.TimerPolicy
 	(StandingState)(0),      // 1: ringmaster.StandingState
@@ -5645,130 +5970,151 @@ var file_log_proto_goTypes = []any{
 	(*RestoreProgress)(nil), // 7: ringmaster.RestoreProgress
 	(*RestoredEvents)(nil),  // 8: ringmaster.RestoredEvents
 	(*Turn)(nil),            // 9: ringmaster.Turn
-	(*Erasure)(nil),         // 10: ringmaster.Erasure
-	(*ErasedSend)(nil),      // 11: ringmaster.ErasedSend
-	(*Erasures)(nil),        // 12: ringmaster.Erasures
-	(*Purges)(nil),          // 13: ringmaster.Purges
-	(*PartitionPurge)(nil),  // 14: ringmaster.PartitionPurge
-	(*Cause)(nil),           // 15: ringmaster.Cause
-	(*Delivery)(nil),        // 16: ringmaster.Delivery
-	(*Compensation)(nil),    // 17: ringmaster.Compensation
-	(*Fired)(nil),           // 18: ringmaster.Fired
-	(*WorkDone)(nil),        // 19: ringmaster.WorkDone
-	(*TaskReport)(nil),      // 20: ringmaster.TaskReport
-	(*TaskUpdate)(nil),      // 21: ringmaster.TaskUpdate
-	(*TaskState)(nil),       // 22: ringmaster.TaskState
-	(*BucketWrite)(nil),     // 23: ringmaster.BucketWrite
-	(*Send)(nil),            // 24: ringmaster.Send
-	(*TimerChange)(nil),     // 25: ringmaster.TimerChange
-	(*Timer)(nil),           // 26: ringmaster.Timer
-	(*Emitted)(nil),         // 27: ringmaster.Emitted
-	(*Work)(nil),            // 28: ringmaster.Work
-	(*EventRow)(nil),        // 29: ringmaster.EventRow
-	(*Delivered)(nil),       // 30: ringmaster.Delivered
-	(*StateChange)(nil),     // 31: ringmaster.StateChange
-	(*StateDelta)(nil),      // 32: ringmaster.StateDelta
-	(*ActorRow)(nil),        // 33: ringmaster.ActorRow
-	(*SessionRow)(nil),      // 34: ringmaster.SessionRow
-	(*Answer)(nil),          // 35: ringmaster.Answer
-	(*AppliedRow)(nil),      // 36: ringmaster.AppliedRow
-	(*LogSplit)(nil),        // 37: ringmaster.LogSplit
-	(*KindVersion)(nil),     // 38: ringmaster.KindVersion
-	(*TruncatedRow)(nil),    // 39: ringmaster.TruncatedRow
-	(*KeptLog)(nil),         // 40: ringmaster.KeptLog
-	(*ReplicaRow)(nil),      // 41: ringmaster.ReplicaRow
-	(*IncomingRow)(nil),     // 42: ringmaster.IncomingRow
-	(*TombstoneRow)(nil),    // 43: ringmaster.TombstoneRow
-	(*ChangeContext)(nil),   // 44: ringmaster.ChangeContext
-	(*ReplicaAddress)(nil),  // 45: ringmaster.ReplicaAddress
-	(*Identity)(nil),        // 46: ringmaster.Identity
-	(*Acquaintances)(nil),   // 47: ringmaster.Acquaintances
-	(*Acquaintance)(nil),    // 48: ringmaster.Acquaintance
-	(*BootstrapPlan)(nil),   // 49: ringmaster.BootstrapPlan
-	(*Table)(nil),           // 50: ringmaster.Table
-	(*PausedWork)(nil),      // 51: ringmaster.PausedWork
-	(*Upgrade)(nil),         // 52: ringmaster.Upgrade
-	(*Standing)(nil),        // 53: ringmaster.Standing
-	(*FormerMember)(nil),    // 54: ringmaster.FormerMember
-	(*ApprovedPlan)(nil),    // 55: ringmaster.ApprovedPlan
-	(*Member)(nil),          // 56: ringmaster.Member
-	(*Assignment)(nil),      // 57: ringmaster.Assignment
-	(*IndexChange)(nil),     // 58: ringmaster.IndexChange
-	(*FeedUpdate)(nil),      // 59: ringmaster.FeedUpdate
-	(*FeedBacklog)(nil),     // 60: ringmaster.FeedBacklog
+	(*PreparedTurn)(nil),    // 10: ringmaster.PreparedTurn
+	(*AtomicSend)(nil),      // 11: ringmaster.AtomicSend
+	(*Erasure)(nil),         // 12: ringmaster.Erasure
+	(*ErasedSend)(nil),      // 13: ringmaster.ErasedSend
+	(*Erasures)(nil),        // 14: ringmaster.Erasures
+	(*Purges)(nil),          // 15: ringmaster.Purges
+	(*PartitionPurge)(nil),  // 16: ringmaster.PartitionPurge
+	(*Cause)(nil),           // 17: ringmaster.Cause
+	(*Delivery)(nil),        // 18: ringmaster.Delivery
+	(*Compensation)(nil),    // 19: ringmaster.Compensation
+	(*Fired)(nil),           // 20: ringmaster.Fired
+	(*WorkDone)(nil),        // 21: ringmaster.WorkDone
+	(*TaskReport)(nil),      // 22: ringmaster.TaskReport
+	(*TaskUpdate)(nil),      // 23: ringmaster.TaskUpdate
+	(*TaskState)(nil),       // 24: ringmaster.TaskState
+	(*BucketWrite)(nil),     // 25: ringmaster.BucketWrite
+	(*Send)(nil),            // 26: ringmaster.Send
+	(*TimerChange)(nil),     // 27: ringmaster.TimerChange
+	(*Timer)(nil),           // 28: ringmaster.Timer
+	(*Emitted)(nil),         // 29: ringmaster.Emitted
+	(*Work)(nil),            // 30: ringmaster.Work
+	(*EventRow)(nil),        // 31: ringmaster.EventRow
+	(*Delivered)(nil),       // 32: ringmaster.Delivered
+	(*StateChange)(nil),     // 33: ringmaster.StateChange
+	(*StateDelta)(nil),      // 34: ringmaster.StateDelta
+	(*ActorRow)(nil),        // 35: ringmaster.ActorRow
+	(*SessionRow)(nil),      // 36: ringmaster.SessionRow
+	(*Answer)(nil),          // 37: ringmaster.Answer
+	(*AppliedRow)(nil),      // 38: ringmaster.AppliedRow
+	(*LogSplit)(nil),        // 39: ringmaster.LogSplit
+	(*KindVersion)(nil),     // 40: ringmaster.KindVersion
+	(*TruncatedRow)(nil),    // 41: ringmaster.TruncatedRow
+	(*KeptLog)(nil),         // 42: ringmaster.KeptLog
+	(*ReplicaRow)(nil),      // 43: ringmaster.ReplicaRow
+	(*IncomingRow)(nil),     // 44: ringmaster.IncomingRow
+	(*TombstoneRow)(nil),    // 45: ringmaster.TombstoneRow
+	(*ChangeContext)(nil),   // 46: ringmaster.ChangeContext
+	(*ReplicaAddress)(nil),  // 47: ringmaster.ReplicaAddress
+	(*Identity)(nil),        // 48: ringmaster.Identity
+	(*Acquaintances)(nil),   // 49: ringmaster.Acquaintances
+	(*Acquaintance)(nil),    // 50: ringmaster.Acquaintance
+	(*BootstrapPlan)(nil),   // 51: ringmaster.BootstrapPlan
+	(*Table)(nil),           // 52: ringmaster.Table
+	(*PausedWork)(nil),      // 53: ringmaster.PausedWork
+	(*Upgrade)(nil),         // 54: ringmaster.Upgrade
+	(*Standing)(nil),        // 55: ringmaster.Standing
+	(*FormerMember)(nil),    // 56: ringmaster.FormerMember
+	(*ApprovedPlan)(nil),    // 57: ringmaster.ApprovedPlan
+	(*Member)(nil),          // 58: ringmaster.Member
+	(*Assignment)(nil),      // 59: ringmaster.Assignment
+	(Abort)(0),              // 60: ringmaster.Abort
+	(*IndexChange)(nil),     // 61: ringmaster.IndexChange
+	(*FeedUpdate)(nil),      // 62: ringmaster.FeedUpdate
+	(*LogPosition)(nil),     // 63: ringmaster.LogPosition
+	(*TaskLabel)(nil),       // 64: ringmaster.TaskLabel
+	(*ActorName)(nil),       // 65: ringmaster.ActorName
+	(*ReadLock)(nil),        // 66: ringmaster.ReadLock
+	(*FeedBacklog)(nil),     // 67: ringmaster.FeedBacklog
 }
 var file_log_proto_depIdxs = []int32{
-	9,  // 0: ringmaster.Entry.turns:type_name -> ringmaster.Turn
-	58, // 1: ringmaster.Entry.indexes:type_name -> ringmaster.IndexChange
-	30, // 2: ringmaster.Entry.delivered:type_name -> ringmaster.Delivered
-	6,  // 3: ringmaster.Entry.restore:type_name -> ringmaster.RestoreStep
-	8,  // 4: ringmaster.RestoreProgress.event_entries:type_name -> ringmaster.RestoredEvents
-	2,  // 5: ringmaster.Turn.request:type_name -> ringmaster.RequestID
-	31, // 6: ringmaster.Turn.state:type_name -> ringmaster.StateChange
-	4,  // 7: ringmaster.Turn.rejection:type_name -> ringmaster.Rejection
-	23, // 8: ringmaster.Turn.buckets:type_name -> ringmaster.BucketWrite
-	24, // 9: ringmaster.Turn.sends:type_name -> ringmaster.Send
-	25, // 10: ringmaster.Turn.timers:type_name -> ringmaster.TimerChange
-	27, // 11: ringmaster.Turn.events:type_name -> ringmaster.Emitted
-	28, // 12: ringmaster.Turn.works:type_name -> ringmaster.Work
-	15, // 13: ringmaster.Turn.cause:type_name -> ringmaster.Cause
-	10, // 14: ringmaster.Turn.erasure:type_name -> ringmaster.Erasure
-	59, // 15: ringmaster.Turn.feed:type_name -> ringmaster.FeedUpdate
-	11, // 16: ringmaster.Erasure.sends:type_name -> ringmaster.ErasedSend
-	11, // 17: ringmaster.Erasures.sends:type_name -> ringmaster.ErasedSend
-	14, // 18: ringmaster.Purges.partitions:type_name -> ringmaster.PartitionPurge
-	16, // 19: ringmaster.Cause.delivery:type_name -> ringmaster.Delivery
-	18, // 20: ringmaster.Cause.fired:type_name -> ringmaster.Fired
-	19, // 21: ringmaster.Cause.work:type_name -> ringmaster.WorkDone
-	20, // 22: ringmaster.Cause.report:type_name -> ringmaster.TaskReport
-	21, // 23: ringmaster.Cause.update:type_name -> ringmaster.TaskUpdate
-	17, // 24: ringmaster.Delivery.if_rejected:type_name -> ringmaster.Compensation
-	4,  // 25: ringmaster.Delivery.rejection:type_name -> ringmaster.Rejection
-	4,  // 26: ringmaster.WorkDone.error:type_name -> ringmaster.Rejection
-	4,  // 27: ringmaster.TaskUpdate.last_error:type_name -> ringmaster.Rejection
-	4,  // 28: ringmaster.TaskState.last_error:type_name -> ringmaster.Rejection
-	4,  // 29: ringmaster.TaskState.report_rejection:type_name -> ringmaster.Rejection
-	17, // 30: ringmaster.Send.if_rejected:type_name -> ringmaster.Compensation
-	3,  // 31: ringmaster.Send.trace:type_name -> ringmaster.TraceContext
-	4,  // 32: ringmaster.Send.rejection:type_name -> ringmaster.Rejection
-	26, // 33: ringmaster.TimerChange.timer:type_name -> ringmaster.Timer
-	3,  // 34: ringmaster.TimerChange.trace:type_name -> ringmaster.TraceContext
-	0,  // 35: ringmaster.Timer.policy:type_name -> ringmaster.TimerPolicy
-	17, // 36: ringmaster.Work.if_failed:type_name -> ringmaster.Compensation
-	3,  // 37: ringmaster.Work.trace:type_name -> ringmaster.TraceContext
-	22, // 38: ringmaster.Work.state:type_name -> ringmaster.TaskState
-	32, // 39: ringmaster.StateChange.delta:type_name -> ringmaster.StateDelta
-	35, // 40: ringmaster.SessionRow.answers:type_name -> ringmaster.Answer
-	4,  // 41: ringmaster.Answer.rejection:type_name -> ringmaster.Rejection
-	30, // 42: ringmaster.AppliedRow.last_sends:type_name -> ringmaster.Delivered
-	38, // 43: ringmaster.AppliedRow.kinds:type_name -> ringmaster.KindVersion
-	45, // 44: ringmaster.AppliedRow.peers:type_name -> ringmaster.ReplicaAddress
-	7,  // 45: ringmaster.AppliedRow.restore:type_name -> ringmaster.RestoreProgress
-	37, // 46: ringmaster.AppliedRow.splits:type_name -> ringmaster.LogSplit
-	12, // 47: ringmaster.AppliedRow.erasures:type_name -> ringmaster.Erasures
-	60, // 48: ringmaster.AppliedRow.feeds:type_name -> ringmaster.FeedBacklog
-	40, // 49: ringmaster.TruncatedRow.kept:type_name -> ringmaster.KeptLog
-	45, // 50: ringmaster.ReplicaRow.peers:type_name -> ringmaster.ReplicaAddress
-	45, // 51: ringmaster.ChangeContext.added:type_name -> ringmaster.ReplicaAddress
-	49, // 52: ringmaster.Identity.plan:type_name -> ringmaster.BootstrapPlan
-	48, // 53: ringmaster.Acquaintances.members:type_name -> ringmaster.Acquaintance
-	50, // 54: ringmaster.BootstrapPlan.table:type_name -> ringmaster.Table
-	56, // 55: ringmaster.Table.members:type_name -> ringmaster.Member
-	57, // 56: ringmaster.Table.assignments:type_name -> ringmaster.Assignment
-	53, // 57: ringmaster.Table.standings:type_name -> ringmaster.Standing
-	54, // 58: ringmaster.Table.former:type_name -> ringmaster.FormerMember
-	55, // 59: ringmaster.Table.approved:type_name -> ringmaster.ApprovedPlan
-	52, // 60: ringmaster.Table.upgrade:type_name -> ringmaster.Upgrade
-	51, // 61: ringmaster.Table.paused_work:type_name -> ringmaster.PausedWork
-	1,  // 62: ringmaster.Standing.state:type_name -> ringmaster.StandingState
-	57, // 63: ringmaster.ApprovedPlan.assignments:type_name -> ringmaster.Assignment
-	45, // 64: ringmaster.Assignment.replicas:type_name -> ringmaster.ReplicaAddress
-	45, // 65: ringmaster.Assignment.target:type_name -> ringmaster.ReplicaAddress
-	66, // [66:66] is the sub-list for method output_type
-	66, // [66:66] is the sub-list for method input_type
-	66, // [66:66] is the sub-list for extension type_name
-	66, // [66:66] is the sub-list for extension extendee
-	0,  // [0:66] is the sub-list for field type_name
+	60, // 0: ringmaster.Rejection.abort:type_name -> ringmaster.Abort
+	9,  // 1: ringmaster.Entry.turns:type_name -> ringmaster.Turn
+	61, // 2: ringmaster.Entry.indexes:type_name -> ringmaster.IndexChange
+	32, // 3: ringmaster.Entry.delivered:type_name -> ringmaster.Delivered
+	6,  // 4: ringmaster.Entry.restore:type_name -> ringmaster.RestoreStep
+	8,  // 5: ringmaster.RestoreProgress.event_entries:type_name -> ringmaster.RestoredEvents
+	2,  // 6: ringmaster.Turn.request:type_name -> ringmaster.RequestID
+	33, // 7: ringmaster.Turn.state:type_name -> ringmaster.StateChange
+	4,  // 8: ringmaster.Turn.rejection:type_name -> ringmaster.Rejection
+	25, // 9: ringmaster.Turn.buckets:type_name -> ringmaster.BucketWrite
+	26, // 10: ringmaster.Turn.sends:type_name -> ringmaster.Send
+	27, // 11: ringmaster.Turn.timers:type_name -> ringmaster.TimerChange
+	29, // 12: ringmaster.Turn.events:type_name -> ringmaster.Emitted
+	30, // 13: ringmaster.Turn.works:type_name -> ringmaster.Work
+	17, // 14: ringmaster.Turn.cause:type_name -> ringmaster.Cause
+	12, // 15: ringmaster.Turn.erasure:type_name -> ringmaster.Erasure
+	62, // 16: ringmaster.Turn.feed:type_name -> ringmaster.FeedUpdate
+	10, // 17: ringmaster.Turn.prepared:type_name -> ringmaster.PreparedTurn
+	63, // 18: ringmaster.Turn.after:type_name -> ringmaster.LogPosition
+	9,  // 19: ringmaster.PreparedTurn.turn:type_name -> ringmaster.Turn
+	64, // 20: ringmaster.PreparedTurn.canceled_tasks:type_name -> ringmaster.TaskLabel
+	26, // 21: ringmaster.PreparedTurn.sends:type_name -> ringmaster.Send
+	2,  // 22: ringmaster.PreparedTurn.request:type_name -> ringmaster.RequestID
+	3,  // 23: ringmaster.PreparedTurn.trace:type_name -> ringmaster.TraceContext
+	65, // 24: ringmaster.AtomicSend.locked:type_name -> ringmaster.ActorName
+	26, // 25: ringmaster.AtomicSend.rest:type_name -> ringmaster.Send
+	63, // 26: ringmaster.AtomicSend.after:type_name -> ringmaster.LogPosition
+	4,  // 27: ringmaster.AtomicSend.give_up:type_name -> ringmaster.Rejection
+	13, // 28: ringmaster.Erasure.sends:type_name -> ringmaster.ErasedSend
+	13, // 29: ringmaster.Erasures.sends:type_name -> ringmaster.ErasedSend
+	16, // 30: ringmaster.Purges.partitions:type_name -> ringmaster.PartitionPurge
+	18, // 31: ringmaster.Cause.delivery:type_name -> ringmaster.Delivery
+	20, // 32: ringmaster.Cause.fired:type_name -> ringmaster.Fired
+	21, // 33: ringmaster.Cause.work:type_name -> ringmaster.WorkDone
+	22, // 34: ringmaster.Cause.report:type_name -> ringmaster.TaskReport
+	23, // 35: ringmaster.Cause.update:type_name -> ringmaster.TaskUpdate
+	11, // 36: ringmaster.Cause.atomic:type_name -> ringmaster.AtomicSend
+	66, // 37: ringmaster.Cause.lock:type_name -> ringmaster.ReadLock
+	19, // 38: ringmaster.Delivery.if_rejected:type_name -> ringmaster.Compensation
+	4,  // 39: ringmaster.Delivery.rejection:type_name -> ringmaster.Rejection
+	4,  // 40: ringmaster.WorkDone.error:type_name -> ringmaster.Rejection
+	4,  // 41: ringmaster.TaskUpdate.last_error:type_name -> ringmaster.Rejection
+	4,  // 42: ringmaster.TaskState.last_error:type_name -> ringmaster.Rejection
+	4,  // 43: ringmaster.TaskState.report_rejection:type_name -> ringmaster.Rejection
+	19, // 44: ringmaster.Send.if_rejected:type_name -> ringmaster.Compensation
+	3,  // 45: ringmaster.Send.trace:type_name -> ringmaster.TraceContext
+	4,  // 46: ringmaster.Send.rejection:type_name -> ringmaster.Rejection
+	28, // 47: ringmaster.TimerChange.timer:type_name -> ringmaster.Timer
+	3,  // 48: ringmaster.TimerChange.trace:type_name -> ringmaster.TraceContext
+	0,  // 49: ringmaster.Timer.policy:type_name -> ringmaster.TimerPolicy
+	19, // 50: ringmaster.Work.if_failed:type_name -> ringmaster.Compensation
+	3,  // 51: ringmaster.Work.trace:type_name -> ringmaster.TraceContext
+	24, // 52: ringmaster.Work.state:type_name -> ringmaster.TaskState
+	34, // 53: ringmaster.StateChange.delta:type_name -> ringmaster.StateDelta
+	37, // 54: ringmaster.SessionRow.answers:type_name -> ringmaster.Answer
+	4,  // 55: ringmaster.Answer.rejection:type_name -> ringmaster.Rejection
+	32, // 56: ringmaster.AppliedRow.last_sends:type_name -> ringmaster.Delivered
+	40, // 57: ringmaster.AppliedRow.kinds:type_name -> ringmaster.KindVersion
+	47, // 58: ringmaster.AppliedRow.peers:type_name -> ringmaster.ReplicaAddress
+	7,  // 59: ringmaster.AppliedRow.restore:type_name -> ringmaster.RestoreProgress
+	39, // 60: ringmaster.AppliedRow.splits:type_name -> ringmaster.LogSplit
+	14, // 61: ringmaster.AppliedRow.erasures:type_name -> ringmaster.Erasures
+	67, // 62: ringmaster.AppliedRow.feeds:type_name -> ringmaster.FeedBacklog
+	42, // 63: ringmaster.TruncatedRow.kept:type_name -> ringmaster.KeptLog
+	47, // 64: ringmaster.ReplicaRow.peers:type_name -> ringmaster.ReplicaAddress
+	47, // 65: ringmaster.ChangeContext.added:type_name -> ringmaster.ReplicaAddress
+	51, // 66: ringmaster.Identity.plan:type_name -> ringmaster.BootstrapPlan
+	50, // 67: ringmaster.Acquaintances.members:type_name -> ringmaster.Acquaintance
+	52, // 68: ringmaster.BootstrapPlan.table:type_name -> ringmaster.Table
+	58, // 69: ringmaster.Table.members:type_name -> ringmaster.Member
+	59, // 70: ringmaster.Table.assignments:type_name -> ringmaster.Assignment
+	55, // 71: ringmaster.Table.standings:type_name -> ringmaster.Standing
+	56, // 72: ringmaster.Table.former:type_name -> ringmaster.FormerMember
+	57, // 73: ringmaster.Table.approved:type_name -> ringmaster.ApprovedPlan
+	54, // 74: ringmaster.Table.upgrade:type_name -> ringmaster.Upgrade
+	53, // 75: ringmaster.Table.paused_work:type_name -> ringmaster.PausedWork
+	1,  // 76: ringmaster.Standing.state:type_name -> ringmaster.StandingState
+	59, // 77: ringmaster.ApprovedPlan.assignments:type_name -> ringmaster.Assignment
+	47, // 78: ringmaster.Assignment.replicas:type_name -> ringmaster.ReplicaAddress
+	47, // 79: ringmaster.Assignment.target:type_name -> ringmaster.ReplicaAddress
+	80, // [80:80] is the sub-list for method output_type
+	80, // [80:80] is the sub-list for method input_type
+	80, // [80:80] is the sub-list for extension type_name
+	80, // [80:80] is the sub-list for extension extendee
+	0,  // [0:80] is the sub-list for field type_name
 }
 
 func init() { file_log_proto_init() }
@@ -5778,15 +6124,18 @@ func file_log_proto_init() {
 	}
 	file_ringmaster_feed_proto_init()
 	file_ringmaster_index_proto_init()
-	file_log_proto_msgTypes[13].OneofWrappers = []any{
+	file_ringmaster_transaction_proto_init()
+	file_log_proto_msgTypes[15].OneofWrappers = []any{
 		(*Cause_Delivery)(nil),
 		(*Cause_Fired)(nil),
 		(*Cause_Work)(nil),
 		(*Cause_Report)(nil),
 		(*Cause_Update)(nil),
+		(*Cause_Atomic)(nil),
+		(*Cause_Lock)(nil),
 	}
-	file_log_proto_msgTypes[20].OneofWrappers = []any{}
-	file_log_proto_msgTypes[29].OneofWrappers = []any{
+	file_log_proto_msgTypes[22].OneofWrappers = []any{}
+	file_log_proto_msgTypes[31].OneofWrappers = []any{
 		(*StateChange_Whole)(nil),
 		(*StateChange_Deleted)(nil),
 		(*StateChange_Delta)(nil),
@@ -5797,7 +6146,7 @@ func file_log_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_log_proto_rawDesc), len(file_log_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   56,
+			NumMessages:   58,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -159,7 +159,10 @@ type Backlog struct {
 	// them. Sorted.
 	RefusedKinds []string `protobuf:"bytes,160,rep,name=refused_kinds,json=refusedKinds,proto3" json:"refused_kinds,omitempty"`
 	// How far the time of a group is ahead of the clocks, in nanoseconds; the highest of all groups.
-	TimeAhead     int64 `protobuf:"varint,161,opt,name=time_ahead,json=timeAhead,proto3" json:"time_ahead,omitempty"`
+	TimeAhead int64 `protobuf:"varint,161,opt,name=time_ahead,json=timeAhead,proto3" json:"time_ahead,omitempty"`
+	// The number of actors that have waited for a transaction for some seconds, and the oldest of them.
+	LockedActors  uint64         `protobuf:"varint,170,opt,name=locked_actors,json=lockedActors,proto3" json:"locked_actors,omitempty"`
+	Locked        []*LockedActor `protobuf:"bytes,171,rep,name=locked,proto3" json:"locked,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -269,6 +272,20 @@ func (x *Backlog) GetTimeAhead() int64 {
 		return x.TimeAhead
 	}
 	return 0
+}
+
+func (x *Backlog) GetLockedActors() uint64 {
+	if x != nil {
+		return x.LockedActors
+	}
+	return 0
+}
+
+func (x *Backlog) GetLocked() []*LockedActor {
+	if x != nil {
+		return x.Locked
+	}
+	return nil
 }
 
 // NewerActors are actors that their master refuses, because a newer version of their behavior
@@ -947,7 +964,7 @@ var File_ringmaster_backlog_proto protoreflect.FileDescriptor
 const file_ringmaster_backlog_proto_rawDesc = "" +
 	"\n" +
 	"\x18ringmaster_backlog.proto\x12\n" +
-	"ringmaster\"\xaa\x03\n" +
+	"ringmaster\x1a\x1cringmaster_transaction.proto\"\x82\x04\n" +
 	"\aBacklog\x12%\n" +
 	"\x0efailing_timers\x18\x01 \x01(\x04R\rfailingTimers\x12#\n" +
 	"\rfailing_sends\x18\x02 \x01(\x04R\ffailingSends\x12#\n" +
@@ -960,7 +977,9 @@ const file_ringmaster_backlog_proto_rawDesc = "" +
 	"\rstalled_kinds\x18\t \x03(\tR\fstalledKinds\x12$\n" +
 	"\rrefused_kinds\x18\xa0\x01 \x03(\tR\frefusedKinds\x12\x1e\n" +
 	"\n" +
-	"time_ahead\x18\xa1\x01 \x01(\x03R\ttimeAhead\"k\n" +
+	"time_ahead\x18\xa1\x01 \x01(\x03R\ttimeAhead\x12$\n" +
+	"\rlocked_actors\x18\xaa\x01 \x01(\x04R\flockedActors\x120\n" +
+	"\x06locked\x18\xab\x01 \x03(\v2\x17.ringmaster.LockedActorR\x06locked\"k\n" +
 	"\vNewerActors\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x18\n" +
 	"\awritten\x18\x02 \x01(\x04R\awritten\x12\x18\n" +
@@ -1059,20 +1078,22 @@ var file_ringmaster_backlog_proto_goTypes = []any{
 	(*CrashRecords)(nil), // 7: ringmaster.CrashRecords
 	(*CrashRecord)(nil),  // 8: ringmaster.CrashRecord
 	(*Crash)(nil),        // 9: ringmaster.Crash
+	(*LockedActor)(nil),  // 10: ringmaster.LockedActor
 }
 var file_ringmaster_backlog_proto_depIdxs = []int32{
-	3, // 0: ringmaster.Backlog.newer:type_name -> ringmaster.NewerActors
-	0, // 1: ringmaster.AskFailing.action:type_name -> ringmaster.FailingAction
-	6, // 2: ringmaster.FailingList.work:type_name -> ringmaster.FailingWork
-	1, // 3: ringmaster.FailingWork.type:type_name -> ringmaster.WorkType
-	8, // 4: ringmaster.CrashRecords.records:type_name -> ringmaster.CrashRecord
-	1, // 5: ringmaster.CrashRecord.type:type_name -> ringmaster.WorkType
-	9, // 6: ringmaster.CrashRecord.crashes:type_name -> ringmaster.Crash
-	7, // [7:7] is the sub-list for method output_type
-	7, // [7:7] is the sub-list for method input_type
-	7, // [7:7] is the sub-list for extension type_name
-	7, // [7:7] is the sub-list for extension extendee
-	0, // [0:7] is the sub-list for field type_name
+	3,  // 0: ringmaster.Backlog.newer:type_name -> ringmaster.NewerActors
+	10, // 1: ringmaster.Backlog.locked:type_name -> ringmaster.LockedActor
+	0,  // 2: ringmaster.AskFailing.action:type_name -> ringmaster.FailingAction
+	6,  // 3: ringmaster.FailingList.work:type_name -> ringmaster.FailingWork
+	1,  // 4: ringmaster.FailingWork.type:type_name -> ringmaster.WorkType
+	8,  // 5: ringmaster.CrashRecords.records:type_name -> ringmaster.CrashRecord
+	1,  // 6: ringmaster.CrashRecord.type:type_name -> ringmaster.WorkType
+	9,  // 7: ringmaster.CrashRecord.crashes:type_name -> ringmaster.Crash
+	8,  // [8:8] is the sub-list for method output_type
+	8,  // [8:8] is the sub-list for method input_type
+	8,  // [8:8] is the sub-list for extension type_name
+	8,  // [8:8] is the sub-list for extension extendee
+	0,  // [0:8] is the sub-list for field type_name
 }
 
 func init() { file_ringmaster_backlog_proto_init() }
@@ -1080,6 +1101,7 @@ func file_ringmaster_backlog_proto_init() {
 	if File_ringmaster_backlog_proto != nil {
 		return
 	}
+	file_ringmaster_transaction_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

@@ -627,6 +627,8 @@ type Question struct {
 	//	*Question_Erasures
 	//	*Question_Permits
 	//	*Question_Changes
+	//	*Question_Together
+	//	*Question_Unlock
 	Question      isQuestion_Question `protobuf_oneof:"question"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -768,6 +770,24 @@ func (x *Question) GetChanges() *ReadChanges {
 	return nil
 }
 
+func (x *Question) GetTogether() *ReadTogether {
+	if x != nil {
+		if x, ok := x.Question.(*Question_Together); ok {
+			return x.Together
+		}
+	}
+	return nil
+}
+
+func (x *Question) GetUnlock() *ReadUnlock {
+	if x != nil {
+		if x, ok := x.Question.(*Question_Unlock); ok {
+			return x.Unlock
+		}
+	}
+	return nil
+}
+
 type isQuestion_Question interface {
 	isQuestion_Question()
 }
@@ -827,6 +847,16 @@ type Question_Changes struct {
 	Changes *ReadChanges `protobuf:"bytes,150,opt,name=changes,proto3,oneof"`
 }
 
+type Question_Together struct {
+	// Answered by TogetherReplies. Call.partition is ignored.
+	Together *ReadTogether `protobuf:"bytes,160,opt,name=together,proto3,oneof"`
+}
+
+type Question_Unlock struct {
+	// Only nodes ask it.
+	Unlock *ReadUnlock `protobuf:"bytes,161,opt,name=unlock,proto3,oneof"`
+}
+
 func (*Question_List) isQuestion_Question() {}
 
 func (*Question_Find) isQuestion_Question() {}
@@ -849,6 +879,56 @@ func (*Question_Permits) isQuestion_Question() {}
 
 func (*Question_Changes) isQuestion_Question() {}
 
+func (*Question_Together) isQuestion_Question() {}
+
+func (*Question_Unlock) isQuestion_Question() {}
+
+// TogetherReplies answers ReadTogether, in the order of its queries. Each reply has CODE_OK or
+// CODE_REJECTED; any other error of a query is the error of the whole question.
+type TogetherReplies struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Replies       []*Reply               `protobuf:"bytes,1,rep,name=replies,proto3" json:"replies,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TogetherReplies) Reset() {
+	*x = TogetherReplies{}
+	mi := &file_wire_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TogetherReplies) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TogetherReplies) ProtoMessage() {}
+
+func (x *TogetherReplies) ProtoReflect() protoreflect.Message {
+	mi := &file_wire_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TogetherReplies.ProtoReflect.Descriptor instead.
+func (*TogetherReplies) Descriptor() ([]byte, []int) {
+	return file_wire_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *TogetherReplies) GetReplies() []*Reply {
+	if x != nil {
+		return x.Replies
+	}
+	return nil
+}
+
 // AskErasures requests the summary of a partition's erasures.
 type AskErasures struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -858,7 +938,7 @@ type AskErasures struct {
 
 func (x *AskErasures) Reset() {
 	*x = AskErasures{}
-	mi := &file_wire_proto_msgTypes[5]
+	mi := &file_wire_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -870,7 +950,7 @@ func (x *AskErasures) String() string {
 func (*AskErasures) ProtoMessage() {}
 
 func (x *AskErasures) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[5]
+	mi := &file_wire_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -883,7 +963,7 @@ func (x *AskErasures) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskErasures.ProtoReflect.Descriptor instead.
 func (*AskErasures) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{5}
+	return file_wire_proto_rawDescGZIP(), []int{6}
 }
 
 // ListActors lists the actors of a kind, in the order of their keys.
@@ -904,7 +984,7 @@ type ListActors struct {
 
 func (x *ListActors) Reset() {
 	*x = ListActors{}
-	mi := &file_wire_proto_msgTypes[6]
+	mi := &file_wire_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -916,7 +996,7 @@ func (x *ListActors) String() string {
 func (*ListActors) ProtoMessage() {}
 
 func (x *ListActors) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[6]
+	mi := &file_wire_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -929,7 +1009,7 @@ func (x *ListActors) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListActors.ProtoReflect.Descriptor instead.
 func (*ListActors) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{6}
+	return file_wire_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ListActors) GetKind() string {
@@ -989,7 +1069,7 @@ type ReadPage struct {
 
 func (x *ReadPage) Reset() {
 	*x = ReadPage{}
-	mi := &file_wire_proto_msgTypes[7]
+	mi := &file_wire_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1001,7 +1081,7 @@ func (x *ReadPage) String() string {
 func (*ReadPage) ProtoMessage() {}
 
 func (x *ReadPage) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[7]
+	mi := &file_wire_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1014,7 +1094,7 @@ func (x *ReadPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadPage.ProtoReflect.Descriptor instead.
 func (*ReadPage) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{7}
+	return file_wire_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ReadPage) GetSelection() isReadPage_Selection {
@@ -1095,7 +1175,7 @@ type ActorList struct {
 
 func (x *ActorList) Reset() {
 	*x = ActorList{}
-	mi := &file_wire_proto_msgTypes[8]
+	mi := &file_wire_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1107,7 +1187,7 @@ func (x *ActorList) String() string {
 func (*ActorList) ProtoMessage() {}
 
 func (x *ActorList) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[8]
+	mi := &file_wire_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1120,7 +1200,7 @@ func (x *ActorList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorList.ProtoReflect.Descriptor instead.
 func (*ActorList) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{8}
+	return file_wire_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ActorList) GetActors() []*ListedActor {
@@ -1171,7 +1251,7 @@ type ListedActor struct {
 
 func (x *ListedActor) Reset() {
 	*x = ListedActor{}
-	mi := &file_wire_proto_msgTypes[9]
+	mi := &file_wire_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1183,7 +1263,7 @@ func (x *ListedActor) String() string {
 func (*ListedActor) ProtoMessage() {}
 
 func (x *ListedActor) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[9]
+	mi := &file_wire_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1196,7 +1276,7 @@ func (x *ListedActor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListedActor.ProtoReflect.Descriptor instead.
 func (*ListedActor) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{9}
+	return file_wire_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ListedActor) GetKey() string {
@@ -1265,7 +1345,7 @@ type FoundActors struct {
 
 func (x *FoundActors) Reset() {
 	*x = FoundActors{}
-	mi := &file_wire_proto_msgTypes[10]
+	mi := &file_wire_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1277,7 +1357,7 @@ func (x *FoundActors) String() string {
 func (*FoundActors) ProtoMessage() {}
 
 func (x *FoundActors) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[10]
+	mi := &file_wire_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1290,7 +1370,7 @@ func (x *FoundActors) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FoundActors.ProtoReflect.Descriptor instead.
 func (*FoundActors) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{10}
+	return file_wire_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *FoundActors) GetIndex() *IndexStatus {
@@ -1339,7 +1419,7 @@ type FoundActor struct {
 
 func (x *FoundActor) Reset() {
 	*x = FoundActor{}
-	mi := &file_wire_proto_msgTypes[11]
+	mi := &file_wire_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1351,7 +1431,7 @@ func (x *FoundActor) String() string {
 func (*FoundActor) ProtoMessage() {}
 
 func (x *FoundActor) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[11]
+	mi := &file_wire_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1364,7 +1444,7 @@ func (x *FoundActor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FoundActor.ProtoReflect.Descriptor instead.
 func (*FoundActor) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{11}
+	return file_wire_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *FoundActor) GetPosition() []byte {
@@ -1392,7 +1472,7 @@ type ReadActor struct {
 
 func (x *ReadActor) Reset() {
 	*x = ReadActor{}
-	mi := &file_wire_proto_msgTypes[12]
+	mi := &file_wire_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1404,7 +1484,7 @@ func (x *ReadActor) String() string {
 func (*ReadActor) ProtoMessage() {}
 
 func (x *ReadActor) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[12]
+	mi := &file_wire_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1417,7 +1497,7 @@ func (x *ReadActor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadActor.ProtoReflect.Descriptor instead.
 func (*ReadActor) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{12}
+	return file_wire_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ReadActor) GetKind() string {
@@ -1444,14 +1524,17 @@ type ActorState struct {
 	// Entries of its buckets, counted up to 1000 each.
 	Buckets []*BucketSize `protobuf:"bytes,5,rep,name=buckets,proto3" json:"buckets,omitempty"`
 	// Absent in the answer of a slave, which does not know them.
-	Sends         *PendingSends `protobuf:"bytes,6,opt,name=sends,proto3" json:"sends,omitempty"`
+	Sends *PendingSends `protobuf:"bytes,6,opt,name=sends,proto3" json:"sends,omitempty"`
+	// Set while the actor waits for a transaction, whose effects the other fields lack. Absent in the
+	// answer of a slave.
+	Locked        *LockedActor `protobuf:"bytes,160,opt,name=locked,proto3" json:"locked,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ActorState) Reset() {
 	*x = ActorState{}
-	mi := &file_wire_proto_msgTypes[13]
+	mi := &file_wire_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1463,7 +1546,7 @@ func (x *ActorState) String() string {
 func (*ActorState) ProtoMessage() {}
 
 func (x *ActorState) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[13]
+	mi := &file_wire_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1476,7 +1559,7 @@ func (x *ActorState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActorState.ProtoReflect.Descriptor instead.
 func (*ActorState) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{13}
+	return file_wire_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ActorState) GetState() []byte {
@@ -1521,6 +1604,13 @@ func (x *ActorState) GetSends() *PendingSends {
 	return nil
 }
 
+func (x *ActorState) GetLocked() *LockedActor {
+	if x != nil {
+		return x.Locked
+	}
+	return nil
+}
+
 // PendingSends are the sends of an actor that their receivers do not have yet.
 type PendingSends struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1533,7 +1623,7 @@ type PendingSends struct {
 
 func (x *PendingSends) Reset() {
 	*x = PendingSends{}
-	mi := &file_wire_proto_msgTypes[14]
+	mi := &file_wire_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1545,7 +1635,7 @@ func (x *PendingSends) String() string {
 func (*PendingSends) ProtoMessage() {}
 
 func (x *PendingSends) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[14]
+	mi := &file_wire_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1558,7 +1648,7 @@ func (x *PendingSends) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PendingSends.ProtoReflect.Descriptor instead.
 func (*PendingSends) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{14}
+	return file_wire_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *PendingSends) GetSends() []*PendingSend {
@@ -1593,7 +1683,7 @@ type PendingSend struct {
 
 func (x *PendingSend) Reset() {
 	*x = PendingSend{}
-	mi := &file_wire_proto_msgTypes[15]
+	mi := &file_wire_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1605,7 +1695,7 @@ func (x *PendingSend) String() string {
 func (*PendingSend) ProtoMessage() {}
 
 func (x *PendingSend) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[15]
+	mi := &file_wire_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1618,7 +1708,7 @@ func (x *PendingSend) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PendingSend.ProtoReflect.Descriptor instead.
 func (*PendingSend) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{15}
+	return file_wire_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *PendingSend) GetKind() string {
@@ -1675,7 +1765,7 @@ type BucketSize struct {
 
 func (x *BucketSize) Reset() {
 	*x = BucketSize{}
-	mi := &file_wire_proto_msgTypes[16]
+	mi := &file_wire_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1687,7 +1777,7 @@ func (x *BucketSize) String() string {
 func (*BucketSize) ProtoMessage() {}
 
 func (x *BucketSize) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[16]
+	mi := &file_wire_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1700,7 +1790,7 @@ func (x *BucketSize) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BucketSize.ProtoReflect.Descriptor instead.
 func (*BucketSize) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{16}
+	return file_wire_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *BucketSize) GetBucket() string {
@@ -1750,7 +1840,7 @@ type WatchEvents struct {
 
 func (x *WatchEvents) Reset() {
 	*x = WatchEvents{}
-	mi := &file_wire_proto_msgTypes[17]
+	mi := &file_wire_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1762,7 +1852,7 @@ func (x *WatchEvents) String() string {
 func (*WatchEvents) ProtoMessage() {}
 
 func (x *WatchEvents) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[17]
+	mi := &file_wire_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1775,7 +1865,7 @@ func (x *WatchEvents) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchEvents.ProtoReflect.Descriptor instead.
 func (*WatchEvents) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{17}
+	return file_wire_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *WatchEvents) GetKind() string {
@@ -1852,7 +1942,7 @@ type EventPosition struct {
 
 func (x *EventPosition) Reset() {
 	*x = EventPosition{}
-	mi := &file_wire_proto_msgTypes[18]
+	mi := &file_wire_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1864,7 +1954,7 @@ func (x *EventPosition) String() string {
 func (*EventPosition) ProtoMessage() {}
 
 func (x *EventPosition) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[18]
+	mi := &file_wire_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1877,7 +1967,7 @@ func (x *EventPosition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventPosition.ProtoReflect.Descriptor instead.
 func (*EventPosition) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{18}
+	return file_wire_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *EventPosition) GetIndex() uint64 {
@@ -1912,7 +2002,7 @@ type EventList struct {
 
 func (x *EventList) Reset() {
 	*x = EventList{}
-	mi := &file_wire_proto_msgTypes[19]
+	mi := &file_wire_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1924,7 +2014,7 @@ func (x *EventList) String() string {
 func (*EventList) ProtoMessage() {}
 
 func (x *EventList) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[19]
+	mi := &file_wire_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1937,7 +2027,7 @@ func (x *EventList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EventList.ProtoReflect.Descriptor instead.
 func (*EventList) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{19}
+	return file_wire_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *EventList) GetEvents() []*Event {
@@ -1986,7 +2076,7 @@ type Event struct {
 
 func (x *Event) Reset() {
 	*x = Event{}
-	mi := &file_wire_proto_msgTypes[20]
+	mi := &file_wire_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1998,7 +2088,7 @@ func (x *Event) String() string {
 func (*Event) ProtoMessage() {}
 
 func (x *Event) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[20]
+	mi := &file_wire_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2011,7 +2101,7 @@ func (x *Event) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Event.ProtoReflect.Descriptor instead.
 func (*Event) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{20}
+	return file_wire_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Event) GetPosition() *EventPosition {
@@ -2045,7 +2135,7 @@ type AskOutcome struct {
 
 func (x *AskOutcome) Reset() {
 	*x = AskOutcome{}
-	mi := &file_wire_proto_msgTypes[21]
+	mi := &file_wire_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2057,7 +2147,7 @@ func (x *AskOutcome) String() string {
 func (*AskOutcome) ProtoMessage() {}
 
 func (x *AskOutcome) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[21]
+	mi := &file_wire_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2070,7 +2160,7 @@ func (x *AskOutcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AskOutcome.ProtoReflect.Descriptor instead.
 func (*AskOutcome) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{21}
+	return file_wire_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *AskOutcome) GetRequest() *RequestID {
@@ -2111,7 +2201,7 @@ type OutcomeOf struct {
 
 func (x *OutcomeOf) Reset() {
 	*x = OutcomeOf{}
-	mi := &file_wire_proto_msgTypes[22]
+	mi := &file_wire_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2123,7 +2213,7 @@ func (x *OutcomeOf) String() string {
 func (*OutcomeOf) ProtoMessage() {}
 
 func (x *OutcomeOf) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[22]
+	mi := &file_wire_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2136,7 +2226,7 @@ func (x *OutcomeOf) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OutcomeOf.ProtoReflect.Descriptor instead.
 func (*OutcomeOf) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{22}
+	return file_wire_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *OutcomeOf) GetState() OutcomeState {
@@ -2225,14 +2315,16 @@ type Reply struct {
 	// The query's handler has read its caller, so no other caller may get this reply.
 	DependsOnCaller bool `protobuf:"varint,100,opt,name=depends_on_caller,json=dependsOnCaller,proto3" json:"depends_on_caller,omitempty"`
 	// The work did not run, because it is held for crashes: the ID of its CrashRecord.
-	Hold          uint64 `protobuf:"varint,141,opt,name=hold,proto3" json:"hold,omitempty"`
+	Hold uint64 `protobuf:"varint,141,opt,name=hold,proto3" json:"hold,omitempty"`
+	// With Cause.lock: identifies the read lock.
+	Lock          uint64 `protobuf:"fixed64,160,opt,name=lock,proto3" json:"lock,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Reply) Reset() {
 	*x = Reply{}
-	mi := &file_wire_proto_msgTypes[23]
+	mi := &file_wire_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2244,7 +2336,7 @@ func (x *Reply) String() string {
 func (*Reply) ProtoMessage() {}
 
 func (x *Reply) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[23]
+	mi := &file_wire_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2257,7 +2349,7 @@ func (x *Reply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reply.ProtoReflect.Descriptor instead.
 func (*Reply) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{23}
+	return file_wire_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Reply) GetId() uint64 {
@@ -2421,6 +2513,13 @@ func (x *Reply) GetHold() uint64 {
 	return 0
 }
 
+func (x *Reply) GetLock() uint64 {
+	if x != nil {
+		return x.Lock
+	}
+	return 0
+}
+
 // CallBatch carries calls on client connections.
 type CallBatch struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2431,7 +2530,7 @@ type CallBatch struct {
 
 func (x *CallBatch) Reset() {
 	*x = CallBatch{}
-	mi := &file_wire_proto_msgTypes[24]
+	mi := &file_wire_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2443,7 +2542,7 @@ func (x *CallBatch) String() string {
 func (*CallBatch) ProtoMessage() {}
 
 func (x *CallBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[24]
+	mi := &file_wire_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2456,7 +2555,7 @@ func (x *CallBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallBatch.ProtoReflect.Descriptor instead.
 func (*CallBatch) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{24}
+	return file_wire_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *CallBatch) GetCalls() []*Call {
@@ -2478,7 +2577,7 @@ type ReplyBatch struct {
 
 func (x *ReplyBatch) Reset() {
 	*x = ReplyBatch{}
-	mi := &file_wire_proto_msgTypes[25]
+	mi := &file_wire_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2490,7 +2589,7 @@ func (x *ReplyBatch) String() string {
 func (*ReplyBatch) ProtoMessage() {}
 
 func (x *ReplyBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[25]
+	mi := &file_wire_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2503,7 +2602,7 @@ func (x *ReplyBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplyBatch.ProtoReflect.Descriptor instead.
 func (*ReplyBatch) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{25}
+	return file_wire_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ReplyBatch) GetReplies() []*Reply {
@@ -2537,7 +2636,7 @@ type Route struct {
 
 func (x *Route) Reset() {
 	*x = Route{}
-	mi := &file_wire_proto_msgTypes[26]
+	mi := &file_wire_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2549,7 +2648,7 @@ func (x *Route) String() string {
 func (*Route) ProtoMessage() {}
 
 func (x *Route) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[26]
+	mi := &file_wire_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2562,7 +2661,7 @@ func (x *Route) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Route.ProtoReflect.Descriptor instead.
 func (*Route) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{26}
+	return file_wire_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Route) GetClusterId() string {
@@ -2628,7 +2727,7 @@ type RaftBatch struct {
 
 func (x *RaftBatch) Reset() {
 	*x = RaftBatch{}
-	mi := &file_wire_proto_msgTypes[27]
+	mi := &file_wire_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2640,7 +2739,7 @@ func (x *RaftBatch) String() string {
 func (*RaftBatch) ProtoMessage() {}
 
 func (x *RaftBatch) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[27]
+	mi := &file_wire_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2653,7 +2752,7 @@ func (x *RaftBatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaftBatch.ProtoReflect.Descriptor instead.
 func (*RaftBatch) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{27}
+	return file_wire_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *RaftBatch) GetFrames() []byte {
@@ -2730,7 +2829,7 @@ type SnapshotChunk struct {
 
 func (x *SnapshotChunk) Reset() {
 	*x = SnapshotChunk{}
-	mi := &file_wire_proto_msgTypes[28]
+	mi := &file_wire_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2742,7 +2841,7 @@ func (x *SnapshotChunk) String() string {
 func (*SnapshotChunk) ProtoMessage() {}
 
 func (x *SnapshotChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[28]
+	mi := &file_wire_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2755,7 +2854,7 @@ func (x *SnapshotChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotChunk.ProtoReflect.Descriptor instead.
 func (*SnapshotChunk) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{28}
+	return file_wire_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *SnapshotChunk) GetPartition() uint64 {
@@ -2882,7 +2981,7 @@ type Row struct {
 
 func (x *Row) Reset() {
 	*x = Row{}
-	mi := &file_wire_proto_msgTypes[29]
+	mi := &file_wire_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2894,7 +2993,7 @@ func (x *Row) String() string {
 func (*Row) ProtoMessage() {}
 
 func (x *Row) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[29]
+	mi := &file_wire_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2907,7 +3006,7 @@ func (x *Row) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Row.ProtoReflect.Descriptor instead.
 func (*Row) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{29}
+	return file_wire_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Row) GetKey() []byte {
@@ -2944,7 +3043,7 @@ type SnapshotAck struct {
 
 func (x *SnapshotAck) Reset() {
 	*x = SnapshotAck{}
-	mi := &file_wire_proto_msgTypes[30]
+	mi := &file_wire_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2956,7 +3055,7 @@ func (x *SnapshotAck) String() string {
 func (*SnapshotAck) ProtoMessage() {}
 
 func (x *SnapshotAck) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[30]
+	mi := &file_wire_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2969,7 +3068,7 @@ func (x *SnapshotAck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotAck.ProtoReflect.Descriptor instead.
 func (*SnapshotAck) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{30}
+	return file_wire_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *SnapshotAck) GetPartition() uint64 {
@@ -3039,7 +3138,7 @@ type NodeReport struct {
 
 func (x *NodeReport) Reset() {
 	*x = NodeReport{}
-	mi := &file_wire_proto_msgTypes[31]
+	mi := &file_wire_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3051,7 +3150,7 @@ func (x *NodeReport) String() string {
 func (*NodeReport) ProtoMessage() {}
 
 func (x *NodeReport) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[31]
+	mi := &file_wire_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3064,7 +3163,7 @@ func (x *NodeReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeReport.ProtoReflect.Descriptor instead.
 func (*NodeReport) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{31}
+	return file_wire_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *NodeReport) GetMember() *Member {
@@ -3171,7 +3270,7 @@ type ReplicaReport struct {
 
 func (x *ReplicaReport) Reset() {
 	*x = ReplicaReport{}
-	mi := &file_wire_proto_msgTypes[32]
+	mi := &file_wire_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3183,7 +3282,7 @@ func (x *ReplicaReport) String() string {
 func (*ReplicaReport) ProtoMessage() {}
 
 func (x *ReplicaReport) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[32]
+	mi := &file_wire_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3196,7 +3295,7 @@ func (x *ReplicaReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaReport.ProtoReflect.Descriptor instead.
 func (*ReplicaReport) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{32}
+	return file_wire_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ReplicaReport) GetPartition() uint64 {
@@ -3424,7 +3523,7 @@ type PartitionFigures struct {
 
 func (x *PartitionFigures) Reset() {
 	*x = PartitionFigures{}
-	mi := &file_wire_proto_msgTypes[33]
+	mi := &file_wire_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3436,7 +3535,7 @@ func (x *PartitionFigures) String() string {
 func (*PartitionFigures) ProtoMessage() {}
 
 func (x *PartitionFigures) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[33]
+	mi := &file_wire_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3449,7 +3548,7 @@ func (x *PartitionFigures) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionFigures.ProtoReflect.Descriptor instead.
 func (*PartitionFigures) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{33}
+	return file_wire_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *PartitionFigures) GetLiveActors() uint64 {
@@ -3512,7 +3611,7 @@ type CopyProgress struct {
 
 func (x *CopyProgress) Reset() {
 	*x = CopyProgress{}
-	mi := &file_wire_proto_msgTypes[34]
+	mi := &file_wire_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3524,7 +3623,7 @@ func (x *CopyProgress) String() string {
 func (*CopyProgress) ProtoMessage() {}
 
 func (x *CopyProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[34]
+	mi := &file_wire_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3537,7 +3636,7 @@ func (x *CopyProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopyProgress.ProtoReflect.Descriptor instead.
 func (*CopyProgress) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{34}
+	return file_wire_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *CopyProgress) GetReplicaId() uint64 {
@@ -3602,7 +3701,7 @@ type ReplicaCheck struct {
 
 func (x *ReplicaCheck) Reset() {
 	*x = ReplicaCheck{}
-	mi := &file_wire_proto_msgTypes[35]
+	mi := &file_wire_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3614,7 +3713,7 @@ func (x *ReplicaCheck) String() string {
 func (*ReplicaCheck) ProtoMessage() {}
 
 func (x *ReplicaCheck) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[35]
+	mi := &file_wire_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3627,7 +3726,7 @@ func (x *ReplicaCheck) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaCheck.ProtoReflect.Descriptor instead.
 func (*ReplicaCheck) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{35}
+	return file_wire_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ReplicaCheck) GetPartition() uint64 {
@@ -3678,7 +3777,7 @@ type ReplicaGone struct {
 
 func (x *ReplicaGone) Reset() {
 	*x = ReplicaGone{}
-	mi := &file_wire_proto_msgTypes[36]
+	mi := &file_wire_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3690,7 +3789,7 @@ func (x *ReplicaGone) String() string {
 func (*ReplicaGone) ProtoMessage() {}
 
 func (x *ReplicaGone) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[36]
+	mi := &file_wire_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3703,7 +3802,7 @@ func (x *ReplicaGone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaGone.ProtoReflect.Descriptor instead.
 func (*ReplicaGone) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{36}
+	return file_wire_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ReplicaGone) GetPartition() uint64 {
@@ -3742,7 +3841,7 @@ type MemoryAsk struct {
 
 func (x *MemoryAsk) Reset() {
 	*x = MemoryAsk{}
-	mi := &file_wire_proto_msgTypes[37]
+	mi := &file_wire_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3754,7 +3853,7 @@ func (x *MemoryAsk) String() string {
 func (*MemoryAsk) ProtoMessage() {}
 
 func (x *MemoryAsk) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[37]
+	mi := &file_wire_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3767,7 +3866,7 @@ func (x *MemoryAsk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemoryAsk.ProtoReflect.Descriptor instead.
 func (*MemoryAsk) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{37}
+	return file_wire_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *MemoryAsk) GetStoreId() string {
@@ -3813,7 +3912,7 @@ type MemoryAnswer struct {
 
 func (x *MemoryAnswer) Reset() {
 	*x = MemoryAnswer{}
-	mi := &file_wire_proto_msgTypes[38]
+	mi := &file_wire_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3825,7 +3924,7 @@ func (x *MemoryAnswer) String() string {
 func (*MemoryAnswer) ProtoMessage() {}
 
 func (x *MemoryAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[38]
+	mi := &file_wire_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3838,7 +3937,7 @@ func (x *MemoryAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemoryAnswer.ProtoReflect.Descriptor instead.
 func (*MemoryAnswer) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{38}
+	return file_wire_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *MemoryAnswer) GetStoreId() string {
@@ -3913,7 +4012,7 @@ type OwnerAsk struct {
 
 func (x *OwnerAsk) Reset() {
 	*x = OwnerAsk{}
-	mi := &file_wire_proto_msgTypes[39]
+	mi := &file_wire_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3925,7 +4024,7 @@ func (x *OwnerAsk) String() string {
 func (*OwnerAsk) ProtoMessage() {}
 
 func (x *OwnerAsk) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[39]
+	mi := &file_wire_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3938,7 +4037,7 @@ func (x *OwnerAsk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnerAsk.ProtoReflect.Descriptor instead.
 func (*OwnerAsk) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{39}
+	return file_wire_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *OwnerAsk) GetId() uint64 {
@@ -3995,7 +4094,7 @@ type OwnerView struct {
 
 func (x *OwnerView) Reset() {
 	*x = OwnerView{}
-	mi := &file_wire_proto_msgTypes[40]
+	mi := &file_wire_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4007,7 +4106,7 @@ func (x *OwnerView) String() string {
 func (*OwnerView) ProtoMessage() {}
 
 func (x *OwnerView) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[40]
+	mi := &file_wire_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4020,7 +4119,7 @@ func (x *OwnerView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnerView.ProtoReflect.Descriptor instead.
 func (*OwnerView) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{40}
+	return file_wire_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *OwnerView) GetId() uint64 {
@@ -4141,7 +4240,7 @@ type ClusterHealth struct {
 
 func (x *ClusterHealth) Reset() {
 	*x = ClusterHealth{}
-	mi := &file_wire_proto_msgTypes[41]
+	mi := &file_wire_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4153,7 +4252,7 @@ func (x *ClusterHealth) String() string {
 func (*ClusterHealth) ProtoMessage() {}
 
 func (x *ClusterHealth) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[41]
+	mi := &file_wire_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4166,7 +4265,7 @@ func (x *ClusterHealth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClusterHealth.ProtoReflect.Descriptor instead.
 func (*ClusterHealth) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{41}
+	return file_wire_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *ClusterHealth) GetEpoch() uint64 {
@@ -4237,7 +4336,7 @@ type JoiningNode struct {
 
 func (x *JoiningNode) Reset() {
 	*x = JoiningNode{}
-	mi := &file_wire_proto_msgTypes[42]
+	mi := &file_wire_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4249,7 +4348,7 @@ func (x *JoiningNode) String() string {
 func (*JoiningNode) ProtoMessage() {}
 
 func (x *JoiningNode) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[42]
+	mi := &file_wire_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4262,7 +4361,7 @@ func (x *JoiningNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoiningNode.ProtoReflect.Descriptor instead.
 func (*JoiningNode) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{42}
+	return file_wire_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *JoiningNode) GetNodeId() string {
@@ -4328,7 +4427,7 @@ type PartitionHealth struct {
 
 func (x *PartitionHealth) Reset() {
 	*x = PartitionHealth{}
-	mi := &file_wire_proto_msgTypes[43]
+	mi := &file_wire_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4340,7 +4439,7 @@ func (x *PartitionHealth) String() string {
 func (*PartitionHealth) ProtoMessage() {}
 
 func (x *PartitionHealth) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[43]
+	mi := &file_wire_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4353,7 +4452,7 @@ func (x *PartitionHealth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionHealth.ProtoReflect.Descriptor instead.
 func (*PartitionHealth) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{43}
+	return file_wire_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *PartitionHealth) GetPartition() uint64 {
@@ -4429,7 +4528,7 @@ type MemberHealth struct {
 
 func (x *MemberHealth) Reset() {
 	*x = MemberHealth{}
-	mi := &file_wire_proto_msgTypes[44]
+	mi := &file_wire_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4441,7 +4540,7 @@ func (x *MemberHealth) String() string {
 func (*MemberHealth) ProtoMessage() {}
 
 func (x *MemberHealth) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[44]
+	mi := &file_wire_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4454,7 +4553,7 @@ func (x *MemberHealth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberHealth.ProtoReflect.Descriptor instead.
 func (*MemberHealth) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{44}
+	return file_wire_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *MemberHealth) GetNodeId() string {
@@ -4531,7 +4630,7 @@ type OwnerMove struct {
 
 func (x *OwnerMove) Reset() {
 	*x = OwnerMove{}
-	mi := &file_wire_proto_msgTypes[45]
+	mi := &file_wire_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4543,7 +4642,7 @@ func (x *OwnerMove) String() string {
 func (*OwnerMove) ProtoMessage() {}
 
 func (x *OwnerMove) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[45]
+	mi := &file_wire_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4556,7 +4655,7 @@ func (x *OwnerMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnerMove.ProtoReflect.Descriptor instead.
 func (*OwnerMove) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{45}
+	return file_wire_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *OwnerMove) GetPartition() uint64 {
@@ -4628,7 +4727,7 @@ type OwnerMember struct {
 
 func (x *OwnerMember) Reset() {
 	*x = OwnerMember{}
-	mi := &file_wire_proto_msgTypes[46]
+	mi := &file_wire_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4640,7 +4739,7 @@ func (x *OwnerMember) String() string {
 func (*OwnerMember) ProtoMessage() {}
 
 func (x *OwnerMember) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[46]
+	mi := &file_wire_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4653,7 +4752,7 @@ func (x *OwnerMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnerMember.ProtoReflect.Descriptor instead.
 func (*OwnerMember) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{46}
+	return file_wire_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *OwnerMember) GetNodeId() string {
@@ -4732,7 +4831,7 @@ type TroubledActor struct {
 
 func (x *TroubledActor) Reset() {
 	*x = TroubledActor{}
-	mi := &file_wire_proto_msgTypes[47]
+	mi := &file_wire_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4744,7 +4843,7 @@ func (x *TroubledActor) String() string {
 func (*TroubledActor) ProtoMessage() {}
 
 func (x *TroubledActor) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[47]
+	mi := &file_wire_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4757,7 +4856,7 @@ func (x *TroubledActor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TroubledActor.ProtoReflect.Descriptor instead.
 func (*TroubledActor) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{47}
+	return file_wire_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *TroubledActor) GetKind() string {
@@ -4826,7 +4925,7 @@ type TableUpdate struct {
 
 func (x *TableUpdate) Reset() {
 	*x = TableUpdate{}
-	mi := &file_wire_proto_msgTypes[48]
+	mi := &file_wire_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4838,7 +4937,7 @@ func (x *TableUpdate) String() string {
 func (*TableUpdate) ProtoMessage() {}
 
 func (x *TableUpdate) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[48]
+	mi := &file_wire_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4851,7 +4950,7 @@ func (x *TableUpdate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableUpdate.ProtoReflect.Descriptor instead.
 func (*TableUpdate) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{48}
+	return file_wire_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *TableUpdate) GetTable() *Table {
@@ -4871,7 +4970,7 @@ type TableRequest struct {
 
 func (x *TableRequest) Reset() {
 	*x = TableRequest{}
-	mi := &file_wire_proto_msgTypes[49]
+	mi := &file_wire_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4883,7 +4982,7 @@ func (x *TableRequest) String() string {
 func (*TableRequest) ProtoMessage() {}
 
 func (x *TableRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[49]
+	mi := &file_wire_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4896,7 +4995,7 @@ func (x *TableRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableRequest.ProtoReflect.Descriptor instead.
 func (*TableRequest) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{49}
+	return file_wire_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *TableRequest) GetEpoch() uint64 {
@@ -4917,7 +5016,7 @@ type TransferMastership struct {
 
 func (x *TransferMastership) Reset() {
 	*x = TransferMastership{}
-	mi := &file_wire_proto_msgTypes[50]
+	mi := &file_wire_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4929,7 +5028,7 @@ func (x *TransferMastership) String() string {
 func (*TransferMastership) ProtoMessage() {}
 
 func (x *TransferMastership) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[50]
+	mi := &file_wire_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4942,7 +5041,7 @@ func (x *TransferMastership) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferMastership.ProtoReflect.Descriptor instead.
 func (*TransferMastership) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{50}
+	return file_wire_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *TransferMastership) GetPartition() uint64 {
@@ -4969,7 +5068,7 @@ type BootstrapOffer struct {
 
 func (x *BootstrapOffer) Reset() {
 	*x = BootstrapOffer{}
-	mi := &file_wire_proto_msgTypes[51]
+	mi := &file_wire_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4981,7 +5080,7 @@ func (x *BootstrapOffer) String() string {
 func (*BootstrapOffer) ProtoMessage() {}
 
 func (x *BootstrapOffer) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[51]
+	mi := &file_wire_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4994,7 +5093,7 @@ func (x *BootstrapOffer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapOffer.ProtoReflect.Descriptor instead.
 func (*BootstrapOffer) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{51}
+	return file_wire_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *BootstrapOffer) GetPlan() *BootstrapPlan {
@@ -5023,7 +5122,7 @@ type BootstrapAnswer struct {
 
 func (x *BootstrapAnswer) Reset() {
 	*x = BootstrapAnswer{}
-	mi := &file_wire_proto_msgTypes[52]
+	mi := &file_wire_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5035,7 +5134,7 @@ func (x *BootstrapAnswer) String() string {
 func (*BootstrapAnswer) ProtoMessage() {}
 
 func (x *BootstrapAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[52]
+	mi := &file_wire_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5048,7 +5147,7 @@ func (x *BootstrapAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapAnswer.ProtoReflect.Descriptor instead.
 func (*BootstrapAnswer) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{52}
+	return file_wire_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *BootstrapAnswer) GetNodeId() string {
@@ -5106,7 +5205,7 @@ type BootstrapAsk struct {
 
 func (x *BootstrapAsk) Reset() {
 	*x = BootstrapAsk{}
-	mi := &file_wire_proto_msgTypes[53]
+	mi := &file_wire_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5118,7 +5217,7 @@ func (x *BootstrapAsk) String() string {
 func (*BootstrapAsk) ProtoMessage() {}
 
 func (x *BootstrapAsk) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[53]
+	mi := &file_wire_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5131,7 +5230,7 @@ func (x *BootstrapAsk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapAsk.ProtoReflect.Descriptor instead.
 func (*BootstrapAsk) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{53}
+	return file_wire_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *BootstrapAsk) GetNodeId() string {
@@ -5167,7 +5266,7 @@ type BootstrapRelease struct {
 
 func (x *BootstrapRelease) Reset() {
 	*x = BootstrapRelease{}
-	mi := &file_wire_proto_msgTypes[54]
+	mi := &file_wire_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5179,7 +5278,7 @@ func (x *BootstrapRelease) String() string {
 func (*BootstrapRelease) ProtoMessage() {}
 
 func (x *BootstrapRelease) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[54]
+	mi := &file_wire_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5192,7 +5291,7 @@ func (x *BootstrapRelease) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapRelease.ProtoReflect.Descriptor instead.
 func (*BootstrapRelease) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{54}
+	return file_wire_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *BootstrapRelease) GetPlan() string {
@@ -5212,7 +5311,7 @@ type BootstrapDone struct {
 
 func (x *BootstrapDone) Reset() {
 	*x = BootstrapDone{}
-	mi := &file_wire_proto_msgTypes[55]
+	mi := &file_wire_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5224,7 +5323,7 @@ func (x *BootstrapDone) String() string {
 func (*BootstrapDone) ProtoMessage() {}
 
 func (x *BootstrapDone) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[55]
+	mi := &file_wire_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5237,7 +5336,7 @@ func (x *BootstrapDone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapDone.ProtoReflect.Descriptor instead.
 func (*BootstrapDone) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{55}
+	return file_wire_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *BootstrapDone) GetPlan() *BootstrapPlan {
@@ -5265,7 +5364,7 @@ type MasterAnnounce struct {
 
 func (x *MasterAnnounce) Reset() {
 	*x = MasterAnnounce{}
-	mi := &file_wire_proto_msgTypes[56]
+	mi := &file_wire_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5277,7 +5376,7 @@ func (x *MasterAnnounce) String() string {
 func (*MasterAnnounce) ProtoMessage() {}
 
 func (x *MasterAnnounce) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[56]
+	mi := &file_wire_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5290,7 +5389,7 @@ func (x *MasterAnnounce) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MasterAnnounce.ProtoReflect.Descriptor instead.
 func (*MasterAnnounce) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{56}
+	return file_wire_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *MasterAnnounce) GetMasters() []*Mastership {
@@ -5332,7 +5431,7 @@ type Mastership struct {
 
 func (x *Mastership) Reset() {
 	*x = Mastership{}
-	mi := &file_wire_proto_msgTypes[57]
+	mi := &file_wire_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5344,7 +5443,7 @@ func (x *Mastership) String() string {
 func (*Mastership) ProtoMessage() {}
 
 func (x *Mastership) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[57]
+	mi := &file_wire_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5357,7 +5456,7 @@ func (x *Mastership) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Mastership.ProtoReflect.Descriptor instead.
 func (*Mastership) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{57}
+	return file_wire_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *Mastership) GetPartition() uint64 {
@@ -5380,7 +5479,7 @@ const file_wire_proto_rawDesc = "" +
 	"\n" +
 	"\n" +
 	"wire.proto\x12\n" +
-	"ringmaster\x1a\tlog.proto\x1a\x18ringmaster_backlog.proto\x1a\x17ringmaster_damage.proto\x1a\x15ringmaster_feed.proto\x1a\x16ringmaster_index.proto\x1a\x17ringmaster_limits.proto\"\xc6\x05\n" +
+	"ringmaster\x1a\tlog.proto\x1a\x18ringmaster_backlog.proto\x1a\x17ringmaster_damage.proto\x1a\x15ringmaster_feed.proto\x1a\x16ringmaster_index.proto\x1a\x17ringmaster_limits.proto\x1a\x1cringmaster_transaction.proto\"\xc6\x05\n" +
 	"\x04Call\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x10\n" +
@@ -5415,7 +5514,7 @@ const file_wire_proto_rawDesc = "" +
 	"\x06claims\x18\x02 \x03(\v2\x17.ringmaster.CallerClaimR\x06claims\"9\n" +
 	"\vCallerClaim\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
-	"\x06values\x18\x02 \x03(\tR\x06values\"\xbc\x04\n" +
+	"\x06values\x18\x02 \x03(\tR\x06values\"\xa8\x05\n" +
 	"\bQuestion\x12,\n" +
 	"\x04list\x18\x01 \x01(\v2\x16.ringmaster.ListActorsH\x00R\x04list\x12,\n" +
 	"\x04find\x18< \x01(\v2\x16.ringmaster.FindActorsH\x00R\x04find\x123\n" +
@@ -5427,9 +5526,13 @@ const file_wire_proto_rawDesc = "" +
 	"\afailing\x18\x05 \x01(\v2\x16.ringmaster.AskFailingH\x00R\afailing\x126\n" +
 	"\berasures\x18\x82\x01 \x01(\v2\x17.ringmaster.AskErasuresH\x00R\berasures\x123\n" +
 	"\apermits\x18\x8c\x01 \x01(\v2\x16.ringmaster.AskPermitsH\x00R\apermits\x124\n" +
-	"\achanges\x18\x96\x01 \x01(\v2\x17.ringmaster.ReadChangesH\x00R\achangesB\n" +
+	"\achanges\x18\x96\x01 \x01(\v2\x17.ringmaster.ReadChangesH\x00R\achanges\x127\n" +
+	"\btogether\x18\xa0\x01 \x01(\v2\x18.ringmaster.ReadTogetherH\x00R\btogether\x121\n" +
+	"\x06unlock\x18\xa1\x01 \x01(\v2\x16.ringmaster.ReadUnlockH\x00R\x06unlockB\n" +
 	"\n" +
-	"\bquestion\"\r\n" +
+	"\bquestion\">\n" +
+	"\x0fTogetherReplies\x12+\n" +
+	"\areplies\x18\x01 \x03(\v2\x11.ringmaster.ReplyR\areplies\"\r\n" +
 	"\vAskErasures\"z\n" +
 	"\n" +
 	"ListActors\x12\x12\n" +
@@ -5475,7 +5578,7 @@ const file_wire_proto_rawDesc = "" +
 	"\x05actor\x18\x02 \x01(\v2\x17.ringmaster.ListedActorR\x05actor\"1\n" +
 	"\tReadActor\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x10\n" +
-	"\x03key\x18\x02 \x01(\tR\x03key\"\xfa\x01\n" +
+	"\x03key\x18\x02 \x01(\tR\x03key\"\xac\x02\n" +
 	"\n" +
 	"ActorState\x12\x14\n" +
 	"\x05state\x18\x01 \x01(\fR\x05state\x12\x18\n" +
@@ -5483,7 +5586,8 @@ const file_wire_proto_rawDesc = "" +
 	"\x10behavior_version\x18\x03 \x01(\x04R\x0fbehaviorVersion\x12/\n" +
 	"\x06timers\x18\x04 \x03(\v2\x17.ringmaster.TimerChangeR\x06timers\x120\n" +
 	"\abuckets\x18\x05 \x03(\v2\x16.ringmaster.BucketSizeR\abuckets\x12.\n" +
-	"\x05sends\x18\x06 \x01(\v2\x18.ringmaster.PendingSendsR\x05sends\"S\n" +
+	"\x05sends\x18\x06 \x01(\v2\x18.ringmaster.PendingSendsR\x05sends\x120\n" +
+	"\x06locked\x18\xa0\x01 \x01(\v2\x17.ringmaster.LockedActorR\x06locked\"S\n" +
 	"\fPendingSends\x12-\n" +
 	"\x05sends\x18\x01 \x03(\v2\x17.ringmaster.PendingSendR\x05sends\x12\x14\n" +
 	"\x05total\x18\x02 \x01(\x04R\x05total\"\x95\x01\n" +
@@ -5533,7 +5637,7 @@ const file_wire_proto_rawDesc = "" +
 	"\rreply_dropped\x18\x03 \x01(\bR\freplyDropped\x123\n" +
 	"\trejection\x18\x04 \x01(\v2\x15.ringmaster.RejectionR\trejection\x12\x14\n" +
 	"\x05index\x18\x05 \x01(\x04R\x05index\x12\x16\n" +
-	"\x06method\x18F \x01(\tR\x06method\"\xbd\x05\n" +
+	"\x06method\x18F \x01(\tR\x06method\"\xd2\x05\n" +
 	"\x05Reply\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12$\n" +
 	"\x04code\x18\x02 \x01(\x0e2\x10.ringmaster.CodeR\x04code\x12\x18\n" +
@@ -5559,7 +5663,8 @@ const file_wire_proto_rawDesc = "" +
 	"\tunchanged\x18[ \x01(\bR\tunchanged\x12&\n" +
 	"\x0fdepends_on_time\x18\\ \x01(\bR\rdependsOnTime\x12*\n" +
 	"\x11depends_on_caller\x18d \x01(\bR\x0fdependsOnCaller\x12\x13\n" +
-	"\x04hold\x18\x8d\x01 \x01(\x04R\x04hold\"3\n" +
+	"\x04hold\x18\x8d\x01 \x01(\x04R\x04hold\x12\x13\n" +
+	"\x04lock\x18\xa0\x01 \x01(\x06R\x04lock\"3\n" +
 	"\tCallBatch\x12&\n" +
 	"\x05calls\x18\x01 \x03(\v2\x10.ringmaster.CallR\x05calls\"b\n" +
 	"\n" +
@@ -5856,7 +5961,7 @@ func file_wire_proto_rawDescGZIP() []byte {
 }
 
 var file_wire_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_wire_proto_msgTypes = make([]protoimpl.MessageInfo, 58)
+var file_wire_proto_msgTypes = make([]protoimpl.MessageInfo, 59)
 var file_wire_proto_goTypes = []any{
 	(OutcomeState)(0),          // 0: ringmaster.OutcomeState
 	(Code)(0),                  // 1: ringmaster.Code
@@ -5865,163 +5970,171 @@ var file_wire_proto_goTypes = []any{
 	(*CallerClaims)(nil),       // 4: ringmaster.CallerClaims
 	(*CallerClaim)(nil),        // 5: ringmaster.CallerClaim
 	(*Question)(nil),           // 6: ringmaster.Question
-	(*AskErasures)(nil),        // 7: ringmaster.AskErasures
-	(*ListActors)(nil),         // 8: ringmaster.ListActors
-	(*ReadPage)(nil),           // 9: ringmaster.ReadPage
-	(*ActorList)(nil),          // 10: ringmaster.ActorList
-	(*ListedActor)(nil),        // 11: ringmaster.ListedActor
-	(*FoundActors)(nil),        // 12: ringmaster.FoundActors
-	(*FoundActor)(nil),         // 13: ringmaster.FoundActor
-	(*ReadActor)(nil),          // 14: ringmaster.ReadActor
-	(*ActorState)(nil),         // 15: ringmaster.ActorState
-	(*PendingSends)(nil),       // 16: ringmaster.PendingSends
-	(*PendingSend)(nil),        // 17: ringmaster.PendingSend
-	(*BucketSize)(nil),         // 18: ringmaster.BucketSize
-	(*WatchEvents)(nil),        // 19: ringmaster.WatchEvents
-	(*EventPosition)(nil),      // 20: ringmaster.EventPosition
-	(*EventList)(nil),          // 21: ringmaster.EventList
-	(*Event)(nil),              // 22: ringmaster.Event
-	(*AskOutcome)(nil),         // 23: ringmaster.AskOutcome
-	(*OutcomeOf)(nil),          // 24: ringmaster.OutcomeOf
-	(*Reply)(nil),              // 25: ringmaster.Reply
-	(*CallBatch)(nil),          // 26: ringmaster.CallBatch
-	(*ReplyBatch)(nil),         // 27: ringmaster.ReplyBatch
-	(*Route)(nil),              // 28: ringmaster.Route
-	(*RaftBatch)(nil),          // 29: ringmaster.RaftBatch
-	(*SnapshotChunk)(nil),      // 30: ringmaster.SnapshotChunk
-	(*Row)(nil),                // 31: ringmaster.Row
-	(*SnapshotAck)(nil),        // 32: ringmaster.SnapshotAck
-	(*NodeReport)(nil),         // 33: ringmaster.NodeReport
-	(*ReplicaReport)(nil),      // 34: ringmaster.ReplicaReport
-	(*PartitionFigures)(nil),   // 35: ringmaster.PartitionFigures
-	(*CopyProgress)(nil),       // 36: ringmaster.CopyProgress
-	(*ReplicaCheck)(nil),       // 37: ringmaster.ReplicaCheck
-	(*ReplicaGone)(nil),        // 38: ringmaster.ReplicaGone
-	(*MemoryAsk)(nil),          // 39: ringmaster.MemoryAsk
-	(*MemoryAnswer)(nil),       // 40: ringmaster.MemoryAnswer
-	(*OwnerAsk)(nil),           // 41: ringmaster.OwnerAsk
-	(*OwnerView)(nil),          // 42: ringmaster.OwnerView
-	(*ClusterHealth)(nil),      // 43: ringmaster.ClusterHealth
-	(*JoiningNode)(nil),        // 44: ringmaster.JoiningNode
-	(*PartitionHealth)(nil),    // 45: ringmaster.PartitionHealth
-	(*MemberHealth)(nil),       // 46: ringmaster.MemberHealth
-	(*OwnerMove)(nil),          // 47: ringmaster.OwnerMove
-	(*OwnerMember)(nil),        // 48: ringmaster.OwnerMember
-	(*TroubledActor)(nil),      // 49: ringmaster.TroubledActor
-	(*TableUpdate)(nil),        // 50: ringmaster.TableUpdate
-	(*TableRequest)(nil),       // 51: ringmaster.TableRequest
-	(*TransferMastership)(nil), // 52: ringmaster.TransferMastership
-	(*BootstrapOffer)(nil),     // 53: ringmaster.BootstrapOffer
-	(*BootstrapAnswer)(nil),    // 54: ringmaster.BootstrapAnswer
-	(*BootstrapAsk)(nil),       // 55: ringmaster.BootstrapAsk
-	(*BootstrapRelease)(nil),   // 56: ringmaster.BootstrapRelease
-	(*BootstrapDone)(nil),      // 57: ringmaster.BootstrapDone
-	(*MasterAnnounce)(nil),     // 58: ringmaster.MasterAnnounce
-	(*Mastership)(nil),         // 59: ringmaster.Mastership
-	(*RequestID)(nil),          // 60: ringmaster.RequestID
-	(*Cause)(nil),              // 61: ringmaster.Cause
-	(*TraceContext)(nil),       // 62: ringmaster.TraceContext
-	(*FindActors)(nil),         // 63: ringmaster.FindActors
-	(*ListIndexes)(nil),        // 64: ringmaster.ListIndexes
-	(*AskFailing)(nil),         // 65: ringmaster.AskFailing
-	(*AskPermits)(nil),         // 66: ringmaster.AskPermits
-	(*ReadChanges)(nil),        // 67: ringmaster.ReadChanges
-	(*IndexStatus)(nil),        // 68: ringmaster.IndexStatus
-	(*TimerChange)(nil),        // 69: ringmaster.TimerChange
-	(*EventRow)(nil),           // 70: ringmaster.EventRow
-	(*Rejection)(nil),          // 71: ringmaster.Rejection
-	(*Member)(nil),             // 72: ringmaster.Member
-	(*AppliedRow)(nil),         // 73: ringmaster.AppliedRow
-	(*LogSplit)(nil),           // 74: ringmaster.LogSplit
-	(*DamageReport)(nil),       // 75: ringmaster.DamageReport
-	(*Backlog)(nil),            // 76: ringmaster.Backlog
-	(*Assignment)(nil),         // 77: ringmaster.Assignment
-	(*ReplicaAddress)(nil),     // 78: ringmaster.ReplicaAddress
-	(StandingState)(0),         // 79: ringmaster.StandingState
-	(*Table)(nil),              // 80: ringmaster.Table
-	(*BootstrapPlan)(nil),      // 81: ringmaster.BootstrapPlan
-	(*Purges)(nil),             // 82: ringmaster.Purges
-	(*CrashRecords)(nil),       // 83: ringmaster.CrashRecords
+	(*TogetherReplies)(nil),    // 7: ringmaster.TogetherReplies
+	(*AskErasures)(nil),        // 8: ringmaster.AskErasures
+	(*ListActors)(nil),         // 9: ringmaster.ListActors
+	(*ReadPage)(nil),           // 10: ringmaster.ReadPage
+	(*ActorList)(nil),          // 11: ringmaster.ActorList
+	(*ListedActor)(nil),        // 12: ringmaster.ListedActor
+	(*FoundActors)(nil),        // 13: ringmaster.FoundActors
+	(*FoundActor)(nil),         // 14: ringmaster.FoundActor
+	(*ReadActor)(nil),          // 15: ringmaster.ReadActor
+	(*ActorState)(nil),         // 16: ringmaster.ActorState
+	(*PendingSends)(nil),       // 17: ringmaster.PendingSends
+	(*PendingSend)(nil),        // 18: ringmaster.PendingSend
+	(*BucketSize)(nil),         // 19: ringmaster.BucketSize
+	(*WatchEvents)(nil),        // 20: ringmaster.WatchEvents
+	(*EventPosition)(nil),      // 21: ringmaster.EventPosition
+	(*EventList)(nil),          // 22: ringmaster.EventList
+	(*Event)(nil),              // 23: ringmaster.Event
+	(*AskOutcome)(nil),         // 24: ringmaster.AskOutcome
+	(*OutcomeOf)(nil),          // 25: ringmaster.OutcomeOf
+	(*Reply)(nil),              // 26: ringmaster.Reply
+	(*CallBatch)(nil),          // 27: ringmaster.CallBatch
+	(*ReplyBatch)(nil),         // 28: ringmaster.ReplyBatch
+	(*Route)(nil),              // 29: ringmaster.Route
+	(*RaftBatch)(nil),          // 30: ringmaster.RaftBatch
+	(*SnapshotChunk)(nil),      // 31: ringmaster.SnapshotChunk
+	(*Row)(nil),                // 32: ringmaster.Row
+	(*SnapshotAck)(nil),        // 33: ringmaster.SnapshotAck
+	(*NodeReport)(nil),         // 34: ringmaster.NodeReport
+	(*ReplicaReport)(nil),      // 35: ringmaster.ReplicaReport
+	(*PartitionFigures)(nil),   // 36: ringmaster.PartitionFigures
+	(*CopyProgress)(nil),       // 37: ringmaster.CopyProgress
+	(*ReplicaCheck)(nil),       // 38: ringmaster.ReplicaCheck
+	(*ReplicaGone)(nil),        // 39: ringmaster.ReplicaGone
+	(*MemoryAsk)(nil),          // 40: ringmaster.MemoryAsk
+	(*MemoryAnswer)(nil),       // 41: ringmaster.MemoryAnswer
+	(*OwnerAsk)(nil),           // 42: ringmaster.OwnerAsk
+	(*OwnerView)(nil),          // 43: ringmaster.OwnerView
+	(*ClusterHealth)(nil),      // 44: ringmaster.ClusterHealth
+	(*JoiningNode)(nil),        // 45: ringmaster.JoiningNode
+	(*PartitionHealth)(nil),    // 46: ringmaster.PartitionHealth
+	(*MemberHealth)(nil),       // 47: ringmaster.MemberHealth
+	(*OwnerMove)(nil),          // 48: ringmaster.OwnerMove
+	(*OwnerMember)(nil),        // 49: ringmaster.OwnerMember
+	(*TroubledActor)(nil),      // 50: ringmaster.TroubledActor
+	(*TableUpdate)(nil),        // 51: ringmaster.TableUpdate
+	(*TableRequest)(nil),       // 52: ringmaster.TableRequest
+	(*TransferMastership)(nil), // 53: ringmaster.TransferMastership
+	(*BootstrapOffer)(nil),     // 54: ringmaster.BootstrapOffer
+	(*BootstrapAnswer)(nil),    // 55: ringmaster.BootstrapAnswer
+	(*BootstrapAsk)(nil),       // 56: ringmaster.BootstrapAsk
+	(*BootstrapRelease)(nil),   // 57: ringmaster.BootstrapRelease
+	(*BootstrapDone)(nil),      // 58: ringmaster.BootstrapDone
+	(*MasterAnnounce)(nil),     // 59: ringmaster.MasterAnnounce
+	(*Mastership)(nil),         // 60: ringmaster.Mastership
+	(*RequestID)(nil),          // 61: ringmaster.RequestID
+	(*Cause)(nil),              // 62: ringmaster.Cause
+	(*TraceContext)(nil),       // 63: ringmaster.TraceContext
+	(*FindActors)(nil),         // 64: ringmaster.FindActors
+	(*ListIndexes)(nil),        // 65: ringmaster.ListIndexes
+	(*AskFailing)(nil),         // 66: ringmaster.AskFailing
+	(*AskPermits)(nil),         // 67: ringmaster.AskPermits
+	(*ReadChanges)(nil),        // 68: ringmaster.ReadChanges
+	(*ReadTogether)(nil),       // 69: ringmaster.ReadTogether
+	(*ReadUnlock)(nil),         // 70: ringmaster.ReadUnlock
+	(*IndexStatus)(nil),        // 71: ringmaster.IndexStatus
+	(*TimerChange)(nil),        // 72: ringmaster.TimerChange
+	(*LockedActor)(nil),        // 73: ringmaster.LockedActor
+	(*EventRow)(nil),           // 74: ringmaster.EventRow
+	(*Rejection)(nil),          // 75: ringmaster.Rejection
+	(*Member)(nil),             // 76: ringmaster.Member
+	(*AppliedRow)(nil),         // 77: ringmaster.AppliedRow
+	(*LogSplit)(nil),           // 78: ringmaster.LogSplit
+	(*DamageReport)(nil),       // 79: ringmaster.DamageReport
+	(*Backlog)(nil),            // 80: ringmaster.Backlog
+	(*Assignment)(nil),         // 81: ringmaster.Assignment
+	(*ReplicaAddress)(nil),     // 82: ringmaster.ReplicaAddress
+	(StandingState)(0),         // 83: ringmaster.StandingState
+	(*Table)(nil),              // 84: ringmaster.Table
+	(*BootstrapPlan)(nil),      // 85: ringmaster.BootstrapPlan
+	(*Purges)(nil),             // 86: ringmaster.Purges
+	(*CrashRecords)(nil),       // 87: ringmaster.CrashRecords
 }
 var file_wire_proto_depIdxs = []int32{
-	60, // 0: ringmaster.Call.request:type_name -> ringmaster.RequestID
-	61, // 1: ringmaster.Call.cause:type_name -> ringmaster.Cause
+	61, // 0: ringmaster.Call.request:type_name -> ringmaster.RequestID
+	62, // 1: ringmaster.Call.cause:type_name -> ringmaster.Cause
 	6,  // 2: ringmaster.Call.question:type_name -> ringmaster.Question
-	62, // 3: ringmaster.Call.trace:type_name -> ringmaster.TraceContext
+	63, // 3: ringmaster.Call.trace:type_name -> ringmaster.TraceContext
 	4,  // 4: ringmaster.Call.claims:type_name -> ringmaster.CallerClaims
 	3,  // 5: ringmaster.Call.follow:type_name -> ringmaster.Follow
 	5,  // 6: ringmaster.CallerClaims.claims:type_name -> ringmaster.CallerClaim
-	8,  // 7: ringmaster.Question.list:type_name -> ringmaster.ListActors
-	63, // 8: ringmaster.Question.find:type_name -> ringmaster.FindActors
-	64, // 9: ringmaster.Question.indexes:type_name -> ringmaster.ListIndexes
-	9,  // 10: ringmaster.Question.page:type_name -> ringmaster.ReadPage
-	14, // 11: ringmaster.Question.read:type_name -> ringmaster.ReadActor
-	19, // 12: ringmaster.Question.watch:type_name -> ringmaster.WatchEvents
-	23, // 13: ringmaster.Question.outcome:type_name -> ringmaster.AskOutcome
-	65, // 14: ringmaster.Question.failing:type_name -> ringmaster.AskFailing
-	7,  // 15: ringmaster.Question.erasures:type_name -> ringmaster.AskErasures
-	66, // 16: ringmaster.Question.permits:type_name -> ringmaster.AskPermits
-	67, // 17: ringmaster.Question.changes:type_name -> ringmaster.ReadChanges
-	8,  // 18: ringmaster.ReadPage.list:type_name -> ringmaster.ListActors
-	63, // 19: ringmaster.ReadPage.find:type_name -> ringmaster.FindActors
-	11, // 20: ringmaster.ActorList.actors:type_name -> ringmaster.ListedActor
-	68, // 21: ringmaster.FoundActors.index:type_name -> ringmaster.IndexStatus
-	13, // 22: ringmaster.FoundActors.actors:type_name -> ringmaster.FoundActor
-	12, // 23: ringmaster.FoundActors.others:type_name -> ringmaster.FoundActors
-	11, // 24: ringmaster.FoundActor.actor:type_name -> ringmaster.ListedActor
-	69, // 25: ringmaster.ActorState.timers:type_name -> ringmaster.TimerChange
-	18, // 26: ringmaster.ActorState.buckets:type_name -> ringmaster.BucketSize
-	16, // 27: ringmaster.ActorState.sends:type_name -> ringmaster.PendingSends
-	17, // 28: ringmaster.PendingSends.sends:type_name -> ringmaster.PendingSend
-	20, // 29: ringmaster.WatchEvents.after:type_name -> ringmaster.EventPosition
-	22, // 30: ringmaster.EventList.events:type_name -> ringmaster.Event
-	20, // 31: ringmaster.EventList.next:type_name -> ringmaster.EventPosition
-	20, // 32: ringmaster.Event.position:type_name -> ringmaster.EventPosition
-	70, // 33: ringmaster.Event.event:type_name -> ringmaster.EventRow
-	60, // 34: ringmaster.AskOutcome.request:type_name -> ringmaster.RequestID
-	0,  // 35: ringmaster.OutcomeOf.state:type_name -> ringmaster.OutcomeState
-	71, // 36: ringmaster.OutcomeOf.rejection:type_name -> ringmaster.Rejection
-	1,  // 37: ringmaster.Reply.code:type_name -> ringmaster.Code
-	71, // 38: ringmaster.Reply.rejection:type_name -> ringmaster.Rejection
-	2,  // 39: ringmaster.CallBatch.calls:type_name -> ringmaster.Call
-	25, // 40: ringmaster.ReplyBatch.replies:type_name -> ringmaster.Reply
-	28, // 41: ringmaster.ReplyBatch.route:type_name -> ringmaster.Route
-	72, // 42: ringmaster.Route.members:type_name -> ringmaster.Member
-	31, // 43: ringmaster.SnapshotChunk.rows:type_name -> ringmaster.Row
-	73, // 44: ringmaster.SnapshotChunk.applied:type_name -> ringmaster.AppliedRow
-	74, // 45: ringmaster.SnapshotChunk.splits:type_name -> ringmaster.LogSplit
-	72, // 46: ringmaster.NodeReport.member:type_name -> ringmaster.Member
-	34, // 47: ringmaster.NodeReport.replicas:type_name -> ringmaster.ReplicaReport
-	75, // 48: ringmaster.NodeReport.damage:type_name -> ringmaster.DamageReport
-	49, // 49: ringmaster.ReplicaReport.troubled:type_name -> ringmaster.TroubledActor
-	36, // 50: ringmaster.ReplicaReport.copies:type_name -> ringmaster.CopyProgress
-	35, // 51: ringmaster.ReplicaReport.figures:type_name -> ringmaster.PartitionFigures
-	76, // 52: ringmaster.ReplicaReport.backlog:type_name -> ringmaster.Backlog
-	47, // 53: ringmaster.OwnerView.moves:type_name -> ringmaster.OwnerMove
-	48, // 54: ringmaster.OwnerView.members:type_name -> ringmaster.OwnerMember
-	77, // 55: ringmaster.OwnerView.plan:type_name -> ringmaster.Assignment
-	43, // 56: ringmaster.OwnerView.health:type_name -> ringmaster.ClusterHealth
-	44, // 57: ringmaster.OwnerView.joining:type_name -> ringmaster.JoiningNode
-	45, // 58: ringmaster.ClusterHealth.partitions:type_name -> ringmaster.PartitionHealth
-	46, // 59: ringmaster.ClusterHealth.members:type_name -> ringmaster.MemberHealth
-	76, // 60: ringmaster.ClusterHealth.backlog:type_name -> ringmaster.Backlog
-	44, // 61: ringmaster.ClusterHealth.joining:type_name -> ringmaster.JoiningNode
-	75, // 62: ringmaster.MemberHealth.damage:type_name -> ringmaster.DamageReport
-	78, // 63: ringmaster.OwnerMove.from:type_name -> ringmaster.ReplicaAddress
-	78, // 64: ringmaster.OwnerMove.to:type_name -> ringmaster.ReplicaAddress
-	36, // 65: ringmaster.OwnerMove.copies:type_name -> ringmaster.CopyProgress
-	79, // 66: ringmaster.OwnerMember.state:type_name -> ringmaster.StandingState
-	80, // 67: ringmaster.TableUpdate.table:type_name -> ringmaster.Table
-	81, // 68: ringmaster.BootstrapOffer.plan:type_name -> ringmaster.BootstrapPlan
-	81, // 69: ringmaster.BootstrapDone.plan:type_name -> ringmaster.BootstrapPlan
-	59, // 70: ringmaster.MasterAnnounce.masters:type_name -> ringmaster.Mastership
-	82, // 71: ringmaster.MasterAnnounce.purges:type_name -> ringmaster.Purges
-	83, // 72: ringmaster.MasterAnnounce.crashes:type_name -> ringmaster.CrashRecords
-	73, // [73:73] is the sub-list for method output_type
-	73, // [73:73] is the sub-list for method input_type
-	73, // [73:73] is the sub-list for extension type_name
-	73, // [73:73] is the sub-list for extension extendee
-	0,  // [0:73] is the sub-list for field type_name
+	9,  // 7: ringmaster.Question.list:type_name -> ringmaster.ListActors
+	64, // 8: ringmaster.Question.find:type_name -> ringmaster.FindActors
+	65, // 9: ringmaster.Question.indexes:type_name -> ringmaster.ListIndexes
+	10, // 10: ringmaster.Question.page:type_name -> ringmaster.ReadPage
+	15, // 11: ringmaster.Question.read:type_name -> ringmaster.ReadActor
+	20, // 12: ringmaster.Question.watch:type_name -> ringmaster.WatchEvents
+	24, // 13: ringmaster.Question.outcome:type_name -> ringmaster.AskOutcome
+	66, // 14: ringmaster.Question.failing:type_name -> ringmaster.AskFailing
+	8,  // 15: ringmaster.Question.erasures:type_name -> ringmaster.AskErasures
+	67, // 16: ringmaster.Question.permits:type_name -> ringmaster.AskPermits
+	68, // 17: ringmaster.Question.changes:type_name -> ringmaster.ReadChanges
+	69, // 18: ringmaster.Question.together:type_name -> ringmaster.ReadTogether
+	70, // 19: ringmaster.Question.unlock:type_name -> ringmaster.ReadUnlock
+	26, // 20: ringmaster.TogetherReplies.replies:type_name -> ringmaster.Reply
+	9,  // 21: ringmaster.ReadPage.list:type_name -> ringmaster.ListActors
+	64, // 22: ringmaster.ReadPage.find:type_name -> ringmaster.FindActors
+	12, // 23: ringmaster.ActorList.actors:type_name -> ringmaster.ListedActor
+	71, // 24: ringmaster.FoundActors.index:type_name -> ringmaster.IndexStatus
+	14, // 25: ringmaster.FoundActors.actors:type_name -> ringmaster.FoundActor
+	13, // 26: ringmaster.FoundActors.others:type_name -> ringmaster.FoundActors
+	12, // 27: ringmaster.FoundActor.actor:type_name -> ringmaster.ListedActor
+	72, // 28: ringmaster.ActorState.timers:type_name -> ringmaster.TimerChange
+	19, // 29: ringmaster.ActorState.buckets:type_name -> ringmaster.BucketSize
+	17, // 30: ringmaster.ActorState.sends:type_name -> ringmaster.PendingSends
+	73, // 31: ringmaster.ActorState.locked:type_name -> ringmaster.LockedActor
+	18, // 32: ringmaster.PendingSends.sends:type_name -> ringmaster.PendingSend
+	21, // 33: ringmaster.WatchEvents.after:type_name -> ringmaster.EventPosition
+	23, // 34: ringmaster.EventList.events:type_name -> ringmaster.Event
+	21, // 35: ringmaster.EventList.next:type_name -> ringmaster.EventPosition
+	21, // 36: ringmaster.Event.position:type_name -> ringmaster.EventPosition
+	74, // 37: ringmaster.Event.event:type_name -> ringmaster.EventRow
+	61, // 38: ringmaster.AskOutcome.request:type_name -> ringmaster.RequestID
+	0,  // 39: ringmaster.OutcomeOf.state:type_name -> ringmaster.OutcomeState
+	75, // 40: ringmaster.OutcomeOf.rejection:type_name -> ringmaster.Rejection
+	1,  // 41: ringmaster.Reply.code:type_name -> ringmaster.Code
+	75, // 42: ringmaster.Reply.rejection:type_name -> ringmaster.Rejection
+	2,  // 43: ringmaster.CallBatch.calls:type_name -> ringmaster.Call
+	26, // 44: ringmaster.ReplyBatch.replies:type_name -> ringmaster.Reply
+	29, // 45: ringmaster.ReplyBatch.route:type_name -> ringmaster.Route
+	76, // 46: ringmaster.Route.members:type_name -> ringmaster.Member
+	32, // 47: ringmaster.SnapshotChunk.rows:type_name -> ringmaster.Row
+	77, // 48: ringmaster.SnapshotChunk.applied:type_name -> ringmaster.AppliedRow
+	78, // 49: ringmaster.SnapshotChunk.splits:type_name -> ringmaster.LogSplit
+	76, // 50: ringmaster.NodeReport.member:type_name -> ringmaster.Member
+	35, // 51: ringmaster.NodeReport.replicas:type_name -> ringmaster.ReplicaReport
+	79, // 52: ringmaster.NodeReport.damage:type_name -> ringmaster.DamageReport
+	50, // 53: ringmaster.ReplicaReport.troubled:type_name -> ringmaster.TroubledActor
+	37, // 54: ringmaster.ReplicaReport.copies:type_name -> ringmaster.CopyProgress
+	36, // 55: ringmaster.ReplicaReport.figures:type_name -> ringmaster.PartitionFigures
+	80, // 56: ringmaster.ReplicaReport.backlog:type_name -> ringmaster.Backlog
+	48, // 57: ringmaster.OwnerView.moves:type_name -> ringmaster.OwnerMove
+	49, // 58: ringmaster.OwnerView.members:type_name -> ringmaster.OwnerMember
+	81, // 59: ringmaster.OwnerView.plan:type_name -> ringmaster.Assignment
+	44, // 60: ringmaster.OwnerView.health:type_name -> ringmaster.ClusterHealth
+	45, // 61: ringmaster.OwnerView.joining:type_name -> ringmaster.JoiningNode
+	46, // 62: ringmaster.ClusterHealth.partitions:type_name -> ringmaster.PartitionHealth
+	47, // 63: ringmaster.ClusterHealth.members:type_name -> ringmaster.MemberHealth
+	80, // 64: ringmaster.ClusterHealth.backlog:type_name -> ringmaster.Backlog
+	45, // 65: ringmaster.ClusterHealth.joining:type_name -> ringmaster.JoiningNode
+	79, // 66: ringmaster.MemberHealth.damage:type_name -> ringmaster.DamageReport
+	82, // 67: ringmaster.OwnerMove.from:type_name -> ringmaster.ReplicaAddress
+	82, // 68: ringmaster.OwnerMove.to:type_name -> ringmaster.ReplicaAddress
+	37, // 69: ringmaster.OwnerMove.copies:type_name -> ringmaster.CopyProgress
+	83, // 70: ringmaster.OwnerMember.state:type_name -> ringmaster.StandingState
+	84, // 71: ringmaster.TableUpdate.table:type_name -> ringmaster.Table
+	85, // 72: ringmaster.BootstrapOffer.plan:type_name -> ringmaster.BootstrapPlan
+	85, // 73: ringmaster.BootstrapDone.plan:type_name -> ringmaster.BootstrapPlan
+	60, // 74: ringmaster.MasterAnnounce.masters:type_name -> ringmaster.Mastership
+	86, // 75: ringmaster.MasterAnnounce.purges:type_name -> ringmaster.Purges
+	87, // 76: ringmaster.MasterAnnounce.crashes:type_name -> ringmaster.CrashRecords
+	77, // [77:77] is the sub-list for method output_type
+	77, // [77:77] is the sub-list for method input_type
+	77, // [77:77] is the sub-list for extension type_name
+	77, // [77:77] is the sub-list for extension extendee
+	0,  // [0:77] is the sub-list for field type_name
 }
 
 func init() { file_wire_proto_init() }
@@ -6035,6 +6148,7 @@ func file_wire_proto_init() {
 	file_ringmaster_feed_proto_init()
 	file_ringmaster_index_proto_init()
 	file_ringmaster_limits_proto_init()
+	file_ringmaster_transaction_proto_init()
 	file_wire_proto_msgTypes[4].OneofWrappers = []any{
 		(*Question_List)(nil),
 		(*Question_Find)(nil),
@@ -6047,8 +6161,10 @@ func file_wire_proto_init() {
 		(*Question_Erasures)(nil),
 		(*Question_Permits)(nil),
 		(*Question_Changes)(nil),
+		(*Question_Together)(nil),
+		(*Question_Unlock)(nil),
 	}
-	file_wire_proto_msgTypes[7].OneofWrappers = []any{
+	file_wire_proto_msgTypes[8].OneofWrappers = []any{
 		(*ReadPage_List)(nil),
 		(*ReadPage_Find)(nil),
 	}
@@ -6058,7 +6174,7 @@ func file_wire_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_wire_proto_rawDesc), len(file_wire_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   58,
+			NumMessages:   59,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
