@@ -226,7 +226,7 @@ func (a *Activation) commit(m *Method, t *turn, state, rep proto.Message) (Effec
 	if err != nil {
 		return Effects{}, err
 	}
-	effects := Effects{Reply: reply}
+	effects := Effects{Reply: reply, Atomic: t.remainingAtomic()}
 	if t.effects != nil && t.effects.deleted {
 		if err := a.checkSize(m, 0, len(reply), t.effects); err != nil {
 			return Effects{}, err

@@ -45,6 +45,8 @@ type Input struct {
 	From ActorID
 	// CorrelationID is the ID of the sender's send; see [CorrelationID].
 	CorrelationID string
+	// Atomic is set if the request is an atomic send; see [Atomic].
+	Atomic *messages.AtomicSend
 	// Caller is the name of the client, and Claims the rest of its [Caller]. A name without claims
 	// fails the handlers that ask for their caller.
 	Caller string
@@ -90,6 +92,10 @@ type Effects struct {
 	// Sends are in the order in which they were made. The replica fills in partition, sequence
 	// and sender.
 	Sends []*messages.Send
+	// Atomic are the sends that must take effect with this turn, with their senders: the turn's own, then the rest
+	// of Input.Atomic. If there are any, the other effects depend on them. The activation already shows these
+	// effects, so it must be discarded if the transaction does not commit.
+	Atomic []*messages.Send
 	// Timers are the changes of timers by name, each once.
 	Timers []*messages.TimerChange
 	// Events are in the order in which they were emitted.

@@ -26,7 +26,7 @@ func On[S, Req, Rep proto.Message](c Command[Req, Rep], handle func(tx *Tx[S], m
 					actor: a.id, now: in.Now, seed: in.Seed, activation: a, from: in.From, correlation: in.CorrelationID, fired: in.Fired,
 				},
 			}
-			tx.task, tx.failure = in.Task, in.Failure
+			tx.task, tx.failure, tx.atomic = in.Task, in.Failure, in.Atomic
 			defer func() {
 				tx.end()
 				if tx.failed() && recover() != nil {

@@ -15,7 +15,7 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// SendOption is an option of a send: [ReplyTo], [IfRejected] or [CorrelationID]; or of a timer:
+// SendOption is an option of a send: [Atomic], [ReplyTo], [IfRejected] or [CorrelationID]; or of a timer:
 // [In], [At], [Every], [Cron], [Named] or [OnDowntime].
 type SendOption interface{ send(s *sendSpec) }
 
@@ -31,6 +31,7 @@ type sendSpec struct {
 	replyKind, replyTo string
 	replyType          protoreflect.MessageDescriptor
 	correlationID      string
+	atomic             bool
 
 	timed  bool
 	after  time.Duration
@@ -71,6 +72,8 @@ func (s *sendSpec) sendOnlyOption() string {
 		return "ReplyTo"
 	case s.correlationID != "":
 		return "CorrelationID"
+	case s.atomic:
+		return "Atomic"
 	}
 	return ""
 }
@@ -79,7 +82,7 @@ func (s *sendSpec) sendOnlyOption() string {
 // committed, the command takes effect there exactly once, whatever fails in between; if the turn
 // fails, it is never sent. Send returns at once. [ReplyTo] delivers the receiver's reply to a
 // command of the sender, and [IfRejected] handles a rejection. Commands from one actor to another
-// arrive in the order in which they were sent.
+// arrive in the order in which they were sent. With [Atomic], the turn depends on the receiver's answer.
 //
 // If the receiver's handler fails or panics, the command is retried with increasing delays. With
 // [IfRejected], the send ends as rejected after eight failures, with the rejection code "failed".
@@ -144,10 +147,15 @@ func send[Req, Rep proto.Message](t *turn, to method, key string, msg Req, s *se
 		t.requireUpgrade()
 	}
 	p := t.addMessage(len(payload) + len(key) + len(s.compensation.GetPayload()) + len(s.correlationID))
-	p.sends = append(p.sends, &messages.Send{
+	sent := &messages.Send{
 		Kind: to.kind, Key: key, Method: to.name, Payload: payload,
 		IfRejected: s.compensation, ReplyTo: s.replyTo, CorrelationId: s.correlationID,
-	})
+	}
+	if s.atomic {
+		t.addAtomic(to, sent)
+	} else {
+		p.sends = append(p.sends, sent)
+	}
 }
 
 // requireUpgrade fails the turn while nodes of the previous release may read its effects.

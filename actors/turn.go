@@ -65,6 +65,8 @@ type turn struct {
 	// task and failure come from Input.Task and Input.Failure.
 	task    *TaskInfo
 	failure *messages.Rejection
+	// atomic comes from Input.Atomic.
+	atomic *messages.AtomicSend
 }
 
 func (t *turn) inTurn() *turn { return t }

@@ -77,6 +77,10 @@ func (h *Host) Recover(row *messages.ReplicaRow, m *messages.RecoverCopy, done f
 	}})
 }
 
+// lostAtomicMax exceeds the numbers that the transactions in a group's lost entries can have reserved. Other groups
+// remember these numbers.
+const lostAtomicMax = 1 << 40
+
 // recovery is the write that makes a replica the only voter.
 func (h *Host) recovery(row *messages.ReplicaRow, m *messages.RecoverCopy) (*messages.ReplicaRow, *rows.Write, error) {
 	p, id := row.GetPartition(), row.GetReplicaId()
@@ -111,6 +115,7 @@ func (h *Host) recovery(row *messages.ReplicaRow, m *messages.RecoverCopy) (*mes
 	applied.Peers, applied.TableEpoch = self, max(applied.GetTableEpoch(), m.GetEpoch())
 	if h.node.WritesLevel4() {
 		applied.RecoveredIndex = lastIndex
+		applied.LastAtomic += lostAtomicMax
 	}
 	from, to := rows.GroupSpan(rows.NextGeneration(applied.GetGeneration()), p, rows.Count(applied))
 	term := max(hs.GetTerm()+1, m.GetTerm())

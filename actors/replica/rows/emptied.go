@@ -8,12 +8,12 @@ import (
 )
 
 // Emptied returns the applied row of an empty partition that succeeds a lost partition. Numbers of the
-// predecessor are still remembered: receivers know the numbers of its sends, watchers know positions in its
+// predecessor are still remembered: receivers know the numbers of its sends and transactions, watchers know positions in its
 // log, and other systems know the IDs of its tasks. The new numbers start at the time in microseconds, which
 // no counter has reached. receivers are the partitions that have received sends, sorted.
 func Emptied(now time.Time, receivers []uint64) *messages.AppliedRow {
 	start := max(uint64(now.UnixMicro()), emptiedMin)
-	applied := &messages.AppliedRow{Index: start, Term: start, LastWork: start, EventsCutIndex: start}
+	applied := &messages.AppliedRow{Index: start, Term: start, LastWork: start, LastAtomic: start, EventsCutIndex: start}
 	for _, p := range receivers {
 		applied.LastSends = append(applied.LastSends, &messages.Delivered{Partition: p, Sequence: start})
 	}

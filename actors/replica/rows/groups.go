@@ -37,6 +37,7 @@ func Standalone(group, part *messages.AppliedRow) *messages.AppliedRow {
 		Time: group.GetTime(), Leaps: group.GetLeaps(), Measured: group.GetMeasured(), RecoveredIndex: group.GetRecoveredIndex(),
 		Voters: group.GetVoters(), VotersOutgoing: group.GetVotersOutgoing(), AutoLeave: group.GetAutoLeave(),
 		Learners: group.GetLearners(), LearnersNext: group.GetLearnersNext(), Peers: group.GetPeers(), TableEpoch: group.GetTableEpoch(),
+		LastAtomic: group.GetLastAtomic(),
 
 		Turns: part.GetTurns(), LastWork: part.GetLastWork(), LastSends: part.GetLastSends(), Restore: part.GetRestore(),
 		Events: part.GetEvents(), EventsCutIndex: part.GetEventsCutIndex(), EventsCutNumber: part.GetEventsCutNumber(),

@@ -34,6 +34,7 @@ import (
 //	0x04 space 'm' kind 0 key 0 name            messages.TimerChange: a timer
 //	0x04 space 'u' due kind 0 key 0 name        empty: a timer is due then
 //	0x04 space 'o' partition number             messages.Send: not yet delivered
+//	0x04 space 'p' kind 0 key                   messages.PreparedTurn: not yet decided
 //	0x04 space 'k' id                           messages.Work: not yet done
 //	0x04 space 'e' index number                 messages.EventRow
 //	0x04 space 'c' cursor 0 epoch offset        messages.Change: the backlog of a change feed
@@ -63,6 +64,8 @@ const (
 	rowTask    = 'k'
 	rowEvent   = 'e'
 	rowChange  = protocol.ChangeRow
+
+	rowPrepared = protocol.PreparedRow
 )
 
 // Meta names a row that a replica keeps about itself.

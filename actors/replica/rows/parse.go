@@ -14,7 +14,7 @@ import (
 
 // Parsed is a decoded row of a partition.
 type Parsed struct {
-	// Sort is "actor", "session", "bucket", "timer", "due", "send", "work", "event", "change",
+	// Sort is "actor", "session", "bucket", "timer", "due", "send", "work", "event", "change", "prepared",
 	// "index" or "index entry". The last two have the index's ID as Number; an index has
 	// its kind as Name.
 	Sort string
@@ -30,7 +30,7 @@ type Parsed struct {
 	At  *messages.EventPosition
 	Due int64
 	// Value is the row's message: messages.ActorRow, SessionRow, TimerChange, Send,
-	// Work, EventRow, Change or IndexRow; nil for entries of buckets and indexes, and for a due row.
+	// Work, EventRow, Change, PreparedTurn or IndexRow; nil for entries of buckets and indexes, and for a due row.
 	Value proto.Message
 }
 
@@ -59,6 +59,9 @@ func parseKey(rowType byte, key []byte) (*Parsed, error) {
 	switch rowType {
 	case rowActor:
 		p.Sort, p.Value = "actor", &messages.ActorRow{}
+		return p, p.names(string(key), nil)
+	case rowPrepared:
+		p.Sort, p.Value = "prepared", &messages.PreparedTurn{}
 		return p, p.names(string(key), nil)
 	case rowIndex, rowIndexEntry:
 		return parseIndexKey(rowType, key)
@@ -157,6 +160,10 @@ func (p *Parsed) check() error {
 			return fmt.Errorf("it holds send %d to partition %d", v.GetSequence(), v.GetPartition())
 		}
 		p.Kind, p.Key = v.GetKind(), v.GetKey()
+	case *messages.PreparedTurn:
+		if t := v.GetTurn(); t.GetKind() != p.Kind || t.GetKey() != p.Key || len(v.GetSends()) == 0 {
+			return errors.New("it holds no prepared turn of its actor")
+		}
 	case *messages.IndexRow:
 		return p.checkIndex(v)
 	case *messages.Work:

@@ -24,6 +24,8 @@ type Request struct {
 	// turn has another cause.
 	Fired    *messages.Fired
 	Delivery *messages.Delivery
+	// Atomic is the atomic send that the turn handles, or nil.
+	Atomic *messages.AtomicSend
 	// Caller and Claims describe the client; see actors.Input.
 	Caller string
 	Claims *messages.CallerClaims

@@ -41,7 +41,8 @@ type Runner struct {
 }
 
 // Run executes the turns of a batch in order and leaves the results in it. It stops at a
-// panic: the actor then has to be activated again, for the remaining turns too.
+// panic: the actor then has to be activated again, for the remaining turns too. It also stops after a turn
+// with atomic sends, whose effects may be discarded.
 func (r *Runner) Run(b *Batch) {
 	b.begun.Store(true)
 	began := r.Costs.now()
@@ -85,6 +86,9 @@ func (r *Runner) Run(b *Batch) {
 		}
 		r.cacheBytes = r.live.CacheBytes()
 		b.CacheBytes = r.cacheBytes
+		if len(t.Effects.Atomic) > 0 {
+			return
+		}
 		for _, c := range t.Effects.Timers {
 			if c.GetTimer() != nil && c.GetTimer().GetDue() == c.GetWasDue() {
 				changed = append(changed, c.GetName())
@@ -182,9 +186,12 @@ func (r *Runner) turn(b *Batch, t *Turn, number uint64) {
 		Method: t.Method, Payload: t.Payload, Now: b.Now, Seed: b.Seed + number,
 		From: t.From(), CorrelationID: t.Delivery.GetCorrelationId(), Fired: t.Fired,
 	}
+	if a := t.Atomic; a != nil {
+		in.Atomic, in.From, in.CorrelationID = a, actors.ActorID{Kind: a.GetFromKind(), Key: a.GetFromKey()}, a.GetCorrelationId()
+	}
 	in.Caller, in.Claims = t.Caller, t.Claims
 	in.Task, in.Failure = t.Task, cmp.Or(t.Failure, t.Delivery.GetRejection())
-	r.host.Request = library.Request{Trace: t.Trace, SenderHandlesRejection: t.Delivery.GetIfRejected() != nil}
+	r.host.Request = library.Request{Trace: t.Trace, SenderHandlesRejection: t.Delivery.GetIfRejected() != nil || t.Atomic != nil}
 	r.buckets.masks = t.Fired == nil && !t.NeedsState()
 	if t.Span != nil {
 		in.Span = t.Span.Phase("handler")

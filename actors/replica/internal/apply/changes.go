@@ -24,10 +24,11 @@ type changes struct {
 	space uint64
 	// next is the partition's part of the applied row after these changes.
 	next *messages.AppliedRow
-	// states, sessions and tasks are the changed rows of these types. ops holds all other operations.
+	// states, sessions, tasks and prepared are the changed rows of these types. ops holds all other operations.
 	states   map[actors.ActorID]stateRow
 	sessions map[string]*Session
 	tasks    map[uint64]taskRow
+	prepared map[actors.ActorID]preparedRow
 	ops      opList
 	sends    map[uint64]uint64
 	emitted  []emitted
@@ -66,6 +67,9 @@ func newChanges(g *groupTotals, pt *Partition) *changes {
 func (c *changes) turn(t *messages.Turn, time int64, index uint64) {
 	id := actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}
 	c.state(id, t)
+	if t.Prepared != nil || t.Decides {
+		c.changePrepared(id, t)
+	}
 	if t.Feed != nil {
 		c.updateFeed(id.Key, t.GetFeed(), time, index)
 	}
@@ -248,6 +252,7 @@ func (c *changes) finish(ops []rows.Op, arena *rows.Arena) []rows.Op {
 		}
 	}
 	c.finishTasks()
+	c.finishPrepared()
 	ops = c.ops.appendPoints(ops)
 	c.next.LastSends = nil
 	for _, p := range slices.Sorted(maps.Keys(c.sends)) {

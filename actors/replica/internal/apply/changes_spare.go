@@ -23,6 +23,7 @@ func emptyChanges(actorCount, rowCount int) *changes {
 	return &changes{
 		states: make(map[actors.ActorID]stateRow, actorCount), ops: opList{points: make([]listedOp, 0, rowCount)},
 		sessions: map[string]*Session{}, sends: map[uint64]uint64{}, tasks: map[uint64]taskRow{},
+		prepared: map[actors.ActorID]preparedRow{},
 	}
 }
 
@@ -35,7 +36,10 @@ func (c *changes) release() {
 	clear(c.sessions)
 	clear(c.sends)
 	clear(c.tasks)
+	clear(c.prepared)
 	clear(c.ops.points)
-	*c = changes{states: c.states, sessions: c.sessions, sends: c.sends, tasks: c.tasks, ops: opList{points: c.ops.points[:0]}}
+	*c = changes{
+		states: c.states, sessions: c.sessions, sends: c.sends, tasks: c.tasks, prepared: c.prepared, ops: opList{points: c.ops.points[:0]},
+	}
 	spareChanges.Put(c)
 }

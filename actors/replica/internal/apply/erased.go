@@ -64,7 +64,7 @@ func (e *Erased) Answer(a *Answer) *Answer {
 	}
 	left := &Answer{Sequence: a.Sequence, Index: a.Index, Method: a.Method, Actor: noActor, Erased: true, Dropped: true}
 	if a.Rejection != nil {
-		left.Rejection = &messages.Rejection{Code: a.Rejection.GetCode(), Message: erasedRejection}
+		left.Rejection = &messages.Rejection{Code: a.Rejection.GetCode(), Message: erasedRejection, Abort: a.Rejection.GetAbort()}
 	}
 	return left
 }

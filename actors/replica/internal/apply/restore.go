@@ -157,6 +157,7 @@ func (c *changes) restore(s *messages.RestoreStep, index uint64) {
 		parsed, err := rows.Parse(row)
 		shared.Invariant(err == nil, "parse a verified row: %v", err)
 		if parsed.Sort == "send" && c.env.Planted("restore-without-outbox") ||
+			parsed.Sort == "prepared" && c.env.Planted("restore-without-prepared") ||
 			parsed.Sort == "session" && c.env.Planted("restore-without-sessions") {
 			continue
 		}
@@ -194,6 +195,7 @@ func (c *changes) discard(s *messages.RestoreStep) {
 	clear(c.states)
 	clear(c.sessions)
 	clear(c.tasks)
+	clear(c.prepared)
 	c.ops.removeRange(rows.SpaceSpan(c.space))
 	c.discarded = true
 	c.lastSession, c.emitted, c.next.Events, c.next.Restore = nil, nil, 0, nil
@@ -250,6 +252,7 @@ func (c *changes) restoreApplied(a *messages.AppliedRow) {
 	}
 	c.next.Turns += a.GetTurns()
 	c.next.LastWork = max(c.next.GetLastWork(), a.GetLastWork())
+	c.group.next.LastAtomic = max(c.group.next.GetLastAtomic(), a.GetLastAtomic())
 	for _, d := range a.GetLastSends() {
 		c.sends[d.GetPartition()] = max(c.sends[d.GetPartition()], d.GetSequence())
 	}

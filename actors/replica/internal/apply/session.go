@@ -9,6 +9,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -64,6 +65,12 @@ type Answer struct {
 
 func (a *Answer) bytes() int { return len(a.Reply) + len(a.Rejection.GetMessage()) }
 
+// IsClusterSession reports whether a session belongs to sends, atomic or not. Such a session never expires, because a
+// send may wait for any length of time.
+func IsClusterSession(client string) bool {
+	return rows.IsSendSession(client) || protocol.IsAtomicSession(client)
+}
+
 // NewSession returns an empty session.
 func NewSession(client string) *Session {
 	return &Session{Client: client, LowWater: 1}
@@ -111,7 +118,7 @@ func (s *Session) addAs(a *Answer, t *messages.Turn, time int64, index uint64, r
 		a.Method = t.GetMethod()
 	}
 	s.forget(a.Sequence)
-	if rows.IsSendSession(s.Client) {
+	if IsClusterSession(s.Client) {
 		a.Reply = nil // never requested
 	} else if len(a.Reply) > replyMax || s.replyBytes+a.bytes() > sessionBytesMax {
 		a.Reply, a.Dropped = nil, true
@@ -194,7 +201,7 @@ func sessionEnd(l *shared.Limits, now int64) int64 {
 
 // expired reports whether the row of a session may have been removed by now.
 func (s *Session) expired(l *shared.Limits, time int64) bool {
-	return !rows.IsSendSession(s.Client) && s.Touched < sessionEnd(l, time)
+	return !IsClusterSession(s.Client) && s.Touched < sessionEnd(l, time)
 }
 
 // expireSessions removes the rows of old sessions. A session that is used after it expired starts
@@ -208,7 +215,7 @@ func (c *changes) expireSessions() {
 			return rows.Corrupt("session", key, err)
 		}
 		client := string(key[len(from):])
-		if c.sessions[client] == nil && !rows.IsSendSession(client) && row.GetTouched() < before {
+		if c.sessions[client] == nil && !IsClusterSession(client) && row.GetTouched() < before {
 			c.ops.remove(append([]byte(nil), key...))
 		}
 		return nil
@@ -217,7 +224,7 @@ func (c *changes) expireSessions() {
 		panic(fmt.Errorf("partition %d: look for old sessions: %w", c.pt.Number, err))
 	}
 	for client, s := range c.sessions {
-		if !rows.IsSendSession(client) && s.Touched < before {
+		if !IsClusterSession(client) && s.Touched < before {
 			delete(c.sessions, client)
 			c.ops.remove(rows.SessionKey(c.space, client))
 		}

@@ -65,6 +65,13 @@ type activation struct {
 	activatedAt   uint64
 	queue         []*turn
 	running       *turnRun
+	// prepared and readLocks lock the actor; see locks.go. It never has both.
+	prepared  *preparedTurn
+	readLocks []readLock
+	// readLocked is set while the activation is in runner.readLocked.
+	readLocked bool
+	// prepares is the method that most recently prepared a turn.
+	prepares *actors.Method
 	// afterBatch, if set, is called once before the next batch starts.
 	afterBatch func()
 	backoff    turns.Backoff
@@ -113,7 +120,7 @@ func (as *activations) makeRoom() {
 
 // markIdle records that an actor has no requests, so that it may be passivated to free memory.
 func (as *activations) markIdle(a *activation) {
-	if as.pool.Idle(a, as.env.Cfg.Steady()) {
+	if !a.locked() && as.pool.Idle(a, as.env.Cfg.Steady()) {
 		as.weigh(a)
 		as.shrink()
 	}
@@ -205,12 +212,17 @@ func (as *activations) standIn(t *turn, id actors.ActorID, missing *messages.Rep
 	case row.GetVersion() == 0 && (!t.Erase || !had):
 		return nil, missing
 	}
-	unused := actors.NewQuery[*emptypb.Empty, *emptypb.Empty](id.Kind, "Unused")
-	return actors.Define(id.Kind, actors.Version(max(row.GetBehaviorVersion(), 1)),
+	return placeholder(id.Kind, row.GetBehaviorVersion()), nil
+}
+
+// placeholder returns a behavior without commands, for an actor whose kind this node lacks.
+func placeholder(kind string, version uint64) *actors.Behavior {
+	unused := actors.NewQuery[*emptypb.Empty, *emptypb.Empty](kind, "Unused")
+	return actors.Define(kind, actors.Version(max(version, 1)),
 		actors.Read(unused, func(actors.View[*emptypb.Empty], *emptypb.Empty) (*emptypb.Empty, error) {
 			return &emptypb.Empty{}, nil
 		}),
-	), nil
+	)
 }
 
 // backoffOf is how many ticks an actor still has to back off.
@@ -226,6 +238,9 @@ func (as *activations) dropAll() {
 	for _, a := range as.pool.Sorted() {
 		for _, t := range a.queue {
 			as.ledger.abandon(t, as.ledger.notMaster())
+		}
+		if a.prepared != nil {
+			as.ledger.abandon(a.prepared.turn, as.ledger.notMaster())
 		}
 		a.queue = nil
 		as.release(a)

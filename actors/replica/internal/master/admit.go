@@ -2,6 +2,7 @@ package master
 
 import (
 	"fmt"
+	"math"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
@@ -56,11 +57,20 @@ func (m *Master) noteBlocked() {
 	}
 }
 
-// Pending is the number of unanswered requests.
-func (m *Master) Pending() int { return m.ledger.pending }
+// Pending is the number of unanswered requests, without those that wait for a transaction. Its decision may
+// need this group to serve again.
+func (m *Master) Pending() int {
+	if waiting := m.transactions.waitingRequests(); waiting > 0 {
+		return m.ledger.pending - waiting - len(m.dedup.outcomes)
+	}
+	return m.ledger.pending
+}
 
 // ReturnTurns sends the unfinished turns of all busy actors to the next master.
-func (m *Master) ReturnTurns() { m.runner.returnTurns() }
+func (m *Master) ReturnTurns() {
+	m.runner.endReadLocks(math.MaxUint64)
+	m.runner.returnTurns()
+}
 
 // admitCall answers a call that must not run, or queues it at its actor.
 func (m *Master) admitCall(req *call.Request) {
@@ -72,7 +82,11 @@ func (m *Master) admitCall(req *call.Request) {
 	}
 	t := m.ledger.newTurn(req)
 	if d := t.Delivery; d.GetGiveUp() != "" {
-		m.endSend(id, t, d)
+		m.endSend(id, t, &messages.Rejection{Code: "failed", Message: d.GetGiveUp()})
+		return
+	}
+	if why := t.Atomic.GetGiveUp(); why != nil {
+		m.endSend(id, t, why)
 		return
 	}
 	b, method, problem := m.env.Method(c)
@@ -125,6 +139,8 @@ func (m *Master) admitCall(req *call.Request) {
 	}
 	if isQuery && live.IsLongPoll(c) {
 		t.read = m.reads.arriveEvaluation(c)
+	} else if isQuery && t.readLock() != nil {
+		t.read = m.reads.arriveConfirmed() // the end of the lock asks the majority
 	} else if isQuery {
 		t.read = m.reads.arrive()
 	}
@@ -140,6 +156,10 @@ func (m *Master) admitQuestion(req *call.Request, read func()) {
 	m.env.ObserveAt(m.env.PartitionOf(req), shared.EventRequest, 0, "", query.Name(q))
 	if q.GetPermits() != nil && m.limiter != nil {
 		m.askLimiter(req)
+		return
+	}
+	if unlock := q.GetUnlock(); unlock != nil {
+		m.runner.unlock(req, unlock)
 		return
 	}
 	if err := query.Check(q); err != nil {
@@ -206,10 +226,10 @@ func (m *Master) overLimit(id actors.ActorID, t *turn) *messages.Reply {
 	return nil
 }
 
-// endSend ends a send that was discarded, or that failed its receiver's handler too often.
-func (m *Master) endSend(id actors.ActorID, t *turn, d *messages.Delivery) {
+// endSend ends a send that its sender has given up, unless it has an answer.
+func (m *Master) endSend(id actors.ActorID, t *turn, why *messages.Rejection) {
 	if m.dedup.check(t) {
-		m.recorder.recordEnd(id, t, &messages.Rejection{Code: "failed", Message: d.GetGiveUp()})
+		m.recorder.recordEnd(id, t, why)
 	}
 }
 

@@ -134,6 +134,7 @@ func (m *Master) Committed(index, term uint64) {
 		if b.otherEffects {
 			m.startEffects(b)
 		}
+		m.transactions.committed(b)
 		m.host.Rounds.Committed(len(b.entry.GetTurns()), m.env.Cfg.Steady()-b.began)
 		b.entry = nil // rows, timers and buckets refer to the batch until they are written
 	}

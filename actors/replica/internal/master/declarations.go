@@ -86,7 +86,7 @@ func (ds *declarations) track(pt *apply.Partition, id actors.ActorID) *scheduled
 }
 
 // update records the changes that an actor's timers need. Its activation has a copy of the timers, so a
-// running batch must end first, and the next batch activates the actor again.
+// running batch or a transaction must end first, and the next batch activates the actor again.
 func (ds *declarations) update(s *scheduledActor) {
 	if s.planned == ds.census || !ds.mode.Allows(shared.ActivityBackground) {
 		return
@@ -111,7 +111,7 @@ func (ds *declarations) update(s *scheduledActor) {
 	}
 	s.waiting = waiting
 	if a := ds.active.pool.Get(s.id); a != nil && len(changes) > 0 {
-		if a.running != nil {
+		if a.running != nil || a.prepared != nil {
 			ds.env.Reached("a declared schedule changed while its actor ran")
 			a.afterBatch = func() { ds.update(s) }
 			return

@@ -46,6 +46,7 @@ type dedup struct {
 	reads    *reads
 	pipeline *pipeline
 	sessions *sessions
+	active   *activations
 	// outcomes are the questions for outcomes that are not known yet.
 	outcomes []*call.Request
 }
@@ -63,8 +64,8 @@ func (d *dedup) check(t *turn) bool {
 		d.ledger.answer(t.req, s.unreadableReply())
 		return false
 	}
-	delivery := t.Delivery
-	if delivery == nil && s.Touched == 0 && !s.seen && id.GetLowWater() > 1 {
+	delivery, ofClient := t.Delivery, t.Delivery == nil && t.Atomic == nil
+	if ofClient && s.Touched == 0 && !s.seen && id.GetLowWater() > 1 {
 		d.env.Reached("a session was not remembered")
 		d.reads.answerError(t, &messages.Reply{
 			Code: messages.Code_CODE_SESSION_EXPIRED,
@@ -99,7 +100,7 @@ func (d *dedup) check(t *turn) bool {
 	if delivery != nil && !d.admitDelivery(t, delivery) {
 		return false
 	}
-	if delivery == nil && s.full() {
+	if ofClient && s.full() {
 		d.reads.answerError(t, s.fullReply())
 		return false
 	}
@@ -175,4 +176,17 @@ func (t *turn) repeats(ofBytes, content uint64) bool {
 	return ofBytes == t.digest || content == t.content()
 }
 
-func (t *turn) content() uint64 { return canonicalPayload(t.req.Call, t.Method, t.digest) }
+// storedContent returns messages.Turn.content.
+func (t *turn) storedContent() uint64 {
+	if t.Delivery != nil || t.Atomic != nil || t.content() == t.digest { // a repeated send has the same bytes
+		return 0
+	}
+	return t.content()
+}
+
+func (t *turn) content() uint64 {
+	if t.canonical == 0 {
+		t.canonical = canonicalPayload(t.req.Call, t.Method, t.digest)
+	}
+	return t.canonical
+}

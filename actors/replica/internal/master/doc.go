@@ -8,7 +8,7 @@
 //   - The reply to a query, and an error, leave only after everything that the turn saw is committed, and a
 //     majority has confirmed the master since the request arrived.
 //   - A numbered request takes effect once. Its answer is in the same entry as its effects.
-//   - A slow or failing actor delays only its own commands.
+//   - A slow or failing actor delays only its own commands, and the actors of their transactions.
 //
 // # Assumptions
 //
@@ -31,6 +31,8 @@
 //  4. [Master.Propose] closes that entry when the node's next round starts, and hands it to the log.
 //  5. [Master.Committed] sends the replies, and starts the entry's sends, timers and tasks.
 //  6. [Master.RowsWritten] forgets the states that the store has now.
+//
+// A turn with atomic sends waits between its handler and recorder.record; see the type transactions.
 //
 // A query ends with step 3. The type reads holds its reply until it is safe to send. Package live keeps the
 // long polls of live queries, and has the master run them again after a commit.

@@ -32,6 +32,8 @@ type fixture struct {
 	store *memstore.Store
 	// delivered are the sends that the master has submitted.
 	delivered []*messages.Call
+	// inNetwork are those of them that the test has not handled yet.
+	inNetwork []*call.Request
 }
 
 // fakeLog commits entries and confirms the master at each pass, unless the test holds that back.
@@ -83,6 +85,7 @@ func counter() *actors.Behavior {
 			add.Send(tx, "receiver", m)
 			return &counterpb.Count{}, nil
 		}),
+		actors.On(move, moveTo),
 		actors.Read(get, func(v actors.View[*counterpb.Counter], _ *counterpb.GetRequest) (*counterpb.Count, error) {
 			return &counterpb.Count{Value: v.State.GetValue()}, nil
 		}))
@@ -95,7 +98,9 @@ func newFixture(t rapid.TB, limits shared.Limits) *fixture {
 		System: system, Loop: f.loop, NodeID: "A", Store: f.store, Clock: func() int64 { return f.now }, Limits: limits,
 		Rand: rand.New(rand.NewPCG(1, 2)), Behaviors: map[string]*actors.Behavior{"counter": counter()},
 		PartitionOf: func(string, string) uint64 { return 1 },
-		Submit:      func(c *messages.Call, _ func(*messages.Reply)) { f.delivered = append(f.delivered, c) },
+		Submit: func(c *messages.Call, done func(*messages.Reply)) {
+			f.delivered, f.inNetwork = append(f.delivered, c), append(f.inNetwork, &call.Request{Call: c, Done: done})
+		},
 	})
 	env := shared.NewEnv(node, 1, 1)
 	env.PID = system.Root.Spawn(actor.PropsFromFunc(f.receive, call.OnLoop(f.loop)))
@@ -121,6 +126,8 @@ func (f *fixture) receive(ctx actor.Context) {
 		f.Work()
 	case *query.Batch:
 		f.reader.Finished(m)
+	case *call.Request:
+		f.Request(m)
 	case Result:
 		m.Deliver()
 	}

@@ -1,6 +1,7 @@
 package master
 
 import (
+	"math"
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
@@ -46,6 +47,13 @@ type turn struct {
 	slow    bool // it ran on a worker
 	// untracedTimers keeps the turn's timers out of its trace.
 	untracedTimers bool
+	// canonical caches the result of content.
+	canonical uint64
+	// began is when the turn's transaction began; 0 until it has prepared. From then on, the log may have the
+	// turn, so only its decision shows that it did not run.
+	began int64
+	// decision is set while the turn's decision is recorded.
+	decision *decision
 }
 
 func newLedger(env *shared.Env, log Log, partitions []*apply.Partition) ledger {
@@ -89,12 +97,18 @@ func (l *ledger) newTurn(req *call.Request) *turn {
 	return &turn{
 		req: req, pt: l.partOf(req).Partition,
 		Request: turns.Request{
-			Payload: req.Call.GetPayload(), Delivery: req.Call.GetCause().GetDelivery(),
+			Payload: req.Call.GetPayload(), Delivery: req.Call.GetCause().GetDelivery(), Atomic: req.Call.GetCause().GetAtomic(),
 			Caller: req.Call.GetCaller(), Claims: req.Call.GetClaims(),
 			Erase: req.Call.GetDelete() && req.Call.GetMethod() == protocol.EraseMethod,
 		},
 	}
 }
+
+func (t *turn) actor() actors.ActorID {
+	return actors.ActorID{Kind: t.req.Call.GetKind(), Key: t.req.Call.GetKey()}
+}
+
+func (t *turn) tookMicroseconds() uint32 { return uint32(min(t.took.Microseconds(), math.MaxUint32)) }
 
 // startFiring returns the turn of a timer, and counts it as pending.
 func (l *ledger) startFiring(partition uint64, id actors.ActorID, fired *messages.Fired, done func(*messages.Reply)) *turn {
@@ -126,6 +140,9 @@ func (l *ledger) answer(req *call.Request, reply *messages.Reply) {
 // abandon answers a turn whose effects are dropped.
 func (l *ledger) abandon(t *turn, reply *messages.Reply) {
 	t.leaveSession()
+	if t.began != 0 && reply.GetCode() == messages.Code_CODE_NOT_MASTER && !l.env.Planted("prepared-refused") {
+		reply.Code = messages.Code_CODE_OUTCOME_UNKNOWN
+	}
 	if t.read != nil {
 		t.read.answered = true
 	}

@@ -47,9 +47,7 @@ func (rs *reads) arriveEvaluation(c *messages.Call) *read {
 	if c.GetMinIndex() == 0 {
 		return rs.arrive()
 	}
-	rd := &read{confirmed: true}
-	rs.confirmed = append(rs.confirmed, rd)
-	return rd
+	return rs.arriveConfirmed()
 }
 
 // holdValue is holdReply for the value of a live query. Its index is exact, so that subscribers can

@@ -70,7 +70,10 @@ func (m *Master) recall() (err error) {
 		}
 		m.outbox.Recall(e, index)
 	})
-	return err
+	if err != nil {
+		return err
+	}
+	return m.transactions.load()
 }
 
 func (m *Master) recallTurn(pt *apply.Partition, t *messages.Turn, index uint64) error {

@@ -112,6 +112,7 @@ type Result interface{ Deliver() }
 
 // Work starts what the requests and results since the last wake-up have prepared.
 func (m *Master) Work() {
+	m.transactions.advance()
 	m.advanceTasks()
 	m.admitEventReads()
 	m.liveQueries.Work()
@@ -122,6 +123,8 @@ func (m *Master) Work() {
 // Tick handles timeouts, and continues what a pause, a reset or damage has delayed. The replica calls StartWork next.
 func (m *Master) Tick() {
 	m.runner.checkSlowActors()
+	m.runner.endReadLocks(m.env.Tick)
+	m.transactions.ticked()
 	m.reads.ticked()
 	m.tasks.Tick()
 	m.tickLiveQueries()
@@ -165,6 +168,14 @@ func (m *Master) Now() (int64, bool) {
 // PendingSends returns the undelivered sends of an actor.
 func (m *Master) PendingSends(pt *apply.Partition, id actors.ActorID) *messages.PendingSends {
 	return m.outbox.PendingOf(pt, id)
+}
+
+// Locked describes the transaction that an actor waits for; nil if there is none.
+func (m *Master) Locked(id actors.ActorID) *messages.LockedActor {
+	if a := m.active.pool.Get(id); a != nil && a.prepared != nil {
+		return a.prepared.describe(m.env)
+	}
+	return nil
 }
 
 // IndexCache returns the cache of an index that the master maintains, or nil.

@@ -76,9 +76,13 @@ func (d *dedup) tryOutcome(req *call.Request) bool {
 		}
 		return a.Batch == 0
 	}
-	if s.running.Get(id.GetSequence()) != nil {
+	if t := s.running.Get(id.GetSequence()); t != nil {
 		d.env.Reached("an outcome was asked for while the request ran")
-		return false
+		refusal := d.active.pool.Get(t.actor()).refusalOfStalled(d.env)
+		if refusal != nil {
+			d.ledger.answer(req, refusal)
+		}
+		return refusal != nil
 	}
 	unknown := s.Touched == 0 && !s.seen
 	passed := id.GetSequence() != 0 && id.GetSequence() < max(s.LowWater, id.GetLowWater())

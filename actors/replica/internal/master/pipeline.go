@@ -88,6 +88,8 @@ type batch struct {
 	otherEffects bool
 	// erases is set if a turn erases its actor.
 	erases bool
+	// prepared and decided are the turns of transactions that the batch prepares and decides.
+	prepared, decided []*preparedTurn
 	// urgent is set if a query or the turn of a fast handler waits for the batch.
 	urgent bool
 	// sealed holds the actors that must get no further turn in this batch. partial is set if such a turn

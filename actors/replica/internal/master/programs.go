@@ -7,6 +7,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 )
 
 // programs compares the program of this node with those of the others.
@@ -59,7 +60,7 @@ func (p programs) require(level uint32, features string) *actors.Error {
 	}
 	return &actors.Error{
 		Code:    actors.CodeFailed,
-		Message: features + " need a finalized upgrade: once every node runs the new version, run 'ringmaster upgrade finalize'",
+		Message: features + " " + protocol.NeedFinalizedUpgrade,
 	}
 }
 

@@ -47,7 +47,7 @@ type reads struct {
 	reader   *query.Reader
 	ledger   *ledger
 	pipeline *pipeline
-	// A read is in at most one of these lists. The evaluation of a live query may start in confirmed.
+	// A read is in at most one of these lists. Live queries and read locks may start in confirmed.
 	arrived, asked, confirmed []*read
 	context                   uint64
 	// askedAt and askedTime are the tick and the time at which the current check was sent.
@@ -80,6 +80,13 @@ func (rs *reads) arrive() *read {
 	rd := &read{}
 	rs.arrived = append(rs.arrived, rd)
 	rs.env.Wake()
+	return rd
+}
+
+// arriveConfirmed registers a read that needs no majority.
+func (rs *reads) arriveConfirmed() *read {
+	rd := &read{confirmed: true}
+	rs.confirmed = append(rs.confirmed, rd)
 	return rd
 }
 

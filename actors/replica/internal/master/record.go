@@ -54,6 +54,7 @@ const (
 // record adds the effects of a turn to the open entry. The reply waits for its commit.
 func (rc *recorder) record(a *activation, t *turn, done *actors.Effects, reply *messages.Reply) {
 	rc.pipeline.makeWay(a.ID)
+	a.readLocks = nil // only an expiry gets here in spite of them
 	e := &messages.Turn{
 		Kind: a.ID.Kind, Key: a.ID.Key, Method: t.Name(), BehaviorVersion: cmp.Or(done.Version, a.Behavior.Version()),
 		Reply: done.Reply, Rejection: done.Rejection,
@@ -86,7 +87,7 @@ func (rc *recorder) record(a *activation, t *turn, done *actors.Effects, reply *
 		recordSubscription(rc.env, e, before, a.state)
 	}
 	if rc.env.WritesLevel2() {
-		e.DurationUs, e.Caller = uint32(min(t.took.Microseconds(), math.MaxUint32)), t.req.Call.GetCaller()
+		e.DurationUs, e.Caller = t.tookMicroseconds(), t.req.Call.GetCaller()
 	}
 	if s := done.Spans; s != nil {
 		rc.pipeline.open.spans, t.untracedTimers = append(rc.pipeline.open.spans, s.Finished...), s.UntracedTimers
@@ -165,6 +166,9 @@ func (rc *recorder) appendTurn(t *turn, e *messages.Turn, reply *messages.Reply,
 	if cause := t.req.Call.GetCause(); cause != nil {
 		size += rc.recordCause(e, cause)
 	}
+	if d := t.decision; d != nil {
+		e.Decides, e.After = true, d.after
+	}
 	if len(e.GetSends()) > 0 {
 		rc.outbox.Number(t.pt.Offset, e.GetSends())
 		if rc.env.Planted("send-ungated") {
@@ -182,11 +186,7 @@ func (rc *recorder) appendTurn(t *turn, e *messages.Turn, reply *messages.Reply,
 	}
 	if t.session != nil {
 		e.Request, e.Digest = t.req.Call.GetRequest(), t.digest
-		if t.Delivery == nil { // a repeated send has the same bytes
-			if content := t.content(); content != t.digest {
-				e.Content = content
-			}
-		}
+		e.Content = t.storedContent()
 		s := t.session
 		t.leaveSession()
 		stored := s.Add(e, rc.clock.SessionTime(), 0, rc.env.Cfg.Limits.StoredReplyBytes)
@@ -204,7 +204,20 @@ func (rc *recorder) appendTurn(t *turn, e *messages.Turn, reply *messages.Reply,
 	for _, again := range t.again {
 		b.replies = append(b.replies, gatedReply{again, cloneReply(reply)})
 	}
-	if b.bytes > rc.env.Cfg.Limits.EntryBytes {
+	rc.closeIfFull()
+}
+
+// appendUnanswered adds a turn without effects and without an answer to the open entry.
+func (rc *recorder) appendUnanswered(t *turn, e *messages.Turn, size int) {
+	b := rc.pipeline.open
+	e.Offset = t.pt.Offset
+	rc.pipeline.addTurn(e)
+	b.bytes, b.urgent = b.bytes+len(e.GetKey())+size+turnOverhead, true
+	rc.closeIfFull()
+}
+
+func (rc *recorder) closeIfFull() {
+	if rc.pipeline.open.bytes > rc.env.Cfg.Limits.EntryBytes {
 		rc.env.Reached("an entry was full")
 		rc.pipeline.closeOpen()
 	}
@@ -216,6 +229,9 @@ func (rc *recorder) recordCause(e *messages.Turn, cause *messages.Cause) int {
 	e.Cause = cause
 	if done := cause.GetWork(); done != nil && done.GetError() == nil {
 		return causeOverhead // it has only two numbers
+	}
+	if a := cause.GetAtomic(); a != nil {
+		return recordAtomicCause(e, a)
 	}
 	d := cause.GetDelivery()
 	if d == nil {
@@ -237,6 +253,23 @@ func (rc *recorder) recordCause(e *messages.Turn, cause *messages.Cause) int {
 		GiveUp: d.GetGiveUp(),
 	}}}
 	return len(d.GetFromKey()) + len(d.GetGiveUp()) + deliveryOverhead
+}
+
+// recordAtomicCause is recordCause for an atomic send.
+func recordAtomicCause(e *messages.Turn, a *messages.AtomicSend) int {
+	if method := a.GetReplyTo(); method != "" && e.GetRejection() == nil {
+		e.Sends = append(slices.Clip(e.GetSends()), &messages.Send{
+			Kind: a.GetFromKind(), Key: a.GetFromKey(), Method: method, Payload: e.GetReply(), CorrelationId: a.GetCorrelationId(),
+		})
+		e.Reply = nil
+	}
+	logged := &messages.AtomicSend{FromKind: a.GetFromKind(), FromKey: a.GetFromKey(), Locked: a.GetLocked()}
+	e.Cause, e.After = &messages.Cause{Cause: &messages.Cause_Atomic{Atomic: logged}}, a.GetAfter()
+	size := len(a.GetFromKey()) + deliveryOverhead
+	for _, name := range a.GetLocked() {
+		size += len(name.GetKind()) + len(name.GetKey()) + causeOverhead
+	}
+	return size
 }
 
 // answerTo is a send back to the sender of a delivery.

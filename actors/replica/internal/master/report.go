@@ -76,7 +76,8 @@ func (m *Master) backlog() *messages.Backlog {
 		b.StalledSends++
 		stalled[s.GetKind()] = true
 	}
-	if len(failed)+len(overdue)+len(stalled)+len(b.GetNewer())+len(b.GetRefusedKinds()) == 0 && b.GetTimeAhead() == 0 {
+	m.transactions.report(b)
+	if len(failed)+len(overdue)+len(stalled)+len(b.GetLocked())+len(b.GetNewer())+len(b.GetRefusedKinds()) == 0 && b.GetTimeAhead() == 0 {
 		return nil
 	}
 	b.FailingKinds, b.OverdueKinds = slices.Sorted(maps.Keys(failed)), slices.Sorted(maps.Keys(overdue))
@@ -110,7 +111,7 @@ const idleWindow = int64(time.Second)
 // Idle reports whether the master has nothing to do soon.
 func (m *Master) Idle() bool {
 	switch p, rs := m.pipeline, &m.reads; {
-	case m.kinds.newer.counting(), !m.failing.Idle(), !m.liveQueries.Idle():
+	case m.kinds.newer.counting(), !m.failing.Idle(), !m.liveQueries.Idle(), len(m.runner.readLocked) > 0:
 		return false
 	case m.ledger.pending+len(m.active.pool.Running())+len(p.inFlight)+len(p.queue) > 0, !m.tasks.Idle():
 		return false

@@ -37,6 +37,10 @@ type runner struct {
 	sets     *timers.Sets
 	tasks    *tasks.Table
 	recorder *recorder
+	// transactions and the runner use each other: a turn prepares, and its decision starts the next turn.
+	transactions *transactions
+	// readLocked lists the actors that have had a read lock since the last tick.
+	readLocked []*activation
 
 	stateReads stateReads
 	// behindTasks are the actors whose turns wait until the tasks of their partitions are loaded.
@@ -67,6 +71,9 @@ func (run *turnRun) Deliver() {
 // enqueue queues a turn at its actor, which it activates if necessary.
 func (rn *runner) enqueue(t *turn, id actors.ActorID, b *actors.Behavior) {
 	a := rn.active.get(t.pt, id, b)
+	if a.locked() && !rn.mayWait(a, t) {
+		return
+	}
 	a.queue = append(a.queue, t)
 	rn.start(a)
 }
@@ -76,7 +83,7 @@ const batchTurnsMax = 256
 
 // start sends the queued turns to the activation, if it is free.
 func (rn *runner) start(a *activation) {
-	if a.running != nil || len(a.queue) == 0 {
+	if a.running != nil || len(a.queue) == 0 || a.prepared != nil {
 		return
 	}
 	if left := a.backoff.Left(rn.env.Tick); left > 0 {
@@ -89,16 +96,16 @@ func (rn *runner) start(a *activation) {
 	if rn.awaitsTasks(a) || !a.warm && rn.awaitsState(a) {
 		return
 	}
+	if len(a.readLocks) > 0 && a.frontQueries() == 0 {
+		return
+	}
 	run := rn.host.spareRuns.get()
 	run.act, run.runner = a, rn
 	run.Now, run.Seed = time.Unix(0, rn.clock.Now()), rn.env.Cfg.Rand.Uint64()
 	if !a.warm {
 		rn.activate(a, run)
 	}
-	run.requests, a.queue = a.queue, nil
-	if len(run.requests) > batchTurnsMax {
-		run.requests, a.queue = slices.Clip(run.requests[:batchTurnsMax]), run.requests[batchTurnsMax:]
-	}
+	run.requests = a.takeBatch()
 	rn.resolveTimers(a, run)
 	rn.dropCanceled(run)
 	if len(run.requests) == 0 {
@@ -117,6 +124,22 @@ func (rn *runner) start(a *activation) {
 	a.running = run
 	rn.active.pool.Start(a, rn.env.Tick)
 	rn.host.Turns.Run(&a.Activation, run, rn.env.PID)
+}
+
+// takeBatch removes the turns of the next batch from the queue. It ends with the first turn that will probably
+// lock the actor, because no later turn would run.
+func (a *activation) takeBatch() (batch []*turn) {
+	n := min(len(a.queue), batchTurnsMax)
+	if len(a.readLocks) > 0 {
+		n = min(n, a.frontQueries())
+	} else if i := slices.IndexFunc(a.queue[:n], a.mayLock); i >= 0 {
+		n = i + 1
+	}
+	batch, a.queue = slices.Clip(a.queue[:n]), a.queue[n:]
+	if len(a.queue) == 0 {
+		a.queue = nil
+	}
+	return batch
 }
 
 // activate makes a batch activate its actor from the newest recorded state. It answers the queued
@@ -247,6 +270,9 @@ func (rn *runner) finished(run *turnRun) {
 			rn.returnSendsOf(a, t.From())
 		}
 	}
+	if a.locked() && !rn.env.Planted("lock-queue-unchecked") {
+		rn.checkQueue(a)
+	}
 	if (a.Started < rn.env.Tick || yielded) && len(a.queue) > 0 {
 		rn.freeQueries(a)
 	}
@@ -278,13 +304,13 @@ func (a *activation) requeue(unrun []*turn) {
 
 // startOrIdle runs what is queued at a free activation, or marks it as idle.
 func (rn *runner) startOrIdle(a *activation) {
-	if f := a.afterBatch; f != nil {
+	if f := a.afterBatch; f != nil && a.running == nil && a.prepared == nil {
 		a.afterBatch = nil
 		f()
 	}
 	if len(a.queue) > 0 {
 		rn.start(a)
-	} else {
+	} else if a.running == nil {
 		rn.active.markIdle(a)
 	}
 }
@@ -309,6 +335,9 @@ func (rn *runner) recordResult(a *activation, t *turn, done *turns.Turn) {
 	}
 	if t.read != nil {
 		reply.DependsOnCaller, reply.DependsOnTime = done.Effects.DependsOnCaller, done.Effects.DependsOnTime
+		if lock := t.readLock(); lock != nil && done.Err == nil {
+			reply.Lock = rn.addReadLock(a, lock)
+		}
 		if live.IsLongPoll(t.req.Call) {
 			rn.reads.holdValue(t.read, gatedReply{t.req, reply}, a.ID, a.changed)
 		} else {
@@ -321,7 +350,13 @@ func (rn *runner) recordResult(a *activation, t *turn, done *turns.Turn) {
 		rn.answerFailure(t, reply)
 	case done.Effects.Stale:
 		rn.ledger.abandon(t, reply) // the timer or task was canceled: nothing happened
+	case len(done.Effects.Atomic) > 0:
+		t.took = done.Took
+		rn.transactions.prepare(a, t, &done.Effects)
 	default:
+		if a.prepares == t.Method && done.Effects.Rejection == nil {
+			a.prepares = nil
+		}
 		t.took = done.Took
 		rn.recorder.record(a, t, &done.Effects, reply)
 	}
@@ -395,6 +430,9 @@ func (rn *runner) refuseForSpace(id actors.ActorID, t *turn) *messages.Reply {
 func waitAfter(t *turn, done *turns.Turn) string {
 	if t.Query() || done.Err != nil {
 		return "confirm master"
+	}
+	if len(done.Effects.Atomic) > 0 {
+		return "transaction"
 	}
 	return "commit"
 }

@@ -5,7 +5,6 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
-	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -61,7 +60,7 @@ func (ss *sessions) get(pt *apply.Partition, client []byte) *session {
 			return &session{unreadable: err}
 		}
 		if stored == nil ||
-			!rows.IsSendSession(stored.Client) && ss.clock.SessionTime()-stored.Touched > ss.env.Cfg.Limits.SessionTTL {
+			!apply.IsClusterSession(stored.Client) && ss.clock.SessionTime()-stored.Touched > ss.env.Cfg.Limits.SessionTTL {
 			stored = apply.NewSession(string(client))
 		}
 		s = &session{Session: *stored}
@@ -109,7 +108,7 @@ func (ss *sessions) knownID(pt *apply.Partition, id *messages.RequestID, alias [
 // keyUsed reports whether a key has an answer or a running request. Unlike get, it keeps
 // nothing in memory for an unused key.
 func (ss *sessions) keyUsed(pt *apply.Partition, key []byte) bool {
-	if rows.IsSendSession(string(key)) {
+	if apply.IsClusterSession(string(key)) {
 		return false
 	}
 	if ss.byID[sessionID{pt.Offset, string(key)}] == nil {

@@ -83,7 +83,7 @@ func (rn *runner) isSlow(a *activation) bool {
 // all unwritten entries. So a live query gives a lone turn one more tick: on a loaded node, many fast turns
 // happen to span a tick. The committed state of an expired actor can't answer a query.
 func (rn *runner) overtakes(a *activation, query *messages.Call) bool {
-	if !rn.isSlow(a) || rn.hasExpired(a) {
+	if !rn.isSlow(a) || rn.hasExpired(a) || query.GetCause().GetLock() != nil {
 		return false
 	}
 	lone := len(a.running.requests) == 1 && (len(a.queue) == 0 || len(a.queue) == 1 && a.queue[0].req.Call == query)
@@ -98,11 +98,11 @@ func (rn *runner) queryCommitted(req *call.Request, method *actors.Method) {
 
 // freeQueries takes the queries out of the queue of a slow actor.
 func (rn *runner) freeQueries(a *activation) {
-	if rn.hasExpired(a) || len(a.queue) == 1 && !rn.overtakes(a, a.queue[0].req.Call) {
+	if a.prepared != nil || rn.hasExpired(a) || len(a.queue) == 1 && !rn.overtakes(a, a.queue[0].req.Call) {
 		return
 	}
 	a.queue = slices.DeleteFunc(a.queue, func(t *turn) bool {
-		if !t.Query() {
+		if !t.Query() || t.readLock() != nil {
 			return false
 		}
 		t.read.answered = true

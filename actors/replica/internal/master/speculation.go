@@ -15,8 +15,8 @@ import (
 type speculation struct {
 	pipeline *pipeline
 	sessions *sessions
-	dedup    *dedup
 	active   *activations
+	dedup    *dedup
 	sets     *timers.Sets
 	failing  *failing.List
 	outbox   *outbox.Outbox
@@ -24,6 +24,8 @@ type speculation struct {
 	recorder *recorder
 	runner   *runner
 	firing   *firing
+
+	transactions *transactions
 
 	eventReads eventReads
 }
@@ -34,11 +36,11 @@ func (m *Master) speculate() {
 	s.pipeline = newPipeline(env, ledger.term, len(ledger.parts))
 	m.reads.pipeline = s.pipeline
 	s.sessions = &sessions{env: env, state: state, clock: m.clock, byID: map[sessionID]*session{}}
+	s.active = newActivations(env, state, m.host, ledger)
 	s.dedup = &dedup{
 		env: env, state: state, ledger: ledger, clock: m.clock, reads: &m.reads, pipeline: s.pipeline,
-		sessions: s.sessions,
+		sessions: s.sessions, active: s.active,
 	}
-	s.active = newActivations(env, state, m.host, ledger)
 	s.sets = timers.NewSets(env)
 	s.failing = failing.NewList(env, state, ledger.answer)
 	s.outbox = outbox.New(env, state, s.failing)
@@ -60,6 +62,11 @@ func (m *Master) speculate() {
 		reads: &m.reads, kinds: &m.kinds, failures: &m.failures, pipeline: s.pipeline, active: s.active, sets: s.sets,
 		tasks: s.tasks, recorder: s.recorder,
 	}
+	s.transactions = &transactions{
+		env: env, state: state, mode: m.mode, ledger: ledger, pipeline: s.pipeline, sessions: s.sessions, active: s.active,
+		recorder: s.recorder, runner: s.runner,
+	}
+	s.runner.transactions = s.transactions
 	s.eventReads = eventReads{quota: env.NewQuota()}
 	s.firing = &firing{
 		env: env, mode: m.mode, ledger: ledger, pipeline: s.pipeline, active: s.active, sets: s.sets, failing: s.failing,
@@ -80,8 +87,10 @@ func (m *Master) reset() {
 	m.active.dropAll()
 	for _, b := range m.pipeline.all() {
 		code := messages.Code_CODE_NOT_MASTER
-		if b.index != 0 {
+		if b.index != 0 || len(b.decided) > 0 && !m.env.Planted("prepared-refused") { // the next master decides again
 			code = messages.Code_CODE_OUTCOME_UNKNOWN
+		}
+		if b.index != 0 {
 			m.host.Rounds.Dropped(len(b.entry.GetTurns()))
 		}
 		for _, g := range b.replies {

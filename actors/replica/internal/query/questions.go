@@ -7,7 +7,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -53,6 +53,8 @@ func Name(q *messages.Question) string {
 		return "erasures"
 	case *messages.Question_Permits:
 		return "permits"
+	case *messages.Question_Unlock:
+		return "unlock"
 	}
 	return "unknown question"
 }
@@ -108,7 +110,7 @@ func checkRequest(id *messages.RequestID) error {
 	switch {
 	case len(id.GetClient()) == 0:
 		return invalid("a request without a number has no outcome; number requests, or use idempotency keys")
-	case rows.IsSendSession(string(id.GetClient())):
+	case apply.IsClusterSession(string(id.GetClient())):
 		return invalid("the number belongs to a send between partitions, not to a client's request")
 	}
 	return nil

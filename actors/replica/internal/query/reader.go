@@ -31,6 +31,8 @@ type Master interface {
 	Now() (int64, bool)
 	// PendingSends returns the undelivered sends of an actor.
 	PendingSends(*apply.Partition, actors.ActorID) *messages.PendingSends
+	// Locked describes the transaction that an actor waits for; nil if there is none.
+	Locked(actors.ActorID) *messages.LockedActor
 	// IndexCache returns the cache of an index that the master maintains, or nil.
 	IndexCache(pt *apply.Partition, kind string, id uint64) *IndexCache
 }
@@ -145,7 +147,7 @@ func (r *Reader) answer(req *call.Request, anywhere bool) *messages.Reply {
 		var state *messages.ActorState
 		state, err = readActor(pt, id, r.env.Budget())
 		if err == nil && r.master != nil && !anywhere {
-			state.Sends = r.master.PendingSends(pt, id)
+			state.Sends, state.Locked = r.master.PendingSends(pt, id), r.master.Locked(id)
 		}
 		answer = state
 	default:

@@ -69,6 +69,13 @@ func (rs *staleReaders) run(rd *staleRead) {
 		rs.stale.notMaster(rd)
 		return
 	}
+	if c.GetMaxLagMs() == 0 && pt.MayBeLocked(id) && !rs.env.Planted("query-passes-lock") {
+		// Other actors may already show the transaction's effects, so the query must wait at the master.
+		rs.env.Reached("a query of a busy actor met a transaction")
+		shared.EndTrace(rd.req, &messages.Reply{Code: messages.Code_CODE_OK})
+		rs.env.Post(rd.req)
+		return
+	}
 	rs.applied()
 	a := rs.pool.Get(id)
 	if a == nil {

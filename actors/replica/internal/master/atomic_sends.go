@@ -1,0 +1,128 @@
+package master
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/actors/replica/turns"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// Atomic sends bypass the outbox. Its windows and its order would let an ordinary send that waits for a locked
+// actor block the send that unlocks it, and an operator could discard them.
+
+// atomicSend is the delivery of a prepared turn's next send.
+type atomicSend struct {
+	// loaded is set if an earlier master prepared the turn. unsure is set once an attempt of this master may have
+	// reached the receiver. While neither is set, the master may discard the turn on its own, so that a partition
+	// without a majority locks no further actors.
+	loaded, unsure bool
+	// giveUp is the answer that the receiver is to log; nil while the send may run.
+	giveUp *messages.Rejection
+	// retryAt is the tick of the next attempt, or 0. reason is why the last attempt got no decision.
+	retryAt uint64
+	reason  string
+}
+
+// atomicRetryTicks is the pause after an attempt that got no decision.
+const atomicRetryTicks = 2
+
+// deliver makes one attempt.
+func (ts *transactions) deliver(p *preparedTurn) {
+	ts.env.At("replica.deliverAtomic")
+	sends := p.row.GetSends()
+	next, locked := sends[0], p.turn.Atomic.GetLocked()
+	cause := &messages.AtomicSend{
+		FromKind: next.GetFromKind(), FromKey: next.GetFromKey(), ReplyTo: next.GetReplyTo(), CorrelationId: next.GetCorrelationId(),
+		Locked: append(slices.Clip(locked), nameOf(p.act.ID)), Rest: sends[1:], Began: p.row.GetBegan(), GiveUp: p.giveUp,
+		After: &messages.LogPosition{Partition: p.act.pt.Number, Index: ts.state.Applied},
+	}
+	p.retryAt = 0
+	ended := &atomicAttempt{transactions: ts, prepared: p}
+	ts.env.Cfg.Submit(&messages.Call{
+		Kind: next.GetKind(), Key: next.GetKey(), Method: next.GetMethod(), Payload: next.GetPayload(),
+		Request: p.row.GetRequest(), Cause: &messages.Cause{Cause: &messages.Cause_Atomic{Atomic: cause}}, Trace: p.row.GetTrace(),
+		Elsewhere: true, // the actor is locked, so the wait for a master is short
+	}, func(reply *messages.Reply) {
+		ended.reply = reply
+		ts.env.Post(ended)
+	})
+}
+
+// atomicAttempt brings the reply to an atomic send back to the loop.
+type atomicAttempt struct {
+	transactions *transactions
+	prepared     *preparedTurn
+	reply        *messages.Reply
+}
+
+// Deliver implements Result.
+func (a *atomicAttempt) Deliver() {
+	ts, p, reply := a.transactions, a.prepared, a.reply
+	ts.env.At("replica.atomicEnded")
+	if ts.runner.closed {
+		ts.env.Reached("an atomic send ended after its mastership")
+		return
+	}
+	switch reply.GetCode() {
+	case messages.Code_CODE_OK, messages.Code_CODE_REJECTED:
+		after := &messages.LogPosition{Partition: reply.GetPartition(), Index: reply.GetIndex()}
+		ts.decide(p, &decision{rejection: reply.GetRejection(), after: after})
+	case messages.Code_CODE_SESSION_EXPIRED, messages.Code_CODE_CONFLICT:
+		// Only after 'ringmaster recover': this group has lost the entry with the decision, and later ones.
+		next := p.row.GetSends()[0]
+		ts.env.Logger.Error("the decision of a transaction was lost; discarding its prepared turn, check both actors",
+			"actor", p.act.ID.String(), "method", p.turn.Name(), "next_actor", next.GetKind()+"/"+next.GetKey())
+		ts.decide(p, &decision{rejection: abortOf(messages.Abort_ABORT_FAILED, "its decision was lost with a majority of replicas")})
+	default:
+		ts.undelivered(p, reply)
+	}
+}
+
+// undelivered handles an attempt that got no decision.
+func (ts *transactions) undelivered(p *preparedTurn, reply *messages.Reply) {
+	p.reason = actors.ErrorText(reply.GetMessage(), turns.ReasonBytes)
+	why, didNotRun := messages.Abort_ABORT_UNSPECIFIED, false
+	switch reply.GetCode() {
+	case messages.Code_CODE_UNAVAILABLE, messages.Code_CODE_OVERLOADED:
+		why, didNotRun = messages.Abort_ABORT_BUSY, true
+	case messages.Code_CODE_FAILED, messages.Code_CODE_NOT_FOUND:
+		why = messages.Abort_ABORT_FAILED
+	case messages.Code_CODE_INVALID:
+		why = messages.Abort_ABORT_INVALID
+	}
+	if didNotRun && (!p.loaded && !p.unsure || ts.env.Planted("abort-though-sent")) {
+		ts.env.Reached("a transaction ended without reaching its next actor")
+		ts.decide(p, &decision{rejection: abortOf(why, reply.GetMessage())})
+		return
+	}
+	p.unsure, p.retryAt = true, ts.env.Tick+atomicRetryTicks
+	if why != messages.Abort_ABORT_UNSPECIFIED && p.giveUp == nil {
+		ts.env.Reached("a transaction gave up an atomic send")
+		p.giveUp = abortOf(why, reply.GetMessage())
+		ts.deliver(p)
+	}
+}
+
+// abortTextBytes limits the reason of an abort, which every actor of the transaction logs.
+const abortTextBytes = 1024
+
+func abortOf(why messages.Abort, reason string) *messages.Rejection {
+	return &messages.Rejection{Code: "aborted", Abort: why, Message: actors.ErrorText(reason, abortTextBytes)}
+}
+
+// abortReply returns the error that the caller of an aborted transaction gets.
+func abortReply(t *turn, why *messages.Rejection) *messages.Reply {
+	reply := &messages.Reply{Message: fmt.Sprintf("the transaction of %s at %s had no effect: %s", t.Name(), t.actor(), why.GetMessage())}
+	switch why.GetAbort() {
+	case messages.Abort_ABORT_FAILED:
+		reply.Code = messages.Code_CODE_FAILED
+	case messages.Abort_ABORT_INVALID:
+		reply.Code = messages.Code_CODE_INVALID
+	default:
+		reply.Code, reply.RetryAfterMs = messages.Code_CODE_OVERLOADED, shared.QueueRetryMs
+	}
+	return reply
+}

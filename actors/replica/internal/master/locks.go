@@ -1,0 +1,180 @@
+package master
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// An actor is locked by a prepared turn, and then runs nothing, or by readers of several actors, and then runs only
+// queries. Other requests wait in its queue. That is harmless unless a request has locked other actors.
+//
+// Waiting in the order of actor IDs would prevent deadlocks too, but a transaction against that order could lose
+// forever, and a stalled transaction would stall ever more others. So age decides (wait-die, Rosenkrantz et al., 1978):
+//
+//	arrives        at a prepared turn              at a read lock
+//	atomic send    waits if older, else conflict   ends the lock if older, else conflict
+//	reader         waits                           shares the lock if older or if no command waits, else waits
+//
+// No transaction waits for a reader, and waits among transactions, and among readers, go in one direction of age. So
+// they form no cycle. A transaction or reader that starts again keeps its age, so it becomes the oldest and finishes.
+// Clocks affect only who wins.
+//
+// A read lock is in memory, and may end at any time. The reader asks afterwards whether it lasted; see
+// actors/node/together.go.
+
+// readLock is the lock of one query.
+type readLock struct {
+	id    uint64
+	began int64
+	until uint64 // tick
+}
+
+// stalledAfter is how long requests wait for a prepared turn. They would otherwise fill their partition's queue
+// while another partition has no majority. It is shorter than the time after which coordinators repeat a request.
+const stalledAfter = time.Second
+
+func (a *activation) locked() bool { return a.prepared != nil || len(a.readLocks) > 0 }
+
+// readLock returns the lock that a query asks for, or nil.
+func (t *turn) readLock() *messages.ReadLock { return t.req.Call.GetCause().GetLock() }
+
+// mayLock reports whether a turn is likely to lock its actor. It is certain for a reader.
+func (a *activation) mayLock(t *turn) bool {
+	return t.Method == a.prepares && a.prepares != nil || len(t.Atomic.GetRest()) > 0 || t.readLock() != nil
+}
+
+// checkQueue applies mayWait to the queue of a locked actor. It is necessary whenever a lock begins.
+func (rn *runner) checkQueue(a *activation) {
+	a.queue = slices.DeleteFunc(a.queue, func(t *turn) bool { return !rn.mayWait(a, t) })
+}
+
+// mayWait reports whether a turn may wait for a locked actor. If not, the turn is answered.
+func (rn *runner) mayWait(a *activation, t *turn) bool {
+	if refusal := a.refusalOfStalled(rn.env); refusal != nil {
+		rn.env.Reached("a request was refused behind a stalled transaction")
+		rn.ledger.abandon(t, refusal)
+		return false
+	}
+	if t.Atomic == nil || rn.env.Planted("transactions-always-wait") {
+		return true
+	}
+	if p := a.prepared; p != nil && older(t.Atomic, p) {
+		rn.env.Reached("a transaction waited for another")
+		return true
+	}
+	if a.prepared == nil && !slices.ContainsFunc(a.readLocks, func(l readLock) bool { return l.began <= t.Atomic.GetBegan() }) {
+		rn.env.ReachedIf(len(a.readLocks) > 0, "a transaction ended a read lock")
+		a.readLocks = nil
+		return true
+	}
+	rn.recorder.recordEnd(a.ID, t, abortOf(messages.Abort_ABORT_CONFLICT, a.ID.String()+" was locked"))
+	return false
+}
+
+// older reports whether the transaction of a send is older than that of a prepared turn. An actor starts one
+// transaction at a time, so the first actors break a tie.
+func older(send *messages.AtomicSend, p *preparedTurn) bool {
+	first, other := send.GetLocked()[0], nameOf(p.act.ID)
+	if locked := p.turn.Atomic.GetLocked(); len(locked) > 0 {
+		other = locked[0]
+	}
+	return cmp.Or(cmp.Compare(send.GetBegan(), p.row.GetBegan()),
+		cmp.Compare(first.GetKind(), other.GetKind()), cmp.Compare(first.GetKey(), other.GetKey())) < 0
+}
+
+func (p *preparedTurn) stalled(env *shared.Env) bool {
+	return env.Tick-p.since > uint64(stalledAfter/env.Cfg.Limits.Tick)
+}
+
+// refusalOfStalled returns the reply to a request for an actor whose transaction has stalled, or nil. a may be nil.
+func (a *activation) refusalOfStalled(env *shared.Env) *messages.Reply {
+	if a == nil || a.prepared == nil || !a.prepared.stalled(env) || env.Planted("transactions-always-wait") {
+		return nil
+	}
+	lock := a.prepared.describe(env)
+	return &messages.Reply{
+		Code: messages.Code_CODE_OVERLOADED, RetryAfterMs: 4 * shared.QueueRetryMs,
+		Message: fmt.Sprintf("%s is locked by a transaction that waits for partition %d; retry later, or see 'ringmaster status'",
+			a.ID, lock.GetPartition()),
+	}
+}
+
+// promoteWaiting moves queries to the head of the queue when a prepared turn ends. After the end of a transaction's
+// first turn, it also moves atomic sends: that turn may start again, and lose against them again. The sends must not
+// always go first, or they could starve the actor's other commands.
+func (a *activation) promoteWaiting(sendsToo bool) {
+	a.toFront(func(t *turn) bool { return t.Query() || sendsToo && t.Atomic != nil })
+}
+
+// frontQueries moves the queries that may run despite the read locks to the head of the queue, and counts them.
+func (a *activation) frontQueries() int {
+	commandWaits := slices.ContainsFunc(a.queue, func(t *turn) bool { return !t.Query() })
+	return a.toFront(func(t *turn) bool {
+		lock := t.readLock()
+		return t.Query() && (lock == nil || !commandWaits ||
+			slices.ContainsFunc(a.readLocks, func(l readLock) bool { return lock.GetBegan() <= l.began }))
+	})
+}
+
+// toFront moves some turns to the head of the queue, in their order, and counts them.
+func (a *activation) toFront(selects func(*turn) bool) (n int) {
+	for i, t := range a.queue {
+		if selects(t) {
+			copy(a.queue[n+1:i+1], a.queue[n:i])
+			a.queue[n] = t
+			n++
+		}
+	}
+	return n
+}
+
+// addReadLock locks an actor whose query has just run, and returns the lock's ID.
+func (rn *runner) addReadLock(a *activation, ask *messages.ReadLock) uint64 {
+	if !a.readLocked {
+		a.readLocked, rn.readLocked = true, append(rn.readLocked, a)
+	}
+	lease := time.Duration(ask.GetLeaseMs()) * time.Millisecond
+	lock := readLock{id: rn.env.Cfg.Rand.Uint64() | 1, began: ask.GetBegan(), until: rn.env.Tick + 1 + uint64(lease/rn.env.Cfg.Limits.Tick)}
+	a.readLocks = append(a.readLocks, lock)
+	return lock.id
+}
+
+// unlock ends a read lock, and tells the reader whether it has lasted. Only a majority can confirm that no other
+// master has changed the actor.
+func (rn *runner) unlock(req *call.Request, ask *messages.ReadUnlock) {
+	a := rn.active.pool.Get(actors.ActorID{Kind: ask.GetActor().GetKind(), Key: ask.GetActor().GetKey()})
+	lasted := a != nil && rn.removeReadLocks(a, func(l readLock) bool { return l.id == ask.GetLock() })
+	if !lasted && !rn.env.Planted("read-lock-unchecked") {
+		rn.env.Reached("a reader lost a lock")
+		rn.ledger.answer(req, &messages.Reply{Code: messages.Code_CODE_CONFLICT})
+		return
+	}
+	rn.reads.arriveQuestion(req, func() { rn.ledger.answer(req, &messages.Reply{Code: messages.Code_CODE_OK}) })
+}
+
+// endReadLocks ends the read locks whose leases are over at a tick.
+func (rn *runner) endReadLocks(tick uint64) {
+	rn.readLocked = slices.DeleteFunc(rn.readLocked, func(a *activation) bool {
+		rn.removeReadLocks(a, func(l readLock) bool { return l.until <= tick })
+		a.readLocked = len(a.readLocks) > 0
+		return !a.readLocked
+	})
+}
+
+// removeReadLocks ends some read locks of an actor, and reports whether there were any.
+func (rn *runner) removeReadLocks(a *activation, ends func(readLock) bool) bool {
+	before := len(a.readLocks)
+	a.readLocks = slices.DeleteFunc(a.readLocks, ends)
+	if len(a.readLocks) == before {
+		return false
+	}
+	rn.startOrIdle(a)
+	return true
+}

@@ -1,0 +1,311 @@
+package master
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/internal/protocol"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// transactions makes a turn and its atomic sends take effect together. docs/model/transaction.pml models it.
+//
+// Two-phase commit with a coordinator would need a record of its own, and someone to notice when the coordinator
+// dies. Leases would let a clock decide about money. Instead, the actors form a chain, and each follows one rule:
+//
+//  1. Run the turn. If it rejects, or no atomic send remains, record it like any turn. That entry is the decision.
+//  2. Otherwise log the effects as a prepared turn, which locks the actor; see locks.go.
+//  3. Once that is committed, deliver the next atomic send as a numbered request, with the remaining sends.
+//  4. Its answer is the decision. Record the prepared effects or the rejection, with this turn's own answer.
+//
+// So a decision travels back along the chain, and the caller's reply follows the last entry. A new master finds the
+// prepared turns in its rows and repeats step 3; the receiver's session has the answer. Nothing times out.
+//
+// A prepared turn may be discarded only if the next send can never run. An error does not show that, because a
+// duplicate may still be on its way. So the receiver logs each refusal as the send's answer, with a
+// messages.Abort; see atomic_sends.go for the exception.
+type transactions struct {
+	env      *shared.Env
+	state    *apply.State
+	mode     *shared.Mode
+	ledger   *ledger
+	pipeline *pipeline
+	sessions *sessions
+	active   *activations
+	recorder *recorder
+	runner   *runner
+
+	numbers atomicNumbers
+	// open lists the undecided turns, oldest first, and those that were decided since the last tick.
+	open []*preparedTurn
+	// ready are the turns whose decisions are known, but not recorded yet.
+	ready []*preparedTurn
+}
+
+// preparedTurn is a turn from its handler's return until the commit of its decision.
+type preparedTurn struct {
+	act  *activation
+	turn *turn
+	row  *messages.PreparedTurn
+	// since is the tick from which this master has had the turn.
+	since uint64
+	atomicSend
+	// numbers is in a lane if the turn starts its transaction.
+	numbers *reservation
+	// decision is nil until it is known.
+	decision *decision
+}
+
+// decision is the outcome of a prepared turn.
+type decision struct {
+	// rejection is nil if the transaction is committed.
+	rejection *messages.Rejection
+	// after is the entry with the next actor's answer; nil if there is none.
+	after *messages.LogPosition
+}
+
+// undecided reports whether the turn still locks its actor.
+func (p *preparedTurn) undecided() bool { return p.act.prepared == p }
+
+func (ts *transactions) lock(a *activation, t *turn, row *messages.PreparedTurn) *preparedTurn {
+	a.prepared = &preparedTurn{act: a, turn: t, row: row, since: ts.env.Tick, numbers: &reservation{}}
+	ts.open = append(ts.open, a.prepared)
+	return a.prepared
+}
+
+// prepare locks an actor whose turn has atomic sends, and logs the turn's effects.
+func (ts *transactions) prepare(a *activation, t *turn, done *actors.Effects) {
+	ts.env.At("replica.prepare")
+	p := ts.lock(a, t, preparedRow(a, t, done))
+	if t.Atomic != nil {
+		id := t.req.Call.GetRequest()
+		t.began = t.Atomic.GetBegan()
+		p.row.Request = &messages.RequestID{Client: id.GetClient(), Sequence: id.GetSequence() + 1, LowWater: id.GetLowWater()}
+	} else {
+		if t.began == 0 || ts.env.Planted("transaction-age-lost") {
+			t.began, _ = ts.env.Cfg.ClusterTime()
+		}
+		p.row.Request = ts.numbers.reserve(p.numbers)
+	}
+	p.row.Began, a.prepares = t.began, t.Method
+
+	ts.pipeline.makeWay(a.ID)
+	b := ts.pipeline.open
+	b.prepared = append(b.prepared, p)
+	e := &messages.Turn{Kind: a.ID.Kind, Key: a.ID.Key, Prepared: p.row, After: t.Atomic.GetAfter()}
+	ts.recorder.appendUnanswered(t, e, preparedBytes(p.row))
+	if ts.env.Planted("atomic-send-ungated") {
+		b.prepared = b.prepared[:len(b.prepared)-1]
+		ts.deliver(p)
+	}
+}
+
+// committed continues the transactions of an entry that was just committed.
+func (ts *transactions) committed(b *batch) {
+	for _, p := range b.decided {
+		p.numbers.settled = true
+	}
+	for _, p := range b.prepared {
+		ts.deliver(p)
+	}
+	b.prepared, b.decided = nil, nil
+}
+
+// decide takes the decision of a prepared turn.
+func (ts *transactions) decide(p *preparedTurn, d *decision) {
+	p.decision, p.numbers.settled = d, ts.env.Planted("decision-forgotten")
+	ts.ready = append(ts.ready, p)
+	ts.env.Wake()
+}
+
+// advance records the known decisions. They wait during a backup's pause, a transfer and a split.
+func (ts *transactions) advance() {
+	if len(ts.ready) == 0 || !ts.mode.Allows(shared.ActivityBackground) {
+		return
+	}
+	ts.ready = slices.DeleteFunc(ts.ready, ts.record)
+}
+
+// record adds a decision to the open entry, and unlocks the actor. It returns false if the decision has to wait.
+func (ts *transactions) record(p *preparedTurn) bool {
+	a, t, why := p.act, p.turn, p.decision.rejection
+	if why == nil && !a.warm && !ts.runner.loadFor(p) {
+		return false
+	}
+	ts.env.At("replica.decide")
+	ts.pipeline.makeWay(a.ID)
+	b := ts.pipeline.open
+	a.prepared, b.decided = nil, append(b.decided, p)
+	if why != nil && !ts.env.Planted("aborted-state-kept") {
+		ts.active.release(a) // its memory has the discarded effects
+	}
+	if t.req.Span != nil {
+		t.req.Span.Phase("commit")
+	}
+	t.decision = p.decision
+	switch {
+	case why == nil:
+		done := effectsOf(p.row)
+		ts.recorder.record(a, t, done, &messages.Reply{Code: messages.Code_CODE_OK, Payload: done.Reply})
+	case why.GetAbort() == messages.Abort_ABORT_UNSPECIFIED || t.Atomic != nil:
+		ts.recorder.record(a, t, &actors.Effects{Rejection: why}, &messages.Reply{Code: messages.Code_CODE_REJECTED, Rejection: why})
+	default:
+		ts.abort(p)
+	}
+	t.decision = nil
+	a.promoteWaiting(protocol.StartsTransaction(p.row))
+	ts.runner.startOrIdle(a)
+	return true
+}
+
+// abort ends an attempt at the transaction's first actor, without an answer in the log. After a conflict, the
+// request runs again.
+func (ts *transactions) abort(p *preparedTurn) {
+	a, t, why := p.act, p.turn, p.decision.rejection
+	ts.recorder.appendUnanswered(t, &messages.Turn{
+		Kind: a.ID.Kind, Key: a.ID.Key, Method: t.Name(), Rejection: why, Decides: true, After: p.decision.after,
+	}, len(why.GetMessage()))
+	if why.GetAbort() == messages.Abort_ABORT_CONFLICT && !p.loaded {
+		ts.env.Reached("a transaction started again after a conflict")
+		a.requeue([]*turn{t})
+		return
+	}
+	ts.runner.answerFailure(t, abortReply(t, why))
+	if t.Delivery != nil {
+		ts.runner.returnSendsOf(a, t.From())
+	}
+}
+
+// load continues the transactions of the previous master. Their requests count as running, so a retry waits for the
+// decision, and no fence takes their numbers.
+func (ts *transactions) load() error {
+	list, reserved, err := ts.state.PreparedTurns()
+	if err != nil {
+		return err
+	}
+	ts.numbers = atomicNumbers{first: ts.env.Group.First(), partitions: ts.state.Count(), reserved: reserved}
+	for _, stored := range list {
+		if ts.env.Planted("lock-forgotten") {
+			break
+		}
+		ts.env.Reached("a new master found a prepared turn")
+		e := stored.GetTurn()
+		t := ts.ledger.startPrepared(stored)
+		b := ts.env.Cfg.Behaviors[e.GetKind()]
+		if b == nil {
+			b = placeholder(e.GetKind(), e.GetBehaviorVersion())
+		}
+		ts.lock(ts.active.get(t.pt, actorOf(e), b), t, stored.PreparedTurn).loaded = true
+		if id := e.GetRequest(); id != nil {
+			s := ts.sessions.get(t.pt, id.GetClient())
+			if s.unreadable != nil {
+				return s.unreadable
+			}
+			s.seen, t.session = true, s
+			if !ts.env.Planted("prepared-not-running") {
+				s.running.Add(id.GetSequence(), t)
+			}
+		}
+	}
+	ts.numbers.resume(ts.open)
+	for _, p := range ts.open {
+		if p.row.GetCommitted() {
+			ts.decide(p, &decision{})
+		} else {
+			ts.deliver(p)
+		}
+	}
+	return nil
+}
+
+// loadFor reads what recorder.record needs of an actor that is not activated. It returns false while the actor's tasks
+// are not loaded, or its rows wait for a repair. The prepared state replaces one that no replica can repair.
+func (rn *runner) loadFor(p *preparedTurn) bool {
+	a, e := p.act, p.row.GetTurn()
+	if rn.tasks.Loading(a.pt) && (len(p.row.GetCanceledTasks())+len(e.GetWorks()) > 0 || e.Erasure != nil) {
+		rn.tasks.Await(a.pt)
+		return false
+	}
+	row, err := rn.active.actorRow(a.pt, a.ID)
+	a.state, a.version, a.damaged = row.GetState(), row.GetVersion(), rn.env.Unrepaired(err)
+	if a.damaged {
+		a.version, err = 1, nil // see activateDamaged
+	}
+	if err == nil {
+		a.timers, err = rn.sets.Of(a.pt, a.ID, false)
+	}
+	if err != nil && !rows.IsDamage(err) {
+		panic(fmt.Errorf("partition %d: read %s: %w", a.pt.Number, a.ID, err))
+	}
+	return err == nil
+}
+
+// ticked repeats the deliveries that got no decision, and frees the requests that wait for stalled transactions.
+func (ts *transactions) ticked() {
+	ts.open = slices.DeleteFunc(ts.open, func(p *preparedTurn) bool { return !p.undecided() })
+	for _, p := range ts.open {
+		if p.retryAt != 0 && p.retryAt <= ts.env.Tick {
+			ts.deliver(p)
+		}
+		if p.stalled(ts.env) {
+			ts.runner.checkQueue(p.act)
+			ts.dropOldRetries(p.turn)
+		}
+	}
+}
+
+// retriesKept limits the repetitions of a request that wait for its stalled transaction. Their callers give up
+// long before, and they count toward Limits.QueuedRequests.
+const retriesKept = 4
+
+func (ts *transactions) dropOldRetries(t *turn) {
+	for ; len(t.again) > retriesKept; t.again = t.again[1:] {
+		ts.ledger.answer(t.again[0], &messages.Reply{Code: messages.Code_CODE_OUTCOME_UNKNOWN, MasterNode: ts.env.Cfg.NodeID})
+	}
+}
+
+// waitingRequests counts the requests that only a decision can end.
+func (ts *transactions) waitingRequests() (n int) {
+	for _, p := range ts.open {
+		if p.undecided() {
+			n += 1 + len(p.turn.again)
+			for _, t := range p.act.queue {
+				n += 1 + len(t.again)
+			}
+		}
+	}
+	return n
+}
+
+// lockedListedMax limits the locked actors that a report names.
+const lockedListedMax = 16
+
+// report adds the actors that have been locked for long.
+func (ts *transactions) report(b *messages.Backlog) {
+	for _, p := range ts.open {
+		if !p.undecided() || ts.env.Tick-p.since < uint64(blockedAfter/ts.env.Cfg.Limits.Tick) {
+			continue
+		}
+		b.LockedActors++
+		if len(b.GetLocked()) < lockedListedMax {
+			b.Locked = append(b.Locked, p.describe(ts.env))
+		}
+	}
+}
+
+func (p *preparedTurn) describe(env *shared.Env) *messages.LockedActor {
+	next := p.row.GetSends()[0]
+	return &messages.LockedActor{
+		Actor: nameOf(p.act.ID), Method: p.turn.Name(), Since: p.row.GetBegan(), Reason: p.reason,
+		WaitsFor:  &messages.ActorName{Kind: next.GetKind(), Key: next.GetKey()},
+		Partition: env.Cfg.PartitionOf(next.GetKind(), next.GetKey()),
+	}
+}
+
+func nameOf(id actors.ActorID) *messages.ActorName {
+	return &messages.ActorName{Kind: id.Kind, Key: id.Key}
+}

@@ -1,0 +1,46 @@
+package protocol
+
+import (
+	"encoding/binary"
+	"strings"
+
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+const (
+	// TransactionActorsMax is the maximum number of actors in a transaction.
+	TransactionActorsMax = 16
+	// AtomicNumbers is how many consecutive request numbers each attempt of a transaction reserves.
+	AtomicNumbers = TransactionActorsMax - 1
+	// TogetherQueriesMax is the maximum number of queries that read one moment.
+	TogetherQueriesMax = 100
+	// PreparedRow starts the relative key of a prepared turn.
+	PreparedRow = 'p'
+	// NeedFinalizedUpgrade follows the name of a feature that the cluster's level does not allow.
+	NeedFinalizedUpgrade = "need a finalized upgrade: once every node runs the new version, run 'ringmaster upgrade finalize'"
+)
+
+// PreparedKey is the relative key of an actor's prepared turn.
+func PreparedKey(kind, key string) []byte {
+	return append(append(append([]byte{PreparedRow}, kind...), 0), key...)
+}
+
+const atomicSessionPrefix = "tx"
+
+// AtomicSession names the session of the transactions that start in a group. It names all partitions of the
+// group, so only a master that has all of its transactions can continue it, even after a split or a restore.
+func AtomicSession(first uint64, partitions, lane int) []byte {
+	name := binary.AppendUvarint([]byte(atomicSessionPrefix), first)
+	return binary.AppendUvarint(binary.AppendUvarint(name, uint64(partitions)), uint64(lane))
+}
+
+// IsAtomicSession reports whether a name comes from AtomicSession. The IDs of clients and the digests of
+// idempotency keys are longer.
+func IsAtomicSession(client string) bool {
+	return len(client) < 16 && strings.HasPrefix(client, atomicSessionPrefix)
+}
+
+// StartsTransaction reports whether a prepared turn is that of its transaction's first actor.
+func StartsTransaction(p *messages.PreparedTurn) bool {
+	return p.GetTurn().GetCause().GetAtomic() == nil
+}
