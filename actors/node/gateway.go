@@ -22,6 +22,8 @@ type gateway struct {
 	pid  *actor.PID
 	// awake is Config.Awake.
 	awake func()
+	// steady and clusterTime are the node's clocks.
+	steady, clusterTime func() int64
 
 	// The root actor replaces these as a whole. lost is ring.Lost of table.
 	route        atomic.Pointer[messages.Route]
@@ -37,7 +39,13 @@ type gateway struct {
 }
 
 func newGateway(cfg Config) *gateway {
-	g := &gateway{root: cfg.System.Root, awake: cfg.Awake}
+	g := &gateway{root: cfg.System.Root, awake: cfg.Awake, steady: cfg.Steady, clusterTime: cfg.Clock}
+	if cfg.ClusterTime != nil {
+		g.clusterTime = func() int64 {
+			now, _ := cfg.ClusterTime()
+			return now
+		}
+	}
 	g.route.Store(&messages.Route{NodeId: cfg.Self.GetNodeId()})
 	g.coordinators.Store(&[]*actor.PID{})
 	return g
@@ -58,6 +66,10 @@ func (g *gateway) submit(c *messages.Call, done func(*messages.Reply)) {
 			Code: messages.Code_CODE_UNAVAILABLE, RetryAfterMs: 500,
 			Message: "this node does not belong to a cluster yet: it is waiting for --expect or --join nodes; see /readyz",
 		})
+		return
+	}
+	if c.GetQuestion().GetTogether() != nil {
+		g.readTogether(req)
 		return
 	}
 	p, problem := partitionFor(c, route.GetPartitionCount())
