@@ -7,15 +7,15 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/examples/bank"
 	pb "github.com/ringmaster/ringmaster/examples/bank/bankpb"
 )
 
 var (
-	Open     = actors.NewCommand[*pb.OpenRequest, *pb.Funds]("account", "Open")
-	Transfer = actors.NewCommand[*pb.TransferRequest, *pb.Funds]("account", "Transfer")
-	Credit   = actors.NewInternalCommand[*pb.Amount, *pb.Funds]("account", "Credit")
-	Refund   = actors.NewInternalCommand[*pb.Amount, *pb.Funds]("account", "Refund")
-	Balance  = actors.NewQuery[*pb.BalanceRequest, *pb.Funds]("account", "Balance")
+	Open    = actors.NewCommand[*pb.OpenRequest, *pb.Funds]("account", "Open")
+	Pay     = actors.NewCommand[*pb.TransferRequest, *pb.Funds]("account", "Pay")
+	Credit  = actors.NewInternalCommand[*pb.Amount, *pb.Funds]("account", "Credit")
+	Balance = actors.NewQuery[*pb.BalanceRequest, *pb.Funds]("account", "Balance")
 )
 
 func Behavior() *actors.Behavior {
@@ -24,23 +24,18 @@ func Behavior() *actors.Behavior {
 			tx.State.Open, tx.State.Balance = true, tx.State.Balance+m.Deposit
 			return &pb.Funds{Balance: tx.State.Balance}, nil
 		}),
-		actors.On(Transfer, func(tx *actors.Tx[*pb.Account], m *pb.TransferRequest) (*pb.Funds, error) {
+		actors.On(Pay, func(tx *actors.Tx[*pb.Account], m *pb.TransferRequest) (*pb.Funds, error) {
 			if m.Amount <= 0 || m.Amount > tx.State.Balance {
 				return nil, actors.Reject("insufficient_funds", "%s has %d", tx.Actor(), tx.State.Balance)
 			}
 			tx.State.Balance -= m.Amount
-			part := &pb.Amount{Amount: m.Amount}
-			Credit.Send(tx, m.To, part, actors.IfRejected(Refund, part))
+			Credit.Send(tx, m.To, &pb.Amount{Amount: m.Amount}, actors.Atomic())
 			return &pb.Funds{Balance: tx.State.Balance}, nil
 		}),
 		actors.On(Credit, func(tx *actors.Tx[*pb.Account], m *pb.Amount) (*pb.Funds, error) {
 			if !tx.State.Open {
 				return nil, actors.Reject("not_open", "%s was never opened", tx.Actor())
 			}
-			tx.State.Balance += m.Amount
-			return &pb.Funds{Balance: tx.State.Balance}, nil
-		}),
-		actors.On(Refund, func(tx *actors.Tx[*pb.Account], m *pb.Amount) (*pb.Funds, error) {
 			tx.State.Balance += m.Amount
 			return &pb.Funds{Balance: tx.State.Balance}, nil
 		}),
@@ -53,7 +48,7 @@ func Behavior() *actors.Behavior {
 // The debit of a transfer, the credit to be sent and the refund after a rejection are the
 // effects of one turn.
 func ExampleCommand_Send() {
-	behavior := Behavior()
+	behavior := bank.Behavior()
 	client := &inMemory{behavior: behavior, actors: make(map[actors.ActorID]*actors.Activation)}
 	_, err := Open.Call(context.Background(), client, "alice", &pb.OpenRequest{Deposit: 10})
 	fmt.Println("open:", err)

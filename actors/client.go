@@ -45,6 +45,9 @@ type Invocation struct {
 	// Live is set for a step of [Query.Live]. Invoke then waits until the query's reply or rejection
 	// differs from the cursor's, however long that takes, and then advances the cursor.
 	Live *LiveCursor
+	// Together is set for [ReadTogether], and has its queries. Actor is then zero, Method is [TogetherMethod], and
+	// Invoke returns no payload. A wrapper that checks or changes actors must do so for each query.
+	Together *Together
 }
 
 // ReadInfo describes the state from which a query was answered.
@@ -350,11 +353,7 @@ func (c Command[Req, Rep]) Outcome(ctx context.Context, d Directory, r *Request)
 	if err := OutcomeError(o); err != nil {
 		return none, err
 	}
-	rep := messageType[Rep]().New().Interface()
-	if err := proto.Unmarshal(o.GetReply(), rep); err != nil {
-		return none, undecodable(err, c.String(), string(rep.ProtoReflect().Descriptor().FullName()), false)
-	}
-	return rep.(Rep), nil
+	return decodeReply[Rep](o.GetReply(), c.kind, c.name, false)
 }
 
 // OutcomeError returns an outcome as the [*Error] of the call, or nil if the command took

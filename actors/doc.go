@@ -57,7 +57,7 @@
 //
 // # Turns
 //
-// A turn is one command handled by one actor. It is a transaction:
+// A turn is one command handled by one actor. It is atomic:
 //
 //  1. The handler sees the state as the previous successful turn left it, and no change of a failed turn.
 //  2. Its changes to [Tx.State] and all effects that it requests through its Tx are committed
@@ -76,7 +76,8 @@
 //
 //   - [Command.Send] sends a command to another actor, exactly once and in order for each pair
 //     of actors. [ReplyTo] delivers the reply to the sender, and [IfRejected] handles a
-//     rejection. [Query.Send] queries another actor.
+//     rejection. With [Atomic], the turn and the command take effect together. [Query.Send] queries
+//     another actor.
 //   - [Command.Schedule] sets a durable timer, which fires exactly once each time it is due.
 //     [Schedule] declares a timer that exists from the start.
 //   - [Bucket.Put] writes an entry of an ordered map on disk, the place for data that grows.
@@ -95,16 +96,14 @@
 //
 // # Actors that work together
 //
-// No transaction spans two actors. Instead, a turn sends a command and names the command that
-// undoes its own part if the receiver rejects. This account pays other accounts and never creates
-// or loses money, whatever fails:
+// A send with [Atomic] makes a transaction: the turn and the receiver's command take effect together, or
+// neither does. This account pays other accounts and never creates or loses money, whatever fails:
 //
 //	var (
-//		Open     = actors.NewCommand[*pb.OpenRequest, *pb.Funds]("account", "Open")
-//		Transfer = actors.NewCommand[*pb.TransferRequest, *pb.Funds]("account", "Transfer")
-//		Credit   = actors.NewInternalCommand[*pb.Amount, *pb.Funds]("account", "Credit")
-//		Refund   = actors.NewInternalCommand[*pb.Amount, *pb.Funds]("account", "Refund")
-//		Balance  = actors.NewQuery[*pb.BalanceRequest, *pb.Funds]("account", "Balance")
+//		Open    = actors.NewCommand[*pb.OpenRequest, *pb.Funds]("account", "Open")
+//		Pay     = actors.NewCommand[*pb.TransferRequest, *pb.Funds]("account", "Pay")
+//		Credit  = actors.NewInternalCommand[*pb.Amount, *pb.Funds]("account", "Credit")
+//		Balance = actors.NewQuery[*pb.BalanceRequest, *pb.Funds]("account", "Balance")
 //	)
 //
 //	func Behavior() *actors.Behavior {
@@ -113,13 +112,12 @@
 //				tx.State.Open, tx.State.Balance = true, tx.State.Balance+m.Deposit
 //				return &pb.Funds{Balance: tx.State.Balance}, nil
 //			}),
-//			actors.On(Transfer, func(tx *actors.Tx[*pb.Account], m *pb.TransferRequest) (*pb.Funds, error) {
+//			actors.On(Pay, func(tx *actors.Tx[*pb.Account], m *pb.TransferRequest) (*pb.Funds, error) {
 //				if m.Amount <= 0 || m.Amount > tx.State.Balance {
 //					return nil, actors.Reject("insufficient_funds", "%s has %d", tx.Actor(), tx.State.Balance)
 //				}
 //				tx.State.Balance -= m.Amount
-//				part := &pb.Amount{Amount: m.Amount}
-//				Credit.Send(tx, m.To, part, actors.IfRejected(Refund, part))
+//				Credit.Send(tx, m.To, &pb.Amount{Amount: m.Amount}, actors.Atomic())
 //				return &pb.Funds{Balance: tx.State.Balance}, nil
 //			}),
 //			actors.On(Credit, func(tx *actors.Tx[*pb.Account], m *pb.Amount) (*pb.Funds, error) {
@@ -129,25 +127,21 @@
 //				tx.State.Balance += m.Amount
 //				return &pb.Funds{Balance: tx.State.Balance}, nil
 //			}),
-//			actors.On(Refund, func(tx *actors.Tx[*pb.Account], m *pb.Amount) (*pb.Funds, error) {
-//				tx.State.Balance += m.Amount
-//				return &pb.Funds{Balance: tx.State.Balance}, nil
-//			}),
 //			actors.Read(Balance, func(v actors.View[*pb.Account], _ *pb.BalanceRequest) (*pb.Funds, error) {
 //				return &pb.Funds{Balance: v.State.Balance}, nil
 //			}),
 //		)
 //	}
 //
-// The debit, the credit to send and the refund to run after a rejection are committed together.
-// Clients can't call Credit and Refund, whose tokens come from [NewInternalCommand]. Package
-// examples/bank has the full version.
+// If Credit rejects, the caller of Pay gets that rejection, and both accounts stay as they were.
+// Clients can't call Credit, whose token comes from [NewInternalCommand]. Package examples/bank has the
+// full version, and also the form without a transaction, in which [IfRejected] undoes the debit.
 //
 // # Queries
 //
 // A query's handler gets a [View] and only reads state and buckets. The reply reflects every
 // command that was acknowledged before the query started, unless [MaxLag] allows an older
-// state.
+// state. [ReadTogether] queries several actors as of one moment.
 //
 // [Query.Live] yields a query's reply again whenever it changes, and [Query.WaitUntil] waits for a
 // reply that meets a condition, such as the end of a task that a command has started.

@@ -91,9 +91,14 @@ func invoke[Req, Rep proto.Message](ctx context.Context, client Client, inv Invo
 	if err != nil {
 		return none, err
 	}
+	return decodeReply[Rep](data, inv.Actor.Kind, inv.Method, inv.Query)
+}
+
+func decodeReply[Rep proto.Message](data []byte, kind, method string, query bool) (Rep, error) {
 	rep := messageType[Rep]().New().Interface()
 	if err := proto.Unmarshal(data, rep); err != nil {
-		return none, undecodable(err, inv.Actor.Kind+"."+inv.Method, string(rep.ProtoReflect().Descriptor().FullName()), inv.Query)
+		var none Rep
+		return none, undecodable(err, kind+"."+method, string(rep.ProtoReflect().Descriptor().FullName()), query)
 	}
 	return rep.(Rep), nil
 }
