@@ -128,7 +128,12 @@ func linkCalls(key string, partitions uint32) map[string][]*messages.Call {
 	stale, live := read(), read()
 	stale.MaxLagMs, live.Follow = 10_000, &messages.Follow{}
 	return map[string][]*messages.Call{
-		access.RouteLinkCall: {read(), stale, live, {Kind: "diary", Key: key, Method: "Write"}, {Kind: "diary", Key: key, Delete: true}},
+		access.RouteLinkCall: {
+			read(), stale, live, {Kind: "diary", Key: key, Method: "Write"}, {Kind: "diary", Key: key, Delete: true},
+			ask(&messages.Question{Question: &messages.Question_Together{Together: &messages.ReadTogether{Queries: []*messages.ActorQuery{
+				{Kind: "diary", Key: "alice", Method: "Read"}, {Kind: "diary", Key: key, Method: "Read"},
+			}}}}),
+		},
 		access.RouteLinkRead: {
 			ask(&messages.Question{Question: &messages.Question_Read{Read: &messages.ReadActor{Kind: "diary", Key: key}}}),
 			ask(&messages.Question{Question: &messages.Question_Find{Find: &messages.FindActors{Kind: "diary"}}}),
@@ -139,6 +144,9 @@ func linkCalls(key string, partitions uint32) map[string][]*messages.Call {
 			ask(&messages.Question{Question: &messages.Question_Erasures{Erasures: &messages.AskErasures{}}}),
 			ask(&messages.Question{Question: &messages.Question_Permits{Permits: &messages.AskPermits{}}}),
 			ask(&messages.Question{Question: &messages.Question_Changes{Changes: &messages.ReadChanges{}}}),
+			ask(&messages.Question{Question: &messages.Question_Unlock{Unlock: &messages.ReadUnlock{
+				Actor: &messages.ActorName{Kind: "diary", Key: key},
+			}}}),
 		},
 		access.RouteLinkWatch: {
 			ask(&messages.Question{Question: &messages.Question_Watch{Watch: &messages.WatchEvents{Kind: "diary", Key: key}}}),
@@ -273,7 +281,7 @@ func (w *walk) linkRoute(route string) {
 	for _, c := range linkCalls("alice", partitions)[route] {
 		q := c.GetQuestion()
 		want := messages.Code_CODE_FORBIDDEN
-		if strings.Contains(w.kinds, "diary") && (q == nil || q.GetRead() != nil || q.GetWatch() != nil) {
+		if strings.Contains(w.kinds, "diary") && (q == nil || q.GetRead() != nil || q.GetWatch() != nil || q.GetTogether() != nil) {
 			want = messages.Code_CODE_OK
 		}
 		w.writeOwn()

@@ -177,6 +177,12 @@ func (c *Client) invoke(ctx context.Context, inv actors.Invocation) ([]byte, err
 	if as, ok := ctx.Value((*messages.CallerClaims)(nil)).(*messages.Call); ok {
 		call.Caller, call.Claims = as.GetCaller(), as.GetClaims()
 	}
+	if inv.Together != nil {
+		if err := inv.AcceptTogether(); err != nil {
+			return nil, err
+		}
+		return nil, c.readTogether(ctx, call, inv.Together)
+	}
 	if inv.Query && inv.Live != nil {
 		return c.awaitChange(ctx, call, inv.Live)
 	}

@@ -219,6 +219,10 @@ func (c *Client) sawIndex(partition, index uint64) {
 
 // partitionOf returns the partition that answers a call.
 func (c *Client) partitionOf(call *messages.Call) uint64 {
+	if queries := call.GetQuestion().GetTogether().GetQueries(); len(queries) > 0 {
+		// Any node can answer. This one has at least one of the actors.
+		return ring.Partition(queries[0].GetKind(), queries[0].GetKey(), c.partitions.Load())
+	}
 	if call.GetQuestion() != nil {
 		return call.GetPartition()
 	}

@@ -21,6 +21,8 @@ type Invoker func(ctx context.Context, inv actors.Invocation) ([]byte, error)
 // A live query makes one call for each of its replies, with the invocation's Live set. Such a call
 // lasts until the reply changes, so leave it out of latency figures. A deadline that an interceptor
 // sets ends only that call; the live query continues with the next one.
+//
+// [actors.ReadTogether] makes one call without an actor; the invocation's Together has its queries.
 type Interceptor func(next Invoker) Invoker
 
 // WithInterceptor wraps every call that a contract makes through the client. The first

@@ -62,7 +62,10 @@ func NewUserLimits(requests, streams int, shares Shares) *UserLimits {
 func (l *UserLimits) Collector() prometheus.Collector { return l.limited }
 
 // Admit counts a request. It returns a problem if its client exceeds the rate, or does not read its replies.
-func (l *UserLimits) Admit(i *access.Identity) *httpio.Problem {
+func (l *UserLimits) Admit(i *access.Identity) *httpio.Problem { return l.AdmitN(i, 1) }
+
+// AdmitN is Admit for n requests that only run together. They count for at most a full burst, or they could never run.
+func (l *UserLimits) AdmitN(i *access.Identity, n int) *httpio.Problem {
 	if !i.EndUser() {
 		return nil
 	}
@@ -76,13 +79,14 @@ func (l *UserLimits) Admit(i *access.Identity) *httpio.Problem {
 	if u.held[UnreadBytes] > l.shares[UnreadBytes]/2 {
 		return l.rejectShare(i, UnreadBytes)
 	}
-	if u.requests.AllowN(now, 1) {
+	n = min(n, u.requests.Burst())
+	if u.requests.AllowN(now, n) {
 		return nil
 	}
 	p = l.reject("rate", fmt.Sprintf(
 		"%.80s has exceeded the limit of %d requests per second (--user-rate); the request did not run, retry later", i.Name, l.rate,
 	))
-	p.RetryAfterMillis = int64((1-u.requests.TokensAt(now))*1000/float64(l.rate)) + 1
+	p.RetryAfterMillis = int64((float64(n)-u.requests.TokensAt(now))*1000/float64(l.rate)) + 1
 	return p
 }
 

@@ -94,9 +94,9 @@ func NewAdmissionQueue(submit func(*messages.Call, func(*messages.Reply)), limit
 }
 
 // Submit starts a call now or later, and never blocks. The wait counts toward the call's timeout.
-// Questions and long polls have limits of their own, and operators must reach the engine's actors.
+// Questions to partitions and long polls have limits of their own, and operators must reach the engine's actors.
 func (q *AdmissionQueue) Submit(c *messages.Call, done func(*messages.Reply)) {
-	if c.GetQuestion() != nil || c.GetFollow() != nil || actors.ReservedKind(c.GetKind()) {
+	if c.GetQuestion() != nil && c.GetQuestion().GetTogether() == nil || c.GetFollow() != nil || actors.ReservedKind(c.GetKind()) {
 		q.submit(c, done)
 		return
 	}
@@ -118,7 +118,19 @@ func (q *AdmissionQueue) Submit(c *messages.Call, done func(*messages.Reply)) {
 	}
 }
 
-func weight(c *messages.Call) int { return callOverhead + len(c.GetPayload()) }
+func weight(c *messages.Call) int { return callOverhead*Count(c) + PayloadBytes(c) }
+
+// Count returns the number of calls that a call counts for: 1, or the queries of a read of one moment.
+func Count(c *messages.Call) int { return max(len(c.GetQuestion().GetTogether().GetQueries()), 1) }
+
+// PayloadBytes returns the size of a call's request, or of all requests in a read of one moment.
+func PayloadBytes(c *messages.Call) int {
+	size := len(c.GetPayload())
+	for _, q := range c.GetQuestion().GetTogether().GetQueries() {
+		size += len(q.GetPayload())
+	}
+	return size
+}
 
 // Cost returns what a call would count for now.
 func (q *AdmissionQueue) Cost(c *messages.Call) int {

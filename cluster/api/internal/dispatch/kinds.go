@@ -25,6 +25,8 @@ const (
 	elsewhereName = "(other node)"
 	// leftoverName is the kind of actors that no node serves.
 	leftoverName = "(removed kind)"
+	// severalName is the kind of reads of one moment.
+	severalName = "(several)"
 )
 
 // Kinds finds the kinds and methods that clients may call. It does not change.
@@ -33,6 +35,8 @@ type Kinds struct {
 	names     []string
 	metrics   *Metrics
 	nodesWith func(kind string) []string
+	// Together returns the method that counts reads of one moment. It has no metrics until then.
+	Together func() *Method
 }
 
 // Kind is a behavior with its methods.
@@ -62,6 +66,9 @@ type Method struct {
 // ring's table. nodesWith names the other nodes that serve a kind.
 func NewKinds(behaviors []*actors.Behavior, m *Metrics, nodesWith func(kind string) []string) *Kinds {
 	ks := &Kinds{byName: make(map[string]*Kind), metrics: m, nodesWith: nodesWith}
+	ks.Together = sync.OnceValue(func() *Method {
+		return m.method(&actors.Method{Kind: severalName, Name: actors.TogetherMethod, Query: true})
+	})
 	for _, b := range behaviors {
 		if b.Kind() == actors.SystemKind {
 			continue

@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
 	"github.com/ringmaster/ringmaster/cluster/client/wire"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -78,7 +79,7 @@ func (l *link) endMalformed(err error) {
 
 // submit checks and submits one call.
 func (l *link) submit(c *messages.Call) {
-	id, size := c.GetId(), len(c.GetPayload())
+	id, size := c.GetId(), dispatch.PayloadBytes(c)
 	caller := l.caller.Load()
 	m, problem := l.check(c, caller)
 	if problem == nil && !isLive(c) {

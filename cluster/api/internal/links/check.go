@@ -16,7 +16,7 @@ import (
 // check returns the method of a call, or the reply to an invalid call. A question to a
 // partition has no method.
 func (l *link) check(c *messages.Call, caller *access.Identity) (*dispatch.Method, *messages.Reply) {
-	if p := l.cfg.Callers.Limits.Admit(caller); p != nil {
+	if p := l.cfg.Callers.Limits.AdmitN(caller, dispatch.Count(c)); p != nil {
 		return nil, httpio.OverloadedReply(p)
 	}
 	var m *dispatch.Method
@@ -25,8 +25,11 @@ func (l *link) check(c *messages.Call, caller *access.Identity) (*dispatch.Metho
 	case c.GetCause() != nil:
 		// A client that could name a cause could impersonate any actor.
 		problem = httpio.InvalidReply("the call has a cause, which only sends, timers and tasks of the cluster have; leave it out")
-	case len(c.GetPayload()) > l.cfg.Limits.PayloadBytes && !messages.IsBuiltin(c.GetMethod()): // a state may be larger than any request
+	case dispatch.PayloadBytes(c) > l.cfg.Limits.PayloadBytes && !messages.IsBuiltin(c.GetMethod()): // a state may be larger than a request
 		problem = httpio.InvalidReply(httpio.TooLarge(l.cfg.Limits.PayloadBytes).Message)
+	case c.GetQuestion().GetTogether() != nil:
+		problem = checkTogether(l.cfg.Kinds, caller, c)
+		m = l.cfg.Kinds.Together()
 	case c.GetQuestion() != nil:
 		// The errors of invalid questions list all kinds, which end users must not learn.
 		problem = checkQuestion(l.cfg.Kinds, l.partitions(), c)
@@ -135,6 +138,29 @@ func checkMethod(kinds *dispatch.Kinds, c *messages.Call) (*dispatch.Method, *me
 	return m, nil
 }
 
+// checkTogether checks each query of a read of one moment like a single query.
+func checkTogether(kinds *dispatch.Kinds, caller *access.Identity, c *messages.Call) *messages.Reply {
+	if namesActor(c) || c.GetMaxLagMs() > 0 || c.GetFollow() != nil {
+		return httpio.InvalidReply("a read of one moment has only its queries: no actor, method, payload, request ID or maximum lag")
+	}
+	for _, q := range c.GetQuestion().GetTogether().GetQueries() {
+		if problem := permit(caller, access.RouteLinkCall, q.GetKind(), q.GetKey(), q.GetMethod()); problem != nil {
+			return problem
+		}
+		query := &messages.Call{Kind: q.GetKind(), Key: q.GetKey(), Method: q.GetMethod(), Query: true}
+		if _, problem := checkMethod(kinds, query); problem != nil {
+			return problem
+		}
+	}
+	c.Query = true
+	return nil
+}
+
+// namesActor reports whether a call has fields that only the call of an actor may have.
+func namesActor(c *messages.Call) bool {
+	return c.GetKind() != "" || c.GetKey() != "" || c.GetMethod() != "" || c.GetDelete() || c.GetRequest() != nil || len(c.GetPayload()) > 0
+}
+
 // checkQuestion returns the reply to an invalid question to a partition, else nil. The
 // system partition answers no questions.
 func checkQuestion(kinds *dispatch.Kinds, partitions uint32, c *messages.Call) *messages.Reply {
@@ -155,7 +181,7 @@ func checkQuestion(kinds *dispatch.Kinds, partitions uint32, c *messages.Call) *
 			return actors.ToReply(err)
 		}
 	}
-	if c.GetKind() != "" || c.GetKey() != "" || c.GetMethod() != "" || c.GetDelete() || c.GetRequest() != nil || len(c.GetPayload()) > 0 {
+	if namesActor(c) {
 		return httpio.InvalidReply("a question names only a partition: no actor, method, payload or request ID")
 	}
 	count := uint64(partitions)
