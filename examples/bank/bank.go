@@ -7,10 +7,11 @@ import (
 	pb "github.com/ringmaster/ringmaster/examples/bank/bankpb"
 )
 
-// The contract. An account sends Credit to the one that it pays, and gets Refund if the
-// receiver rejects. Amounts are in cents.
+// The contract. An account sends Credit to the one that it pays. Pay does so in a transaction. Transfer
+// replies at once, and gets Refund if the receiver rejects. Amounts are in cents.
 var (
 	Open     = actors.NewCommand[*pb.OpenRequest, *pb.Funds]("account", "Open")
+	Pay      = actors.NewCommand[*pb.TransferRequest, *pb.Funds]("account", "Pay")
 	Transfer = actors.NewCommand[*pb.TransferRequest, *pb.Funds]("account", "Transfer")
 	Credit   = actors.NewInternalCommand[*pb.Amount, *pb.Funds]("account", "Credit")
 	Refund   = actors.NewInternalCommand[*pb.Amount, *pb.Funds]("account", "Refund")
@@ -22,7 +23,7 @@ const amountMax = 1e12
 
 // Behavior is the behavior of accounts.
 func Behavior() *actors.Behavior {
-	return actors.Define("account", actors.On(Open, open), actors.On(Transfer, transfer),
+	return actors.Define("account", actors.On(Open, open), actors.On(Pay, pay), actors.On(Transfer, transfer),
 		actors.On(Credit, credit), actors.On(Refund, refund), actors.Read(Balance, balance))
 }
 
@@ -37,21 +38,36 @@ func open(tx *actors.Tx[*pb.Account], m *pb.OpenRequest) (*pb.Funds, error) {
 	return &pb.Funds{Balance: m.Deposit}, nil
 }
 
-func transfer(tx *actors.Tx[*pb.Account], m *pb.TransferRequest) (*pb.Funds, error) {
-	switch {
-	case !tx.State.Open:
-		return nil, actors.Reject("not_open", "%s was never opened", tx.Actor())
-	case m.To == tx.Actor().Key || actors.ValidateKey(m.To) != nil:
-		return nil, actors.Reject("bad_account", "%q is not another account", m.To)
-	case m.Amount <= 0:
-		return nil, actors.Reject("bad_amount", "%d is not an amount to pay", m.Amount)
-	case m.Amount > tx.State.Balance:
-		return nil, actors.Reject("insufficient_funds", "%s has %d, less than %d", tx.Actor(), tx.State.Balance, m.Amount)
+func pay(tx *actors.Tx[*pb.Account], m *pb.TransferRequest) (*pb.Funds, error) {
+	if err := debit(tx, m); err != nil {
+		return nil, err
 	}
-	tx.State.Balance -= m.Amount
+	Credit.Send(tx, m.To, &pb.Amount{Amount: m.Amount}, actors.Atomic())
+	return &pb.Funds{Balance: tx.State.Balance}, nil
+}
+
+func transfer(tx *actors.Tx[*pb.Account], m *pb.TransferRequest) (*pb.Funds, error) {
+	if err := debit(tx, m); err != nil {
+		return nil, err
+	}
 	part := &pb.Amount{Amount: m.Amount}
 	Credit.Send(tx, m.To, part, actors.IfRejected(Refund, part))
 	return &pb.Funds{Balance: tx.State.Balance}, nil
+}
+
+func debit(tx *actors.Tx[*pb.Account], m *pb.TransferRequest) error {
+	switch {
+	case !tx.State.Open:
+		return actors.Reject("not_open", "%s was never opened", tx.Actor())
+	case m.To == tx.Actor().Key || actors.ValidateKey(m.To) != nil:
+		return actors.Reject("bad_account", "%q is not another account", m.To)
+	case m.Amount <= 0:
+		return actors.Reject("bad_amount", "%d is not an amount to pay", m.Amount)
+	case m.Amount > tx.State.Balance:
+		return actors.Reject("insufficient_funds", "%s has %d, less than %d", tx.Actor(), tx.State.Balance, m.Amount)
+	}
+	tx.State.Balance -= m.Amount
+	return nil
 }
 
 func credit(tx *actors.Tx[*pb.Account], m *pb.Amount) (*pb.Funds, error) {
