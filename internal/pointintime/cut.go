@@ -4,8 +4,10 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math"
+	"time"
 
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/messages"
 )
 
 // A cut merges the logs of all groups, so that the entries that have passed are consistent at every moment.
@@ -15,8 +17,11 @@ import (
 // outbox that the other has not received, which loses money. So an entry waits until the sends that it receives
 // were sent, and the sends that it reports as delivered were received.
 //
-// Both events were committed before the entry was proposed, so entries never wait for each other in a cycle. What
-// still waits at the end depends on an entry after the time. The entries that have passed are thus the newest
+// A transaction's turns name the entry that they depend on, in Turn.after. So a cut has a decision only with all prepared
+// turns before it, and the end of a prepared turn only with its decision. The restored cluster finishes the rest.
+//
+// All these events were committed before the entry was proposed, so entries never wait for each other in a cycle.
+// What still waits at the end depends on an entry after the time. The entries that have passed are thus the newest
 // consistent cut, and no second pass is needed.
 type cut struct {
 	// apply gets the entries with effects that pass, decoded.
@@ -24,6 +29,8 @@ type cut struct {
 	streams streams
 	// passed is the newest entry of each partition that has passed.
 	passed []uint64
+	// recovered is the set of partitions whose logs lost entries before the base backup; see skipLost.
+	recovered map[uint64]bool
 	// logs has the entries that wait, by group; groups lists its keys in the order of their first use.
 	logs   map[uint64]*waitingLog
 	groups []uint64
@@ -63,9 +70,9 @@ func (c *cut) add(e *entry) error {
 	return c.store.write(rows.Op{Kind: rows.Put, Key: rows.LogKey(e.group, e.index), Value: append(value, e.data...)})
 }
 
-// advance lets all entries pass that can.
-func (c *cut) advance() error {
-	for moved := true; moved; {
+// advance lets all entries pass that can. All logs were added up to the time covered.
+func (c *cut) advance(covered time.Time) error {
+	for moved := true; moved || c.skipLost(covered); {
 		moved = false
 		for _, group := range c.groups {
 			for log := c.logs[group]; len(log.entries) > 0; {
@@ -83,6 +90,49 @@ func (c *cut) advance() error {
 	return nil
 }
 
+// lostAfter exceeds the difference between the clocks of a healthy cluster.
+const lostAfter = time.Minute
+
+// skipLost frees the oldest turn that waits for a lost entry, and reports whether there was one.
+//
+// An atomic send can wait in a queue while its sender's group recovers from the loss of its majority. The index that
+// it names then belongs to a later entry, or to none, and waiting for it would end the cut for good. Only time tells
+// such an index from a valid one, so the cut trusts time only where a log has lost entries.
+func (c *cut) skipLost(covered time.Time) bool {
+	var oldest *waitingLog
+	before := covered.Add(-lostAfter).UnixNano()
+	for _, group := range c.groups {
+		log := c.logs[group]
+		if len(log.entries) == 0 {
+			continue
+		}
+		e := log.entries[0]
+		if rest := e.effects.GetTurns()[log.checked:]; e.time < before && len(rest) > 0 && c.recovered[rest[0].GetAfter().GetPartition()] {
+			oldest, before = log, e.time
+		}
+	}
+	if oldest != nil {
+		oldest.checked++
+	}
+	return oldest != nil
+}
+
+// allows reports whether everything that a log's first entry depends on has passed.
+func (c *cut) allows(log *waitingLog) bool {
+	e := log.entries[0]
+	for turns := e.effects.GetTurns(); log.checked < len(turns); log.checked++ {
+		if t := turns[log.checked]; !c.hasPassed(t.GetAfter()) || !c.streams.wasSent(e.group, t) {
+			return false
+		}
+	}
+	return c.streams.wereReceived(e.group, e.effects.GetDelivered())
+}
+
+// hasPassed is true for nil, and for the entries of the base backup.
+func (c *cut) hasPassed(at *messages.LogPosition) bool {
+	return at.GetPartition() < uint64(len(c.passed)) && at.GetIndex() <= c.passed[at.GetPartition()]
+}
+
 // pass applies the first entry of a log, unless it must wait.
 func (c *cut) pass(log *waitingLog) (passed bool, err error) {
 	e := log.entries[0]
@@ -95,7 +145,7 @@ func (c *cut) pass(log *waitingLog) (passed bool, err error) {
 				return false, err
 			}
 		}
-		if !c.streams.allow(e.group, e.effects, &log.checked) {
+		if !c.allows(log) {
 			return false, nil
 		}
 		c.streams.record(e.group, e.effects)

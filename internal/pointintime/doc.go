@@ -11,6 +11,7 @@
 //
 //   - The result has every change up to [State].Reached, and none after the requested time.
 //   - The result is a consistent cut: every received send was sent, and every send is received or in its outbox.
+//     If it has a turn of a transaction, it has the others too, at least as prepared turns.
 //   - The same time gives the same rows and the same ID, so an interrupted restore can continue.
 //   - Memory grows neither with the archive nor with the rows. Temporary files are unreadable once the process ends.
 package pointintime

@@ -31,6 +31,8 @@ type cluster struct {
 	progress                 *messages.ArchiveProgress
 	logs                     map[uint64]*groupLog
 	sent                     map[route]uint64
+	// recovered makes backups say that all logs have lost entries.
+	recovered bool
 }
 
 // groupLog has the entries of a group that are not archived yet.
@@ -76,9 +78,12 @@ func (c *cluster) emptyBackup(seconds float64) {
 		out, err := w.Partition(p)
 		c.check(err)
 		sum := rows.Checksum(nil)
+		applied := &messages.AppliedRow{Index: archive.Archived(c.progress, c.table.GetArchive(), p)}
+		if c.recovered {
+			applied.RecoveredIndex = applied.GetIndex()
+		}
 		c.check(out.Add(&messages.BackupChunk{
-			Partition: p, Checksum: sum, Last: true, TotalChecksum: rows.RunningChecksum(0, sum),
-			Applied: &messages.AppliedRow{Index: archive.Archived(c.progress, c.table.GetArchive(), p)},
+			Partition: p, Checksum: sum, Last: true, TotalChecksum: rows.RunningChecksum(0, sum), Applied: applied,
 		}))
 		file, err := out.Close()
 		c.check(err)
@@ -126,8 +131,10 @@ func (c *cluster) commit(group uint64, seconds float64, e *messages.Entry) {
 	c.logs[group].values = append(c.logs[group].values, rows.EncodeLogEntry(e.GetTerm(), 0, data))
 }
 
-func (c *cluster) turns(group uint64, seconds float64, turns ...*messages.Turn) {
+// turns commits an entry, and returns its position in the group's first partition.
+func (c *cluster) turns(group uint64, seconds float64, turns ...*messages.Turn) *messages.LogPosition {
 	c.commit(group, seconds, &messages.Entry{Turns: turns})
+	return &messages.LogPosition{Partition: group, Index: c.logs[group].archived + uint64(len(c.logs[group].values))}
 }
 
 // segment archives the new entries of some groups, and returns the file.
@@ -174,7 +181,7 @@ func (c *cluster) replay(a *Archive, cfg Config) *State {
 	return s
 }
 
-// describe lists the states and the undelivered sends of all partitions.
+// describe lists the states, the undelivered sends and the prepared turns of all partitions.
 func (c *cluster) describe(s backup.Source) (text string) {
 	for p := range uint64(c.table.GetPartitionCount()) + 1 {
 		c.check(s.Chunks(p, func(chunk *messages.BackupChunk) error {
@@ -186,6 +193,8 @@ func (c *cluster) describe(s backup.Source) (text string) {
 					text += fmt.Sprintf("%d:%s ", p, v.GetState())
 				case *messages.Send:
 					text += fmt.Sprintf("%d>%d ", p, v.GetPartition())
+				case *messages.PreparedTurn:
+					text += fmt.Sprintf("%d?%s ", p, v.GetTurn().GetState().GetWhole())
 				}
 			}
 			return nil

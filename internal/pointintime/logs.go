@@ -83,8 +83,10 @@ func (a *Archive) logsAfter(m *messages.BackupManifest, only actors.ActorID, unt
 	return l
 }
 
-// covered returns the time up to which all partitions are complete so far.
-func (l *logs) covered() time.Time { return time.Unix(0, slices.Min(l.complete[l.first:l.last+1])) }
+// covered returns the time up to which all partitions were read so far.
+func (l *logs) covered() time.Time {
+	return time.Unix(0, min(slices.Min(l.complete[l.first:l.last+1]), l.until.UnixNano()))
+}
 
 // read visits each entry once, those of a partition in order, and calls pause after each segment.
 func (l *logs) read(ctx context.Context, visit func(*entry) error, pause func() error) error {

@@ -74,7 +74,7 @@ func (r *replay) run(ctx context.Context, memory int) (err error) {
 			return fmt.Errorf("the base backup %s: %w", r.Base, err)
 		}
 	}
-	c := &cut{streams: r.streams, passed: slices.Clone(r.logs.index), logs: map[uint64]*waitingLog{}, store: r.store, memory: memory}
+	c := r.newCut(memory)
 	if r.cfg.Only.Key != "" {
 		err = r.logs.readPartition(ctx, r.apply) // one partition is consistent with itself
 	} else {
@@ -88,6 +88,18 @@ func (r *replay) run(ctx context.Context, memory int) (err error) {
 	}
 	r.describe(min(r.logs.reached, c.complete()))
 	return nil
+}
+
+// newCut returns a cut that starts at the base backup.
+func (r *replay) newCut(memory int) *cut {
+	c := &cut{
+		streams: r.streams, passed: slices.Clone(r.logs.index), recovered: map[uint64]bool{},
+		logs: map[uint64]*waitingLog{}, store: r.store, memory: memory,
+	}
+	for p, applied := range r.applied {
+		c.recovered[uint64(p)] = applied.GetRecoveredIndex() > 0
+	}
+	return c
 }
 
 // passedEntries may wait between the two goroutines of applyCut.
@@ -108,7 +120,7 @@ func (r *replay) applyCut(ctx context.Context, c *cut) error {
 	}
 	group.Go(func() error {
 		defer close(passed)
-		return r.logs.read(ctx, c.add, c.advance)
+		return r.logs.read(ctx, c.add, func() error { return c.advance(r.logs.covered()) })
 	})
 	group.Go(func() error {
 		for e := range passed {

@@ -1,6 +1,7 @@
 package pointintime
 
 import (
+	"cmp"
 	"maps"
 
 	"github.com/ringmaster/ringmaster/messages"
@@ -28,16 +29,16 @@ func (all streams) of(from, to uint64) *stream {
 	return s
 }
 
-// allow reports whether an entry's received sends were sent, and its delivered sends were received. It skips the
-// turns before *checked, and advances that.
-func (all streams) allow(group uint64, e *messages.Entry, checked *int) bool {
-	for ; *checked < len(e.GetTurns()); *checked++ {
-		t := e.GetTurns()[*checked]
-		if d := t.GetCause().GetDelivery(); d != nil && all.of(d.GetSource(), group+uint64(t.GetOffset())).sent < d.GetSequence() {
-			return false
-		}
-	}
-	for _, d := range e.GetDelivered() {
+// wasSent reports whether the send that has caused a turn was sent, if there is one. A prepared turn receives its
+// send only with its decision, but other actors may commit before that.
+func (all streams) wasSent(group uint64, t *messages.Turn) bool {
+	d := cmp.Or(t.GetPrepared().GetTurn(), t).GetCause().GetDelivery()
+	return d == nil || all.of(d.GetSource(), group+uint64(t.GetOffset())).sent >= d.GetSequence()
+}
+
+// wereReceived reports whether the sends that an entry reports as delivered were received.
+func (all streams) wereReceived(group uint64, delivered []*messages.Delivered) bool {
+	for _, d := range delivered {
 		if all.of(group+uint64(d.GetOffset()), d.GetPartition()).received < d.GetSequence() {
 			return false
 		}
