@@ -2,12 +2,14 @@ package cmd
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/ringmaster/ringmaster/cluster/client"
 	"github.com/ringmaster/ringmaster/cmd/internal/bench"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
@@ -29,6 +31,8 @@ type benchConfig struct {
 	// steps and http are for the workflow workload.
 	steps int
 	http  bool
+	// receivers is for the transfer workload.
+	receivers int
 }
 
 // Upper limits of bench flags.
@@ -47,6 +51,9 @@ func benchCommand(env *cli.Env) *cobra.Command {
 verify that no acknowledged command was lost or applied twice. Exits with 8 if
 one was.
 
+With --workload transfer, each command is a transaction that moves money
+between two of --keys accounts of examples/bank. The total must not change.
+
 With --workload workflow, each client starts a run of --steps empty tasks,
 waits for its result, and verifies that each step counted once. The nodes
 must serve the workflow of examples/steps, as this program does.
@@ -57,6 +64,7 @@ does not verify the data.`,
 		Example: `  ringmaster bench --duration 10s
   ringmaster bench --addr 10.0.0.5:7420,10.0.0.6:7420 --workload register \
     --clients 1024 --duration 30s -o json
+  ringmaster bench --workload transfer --clients 256 --receivers 1
   ringmaster bench --workload workflow --steps 3 --clients 256
   ringmaster bench --actor counter --method Add --data '{"delta":2}'`,
 		Args: cli.NoArguments,
@@ -65,10 +73,11 @@ does not verify the data.`,
 	cli.RemoteFlags(c, &b.remote, 30*time.Second, "time limit of one command, including retries")
 	b.out.AddFlags(c)
 	f := c.Flags()
-	f.StringVar(&b.workload, "workload", "register", "counter (add 1), register (write a value) or workflow (run --steps tasks)")
+	f.StringVar(&b.workload, "workload", "register", "counter (add 1), register (write a value), transfer or workflow")
+	f.IntVar(&b.receivers, "receivers", 0, "number of accounts that get all transfers; 0: any account")
 	f.IntVar(&b.steps, "steps", 3, "number of steps of each run, with --workload workflow")
 	f.BoolVar(&b.http, "http", false, "use HTTP instead of the Go client, with --workload workflow")
-	cli.DisableVariables(f, "steps", "http")
+	cli.DisableVariables(f, "steps", "http", "receivers")
 	f.StringVar(&b.kind, "actor", "", "actor kind to measure, instead of --workload")
 	f.StringVar(&b.method, "method", "", "command or query to call with --actor")
 	f.StringVar(&b.data, "data", "{}", "request for --method: JSON, @FILE, or '-' for standard input")
@@ -79,7 +88,7 @@ does not verify the data.`,
 	f.StringVar(&b.receipts, "receipts", "", "write receipts of acknowledged commands to this file, for 'ringmaster audit'")
 	f.Var(cli.SizeFlag(&b.valueBytes, 1), "value-bytes", "size of a register's value")
 	_ = c.RegisterFlagCompletionFunc("workload",
-		cobra.FixedCompletions([]string{"counter", "register", bench.Workflow}, cobra.ShellCompDirectiveNoFileComp))
+		cobra.FixedCompletions([]string{"counter", "register", bench.Transfer, bench.Workflow}, cobra.ShellCompDirectiveNoFileComp))
 	return c
 }
 
@@ -104,16 +113,18 @@ func (b *benchConfig) check() error {
 		return exit.Errorf(exit.Usage, "--duration and --timeout must be positive; --warmup must not be negative")
 	}
 	switch {
-	case b.http && !b.runsWorkflow():
+	case b.http && !b.runs(bench.Workflow):
 		return exit.Errorf(exit.Usage, "--http needs --workload workflow")
-	case b.receipts != "" && b.runsWorkflow():
+	case b.receivers != 0 && !b.runs(bench.Transfer):
+		return exit.Errorf(exit.Usage, "--receivers needs --workload transfer")
+	case b.receipts != "" && b.runs(bench.Workflow):
 		return exit.Errorf(exit.Usage, "--receipts needs a workload of commands; use --workload counter or register")
 	}
 	return nil
 }
 
-func (b *benchConfig) runsWorkflow() bool {
-	return b.workload == bench.Workflow && b.kind == "" && b.method == ""
+func (b *benchConfig) runs(workload string) bool {
+	return b.workload == workload && b.kind == "" && b.method == ""
 }
 
 func runBench(ctx context.Context, env *cli.Env, b *benchConfig) (err error) {
@@ -121,10 +132,10 @@ func runBench(ctx context.Context, env *cli.Env, b *benchConfig) (err error) {
 		return err
 	}
 	b.load.Timeout = b.remote.Timeout
-	if b.runsWorkflow() {
+	if b.runs(bench.Workflow) {
 		return benchWorkflow(ctx, env, b)
 	}
-	load, err := benchWorkload(env, b)
+	run, err := newBenchRun(env, b)
 	if err != nil {
 		return err
 	}
@@ -134,29 +145,27 @@ func runBench(ctx context.Context, env *cli.Env, b *benchConfig) (err error) {
 	}
 	defer c.Close()
 	env.Say("%s: %s, %s, %v after %v of warm-up",
-		load.Name, term.Quantity(b.load.Clients, "client"), term.Quantity(b.load.Keys, "key"), b.load.Duration, b.load.Warmup)
-	file, err := bench.CreateReceipts(b.receipts)
+		run.Name(), term.Quantity(b.load.Clients, "client"), term.Quantity(b.load.Keys, "key"), b.load.Duration, b.load.Warmup)
+	receipts, err := bench.CreateReceipts(b.receipts)
 	if err != nil {
 		return err
 	}
-	if file != nil {
-		b.load.Receipt = file.Add
-	}
-	run := bench.New(b.load, load, c)
-	report := run.Measure(ctx)
-	if err := file.Close(); err != nil {
+	report, err := run.Measure(ctx, c, receipts)
+	if err := errors.Join(err, receipts.Close()); err != nil {
 		return err
 	}
-	if load.Verifiable() {
+	if run.Verifiable() {
 		env.Say("verifying %s", term.Quantity(report.Keys, "key"))
 		run.Verify(context.WithoutCancel(ctx), report)
 	}
 	if err := env.Print(&b.out, report, func(p *term.Page) { benchText(p, report) }, func() []string {
-		return []string{load.Name}
+		return []string{report.Workload}
 	}); err != nil {
 		return err
 	}
 	switch {
+	case report.Total != report.ExpectedTotal:
+		return exit.Errorf(exit.Check, "the balances add up to %d, not %d", report.Total, report.ExpectedTotal)
 	case report.Lost > 0 || report.Duplicated > 0:
 		return exit.Errorf(exit.Check, "%d acknowledged commands lost, %d applied twice", report.Lost, report.Duplicated)
 	case report.Unread > 0:
@@ -171,7 +180,9 @@ func benchText(p *term.Page, r *bench.Report) {
 	p.Linef("%s   %s   %s   %.1f s", r.Workload, term.Quantity(r.Clients, "client"), term.Quantity(r.Keys, "key"), r.DurationS)
 	p.Linef("  throughput  %s ops/s", term.Thousands(int64(r.OpsPerS)))
 	p.Linef("  latency     p50 %.2f ms   p99 %.2f ms   p99.9 %.2f ms   max %.1f ms", r.P50Ms, r.P99Ms, r.P999Ms, r.MaxMs)
-	p.Linef("  outage      %.0f ms at most for one key", r.MaxGapMs)
+	if r.Workload != bench.Transfer {
+		p.Linef("  outage      %.0f ms at most for one key", r.MaxGapMs)
+	}
 	p.Linef("  results     %s acknowledged   %d errors, %d of them with unknown outcome",
 		term.Thousands(r.Acknowledged), r.Errors, r.Unknown)
 	switch {
@@ -184,10 +195,34 @@ func benchText(p *term.Page, r *bench.Report) {
 	default:
 		p.Linef("  verified    no")
 	}
+	if r.Total != r.ExpectedTotal {
+		p.Linef("  total       %s", p.Paint(term.Red, fmt.Sprintf("CHANGED by %+d", r.Total-r.ExpectedTotal)))
+	} else if r.ExpectedTotal != 0 {
+		p.Linef("  total       %s", p.Paint(term.Green, "the balances add up"))
+	}
 	p.Linef("  client      %.1f µs of CPU time per command", r.ClientCPUUsPerOp)
 	if r.ErrorSample != "" {
 		p.Linef("  error       %s", r.ErrorSample)
 	}
+}
+
+// benchRun is a measurement of commands.
+type benchRun interface {
+	Name() string
+	Measure(ctx context.Context, c *client.Client, receipts *bench.Receipts) (*bench.Report, error)
+	Verifiable() bool
+	Verify(ctx context.Context, report *bench.Report)
+}
+
+func newBenchRun(env *cli.Env, b *benchConfig) (benchRun, error) {
+	if b.runs(bench.Transfer) {
+		return bench.NewTransfers(b.load, b.receivers, env.Behavior(bench.TransferKind))
+	}
+	workload, err := benchWorkload(env, b)
+	if err != nil {
+		return nil, err
+	}
+	return bench.New(b.load, workload), nil
 }
 
 // benchWorkload returns the workload that the flags select.

@@ -19,6 +19,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"github.com/ringmaster/ringmaster/cmd"
+	"github.com/ringmaster/ringmaster/examples/bank"
 	"github.com/ringmaster/ringmaster/examples/counter"
 	"github.com/ringmaster/ringmaster/examples/register"
 	"github.com/ringmaster/ringmaster/examples/room"
@@ -33,6 +34,7 @@ func TestMain(m *testing.M) {
 		"ringmaster-buggy": func() { cmd.Main(buggy()...) },
 		// The same program under another name.
 		"ringmaster-rooms":     func() { cmd.Main(counter.Behavior(), register.Behavior(), room.Behavior()) },
+		"ringmaster-bank":      func() { cmd.Main(bank.Behavior()) },
 		"ringmaster-crashing":  crashing,
 		"ringmaster-faulty":    faulty,
 		"ringmaster-orders":    orders,

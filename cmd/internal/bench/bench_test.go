@@ -88,3 +88,25 @@ func TestBenchMeasuresOutages(t *testing.T) {
 		t.Errorf("gap %d, want 60", k.gap)
 	}
 }
+
+func TestBenchVerifiesTransfers(t *testing.T) {
+	// The first account has paid the second twice, and perhaps a third time.
+	transfers := &Transfers{accounts: make([]account, 2)}
+	transfers.accounts[0].known.Store(-2)
+	transfers.accounts[0].unsureOut.Store(1)
+	transfers.accounts[1].known.Store(2)
+	transfers.accounts[1].unsureIn.Store(1)
+	for name, test := range map[string]struct{ paid, got, lost, duplicated, change int64 }{
+		"two":                   {2, 2, 0, 0, 0},
+		"three":                 {3, 3, 0, 0, 0},
+		"half of the third":     {3, 2, 0, 0, -1},
+		"one is lost":           {1, 1, 1, 1, 0},
+		"a receiver has a gift": {2, 4, 0, 1, 2},
+	} {
+		r := &Report{}
+		transfers.compare([]int64{deposit - test.paid, deposit + test.got}, r)
+		if r.Lost != test.lost || r.Duplicated != test.duplicated || r.Total-r.ExpectedTotal != test.change {
+			t.Errorf("%s: got %+v", name, r)
+		}
+	}
+}

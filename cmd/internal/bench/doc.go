@@ -3,6 +3,7 @@
 // recorded outcomes, which shows whether an acknowledged command was lost or applied twice.
 //
 // [MeasureWorkflow] is the same for runs of a workflow, whose results it verifies as they arrive.
+// [Transfers] measures transactions, and verifies that the balances add up.
 //
 // Every measurement uses new keys, so it assumes only that nobody else writes to them.
 package bench

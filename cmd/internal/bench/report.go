@@ -30,6 +30,10 @@ type Report struct {
 	// command explains.
 	Lost       int64 `json:"lost"`
 	Duplicated int64 `json:"duplicated"`
+	// Total is the sum of all balances after transfers, and ExpectedTotal the sum before. Lost and
+	// Duplicated then count the money that accounts lack, and have in excess.
+	Total         int64 `json:"total,omitempty"`
+	ExpectedTotal int64 `json:"expected_total,omitempty"`
 	// Verified counts the keys that were read back, Unread those that could not be read.
 	Verified int `json:"verified"`
 	Unread   int `json:"unread"`

@@ -23,8 +23,6 @@ type Config struct {
 	Duration, Warmup time.Duration
 	// Timeout limits one command, including retries.
 	Timeout time.Duration
-	// Receipt gets the receipt of each acknowledged command, concurrently. It may be nil.
-	Receipt func(actors.Receipt)
 }
 
 // Run is one measurement. Clients have no goroutines: the reply to a command starts
@@ -33,6 +31,7 @@ type Run struct {
 	cfg      Config
 	workload *Workload
 	client   *client.Client
+	receipts *Receipts
 	keys     []keyState
 	// zero is the origin of the times in keys.
 	zero time.Time
@@ -70,8 +69,8 @@ func (k *keyState) ended(number, start, now int64, code messages.Code) {
 }
 
 // New prepares a run. It adds keys if the workload needs one for each client.
-func New(cfg Config, workload *Workload, c *client.Client) *Run {
-	r := &Run{cfg: cfg, workload: workload, client: c, zero: time.Now()}
+func New(cfg Config, workload *Workload) *Run {
+	r := &Run{cfg: cfg, workload: workload, zero: time.Now()}
 	if workload.exclusive {
 		// Each key has one client, so that the last acknowledged value is known.
 		cfg.Keys = max(cfg.Keys, cfg.Clients)
@@ -91,8 +90,15 @@ func newPrefix() string {
 	return "bench-" + hex.EncodeToString(id[:]) + "-"
 }
 
-// Measure runs the clients and returns their results.
-func (r *Run) Measure(ctx context.Context) *Report {
+// Name is the workload's name.
+func (r *Run) Name() string { return r.workload.Name }
+
+// Verifiable reports whether [Run.Verify] can check the workload's effects.
+func (r *Run) Verifiable() bool { return r.workload.check != nil }
+
+// Measure runs the clients and returns their results. receipts may be nil.
+func (r *Run) Measure(ctx context.Context, c *client.Client, receipts *Receipts) (*Report, error) {
+	r.client, r.receipts = c, receipts
 	report := measure(ctx, r.cfg, func(l *load.Load) {
 		for i := range r.cfg.Clients {
 			l.Chain(func(done func(error)) { r.send(r.chooseKey(i), done) })
@@ -102,7 +108,7 @@ func (r *Run) Measure(ctx context.Context) *Report {
 	for i := range r.keys {
 		report.MaxGapMs = max(report.MaxGapMs, float64(r.keys[i].gap)/1e6)
 	}
-	return report
+	return report, nil
 }
 
 // chooseKey returns a random key for the client with an index.
@@ -128,8 +134,8 @@ func (r *Run) send(key *keyState, done func(error)) {
 	}
 	r.client.Go(call, func(reply *messages.Reply) {
 		key.ended(number, start, r.now(), reply.GetCode())
-		if r.cfg.Receipt != nil && reply.GetCode() == messages.Code_CODE_OK && !w.reads {
-			r.cfg.Receipt(actors.ReceiptOf(call, reply))
+		if r.receipts != nil && reply.GetCode() == messages.Code_CODE_OK && !w.reads {
+			r.receipts.Add(actors.ReceiptOf(call, reply))
 		}
 		done(actors.FromReply(reply))
 	})

@@ -42,7 +42,7 @@ func NewWorkload(name string, b *actors.Behavior, valueBytes int) (*Workload, er
 	case "register":
 		return registerWorkload(b, valueBytes)
 	}
-	return nil, exit.Errorf(exit.Usage, "--workload %q: use counter, register or workflow", name)
+	return nil, exit.Errorf(exit.Usage, "--workload %q: use counter, register, transfer or workflow", name)
 }
 
 // FixedWorkload returns a workload that sends the same request to every actor. It cannot be
@@ -50,9 +50,6 @@ func NewWorkload(name string, b *actors.Behavior, valueBytes int) (*Workload, er
 func FixedWorkload(kind string, m *actors.Method, payload []byte) *Workload {
 	return &Workload{Name: kind + "." + m.Name, kind: kind, command: m.Name, reads: m.Query, payload: func(int64) []byte { return payload }}
 }
-
-// Verifiable reports whether [Run.Verify] can check the workload's effects.
-func (w *Workload) Verifiable() bool { return w.check != nil }
 
 // methods returns a command and a query that a workload needs.
 func methods(b *actors.Behavior, kind, command, query string) (*Workload, *actors.Method, error) {
