@@ -33,6 +33,8 @@ type system struct {
 	start func(ctx context.Context, o options, c *cluster) error
 	// check, if set, runs after a measurement, and fails if that does not count.
 	check func(ctx context.Context, c *cluster) error
+	// forks is set if the nodes work in further processes, so that CPU time and memory are unknown.
+	forks bool
 }
 
 // A cluster is the processes, ports and files of one run.
@@ -47,6 +49,10 @@ type cluster struct {
 	version   string
 	// env has further variables for the processes.
 	env []string
+	// owner is the user of the processes; nil: this program's.
+	owner *syscall.Credential
+	// stopSignal ends a process, with its children.
+	stopSignal syscall.Signal
 }
 
 type process struct {
@@ -65,7 +71,7 @@ func newCluster(ctx context.Context, parent string) (*cluster, error) {
 		release()
 		return nil, err
 	}
-	return &cluster{dir: dir, firstPort: first, releasePorts: release}, nil
+	return &cluster{dir: dir, firstPort: first, releasePorts: release, stopSignal: syscall.SIGKILL}, nil
 }
 
 // listeners returns an address for each node. Each purpose has its own number, from 0.
@@ -97,7 +103,7 @@ func (c *cluster) start(name string, cmd *exec.Cmd) error {
 	// Restate links the AWS SDK, which must not look for a cloud's metadata service.
 	cmd.Env = append(cmd.Env, "AWS_EC2_METADATA_DISABLED=true")
 	// Ctrl-C reaches only this program, and the servers don't outlive it even after kill -9.
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL, Credential: c.owner}
 	if err := cmd.Start(); err != nil {
 		return err
 	}
@@ -151,7 +157,7 @@ func (c *cluster) logTails() string {
 
 func (c *cluster) close() error {
 	for _, p := range c.processes {
-		_ = p.cmd.Process.Kill() // it may have ended
+		_ = p.cmd.Process.Signal(c.stopSignal) // it may have ended
 	}
 	for _, p := range c.processes {
 		<-p.ended
@@ -163,7 +169,7 @@ func (c *cluster) close() error {
 // usage returns what each node has used since it started.
 func (c *cluster) usage() ([]load.Usage, error) {
 	var all []load.Usage
-	for _, p := range c.processes[:nodeCount] {
+	for _, p := range c.processes[:min(nodeCount, len(c.processes))] {
 		u, err := load.UsageOf(p.cmd.Process.Pid)
 		if err != nil {
 			return nil, fmt.Errorf("%s has ended: %w", p.name, err)

@@ -1,7 +1,7 @@
 //go:build linux
 
-// Writebench compares Ringmaster with etcd, Restate and Proto.Actor: durable writes, reads, workflows and
-// slow handlers. It also measures what an archive costs. It prints the tables behind docs/scale.md.
+// Writebench compares Ringmaster with etcd, PostgreSQL, Restate and Proto.Actor: durable writes, reads, transfers,
+// workflows and slow handlers. It also measures what an archive costs. It prints the tables behind docs/scale.md.
 // Each run starts a new cluster of three processes. Run it with "make writebench".
 //
 // It is a module of its own, so that Ringmaster depends on neither etcd's client nor Proto.Actor's cluster.
@@ -29,6 +29,7 @@ import (
 // defaultRows are those of docs/scale.md.
 const defaultRows = "go/64/1,go/64/256,go/64/1024,go/4KiB/256,go/64KiB/64,read/64/256," +
 	"grpc/64/256,typed/64/256,stream/64/256,routed/64/256,batch/64/256," +
+	"transfer/10000/1,transfer/10000/256,one-receiver/10000/256," +
 	"counter/0/256,workflow/3/1,workflow/3/256,busy/1000/64"
 
 // options are the values of the flags.
@@ -39,8 +40,8 @@ type options struct {
 	alone            bool
 	dir              string
 	// The servers, and the program with Restate's handlers.
-	program, etcd, restate, restateHandler, weed string
-	nodeFlags                                    []string
+	program, etcd, restate, restateHandler, weed, postgres string
+	nodeFlags                                              []string
 }
 
 func main() {
@@ -63,7 +64,7 @@ func parseFlags() (options, error) {
 	bin := filepath.Dir(self)
 	var o options
 	flag.StringVar(&o.rows, "rows", defaultRows, "rows as CLIENT/SIZE/CALLERS, separated by commas. SIZE is the bytes of a value,\n"+
-		"the steps of a workflow, or the microseconds of a busy handler. The clients are\n"+
+		"the number of accounts, the steps of a workflow, or the microseconds of a busy handler. The clients are\n"+
 		strings.Join(slices.Sorted(maps.Keys(clients)), ", "))
 	flag.IntVar(&o.runs, "runs", 3, "runs of which the median is reported")
 	flag.IntVar(&o.keys, "keys", 10_000, "keys that the callers use")
@@ -76,6 +77,7 @@ func parseFlags() (options, error) {
 	flag.StringVar(&o.restate, "restate", "restate-server", "Restate's server; without it, its rows are skipped")
 	flag.StringVar(&o.restateHandler, "restate-handler", filepath.Join(bin, "restate-handlers"), "the counter and the workflow for Restate")
 	flag.StringVar(&o.weed, "weed", "weed", "SeaweedFS's program, for the client archived; .ci/weed prints its path")
+	flag.StringVar(&o.postgres, "postgres", "", "directory of PostgreSQL's programs, if it is not in the PATH; 'pg_config --bindir' prints it")
 	flag.Func("node-flags", "`flags` for Ringmaster's nodes, such as \"--memory 512MiB\"", func(s string) error {
 		o.nodeFlags = append(o.nodeFlags, strings.Fields(s)...)
 		return nil

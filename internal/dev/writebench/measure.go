@@ -48,10 +48,16 @@ func measure(ctx context.Context, o options, j job) (r result, err error) {
 	ctx, fail := context.WithCancelCause(ctx)
 	active := &run{job: j, keys: o.keys, addresses: c.addresses, load: load.New(ctx, fail), ctx: ctx, fail: fail}
 	defer active.close()
+	if j.client.payload == transfers {
+		active.keys = j.size
+	}
 	if err := j.client.start(active); err != nil {
 		return r, err
 	}
 	r, err = observe(o, c, active)
+	if err == nil && active.verify != nil {
+		err = active.verify()
+	}
 	if check := j.client.system.check; err == nil && check != nil {
 		err = check(ctx, c)
 	}
@@ -80,6 +86,9 @@ func observe(o options, c *cluster, r *run) (result, error) {
 	figures := result{
 		version: c.version, perSecond: s.PerSecond(), p50Millis: s.Millis(50), p99Millis: s.Millis(99),
 		cpuMicros: s.MicrosPerCall(cpu), peakMiB: float64(peak) / (1 << 20),
+	}
+	if r.client.system.forks {
+		figures.cpuMicros, figures.peakMiB = 0, 0
 	}
 	if r.client.payload == writes {
 		figures.written = float64(written) / float64(s.Calls()) / float64(r.size)

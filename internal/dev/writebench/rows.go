@@ -25,6 +25,7 @@ var (
 	reads     = &payload{1, 1 << 20, "bytes, such as 64 or 4KiB", func(n int) string { return "read of " + bytesLabel(n) }}
 	additions = &payload{0, 0, "bytes, because a counter has no value", func(int) string { return "a counter" }}
 	workflows = &payload{1, workflow.StepsMax, "steps", func(n int) string { return "workflow of " + grouped(n) + " steps" }}
+	transfers = &payload{2, 1_000_000, "accounts", func(n int) string { return "transfer among " + grouped(n) }}
 	computing = &payload{0, 100_000, "microseconds", func(n int) string { return "handler of " + grouped(n) + " µs" }}
 )
 
@@ -43,6 +44,7 @@ type client struct {
 var (
 	etcdPut         = &client{"etcd", "etcd", etcd, writes, writeEtcd, nil}
 	etcdGet         = &client{"etcd-read", "etcd", etcd, reads, readEtcd, nil}
+	etcdTransfer    = &client{"etcd-transfer", "etcd", etcd, transfers, transferEtcd, nil}
 	restateCounter  = &client{"restate", "Restate", restate, additions, addOverHTTP("/Counter/%d/Add"), nil}
 	restateWorkflow = &client{"restate-workflow", "Restate", restate, workflows, executeOverHTTP("/Steps/%d/Run", restateResult), nil}
 	protoactorBusy  = &client{"protoactor", "Proto.Actor", protoactor, computing, computeOnProtoactor, nil}
@@ -50,6 +52,9 @@ var (
 
 // unarchived is what the client "archived" is compared with.
 var unarchived = &client{"unarchived", "without an archive", scheduledRingmaster, writes, writeGo, nil}
+
+// transfer is also what the client "one-receiver" is compared with.
+var transfer = &client{"transfer", "Go", ringmaster, transfers, transferGo(0), etcdTransfer}
 
 var stepsPath = "/v1/workflows/steps/%d?wait=" + callTimeout.String()
 
@@ -66,6 +71,9 @@ var clients = byName(
 	&client{"routed", "gRPC stream of calls, sent to the masters", ringmaster, writes, writeStreams(true), etcdPut},
 	&client{"batch", "HTTP batches in JSON", ringmaster, writes, writeBatches, etcdPut},
 	&client{"read", "Go, a goroutine per caller", ringmaster, reads, readGo, etcdGet},
+	transfer,
+	&client{"one-receiver", "Go, all to one account", ringmaster, transfers, transferGo(1), transfer},
+	&client{"postgres", "PostgreSQL", postgres, transfers, transferSQL, nil},
 	&client{"counter", "HTTP/1.1", ringmaster, additions, addOverHTTP("/v1/actors/counter/%d/Add"), restateCounter},
 	&client{"workflow", "HTTP/1.1", ringmaster, workflows, executeOverHTTP(stepsPath, ringmasterResult), restateWorkflow},
 	&client{"busy", "Go, a goroutine per caller", busyRingmaster, computing, computeOnRingmaster, protoactorBusy},

@@ -28,6 +28,8 @@ type run struct {
 	// ctx ends with the run, and fail ends it early.
 	ctx  context.Context
 	fail context.CancelCauseFunc
+	// verify, if set, checks the data after the last call.
+	verify func() error
 	// closers close the connections after the run.
 	closers []func()
 }

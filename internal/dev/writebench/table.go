@@ -112,7 +112,7 @@ func bytesLabel(n int) string {
 // rounded returns a number with the given significant digits, or three if it has that many before the point.
 func rounded(x float64, digits int) string {
 	if x <= 0 {
-		return "0"
+		return "–"
 	}
 	before := int(math.Floor(math.Log10(x))) + 1
 	if before < digits {
