@@ -15,6 +15,9 @@ type partDecoder struct {
 	tasks   slab[messages.Work]
 	causes  slab[decodedCause]
 	indexes slab[messages.IndexChange]
+
+	atomics   slab[decodedAtomic]
+	positions slab[messages.LogPosition]
 	// names caches recent names of methods, buckets, tasks and nodes, by a hash.
 	names [32]string
 }
@@ -47,6 +50,8 @@ func (p *partDecoder) reset() {
 	p.tasks.reset()
 	p.causes.reset()
 	p.indexes.reset()
+	p.atomics.reset()
+	p.positions.reset()
 }
 
 // name returns b as a string, which it allocates only if it has not seen it recently.
@@ -208,6 +213,9 @@ func (p *partDecoder) cause(data []byte, t *messages.Turn) error {
 	c := p.causes.next()
 	t.Cause = &c.cause
 	return orKnown(eachField(data, func(tag, _ uint64, value []byte) error {
+		if tag == 160<<3|length && c.cause.Cause == nil {
+			return p.atomicCause(value, &c.cause)
+		}
 		if tag != 3<<3|length {
 			return errRare
 		}

@@ -23,6 +23,7 @@ func sampleEntry(turns int) *messages.Entry {
 		Kind: "counter", Key: "k", Rejection: &messages.Rejection{Code: "no", Message: "not now"},
 		State: &messages.StateChange{Change: &messages.StateChange_Deleted{Deleted: true}},
 	}, rareTurn(), stepTurn(nil), stepTurn(&messages.Rejection{Code: "failed"}))
+	e.Turns = append(e.Turns, transactionTurns(fmt.Sprint(turns))...)
 	e.Indexes = []*messages.IndexChange{
 		{Key: []byte("new"), Offset: 2},
 		{Operation: messages.IndexOperation_INDEX_OPERATION_DELETE, Key: []byte("old")},
@@ -44,6 +45,27 @@ func stepTurn(failure *messages.Rejection) *messages.Turn {
 			State:    &messages.TaskState{Attempt: 1, Node: "n1", LastError: failure},
 		}},
 		Cause: &messages.Cause{Cause: &messages.Cause_Work{Work: &messages.WorkDone{Id: 1, Attempt: 3, Error: failure}}},
+	}
+}
+
+// transactionTurns are the turns of a transaction of three actors. Those of the second and third are left to protobuf.
+func transactionTurns(key string) []*messages.Turn {
+	id, after := &messages.RequestID{Client: []byte("tx1"), Sequence: 16, LowWater: 1}, &messages.LogPosition{Partition: 2, Index: 3}
+	send := &messages.Send{Kind: "seat", Key: key, Method: "Take", Payload: []byte("p"), FromKind: "wallet", FromKey: key}
+	cause := func(locked ...*messages.ActorName) *messages.Cause {
+		return &messages.Cause{Cause: &messages.Cause_Atomic{Atomic: &messages.AtomicSend{FromKind: "wallet", FromKey: key, Locked: locked}}}
+	}
+	first := &messages.ActorName{Kind: "wallet", Key: key}
+	simple := &messages.Turn{
+		Kind: "wallet", Key: key, Method: "Pay", Request: id, Digest: 7, Reply: []byte("r"), Caller: "app", DurationUs: 4,
+		State: &messages.StateChange{Change: &messages.StateChange_Whole{Whole: []byte(key)}},
+	}
+	rich := &messages.Turn{Kind: "seat", Key: key, Cause: cause(first), Buckets: []*messages.BucketWrite{{Bucket: "b", Key: []byte(key)}}}
+	return []*messages.Turn{
+		{Kind: "wallet", Key: key, Prepared: &messages.PreparedTurn{Turn: simple, Sends: []*messages.Send{send}, Request: id, Began: 5}},
+		{Kind: "seat", Key: key, After: after, Prepared: &messages.PreparedTurn{Turn: rich, Sends: []*messages.Send{send}}},
+		{Kind: "seat", Key: "last", Request: id, After: after, Cause: cause(first, &messages.ActorName{Kind: "seat", Key: key})},
+		{Kind: "seat", Key: key, Request: id, After: after, Cause: cause(first), Decides: true},
 	}
 }
 
@@ -119,6 +141,24 @@ func TestDecoderLeavesNothingOfEarlierEntries(t *testing.T) {
 	for _, want := range []*messages.Entry{sampleEntry(3), bare, sampleEntry(8), {}, bare} {
 		if got, err := d.Decode(PutMessage(nil, want).Value); err != nil || !proto.Equal(got, want) {
 			t.Fatalf("decoded %v, %v; want %v", got, err, want)
+		}
+	}
+}
+
+func TestDecoderKeepsPreparedTurns(t *testing.T) {
+	var d Decoder
+	want := &messages.Entry{Turns: transactionTurns("a")}
+	got, err := d.Decode(PutMessage(nil, want).Value)
+	if err != nil {
+		t.Fatal(err)
+	}
+	kept := []*messages.PreparedTurn{got.GetTurns()[0].GetPrepared(), got.GetTurns()[1].GetPrepared()}
+	if _, err := d.Decode(PutMessage(nil, &messages.Entry{Turns: transactionTurns("b")}).Value); err != nil {
+		t.Fatal(err)
+	}
+	for i, p := range kept {
+		if !proto.Equal(p, want.GetTurns()[i].GetPrepared()) {
+			t.Errorf("the next entry has changed a prepared turn to %v", p)
 		}
 	}
 }

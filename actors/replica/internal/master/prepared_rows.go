@@ -50,7 +50,15 @@ func preparedRow(a *activation, t *turn, done *actors.Effects) *messages.Prepare
 }
 
 // preparedBytes estimates what a prepared turn adds to its entry.
-func preparedBytes(row *messages.PreparedTurn) int { return proto.Size(row) }
+func preparedBytes(row *messages.PreparedTurn) int {
+	e := row.GetTurn()
+	if apply.HasOtherEffects(e) || len(row.GetSends()) > 1 || row.Trace != nil || row.CanceledTasks != nil {
+		return proto.Size(row) // which is too slow for the simplest transactions
+	}
+	s := row.GetSends()[0]
+	return 2*len(e.GetKey()) + len(e.GetState().GetWhole()) + len(e.GetReply()) + len(e.GetCaller()) + turnOverhead +
+		len(s.GetKey()) + len(s.GetPayload()) + len(s.GetCorrelationId()) + sendOverhead
+}
 
 // effectsOf returns the effects of a prepared turn. The recorder changes sends, timers and tasks, so they are copies.
 func effectsOf(row *messages.PreparedTurn) *actors.Effects {
