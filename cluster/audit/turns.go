@@ -43,8 +43,15 @@ type change struct {
 	whole []byte
 }
 
-// isStream reports whether a session numbers the sends between two partitions. Such a session never expires.
-func isStream(client string) bool { return len(client) == 12 && strings.HasPrefix(client, "send") }
+// isStream reports whether a session numbers sends, atomic or not. Such a session never expires.
+func isStream(client string) bool {
+	return len(client) == 12 && strings.HasPrefix(client, "send") || protocol.IsAtomicSession(client)
+}
+
+// isAborted reports whether a turn only ends an attempt of a transaction.
+func isAborted(t *messages.Turn) bool {
+	return t.GetRejection().GetAbort() != messages.Abort_ABORT_UNSPECIFIED
+}
 
 // readTurns checks the log: every request took effect once, every change follows the one
 // before, and the command of every receipt is in its entry.
@@ -66,11 +73,14 @@ func (g *group) readTurns() error {
 			g.turns.restored[e.Index] = true
 		}
 		for _, t := range e.Effects.GetTurns() {
+			g.request(t, e)
+			if t.GetPrepared() != nil || isAborted(t) {
+				continue
+			}
 			g.report.Turns++
 			if t.GetKind() != actors.SystemKind && t.GetMethod() != "" && t.GetMethod() != protocol.ScheduleMethod && !t.GetFenced() {
 				g.report.Coverage.Method(t.GetKind() + "." + t.GetMethod()).Answer(t.GetRejection())
 			}
-			g.request(t, e)
 			g.change(t, e)
 		}
 		for ; len(waiting) > 0 && waiting[0].Index == e.Index; waiting = waiting[1:] {
@@ -152,7 +162,7 @@ func (g *group) receipt(r *Receipt, e *replica.ShelvedEntry) {
 // isOf reports whether a receipt matches a turn.
 func (r *Receipt) isOf(t *messages.Turn) bool {
 	switch {
-	case t.GetFenced() || r.Kind != "" && r.Kind != t.GetKind() ||
+	case t.GetFenced() || t.GetPrepared() != nil || isAborted(t) || r.Kind != "" && r.Kind != t.GetKind() ||
 		r.Key != "" && r.Key != t.GetKey() || r.Method != "" && r.Method != t.GetMethod():
 		return false
 	case len(r.Client) > 0:

@@ -79,7 +79,7 @@ func (a *testActor) run(m *actors.Method, payload []byte) (outcome []byte, sideE
 		return []byte("failed"), ""
 	}
 	switch {
-	case len(e.Sends) > 0:
+	case len(e.Sends)+len(e.Atomic) > 0:
 		return nil, "sends messages"
 	case len(e.Timers) > 0:
 		return nil, "sets timers"

@@ -204,6 +204,8 @@ func CauseText(cause *messages.Cause) string {
 	case cause.GetDelivery() != nil:
 		d := cause.GetDelivery()
 		return fmt.Sprintf("send %d of partition %d by %s/%s", d.GetSequence(), d.GetSource(), d.GetFromKind(), d.GetFromKey())
+	case cause.GetAtomic() != nil:
+		return fmt.Sprintf("an atomic send of %s/%s", cause.GetAtomic().GetFromKind(), cause.GetAtomic().GetFromKey())
 	case cause.GetFired() != nil:
 		return fmt.Sprintf("timer %q", cause.GetFired().GetName())
 	case cause.GetWork() != nil:

@@ -99,7 +99,7 @@ func (t *Trail) describe(turn *committed.Turn, before, after *consistency.ActorS
 // cause names what a turn handled.
 func (t *Trail) cause(turn *committed.Turn) string {
 	c := turn.Message.GetCause()
-	if send := turn.Send(); send != nil {
+	if send := turn.Send(); send != nil && c.GetAtomic() == nil {
 		return t.step(turn.Origin, send.GetCorrelationId()) + turn.Origin.Actor.String()
 	}
 	if turn.Task() == nil {

@@ -19,6 +19,8 @@ const (
 	refusedHasNoEffect = "a refused command has no effect"
 	outcomeIsCorrect   = "reported outcomes are correct"
 	queryIsCurrent     = "a query sees a current state"
+	queryIsStrict      = "a query sees every committed transaction"
+	readIsOfOneMoment  = "a read of several actors shows one moment"
 	storedIsLogged     = "the stored state is that of the log"
 	staleIsRecent      = "a stale read returns a recent state"
 	staleRespectsLag   = "a stale read respects its maximum lag"
@@ -153,7 +155,7 @@ func (a *Answers) AddSession(client []byte) { a.sessions[string(client)] = true 
 // Committed charges a turn to the commands that may have caused it.
 func (a *Answers) Committed(t *Turn) bool {
 	m := t.Message
-	if m.GetCause() != nil || m.GetFenced() {
+	if m.GetCause() != nil || m.GetFenced() || t.ranBeforeBackup() {
 		return true
 	}
 	switch acc := cmp.Or(a.byRequest[requestOf(t.Actor, m.GetRequest())], a.byDigest[m.GetDigest()]); {

@@ -3,6 +3,7 @@ package committed
 import (
 	"bytes"
 	"fmt"
+	"slices"
 	"sort"
 	"time"
 
@@ -55,10 +56,22 @@ func lastOf(path []TurnState, n int) string {
 	return fmt.Sprintf("; it had to see %s, committed at %v", path[n-1].Place(), time.Duration(path[n-1].At))
 }
 
-// Query checks that an answered query saw a state that its actor had during the call.
+// Query checks that an answered query saw a state that its actor had during the call. The state must include a
+// transaction that was committed before the call, because other actors may already have shown its effects.
 func (a *Answers) Query(op *consistency.Op) bool {
 	path, from, to := a.during(op)
-	if !a.log.IsChecked(op.Actor.Kind) || anyState(path, from, to, a.explains(op)) {
+	if !a.log.IsChecked(op.Actor.Kind) {
+		return true
+	}
+	if k := a.committedLock(op.Actor, path[from:], op.Call); k != nil {
+		i := slices.IndexFunc(path[from:to], func(t TurnState) bool { return t.Message.GetDecides() })
+		if i < 0 {
+			return a.violate(queryIsStrict, op.Actor, op.ReturnTime, "%s, without %s, whose transaction was committed at %v",
+				op, k.by.Place(), time.Duration(k.commit.At))
+		}
+		from += i + 1
+	}
+	if anyState(path, from, to, a.explains(op)) {
 		return true
 	}
 	want := answer(a.log.behavior(op.Actor.Kind), op.Actor, stateAfter(path, from), op.Input())

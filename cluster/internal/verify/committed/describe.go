@@ -45,7 +45,15 @@ func (l *Log) Effects(r *Turn, before, after *consistency.ActorState) (effects [
 	for _, s := range r.Message.GetSends() {
 		effects = append(effects, l.sendText(s))
 	}
-	if r.request != nil && t.GetRejection() != nil && r.request.GetIfRejected() == nil {
+	for _, s := range r.preparedRow().GetSends() {
+		if r.Actor == (actors.ActorID{Kind: s.GetFromKind(), Key: s.GetFromKey()}) {
+			effects = append(effects, "atomically "+l.sendText(s))
+		}
+	}
+	if r.discarded() {
+		effects = append(effects, "a later actor rejected the transaction, so nothing changed")
+	}
+	if r.LosesRejection() {
 		effects = append(effects, "the sender is not informed: the send has no IfRejected")
 	}
 	for _, c := range t.GetTimers() {

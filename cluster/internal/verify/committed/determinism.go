@@ -42,16 +42,24 @@ func (l *Log) IsChecked(kind string) bool { return !slices.Contains(l.Unchecked,
 // IsSearchable reports whether a kind's answers follow from state and request alone, so that a
 // search can order its operations without the log. During a deploy, they also depend on the release.
 func (l *Log) IsSearchable(kind string) bool {
-	return len(l.Previous) == 0 && l.IsChecked(kind) && !slices.Contains(l.nondeterministic, kind) &&
+	return len(l.Previous) == 0 && l.IsChecked(kind) && !slices.Contains(l.unsearchable, kind) &&
 		!slices.ContainsFunc(l.mistakes, func(m [3]string) bool { return m[1] == kind })
 }
 
 // markNondeterministic records that a kind depends on the clock or on random numbers.
 func (l *Log) markNondeterministic(kind string) {
-	if !slices.Contains(l.nondeterministic, kind) {
-		l.nondeterministic = append(l.nondeterministic, kind)
+	if l.markUnsearchable(kind) {
 		l.World.Reached("a kind depends on the clock or on random numbers: " + kind)
 	}
+}
+
+// markUnsearchable records that state and request don't determine a kind's answers. It reports whether that is new.
+func (l *Log) markUnsearchable(kind string) bool {
+	if slices.Contains(l.unsearchable, kind) {
+		return false
+	}
+	l.unsearchable = append(l.unsearchable, kind)
+	return true
 }
 
 // repeats is how often a handler runs again. The order of a small map seldom changes, so the

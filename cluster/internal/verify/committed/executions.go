@@ -67,6 +67,9 @@ func (l *Log) executionsOf(r *Turn, after []byte) iter.Seq[*execution] {
 	t := r.handled()
 	d, fired := t.GetCause().GetDelivery(), t.GetCause().GetFired()
 	from := actors.ActorID{Kind: d.GetFromKind(), Key: d.GetFromKey()}
+	if a := t.GetCause().GetAtomic(); a != nil {
+		from = actors.ActorID{Kind: a.GetFromKind(), Key: a.GetFromKey()}
+	}
 	return func(yield func(*execution) bool) {
 		for _, x := range slices.Backward(l.executed(r.Actor, r.Method, 0, r.At)) {
 			in := x.input

@@ -76,6 +76,9 @@ type Log struct {
 	tasks    map[taskID]*taskRecord
 	versions map[actors.ActorID]uint64
 	asked    map[requestKey]*Turn
+	locks    map[actors.ActorID]*lock
+	// restoredAnswers are the answers to atomic sends in a backup; nil stands for a commit.
+	restoredAnswers map[atomicID]*messages.Rejection
 	// tasksByUID is keyed by the tasks' public IDs. labels indexes each actor's tasks by label.
 	tasksByUID map[string]*taskRecord
 	labels     map[actors.ActorID]labels
@@ -92,8 +95,8 @@ type Log struct {
 	attempts   []*Attempt
 	// callers maps each request to the claims with which clients have sent it.
 	callers map[namedRequest][]*messages.CallerClaims
-	// nondeterministic are the kinds that depend on the clock or on random numbers.
-	nondeterministic []string
+	// unsearchable are the kinds that depend on the clock, on random numbers or on transactions.
+	unsearchable []string
 	// mistakes lists the guarantee, kind and method of each reported mistake.
 	mistakes [][3]string
 	// replayed counts the turns that ran again. repeated counts the determinism checks by kind and method.
@@ -183,6 +186,8 @@ type Turn struct {
 	timer   *messages.TimerChange
 	// task is the row, before the turn, of the task that caused it.
 	task *messages.Work
+	// lock is the one that the turn decides, or that its actor had; nil if there was none.
+	lock *lock
 	// labels are those of the tasks that the turn can cancel.
 	labels labels
 	// receivers are the behaviors that it can send to, by kind.
@@ -217,6 +222,7 @@ func New(cfg Config) *Log {
 		partitions: map[uint64]*partitionLog{}, streams: map[streamID]*sendStream{}, timers: map[actors.ActorID]map[string]*timerSet{},
 		tasks: map[taskID]*taskRecord{}, versions: map[actors.ActorID]uint64{},
 		asked: map[requestKey]*Turn{}, writers: map[actors.ActorID]uint64{},
+		locks: map[actors.ActorID]*lock{}, restoredAnswers: map[atomicID]*messages.Rejection{},
 		tasksByUID: map[string]*taskRecord{}, labels: map[actors.ActorID]labels{},
 		turns: map[actors.ActorID][]*Turn{}, events: map[uint64][]*Event{}, lastRuns: map[declaredTimer]int64{},
 		Coverage: coverage.New(cfg.Behaviors...), executions: map[executionKey][]*execution{}, repeated: map[[2]string]int{},
@@ -287,6 +293,9 @@ func (l *Log) entry(b *partitionLog, e *Entry, data []byte) {
 			Entry: e, number: i, Message: t, Actor: actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()},
 			Method: t.GetMethod(), receivers: l.BehaviorsOf(e.release),
 		}
+		if !l.transaction(r) {
+			continue
+		}
 		l.turns[r.Actor] = append(l.turns[r.Actor], r)
 		l.ordered = append(l.ordered, r)
 		l.turn(b, r)
@@ -307,6 +316,8 @@ func (l *Log) turn(b *partitionLog, r *Turn) {
 	switch cause := t.GetCause(); {
 	case cause.GetDelivery() != nil:
 		l.delivery(r, cause.GetDelivery())
+	case cause.GetAtomic() != nil:
+		l.atomicSend(r)
 	case cause.GetFired() != nil:
 		l.fired(r, cause.GetFired())
 	case cause.GetWork() != nil:
@@ -392,7 +403,7 @@ func (l *Log) version(r *Turn) {
 // behaviorVersion checks that no handler runs on a state that a newer version of its behavior wrote.
 func (l *Log) behaviorVersion(r *Turn) {
 	t := r.Message
-	if l.method(r.Actor.Kind, r.Method) != nil && !t.GetFenced() && t.GetBehaviorVersion() < l.writers[r.Actor] {
+	if l.method(r.Actor.Kind, r.Method) != nil && !t.GetFenced() && !r.discarded() && t.GetBehaviorVersion() < l.writers[r.Actor] {
 		l.World.Violate("older code never runs on a newer state", "%s has version %d of the behavior, its state %d",
 			r.Place(), t.GetBehaviorVersion(), l.writers[r.Actor])
 	}
@@ -406,10 +417,10 @@ func (l *Log) behaviorVersion(r *Turn) {
 // WrittenBy is the version of the behavior that wrote an actor's state; 0: no turn did.
 func (l *Log) WrittenBy(id actors.ActorID) uint64 { return l.writers[id] }
 
-// Pending describes a send, timer or task that is still pending; "" if there is none. Periodic
+// Pending describes a transaction, send, timer or task that is still pending; "" if there is none. Periodic
 // timers never end, so they count only while they are due at since or earlier.
 func (l *Log) Pending(since int64) string {
-	for _, look := range []func() string{l.openSends, func() string { return l.openTimers(since) }, l.openTasks} {
+	for _, look := range []func() string{l.openLocks, l.openSends, func() string { return l.openTimers(since) }, l.openTasks} {
 		if open := look(); open != "" {
 			return open
 		}

@@ -67,6 +67,7 @@ func (l *Log) replayActor(id actors.ActorID) []TurnState {
 // replayTurn runs a turn again on a state, and applies it. It reports whether the turn fits the state.
 func (l *Log) replayTurn(s *consistency.ActorState, r *Turn) bool {
 	l.checkSchedule(l.BehaviorOf(r), s, r)
+	l.checkPreparedEffects(s, r)
 	if l.rerun(s, r) {
 		l.replayed++
 	}
@@ -79,11 +80,11 @@ func (l *Log) replayTurn(s *consistency.ActorState, r *Turn) bool {
 
 // rerun runs one turn again and compares its effects. It reports whether that was possible.
 func (l *Log) rerun(before *consistency.ActorState, r *Turn) bool {
-	if l.methodOf(r) == nil || r.Message.GetFenced() {
+	if l.methodOf(r) == nil || r.Message.GetFenced() || r.discarded() || r.ranBeforeBackup() {
 		return false
 	}
 	after := r.whole(before)
-	want := outward(r.handled(), after)
+	want := outward(r.handled(), after, r.preparedRow().GetSends())
 	var ran *execution
 	var first result
 	for x := range l.executionsOf(r, after) {
@@ -196,13 +197,13 @@ func (r *Turn) run(b *actors.Behavior, before *consistency.ActorState, in actors
 	for _, c := range e.Timers {
 		got.dues = append(got.dues, c.GetTimer().GetDue())
 	}
-	got.effects = outward(t, state)
+	got.effects = outward(t, state, e.Atomic)
 	return got, endCoroutine
 }
 
 // outward returns the effects of a turn without what the engine adds, and without the times
-// of timers, which depend on the clock.
-func outward(t *messages.Turn, state []byte) []byte {
+// of timers, which depend on the clock. The atomic sends follow the others.
+func outward(t *messages.Turn, state []byte, atomic []*messages.Send) []byte {
 	o := &messages.Turn{
 		Reply: t.GetReply(), Rejection: t.GetRejection(), Buckets: t.GetBuckets(),
 		Events: t.GetEvents(), CanceledTasks: t.GetCanceledTasks(), StoppedTasks: t.GetStoppedTasks(),
@@ -218,6 +219,7 @@ func outward(t *messages.Turn, state []byte) []byte {
 			})
 		}
 	}
+	o.Sends = append(o.Sends, atomic...)
 	for _, w := range t.GetWorks() {
 		o.Works = append(o.Works, &messages.Work{
 			Name: w.GetName(), Payload: w.GetPayload(), Done: w.GetDone(),

@@ -9,6 +9,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -119,6 +120,12 @@ func (l *Log) restored(b *partitionLog, e *Entry, s *messages.RestoreStep) {
 			r.Actor = actors.ActorID{Kind: v.GetKind(), Key: v.GetKey()}
 			l.addTask(r, v)
 			continue
+		case *messages.PreparedTurn:
+			l.prepared(r, v)
+			continue
+		case *messages.SessionRow:
+			l.restoredSession(string(p.Client), v)
+			continue
 		case *messages.EventRow:
 			r.Actor = actors.ActorID{Kind: v.GetKind(), Key: v.GetKey()}
 			l.emitted(r, &messages.Emitted{Type: v.GetType(), Payload: v.GetPayload()})
@@ -132,6 +139,15 @@ func (l *Log) restored(b *partitionLog, e *Entry, s *messages.RestoreStep) {
 		}
 		l.turns[r.Actor] = append(l.turns[r.Actor], r)
 		l.ordered = append(l.ordered, r)
+	}
+}
+
+// restoredSession records the answers to atomic sends, for which restored prepared turns may wait.
+func (l *Log) restoredSession(client string, row *messages.SessionRow) {
+	if protocol.IsAtomicSession(client) {
+		for _, a := range row.GetAnswers() {
+			l.restoredAnswers[atomicID{client, a.GetSequence()}] = a.GetRejection()
+		}
 	}
 }
 

@@ -13,6 +13,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -26,6 +27,8 @@ const (
 	rowDue    = 'u'
 	rowSend   = 'o'
 	rowTask   = 'k'
+
+	rowPrepared = protocol.PreparedRow
 )
 
 // expectedRows derives the rows of a partition from its entries.
@@ -53,6 +56,11 @@ func (l *Log) expectedRows(partition uint64) map[string][]byte {
 		key := binary.BigEndian.AppendUint64([]byte{rowSend}, to)
 		put(binary.BigEndian.AppendUint64(key, s.GetSequence()), s)
 	})
+	for id, k := range l.locks {
+		if k.by.Partition == partition {
+			put(protocol.PreparedKey(id.Kind, id.Key), k.row)
+		}
+	}
 	for id, record := range l.tasks {
 		if id.partition == partition && record.done == nil {
 			row := proto.CloneOf(record.task)
@@ -72,7 +80,7 @@ func (l *Log) CompareRows(partition, applied uint64, rows map[string][]byte) str
 	}
 	rows = maps.Clone(rows)
 	maps.DeleteFunc(rows, func(key string, _ []byte) bool {
-		return !bytes.ContainsRune([]byte{rowActor, rowBucket, rowTimer, rowDue, rowSend, rowTask}, rune(key[0]))
+		return !bytes.ContainsRune([]byte{rowActor, rowBucket, rowTimer, rowDue, rowSend, rowTask, rowPrepared}, rune(key[0]))
 	})
 	return Difference(l.expectedRows(partition), rows)
 }
@@ -143,6 +151,8 @@ func sameRow(key string, a, b []byte) bool {
 		x, y = &messages.Send{}, &messages.Send{}
 	case rowTask:
 		x, y = &messages.Work{}, &messages.Work{}
+	case rowPrepared:
+		x, y = &messages.PreparedTurn{}, &messages.PreparedTurn{}
 	default:
 		return false
 	}

@@ -35,7 +35,7 @@ type sendRecord struct {
 // Place describes where a turn is in the log.
 func (r *Turn) Place() string {
 	return fmt.Sprintf("turn %d (%s of %s) of entry %d, term %d, partition %d",
-		r.number, r.Message.GetMethod(), r.Actor, r.Index, r.Term, r.Partition)
+		r.number, cmp.Or(r.Message.GetPrepared().GetTurn(), r.Message).GetMethod(), r.Actor, r.Index, r.Term, r.Partition)
 }
 
 // sent records a committed send. The numbers of a stream have no gaps.
@@ -68,6 +68,9 @@ func (s *sendRecord) pair() [2]actors.ActorID {
 // and in order for its pair of actors. A rejection must be answered as the sender
 // requested.
 func (l *Log) delivery(r *Turn, d *messages.Delivery) {
+	if r.preparedRow().GetCommitted() {
+		return // a restore into other partitions has dropped the send
+	}
 	st := l.streams[streamID{d.GetSource(), r.Partition}]
 	if st == nil || d.GetSequence() == 0 || d.GetSequence() > uint64(len(st.sends)) {
 		l.World.Violate("nothing is delivered that was not sent",
@@ -134,6 +137,12 @@ func (l *Log) compensation(r *Turn, s *sendRecord) {
 	}
 }
 
+// LosesRejection reports whether the turn rejects a send whose sender never learns of it.
+func (r *Turn) LosesRejection() bool {
+	t := r.Message
+	return r.request != nil && t.GetRejection() != nil && r.request.GetIfRejected() == nil && t.GetCause().GetAtomic() == nil
+}
+
 // reply checks that the sender of what took effect is sent the reply, if it asked for it.
 func (l *Log) reply(r *Turn, s *sendRecord) {
 	to := s.send.GetReplyTo()
@@ -152,7 +161,7 @@ func (l *Log) reply(r *Turn, s *sendRecord) {
 // repeat.
 func (r *Turn) cause() *messages.Cause {
 	id := r.request.GetCorrelationId()
-	if id == "" {
+	if id == "" || r.Message.GetCause().GetDelivery() == nil {
 		return r.Message.GetCause()
 	}
 	c := proto.CloneOf(r.Message.GetCause())

@@ -40,7 +40,7 @@ func NewStream(cfg Config) *Stream {
 	old := &Turn{Entry: &Entry{}, Message: s.noEffects}
 	s.oldSend = &sendRecord{by: old, taken: old}
 	for _, b := range cfg.Behaviors {
-		s.nondeterministic = append(s.nondeterministic, b.Kind()) // streams never run the linearizability search
+		s.markUnsearchable(b.Kind()) // streams never run the linearizability search
 	}
 	return s
 }
@@ -109,6 +109,9 @@ func (s *Stream) findPayload(r *Turn) {
 // dropExecutions forgets the first execution that may have produced a turn, and those before it: later
 // turns were executed later.
 func (s *Stream) dropExecutions(r *Turn, before *consistency.ActorState) {
+	if r.discarded() {
+		return // its rejection is that of another actor's execution
+	}
 	var first *execution
 	for x := range s.executionsOf(r, r.whole(before)) {
 		first = x
@@ -182,10 +185,10 @@ func (s *Stream) Forget(before int64, bytes int, idle func(actors.ActorID)) {
 func (s *Stream) forget(t TurnState) {
 	id := t.Message.GetRequest()
 	delete(s.asked, requestKey{t.Partition, string(id.GetClient()), id.GetSequence()})
-	if d := t.Message.GetCause().GetDelivery(); t.request != nil {
+	if d := t.Message.GetCause().GetDelivery(); d != nil && t.request != nil {
 		s.streams[streamID{d.GetSource(), t.Partition}].sends[d.GetSequence()-1] = s.oldSend
 	}
-	t.Origin, t.request, t.task = nil, nil, nil // otherwise a periodic timer keeps all its turns reachable
+	t.Origin, t.request, t.task, t.lock = nil, nil, nil, nil // otherwise a periodic timer keeps all its turns reachable
 	if len(s.timers[t.Actor]) == 0 {
 		delete(s.timers, t.Actor)
 	}
@@ -214,11 +217,13 @@ func (s *Stream) Window(read func(*Log)) {
 	s.ordered, s.turns = nil, map[actors.ActorID][]*Turn{}
 }
 
-// Open describes the sends, tasks and timers that are due by the world's latest clock and have not ended. It also returns
-// when one-time timers and retries of tasks are due later, in no order, except for timers that delete their actors.
+// Open describes the transactions, sends, tasks and timers that are due by the world's latest clock and have not ended.
+// It also returns when one-time timers and retries of tasks are due later, in no order, except for timers that delete
+// their actors.
 func (s *Stream) Open() (busy []string, later []int64) {
 	now := s.World.LatestClock()
-	busy = slices.DeleteFunc([]string{s.openSends(), s.openTasks(), s.openTimers(0)}, func(text string) bool { return text == "" })
+	busy = []string{s.openLocks(), s.openSends(), s.openTasks(), s.openTimers(0)}
+	busy = slices.DeleteFunc(busy, func(text string) bool { return text == "" })
 	s.retries(func(at int64) { later = append(later, at) })
 	for id, timers := range s.timers {
 		for _, set := range timers {
@@ -236,10 +241,15 @@ func (s *Stream) hasEnded(id actors.ActorID) bool {
 	return b != nil && runlist.IsWorkflow(b) && proto.Unmarshal(s.State(id).State, run) == nil && run.GetInfo().GetEnded()
 }
 
-// Overdue describes a send from before a moment that is not delivered, or a timer from before it that is due
-// by the world's latest clock; "" if there is none. excused is set if handlers that fail, or timers that
-// make up for many missed times, may explain that.
+// Overdue describes a lock from before a moment, a send from before it that is not delivered, or a timer from
+// before it that is due by the world's latest clock; "" if there is none. excused is set if handlers that fail,
+// or timers that make up for many missed times, may explain that.
 func (s *Stream) Overdue(before int64) (actor actors.ActorID, text string, excused bool) {
+	for id, k := range s.locks {
+		if k.by.At < before {
+			return id, k.String(), false
+		}
+	}
 	now := s.World.LatestClock()
 	for _, m := range s.Coverage.Methods {
 		excused = excused || m.Error != ""

@@ -171,28 +171,36 @@ func (e *Explorer) Committed(id actors.ActorID, t *messages.Turn) {
 		e.runChanged(k, a, t)
 	}
 	for _, s := range t.GetSends() {
-		if b := e.behaviors[s.GetKind()]; b != nil && e.kind(b.Kind()) == nil {
-			e.addKind(b)
+		e.sent(a, actors.ActorID{Kind: s.GetKind(), Key: s.GetKey()})
+	}
+	if s := t.GetCause().GetAtomic(); s != nil && e.behaviors[s.GetFromKind()] != nil {
+		e.sent(e.actor(actors.ActorID{Kind: s.GetFromKind(), Key: s.GetFromKey()}), id)
+	}
+}
+
+// sent learns from the receiver of an actor's send.
+func (e *Explorer) sent(a *actor, id actors.ActorID) {
+	if b := e.behaviors[id.Kind]; b != nil && e.kind(b.Kind()) == nil {
+		e.addKind(b)
+	}
+	k := e.kind(id.Kind)
+	if k == nil {
+		return
+	}
+	named := false
+	for _, v := range a.given.texts {
+		if f := e.fields[v.path]; f != nil && v.value == id.Key {
+			f.kind, named = k, true
 		}
-		k := e.kind(s.GetKind())
-		if k == nil {
-			continue
-		}
-		named := false
-		for _, v := range a.given.texts {
-			if f := e.fields[v.path]; f != nil && v.value == s.GetKey() {
-				f.kind, named = k, true
-			}
-		}
-		if k.workflow { // a generated start must not overtake the send
-			continue
-		}
-		// Only a send reveals a key that the program chose itself.
-		to := e.actor(actors.ActorID{Kind: k.name, Key: s.GetKey()})
-		if (!named && to.requests == 0 || e.oneIn(16)) && to.requests < e.RequestsMax && !slices.Contains(k.active, to) {
-			to.idle = 0
-			k.active[e.Rand.IntN(len(k.active))] = to
-		}
+	}
+	if k.workflow { // a generated start must not overtake the send
+		return
+	}
+	// Only a send reveals a key that the program chose itself.
+	to := e.actor(id)
+	if (!named && to.requests == 0 || e.oneIn(16)) && to.requests < e.RequestsMax && !slices.Contains(k.active, to) {
+		to.idle = 0
+		k.active[e.Rand.IntN(len(k.active))] = to
 	}
 }
 

@@ -110,6 +110,7 @@ func (e *Explorer) run(id actors.ActorID, state *consistency.ActorState, in acto
 	}
 	s.Effects, err = handle(in)
 	s.failed, s.Timers = err != nil, slices.DeleteFunc(s.Timers, protocol.IsExpiry)
+	s.Sends = append(slices.Clip(s.Sends), s.Atomic...)
 	for _, send := range s.Sends {
 		e.Coverage.Expect(coverage.Send(id.Kind, in.Method.Name, send))
 	}

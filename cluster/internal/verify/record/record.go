@@ -89,6 +89,7 @@ func (x *Execution) fields(c *codec) {
 	message(c, &in.Failure)
 	message(c, &in.Claims)
 	message(c, &in.Fired)
+	message(c, &in.Atomic)
 	if optional(c, &in.Task) {
 		taskFields(c, in.Task)
 	}
@@ -133,6 +134,8 @@ type Call struct {
 	Index uint64
 	// MaxLag is positive for a stale read.
 	MaxLag time.Duration
+	// Together replaces Actor, Method and Payload in a read of one moment. Its Answer.Reply is a messages.TogetherReplies.
+	Together *messages.ReadTogether
 }
 
 func (*Call) tag() byte { return tagCall }
@@ -145,6 +148,7 @@ func (o *Call) fields(c *codec) {
 	texts(c, &o.Payload)
 	c.flag(&o.Live)
 	numbers(c, &o.MaxLag)
+	message(c, &o.Together)
 }
 
 // Answer is the end of a call.

@@ -16,7 +16,7 @@ func (c *checker) checkUnhandled() {
 	for _, t := range c.log.Ordered() {
 		switch {
 		case c.behaviors[t.Actor.Kind] == nil || t.Message.GetFenced():
-		case t.Send() != nil && t.Message.GetRejection() != nil && t.Send().GetIfRejected() == nil:
+		case t.LosesRejection():
 			c.lostRejection(t)
 		case t.Task() != nil && t.Task().GetIfFailed() == nil && t.Message.GetCause().GetWork().GetError() != nil:
 			c.lostFailure(t)
