@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/cespare/xxhash/v2"
@@ -137,6 +138,9 @@ func (c *Client) Index() int { return c.index }
 
 // Invoke calls one method of an actor and records it in the history.
 func (c *Client) Invoke(ctx context.Context, inv actors.Invocation) ([]byte, error) {
+	if inv.Together != nil {
+		return nil, c.readTogether(inv)
+	}
 	m, err := c.env.cfg.method(inv.Actor.Kind, inv.Method)
 	if err != nil {
 		return nil, err
@@ -272,14 +276,15 @@ func (c *Client) settle(wait time.Duration, query bool, doubt *bool) *messages.R
 				}
 				return reply
 			}
-			switch reply.GetCode() {
-			case messages.Code_CODE_OK, messages.Code_CODE_REJECTED:
-				return reply
-			case messages.Code_CODE_FAILED:
+			if reply.GetCode() == messages.Code_CODE_FAILED || isInvalidTransaction(reply) {
 				if *doubt || len(c.inFlight) > 0 && !query {
 					// Another attempt may still succeed.
 					return &messages.Reply{Code: messages.Code_CODE_OUTCOME_UNKNOWN, Message: reply.GetMessage()}
 				}
+				return reply
+			}
+			switch reply.GetCode() {
+			case messages.Code_CODE_OK, messages.Code_CODE_REJECTED:
 				return reply
 			case messages.Code_CODE_OUTCOME_UNKNOWN:
 				*doubt = *doubt || !query
@@ -311,6 +316,12 @@ func (c *Client) settle(wait time.Duration, query bool, doubt *bool) *messages.R
 			return nil
 		}
 	}
+}
+
+// isInvalidTransaction reports whether a valid call led to a transaction that the engine refuses, such as one that
+// names an actor twice.
+func isInvalidTransaction(reply *messages.Reply) bool {
+	return reply.GetCode() == messages.Code_CODE_INVALID && strings.Contains(reply.GetMessage(), "the transaction")
 }
 
 // hint stores the master that a reply named.
