@@ -40,13 +40,16 @@
 //     have and, after [World.Complete], to a kind that New was not given.
 //  6. Tasks follow their [actors.TaskPolicy], report progress and can be canceled. They run one at a
 //     time; see [World.RunTask] and [World.InterruptTask].
+//  7. A turn and its [actors.Atomic] sends take effect together or not at all, before the call returns.
+//     New must be given the behaviors of all receivers. [actors.ReadTogether] reads one moment.
 //
 // # What is missing
 //
 // Outside of Explore, nothing fails on its own. There are no network errors, no failovers and no calls
 // with an unknown outcome. Package cluster/sim tests these faults, with the same behaviors on whole
 // simulated clusters. Turns never overlap and are never slow, so time limits, idle times and back-off
-// do not apply. Neither do the limits of [actors.Limit] and [actors.LimitBy].
+// do not apply. Neither do the limits of [actors.Limit] and [actors.LimitBy]. Transactions never conflict,
+// so their handlers run once.
 //
 // There is no operator. A cluster keeps any other send, timer or task result that keeps failing. A
 // World discards such failing work after eight failures, with a line in the test's log.

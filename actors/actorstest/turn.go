@@ -31,9 +31,12 @@ type answer struct {
 	erased bool
 }
 
-// Invoke runs one command or query at once; tokens call it. The test decides when the command's
-// sends, timers and tasks take effect, except while the test waits for a live query.
+// Invoke runs one command or query at once; tokens call it. Atomic sends are part of the command. The
+// test decides when other sends, timers and tasks take effect, except while the test waits for a live query.
 func (w *World) Invoke(ctx context.Context, inv actors.Invocation) ([]byte, error) {
+	if inv.Together != nil {
+		return nil, w.readTogether(ctx, inv)
+	}
 	if inv.Query && inv.Live != nil {
 		return w.awaitChange(ctx, inv)
 	}
@@ -103,32 +106,52 @@ func (w *World) method(id actors.ActorID, name string) (*actorRecord, *actors.Me
 	return w.record(id), m, nil
 }
 
-// run runs one turn or query of an actor and applies its effects.
+// run runs one turn or query of an actor, with its atomic sends, and applies their effects.
 func (w *World) run(s *actorRecord, in actors.Input) *messages.Reply {
 	if w.running != nil {
 		return refusal(messages.Code_CODE_INVALID,
 			"%s was called by a handler of %s: a handler must not wait for another actor; use Send with actors.ReplyTo", s.id, w.running.id)
 	}
-	in.Now, in.Seed = w.now, w.rand.Uint64()
-	effects, err := w.handle(s, in)
+	start, err := w.handleTurn(s, in)
 	if err != nil {
 		return actors.ToReply(err)
 	}
-	explored := w.trial != nil && runlist.IsWorkflow(s.behavior) && (in.Method == nil || !in.Method.Query)
-	if explored {
-		w.checkReplay(s, in, effects)
+	turns, failure := w.transact(start)
+	if failure != nil {
+		return failure
 	}
-	w.apply(s, effects)
+	for _, t := range turns {
+		w.apply(t.actor, t.effects)
+	}
+	effects := turns[len(turns)-1].effects
 	reply := &messages.Reply{Code: messages.Code_CODE_OK, Payload: effects.Reply, Version: s.version, DependsOnTime: effects.DependsOnTime}
 	if effects.Rejection != nil {
 		reply.Code, reply.Rejection = messages.Code_CODE_REJECTED, effects.Rejection
 	}
-	if explored {
-		w.trial.observe(s.id, w.timeline(s))
+	for _, t := range turns {
+		if w.explores(t) {
+			w.trial.observe(t.actor.id, w.timeline(t.actor))
+		}
 	}
 	w.endStopped()
 	w.injectFaults()
 	return reply
+}
+
+// handleTurn runs a handler at the current time, with a new seed.
+func (w *World) handleTurn(s *actorRecord, in actors.Input) (handledTurn, error) {
+	in.Now, in.Seed = w.now, w.rand.Uint64()
+	effects, err := w.handle(s, in)
+	t := handledTurn{actor: s, in: in, effects: effects}
+	if err == nil && w.explores(t) {
+		w.checkReplay(s, in, effects)
+	}
+	return t, err
+}
+
+// explores reports whether Explore follows a turn.
+func (w *World) explores(t handledTurn) bool {
+	return w.trial != nil && runlist.IsWorkflow(t.actor.behavior) && (t.in.Method == nil || !t.in.Method.Query)
 }
 
 // handle runs the handler. After a panic, it drops the activation.
@@ -201,7 +224,9 @@ func (a *actorRecord) store(e actors.Effects) {
 // apply applies the effects of a turn.
 func (w *World) apply(s *actorRecord, e actors.Effects) {
 	s.store(e)
-	s.live.Taken()
+	if s.live != nil {
+		s.live.Taken()
+	}
 	for _, m := range e.Sends {
 		w.noteForeign(s.id, m.GetKind())
 		w.sends = append(w.sends, &Send{

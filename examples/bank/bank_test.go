@@ -38,10 +38,33 @@ func (t teller) transfer(from, to string, amount, want int64, code string) {
 	t.has("Transfer "+from+" to "+to, funds, err, want, code)
 }
 
+func (t teller) pay(from, to string, amount, want int64, code string) {
+	t.Helper()
+	funds, err := bank.Pay.Call(t.Context(), t.world, from, &pb.TransferRequest{To: to, Amount: amount})
+	t.has("Pay "+from+" to "+to, funds, err, want, code)
+}
+
 func (t teller) balance(key string, want int64) {
 	t.Helper()
 	funds, err := bank.Balance.Call(t.Context(), t.world, key, &pb.BalanceRequest{})
 	t.has("Balance "+key, funds, err, want, "")
+}
+
+func TestPay(t *testing.T) {
+	b := open(t)
+	b.open("alice", 100, 100, "")
+	b.open("bob", 0, 0, "")
+	b.pay("alice", "bob", 30, 70, "")
+	b.pay("alice", "bob", 71, 0, "insufficient_funds")
+	b.pay("alice", "nobody", 30, 0, "no_room")
+
+	ctx, client := t.Context(), b.world
+	alice, bob := bank.Balance.Of("alice", &pb.BalanceRequest{}), bank.Balance.Of("bob", &pb.BalanceRequest{})
+	err := actors.ReadTogether(ctx, client, alice, bob)
+	total := alice.Reply.GetBalance() + bob.Reply.GetBalance()
+	if err != nil || total != 100 || bob.Reply.GetBalance() != 30 {
+		t.Errorf("alice has %v and bob %v: %v", alice.Reply, bob.Reply, err)
+	}
 }
 
 func TestTransfer(t *testing.T) {

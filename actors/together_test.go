@@ -1,0 +1,73 @@
+package actors_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/actorstest"
+	"github.com/ringmaster/ringmaster/examples/bank/bankpb"
+	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
+)
+
+func TestReadTogetherWithARejection(t *testing.T) {
+	closed := actors.NewQuery[*counterpb.GetRequest, *counterpb.Count]("door", "Get")
+	door := actors.Define("door", actors.Read(closed, func(actors.View[*counterpb.Counter], *counterpb.GetRequest) (*counterpb.Count, error) {
+		return nil, actors.Reject("closed", "come back later")
+	}))
+	w := actorstest.New(t, Behavior(), door)
+	if _, err := Open.Call(t.Context(), w, "alice", &bankpb.OpenRequest{Deposit: 10}); err != nil {
+		t.Fatal(err)
+	}
+	front, alice := closed.Of("front", nil), Balance.Of("alice", nil)
+	err := actors.ReadTogether(t.Context(), w, front, alice)
+	if actors.RejectionOf(err).GetCode() != "closed" || !errors.Is(front.Err, err) || front.Reply != nil {
+		t.Errorf("got %v, and %v, %v for the door", err, front.Reply, front.Err)
+	}
+	if alice.Reply.GetBalance() != 10 || alice.Err != nil {
+		t.Errorf("got %v, %v for alice", alice.Reply, alice.Err)
+	}
+	if err := actors.ReadTogether(t.Context(), w, alice, Balance.Of("", nil)); actors.CodeOf(err) != actors.CodeInvalid {
+		t.Errorf("with an empty key: %v", err)
+	}
+	if err := actors.ReadTogether(t.Context(), nil); err != nil {
+		t.Errorf("without queries: %v", err)
+	}
+}
+
+// wrapper is a client that a user has written.
+type wrapper func(ctx context.Context, inv actors.Invocation) ([]byte, error)
+
+func (w wrapper) Invoke(ctx context.Context, inv actors.Invocation) ([]byte, error) {
+	return w(ctx, inv)
+}
+
+func TestReadTogetherThroughWrappers(t *testing.T) {
+	w := actorstest.New(t, Behavior())
+	const unsupported = "does not support ReadTogether"
+	for name, test := range map[string]struct {
+		client actors.Client
+		want   string
+	}{
+		"forwards": {wrapper(w.Invoke), "<nil>"},
+		"copies the fields that it knows": {wrapper(func(ctx context.Context, inv actors.Invocation) ([]byte, error) {
+			return w.Invoke(ctx, actors.Invocation{Actor: inv.Actor, Method: inv.Method, Payload: inv.Payload, Query: inv.Query})
+		}), unsupported},
+		"adds a tenant to keys": {wrapper(func(ctx context.Context, inv actors.Invocation) ([]byte, error) {
+			inv.Actor.Key = "acme/" + inv.Actor.Key
+			return w.Invoke(ctx, inv)
+		}), unsupported},
+		"answers everything": {wrapper(func(context.Context, actors.Invocation) ([]byte, error) { return nil, nil }), unsupported},
+		"runs actors itself": {&inMemory{behavior: Behavior()}, unsupported},
+		"sheds load": {wrapper(func(context.Context, actors.Invocation) ([]byte, error) {
+			return nil, &actors.Error{Code: actors.CodeOverloaded}
+		}), "overloaded"},
+	} {
+		if _, err := Balance.CallTogether(t.Context(), test.client, []string{"alice", "bob"}, nil); !strings.Contains(fmt.Sprint(err), test.want) {
+			t.Errorf("a client that %s: got %v, want %s", name, err, test.want)
+		}
+	}
+}
