@@ -14,8 +14,9 @@ import (
 )
 
 func TestReadTogetherWithARejection(t *testing.T) {
-	closed := actors.NewQuery[*counterpb.GetRequest, *counterpb.Count]("door", "Get")
-	door := actors.Define("door", actors.Read(closed, func(actors.View[*counterpb.Counter], *counterpb.GetRequest) (*counterpb.Count, error) {
+	type count = *counterpb.Count
+	closed := actors.NewQuery[count, count]("door", "Get")
+	door := actors.Define("door", actors.Read(closed, func(actors.View[count], count) (count, error) {
 		return nil, actors.Reject("closed", "come back later")
 	}))
 	w := actorstest.New(t, Behavior(), door)
@@ -66,7 +67,8 @@ func TestReadTogetherThroughWrappers(t *testing.T) {
 			return nil, &actors.Error{Code: actors.CodeOverloaded}
 		}), "overloaded"},
 	} {
-		if _, err := Balance.CallTogether(t.Context(), test.client, []string{"alice", "bob"}, nil); !strings.Contains(fmt.Sprint(err), test.want) {
+		_, err := Balance.CallTogether(t.Context(), test.client, []string{"alice", "bob"}, nil)
+		if !strings.Contains(fmt.Sprint(err), test.want) {
 			t.Errorf("a client that %s: got %v, want %s", name, err, test.want)
 		}
 	}

@@ -89,6 +89,9 @@ func actorRequests(key string) map[string][]siteRequest {
 		"POST " + service + "Outcome": {rpcRequest(service+"Outcome", named(`,"idempotencyKey":"first"`))},
 		"POST " + service + "Read":    {rpcRequest(service+"Read", named(""))},
 		"POST " + service + "Watch":   {streamRequest(service+"Watch", named(`,"from":"start"`))},
+
+		"POST /v1/read-together": {togetherRequest(named(`,"method":"Read","request":""`))},
+		"POST " + togetherRPC:    {rpcRequest(togetherRPC, `{"calls":[`+named(`,"method":"Read"`)+`]}`)},
 	}
 }
 

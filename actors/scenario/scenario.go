@@ -93,7 +93,7 @@ type Invariant struct {
 	// error, Check runs again; a transient error that persists violates the rule.
 	Check func(c Client) error
 	// Always also runs Check repeatedly during the faults. It suits rules about one actor or one fake.
-	// Sums over several actors don't hold while messages are on their way.
+	// A sum over several actors needs transactions and [actors.ReadTogether].
 	Always bool
 	// Restored also runs Check on the data of a backup, before [Run].Setup, if a simulation starts from
 	// a backup. It suits rules that need neither the fakes nor the run's own keys; see [EachActor].

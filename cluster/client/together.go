@@ -20,7 +20,7 @@ func (c *Client) readTogether(ctx context.Context, call *messages.Call, t *actor
 	}
 	all := &messages.TogetherReplies{}
 	if err := proto.Unmarshal(reply.GetPayload(), all); err != nil {
-		return &actors.Error{Code: actors.CodeFailed, Message: "the replies of a read of one moment do not decode: " + err.Error(), Err: err}
+		return &actors.Error{Code: actors.CodeFailed, Message: "the replies of ReadTogether do not decode: " + err.Error(), Err: err}
 	}
 	for _, r := range all.GetReplies() {
 		c.sawIndex(r.GetPartition(), r.GetIndex())

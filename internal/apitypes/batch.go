@@ -2,7 +2,7 @@ package apitypes
 
 import "encoding/json"
 
-// BatchCall is one call in the body of POST /v1/batch.
+// BatchCall is one call in the body of POST /v1/batch or /v1/read-together.
 type BatchCall struct {
 	// ID is any value, which the result repeats.
 	ID      json.RawMessage `json:"id"`
@@ -20,7 +20,7 @@ type BatchCall struct {
 	Tracestate     string  `json:"tracestate"`
 }
 
-// BatchView is the response of POST /v1/batch.
+// BatchView is the response of POST /v1/batch and /v1/read-together.
 type BatchView struct {
 	// Failed counts the results with an error.
 	Failed int `json:"failed"`

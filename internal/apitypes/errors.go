@@ -240,11 +240,12 @@ var entries = []ErrorInfo{
 	{
 		ErrorIDOverloaded, "overloaded",
 		"The queue of the node or partition is full, the actor has too many undelivered messages, " +
-			"or an end user has exceeded --user-rate or --user-streams. The call did not run.",
+			"a transaction waits for an unavailable or stalled actor, or an end user has exceeded --user-rate or --user-streams. " +
+			"The call did not run.",
 		[]string{
 			"retry after retry_after_ms",
 			"an actor handles one command at a time: spread a hot key over several actors",
-			"find hot partitions: ringmaster status",
+			"find hot partitions and locked actors: ringmaster status",
 		},
 	},
 	{

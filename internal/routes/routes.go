@@ -133,6 +133,8 @@ var table = []Route{
 	{"POST /v1/batch", Call, "", "Runs many calls, with JSON. Each has its own result."},
 	{"POST /ringmaster.batch.BatchService/Invoke", Call, "", "Runs many calls, with binary payloads. Each has its own result."},
 	{"POST /ringmaster.batch.BatchService/Stream", Call, "", "Runs a stream of calls, and streams their results as they finish."},
+	{"POST /v1/read-together", Call, "", "Runs queries of several actors as of one moment, with JSON."},
+	{"POST /ringmaster.batch.BatchService/ReadTogether", Call, "", "Runs queries as of one moment, with binary payloads."},
 
 	{"GET /v1/workflows", View, "", "Lists the workflows with their signals, and counts their runs."},
 	{"GET /v1/workflows/{kind}", View, "", "Lists the runs of a workflow, newest first; failures, steps and attributes need read_state."},

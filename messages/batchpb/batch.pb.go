@@ -208,6 +208,98 @@ func (x *StreamResponse) GetResults() []*Result {
 	return nil
 }
 
+// ReadTogetherRequest has the queries of a read of one moment.
+type ReadTogetherRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// 1 to 100 queries, with only id, kind, key, method and payload.
+	Calls         []*Call `protobuf:"bytes,1,rep,name=calls,proto3" json:"calls,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReadTogetherRequest) Reset() {
+	*x = ReadTogetherRequest{}
+	mi := &file_ringmaster_batch_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReadTogetherRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReadTogetherRequest) ProtoMessage() {}
+
+func (x *ReadTogetherRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_ringmaster_batch_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReadTogetherRequest.ProtoReflect.Descriptor instead.
+func (*ReadTogetherRequest) Descriptor() ([]byte, []int) {
+	return file_ringmaster_batch_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *ReadTogetherRequest) GetCalls() []*Call {
+	if x != nil {
+		return x.Calls
+	}
+	return nil
+}
+
+// ReadTogetherResponse answers a read of one moment.
+type ReadTogetherResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// One for each query, in their order, without term, node and version.
+	Results       []*Result `protobuf:"bytes,1,rep,name=results,proto3" json:"results,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReadTogetherResponse) Reset() {
+	*x = ReadTogetherResponse{}
+	mi := &file_ringmaster_batch_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReadTogetherResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReadTogetherResponse) ProtoMessage() {}
+
+func (x *ReadTogetherResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_ringmaster_batch_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReadTogetherResponse.ProtoReflect.Descriptor instead.
+func (*ReadTogetherResponse) Descriptor() ([]byte, []int) {
+	return file_ringmaster_batch_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *ReadTogetherResponse) GetResults() []*Result {
+	if x != nil {
+		return x.Results
+	}
+	return nil
+}
+
 // Call runs one method of one actor, or deletes the actor.
 type Call struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -240,7 +332,7 @@ type Call struct {
 
 func (x *Call) Reset() {
 	*x = Call{}
-	mi := &file_ringmaster_batch_proto_msgTypes[4]
+	mi := &file_ringmaster_batch_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -252,7 +344,7 @@ func (x *Call) String() string {
 func (*Call) ProtoMessage() {}
 
 func (x *Call) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_batch_proto_msgTypes[4]
+	mi := &file_ringmaster_batch_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -265,7 +357,7 @@ func (x *Call) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Call.ProtoReflect.Descriptor instead.
 func (*Call) Descriptor() ([]byte, []int) {
-	return file_ringmaster_batch_proto_rawDescGZIP(), []int{4}
+	return file_ringmaster_batch_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Call) GetId() uint64 {
@@ -381,7 +473,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_ringmaster_batch_proto_msgTypes[5]
+	mi := &file_ringmaster_batch_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -393,7 +485,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_batch_proto_msgTypes[5]
+	mi := &file_ringmaster_batch_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -406,7 +498,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_ringmaster_batch_proto_rawDescGZIP(), []int{5}
+	return file_ringmaster_batch_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Result) GetId() uint64 {
@@ -510,7 +602,7 @@ type Error struct {
 
 func (x *Error) Reset() {
 	*x = Error{}
-	mi := &file_ringmaster_batch_proto_msgTypes[6]
+	mi := &file_ringmaster_batch_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -522,7 +614,7 @@ func (x *Error) String() string {
 func (*Error) ProtoMessage() {}
 
 func (x *Error) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_batch_proto_msgTypes[6]
+	mi := &file_ringmaster_batch_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -535,7 +627,7 @@ func (x *Error) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Error.ProtoReflect.Descriptor instead.
 func (*Error) Descriptor() ([]byte, []int) {
-	return file_ringmaster_batch_proto_rawDescGZIP(), []int{6}
+	return file_ringmaster_batch_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Error) GetCode() string {
@@ -598,7 +690,7 @@ type Rejection struct {
 
 func (x *Rejection) Reset() {
 	*x = Rejection{}
-	mi := &file_ringmaster_batch_proto_msgTypes[7]
+	mi := &file_ringmaster_batch_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -610,7 +702,7 @@ func (x *Rejection) String() string {
 func (*Rejection) ProtoMessage() {}
 
 func (x *Rejection) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_batch_proto_msgTypes[7]
+	mi := &file_ringmaster_batch_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -623,7 +715,7 @@ func (x *Rejection) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rejection.ProtoReflect.Descriptor instead.
 func (*Rejection) Descriptor() ([]byte, []int) {
-	return file_ringmaster_batch_proto_rawDescGZIP(), []int{7}
+	return file_ringmaster_batch_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Rejection) GetCode() string {
@@ -652,6 +744,10 @@ const file_ringmaster_batch_proto_rawDesc = "" +
 	"\rStreamRequest\x12,\n" +
 	"\x05calls\x18\x01 \x03(\v2\x16.ringmaster.batch.CallR\x05calls\"D\n" +
 	"\x0eStreamResponse\x122\n" +
+	"\aresults\x18\x01 \x03(\v2\x18.ringmaster.batch.ResultR\aresults\"C\n" +
+	"\x13ReadTogetherRequest\x12,\n" +
+	"\x05calls\x18\x01 \x03(\v2\x16.ringmaster.batch.CallR\x05calls\"J\n" +
+	"\x14ReadTogetherResponse\x122\n" +
 	"\aresults\x18\x01 \x03(\v2\x18.ringmaster.batch.ResultR\aresults\"\xcb\x02\n" +
 	"\x04Call\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
@@ -694,10 +790,11 @@ const file_ringmaster_batch_proto_rawDesc = "" +
 	"\amissing\x18\a \x03(\tR\amissing\"9\n" +
 	"\tRejection\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12\x18\n" +
-	"\amessage\x18\x02 \x01(\tR\amessage2\xac\x01\n" +
+	"\amessage\x18\x02 \x01(\tR\amessage2\x8b\x02\n" +
 	"\fBatchService\x12K\n" +
 	"\x06Invoke\x12\x1f.ringmaster.batch.InvokeRequest\x1a .ringmaster.batch.InvokeResponse\x12O\n" +
-	"\x06Stream\x12\x1f.ringmaster.batch.StreamRequest\x1a .ringmaster.batch.StreamResponse(\x010\x01Bi\n" +
+	"\x06Stream\x12\x1f.ringmaster.batch.StreamRequest\x1a .ringmaster.batch.StreamResponse(\x010\x01\x12]\n" +
+	"\fReadTogether\x12%.ringmaster.batch.ReadTogetherRequest\x1a&.ringmaster.batch.ReadTogetherResponseBi\n" +
 	"\x10ringmaster.batchB\n" +
 	"BatchProtoP\x01Z4github.com/ringmaster/ringmaster/messages/batchpb\xaa\x02\x10Ringmaster.Batchb\x06proto3"
 
@@ -713,33 +810,39 @@ func file_ringmaster_batch_proto_rawDescGZIP() []byte {
 	return file_ringmaster_batch_proto_rawDescData
 }
 
-var file_ringmaster_batch_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
+var file_ringmaster_batch_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
 var file_ringmaster_batch_proto_goTypes = []any{
-	(*InvokeRequest)(nil),  // 0: ringmaster.batch.InvokeRequest
-	(*InvokeResponse)(nil), // 1: ringmaster.batch.InvokeResponse
-	(*StreamRequest)(nil),  // 2: ringmaster.batch.StreamRequest
-	(*StreamResponse)(nil), // 3: ringmaster.batch.StreamResponse
-	(*Call)(nil),           // 4: ringmaster.batch.Call
-	(*Result)(nil),         // 5: ringmaster.batch.Result
-	(*Error)(nil),          // 6: ringmaster.batch.Error
-	(*Rejection)(nil),      // 7: ringmaster.batch.Rejection
+	(*InvokeRequest)(nil),        // 0: ringmaster.batch.InvokeRequest
+	(*InvokeResponse)(nil),       // 1: ringmaster.batch.InvokeResponse
+	(*StreamRequest)(nil),        // 2: ringmaster.batch.StreamRequest
+	(*StreamResponse)(nil),       // 3: ringmaster.batch.StreamResponse
+	(*ReadTogetherRequest)(nil),  // 4: ringmaster.batch.ReadTogetherRequest
+	(*ReadTogetherResponse)(nil), // 5: ringmaster.batch.ReadTogetherResponse
+	(*Call)(nil),                 // 6: ringmaster.batch.Call
+	(*Result)(nil),               // 7: ringmaster.batch.Result
+	(*Error)(nil),                // 8: ringmaster.batch.Error
+	(*Rejection)(nil),            // 9: ringmaster.batch.Rejection
 }
 var file_ringmaster_batch_proto_depIdxs = []int32{
-	4, // 0: ringmaster.batch.InvokeRequest.calls:type_name -> ringmaster.batch.Call
-	5, // 1: ringmaster.batch.InvokeResponse.results:type_name -> ringmaster.batch.Result
-	4, // 2: ringmaster.batch.StreamRequest.calls:type_name -> ringmaster.batch.Call
-	5, // 3: ringmaster.batch.StreamResponse.results:type_name -> ringmaster.batch.Result
-	6, // 4: ringmaster.batch.Result.error:type_name -> ringmaster.batch.Error
-	7, // 5: ringmaster.batch.Error.rejection:type_name -> ringmaster.batch.Rejection
-	0, // 6: ringmaster.batch.BatchService.Invoke:input_type -> ringmaster.batch.InvokeRequest
-	2, // 7: ringmaster.batch.BatchService.Stream:input_type -> ringmaster.batch.StreamRequest
-	1, // 8: ringmaster.batch.BatchService.Invoke:output_type -> ringmaster.batch.InvokeResponse
-	3, // 9: ringmaster.batch.BatchService.Stream:output_type -> ringmaster.batch.StreamResponse
-	8, // [8:10] is the sub-list for method output_type
-	6, // [6:8] is the sub-list for method input_type
-	6, // [6:6] is the sub-list for extension type_name
-	6, // [6:6] is the sub-list for extension extendee
-	0, // [0:6] is the sub-list for field type_name
+	6,  // 0: ringmaster.batch.InvokeRequest.calls:type_name -> ringmaster.batch.Call
+	7,  // 1: ringmaster.batch.InvokeResponse.results:type_name -> ringmaster.batch.Result
+	6,  // 2: ringmaster.batch.StreamRequest.calls:type_name -> ringmaster.batch.Call
+	7,  // 3: ringmaster.batch.StreamResponse.results:type_name -> ringmaster.batch.Result
+	6,  // 4: ringmaster.batch.ReadTogetherRequest.calls:type_name -> ringmaster.batch.Call
+	7,  // 5: ringmaster.batch.ReadTogetherResponse.results:type_name -> ringmaster.batch.Result
+	8,  // 6: ringmaster.batch.Result.error:type_name -> ringmaster.batch.Error
+	9,  // 7: ringmaster.batch.Error.rejection:type_name -> ringmaster.batch.Rejection
+	0,  // 8: ringmaster.batch.BatchService.Invoke:input_type -> ringmaster.batch.InvokeRequest
+	2,  // 9: ringmaster.batch.BatchService.Stream:input_type -> ringmaster.batch.StreamRequest
+	4,  // 10: ringmaster.batch.BatchService.ReadTogether:input_type -> ringmaster.batch.ReadTogetherRequest
+	1,  // 11: ringmaster.batch.BatchService.Invoke:output_type -> ringmaster.batch.InvokeResponse
+	3,  // 12: ringmaster.batch.BatchService.Stream:output_type -> ringmaster.batch.StreamResponse
+	5,  // 13: ringmaster.batch.BatchService.ReadTogether:output_type -> ringmaster.batch.ReadTogetherResponse
+	11, // [11:14] is the sub-list for method output_type
+	8,  // [8:11] is the sub-list for method input_type
+	8,  // [8:8] is the sub-list for extension type_name
+	8,  // [8:8] is the sub-list for extension extendee
+	0,  // [0:8] is the sub-list for field type_name
 }
 
 func init() { file_ringmaster_batch_proto_init() }
@@ -753,7 +856,7 @@ func file_ringmaster_batch_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ringmaster_batch_proto_rawDesc), len(file_ringmaster_batch_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   8,
+			NumMessages:   10,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -1,5 +1,7 @@
 package openapi
 
+import "github.com/ringmaster/ringmaster/actors"
+
 // The schemas of POST /v1/batch.
 const (
 	batchCallSchema   = "ringmaster-BatchCall"
@@ -12,9 +14,7 @@ func batchOperation(types schemas) object {
 	types[batchCallSchema] = object{
 		"type": "object", "required": []string{"kind", "key"}, "additionalProperties": false,
 		"properties": object{
-			"id":   object{"description": "Any value. The result repeats it."},
-			"kind": text, "key": text, "method": text,
-			"request":         object{"description": "The request of the method; its empty message by default."},
+			"id": batchID(), "kind": text, "key": text, "method": text, "request": batchRequest(),
 			"delete":          described("boolean", "Deletes the actor. The call then has no method and no request."),
 			"idempotency_key": described("string", "Runs the command at most once, like the header Idempotency-Key."),
 			"timeout_ms":      described("integer", "The time limit; by default that of Request-Timeout."),
@@ -34,21 +34,41 @@ func batchOperation(types schemas) object {
 			"replayed": typed("boolean"), "lag_ms": integer, "traceparent": text,
 		},
 	}
-	request := object{
-		"type": "object", "required": []string{"calls"}, "properties": object{"calls": arrayOf(ref("schemas", batchCallSchema))},
-	}
+	return callsOperation("runBatch", "Run many calls concurrently, each with its own result", arrayOf(ref("schemas", batchCallSchema)),
+		"The results, in the order of the calls. Any of them may be an error.")
+}
+
+// togetherOperation describes POST /v1/read-together. It needs the schemas of batchOperation.
+func togetherOperation() object {
+	text := typed("string")
+	queries := arrayOf(object{
+		"type": "object", "required": []string{"kind", "key", "method"}, "additionalProperties": false,
+		"properties": object{"id": batchID(), "kind": text, "key": text, "method": text, "request": batchRequest()},
+	})
+	queries["minItems"], queries["maxItems"] = 1, actors.TogetherQueriesMax
+	return callsOperation("readTogether", "Run queries of several actors as of one moment", queries,
+		"The results, in the order of the queries. Each is a reply or a rejection.")
+}
+
+func batchID() object { return object{"description": "Any value. The result repeats it."} }
+
+func batchRequest() object {
+	return object{"description": "The request of the method; its empty message by default."}
+}
+
+// callsOperation describes a request that carries several calls.
+func callsOperation(id, summary string, calls object, results string) object {
+	request := object{"type": "object", "required": []string{"calls"}, "properties": object{"calls": calls}}
 	response := object{"type": "object", "required": []string{"failed", "results"}, "properties": object{
 		"failed": described("integer", "The number of results with an error."), "results": arrayOf(ref("schemas", batchResultSchema)),
 	}}
 	return object{
-		"operationId": "runBatch",
-		"summary":     "Run many calls concurrently, each with its own result",
+		"operationId": id,
+		"summary":     summary,
 		"parameters":  []object{ref("parameters", "Request-Timeout")},
 		"requestBody": object{"required": true, "content": jsonContent(request)},
 		"responses": object{
-			"200": object{
-				"description": "The results, in the order of the calls. Any of them may be an error.", "content": jsonContent(response),
-			},
+			"200":     object{"description": results, "content": jsonContent(response)},
 			"default": ref("responses", "Problem"),
 		},
 	}

@@ -39,6 +39,7 @@ func Document(behaviors []*actors.Behavior, authenticated bool) map[string]any {
 	}
 	paths["/v1/outcome/{kind}/{key}"] = object{"post": outcomeOperation()}
 	paths["/v1/batch"] = object{"post": batchOperation(types)}
+	paths["/v1/read-together"] = object{"post": togetherOperation()}
 	components := object{"schemas": types, "parameters": requestHeaders(), "headers": responseHeaders(), "responses": errorResponses()}
 	document := object{
 		"openapi": "3.1.0",

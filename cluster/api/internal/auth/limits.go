@@ -64,7 +64,8 @@ func (l *UserLimits) Collector() prometheus.Collector { return l.limited }
 // Admit counts a request. It returns a problem if its client exceeds the rate, or does not read its replies.
 func (l *UserLimits) Admit(i *access.Identity) *httpio.Problem { return l.AdmitN(i, 1) }
 
-// AdmitN is Admit for n requests that only run together. They count for at most a full burst, or they could never run.
+// AdmitN is Admit for n requests that only run together. They count for less than a burst, or they could never
+// run: their HTTP request has counted too.
 func (l *UserLimits) AdmitN(i *access.Identity, n int) *httpio.Problem {
 	if !i.EndUser() {
 		return nil
@@ -79,7 +80,7 @@ func (l *UserLimits) AdmitN(i *access.Identity, n int) *httpio.Problem {
 	if u.held[UnreadBytes] > l.shares[UnreadBytes]/2 {
 		return l.rejectShare(i, UnreadBytes)
 	}
-	n = min(n, u.requests.Burst())
+	n = min(n, max(u.requests.Burst()-1, 1))
 	if u.requests.AllowN(now, n) {
 		return nil
 	}

@@ -52,6 +52,15 @@ func (s *Server) defaultsOf(ctx context.Context, h http.Header) (defaults, *http
 	return d, p
 }
 
+// defaultsOfRPC is defaultsOf for a request whose deadline, if it has one, replaces the default timeout.
+func (s *Server) defaultsOfRPC(ctx context.Context, h http.Header) (defaults, *httpio.Problem) {
+	d, p := s.defaultsOf(ctx, h)
+	if !d.deadline.IsZero() && h.Get(apitypes.HeaderRequestTimeout) == "" {
+		d.timeout = s.cfg.Parser.Timeouts.Max
+	}
+	return d, p
+}
+
 // checked is a call that may start.
 type checked struct {
 	caller *access.Identity
@@ -59,12 +68,17 @@ type checked struct {
 	call   *messages.Call
 }
 
-// check counts a call toward its client's rate, and applies the checks of a single call. Permissions
-// come first, because other problems list the names that exist.
+// check counts a call toward its client's rate, and validates it.
 func (s *Server) check(caller *access.Identity, in *batchpb.Call) (checked, *httpio.Problem) {
 	if p := s.cfg.Callers.Limits.Admit(caller); p != nil {
 		return checked{}, p
 	}
+	return s.validate(caller, in)
+}
+
+// validate applies the checks of a single call. Permissions come first, because other problems list the
+// names that exist.
+func (s *Server) validate(caller *access.Identity, in *batchpb.Call) (checked, *httpio.Problem) {
 	c := &messages.Call{
 		Kind: in.GetKind(), Key: in.GetKey(), Method: in.GetMethod(), Payload: in.GetPayload(), Delete: in.GetDelete(),
 		TimeoutMs: in.GetTimeoutMs(), MaxLagMs: in.GetMaxLagMs(), MinIndex: in.GetMinIndex(),
@@ -105,8 +119,10 @@ func (s *Server) methodOf(c *messages.Call) (*dispatch.Method, *httpio.UnknownNa
 	return nil, s.cfg.Kinds.Unknown(c.GetKind())
 }
 
-// weight is what a call counts toward the limits. Any call fits into an empty share.
-func (s *Server) weight(payload []byte) int { return min(callBytes+len(payload), s.share()) }
+// weight is what some calls count toward the limits. It fits into an empty share.
+func (s *Server) weight(calls, payloadBytes int) int {
+	return min(calls*callBytes+payloadBytes, s.share())
+}
 
 // start submits a call that has its weight in Server.inFlight, and adds its result to a queue.
 func (s *Server) start(c checked, d *defaults, q *queue, id uint64, weight int) {
@@ -135,7 +151,7 @@ func (s *Server) run(ctx context.Context, d *defaults, count int, check func(int
 	q := exchangeOf(ctx).results
 	for i := range count {
 		c, p := check(i)
-		weight := s.weight(c.call.GetPayload())
+		weight := s.weight(dispatch.Count(c.call), dispatch.PayloadBytes(c.call))
 		// A batch that waited would keep its body in memory, and nothing limits the number of batches.
 		if p == nil && !s.inFlight.TryAcquire(int64(weight)) {
 			p = httpio.Overloaded("this node's batches and streams have too many calls in flight; the call did not run, retry later")

@@ -9,7 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// callsField is the number of the calls in InvokeRequest and StreamRequest.
+// callsField is the number of the calls in each request of the service.
 const callsField = 1
 
 // codec is a connect.Codec that counts the calls of a message before it decodes them. An empty call

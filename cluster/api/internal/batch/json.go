@@ -34,6 +34,10 @@ func (s *Server) serveJSON(w http.ResponseWriter, r *http.Request) {
 		s.problemOf(unfinished("the batch")).Write(w)
 		return
 	}
+	s.writeResults(w, results, list)
+}
+
+func (s *Server) writeResults(w http.ResponseWriter, results []result, list []apitypes.BatchCall) {
 	response := apitypes.BatchView{Results: make([]apitypes.BatchResult, len(results))}
 	for i := range results {
 		response.Results[i] = s.viewOf(&results[i], &list[i])
@@ -113,6 +117,14 @@ func plainText(err error) string {
 
 // checkJSON is check for a call whose request is JSON.
 func (s *Server) checkJSON(caller *access.Identity, in *apitypes.BatchCall) (checked, *httpio.Problem) {
+	if p := s.cfg.Callers.Limits.Admit(caller); p != nil {
+		return checked{}, p
+	}
+	return s.validateJSON(caller, in)
+}
+
+// validateJSON is validate for a call whose request is JSON.
+func (s *Server) validateJSON(caller *access.Identity, in *apitypes.BatchCall) (checked, *httpio.Problem) {
 	call := &batchpb.Call{
 		Kind: in.Kind, Key: in.Key, Method: in.Method, Payload: in.Request, Delete: in.Delete, TimeoutMs: in.TimeoutMillis,
 		MaxLagMs: in.MaxLagMillis, MinIndex: in.MinIndex, Traceparent: in.Traceparent, Tracestate: in.Tracestate,
@@ -120,7 +132,7 @@ func (s *Server) checkJSON(caller *access.Identity, in *apitypes.BatchCall) (che
 	if in.IdempotencyKey != nil {
 		call.IdempotencyKey = *in.IdempotencyKey
 	}
-	c, p := s.check(caller, call)
+	c, p := s.validate(caller, call)
 	switch {
 	case p != nil:
 		return c, p

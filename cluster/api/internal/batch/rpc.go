@@ -7,7 +7,6 @@ import (
 	"connectrpc.com/connect"
 
 	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
-	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/messages"
 	"github.com/ringmaster/ringmaster/messages/batchpb"
 )
@@ -16,12 +15,9 @@ import (
 func (s *Server) invoke(
 	ctx context.Context, req *connect.Request[batchpb.InvokeRequest],
 ) (*connect.Response[batchpb.InvokeResponse], error) {
-	d, p := s.defaultsOf(ctx, req.Header())
+	d, p := s.defaultsOfRPC(ctx, req.Header())
 	if p != nil {
 		return nil, httpio.RPCError(httpio.InvalidReply(p.Message))
-	}
-	if !d.deadline.IsZero() && req.Header().Get(apitypes.HeaderRequestTimeout) == "" {
-		d.timeout = s.cfg.Parser.Timeouts.Max
 	}
 	caller, calls := s.cfg.Callers.Of(ctx).Identity, req.Msg.GetCalls()
 	results, err := s.run(ctx, &d, len(calls), func(i int) (checked, *httpio.Problem) { return s.check(caller, calls[i]) })

@@ -1,9 +1,10 @@
-// Package batch serves the requests that carry many calls: POST /v1/batch, and the batches and
-// streams of ringmaster.batch.BatchService.
+// Package batch serves the requests that carry many calls: POST /v1/batch, POST /v1/read-together, and
+// the methods of ringmaster.batch.BatchService.
 //
 // It guarantees:
 //
-//  1. Each call has its own result, with the codes of a single call. Calls run in any order.
+//  1. Each call has its own result, with the codes of a single call. Calls run in any order. In a read of
+//     one moment, any error but a rejection fails the whole request.
 //  2. Each call is checked against the client's current permissions. A stream ends when its client
 //     may no longer call.
 //  3. Limits.Bytes bounds the calls in flight, and separately the unsent replies. A stream waits for
@@ -83,9 +84,10 @@ func NewServer(life context.Context, cfg Config) *Server {
 	}
 }
 
-// Endpoints returns the HTTP route and the methods of the service.
+// Endpoints returns the HTTP routes and the methods of the service.
 func (s *Server) Endpoints(shared []connect.HandlerOption) httpio.Endpoints {
-	const invokePath, streamPath = "/" + ServiceName + "/Invoke", "/" + ServiceName + "/Stream"
+	const prefix = "/" + ServiceName + "/"
+	const invokePath, streamPath, togetherPath = prefix + "Invoke", prefix + "Stream", prefix + "ReadTogether"
 	// Most gRPC clients accept gzip, which would cost more than the calls.
 	options := connect.WithHandlerOptions(connect.WithHandlerOptions(shared...),
 		codecs(s.cfg.Limits.Calls), connect.WithCompressMinBytes(math.MaxInt))
@@ -95,6 +97,9 @@ func (s *Server) Endpoints(shared []connect.HandlerOption) httpio.Endpoints {
 		httpio.BatchPath: httpio.Post(s.withExchange(http.HandlerFunc(s.serveJSON)).ServeHTTP),
 		invokePath:       httpio.RPC(s.withExchange(connect.NewUnaryHandler(invokePath, s.invoke, options))),
 		streamPath:       stream,
+
+		httpio.TogetherPath: httpio.Post(s.withExchange(http.HandlerFunc(s.serveTogether)).ServeHTTP),
+		togetherPath:        httpio.RPC(s.withExchange(connect.NewUnaryHandler(togetherPath, s.readTogether, options))),
 	}
 }
 

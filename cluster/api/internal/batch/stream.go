@@ -132,7 +132,7 @@ func (s *Server) receive(ctx context.Context, conn *bidiStream, caller *atomic.P
 			s.cfg.Metrics.size.Observe(float64(n))
 		}
 		for _, in := range message.GetCalls() {
-			weight := s.weight(in.GetPayload())
+			weight := s.weight(1, len(in.GetPayload()))
 			if !q.awaitRoom(ctx, weight) || s.inFlight.Acquire(ctx, int64(weight)) != nil {
 				return context.Cause(ctx)
 			}

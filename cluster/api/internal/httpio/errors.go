@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"net/http"
+	"strings"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/client/directory"
@@ -87,6 +88,15 @@ func NotFoundReply(u *UnknownName) *messages.Reply {
 // OverloadedReply is the reply to a request that a limit has rejected with a problem.
 func OverloadedReply(p *Problem) *messages.Reply {
 	return &messages.Reply{Code: messages.Code_CODE_OVERLOADED, Message: p.Message, RetryAfterMs: uint32(p.RetryAfterMillis)}
+}
+
+// ReplyOf converts a problem back to a reply, for an RPC. A code that only HTTP has becomes CODE_FAILED.
+func ReplyOf(p *Problem) *messages.Reply {
+	code := messages.Code(messages.Code_value["CODE_"+strings.ToUpper(p.Code)])
+	return &messages.Reply{
+		Code: cmp.Or(code, messages.Code_CODE_FAILED), Message: strings.ToValidUTF8(p.Message, "?"),
+		RetryAfterMs: uint32(p.RetryAfterMillis), Missing: p.Missing,
+	}
 }
 
 // StatusOf returns the HTTP status for a call's code.

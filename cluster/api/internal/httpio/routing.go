@@ -16,6 +16,7 @@ const (
 	ActorsPath      = "/v1/actors/"
 	OutcomePath     = "/v1/outcome/"
 	BatchPath       = "/v1/batch"
+	TogetherPath    = "/v1/read-together"
 	WorkflowsPath   = "/v1/workflows/"
 	MembersPath     = "/v1/members/"
 	ChaosNodesPath  = "/v1/chaos/nodes"

@@ -91,6 +91,8 @@ func (a *auditor) rejected(l *link, caller *access.Identity, c *messages.Call, c
 	e.Action = "link question"
 	if c.GetQuestion() == nil {
 		e.Action, e.Target = access.RouteLinkCall, c.GetKind()+"."+dispatch.MethodOf(c)
+	} else if c.GetQuestion().GetTogether() != nil {
+		e.Action, e.Target = access.RouteLinkCall, actors.TogetherMethod
 	}
 	a.log.Record(e)
 }

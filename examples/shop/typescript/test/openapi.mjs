@@ -29,7 +29,8 @@ for (const [path, { get, post }] of Object.entries(validator.resolveRefs().paths
   }
   const headers = post.parameters.filter((p) => p.in === "header" && p.required).map((p) => [p.name, "openapi"]);
   const url = base + path.replace("{kind}", "cart").replace("{key}", "openapi");
-  const request = path === "/v1/batch" ? { calls: ["GetCart", "Nothing"].map((method) => ({ kind: "cart", key: "openapi", method })) } : {};
+  const methods = { "/v1/batch": ["GetCart", "Nothing"], "/v1/read-together": ["GetCart"] }[path];
+  const request = methods ? { calls: methods.map((method) => ({ kind: "cart", key: "openapi", method })) } : {};
   const response = await fetch(url, { method: "POST", headers: [...headers, ["Request-Timeout", "60s"]], body: JSON.stringify(request) });
   const { schema } = (post.responses[response.status] ?? post.responses.default).content["application/json"];
   const body = await response.json();
