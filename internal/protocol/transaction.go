@@ -25,19 +25,20 @@ func PreparedKey(kind, key string) []byte {
 	return append(append(append([]byte{PreparedRow}, kind...), 0), key...)
 }
 
-const atomicSessionPrefix = "tx"
+// AtomicSessionPrefix starts the names that AtomicSession returns.
+const AtomicSessionPrefix = "tx"
 
 // AtomicSession names the session of the transactions that start in a group. It names all partitions of the
 // group, so only a master that has all of its transactions can continue it, even after a split or a restore.
 func AtomicSession(first uint64, partitions, lane int) []byte {
-	name := binary.AppendUvarint([]byte(atomicSessionPrefix), first)
+	name := binary.AppendUvarint([]byte(AtomicSessionPrefix), first)
 	return binary.AppendUvarint(binary.AppendUvarint(name, uint64(partitions)), uint64(lane))
 }
 
 // IsAtomicSession reports whether a name comes from AtomicSession. The IDs of clients and the digests of
 // idempotency keys are longer.
 func IsAtomicSession(client string) bool {
-	return len(client) < 16 && strings.HasPrefix(client, atomicSessionPrefix)
+	return len(client) < 16 && strings.HasPrefix(client, AtomicSessionPrefix)
 }
 
 // StartsTransaction reports whether a prepared turn is that of its transaction's first actor.

@@ -8,6 +8,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -38,14 +39,18 @@ func NewView(partition uint64, s Snapshot, applied *messages.AppliedRow, size in
 }
 
 // LimitToKind leaves only the states, buckets and timers of a kind in the view, and the tasks and
-// sends, whose keys name no kind. Call it before Next.
+// sends, whose keys name no kind. It also leaves all prepared turns and the decisions of transactions,
+// which may span kinds. Call it before Next.
 func (v *View) LimitToKind(kind string) {
 	space := Space(v.applied.GetGeneration(), v.partition)
 	v.spans = nil
-	for _, row := range []byte{rowBucket, rowTask, rowTimer, rowSend, rowActor} { // in the order of keys
+	for _, row := range []byte{rowBucket, rowSession, rowTask, rowTimer, rowSend, rowPrepared, rowActor} { // in the order of keys
 		from := rowKey(space, row)
-		if row != rowTask && row != rowSend {
+		switch row {
+		case rowBucket, rowTimer, rowActor:
 			from = appendNames(from, kind)
+		case rowSession:
+			from = append(from, protocol.AtomicSessionPrefix...)
 		}
 		v.spans = append(v.spans, [2][]byte{from, PrefixEnd(from)})
 	}

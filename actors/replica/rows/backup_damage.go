@@ -6,7 +6,10 @@ import (
 	"maps"
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/messages"
 )
 
 // SetUnrepaired tells the view which damage no other replica is about to repair. Call it before Next.
@@ -46,7 +49,7 @@ func (v *View) findSkipped() error {
 }
 
 // skippable reports whether damage covers only states or bucket entries. A backup without other rows, such as
-// sessions or sends, would repeat or lose the requests of undamaged actors.
+// sessions, sends or prepared turns, would repeat or lose the requests of undamaged actors.
 func (v *View) skippable(d Damage) bool {
 	return slices.ContainsFunc([]byte{rowActor, rowBucket}, func(row byte) bool {
 		from, to := rowSpan(Space(v.applied.GetGeneration(), v.partition), row)
@@ -94,16 +97,32 @@ type withoutDamaged struct {
 // Scan implements Snapshot.
 func (s *withoutDamaged) Scan(from, to []byte, visit func(key, value []byte) error) error {
 	return ScanAround(s.Snapshot.Scan, from, to, false, func(key, value []byte) error {
-		if id, ok := actorOf(RelativeKey(key)); ok && s.hides(id) {
-			return nil
+		switch id, named := actorOf(RelativeKey(key)); {
+		case !named || !s.hides(id):
+			return visit(key, value)
+		case key[spaceBytes] == rowPrepared:
+			return visitWithoutData(key, value, visit)
 		}
-		return visit(key, value)
+		return nil
 	}, func(d Damage) error {
 		if _, known := slices.BinarySearchFunc(s.damage, d, func(a, b Damage) int { return bytes.Compare(a.From, b.From) }); !known {
 			return &DamageError{d}
 		}
 		return nil
 	})
+}
+
+// visitWithoutData visits a prepared turn without its effects on the actor's state, buckets and timers. The turn
+// itself must stay, because it connects the other actors of its transaction to their decision.
+func visitWithoutData(key, value []byte, visit func(key, value []byte) error) error {
+	p := &messages.PreparedTurn{}
+	if err := proto.Unmarshal(value, p); err != nil {
+		return Corrupt("prepared turn", key, err)
+	}
+	if t := p.GetTurn(); t != nil && !t.GetState().GetDeleted() {
+		t.State, t.Buckets, t.Timers = nil, nil, nil
+	}
+	return visit(key, PutMessage(key, p).Value)
 }
 
 func (s *withoutDamaged) hides(id actors.ActorID) bool {

@@ -111,6 +111,8 @@ func (d Damage) Subject() string {
 		return "the state of " + id.String()
 	case named && d.From[spaceBytes] == rowBucket:
 		return "a bucket entry of " + id.String()
+	case named && d.From[spaceBytes] == rowPrepared:
+		return "the prepared turn of " + id.String()
 	case named:
 		return "a row of " + id.String()
 	case len(d.From) == 0 || d.From[0] < prefixLog:
