@@ -24,12 +24,14 @@ var rules = map[string]func(*conversion, *messages.Row, *rows.Parsed) error{
 	"send":        (*conversion).send,
 	"work":        (*conversion).task,
 	"event":       (*conversion).event,
+	"prepared":    (*conversion).prepared,
 	"change":      func(*conversion, *messages.Row, *rows.Parsed) error { return nil }, // feeds start with a new copy
 }
 
 // conversion converts one part.
 type conversion struct {
 	survey   *Survey
+	causes   map[sendID]bool
 	from, to uint64
 	sources  span
 	// targets holds the new partitions, starting with partition first.
@@ -49,7 +51,7 @@ type conversion struct {
 }
 
 func newConversion(p *Plan, sources, targets span, emit func(*messages.BackupChunk) error) *conversion {
-	c := &conversion{survey: p.survey, from: p.from, to: p.to, sources: sources, first: targets.first}
+	c := &conversion{survey: p.survey, causes: p.causes, from: p.from, to: p.to, sources: sources, first: targets.first}
 	// The targets of one source fill their chunks at the same time.
 	chunkBytes := min(max(bufferBytes/int(p.to/p.from+1), chunkBytesMin), chunkBytesMax)
 	for q := targets.first; q <= targets.last; q++ {
@@ -174,7 +176,7 @@ func (c *conversion) indexEntry(row *messages.Row, p *rows.Parsed) error {
 }
 
 func (c *conversion) session(row *messages.Row, p *rows.Parsed) error {
-	if p.Stream {
+	if p.Stream || protocol.IsAtomicSession(p.Client) {
 		return nil
 	}
 	s, _ := p.Value.(*messages.SessionRow)
@@ -207,6 +209,9 @@ func (c *conversion) send(_ *messages.Row, p *rows.Parsed) error {
 	}
 	if stream := c.survey.sources[p.Partition].streams[c.old]; p.Number < stream.GetLowWater() || answered(stream, p.Number) {
 		return nil // only its confirmation is missing
+	}
+	if c.causes[sendID{c.old, p.Partition, p.Number}] {
+		return nil // its turn is prepared and committed
 	}
 	t, err := c.targetOf(s.GetFromKind(), s.GetFromKey())
 	if err != nil {

@@ -8,7 +8,8 @@
 //	index                  stays ready if it is ready in all overlapping partitions, else is built again
 //	task                   gets a new number and keeps its public ID
 //	send                   is dropped if its receiver has it, else gets a new number, in order
-//	session of sends       is dropped, because all streams start again
+//	session of sends       is dropped, because all streams start again; also that of atomic sends
+//	prepared turn          follows the actor's key if it is committed, else is dropped; see transactions.go
 //	other session          names no actor, so it is copied to every overlapping partition
 //	event                  follows the actor's key and keeps its ID; see subscriptions.go for the order
 //	subscription           gets one cursor in each new partition

@@ -46,6 +46,8 @@ func (r *Report) add(o *Report) {
 type Plan struct {
 	survey   *Survey
 	from, to uint64
+	// causes is the result of Survey.committedCauses.
+	causes map[sendID]bool
 
 	mu     sync.Mutex
 	report Report
@@ -53,7 +55,7 @@ type Plan struct {
 
 // Plan returns the conversion to count partitions, or why there is none.
 func (s *Survey) Plan(count uint32) (*Plan, error) {
-	p := &Plan{survey: s, from: uint64(len(s.sources) - 1), to: uint64(count)}
+	p := &Plan{survey: s, from: uint64(len(s.sources) - 1), to: uint64(count), causes: s.committedCauses()}
 	p.report = Report{From: int(p.from), To: int(p.to)}
 	for _, notes := range s.sources[1:] {
 		if notes.problem != nil {

@@ -301,7 +301,7 @@ func TestRowWithoutARuleIsAnError(t *testing.T) {
 
 // A new field of the applied row needs a decision in newTarget.
 func TestEveryFieldOfTheAppliedRowIsKnown(t *testing.T) {
-	const converted = "time turns last_work last_sends kinds events_cut_index"
+	const converted = "time turns last_work last_sends kinds events_cut_index last_atomic"
 	const notRestored = `index term voters learners voters_outgoing learners_next auto_leave generation events events_cut_number
 		peers restore table_epoch leaps measured others splits erasures feeds recovered_index`
 	fields := (&messages.AppliedRow{}).ProtoReflect().Descriptor().Fields()

@@ -29,6 +29,7 @@ func (s *Survey) Lead() time.Duration {
 //	periodic timer   continues at its first time after that date, if it was running
 //	task             waits no longer for its next attempt
 //	session          ages from that date
+//	prepared turn    ages from that date; its timers follow the same rule as stored ones
 //
 // All other times stay, so that no timer fires before the time that its actor has stored. The same
 // backup always gives the same chunks.
@@ -50,14 +51,14 @@ func (r *Rewind) Timers() (restarted, kept uint64) { return r.restarted.Load(), 
 // Converter returns a function that converts chunks, including the chunks of a [Plan]. It must get all chunks
 // of a partition, in order. Different functions may run concurrently.
 func (r *Rewind) Converter() func(*messages.BackupChunk) (*messages.BackupChunk, error) {
-	targets := map[uint64]*target{}
+	targets, locked := map[uint64]*target{}, lockedTimers{}
 	return func(c *messages.BackupChunk) (*messages.BackupChunk, error) {
 		if targets[c.GetPartition()] == nil {
 			targets[c.GetPartition()] = &target{partition: c.GetPartition()}
 		}
 		t := targets[c.GetPartition()]
 		for _, row := range c.GetRows() {
-			converted, err := r.convert(row)
+			converted, err := r.convert(row, locked)
 			if err != nil {
 				return nil, fmt.Errorf("reset the time of partition %d: %w", c.GetPartition(), err)
 			}
@@ -72,20 +73,39 @@ func (r *Rewind) Converter() func(*messages.BackupChunk) (*messages.BackupChunk,
 	}
 }
 
+// lockedTimers has the new times of the timers of actors with prepared turns, whose rows follow those of timers.
+type lockedTimers map[timerID]int64
+
+type timerID struct {
+	actor actors.ActorID
+	name  string
+}
+
 // convert returns the rows that replace a row.
-func (r *Rewind) convert(row *messages.Row) ([]*messages.Row, error) {
+func (r *Rewind) convert(row *messages.Row, locked lockedTimers) ([]*messages.Row, error) {
 	p, err := rows.Parse(row)
 	if err != nil || p.Sort == "due" { // it is written again with its timer
 		return nil, err
 	}
 	var due []*messages.Row
+	id := actors.ActorID{Kind: p.Kind, Key: p.Key}
 	switch v := p.Value.(type) {
 	case *messages.TimerChange:
-		id := actors.ActorID{Kind: p.Kind, Key: p.Key}
 		if err := r.restart(id, v.GetTimer()); err != nil {
 			return nil, fmt.Errorf("timer %q of %s: %w", p.Name, id, err)
 		}
 		due = append(due, &messages.Row{Key: rows.RelativeKey(rows.DueKey(0, v.GetTimer().GetDue(), id, p.Name))})
+		if r.survey.decisions.Locks(id) {
+			locked[timerID{id, p.Name}] = v.GetTimer().GetDue()
+		}
+	case *messages.PreparedTurn:
+		v.Began = min(v.GetBegan(), r.to)
+		for _, c := range v.GetTurn().GetTimers() {
+			c.WasDue = locked[timerID{id, c.GetName()}] // the change must find the timer's row in the queue
+			if err := r.restart(id, c.GetTimer()); err != nil {
+				return nil, fmt.Errorf("timer %q of %s: %w", c.GetName(), id, err)
+			}
+		}
 	case *messages.Work:
 		if v.GetState().GetRetryAt() > r.to {
 			v.State.RetryAt = r.to

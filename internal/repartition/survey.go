@@ -7,6 +7,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/internal/decisions"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -22,7 +23,8 @@ type Source interface {
 type Survey struct {
 	Source
 	// sources holds the notes on partition i at position i.
-	sources []*source
+	sources   []*source
+	decisions decisions.Set
 }
 
 // source is what a conversion must know about an old partition before it reads the rows.
@@ -63,7 +65,7 @@ func (s *Survey) Chunks(partition uint64, visit func(*messages.BackupChunk) erro
 	}
 	err := s.Source.Chunks(partition, func(c *messages.BackupChunk) error {
 		for _, row := range c.GetRows() {
-			if err := notes.add(row); err != nil && notes.problem == nil {
+			if err := notes.add(row, &s.decisions); err != nil && notes.problem == nil {
 				notes.problem = fmt.Errorf("partition %d: %w", partition, err)
 			}
 		}
@@ -76,7 +78,7 @@ func (s *Survey) Chunks(partition uint64, visit func(*messages.BackupChunk) erro
 	return err
 }
 
-func (s *source) add(row *messages.Row) error {
+func (s *source) add(row *messages.Row, transactions *decisions.Set) error {
 	p, err := rows.Parse(row)
 	if err != nil {
 		return err
@@ -84,6 +86,7 @@ func (s *source) add(row *messages.Row) error {
 	if rules[p.Sort] == nil {
 		return fmt.Errorf("rows of the type %q can't move to another partition", p.Sort)
 	}
+	transactions.Add(p)
 	switch v := p.Value.(type) {
 	case *messages.ActorRow:
 		s.kinds[p.Kind] = true

@@ -55,6 +55,7 @@ func newTarget(partition uint64, sources []*source, chunkBytes int, emit func(*m
 	}
 	for _, s := range sources {
 		t.applied.Time = max(t.applied.GetTime(), s.applied.GetTime())
+		t.applied.LastAtomic = max(t.applied.GetLastAtomic(), s.applied.GetLastAtomic())
 		// A restore only asks whether any event has expired.
 		t.applied.EventsCutIndex = max(t.applied.GetEventsCutIndex(), s.applied.GetEventsCutIndex())
 		for _, k := range s.applied.GetKinds() {

@@ -1,0 +1,117 @@
+package repartition
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/internal/protocol"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+var atomicSession = protocol.AtomicSession(1, 1, 0)
+
+// prepare adds a prepared turn whose atomic send has a number.
+func (m *memory) prepare(id actors.ActorID, number uint64, turn *messages.Turn) {
+	turn.Kind, turn.Key = id.Kind, id.Key
+	m.put(m.of(id), rows.Key(0, protocol.PreparedKey(id.Kind, id.Key)), &messages.PreparedTurn{
+		Turn: turn, Sends: []*messages.Send{{}}, Began: m.applied[m.of(id)].GetTime(),
+		Request: &messages.RequestID{Client: atomicSession, Sequence: number},
+	})
+}
+
+// sendTo adds an undelivered send from the actor 0, and returns the start of the turn that it causes.
+func (m *memory) sendTo(id actors.ActorID) *messages.Turn {
+	from, to, applied := m.of(actor(0)), m.of(id), m.applied[m.of(actor(0))]
+	if !slices.ContainsFunc(applied.GetLastSends(), func(d *messages.Delivered) bool { return d.GetPartition() == to }) {
+		applied.LastSends = append(applied.LastSends, &messages.Delivered{Partition: to})
+	}
+	last := applied.LastSends[slices.IndexFunc(applied.LastSends, func(d *messages.Delivered) bool { return d.GetPartition() == to })]
+	last.Sequence++
+	m.put(from, rows.SendKey(0, to, last.GetSequence()), &messages.Send{
+		Partition: to, Sequence: last.GetSequence(), Kind: id.Kind, Key: id.Key, FromKind: "user", FromKey: "u0",
+	})
+	return &messages.Turn{
+		Request: &messages.RequestID{Client: rows.SendSession(from), Sequence: last.GetSequence()},
+		Cause: &messages.Cause{Cause: &messages.Cause_Delivery{Delivery: &messages.Delivery{
+			Source: from, Sequence: last.GetSequence(), FromKind: "user", FromKey: "u0", ReplyTo: "Paid",
+		}}},
+	}
+}
+
+// A send has started the committed transaction of u1 and u2, and a call that of u3. That of u4 is still open.
+func TestTransactionsEnd(t *testing.T) {
+	eachCount(t, func(t *testing.T, from, to uint32) {
+		m, call := newMemory(from), &messages.RequestID{Client: []byte("a client's bytes"), Sequence: 7}
+		atomic := &messages.Cause{Cause: &messages.Cause_Atomic{Atomic: &messages.AtomicSend{FromKey: "u1", ReplyTo: "Booked"}}}
+		m.prepare(actor(1), 1, m.sendTo(actor(1)))
+		m.prepare(actor(2), 2, &messages.Turn{Cause: atomic, Request: &messages.RequestID{Client: atomicSession, Sequence: 1}})
+		m.prepare(actor(3), 16, &messages.Turn{Request: call})
+		m.prepare(actor(4), 31, m.sendTo(actor(4)))
+		m.put(1, rows.SessionKey(0, string(atomicSession)),
+			&messages.SessionRow{Answers: []*messages.Answer{{Sequence: 2}, {Sequence: 16}}})
+		m.applied[1].LastAtomic = 45
+		want := map[string]*messages.Turn{
+			"u1": {Cause: &messages.Cause{Cause: &messages.Cause_Delivery{Delivery: &messages.Delivery{
+				FromKind: "user", FromKey: "u0", ReplyTo: "Paid",
+			}}}},
+			"u2": {Cause: atomic},
+			"u3": {Request: call},
+		}
+		once, _ := m.convert(t, to)
+		twice, _ := once.convert(t, 3)
+		for _, out := range []*memory{once, twice} {
+			var got []string
+			for _, sort := range []string{"send", "session", "prepared"} {
+				out.each(sort, func(_ uint64, _ *messages.Row, row *rows.Parsed) { got = append(got, sort+" "+row.Key) })
+			}
+			if slices.Sort(got); !slices.Equal(got, []string{"prepared u1", "prepared u2", "prepared u3", "send u4"}) {
+				t.Fatalf("got the rows %q", got)
+			}
+			out.each("prepared", func(_ uint64, _ *messages.Row, row *rows.Parsed) {
+				p, turn := row.Value.(*messages.PreparedTurn), want[row.Key]
+				turn.Kind, turn.Key = row.Kind, row.Key
+				if !p.GetCommitted() || p.Request != nil || !proto.Equal(p.GetTurn(), turn) {
+					t.Errorf("got %v, want %v as committed", p, turn)
+				}
+			})
+			if got := out.applied[1].GetLastAtomic(); got != 45 {
+				t.Errorf("the newest reserved number is %d, want 45", got)
+			}
+		}
+	})
+}
+
+// The prepared turn cancels a periodic timer, and starts another.
+func TestRewindOfAPreparedTurn(t *testing.T) {
+	const minute = int64(time.Minute)
+	m, id := newMemory(1), actor(1)
+	m.date, m.applied[1].Time = 1000*minute, 2000*minute
+	running := &messages.Timer{Due: 2001 * minute, Every: 5 * minute}
+	m.put(1, rows.TimerKey(0, id, "old"), &messages.TimerChange{Name: "old", Timer: running})
+	m.put(1, rows.DueKey(0, running.GetDue(), id, "old"), nil)
+	m.prepare(id, 1, &messages.Turn{Timers: []*messages.TimerChange{
+		{Name: "new", Timer: running}, {Name: "old", WasDue: running.GetDue()},
+	}})
+	survey, out := NewSurvey(m), newMemory(1)
+	verify(t, survey)
+	convert := survey.Rewind().Converter()
+	err := m.Chunks(1, func(c *messages.BackupChunk) error {
+		c, err := convert(c)
+		out.rows[1] = append(out.rows[1], c.GetRows()...)
+		return err
+	})
+	var got []int64
+	out.each("prepared", func(_ uint64, _ *messages.Row, row *rows.Parsed) {
+		p := row.Value.(*messages.PreparedTurn)
+		started, canceled := p.GetTurn().GetTimers()[0], p.GetTurn().GetTimers()[1]
+		got = append(got, p.GetBegan(), started.GetWasDue(), started.GetTimer().GetDue(), canceled.GetWasDue())
+	})
+	if want := []int64{m.date, 0, m.date + minute, m.date + minute}; err != nil || !slices.Equal(got, want) {
+		t.Errorf("got the times %v, %v; want %v", got, err, want)
+	}
+}
