@@ -29,6 +29,8 @@ type Report struct {
 	// but not yet confirmed to their sender.
 	Sends   uint64 `json:"sends"`
 	Arrived uint64 `json:"sends_arrived"`
+	// Prepared counts the prepared turns of transactions, which a restore finishes.
+	Prepared uint64 `json:"prepared_turns,omitempty"`
 	// Lost are the partitions that a partial backup lacks.
 	Lost []uint64 `json:"lost_partitions,omitempty"`
 	// Skipped are the damaged actors and ranges of rows that a partial backup lacks.
@@ -154,6 +156,8 @@ func (v *verification) row(p uint64, row *rows.Parsed) {
 		r.Works++
 	case *messages.EventRow:
 		r.Events++
+	case *messages.PreparedTurn:
+		r.Prepared++
 	case *messages.Send:
 		r.Sends++
 		if to := ring.Partition(value.GetKind(), value.GetKey(), v.count); to != row.Partition {

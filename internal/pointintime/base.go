@@ -8,6 +8,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/internal/decisions"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -60,6 +61,9 @@ func (r *replay) inspect(partition uint64, row *messages.Row) (wanted bool, err 
 		for _, a := range session.GetAnswers() {
 			s.receive(a.GetSequence())
 		}
+	}
+	if decisions.Needs(parsed) {
+		return r.cfg.Keep == nil, nil
 	}
 	return parsed.Sort == "send" || r.selects(parsed.Kind, parsed.Key), nil
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica"
 	"github.com/ringmaster/ringmaster/cluster/backup"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -21,11 +22,12 @@ type Config struct {
 	At time.Time
 	// Since selects a base backup that is not newer, so that Keep sees all later turns. Default: At.
 	Since time.Time
-	// Only limits the result to the states, buckets, timers and tasks of a kind or, with a key, of one actor. Such a
-	// result cannot be restored into a new cluster.
+	// Only limits the result to the states, buckets, timers and tasks of a kind or, with a key, of one actor, and to
+	// the rows that decide their prepared turns. Such a result cannot be restored into a new cluster.
 	Only actors.ActorID
 	// Keep, if set, gets the turns of Only, each actor's in order, and decides whether to apply them. Once it has
-	// refused a turn, it must refuse the actor's later ones, whose states may be deltas.
+	// refused a turn, it must refuse the actor's later ones, whose states may be deltas. A transaction's turn counts
+	// from the entry that ends its lock, so Keep gets no prepared turns, and the result has none.
 	Keep func(Turn) (bool, error)
 	// Progress, if set, gets the number of turns so far and the time of the newest.
 	Progress func(turns uint64, at time.Time)
@@ -48,34 +50,51 @@ type replay struct {
 
 // Replay returns the state of the cluster at a time. The caller closes it.
 func (a *Archive) Replay(ctx context.Context, cfg Config) (*State, error) {
+	state, err := a.replay(ctx, cfg, cfg.Only)
+	if err != nil || cfg.Only.Key == "" {
+		return state, err
+	}
+	locked, err := state.hasRow(cfg.Only, preparedKey)
+	if !locked && err == nil {
+		return state, nil
+	}
+	state.Close()
+	if err != nil {
+		return nil, err
+	}
+	return a.replay(ctx, cfg, actors.ActorID{}) // the decision is in another partition
+}
+
+// replay reads the partition of an actor or, without a key, all partitions.
+func (a *Archive) replay(ctx context.Context, cfg Config, partitionOf actors.ActorID) (*State, error) {
 	base, err := a.openBase(ctx, cmp.Or(cfg.Since, cfg.At), cfg.At)
 	if err != nil {
 		return nil, err
 	}
 	defer base.Close()
-	state, err := newState(base, cfg.At)
+	state, err := newState(base, cfg)
 	if err != nil {
 		return nil, err
 	}
 	r := &replay{
-		State: state, cfg: cfg, base: base, logs: a.logsAfter(base.Manifest(), cfg.Only, cfg.At),
+		State: state, cfg: cfg, base: base, logs: a.logsAfter(base.Manifest(), partitionOf, cfg.At),
 		streams: streams{}, batches: map[uint64]*replica.Replay{},
 	}
-	if err := r.run(ctx, a.waitingBytes); err != nil {
+	if err := r.run(ctx, partitionOf.Key != "", a.waitingBytes); err != nil {
 		state.Close()
 		return nil, err
 	}
 	return state, nil
 }
 
-func (r *replay) run(ctx context.Context, memory int) (err error) {
+func (r *replay) run(ctx context.Context, onePartition bool, memory int) (err error) {
 	for p := r.logs.first; p <= r.logs.last; p++ {
 		if err := r.load(ctx, p); err != nil {
 			return fmt.Errorf("the base backup %s: %w", r.Base, err)
 		}
 	}
 	c := r.newCut(memory)
-	if r.cfg.Only.Key != "" {
+	if onePartition {
 		err = r.logs.readPartition(ctx, r.apply) // one partition is consistent with itself
 	} else {
 		err = r.applyCut(ctx, c)
@@ -159,32 +178,41 @@ func (r *replay) apply(e *entry) error {
 	return r.flush()
 }
 
-// selects reports whether the result has an actor.
-func (r *replay) selects(kind, key string) bool {
-	only := r.cfg.Only
-	return only.Kind == "" || kind == only.Kind && (only.Key == "" || key == only.Key)
-}
-
 // filter removes the effects that the result does not need. Sends stay, because they may be for a selected actor.
+// So do the prepared turns and decisions of all actors.
 func (r *replay) filter(e *entry) (err error) {
 	kept := e.effects.GetTurns()[:0]
 	for _, t := range e.effects.GetTurns() {
-		keep := r.selects(t.GetKind(), t.GetKey())
+		keep := r.selects(t.GetKind(), t.GetKey()) && !isProvisional(t)
 		if keep && r.cfg.Keep != nil {
 			keep, err = r.cfg.Keep(e.turn(t))
 			if err != nil {
 				return err
 			}
 		}
+		if r.cfg.Keep != nil {
+			t.Prepared, t.Decides, t.Request = nil, false, nil
+		} else if !protocol.IsAtomicSession(string(t.GetRequest().GetClient())) {
+			t.Request = nil
+		}
 		if keep {
-			t.Request, t.Events = nil, nil
+			t.Events = nil
 			kept = append(kept, t)
-		} else if len(t.GetSends()) > 0 {
-			kept = append(kept, &messages.Turn{Kind: t.GetKind(), Key: t.GetKey(), Offset: t.GetOffset(), Sends: t.GetSends()})
+		} else if len(t.GetSends()) > 0 || t.Prepared != nil || t.GetDecides() || t.Request != nil {
+			kept = append(kept, &messages.Turn{
+				Kind: t.GetKind(), Key: t.GetKey(), Offset: t.GetOffset(), Sends: t.GetSends(),
+				Prepared: t.GetPrepared(), Decides: t.GetDecides(), Request: t.GetRequest(), Rejection: t.GetRejection(),
+			})
 		}
 	}
 	e.effects.Turns, e.effects.Indexes = kept, nil
 	return nil
+}
+
+// isProvisional reports whether a turn only locks its actor, or ends an attempt of a transaction that no behavior
+// has rejected. Neither is a result of a command.
+func isProvisional(t *messages.Turn) bool {
+	return t.Prepared != nil || t.GetRejection().GetAbort() != messages.Abort_ABORT_UNSPECIFIED
 }
 
 // flush writes all batches.

@@ -18,6 +18,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/backup"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -38,6 +39,7 @@ type State struct {
 	Reached time.Time
 
 	at       time.Time
+	only     actors.ActorID
 	manifest *messages.BackupManifest
 	store    *scratch
 	applied  []*messages.AppliedRow
@@ -45,8 +47,8 @@ type State struct {
 	system []*messages.BackupChunk
 }
 
-func newState(base *backup.Reader, at time.Time) (s *State, err error) {
-	s = &State{Base: base.Location(), at: at, manifest: proto.CloneOf(base.Manifest())}
+func newState(base *backup.Reader, cfg Config) (s *State, err error) {
+	s = &State{Base: base.Location(), at: cfg.At, only: cfg.Only, manifest: proto.CloneOf(base.Manifest())}
 	for range s.manifest.GetFiles() {
 		s.applied = append(s.applied, &messages.AppliedRow{})
 	}
@@ -120,10 +122,26 @@ func (s *State) Chunks(partition uint64, visit func(*messages.BackupChunk) error
 	}
 }
 
-// Has reports whether the state has an actor.
+// selects reports whether Config.Only includes an actor.
+func (s *State) selects(kind, key string) bool {
+	return s.only.Kind == "" || kind == s.only.Kind && (s.only.Key == "" || key == s.only.Key)
+}
+
+// Has reports whether the state has an actor, or a prepared turn that may create it.
 func (s *State) Has(id actors.ActorID) (bool, error) {
+	if found, err := s.hasRow(id, rows.ActorKey); found || err != nil || !s.selects(id.Kind, id.Key) {
+		return found, err
+	}
+	return s.hasRow(id, preparedKey)
+}
+
+func preparedKey(space uint64, id actors.ActorID) []byte {
+	return rows.Key(space, protocol.PreparedKey(id.Kind, id.Key))
+}
+
+func (s *State) hasRow(id actors.ActorID, key func(space uint64, id actors.ActorID) []byte) (bool, error) {
 	partition := ring.Partition(id.Kind, id.Key, s.manifest.GetTable().GetPartitionCount())
-	_, found, err := s.store.Get(rows.ActorKey(rows.Space(0, partition), id))
+	_, found, err := s.store.Get(key(rows.Space(0, partition), id))
 	return found, err
 }
 

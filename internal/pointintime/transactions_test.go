@@ -1,11 +1,14 @@
 package pointintime
 
 import (
+	"slices"
 	"testing"
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/internal/decisions"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -87,5 +90,60 @@ func TestLostPosition(t *testing.T) {
 		c.turns(1, 3, later)
 		c.segment(100, 1, 2)
 		c.expect(c.open(), map[float64]string{10: "", 100: want})
+	}
+}
+
+// The decision is in another partition, and at an actor of another kind.
+func TestPartOfATransaction(t *testing.T) {
+	c := newCluster(t, 2, 1)
+	id, last := c.actor(1), c.set(2, 2, "credited")
+	last.Kind = "till"
+	newTransaction(c.set(1, 1, "debited"), last).commit(c, 1, 2, 1, 2, 3)
+	c.segment(5, 1, 2)
+	a := c.open()
+	for _, only := range []actors.ActorID{id, {Kind: id.Kind}} {
+		for seconds, want := range map[float64]int{1.5: 0, 2.5: 1} {
+			s := c.replay(a, Config{At: at(seconds), Only: only})
+			has, err := s.Has(id)
+			if got := c.committed(s); len(got) != want || !has || err != nil || c.describe(s) != "1?debited " {
+				t.Errorf("%v at %v s: got %q with the committed turns %v, and Has is %v, %v", only, seconds, c.describe(s), got, has, err)
+			}
+		}
+	}
+	if s := c.replay(a, Config{At: at(5), Only: actors.ActorID{Kind: last.GetKind()}}); c.describe(s) != "2:credited " {
+		t.Errorf("got %q after the transaction", c.describe(s))
+	}
+}
+
+func (c *cluster) committed(s *State) []*messages.Turn {
+	var all decisions.Set
+	for p := range uint64(c.table.GetPartitionCount()) {
+		c.check(s.Chunks(p+1, func(chunk *messages.BackupChunk) error {
+			for _, row := range chunk.GetRows() {
+				parsed, err := rows.Parse(row)
+				c.check(err)
+				all.Add(parsed)
+			}
+			return nil
+		}))
+	}
+	return all.CommittedTurns()
+}
+
+func TestKeepGetsOnlyResultsOfTransactions(t *testing.T) {
+	c := newCluster(t, 2, 1)
+	lost := newTransaction(c.set(1, 1, "aborted"), c.set(2, 2, ""))
+	conflict := &messages.Rejection{Abort: messages.Abort_ABORT_CONFLICT}
+	lost.decision.State, lost.decision.Rejection, lost.end.State, lost.end.Rejection = nil, conflict, nil, conflict
+	lost.commit(c, 1, 2, 1, 1.1, 1.2)
+	newTransaction(c.set(1, 1, "debited"), c.set(2, 2, "credited")).commit(c, 1, 2, 2, 3, 4)
+	c.segment(5, 1, 2)
+	var got []string
+	before := c.replay(c.open(), Config{At: at(5), Only: actors.ActorID{Kind: "account"}, Keep: func(turn Turn) (bool, error) {
+		got = append(got, string(turn.GetState().GetWhole()))
+		return turn.Time.Before(at(3.5)), nil
+	}})
+	if want := []string{"credited", "debited"}; !slices.Equal(got, want) || c.describe(before) != "2:credited " {
+		t.Errorf("got the turns %q and the rows %q, want %q and no prepared turn", got, c.describe(before), want)
 	}
 }

@@ -10,12 +10,14 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/cluster/backup"
+	"github.com/ringmaster/ringmaster/internal/decisions"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
 // CopyTotals counts what the source has of the kind.
 type CopyTotals struct {
+	// Actors and Entries count stored rows, without the effects of prepared turns.
 	Actors, Entries int
 	// Timers, Tasks and Sends are not copied. Sends are the undelivered ones from or to the actors.
 	Timers, Tasks, Sends int
@@ -39,6 +41,9 @@ type KindCopy struct {
 	size       int64
 	partitions map[uint64]*partition
 	totals     CopyTotals
+	// committed are the prepared turns that FinishTransactions has added, in the order of their keys.
+	decisions decisions.Set
+	committed []*messages.Turn
 }
 
 // partition locates one partition's records in the file.
@@ -86,7 +91,7 @@ func (c *KindCopy) Close() {
 // Reset discards all rows.
 func (c *KindCopy) Reset() error {
 	clear(c.partitions)
-	c.size, c.totals = 0, CopyTotals{}
+	c.size, c.totals, c.decisions, c.committed = 0, CopyTotals{}, decisions.Set{}, nil
 	return c.file.Truncate(0)
 }
 
@@ -155,6 +160,7 @@ func (c *KindCopy) addRow(p *partition, row *messages.Row) error {
 	if err != nil {
 		return err
 	}
+	c.decisions.Add(parsed)
 	send, _ := parsed.Value.(*messages.Send)
 	if !c.selects(parsed.Kind, parsed.Key) && !c.selects(send.GetFromKind(), send.GetFromKey()) {
 		return nil

@@ -18,8 +18,8 @@ type CopiedActor struct {
 	Buckets iter.Seq2[*Entry, error]
 }
 
-// Actors iterates over the actors in the order of their keys. An error is the last element.
-func (c *KindCopy) Actors() iter.Seq2[CopiedActor, error] {
+// stored is Actors without the effects of prepared turns.
+func (c *KindCopy) stored() iter.Seq2[CopiedActor, error] {
 	return func(yield func(CopiedActor, error) bool) {
 		var open cursors
 		for _, p := range c.partitions {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -87,4 +88,69 @@ func TestPartitionsAreMergedByKey(t *testing.T) {
 	if left, _ := os.ReadDir(dir); len(left) > 0 {
 		t.Errorf("files are left: %v", left)
 	}
+}
+
+func TestCommittedTransactionsAreAdded(t *testing.T) {
+	c, err := NewKindCopy("cart", "", t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	session, answers := protocol.AtomicSession(1, 1, 0), &messages.SessionRow{}
+	var entries, prepared, states []*messages.Row
+	for i, a := range []struct {
+		key               string
+		stored, committed bool
+		turn              *messages.Turn
+	}{
+		{"a", false, true, &messages.Turn{State: wholeState("created"), Sends: []*messages.Send{{}}}},
+		{"b", true, true, &messages.Turn{State: wholeState("changed"), Buckets: []*Entry{
+			{Bucket: "lines", Key: []byte("1"), Deleted: true}, {Bucket: "lines", Key: []byte("3")},
+		}}},
+		{"c", true, false, &messages.Turn{State: wholeState("not committed")}},
+		{"d", true, true, &messages.Turn{State: &messages.StateChange{Change: &messages.StateChange_Deleted{Deleted: true}}}},
+		{"e", true, true, &messages.Turn{}},
+		{"f", false, true, &messages.Turn{}},
+		{"g", false, true, &messages.Turn{Buckets: []*Entry{{Bucket: "lines", Key: []byte("4")}}}},
+	} {
+		id, number := actors.ActorID{Kind: "cart", Key: a.key}, uint64(i+1)
+		a.turn.Kind, a.turn.Key, a.turn.BehaviorVersion = id.Kind, id.Key, 2
+		prepared = append(prepared, rowOf(rows.Key(0, protocol.PreparedKey(id.Kind, id.Key)), &messages.PreparedTurn{
+			Turn: a.turn, Sends: []*messages.Send{{}}, Request: &messages.RequestID{Client: session, Sequence: number},
+		}))
+		if a.committed {
+			answers.Answers = append(answers.Answers, &messages.Answer{Sequence: number})
+		}
+		if a.stored {
+			for _, line := range []string{"1", "2"} {
+				entries = append(entries, rowOf(rows.BucketKey(0, id, "lines", []byte(line)), nil))
+			}
+			states = append(states, rowOf(rows.ActorKey(0, id), &messages.ActorRow{State: []byte("stored"), BehaviorVersion: 1}))
+		}
+	}
+	for p, list := range [][]*messages.Row{slices.Concat(entries, prepared, states), {rowOf(rows.SessionKey(0, string(session)), answers)}} {
+		if err := c.Add(&messages.BackupChunk{Partition: uint64(p), Rows: list, Last: true}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	c.FinishTransactions()
+	var got []string
+	for a, err := range c.Actors() {
+		if err != nil {
+			t.Fatal(err)
+		}
+		text := fmt.Sprintf("%s v%d %s %d:", a.ID(), a.Version, a.State, a.Entries)
+		for e := range a.Buckets {
+			text += string(e.GetKey())
+		}
+		got = append(got, text)
+	}
+	want := []string{"cart/a v2 created 0:", "cart/b v2 changed 2:23", "cart/c v1 stored 2:12", "cart/e v1 stored 2:12", "cart/g v2  1:4"}
+	if !slices.Equal(got, want) || c.Totals().Sends != 1 {
+		t.Errorf("got  %q with %+v\nwant %q with one send", got, c.Totals(), want)
+	}
+}
+
+func wholeState(state string) *messages.StateChange {
+	return &messages.StateChange{Change: &messages.StateChange_Whole{Whole: []byte(state)}}
 }

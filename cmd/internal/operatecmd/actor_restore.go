@@ -46,8 +46,9 @@ func RestoreActors(env *cli.Env) *cobra.Command {
 		Short: "Put an actor or a kind back from a backup into the running cluster",
 		Long: `Gives one actor, or all actors of a kind, the state and buckets that they have
 in a backup, or had at a time. Their later changes are lost. Nothing else
-rolls back: other actors, sends, events, timers and tasks stay as they are. To
-put back only what one method has damaged, use 'ringmaster actor undo'.
+rolls back: sends, events, timers, tasks and other actors stay as they are,
+even those of the same transaction. To put back only what one method has
+damaged, use 'ringmaster actor undo'.
 
 Without --yes, the command only shows what would change. Actors that the
 backup lacks are kept, unless --delete-new is set. After an interruption, run
@@ -138,7 +139,7 @@ func (r *actorRestore) run(ctx context.Context) error {
 	if r.source.At.IsSet() {
 		source = "the archive at " + backupTimeText(m)
 	}
-	if r.id.Key != "" && data.Totals().Actors == 0 && !r.deleteNew {
+	if r.id.Key != "" && data.Empty() && !r.deleteNew {
 		return exit.Errorf(exit.NotFound, "%s has no actor %s", source, term.Printable(r.id.String()))
 	}
 	p := &repair{

@@ -36,8 +36,8 @@ func UndoTurns(env *cli.Env) *cobra.Command {
 		Short: "Put back the actors that a method has changed in a period",
 		Long: `Finds, in the archive of the log, the actors that a method has changed in a
 period. It gives each one the state and buckets that it had before its first
-such turn. Nothing else rolls back: other actors, sends, events, timers and
-tasks stay as they are.
+such turn. Nothing else rolls back: sends, events, timers, tasks and other
+actors stay as they are, even those of the same transaction.
 
 Without --yes, the command only lists the actors. It skips those that have
 changed again since, unless --overwrite is set, and leaves out erased ones.
@@ -201,6 +201,10 @@ func describeUndo(p *repair, d *actordata.Damage, result actordata.Result, err e
 func (u *actorUndo) advise(p *repair, found *selectedTurns) error {
 	if effects := found.effectsText(); effects != "" {
 		u.env.Say("a repair does not undo the other effects of these turns: %s", effects)
+	}
+	if found.inTransactions > 0 {
+		fmt.Fprintf(u.env.Err, "warning: transactions include %s of these turns; their other actors are put back only if they are listed\n",
+			term.Thousands(int64(found.inTransactions)))
 	}
 	const choice = "see 'ringmaster actor history KIND/KEY --diff'; --overwrite puts back a kind or one actor without those changes"
 	switch n := p.counts[skipped]; {

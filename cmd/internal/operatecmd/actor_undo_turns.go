@@ -117,6 +117,8 @@ type selectedTurns struct {
 	changed map[string]bool
 	// These count the other effects of the selected turns.
 	sends, tasks, events, timers int
+	// inTransactions counts the selected turns that changed their actor as a part of a transaction.
+	inTransactions int
 }
 
 func (f *selectedTurns) close() {
@@ -255,6 +257,9 @@ func (s *turnSelection) take(f *selectedTurns, t actordata.Turn) error {
 	}
 	if !actordata.Changes(t.Turn) {
 		return nil
+	}
+	if selected && (t.GetDecides() || t.GetCause().GetAtomic() != nil) {
+		f.inTransactions++
 	}
 	f.changed[t.GetMethod()] = f.changed[t.GetMethod()] || selected
 	return f.turns.Add(t)

@@ -336,6 +336,9 @@ func (v *verifyView) text(p *term.Page) {
 	p.Linef("%d partitions, %d rows: %d actors, %d bucket entries, %d timers, %d tasks, %d events, %d sessions", v.Partitions, v.Rows,
 		v.Actors, v.Entries, v.Timers, v.Works, v.Events, v.Sessions)
 	p.Linef("%d undelivered messages, %d of them already received, in %d streams", v.Sends, v.Arrived, v.Streams)
+	if v.Prepared > 0 {
+		p.Linef("%s of open transactions, which a restore finishes", term.Quantity(int(v.Prepared), "prepared turn"))
+	}
 	for _, problem := range v.Problems {
 		p.Linef("%s %s", p.Paint(term.Red, "problem:"), problem)
 	}

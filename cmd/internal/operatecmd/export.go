@@ -43,7 +43,8 @@ func Export(env *cli.Env) *cobra.Command {
 		Short: "Write the states and buckets of a kind as JSON Lines or CSV",
 		Long: `Writes the actors of a kind as they are at one point in time, sorted by key,
 to FILE or to standard output. The source is the running cluster, whose
-masters pause briefly as for a backup, or the backup in --backup.
+masters pause briefly as for a backup, or the backup in --backup. The export
+has each transaction wholly or not at all.
 
 The default format has one line of JSON for each actor and bucket entry. CSV
 has only the states, and is safe to open in a spreadsheet. A FILE that ends in
@@ -163,8 +164,8 @@ func (e *export) run(ctx context.Context) error {
 // report says what the export has, and what it lacks.
 func (e *export) report(w *exportWriter, source actordata.CopyTotals, at string) {
 	e.env.Say("exported %s of %s as of %s", totalsText(w.actors, w.entries), e.kind, at)
-	if source.Entries > w.entries {
-		e.env.Say("warning: CSV omits %s; JSON Lines has them", entriesText(source.Entries))
+	if w.omitted > 0 {
+		e.env.Say("warning: CSV omits %s; JSON Lines has them", entriesText(w.omitted))
 	}
 	if work := workText(source); work != "" {
 		e.env.Say("warning: not exported: %s; only a backup has them", work)
@@ -239,6 +240,7 @@ func (e *export) readCluster(ctx context.Context, data *actordata.KindCopy) (*ac
 	at, err := operate(ctx, e.env, &e.remote, func(ctx context.Context, o *operator.Operator) (time.Time, error) {
 		return o.ReadKind(ctx, e.kind, cfg, clusterCopy{data, func(lost []uint64) error { return checkLost(e.env, lost, e.partial) }})
 	})
+	data.FinishTransactions()
 	return types, at.UTC().Format(time.RFC3339), err
 }
 

@@ -1,6 +1,7 @@
 package operatecmd
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -76,7 +77,7 @@ func checkSkipped(env *cli.Env, m *messages.BackupManifest, id actors.ActorID, p
 	return nil
 }
 
-// copyBackup reads the partitions of a backup that can have the actors of a copy.
+// copyBackup reads the partitions of a backup that can have the actors of a copy, or their decisions.
 func copyBackup(ctx context.Context, env *cli.Env, from backup.Source, to *actordata.KindCopy, id actors.ActorID) error {
 	count := from.Manifest().GetTable().GetPartitionCount()
 	first, last := uint64(1), uint64(count)
@@ -85,7 +86,12 @@ func copyBackup(ctx context.Context, env *cli.Env, from backup.Source, to *actor
 		last = first
 	}
 	defer showReading(env, to).Clear()
-	return cli.ExplainBackupError(to.AddBackup(ctx, from, first, last))
+	err := to.AddBackup(ctx, from, first, last)
+	if err == nil && to.Locked() {
+		err = cmp.Or(to.AddBackup(ctx, from, 1, first-1), to.AddBackup(ctx, from, last+1, uint64(count)))
+	}
+	to.FinishTransactions()
+	return cli.ExplainBackupError(err)
 }
 
 func showReading(env *cli.Env, data *actordata.KindCopy) *term.Progress {

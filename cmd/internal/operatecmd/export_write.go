@@ -18,6 +18,8 @@ type exportWriter struct {
 	// older and newer count the actors with another version than the types, and binary the lines that
 	// needed base64.
 	actors, entries, older, newer, binary int
+	// omitted counts the bucket entries that CSV lacks.
+	omitted int
 }
 
 // byteOrderMark makes spreadsheets read a file as UTF-8.
@@ -40,6 +42,7 @@ func (w *exportWriter) write(ctx context.Context, out io.Writer, format string, 
 		return err
 	}
 	err = w.each(ctx, data, func(a actordata.CopiedActor) error {
+		w.omitted += a.Entries
 		row, binary := table.Row(a.Actor)
 		if binary {
 			w.binary++
