@@ -49,7 +49,7 @@ func (r *Rehearsal) checkActivation(a *Actor) {
 // hasData reports whether the actor has more than the timers of declared schedules, which belong to
 // the program.
 func (a *Actor) hasData() bool {
-	return a.Row != nil || !a.Buckets.Empty() || len(a.Tasks) > 0 ||
+	return a.Row != nil || !a.Buckets.Empty() || len(a.Tasks) > 0 || a.Prepared != nil ||
 		slices.ContainsFunc(a.Timers, func(t *messages.TimerChange) bool { return !protocol.IsScheduleTimer(t.GetName()) })
 }
 

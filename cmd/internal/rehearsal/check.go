@@ -41,12 +41,14 @@ func (r *Rehearsal) showEvent(e *messages.EventRow) {
 // Actor is all that a backup has of one actor. Checks must neither modify its data nor keep it.
 type Actor struct {
 	ID actors.ActorID
-	// Row holds the stored state and its version. It is nil if the actor has only buckets, timers or tasks.
+	// Row holds the stored state and its version. It is nil if the actor has only buckets, timers, tasks or a prepared turn.
 	Row *messages.ActorRow
 	// Timers includes the timers of declared schedules and of the expiry; see package protocol.
 	Timers  []*messages.TimerChange
 	Tasks   []*messages.Work
 	Buckets Buckets
+	// Prepared is set if a transaction has locked the actor. The other fields lack its effects.
+	Prepared *messages.PreparedTurn
 	// Indexes lists the indexes that the partition has for the kind.
 	Indexes []*messages.IndexRow
 

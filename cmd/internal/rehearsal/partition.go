@@ -34,6 +34,8 @@ type partition struct {
 	tasks           []taskRow
 	taskReader      *spillReader
 	indexes         map[string][]*messages.IndexRow
+	// prepared are the prepared turns that no actor has taken yet, in the order of their actors.
+	prepared []*messages.PreparedTurn
 
 	open      []*Actor
 	openBytes int
@@ -92,6 +94,8 @@ func (p *partition) add(ctx context.Context, row *messages.Row) error {
 		return p.table.Add(row.GetKey(), row.GetValue())
 	case *messages.TimerChange, *messages.EventRow:
 		return p.table.Add(row.GetKey(), row.GetValue())
+	case *messages.PreparedTurn:
+		p.prepared = append(p.prepared, value)
 	case *messages.IndexRow:
 		p.indexes[value.GetKind()] = append(p.indexes[value.GetKind()], value)
 	case *messages.Send:
@@ -128,7 +132,7 @@ func (p *partition) assembleUpTo(ctx context.Context, owner string, state *messa
 		}
 	}
 	for ctx.Err() == nil {
-		next := min(p.buckets.owner, p.timers.owner)
+		next := min(p.buckets.owner, p.timers.owner, p.preparedOwner())
 		if len(p.tasks) > 0 {
 			next = min(next, p.tasks[0].owner)
 		}
@@ -145,12 +149,24 @@ func (p *partition) assembleUpTo(ctx context.Context, owner string, state *messa
 	return p.assemble(ctx, owner, state)
 }
 
+// preparedOwner returns the actor of the next prepared turn, or afterAllOwners.
+func (p *partition) preparedOwner() string {
+	if len(p.prepared) == 0 {
+		return afterAllOwners
+	}
+	t := p.prepared[0].GetTurn()
+	return t.GetKind() + "\x00" + t.GetKey()
+}
+
 // assemble adds an actor to the open batch.
 func (p *partition) assemble(ctx context.Context, owner string, state *messages.ActorRow) (err error) {
 	a := &Actor{Row: state}
 	a.ID.Kind, a.ID.Key, _ = strings.Cut(owner, "\x00")
 	a.Indexes = p.indexes[a.ID.Kind]
 	p.openBytes += len(state.GetState())
+	if p.preparedOwner() == owner {
+		a.Prepared, p.prepared = p.prepared[0], p.prepared[1:]
+	}
 	if p.buckets.owner == owner {
 		a.Buckets.prefix = p.buckets.prefix()
 		if err := p.buckets.next(); err != nil {

@@ -84,8 +84,9 @@ func Run(ctx context.Context, cfg Config) (*Report, error) {
 func (r *Rehearsal) dataChecks() []Check {
 	return []Check{
 		{Actor: r.checkActivation},
-		{Actor: r.checkTimers},
-		{Actor: r.checkTasks},
+		{Actor: func(a *Actor) { r.checkTimers(a, a.Timers) }},
+		{Actor: func(a *Actor) { r.checkTasks(a, a.Tasks) }},
+		{Actor: r.checkPrepared},
 		{Send: r.checkSend},
 		{Event: r.checkEvent},
 		{Actor: r.checkExpiry},

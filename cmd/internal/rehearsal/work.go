@@ -102,11 +102,11 @@ func withError(detail string, err error) string {
 func timeText(nanos int64) string { return time.Unix(0, nanos).UTC().Format(time.RFC3339) }
 
 // checkTimers checks the timers that an actor's handlers have set.
-func (r *Rehearsal) checkTimers(a *Actor) {
+func (r *Rehearsal) checkTimers(a *Actor, timers []*messages.TimerChange) {
 	if !a.served() {
 		return
 	}
-	for _, c := range a.Timers {
+	for _, c := range timers {
 		if protocol.IsScheduleTimer(c.GetName()) || protocol.IsExpiry(c) {
 			continue
 		}
@@ -132,11 +132,11 @@ func (r *Rehearsal) checkTimers(a *Actor) {
 }
 
 // checkTasks checks an actor's unfinished tasks, and the commands that take their outcomes.
-func (r *Rehearsal) checkTasks(a *Actor) {
+func (r *Rehearsal) checkTasks(a *Actor, tasks []*messages.Work) {
 	if !a.served() {
 		return
 	}
-	for _, w := range a.Tasks {
+	for _, w := range tasks {
 		r.tally.of(a.ID.Kind).tasks.Add(1)
 		report := func(p Problem, err error) {
 			detail := "task " + w.GetName()

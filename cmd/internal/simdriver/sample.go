@@ -16,7 +16,8 @@ import (
 //
 // It selects actors of every kind and version, with and without pending work. It then adds the actors
 // that they refer to: those with the same key, and those whose key occurs as a text in their data. Each
-// actor keeps its buckets, timers, tasks and sends. Events, subscriptions and clients' sessions are left out.
+// actor keeps its buckets, timers, tasks and sends, and its prepared turn if that is committed. Events, subscriptions
+// and clients' sessions are left out.
 //
 // The same backup and size give the same sample. It exists only in memory, because the backup may be encrypted.
 
@@ -45,7 +46,7 @@ func TakeSample(ctx context.Context, from repartition.Source, behaviors []*actor
 	if err := eachRow(ctx, from, s.add, nil); err != nil {
 		return nil, err
 	}
-	e := newExcerpt(from, versions, size)
+	e := newExcerpt(from, versions, size, &s.decisions)
 	keys := s.keys()
 	for range 2 {
 		if len(keys) == 0 {
@@ -143,7 +144,8 @@ type served map[string]uint64
 // has reports whether the program can run the actor that a row belongs to.
 func (s served) has(kind string, p *rows.Parsed) bool {
 	row, _ := p.Value.(*messages.ActorRow)
-	return s[kind] >= max(row.GetBehaviorVersion(), 1)
+	prepared, _ := p.Value.(*messages.PreparedTurn)
+	return s[kind] >= max(row.GetBehaviorVersion(), prepared.GetTurn().GetBehaviorVersion(), 1)
 }
 
 // owner returns the kind and key of the actor that a row belongs to. A send belongs to its sender.

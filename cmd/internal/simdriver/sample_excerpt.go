@@ -11,6 +11,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/internal/decisions"
 	"github.com/ringmaster/ringmaster/internal/repartition"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -30,10 +31,14 @@ type excerpt struct {
 	parts        map[uint64]*messages.BackupChunk
 	// done is the set of keys of earlier passes.
 	done map[string]bool
+	// decisions are those of the whole backup.
+	decisions *decisions.Set
 }
 
-func newExcerpt(from repartition.Source, kinds served, size int) *excerpt {
-	return &excerpt{Source: from, served: kinds, size: size, parts: map[uint64]*messages.BackupChunk{}, done: map[string]bool{}}
+func newExcerpt(from repartition.Source, kinds served, size int, all *decisions.Set) *excerpt {
+	return &excerpt{
+		Source: from, served: kinds, size: size, parts: map[uint64]*messages.BackupChunk{}, done: map[string]bool{}, decisions: all,
+	}
 }
 
 // Chunks implements repartition.Source.
@@ -105,6 +110,10 @@ func (e *excerpt) find(ctx context.Context, keys map[string]bool) (map[actors.Ac
 		kind, key := owner(p)
 		if _, wanted := keys[key]; !wanted || kind == "" || p.Sort == "event" {
 			return
+		}
+		if prepared, ok := p.Value.(*messages.PreparedTurn); ok { // the excerpt may lack the other actors
+			prepared.Committed = e.decisions.Committed(prepared)
+			row = &messages.Row{Key: row.GetKey(), Value: rows.PutMessage(nil, prepared).Value}
 		}
 		id := actors.ActorID{Kind: kind, Key: key}
 		a := found[id]

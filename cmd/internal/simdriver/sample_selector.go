@@ -9,6 +9,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/internal/decisions"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -16,7 +17,7 @@ import (
 type class struct {
 	kind    string
 	version uint64
-	// work is the method of a pending timer or send, or the name of a task; empty for a state.
+	// work is the method of a pending timer, send or prepared turn, or the name of a task; empty for a state.
 	work string
 }
 
@@ -33,6 +34,7 @@ type selector struct {
 	served      served
 	size, total int
 	classes     map[class][]candidate
+	decisions   decisions.Set
 }
 
 func newSelector(kinds served, size int) *selector {
@@ -40,6 +42,7 @@ func newSelector(kinds served, size int) *selector {
 }
 
 func (s *selector) add(_ uint64, _ *messages.Row, p *rows.Parsed) {
+	s.decisions.Add(p)
 	kind, key := owner(p)
 	if p.Sort == "actor" && !actors.ReservedKind(kind) {
 		s.total++
@@ -58,6 +61,8 @@ func (s *selector) add(_ uint64, _ *messages.Row, p *rows.Parsed) {
 		c.work = v.GetName()
 	case *messages.Send:
 		c.work = v.GetMethod()
+	case *messages.PreparedTurn:
+		c.work = v.GetTurn().GetMethod()
 	default:
 		return
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -147,5 +148,28 @@ func TestTakeStopsWithItsContext(t *testing.T) {
 	cancel()
 	if _, err := TakeSample(ctx, shop(5), nil, 10); !errors.Is(err, context.Canceled) {
 		t.Errorf("got %v", err)
+	}
+}
+
+// The middle actor of the committed transaction is of a kind that the program lacks, so the sample cannot have it.
+func TestSampleHasOnlyCommittedTransactions(t *testing.T) {
+	m, session := shop(2), protocol.AtomicSession(1, backupPartitions, 0)
+	prepare := func(kind, key string, number uint64, turn *messages.Turn) {
+		turn.Kind, turn.Key = kind, key
+		m.put(actors.ActorID{Kind: kind, Key: key}, rows.Key(0, protocol.PreparedKey(kind, key)), encoded(&messages.PreparedTurn{
+			Turn: turn, Sends: []*messages.Send{{}}, Request: &messages.RequestID{Client: session, Sequence: number},
+		}))
+	}
+	prepare("order", "new", 1, &messages.Turn{})
+	prepare("coupon", "c", 2, &messages.Turn{
+		Request: &messages.RequestID{Client: session, Sequence: 1},
+		Cause:   &messages.Cause{Cause: &messages.Cause_Atomic{Atomic: &messages.AtomicSend{}}},
+	})
+	m.put(actors.ActorID{Kind: "payment", Key: "o0"}, rows.SessionKey(0, string(session)),
+		encoded(&messages.SessionRow{Answers: []*messages.Answer{{Sequence: 2}}}))
+	prepare("order", "o1", 16, &messages.Turn{})
+	_, has := take(t, m, 100)
+	if !has["prepared order/new"] || has["prepared order/o1"] || has["prepared coupon/c"] || !has["actor order/o1"] {
+		t.Errorf("got %v", has)
 	}
 }
