@@ -1,6 +1,7 @@
 package cmd_test
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -54,12 +55,15 @@ type invoiceShop struct {
 }
 
 func openInvoiceShop(t *testing.T) *invoiceShop {
+	return openShop(t, 1, cluster.Config{Partitions: 4, Behaviors: []*actors.Behavior{invoices()}})
+}
+
+// openShop is openInvoiceShop for any behaviors.
+func openShop(t *testing.T, nodes int, cfg cluster.Config) *invoiceShop {
 	s := &invoiceShop{location: t.TempDir()}
+	cfg.Listen, cfg.Dir, cfg.Logger = "127.0.0.1:0", cmp.Or(cfg.Dir, t.TempDir()), slog.New(slog.DiscardHandler)
 	var err error
-	s.local, err = cluster.StartLocal(t.Context(), 1, cluster.Config{
-		Listen: "127.0.0.1:0", Dir: t.TempDir(), Partitions: 4, Behaviors: []*actors.Behavior{invoices()},
-		Logger: slog.New(slog.DiscardHandler),
-	})
+	s.local, err = cluster.StartLocal(t.Context(), nodes, cfg)
 	if err != nil {
 		t.Fatal(err)
 	}
