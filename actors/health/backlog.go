@@ -25,6 +25,7 @@ func backlogOf(table *messages.Table, masters map[uint64]Master) *messages.Backl
 		sum.FailingTasks += b.GetFailingTasks()
 		sum.OverdueTimers += b.GetOverdueTimers()
 		sum.StalledSends += b.GetStalledSends()
+		sum.LockedActors += b.GetLockedActors()
 		sum.FailingKinds = union(sum.GetFailingKinds(), b.GetFailingKinds())
 		sum.OverdueKinds = union(sum.GetOverdueKinds(), b.GetOverdueKinds())
 		sum.StalledKinds = union(sum.GetStalledKinds(), b.GetStalledKinds())

@@ -13,8 +13,8 @@ import (
 )
 
 // alerts merges the alerts of all nodes with the partitions' alerts. Alerts about failing calls come first.
-func (c *ClusterStatus) alerts(views map[string]*apitypes.Status) []apitypes.Alert {
-	alerts := c.blockedAlerts()
+func (c *ClusterStatus) alerts(views map[string]*apitypes.Status, lost []uint64) []apitypes.Alert {
+	alerts := append(c.blockedAlerts(), c.lockedAlerts(lost)...)
 	if c.health != nil && c.health.Backlog != nil {
 		alerts = slices.Concat(alerts, backlogAlerts(c.health.Backlog),
 			refusedKindAlerts(c.health.Backlog, views), timeAlerts(c.health.Backlog))

@@ -38,6 +38,8 @@ type RecoverPlan struct {
 	// ConfirmReset is the text that Reset needs to recreate them.
 	Empty        []uint64
 	ConfirmReset string
+	// Locked are the actors of serving partitions that wait for transactions; nil: there are none.
+	Locked *apitypes.LockedActors
 
 	// addresses maps the ID of each node that answered to its address.
 	addresses map[string]string
@@ -103,6 +105,9 @@ func (o *Operator) PlanRecovery(ctx context.Context) (*RecoverPlan, error) {
 	p.chooseNumbers(answered)
 	p.Confirm = p.confirmation()
 	p.findEmpty()
+	if len(p.Partitions) > 0 {
+		p.Locked = o.askLocked(ctx, p.addresses)
+	}
 	return p, nil
 }
 

@@ -35,6 +35,8 @@ type ClusterStatus struct {
 	Workers  apitypes.WorkersStatus   `json:"workers"`
 	// Tasks is the sum of the nodes' tasks.
 	Tasks apitypes.TaskStates `json:"tasks"`
+	// Locked are the actors that wait for transactions, the oldest first; nil: there are none.
+	Locked *apitypes.LockedActors `json:"locked,omitempty"`
 	// Troubled are the actors whose handlers panicked or timed out recently.
 	Troubled   []apitypes.FailingActor `json:"troubled,omitempty"`
 	Members    []apitypes.MemberStatus `json:"members"`
@@ -144,7 +146,9 @@ func Merge(first *apitypes.Status, views map[string]*apitypes.Status) *ClusterSt
 		c.Rebalance, c.ReplaceAfterMillis, c.Backup = v.Rebalance, v.ReplaceAfterMillis, v.Backup
 		c.Joining = v.Joining
 	}
-	c.Alerts = c.alerts(views)
+	c.Locked = mergeLocked(views)
+	c.countLocked()
+	c.Alerts = c.alerts(views, newest.LostPartitions)
 	c.setVerdict(first)
 	c.countDamage(views)
 	c.applyAlerts()

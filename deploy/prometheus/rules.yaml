@@ -196,6 +196,13 @@ groups:
         annotations:
           summary: 'Stalled sends: {{ $value }}'
           description: Run 'ringmaster status' for the kinds of their receivers, which fail, are too slow or have no master.
+      - alert: RingmasterActorsLocked
+        expr: sum by (job) (ringmaster_actors_locked) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: 'Actors that are locked by stalled transactions: {{ $value }}'
+          description: Run 'ringmaster status' for their names and the partitions that they wait for. Calls to these actors fail.
       - alert: RingmasterActorsFailing
         expr: sum by (job) (ringmaster_actors_failing) > 0
         for: 10m

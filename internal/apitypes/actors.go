@@ -28,6 +28,9 @@ type ActorView struct {
 	// sends, so they are absent if a slave answered.
 	Sends      []SendView `json:"sends,omitzero"`
 	SendsTotal uint64     `json:"sends_total,omitempty"`
+	// Locked is set while the actor waits for a transaction, whose effects the other fields lack. It is absent if a
+	// slave answered.
+	Locked *LockedActor `json:"locked,omitempty"`
 }
 
 // SendView is a pending send.

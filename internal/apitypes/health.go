@@ -135,6 +135,8 @@ type Backlog struct {
 	// TimeAheadMillis is how far the time that actors see is ahead of the nodes' clocks, in the group
 	// with the largest lead; 0: by less than 5 s.
 	TimeAheadMillis int64 `json:"time_ahead_ms,omitempty"`
+	// LockedActors have waited for a transaction for some seconds.
+	LockedActors uint64 `json:"locked_actors,omitempty"`
 }
 
 // NewerActors are actors that their masters refuse, because a newer behavior version wrote them.
@@ -154,7 +156,7 @@ func backlogOf(b *messages.Backlog) *Backlog {
 		FailingTasks: b.GetFailingTasks(), FailingKinds: b.GetFailingKinds(),
 		OverdueTimers: b.GetOverdueTimers(), StalledSends: b.GetStalledSends(),
 		OverdueKinds: b.GetOverdueKinds(), StalledKinds: b.GetStalledKinds(),
-		RefusedKinds: b.GetRefusedKinds(), TimeAheadMillis: b.GetTimeAhead() / 1e6,
+		RefusedKinds: b.GetRefusedKinds(), TimeAheadMillis: b.GetTimeAhead() / 1e6, LockedActors: b.GetLockedActors(),
 	}
 	for _, n := range b.GetNewer() {
 		view.Newer = append(view.Newer,

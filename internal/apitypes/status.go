@@ -77,6 +77,8 @@ type Status struct {
 	Memory MemoryStatus `json:"memory"`
 	// Tasks counts the tasks of this node.
 	Tasks TaskStates `json:"tasks"`
+	// Locked are the actors of this node's masters that wait for transactions; nil: there are none.
+	Locked *LockedActors `json:"locked,omitempty"`
 	// Joining are the nodes that wait to be registered or for their first replicas.
 	Joining []JoiningNode `json:"joining,omitempty"`
 	// Former are the nodes that were removed from the cluster.

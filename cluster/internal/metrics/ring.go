@@ -45,6 +45,7 @@ var (
 		"How often a partition lost its master, to another node or to none, as this node saw it; about the same on every node.")
 	activationsDesc   = desc("actors_active", "Actors in memory, on the masters of this node.")
 	failingActorsDesc = desc("actors_failing", "Actors on this node whose handlers panicked or timed out within the last ten minutes.")
+	lockedActorsDesc  = desc("actors_locked", "Actors on this node that have waited for a transaction for more than 3 s; add up all nodes.")
 	sendsDesc         = desc("sends_undelivered", "Sends of this node's actors that have not reached their receivers.")
 	tasksDesc         = desc("tasks_unfinished", "Tasks of this node's actors that run or wait.")
 	pausedDesc        = desc("work_paused", "1 while a class of work (timers, tasks, "+
@@ -57,7 +58,7 @@ func (c *ringCollector) Describe(ch chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{
 		epochDesc, levelDesc, movesDesc, memberStatesDesc, replicasDesc,
 		lackingDesc, toleranceDesc, missingDesc, restartsDesc, decisionsDesc,
-		stoppedDesc, lostDesc, leftoverDesc, pausedDesc,
+		stoppedDesc, lostDesc, leftoverDesc, pausedDesc, lockedActorsDesc,
 		partitionsDesc, masterlessDesc, masterChangesDesc, activationsDesc, failingActorsDesc, sendsDesc, tasksDesc,
 	} {
 		ch <- d
@@ -157,6 +158,7 @@ func (c *ringCollector) collectReplicas(ch chan<- prometheus.Metric) {
 	ch <- gaugeOf(lackingDesc, float64(lacking))
 	ch <- gaugeOf(activationsDesc, float64(activations))
 	ch <- gaugeOf(failingActorsDesc, float64(failing))
+	ch <- gaugeOf(lockedActorsDesc, float64(cmp.Or(s.Locked, &apitypes.LockedActors{}).Count))
 	ch <- gaugeOf(sendsDesc, float64(sends))
 	ch <- gaugeOf(tasksDesc, float64(tasks))
 }

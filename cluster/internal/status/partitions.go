@@ -83,3 +83,18 @@ func (r *Reader) failing(list []*messages.TroubledActor) []apitypes.FailingActor
 	}
 	return out
 }
+
+// lockedActors returns the actors that the masters on this node report as locked, or nil.
+func lockedActors(s *node.Status) *apitypes.LockedActors {
+	all := &apitypes.LockedActors{}
+	for _, report := range s.Replicas {
+		all.Count += report.GetBacklog().GetLockedActors()
+		for _, l := range report.GetBacklog().GetLocked() {
+			all.Oldest = append(all.Oldest, apitypes.LockedActorOf(l))
+		}
+	}
+	if all.Count == 0 {
+		return nil
+	}
+	return all
+}

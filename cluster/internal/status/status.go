@@ -162,7 +162,7 @@ func (r *Reader) combine(s *node.Status) *apitypes.Status {
 	if err := r.cfg.Failure(); err != nil {
 		status.Failure = err.Error()
 	}
-	status.Partitions = r.partitions(s, table)
+	status.Partitions, status.Locked = r.partitions(s, table), lockedActors(s)
 	status.OpenStates = apitypes.OpenStates(table, status.Partitions)
 	status.Alerts = append(status.Alerts, r.cfg.DeliveryAlerts()...)
 	backup, backupAlerts := r.cfg.Backups()

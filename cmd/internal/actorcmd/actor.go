@@ -86,6 +86,13 @@ func (a *inspected) text(p *term.Page) {
 func actorText(p *term.Page, actor *apitypes.ActorView) {
 	p.Linef("%s/%s  version %d, behavior version %d, partition %d, state %s", actor.Kind, actor.Key, actor.Version,
 		actor.BehaviorVersion, actor.Partition, term.Size(uint64(actor.StateBytes)))
+	if l := actor.Locked; l != nil {
+		p.Data("  " + term.LockedActor(l))
+		if l.Error != "" {
+			p.Data("    last attempt: " + term.Printable(l.Error))
+		}
+		p.Linef("    the state lacks that turn; see 'ringmaster status'")
+	}
 	if actor.Note != "" {
 		p.Linef("  %s", actor.Note)
 		p.Data("  " + actor.Payload)

@@ -159,6 +159,7 @@ Names and addresses of nodes are included. Read the files before you publish the
 // collectCluster adds the views of the ring owner and of each node.
 func (b *bundle) collectCluster(ctx context.Context, state *nodeapi.Snapshot) {
 	scrubActors(state.Status.Troubled)
+	scrubLocked(state.Status.Locked)
 	b.addJSON("cluster/status.json", state.Status)
 	for name, path := range map[string]string{
 		"ring": "/v1/ring", "events": "/v1/events", "rebalance": "/v1/rebalance", "upgrade": apitypes.UpgradePath,
@@ -177,6 +178,7 @@ func (b *bundle) collectCluster(ctx context.Context, state *nodeapi.Snapshot) {
 		for i := range view.Partitions {
 			scrubActors(view.Partitions[i].Troubled)
 		}
+		scrubLocked(view.Locked)
 		b.addJSON(folder+"status.json", view)
 		asked.Go(func() {
 			for name, path := range map[string]string{"metrics.txt": "/metrics", "kinds.json": "/v1/kinds"} {

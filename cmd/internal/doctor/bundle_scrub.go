@@ -126,12 +126,27 @@ func isPrivate(name string, names []string) bool {
 // which may contain state.
 func scrubActors(actors []apitypes.FailingActor) {
 	for i := range actors {
-		kind, _, _ := strings.Cut(actors[i].Actor, "/")
-		actors[i].Actor = kind + "/" + removed
+		actors[i].Actor = withoutKey(actors[i].Actor)
 		if before, _, found := strings.Cut(actors[i].Reason, " panicked"); found {
 			actors[i].Reason = before + " panicked"
 		}
 	}
+}
+
+// scrubLocked removes the keys of locked actors, which may be nil.
+func scrubLocked(locked *apitypes.LockedActors) {
+	if locked == nil {
+		return
+	}
+	for i := range locked.Oldest {
+		l := &locked.Oldest[i]
+		l.Actor, l.WaitsFor = withoutKey(l.Actor), withoutKey(l.WaitsFor)
+	}
+}
+
+func withoutKey(actor string) string {
+	kind, _, _ := strings.Cut(actor, "/")
+	return kind + "/" + removed
 }
 
 // removed replaces values that do not belong in a bundle.

@@ -27,8 +27,8 @@ func Status(env *cli.Env) *cobra.Command {
 		Short: "Show cluster health",
 		Long: `Merges the views of all nodes. The first line has the verdict; the lines below
 name problems and fixes. Exits with 4 if calls fail: a partition has no
-master, its master is blocked, full disks make it reject commands, or it
-refuses actors that its program can't serve.`,
+master, its master is blocked, full disks make it reject commands, it refuses
+actors that its program can't serve, or transactions keep actors locked.`,
 		Example: "  ringmaster status\n  ringmaster status --addr 10.0.0.5:7420,10.0.0.6:7420 -o json\n  ringmaster status -w",
 		Args:    cli.NoArguments,
 		RunE: func(c *cobra.Command, _ []string) error {
@@ -121,6 +121,9 @@ func (o *overview) text(p *term.Page) {
 			p.Linef("    fix: %s", a.Fix)
 		}
 	}
+	if o.Locked != nil {
+		p.LockedActors(o.Locked, lockedShown)
+	}
 	for _, warning := range o.CertificateWarnings {
 		p.Wrapped("  ", "  ", warning)
 	}
@@ -136,6 +139,9 @@ func (o *overview) text(p *term.Page) {
 		p.Linef("  %s", term.FailingActor(&t))
 	}
 }
+
+// lockedShown limits the locked actors in the text. The JSON has all that the masters name.
+const lockedShown = 10
 
 // backupText prints the age of the last good backup and the recovery point, if the cluster has a schedule.
 func (o *overview) backupText(p *term.Page) {

@@ -15,6 +15,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
 
 // Recover returns the command 'recover'.
@@ -132,6 +133,11 @@ type recoverView struct {
 	Partitions []recoverPartition `json:"partitions"`
 	// ConfirmReset is set once only partitions without any replica are left.
 	ConfirmReset string `json:"confirm_reset,omitempty"`
+	// Locked are the actors of serving partitions that wait for transactions.
+	Locked *apitypes.LockedActors `json:"locked,omitempty"`
+
+	// transactions is set if the cluster's feature level allows them.
+	transactions bool
 }
 
 type recoverPartition struct {
@@ -156,6 +162,7 @@ func recoverViewOf(p *operator.RecoverPlan) *recoverView {
 	v := &recoverView{
 		Cluster: p.ClusterID, Epoch: p.Table.GetEpoch(), Asked: p.Asked, Lost: []string{}, Obstacles: append([]string{}, p.Obstacles...),
 		Confirm: p.Confirm, ConfirmReset: p.ConfirmReset, Partitions: []recoverPartition{},
+		Locked: p.Locked, transactions: ring.Finalized(p.Table) >= ring.Level4,
 	}
 	for _, l := range p.Lost {
 		v.Lost = append(v.Lost, l.Name)
@@ -204,6 +211,8 @@ func (v *recoverView) text(p *term.Page, r *nodeapi.Remote) {
 	}
 	addrs := term.Quote(strings.Join(r.Addrs, ","))
 	if v.ConfirmReset != "" && len(v.Obstacles) == 0 {
+		v.lockedText(p, "After the reset, their transactions end without effect on them, even if later",
+			"actors of those transactions have committed. Check these actors afterwards.")
 		p.Linef("No replica is left of %s. Only an earlier backup has their actors;", ring.Ranges(v.withoutReplica()))
 		p.Linef("you can restore it into a new cluster. To continue here without these actors:")
 		p.Linef("  ringmaster recover reset --addr %s --confirm %s", addrs, v.ConfirmReset)
@@ -237,11 +246,19 @@ func (v *recoverView) text(p *term.Page, r *nodeapi.Remote) {
 	p.Linef("")
 	p.Linef("Acknowledged writes after the LAST entry may be lost: only the nodes that did not")
 	p.Linef("answer can have them. NEWEST ENTRY is the time of that entry by its master's clock.")
+	if v.transactions {
+		p.Linef("Lost entries may be parts of transactions, whose parts in other partitions remain.")
+	}
 	p.Linef("If a missing node can return with its disk, restart it instead: nothing is lost.")
 	if gone := v.withoutReplica(); len(gone) > 0 {
 		p.Linef("%s only missing nodes have %s. After the recovery, that data cannot return.",
 			p.Paint(term.Red, "warning:"), ring.Ranges(gone))
 	}
+	if v.Locked != nil {
+		p.Linef("")
+	}
+	v.lockedText(p, "They unlock by themselves once the partitions that they wait for serve again.",
+		"Their transactions commit or abort according to the entries that remain.")
 	for _, why := range v.Obstacles {
 		p.Linef("%s %s", p.Paint(term.Red, "blocked:"), why)
 	}
@@ -249,6 +266,18 @@ func (v *recoverView) text(p *term.Page, r *nodeapi.Remote) {
 		p.Linef("")
 		p.Linef("To recover without the missing nodes:")
 		p.Linef("  ringmaster recover apply --addr %s --confirm %s", addrs, term.Quote(v.Confirm))
+	}
+}
+
+// lockedText lists the locked actors, if there are any, and then their future.
+func (v *recoverView) lockedText(p *term.Page, future ...string) {
+	if v.Locked == nil {
+		return
+	}
+	p.Linef("Transactions have locked %s:", term.Quantity(int(v.Locked.Count), "actor"))
+	p.LockedActors(v.Locked, len(v.Locked.Oldest))
+	for _, line := range future {
+		p.Linef("%s", line)
 	}
 }
 

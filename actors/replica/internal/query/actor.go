@@ -37,6 +37,22 @@ func readActor(pt *apply.Partition, id actors.ActorID, budget *shared.Budget) (*
 	}, nil
 }
 
+// inspect is readActor with what only the master knows, unless any replica may answer.
+func (r *Reader) inspect(pt *apply.Partition, id actors.ActorID, anywhere bool) (*messages.ActorState, error) {
+	state, err := readActor(pt, id, r.env.Budget())
+	if r.master == nil || anywhere {
+		return state, err
+	}
+	locked := r.master.Locked(id)
+	if err == nil {
+		state.Sends, state.Locked = r.master.PendingSends(pt, id), locked
+	} else if locked != nil && actors.CodeOf(err) == actors.CodeNotFound {
+		err = &actors.Error{Code: actors.CodeNotFound, Message: fmt.Sprintf(
+			"%s does not exist yet; it is locked by a transaction that waits for partition %d", id, locked.GetPartition())}
+	}
+	return state, err
+}
+
 // OverdueExpiry is [shared.Env.OverdueExpiry] for the committed state of the actor that a question reads. Other
 // questions have no firings.
 func (r *Reader) OverdueExpiry(req *call.Request) (id actors.ActorID, dues []int64) {

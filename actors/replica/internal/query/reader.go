@@ -143,13 +143,7 @@ func (r *Reader) answer(req *call.Request, anywhere bool) *messages.Reply {
 	case q.GetErasures() != nil:
 		answer = r.state.Erasures(pt)
 	case q.GetRead() != nil:
-		id := actors.ActorID{Kind: q.GetRead().GetKind(), Key: q.GetRead().GetKey()}
-		var state *messages.ActorState
-		state, err = readActor(pt, id, r.env.Budget())
-		if err == nil && r.master != nil && !anywhere {
-			state.Sends, state.Locked = r.master.PendingSends(pt, id), r.master.Locked(id)
-		}
-		answer = state
+		answer, err = r.inspect(pt, actors.ActorID{Kind: q.GetRead().GetKind(), Key: q.GetRead().GetKey()}, anywhere)
 	default:
 		var list *messages.EventList
 		list, err = r.events.read(pt, q.GetWatch(), r.master != nil)

@@ -57,6 +57,10 @@ func actorView(k *dispatch.Kind, id actors.ActorID, partition uint64, a *message
 	for _, b := range a.GetBuckets() {
 		v.Buckets = append(v.Buckets, apitypes.BucketView{Bucket: b.GetBucket(), Entries: b.GetEntries(), More: b.GetMore()})
 	}
+	if l := a.GetLocked(); l != nil {
+		v.Locked = new(apitypes.LockedActorOf(l))
+		v.Locked.Error = l.GetReason()
+	}
 	if pending := a.GetSends(); pending != nil {
 		v.Sends, v.SendsTotal = []apitypes.SendView{}, pending.GetTotal()
 		for _, s := range pending.GetSends() {
