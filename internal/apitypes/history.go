@@ -42,7 +42,8 @@ type TurnView struct {
 	Caller string `json:"caller,omitempty"`
 	From   string `json:"from,omitempty"`
 	Timer  string `json:"timer,omitempty"`
-	// Result is "ok", "rejected", or "fenced" for a request that never ran. Message is the
+	// Result is "ok", "rejected", or "fenced" for a request that never ran. In a transaction, it is the outcome of
+	// the whole: also "prepared" before the decision, or "aborted" after an error. Message is the
 	// reason, or describes the start or failure of a task's attempt, which runs no handler.
 	Result  string `json:"result"`
 	Message string `json:"message,omitempty"`
@@ -57,6 +58,8 @@ type TurnView struct {
 	Tasks  int `json:"tasks"`
 	// Repair is the ID of the repair that the turn belongs to.
 	Repair string `json:"repair,omitempty"`
+	// Transaction is nil unless the turn is part of one.
+	Transaction *TransactionView `json:"transaction,omitempty"`
 	// Changes are the turn's first changes of the state and of buckets, and MoreChanges counts the others. They need
 	// the parameter show.
 	Changes     []TurnChange `json:"changes,omitempty"`
@@ -65,6 +68,14 @@ type TurnView struct {
 	State json.RawMessage `json:"state,omitempty"`
 	// Note says why Changes lack those of the state, or why State is absent.
 	Note string `json:"note,omitempty"`
+}
+
+// TransactionView is a transaction as one of its turns knows it.
+type TransactionView struct {
+	// ID is the same in all of its turns. It is empty if the first actor's prepared turn has left the log.
+	ID string `json:"id,omitempty"`
+	// Actors are KIND/KEY, in the order of their turns. Actors that later turns added are missing.
+	Actors []string `json:"actors"`
 }
 
 // The values of the parameter show of an actor's history. ShowStates includes ShowChanges.
@@ -100,4 +111,6 @@ type LoggedTurn struct {
 
 	Index, Term uint64
 	Time        time.Time
+	// Preparation is the prepared turn that this turn decides; nil if there is none in the log.
+	Preparation *messages.PreparedTurn
 }

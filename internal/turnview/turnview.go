@@ -41,10 +41,19 @@ func TypesOf(b *actors.Behavior) *Types {
 
 // View converts a turn.
 func (k *Types) View(t *apitypes.LoggedTurn) apitypes.TurnView {
+	if t.GetPrepared() != nil {
+		return k.viewPrepared(t)
+	}
+	if p := t.Preparation; p != nil && t.GetRejection().GetAbort() != messages.Abort_ABORT_UNSPECIFIED {
+		aborted := *t // at the first actor, only the prepared turn has the caller
+		aborted.Turn = requestOf(p)
+		aborted.Rejection = t.GetRejection()
+		t = &aborted
+	}
 	v := apitypes.TurnView{
 		Index: t.Index, Term: t.Term, Time: t.Time, Cause: "call", Method: t.GetMethod(), Caller: t.GetCaller(), Result: "ok",
 		Version: t.GetVersion(), Events: len(t.GetEvents()), Sends: len(t.GetSends()), Tasks: len(t.GetWorks()),
-		Repair: protocol.RepairOf(t.Turn),
+		Repair: protocol.RepairOf(t.Turn), Transaction: transactionOf(t.Turn, t.Preparation),
 	}
 	if us := t.GetDurationUs(); us > 0 {
 		ms := float64(us) / 1000
@@ -56,6 +65,8 @@ func (k *Types) View(t *apitypes.LoggedTurn) apitypes.TurnView {
 	switch cause := t.GetCause().GetCause().(type) {
 	case *messages.Cause_Delivery:
 		v.Cause, v.From = "send", cause.Delivery.GetFromKind()+"/"+cause.Delivery.GetFromKey()
+	case *messages.Cause_Atomic:
+		v.Cause, v.From = "send", cause.Atomic.GetFromKind()+"/"+cause.Atomic.GetFromKey()
 	case *messages.Cause_Fired:
 		v.Cause, v.Timer = "timer", cause.Fired.GetName()
 	case *messages.Cause_Work, *messages.Cause_Report:
@@ -76,6 +87,8 @@ func (k *Types) View(t *apitypes.LoggedTurn) apitypes.TurnView {
 	switch {
 	case t.GetFenced():
 		v.Result, v.Message = "fenced", "a client resolved the outcome of this request before it ran, so it never runs"
+	case t.GetRejection().GetAbort() != messages.Abort_ABORT_UNSPECIFIED:
+		v.Result, v.Message = "aborted", t.GetRejection().GetMessage()
 	case t.GetRejection() != nil:
 		v.Result, v.Message = "rejected", t.GetRejection().GetMessage()
 	default:

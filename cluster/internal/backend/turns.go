@@ -14,6 +14,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/turnview"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -38,7 +39,7 @@ func (o *Operations) Turns(ctx context.Context, partition uint64, id actors.Acto
 	if before > 0 {
 		end = min(end, before)
 	}
-	h := historyReader{id: id, limit: limit, page: &apitypes.TurnPage{}}
+	h := historyReader{id: id, limit: limit, decided: before > 0, page: &apitypes.TurnPage{}}
 	spans, err := logsOf(o.Store, partition, end)
 	for _, s := range slices.Backward(spans) {
 		if err == nil {
@@ -109,14 +110,20 @@ type historyReader struct {
 	limit int
 	bytes int
 	page  *apitypes.TurnPage
+	// decided is set once the actor's earlier prepared turns are known to have decisions, or belong to another page.
+	decided bool
+	// decision is the place in the page, counted from 1, of a turn whose prepared turn is still to be read.
+	decision int
 }
 
 func (h *historyReader) visit(ctx context.Context) func(key, value []byte) error {
 	return func(key, value []byte) error {
 		index := rows.LogIndex(key)
 		h.bytes += len(value)
-		if len(h.page.Turns) >= h.limit || h.bytes > historyBytesMax {
+		if h.page.Next == 0 && (len(h.page.Turns) >= h.limit || h.bytes > historyBytesMax) {
 			h.page.Next = index + 1
+		}
+		if h.page.Next > 0 && (h.decision == 0 || h.bytes > 2*historyBytesMax) {
 			return rows.ErrStop
 		}
 		if err := ctx.Err(); err != nil {
@@ -134,11 +141,28 @@ func (h *historyReader) visit(ctx context.Context) func(key, value []byte) error
 				if t.GetErasure() != nil {
 					return rows.ErrStop // the log has the earlier turns only until the next purge
 				}
-				h.page.Turns = append(h.page.Turns,
-					apitypes.LoggedTurn{Turn: t, Index: index, Term: e.GetTerm(), Time: time.Unix(0, e.GetTime()).UTC()})
+				h.add(apitypes.LoggedTurn{Turn: t, Index: index, Term: e.GetTerm(), Time: time.Unix(0, e.GetTime()).UTC()})
 			}
 		}
 		return nil
+	}
+}
+
+// add takes the next older turn. A full page only takes the prepared turn of its oldest decision.
+func (h *historyReader) add(t apitypes.LoggedTurn) {
+	if t.GetPrepared() != nil && h.decided {
+		if h.decision > 0 {
+			h.page.Turns[h.decision-1].Preparation, h.decision = t.GetPrepared(), 0
+		}
+		return
+	}
+	h.decided = h.decided || t.GetDecides() || t.GetPrepared() != nil
+	if h.page.Next > 0 || turnview.LostConflict(t.Turn) {
+		return
+	}
+	h.page.Turns = append(h.page.Turns, t)
+	if t.GetDecides() {
+		h.decision = len(h.page.Turns)
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -41,7 +42,8 @@ func historyCommand(env *cli.Env) *cobra.Command {
 		Long: `Shows the recent turns of an actor, the newest first: time, method, caller or
 sender, result and duration. They come from the log of the actor's group.
 Its oldest entry is at the end of the output. Queries and failed calls leave
-no entry in the log.
+no entry in the log. A transaction is one turn of each of its actors, with the
+same ID; attempts that lost a conflict are not shown.
 
 With --since, --until or --from, the turns come from the archive of the log,
 which reaches further back and lacks the last seconds.`,
@@ -115,9 +117,17 @@ func (h *history) text(p *term.Page, view *apitypes.HistoryView) {
 		if p.Wide {
 			head = append(head, "ENTRY", "TERM", "REPLY")
 		}
+		transactions := slices.ContainsFunc(view.Turns, func(t apitypes.TurnView) bool { return t.Transaction != nil })
+		if transactions {
+			head = append(head, "TRANSACTION")
+		}
 		var rows [][]string
 		for i := range view.Turns {
-			rows = append(rows, turnRow(p, &view.Turns[i]))
+			row := turnRow(p, &view.Turns[i])
+			if transactions {
+				row = append(row, transactionCell(view.Turns[i].Transaction))
+			}
+			rows = append(rows, row)
 		}
 		p.Table(head, rows)
 	}
@@ -142,6 +152,9 @@ func changesText(p *term.Page, t *apitypes.TurnView) {
 		head += ", " + resultCell(t)
 	}
 	p.Data(head)
+	if t.Transaction != nil {
+		p.Data("  transaction " + transactionCell(t.Transaction))
+	}
 	for _, c := range t.Changes {
 		line := strings.TrimSpace(c.Action + " " + p.Paint(term.Red, c.Before) + p.Paint(term.Green, c.After))
 		if c.Before != "" && c.After != "" {
@@ -184,6 +197,17 @@ func resultCell(t *apitypes.TurnView) string {
 		return t.Result + ": " + valueCell(t.Message)
 	}
 	return t.Result
+}
+
+func transactionCell(t *apitypes.TransactionView) string {
+	if t == nil {
+		return ""
+	}
+	var names []string
+	for _, actor := range t.Actors {
+		names = append(names, valueCell(actor))
+	}
+	return cmp.Or(t.ID, "?") + ": " + strings.Join(names, ", ")
 }
 
 // numberCell leaves out 0, which stands for an absent or unknown number.

@@ -43,15 +43,21 @@ func (h *history) readArchive(ctx context.Context, nodes *nodeapi.Client) (apity
 		return view, err
 	}
 	var page []archivedTurn
+	var undecided *apitypes.LoggedTurn
 	err = archive.History(ctx, h.id, from, to, func(t pointintime.Turn, before, _ *messages.ActorRow) error {
 		view.Partition = t.Partition
-		if h.before > 0 && t.Index >= h.before {
+		logged := apitypes.LoggedTurn{Turn: proto.CloneOf(t.Turn), Index: t.Index, Time: t.Time.UTC()}
+		if t.GetPrepared() != nil {
+			undecided = &logged
 			return nil
 		}
-		page = append(page, archivedTurn{
-			apitypes.LoggedTurn{Turn: proto.CloneOf(t.Turn), Index: t.Index, Time: t.Time.UTC()},
-			turnview.State{Data: before.GetState(), Exists: before != nil, Known: true},
-		})
+		if t.GetDecides() && undecided != nil {
+			logged.Preparation, undecided = undecided.GetPrepared(), nil
+		}
+		if h.before > 0 && t.Index >= h.before || turnview.LostConflict(t.Turn) {
+			return nil
+		}
+		page = append(page, archivedTurn{logged, turnview.State{Data: before.GetState(), Exists: before != nil, Known: true}})
 		// A page begins with a whole entry, because the next one is requested by index.
 		second := slices.IndexFunc(page, func(a archivedTurn) bool { return a.Index != page[0].Index })
 		if second > 0 && len(page)-second >= h.limit {
@@ -59,6 +65,9 @@ func (h *history) readArchive(ctx context.Context, nodes *nodeapi.Client) (apity
 		}
 		return nil
 	})
+	if undecided != nil && h.before == 0 {
+		page = append(page, archivedTurn{LoggedTurn: *undecided})
+	}
 	described := types.ForHistory()
 	for _, t := range slices.Backward(page) {
 		v := described.View(&t.LoggedTurn)

@@ -1,0 +1,64 @@
+package turnview
+
+import (
+	"crypto/sha256"
+	"encoding/binary"
+	"encoding/hex"
+	"slices"
+
+	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// The log has up to two turns for an actor's part in an attempt of a transaction: the prepared turn and its decision. A
+// history shows the decision with apitypes.LoggedTurn.Preparation, or the prepared turn while it has none.
+
+// LostConflict reports whether a turn only ends an attempt of a transaction that has lost a conflict. Histories omit it.
+func LostConflict(t *messages.Turn) bool {
+	return t.GetRejection().GetAbort() == messages.Abort_ABORT_CONFLICT
+}
+
+// transactionOf describes the transaction of a turn; nil if it has none. prepared may be nil.
+func transactionOf(t *messages.Turn, prepared *messages.PreparedTurn) *apitypes.TransactionView {
+	cause := t.GetCause().GetAtomic()
+	if cause == nil && prepared == nil && !t.GetDecides() {
+		return nil
+	}
+	v, earlier := &apitypes.TransactionView{}, uint64(len(cause.GetLocked()))
+	if cause != nil {
+		v.ID = transactionID(t.GetRequest(), earlier-1)
+	} else if prepared != nil {
+		v.ID = transactionID(prepared.GetRequest(), 0)
+	}
+	for _, name := range cause.GetLocked() {
+		v.Actors = append(v.Actors, apitypes.ActorText(name))
+	}
+	v.Actors = append(v.Actors, apitypes.ActorText(t))
+	for _, send := range prepared.GetSends() {
+		v.Actors = append(v.Actors, apitypes.ActorText(send))
+	}
+	return v
+}
+
+// transactionID abbreviates the number of a transaction's first atomic send. send has the given place among the sends.
+func transactionID(send *messages.RequestID, place uint64) string {
+	sum := sha256.Sum256(binary.BigEndian.AppendUint64(slices.Clip(send.GetClient()), send.GetSequence()-place))
+	return hex.EncodeToString(sum[:6])
+}
+
+// viewPrepared converts a turn that has no decision yet. Its effects may never happen, so the view has none.
+func (k *Types) viewPrepared(t *apitypes.LoggedTurn) apitypes.TurnView {
+	p := t.GetPrepared()
+	v := k.View(&apitypes.LoggedTurn{Turn: requestOf(p), Preparation: p, Index: t.Index, Term: t.Term, Time: t.Time})
+	v.Result, v.Message, v.Reply = "prepared", "waits for "+apitypes.ActorText(p.GetSends()[0]), nil
+	return v
+}
+
+// requestOf returns a prepared turn without its effects and its reply.
+func requestOf(p *messages.PreparedTurn) *messages.Turn {
+	t := p.GetTurn()
+	return &messages.Turn{
+		Kind: t.GetKind(), Key: t.GetKey(), Method: t.GetMethod(), Request: t.GetRequest(), Cause: t.GetCause(), Caller: t.GetCaller(),
+		DurationUs: t.GetDurationUs(),
+	}
+}
