@@ -15,11 +15,15 @@ const dist = join(here, "..", "dist");
 // The limit for the script and the stylesheet together, compressed.
 const budget = 80 * 1024;
 
-/** linesOnly leaves out uPlot's other types of charts, and its join of tables. uPlot assigns them to its export, so esbuild would keep them. */
+/**
+ * linesOnly leaves out uPlot's other types of charts, its join of tables and its time zones. uPlot assigns them to its export, so esbuild would
+ * keep them. It also drops the styles of uPlot's title and legend, which no chart shows.
+ */
 const linesOnly = {
   name: "lines only",
   setup({ onLoad }) {
-    onLoad({ filter: /uPlot\.esm\.js$/ }, ({ path }) => ({ contents: readFileSync(path, "utf8").replace(/^\t(\(paths\.(stepped|bars|spline) += \w+\)|uPlot\.join = join);$/gm, "") }));
+    onLoad({ filter: /uPlot\.esm\.js$/ }, ({ path }) => ({ contents: readFileSync(path, "utf8").replace(/^\t(\(paths\.(stepped|bars|spline) += \w+\)|uPlot\.(join|tzDate) += \w+);$/gm, "") }));
+    onLoad({ filter: /uPlot\.min\.css$/ }, ({ path }) => ({ loader: "css", contents: readFileSync(path, "utf8").replace(/\.u-(title|legend|inline|series)[^}]*}/g, "") }));
   },
 };
 

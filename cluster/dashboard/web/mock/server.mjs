@@ -161,6 +161,8 @@ export async function listen({ port = 45700, busy = false, token = "", permissio
     }
     if (method === "history") {
       const turns = Array.from({ length: 12 }, (_, i) => ({ index: 900 - i, term: 3, time: new Date(Date.now() - i * 5300).toISOString(), cause: i % 4 ? "call" : "timer", method: "Add", caller: "10.0.0.7", result: i === 3 ? "rejected" : "ok", message: i === 3 ? "the balance is too low" : "", duration_ms: 0.21 + i / 10, reply: { value: String(40 - i) }, version: 40 - i, events: i % 3, sends: 0, changes: i === 3 ? [] : [{ action: "changed", path: "value", before: String(39 - i), after: String(40 - i) }], state: { value: String(40 - i) } }));
+      const transaction = { id: "5be1c07a93d4", actors: [`${kind}/${key}`, "account/bob"] };
+      if (key === "bob") turns.unshift({ index: 900, term: 3, time: iso(), cause: "call", method: "Pay", result: "prepared", message: "waits for account/bob", transaction });
       return answer(res, 200, { turns, log_begins: { index: 812, time: new Date(Date.now() - 7e5).toISOString() } });
     }
     if (method) {
@@ -174,6 +176,7 @@ export async function listen({ port = 45700, busy = false, token = "", permissio
       kind, key, partition: 29, version: 42, behavior_version: 1, state_bytes: 64, state: { value: String(counters.get(key) ?? 0), note: "<script>alert(1)</script>" },
       timers: [{ name: "reminder", due: new Date(Date.now() + 6e4).toISOString(), method: "Remind", every: "1m0s" }], buckets: [{ bucket: "orders", entries: 1200, more: true }],
       sends: [{ to: "account/bob", method: "Deposit", attempts: 3, since: iso(), error: "n3 is unreachable" }],
+      locked: key === "bob" ? { method: "Pay", waits_for: "account/bob", waits_for_partition: 12, since: iso(), error: "partition 12 has no majority" } : undefined,
     });
   };
 

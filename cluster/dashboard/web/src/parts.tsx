@@ -5,6 +5,7 @@ import { useEffect, useRef } from "preact/hooks";
 import { ApiError, base } from "./api";
 import { now } from "./cluster";
 import { clock, duration, visible } from "./format";
+import { path } from "./router";
 
 /** Level is a status. Each has its own shape, so that nobody depends on colors. */
 export type Level = "ok" | "note" | "warn" | "bad" | "idle";
@@ -35,6 +36,13 @@ export const Text = ({ of, class: c = "" }: { of: string; class?: string }) => (
   <bdi class={`text ${c}`} title={of.length > 40 ? of.slice(0, 4096) : undefined}>
     {visible(of)}
   </bdi>
+);
+
+/** ActorLink leads to the page of an actor, KIND/KEY. */
+export const ActorLink = ({ id }: { id: string }) => (
+  <a href={path("actors", ...id.split(/\/(.*)/s, 2))}>
+    <Text of={id} />
+  </a>
 );
 
 export function Ago({ time }: { time?: string | number }) {

@@ -304,6 +304,7 @@ export interface Actor {
   timers: Timer[];
   buckets: { bucket: string; entries: number; more: boolean }[];
   sends?: Send[];
+  locked?: { method: string; waits_for: string; waits_for_partition: number; since: string; error?: string };
 }
 
 export interface Listed {
@@ -336,6 +337,7 @@ export interface Turn {
   sends?: number;
   tasks?: number;
   repair?: string;
+  transaction?: { id?: string; actors: string[] };
   changes?: TurnChange[];
   more_changes?: number;
   state?: unknown;

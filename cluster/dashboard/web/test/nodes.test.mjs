@@ -60,6 +60,22 @@ test("an actor's turns show their changes and earlier states", { skip }, async (
   await page.close();
 });
 
+test("a transaction is one row, with links to its actors", { skip }, async () => {
+  const other = "b/<img src=x onerror=alert(1)>";
+  const run = (key, method, request) => nodes.command("call", `account/${key}`, method, JSON.stringify(request), "--addr", nodes.address(0));
+  for (const key of ["payer", other]) run(key, "Open", { deposit: 10 });
+  run("payer", "Pay", { to: other, amount: 3 });
+  const { page, errors } = await open(browser, `${nodes.url(0)}/actors/account/payer`);
+  const rows = page.getByRole("region", { name: "Recent turns" }).getByRole("row").filter({ hasText: "transaction" });
+  const id = await rows.filter({ hasText: "balance: 10 → 7" }).locator("code").textContent();
+  assert.equal(await rows.count(), 1);
+  await rows.getByRole("link", { name: `account/${other}` }).click();
+  await rows.filter({ hasText: id }).filter({ hasText: "balance: 10 → 13" }).waitFor();
+  assert.deepEqual(await violations(page), []);
+  assert.deepEqual(errors, []);
+  await page.close();
+});
+
 test("an actor's page shows its schedule", { skip }, async () => {
   const schedule = { cron: "0 9 * * MON-FRI", zone: "Europe/Berlin", missed: "all", missed_max: 3, times: 10 };
   nodes.command("call", "schedule/report", "Start", JSON.stringify(schedule), "--addr", nodes.address(0));

@@ -1,7 +1,7 @@
 import { useSignal } from "@preact/signals";
 import { ApiError, get, query } from "../api";
 import { clock, millis, number, plural, shell } from "../format";
-import { Command, Empty, Failure, Json, Status, Text, cli, useLoad } from "../parts";
+import { ActorLink, Command, Empty, Failure, Json, Status, Text, cli, useLoad } from "../parts";
 import { Table } from "../table";
 import type { Turn, TurnChange, Turns } from "../types";
 
@@ -48,6 +48,11 @@ function Changes({ path, turn, position }: { path: string; turn: Turn; position:
   return (
     <>
       {turn.message && <div class="reason">{turn.message}</div>}
+      {turn.transaction && (
+        <div class="transaction">
+          transaction <code>{turn.transaction.id}</code> {turn.transaction.actors.map((id) => <ActorLink key={id} id={id} />)}
+        </div>
+      )}
       {turn.changes && (
         <ul class="changes">
           {turn.changes.map((c, i) => <Change key={i} of={c} />)}
@@ -75,7 +80,8 @@ export function TurnHistory({ id, path, revision }: { id: string; path: string; 
   const error = useSignal<unknown>(undefined);
   const last = older.value ?? first.data;
   const turns = [...(first.data?.turns ?? []), ...(older.value?.turns ?? [])];
-  const position = (t: Turn) => turns.filter((other) => other.index === t.index).indexOf(t);
+  // Only the first page has a prepared turn, so it must not shift the others.
+  const position = (t: Turn) => turns.filter((other) => other.index === t.index && other.result !== "prepared").indexOf(t);
   if (first.error !== undefined) return <Failure error={first.error} />;
   if (!first.data) return <Empty>Loading…</Empty>;
   const begins = last?.next === undefined ? last?.log_begins : undefined;

@@ -4,7 +4,7 @@ import { TurnHistory } from "../actors/turns";
 import { ApiError, actorPath, get, may, open } from "../api";
 import { failing } from "../cluster";
 import { bytes, clock, number, plural, shell } from "../format";
-import { Ago, Empty, Failure, Json, Panel, Text, cli, confirm, useLoad } from "../parts";
+import { ActorLink, Ago, Empty, Failure, Json, Panel, Status, Text, cli, confirm, useLoad } from "../parts";
 import { path } from "../router";
 import { events } from "../sse";
 import { Table } from "../table";
@@ -75,6 +75,11 @@ export function ActorPage({ kind, name }: { kind: string; name: string }) {
         <p class="summary">
           version {number(a.version)} · <a href={`/ring?partition=${a.partition}`}>partition {a.partition}</a> · {bytes(a.state_bytes)} · behavior version {a.behavior_version}
           {isRun(kind, name) && <> · <a href={path("workflows", kind, name)}>timeline of this run</a></>}
+        </p>
+      )}
+      {a?.locked && (
+        <p class="summary">
+          <Status level="warn">locked</Status> {a.locked.method} has waited <Ago time={a.locked.since} /> for <ActorLink id={a.locked.waits_for} /> in partition {a.locked.waits_for_partition}. The state lacks that turn. {a.locked.error && <Text of={a.locked.error} />}
         </p>
       )}
       {panics.length > 0 && <FailingActors list={panics} />}

@@ -1,8 +1,7 @@
 import { query } from "../api";
 import { millis, number, plural } from "../format";
 import { now } from "../cluster";
-import { Ago, Mark, Text } from "../parts";
-import { path } from "../router";
+import { ActorLink, Ago, Mark, Text } from "../parts";
 import { Table } from "../table";
 import type { FailingActor, Method } from "../types";
 
@@ -48,20 +47,13 @@ export const Methods = ({ list }: { list: Method[] }) => (
   />
 );
 
-const actorHref = (actor: string) => {
-  const slash = actor.indexOf("/");
-  return path("actors", actor.slice(0, slash), actor.slice(slash + 1));
-};
-
 export const FailingActors = ({ list }: { list: FailingActor[] }) => (
   <ul class="failing">
     {list.map((f) => (
       <li key={`${f.node} ${f.actor}`}>
         <p>
           <Mark level="bad" />
-          <a href={actorHref(f.actor)}>
-            <Text of={f.actor} />
-          </a>
+          <ActorLink id={f.actor} />
           <span class="count">
             {number(f.panics)}×, last <Ago time={now.peek() - f.ago_ms} /> ago on {f.node}
             {f.rests_ms > 0 && <>, backs off for {millis(f.rests_ms)}</>}
