@@ -102,7 +102,13 @@ func (c *client) calls(id actors.ActorID) {
 
 // Invoke implements actors.Client.
 func (c *client) Invoke(ctx context.Context, inv actors.Invocation) (reply []byte, err error) {
-	c.calls(inv.Actor)
+	if inv.Together == nil {
+		c.calls(inv.Actor)
+	} else {
+		for _, q := range inv.Together.Queries {
+			c.calls(actors.ActorID{Kind: q.GetKind(), Key: q.GetKey()})
+		}
+	}
 	if inv.Live != nil {
 		var release func()
 		ctx, release = c.untilDismissed(ctx)

@@ -3,10 +3,13 @@ package verify
 import (
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
 	"github.com/ringmaster/ringmaster/cluster/internal/verify/committed"
 	"github.com/ringmaster/ringmaster/cluster/internal/verify/record"
+	"github.com/ringmaster/ringmaster/messages"
 )
 
 // calls pairs the recorded calls with their answers, and passes them to the checker of answers.
@@ -28,7 +31,7 @@ type clientPartition struct {
 // call is a recorded call.
 type call struct {
 	*record.Call
-	// op has no Method if the client reads the stored state.
+	// op has no Method if the client reads the stored state, or several actors.
 	op *consistency.Op
 	// minIndex is the entry that the state of a stale read must include.
 	minIndex uint64
@@ -81,6 +84,8 @@ func (cs *calls) end(answer *record.Answer) {
 	case op.Method != nil && !op.Method.Query:
 		cs.command(op, answer.Session)
 	case !answer.Acked:
+	case c.Together != nil:
+		cs.together(c)
 	case op.Method != nil:
 		cs.query(c, answer.Lag)
 	case cs.answers.StoredState(op):
@@ -122,6 +127,19 @@ func (cs *calls) query(c *call, lag time.Duration) {
 		cs.updates++
 	}
 	cs.stream.Coverage.Method(c.op.Method.String()).Answer(c.op.Rejection)
+}
+
+// together checks a read of one moment.
+func (cs *calls) together(c *call) {
+	all := &messages.TogetherReplies{}
+	_ = proto.Unmarshal(c.op.Reply, all) // the check reports missing replies
+	if !cs.answers.Together(c.op, c.Together, all) {
+		return
+	}
+	cs.checked++
+	for i, q := range c.Together.GetQueries() {
+		cs.stream.Coverage.Method(q.GetKind() + "." + q.GetMethod()).Answer(all.GetReplies()[i].GetRejection())
+	}
 }
 
 // oldest returns the start of the oldest open call that needs the turns since then, or else the current time.

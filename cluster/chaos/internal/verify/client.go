@@ -6,6 +6,8 @@ import (
 	"errors"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/internal/verify/record"
 	"github.com/ringmaster/ringmaster/messages"
@@ -39,6 +41,9 @@ func (c *client) Invoke(ctx context.Context, inv actors.Invocation) ([]byte, err
 	if as, ok := ctx.Value((*messages.CallerClaims)(nil)).(*messages.Call); ok { // see client.Client.Invoke
 		call.Caller, call.Claims = as.GetCaller(), as.GetClaims()
 	}
+	if inv.Together != nil {
+		return c.readTogether(ctx, inv, call)
+	}
 	if call.Live {
 		call.Index = inv.Live.Index
 	} else if inv.Query {
@@ -59,6 +64,19 @@ func (c *client) Invoke(ctx context.Context, inv actors.Invocation) ([]byte, err
 	case inv.IdempotencyKey == "":
 		answer.Session = inv.Receipt.Client
 	}
+	c.checker.writer.Write(answer)
+	return reply, err
+}
+
+// readTogether is Invoke for a read of one moment.
+func (c *client) readTogether(ctx context.Context, inv actors.Invocation, call *record.Call) ([]byte, error) {
+	call.Method, call.Together = "", &messages.ReadTogether{Queries: inv.Together.Queries}
+	answer := c.begin(call)
+	reply, err := c.Directory.Invoke(ctx, inv)
+	if err == nil {
+		answer.Reply, err = proto.Marshal(&messages.TogetherReplies{Replies: inv.Together.Replies})
+	}
+	answer.Acked = err == nil
 	c.checker.writer.Write(answer)
 	return reply, err
 }
