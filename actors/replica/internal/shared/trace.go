@@ -3,6 +3,7 @@ package shared
 import (
 	"encoding/hex"
 	"log/slog"
+	"strings"
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
@@ -54,6 +55,9 @@ func EndTrace(req *call.Request, reply *messages.Reply) {
 	}
 	if reply.GetReplayed() {
 		req.Span.Set("replayed", true)
+	}
+	if why := reply.GetRejection().GetAbort(); why != messages.Abort_ABORT_UNSPECIFIED {
+		req.Span.Set("abort", strings.ToLower(strings.TrimPrefix(why.String(), "ABORT_")))
 	}
 	actors.EndSpan(req.Span, reply)
 	req.Span = nil
