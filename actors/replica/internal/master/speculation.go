@@ -85,6 +85,7 @@ func (m *Master) reset() {
 	m.liveQueries.Redirect(m.ledger.masterElsewhere())
 	m.backups.drop()
 	m.active.dropAll()
+	m.transactions.drop()
 	for _, b := range m.pipeline.all() {
 		code := messages.Code_CODE_NOT_MASTER
 		if b.index != 0 || len(b.decided) > 0 && !m.env.Planted("prepared-refused") { // the next master decides again

@@ -44,6 +44,8 @@ type transactions struct {
 	open []*preparedTurn
 	// ready are the turns whose decisions are known, but not recorded yet.
 	ready []*preparedTurn
+	// delayed are the turns that start again at the next tick.
+	delayed []*preparedTurn
 }
 
 // preparedTurn is a turn from its handler's return until the commit of its decision.
@@ -86,7 +88,7 @@ func (ts *transactions) prepare(a *activation, t *turn, done *actors.Effects) {
 		t.began = t.Atomic.GetBegan()
 		p.row.Request = &messages.RequestID{Client: id.GetClient(), Sequence: id.GetSequence() + 1, LowWater: id.GetLowWater()}
 	} else {
-		if t.began == 0 || ts.env.Planted("transaction-age-lost") {
+		if t.began == 0 {
 			t.began, _ = ts.env.Cfg.ClusterTime()
 		}
 		p.row.Request = ts.numbers.reserve(p.numbers)
@@ -117,17 +119,19 @@ func (ts *transactions) committed(b *batch) {
 
 // decide takes the decision of a prepared turn.
 func (ts *transactions) decide(p *preparedTurn, d *decision) {
-	p.decision, p.numbers.settled = d, ts.env.Planted("decision-forgotten")
+	p.decision = d
 	ts.ready = append(ts.ready, p)
 	ts.env.Wake()
 }
 
 // advance records the known decisions. They wait during a backup's pause, a transfer and a split.
 func (ts *transactions) advance() {
-	if len(ts.ready) == 0 || !ts.mode.Allows(shared.ActivityBackground) {
+	if len(ts.ready) == 0 {
 		return
 	}
-	ts.ready = slices.DeleteFunc(ts.ready, ts.record)
+	if ts.mode.Allows(shared.ActivityBackground) || ts.mode.Is(shared.BlockPaused) && ts.env.Planted("decision-in-pause") {
+		ts.ready = slices.DeleteFunc(ts.ready, ts.record)
+	}
 }
 
 // record adds a decision to the open entry, and unlocks the actor. It returns false if the decision has to wait.
@@ -169,14 +173,38 @@ func (ts *transactions) abort(p *preparedTurn) {
 	ts.recorder.appendUnanswered(t, &messages.Turn{
 		Kind: a.ID.Kind, Key: a.ID.Key, Method: t.Name(), Rejection: why, Decides: true, After: p.decision.after,
 	}, len(why.GetMessage()))
-	if why.GetAbort() == messages.Abort_ABORT_CONFLICT && !p.loaded {
+	if why.GetAbort() == messages.Abort_ABORT_CONFLICT && !p.loaded && ts.restart(p) {
 		ts.env.Reached("a transaction started again after a conflict")
-		a.requeue([]*turn{t})
 		return
 	}
 	ts.runner.answerFailure(t, abortReply(t, why))
 	if t.Delivery != nil {
 		ts.runner.returnSendsOf(a, t.From())
+	}
+}
+
+// restartTicks is how long a transaction starts again at once after a conflict. One that is older waits for a slow
+// transaction or reader, and each attempt would write to several logs.
+const restartTicks = 2
+
+// restart runs a turn again. It returns false for a send that has to wait, because later sends would overtake it
+// here. Its sender repeats it.
+func (ts *transactions) restart(p *preparedTurn) bool {
+	switch now, _ := ts.env.Cfg.ClusterTime(); {
+	case now-p.turn.began < int64(restartTicks*ts.env.Cfg.Limits.Tick):
+		p.act.requeue([]*turn{p.turn})
+	case p.turn.Delivery == nil:
+		ts.delayed = append(ts.delayed, p)
+	default:
+		return false
+	}
+	return true
+}
+
+// drop redirects the delayed turns.
+func (ts *transactions) drop() {
+	for _, p := range ts.delayed {
+		ts.ledger.abandon(p.turn, ts.ledger.notMaster())
 	}
 }
 
@@ -244,8 +272,16 @@ func (rn *runner) loadFor(p *preparedTurn) bool {
 	return err == nil
 }
 
-// ticked repeats the deliveries that got no decision, and frees the requests that wait for stalled transactions.
+// ticked restarts the delayed turns, repeats the deliveries that got no decision, and frees the requests that wait
+// for stalled transactions.
 func (ts *transactions) ticked() {
+	if ts.mode.Allows(shared.ActivityRecord) {
+		delayed := ts.delayed
+		ts.delayed = nil
+		for _, p := range delayed {
+			ts.runner.enqueue(p.turn, p.act.ID, p.act.Behavior)
+		}
+	}
 	ts.open = slices.DeleteFunc(ts.open, func(p *preparedTurn) bool { return !p.undecided() })
 	for _, p := range ts.open {
 		if p.retryAt != 0 && p.retryAt <= ts.env.Tick {

@@ -163,6 +163,24 @@ func TestOlderTransactionWinsAConflict(t *testing.T) {
 	f.wantValues(t, map[string]int64{"a": 2, "b": 2})
 }
 
+func TestLongConflictIsRetriedOncePerTick(t *testing.T) {
+	f := newTransactionFixture(t)
+	reader := f.call(lockOf("b", f.now-1))
+	p := f.call(moveOf("a", "b", 1))
+	f.now += int64(restartTicks * f.env.Cfg.Limits.Tick)
+	f.deliverNext()
+	if len(f.inNetwork) > 0 || f.call(getOf("a")).Reply == nil {
+		t.Fatal("the transaction has started again at once")
+	}
+	f.unlock("b", reader)
+	f.ticks(1)
+	f.deliverAll()
+	if p.value() != 1 {
+		t.Errorf("got %v, want the value 1", p.Reply)
+	}
+	f.wantValues(t, map[string]int64{"a": 1, "b": 1})
+}
+
 func TestUnavailableReceiver(t *testing.T) {
 	unavailable := func(f *fixture) {
 		f.inNetwork[0].Finish(&messages.Reply{Code: messages.Code_CODE_UNAVAILABLE, Message: "no majority"})
