@@ -47,6 +47,28 @@ type archivist struct {
 	// gapless is set if no fault of the run excuses a gap.
 	gapless bool
 	backups []*messages.BackupManifest
+	// stagger is the time between the pauses of two partitions.
+	stagger time.Duration
+	// inspect checks each backup and each cut. keep gets each backup.
+	inspect func(Backup) error
+	keep    func(Backup)
+}
+
+// memoryBackup is a backup that outlives its run.
+type memoryBackup struct {
+	manifest *messages.BackupManifest
+	chunks   map[uint64][]*messages.BackupChunk
+}
+
+func (b memoryBackup) Manifest() *messages.BackupManifest { return b.manifest }
+
+func (b memoryBackup) Chunks(partition uint64, visit func(*messages.BackupChunk) error) error {
+	for _, chunk := range b.chunks[partition] {
+		if err := visit(chunk); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // archived returns a run with the archive, outages of its store, and backups. The seed chooses the behaviors.
@@ -118,7 +140,7 @@ func stageArchiveOutage(seed uint64) (Config, func(w *World)) {
 }
 
 func startArchive(w *World) *archivist {
-	a := &archivist{w: w, random: virtual.Stream(w.cfg.Seed, "archive")}
+	a := &archivist{w: w, random: virtual.Stream(w.cfg.Seed, "archive"), inspect: func(Backup) error { return nil }, keep: func(Backup) {}}
 	for _, h := range w.fleet.Hosts {
 		h.Offset = int64(virtual.Between(a.random, 0, 200*time.Millisecond))
 	}
@@ -219,6 +241,9 @@ func (a *archivist) takeBackup(c *Client) {
 				do(h.Program.(*node.Node), uint64(p))
 				h.WakeUp()
 			}
+			if a.stagger > 0 {
+				c.Sleep(a.stagger)
+			}
 		}
 	}
 	each(func(n *node.Node, p uint64) {
@@ -278,6 +303,10 @@ func (a *archivist) save(m *messages.BackupManifest, chunks map[uint64][]*messag
 	}
 	a.must(w.Finish(m))
 	a.backups = append(a.backups, m)
+	if err := a.inspect(memoryBackup{m, chunks}); err != nil {
+		a.w.journal.Violate("a backup is consistent across partitions", "%s: %v", m.GetId(), err)
+	}
+	a.keep(memoryBackup{m, chunks})
 }
 
 // conclude takes a last backup, and rolls each backup forward to the next one.
@@ -338,6 +367,9 @@ func (a *archivist) rollForward(from, to time.Time, name string) error {
 		}
 		if report, err := backup.Verify(got); err != nil || len(report.Problems) > 0 {
 			return fmt.Errorf("the cut at %v is inconsistent: %v, %w", at, report.Problems, err)
+		}
+		if err := a.inspect(got); err != nil {
+			return fmt.Errorf("the cut at %v is inconsistent: %w", at, err)
 		}
 		for p := uint64(1); at.Equal(to) && p < uint64(len(want.Manifest().GetFiles())); p++ {
 			if err := sameRows(got, want, p); err != nil {

@@ -122,6 +122,8 @@ type Config struct {
 	liveClients int
 	// parks allows parked runs, because the test deploys code that does not fit them.
 	parks bool
+	// brief ends each wait of the second phase once the cluster has done what the wait is for.
+	brief bool
 	// failFast ends the run with the first violation.
 	failFast bool
 	// hints and script are the parsed Hints and Requests. Without a script, clients are free.

@@ -28,6 +28,8 @@ const (
 	NeedsTimers  Need = "timers"
 	NeedsBuckets Need = "buckets"
 	NeedsEvents  Need = "events"
+	// NeedsTransactions: a behavior with actors.Atomic, and clients with actors.ReadTogether.
+	NeedsTransactions Need = "transactions"
 	// NeedsLiveQueries: clients that run live queries; see actors.Query.Live.
 	NeedsLiveQueries Need = "live queries"
 	// NeedsTasks: a behavior whose tasks report, fail and are canceled.
@@ -76,11 +78,14 @@ const (
 func Defects() []Defect { return slices.Clone(defects) }
 
 var defects = []Defect{
+	{"abort-though-sent", "a prepared turn is discarded only if its send can never run", NeedsTransactions},
+	{"aborted-state-kept", "a discarded turn leaves nothing in its actor's memory", NeedsTransactions},
 	{"ack-before-fsync", "an acknowledged command is on the disks of a majority", NeedsCommands},
 	{"applied-before-rows", "the applied index changes atomically with its rows", NeedsCommands},
 	{"archive-backlog-hidden", "the archive has every write before its recovery point", NeedsArchive},
 	{"archive-log-cut", "replicas keep the log until it is archived", NeedsArchive},
 	{"archive-split-ignored", "the archive has a partition's entries from before its split", NeedsArchive},
+	{"atomic-send-ungated", "an atomic send is delivered after its prepared turn is committed", NeedsTransactions},
 	{"backlog-unthrottled", "a backlog causes no election, and delays no call", NeedsTimers},
 	{"backup-unconfirmed", "only the current master takes a backup", NeedsBackups},
 	{"backup-without-hold", "a backup is consistent across partitions", NeedsBackups},
@@ -94,6 +99,7 @@ var defects = []Defect{
 	{"crashing-work-repeated", "work that crashes its node is held", NeedsCrashingWork},
 	{"damage-forgotten", "known damage is reported and repaired", NeedsDamagedValues},
 	{"dead-at-once", "a briefly silent member is not declared dead", NeedsMoves},
+	{"decision-in-pause", "a backup has each transaction wholly or not at all", NeedsTransactions},
 	{"declared-schedule-restarted", "a new master continues a declared schedule", NeedsDeclaredSchedules},
 	{"delivery-gap-hidden", "an endpoint gets a gap event for expired events", NeedsSubscriptions},
 	{"delivery-overtakes", "an actor's events reach an endpoint in order", NeedsSubscriptions},
@@ -117,13 +123,19 @@ var defects = []Defect{
 	{"live-from-the-past", "a live query never goes back in time", NeedsLiveQueries},
 	{"live-inexact-index", "the reply of a live query holds at its index", NeedsLiveQueries},
 	{"live-wakeup-lost", "a change during the evaluation of a live query reaches its followers", NeedsLiveQueries},
+	{"lock-forgotten", "a new master keeps prepared actors locked", NeedsTransactions},
+	{"lock-queue-unchecked", "a transaction that was queued before a lock causes no deadlock", NeedsTransactions},
 	{"missed-runs-dropped", "a schedule makes up for missed runs", NeedsSchedules},
 	{"no-dedup", "a request ID takes effect once", NeedsCommands},
 	{"no-tombstone", "a removed replica never comes back under its id", NeedsSteps},
 	{"outbox-dropped", "a send is kept until its receiver has it", NeedsSends},
 	{"outbox-replayed", "a send takes effect once", NeedsSends},
+	{"prepared-not-running", "a prepared request is neither fenced nor repeated after a failover", NeedsTransactions},
+	{"prepared-refused", "a request that is refused has no prepared turn", NeedsTransactions},
 	{"promote-early", "a new replica votes after it has caught up", NeedsSteps},
+	{"query-passes-lock", "a query sees every committed transaction", NeedsTransactions},
 	{"queue-timed-as-one", "the time limit of a turn does not count its queue", NeedsSlowTurns},
+	{"read-lock-unchecked", "a read of several actors shows one moment", NeedsTransactions},
 	{"refused-though-sent", "a request that is refused did not run", NeedsCommands},
 	{"rejection-lost", "the sender learns why its send was rejected", NeedsSends},
 	{"rejoin-unchecked", "a node with an older copy of its disk does not take part", NeedsMoves},
@@ -131,6 +143,7 @@ var defects = []Defect{
 	{"reply-lost", "the reply to a send reaches its sender", NeedsSends},
 	{"restore-open", "a partition is not served while it is being restored", NeedsBackups},
 	{"restore-without-outbox", "a restore includes undelivered sends", NeedsBackups},
+	{"restore-without-prepared", "a restore includes prepared turns", NeedsTransactions},
 	{"restore-without-sessions", "a restore includes stored replies", NeedsBackups},
 	{"retry-renumbered", "a retry carries the request ID of the first attempt", NeedsCommands},
 	{"rollback-stops-group", "a rollback refuses only the actors that a newer version wrote", NeedsRollbacks},
@@ -159,6 +172,7 @@ var defects = []Defect{
 	{"timer-early", "a timer fires when it is due", NeedsTimers},
 	{"timer-hint-dropped", "a timer that its own turn sets for the same time fires again", NeedsTimers},
 	{"timer-twice", "a timer fires once", NeedsTimers},
+	{"transactions-always-wait", "transactions do not deadlock", NeedsTransactions},
 	{"turns-reordered", "the results of an actor's turns are applied in order", NeedsCommands},
 	{"turns-repeated", "the results of a turn are applied once", NeedsCommands},
 	{"ungated-reply", "a reply is sent after its effects are committed", NeedsCommands},

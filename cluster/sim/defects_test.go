@@ -28,6 +28,8 @@ func proving(d Defect, seed uint64) (Config, func(w *World)) {
 		return subscribed(seed)
 	case d.Needs == NeedsFeeds:
 		return mirrored(seed)
+	case d.Needs == NeedsTransactions:
+		return stageTransactions(seed)
 	case d.Needs == NeedsArchive:
 		return stageArchiveOutage(seed)
 	case d.Needs == NeedsSplits:
@@ -117,8 +119,9 @@ func sample() []Defect {
 }
 
 // everyRun names defects that each violate one main guarantee: that an acknowledged write
-// is on a majority's disks, that a request takes effect once, and that work makes progress.
-var everyRun = []string{"no-dedup", "queue-timed-as-one", "rollback-stops-group", "timer-hint-dropped", "ungated-reply"}
+// is on a majority's disks, that a request takes effect once, that transactions are serializable, and
+// that work makes progress.
+var everyRun = []string{"lock-forgotten", "no-dedup", "queue-timed-as-one", "rollback-stops-group", "timer-hint-dropped", "ungated-reply"}
 
 // The list matches the switches in the code.
 func TestDefectsAreListed(t *testing.T) {

@@ -50,7 +50,7 @@ func (f *finalChecks) conclude() {
 		f.rollout.Check()
 	}
 	f.faults.Stop()
-	f.settler.operate(graceTime)
+	f.awaitRecovery(graceTime)
 	if f.scenario != nil {
 		f.scenario.healthy = true
 	}
@@ -59,7 +59,7 @@ func (f *finalChecks) conclude() {
 		before[i] = c.acked
 	}
 	turnsBefore, start := len(f.committed.Ordered()), f.scheduler.Now()
-	f.settler.operate(progressTime)
+	f.awaitRecovery(progressTime)
 	for i, c := range f.clients.all[:len(before)] {
 		stuck := c.busySince >= 0 && c.acked == before[i] && !c.ofTask
 		if stuck && !waitsForBacklog(c, f.committed.Ordered()[turnsBefore:]) && !f.waitsForOtherWatch(c, start) {
@@ -89,6 +89,22 @@ func (f *finalChecks) conclude() {
 	f.awaitCatchUp()
 	f.fleet.Ring.CompareReplicas(f.committed)
 	f.fleet.Ring.CompareConfigurations()
+}
+
+// briefPoll is how often a brief run looks whether it can continue.
+const briefPoll = 500 * time.Millisecond
+
+// awaitRecovery lets the cluster recover for some time. A brief run only waits until no client waits.
+func (f *finalChecks) awaitRecovery(d time.Duration) {
+	if !f.cfg.brief {
+		f.settler.operate(d)
+		return
+	}
+	start := f.scheduler.Now()
+	waits := func(c *Client) bool { return c.busySince >= 0 && !c.ofTask }
+	for f.settler.operate(briefPoll); f.scheduler.Now() < start+int64(d) && slices.ContainsFunc(f.clients.all, waits); {
+		f.settler.operate(briefPoll)
+	}
 }
 
 // waitsForBacklog reports whether the client is refused by an overloaded actor whose sends arrive in
@@ -137,6 +153,12 @@ func (f *finalChecks) awaitCatchUp() {
 	const installed = "replica: " + replica.EventSnapshot
 	for range catchUpRounds {
 		before := f.journal.Probes[installed]
+		for waited := time.Duration(0); f.cfg.brief && waited < catchUpTime; waited += briefPoll {
+			f.director.Sleep(briefPoll)
+			if f.fleet.Ring.CaughtUp(f.committed) {
+				return
+			}
+		}
 		f.director.Sleep(catchUpTime)
 		if f.journal.Probes[installed] == before {
 			return

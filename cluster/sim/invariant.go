@@ -12,8 +12,8 @@ import (
 // the end. An error is a violation. The check queries actors like any client; an error that
 // only reports an unreachable node or an unknown outcome does not count.
 //
-// Sums over several actors are rarely invariant, because the actors are read at different
-// times. Check them with [World.Finally].
+// A sum over several actors is invariant only if transactions change them, and [actors.ReadTogether]
+// reads them. Check other sums with [World.Finally].
 func (w *World) Invariant(name string, every time.Duration, check func(c *Client) error) {
 	w.Finally(name, check)
 	w.Go(func(c *Client) {

@@ -109,6 +109,15 @@ type Log struct {
 // Empty reports whether nothing was committed.
 func (l *Log) Empty() bool { return len(l.partitions) == 0 }
 
+// LastIndex is the newest committed entry of a partition; 0 if it has none.
+func (l *Log) LastIndex(partition uint64) uint64 {
+	b := l.partitions[partition]
+	if b == nil {
+		return 0
+	}
+	return b.first + uint64(len(b.entries)) - 1
+}
+
 // Sends is the number of committed sends.
 func (l *Log) Sends() int { return l.sends }
 

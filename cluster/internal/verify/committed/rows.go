@@ -74,8 +74,7 @@ func (l *Log) expectedRows(partition uint64) map[string][]byte {
 // CompareRows describes the first difference between the rows of a replica and the committed
 // entries; "" if there is none, or if the replica has not applied all entries.
 func (l *Log) CompareRows(partition, applied uint64, rows map[string][]byte) string {
-	b := l.partitions[partition]
-	if b == nil || applied != b.first+uint64(len(b.entries))-1 || partition == 0 {
+	if applied == 0 || applied != l.LastIndex(partition) || partition == 0 {
 		return ""
 	}
 	rows = maps.Clone(rows)

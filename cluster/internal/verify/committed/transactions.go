@@ -286,7 +286,8 @@ func (l *Log) checkPreparedEffects(before *consistency.ActorState, r *Turn) {
 		return
 	}
 	prepared, decided := proto.CloneOf(row.GetTurn()), r.handled()
-	if prepared.GetState().GetDeleted() != decided.GetState().GetDeleted() || (prepared.GetErasure() == nil) != (decided.GetErasure() == nil) {
+	if prepared.GetState().GetDeleted() != decided.GetState().GetDeleted() ||
+		(prepared.GetErasure() == nil) != (decided.GetErasure() == nil) {
 		l.violate(hasPreparedEffects, r, "and %s differ in the deletion of the actor", r.lock.by.Place())
 	}
 	// The engine adds sends and cancellations to an erasure, and the reply to a send that only a backup knows.

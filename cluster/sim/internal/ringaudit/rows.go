@@ -99,6 +99,25 @@ func (r *replicaRows) add(key, value []byte) {
 	_, _ = r.digest.Write(value)
 }
 
+// CaughtUp reports whether the rows of every replica include all committed entries.
+func (r *Audit) CaughtUp(entries *committed.Log) bool {
+	for _, h := range r.machines() {
+		if h.Gone || h.Rows == nil {
+			continue
+		}
+		held, err := readReplicas(h.Rows)
+		if err != nil {
+			return false
+		}
+		for p, c := range held {
+			if c.exists && c.applied.GetIndex() != entries.LastIndex(p) {
+				return false
+			}
+		}
+	}
+	return true
+}
+
 // CompareReplicas checks that all replicas of a group have applied the same entries at the end of
 // the run, have the same rows, and that these match the committed entries.
 func (r *Audit) CompareReplicas(entries *committed.Log) {

@@ -1935,6 +1935,165 @@ func (x *Part) GetRefuse() string {
 	return ""
 }
 
+// Purse is an actor of transactions.
+type Purse struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Balance int64                  `protobuf:"varint,1,opt,name=balance,proto3" json:"balance,omitempty"`
+	Deals   uint64                 `protobuf:"varint,2,opt,name=deals,proto3" json:"deals,omitempty"`
+	// Makes the state large enough for deltas.
+	Ballast       []byte `protobuf:"bytes,3,opt,name=ballast,proto3" json:"ballast,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Purse) Reset() {
+	*x = Purse{}
+	mi := &file_trial_proto_msgTypes[30]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Purse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Purse) ProtoMessage() {}
+
+func (x *Purse) ProtoReflect() protoreflect.Message {
+	mi := &file_trial_proto_msgTypes[30]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Purse.ProtoReflect.Descriptor instead.
+func (*Purse) Descriptor() ([]byte, []int) {
+	return file_trial_proto_rawDescGZIP(), []int{30}
+}
+
+func (x *Purse) GetBalance() int64 {
+	if x != nil {
+		return x.Balance
+	}
+	return 0
+}
+
+func (x *Purse) GetDeals() uint64 {
+	if x != nil {
+		return x.Deals
+	}
+	return 0
+}
+
+func (x *Purse) GetBallast() []byte {
+	if x != nil {
+		return x.Ballast
+	}
+	return nil
+}
+
+// Deal is one actor's part of a transaction. The amounts of a whole transaction add up to 0.
+type Deal struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Kind   string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
+	Key    string                 `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
+	Amount int64                  `protobuf:"varint,3,opt,name=amount,proto3" json:"amount,omitempty"`
+	// What the handler also does; see dealEffects.
+	Effect string `protobuf:"bytes,4,opt,name=effect,proto3" json:"effect,omitempty"`
+	// Its atomic sends.
+	Parts []*Deal `protobuf:"bytes,5,rep,name=parts,proto3" json:"parts,omitempty"`
+	// The transaction that some effects start afterwards.
+	Later *Deal `protobuf:"bytes,6,opt,name=later,proto3" json:"later,omitempty"`
+	// Makes each request unique.
+	Number        uint64 `protobuf:"varint,7,opt,name=number,proto3" json:"number,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Deal) Reset() {
+	*x = Deal{}
+	mi := &file_trial_proto_msgTypes[31]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Deal) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Deal) ProtoMessage() {}
+
+func (x *Deal) ProtoReflect() protoreflect.Message {
+	mi := &file_trial_proto_msgTypes[31]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Deal.ProtoReflect.Descriptor instead.
+func (*Deal) Descriptor() ([]byte, []int) {
+	return file_trial_proto_rawDescGZIP(), []int{31}
+}
+
+func (x *Deal) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *Deal) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
+func (x *Deal) GetAmount() int64 {
+	if x != nil {
+		return x.Amount
+	}
+	return 0
+}
+
+func (x *Deal) GetEffect() string {
+	if x != nil {
+		return x.Effect
+	}
+	return ""
+}
+
+func (x *Deal) GetParts() []*Deal {
+	if x != nil {
+		return x.Parts
+	}
+	return nil
+}
+
+func (x *Deal) GetLater() *Deal {
+	if x != nil {
+		return x.Later
+	}
+	return nil
+}
+
+func (x *Deal) GetNumber() uint64 {
+	if x != nil {
+		return x.Number
+	}
+	return 0
+}
+
 var File_trial_proto protoreflect.FileDescriptor
 
 const file_trial_proto_rawDesc = "" +
@@ -2106,7 +2265,19 @@ const file_trial_proto_rawDesc = "" +
 	"\x05label\x18\x01 \x01(\tR\x05label\x12\x14\n" +
 	"\x05story\x18\x02 \x01(\x04R\x05story\x12\x16\n" +
 	"\x06number\x18\x03 \x01(\rR\x06number\x12\x16\n" +
-	"\x06refuse\x18\x04 \x01(\tR\x06refuseBBZ@github.com/ringmaster/ringmaster/cluster/sim/testdata/trialpbb\x06proto3"
+	"\x06refuse\x18\x04 \x01(\tR\x06refuse\"Q\n" +
+	"\x05Purse\x12\x18\n" +
+	"\abalance\x18\x01 \x01(\x03R\abalance\x12\x14\n" +
+	"\x05deals\x18\x02 \x01(\x04R\x05deals\x12\x18\n" +
+	"\aballast\x18\x03 \x01(\fR\aballast\"\xba\x01\n" +
+	"\x04Deal\x12\x12\n" +
+	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x10\n" +
+	"\x03key\x18\x02 \x01(\tR\x03key\x12\x16\n" +
+	"\x06amount\x18\x03 \x01(\x03R\x06amount\x12\x16\n" +
+	"\x06effect\x18\x04 \x01(\tR\x06effect\x12!\n" +
+	"\x05parts\x18\x05 \x03(\v2\v.trial.DealR\x05parts\x12!\n" +
+	"\x05later\x18\x06 \x01(\v2\v.trial.DealR\x05later\x12\x16\n" +
+	"\x06number\x18\a \x01(\x04R\x06numberBBZ@github.com/ringmaster/ringmaster/cluster/sim/testdata/trialpbb\x06proto3"
 
 var (
 	file_trial_proto_rawDescOnce sync.Once
@@ -2120,7 +2291,7 @@ func file_trial_proto_rawDescGZIP() []byte {
 	return file_trial_proto_rawDescData
 }
 
-var file_trial_proto_msgTypes = make([]protoimpl.MessageInfo, 39)
+var file_trial_proto_msgTypes = make([]protoimpl.MessageInfo, 41)
 var file_trial_proto_goTypes = []any{
 	(*Ledger)(nil),        // 0: trial.Ledger
 	(*PushRequest)(nil),   // 1: trial.PushRequest
@@ -2152,33 +2323,37 @@ var file_trial_proto_goTypes = []any{
 	(*Teller)(nil),        // 27: trial.Teller
 	(*Story)(nil),         // 28: trial.Story
 	(*Part)(nil),          // 29: trial.Part
-	nil,                   // 30: trial.Ledger.SentEntry
-	nil,                   // 31: trial.Ledger.TakenEntry
-	nil,                   // 32: trial.Ledger.CountEntry
-	nil,                   // 33: trial.Ledger.ReturnedEntry
-	nil,                   // 34: trial.Ledger.RepliedEntry
-	nil,                   // 35: trial.Alarm.SetEntry
-	nil,                   // 36: trial.Alarm.RangEntry
-	nil,                   // 37: trial.Alarm.LooseEntry
-	nil,                   // 38: trial.Teller.OpenEntry
+	(*Purse)(nil),         // 30: trial.Purse
+	(*Deal)(nil),          // 31: trial.Deal
+	nil,                   // 32: trial.Ledger.SentEntry
+	nil,                   // 33: trial.Ledger.TakenEntry
+	nil,                   // 34: trial.Ledger.CountEntry
+	nil,                   // 35: trial.Ledger.ReturnedEntry
+	nil,                   // 36: trial.Ledger.RepliedEntry
+	nil,                   // 37: trial.Alarm.SetEntry
+	nil,                   // 38: trial.Alarm.RangEntry
+	nil,                   // 39: trial.Alarm.LooseEntry
+	nil,                   // 40: trial.Teller.OpenEntry
 }
 var file_trial_proto_depIdxs = []int32{
-	30, // 0: trial.Ledger.sent:type_name -> trial.Ledger.SentEntry
-	31, // 1: trial.Ledger.taken:type_name -> trial.Ledger.TakenEntry
-	32, // 2: trial.Ledger.count:type_name -> trial.Ledger.CountEntry
-	33, // 3: trial.Ledger.returned:type_name -> trial.Ledger.ReturnedEntry
-	34, // 4: trial.Ledger.replied:type_name -> trial.Ledger.RepliedEntry
-	35, // 5: trial.Alarm.set:type_name -> trial.Alarm.SetEntry
-	36, // 6: trial.Alarm.rang:type_name -> trial.Alarm.RangEntry
-	37, // 7: trial.Alarm.loose:type_name -> trial.Alarm.LooseEntry
+	32, // 0: trial.Ledger.sent:type_name -> trial.Ledger.SentEntry
+	33, // 1: trial.Ledger.taken:type_name -> trial.Ledger.TakenEntry
+	34, // 2: trial.Ledger.count:type_name -> trial.Ledger.CountEntry
+	35, // 3: trial.Ledger.returned:type_name -> trial.Ledger.ReturnedEntry
+	36, // 4: trial.Ledger.replied:type_name -> trial.Ledger.RepliedEntry
+	37, // 5: trial.Alarm.set:type_name -> trial.Alarm.SetEntry
+	38, // 6: trial.Alarm.rang:type_name -> trial.Alarm.RangEntry
+	39, // 7: trial.Alarm.loose:type_name -> trial.Alarm.LooseEntry
 	18, // 8: trial.Entries.entries:type_name -> trial.Item
-	38, // 9: trial.Teller.open:type_name -> trial.Teller.OpenEntry
-	28, // 10: trial.Teller.OpenEntry.value:type_name -> trial.Story
-	11, // [11:11] is the sub-list for method output_type
-	11, // [11:11] is the sub-list for method input_type
-	11, // [11:11] is the sub-list for extension type_name
-	11, // [11:11] is the sub-list for extension extendee
-	0,  // [0:11] is the sub-list for field type_name
+	40, // 9: trial.Teller.open:type_name -> trial.Teller.OpenEntry
+	31, // 10: trial.Deal.parts:type_name -> trial.Deal
+	31, // 11: trial.Deal.later:type_name -> trial.Deal
+	28, // 12: trial.Teller.OpenEntry.value:type_name -> trial.Story
+	13, // [13:13] is the sub-list for method output_type
+	13, // [13:13] is the sub-list for method input_type
+	13, // [13:13] is the sub-list for extension type_name
+	13, // [13:13] is the sub-list for extension extendee
+	0,  // [0:13] is the sub-list for field type_name
 }
 
 func init() { file_trial_proto_init() }
@@ -2192,7 +2367,7 @@ func file_trial_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_trial_proto_rawDesc), len(file_trial_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   39,
+			NumMessages:   41,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
