@@ -204,6 +204,10 @@ func (m *Master) overLimit(id actors.ActorID, t *turn) *messages.Reply {
 	if problem := m.refuseForMemory(t); problem != nil {
 		return problem
 	}
+	if t.Atomic != nil {
+		// The requests and sends that reach a limit may wait for this transaction. Its first actor has admitted it.
+		return nil
+	}
 	pending, limit := *m.ledger.counterOf(t.req), m.env.Cfg.Limits.QueuedRequests
 	switch {
 	case pending > limit && pending > limit+min(limit, m.runner.queuedAtOthers(t.pt, id)) || m.env.Fails("replica.refuseRequest"):

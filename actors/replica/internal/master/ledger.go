@@ -87,7 +87,7 @@ func (l *ledger) finished(req *call.Request) {
 // timers and tasks, so that neither class can block the other.
 func (l *ledger) counterOf(req *call.Request) *int {
 	part := l.partOf(req)
-	if req.Call.GetCause() != nil {
+	if cause := req.Call.GetCause(); cause != nil && cause.GetLock() == nil {
 		return &part.caused
 	}
 	return &part.called

@@ -173,8 +173,9 @@ func (ts *transactions) abort(p *preparedTurn) {
 	ts.recorder.appendUnanswered(t, &messages.Turn{
 		Kind: a.ID.Kind, Key: a.ID.Key, Method: t.Name(), Rejection: why, Decides: true, After: p.decision.after,
 	}, len(why.GetMessage()))
-	if why.GetAbort() == messages.Abort_ABORT_CONFLICT && !p.loaded && ts.restart(p) {
+	if why.GetAbort() == messages.Abort_ABORT_CONFLICT && !p.loaded {
 		ts.env.Reached("a transaction started again after a conflict")
+		ts.restart(p)
 		return
 	}
 	ts.runner.answerFailure(t, abortReply(t, why))
@@ -187,18 +188,14 @@ func (ts *transactions) abort(p *preparedTurn) {
 // transaction or reader, and each attempt would write to several logs.
 const restartTicks = 2
 
-// restart runs a turn again. It returns false for a send that has to wait, because later sends would overtake it
-// here. Its sender repeats it.
-func (ts *transactions) restart(p *preparedTurn) bool {
-	switch now, _ := ts.env.Cfg.ClusterTime(); {
-	case now-p.turn.began < int64(restartTicks*ts.env.Cfg.Limits.Tick):
-		p.act.requeue([]*turn{p.turn})
-	case p.turn.Delivery == nil:
+// restart runs a turn again. A send is never delayed, because later sends would overtake it.
+func (ts *transactions) restart(p *preparedTurn) {
+	now, _ := ts.env.Cfg.ClusterTime()
+	if p.turn.Delivery == nil && now-p.turn.began >= int64(restartTicks*ts.env.Cfg.Limits.Tick) {
 		ts.delayed = append(ts.delayed, p)
-	default:
-		return false
+	} else {
+		p.act.requeue([]*turn{p.turn})
 	}
-	return true
 }
 
 // drop redirects the delayed turns.

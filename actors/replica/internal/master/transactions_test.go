@@ -35,7 +35,11 @@ func moveTo(tx *actors.Tx[*counterpb.Counter], keys *wrapperspb.StringValue) (*c
 }
 
 func newTransactionFixture(t *testing.T) *fixture {
-	f := newFixture(t, shared.Limits{})
+	return newLimitedTransactionFixture(t, shared.Limits{})
+}
+
+func newLimitedTransactionFixture(t *testing.T, limits shared.Limits) *fixture {
+	f := newFixture(t, limits)
 	f.env.Cfg.Table = func() *messages.Table {
 		return &messages.Table{Upgrade: &messages.Upgrade{Finalized: ring.Level4, FromStart: true}}
 	}
@@ -179,6 +183,34 @@ func TestLongConflictIsRetriedOncePerTick(t *testing.T) {
 		t.Errorf("got %v, want the value 1", p.Reply)
 	}
 	f.wantValues(t, map[string]int64{"a": 1, "b": 1})
+}
+
+// The work that fills a limit may itself wait for the transaction.
+func TestAtomicSendsPassTheLimitsOfQueues(t *testing.T) {
+	for name, limits := range map[string]shared.Limits{"undelivered sends": {SendsWaiting: 1}, "pending requests": {QueuedRequests: 1}} {
+		t.Run(name, func(t *testing.T) {
+			f := newLimitedTransactionFixture(t, limits)
+			f.call(command("b", "Pass", 1, 1))
+			f.inNetwork = nil
+			p := f.call(moveOf("a", "b c", 2))
+			f.deliverAll()
+			if p.value() != 1 {
+				t.Errorf("got %v, want the value 1", p.Reply)
+			}
+		})
+	}
+}
+
+func TestReadersDoNotDelaySends(t *testing.T) {
+	f := newLimitedTransactionFixture(t, shared.Limits{QueuedRequests: 3})
+	f.call(command("b", "Pass", 1, 1))
+	f.call(moveOf("a", "b", 2))
+	for range 3 {
+		f.call(lockOf("a", f.now))
+	}
+	f.deliverNext()
+	f.deliverAll()
+	f.wantValues(t, map[string]int64{"receiver": 1})
 }
 
 func TestUnavailableReceiver(t *testing.T) {
