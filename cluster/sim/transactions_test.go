@@ -31,6 +31,9 @@ func marketConfig(seed uint64) Config {
 	cfg := trial{behaviors: func() []*actors.Behavior { return market(2) }}.config(seed)
 	cfg.Duration, cfg.Partitions, cfg.Nodes, cfg.Engine, cfg.liveClients = 6*time.Second, 2+int(seed%3)/2, 3, nil, 0
 	cfg.SeparateLogs, cfg.brief = seed%5 < 2, true
+	if cfg.Limits.QueuedRequests > 0 {
+		cfg.Limits.QueuedRequests = max(cfg.Limits.QueuedRequests, len(purseKeys)+1) // or no read of all purses fits
+	}
 	return cfg
 }
 
@@ -201,6 +204,7 @@ func (m *mostLocked) keep(b Backup) {
 func stageRestoredDeals(seed uint64, b Backup) (Config, func(w *World)) {
 	cfg := marketConfig(seed + 1)
 	cfg.Seed, cfg.Backup, cfg.Duration = seed, b, 2*time.Second
+	cfg.Shuffle = 1 // or clients would repeat the request IDs of the backup
 	return cfg, func(w *World) {
 		startDeals(w)
 		w.Sleep(w.cfg.Duration)
