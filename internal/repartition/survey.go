@@ -106,6 +106,13 @@ func (s *source) add(row *messages.Row, transactions *decisions.Set) error {
 		s.timers++
 	case *messages.Work:
 		s.tasks++
+	case *messages.PreparedTurn:
+		s.tasks += uint64(len(v.GetTurn().GetWorks()))
+		for _, c := range v.GetTurn().GetTimers() {
+			if c.GetWasDue() == 0 { // a new one
+				s.timers++
+			}
+		}
 	}
 	return nil
 }
@@ -130,6 +137,7 @@ func (s *Survey) subscriptions() []*messages.Subscription {
 }
 
 // Work counts the timers, tasks and subscriptions that a cluster runs by itself once it is restored from the backup.
+// That includes those which open transactions may start.
 func (s *Survey) Work() (timers, tasks, subscriptions uint64) {
 	for _, notes := range s.sources[1:] {
 		timers, tasks = timers+notes.timers, tasks+notes.tasks

@@ -99,6 +99,9 @@ func TestRewindOfAPreparedTurn(t *testing.T) {
 	}})
 	survey, out := NewSurvey(m), newMemory(1)
 	verify(t, survey)
+	if timers, _, _ := survey.Work(); timers != 2 {
+		t.Errorf("the survey counts %d timers, want the stored one and the new one", timers)
+	}
 	convert := survey.Rewind().Converter()
 	err := m.Chunks(1, func(c *messages.BackupChunk) error {
 		c, err := convert(c)
