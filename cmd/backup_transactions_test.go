@@ -142,6 +142,7 @@ func TestBackupsHaveWholeTransactions(t *testing.T) {
 	paid, stop := s.pay()
 	defer stop()
 	s.await("each purse", func() bool { return len(exportedNumber.FindAllString(s.expect("export purse", 0), -1)) == purseCount })
+	s.expect("backup schedule run", 0) // a base backup with prepared turns
 	var sources []string
 	for len(sources) < 2*rounds {
 		path, at := filepath.Join(t.TempDir(), "backup"), time.Now().UTC().Format(time.RFC3339Nano)
