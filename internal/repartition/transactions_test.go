@@ -69,7 +69,8 @@ func TestTransactionsEnd(t *testing.T) {
 			for _, sort := range []string{"send", "session", "prepared"} {
 				out.each(sort, func(_ uint64, _ *messages.Row, row *rows.Parsed) { got = append(got, sort+" "+row.Key) })
 			}
-			if slices.Sort(got); !slices.Equal(got, []string{"prepared u1", "prepared u2", "prepared u3", "send u4"}) {
+			slices.Sort(got)
+			if !slices.Equal(got, []string{"prepared u1", "prepared u2", "prepared u3", "send u4"}) {
 				t.Fatalf("got the rows %q", got)
 			}
 			out.each("prepared", func(_ uint64, _ *messages.Row, row *rows.Parsed) {

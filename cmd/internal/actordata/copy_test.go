@@ -128,7 +128,8 @@ func TestCommittedTransactionsAreAdded(t *testing.T) {
 			states = append(states, rowOf(rows.ActorKey(0, id), &messages.ActorRow{State: []byte("stored"), BehaviorVersion: 1}))
 		}
 	}
-	for p, list := range [][]*messages.Row{slices.Concat(entries, prepared, states), {rowOf(rows.SessionKey(0, string(session)), answers)}} {
+	decided := rowOf(rows.SessionKey(0, string(session)), answers)
+	for p, list := range [][]*messages.Row{slices.Concat(entries, prepared, states), {decided}} {
 		if err := c.Add(&messages.BackupChunk{Partition: uint64(p), Rows: list, Last: true}); err != nil {
 			t.Fatal(err)
 		}
