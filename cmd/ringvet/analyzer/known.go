@@ -82,7 +82,7 @@ var knownPackages = map[string]knownPackage{
 	actorsPath: {names: map[string]ruleName{
 		"Command.Call": calls, "Query.Call": calls, "Command.Outcome": calls, "Client.Invoke": calls,
 		"List": calls, "Count": calls, "Inspect": calls, "Watch": calls, "Delete": calls,
-		"Find": calls, "ListStates": calls, "CountWhere": calls,
+		"Find": calls, "ListStates": calls, "CountWhere": calls, "ReadTogether": calls, "Query.CallTogether": calls,
 		"Directory.ListActors": calls, "Directory.CountActors": calls, "Directory.ReadActor": calls,
 		"Directory.DeleteActor": calls, "Directory.Outcome": calls, "Directory.WatchEvents": calls,
 		"RunningTask": taskContext, "Report": taskContext, "LastReport": taskContext,

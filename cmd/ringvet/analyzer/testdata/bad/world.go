@@ -28,6 +28,7 @@ func outside(db *sql.DB, conn net.Conn, client actors.Client) *actors.Behavior {
 		_, _ = db.ExecContext(ctx, "DELETE")        // want `sql.DB.ExecContext in a turn`
 		_, _ = Join.Call(ctx, client, "other", nil) // want `actors.Command.Call in a turn: two actors that call each other .*#calls`
 		_, _ = Members.Call(ctx, client, "x", nil)  // want `actors.Query.Call in a turn`
+		_ = actors.ReadTogether(ctx, client)        // want `actors.ReadTogether in a turn`
 		return nil, nil
 	}))
 }
