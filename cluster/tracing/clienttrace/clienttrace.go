@@ -38,7 +38,11 @@ func Interceptor(opts ...Option) client.Interceptor {
 	tracer := o.provider.Tracer("github.com/ringmaster/ringmaster/cluster/client")
 	return func(next client.Invoker) client.Invoker {
 		return func(ctx context.Context, inv actors.Invocation) ([]byte, error) {
-			ctx, span := tracer.Start(ctx, inv.Actor.Kind+"."+inv.Method, trace.WithSpanKind(trace.SpanKindClient))
+			name := inv.Method // a read of one moment has no kind
+			if inv.Together == nil {
+				name = inv.Actor.Kind + "." + name
+			}
+			ctx, span := tracer.Start(ctx, name, trace.WithSpanKind(trace.SpanKindClient))
 			defer span.End()
 			inv.Trace = Context(ctx)
 			reply, err := next(ctx, inv)
