@@ -21,8 +21,11 @@ var bankRequests = map[string]string{"Open": `{"deposit":1}`, "Transfer": `{"to"
 
 func newBank(e *example, env scenario.Env) scenario.Run {
 	b := &bank{example: e, accounts: keys(env, 4*e.size), closed: env.Prefix + "never-opened"}
-	run := exampleRun("payers", b.pay, "no money is created or lost", b.checkSum)
+	run := exampleRun("payers", b.transfer, "no money is created or lost", b.checkSum)
 	run.Setup = b.open
+	if e.Accepts(paymentRequests) == nil { // the example of an earlier release has no transactions
+		addPayments(&run, &bank{example: e, accounts: keys(scenario.Env{Prefix: env.Prefix + "pay"}, paymentAccounts), closed: b.closed})
+	}
 	return run
 }
 
@@ -38,7 +41,10 @@ func (b *bank) open(c scenario.Client) error {
 	return nil
 }
 
-func (b *bank) pay(c scenario.Client) error {
+func (b *bank) transfer(c scenario.Client) error { return b.move(c, "Transfer") }
+
+// move calls Transfer or Pay with random accounts, or reads a balance.
+func (b *bank) move(c scenario.Client, method string) error {
 	rng := c.Rand()
 	from, to := b.accounts[rng.IntN(len(b.accounts))], b.accounts[rng.IntN(len(b.accounts))]
 	if rng.IntN(4) == 0 {
@@ -48,7 +54,7 @@ func (b *bank) pay(c scenario.Client) error {
 	if rng.IntN(20) == 0 {
 		to = b.closed
 	}
-	return ignoreRejection(b.call(c, from, "Transfer", nil, `{"to":%q,"amount":%d}`, to, 1+rng.IntN(300)))
+	return ignoreRejection(b.call(c, from, method, nil, `{"to":%q,"amount":%d}`, to, 1+rng.IntN(300)))
 }
 
 // balance reads a balance, and checks that it is possible.

@@ -1,6 +1,7 @@
 package scenarios
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/scenario"
+	"github.com/ringmaster/ringmaster/messages"
 )
 
 // Every program with the behavior of an example can run its scenario by name, without registering it, and a chaos run
@@ -145,8 +147,34 @@ func (c Contract) Call(ctx context.Context, client actors.Client, key, method, r
 	if err != nil || reply == nil {
 		return err
 	}
+	return decodeReply(m, key, encoded, reply)
+}
+
+// callTogether runs a query on several actors as of one moment, and decodes the replies.
+func callTogether[Rep any](c scenario.Client, contract Contract, keys []string, method, request string) ([]Rep, error) {
+	m, payload, err := contract.encode(method, request)
+	if err != nil {
+		return nil, err
+	}
+	read := &actors.Together{}
+	for _, key := range keys {
+		read.Queries = append(read.Queries, &messages.ActorQuery{Kind: m.Kind, Key: key, Method: method, Payload: payload})
+	}
+	if _, err := c.Invoke(c.Context(), actors.Invocation{Method: actors.TogetherMethod, Query: true, Together: read}); err != nil {
+		return nil, err
+	}
+	replies := make([]Rep, len(keys))
+	for i, r := range read.Replies {
+		if err := cmp.Or(actors.FromReply(r), decodeReply(m, keys[i], r.GetPayload(), &replies[i])); err != nil {
+			return nil, err
+		}
+	}
+	return replies, nil
+}
+
+func decodeReply(m *actors.Method, key string, encoded []byte, reply any) error {
 	if text, err := m.EncodeJSON(encoded); err != nil || json.Unmarshal(text, reply) != nil {
-		return fmt.Errorf("%s returned an invalid reply to %s: %x", id, method, encoded)
+		return fmt.Errorf("%s/%s returned an invalid reply to %s: %x", m.Kind, key, m.Name, encoded)
 	}
 	return nil
 }
