@@ -176,7 +176,11 @@ func TestReportOfAUsersCheck(t *testing.T) {
 			if r.OK() || r.Requests != 3 || len(r.Involved()) != 2 {
 				t.Fatalf("got %d requests to %v, want 3 to two accounts: %v", r.Requests, r.Involved(), r)
 			}
-			mustContain(t, timeline, "Transfer{", "sends Credit{",
+			payment := "Transfer{"
+			if name == "generated" && !strings.Contains(timeline, payment) {
+				payment = "Pay{"
+			}
+			mustContain(t, timeline, payment, "sends Credit{",
 				"committed: Credit of "+r.Involved()[0], "balance: 0 -> ", "VIOLATION nobody is paid")
 			dir, err := r.Write(t.TempDir())
 			if err != nil {

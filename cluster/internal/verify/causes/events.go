@@ -40,9 +40,12 @@ func (t *Trail) Events() (events []*Event) {
 		if !shown[turn] || u != nil && recorded && (u.GetNode() != "" || outcomes.explains(turn)) {
 			continue
 		}
-		e := &Event{At: time.Duration(turn.At), Actor: turn.Actor.String(), Origin: eventOf[turn.Origin], Rank: t.ranks[turn]}
+		e := &Event{At: time.Duration(turn.At), Actor: turn.Actor.String(), Rank: t.ranks[turn]}
 		e.Text, e.Details = t.describe(turn, before, state)
 		events, eventOf[turn] = append(events, e), e
+	}
+	for turn, e := range eventOf { // the sender of an atomic send commits after its receiver
+		e.Origin = eventOf[turn.Origin]
 	}
 	var attempts []*Event
 	for _, a := range t.log.Attempts() {

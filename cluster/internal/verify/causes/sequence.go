@@ -98,10 +98,12 @@ func Draw(w io.Writer, violation string, summary []string, events []*Event) erro
 			r.Lines = append(r.Lines, label{left, y, text})
 			width, y = max(width, left+len(text)*charWidth), y+lineHeight
 		}
-		if from, shown := rowOf[e.Origin]; shown {
-			r.Arrow = fmt.Sprintf("M%d %d Q%d %d %d %d", from.X, from.Y, (from.X+r.X-laneWidth)/2, (from.Y+r.Y)/2, r.X, r.Y)
-		}
 		rows, rowOf[e], y = append(rows, r), r, y+lineHeight/3
+	}
+	for i, r := range rows {
+		if from, shown := rowOf[r.Origin]; shown {
+			rows[i].Arrow = fmt.Sprintf("M%d %d Q%d %d %d %d", from.X, from.Y, (from.X+r.X-laneWidth)/2, (from.Y+r.Y)/2, r.X, r.Y)
+		}
 	}
 	t, err := template.New("").Parse(page)
 	if err != nil {
