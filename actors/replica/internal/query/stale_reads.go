@@ -167,7 +167,7 @@ func (r *Reader) Work() {
 	ask := false
 	for _, rd := range waiting {
 		switch {
-		case r.state.PartitionOf(rd.req) == nil:
+		case r.state.PartitionOf(rd.req) == nil || r.state.WaitsForRestore() != "": // the replica may have lagged behind a restore
 			s.notMaster(rd)
 		case !s.freshFor(rd):
 			ask = true
