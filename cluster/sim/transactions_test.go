@@ -202,9 +202,8 @@ func (m *mostLocked) keep(b Backup) {
 
 // stageRestoredDeals continues the market from a backup.
 func stageRestoredDeals(seed uint64, b Backup) (Config, func(w *World)) {
-	cfg := marketConfig(seed + 1)
-	cfg.Seed, cfg.Backup, cfg.Duration = seed, b, 2*time.Second
-	cfg.Shuffle = 1 // or clients would repeat the request IDs of the backup
+	cfg := marketConfig(seed)
+	cfg.Seed, cfg.Backup, cfg.Duration = ^seed, b, 2*time.Second // the same seed would repeat the request IDs of the backup
 	return cfg, func(w *World) {
 		startDeals(w)
 		w.Sleep(w.cfg.Duration)
@@ -266,8 +265,11 @@ func TestTransactions(t *testing.T) {
 				if seed%16 == 0 {
 					saved.Backup = repartitioned(t, saved.Backup, 4)
 				}
-				cfg, body = stageRestoredDeals(seed, saved.Backup)
-				addUp(probes, Test(t, cfg, body).Probes)
+				r := Run(stageRestoredDeals(seed, saved.Backup)) // Test would apply -sim.seed
+				if !r.OK() {
+					t.Errorf("after the restore: %s", r)
+				}
+				addUp(probes, r.Probes)
 				probes["a backup was restored"]++
 			}
 		})
