@@ -53,7 +53,8 @@ func transactionTurns(key string) []*messages.Turn {
 	id, after := &messages.RequestID{Client: []byte("tx1"), Sequence: 16, LowWater: 1}, &messages.LogPosition{Partition: 2, Index: 3}
 	send := &messages.Send{Kind: "seat", Key: key, Method: "Take", Payload: []byte("p"), FromKind: "wallet", FromKey: key}
 	cause := func(locked ...*messages.ActorName) *messages.Cause {
-		return &messages.Cause{Cause: &messages.Cause_Atomic{Atomic: &messages.AtomicSend{FromKind: "wallet", FromKey: key, Locked: locked}}}
+		atomic := &messages.AtomicSend{FromKind: "wallet", FromKey: key, Locked: locked}
+		return &messages.Cause{Cause: &messages.Cause_Atomic{Atomic: atomic}}
 	}
 	first := &messages.ActorName{Kind: "wallet", Key: key}
 	simple := &messages.Turn{

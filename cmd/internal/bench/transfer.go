@@ -62,7 +62,7 @@ func NewTransfers(cfg Config, receivers int, b *actors.Behavior) (*Transfers, er
 	case cfg.Keys < 2:
 		return nil, exit.Errorf(exit.Usage, "--keys %d: a transfer needs two accounts", cfg.Keys)
 	case receivers < 0 || receivers >= cfg.Keys:
-		return nil, exit.Errorf(exit.Usage, "--receivers %d must be between 0 and %d, so that other accounts can pay", receivers, cfg.Keys-1)
+		return nil, exit.Errorf(exit.Usage, "--receivers %d must be between 0 and %d, so that others can pay", receivers, cfg.Keys-1)
 	}
 	prefix := newPrefix()
 	t.accounts = make([]account, cfg.Keys)

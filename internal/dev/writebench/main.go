@@ -77,7 +77,7 @@ func parseFlags() (options, error) {
 	flag.StringVar(&o.restate, "restate", "restate-server", "Restate's server; without it, its rows are skipped")
 	flag.StringVar(&o.restateHandler, "restate-handler", filepath.Join(bin, "restate-handlers"), "the counter and the workflow for Restate")
 	flag.StringVar(&o.weed, "weed", "weed", "SeaweedFS's program, for the client archived; .ci/weed prints its path")
-	flag.StringVar(&o.postgres, "postgres", "", "directory of PostgreSQL's programs, if it is not in the PATH; 'pg_config --bindir' prints it")
+	flag.StringVar(&o.postgres, "postgres", "", "directory of PostgreSQL's programs, as 'pg_config --bindir' prints it")
 	flag.Func("node-flags", "`flags` for Ringmaster's nodes, such as \"--memory 512MiB\"", func(s string) error {
 		o.nodeFlags = append(o.nodeFlags, strings.Fields(s)...)
 		return nil

@@ -146,8 +146,8 @@ func TestTransactionSurvivesFailoverAtEachStep(t *testing.T) {
 			}
 			f.deliverAll()
 			known := &messages.OutcomeOf{}
-			if err := proto.Unmarshal(outcome.GetPayload(), known); err != nil || known.GetState() != messages.OutcomeState_OUTCOME_STATE_COMMITTED ||
-				retry.value() != 1 || query.value() != 1 {
+			err := proto.Unmarshal(outcome.GetPayload(), known)
+			if err != nil || known.GetState() != messages.OutcomeState_OUTCOME_STATE_COMMITTED || retry.value() != 1 || query.value() != 1 {
 				t.Errorf("after %d steps: got %v, %v and %v; want one committed transaction", steps, retry.Reply, query.Reply, known)
 			}
 			f.wantValues(t, map[string]int64{"a": 1, "b": 1, "c": 1})
