@@ -105,7 +105,7 @@ var dependencies = []dependency{
 		"golang.org/x/sync",
 		[]string{
 			"cluster/api/internal/dispatch", "cluster/api/internal/batch", "cmd/internal/actorcmd", "internal/backups",
-			"internal/pointintime",
+			"internal/pointintime", "cmd/internal/bench",
 			"internal/archive",
 		},
 		nil,
