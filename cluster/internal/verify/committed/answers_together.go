@@ -24,7 +24,8 @@ func (a *Answers) Together(call *consistency.Op, read *messages.ReadTogether, an
 	for i, q := range queries {
 		op := *call
 		op.Actor, op.Method = actors.ActorID{Kind: q.GetKind(), Key: q.GetKey()}, a.log.method(q.GetKind(), q.GetMethod())
-		op.Payload, op.Outcome, op.Reply, op.Rejection = q.GetPayload(), consistency.Acked, replies[i].GetPayload(), replies[i].GetRejection()
+		op.Payload, op.Outcome = q.GetPayload(), consistency.Acked
+		op.Reply, op.Rejection = replies[i].GetPayload(), replies[i].GetRejection()
 		if op.Method == nil || !a.log.IsChecked(op.Actor.Kind) {
 			continue
 		}
