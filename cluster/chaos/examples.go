@@ -52,7 +52,8 @@ func (e *example) begin(c *caller, deadline time.Time) error {
 }
 
 func (e *example) step(c *caller, rng *rand.Rand) {
-	if e.call(c, rng, e.driver.Run().Workloads[0].Step) == nil {
+	workloads := e.driver.Run().Workloads
+	if e.call(c, rng, workloads[c.index%len(workloads)].Step) == nil {
 		e.bench.verifier.count(0, 1)
 	}
 }

@@ -40,10 +40,15 @@ func (p *payments) step(c scenario.Client) error {
 	return p.move(c, "Pay")
 }
 
+// isTooOld reports whether a read failed because of the cluster's level, or at a node of an earlier release.
+func isTooOld(err error) bool {
+	return strings.Contains(err.Error(), protocol.NeedFinalizedUpgrade) || strings.Contains(err.Error(), "the question is empty")
+}
+
 func (p *payments) checkTotal(c scenario.Client) error {
 	all, err := callTogether[struct{ Balance jsonInt64 }](c, p.Contract, p.accounts, "Balance", `{}`)
 	if err != nil {
-		if !p.supported && strings.Contains(err.Error(), protocol.NeedFinalizedUpgrade) {
+		if !p.supported && isTooOld(err) {
 			return nil
 		}
 		return err
