@@ -53,7 +53,7 @@ func (e *example) begin(c *caller, deadline time.Time) error {
 
 func (e *example) step(c *caller, rng *rand.Rand) {
 	workloads := e.driver.Run().Workloads
-	if e.call(c, rng, workloads[c.index%len(workloads)].Step) == nil {
+	if e.call(c, rng, workloads[rng.IntN(len(workloads))].Step) == nil {
 		e.bench.verifier.count(0, 1)
 	}
 }
