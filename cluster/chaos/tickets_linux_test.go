@@ -61,9 +61,9 @@ func ticketShop() []*actors.Behavior {
 				add(tx.State, "money", -number(m, "price"))
 				walletReceive.Send(tx, seller, wrapperspb.Int32(int32(number(m, "price"))), actors.Atomic())
 				for _, v := range m.GetFields()["tickets"].GetListValue().GetValues() {
-					t := v.GetStructValue()
-					add(tx.State, "seats", number(t, "seats"))
-					eventReserve.Send(tx, t.GetFields()["event"].GetStringValue(), wrapperspb.Int32(int32(number(t, "seats"))), actors.Atomic())
+					event, seats := v.GetStructValue().GetFields()["event"].GetStringValue(), number(v.GetStructValue(), "seats")
+					add(tx.State, "seats", seats)
+					eventReserve.Send(tx, event, wrapperspb.Int32(int32(seats)), actors.Atomic())
 				}
 				return nil, nil
 			}),
