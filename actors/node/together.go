@@ -11,7 +11,6 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/ring"
-	"github.com/ringmaster/ringmaster/internal/backoff"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -34,15 +33,17 @@ type togetherRead struct {
 	queries []*messages.ActorQuery
 	// began is the reader's age among transactions, and deadline a time of the steady clock.
 	began, deadline int64
-	attempts        int
+	// lease is that of the current attempt, which began at the steady time attempted.
+	lease     time.Duration
+	attempted int64
 }
 
 const (
 	// togetherTimeout is the deadline of a read that sets none.
 	togetherTimeout = 5 * time.Second
-	// The lease of a read lock is how long a reader may delay commands. It doubles with each attempt, so that a
-	// reader also finishes in a slow cluster.
-	leaseMin, leaseMax = 250 * time.Millisecond, time.Second
+	// The lease of a read lock is how long a reader may delay commands. A further attempt takes twice the lease or
+	// the duration of the last one, so that a reader also finishes in a slow cluster.
+	leaseMin, leaseMax = 250 * time.Millisecond, 5 * time.Second
 )
 
 // readTogether answers a messages.ReadTogether.
@@ -65,15 +66,21 @@ func (g *gateway) readTogether(req *call.Request) {
 
 // lock takes the first step of an attempt.
 func (r *togetherRead) lock() {
-	left := time.Duration(r.deadline - r.gateway.steady())
+	now := r.gateway.steady()
+	left := time.Duration(r.deadline - now)
 	if left < time.Millisecond {
 		r.req.Finish(&messages.Reply{
 			Code: messages.Code_CODE_UNAVAILABLE, Message: "the actors were not all available at one moment; a read changes nothing: retry",
 		})
 		return
 	}
-	lock := &messages.ReadLock{Began: r.began, LeaseMs: uint32(backoff.Delay(leaseMin, leaseMax, r.attempts).Milliseconds())}
-	r.attempts++
+	if r.lease == 0 {
+		r.lease = leaseMin
+	} else {
+		r.lease = min(2*max(r.lease, time.Duration(now-r.attempted)), leaseMax)
+	}
+	r.attempted = now
+	lock := &messages.ReadLock{Began: r.began, LeaseMs: uint32(min(r.lease, left).Milliseconds())}
 	c, calls := r.req.Call, make([]*messages.Call, len(r.queries))
 	for i, q := range r.queries {
 		calls[i] = &messages.Call{
@@ -102,7 +109,7 @@ func (r *togetherRead) unlock(replies []*messages.Reply) {
 		unlock := &messages.ReadUnlock{Actor: &messages.ActorName{Kind: q.GetKind(), Key: q.GetKey()}, Lock: reply.GetLock()}
 		calls = append(calls, &messages.Call{
 			Question:  &messages.Question{Question: &messages.Question_Unlock{Unlock: unlock}},
-			Partition: ring.Partition(q.GetKind(), q.GetKey(), partitions), TimeoutMs: uint32(leaseMax.Milliseconds()),
+			Partition: ring.Partition(q.GetKind(), q.GetKey(), partitions), TimeoutMs: uint32(max(r.lease, time.Second).Milliseconds()),
 		})
 	}
 	if failure != nil {

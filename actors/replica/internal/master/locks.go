@@ -40,6 +40,10 @@ type readLock struct {
 // while another partition has no majority. It is shorter than the time after which coordinators repeat a request.
 const stalledAfter = time.Second
 
+// readerPatience replaces stalledAfter for a read of one moment. It needs all its actors, and in a slow cluster some
+// transaction of theirs has always lasted that long.
+const readerPatience = 5 * time.Second
+
 func (a *activation) locked() bool { return a.prepared != nil || len(a.readLocks) > 0 }
 
 // readLock returns the lock that a query asks for, or nil.
@@ -57,7 +61,7 @@ func (rn *runner) checkQueue(a *activation) {
 
 // mayWait reports whether a turn may wait for a locked actor. If not, the turn is answered.
 func (rn *runner) mayWait(a *activation, t *turn) bool {
-	if refusal := a.refusalOfStalled(rn.env); refusal != nil {
+	if refusal := a.refusalOfStalled(rn.env); refusal != nil && (t.readLock() == nil || a.prepared.lastedOver(readerPatience, rn.env)) {
 		rn.env.Reached("a request was refused behind a stalled transaction")
 		rn.ledger.abandon(t, refusal)
 		return false
@@ -89,8 +93,10 @@ func older(send *messages.AtomicSend, p *preparedTurn) bool {
 		cmp.Compare(first.GetKind(), other.GetKind()), cmp.Compare(first.GetKey(), other.GetKey())) < 0
 }
 
-func (p *preparedTurn) stalled(env *shared.Env) bool {
-	return env.Tick-p.since > uint64(stalledAfter/env.Cfg.Limits.Tick)
+func (p *preparedTurn) stalled(env *shared.Env) bool { return p.lastedOver(stalledAfter, env) }
+
+func (p *preparedTurn) lastedOver(d time.Duration, env *shared.Env) bool {
+	return env.Tick-p.since > uint64(d/env.Cfg.Limits.Tick)
 }
 
 // refusalOfStalled returns the reply to a request for an actor whose transaction has stalled, or nil. a may be nil.

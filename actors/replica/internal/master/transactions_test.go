@@ -295,6 +295,20 @@ func TestReadLockDelaysCommands(t *testing.T) {
 	}
 }
 
+func TestReaderWaitsForASlowTransaction(t *testing.T) {
+	f := newTransactionFixture(t)
+	f.call(moveOf("a", "b", 1))
+	reader, query := f.call(lockOf("a", f.now+1)), f.call(getOf("a"))
+	f.ticks(int(2 * stalledAfter / f.env.Cfg.Limits.Tick))
+	if query.GetCode() != messages.Code_CODE_OVERLOADED || reader.Reply != nil {
+		t.Fatalf("got %v and %v; want that the query is refused and the reader waits", query.Reply, reader.Reply)
+	}
+	f.ticks(int(readerPatience / f.env.Cfg.Limits.Tick))
+	if reader.GetCode() != messages.Code_CODE_OVERLOADED {
+		t.Errorf("got %v, want that the reader is refused too", reader.Reply)
+	}
+}
+
 func TestReaderAndTransaction(t *testing.T) {
 	for name, readerIsOlder := range map[string]bool{"older reader": true, "younger reader": false} {
 		t.Run(name, func(t *testing.T) {
