@@ -42,11 +42,12 @@ func TestTransactionsSurviveKills(t *testing.T) {
 		s.awaitSales(all, betweenKills)
 		node := s.nodes.Nodes()[kills%3]
 		s.do(s.nodes.Kill(node))
+		before := reads.Load()
 		s.awaitSales(all, betweenKills/4)
+		s.wait("a read without "+node, func() bool { return reads.Load() > before })
 		s.do(s.nodes.Start(t.Context(), node))
 		s.wait(node+" to catch up", func() bool { return s.nodes.Whole(t.Context()) })
 	}
-	s.wait("a read", func() bool { return reads.Load() > 0 })
 	stopReads()
 	s.checkEnd(all, nil)
 	t.Logf("%d transactions committed and %d were rejected, with %d kills and %d reads",
