@@ -46,7 +46,7 @@ func TestTransactionsSurviveKills(t *testing.T) {
 		s.awaitSales(all, betweenKills/4)
 		s.wait("a read without "+node, func() bool { return reads.Load() > before })
 		s.do(s.nodes.Start(t.Context(), node))
-		s.wait(node+" to catch up", func() bool { return s.nodes.Whole(t.Context()) })
+		s.wait(node+" to catch up", func() bool { return s.nodes.Ready(t.Context(), node) && s.nodes.Whole(t.Context()) })
 	}
 	stopReads()
 	s.checkEnd(all, nil)
