@@ -99,7 +99,9 @@ func (ts *transactions) undelivered(p *preparedTurn, reply *messages.Reply) {
 		return
 	}
 	p.unsure, p.retryAt = true, ts.env.Tick+atomicRetryTicks
-	if why != messages.Abort_ABORT_UNSPECIFIED && p.giveUp == nil {
+	// An unavailable receiver may have passed the transaction on, in an entry that 'ringmaster recover' then loses. If
+	// it runs again, it learns the decision of the later actors. A refusal would ignore that decision.
+	if why != messages.Abort_ABORT_UNSPECIFIED && reply.GetCode() != messages.Code_CODE_UNAVAILABLE && p.giveUp == nil {
 		ts.env.Reached("a transaction gave up an atomic send")
 		p.giveUp = abortOf(why, reply.GetMessage())
 		ts.deliver(p)

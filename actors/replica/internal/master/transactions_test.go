@@ -243,7 +243,28 @@ func TestUnavailableReceiver(t *testing.T) {
 	}
 	f.inNetwork = append(f.inNetwork, late)
 	f.deliverAll()
-	f.wantValues(t, map[string]int64{"a": 0, "b": 0})
+	f.wantValues(t, map[string]int64{"a": 1, "b": 1})
+}
+
+// The middle actor's partition loses its majority, and with it the prepared turn. The last actor has committed.
+func TestRecoveredActorLearnsTheDecision(t *testing.T) {
+	f := newTransactionFixture(t)
+	p := f.call(moveOf("a", "b c", 1))
+	last := proto.CloneOf(f.inNetwork[0].Call)
+	last.Key, last.GetCause().GetAtomic().Rest = "c", nil
+	last.Request.Sequence++
+	f.call(last)
+	for _, code := range []messages.Code{messages.Code_CODE_OUTCOME_UNKNOWN, messages.Code_CODE_UNAVAILABLE} {
+		f.inNetwork[0].Finish(&messages.Reply{Code: code})
+		f.inNetwork = f.inNetwork[1:]
+		f.passes()
+		f.ticks(atomicRetryTicks)
+	}
+	f.deliverAll()
+	if p.value() != 1 {
+		t.Errorf("got %v, want the value 1", p.Reply)
+	}
+	f.wantValues(t, map[string]int64{"a": 1, "b": 1, "c": 1})
 }
 
 func TestStalledTransactionPinsOneLane(t *testing.T) {
