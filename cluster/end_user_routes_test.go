@@ -130,12 +130,11 @@ func linkCalls(key string, partitions uint32) map[string][]*messages.Call {
 	read := func() *messages.Call { return &messages.Call{Kind: "diary", Key: key, Method: "Read", Query: true} }
 	stale, live := read(), read()
 	stale.MaxLagMs, live.Follow = 10_000, &messages.Follow{}
+	queries := []*messages.ActorQuery{{Kind: "diary", Key: "alice", Method: "Read"}, {Kind: "diary", Key: key, Method: "Read"}}
+	together := ask(&messages.Question{Question: &messages.Question_Together{Together: &messages.ReadTogether{Queries: queries}}})
 	return map[string][]*messages.Call{
 		access.RouteLinkCall: {
-			read(), stale, live, {Kind: "diary", Key: key, Method: "Write"}, {Kind: "diary", Key: key, Delete: true},
-			ask(&messages.Question{Question: &messages.Question_Together{Together: &messages.ReadTogether{Queries: []*messages.ActorQuery{
-				{Kind: "diary", Key: "alice", Method: "Read"}, {Kind: "diary", Key: key, Method: "Read"},
-			}}}}),
+			read(), stale, live, together, {Kind: "diary", Key: key, Method: "Write"}, {Kind: "diary", Key: key, Delete: true},
 		},
 		access.RouteLinkRead: {
 			ask(&messages.Question{Question: &messages.Question_Read{Read: &messages.ReadActor{Kind: "diary", Key: key}}}),

@@ -58,6 +58,7 @@ func TestTraceOfATransaction(t *testing.T) {
 			}
 		}
 	}
+	//nolint:dupword // each line is a span
 	want := `commit
 handler
 transaction

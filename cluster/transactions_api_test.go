@@ -110,7 +110,7 @@ func TestTransactionsAsInMemory(t *testing.T) {
 		{"k1:k2 k3", "first", "1 <nil>"},
 		{"k1:k2 k3:reject", "second", "rejected (no): tally/k3 refuses tally/k0"},
 		{"k1:k2:fail k3", "", "failed: the transaction of Run at tally/k0 had no effect: Run of tally/k2: out of order"},
-		{"k1 k1", "", "invalid: Run of tally/k0: the transaction names tally/k1 twice"},
+		{"k1 k2 k1", "", "invalid: Run of tally/k0: the transaction names tally/k1 twice"},
 		{"k1:k2:k0", "", "invalid: the transaction of Run at tally/k0 had no effect: Run of tally/k2: the transaction names tally/k0"},
 		{"k1:k2 k2", "", "names tally/k2 twice"},
 		{strings.Join(keys[1:17], " "), "", "invalid: Run of tally/k0: the transaction has more than 16 actors"},

@@ -124,7 +124,7 @@ func (l *Log) restored(b *partitionLog, e *Entry, s *messages.RestoreStep) {
 			l.prepared(r, v)
 			continue
 		case *messages.SessionRow:
-			l.restoredSession(string(p.Client), v)
+			l.restoredSession(p.Client, v)
 			continue
 		case *messages.EventRow:
 			r.Actor = actors.ActorID{Kind: v.GetKind(), Key: v.GetKey()}
