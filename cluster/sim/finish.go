@@ -94,9 +94,10 @@ func (f *finalChecks) conclude() {
 // briefPoll is how often a brief run looks whether it can continue.
 const briefPoll = 500 * time.Millisecond
 
-// awaitRecovery lets the cluster recover for some time. A brief run only waits until no client waits.
+// awaitRecovery lets the cluster recover for some time. A brief run only waits until no client waits, unless
+// groups move: a new ring owner starts to balance late, and no move finishes once the clocks are frozen.
 func (f *finalChecks) awaitRecovery(d time.Duration) {
-	if !f.cfg.brief {
+	if !f.cfg.brief || f.fleet.Ring.Moving {
 		f.settler.operate(d)
 		return
 	}
