@@ -102,10 +102,14 @@ func (f *finalChecks) awaitRecovery(d time.Duration) {
 		return
 	}
 	start := f.scheduler.Now()
-	waits := func(c *Client) bool { return c.busySince >= 0 && !c.ofTask }
-	for f.settler.operate(briefPoll); f.scheduler.Now() < start+int64(d) && slices.ContainsFunc(f.clients.all, waits); {
+	for f.settler.operate(briefPoll); f.scheduler.Now() < start+int64(d) && f.clientWaits(); {
 		f.settler.operate(briefPoll)
 	}
+}
+
+// clientWaits reports whether any client, other than a task's, has an open operation.
+func (f *finalChecks) clientWaits() bool {
+	return slices.ContainsFunc(f.clients.all, func(c *Client) bool { return c.busySince >= 0 && !c.ofTask })
 }
 
 // waitsForBacklog reports whether the client is refused by an overloaded actor whose sends arrive in
@@ -171,7 +175,7 @@ func (f *finalChecks) awaitCatchUp() {
 func (f *finalChecks) finishClients() {
 	until := f.scheduler.Now() + int64(f.cfg.Deadline+5*time.Second)
 	for f.scheduler.Now() < until {
-		if !slices.ContainsFunc(f.clients.all, func(c *Client) bool { return c.busySince >= 0 && !c.ofTask }) {
+		if !f.clientWaits() {
 			return
 		}
 		f.settler.operate(100 * time.Millisecond)
