@@ -48,11 +48,6 @@ func isStream(client string) bool {
 	return len(client) == 12 && strings.HasPrefix(client, "send") || protocol.IsAtomicSession(client)
 }
 
-// isAborted reports whether a turn only ends an attempt of a transaction.
-func isAborted(t *messages.Turn) bool {
-	return t.GetRejection().GetAbort() != messages.Abort_ABORT_UNSPECIFIED
-}
-
 // readTurns checks the log: every request took effect once, every change follows the one
 // before, and the command of every receipt is in its entry.
 func (g *group) readTurns() error {
@@ -74,7 +69,7 @@ func (g *group) readTurns() error {
 		}
 		for _, t := range e.Effects.GetTurns() {
 			g.request(t, e)
-			if t.GetPrepared() != nil || isAborted(t) {
+			if t.GetPrepared() != nil || protocol.IsAborted(t) {
 				continue
 			}
 			g.report.Turns++
@@ -162,7 +157,7 @@ func (g *group) receipt(r *Receipt, e *replica.ShelvedEntry) {
 // isOf reports whether a receipt matches a turn.
 func (r *Receipt) isOf(t *messages.Turn) bool {
 	switch {
-	case t.GetFenced() || t.GetPrepared() != nil || isAborted(t) || r.Kind != "" && r.Kind != t.GetKind() ||
+	case t.GetFenced() || t.GetPrepared() != nil || protocol.IsAborted(t) || r.Kind != "" && r.Kind != t.GetKind() ||
 		r.Key != "" && r.Key != t.GetKey() || r.Method != "" && r.Method != t.GetMethod():
 		return false
 	case len(r.Client) > 0:

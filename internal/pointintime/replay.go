@@ -212,7 +212,7 @@ func (r *replay) filter(e *entry) (err error) {
 // isProvisional reports whether a turn only locks its actor, or ends an attempt of a transaction that no behavior
 // has rejected. Neither is a result of a command.
 func isProvisional(t *messages.Turn) bool {
-	return t.Prepared != nil || t.GetRejection().GetAbort() != messages.Abort_ABORT_UNSPECIFIED
+	return t.Prepared != nil || protocol.IsAborted(t)
 }
 
 // flush writes all batches.

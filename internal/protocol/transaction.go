@@ -41,6 +41,11 @@ func IsAtomicSession(client string) bool {
 	return len(client) < 16 && strings.HasPrefix(client, AtomicSessionPrefix)
 }
 
+// IsAborted reports whether a turn only ends an attempt of a transaction that no behavior has rejected.
+func IsAborted(t *messages.Turn) bool {
+	return t.GetRejection().GetAbort() != messages.Abort_ABORT_UNSPECIFIED
+}
+
 // StartsTransaction reports whether a prepared turn is that of its transaction's first actor.
 func StartsTransaction(p *messages.PreparedTurn) bool {
 	return p.GetTurn().GetCause().GetAtomic() == nil

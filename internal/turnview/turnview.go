@@ -44,7 +44,7 @@ func (k *Types) View(t *apitypes.LoggedTurn) apitypes.TurnView {
 	if t.GetPrepared() != nil {
 		return k.viewPrepared(t)
 	}
-	if p := t.Preparation; p != nil && t.GetRejection().GetAbort() != messages.Abort_ABORT_UNSPECIFIED {
+	if p := t.Preparation; p != nil && protocol.IsAborted(t.Turn) {
 		aborted := *t // at the first actor, only the prepared turn has the caller
 		aborted.Turn = requestOf(p)
 		aborted.Rejection = t.GetRejection()
@@ -87,7 +87,7 @@ func (k *Types) View(t *apitypes.LoggedTurn) apitypes.TurnView {
 	switch {
 	case t.GetFenced():
 		v.Result, v.Message = "fenced", "a client resolved the outcome of this request before it ran, so it never runs"
-	case t.GetRejection().GetAbort() != messages.Abort_ABORT_UNSPECIFIED:
+	case protocol.IsAborted(t.Turn):
 		v.Result, v.Message = "aborted", t.GetRejection().GetMessage()
 	case t.GetRejection() != nil:
 		v.Result, v.Message = "rejected", t.GetRejection().GetMessage()
