@@ -40,6 +40,8 @@ type Behavior struct {
 	tasks map[string]*WorkMethod
 	// limits are given to Limit and LimitBy, by task; Define passes them to the tasks.
 	limits map[string]*attempt.Limits
+	// reports are given to Reports, by task.
+	reports map[string]protoreflect.MessageType
 	// internal are the names given to Internal.
 	internal []string
 	// schedules lists the declared schedules, sorted by key and name.
@@ -155,6 +157,7 @@ func Define(kind string, options ...Option) *Behavior {
 	}
 	b.bindService()
 	b.bindLimits()
+	b.bindReports()
 	b.markInternal()
 	b.defineBuiltins()
 	b.defineIndexes()

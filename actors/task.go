@@ -248,6 +248,8 @@ type WorkMethod struct {
 	Kind, Name string
 	// Request and Result are the types of its messages.
 	Request, Result protoreflect.MessageType
+	// Report is the type given to [Reports], or nil.
+	Report protoreflect.MessageType
 	// Policy is the policy given to [DoWith].
 	Policy TaskPolicy
 	// Limits is nil without [Limit] and [LimitBy].
@@ -278,6 +280,8 @@ func (w *WorkMethod) Run(ctx context.Context, payload []byte) (reply []byte, err
 	if a := attempt.From(ctx); a != nil && w.method != nil {
 		if m, ok := w.method(a.Row.GetOnProgress()); ok {
 			a.ReportType = m.Request.Descriptor().FullName()
+		} else if w.Report != nil {
+			a.ReportType = w.Report.Descriptor().FullName()
 		}
 	}
 	reply, err = w.run(ctx, payload)

@@ -4,8 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 
 	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/ringmaster/ringmaster/internal/attempt"
 	"github.com/ringmaster/ringmaster/messages"
@@ -48,6 +51,34 @@ func RunningTask(ctx context.Context) TaskInfo {
 // its task.
 const ReportBytesMax = 256 << 10
 
+// Reports declares that the reports of a task are of the type M; see [Report]. A task that runs in another process
+// needs this option to report, and its generated types have M.
+//
+//	actors.Reports[*pb.Progress](Embed)
+func Reports[M, Req, Rep proto.Message](task Task[Req, Rep]) Option {
+	return option(func(b *Behavior) {
+		switch {
+		case task.kind != b.kind:
+			programmerError(b.kind, "the task %s belongs to another kind", task)
+		case b.reports[task.name] != nil:
+			programmerError(b.kind, "the reports of task %s are declared twice", task.name)
+		case b.reports == nil:
+			b.reports = map[string]protoreflect.MessageType{}
+		}
+		b.reports[task.name] = definedType[M](b.kind, "the report of "+task.name)
+	})
+}
+
+// bindReports gives the tasks the types of their reports.
+func (b *Behavior) bindReports() {
+	for _, name := range slices.Sorted(maps.Keys(b.reports)) {
+		if b.tasks[name] == nil {
+			programmerError(b.kind, "task %s has reports, but no function; add actors.Do", name)
+		}
+		b.tasks[name].Report = b.reports[name]
+	}
+}
+
 // errNoTask is the error of the functions that need a task's context.
 var errNoTask = errors.New("the context is not that of a task; in tests, run the task with actorstest")
 
@@ -67,6 +98,9 @@ func Report(ctx context.Context, msg proto.Message) error {
 		return Permanent(errors.New("actors.Report: the message is nil"))
 	}
 	if name := msg.ProtoReflect().Descriptor().FullName(); a.ReportType != "" && name != a.ReportType {
+		if a.Row.GetOnProgress() == "" {
+			return Permanent(fmt.Errorf("actors.Report: the message is a %s, and actors.Reports declares a %s", name, a.ReportType))
+		}
 		return Permanent(fmt.Errorf("actors.Report: the message is a %s, and OnProgress names %s.%s, which takes a %s",
 			name, a.Row.GetKind(), a.Row.GetOnProgress(), a.ReportType))
 	}

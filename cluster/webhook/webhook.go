@@ -1,6 +1,8 @@
 // Package webhook is the format in which subscriptions deliver events: CloudEvents 1.0 in
 // structured JSON mode, signed according to Standard Webhooks. Receivers in Go can use [Receive], and
 // [ReceiveBatch] for a change feed.
+//
+// With [Do], a behavior runs a task in another process, by requests with the same signatures.
 package webhook
 
 import (
@@ -54,7 +56,7 @@ const (
 	bodyBytesMax = 64 << 20
 )
 
-// Secret is the key of a subscription's signatures.
+// Secret is the key of a subscription's or a worker's signatures.
 type Secret []byte
 
 // NewSecret returns a random secret.

@@ -1,0 +1,166 @@
+package webhook
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"net/url"
+	"strings"
+	"sync"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
+	"google.golang.org/protobuf/reflect/protoregistry"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/internal/attempt"
+	"github.com/ringmaster/ringmaster/internal/protocol"
+)
+
+// Worker is another process that runs tasks. docs/guides/workers.md describes its protocol, and the
+// packages for TypeScript and Python that implement it.
+type Worker struct {
+	// URL receives a POST for each attempt.
+	URL string
+	// Secret signs the requests; see [ParseSecret].
+	Secret string
+	// Silence is how long the worker may send nothing before the attempt fails. The packages send a keepalive
+	// every 10 s, unless a function blocks their process. Default 1 min.
+	Silence time.Duration
+	// Transport sends the requests, for example with a client certificate. The default uses the system's
+	// certificate authorities and the proxy in HTTPS_PROXY or HTTP_PROXY.
+	Transport http.RoundTripper
+}
+
+// Do is [actors.DoWith] for a task that a worker runs. To let the worker report its progress, add
+// [actors.Reports].
+//
+//	webhook.Do(Embed, actors.TaskPolicy{MaxAttempts: 10}, webhook.Worker{URL: url, Secret: secret})
+//
+// Only the worker's function can make an error permanent. All other errors are retried, also an invalid URL or
+// secret. So tests and commands run without these settings, and tasks continue after a mistake is fixed.
+func Do[Req, Rep proto.Message](task actors.Task[Req, Rep], policy actors.TaskPolicy, w Worker) actors.Option {
+	return actors.DoWith(task, policy, func(ctx context.Context, request Req) (Rep, error) {
+		var none Rep
+		result := none.ProtoReflect().Type().New().Interface()
+		if err := w.run(ctx, request, result); err != nil {
+			return none, err
+		}
+		return result.(Rep), nil
+	})
+}
+
+// taskRequest is the body of an attempt's request.
+type taskRequest struct {
+	ID         string          `json:"id"`
+	Kind       string          `json:"kind"`
+	Key        string          `json:"key"`
+	Task       string          `json:"task"`
+	Label      string          `json:"label"`
+	Attempt    int             `json:"attempt"`
+	Request    json.RawMessage `json:"request"`
+	LastReport json.RawMessage `json:"last_report,omitempty"`
+}
+
+// defaultTransport is shared by all workers. It closes idle connections before servers do, Node.js after 5 s:
+// a request that met the close would fail its attempt.
+var defaultTransport = sync.OnceValue(func() http.RoundTripper {
+	const connectTimeout, pingTimeout = 10 * time.Second, 10 * time.Second
+	return &http.Transport{
+		Proxy: http.ProxyFromEnvironment, DialContext: (&net.Dialer{Timeout: connectTimeout}).DialContext,
+		TLSHandshakeTimeout: connectTimeout, ForceAttemptHTTP2: true, MaxIdleConnsPerHost: 256, IdleConnTimeout: 2 * time.Second,
+		MaxResponseHeaderBytes: 64 << 10, DisableCompression: true,
+		HTTP2: &http.HTTP2Config{SendPingTimeout: pingTimeout, PingTimeout: pingTimeout},
+	}
+})
+
+// run makes one attempt. Errors are stored and shown, so they have neither the URL's path nor a proxy's page.
+func (w *Worker) run(ctx context.Context, request, result proto.Message) error {
+	reportType, err := reportTypeOf(ctx)
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	r, err := w.newRequest(ctx, request, reportType)
+	if err != nil {
+		return err
+	}
+	watch := newSilenceWatch(cmp.Or(max(w.Silence, 0), time.Minute), cancel)
+	defer watch.Stop()
+	transport := w.Transport
+	if transport == nil {
+		transport = defaultTransport()
+	}
+	response, err := transport.RoundTrip(r) // an http.Client would follow redirects
+	if err == nil {
+		defer response.Body.Close()
+		watch.Stop()
+		err = (&taskResponse{Response: response, watch: watch, reportType: reportType}).read(ctx, result)
+	}
+	if cause := context.Cause(ctx); err != nil && errors.Is(cause, errSilent) {
+		err = cause
+	}
+	if err != nil {
+		return fmt.Errorf("worker %s: %w", r.URL.Host, err)
+	}
+	return nil
+}
+
+// reportTypeOf returns the type of the running task's reports, or nil if it has none.
+func reportTypeOf(ctx context.Context) (protoreflect.MessageType, error) {
+	a := attempt.From(ctx)
+	if a == nil || a.ReportType == "" {
+		return nil, nil
+	}
+	return protoregistry.GlobalTypes.FindMessageByName(a.ReportType)
+}
+
+func (w *Worker) newRequest(ctx context.Context, request proto.Message, reportType protoreflect.MessageType) (*http.Request, error) {
+	address := strings.TrimSpace(w.URL)
+	if u, err := url.Parse(address); err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.User != nil {
+		return nil, errors.New("the worker's URL is missing or invalid; use one such as http://localhost:8080, without a password")
+	}
+	secret, err := ParseSecret(w.Secret)
+	if err != nil {
+		return nil, fmt.Errorf("the worker's secret is missing or invalid: %w", err)
+	}
+	task := actors.RunningTask(ctx)
+	body := taskRequest{ID: task.ID, Kind: task.Actor.Kind, Key: task.Actor.Key, Task: task.Name, Label: task.Label, Attempt: task.Attempt}
+	body.Request, err = protocol.JSON(request)
+	if err != nil {
+		return nil, fmt.Errorf("the task's request has no JSON form: %w", err)
+	}
+	if reportType != nil {
+		body.LastReport, err = lastReport(ctx, reportType.New().Interface())
+		if err != nil {
+			return nil, err
+		}
+	}
+	text, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	r, err := http.NewRequestWithContext(ctx, http.MethodPost, address, bytes.NewReader(text))
+	if err != nil {
+		return nil, err
+	}
+	r.Header.Set("Content-Type", "application/json")
+	r.Header.Set("User-Agent", "ringmaster")
+	secret.Sign(r.Header, task.ID, time.Now(), text)
+	return r, nil
+}
+
+// lastReport returns the JSON form of the task's last report, or nil.
+func lastReport(ctx context.Context, report proto.Message) (json.RawMessage, error) {
+	if found, err := actors.LastReport(ctx, report); err != nil || !found {
+		return nil, err
+	}
+	return protocol.JSON(report)
+}
