@@ -62,11 +62,14 @@ func NewUserLimits(requests, streams int, shares Shares) *UserLimits {
 func (l *UserLimits) Collector() prometheus.Collector { return l.limited }
 
 // Admit counts a request. It returns a problem if its client exceeds the rate, or does not read its replies.
-func (l *UserLimits) Admit(i *access.Identity) *httpio.Problem { return l.AdmitN(i, 1) }
+func (l *UserLimits) Admit(i *access.Identity) *httpio.Problem { return l.admit(i, 1, 0) }
 
 // AdmitN is Admit for n requests that only run together. They count for less than a burst, or they could never
 // run: their HTTP request has counted too.
-func (l *UserLimits) AdmitN(i *access.Identity, n int) *httpio.Problem {
+func (l *UserLimits) AdmitN(i *access.Identity, n int) *httpio.Problem { return l.admit(i, n, 1) }
+
+// admit counts n requests. A retry costs some more before it gets here, so its delay must cover those too.
+func (l *UserLimits) admit(i *access.Identity, n, before int) *httpio.Problem {
 	if !i.EndUser() {
 		return nil
 	}
@@ -87,12 +90,12 @@ func (l *UserLimits) AdmitN(i *access.Identity, n int) *httpio.Problem {
 	p = l.reject("rate", fmt.Sprintf(
 		"%.80s has exceeded the limit of %d requests per second (--user-rate); the request did not run, retry later", i.Name, l.rate,
 	))
-	p.RetryAfterMillis = int64((float64(n)-u.requests.TokensAt(now))*1000/float64(l.rate)) + 1
+	p.RetryAfterMillis = int64((float64(n+before)-u.requests.TokensAt(now))*1000/float64(l.rate)) + 1
 	return p
 }
 
-// open counts a stream until release is called.
-func (l *UserLimits) open(i *access.Identity) (release func(), p *httpio.Problem) {
+// open counts n streams until release is called.
+func (l *UserLimits) open(i *access.Identity, n int) (release func(), p *httpio.Problem) {
 	if !i.EndUser() {
 		return func() {}, nil
 	}
@@ -102,19 +105,19 @@ func (l *UserLimits) open(i *access.Identity) (release func(), p *httpio.Problem
 	if p != nil {
 		return nil, p
 	}
-	if u.streams >= l.streams {
+	if u.streams+n > l.streams {
 		return nil, l.reject("streams", fmt.Sprintf(
 			"%.80s has reached the limit of open streams and waits, %d (--user-streams); close one, then retry", i.Name, l.streams,
 		))
 	}
-	u.streams++
+	u.streams += n
 	released := false
 	return func() {
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		if !released {
 			released = true
-			u.streams--
+			u.streams -= n
 		}
 	}, nil
 }

@@ -1,11 +1,13 @@
 package auth
 
 import (
+	"cmp"
 	"net/http"
 	"testing"
 	"time"
 
 	"github.com/ringmaster/ringmaster/cluster/access"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 )
 
 func user(name string) *access.Identity {
@@ -29,8 +31,8 @@ func TestUserLimits(t *testing.T) {
 		t.Error("the wait must admit exactly one request")
 	}
 
-	release, p := l.open(user("b"))
-	if _, again := l.open(user("b")); p != nil || again == nil {
+	release, p := l.open(user("b"), 1)
+	if _, again := l.open(user("b"), 1); p != nil || again == nil {
 		t.Fatalf("the first stream: %+v; the second: %+v", p, again)
 	}
 	if l.Admit(user("c")) == nil || l.Admit(access.Everyone()) != nil {
@@ -44,9 +46,23 @@ func TestUserLimits(t *testing.T) {
 	}
 	release()
 	release()
-	_, first := l.open(user("b"))
-	if _, second := l.open(user("b")); first != nil || second == nil {
+	_, first := l.open(user("b"), 1)
+	if _, second := l.open(user("b"), 1); first != nil || second == nil {
 		t.Errorf("after a release, the first stream: %+v; the second: %+v", first, second)
+	}
+}
+
+func TestRetryAfterCoversTheWholeRequest(t *testing.T) {
+	l, now := NewUserLimits(10, 1, Shares{}), time.Now()
+	l.now = func() time.Time { return now }
+	request := func() *httpio.Problem { return cmp.Or(l.Admit(user("a")), l.AdmitN(user("a"), 15)) }
+	first, second := request(), request()
+	if first != nil || second == nil {
+		t.Fatalf("the first request: %+v; the second: %+v", first, second)
+	}
+	now = now.Add(time.Duration(second.RetryAfterMillis) * time.Millisecond)
+	if p := request(); p != nil {
+		t.Errorf("after %d ms: %s", second.RetryAfterMillis, p.Message)
 	}
 }
 

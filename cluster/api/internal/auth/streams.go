@@ -21,19 +21,34 @@ var errAccessEnded = errors.New("access ended")
 // The returned context ends when the client's credentials expire or are revoked, and when its
 // rights or claims no longer match the request. [Ended] then has the error for the client.
 func (cs Callers) Stream(ctx context.Context) (stream context.Context, release func(), p *httpio.Problem) {
+	return cs.stream(ctx, 1, func(c *Caller, now *access.Identity) bool {
+		return now.AllowsActor(c.Needs, actors.ActorID{Kind: c.Kind, Key: c.Key}, c.Method) &&
+			(c.Needs&access.Call == 0 || sameCaller(c.Identity, now))
+	})
+}
+
+// SharedStream is Stream for a request that concerns many actors, and counts as several streams. Any change of
+// the client's rights ends it.
+func (cs Callers) SharedStream(ctx context.Context, count int) (stream context.Context, release func(), p *httpio.Problem) {
+	return cs.stream(ctx, count, func(*Caller, *access.Identity) bool { return false })
+}
+
+// stream calls continues after each change of the client's rights.
+func (cs Callers) stream(
+	ctx context.Context, count int, continues func(c *Caller, now *access.Identity) bool,
+) (stream context.Context, release func(), p *httpio.Problem) {
 	if cs.Policy == nil {
 		return ctx, func() {}, nil
 	}
-	c := cs.Of(ctx)
-	uncount, p := cs.CountStream(c.Identity)
+	c := *cs.Of(ctx) // the handler may change the original
+	uncount, p := cs.Limits.open(c.Identity, count)
 	if p != nil {
 		return nil, nil, p
 	}
 	stream, cancel := context.WithCancelCause(ctx)
-	before, needs, id, method := c.Identity, c.Needs, actors.ActorID{Kind: c.Kind, Key: c.Key}, c.Method
-	unfollow := cs.Policy.Follow(c.Credentials, before, func(now *access.Identity) {
-		if !now.AllowsActor(needs, id, method) || needs&access.Call != 0 && !sameCaller(before, now) {
-			cancel(EndOf(before, now))
+	unfollow := cs.Policy.Follow(c.Credentials, c.Identity, func(now *access.Identity) {
+		if !continues(&c, now) {
+			cancel(EndOf(c.Identity, now))
 		}
 	})
 	return stream, func() {
@@ -46,7 +61,7 @@ func (cs Callers) Stream(ctx context.Context) (stream context.Context, release f
 // CountStream counts a stream toward the limit of an end user, until release is called. It is for
 // links, which follow their client's rights themselves. Further calls of release do nothing.
 func (cs Callers) CountStream(i *access.Identity) (release func(), p *httpio.Problem) {
-	return cs.Limits.open(i)
+	return cs.Limits.open(i, 1)
 }
 
 // sameCaller reports whether handlers see two identities as the same caller.
