@@ -4,9 +4,11 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/ringmaster/ringmaster/cluster/internal/tickets"
+	"github.com/ringmaster/ringmaster/internal/routes"
 )
 
 // ticketSource is the source of the users of all tickets. A user stays the same when the backend
@@ -60,13 +62,18 @@ func (r *ruleSet) ticket(text, key string) (*Identity, error) {
 	if !issuer.Valid(expires) {
 		expires = issuer.expires
 	}
+	kinds, keys := t.Scope()
+	if allowed := slices.DeleteFunc(slices.Clone(kinds), func(k string) bool { return !issuer.allowsKind(Call, k) }); len(allowed) > 0 {
+		kinds = allowed
+	}
+	kind := kinds[0] // the issuer has the same rights for all of them
 	i := &Identity{
 		Name: t.Subject, User: userID(ticketSource, t.Subject), Claims: t.Claims, expires: expires,
-		Roles: []string{RoleUser}, Kinds: []string{t.Actor.Kind}, Keys: []string{t.Actor.Key}, Methods: []string{},
-		ReadState: t.ReadState && issuer.Allows(ReadState, t.Actor.Kind, ""),
+		Roles: []string{RoleUser}, Kinds: kinds, Keys: keys, KeyPrefixes: t.KeyPrefixes, Methods: []string{},
+		ReadState: t.ReadState && issuer.Allows(ReadState, kind, ""),
 	}
 	for _, method := range t.Methods {
-		if issuer.Allows(Call, t.Actor.Kind, method) {
+		if issuer.Allows(Permission(routes.ToGrant(method)), kind, method) {
 			i.Methods = append(i.Methods, method)
 		}
 	}

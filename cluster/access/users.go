@@ -79,8 +79,16 @@ func (i *Identity) AllowsActor(p Permission, id actors.ActorID, method string) b
 	if !i.EndUser() {
 		return i.Allows(p, id.Kind, method)
 	}
+	if isListing(p, id, method) {
+		return i.Has(p&^View) && slices.Contains(i.Kinds, id.Kind) && slices.Contains(i.Methods, method)
+	}
 	return i.Has(p) && slices.Contains(i.Kinds, id.Kind) && i.allowsKey(id.Key) && i.allowsMethod(p, method) &&
 		(method != routes.Deletion || slices.Contains(i.Methods, method))
+}
+
+// isListing reports whether a request is for the list of an end user's actors. Its handler leaves out all others.
+func isListing(p Permission, id actors.ActorID, method string) bool {
+	return method == routes.Listing && id.Key == "" && (p == View || p == ReadState)
 }
 
 func (i *Identity) allowsKey(key string) bool {
@@ -96,6 +104,10 @@ func (i *Identity) LacksActor(p Permission, id actors.ActorID, method string) st
 	}
 	switch {
 	case !i.EndUser():
+	case isListing(p, id, method) && !slices.Contains(i.Methods, method):
+		return fmt.Sprintf("permission to list its actors (the method %q)", routes.Listing)
+	case isListing(p, id, method):
+		p &^= View
 	case p&^(Call|ReadState) != 0 || id.Key == "":
 		return "a role beyond that of an end user, who may only use single actors, as in POST /v1/actors/{kind}/{key}/{method}"
 	case !i.Has(p) || !slices.Contains(i.Kinds, id.Kind):

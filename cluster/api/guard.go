@@ -93,7 +93,8 @@ func (g *guard) serve(w http.ResponseWriter, r *http.Request, m httpio.Match, ad
 // its key, in their message, so their handlers check the remaining permissions; see [auth.Callers.Permit].
 func (g *guard) admits(r *http.Request, i *access.Identity, rule access.Rule, on httpio.Target) bool {
 	const post = http.MethodPost + " "
-	rpc := g.endpoints[r.URL.Path].RPC || rule.Route == post+httpio.BatchPath || rule.Route == post+httpio.TogetherPath
+	rpc := g.endpoints[r.URL.Path].RPC || rule.Route == post+httpio.BatchPath || rule.Route == post+httpio.TogetherPath ||
+		rule.Route == post+httpio.LivePath
 	if !i.EndUser() {
 		return i.Allows(rule.Needs, on.Kind, on.Method) || rpc && on.Kind == "" && i.Has(rule.Needs)
 	}

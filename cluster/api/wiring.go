@@ -164,7 +164,7 @@ func (s *Server) wireCalls(life context.Context, p *parts) []string {
 		Kinds: p.kinds, Dispatcher: p.dispatcher, Reader: p.reader, Watches: p.watches, Names: p.names,
 		Parser: parser, Forwarder: forwarder, BodyBytes: cfg.Limits.BodyBytes,
 		Subscribers: subscribers, Pusher: s.pusher, WaitTimeoutMax: cfg.Limits.WaitTimeoutMax,
-		Lists: &calls.Lists{Engine: cfg.Engine, Reader: p.reader, Names: p.names, Parser: parser},
+		Lists: &calls.Lists{Engine: cfg.Engine, Reader: p.reader, Names: p.names, Parser: parser, Callers: p.callers},
 	}
 	if cfg.Turns != nil {
 		s.router.actors.History = &calls.History{Engine: cfg.Engine, Turns: cfg.Turns, Forwarder: forwarder, Names: p.names}
@@ -192,7 +192,7 @@ func (s *Server) wireBatches(life context.Context, p *parts) string {
 	limits := &s.cfg.Limits
 	s.add(batch.NewServer(life, batch.Config{
 		Kinds: p.kinds, Dispatcher: p.dispatcher, Callers: p.callers, Names: p.names, Parser: s.router.actors.Parser,
-		Watches: p.watches, Metrics: p.batches, Logger: s.cfg.Logger,
+		Subscribers: s.router.actors.Subscribers, Pusher: s.pusher, Watches: p.watches, Metrics: p.batches, Logger: s.cfg.Logger,
 		Limits: batch.Limits{Calls: limits.BatchCalls, Bytes: limits.BatchBytes, Streams: limits.CallStreams, BodyBytes: limits.BodyBytes},
 	}).Endpoints(p.rpcOptions))
 	return batch.ServiceName

@@ -1,4 +1,4 @@
-// Package ticket lets a backend give an end user short-lived access to one actor. A browser sends
+// Package ticket lets a backend give an end user short-lived access to some actors. A browser sends
 // its ticket to any node, as a bearer token or in the URL parameter ticket.
 //
 // The backend needs a token that may issue tickets:
@@ -18,10 +18,10 @@ import (
 
 // Ticket describes what an end user may do. It is signed, not encrypted: its holder can read it.
 type Ticket struct {
-	// Actor is the only actor that the holder may use.
+	// Actor is the only actor that the holder may use. For several actors, set Kinds instead.
 	Actor actors.ActorID
 	// Methods are the commands and queries that the holder may call, follow and wait for.
-	// "(delete)" allows the deletion of the actor.
+	// "(delete)" allows deleting the actors, and "(list)" listing them.
 	Methods []string
 	// ReadState allows reading the actor's state, events and history.
 	ReadState bool
@@ -32,6 +32,11 @@ type Ticket struct {
 	Claims map[string][]string
 	// Lifetime is the time until the ticket expires, from 1 s to 24 h. Default 15 min.
 	Lifetime time.Duration
+
+	// Kinds replaces Actor. The holder may use the actors of these kinds whose key is one of Keys, or
+	// continues one of KeyPrefixes. Both are plain text, and a prefix ends in a slash, as in "alice/".
+	// A ticket has at most 16 kinds, and 16 keys and prefixes.
+	Kinds, Keys, KeyPrefixes []string
 }
 
 // Issue signs a ticket with the backend's token. It contacts no node, so it cannot know the

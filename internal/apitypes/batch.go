@@ -44,3 +44,22 @@ type BatchResult struct {
 	LagMillis   uint32 `json:"lag_ms,omitempty"`
 	Traceparent string `json:"traceparent,omitempty"`
 }
+
+// LiveCall is one query in the body of POST /v1/live.
+type LiveCall struct {
+	Kind    string          `json:"kind"`
+	Key     string          `json:"key"`
+	Method  string          `json:"method"`
+	Request json.RawMessage `json:"request"`
+	// Digest is that of the reply that the client has from an earlier stream.
+	Digest string `json:"digest"`
+}
+
+// LiveError is an event of POST /v1/live. Other events have the field reply instead of error, unless the client has it.
+type LiveError struct {
+	// Call is the position of the query in the request.
+	Call int `json:"call"`
+	// Digest is set for a rejection. Without it, the query has ended.
+	Digest string   `json:"digest,omitempty"`
+	Error  *Problem `json:"error"`
+}

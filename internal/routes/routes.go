@@ -39,8 +39,19 @@ const (
 	OperatorForkRun   = "fork run"
 )
 
-// Deletion stands for the deletion of an actor in a list of methods.
-const Deletion = "(delete)"
+// In a list of methods, Deletion stands for the deletion of an actor, and Listing for the list of an end user's actors.
+const (
+	Deletion = "(delete)"
+	Listing  = "(list)"
+)
+
+// ToGrant returns the permission that the issuer of a ticket needs for one of its methods.
+func ToGrant(method string) uint8 {
+	if method == Listing {
+		return View
+	}
+	return Call
+}
 
 // Route is a row of the table.
 type Route struct {
@@ -75,6 +86,7 @@ var table = []Route{
 	{"GET /v1/kinds", Describe, "", "Lists the kinds with their methods, tasks and declared schedules."},
 	{"GET /v1/schema", Describe, "", "Describes the methods and message types of one kind."},
 	{"GET /v1/descriptors", Describe, "", "Returns the protobuf descriptors of one kind's state, buckets and requests."},
+	{"GET /v1/types", Describe, "", "Returns the types of all kinds for the `language` typescript, javascript or python."},
 	{"GET /openapi.json", Describe, "", "Describes the methods of all behaviors in OpenAPI."},
 	{"POST /grpc.reflection.v1.ServerReflection/ServerReflectionInfo", Describe, "", "Describes the services to gRPC tools."},
 	{"POST /grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo", Describe, "", "Describes the services to older gRPC tools."},
@@ -133,6 +145,7 @@ var table = []Route{
 	{"POST /v1/batch", Call, "", "Runs many calls, with JSON. Each has its own result."},
 	{"POST /ringmaster.batch.BatchService/Invoke", Call, "", "Runs many calls, with binary payloads. Each has its own result."},
 	{"POST /ringmaster.batch.BatchService/Stream", Call, "", "Runs a stream of calls, and streams their results as they finish."},
+	{"POST /v1/live", Call, "", "Streams the replies of many queries, now and whenever they change."},
 	{"POST /v1/read-together", Call, "", "Runs queries of several actors as of one moment, with JSON."},
 	{"POST /ringmaster.batch.BatchService/ReadTogether", Call, "", "Runs queries as of one moment, with binary payloads."},
 

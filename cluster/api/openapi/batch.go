@@ -50,6 +50,36 @@ func togetherOperation() object {
 		"The results, in the order of the queries. Each is a reply or a rejection.")
 }
 
+// liveQueriesOperation describes POST /v1/live.
+func liveQueriesOperation() object {
+	text := typed("string")
+	queries := arrayOf(object{
+		"type": "object", "required": []string{"kind", "key", "method"}, "additionalProperties": false,
+		"properties": object{
+			"kind": text, "key": text, "method": text, "request": batchRequest(),
+			"digest": described("string", "The digest of the reply that the client has. An equal first reply is left out."),
+		},
+	})
+	return object{
+		"operationId": "followQueries",
+		"summary":     "Stream the replies of many queries, now and whenever they change",
+		"requestBody": callsBody(queries),
+		"responses": object{
+			"200": object{
+				"description": "Server-sent events. Those without a name have `call`, a position in the request, and `digest`, `reply` " +
+					"or `error`. An error without a digest ends that query. `problem` has an error, and ends the stream.",
+				"content": object{"text/event-stream": object{"schema": text}},
+			},
+			"default": ref("responses", "Problem"),
+		},
+	}
+}
+
+func callsBody(calls object) object {
+	request := object{"type": "object", "required": []string{"calls"}, "properties": object{"calls": calls}}
+	return object{"required": true, "content": jsonContent(request)}
+}
+
 func batchID() object { return object{"description": "Any value. The result repeats it."} }
 
 func batchRequest() object {
@@ -58,7 +88,6 @@ func batchRequest() object {
 
 // callsOperation describes a request that carries several calls.
 func callsOperation(id, summary string, calls object, results string) object {
-	request := object{"type": "object", "required": []string{"calls"}, "properties": object{"calls": calls}}
 	response := object{"type": "object", "required": []string{"failed", "results"}, "properties": object{
 		"failed": described("integer", "The number of results with an error."), "results": arrayOf(ref("schemas", batchResultSchema)),
 	}}
@@ -66,7 +95,7 @@ func callsOperation(id, summary string, calls object, results string) object {
 		"operationId": id,
 		"summary":     summary,
 		"parameters":  []object{ref("parameters", "Request-Timeout")},
-		"requestBody": object{"required": true, "content": jsonContent(request)},
+		"requestBody": callsBody(calls),
 		"responses": object{
 			"200":     object{"description": results, "content": jsonContent(response)},
 			"default": ref("responses", "Problem"),

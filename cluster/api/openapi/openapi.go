@@ -40,6 +40,7 @@ func Document(behaviors []*actors.Behavior, authenticated bool) map[string]any {
 	paths["/v1/outcome/{kind}/{key}"] = object{"post": outcomeOperation()}
 	paths["/v1/batch"] = object{"post": batchOperation(types)}
 	paths["/v1/read-together"] = object{"post": togetherOperation()}
+	paths["/v1/live"] = object{"post": liveQueriesOperation()}
 	components := object{"schemas": types, "parameters": requestHeaders(), "headers": responseHeaders(), "responses": errorResponses()}
 	document := object{
 		"openapi": "3.1.0",

@@ -16,6 +16,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -33,6 +34,8 @@ const (
 	LifetimeMax = 24 * time.Hour
 	// methodsMax limits the methods of a ticket.
 	methodsMax = 64
+	// scopeMax limits the kinds of a ticket, and separately its keys and prefixes.
+	scopeMax = 16
 	// clockSkew is how far the issuer's clock may be ahead of a node's.
 	clockSkew = time.Minute
 	// mediaType is the typ of the header. It distinguishes tickets from OIDC tokens (RFC 8725).
@@ -49,28 +52,41 @@ type Ticket struct {
 	Subject   string
 	Claims    map[string][]string
 	Lifetime  time.Duration
+
+	Kinds, Keys, KeyPrefixes []string
 }
 
-// payload holds the claims of the JWT.
+// Scope returns the kinds and the keys of a ticket, whether it names one actor or several.
+func (t *Ticket) Scope() (kinds, keys []string) {
+	if t.Actor == (actors.ActorID{}) && len(t.Kinds) > 0 {
+		return t.Kinds, t.Keys
+	}
+	return []string{t.Actor.Kind}, []string{t.Actor.Key}
+}
+
+// payload holds the claims of the JWT. A ticket for several actors has neither kind nor key, so releases
+// that don't know its fields reject it.
 type payload struct {
 	Subject   string              `json:"sub"`
 	IssuedAt  jwt.NumericDate     `json:"iat"`
 	Expiry    jwt.NumericDate     `json:"exp"`
-	Kind      string              `json:"kind"`
-	Key       string              `json:"key"`
+	Kind      string              `json:"kind,omitempty"`
+	Key       string              `json:"key,omitempty"`
 	Methods   []string            `json:"methods,omitempty"`
 	ReadState bool                `json:"read_state,omitempty"`
 	Claims    map[string][]string `json:"claims,omitempty"`
+
+	Kinds       []string `json:"kinds,omitempty"`
+	Keys        []string `json:"keys,omitempty"`
+	KeyPrefixes []string `json:"key_prefixes,omitempty"`
 }
 
 // Check returns the first mistake in a ticket.
 func (t *Ticket) Check() error {
-	if err := cmp.Or(actors.ValidateKind(t.Actor.Kind), actors.ValidateKey(t.Actor.Key)); err != nil {
-		return fmt.Errorf("the ticket's actor: %w", err)
+	if err := t.checkScope(); err != nil {
+		return err
 	}
 	switch {
-	case actors.ReservedKind(t.Actor.Kind):
-		return fmt.Errorf("the kind %s belongs to the cluster; a ticket cannot name it", t.Actor.Kind)
 	case len(t.Methods) == 0 && !t.ReadState:
 		return errors.New("the ticket allows nothing; name at least one method")
 	case len(t.Methods) > methodsMax:
@@ -88,6 +104,38 @@ func (t *Ticket) Check() error {
 	}
 	if err := protocol.CheckClaims(t.Claims); err != nil {
 		return fmt.Errorf("the ticket's %w", err)
+	}
+	return nil
+}
+
+func (t *Ticket) checkScope() error {
+	switch several, keys := len(t.Kinds) > 0, len(t.Keys)+len(t.KeyPrefixes); {
+	case t.Actor != (actors.ActorID{}) && (several || keys > 0):
+		return errors.New("the ticket names one actor, and also kinds, keys or key prefixes; use one form")
+	case several != (keys > 0):
+		return errors.New("a ticket for several actors needs both kinds, and keys or key prefixes")
+	case len(t.Kinds) > scopeMax || keys > scopeMax:
+		return fmt.Errorf("the ticket has %d kinds, and %d keys and prefixes; the limit is %d each", len(t.Kinds), keys, scopeMax)
+	}
+	kinds, keys := t.Scope()
+	for _, kind := range kinds {
+		if err := actors.ValidateKind(kind); err != nil {
+			return fmt.Errorf("the ticket's actor: %w", err)
+		}
+		if actors.ReservedKind(kind) {
+			return fmt.Errorf("the kind %s belongs to the cluster; a ticket cannot name it", kind)
+		}
+	}
+	for _, key := range slices.Concat(keys, t.KeyPrefixes) {
+		if err := actors.ValidateKey(key); err != nil {
+			return fmt.Errorf("the ticket's actor: %w", err)
+		}
+	}
+	for _, prefix := range t.KeyPrefixes {
+		// Without the slash, the prefix of the user ann would match the keys of anna.
+		if name, ok := strings.CutSuffix(prefix, "/"); !ok || name == "" {
+			return fmt.Errorf(`the ticket's key prefix %.80q is not a name with a slash at its end, such as "alice/"`, prefix)
+		}
 	}
 	return nil
 }
@@ -133,6 +181,7 @@ func Sign(token string, t Ticket, now time.Time) (text string, expires time.Time
 	p := payload{
 		Subject: t.Subject, IssuedAt: *jwt.NewNumericDate(now), Expiry: *jwt.NewNumericDate(now.Add(cmp.Or(t.Lifetime, LifetimeDefault))),
 		Kind: t.Actor.Kind, Key: t.Actor.Key, Methods: t.Methods, ReadState: t.ReadState, Claims: t.Claims,
+		Kinds: t.Kinds, Keys: t.Keys, KeyPrefixes: t.KeyPrefixes,
 	}
 	text, err = jwt.Signed(signer).Claims(&p).Serialize()
 	if err != nil {
@@ -177,6 +226,7 @@ func Verify(text, publicKey string, now time.Time) (t *Ticket, expires time.Time
 	t = &Ticket{
 		Actor: actors.ActorID{Kind: p.Kind, Key: p.Key}, Methods: p.Methods, ReadState: p.ReadState,
 		Subject: p.Subject, Claims: p.Claims, Lifetime: expires.Sub(issued),
+		Kinds: p.Kinds, Keys: p.Keys, KeyPrefixes: p.KeyPrefixes,
 	}
 	return t, expires, t.Check()
 }

@@ -46,7 +46,7 @@ func Kinds(env *cli.Env) *cobra.Command {
 	}
 	v.AddFlags(c)
 	v.AddFlags(describe)
-	c.AddCommand(describe)
+	c.AddCommand(describe, kindTypesCommand(env))
 	return c
 }
 

@@ -22,6 +22,11 @@ type ticketRequest struct {
 	Subject   string              `json:"subject"`
 	Claims    map[string][]string `json:"claims"`
 	Lifetime  string              `json:"lifetime"`
+
+	// Earlier releases reject these fields.
+	Kinds       []string `json:"kinds,omitempty"`
+	Keys        []string `json:"keys,omitempty"`
+	KeyPrefixes []string `json:"key_prefixes,omitempty"`
 }
 
 func accessTicketCommand(env *cli.Env) *cobra.Command {
@@ -30,21 +35,28 @@ func accessTicketCommand(env *cli.Env) *cobra.Command {
 	t := ticketRequest{Claims: map[string][]string{}}
 	c := &cobra.Command{
 		Use:   "ticket KIND/KEY",
-		Short: "Issue an end user's ticket for one actor",
+		Short: "Issue an end user's ticket for some actors",
 		Long: `Asks a node for a ticket and prints it. The ticket lets one end user call some
 methods of one actor for a short time. Clients send it like a token, or in the
 URL as ?ticket=TICKET.
 
+For several actors, separate kinds by commas, or add --prefix. The ticket then
+allows the key, and all keys that continue a prefix, in each of the kinds.
+
 The command needs a token from 'ringmaster access token NAME --tickets'. The
 ticket never allows more than that token, and ends when it is revoked.`,
 		Example: `  ringmaster access ticket counter/alice --subject alice --method Add,Get
-  ringmaster access ticket cart/7 --subject bob --method Get --claim org=acme`,
+  ringmaster access ticket cart/7 --subject bob --method Get --claim org=acme
+  ringmaster access ticket cart,list/bob --prefix bob/ --subject bob --method Get`,
 		Args: cli.Between(1, 1, "the actor, as KIND/KEY"),
 		RunE: func(c *cobra.Command, args []string) error {
 			var found bool
 			t.Kind, t.Key, found = strings.Cut(args[0], "/")
 			if !found {
 				return exit.Errorf(exit.Usage, "%.80q is not an actor; write KIND/KEY, such as counter/alice", args[0])
+			}
+			if strings.Contains(t.Kind, ",") || len(t.KeyPrefixes) > 0 {
+				t.Kind, t.Key, t.Kinds, t.Keys = "", "", strings.Split(t.Kind, ","), []string{t.Key}
 			}
 			for _, claim := range claims {
 				name, value, found := strings.Cut(claim, "=")
@@ -60,6 +72,7 @@ ticket never allows more than that token, and ends when it is revoked.`,
 	f := c.Flags()
 	f.StringVar(&t.Subject, "subject", "", "name of the end user")
 	f.StringSliceVar(&t.Methods, "method", nil, "methods that the user may call; comma-separated or repeated")
+	f.StringArrayVar(&t.KeyPrefixes, "prefix", nil, "also allow the keys that continue this text, such as alice/; repeatable")
 	f.BoolVar(&t.ReadState, "read-state", false, "allow reading the actor's state, events and history")
 	f.StringArrayVar(&claims, "claim", nil, "NAME=VALUE for handlers; repeat a name for a list")
 	f.StringVar(&t.Lifetime, "lifetime", "15m", "time until the ticket expires, at most 24h")

@@ -2,6 +2,7 @@ package admin
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -14,6 +15,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/cluster/internal/tickets"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/routes"
 )
 
 // ticketRequestBytes limits a request for a ticket.
@@ -35,6 +37,10 @@ type ticketRequest struct {
 	Subject   string                 `json:"subject"`
 	Claims    map[string]claimValues `json:"claims"`
 	Lifetime  string                 `json:"lifetime"`
+
+	Kinds       []string `json:"kinds"`
+	Keys        []string `json:"keys"`
+	KeyPrefixes []string `json:"key_prefixes"`
 }
 
 // claimValues is a text or a list of texts in JSON.
@@ -82,26 +88,57 @@ func (ts *Tickets) issue(w http.ResponseWriter, r *http.Request) (*ticketView, *
 	if p != nil {
 		return nil, p
 	}
-	// Nodes check the rights again when the ticket is used. Here, the backend learns of its mistake.
-	if t.ReadState && !c.Allows(access.ReadState, t.Actor.Kind, "") {
-		return nil, httpio.Forbidden(r, fmt.Sprintf("%.80s needs %s", c.Name, c.Lacks(access.ReadState, t.Actor.Kind, "")))
-	}
-	for _, method := range t.Methods {
-		if !c.Allows(access.Call, t.Actor.Kind, method) {
-			return nil, httpio.Forbidden(r, fmt.Sprintf("%.80s needs %s", c.Name, c.Lacks(access.Call, t.Actor.Kind, method)))
-		}
-		switch m, unknown := ts.Kinds.Callable(t.Actor.Kind, method, false); {
-		case unknown != nil && method != dispatch.DeletionName:
-			return nil, httpio.NotFound(unknown)
-		case m != nil && m.Internal:
-			return nil, httpio.Invalid("%s.%s is internal, so no ticket can allow it", t.Actor.Kind, method)
-		}
+	if p := ts.check(r, c, t); p != nil {
+		return nil, p
 	}
 	text, expires, err := tickets.Sign(c.Credentials.Token, *t, time.Now())
 	if err != nil {
 		return nil, httpio.Invalid("%v", err)
 	}
 	return &ticketView{Ticket: text, Expires: expires.UTC()}, nil
+}
+
+// check tells the backend of its mistakes. Nodes check the rights again when the ticket is used.
+func (ts *Tickets) check(r *http.Request, c *auth.Caller, t *tickets.Ticket) *httpio.Problem {
+	kinds, _ := t.Scope()
+	for _, kind := range kinds {
+		if t.ReadState && !c.Allows(access.ReadState, kind, "") {
+			return httpio.Forbidden(r, fmt.Sprintf("%.80s needs %s", c.Name, c.Lacks(access.ReadState, kind, "")))
+		}
+		for _, method := range t.Methods {
+			if needs := access.Permission(routes.ToGrant(method)); !c.Allows(needs, kind, method) {
+				return httpio.Forbidden(r, fmt.Sprintf("%.80s needs %s", c.Name, c.Lacks(needs, kind, method)))
+			}
+		}
+	}
+	for _, kind := range t.Kinds {
+		if ts.Kinds.Get(kind) == nil && len(ts.Kinds.NodesWith(kind)) == 0 {
+			return httpio.NotFound(ts.Kinds.Unknown(kind))
+		}
+	}
+	for _, method := range t.Methods {
+		if p := ts.checkMethod(kinds, method); p != nil {
+			return p
+		}
+	}
+	return nil
+}
+
+// checkMethod returns a problem unless one of the kinds has a method that clients may call.
+func (ts *Tickets) checkMethod(kinds []string, method string) (p *httpio.Problem) {
+	for _, kind := range kinds {
+		switch m, unknown := ts.Kinds.Callable(kind, method, false); {
+		case method == routes.Deletion || method == routes.Listing:
+			return nil
+		case unknown != nil:
+			p = cmp.Or(p, httpio.NotFound(unknown))
+		case m.Internal:
+			p = httpio.Invalid("%s.%s is internal, so no ticket can allow it", kind, method)
+		default:
+			return nil
+		}
+	}
+	return p
 }
 
 // readTicket returns the valid ticket that a request describes.
@@ -121,6 +158,7 @@ func readTicket(w http.ResponseWriter, r *http.Request) (*tickets.Ticket, *httpi
 	t := &tickets.Ticket{
 		Actor: actors.ActorID{Kind: in.Kind, Key: in.Key}, Methods: in.Methods, ReadState: in.ReadState,
 		Subject: in.Subject, Claims: make(map[string][]string, len(in.Claims)),
+		Kinds: in.Kinds, Keys: in.Keys, KeyPrefixes: in.KeyPrefixes,
 	}
 	for name, values := range in.Claims {
 		t.Claims[name] = values

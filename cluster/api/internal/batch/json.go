@@ -22,7 +22,7 @@ func (s *Server) serveJSON(w http.ResponseWriter, r *http.Request) {
 	d, p := s.defaultsOf(r.Context(), r.Header)
 	var list []apitypes.BatchCall
 	if p == nil {
-		list, p = s.readCalls(w, r)
+		list, p = readCalls[apitypes.BatchCall](w, r, s.cfg.Limits)
 	}
 	if p != nil {
 		p.Write(w)
@@ -48,15 +48,15 @@ func (s *Server) writeResults(w http.ResponseWriter, results []result, list []ap
 	httpio.WriteJSON(w, http.StatusOK, &response)
 }
 
-func (s *Server) readCalls(w http.ResponseWriter, r *http.Request) ([]apitypes.BatchCall, *httpio.Problem) {
+func readCalls[Call any](w http.ResponseWriter, r *http.Request, limits Limits) ([]Call, *httpio.Problem) {
 	if _, p := httpio.ParseQuery(r); p != nil {
 		return nil, p
 	}
-	body, p := httpio.ReadJSONText(w, r, s.cfg.Limits.BodyBytes)
+	body, p := httpio.ReadJSONText(w, r, limits.BodyBytes)
 	if p != nil {
 		return nil, p
 	}
-	list, err := decodeCalls(body, s.cfg.Limits.Calls)
+	list, err := decodeCalls[Call](body, limits.Calls)
 	if err != nil {
 		return nil, httpio.Invalid("no call of the batch ran: %.300s", err)
 	}
@@ -66,7 +66,7 @@ func (s *Server) readCalls(w http.ResponseWriter, r *http.Request) ([]apitypes.B
 var errShape = errors.New(`the body must be {"calls":[{"kind":"...","key":"...","method":"...","request":{...}}, ...]}`)
 
 // decodeCalls decodes one call at a time, so that it can stop at the limit and name a malformed one.
-func decodeCalls(body []byte, limit int) ([]apitypes.BatchCall, error) {
+func decodeCalls[Call any](body []byte, limit int) ([]Call, error) {
 	if !utf8.Valid(body) { // the decoder would replace bytes, and so call another actor
 		return nil, errors.New("the body is not valid UTF-8")
 	}
@@ -75,12 +75,12 @@ func decodeCalls(body []byte, limit int) ([]apitypes.BatchCall, error) {
 	if !hasTokens(d, json.Delim('{'), "calls", json.Delim('[')) {
 		return nil, errShape
 	}
-	var list []apitypes.BatchCall
+	var list []Call
 	for i := 0; d.More(); i++ {
 		if i == limit {
 			return nil, tooManyCalls(limit)
 		}
-		list = append(list, apitypes.BatchCall{})
+		list = append(list, *new(Call))
 		if err := d.Decode(&list[i]); err != nil {
 			return nil, fmt.Errorf("calls[%d]: %s", i, plainText(err))
 		}

@@ -1,13 +1,11 @@
 package batch
 
 import (
-	"cmp"
 	"net/http"
 	"strings"
 
 	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
-	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -68,7 +66,7 @@ func (r *result) receipt() *messages.Reply {
 func (s *Server) failure(r *result) *httpio.Problem {
 	switch {
 	case r.problem != nil:
-		r.problem.Explain = cmp.Or(r.problem.Explain, apitypes.ErrorID(r.problem.Code, false))
+		r.problem.SetErrorID()
 		return r.problem
 	case r.reply.GetCode() != messages.Code_CODE_OK:
 		return s.problemOf(r.reply)

@@ -1,5 +1,5 @@
-// Package batch serves the requests that carry many calls: POST /v1/batch, POST /v1/read-together, and
-// the methods of ringmaster.batch.BatchService.
+// Package batch serves the requests that carry many calls: POST /v1/batch, POST /v1/read-together,
+// POST /v1/live, and the methods of ringmaster.batch.BatchService.
 //
 // It guarantees:
 //
@@ -48,6 +48,9 @@ type Config struct {
 	Callers    auth.Callers
 	Names      *httpio.Names
 	Parser     calls.Parser
+	// Subscribers and Pusher serve live queries.
+	Subscribers *calls.Subscribers
+	Pusher      *streams.Pusher
 	// Watches limits how long a write may take.
 	Watches *streams.Watches
 	Metrics *Metrics
@@ -97,6 +100,7 @@ func (s *Server) Endpoints(shared []connect.HandlerOption) httpio.Endpoints {
 		httpio.BatchPath: httpio.Post(s.withExchange(http.HandlerFunc(s.serveJSON)).ServeHTTP),
 		invokePath:       httpio.RPC(s.withExchange(connect.NewUnaryHandler(invokePath, s.invoke, options))),
 		streamPath:       stream,
+		httpio.LivePath:  httpio.Post(s.serveLive),
 
 		httpio.TogetherPath: httpio.Post(s.withExchange(http.HandlerFunc(s.serveTogether)).ServeHTTP),
 		togetherPath:        httpio.RPC(s.withExchange(connect.NewUnaryHandler(togetherPath, s.readTogether, options))),

@@ -21,7 +21,7 @@ import (
 
 // serveTogether answers POST /v1/read-together.
 func (s *Server) serveTogether(w http.ResponseWriter, r *http.Request) {
-	list, p := s.readCalls(w, r)
+	list, p := readCalls[apitypes.BatchCall](w, r, s.cfg.Limits)
 	if p != nil {
 		p.Write(w)
 		return

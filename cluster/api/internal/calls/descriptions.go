@@ -2,6 +2,8 @@ package calls
 
 import (
 	"net/http"
+	"slices"
+	"strings"
 	"sync"
 
 	"github.com/ringmaster/ringmaster/actors"
@@ -12,6 +14,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/api/openapi"
 	"github.com/ringmaster/ringmaster/cluster/client/directory"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/clienttypes"
 	"github.com/ringmaster/ringmaster/internal/schema"
 )
 
@@ -27,21 +30,48 @@ type Descriptions struct {
 
 // Endpoints returns the paths of the descriptions.
 func (d *Descriptions) Endpoints() httpio.Endpoints {
-	document := sync.OnceValue(func() any {
-		var behaviors []*actors.Behavior
-		for _, name := range d.Kinds.Names() {
-			behaviors = append(behaviors, d.Kinds.Get(name).Behavior)
-		}
-		return openapi.Document(behaviors, d.Callers.Policy != nil)
-	})
+	document := sync.OnceValue(func() any { return openapi.Document(d.behaviors(), d.Callers.Policy != nil) })
 	return httpio.Endpoints{
 		"/v1/kinds":          httpio.Get(d.serveKinds),
 		"/v1/schema":         httpio.Get(d.serveSchema),
 		"/v1/counts":         httpio.Get(httpio.JSON(d.serveCounts)),
+		clienttypes.Path:     httpio.Get(d.serveTypes),
 		schema.KindPath:      httpio.Get(d.serveDescriptors),
 		apitypes.IndexesPath: httpio.Get(httpio.JSON(d.serveIndexes)),
 		"/openapi.json":      httpio.Get(func(w http.ResponseWriter, _ *http.Request) { httpio.WriteJSON(w, http.StatusOK, document()) }),
 	}
+}
+
+func (d *Descriptions) behaviors() (all []*actors.Behavior) {
+	for _, name := range d.Kinds.Names() {
+		all = append(all, d.Kinds.Get(name).Behavior)
+	}
+	return all
+}
+
+func (d *Descriptions) serveTypes(w http.ResponseWriter, r *http.Request) {
+	values, p := httpio.ParseQuery(r, "language", "kind")
+	if p != nil {
+		p.Write(w)
+		return
+	}
+	behaviors := d.behaviors()
+	if values.Has("kind") {
+		behaviors = nil
+		for _, name := range slices.Compact(slices.Sorted(strings.SplitSeq(values.Get("kind"), ","))) {
+			if d.Kinds.Get(name) == nil {
+				httpio.NotFound(d.Kinds.Unknown(name)).Write(w)
+				return
+			}
+			behaviors = append(behaviors, d.Kinds.Get(name).Behavior)
+		}
+	}
+	source, err := clienttypes.Generate(strings.ToLower(values.Get("language")), behaviors)
+	if err != nil {
+		httpio.Invalid("%v", err).Write(w)
+		return
+	}
+	httpio.WriteBody(w, http.StatusOK, "text/plain; charset=utf-8", source)
 }
 
 func (d *Descriptions) serveKinds(w http.ResponseWriter, _ *http.Request) {

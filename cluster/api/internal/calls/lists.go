@@ -13,6 +13,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/cluster/client/directory"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
@@ -25,6 +26,8 @@ type Lists struct {
 	Reader *directory.Reader
 	Names  *httpio.Names
 	Parser Parser
+	// Callers finds the end users, who list only their own actors.
+	Callers auth.Callers
 }
 
 // listRoute returns the route of a list. Filters and states have rules of their own, because they
@@ -95,9 +98,12 @@ func (ls *Lists) serve(w http.ResponseWriter, r *http.Request, path *actorPath) 
 	}
 	var list *directory.Listing
 	var err error
-	if len(values["where"]) > 0 {
+	switch client := ls.Callers.Of(r.Context()).Identity; {
+	case client.EndUser():
+		list, err = (&ownList{reader: reader, user: client, limits: ls.Callers.Limits, fresh: read, timeout: timeout}).page(r.Context(), q)
+	case len(values["where"]) > 0:
 		list, err = reader.Find(r.Context(), q, q.CountOnly, timeout)
-	} else {
+	default:
 		list, err = reader.Page(r.Context(), q, read, timeout)
 	}
 	if err != nil {
@@ -162,11 +168,16 @@ func (ls *Lists) reader(r *http.Request) (reader *directory.Reader, lacks string
 
 // readerWithout returns a reader to which some partitions appear empty.
 func (ls *Lists) readerWithout(partitions []uint64) *directory.Reader {
-	return &directory.Reader{Partitions: ls.Reader.Partitions, Ask: func(ctx context.Context, c *messages.Call) *messages.Reply {
-		if slices.Contains(partitions, c.GetPartition()) {
+	return skipping(ls.Reader, func(partition uint64) bool { return slices.Contains(partitions, partition) })
+}
+
+// skipping returns a reader that does not ask some partitions.
+func skipping(r *directory.Reader, skips func(partition uint64) bool) *directory.Reader {
+	return &directory.Reader{Partitions: r.Partitions, Ask: func(ctx context.Context, c *messages.Call) *messages.Reply {
+		if skips(c.GetPartition()) {
 			return &messages.Reply{Code: messages.Code_CODE_OK}
 		}
-		return ls.Reader.Ask(ctx, c)
+		return r.Ask(ctx, c)
 	}}
 }
 

@@ -8,6 +8,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
+	"github.com/ringmaster/ringmaster/internal/routes"
 )
 
 // actorPath is what follows /v1/actors/ in a path: kind, key and method.
@@ -53,6 +54,8 @@ func (p *actorPath) target(route string) httpio.Target {
 		on.Method = p.names[2]
 	case httpio.RouteDelete:
 		on.Method = dispatch.DeletionName
+	case httpio.RouteList, httpio.RouteListStates:
+		on.Method = routes.Listing
 	}
 	return on
 }

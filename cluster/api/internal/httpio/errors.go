@@ -33,7 +33,7 @@ func ProblemOf(err error, names *Names) *Problem {
 		p.Rejection = &apitypes.RejectionProblem{Code: r.GetCode(), Message: r.GetMessage()}
 		p.Message = cmp.Or(p.Message, r.GetMessage())
 	}
-	p.explain() // a stream sends the problem without Write
+	p.SetErrorID() // a stream sends the problem without Write
 	return p
 }
 

@@ -30,7 +30,7 @@ func NewProblem(status int, code, message string) *Problem {
 
 // Write sends the problem as the response. It has no effect after the response has begun.
 func (p *Problem) Write(w http.ResponseWriter) {
-	p.explain()
+	p.SetErrorID()
 	h := w.Header()
 	if p.Committed {
 		h.Set(apitypes.HeaderCommitted, "true")
@@ -45,8 +45,8 @@ func (p *Problem) Write(w http.ResponseWriter) {
 	WriteJSON(w, p.Status, &p.Problem)
 }
 
-// explain sets the error ID that follows from the code, unless there is a more specific one.
-func (p *Problem) explain() {
+// SetErrorID sets the error ID that follows from the code, unless there is a more specific one.
+func (p *Problem) SetErrorID() {
 	p.Explain = cmp.Or(p.Explain, apitypes.ErrorID(p.Code, len(p.Missing) > 0))
 }
 

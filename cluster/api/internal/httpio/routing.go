@@ -17,6 +17,7 @@ const (
 	OutcomePath     = "/v1/outcome/"
 	BatchPath       = "/v1/batch"
 	TogetherPath    = "/v1/read-together"
+	LivePath        = "/v1/live"
 	WorkflowsPath   = "/v1/workflows/"
 	MembersPath     = "/v1/members/"
 	ChaosNodesPath  = "/v1/chaos/nodes"
@@ -44,7 +45,7 @@ func OpensStream(r *http.Request) bool {
 	if rest, ok := strings.CutPrefix(path, WorkflowsPath); ok {
 		return strings.Count(rest, "/") == 2 && (strings.HasSuffix(rest, "/"+LiveName) || strings.HasSuffix(rest, "/"+ProgressName))
 	}
-	return strings.HasSuffix(r.URL.Path, "/"+WatchName)
+	return r.URL.Path == LivePath || strings.HasSuffix(r.URL.Path, "/"+WatchName)
 }
 
 // WaitName is the parameter with the time to wait for the end of a run.

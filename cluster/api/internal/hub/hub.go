@@ -79,6 +79,10 @@ type engine struct {
 // queryKey identifies a live query.
 type queryKey struct{ kind, key, method, request string }
 
+func keyOf(call *messages.Call) queryKey {
+	return queryKey{call.GetKind(), call.GetKey(), call.GetMethod(), string(call.GetPayload())}
+}
+
 // registry finds the live queries and enforces the limits. Its lock is taken after the lock of a live query.
 type registry struct {
 	mu                 sync.Mutex
@@ -99,6 +103,13 @@ func (h *Hub) Subscribe(call *messages.Call) (*Subscriber, *actors.Error) {
 	return h.join(call, &Subscriber{}, (*variant).add)
 }
 
+// Follows reports whether the hub has the live query of a call, so that a subscriber would add no long poll for it.
+func (h *Hub) Follows(call *messages.Call) bool {
+	h.registry.mu.Lock()
+	defer h.registry.mu.Unlock()
+	return h.registry.byKey[keyOf(call)] != nil
+}
+
 // join admits a subscriber, and lets add put it into the variant of its caller.
 func (h *Hub) join(call *messages.Call, sub *Subscriber, add func(*variant, *Subscriber)) (*Subscriber, *actors.Error) {
 	if size := len(call.GetPayload()); size > userRequestBytesMax && call.GetClaims().GetEndUser() {
@@ -106,7 +117,7 @@ func (h *Hub) join(call *messages.Call, sub *Subscriber, add func(*variant, *Sub
 			"the request has %d bytes; end users can follow or wait for requests of at most %d", size, userRequestBytesMax)}
 	}
 	sub.caller = callerOf(call)
-	q := queryKey{call.GetKind(), call.GetKey(), call.GetMethod(), string(call.GetPayload())}
+	q := keyOf(call)
 	for {
 		lq, err := h.admit(q)
 		if err != nil {

@@ -1,0 +1,152 @@
+package calls
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/cluster/access"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
+	"github.com/ringmaster/ringmaster/cluster/client/directory"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// prefixRequests is what the keys with one prefix count toward an end user's rate. They are in all partitions.
+const prefixRequests = 10
+
+// ownList lists the actors of an end user. It reads only the user's ranges of keys, so neither a page nor its
+// cursor depends on other actors.
+type ownList struct {
+	reader  *directory.Reader
+	user    *access.Identity
+	limits  *auth.UserLimits
+	fresh   directory.Freshness
+	timeout time.Duration
+}
+
+// keyRange is one key, or all keys that continue a prefix.
+type keyRange struct {
+	text     string
+	isPrefix bool
+}
+
+// ownRanges returns the user's keys that start with a prefix, in order and without overlaps.
+func ownRanges(user *access.Identity, prefix string) (ranges []keyRange) {
+	var all []keyRange
+	for _, key := range user.Keys {
+		if strings.HasPrefix(key, prefix) {
+			all = append(all, keyRange{key, false})
+		}
+	}
+	keys := len(all)
+	for _, own := range user.KeyPrefixes {
+		switch {
+		case strings.HasPrefix(own, prefix):
+			all = append(all, keyRange{own, true})
+		case strings.HasPrefix(prefix, own):
+			all = append(slices.Insert(all, keys, keyRange{prefix, false}), keyRange{prefix, true})
+		}
+	}
+	// The sort is stable, so a key precedes the prefix with the same text.
+	slices.SortStableFunc(all, func(a, b keyRange) int { return cmp.Compare(a.text, b.text) })
+	for _, r := range all {
+		if n := len(ranges) - 1; n < 0 || r != ranges[n] && !(ranges[n].isPrefix && strings.HasPrefix(r.text, ranges[n].text)) {
+			ranges = append(ranges, r)
+		}
+	}
+	return ranges
+}
+
+// page returns a page or a count.
+func (l *ownList) page(ctx context.Context, q actors.ListQuery) (*directory.Listing, error) {
+	if q.CountOnly && (q.Descending || q.States) {
+		return nil, &actors.Error{Code: actors.CodeInvalid, Message: "a count has neither an order nor states"}
+	}
+	ranges := ownRanges(l.user, q.Prefix)
+	if q.Descending {
+		slices.Reverse(ranges)
+	}
+	if err := l.admit(ranges); err != nil {
+		return nil, err
+	}
+	all, stateBytes := &directory.Listing{}, 0
+	for _, r := range ranges {
+		if q.Limit == 0 || stateBytes >= actors.PageBytesMax {
+			all.Next = all.Actors[len(all.Actors)-1].GetKey()
+			break
+		}
+		read := l.readKey
+		if r.isPrefix {
+			read = l.readPrefix
+		}
+		q.Prefix = r.text
+		part, err := read(ctx, q)
+		if err != nil {
+			return nil, err
+		}
+		all.Actors, all.Next = append(all.Actors, part.Actors...), part.Next
+		all.Count, all.LagMillis = all.Count+part.Count, max(all.LagMillis, part.LagMillis)
+		if all.Next != "" {
+			break
+		}
+		q.Limit -= len(part.Actors)
+		for _, a := range part.Actors {
+			stateBytes += len(a.GetState())
+		}
+	}
+	return all, nil
+}
+
+func (l *ownList) admit(ranges []keyRange) error {
+	requests := 0
+	for _, r := range ranges {
+		if r.isPrefix {
+			requests += prefixRequests
+		} else {
+			requests++
+		}
+	}
+	if p := l.limits.AdmitN(l.user, requests); p != nil {
+		return httpio.ErrorOf(httpio.OverloadedReply(p))
+	}
+	return nil
+}
+
+// readPrefix reads the keys that continue q.Prefix. The prefix itself is not among them.
+func (l *ownList) readPrefix(ctx context.Context, q actors.ListQuery) (*directory.Listing, error) {
+	if !q.Descending {
+		q.After = max(q.After, q.Prefix)
+	}
+	list, err := l.reader.Page(ctx, q, l.fresh, l.timeout)
+	if err == nil {
+		list.Actors = slices.DeleteFunc(list.Actors, func(a *messages.ListedActor) bool { return a.GetKey() == q.Prefix })
+	}
+	return list, err
+}
+
+// readKey reads the actor with the key q.Prefix. If it exists, it is the first with that prefix in its partition.
+func (l *ownList) readKey(ctx context.Context, q actors.ListQuery) (*directory.Listing, error) {
+	key, found := q.Prefix, &directory.Listing{}
+	if q.After != "" && (key == q.After || key < q.After != q.Descending) {
+		return found, nil
+	}
+	reader := skipping(l.reader, func(partition uint64) bool { return partition != ring.Partition(q.Kind, key, l.reader.Partitions()) })
+	list, err := reader.Page(ctx, actors.ListQuery{Kind: q.Kind, Prefix: key, Limit: 1, States: q.States}, l.fresh, l.timeout)
+	if err != nil {
+		return nil, err
+	}
+	found.LagMillis = list.LagMillis
+	switch {
+	case len(list.Actors) == 0 || list.Actors[0].GetKey() != key:
+	case q.CountOnly:
+		found.Count = 1
+	default:
+		found.Actors = list.Actors
+	}
+	return found, nil
+}

@@ -1,0 +1,165 @@
+package clienttypes
+
+import (
+	"bytes"
+	"fmt"
+	"regexp"
+	"strconv"
+	"strings"
+
+	"google.golang.org/protobuf/reflect/protoreflect"
+)
+
+// script writes TypeScript, or JavaScript with the same types in JSDoc. The value api has the shape of the type
+// Kinds, with the conversions of clients/typescript/src/convert.ts in place of types.
+type script struct {
+	*model
+	jsDoc bool
+	out   bytes.Buffer
+}
+
+var (
+	scriptTypes = map[shape]string{
+		shapeBool: "boolean", shapeInt32: "number", shapeInt64: "bigint", shapeFloat: "number", shapeString: "string",
+		shapeBytes: "Uint8Array", shapeObject: "Record<string, unknown>", shapeArray: "unknown[]", shapeAny: "unknown",
+	}
+	scriptConversions = map[shape]string{shapeInt64: "int64", shapeFloat: "float", shapeBytes: "bytes"}
+	identifier        = regexp.MustCompile(`^[A-Za-z_]\w*$`)
+)
+
+func (s *script) file() []byte {
+	fmt.Fprintf(&s.out, "// %s\n", mark)
+	var messages []string
+	for _, d := range s.declared {
+		name := s.names[d.FullName()]
+		switch d := d.(type) {
+		case protoreflect.EnumDescriptor:
+			s.declare(name, strings.Join(enumValues(d), " | "))
+		case message:
+			s.declare(name, s.messageType(d))
+			messages = append(messages, name+": "+s.messageConversions(d))
+		}
+	}
+	s.declare("Kinds", s.kindTable(func(md message) string { return s.typeOf(messageShape(md), md) }))
+	types := "{} as Kinds"
+	if s.jsDoc {
+		types = "/** @type {Kinds} */ ({})"
+	}
+	kinds := s.kindTable(func(md message) string { return strconv.Quote(s.conversionOf(messageShape(md), md)) })
+	fmt.Fprintf(&s.out, "\nexport const api = %s;\n", block([]string{"types: " + types, "kinds: " + kinds, "messages: " + block(messages)}))
+	return s.out.Bytes()
+}
+
+func (s *script) declare(name, definition string) {
+	if s.jsDoc {
+		definition = strings.NewReplacer("\n", "\n * ", "*/", `*\/`).Replace(definition)
+		fmt.Fprintf(&s.out, "\n/**\n * @typedef {%s} %s\n */\n", definition, name)
+	} else {
+		fmt.Fprintf(&s.out, "\nexport type %s = %s;\n", name, definition)
+	}
+}
+
+func (s *script) typeOf(sh shape, d protoreflect.Descriptor) string {
+	if sh == shapeDeclared {
+		return s.names[d.FullName()]
+	}
+	return scriptTypes[sh]
+}
+
+func (s *script) conversionOf(sh shape, d protoreflect.Descriptor) string {
+	if _, isMessage := d.(message); isMessage && sh == shapeDeclared {
+		return s.names[d.FullName()]
+	}
+	return scriptConversions[sh]
+}
+
+func (s *script) messageType(md message) string {
+	var fields []string
+	for _, fd := range fieldsOf(md) {
+		name, value := property(fd.JSONName()), s.typeOf(valueOf(fd))
+		switch {
+		case fd.IsMap():
+			value = "{ [key: string]: " + value + " }" // a Record could not contain its own message
+		case fd.IsList():
+			value += "[]"
+		case fd.ContainingOneof() != nil:
+			name += "?"
+		case fd.HasPresence():
+			value += " | null"
+		}
+		fields = append(fields, name+": "+value)
+	}
+	if len(fields) == 0 {
+		return "Record<string, never>"
+	}
+	return block(fields)
+}
+
+func (s *script) messageConversions(md message) string {
+	var fields []string
+	for _, fd := range fieldsOf(md) {
+		conversion := s.conversionOf(valueOf(fd))
+		if conversion == "" {
+			continue
+		}
+		if fd.IsMap() {
+			conversion = "map:" + conversion
+		}
+		fields = append(fields, fmt.Sprintf("%s: %q", property(fd.JSONName()), conversion))
+	}
+	return block(fields)
+}
+
+// kindTable describes all kinds, with one text for each message.
+func (s *script) kindTable(text func(message) string) string {
+	var kinds []string
+	for _, k := range s.kinds {
+		var parts []string
+		if k.state != nil {
+			parts = append(parts, "state: "+text(k.state))
+		} else {
+			parts = append(parts, "input: "+text(k.input), "result: "+text(k.result))
+		}
+		for _, group := range []struct {
+			name    string
+			methods []method
+		}{{"commands", k.commands}, {"queries", k.queries}, {"signals", k.signals}, {"tasks", k.tasks}} {
+			var methods []string
+			for _, m := range group.methods {
+				var texts []string
+				for _, md := range m.messages() {
+					texts = append(texts, text(md))
+				}
+				methods = append(methods, fmt.Sprintf("%s: [%s]", m.name, strings.Join(texts, ", ")))
+			}
+			if len(methods) > 0 {
+				parts = append(parts, group.name+": "+block(methods))
+			}
+		}
+		kinds = append(kinds, property(k.name)+": "+block(parts))
+	}
+	return block(kinds)
+}
+
+// block returns an object or its type, with one member on each line.
+func block(members []string) string {
+	if len(members) == 0 {
+		return "{}"
+	}
+	return "{\n  " + strings.ReplaceAll(strings.Join(members, ",\n"), "\n", "\n  ") + ",\n}"
+}
+
+func property(name string) string {
+	if identifier.MatchString(name) {
+		return name
+	}
+	return strconv.Quote(name)
+}
+
+// enumValues returns the quoted names of an enum's values.
+func enumValues(ed protoreflect.EnumDescriptor) (values []string) {
+	for i := range ed.Values().Len() {
+		values = append(values, strconv.Quote(string(ed.Values().Get(i).Name())))
+	}
+	return values
+}
