@@ -33,7 +33,7 @@ var layers = []layer{
 	{name: "support", packages: []string{"internal/..."}},
 	{name: "clients", packages: []string{
 		"cluster/client/...", "cluster/access", "cluster/ticket", "cluster/internal/tickets", "cluster/certs",
-		"cluster/hostport", "cluster/backup", "cluster/operator", "internal/apitypes", "internal/nodehttp", "internal/turnview",
+		"clients", "cluster/hostport", "cluster/backup", "cluster/operator", "internal/apitypes", "internal/nodehttp", "internal/turnview",
 	}},
 	{name: "node", packages: []string{"cluster/...", "cluster/internal/verify/record", "internal/pointintime"}},
 	{name: "verification", packages: []string{

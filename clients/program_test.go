@@ -1,0 +1,90 @@
+package clients_test
+
+import (
+	"errors"
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/emptypb"
+	"google.golang.org/protobuf/types/known/structpb"
+	"google.golang.org/protobuf/types/known/wrapperspb"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/testdata/statepb"
+	"github.com/ringmaster/ringmaster/actors/workflow"
+	"github.com/ringmaster/ringmaster/cluster/webhook"
+	"github.com/ringmaster/ringmaster/cmd"
+	"github.com/ringmaster/ringmaster/examples/counter"
+	"github.com/ringmaster/ringmaster/examples/steps"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// asProgram makes the test's binary act as a program with the kinds in this file.
+const asProgram = "CLIENTS_TEST_AS_PROGRAM"
+
+func TestMain(m *testing.M) {
+	if os.Getenv(asProgram) != "" {
+		cmd.Main(counter.Behavior(), steps.Behavior(), echoBehavior(), jobBehavior())
+		return
+	}
+	m.Run()
+}
+
+type (
+	number = *wrapperspb.Int64Value
+	leaf   = *statepb.Leaf
+)
+
+func echo[M proto.Message](name string) actors.Option {
+	return actors.On(actors.NewCommand[M, M]("echo", name), func(_ *actors.Tx[number], m M) (M, error) { return m, nil })
+}
+
+// echoBehavior returns requests of all shapes. The engine's own messages have fields such as from, list and bytes.
+func echoBehavior() *actors.Behavior {
+	return actors.Define("echo",
+		echo[*statepb.Kinds]("Kinds"), echo[*structpb.Value]("Value"), echo[*wrapperspb.BytesValue]("Bytes"), echo[*messages.Call]("List"),
+		actors.On(actors.NewCommand[number, number]("echo", "Set"), func(tx *actors.Tx[number], n number) (number, error) {
+			tx.State.Value = n.GetValue()
+			return n, nil
+		}),
+		actors.Read(actors.NewQuery[*emptypb.Empty, number]("echo", "Get"), func(v actors.View[number], _ *emptypb.Empty) (number, error) {
+			switch v.State.GetValue() {
+			case -1:
+				return nil, actors.Reject("negative", "the number is negative")
+			case -2:
+				return nil, errors.New("the handler has a bug")
+			}
+			return v.State, nil
+		}),
+	)
+}
+
+var (
+	job     = workflow.New[leaf, leaf]("job")
+	approve = workflow.NewSignal[number]("job", "Approve")
+	// remote has the tasks of the two workers.
+	remote = map[string]actors.Task[leaf, leaf]{
+		"NODE":   actors.NewTask[leaf, leaf]("job", "Node"),
+		"PYTHON": actors.NewTask[leaf, leaf]("job", "Python"),
+	}
+)
+
+// jobBehavior passes its input to the worker that starts the run's ID. Other runs add the number of a signal.
+func jobBehavior() *actors.Behavior {
+	options := []actors.Option{workflow.Accept(approve)}
+	policy := actors.TaskPolicy{MaxAttempts: actors.UnlimitedAttempts, Backoff: 10 * time.Millisecond, MaxBackoff: 100 * time.Millisecond}
+	for name, task := range remote {
+		worker := webhook.Worker{URL: os.Getenv(name + "_WORKER"), Secret: os.Getenv("WORKER_SECRET")}
+		options = append(options, webhook.Do(task, policy, worker), actors.Reports[number](task), workflow.Progress[number](task))
+	}
+	return workflow.Define(job, func(r *workflow.Run, in leaf) (leaf, error) {
+		if worker, _, _ := strings.Cut(r.ID(), "/"); remote[worker].Name() != "" {
+			return workflow.Task(r, "work", remote[worker], in).Get()
+		}
+		more, _ := approve.Receive(r, "approval", time.Hour)
+		return &statepb.Leaf{Text: in.GetText(), Number: in.GetNumber() + more.GetValue()}, nil
+	}, options...)
+}

@@ -1,0 +1,16 @@
+"""Calls Ringmaster's actors and workflows, follows live queries, and runs tasks.
+
+The package is not named ringmaster, because protoc generates a package of that name for gRPC clients.
+"""
+
+from ._client import Client, Listed
+from ._error import Outcome, Rejection, RingmasterError
+from ._live import Live
+from ._run import Failure, Run, RunStatus
+from ._tokens import Command, Kind, Query, Read, Signal, Task, Workflow
+from ._worker import Attempt, Canceled, PermanentError, Worker
+
+__all__ = [
+    "Attempt", "Canceled", "Client", "Command", "Failure", "Kind", "Listed", "Live", "Outcome", "PermanentError", "Query", "Read",
+    "Rejection", "RingmasterError", "Run", "RunStatus", "Signal", "Task", "Worker", "Workflow",
+]

@@ -1,0 +1,31 @@
+"""Calls one method of an actor."""
+
+from __future__ import annotations
+
+import re
+import uuid
+from typing import Any
+
+from ._convert import encode
+from ._error import validating
+from ._transport import Transport, actor_path
+
+
+def command(
+    transport: Transport, kind: str, key: str, method: str, request: object, idempotency_key: str | None, timeout: float | None,
+) -> Any:
+    """Returns the JSON of a command's reply."""
+    with validating():
+        body = encode(request)
+        if idempotency_key is None:
+            idempotency_key = uuid.uuid4().hex
+        elif not re.fullmatch("[!-~][ -~]*", idempotency_key):
+            raise ValueError("an idempotency key is printable ASCII")
+    return transport.request(f"/v1/actors/{actor_path(kind, key)}/{method}", body, timeout, idempotency_key)
+
+
+def query(transport: Transport, kind: str, key: str, method: str, request: object, max_lag: float | None, timeout: float | None) -> Any:
+    """Returns the JSON of a query's reply."""
+    with validating():
+        body = encode(request)
+    return transport.request(f"/v1/actors/{actor_path(kind, key)}/{method}", body, timeout, max_lag=max_lag)

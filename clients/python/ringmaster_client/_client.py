@@ -1,0 +1,112 @@
+"""The client of a cluster."""
+
+from __future__ import annotations
+
+import dataclasses
+import functools
+import ssl
+from collections.abc import Callable, Iterator, Sequence
+from typing import Generic, TypeVar, cast
+from urllib.parse import urlencode
+
+from . import _call
+from ._convert import decode, encode
+from ._credentials import Credentials
+from ._error import RingmasterError, validating
+from ._live import Live
+from ._run import Run
+from ._tokens import Command, Kind, Query, Read, Workflow
+from ._transport import Transport
+
+Request = TypeVar("Request")
+Reply = TypeVar("Reply")
+State = TypeVar("State")
+
+
+@dataclasses.dataclass(frozen=True)
+class Listed(Generic[State]):
+    """An actor in a list. version counts the turns that have changed it."""
+
+    key: str
+    version: int
+    state: State | None
+
+
+class Client:
+    """Calls one cluster, and retries on any node. It is safe for concurrent use by threads.
+
+    nodes are the URLs of some nodes, or of a load balancer. token is a token or a ticket. A function is called again before
+    a ticket expires, and when a node refuses it. timeout is how long a request is retried, in seconds, and at most 30 minutes.
+    """
+
+    def __init__(
+        self, nodes: Sequence[str], *, token: str | Callable[[], str] | None = None, timeout: float = 30, tls: ssl.SSLContext | None = None,
+    ) -> None:
+        self._transport = Transport(nodes, Credentials(token), timeout, tls)
+
+    def call(
+        self, method: Command[Request, Reply] | Query[Request, Reply], key: str, request: Request | None = None, *,
+        idempotency_key: str | None = None, max_lag: float | None = None, timeout: float | None = None,
+    ) -> Reply:
+        """Calls a command or a query of an actor. A command takes effect at most once.
+
+        Commands with the same idempotency_key take effect once, within an hour. By default, each gets a random key.
+        With max_lag, any replica may answer a query, with a state that is at most that many seconds old.
+        """
+        if isinstance(method, Query):
+            reply = _call.query(self._transport, method.kind, key, method.name, request, max_lag, timeout)
+        else:
+            reply = _call.command(self._transport, method.kind, key, method.name, request, idempotency_key, timeout)
+        return cast(Reply, decode(method.types[1], reply))
+
+    def follow(
+        self, query: Query[Request, Reply], key: str, request: Request | None = None, *, timeout: float | None = None,
+    ) -> Live[Reply]:
+        """Follows a query, by default without a time limit. After timeout seconds, the error has the code "timeout"."""
+        return Live(self._transport, query.kind, key, query.name, request, functools.partial(decode, query.types[1]), timeout)
+
+    def workflow(self, workflow: Workflow[Request, Reply], id: str) -> Run[Request, Reply]:
+        """Returns a run of a workflow, whether or not it has started."""
+        return Run(self._transport, workflow, id)
+
+    def read_together(self, reads: Sequence[Read[Reply]], *, timeout: float | None = None) -> Sequence[Reply]:
+        """Returns the replies of up to 100 queries as of one moment. If one rejects, it raises that rejection."""
+        if not reads:
+            return []
+        with validating():
+            calls = [{"kind": r.query.kind, "key": r.key, "method": r.query.name, "request": _or_empty(r.request)} for r in reads]
+            body = encode({"calls": calls})
+        results = self._transport.request("/v1/read-together", body, timeout)["results"]
+        for result in results:
+            if "error" in result:
+                raise RingmasterError(result["error"])
+        return [decode(read.query.types[1], result["reply"]) for read, result in zip(reads, results)]
+
+    def list(
+        self, kind: Kind[State], *, prefix: str = "", where: str | None = None, descending: bool = False, states: bool = False,
+        timeout: float | None = None,
+    ) -> Iterator[Listed[State]]:
+        """Yields the stored actors whose keys have a prefix, or whose states match a filter. End users get only their own."""
+        query = {"prefix": prefix, "order": "desc" if descending else "asc", "states": str(states).lower()}
+        if where is not None:
+            query["where"] = where
+        while query.get("after") != "":
+            page = self._transport.request(f"/v1/actors/{kind.kind}?{urlencode(query)}", None, timeout)
+            for actor in page["actors"]:
+                yield Listed(actor["key"], actor["version"], decode(kind.types[0], actor.get("state")))
+            query["after"] = page["next"]
+
+    def close(self) -> None:
+        """Closes the idle connections."""
+        for node in self._transport.nodes:
+            node.close()
+
+    def __enter__(self) -> Client:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+
+def _or_empty(request: object) -> object:
+    return {} if request is None else request

@@ -1,0 +1,62 @@
+"""Keeps and renews a token or a ticket."""
+
+from __future__ import annotations
+
+import base64
+import json
+import math
+import re
+import threading
+import time
+from collections.abc import Callable
+
+from ._error import AttemptFailed
+
+# After a failed renewal, the old token stays in use for this many seconds.
+_RENEWAL_PAUSE = 5.0
+
+
+class Credentials:
+    """Keeps a token until 80% of its lifetime has passed, or a node has refused it."""
+
+    def __init__(self, source: str | Callable[[], str] | None) -> None:
+        self._source = source
+        self._lock = threading.Lock()
+        self._text = None if callable(source) else _checked(source or "")
+        self._renew_at = math.inf
+        self.renews = callable(source)
+
+    def get(self) -> str:
+        """Returns the token, or "" if there is none. Concurrent requests share one renewal."""
+        with self._lock:
+            if callable(self._source) and (self._text is None or time.time() >= self._renew_at):
+                try:
+                    self._text = _checked(self._source())
+                    self._renew_at = time.time() + 0.8 * _lifetime(self._text)
+                except Exception as error:
+                    if self._text is None:
+                        raise AttemptFailed({"code": "no_token", "message": f"the function for the token failed: {error!r}"}) from error
+                    self._renew_at = time.time() + _RENEWAL_PAUSE
+            return self._text or ""
+
+    def discard(self, text: str) -> None:
+        """Forgets a token that a node has refused."""
+        with self._lock:
+            if self.renews and text == self._text:
+                self._text = None
+
+
+def _checked(token: str) -> str:
+    token = token.strip().lstrip("\ufeff")
+    if not re.fullmatch("[!-~]*", token):
+        raise ValueError("the token has spaces or characters outside of ASCII")
+    return token
+
+
+def _lifetime(token: str) -> float:
+    """Returns the lifetime of a JWT. The expiry itself would need a correct clock on this machine."""
+    try:
+        claims = json.loads(base64.urlsafe_b64decode(token.split(".")[1] + "=="))
+        return float(claims["exp"] - claims["iat"])
+    except (LookupError, TypeError, ValueError):
+        return math.inf  # other tokens are renewed when a node refuses them

@@ -1,0 +1,217 @@
+"""Sends requests to one node, and moves on to the next when it fails."""
+
+from __future__ import annotations
+
+import http.client
+import json
+import math
+import random
+import selectors
+import socket
+import ssl
+import threading
+import time
+from collections.abc import Sequence
+from typing import Any, NamedTuple
+from urllib.parse import quote, urlsplit
+
+from ._credentials import Credentials
+from ._error import AttemptFailed, RingmasterError, validating
+
+# Nodes remember a key for an hour, and a request is in transit for at most five minutes.
+_TIMEOUT_MAX = 30 * 60.0
+# The time that a node gets for a first attempt, and what the network may add to it.
+_FIRST_PATIENCE, _NETWORK_MARGIN = 5.0, 2.0
+# A retry with less time would only turn a known outcome into an unknown one.
+_ATTEMPT_MIN = 0.25
+# Nodes close a connection that is idle for two minutes.
+_IDLE_MAX = 60.0
+
+_CONNECTION_ERRORS = (OSError, http.client.HTTPException)
+
+
+class Countdown:
+    """The time that is left. Only the wall clock counts a machine's sleep, and only the other never jumps back."""
+
+    def __init__(self, seconds: float) -> None:
+        self._wall, self._steady = time.time() + seconds, time.monotonic() + seconds
+
+    def left(self) -> float:
+        return min(self._wall - time.time(), self._steady - time.monotonic())
+
+
+class Exchange(NamedTuple):
+    """A response whose body is not read yet. The connection forgets its socket if that ends with the response."""
+
+    connection: http.client.HTTPConnection
+    socket: socket.socket
+    response: http.client.HTTPResponse
+
+
+class Node:
+    """One node with its idle connections."""
+
+    def __init__(self, url: str, tls: ssl.SSLContext | None) -> None:
+        url = url.strip().rstrip("/")
+        self.url = url if "://" in url else "http://" + url
+        self._parts = urlsplit(self.url)
+        if self._parts.scheme not in ("http", "https") or not self._parts.hostname or self._parts.port == 0:
+            raise ValueError(f"{url!r} is not the URL of a node, such as http://localhost:7420")
+        self.prefix = self._parts.path
+        self._tls = tls or (ssl.create_default_context() if self._parts.scheme == "https" else None)
+        self._lock = threading.Lock()
+        self._idle: list[tuple[http.client.HTTPConnection, Countdown]] = []
+
+    def connect(self, timeout: float) -> http.client.HTTPConnection:
+        """Returns an open connection, which the caller closes or releases."""
+        with self._lock:
+            while self._idle:
+                connection, fresh = self._idle.pop()
+                if fresh.left() > 0 and not is_readable(connection.sock):
+                    connection.sock.settimeout(timeout)
+                    return connection
+                connection.close()
+        if self._parts.scheme == "https":
+            connection = http.client.HTTPSConnection(self._parts.netloc, timeout=timeout, context=self._tls)
+        else:
+            connection = http.client.HTTPConnection(self._parts.netloc, timeout=timeout)
+        try:
+            connection.connect()
+        except OSError as error:
+            connection.close()
+            raise self.unreachable(error, in_doubt=False) from error
+        return connection
+
+    def release(self, connection: http.client.HTTPConnection) -> None:
+        with self._lock:
+            if connection.sock is not None:
+                self._idle.append((connection, Countdown(_IDLE_MAX)))
+
+    def close(self) -> None:
+        with self._lock:
+            while self._idle:
+                self._idle.pop()[0].close()
+
+    def unreachable(self, error: Exception, in_doubt: bool = True) -> AttemptFailed:
+        return AttemptFailed({"code": "unreachable", "message": f"no answer from {self.url}: {error}"}, in_doubt)
+
+    def bad_response(self, status: int) -> AttemptFailed:
+        """Describes the response of something other than a node. A proxy's error may pass."""
+        code = "unreachable" if status >= 500 or status in (408, 429) else "bad_response"
+        message = f"{self.url} answered with status {status}, but not as a node; check the URL and any proxy"
+        return AttemptFailed({"code": code, "message": message}, in_doubt=True)
+
+
+def is_readable(connection: socket.socket) -> bool:
+    """Reports whether a socket has input. Between two messages, that means that its peer has closed it."""
+    with selectors.DefaultSelector() as selector:
+        selector.register(connection, selectors.EVENT_READ)
+        return bool(selector.select(0))
+
+
+def actor_path(kind: str, key: str) -> str:
+    with validating():
+        if not isinstance(key, str) or not key:
+            raise ValueError(f"{key!r} cannot be a key")
+        return f"{kind}/{quote(key, safe='')}"
+
+
+class Transport:
+    """The nodes and the credentials of a client. It is safe for concurrent use."""
+
+    def __init__(self, nodes: Sequence[str], credentials: Credentials, timeout: float, tls: ssl.SSLContext | None) -> None:
+        if isinstance(nodes, str) or not nodes:
+            raise ValueError('nodes must be a list of URLs, such as ["http://localhost:7420"]')
+        self.nodes = [Node(url, tls) for url in nodes]
+        self.node = random.choice(self.nodes)
+        self.credentials, self._timeout = credentials, timeout
+
+    def request(
+        self, path: str, body: bytes | None, timeout: float | None, idempotency_key: str | None = None, max_lag: float | None = None,
+    ) -> Any:
+        """Returns the JSON of a response. All attempts of a command have the same key, so it takes effect once."""
+        countdown = Countdown(min(self._timeout if timeout is None else timeout, _TIMEOUT_MAX))
+        headers = {"Idempotency-Key": idempotency_key} if idempotency_key else {}
+        if max_lag:
+            headers["Read"] = f"stale; max-lag={math.ceil(max_lag * 1000)}ms"
+        retries, patience, in_doubt = Retries(self), _FIRST_PATIENCE, False
+        while True:
+            node, began = self.node, time.monotonic()
+            try:
+                return self._attempt(node, path, body, headers, patience, countdown)
+            except AttemptFailed as failure:
+                in_doubt = in_doubt or (failure.in_doubt and idempotency_key is not None)
+                delay = retries.delay_after(failure, node)
+                if delay + _ATTEMPT_MIN > countdown.left():
+                    raise RingmasterError(failure.problem, idempotency_key, in_doubt) from failure.__cause__
+            patience = max(patience, 2 * (time.monotonic() - began))  # the handler may be slow
+            time.sleep(delay)
+
+    def _attempt(self, node: Node, path: str, body: bytes | None, headers: dict[str, str], patience: float, countdown: Countdown) -> Any:
+        headers = {**headers, "Request-Timeout": f"{math.ceil(1000 * min(patience, 0.9 * countdown.left()))}ms"}
+        connection, _, response = self.open(node, path, body, headers, patience + _NETWORK_MARGIN, countdown)
+        try:
+            text = response.read()
+        except _CONNECTION_ERRORS as error:
+            connection.close()
+            raise node.unreachable(error) from error
+        node.release(connection)
+        try:
+            return json.loads(text)
+        except ValueError:
+            raise node.bad_response(response.status) from None
+
+    def open(
+        self, node: Node, path: str, body: bytes | None, headers: dict[str, str], timeout: float, countdown: Countdown,
+    ) -> Exchange:
+        """Sends one request, and returns a successful response."""
+        token = self.credentials.get()
+        if token:
+            headers = {**headers, "Authorization": "Bearer " + token}
+        if body is not None:
+            headers = {**headers, "Content-Type": "application/json"}
+        connection = node.connect(max(min(timeout, countdown.left()), 0.001))
+        if countdown.left() <= 0:  # the machine may have slept
+            node.release(connection)
+            raise AttemptFailed({"code": "unavailable", "message": "the timeout ended before the request was sent"})
+        try:
+            connection.request("GET" if body is None else "POST", node.prefix + path, body, headers)
+            sock, response = connection.sock, connection.getresponse()
+            if response.status // 100 == 2:
+                return Exchange(connection, sock, response)
+            text = response.read()
+        except _CONNECTION_ERRORS as error:
+            connection.close()
+            raise node.unreachable(error) from error
+        node.release(connection)
+        try:
+            problem = json.loads(text)
+        except ValueError:
+            problem = None
+        if not isinstance(problem, dict) or "explain" not in problem:
+            raise node.bad_response(response.status)
+        if problem["code"] == "unauthenticated":
+            self.credentials.discard(token)
+        raise AttemptFailed(problem, in_doubt=problem["code"] in ("outcome_unknown", "internal", "session_expired"))
+
+
+class Retries:
+    """Counts the failures of one request in a row."""
+
+    def __init__(self, transport: Transport) -> None:
+        self._transport = transport
+        self._failures = self._refusals = 0
+
+    def delay_after(self, failure: AttemptFailed, node: Node) -> float:
+        """Leaves a node that has failed, and returns the delay before the next attempt; infinity if there is none."""
+        transport, code = self._transport, failure.problem["code"]
+        # During a rolling upgrade, only some nodes may accept a new token.
+        if code == "unauthenticated" and transport.credentials.renews and self._refusals < len(transport.nodes):
+            self._refusals += 1
+        elif not failure.temporary:
+            return math.inf
+        if node is transport.node and code not in ("overloaded", "no_token"):
+            transport.node = transport.nodes[(transport.nodes.index(node) + 1) % len(transport.nodes)]
+        self._failures += 1
+        delay: float = max(min(0.025 * 2 ** min(self._failures, 10), 2.0), failure.problem.get("retry_after_ms", 0) / 1000)
+        return delay * random.uniform(1, 1.5)

@@ -1,0 +1,82 @@
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { after, type TestContext, test } from "node:test";
+import { connect } from "@ringmaster/client";
+import { chromium, type Page, type Request } from "playwright-core";
+import { api } from "./api.js";
+
+const { NODES = "", CONTROL = "", TOKEN = "", CHROMIUM = "", COMMANDS } = process.env;
+const nodes = NODES.split(",");
+const timeout = 240_000;
+const admin = connect(api, { nodes, token: TOKEN, timeout });
+const browser = await chromium.launch({ executablePath: CHROMIUM });
+after(() => browser.close());
+
+async function newPage(t: TestContext): Promise<Page> {
+  const page = await browser.newPage();
+  page.setDefaultTimeout(timeout);
+  page.on("pageerror", assert.fail);
+  t.after(() => page.close());
+  return page;
+}
+
+const pageURL = `${CONTROL}/page.html?${nodes.map((node) => `node=${node}`).join("&")}`;
+
+test("a page with 50 hooks makes calls, and recovers", async (t) => {
+  const page = await newPage(t);
+  const streams: Request[] = [];
+  page.on("request", (request) => request.url().endsWith("/v1/live") && streams.push(request));
+  const shows = (id: string, text: string) => page.locator(`[id="${id}"]`, { hasText: new RegExp(`^${text}$`) }).waitFor();
+  const connected = (count: number) =>
+    page.waitForFunction((count) => document.querySelectorAll("[data-connected=true]").length === count, count);
+
+  await page.goto(pageURL);
+  await connected(50);
+  assert.equal(streams[0].postDataJSON().calls.length, 50, "one stream has all queries, although React mounts them twice");
+  await page.locator('[id="bob/7"]').click();
+  await shows("bob/7", "1");
+
+  // While the backend is down, the ticket expires.
+  await page.route("**/ticket/**", (route) => route.abort());
+  await connected(0);
+  await admin.actor("counter", "bob/8").call("Add", { delta: 8 });
+  await page.unrouteAll();
+  await shows("bob/8", "8");
+  await connected(50);
+
+  const restart = fetch(`${CONTROL}/restart/012`);
+  await connected(0);
+  await page.locator('[id="bob/7"]').click();
+  await restart;
+  await shows("bob/7", "2");
+  await connected(50);
+
+  await page.locator("input").fill("eve/1");
+  await shows("eve/1", "forbidden");
+  await admin.actor("counter", "bob/49").call("Add", { delta: 2n ** 62n + 1n });
+  await shows("bob/49", `${2n ** 62n + 1n}`);
+  await page.waitForRequest((request) => request.url().endsWith("/v1/live") && !request.postData()?.includes('"bob/0"'));
+});
+
+// Playwright would record each request, which takes most of the time.
+test(`${COMMANDS} commands under kills take effect once`, async (t) => {
+  const profile = await mkdtemp(join(tmpdir(), "chromium-"));
+  const offline = ["--disable-background-networking", "--disable-component-update", "--disable-sync", "--disable-quic", "--no-first-run"];
+  const flags = ["--headless", "--disable-gpu", `--user-data-dir=${profile}`, ...offline];
+  if (process.getuid?.() === 0) flags.push("--no-sandbox");
+  const child = spawn(CHROMIUM, [...flags, `${pageURL}&token=${TOKEN}&commands=${COMMANDS}`], { stdio: "ignore" });
+  const exit = once(child, "exit");
+  t.after(async () => {
+    child.kill();
+    await exit;
+    await rm(profile, { recursive: true, force: true, maxRetries: 10 });
+  });
+  // The page stores its result as the key of an actor.
+  for await (const { value } of admin.actor("counter", "browser-ended").query("Get").follow()) if (value) break;
+  const { value: result } = await admin.list("echo", { prefix: "browser:" }).next();
+  assert.equal(result?.key, "browser: passed");
+});

@@ -1,0 +1,204 @@
+"""Uses the installed package against three nodes, and against mocks that fail in chosen ways."""
+
+import itertools
+import json
+import math
+import os
+import threading
+import time
+import unittest
+from collections.abc import Callable
+from concurrent.futures import Future, ThreadPoolExecutor
+from http.server import BaseHTTPRequestHandler, HTTPServer
+from typing import Any
+from unittest import mock
+from urllib.request import urlopen
+
+from ringmaster_client import Client, RingmasterError
+
+import api
+
+NODES, CONTROL, TOKEN = os.environ["NODES"].split(","), os.environ["CONTROL"], os.environ["TOKEN"]
+TIMEOUT, BIG, ONE = 240, 2**63 - 1, api.AddRequest(delta=1)
+
+Response = Callable[[], bytes]
+
+
+def control(path: str) -> str:
+    with urlopen(CONTROL + path, timeout=TIMEOUT) as response:
+        return str(response.read().decode())
+
+
+def answer(status: int, body: str = "", missing: int = 0, **problem: object) -> Response:
+    body = body or json.dumps({"message": "no", "explain": "RM-0000", **problem})
+    return lambda: f"HTTP/1.0 {status} Mock\r\nContent-Length: {len(body) + missing}\r\n\r\n{body}".encode()
+
+
+def hang_up() -> bytes:
+    return b""
+
+
+class ClientTest(unittest.TestCase):
+    def setUp(self) -> None:
+        self.client = self.enterContext(Client(NODES, token=TOKEN, timeout=TIMEOUT))
+
+    def error_of(self, call: Callable[[], object]) -> RingmasterError:
+        with self.assertRaises(RingmasterError) as caught:
+            call()
+        return caught.exception
+
+    def serve(self, *responses: Response) -> tuple[Client, list[str]]:
+        """Returns a client of a server that gives each response once, and the idempotency keys that the server gets."""
+        keys: list[str] = []
+
+        class Handler(BaseHTTPRequestHandler):
+            def do_POST(self) -> None:
+                self.rfile.read(int(self.headers["Content-Length"]))
+                keys.append(self.headers["Idempotency-Key"])
+                self.wfile.write(responses[len(keys) - 1]())
+
+        server = self.enterContext(HTTPServer(("127.0.0.1", 0), Handler))
+        threading.Thread(target=server.serve_forever, args=(0.01,)).start()
+        self.addCleanup(server.shutdown)
+        return self.enterContext(Client([f"127.0.0.1:{server.server_port}"], timeout=math.inf)), keys
+
+    def test_values_keep_their_types(self) -> None:
+        key = "python: café 100%/?#"
+        sent = api.StateKinds(
+            plain_int64=-BIG - 1, plain_uint64=2**64 - 1, plain_bytes=b"\0\xff>", plain_enum="COLOR_RED", optional_sint64=0,
+            repeated_float=[0.5, -math.inf], to_bytes={"a": b"1"}, from_int64={BIG: api.Leaf(text="\n", number=BIG)},
+            flags=api.Flags(names={True: "yes", False: "no"}), oneof_message=api.StateKinds(repeated_fixed64=[BIG, 7]),
+        )
+        self.assertEqual(self.client.call(api.echo.kinds, key, sent), sent)
+        self.assertEqual(self.client.call(api.echo.set, "..", BIG), BIG)
+        self.assertEqual(self.client.call(api.echo.get, "..", max_lag=0.001), BIG)
+        self.assertEqual(self.client.call(api.echo.value, key, {"a": [1, "2", None]}), {"a": [1, "2", None]})
+        self.assertEqual(self.client.call(api.echo.bytes, key, b"\xfe"), b"\xfe")
+        call = api.Call(payload=b"1", question=api.Question(list=api.ListActors(prefix="a")))
+        self.assertEqual(self.client.call(api.echo.list, key, call), call)
+
+    def test_mistakes_do_not_run(self) -> None:
+        add, anonymous = api.counter.add, self.enterContext(Client(NODES))
+        calls: list[tuple[str, Callable[[], object]]] = [
+            ("invalid", lambda: self.client.call(add, "a", api.Leaf())),  # type: ignore[misc]
+            ("invalid", lambda: self.client.call(add, None)),  # type: ignore[arg-type]
+            ("invalid", lambda: self.client.call(add, "\ud800")),
+            ("invalid", lambda: self.client.call(add, "a", api.AddRequest(delta=2**63))),
+            ("invalid", lambda: self.client.call(add, "a", idempotency_key="é")),
+            ("unauthenticated", lambda: anonymous.call(add, "a")),
+        ]
+        for code, call in calls:
+            error = self.error_of(call)
+            self.assertEqual((error.code, error.outcome), (code, "not_run"), error)
+        for _ in range(2):
+            self.assertEqual(self.client.call(add, "python-big", api.AddRequest(delta=BIG), idempotency_key="once").value, BIG)
+        error = self.error_of(lambda: self.client.call(add, "python-big", ONE))
+        self.assertEqual((error.outcome, error.rejection and error.rejection.code), ("rejected", "overflow"))
+
+    def test_an_error_says_whether_any_attempt_may_have_run(self) -> None:
+        forbidden = answer(403, code="forbidden")
+        cases: list[tuple[str, list[Response]]] = [
+            ("not_run", [answer(503, code="unavailable"), answer(429, code="overloaded"), forbidden]),
+            ("not_run", [answer(500, code="failed")]),
+            ("not_run", [hang_up, answer(409, code="fenced")]),
+            ("unknown", [hang_up, forbidden]),
+            ("unknown", [answer(200, "1", missing=1), answer(500, code="failed")]),
+            ("unknown", [answer(502, "Bad Gateway"), answer(503, code="unavailable"), forbidden]),
+            ("unknown", [answer(504, code="outcome_unknown"), forbidden]),
+            ("unknown", [answer(500, code="internal")]),
+            ("unknown", [answer(200, "<html>")]),
+            ("rejected", [hang_up, answer(422, code="rejected")]),
+            ("committed", [answer(504, code="outcome_unknown", committed=True)]),
+        ]
+        for want, responses in cases:
+            client, keys = self.serve(*responses)
+            error = self.error_of(lambda: client.call(api.counter.add, "a"))
+            self.assertEqual((error.outcome, keys), (want, [error.idempotency_key] * len(responses)), error)
+
+    def test_no_retry_after_the_hour_of_deduplication(self) -> None:
+        def sleep_for_an_hour() -> bytes:
+            self.enterContext(mock.patch("time.time", return_value=time.time() + 3600))
+            return b""
+
+        client, keys = self.serve(sleep_for_an_hour)
+        self.assertEqual((self.error_of(lambda: client.call(api.counter.add, "a")).outcome, len(keys)), ("unknown", 1))
+
+    def test_tickets_are_renewed(self) -> None:
+        tickets = itertools.chain(["not a token", "revoked"], (control("/ticket/cat/2") for _ in itertools.count()))
+        renewed = threading.Event()
+
+        def ticket() -> str:
+            renewed.set()
+            return next(tickets)
+
+        cat = self.enterContext(Client(NODES, token=ticket, timeout=TIMEOUT))
+        self.client.call(api.counter.add, "cathy/1", ONE)
+        cat.call(api.counter.add, "cat/1", ONE)
+        self.assertEqual([actor.key for actor in cat.list(api.counter.kind)], ["cat/1"])
+        self.assertEqual(self.error_of(lambda: next(cat.follow(api.counter.get, "cathy/1"))).code, "forbidden")
+        with ThreadPoolExecutor() as pool, cat.follow(api.counter.get, "cat/1") as counts:
+            self.assertEqual(next(counts).value, 1)
+            renewed.clear()
+            second = pool.submit(lambda: next(counts))
+            self.assertTrue(renewed.wait(TIMEOUT))
+            self.client.call(api.counter.add, "cat/1", ONE)
+            self.assertEqual(second.result(TIMEOUT), api.Count(value=2))
+            rest = pool.submit(lambda: list(counts))
+        self.assertEqual(rest.result(TIMEOUT), [])
+
+    def test_lists_and_reads_of_one_moment(self) -> None:
+        keys = [f"sheet/{i}" for i in range(229, 99, -1)]
+        for key in keys:
+            self.client.call(api.echo.set, key, BIG)
+        listed = self.client.list(api.echo.kind, prefix="sheet/", descending=True, states=True)
+        self.assertEqual([(actor.key, actor.state) for actor in listed], [(key, BIG) for key in keys])
+        self.assertEqual(self.client.read_together([api.echo.get.of(keys[0]), api.echo.get.of("none")]), [BIG, 0])
+
+    def test_workflows(self) -> None:
+        run = self.client.workflow(api.job.workflow, "python-1")
+        self.assertEqual(self.error_of(run.result).outcome, "rejected")
+        self.assertEqual(run.start(api.Leaf(text="a", number=BIG - 1)).waiting, ["approval"])
+        self.assertEqual(self.error_of(lambda: run.result(timeout=0.05)).code, "timeout")
+        run.signal(api.job.approve, 1)
+        self.assertEqual(run.result(), api.Leaf(text="a", number=BIG))
+        self.assertEqual(run.status().result, run.result())
+
+        steps = self.client.workflow(api.steps.workflow, "python-2")
+        steps.start(3)
+        self.assertEqual(steps.result(), 3)
+
+        canceled = self.client.workflow(api.job.workflow, "python-3")
+        canceled.start(api.Leaf())
+        canceled.cancel("changed my mind")
+        error = self.error_of(canceled.result)
+        self.assertEqual((error.code, error.rejection and error.rejection.code), ("run_failed", "canceled"))
+
+    def test_a_live_query_continues_after_a_rejection(self) -> None:
+        with self.client.follow(api.echo.get, "python-live") as numbers:
+            self.assertEqual(next(numbers), 0)
+            for number, code in ((-1, "rejected"), (-2, "failed")):
+                self.client.call(api.echo.set, "python-live", number)
+                self.assertEqual(self.error_of(lambda: next(numbers)).code, code)
+            self.client.call(api.echo.set, "python-live", BIG)
+            self.assertEqual(next(numbers), BIG)
+
+    def test_commands_under_kills_take_effect_once(self) -> None:
+        commands, keys, numbers = int(os.environ["COMMANDS"]), [f"python/{i}" for i in range(20)], itertools.count(1)
+        per_key, per_round = commands // len(keys), commands // 10 * 3
+        restarts: list[Future[Any]] = []
+
+        def add(key: str) -> None:
+            for want in range(1, per_key + 1):
+                node, sent = divmod(next(numbers), per_round)
+                if sent == per_round - 40:
+                    restarts.append(pool.submit(control, f"/restart/{node}"))
+                if per_round / 2 <= sent < per_round - 40 and restarts:  # the cluster is whole, and under load again, before a kill
+                    restarts[-1].result()
+                self.assertEqual(self.client.call(api.counter.add, key, ONE).value, want)
+
+        with ThreadPoolExecutor(len(keys) + 2) as pool, self.client.follow(api.counter.get, keys[0]) as counts:
+            seen = pool.submit(lambda: list(itertools.takewhile(lambda value: value < per_key, (count.value for count in counts))))
+            list(pool.map(add, keys))
+            self.assertEqual(seen.result(TIMEOUT), sorted(set(seen.result())))
+        self.assertEqual(len([restart.result() for restart in restarts]), 3)
+        self.assertEqual({count.value for count in self.client.read_together([api.counter.get.of(key) for key in keys])}, {per_key})

@@ -1,0 +1,54 @@
+import { Actor } from "./actor.js";
+import { decode } from "./convert.js";
+import { RingmasterError } from "./error.js";
+import { LiveQueries } from "./live.js";
+import { Run } from "./run.js";
+import { Transport } from "./transport.js";
+/** Calls one cluster. It needs no closing: only subscriptions keep a connection open. */
+export class Client {
+    #session;
+    constructor(api, options) {
+        const transport = new Transport(options);
+        this.#session = { api, transport, live: new LiveQueries(transport) };
+    }
+    /** Returns an actor. Every key exists, with an empty state. */
+    actor(kind, key) {
+        return new Actor(this.#session, kind, key);
+    }
+    /** Returns a run of a workflow, whether or not it has started. */
+    workflow(kind, id) {
+        return new Run(this.#session, kind, id);
+    }
+    /** Yields the stored actors of a kind. End users get their own, and no others. */
+    async *list(kind, { prefix, where, descending, states, ...options } = {}) {
+        const { api, transport } = this.#session;
+        const query = new URLSearchParams({
+            ...(prefix && { prefix }),
+            ...(where !== undefined && { where }),
+            ...(descending && { order: "desc" }),
+            ...(states && { states: "true" }),
+        });
+        do {
+            const page = await transport.request(`/v1/actors/${kind}?${query}`, options);
+            for (const { key, version, state } of page.actors)
+                yield { key, version, state: decode(api, api.kinds[kind]?.state, state) };
+            query.set("after", page.next);
+        } while (query.get("after"));
+    }
+    /** Returns the replies of up to 100 queries as of one moment. If one rejects, it throws that rejection. */
+    async readTogether(queries, options) {
+        if (!queries.length)
+            return [];
+        const body = `{"calls":[${queries.map(({ id }) => `{${id}}`)}]}`;
+        const { results } = await this.#session.transport.request("/v1/read-together", { ...options, body });
+        return results.map(({ reply, error }, i) => {
+            if (error)
+                throw new RingmasterError(error);
+            return queries[i]?.decode(reply);
+        });
+    }
+}
+/** Returns a client for the kinds of a generated file. It sends nothing until the first call. */
+export function connect(api, options) {
+    return new Client(api, options);
+}

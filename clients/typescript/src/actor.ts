@@ -1,0 +1,91 @@
+import { decode, encode } from "./convert.js";
+import { validated } from "./error.js";
+import type { LiveQueries } from "./live.js";
+import { Query } from "./query.js";
+import type { RequestOptions, Transport } from "./transport.js";
+import type { Api, Arguments, KindSchema, Part, ReplyOf, RequestOf } from "./types.js";
+
+/** The options of a command or a query. */
+export interface CallOptions extends RequestOptions {
+  /** Calls with the same key take effect once, within an hour. By default, each command gets a random key. */
+  idempotencyKey?: string | undefined;
+  /** Lets any replica answer a query, with a state that is at most this many milliseconds old. */
+  maxLag?: number | undefined;
+}
+
+/** What the actors of a client share. */
+export interface Session {
+  api: Api;
+  transport: Transport;
+  live: LiveQueries;
+}
+
+type Queries<Kind> = Part<Kind, "queries">;
+type Callable<Kind> = Part<Kind, "commands"> & Queries<Kind>;
+
+/** One actor. Creating one sends nothing. */
+export class Actor<Kind = unknown> {
+  protected readonly session: Session;
+  protected readonly schema: KindSchema;
+
+  constructor(
+    session: Session,
+    readonly kind: string,
+    readonly key: string,
+  ) {
+    this.session = session;
+    this.schema = session.api.kinds[kind] ?? {};
+  }
+
+  /** Calls a command or a query, and retries on any node. A command takes effect at most once. */
+  async call<Name extends keyof Callable<Kind> & string>(
+    name: Name,
+    ...[request, options]: Arguments<RequestOf<Callable<Kind>[Name]>, [options?: CallOptions]>
+  ): Promise<ReplyOf<Callable<Kind>[Name]>> {
+    const query = this.schema.queries?.[name];
+    const [requestType, replyType] = query ?? this.schema.commands?.[name] ?? [];
+    return decode(this.session.api, replyType, await this.send(name, !query, requestType, request, options));
+  }
+
+  /** Describes a query, to follow it, or to read it together with others. */
+  query<Name extends keyof Queries<Kind> & string>(
+    name: Name,
+    ...[request]: Arguments<RequestOf<Queries<Kind>[Name]>>
+  ): Query<ReplyOf<Queries<Kind>[Name]>> {
+    const [requestType, replyType] = this.schema.queries?.[name] ?? [];
+    return this.describe(name, requestType, request, (json) => decode(this.session.api, replyType, json));
+  }
+
+  protected describe<T>(method: string, type: string | undefined, request: unknown, decodeReply: (json: unknown) => T): Query<T> {
+    const id = validated(() => {
+      encodeURIComponent(this.key); // fails for a lone surrogate, which a node would read as another key
+      const names = JSON.stringify({ kind: this.kind, key: this.key, method }).slice(1, -1);
+      return `${names},"request":${encode(this.session.api, type, request)}`;
+    });
+    return new Query(this.session.live, id, decodeReply);
+  }
+
+  protected async send(method: string, isCommand: boolean, type: string | undefined, request: unknown, options: CallOptions = {}) {
+    const { timeout, signal, maxLag } = options;
+    const idempotencyKey = isCommand ? (options.idempotencyKey ?? randomKey()) : undefined;
+    const body = validated(() => {
+      if (isCommand && !/^[!-~][ -~]*$/.test(idempotencyKey as string)) throw new Error("an idempotency key is printable ASCII");
+      return encode(this.session.api, type, request);
+    });
+    return this.session.transport.request(`/v1/actors/${this.path()}/${method}`, { timeout, signal, maxLag, body, idempotencyKey });
+  }
+
+  /** Returns the kind and the key, for a URL. */
+  protected path(): string {
+    return validated(() => {
+      // A missing key must not become the actor "undefined", and URLs resolve dots.
+      if (typeof this.key !== "string" || /^\.{0,2}$/.test(this.key)) throw new Error(`${JSON.stringify(this.key)} cannot be a key`);
+      return `${this.kind}/${encodeURIComponent(this.key)}`;
+    });
+  }
+}
+
+/** Pages without HTTPS lack crypto.randomUUID. */
+function randomKey(): string {
+  return Array.from(crypto.getRandomValues(new Uint32Array(4)), (word) => word.toString(36)).join("-");
+}

@@ -1,0 +1,88 @@
+import { Actor, type Session } from "./actor.js";
+import { decode } from "./convert.js";
+import { type Problem, RingmasterError } from "./error.js";
+import { LiveQueries } from "./live.js";
+import type { Query } from "./query.js";
+import { Run } from "./run.js";
+import { type Options, type RequestOptions, Transport } from "./transport.js";
+import type { Api, Part } from "./types.js";
+
+/** Selects the actors of a list. The timeout applies to each page. */
+export interface ListOptions extends RequestOptions {
+  /** The start of their keys. */
+  prefix?: string | undefined;
+  /** A filter for an index, such as `status = STATUS_OPEN`. It excludes a prefix. */
+  where?: string | undefined;
+  descending?: boolean | undefined;
+  /** Includes the states, which needs the permission to read them. */
+  states?: boolean | undefined;
+}
+
+/** An actor in a list. */
+export interface Listed<State> {
+  key: string;
+  /** How many turns have changed the actor. */
+  version: number;
+  state?: State;
+}
+
+type With<Kinds, Field extends string> = { [Name in keyof Kinds]: Field extends keyof Kinds[Name] ? Name : never }[keyof Kinds] & string;
+
+/** Calls one cluster. It needs no closing: only subscriptions keep a connection open. */
+export class Client<Kinds> {
+  readonly #session: Session;
+
+  constructor(api: Api<Kinds>, options: Options) {
+    const transport = new Transport(options);
+    this.#session = { api, transport, live: new LiveQueries(transport) };
+  }
+
+  /** Returns an actor. Every key exists, with an empty state. */
+  actor<Name extends With<Kinds, "state">>(kind: Name, key: string): Actor<Kinds[Name]> {
+    return new Actor(this.#session, kind, key);
+  }
+
+  /** Returns a run of a workflow, whether or not it has started. */
+  workflow<Name extends With<Kinds, "input">>(kind: Name, id: string): Run<Kinds[Name]> {
+    return new Run(this.#session, kind, id);
+  }
+
+  /** Yields the stored actors of a kind. End users get their own, and no others. */
+  async *list<Name extends keyof Kinds & string>(
+    kind: Name,
+    { prefix, where, descending, states, ...options }: ListOptions = {},
+  ): AsyncGenerator<Listed<Part<Kinds[Name], "state", unknown>>, void> {
+    const { api, transport } = this.#session;
+    const query = new URLSearchParams({
+      ...(prefix && { prefix }),
+      ...(where !== undefined && { where }),
+      ...(descending && { order: "desc" }),
+      ...(states && { states: "true" }),
+    });
+    do {
+      const page = await transport.request<{ actors: Listed<unknown>[]; next: string }>(`/v1/actors/${kind}?${query}`, options);
+      for (const { key, version, state } of page.actors) yield { key, version, state: decode(api, api.kinds[kind]?.state, state) };
+      query.set("after", page.next);
+    } while (query.get("after"));
+  }
+
+  /** Returns the replies of up to 100 queries as of one moment. If one rejects, it throws that rejection. */
+  async readTogether<const Queries extends readonly Query<unknown>[]>(
+    queries: Queries,
+    options?: RequestOptions,
+  ): Promise<{ -readonly [I in keyof Queries]: Queries[I] extends Query<infer Reply> ? Reply : never }> {
+    if (!queries.length) return [] as never;
+    type Response = { results: { reply?: unknown; error?: Problem }[] };
+    const body = `{"calls":[${queries.map(({ id }) => `{${id}}`)}]}`;
+    const { results } = await this.#session.transport.request<Response>("/v1/read-together", { ...options, body });
+    return results.map(({ reply, error }, i) => {
+      if (error) throw new RingmasterError(error);
+      return queries[i]?.decode(reply);
+    }) as never;
+  }
+}
+
+/** Returns a client for the kinds of a generated file. It sends nothing until the first call. */
+export function connect<Kinds>(api: Api<Kinds>, options: Options): Client<Kinds> {
+  return new Client(api, options);
+}

@@ -1,0 +1,191 @@
+import { createHmac, timingSafeEqual } from "node:crypto";
+import type { IncomingMessage, ServerResponse } from "node:http";
+import { decode, encode } from "./convert.js";
+import { RingmasterError, textOf } from "./error.js";
+import type { Api, Input, Part, ReplyOf } from "./types.js";
+
+/** One attempt of a task. */
+export interface Task<Report = never> {
+  /** All attempts have the same ID. Pass it to other systems as an idempotency key. */
+  id: string;
+  /** The actor that started the task, and the task's label. */
+  kind: string;
+  key: string;
+  label: string;
+  /** Counts from 1. */
+  attempt: number;
+  /** Aborts when the attempt times out, is canceled or is replaced. Return then. */
+  signal: AbortSignal;
+  /** The last report that took effect in an earlier attempt. */
+  lastReport: Report | undefined;
+  /** Sends progress. Reports take effect once, in order, and before the result. It throws once the signal has aborted. */
+  report(progress: Input<Report>): Promise<void>;
+}
+
+/** Ends a task without further attempts. With a code, it is a rejection. */
+export class PermanentError extends Error {
+  override name = "PermanentError";
+
+  constructor(
+    message: string,
+    readonly code = "",
+  ) {
+    super(message);
+  }
+}
+
+type TaskFunction<Types> = (
+  request: Part<Types, "0">,
+  task: Task<Part<Types, "2", never>>,
+) => Input<ReplyOf<Types>> | Promise<Input<ReplyOf<Types>>>;
+
+/** The functions of a worker, by kind and task. */
+export type Tasks<Kinds> = {
+  [Kind in keyof Kinds]?: { [Name in keyof Part<Kinds[Kind], "tasks">]?: TaskFunction<Part<Kinds[Kind], "tasks">[Name]> };
+};
+
+type Functions = Record<string, Record<string, (request: unknown, task: Task<unknown>) => unknown> | undefined>;
+
+interface Attempt extends Pick<Task, "id" | "kind" | "key" | "label" | "attempt"> {
+  task: string;
+  request: unknown;
+  last_report?: unknown;
+}
+
+/** A recorded request is useless after this many seconds. */
+const tolerance = 5 * 60;
+const bodyBytesMax = 64 << 20;
+/** Tells the node and any proxy that a slow attempt is alive. */
+const keepaliveInterval = 10_000;
+const responseHeaders = { "Content-Type": "application/x-ndjson", "X-Accel-Buffering": "no" };
+
+/**
+ * Returns a request listener for `http.createServer` that runs tasks. `secret` is that of the behavior's
+ * `webhook.Worker`. While you change it, pass the old and the new one.
+ */
+export function worker<Kinds>(
+  api: Api<Kinds>,
+  secret: string | readonly string[] | undefined,
+  tasks: NoInfer<Tasks<Kinds>>,
+): (request: IncomingMessage, response: ServerResponse) => void {
+  const keys = [secret ?? ""].flat().map(parseSecret);
+  const functions = tasks as Functions;
+  for (const [kind, ofKind] of Object.entries(functions)) {
+    for (const name of Object.keys(ofKind ?? {})) {
+      if (!api.kinds[kind]?.tasks?.[name]) throw new Error(`the generated types have no task ${kind}.${name}`);
+    }
+  }
+  return (request, response) => {
+    if (request.method !== "POST") return void response.end("This is a worker for Ringmaster's tasks.\n");
+    if (request.readableEnded) return refuse(response, 500, "the body was already read; put the worker before any body parser");
+    const chunks: Buffer[] = [];
+    let size = 0;
+    request.on("data", (chunk: Buffer) => {
+      size += chunk.length;
+      if (size > bodyBytesMax) request.destroy();
+      else chunks.push(chunk);
+    });
+    request.on("end", () => {
+      const body = Buffer.concat(chunks);
+      const mistake = verify(request, body, keys);
+      if (mistake) return refuse(response, 401, mistake);
+      run(api, functions, body, response).catch((thrown) => refuse(response, 400, textOf(thrown)));
+    });
+  };
+}
+
+function parseSecret(text: string): Buffer {
+  const encoded = text.trim().replace(/^whsec_/, "");
+  const key = Buffer.from(encoded, "base64");
+  if (key.length < 24 || key.length > 64 || key.toString("base64") !== encoded) {
+    throw new Error("the worker's secret is missing or invalid; 'openssl rand -base64 32' creates one");
+  }
+  return key;
+}
+
+/** Checks a signature of Standard Webhooks, and returns what is wrong. */
+function verify({ headers }: IncomingMessage, body: Buffer, keys: Buffer[]): string | undefined {
+  const timestamp = headers["webhook-timestamp"];
+  if (!(Math.abs(Date.now() / 1000 - Number(timestamp)) <= tolerance)) {
+    return "the timestamp is missing, or differs from the worker's clock by more than 5 minutes";
+  }
+  const signatures = String(headers["webhook-signature"]).split(" ");
+  for (const key of keys) {
+    const digest = createHmac("sha256", key).update(`${headers["webhook-id"]}.${timestamp}.`).update(body).digest("base64");
+    const want = Buffer.from(`v1,${digest}`);
+    if (signatures.some((got) => Buffer.byteLength(got) === want.length && timingSafeEqual(Buffer.from(got), want))) return undefined;
+  }
+  return "the signature does not match the worker's secret";
+}
+
+function refuse(response: ServerResponse, status: number, message: string): void {
+  if (!response.headersSent) response.writeHead(status, responseHeaders);
+  response.end(`${JSON.stringify({ error: { message } })}\n`);
+}
+
+async function run(api: Api, functions: Functions, body: Buffer, response: ServerResponse): Promise<void> {
+  const { id, kind, key, label, attempt, task: name, request, last_report }: Attempt = JSON.parse(body.toString());
+  const perform = functions[kind]?.[name];
+  const types = api.kinds[kind]?.tasks?.[name];
+  if (!perform || !types) return refuse(response, 404, `the worker has no task ${kind}.${name}`);
+  const [requestType, resultType, reportType] = types;
+
+  // Most functions never look at the signal, which takes long to create.
+  let cancellation: AbortController | undefined;
+  let canceled = false;
+  const cancel = () => cancellation?.abort(new Error("the node has ended the attempt"));
+  const keepalive = setInterval(() => response.write("\n"), keepaliveInterval);
+  response.on("close", () => {
+    clearInterval(keepalive);
+    canceled = !response.writableEnded;
+    if (canceled) cancel();
+  });
+  const task: Task<unknown> = {
+    id,
+    kind,
+    key,
+    label,
+    attempt,
+    lastReport: decode(api, reportType, last_report),
+    get signal() {
+      cancellation ??= new AbortController();
+      if (canceled) cancel();
+      return cancellation.signal;
+    },
+    async report(progress) {
+      if (response.writableEnded) throw new Error("the attempt has already ended");
+      const line = `{"report":${encode(api, reportType, progress)}}\n`;
+      if (!canceled && !response.write(line)) await drained(response);
+      if (canceled) throw task.signal.reason;
+    },
+  };
+  response.writeHead(200, responseHeaders);
+  let last: string;
+  try {
+    last = `{"result":${encode(api, resultType, await perform(decode(api, requestType, request), task))}}`;
+  } catch (thrown) {
+    const error = describe(thrown);
+    if (!canceled && !error.permanent) console.error(`attempt ${attempt} of task ${kind}.${name} failed:`, thrown);
+    last = JSON.stringify({ error });
+  }
+  clearInterval(keepalive);
+  response.end(`${last}\n`);
+}
+
+/** Waits until the node has read more, or has gone. */
+function drained(response: ServerResponse): Promise<void> {
+  return new Promise((resolve) => {
+    const done = () => {
+      response.off("drain", done).off("close", done);
+      resolve();
+    };
+    response.on("drain", done).on("close", done);
+  });
+}
+
+/** As in Go, the rejection of a called actor ends the task. */
+function describe(thrown: unknown): { message: string; code?: string; permanent?: boolean } {
+  if (thrown instanceof RingmasterError && thrown.rejection && thrown.code === "rejected") return { ...thrown.rejection, permanent: true };
+  if (thrown instanceof PermanentError) return { message: thrown.message, code: thrown.code, permanent: true };
+  return { message: textOf(thrown) };
+}

@@ -1,0 +1,117 @@
+// Package testnodes runs a cluster of three processes, for tests whose clients are other programs.
+package testnodes
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/ringmaster/ringmaster/internal/machine"
+	"github.com/ringmaster/ringmaster/internal/sched"
+)
+
+// Count is the number of nodes. Node i has the name n(i+1).
+const Count = 3
+
+// Cluster is the processes, which end with the test. Its methods are safe for concurrent use.
+type Cluster struct {
+	// Addrs are the client addresses, and URLs the same with a scheme.
+	Addrs, URLs []string
+
+	t         *testing.T
+	command   func(node int) *exec.Cmd
+	firstPort int
+	dir       string
+
+	mu        sync.Mutex
+	processes [Count]*exec.Cmd
+	logs      [Count]strings.Builder
+}
+
+// New claims the ports of a cluster, and starts nothing. command returns the program of a node, with any flags of
+// the test as its arguments.
+func New(t *testing.T, command func(node int) *exec.Cmd) *Cluster {
+	t.Helper()
+	first, release, err := machine.ClaimPorts(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(release)
+	c := &Cluster{t: t, command: command, firstPort: first, dir: t.TempDir()}
+	for i := range Count {
+		c.Addrs, c.URLs = append(c.Addrs, c.addr(i)), append(c.URLs, "http://"+c.addr(i))
+		t.Cleanup(func() {
+			c.Kill(i)
+			if t.Failed() {
+				t.Logf("log of n%d:\n%s", i+1, &c.logs[i])
+			}
+		})
+	}
+	return c
+}
+
+func (c *Cluster) addr(offset int) string { return fmt.Sprint("127.0.0.1:", c.firstPort+offset) }
+
+// SpareAddr returns one of ten addresses that the test may use for its own servers.
+func (c *Cluster) SpareAddr(i int) string { return c.addr(30 + i) }
+
+// StartAll starts all nodes.
+func (c *Cluster) StartAll() {
+	for i := range Count {
+		c.Start(i)
+	}
+}
+
+// Start starts a node with the data that it had.
+func (c *Cluster) Start(node int) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	name, process := fmt.Sprint("n", node+1), c.command(node)
+	process.Args = append([]string{
+		process.Args[0], "node", "--name", name, "--data-dir", filepath.Join(c.dir, name), "--expect", "3", "--partitions", "8",
+		"--listen", c.addr(node), "--peer-listen", c.addr(10 + node), "--gossip-listen", c.addr(20 + node),
+		"--join", c.addr(20) + "," + c.addr(21) + "," + c.addr(22),
+	}, process.Args[1:]...)
+	process.Stderr = &c.logs[node]
+	if err := process.Start(); err != nil {
+		c.t.Error(err)
+		return
+	}
+	c.processes[node] = process
+}
+
+// Kill is kill -9.
+func (c *Cluster) Kill(node int) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if process := c.processes[node]; process != nil {
+		_ = process.Process.Kill() // it may have ended
+		_ = process.Wait()         // it has been killed
+		c.processes[node] = nil
+	}
+}
+
+// AwaitReady returns when all nodes are ready, or when the context ends.
+func (c *Cluster) AwaitReady(ctx context.Context) {
+	for _, url := range c.URLs {
+		for !Answers(ctx, url+"/readyz") && sched.Sleep(ctx, 50*time.Millisecond) == nil {
+		}
+	}
+}
+
+// Answers reports whether a GET succeeds.
+func Answers(ctx context.Context, url string) bool {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, http.NoBody)
+	if err != nil {
+		return false
+	}
+	request.Close = true
+	response, err := http.DefaultClient.Do(request)
+	return err == nil && response.Body.Close() == nil && response.StatusCode == http.StatusOK
+}
