@@ -1,7 +1,7 @@
 # Requires Go, a C compiler for the race detector, and npm for buf. Other tools run at
 # pinned versions, from the user's cache.
 .DEFAULT_GOAL := all
-.PHONY: all help build builds release image deploy package profile test modules clients chat nats postgres nginx s3 protoactor upgrade race slow slowtests long lint ringvet checkpython fix generate reference checkgenerate breaking released cover bench scalebench writebench fuzz sim seeds plants mistakes reach model dashboard checkdashboard dashboardtest screenshots clean
+.PHONY: all help build builds release image deploy package profile test modules typescript checktypescript clients web chat nats postgres nginx s3 protoactor upgrade race slow slowtests long lint ringvet checkpython fix generate reference checkgenerate breaking released cover bench scalebench writebench fuzz sim seeds plants mistakes reach model dashboard checkdashboard dashboardtest screenshots clean
 
 GO            ?= go
 # .ci/golangci-lint has the version.
@@ -27,6 +27,8 @@ SIM           ?= ^(TestSwarm|TestTrials|TestTransactions|TestBacklogOnStarvedNod
 RACE          ?= $$($(GO) list ./actors/... ./cluster/... ./cmd/... ./internal/pointintime | grep -v -e /cluster/sim$$ -e /cmd$$)
 # race, slow: a pattern of tests to leave out.
 SKIP          ?=
+# clients: the commands that each package sends while nodes are killed.
+COMMANDS      ?= 10000
 # plants: the defects to plant. reach: the time limit.
 PLANTS        ?= all
 REACH         ?= 2h
@@ -99,17 +101,33 @@ test: ## run the tests
 	$(GO) test ./internal/dev/doctest ./...
 
 # npm writes these files after an installation.
-SHOP_MODULES      := examples/shop/typescript/node_modules/.package-lock.json
+CLIENTS_MODULES   := clients/node_modules/.package-lock.json
+SHOP_MODULES      := examples/shop/typescript/node_modules/.package-lock.json examples/shop/stubs/typescript/node_modules/.package-lock.json
 CHAT_MODULES      := examples/chat/node_modules/.package-lock.json
 DASHBOARD_MODULES := cluster/dashboard/web/node_modules/.package-lock.json
 %/node_modules/.package-lock.json: %/package-lock.json
 	cd $* && npm ci --no-fund --no-audit --ignore-scripts
 
-modules: $(SHOP_MODULES) $(CHAT_MODULES) $(DASHBOARD_MODULES) ## install the npm packages of the examples and the dashboard
+modules: $(CLIENTS_MODULES) $(SHOP_MODULES) $(CHAT_MODULES) $(DASHBOARD_MODULES) ## install the npm packages of the clients, the examples and the dashboard
 
-clients: $(SHOP_MODULES) ## call three nodes from Python, Node.js, Chromium and curl; see examples/shop/README.md
+typescript: $(CLIENTS_MODULES) ## format the TypeScript package, and build it into clients/typescript/dist
+	cd clients && npx biome check --write && rm -rf typescript/dist && npx tsc -p typescript
+
+checktypescript: $(CLIENTS_MODULES) ## check the TypeScript package: types, lint, size, and that its build matches its source
+	cd clients && npx biome check --error-on-warnings
+	@cd clients && new=$$(mktemp -d) && trap 'rm -rf "$$new"' EXIT && npx tsc -p typescript --outDir "$$new" && \
+	  { diff -r "$$new" typescript/dist || { echo "the build is out of date: make typescript"; exit 1; }; }
+	@cd clients && size=$$(echo 'export * from "@ringmaster/client"; export * from "@ringmaster/client/react"' | \
+	  npx esbuild --bundle --minify --format=esm --external:react | gzip -9 | wc -c) && \
+	  echo "the client and its hook have $$size bytes, minified and compressed; the limit is 8,000" && [ $$size -gt 1000 -a $$size -lt 8000 ]
+
+clients: $(CLIENTS_MODULES) $(SHOP_MODULES) ## call three nodes from Python, Node.js, Chromium and curl, with COMMANDS=10000 under kills
+	$(GO) test ./clients -count=1 -timeout 20m -v -run '^TestPackages$$' -args -clients -clients.commands=$(COMMANDS)
 	$(GO) build -o $(TMP)/ringmaster-clients ./cmd/ringmaster
 	$(GO) test ./examples/shop -count=1 -v -run '^TestClients$$' -args -clients.program=$(TMP)/ringmaster-clients
+
+web: $(CLIENTS_MODULES) ## use a project of 'ringmaster new --web' in Chromium; SCREENSHOTS=dir saves pictures
+	$(GO) test ./clients -count=1 -v -run '^TestWebProject$$' -args -clients -clients.screenshots='$(abspath $(SCREENSHOTS))'
 
 chat: $(CHAT_MODULES) ## check the page of examples/chat, and use it in Chromium with three nodes; SCREENSHOTS=dir saves pictures
 	cd examples/chat && npm run --silent check
@@ -150,18 +168,22 @@ lint: ringvet ## run vet, ringvet and golangci-lint, and check the proto files
 ringvet: ## check behaviors and workflows for violations of their rules
 	$(GO) run ./cmd/ringvet -test=false ./...
 
-# The examples generate their protobuf modules when they run.
-checkpython: ## check the types of the Python examples; needs mypy
-	mypy --cache-dir $(TMP)/mypy --check-untyped-defs --ignore-missing-imports $$(git ls-files '*.py')
+# The examples with gRPC generate their protobuf modules when they run. 'make clients' checks the types of its own scripts.
+TYPED_PYTHON := clients/python/ringmaster_client examples/shop/python
+checkpython: ## lint the Python code, and check its types; needs flake8 and mypy
+	flake8 --max-line-length 140 $$(git ls-files '*.py')
+	mypy --cache-dir $(TMP)/mypy/strict --strict $(TYPED_PYTHON)
+	mypy --cache-dir $(TMP)/mypy --check-untyped-defs --ignore-missing-imports $$(git ls-files '*.py' :!clients :!examples/shop/python)
 
 fix: ## format the code and apply automatic lint fixes
 	$(GOLANGCI_LINT) fmt ./...
 	$(GOLANGCI_LINT) run --fix ./...
 	$(BUF) format --write
 
-generate: $(TMP)/protoc-gen-go-$(PROTOBUF) ## generate Go code from the proto files
+generate: $(TMP)/protoc-gen-go-$(PROTOBUF) ## generate Go code from the proto files, and the examples' types for other languages
 	PATH="$(TMP):$$PATH" $(BUF) generate
 	$(BUF) generate --template examples/protoactor/buf.gen.yaml
+	$(GO) test ./internal/clienttypes -count=1 -run '^TestExamplesAreUpToDate$$' -update
 
 reference: ## generate the pages in docs/reference from the source
 	$(GO) test ./internal/dev/doctest -count=1 -run '^TestReference' -update

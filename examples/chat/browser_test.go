@@ -11,15 +11,13 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strconv"
-	"strings"
 	"sync"
 	"testing"
 	"time"
 
 	"github.com/ringmaster/ringmaster/examples/chat/model"
 	"github.com/ringmaster/ringmaster/examples/chat/web"
-	"github.com/ringmaster/ringmaster/internal/machine"
-	"github.com/ringmaster/ringmaster/internal/sched"
+	"github.com/ringmaster/ringmaster/internal/dev/testnodes"
 )
 
 var (
@@ -58,8 +56,18 @@ func TestBrowser(t *testing.T) {
 	control, page := httptest.NewServer(mux), httptest.NewUnstartedServer(nil)
 	t.Cleanup(control.Close)
 	t.Cleanup(page.Close)
-	n := newNodes(t, "http://"+page.Listener.Addr().String(), control.URL)
-	page.Config.Handler = web.Handler(n.token, n.urls)
+	accessFile := filepath.Join(t.TempDir(), "access.yaml")
+	token, err := createAccessFile(accessFile)
+	if err != nil {
+		t.Fatal(err)
+	}
+	n := testnodes.New(t, func(node int) *exec.Cmd {
+		c := program(t.Context(), "--access-file", accessFile, "--allow-origin", "http://"+page.Listener.Addr().String())
+		c.Env = append(c.Env, fmt.Sprint("CHAT_MODEL_URL=", control.URL, "/", node)) // so the mock knows who calls it
+		return c
+	})
+	n.StartAll()
+	page.Config.Handler = web.Handler(token, n.URLs)
 	page.Start()
 
 	mux.Handle("/{node}/chat/completions", words.count(&model.Mock{Pace: words.wait}))
@@ -69,9 +77,9 @@ func TestBrowser(t *testing.T) {
 	mux.HandleFunc("/idle", func(_ http.ResponseWriter, r *http.Request) {
 		words.await(r.Context(), func() bool { return words.streams == 0 })
 	})
-	mux.HandleFunc("/kill", func(_ http.ResponseWriter, r *http.Request) { n.kill(arg(r)) })
-	mux.HandleFunc("/start", func(_ http.ResponseWriter, r *http.Request) { n.start(arg(r)) })
-	mux.HandleFunc("/ready", func(_ http.ResponseWriter, r *http.Request) { n.awaitReady(r.Context()) })
+	mux.HandleFunc("/kill", func(_ http.ResponseWriter, r *http.Request) { n.Kill(arg(r)) })
+	mux.HandleFunc("/start", func(_ http.ResponseWriter, r *http.Request) { n.Start(arg(r)) })
+	mux.HandleFunc("/ready", func(_ http.ResponseWriter, r *http.Request) { n.AwaitReady(r.Context()) })
 
 	script := exec.CommandContext(t.Context(), "node", "test/browser.js", chromium, page.URL, control.URL, *screenshots)
 	script.Stdout, script.Stderr, script.WaitDelay = t.Output(), t.Output(), time.Minute
@@ -126,83 +134,5 @@ func (g *gate) count(mock http.Handler) http.HandlerFunc {
 		g.change(func() { g.streams, g.node = g.streams+1, r.PathValue("node") })
 		defer g.change(func() { g.streams-- })
 		mock.ServeHTTP(w, r)
-	}
-}
-
-// nodes are the processes n0, n1 and n2.
-type nodes struct {
-	t     *testing.T
-	token string
-	// mockURL is followed by a node's number, so that the mock knows who calls it.
-	mockURL string
-	urls    []string
-	args    [3][]string
-
-	mu        sync.Mutex
-	processes [3]*exec.Cmd
-	logs      [3]strings.Builder
-}
-
-func newNodes(t *testing.T, origin, mockURL string) *nodes {
-	first, release, err := machine.ClaimPorts(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(release)
-	addr := func(offset int) string { return fmt.Sprint("127.0.0.1:", first+offset) }
-	n, dir := &nodes{t: t, mockURL: mockURL}, t.TempDir()
-	accessFile := filepath.Join(dir, "access.yaml")
-	n.token, err = createAccessFile(accessFile)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for i := range n.args {
-		name := fmt.Sprint("n", i)
-		n.urls = append(n.urls, "http://"+addr(i))
-		n.args[i] = []string{
-			"node", "--name", name, "--data-dir", filepath.Join(dir, name), "--expect", "3", "--partitions", "8",
-			"--listen", addr(i), "--peer-listen", addr(10 + i), "--gossip-listen", addr(20 + i),
-			"--join", addr(20) + "," + addr(21) + "," + addr(22), "--access-file", accessFile, "--allow-origin", origin,
-		}
-		n.start(i)
-		t.Cleanup(func() {
-			n.kill(i)
-			if t.Failed() {
-				t.Logf("log of %s:\n%s", name, &n.logs[i])
-			}
-		})
-	}
-	return n
-}
-
-func (n *nodes) start(i int) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	c := program(n.t.Context(), n.args[i]...)
-	c.Env, c.Stderr = append(c.Env, fmt.Sprint("CHAT_MODEL_URL=", n.mockURL, "/", i)), &n.logs[i]
-	if err := c.Start(); err != nil {
-		n.t.Error(err)
-		return
-	}
-	n.processes[i] = c
-}
-
-func (n *nodes) kill(i int) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	if c := n.processes[i]; c != nil {
-		c.Process.Kill()
-		c.Wait()
-		n.processes[i] = nil
-	}
-}
-
-func (n *nodes) awaitReady(ctx context.Context) {
-	for _, url := range n.urls {
-		for sched.Sleep(ctx, 50*time.Millisecond) == nil {
-			if r, err := http.Get(url + "/readyz"); err == nil && r.Body.Close() == nil && r.StatusCode == http.StatusOK {
-				break
-			}
-		}
 	}
 }

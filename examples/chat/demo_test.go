@@ -58,7 +58,7 @@ func TestDemo(t *testing.T) {
 	}
 	request(http.MethodPost, page+"/login?user=ann", "")
 	json.NewDecoder(request(http.MethodGet, page+"/session", "")).Decode(&got)
-	json.NewDecoder(request(http.MethodPost, page+"/tickets/conversation/1", "")).Decode(&got)
+	json.NewDecoder(request(http.MethodPost, page+"/ticket", "")).Decode(&got)
 	if len(got.Nodes) != 3 {
 		t.Fatalf("nodes: %q", got.Nodes)
 	}

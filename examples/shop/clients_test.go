@@ -17,6 +17,7 @@ import (
 	"github.com/ringmaster/ringmaster/examples/orders"
 	"github.com/ringmaster/ringmaster/examples/orders/orderspb"
 	pb "github.com/ringmaster/ringmaster/examples/shop/shoppb"
+	"github.com/ringmaster/ringmaster/internal/dev/testnodes"
 )
 
 var (
@@ -26,43 +27,45 @@ var (
 	chromium = cmp.Or(os.Getenv("CHROMIUM"), "chromium")
 )
 
-// Clients in other languages call three node processes, with stubs from shop.proto alone.
+// Clients in other languages call three node processes, with Ringmaster's packages, and with stubs from shop.proto alone.
 func TestClients(t *testing.T) {
 	if *program == "" {
 		t.Skip("needs Python, Node.js and Chromium: make clients")
 	}
 	generateStubs(t)
-	files := http.FileServer(http.Dir("typescript"))
+	files := http.FileServer(http.Dir("stubs/typescript"))
 	allowed, foreign := httptest.NewServer(files), httptest.NewServer(files)
 	defer allowed.Close()
 	defer foreign.Close()
-	n := startNodes(t, *program, allowed.URL)
+	n := testnodes.New(t, func(int) *exec.Cmd { return exec.CommandContext(t.Context(), *program, "--allow-origin", allowed.URL) })
+	n.StartAll()
+	n.AwaitReady(limited(t))
 
 	// The tours read the sales of this product.
-	curl(t, n.addresses[0], "CartService/AddItem", `{"customer":"curl","product":"café 100%","quantity":7}`)
-	curl(t, n.addresses[1], "CartService/Checkout", `{"customer":"curl"}`)
+	curl(t, n.Addrs[0], "CartService/AddItem", `{"customer":"curl","product":"café 100%","quantity":7}`)
+	curl(t, n.Addrs[1], "CartService/Checkout", `{"customer":"curl"}`)
 	await(t, "the sale is recorded", func() bool {
-		return curl(t, n.addresses[2], "ProductService/GetSales", "{}", "-H", "Product-Id: café 100%25") == `{"sold":"7"}`
+		return curl(t, n.Addrs[2], "ProductService/GetSales", "{}", "-H", "Product-Id: café 100%25") == `{"sold":"7"}`
 	})
 
 	text, err := os.ReadFile("testdata/tour.txt")
 	if err != nil {
 		t.Fatal(err)
 	}
-	tour, query := string(text), "/?node="+n.addresses[0]
+	tour, query := string(text), "/?node="+n.Addrs[0]
 	const bulk = "call 7: rejected bad_quantity\ntea in all carts: 1998\n"
 	for _, test := range []struct {
 		name, want string
 		command    []string
 	}{
-		{"grpcio", tour, []string{python, "python/tour_grpc.py", n.addresses[0]}},
-		{"urllib", tour, []string{python, "-I", "-S", "python/tour_http.py", n.addresses[1]}},
-		{"Node.js", tour + tour, []string{"node", "typescript/gen/node.js", n.addresses[2]}},
-		{"grpcio stream", bulk, []string{python, "python/bulk.py", n.addresses[0]}},
-		{"Node.js stream", bulk, []string{"node", "typescript/gen/bulk.js", n.addresses[1]}},
+		{"grpcio", tour, []string{python, "stubs/python/tour_grpc.py", n.Addrs[0]}},
+		{"urllib", tour, []string{python, "-I", "-S", "testdata/tour_http.py", n.Addrs[1]}},
+		{"Node.js", tour + tour, []string{"node", "stubs/typescript/gen/node.js", n.Addrs[2]}},
+		{"grpcio stream", bulk, []string{python, "stubs/python/bulk.py", n.Addrs[0]}},
+		{"Node.js stream", bulk, []string{"node", "stubs/typescript/gen/bulk.js", n.Addrs[1]}},
 		{
 			"browser", tour + tour + "ConnectError: [unknown] Failed to fetch\n",
-			[]string{"node", "typescript/test/page.mjs", tool(t, chromium), allowed.URL + query, foreign.URL + query},
+			[]string{"node", "stubs/typescript/test/page.mjs", tool(t, chromium), allowed.URL + query, foreign.URL + query},
 		},
 	} {
 		t.Run(test.name, func(t *testing.T) {
@@ -77,17 +80,23 @@ func TestClients(t *testing.T) {
 	}
 	t.Run("lists", func(t *testing.T) { testScreens(t, n) })
 	t.Run("OpenAPI", func(t *testing.T) {
-		got := run(t, "node", "typescript/test/openapi.mjs", n.addresses[0])
+		got := run(t, "node", "stubs/typescript/test/openapi.mjs", n.Addrs[0])
 		if !strings.Contains(got, "/shop.ProductService/GetSales 200") || !strings.Contains(got, "/v1/actors/counter/{key}/Add 200") ||
 			!strings.Contains(got, "/v1/batch 200") {
 			t.Errorf("operations:\n%s", got)
+		}
+	})
+	t.Run("TypeScript package", func(t *testing.T) {
+		run(t, "npm", "--prefix", "typescript", "run", "--silent", "build")
+		if got := run(t, "node", "typescript/gen/shop.js", n.Addrs[0]); got != "order 1: 2 scones\nrejected: cart_empty\nsold: 2\n" {
+			t.Errorf("got:\n%s", got)
 		}
 	})
 	t.Run("kill -9", func(t *testing.T) { testShopSurvivesKill(t, n) })
 }
 
 // testScreens runs the clients of the orders example over two pages.
-func testScreens(t *testing.T, n *nodes) {
+func testScreens(t *testing.T, n *testnodes.Cluster) {
 	c, want := dial(t, n), ""
 	for i := range int64(25) {
 		_, err := orders.Place.Call(limited(t), c, fmt.Sprint("o", 10+i), &orderspb.PlaceRequest{Customer: "c1", Cents: 1 + i})
@@ -101,7 +110,7 @@ func testScreens(t *testing.T, n *nodes) {
 		return err == nil
 	})
 	for program, script := range map[string]string{python: "../orders/newest.py", "node": "../orders/newest.mjs"} {
-		if got := run(t, program, script, n.addresses[0]); got != want {
+		if got := run(t, program, script, n.Addrs[0]); got != want {
 			t.Errorf("%s got:\n%swant:\n%s", script, got, want)
 		}
 	}
@@ -127,7 +136,7 @@ func generateStubs(t *testing.T) {
 	sources := []string{"-I.", "-I../../messages", "shop.proto", "ringmaster/options.proto", "ringmaster/batch.proto"}
 	run(t, python, append([]string{"-m", "grpc_tools.protoc", "--python_out=" + dir, "--grpc_python_out=" + dir}, sources...)...)
 	run(t, "protoc", append(sources, "--java_out="+t.TempDir(), "--csharp_out="+t.TempDir())...)
-	run(t, "npm", "--prefix", "typescript", "run", "--silent", "build")
+	run(t, "npm", "--prefix", "stubs/typescript", "run", "--silent", "build")
 }
 
 func curl(t *testing.T, address, method, body string, flags ...string) string {
@@ -138,8 +147,9 @@ func curl(t *testing.T, address, method, body string, flags ...string) string {
 
 // testShopSurvivesKill kills the master of a cart while the Python shop places orders. The shop
 // checks each order; the test compares the totals with the actors.
-func testShopSurvivesKill(t *testing.T, n *nodes) {
-	shop := command(t, python, append([]string{"python/shop.py"}, n.addresses...)...)
+func testShopSurvivesKill(t *testing.T, n *testnodes.Cluster) {
+	shop := command(t, python, append([]string{"python/shop.py"}, n.Addrs...)...)
+	shop.Env = append(shop.Env, "PYTHONPATH=../../clients/python")
 	out, err := shop.StdoutPipe()
 	if err != nil {
 		t.Fatal(err)
@@ -160,16 +170,16 @@ func testShopSurvivesKill(t *testing.T, n *nodes) {
 		orders[customer] = number
 		switch {
 		case victim == "" && number == 10:
-			master := curl(t, n.addresses[0], "CartService/GetCart", `{"customer":"`+customer+`"}`,
+			master := curl(t, n.Addrs[0], "CartService/GetCart", `{"customer":"`+customer+`"}`,
 				"-o", os.DevNull, "-w", "%header{actor-node}")
-			n.byName[master].Process.Kill()
+			n.Kill(int(master[1] - '1'))
 			// The output lags behind the shop, so ask the new master how far the cart is.
 			victim, stopAt = customer, ordersOf(t, dial(t, n), customer)+10
 		case customer == victim && number == stopAt:
 			shop.Process.Signal(os.Interrupt)
 		}
 	}
-	if err := shop.Wait(); err != nil || victim == "" || strings.Contains(summary, " 0 retries") {
+	if err := shop.Wait(); err != nil || victim == "" || orders[victim] < stopAt {
 		t.Fatalf("the shop ended with %v: %s", err, summary)
 	}
 	t.Log(summary)
@@ -197,9 +207,9 @@ func checkTotals(t *testing.T, c *client.Client, orders map[string]int64) {
 	}
 }
 
-func dial(t *testing.T, n *nodes) *client.Client {
+func dial(t *testing.T, n *testnodes.Cluster) *client.Client {
 	t.Helper()
-	c, err := client.Dial(limited(t), n.addresses)
+	c, err := client.Dial(limited(t), n.Addrs)
 	if err != nil {
 		t.Fatal(err)
 	}

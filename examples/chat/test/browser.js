@@ -66,8 +66,9 @@ async function streams(page, words) {
 
 /** Returns the page's conversation with a ticket for it. @param {Page} page */
 async function ticketOf(page) {
-  const response = await page.request.post(`${pageURL}/tickets/conversation/${new URL(page.url()).hash.slice(1)}`);
-  return /** @type {{ticket: string, kind: string, key: string}} */ (await response.json());
+  /** @type {{ticket: string}} */
+  const { ticket } = await (await page.request.post(`${pageURL}/ticket`)).json();
+  return { ticket, kind: "conversation", key: `${await page.textContent("#user")}/${new URL(page.url()).hash.slice(1)}` };
 }
 
 /**
@@ -122,10 +123,10 @@ try {
   });
 
   await step("the ticket is renewed before it expires", async () => {
-    const renewed = page.waitForResponse(/tickets\/conversation/);
-    const followed = page.waitForResponse(/Read\/live/);
+    const renewed = page.waitForResponse(/\/ticket$/);
+    const followed = page.waitForRequest(async (request) => request.headers().authorization === `Bearer ${(await (await renewed).json()).ticket}`);
     await page.clock.fastForward("04:01"); // of five minutes
-    assert.equal(new URL((await followed).url()).searchParams.get("ticket"), (await (await renewed).json()).ticket);
+    assert.match((await followed).url(), /\/v1\/live$/);
     await streams(page, 16);
   });
 
@@ -239,8 +240,7 @@ try {
       assert.equal((await call(bob.ticket, ann, method, {})).status, 403, method);
     }
     assert.equal((await call(bob.ticket, ann, "Read/live")).status, 403);
-    const inbox = await (await other.request.post(`${pageURL}/tickets/inbox`)).json();
-    assert.equal((await call(inbox.ticket, { kind: "inbox", key: "ann" }, "List", {})).status, 403);
+    assert.equal((await call(bob.ticket, { kind: "inbox", key: "ann" }, "List", {})).status, 403);
     assert.equal((await call("", ann, "Read", {})).status, 401);
   });
   assert.deepEqual(pageErrors, []);

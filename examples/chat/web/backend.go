@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/clients"
 	"github.com/ringmaster/ringmaster/cluster/ticket"
 	"github.com/ringmaster/ringmaster/examples/chat/conversation"
 )
@@ -22,8 +22,7 @@ var static embed.FS
 // ticketLifetime bounds how long a ticket works after its user has signed out.
 const ticketLifetime = 5 * time.Minute
 
-// validName matches users and the IDs of conversations. Neither has a slash, so a user's keys
-// cannot collide with another's.
+// validName matches users. A name has no slash, so a user's keys cannot collide with another's.
 var validName = regexp.MustCompile(`^[a-z0-9-]{1,36}$`)
 
 // Handler returns the backend. token signs the tickets, and nodes are the URLs that browsers call.
@@ -31,24 +30,13 @@ func Handler(token string, nodes []string) http.Handler {
 	files, _ := fs.Sub(static, "static") // the name is valid
 	mux := http.NewServeMux()
 	mux.Handle("GET /", http.FileServerFS(files))
+	mux.Handle("GET /ringmaster/", http.StripPrefix("/ringmaster", http.FileServerFS(clients.TypeScript())))
 	mux.HandleFunc("POST /login", login)
 	mux.HandleFunc("POST /logout", logout)
 	mux.HandleFunc("GET /session", func(w http.ResponseWriter, r *http.Request) {
 		writeJSON(w, map[string]any{"user": userOf(r), "nodes": nodes})
 	})
-	mux.HandleFunc("POST /tickets/inbox", func(w http.ResponseWriter, r *http.Request) {
-		user := userOf(r)
-		issue(w, token, user, actors.ActorID{Kind: conversation.InboxKind, Key: user}, "List")
-	})
-	mux.HandleFunc("POST /tickets/conversation/{id}", func(w http.ResponseWriter, r *http.Request) {
-		user, id := userOf(r), r.PathValue("id")
-		if !validName.MatchString(id) {
-			http.Error(w, "invalid conversation ID", http.StatusBadRequest)
-			return
-		}
-		// This is the whole authorization: the key starts with the name of the signed-in user.
-		issue(w, token, user, actors.ActorID{Kind: conversation.Kind, Key: user + "/" + id}, "Ask", "Stop", "Retry", "Read")
-	})
+	mux.HandleFunc("POST /ticket", func(w http.ResponseWriter, r *http.Request) { issue(w, token, userOf(r)) })
 	policy := "default-src 'self'; img-src data:; frame-ancestors 'none'; connect-src 'self' " + strings.Join(nodes, " ")
 	return http.NewCrossOriginProtection().Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Security-Policy", policy)
@@ -57,18 +45,22 @@ func Handler(token string, nodes []string) http.Handler {
 	}))
 }
 
-// issue answers with a ticket for some methods of one actor.
-func issue(w http.ResponseWriter, token, user string, actor actors.ActorID, methods ...string) {
+// issue answers with a ticket for the inbox and the conversations of a user.
+func issue(w http.ResponseWriter, token, user string) {
 	if user == "" {
 		http.Error(w, "sign in first", http.StatusUnauthorized)
 		return
 	}
-	text, err := ticket.Issue(token, ticket.Ticket{Actor: actor, Methods: methods, Subject: user, Lifetime: ticketLifetime})
+	// This is the whole authorization: each key starts with the name of the signed-in user.
+	text, err := ticket.Issue(token, ticket.Ticket{
+		Kinds: []string{conversation.InboxKind, conversation.Kind}, Keys: []string{user}, KeyPrefixes: []string{user + "/"},
+		Methods: []string{"List", "Ask", "Stop", "Retry", "Read"}, Subject: user, Lifetime: ticketLifetime,
+	})
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusInternalServerError)
 		return
 	}
-	writeJSON(w, map[string]any{"ticket": text, "kind": actor.Kind, "key": actor.Key, "seconds": ticketLifetime.Seconds()})
+	writeJSON(w, map[string]any{"ticket": text})
 }
 
 func writeJSON(w http.ResponseWriter, body any) {

@@ -1,6 +1,7 @@
 package web_test
 
 import (
+	"encoding/base64"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -18,20 +19,20 @@ func TestTicketsNameOnlyTheUsersActors(t *testing.T) {
 		status           int
 		want             string
 	}{
-		{"ann", "/tickets/inbox", "same-origin", 200, `"key":"ann"`},
-		{"ann", "/tickets/conversation/7", "same-origin", 200, `"key":"ann/7"`},
-		{"ann", "/tickets/conversation/bob%2F7", "same-origin", 400, ""},
-		{"ann", "/tickets/inbox", "cross-site", 403, ""},
-		{"ann/7", "/tickets/conversation/7", "same-origin", 401, ""},
-		{"", "/tickets/inbox", "same-origin", 401, ""},
+		{"ann", "/ticket", "same-origin", 200, `"key_prefixes":["ann/"],"keys":["ann"],"kinds":["inbox","conversation"],`},
+		{"ann", "/ticket", "cross-site", 403, ""},
+		{"ann/7", "/ticket", "same-origin", 401, ""},
+		{"", "/ticket", "same-origin", 401, ""},
 		{"", "/login?user=ann/7", "same-origin", 400, ""},
 	} {
 		r, w := httptest.NewRequest(http.MethodPost, test.path, nil), httptest.NewRecorder()
 		r.AddCookie(&http.Cookie{Name: "chat-user", Value: test.user})
 		r.Header.Set("Sec-Fetch-Site", test.site)
 		backend.ServeHTTP(w, r)
-		if w.Code != test.status || !strings.Contains(w.Body.String(), test.want) {
-			t.Errorf("%+v: %d %s", test, w.Code, w.Body)
+		// The claims of a ticket are between its dots.
+		claims, _ := base64.RawURLEncoding.DecodeString(strings.Split(w.Body.String()+".", ".")[1])
+		if w.Code != test.status || !strings.Contains(string(claims), test.want) {
+			t.Errorf("%+v: %d %s %s", test, w.Code, w.Body, claims)
 		}
 	}
 }

@@ -1,11 +1,9 @@
 // The chat's page. It shows what the live queries return, and writes text only through textContent.
-import { Actor, Nodes } from "./actor.js";
+import { connect } from "/ringmaster/dist/index.js";
+import { api } from "./api.js";
 
-/**
- * @typedef {{number: number, author: string, question: string, answer: string, status: string,
- *   attempt: number, failure: string}} Exchange
- * @typedef {{id: string, title: string}} Entry
- */
+/** @import { Actor } from "/ringmaster/dist/index.js" */
+/** @import { Entry, Exchange, Kinds } from "./api.js" */
 
 /** @param {string} selector @param {ParentNode} parent */
 const $ = (selector, parent = document) => /** @type {HTMLElement} */ (parent.querySelector(selector));
@@ -18,19 +16,26 @@ const failures = { timeout: "The model took too long.", too_long: "The answer is
 
 /** @type {{user: string, nodes: string[]}} */
 const session = await (await fetch("/session")).json();
-const nodes = new Nodes(session.nodes);
+const client = connect(api, { nodes: session.nodes, token: getTicket, timeout: 60_000 });
 /** @type {Entry[]} */
 let entries = [];
-/** The open conversation. @type {{id: string, actor: Actor, following: AbortController, newest?: Exchange}} */
+/** The open conversation. @type {{id: string, actor: Actor<Kinds["conversation"]>, unfollow?: () => void, newest?: Exchange}} */
 let open;
 
 $(session.user ? "#app" : "#login").hidden = false;
 if (session.user) start();
 
+/** @param {AbortSignal} signal @returns {Promise<string>} */
+async function getTicket(signal) {
+  const response = await fetch("/ticket", { method: "POST", signal });
+  if (response.status === 401) location.reload(); // shows the login
+  return (await response.json()).ticket;
+}
+
 function start() {
   $("#user").textContent = session.user;
-  new Actor(nodes, "/tickets/inbox").follow("List", {}, new AbortController().signal, (reply) => {
-    entries = reply.entries;
+  client.actor("inbox", session.user).query("List").subscribe(({ data }) => {
+    entries = data?.entries ?? [];
     showEntries();
   });
   addEventListener("hashchange", openConversation);
@@ -60,8 +65,8 @@ function start() {
 function openConversation() {
   if (!/^#[a-z0-9-]{1,36}$/.test(location.hash)) history.replaceState(null, "", `#${crypto.randomUUID()}`);
   const id = location.hash.slice(1);
-  open?.following.abort();
-  open = { id, actor: new Actor(nodes, `/tickets/conversation/${id}`), following: new AbortController() };
+  open?.unfollow?.();
+  open = { id, actor: client.actor("conversation", `${session.user}/${id}`) };
   $("#exchanges").replaceChildren();
   $("#error").textContent = "";
   $("#welcome").hidden = true;
@@ -76,18 +81,17 @@ function openConversation() {
  * @param {number} from
  */
 function follow(from) {
-  open.following.abort();
-  open.following = new AbortController();
-  /** @param {{exchanges: Exchange[]}} reply @param {string} node */
-  const onReply = ({ exchanges }, node) => {
-    showConnection(new URL(node).host);
+  open.unfollow?.();
+  open.unfollow = open.actor.query("Read", { from }).subscribe(({ data, node }) => {
+    showConnection(node ? new URL(node).host : "");
+    if (!data) return;
+    const { exchanges } = data;
     exchanges.forEach(showExchange);
     open.newest = exchanges.at(-1);
     $("#welcome").hidden = exchanges.length > 0;
     showStatus();
     if (open.newest && open.newest.number > from) follow(open.newest.number);
-  };
-  open.actor.follow("Read", { from }, open.following.signal, onReply, () => showConnection(""));
+  });
 }
 
 async function ask() {
@@ -98,7 +102,7 @@ async function ask() {
   $("#scroller").scrollTop = 0;
 }
 
-/** Runs a command, whose effect arrives through the live query. @param {string} method @param {object} request */
+/** Runs a command, whose effect arrives through the live query. @param {"Ask" | "Stop" | "Retry"} method @param {object} request */
 async function command(method, request) {
   $("#error").textContent = "";
   // The pressed button is about to disappear. On a phone, focus in the input would open the keyboard.

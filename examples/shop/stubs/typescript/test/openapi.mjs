@@ -27,11 +27,16 @@ for (const [path, { get, post }] of Object.entries(validator.resolveRefs().paths
     console.log(path, stream.status);
     continue;
   }
-  const headers = post.parameters.filter((p) => p.in === "header" && p.required).map((p) => [p.name, "openapi"]);
+  const headers = (post.parameters ?? []).filter((p) => p.in === "header" && p.required).map((p) => [p.name, "openapi"]);
   const url = base + path.replace("{kind}", "cart").replace("{key}", "openapi");
-  const methods = { "/v1/batch": ["GetCart", "Nothing"], "/v1/read-together": ["GetCart"] }[path];
+  const methods = { "/v1/batch": ["GetCart", "Nothing"], "/v1/read-together": ["GetCart"], "/v1/live": ["Nothing"] }[path];
   const request = methods ? { calls: methods.map((method) => ({ kind: "cart", key: "openapi", method })) } : {};
   const response = await fetch(url, { method: "POST", headers: [...headers, ["Request-Timeout", "60s"]], body: JSON.stringify(request) });
+  if (path === "/v1/live") {
+    assert.ok(response.headers.get("Content-Type").split(";")[0] in post.responses[response.status].content, path);
+    assert.match(await response.text(), /"call":0,"error"/);
+    continue;
+  }
   const { schema } = (post.responses[response.status] ?? post.responses.default).content["application/json"];
   const body = await response.json();
   assert.notEqual(response.status, 404, path);
