@@ -26,8 +26,9 @@ func newProjectCommand(env *cli.Env) *cobra.Command {
 		Short: "Create a project with a behavior, program and tests",
 		Long: `Creates a Go module in the directory NAME: messages with generated code, a
 behavior, a program that runs it, a unit test, a scenario and simulation
-tests. It builds and passes them; adapt it to your needs.`,
-		Example: "  ringmaster new shop\n  ringmaster new shop --kind basket --module example.com/me/shop",
+tests. It builds and passes them; adapt it to your needs. --web adds a React
+page whose state is live.`,
+		Example: "  ringmaster new shop --web\n  ringmaster new shop --kind basket --module example.com/me/shop",
 		Args:    cli.Between(1, 1, "one project name"),
 		RunE: func(c *cobra.Command, args []string) error {
 			p.Name = args[0]
@@ -38,6 +39,7 @@ tests. It builds and passes them; adapt it to your needs.`,
 	f.StringVar(&p.Kind, "kind", "", "actor kind; default: NAME")
 	f.StringVar(&p.Module, "module", "", "Go module path; default: example.com/NAME")
 	f.BoolVar(&p.Service, "service", false, "declare the methods as a protobuf service, for typed clients in other languages")
+	f.BoolVar(&p.Web, "web", false, "add a React page in the directory web; it needs Node.js")
 	f.StringVar(&source, "ringmaster", "", "Ringmaster checkout to build with; default: the source of this program")
 	return c
 }

@@ -20,7 +20,7 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-//go:embed template/*.tmpl
+//go:embed template
 var templates embed.FS
 
 // Project describes a new project.
@@ -35,6 +35,8 @@ type Project struct {
 	Library Library
 	// Service declares the methods as a protobuf service instead of in Go.
 	Service bool
+	// Web adds a React page in the directory web, with a copy of the TypeScript package.
+	Web bool
 }
 
 // Library is the Ringmaster module of a project.
@@ -95,6 +97,9 @@ func (p *Project) Files(ctx context.Context) ([]File, error) {
 	if err != nil {
 		return nil, err
 	}
+	if p.Web {
+		mod = append(mod, "\nignore ./web\n"...) // some npm packages have Go files
+	}
 	files := []File{{"go.mod", mod}}
 	if sum != nil {
 		files = append(files, File{"go.sum", sum})
@@ -117,7 +122,12 @@ func (p *Project) Files(ctx context.Context) ([]File, error) {
 	if p.Service {
 		files = append(files, File{protogo.OptionsFile, []byte(messages.OptionsProto)})
 	}
-	return append(files, generated...), nil
+	files = append(files, generated...)
+	if !p.Web {
+		return files, nil
+	}
+	web, err := p.webFiles()
+	return append(files, web...), err
 }
 
 // nameOf returns the file name for a template.
@@ -140,8 +150,8 @@ func (p *Project) fill(name string) ([]byte, error) {
 	}
 	var out bytes.Buffer
 	data := map[string]any{
-		"Name": p.Name, "Kind": p.Kind, "Module": p.Module, "Service": p.Service,
-		"Ringmaster": Ringmaster, "Package": strings.ReplaceAll(p.Name, "-", "_"),
+		"Name": p.Name, "Kind": p.Kind, "Module": p.Module, "Service": p.Service, "Web": p.Web,
+		"Hyphenated": strings.Contains(p.Kind, "-"), "Ringmaster": Ringmaster, "Package": strings.ReplaceAll(p.Name, "-", "_"),
 	}
 	if err := t.Execute(&out, data); err != nil {
 		return nil, err
