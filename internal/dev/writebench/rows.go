@@ -76,6 +76,7 @@ var clients = byName(
 	&client{"postgres", "PostgreSQL", postgres, transfers, transferSQL, nil},
 	&client{"counter", "HTTP/1.1", ringmaster, additions, addOverHTTP("/v1/actors/counter/%d/Add"), restateCounter},
 	&client{"workflow", "HTTP/1.1", ringmaster, workflows, executeOverHTTP(stepsPath, ringmasterResult), restateWorkflow},
+	&client{"worker", "Node.js worker", workerRingmaster, workflows, executeOverHTTP(stepsPath, ringmasterResult), restateWorkflow},
 	&client{"busy", "Go, a goroutine per caller", busyRingmaster, computing, computeOnRingmaster, protoactorBusy},
 )
 
