@@ -289,8 +289,8 @@ var notRun = map[string]string{
 	testCommand: "runs this test",
 }
 
-// expensive matches commands that compile a program, or put a cluster under load.
-var expensive = regexp.MustCompile(`^(go (build|run|test)|ringmaster (bench|chaos|sim))\b`)
+// expensive matches commands that compile a program, put a cluster under load, or need more than Go.
+var expensive = regexp.MustCompile(`^(go (build|run|test)|npm|ringmaster (bench|chaos|sim))\b`)
 
 // takesLong reports whether a command leaves its session to 'make slow'. The pages for operators
 // start and stop whole clusters.
