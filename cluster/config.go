@@ -22,6 +22,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/hostport"
 	"github.com/ringmaster/ringmaster/cluster/internal/faults"
 	"github.com/ringmaster/ringmaster/cluster/storage"
+	"github.com/ringmaster/ringmaster/internal/devclock"
 	"github.com/ringmaster/ringmaster/internal/files"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 )
@@ -254,6 +255,8 @@ type Config struct {
 
 	// local, if set, is the cluster in this process that has the node, and can restart it after an injected fault.
 	local faults.Local
+	// devClock is set only in the nodes of the command dev.
+	devClock *devclock.Clock
 
 	// loopOnly runs all handlers on the loop, to compare with workers.
 	loopOnly bool

@@ -15,6 +15,7 @@ import (
 	"sync"
 
 	"github.com/ringmaster/ringmaster/cluster/storage"
+	"github.com/ringmaster/ringmaster/internal/devclock"
 )
 
 // Local is a cluster in one process: nodes n1, n2, ... on loopback, each with its own disk
@@ -71,6 +72,7 @@ func StartLocal(ctx context.Context, n int, cfg Config) (*Local, error) {
 				n, cfg.Dir, held, held)
 		}
 	}
+	cfg.devClock = devclock.FromContext(ctx)
 	l := &Local{}
 	var seed string
 	for i := range n {

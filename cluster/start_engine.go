@@ -49,7 +49,7 @@ func (p *parts) startEngine(o *opening) error {
 		Self: p.self, Engine: engine, Linked: p.members.Linked, Space: p.store.Space, Logger: p.logger,
 		Peers: api.Peers{Transport: p.trust.OneShotTransport(), Secure: p.trust.Secure()}, TLS: p.trust.CurrentAPI, Token: p.trust.Token,
 		Store: p.store, Now: func() time.Time {
-			now, _ := o.clusterTime.Now()
+			now, _ := cfg.ClusterTime()
 			return time.Unix(0, now)
 		},
 	})
@@ -128,6 +128,15 @@ func (p *parts) engineConfig(o *opening, l *loop.Loop, awake chan<- struct{}) no
 			Replica: p.cfg.observe, Supervisor: p.stats.Supervised, RingOwner: p.stats.OwnerActed, Panicked: p.stats.Panicked,
 			Subscription: func(key string) { p.delivery.Wake(key) }, TaskAttempt: p.attempts.Ended,
 		},
+	}
+	if dev := p.cfg.devClock; dev != nil {
+		// The offset is added after the comparison of clocks, which would hold back a jump until the next probes.
+		own := cfg.Clock
+		cfg.Clock = func() int64 { return own() + int64(dev.Offset()) }
+		cfg.ClusterTime = func() (int64, bool) {
+			now, known := o.clusterTime.Now()
+			return now + int64(dev.Offset()), known
+		}
 	}
 	if p.tracer != nil {
 		cfg.Tracer = p.tracer

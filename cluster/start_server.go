@@ -92,5 +92,6 @@ func (p *parts) routes(o *opening) map[string]http.Handler {
 	maps.Copy(all, timeline.Routes(o.timeline.Own))
 	maps.Copy(all, p.delivery.Routes())
 	maps.Copy(all, p.backups.Routes())
+	maps.Copy(all, p.cfg.devClock.Routes())
 	return all
 }

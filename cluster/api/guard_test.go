@@ -17,6 +17,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/keyring"
 	"github.com/ringmaster/ringmaster/cluster/renewal"
 	"github.com/ringmaster/ringmaster/cluster/timeline"
+	"github.com/ringmaster/ringmaster/internal/devclock"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -31,6 +32,7 @@ func TestEveryRouteHasARule(t *testing.T) {
 		maps.Copy(c.Routes, timeline.Routes(nil))
 		maps.Copy(c.Routes, (&delivery.Service{}).Routes())
 		maps.Copy(c.Routes, (&autobackup.Service{}).Routes())
+		maps.Copy(c.Routes, (&devclock.Clock{}).Routes())
 		maps.Copy(c.Routes, (&enroll.Server{}).Routes())
 		maps.Copy(c.Routes, (&renewal.Server{}).Routes())
 		c.PauseWork = func(context.Context, *messages.PauseWorkRequest) (*messages.RingChange, error) { return nil, nil }

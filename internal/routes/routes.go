@@ -263,6 +263,7 @@ var table = []Route{
 	{"GET /v1/keyring/node", View, "", "Lists this node's gossip keys; other nodes request it."},
 	{"POST /v1/keyring/node", Admin, "", "Changes this node's gossip keys; other nodes send it."},
 
+	{"POST /v1/dev/advance", Admin, "advance clock", "Moves the clock of a dev cluster ahead; other clusters refuse."},
 	{"POST /v1/chaos", Admin, "inject faults", "Injects faults into this node."},
 	{"DELETE /v1/chaos", Admin, "end faults", "Ends the faults injected into this node."},
 	{"POST /v1/chaos/nodes/{name}/{fault}", Admin, "inject faults", "Injects a fault into a member, or heals it."},

@@ -35,7 +35,7 @@ var layers = []layer{
 		"cluster/client/...", "cluster/access", "cluster/ticket", "cluster/internal/tickets", "cluster/certs",
 		"clients", "cluster/hostport", "cluster/backup", "cluster/operator", "internal/apitypes", "internal/nodehttp", "internal/turnview",
 	}},
-	{name: "node", packages: []string{"cluster/...", "cluster/internal/verify/record", "internal/pointintime"}},
+	{name: "node", packages: []string{"cluster/...", "cluster/internal/verify/record", "internal/devclock", "internal/pointintime"}},
 	{name: "verification", packages: []string{
 		"cluster/internal/verify/...", "cluster/sim/...", "cluster/chaos/...", "cluster/audit", "cluster/consistency",
 		"cluster/coverage", "cluster/labs",
