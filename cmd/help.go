@@ -1,6 +1,7 @@
 package cmd
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"strings"
@@ -24,7 +25,14 @@ const helpWidth = 78
 // addHelp adds the command help, and sets the layout of every command's help.
 func addHelp(root *cobra.Command) {
 	var all bool
-	root.SetHelpTemplate(root.HelpTemplate() + "{{if not .HasParent}}\n" + exitCodes + "\n{{end}}")
+	// A template would make the linker keep every exported method of the program.
+	root.SetHelpFunc(func(c *cobra.Command, _ []string) {
+		text := strings.TrimSpace(cmp.Or(c.Long, c.Short)) + "\n\n" + usage(c, all)
+		if !c.HasParent() {
+			text += "\n" + exitCodes + "\n"
+		}
+		fmt.Fprint(c.OutOrStdout(), text)
+	})
 	root.SetUsageFunc(func(c *cobra.Command) error {
 		_, err := io.WriteString(c.OutOrStderr(), usage(c, all))
 		return err
