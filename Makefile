@@ -58,7 +58,7 @@ help: ## list the targets
 	@awk 'BEGIN {FS = ":.*## "} /^[a-z]+:.*## / {printf "  %-14s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
 build: ## build bin/ringmaster with profile-guided optimization
-	$(GO) build -trimpath $(PGO) -ldflags '-X $(MODULE)/cmd.commit=$(COMMIT)' -o $(TMP)/ringmaster ./cmd/ringmaster
+	$(GO) build -trimpath -tags pebblegozstd $(PGO) -ldflags '-X $(MODULE)/cmd.commit=$(COMMIT)' -o $(TMP)/ringmaster ./cmd/ringmaster
 
 release: ## build archives, checksums and SBOMs for all platforms in dist/, without publishing them
 	$(GO) run github.com/goreleaser/goreleaser/v2@v2.17.0 release --snapshot --clean
