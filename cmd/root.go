@@ -11,11 +11,13 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cmd/internal/actorcmd"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
+	"github.com/ringmaster/ringmaster/cmd/internal/devcmd"
 	"github.com/ringmaster/ringmaster/cmd/internal/importcmd"
 	"github.com/ringmaster/ringmaster/cmd/internal/inspectcmd"
 	"github.com/ringmaster/ringmaster/cmd/internal/noderun"
 	"github.com/ringmaster/ringmaster/cmd/internal/operatecmd"
 	"github.com/ringmaster/ringmaster/cmd/internal/rehearsal"
+	"github.com/ringmaster/ringmaster/cmd/internal/reload"
 	"github.com/ringmaster/ringmaster/cmd/internal/securitycmd"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 	"github.com/ringmaster/ringmaster/cmd/internal/workflowcmd"
@@ -78,7 +80,11 @@ Create a project with 'ringmaster new', or try a local cluster with
 	root.PersistentFlags().BoolVarP(&a.Quiet, "quiet", "q", false, "print only data and errors")
 	root.PersistentFlags().StringVar(&a.configFile, "config", "", "YAML or TOML file with values for flags")
 	_ = root.MarkPersistentFlagFilename("config", "yaml", "yml", "toml")
-	a.addCommands(root)
+	if onlyDev {
+		root.AddCommand(a.devCommand())
+	} else {
+		a.addCommands(root)
+	}
 	root.SetFlagErrorFunc(flagError)
 	// The commands that cobra adds afterwards name no variables in their help.
 	cli.EveryCommand(root, cli.DescribeVariables)
@@ -113,6 +119,14 @@ func (a *app) addCommands(root *cobra.Command) {
 		operatecmd.Upgrade(env), backup, operatecmd.Restore(env), operatecmd.Recover(env))
 	group("Secure", securitycmd.Certs(env), securitycmd.Keyring(env), securitycmd.Access(env))
 	root.AddCommand(versionCommand(env), explainCommand(env))
+}
+
+func (a *app) devCommand() *cobra.Command {
+	host := devcmd.Host{Args: func() []string { return a.args }, CompleteNode: a.completeNode}
+	if !onlyDev {
+		host.Watch = reload.Watch
+	}
+	return devcmd.Command(a.Env, host)
 }
 
 // prepare sets the flags that are not on the command line.

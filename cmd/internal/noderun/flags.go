@@ -31,7 +31,7 @@ func (s *Settings) AddNodeFlags(c *cobra.Command) {
 // AddDevFlags declares the flags of the command dev, which apply to all its nodes.
 func (s *Settings) AddDevFlags(c *cobra.Command, nodes *int) {
 	g := cli.FlagGroup{Command: c, Title: "Common flags"}
-	g.Add("nodes", cli.Default(nodes, 3), "number of nodes")
+	g.Add("nodes", cli.Default(nodes, 3), "number of nodes; 1 with --watch or --debug")
 	g.Add("data-dir", &s.Dir, "directory for the data; default: in memory")
 	g.Add("listen", cli.ListenFlag(cli.Default(&s.Listen, cluster.DefaultListen)),
 		"address of the first node; the ports of the others follow in steps of 10")

@@ -76,3 +76,6 @@ func (h *Hints) NoteReach(f *pflag.FlagSet) {
 		}
 	}
 }
+
+// NoteAddr stores the address of nodes that this command runs itself.
+func (h *Hints) NoteAddr(addr string) { h.reach = " --addr " + Quote(addr) }

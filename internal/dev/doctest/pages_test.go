@@ -135,7 +135,7 @@ func (c command) server() bool { return server.MatchString(c.text) }
 var looking = regexp.MustCompile(strings.Join([]string{
 	`^(\./myapp )?ringmaster (status|members|ring|partitions|tree|events|indexes|actors|doctor|tasks|failing$)\b`,
 	`^ringmaster (rebalance (status|plan)|subscription (list|show)|workflow (list|status|steps|versions))\b`,
-	`^ringmaster call \S+ (Balance|Holder|Level|Owner|Status)\b`, // an actor's messages may still be in transit
+	`^ringmaster call \S+ (Balance|Get|Holder|Level|Owner|Status)\b`, // an actor's messages may still be in transit
 	`^ringmaster call .* --max-lag `,
 	`^curl .*(Read: stale|/metrics|/watch\b|where=)`,
 }, "|"))
@@ -290,7 +290,7 @@ var notRun = map[string]string{
 }
 
 // expensive matches commands that compile a program, put a cluster under load, or need more than Go.
-var expensive = regexp.MustCompile(`^(go (build|run|test)|npm|ringmaster (bench|chaos|sim))\b`)
+var expensive = regexp.MustCompile(`^(go (build|run|test)|npm|ringmaster (bench|chaos|sim|dev --watch))\b`)
 
 // takesLong reports whether a command leaves its session to 'make slow'. The pages for operators
 // start and stop whole clusters.

@@ -64,7 +64,8 @@ func newSession(t *testing.T, dir, bin string) *session {
 	s.bash.Dir = dir
 	s.bash.Env = append(os.Environ(),
 		"PATH="+bin+string(filepath.ListSeparator)+os.Getenv("PATH"),
-		"TMPDIR="+t.TempDir(), // a page may leave data directories there
+		"TMPDIR="+t.TempDir(),                     // a page may leave data directories there
+		"GOFLAGS=-gcflags= "+os.Getenv("GOFLAGS"), // so that 'dev --watch' shares the cache of 'go build'
 		"RINGMASTER_LISTEN="+home, "RINGMASTER_ADDR="+home, "NO_COLOR=1")
 	in, err := s.bash.StdinPipe()
 	if err != nil {

@@ -1,0 +1,5 @@
+//go:build !ringmaster_watch
+
+package cmd
+
+const onlyDev = false
