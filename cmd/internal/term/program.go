@@ -3,6 +3,7 @@ package term
 import (
 	"path"
 	"path/filepath"
+	"regexp"
 	"runtime"
 	"runtime/debug"
 	"slices"
@@ -30,6 +31,9 @@ type Program struct {
 	Prefix []string
 }
 
+// builtByGoRun matches the temporary directory of 'go run', and its executables in a build cache of any name.
+var builtByGoRun = regexp.MustCompile(`/go-build|/[0-9a-f]{64}-d/`)
+
 // FindProgram derives the program from the arguments of the process and the arguments of cmd.Run. If the two
 // lists are unrelated, it returns [DefaultProgram] without a prefix.
 func FindProgram(process, args []string) Program {
@@ -38,7 +42,7 @@ func FindProgram(process, args []string) Program {
 		return Program{Executable: DefaultProgram}
 	}
 	p := Program{Executable: Quote(process[0]), Prefix: slices.Clone(process[1:typed])}
-	if strings.Contains(filepath.ToSlash(process[0]), "/go-build") {
+	if builtByGoRun.MatchString(filepath.ToSlash(process[0])) {
 		p.Executable = "go run " + builtPackage()
 	}
 	return p
