@@ -109,7 +109,7 @@ func (d *dev) run(ctx context.Context) (err error) {
 	}
 	if d.watch && d.child == nil {
 		return d.host.Watch(ctx, &reload.Config{
-			Terminal: &d.env.Terminal, Program: d.env.Program, Args: d.host.Args(),
+			Terminal: &d.env.Terminal, Program: d.env.Program, Args: d.host.Args(), Commands: term.OutlineOf(d.hints.Root),
 			DataDir: d.Dir, Seed: d.seed, Generate: !d.noGenerate, Debug: d.debug,
 		})
 	}
@@ -118,7 +118,7 @@ func (d *dev) run(ctx context.Context) (err error) {
 
 // followWatcher continues where the watcher's previous child stopped. The context ends when the watcher says so.
 func (d *dev) followWatcher(ctx context.Context) context.Context {
-	d.hints.Name = d.child.Program
+	d.hints.Name, d.hints.Root = d.child.Program, d.child.Commands.Root()
 	if d.Dir == "" {
 		d.Dir = d.child.DataDir()
 	}

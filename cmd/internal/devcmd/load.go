@@ -15,6 +15,8 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 )
 
+const needsToken = "With --access-file, put an admin's token into RINGMASTER_TOKEN."
+
 // load gives a new cluster the data of --from, and then that of --seed. After a failure, the next start continues.
 func (d *dev) load(ctx context.Context, addr string) error {
 	s := d.state
@@ -46,7 +48,9 @@ func (d *dev) restore(ctx context.Context, addr string) error {
 		args = append(args, "--identity-file", file)
 	}
 	err := execute(ctx, operatecmd.Restore(d.env), append(args, "--", d.from)...)
-	if err != nil {
+	if exit.Code(err) == exit.Forbidden {
+		return fmt.Errorf("--from: %w\n  %s", err, needsToken)
+	} else if err != nil {
 		return fmt.Errorf("--from: %w\n  For the other flags of a restore, start without --from, and run: ringmaster restore %s --paused",
 			err, term.Quote(d.from))
 	}
@@ -60,7 +64,7 @@ func (d *dev) importSeed(ctx context.Context, addr string) error {
 	if err != nil {
 		return err
 	}
-	defer os.RemoveAll(journal)
+	defer func() { _ = os.RemoveAll(journal) }() // it is in the directory for temporary files
 	args := []string{"--addr", addr, "--journal", journal, "--replace", "--again", "--", d.seed}
 	silent := *d.env
 	silent.Out = io.Discard
@@ -68,7 +72,9 @@ func (d *dev) importSeed(ctx context.Context, addr string) error {
 	if err == nil {
 		err = execute(ctx, importcmd.Import(d.env), args...)
 	}
-	if err != nil {
+	if exit.Code(err) == exit.Forbidden {
+		return fmt.Errorf("--seed: %w\n  %s", err, needsToken)
+	} else if err != nil {
 		// The other lines are about the import's flags and its journal.
 		problem, _, _ := strings.Cut(err.Error(), "\n")
 		return exit.Errorf(exit.Code(err), "--seed: %s", problem)

@@ -97,7 +97,7 @@ func (b *builder) build(ctx context.Context, now snapshot) (string, error) {
 	if runtime.GOOS == "windows" {
 		executable += ".exe"
 	}
-	defer os.RemoveAll(b.tempDir()) // a canceled build leaves its files
+	defer func() { _ = os.RemoveAll(b.tempDir()) }() // a canceled build leaves its files
 	if err := errors.Join(os.MkdirAll(b.tempDir(), 0o700), os.MkdirAll(filepath.Dir(executable), 0o700)); err != nil {
 		return "", err
 	}

@@ -8,6 +8,8 @@ import (
 	"os"
 	"path/filepath"
 	"time"
+
+	"github.com/ringmaster/ringmaster/cmd/internal/term"
 )
 
 // childVariable marks the watcher's child, and has its [Child] as JSON.
@@ -20,6 +22,8 @@ type Child struct {
 	Work string `json:"work"`
 	// Program is what the user typed to start the watcher.
 	Program string `json:"program"`
+	// Commands are those of the watcher. The child suggests them, but its own build lacks them.
+	Commands term.Outline `json:"commands"`
 	// Changed is when the watcher noticed the change that led to this process.
 	Changed time.Time `json:"changed"`
 }

@@ -57,18 +57,18 @@ func (b *builder) findProgram(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	var choices string
+	var choices []string
 	for _, p := range all {
 		if p.Dir == here || len(all) == 1 {
 			return p.ImportPath, nil
 		}
-		choices += "\n  go run " + p.ImportPath + " dev --watch"
+		choices = append(choices, "go run "+p.ImportPath+" dev --watch")
 	}
 	if len(all) == 0 {
 		return "", exit.Errorf(exit.Usage, "--watch found no program in %s that imports %s/cmd; check that 'go build' succeeds",
 			b.root, scaffold.Ringmaster)
 	}
-	return "", exit.Errorf(exit.Usage, "this module has several programs; run one of them:%s", choices)
+	return "", exit.Errorf(exit.Usage, "this module has several programs; run one of them:\n  %s", strings.Join(choices, "\n  "))
 }
 
 // inspect runs after the imports have changed, and finds out whether the program needs cgo.

@@ -30,6 +30,8 @@ type Config struct {
 	// Program is how the user started the watcher, and Args is its command line.
 	Program term.Program
 	Args    []string
+	// Commands are passed on to the child.
+	Commands term.Outline
 	// DataDir is not watched, and Seed is. Both may be empty.
 	DataDir, Seed string
 	// Generate enables the generation of code from proto files.
@@ -252,7 +254,7 @@ func (w *watcher) supervise(ctx context.Context) {
 }
 
 func (w *watcher) startChild(executable string, changed time.Time) (err error) {
-	child := Child{Work: w.work, Program: w.Program.Name(), Changed: changed}
+	child := Child{Work: w.work, Program: w.Program.Name(), Commands: w.Commands, Changed: changed}
 	w.running, err = startProcess(w.Terminal, executable, slices.Concat(w.builder.prefix, w.Args), &child)
 	return err
 }

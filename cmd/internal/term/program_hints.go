@@ -1,6 +1,7 @@
 package term
 
 import (
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -79,3 +80,32 @@ func (h *Hints) NoteReach(f *pflag.FlagSet) {
 
 // NoteAddr stores the address of nodes that this command runs itself.
 func (h *Hints) NoteAddr(addr string) { h.reach = " --addr " + Quote(addr) }
+
+// Outline maps the path of each command, such as "backup create", to whether it has the flag --addr.
+type Outline map[string]bool
+
+// OutlineOf describes the commands below root.
+func OutlineOf(root *cobra.Command) Outline {
+	o := Outline{}
+	for _, c := range root.Commands() {
+		o[c.Name()] = c.Flags().Lookup("addr") != nil
+		for path, remote := range OutlineOf(c) {
+			o[c.Name()+" "+path] = remote
+		}
+	}
+	return o
+}
+
+// Root returns a tree for [Hints] that suggests the commands of another process.
+func (o Outline) Root() *cobra.Command {
+	all := map[string]*cobra.Command{"": {}}
+	for _, path := range slices.Sorted(maps.Keys(o)) {
+		space := strings.LastIndex(path, " ")
+		all[path] = &cobra.Command{Use: path[space+1:]}
+		if o[path] {
+			all[path].Flags().String("addr", "", "")
+		}
+		all[path[:max(space, 0)]].AddCommand(all[path])
+	}
+	return all[""]
+}

@@ -1,6 +1,7 @@
 package term
 
 import (
+	"maps"
 	"strings"
 	"testing"
 )
@@ -34,5 +35,25 @@ func TestValuesAreQuotedForTheShell(t *testing.T) {
 		if got := Quote(value); got != want {
 			t.Errorf("%q is written %s, want %s", value, got, want)
 		}
+	}
+}
+
+func TestGoRunWithAnotherCache(t *testing.T) {
+	p := FindProgram([]string{"/cache/3b/" + strings.Repeat("3b", 32) + "-d/shop", "dev"}, []string{"dev"})
+	if !strings.HasPrefix(p.Name(), "go run .") {
+		t.Errorf("got %q, want go run", p.Name())
+	}
+}
+
+func TestHintsFromAnOutline(t *testing.T) {
+	outline := Outline{"new": false, "backup": false, "backup create": true}
+	h := Hints{Name: "go run .", Root: outline.Root()}
+	h.NoteAddr("localhost:9000")
+	const want = "go run . backup create --addr localhost:9000 FILE, or go run . new"
+	if got := h.Rewrite("ringmaster backup create FILE, or ringmaster new"); got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+	if got := OutlineOf(h.Root); !maps.Equal(got, outline) {
+		t.Errorf("got %v, want %v", got, outline)
 	}
 }
