@@ -89,6 +89,7 @@ func writeFile(t testing.TB, name, text string) {
 }
 
 func TestDevAdvance(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	c := startDev(t, "--data-dir", dir)
 	c.expect(0, "", "workflow", "start", "trial/ann", "{}")
@@ -116,6 +117,7 @@ func TestOnlyDevClustersAdvance(t *testing.T) {
 }
 
 func TestDevSeed(t *testing.T) {
+	t.Parallel()
 	dir, seed := t.TempDir(), filepath.Join(t.TempDir(), "seed.jsonl")
 	flags := []string{"--data-dir", dir, "--seed", seed}
 	writeFile(t, seed, `{"kind":"counter","key":"ann","state":{"value":1}}
@@ -135,6 +137,7 @@ func TestDevSeed(t *testing.T) {
 }
 
 func TestDevFromBackup(t *testing.T) {
+	t.Parallel()
 	original, dir, backup := t.TempDir(), t.TempDir(), filepath.Join(t.TempDir(), "monday.tar")
 	c := startDev(t, "--data-dir", original)
 	c.expect(0, `"5"`, "call", "counter/ann", "Add", `{"delta":5}`)
