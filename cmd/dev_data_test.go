@@ -156,3 +156,23 @@ func TestDevFromBackup(t *testing.T) {
 	c = startDev(t, "--data-dir", dir, "--from", backup)
 	c.expect(0, `"6"`, "call", "counter/ann", "Get")
 }
+
+func TestDevWritesTheTypesThatItsNodesServe(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	script, python, mine := filepath.Join(dir, "web", "api.ts"), filepath.Join(dir, "api.py"), filepath.Join(dir, "mine.js")
+	c := startDev(t, "--types", script, "--types", python)
+	c.expect(0, "api.ts is up to date", "kinds", "types", script)
+	c.expect(0, "api.py is up to date", "kinds", "types", python)
+	c.expect(0, "wrote", "kinds", "types", python, "--kind", "trial")
+	text, err := os.ReadFile(python)
+	if err != nil || !strings.Contains(string(text), "class trial:") || strings.Contains(string(text), "Add") {
+		t.Errorf("the types of one kind: %v\n%s", err, text)
+	}
+	if err := os.WriteFile(mine, []byte("// mine\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	c.expect(1, "not a generated file", "kinds", "types", mine)
+	c.expect(2, "does not end in .ts", "kinds", "types", "api.go")
+	c.expect(cmd.ExitNotFound, `Did you mean "counter"`, "kinds", "types", script, "--kind", "countr")
+}

@@ -77,10 +77,16 @@ func printSteps(env *cli.Env, p *scaffold.Project, files int, steps []string) {
 	out := env.Out
 	fmt.Fprintf(out, "%s: %d files, kind %s, module %s\n\n", p.Name, files, p.Kind, p.Module)
 	fmt.Fprintf(out, "  cd %s\n", p.Name)
-	for _, s := range append(steps, "go test ./...", "go run . dev") {
+	first := []string{"go test ./...", "go run . dev --watch"}
+	then := fmt.Sprintf(`go run . call %s/one Add '{"delta":1}'`, p.Kind)
+	if p.Web {
+		first = []string{"go run . dev --watch --types web/src/api.ts --allow-origin http://localhost:5173"}
+		then = "npm --prefix web install\n  npm --prefix web run dev\n\nOpen http://localhost:5173."
+	}
+	for _, s := range append(steps, first...) {
 		fmt.Fprintf(out, "  %s\n", s)
 	}
-	fmt.Fprintf(out, "\nThen, in another terminal:\n\n  go run . call %s/one Add '{\"delta\":1}'\n", p.Kind)
+	fmt.Fprintf(out, "\nThen, in another terminal:\n\n  %s\n", then)
 }
 
 func tidy(ctx context.Context, dir string) error {

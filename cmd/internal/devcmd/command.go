@@ -15,6 +15,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/noderun"
 	"github.com/ringmaster/ringmaster/cmd/internal/reload"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/clienttypes"
 	"github.com/ringmaster/ringmaster/internal/devclock"
 )
 
@@ -37,7 +38,7 @@ type dev struct {
 	nodes                    int
 	watch, noGenerate, debug bool
 	seed, from               string
-	identityFiles            []string
+	identityFiles, typeFiles []string
 
 	// hints adapts suggested commands to the name that the user typed, and to the cluster's address.
 	hints term.Hints
@@ -82,6 +83,7 @@ incompatible change of a proto file, the old program keeps running.`,
 	g.Add("seed", &d.seed, "`file` in the format of 'ringmaster export' to load into a new cluster", cli.OnlyGiven, cli.TakesPath)
 	g.Add("from", &d.from, "`backup` to restore into a new cluster, with timers, tasks and subscriptions paused", cli.OnlyGiven)
 	g.Add("identity-file", &d.identityFiles, "`file` with the secret key of an encrypted backup; repeatable")
+	g.Add("types", &d.typeFiles, "`file` for the types of all kinds, as in 'ringmaster kinds types'; repeatable", cli.OnlyGiven)
 	c.AddCommand(advanceCommand(env))
 	return c
 }
@@ -100,6 +102,11 @@ func (d *dev) run(ctx context.Context) (err error) {
 	d.Logger, err = d.Log.Logger(d.env.Err)
 	if err != nil {
 		return err
+	}
+	for _, file := range d.typeFiles {
+		if _, err := clienttypes.LanguageOf(file); err != nil {
+			return exit.Errorf(exit.Usage, "--types: %w", err)
+		}
 	}
 	if err := d.chooseNodes(); err != nil {
 		return err

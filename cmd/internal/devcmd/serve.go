@@ -9,7 +9,9 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/cluster"
+	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/noderun"
+	"github.com/ringmaster/ringmaster/internal/clienttypes"
 	"github.com/ringmaster/ringmaster/internal/devclock"
 )
 
@@ -30,6 +32,11 @@ func (d *dev) serve(ctx context.Context) error {
 	started := time.Now()
 	d.host.CompleteNode(&d.Settings)
 	d.tune()
+	for _, file := range d.typeFiles {
+		if err := d.writeTypes(file); err != nil {
+			return exit.Errorf(exit.Usage, "--types: %w", err)
+		}
+	}
 	if err := d.state.save(); err != nil {
 		return err
 	}
@@ -53,6 +60,19 @@ func (d *dev) serve(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopTimeout)
 	defer cancel()
 	return errors.Join(err, local.Stop(ctx))
+}
+
+func (d *dev) writeTypes(file string) error {
+	language, _ := clienttypes.LanguageOf(file) // run has checked it
+	source, err := clienttypes.Generate(language, d.env.Behaviors)
+	if err != nil {
+		return err
+	}
+	changed, err := clienttypes.Save(file, source)
+	if changed && err == nil {
+		d.env.Say("wrote %s", file)
+	}
+	return err
 }
 
 // tune sets the limits that differ from those of a real cluster.
