@@ -15,6 +15,7 @@ const tolerance = 5 * 60;
 const bodyBytesMax = 64 << 20;
 /** Tells the node and any proxy that a slow attempt is alive. */
 const keepaliveInterval = 10_000;
+const startsPerIteration = 4;
 const responseHeaders = { "Content-Type": "application/x-ndjson", "X-Accel-Buffering": "no" };
 /**
  * Returns a request listener for `http.createServer` that runs tasks. `secret` is that of the behavior's
@@ -48,9 +49,25 @@ export function worker(api, secret, tasks) {
             const mistake = verify(request, body, keys);
             if (mistake)
                 return refuse(response, 401, mistake);
-            run(api, functions, body, response).catch((thrown) => refuse(response, 400, textOf(thrown)));
+            startInTurn(() => response.closed || run(api, functions, body, response).catch((thrown) => refuse(response, 400, textOf(thrown))));
         });
     };
+}
+const waiting = [];
+/**
+ * Starts few attempts in each iteration of the event loop. Node.js accepts only one connection in each, so with
+ * long iterations, a request on a new connection would wait for seconds while others overtake it.
+ */
+function startInTurn(start) {
+    if (waiting.push(start) === 1)
+        setImmediate(startSome);
+}
+function startSome() {
+    const some = waiting.splice(0, startsPerIteration);
+    if (waiting.length)
+        setImmediate(startSome);
+    for (const start of some)
+        start();
 }
 function parseSecret(text) {
     const encoded = text.trim().replace(/^whsec_/, "");

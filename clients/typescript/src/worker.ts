@@ -57,6 +57,7 @@ const tolerance = 5 * 60;
 const bodyBytesMax = 64 << 20;
 /** Tells the node and any proxy that a slow attempt is alive. */
 const keepaliveInterval = 10_000;
+const startsPerIteration = 4;
 const responseHeaders = { "Content-Type": "application/x-ndjson", "X-Accel-Buffering": "no" };
 
 /**
@@ -89,9 +90,25 @@ export function worker<Kinds>(
       const body = Buffer.concat(chunks);
       const mistake = verify(request, body, keys);
       if (mistake) return refuse(response, 401, mistake);
-      run(api, functions, body, response).catch((thrown) => refuse(response, 400, textOf(thrown)));
+      startInTurn(() => response.closed || run(api, functions, body, response).catch((thrown) => refuse(response, 400, textOf(thrown))));
     });
   };
+}
+
+const waiting: (() => unknown)[] = [];
+
+/**
+ * Starts few attempts in each iteration of the event loop. Node.js accepts only one connection in each, so with
+ * long iterations, a request on a new connection would wait for seconds while others overtake it.
+ */
+function startInTurn(start: () => unknown): void {
+  if (waiting.push(start) === 1) setImmediate(startSome);
+}
+
+function startSome(): void {
+  const some = waiting.splice(0, startsPerIteration);
+  if (waiting.length) setImmediate(startSome);
+  for (const start of some) start();
 }
 
 function parseSecret(text: string): Buffer {
