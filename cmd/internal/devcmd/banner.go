@@ -68,6 +68,10 @@ func (d *dev) writeTries(b *strings.Builder, base string) {
 		return
 	}
 	kind, key, method, body := d.env.Behaviors[0].Kind(), "alice", d.env.Behaviors[0].Methods()[0].Name, "{}"
+	methods := d.env.Behaviors[0].Methods()
+	if i := slices.IndexFunc(methods, func(m *actors.Method) bool { return m.Query }); i >= 0 {
+		method = methods[i].Name // a command may reject the empty request
+	}
 	k := d.env.Behavior("counter")
 	if k != nil && slices.ContainsFunc(k.Methods(), func(m *actors.Method) bool { return m.Name == "Add" }) {
 		kind, method, body = "counter", "Add", `{"delta":1}`
