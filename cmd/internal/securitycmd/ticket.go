@@ -47,7 +47,7 @@ The command needs a token from 'ringmaster access token NAME --tickets'. The
 ticket never allows more than that token, and ends when it is revoked.`,
 		Example: `  ringmaster access ticket counter/alice --subject alice --method Add,Get
   ringmaster access ticket cart/7 --subject bob --method Get --claim org=acme
-  ringmaster access ticket cart,list/bob --prefix bob/ --subject bob --method Get`,
+  ringmaster access ticket cart/bob --prefix bob/ --subject bob --method Get`,
 		Args: cli.Between(1, 1, "the actor, as KIND/KEY"),
 		RunE: func(c *cobra.Command, args []string) error {
 			var found bool
