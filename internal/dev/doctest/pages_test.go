@@ -292,21 +292,40 @@ var notRun = map[string]string{
 // expensive matches commands that compile a program, put a cluster under load, or need more than Go.
 var expensive = regexp.MustCompile(`^(go (build|run|test)|npm|ringmaster (bench|chaos|sim|dev --watch))\b`)
 
-// takesLong reports whether a command leaves its session to 'make slow'. The pages for operators
-// start and stop whole clusters.
-func (c command) takesLong() bool {
-	return c.page != "README.md" && expensive.MatchString(c.text) || strings.HasPrefix(c.page, "docs/operating/")
+// A class is the test that runs a session. All but the quick ones are left to 'make slow'.
+type class int
+
+const (
+	quick class = iota
+	long
+	// The pages for operators start and stop whole clusters.
+	forOperators
+)
+
+func classOf(commands []command) class {
+	switch page := commands[0].page; {
+	case strings.HasPrefix(page, "docs/operating/"):
+		return forOperators
+	case page != "README.md" && slices.ContainsFunc(commands, func(c command) bool { return expensive.MatchString(c.text) }):
+		return long
+	}
+	return quick
 }
 
-func TestConsoleBlocks(t *testing.T) { runPages(t, false) }
+func TestConsoleBlocks(t *testing.T) { runPages(t, quick) }
 
 func TestConsoleBlocksThatTakeLong(t *testing.T) {
 	testkit.Slow(t)
-	runPages(t, true)
+	runPages(t, long)
 }
 
-// runPages runs the sessions that take long, or all others.
-func runPages(t *testing.T, long bool) {
+func TestConsoleBlocksForOperators(t *testing.T) {
+	testkit.Slow(t)
+	runPages(t, forOperators)
+}
+
+// runPages runs the sessions of one class.
+func runPages(t *testing.T, selected class) {
 	if testing.Short() {
 		t.Skip("starts clusters")
 	}
@@ -314,7 +333,7 @@ func runPages(t *testing.T, long bool) {
 	texts := pages(t)
 	for _, page := range slices.Sorted(maps.Keys(texts)) {
 		for _, commands := range sessions(page, texts[page]) {
-			if slices.ContainsFunc(commands, command.takesLong) == long {
+			if classOf(commands) == selected {
 				t.Run(page, func(t *testing.T) { runSession(t, bin, commands) })
 			}
 		}
