@@ -67,8 +67,8 @@ func (d *dev) writeTries(b *strings.Builder, base string) {
 	if len(d.env.Behaviors) == 0 {
 		return
 	}
-	kind, key, method, body := d.env.Behaviors[0].Kind(), "alice", d.env.Behaviors[0].Methods()[0].Name, "{}"
 	methods := d.env.Behaviors[0].Methods()
+	kind, key, method, body := d.env.Behaviors[0].Kind(), "alice", methods[0].Name, "{}"
 	if i := slices.IndexFunc(methods, func(m *actors.Method) bool { return m.Query }); i >= 0 {
 		method = methods[i].Name // a command may reject the empty request
 	}

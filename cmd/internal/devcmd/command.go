@@ -108,10 +108,17 @@ func (d *dev) run(ctx context.Context) (err error) {
 			return exit.Errorf(exit.Usage, "--types: %w", err)
 		}
 	}
-	if err := d.chooseNodes(); err != nil {
+	held := 0
+	if d.Dir != "" {
+		held, err = cluster.LocalNodes(d.Dir)
+		if err != nil {
+			return exit.Errorf(exit.Usage, "--data-dir: %w", err)
+		}
+	}
+	if err := d.chooseNodes(held); err != nil {
 		return err
 	}
-	if err := d.openState(); err != nil {
+	if err := d.openState(held > 0); err != nil {
 		return err
 	}
 	if d.watch && d.child == nil {
@@ -135,19 +142,13 @@ func (d *dev) followWatcher(ctx context.Context) context.Context {
 	return d.child.Context(ctx)
 }
 
-// chooseNodes sets the number of nodes. A data directory needs all its nodes: with fewer, partitions could lack a
-// majority.
-func (d *dev) chooseNodes() (err error) {
+// chooseNodes sets the number of nodes. A data directory needs all the nodes that it holds: with fewer, partitions
+// could lack a majority.
+func (d *dev) chooseNodes(held int) error {
 	if (d.watch || d.debug) && !d.Given("nodes") {
 		d.nodes = 1
 	}
-	held := 0
-	if d.Dir != "" {
-		held, err = cluster.LocalNodes(d.Dir)
-	}
 	switch {
-	case err != nil:
-		return exit.Errorf(exit.Usage, "--data-dir: %w", err)
 	case d.debug && held > 1:
 		return exit.Errorf(exit.Usage, "--debug needs a single node, but %s holds the data of %d; use another --data-dir. "+
 			"To keep the data, run 'ringmaster backup create FILE' first, and add --from FILE", d.Dir, held)

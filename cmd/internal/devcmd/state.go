@@ -9,7 +9,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/ringmaster/ringmaster/cluster"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/internal/files"
 )
@@ -32,26 +31,23 @@ type state struct {
 }
 
 // openState reads the state, and decides whether this start loads data. It writes nothing.
-func (d *dev) openState() error {
-	s, held := &state{stored: "{}"}, 0
+func (d *dev) openState(hasData bool) error {
+	s := &state{stored: "{}"}
 	if d.Dir != "" {
 		s.file = filepath.Join(d.Dir, stateFile)
 		text, err := os.ReadFile(s.file)
 		if err == nil {
 			s.stored = string(text)
-			held, err = cluster.LocalNodes(d.Dir)
-			if held > 0 { // otherwise the user has deleted the data that the file describes
+			if hasData { // otherwise the user has deleted the data that the file describes
 				err = json.Unmarshal(text, s)
 			}
-		} else if errors.Is(err, fs.ErrNotExist) {
-			held, err = cluster.LocalNodes(d.Dir)
 		}
-		if err != nil {
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return exit.Errorf(exit.Usage, "--data-dir: read %s: %w", s.file, err)
 		}
 	}
 	// A start without the flags ends an unfinished load, so that a later seed cannot overwrite the user's work.
-	s.Loading = (held == 0 || s.Loading) && (d.seed != "" || d.from != "")
+	s.Loading = (!hasData || s.Loading) && (d.seed != "" || d.from != "")
 	d.state = s
 	if d.from != "" && d.from != s.From && (!s.Loading || s.From != "") {
 		return exit.Errorf(exit.Usage, "--from needs a new cluster, but %s has other data; delete it, or use another --data-dir", d.Dir)
