@@ -41,7 +41,8 @@ type builder struct {
 	flags map[string]string
 	// needsCgo is set if the user's own dependencies have C code.
 	needsCgo bool
-	work     string
+	// work is the directory for the executable and the temporary data.
+	work string
 	// compiled is nil until a relink has listed the packages. linked describes the executable that a relink has made.
 	compiled *compiled
 	linked   string

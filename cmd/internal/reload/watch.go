@@ -45,8 +45,6 @@ type watcher struct {
 	*Config
 	builder *builder
 	sources *sources
-	// work is the directory for the executable and the temporary data.
-	work string
 	// generated has the files that the generator reads and writes, as of its last success.
 	generated snapshot
 	// running is nil while no child runs.
@@ -65,7 +63,7 @@ func Watch(ctx context.Context, cfg *Config) error {
 	}
 	defer release()
 	b.work = work
-	w := &watcher{Config: cfg, builder: b, sources: newSources(b.root, cfg.DataDir, cfg.Seed), work: work}
+	w := &watcher{Config: cfg, builder: b, sources: newSources(b.root, cfg.DataDir, cfg.Seed)}
 	defer w.stopChild()
 	if w.underGoRun() {
 		ctx = untilOrphaned(ctx)
@@ -254,7 +252,7 @@ func (w *watcher) supervise(ctx context.Context) {
 }
 
 func (w *watcher) startChild(executable string, changed time.Time) (err error) {
-	child := Child{Work: w.work, Program: w.Program.Name(), Commands: w.Commands, Changed: changed}
+	child := Child{Work: w.builder.work, Program: w.Program.Name(), Commands: w.Commands, Changed: changed}
 	w.running, err = startProcess(w.Terminal, executable, slices.Concat(w.builder.prefix, w.Args), &child)
 	return err
 }
