@@ -126,10 +126,11 @@ func (ts *Tickets) check(r *http.Request, c *auth.Caller, t *tickets.Ticket) *ht
 
 // checkMethod returns a problem unless one of the kinds has a method that clients may call.
 func (ts *Tickets) checkMethod(kinds []string, method string) (p *httpio.Problem) {
+	if method == routes.Deletion || method == routes.Listing {
+		return nil
+	}
 	for _, kind := range kinds {
 		switch m, unknown := ts.Kinds.Callable(kind, method, false); {
-		case method == routes.Deletion || method == routes.Listing:
-			return nil
 		case unknown != nil:
 			p = cmp.Or(p, httpio.NotFound(unknown))
 		case m.Internal:
