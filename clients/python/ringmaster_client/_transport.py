@@ -82,6 +82,16 @@ class Node:
             raise self.unreachable(error, in_doubt=False) from error
         return connection
 
+    def read(self, exchange: Exchange) -> bytes:
+        """Returns the body of a response, and releases or closes its connection."""
+        try:
+            text = exchange.response.read()
+        except _CONNECTION_ERRORS as error:
+            exchange.connection.close()
+            raise self.unreachable(error) from error
+        self.release(exchange.connection)
+        return text
+
     def release(self, connection: http.client.HTTPConnection) -> None:
         with self._lock:
             if connection.sock is not None:
@@ -149,17 +159,12 @@ class Transport:
 
     def _attempt(self, node: Node, path: str, body: bytes | None, headers: dict[str, str], patience: float, countdown: Countdown) -> Any:
         headers = {**headers, "Request-Timeout": f"{math.ceil(1000 * min(patience, 0.9 * countdown.left()))}ms"}
-        connection, _, response = self.open(node, path, body, headers, patience + _NETWORK_MARGIN, countdown)
-        try:
-            text = response.read()
-        except _CONNECTION_ERRORS as error:
-            connection.close()
-            raise node.unreachable(error) from error
-        node.release(connection)
+        exchange = self.open(node, path, body, headers, patience + _NETWORK_MARGIN, countdown)
+        text = node.read(exchange)
         try:
             return json.loads(text)
         except ValueError:
-            raise node.bad_response(response.status) from None
+            raise node.bad_response(exchange.response.status) from None
 
     def open(
         self, node: Node, path: str, body: bytes | None, headers: dict[str, str], timeout: float, countdown: Countdown,
@@ -176,20 +181,19 @@ class Transport:
             raise AttemptFailed({"code": "unavailable", "message": "the timeout ended before the request was sent"})
         try:
             connection.request("GET" if body is None else "POST", node.prefix + path, body, headers)
-            sock, response = connection.sock, connection.getresponse()
-            if response.status // 100 == 2:
-                return Exchange(connection, sock, response)
-            text = response.read()
+            exchange = Exchange(connection, connection.sock, connection.getresponse())
         except _CONNECTION_ERRORS as error:
             connection.close()
             raise node.unreachable(error) from error
-        node.release(connection)
+        if exchange.response.status // 100 == 2:
+            return exchange
+        text = node.read(exchange)
         try:
             problem = json.loads(text)
         except ValueError:
             problem = None
         if not isinstance(problem, dict) or "explain" not in problem:
-            raise node.bad_response(response.status)
+            raise node.bad_response(exchange.response.status)
         if problem["code"] == "unauthenticated":
             self.credentials.discard(token)
         raise AttemptFailed(problem, in_doubt=problem["code"] in ("outcome_unknown", "internal", "session_expired"))
