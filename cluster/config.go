@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"runtime"
 	"slices"
 	"strconv"
 	"time"
@@ -186,6 +187,10 @@ type Config struct {
 	// Workers limits how many slow handlers run or wait for something at a time; more are queued. One
 	// kind gets three quarters of them. Default 1024: each costs a goroutine and its batch of turns.
 	Workers int
+	// Loops is the number of goroutines that run the node's groups. Each can use one core. Groups split until there is
+	// about one replica for each loop, and never merge. Default: the number of cores from six on, at most 64. Below
+	// that, and in a Local, it is 1: one loop makes larger batches, and the rest of the node needs the other cores.
+	Loops int
 	// TaskHandover limits how long a running task may finish on this node after its actor's
 	// mastership has moved away, or after the node began to stop. Then its context ends, and the
 	// new master runs it again. Default 5 minutes; negative: tasks end with the mastership.
@@ -287,6 +292,7 @@ func (c Config) WithDefaults() (Config, error) {
 	}
 	c.Works = cmp.Or(c.Works, 256)
 	c.Workers = cmp.Or(c.Workers, 1024)
+	c.Loops = cmp.Or(c.Loops, defaultLoops(runtime.GOMAXPROCS(0)))
 	c.Partitions = cmp.Or(c.Partitions, DefaultPartitions)
 	c.Replicas = cmp.Or(c.Replicas, DefaultReplicas)
 	c.DrainTimeout = cmp.Or(c.DrainTimeout, DefaultDrainTimeout)
@@ -366,6 +372,7 @@ func (c Config) check() error {
 		{"Replicas (--replicas)", c.Replicas, 1, replicasMax},
 		{"Expect (--expect)", c.Expect, 0, expectMax},
 		{"MovesMax (--moves-max)", c.MovesMax, 1, movesMax},
+		{"Loops (--loops)", c.Loops, 1, loopsMax},
 		{"Workers (--workers-max)", c.Workers, 1, workersMax},
 	} {
 		if r.value < r.least || r.value > r.most {

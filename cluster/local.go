@@ -123,6 +123,7 @@ func localName(i int) string { return "n" + strconv.Itoa(i+1) }
 func (c Config) forLocal(i, n int, seed string) (Config, error) {
 	c.Name = localName(i)
 	c.Expect = n
+	c.Loops = cmp.Or(c.Loops, 1)
 	c.Join = nil
 	if seed != "" {
 		c.Join = []string{seed}

@@ -56,6 +56,7 @@ func (p *parts) openGossip(o *opening) (err error) {
 		Meta: gossip.Meta{
 			APIAddress: p.self.GetApiAddress(), PeerAddress: p.self.GetPeerAddress(),
 			Zone: p.cfg.Zone, Version: p.cfg.Version, Weight: p.cfg.Weight, Level: p.self.GetLevel(), Expect: uint32(p.cfg.Expect),
+			Loops: p.self.GetLoops(),
 		},
 	})
 	if err != nil {

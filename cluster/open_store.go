@@ -57,7 +57,7 @@ func (p *parts) identify(table *messages.Table) {
 	}
 	p.self = &messages.Member{
 		NodeId: id.GetNodeId(), Name: name, Boot: id.GetBoot(),
-		Zone: p.cfg.Zone, Weight: p.cfg.Weight, Version: p.cfg.Version,
+		Zone: p.cfg.Zone, Weight: p.cfg.Weight, Loops: p.cfg.groupLoops(), Version: p.cfg.Version,
 		Level: p.cfg.featureLevel(), StoreId: id.GetStoreId(),
 	}
 	p.logger = p.logger.With("node", name)

@@ -28,10 +28,13 @@ import (
 // startEngine loads the replicas from the store, and starts the loop and the ticks. Everything that
 // the loop, the ticks and the events of links and gossip use must exist before those begin.
 func (p *parts) startEngine(o *opening) error {
-	l, awake := loop.New(), make(chan struct{}, 1)
+	loops, awake := []*loop.Loop{loop.New()}, make(chan struct{}, 1)
+	for range p.self.GetLoops() {
+		loops = append(loops, loop.New())
+	}
 	p.workers = runner.NewWorkers(p.cfg.Workers, p.cfg.loopOnly)
 	p.attempts = metrics.NewAttempts(p.cfg.Behaviors)
-	cfg, tasks := p.engineConfig(o, l, awake), &taskClient{}
+	cfg, tasks := p.engineConfig(o, loops, awake), &taskClient{}
 	cfg.TaskClient = tasks
 	cfg.TaskContext, p.cancelTasks = context.WithCancelCause(context.Background())
 	p.crashFiles, cfg.Crashes = crashfile.Open(p.cfg.Dir, crashes.Config{
@@ -70,7 +73,7 @@ func (p *parts) startEngine(o *opening) error {
 	})
 	clocks := members.NewClockMonitor(o.clusterTime, p.gossip.Members, p.logger)
 	p.runner = runner.Start(runner.Config{
-		Loop: l, Tick: func() { p.tick(clocks) }, Interval: p.cfg.TickInterval,
+		Loops: loops, Tick: func() { p.tick(clocks) }, Interval: p.cfg.TickInterval,
 		TicksTogether: engine.TicksTogether, Awake: awake, Paused: p.faults.Paused(),
 		Blocked: func(handler string) {
 			p.logger.Warn("blocking handler; other actors continue", "handler", handler, "running_longer_than", p.cfg.TickInterval)
@@ -92,11 +95,12 @@ func (p *parts) newClient() *client.Client {
 }
 
 // engineConfig connects the engine to the other parts. It signals awake when the node is no longer idle.
-func (p *parts) engineConfig(o *opening, l *loop.Loop, awake chan<- struct{}) node.Config {
+func (p *parts) engineConfig(o *opening, loops []*loop.Loop, awake chan<- struct{}) node.Config {
 	var seed [8]byte
 	rand.Read(seed[:]) // never fails
 	cfg := node.Config{
-		System: o.system, Loop: l, Self: p.self, Behaviors: p.cfg.Behaviors, Seed: binary.BigEndian.Uint64(seed[:]),
+		System: o.system, Loop: loops[0], GroupLoops: loops[1:],
+		Self: p.self, Behaviors: p.cfg.Behaviors, Seed: binary.BigEndian.Uint64(seed[:]),
 		KindsOf: p.links.KindsOf, VersionOf: p.links.VersionOf, Clustered: p.members.Clustered,
 		SchedulesOf: p.links.SchedulesOf, AwaitRestore: p.cfg.AwaitRestore,
 

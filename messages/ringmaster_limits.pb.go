@@ -29,13 +29,15 @@ const (
 type AskPermits struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	NodeId string                 `protobuf:"bytes,1,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
-	// A random number for each start of the node, and 1, 2, 3, ... within it.
+	// A random number for each loop and start of the node, and 1, 2, 3, ... within it.
 	Holder   uint64 `protobuf:"fixed64,2,opt,name=holder,proto3" json:"holder,omitempty"`
 	Sequence uint64 `protobuf:"varint,3,opt,name=sequence,proto3" json:"sequence,omitempty"`
 	// See GrantedPermits.limiter; 0 before the first answer.
-	Limiter       uint64           `protobuf:"fixed64,4,opt,name=limiter,proto3" json:"limiter,omitempty"`
-	Held          []*HeldPermits   `protobuf:"bytes,5,rep,name=held,proto3" json:"held,omitempty"`
-	Wanted        []*WantedPermits `protobuf:"bytes,6,rep,name=wanted,proto3" json:"wanted,omitempty"`
+	Limiter uint64           `protobuf:"fixed64,4,opt,name=limiter,proto3" json:"limiter,omitempty"`
+	Held    []*HeldPermits   `protobuf:"bytes,5,rep,name=held,proto3" json:"held,omitempty"`
+	Wanted  []*WantedPermits `protobuf:"bytes,6,rep,name=wanted,proto3" json:"wanted,omitempty"`
+	// The number of the node's other loops. Each is a holder, and asks for itself.
+	OtherHolders  uint32 `protobuf:"varint,7,opt,name=other_holders,json=otherHolders,proto3" json:"other_holders,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -110,6 +112,13 @@ func (x *AskPermits) GetWanted() []*WantedPermits {
 		return x.Wanted
 	}
 	return nil
+}
+
+func (x *AskPermits) GetOtherHolders() uint32 {
+	if x != nil {
+		return x.OtherHolders
+	}
+	return 0
 }
 
 // HeldPermits counts a node's permits for one task name and key.
@@ -393,7 +402,7 @@ var File_ringmaster_limits_proto protoreflect.FileDescriptor
 const file_ringmaster_limits_proto_rawDesc = "" +
 	"\n" +
 	"\x17ringmaster_limits.proto\x12\n" +
-	"ringmaster\"\xd3\x01\n" +
+	"ringmaster\"\xf8\x01\n" +
 	"\n" +
 	"AskPermits\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12\x16\n" +
@@ -401,7 +410,8 @@ const file_ringmaster_limits_proto_rawDesc = "" +
 	"\bsequence\x18\x03 \x01(\x04R\bsequence\x12\x18\n" +
 	"\alimiter\x18\x04 \x01(\x06R\alimiter\x12+\n" +
 	"\x04held\x18\x05 \x03(\v2\x17.ringmaster.HeldPermitsR\x04held\x121\n" +
-	"\x06wanted\x18\x06 \x03(\v2\x19.ringmaster.WantedPermitsR\x06wanted\"i\n" +
+	"\x06wanted\x18\x06 \x03(\v2\x19.ringmaster.WantedPermitsR\x06wanted\x12#\n" +
+	"\rother_holders\x18\a \x01(\rR\fotherHolders\"i\n" +
 	"\vHeldPermits\x12\x12\n" +
 	"\x04task\x18\x01 \x01(\x06R\x04task\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\x06R\x03key\x12\x18\n" +

@@ -229,7 +229,7 @@ func (c *coordinator) send(r *call.Request, node string) {
 		r.Trail.ResendAt = c.now + replyTimeout(r)
 		c.inFlight.addRemote(r)
 		if n := largeBytes(r); n > 0 {
-			c.cfg.Windows.of(node).bytes += n
+			c.cfg.Windows.add(node, n)
 		}
 		forward := forwardedCall(r, c.now)
 		if !r.Trail.AtReplica && !r.Call.GetRelay() && c.route.relays(node) {

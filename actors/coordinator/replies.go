@@ -94,7 +94,7 @@ func (c *coordinator) confirmMaster(r *call.Request, reply *messages.Reply) {
 // untrack removes a request from the requests in flight at other nodes.
 func (c *coordinator) untrack(r *call.Request) {
 	if n := largeBytes(r); n > 0 && c.inFlight.remote[r.Trail.Number] == r {
-		c.cfg.Windows.of(r.Trail.Node).bytes -= n
+		c.cfg.Windows.add(r.Trail.Node, -n)
 		c.offerRoom(r.Trail.Node)
 	}
 	c.inFlight.removeRemote(r)

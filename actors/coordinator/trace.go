@@ -10,27 +10,27 @@ import (
 func (c *coordinator) startSpan(r *call.Request, kind actors.SpanKind, name string, attributes ...any) {
 	endSpan(r, nil)
 	if caller := r.Call.GetTrace(); c.cfg.Tracer != nil && caller.GetSampled() {
-		r.Span = c.cfg.Tracer.StartSpan(caller, kind, name, append(attributes, "partition", c.cfg.Partition)...)
+		r.Trail.Span = c.cfg.Tracer.StartSpan(caller, kind, name, append(attributes, "partition", c.cfg.Partition)...)
 	}
 }
 
 // endSpan ends the current step of a request. Without a reply, its result is unknown.
 func endSpan(r *call.Request, reply *messages.Reply) {
-	if r.Span == nil {
+	if r.Trail.Span == nil {
 		return
 	}
 	if reply != nil {
-		actors.EndSpan(r.Span, reply)
+		actors.EndSpan(r.Trail.Span, reply)
 	} else {
-		r.Span.End()
+		r.Trail.Span.End()
 	}
-	r.Span = nil
+	r.Trail.Span = nil
 }
 
 // traceOf is the span that a request carries to another node.
 func traceOf(r *call.Request) *messages.TraceContext {
-	if r.Span != nil {
-		return r.Span.Context()
+	if r.Trail.Span != nil {
+		return r.Trail.Span.Context()
 	}
 	return r.Call.GetTrace()
 }

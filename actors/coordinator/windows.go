@@ -1,6 +1,8 @@
 package coordinator
 
 import (
+	"sync"
+
 	"github.com/asynkron/protoactor-go/actor"
 
 	"github.com/ringmaster/ringmaster/actors/internal/call"
@@ -16,8 +18,11 @@ const (
 )
 
 // Windows limits the large requests that the coordinators of a node have in flight at each other node. Coordinators
-// that wait for room take turns. It is used on the loop only, and its zero value is ready.
-type Windows struct{ byNode map[string]*peerWindow }
+// that wait for room take turns. Coordinators on several loops may share it. Its zero value is ready.
+type Windows struct {
+	mu     sync.Mutex
+	byNode map[string]*peerWindow
+}
 
 type peerWindow struct {
 	bytes   int
@@ -37,6 +42,13 @@ func (ws *Windows) of(node string) *peerWindow {
 	return ws.byNode[node]
 }
 
+// add changes the bytes in flight at a node.
+func (ws *Windows) add(node string, bytes int) {
+	ws.mu.Lock()
+	defer ws.mu.Unlock()
+	ws.of(node).bytes += bytes
+}
+
 // largeBytes is what a request takes of a window.
 func largeBytes(r *call.Request) int {
 	if n := len(r.Call.GetPayload()); n >= largeFrom {
@@ -51,6 +63,8 @@ func (c *coordinator) fits(r *call.Request) bool {
 	if largeBytes(r) == 0 || node == c.cfg.Self {
 		return true
 	}
+	c.cfg.Windows.mu.Lock()
+	defer c.cfg.Windows.mu.Unlock()
 	w := c.cfg.Windows.of(node)
 	if w.bytes < windowBytes && (len(w.waiting) == 0 || c.hasTurn) {
 		c.hasTurn = false
@@ -79,6 +93,8 @@ func (c *coordinator) onRoom(m *room) {
 
 // offerRoom wakes the first coordinator that waits for a node's window, if the window has room.
 func (c *coordinator) offerRoom(node string) {
+	c.cfg.Windows.mu.Lock()
+	defer c.cfg.Windows.mu.Unlock()
 	switch w := c.cfg.Windows.of(node); {
 	case len(w.waiting) > 0 && w.bytes < windowBytes:
 		c.ctx.Send(w.waiting[0], &room{node})

@@ -1,4 +1,5 @@
-// Package loop is part of the engine: it runs all actors of a node on one goroutine, in passes.
+// Package loop is part of the engine: it runs actors on one goroutine, in passes. A small node has one
+// loop for all its actors. A large one has further loops for its groups; see package node.
 //
 // Loop is a protoactor dispatcher. Each pass has this order:
 //
@@ -10,7 +11,7 @@
 //
 // It guarantees:
 //
-//  1. Two actors of a node never run at the same time, so they can share the node's data without
+//  1. Two actors of a loop never run at the same time, so they can share the loop's data without
 //     locks. The exception is a handler that has blocked and lost the loop.
 //  2. The hooks see everything that the pass produced.
 //  3. After each hand-off and each call of [Loop.Urge], the engine's own actors run before any

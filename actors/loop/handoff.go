@@ -28,22 +28,27 @@ func (l *Loop) Blocked() string {
 	return who.Name()
 }
 
-// EnterUser marks that user code starts on the loop.
+// EnterUser marks that user code starts on the loop. Only a mailbox of the loop may call it.
 func (l *Loop) EnterUser() Stay {
+	stay := Stay{owner: l.owner.Load()}
+	l.engine.Unlock()
 	l.user.Add(1)
-	return Stay{owner: l.owner.Load()}
+	return stay
 }
 
 // LeaveUser marks that user code returned. It reports whether the goroutine still
 // owns the loop; if not, the caller may only send messages and must return.
 func (l *Loop) LeaveUser(s Stay) bool {
 	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.owner.Load() != s.owner {
-		return false
+	mine := l.owner.Load() == s.owner
+	if mine {
+		l.user.Add(1)
 	}
-	l.user.Add(1)
-	return true
+	l.mu.Unlock()
+	if mine {
+		l.engine.Lock()
+	}
+	return mine
 }
 
 // Visit identifies the current call of user code; zero: there is none. A watchdog that

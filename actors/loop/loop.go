@@ -11,6 +11,9 @@ const wakeupsMax = 2048
 // Loop queues mailboxes and runs them. Schedule and Close may be called from any
 // goroutine. Run is called by one goroutine at a time, except after HandOff.
 type Loop struct {
+	// engine is held while a mailbox or the hooks run, except for user code; see Exclusive.
+	engine sync.Mutex
+
 	mu     sync.Mutex
 	wake   *sync.Cond
 	queue  []job
@@ -152,25 +155,42 @@ func (l *Loop) await(me uint64) bool {
 // pass runs mailboxes, then the hooks. It returns how many it ran, and false if the loop
 // was handed off in the meantime.
 func (l *Loop) pass(me uint64, pick func(n int) int) (wakeups int, mine bool) {
-	for _, hook := range l.starts {
-		hook()
-	}
-	for wakeups < wakeupsMax {
-		run := l.next(me, pick)
-		if run == nil {
-			break
-		}
-		run()
+	l.runHooks(l.starts)
+	for wakeups < wakeupsMax && l.runNext(me, pick) {
 		wakeups++
 		if l.owner.Load() != me {
 			return wakeups, false
 		}
 	}
-	for _, hook := range l.hooks {
-		hook()
-	}
-	l.unpark()
+	l.endPass()
 	return wakeups, true
+}
+
+// runNext runs one mailbox, and reports whether there was one.
+func (l *Loop) runNext(me uint64, pick func(n int) int) bool {
+	run := l.next(me, pick)
+	if run == nil {
+		return false
+	}
+	l.engine.Lock()
+	run()
+	if l.owner.Load() == me { // else LeaveUser has not taken the lock again
+		l.engine.Unlock()
+	}
+	return true
+}
+
+func (l *Loop) runHooks(hooks []func()) {
+	l.Exclusive(func() {
+		for _, hook := range hooks {
+			hook()
+		}
+	})
+}
+
+func (l *Loop) endPass() {
+	l.runHooks(l.hooks)
+	l.unpark()
 }
 
 // unpark ends the engine's priority with the pass. A priority that was requested too late

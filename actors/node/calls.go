@@ -3,49 +3,58 @@ package node
 import (
 	"github.com/asynkron/protoactor-go/actor"
 
+	"github.com/ringmaster/ringmaster/actors/coordinator"
 	"github.com/ringmaster/ringmaster/actors/fault"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// calls serves requests that the coordinators of other nodes forward.
+// calls serves requests that the coordinators of other nodes forward. It runs on the goroutine of the link, so
+// that no loop is on the way to another one.
 type calls struct {
-	gateway  *gateway
-	view     *view
-	local    *localReplicas
-	children *children
-	faults   fault.Points
+	gateway *gateway
+	view    *sharedView
+	system  *actor.ActorSystem
+	faults  fault.Points
 }
 
-// Receive implements actor.Actor.
-func (c *calls) Receive(ctx actor.Context) {
-	m, ok := ctx.Message().(*messages.Call)
-	from := ctx.Sender()
-	if !ok || from == nil {
-		return
+// SendUserMessage implements actor.Process.
+func (c *calls) SendUserMessage(_ *actor.PID, envelope any) {
+	_, message, from := actor.UnwrapEnvelope(envelope)
+	if m, ok := message.(*messages.Call); ok && from != nil {
+		c.serve(&call.Request{Call: m, Done: func(reply *messages.Reply) { c.system.Root.Send(from, reply) }})
 	}
+}
+
+// SendSystemMessage implements actor.Process. Nothing watches or supervises calls.
+func (*calls) SendSystemMessage(*actor.PID, any) {}
+
+// Stop implements actor.Process.
+func (*calls) Stop(*actor.PID) {}
+
+func (c *calls) serve(req *call.Request) {
 	c.gateway.noteCall()
 	c.gateway.setIdle(false)
-	root := c.gateway.root
-	req := &call.Request{Call: m, Done: func(reply *messages.Reply) { root.Send(from, reply) }}
-	p, problem := partitionFor(m, c.view.table.GetPartitionCount())
-	if problem != nil && c.view.table != nil {
+	table := c.gateway.table.Load()
+	p, problem := partitionFor(req.Call, table.GetPartitionCount())
+	if problem != nil && table != nil {
 		req.Answer(problem)
 		return
 	}
-	if m.GetRelay() && c.view.reaches(p) {
+	master, linked := c.view.masterOf(p)
+	if req.Call.GetRelay() && linked {
 		fault.Reached(c.faults, "a call was relayed to a master that its node cannot reach")
-		c.gateway.submit(m, req.Done)
+		c.gateway.submit(req.Call, req.Done)
 		return
 	}
-	if pid, ok := c.children.PID(replicaName(c.local.groupOf(p))); ok && c.view.table != nil {
+	registry := c.system.ProcessRegistry
+	if running, ok := registry.GetLocal(coordinator.ReplicaName(c.view.groupOf(p))); ok && table != nil {
 		req.Partition = p
-		ctx.Send(pid, req)
+		running.SendUserMessage(nil, req)
 		return
 	}
-	hint := c.view.masterOf(p).node
-	if hint == c.view.nodeID {
-		hint = ""
+	if master == registry.Address {
+		master = ""
 	}
-	req.Answer(&messages.Reply{Code: messages.Code_CODE_NOT_MASTER, Partition: p, MasterNode: hint})
+	req.Answer(&messages.Reply{Code: messages.Code_CODE_NOT_MASTER, Partition: p, MasterNode: master})
 }

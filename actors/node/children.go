@@ -17,15 +17,15 @@ import (
 // children spawns and finds the actors that the root supervises.
 type children struct {
 	supervisor.Children
-	loop   *loop.Loop
+	loops  *loops
 	logger *slog.Logger
 }
 
-func (c *children) props(produce actor.Producer) *actor.Props {
+func (c *children) props(l *loop.Loop, produce actor.Producer) *actor.Props {
 	guarded := supervisor.Guard(produce, func(who *actor.PID, reason any) {
 		c.logger.Error("actor panicked while stopping", "actor", who.GetId(), "reason", fmt.Sprint(reason))
 	})
-	return actor.PropsFromProducer(guarded, call.OnLoop(c.loop))
+	return actor.PropsFromProducer(guarded, call.OnLoop(l))
 }
 
 func (c *children) spawn(ctx actor.Context, name string, props *actor.Props) *actor.PID {

@@ -33,6 +33,9 @@ type Config struct {
 	// Loop runs every actor of the engine. The node adds its end-of-pass hook; the caller
 	// runs the loop after Start.
 	Loop *loop.Loop
+	// GroupLoops, if any, run the groups and their coordinators instead, each on a goroutine of its own. What is
+	// "called on the loop" in this package may then be called on any of them, also at the same time.
+	GroupLoops []*loop.Loop
 	// Self describes the node to others. Its Level is the highest that the program
 	// supports.
 	Self *messages.Member

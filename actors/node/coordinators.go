@@ -19,7 +19,7 @@ type coordinators struct {
 	// pids holds the coordinators by partition; nil: not spawned yet. Node.Submit reads it from any goroutine,
 	// so the slice is replaced, never changed.
 	pids *atomic.Pointer[[]*actor.PID]
-	// idle marks the coordinators that need no ticks, by partition.
+	// idle marks the coordinators that need no ticks, by partition. Only its loop uses an element.
 	idle []bool
 	// template is the part of the configuration that all coordinators share.
 	template coordinator.Config
@@ -66,10 +66,25 @@ func (c *coordinators) sendAll(ctx actor.Context, m any) {
 }
 
 // tick sends a tick to the coordinators that have requests.
-func (c *coordinators) tick(ctx actor.Context, m *call.Tick) {
-	for p, pid := range c.all() {
-		if pid != nil && !c.idle[p] {
-			ctx.Send(pid, m)
+func (c *coordinators) tick(root *actor.RootContext, m *call.Tick) {
+	pids, idle, loops := c.all(), c.idle, c.children.loops
+	for end := 0; end < len(pids); {
+		first, at := end, loops.indexOf(uint64(end))
+		for end < len(pids) && loops.indexOf(uint64(end)) == at {
+			end++
+		}
+		own := pids[first:end]
+		send := func() {
+			for i, pid := range own {
+				if pid != nil && !idle[first+i] {
+					root.Send(pid, m)
+				}
+			}
+		}
+		if at == 0 {
+			send()
+		} else {
+			loops.all[at].Schedule(send)
 		}
 	}
 }
@@ -96,7 +111,7 @@ func (c *coordinators) spawn(ctx actor.Context, p uint64) *actor.PID {
 	cfg.Partition, cfg.Idle = p, &c.idle[p]
 	binary.BigEndian.PutUint64(cfg.ClientID[:8], c.rng.Uint64())
 	binary.BigEndian.PutUint64(cfg.ClientID[8:], c.rng.Uint64())
-	pid := c.children.spawn(ctx, coordinator.Name(p), c.children.props(coordinator.Producer(cfg)))
+	pid := c.children.spawn(ctx, coordinator.Name(p), c.children.props(c.children.loops.of(p), coordinator.Producer(cfg)))
 	if pid != nil {
 		ctx.Send(pid, cfg.Tick())
 		c.update(ctx, pid, p)

@@ -2,9 +2,12 @@
 // network and the clock. All three come from a real machine or a simulation, through [Config]. No code here
 // opens a socket or file, starts a goroutine or reads a clock.
 //
-// A root actor supervises the replicas, the coordinators, the ring owner and the inboxes for other nodes. It
+// A root actor supervises the replicas, the coordinators, the ring owner and the replicas' inboxes. It
 // forwards ticks and changes of links, masters and the table to them, and it creates and removes replicas as
 // the table demands.
+//
+// A node on a large machine runs its groups on several loops, which share the store and its group commit; see
+// loops.go. The root stays on the first loop.
 //
 // It guarantees:
 //

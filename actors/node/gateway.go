@@ -93,6 +93,11 @@ func (g *gateway) submit(c *messages.Call, done func(*messages.Reply)) {
 	g.send(&routedCall{partition: p, req: req})
 }
 
+// partitionOf returns the partition of an actor. A node with masterships has the table.
+func (g *gateway) partitionOf(kind, key string) uint64 {
+	return ring.Partition(kind, key, g.table.Load().GetPartitionCount())
+}
+
 // refuseLost returns the reply to a call to a partition that lost all its replicas; nil for
 // other partitions.
 func (g *gateway) refuseLost(partition uint64) *messages.Reply {
@@ -137,7 +142,7 @@ func partitionFor(c *messages.Call, partitions uint32) (uint64, *messages.Reply)
 	return 0, &messages.Reply{Code: messages.Code_CODE_INVALID, Message: why}
 }
 
-// setIdle sets, on the loop, whether the node is idle.
+// setIdle sets whether the node is idle.
 func (g *gateway) setIdle(is bool) {
 	if g.idle.Load() == is {
 		return // avoid a write, since other goroutines read it at each call

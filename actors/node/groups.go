@@ -21,11 +21,11 @@ func othersOf(table *messages.Table, g protocol.GroupID) uint32 {
 
 // onResized runs the replicas that a split created.
 func (r *root) onResized(ctx actor.Context, m *replica.Resized) {
-	r.local.add(m.Row)
+	r.addLocal(m.Row)
 	for _, row := range m.Created {
 		g := protocol.GroupOf(row)
 		r.cfg.Logger.Info("replica split off", "group", g.First(), "last_partition", lastPartition(row), "replica", row.GetReplicaId())
-		r.local.add(row)
+		r.addLocal(row)
 		r.runReplica(ctx, g)
 		if m.Master {
 			r.toReplica(ctx, g, &replica.Campaign{})

@@ -4,7 +4,6 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"github.com/ringmaster/ringmaster/actors/internal/call"
-	"github.com/ringmaster/ringmaster/actors/replica"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/actors/ringowner"
 	"github.com/ringmaster/ringmaster/messages"
@@ -37,15 +36,14 @@ func (r *root) learnMaster(ctx actor.Context, m *call.MasterChanged) bool {
 	if m.Term < now.term || (m.Term == now.term && m.Node == now.node) {
 		return false
 	}
-	*now = mastership{m.Node, m.Term}
+	r.shared.change(func() { *now = mastership{m.Node, m.Term} })
 	r.routeChanged = true
 	r.coordinators.send(ctx, m.Partition, m)
 	if m.Partition == ring.SystemPartition {
-		for _, name := range []string{ringowner.Name, replica.InboxName} {
-			if pid, ok := r.PID(name); ok {
-				ctx.Send(pid, m)
-			}
+		if pid, ok := r.PID(ringowner.Name); ok {
+			ctx.Send(pid, m)
 		}
+		r.host.ToInboxes(m)
 	}
 	return true
 }

@@ -74,15 +74,26 @@ func (r *root) checkEntry(table *messages.Table) {
 	}
 }
 
-// onLostEntries handles a replica whose log lacks entries that it had confirmed to its master.
-// It returns true if the node stops.
-func (r *root) onLostEntries(g protocol.GroupID, master string, last, known uint64) bool {
+// lostEntries reports that the log of a group ends at last, although its replica had confirmed known to its master.
+type lostEntries struct {
+	group       protocol.GroupID
+	master      string
+	last, known uint64
+}
+
+// onLostEntries is called on the loop of the replica. It returns true if the node stops.
+func (r *root) onLostEntries(m *lostEntries) bool {
 	if checkDisabled(r.cfg.Faults) {
 		return false
 	}
-	if !r.identityRejected {
-		r.rejectIdentity(&OldCopyError{Witness: r.nameOf(master), Reason: fmt.Sprintf(
-			"the log of group %d ends with entry %d, but this node had confirmed entry %d", g, last, known)})
-	}
+	r.host.Silence()
+	r.gateway.send(m)
 	return true
+}
+
+func (r *root) rejectForLostEntries(m *lostEntries) {
+	if !r.identityRejected {
+		r.rejectIdentity(&OldCopyError{Witness: r.nameOf(m.master), Reason: fmt.Sprintf(
+			"the log of group %d ends with entry %d, but this node had confirmed entry %d", m.group, m.last, m.known)})
+	}
 }

@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"maps"
 	"slices"
+	"sync"
 
 	"github.com/asynkron/protoactor-go/actor"
 	"google.golang.org/protobuf/proto"
@@ -19,16 +20,20 @@ import (
 // peerRecords remembers the newest boot and synced write of each other member, to detect one that
 // returns with an outdated disk.
 type peerRecords struct {
+	// mu guards byNode and changed: frames arrive on any goroutine.
+	mu     sync.Mutex
 	byNode map[string]*peerRecord
 	// changed is set while the records are newer than their row on disk.
 	changed bool
 
-	view   *view
-	clock  *clock
-	store  rows.Store
-	sender *actor.RootContext
-	logger *slog.Logger
-	faults fault.Points
+	// view is for the root, and shared and gateway are for frames.
+	view    *view
+	shared  *sharedView
+	gateway *gateway
+	store   rows.Store
+	sender  *actor.RootContext
+	logger  *slog.Logger
+	faults  fault.Points
 }
 
 // peerRecord is this node's record of one member.
@@ -47,6 +52,8 @@ func peerRecordsKey() []byte { return []byte{0x01, 'm'} }
 
 // load reads the records from disk.
 func (p *peerRecords) load() error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
 	value, found, err := p.store.Get(peerRecordsKey())
 	if err != nil || !found {
 		return err
@@ -65,6 +72,8 @@ func (p *peerRecords) load() error {
 // stops. It does not wait for a sync and causes none. The numbers count synced writes
 // only, so idle nodes do not cause writes on each other.
 func (p *peerRecords) save() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
 	if !p.changed {
 		return
 	}
@@ -85,6 +94,8 @@ func (p *peerRecords) save() {
 
 // answer returns the record of a node that asks whether its disk is current.
 func (p *peerRecords) answer(node string, m *messages.MemoryAsk) *messages.MemoryAnswer {
+	p.mu.Lock()
+	defer p.mu.Unlock()
 	entry := ring.MemberByID(p.view.table, node)
 	a := &messages.MemoryAnswer{
 		StoreId: m.GetStoreId(), Epoch: p.view.table.GetEpoch(), RegisteredBoot: entry.GetBoot(), RegisteredLife: entry.GetLife(),
@@ -106,13 +117,15 @@ func (p *peerRecords) answer(node string, m *messages.MemoryAsk) *messages.Memor
 // onFrame updates the record of a node from one of its frames. It returns true if the frame
 // is outdated and must be dropped.
 func (p *peerRecords) onFrame(node string, frame *messages.RaftBatch) (drop bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
 	boot, processID, synced := frame.GetBoot(), frame.GetLife(), frame.GetSynced()
 	if boot == 0 {
 		return false // its program does not number its writes
 	}
 	m := p.byNode[node]
 	if m == nil {
-		if ring.MemberByID(p.view.table, node) != nil {
+		if ring.MemberByID(p.gateway.table.Load(), node) != nil {
 			p.byNode[node] = &peerRecord{boot: boot, processID: processID, synced: synced}
 			p.changed = true
 		}
@@ -136,21 +149,24 @@ func (p *peerRecords) onFrame(node string, frame *messages.RaftBatch) (drop bool
 
 // warnOutdated informs a node that its frames are outdated, at most once a second.
 func (p *peerRecords) warnOutdated(node string, m *peerRecord) {
-	if m.warned != 0 && p.clock.number < m.warned+p.clock.perSecond {
+	tick, table := p.shared.tick().Number, p.gateway.table.Load()
+	if m.warned != 0 && tick < m.warned+p.shared.clock.perSecond {
 		return
 	}
-	m.warned = max(p.clock.number, 1)
+	m.warned = max(tick, 1)
 	p.logger.Warn("dropping frames of a node with outdated data",
-		"peer", p.view.nameOf(node), "known_boot", m.boot, "known_write", m.synced)
+		"peer", p.shared.nameOf(node), "known_boot", m.boot, "known_write", m.synced)
 	self := actor.NewPID(p.view.nodeID, ringowner.NodeName)
 	p.sender.RequestWithCustomSender(actor.NewPID(node, ringowner.NodeName), &messages.MemoryAnswer{
-		StoreId: ring.MemberByID(p.view.table, node).GetStoreId(), Boot: m.boot,
-		Synced: m.synced, Life: m.processID, Epoch: p.view.table.GetEpoch(),
+		StoreId: ring.MemberByID(table, node).GetStoreId(), Boot: m.boot,
+		Synced: m.synced, Life: m.processID, Epoch: table.GetEpoch(),
 	}, self)
 }
 
 // dropFormer removes the records of former members.
 func (p *peerRecords) dropFormer() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
 	for node := range p.byNode {
 		if ring.MemberByID(p.view.table, node) == nil {
 			delete(p.byNode, node)

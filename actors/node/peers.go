@@ -10,7 +10,7 @@ import (
 )
 
 func (r *root) onPeer(ctx actor.Context, m *call.PeerChanged) {
-	r.up[m.Node] = m.Up
+	r.shared.change(func() { r.up[m.Node] = m.Up })
 	r.cfg.Crashes.LinkChanged(m.Node, !m.Up && !r.ending[m.Node])
 	delete(r.ending, m.Node)
 	r.toReplicas(ctx, m)
@@ -23,7 +23,7 @@ func (r *root) onPeer(ctx actor.Context, m *call.PeerChanged) {
 }
 
 func (r *root) onGossip(ctx actor.Context, g *Gossip) {
-	r.gossip[g.Member.GetNodeId()] = g
+	r.shared.change(func() { r.gossip[g.Member.GetNodeId()] = g })
 	if pid, ok := r.PID(bootstrap.Name); ok {
 		ctx.Send(pid, &bootstrap.MemberSeen{Member: g.Member, ClusterID: g.ClusterID, Expect: g.Expect, Gone: g.Gone})
 	}

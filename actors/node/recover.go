@@ -167,7 +167,7 @@ func (r *root) rewrite(g protocol.GroupID) {
 // onRecovered runs the replica again, whatever the result.
 func (r *root) onRecovered(ctx actor.Context, m *recovered) {
 	if m.row != nil {
-		r.local.add(m.row)
+		r.addLocal(m.row)
 	}
 	delete(r.local.failures, m.group)
 	r.runReplica(ctx, m.group)

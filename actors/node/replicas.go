@@ -98,17 +98,20 @@ func (r *root) onCreated(ctx actor.Context, m *replicaCreated) {
 	delete(r.local.creating, g)
 	fault.Here(r.cfg.Faults, "node.copyMade")
 	r.cfg.Logger.Info("replica created", "group", g.First(), "replica", m.row.GetReplicaId())
-	r.local.add(m.row)
+	r.addLocal(m.row)
 	r.runReplica(ctx, g)
 	r.createMissingReplicas()
 }
 
 // runReplica spawns a replica and sends it the current state of the cluster.
 func (r *root) runReplica(ctx actor.Context, g protocol.GroupID) {
+	r.loops.divide(r.cfg.Partitions) // in case the table is lost
 	if r.spawn(ctx, replicaName(g), r.host.Props(r.local.rows[g])) != nil {
 		r.updateReplica(ctx, g)
 	}
 }
+
+func (r *root) addLocal(row *messages.ReplicaRow) { r.shared.change(func() { r.local.add(row) }) }
 
 // updateReplica sends a new replica the current state of the cluster.
 func (r *root) updateReplica(ctx actor.Context, g protocol.GroupID) {

@@ -50,7 +50,7 @@ func (r *root) removeRows(g protocol.GroupID) {
 
 func (r *root) onRemoved(ctx actor.Context, m *replicaRemoved) {
 	r.forgetMasters(ctx, r.local.rows[protocol.GroupOf(m.row)])
-	r.local.remove(m.row)
+	r.shared.change(func() { r.local.remove(m.row) })
 	r.createMissingReplicas()
 }
 

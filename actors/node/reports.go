@@ -17,6 +17,7 @@ type reportCollector struct {
 	clock    *clock
 	local    *localReplicas
 	children *children
+	gateway  *gateway
 
 	// round numbers the rounds; began is the tick at which the newest round started.
 	round, began uint64
@@ -52,15 +53,21 @@ func (c *reportCollector) gather(ctx actor.Context, totals bool, then func([]*me
 		}
 		c.waiting++
 		round := c.round
-		ctx.Send(pid, &replica.Report{Totals: totals, Reply: func(rep *messages.ReplicaReport) { c.add(round, rep) }})
+		ctx.Send(pid, &replica.Report{Totals: totals, Reply: func(rep *messages.ReplicaReport) { c.gateway.send(&replicaReport{round, rep}) }})
 	}
 	c.finish()
 }
 
+// replicaReport brings a report from the loop of its replica.
+type replicaReport struct {
+	round  uint64
+	report *messages.ReplicaReport
+}
+
 // add records a replica's report, unless its round was superseded.
-func (c *reportCollector) add(round uint64, report *messages.ReplicaReport) {
-	if c.round == round && c.waiting > 0 {
-		c.reports = append(c.reports, report)
+func (c *reportCollector) add(m *replicaReport) {
+	if c.round == m.round && c.waiting > 0 {
+		c.reports = append(c.reports, m.report)
 		c.waiting--
 		c.finish()
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/fault"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/internal/purge"
+	"github.com/ringmaster/ringmaster/actors/loop"
 	"github.com/ringmaster/ringmaster/actors/replica"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/ringowner"
@@ -25,8 +26,7 @@ import (
 // root is the top of a node's supervision tree.
 //
 //	node
-//	├── raft            inbox of the replicas; outlives them all
-//	├── calls           inbox of requests that other nodes forward
+//	├── raft            inbox of the replicas; outlives them all; raft/L for each of several loops
 //	├── bootstrap       forms the cluster, or joins one
 //	├── ringowner       decides placement where partition 0 has its master
 //	├── replica/G       one for each group with a replica here; see localReplicas
@@ -35,6 +35,8 @@ type root struct {
 	// The embedded children also make the root their supervisor strategy.
 	children
 	*view
+	// shared is for other goroutines. The root changes the view, the clock and the local replicas through it.
+	shared  *sharedView
 	gateway *gateway
 	cfg     Config
 	host    *replica.Host
@@ -44,7 +46,7 @@ type root struct {
 	clock        *clock
 	local        *localReplicas
 	coordinators coordinators
-	records      peerRecords
+	records      *peerRecords
 	reports      reportCollector
 	health       clusterHealth
 	questions    ownerQuestions
@@ -80,32 +82,35 @@ func newRoot(cfg Config, gateway *gateway, behaviors map[string]*actors.Behavior
 	if cfg.Self.GetBoot() > 1 { // no older copy of the disk can return as the first boot
 		cfg.Self.Life = processID
 	}
+	cfg.Self.Loops = uint32(len(cfg.GroupLoops))
 	v, clock, local := newView(cfg.Self.GetNodeId()), newClock(cfg.TickInterval), newLocalReplicas()
+	shared := &sharedView{view: v, local: local, clock: clock}
 	r := &root{
-		children: children{loop: cfg.Loop, logger: cfg.Logger},
+		children: children{loops: &loops{all: append([]*loop.Loop{cfg.Loop}, cfg.GroupLoops...)}, logger: cfg.Logger},
+		shared:   shared,
 		view:     v, gateway: gateway, cfg: cfg, rng: rng, clock: clock, local: local, processID: processID,
 		health:    clusterHealth{view: v, clock: clock},
 		questions: ownerQuestions{view: v, clock: clock, pending: map[uint64]ownerAsk{}},
-		records: peerRecords{
-			byNode: map[string]*peerRecord{}, view: v, clock: clock,
+		records: &peerRecords{
+			byNode: map[string]*peerRecord{}, shared: shared, gateway: gateway, view: v,
 			store: cfg.Store, sender: cfg.System.Root, logger: cfg.Logger, faults: cfg.Faults,
 		},
 	}
-	r.reports = reportCollector{view: v, clock: clock, local: local, children: &r.children}
+	r.reports = reportCollector{view: v, clock: clock, local: local, children: &r.children, gateway: gateway}
 	r.coordinators = coordinators{
 		pids: &gateway.coordinators, view: v, children: &r.children, rng: rng,
 		template: coordinator.Config{
-			Self: v.nodeID, Limits: cfg.CoordinatorLimits, Names: v.nameOf, Missing: v.missing,
-			GroupOf: func(partition uint64) uint64 { return local.groupOf(partition).First() },
-			Tick:    clock.tick, Faults: cfg.Faults, Observe: cfg.Observer.Coordinator, Tracer: cfg.Tracer,
+			Self: v.nodeID, Limits: cfg.CoordinatorLimits, Names: shared.nameOf, Missing: shared.missing, GroupOf: shared.groupOf,
+			Tick: shared.tick, Faults: cfg.Faults, Observe: cfg.Observer.Coordinator, Tracer: cfg.Tracer,
 			Windows: &coordinator.Windows{},
 		},
 	}
 
 	r.host = replica.NewHost(replica.Config{
 		System: cfg.System, Loop: cfg.Loop, NodeID: cfg.Self.GetNodeId(), Store: cfg.Store,
+		GroupLoops: cfg.GroupLoops, LoopOf: r.loops.indexOf,
 		Clock: cfg.Clock, Steady: cfg.Steady, ClusterTime: cfg.ClusterTime, After: cfg.After,
-		PartitionOf: r.partitionOf, Submit: gateway.submit, Work: cfg.Work, TaskWait: cfg.TaskWait,
+		PartitionOf: gateway.partitionOf, Submit: gateway.submit, Work: cfg.Work, TaskWait: cfg.TaskWait,
 		Background: cfg.Background, Workers: cfg.Workers, Table: gateway.table.Load,
 		Rand: rng, Behaviors: behaviors, KindsOf: cfg.KindsOf, VersionOf: cfg.VersionOf, Faults: cfg.Faults, Logger: cfg.Logger,
 		Observe: cfg.Observer.Replica, Applied: cfg.Observer.Applied, Tracer: cfg.Tracer, Panicked: cfg.Observer.Panicked,
@@ -113,13 +118,14 @@ func newRoot(cfg Config, gateway *gateway, behaviors map[string]*actors.Behavior
 		Parent:       actor.NewPID(cfg.Self.GetNodeId(), ringowner.NodeName), Fatal: cfg.Fatal, Limits: cfg.ReplicaLimits,
 		TaskClient: cfg.TaskClient, TaskContext: cfg.TaskContext, TaskTimeout: cfg.TaskTimeout,
 		TasksMax: cfg.TasksMax, TaskHandover: cfg.TaskHandover, TaskAttempt: cfg.Observer.TaskAttempt,
-		DiskFull: cfg.DiskFull, MemoryShare: cfg.MemoryShare, Linked: func(node string) bool { return v.up[node] },
+		DiskFull: cfg.DiskFull, MemoryShare: cfg.MemoryShare, Linked: shared.linked,
 		SchedulesOf: cfg.SchedulesOf, AwaitRestore: cfg.AwaitRestore, Crashes: cfg.Crashes, DiskLow: cfg.DiskLow, Archived: cfg.Archived,
-		Mark: r.mark, Heard: r.records.onFrame, Tick: func() uint64 { return r.clock.number },
+		Mark: marker(cfg.Synced, cfg.Self.GetBoot(), processID), Heard: r.records.onFrame, Tick: func() uint64 { return shared.tick().Number },
 		Forgot: func(g uint64, master string, last, known uint64) bool {
-			return r.onLostEntries(protocol.GroupID(g), master, last, known)
+			return r.onLostEntries(&lostEntries{protocol.GroupID(g), master, last, known})
 		},
 	})
+	cfg.System.ProcessRegistry.Add(&calls{gateway: gateway, view: shared, system: cfg.System, faults: cfg.Faults}, coordinator.CallsName)
 	r.purges = purge.New(&purgedNode{Host: r.host, local: local, gateway: gateway, purge: cfg.Purge}, v.nodeID, cfg.Clock, cfg.Steady)
 	return r
 }
@@ -167,6 +173,10 @@ func (r *root) Receive(ctx actor.Context) {
 		r.onRecordRequest(ctx, m)
 	case *messages.MemoryAnswer:
 		r.onRecordReply(ctx, m)
+	case *lostEntries:
+		r.rejectForLostEntries(m)
+	case *replicaReport:
+		r.reports.add(m)
 	case *identityRejection:
 		r.cfg.Fatal(m.why)
 	case filesPurged:
@@ -225,15 +235,12 @@ func (r *root) Receive(ctx actor.Context) {
 }
 
 func (r *root) start(ctx actor.Context) {
-	r.clock.now = r.cfg.Steady()
+	r.shared.change(func() { r.clock.now = r.cfg.Steady() })
 	r.Children = supervisor.NewChildren(supervisor.Config{
 		Policy: r.cfg.Supervision, Decide: decideRestart, Draw: r.rng.Float64, ReportTo: ctx.Self(), Observe: r.onSupervisorEvent,
 	})
-	r.spawn(ctx, replica.InboxName, r.host.Inbox())
-	r.spawn(ctx, coordinator.CallsName, r.props(func() actor.Actor {
-		return &calls{gateway: r.gateway, view: r.view, local: r.local, children: &r.children, faults: r.cfg.Faults}
-	}))
-	r.spawn(ctx, ringowner.Name, r.props(ringowner.Producer(ringowner.Config{
+	r.host.Inboxes(func(name string, props *actor.Props) { r.spawn(ctx, name, props) })
+	r.spawn(ctx, ringowner.Name, r.props(r.cfg.Loop, ringowner.Producer(ringowner.Config{
 		Self: r.nodeID, Submit: r.gateway.submit, Observe: r.cfg.Observer.RingOwner, Logger: r.cfg.Logger,
 		Limits: r.cfg.OwnerLimits, Manual: r.cfg.Manual, Faults: r.cfg.Faults,
 	})))
@@ -245,7 +252,7 @@ func (r *root) start(ctx actor.Context) {
 		r.cfg.Checked()
 	}
 	system, self := r.cfg.System.Root, ctx.Self()
-	r.spawn(ctx, bootstrap.Name, r.props(bootstrap.Producer(bootstrap.Config{
+	r.spawn(ctx, bootstrap.Name, r.props(r.cfg.Loop, bootstrap.Producer(bootstrap.Config{
 		Self: r.cfg.Self, Ports: ports{
 			nodeID: r.nodeID, identities: r.cfg.Identities, rng: r.rng, notify: func(f *formed) { system.Send(self, f) },
 		}, Expect: r.cfg.Expect, Partitions: r.cfg.Partitions,
@@ -273,7 +280,7 @@ func (r *root) startMember(ctx actor.Context, clusterID string) {
 		return
 	}
 	for _, row := range stored {
-		r.local.add(row)
+		r.addLocal(row)
 	}
 	fault.Here(r.cfg.Faults, "node.belong")
 	r.useTable(ctx, table)
@@ -287,12 +294,13 @@ func (r *root) startMember(ctx actor.Context, clusterID string) {
 	r.createMissingReplicas()
 }
 
-// mark stamps a frame with this node's boot, process and newest synced write. The number belongs to a durable
-// write, so it covers every promise in the frame.
-func (r *root) mark(frame *messages.RaftBatch) {
-	if r.cfg.Synced != nil {
-		frame.Boot, frame.Life, frame.Synced = r.cfg.Self.GetBoot(), r.processID, r.cfg.Synced()
+// marker returns the function that stamps a frame with this node's boot, process and newest synced write. The number
+// belongs to a durable write, so it covers every promise in the frame.
+func marker(synced func() uint64, boot, processID uint64) func(*messages.RaftBatch) {
+	if synced == nil {
+		return nil
 	}
+	return func(frame *messages.RaftBatch) { frame.Boot, frame.Life, frame.Synced = boot, processID, synced() }
 }
 
 func (r *root) onFormed(ctx actor.Context, f *formed) {

@@ -59,16 +59,18 @@ func (r *root) useTable(ctx actor.Context, table *messages.Table) {
 	if table == nil {
 		return
 	}
-	before := r.table
-	r.table = table
+	before, partitions := r.table, int(table.GetPartitionCount())+1
+	r.loops.divide(table.GetPartitionCount())
+	r.shared.change(func() {
+		r.table = table
+		r.masters = append(r.masters, make([]mastership, max(0, partitions-len(r.masters)))...)
+	})
 	if ring.SharesLogs(table) {
 		r.busyUntil = r.clock.number + 2*r.clock.perSecond
 	}
 	r.prepare(ctx)
 	r.gateway.lost.Store(new(ring.Lost(table)))
 	r.gateway.table.Store(table)
-	partitions := int(table.GetPartitionCount()) + 1
-	r.masters = append(r.masters, make([]mastership, max(0, partitions-len(r.masters)))...)
 	r.coordinators.grow(partitions)
 	r.routeChanged = true
 	m := &call.TableChanged{Table: table}

@@ -41,7 +41,7 @@ func (r *root) catchUp(ctx actor.Context) {
 		return
 	}
 	switch ctx.Message().(type) {
-	case *tick, *call.Tick, *messages.MasterAnnounce, *messages.NodeReport, *replicasRequest, *tasksRequest:
+	case *tick, *call.Tick, *messages.MasterAnnounce, *messages.NodeReport, *replicaReport, *replicasRequest, *tasksRequest:
 		return // these are periodic
 	}
 	r.onTick(ctx)
@@ -52,8 +52,7 @@ func (r *root) catchUp(ctx actor.Context) {
 func (r *root) onTick(ctx actor.Context) {
 	passed := r.gateway.ticks.Load()
 	for r.clock.number < passed {
-		r.clock.number++
-		r.clock.now = r.cfg.Steady()
+		r.shared.change(func() { r.clock.number, r.clock.now = r.clock.number+1, r.cfg.Steady() })
 		m := r.clock.tick()
 		// The root supervises its children by ticks, too.
 		ctx.Send(ctx.Self(), m)
@@ -65,7 +64,7 @@ func (r *root) onTick(ctx actor.Context) {
 		if r.clock.number == passed {
 			r.announceCrashes(ctx, r.cfg.Crashes.Tick(), r.others)
 			r.toReplicas(ctx, m)
-			r.coordinators.tick(ctx, m)
+			r.coordinators.tick(ctx.ActorSystem().Root, m)
 			r.host.TickTasks()
 		}
 		r.updateRestarted(ctx)

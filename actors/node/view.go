@@ -13,7 +13,7 @@ import (
 )
 
 // view is what this node knows of its cluster. The root changes it, and its parts read it, all on
-// the loop.
+// the first loop; see sharedView.
 type view struct {
 	nodeID string
 	// clusterID is empty, and table nil, until the node belongs to a cluster.
@@ -126,11 +126,6 @@ func (v *view) transferable(g protocol.GroupID) bool {
 	})
 }
 
-// partitionOf returns the partition of an actor. A node with masterships has the table.
-func (v *view) partitionOf(kind, key string) uint64 {
-	return ring.Partition(kind, key, v.table.GetPartitionCount())
-}
-
 // perPartition returns a report for each partition of the reported groups.
 func (v *view) perPartition(reports []*messages.ReplicaReport) []*messages.ReplicaReport {
 	var all []*messages.ReplicaReport
@@ -153,7 +148,7 @@ func (v *view) perPartition(reports []*messages.ReplicaReport) []*messages.Repli
 				part.Turns, part.Reads, part.Bytes = f.GetTurns(), f.GetReads(), f.GetBytes()
 			}
 			for _, a := range report.GetTroubled() {
-				if v.partitionOf(a.GetKind(), a.GetKey()) == part.GetPartition() {
+				if ring.Partition(a.GetKind(), a.GetKey(), v.table.GetPartitionCount()) == part.GetPartition() {
 					part.Troubled = append(part.Troubled, a)
 				}
 			}

@@ -3,7 +3,6 @@ package replica
 import (
 	"bytes"
 	"cmp"
-	"maps"
 	"slices"
 
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
@@ -28,10 +27,9 @@ func (h *Host) DamageReport() *messages.DamageReport {
 			report.NodeRecords = true
 		}
 	}
-	for _, g := range slices.Sorted(maps.Keys(h.present)) {
-		r := h.present[g]
+	h.eachPresent(func(r *Replica) {
 		if report.GetNodeRecords() || r.isDamaged(all) {
-			report.Groups = append(report.Groups, g.First())
+			report.Groups = append(report.Groups, r.env.Group.First())
 		}
 		for _, repair := range r.env.Repairs {
 			if repair.Lost {
@@ -40,7 +38,8 @@ func (h *Host) DamageReport() *messages.DamageReport {
 				stalled = append(stalled, repair.Damage)
 			}
 		}
-	}
+	})
+	slices.Sort(report.Groups)
 	report.Lost, report.Unrepaired = uint64(len(lost)), uint64(len(lost)+len(stalled))
 	report.Count = max(report.GetCount(), report.GetUnrepaired()) // a range has one repair in each partition
 	if report.GetUnrepaired() == 0 {
@@ -53,6 +52,15 @@ func (h *Host) DamageReport() *messages.DamageReport {
 		}
 	}
 	return report
+}
+
+// eachPresent visits the replicas whose actors run, in no order.
+func (h *Host) eachPresent(f func(*Replica)) {
+	h.eachLoop(func(l *loopHost) {
+		for _, r := range l.present {
+			f(r)
+		}
+	})
 }
 
 // isDamaged reports whether some damage is in the replica's log or rows.
@@ -82,14 +90,32 @@ func (r *Replica) spans() []span {
 // DeleteUnusedDamage ends the damage between the replicas of a node, where a damaged range has covered no row
 // that is in use. stored must be all replicas that are in the store. It is called on the loop.
 func (h *Host) DeleteUnusedDamage(stored []*messages.ReplicaRow) {
-	all := rows.RecordedDamage(h.node.Cfg.Store)
-	if len(all) == 0 {
+	if len(rows.RecordedDamage(h.node.Cfg.Store)) == 0 {
 		return
 	}
+	// A replica must not begin to use a range between the look at its rows and the deletion.
+	h.withLoopsStopped(h.loops[1:], func() { h.deleteUnusedDamage(stored) })
+}
+
+// withLoopsStopped calls f while some loops are stopped. What f writes precedes their next writes.
+func (h *Host) withLoopsStopped(loops []*loopHost, f func()) {
+	if len(loops) > 0 {
+		h.visit(loops[0], func(*loopHost) { h.withLoopsStopped(loops[1:], f) })
+		return
+	}
+	f()
+	if len(h.loops) > 1 {
+		h.members.Disk.Submit()
+	}
+}
+
+func (h *Host) deleteUnusedDamage(stored []*messages.ReplicaRow) {
+	all := rows.RecordedDamage(h.node.Cfg.Store)
 	from, end := rows.ReplicatedSpan()
 	used := []span{{end, end}}
 	for _, row := range stored {
-		r := h.replicas[protocol.GroupOf(row)]
+		g := protocol.GroupOf(row)
+		r := h.loopOf(g).replicas[g]
 		if r == nil || r.state.Splitting() || r.state.Count() != int(row.GetOthers())+1 {
 			return // it is unknown which rows are in use
 		}

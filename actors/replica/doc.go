@@ -20,8 +20,9 @@
 //
 // # Assumptions
 //
-// Everything runs on the node's loop; nothing here is safe for concurrent use. A node has one replica of a
-// group at a time, and calls [Host.EndOfPass] after each pass. A replica that finds its own data inconsistent
+// A replica runs on the loop of its group. Loops share only the store, the pool of tasks and the totals
+// behind the node's limits. A node has one replica of a group at a time,
+// and calls [Host.EndOfPass] after each pass. A replica that finds its own data inconsistent
 // panics, and its supervisor restarts it from the store.
 //
 // # Parts

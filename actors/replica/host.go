@@ -1,17 +1,15 @@
 package replica
 
 import (
-	"maps"
 	"math"
 	"slices"
+	"strconv"
 
 	"github.com/asynkron/protoactor-go/actor"
-	pb "go.etcd.io/raft/v3/raftpb"
 
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/consensus"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/master"
-	"github.com/ringmaster/ringmaster/actors/replica/internal/pass"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/tasks"
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
@@ -19,129 +17,104 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// InboxName is the actor on each node that receives what the replicas of other nodes send.
-const InboxName = pass.InboxName
+// InboxName is the receiver on each node of what the replicas of other nodes send.
+const InboxName = shared.InboxName
 
-// Host runs the replicas of a node, and batches what they send out: one write to the store and one
-// frame for each peer at the end of each pass. It is used on the loop only.
+// Host runs the replicas of a node, each on the loop of its group. It is used on the node's first loop only.
+// Its methods stop the other loops one at a time, between two mailboxes; see [loop.Loop.Exclusive].
 type Host struct {
-	node    *shared.Node
-	members *consensus.Host
-	masters *master.Host
-	// present are the replicas whose actors run, and replicas the present replicas that are loaded. waiting
-	// are the replicas that wait for the writes of their predecessors.
-	present, replicas map[protocol.GroupID]*Replica
-	waiting           []*Replica
-	// ended holds the applied rows of the replicas that ended, which the store may not show yet.
-	ended map[protocol.GroupID]*messages.AppliedRow
+	// The embedded host is that of the first loop, and also loops[0].
+	*loopHost
+	loops []*loopHost
 }
 
-// NewHost returns the host of a node's replicas; the node then spawns Inbox under
-// InboxName and hooks StartOfPass and EndOfPass to the loop.
+// NewHost returns the host of a node's replicas; the node then spawns the Inboxes, and hooks StartOfPass and EndOfPass
+// to its first loop.
 func NewHost(cfg Config) *Host {
 	node := shared.NewNode(cfg)
-	h := &Host{
-		node: node, members: consensus.NewHost(node),
-		present: map[protocol.GroupID]*Replica{}, replicas: map[protocol.GroupID]*Replica{},
-		ended: map[protocol.GroupID]*messages.AppliedRow{},
+	h := &Host{loopHost: newLoopHost(node, consensus.NewHost(node), master.NewHost(node))}
+	h.loops = []*loopHost{h.loopHost}
+	if len(cfg.GroupLoops) == 0 {
+		return h
 	}
-	h.masters = master.NewHost(node)
+	inboxName := func(i int) string { return InboxName + "/" + strconv.Itoa(i) }
+	node.Inbox = actor.NewPID(cfg.NodeID, inboxName(0))
+	for i, l := range cfg.GroupLoops {
+		own := node.OnLoop(l, inboxName(i+1))
+		next := newLoopHost(own, h.members.OnLoop(own), h.masters.OnLoop(own))
+		l.AtPassStart(next.startOfPass)
+		l.AtPassEnd(next.endOfPass)
+		h.loops = append(h.loops, next)
+	}
+	cfg.System.ProcessRegistry.Add(router{h}, InboxName)
 	return h
 }
 
-// Inbox returns the props of the actor that serves other nodes' replicas and the
-// store.
-func (h *Host) Inbox() *actor.Props {
-	return actor.PropsFromFunc(h.receive, call.OnLoop(h.node.Cfg.Loop))
+// Inbox returns the props of the actor that serves other nodes' replicas and the store, on a node with one loop. Its
+// name is InboxName.
+func (h *Host) Inbox() *actor.Props { return h.inbox() }
+
+// Inboxes calls spawn with the name and the props of each loop's inbox.
+func (h *Host) Inboxes(spawn func(name string, props *actor.Props)) {
+	for _, l := range h.loops {
+		spawn(l.node.Inbox.GetId(), l.inbox())
+	}
+}
+
+// ToInboxes sends a message to the inbox of each loop.
+func (h *Host) ToInboxes(m any) {
+	for _, l := range h.loops {
+		h.node.Cfg.System.Root.Send(l.node.Inbox, m)
+	}
+}
+
+func (h *Host) loopOf(g protocol.GroupID) *loopHost {
+	if len(h.loops) == 1 {
+		return h.loopHost
+	}
+	return h.loops[h.node.Cfg.LoopOf(g.First())]
+}
+
+// visit calls f while it may use a loop's data. A further loop may not run a pass for a long time, so what f
+// writes is submitted at once. It then also precedes the later writes of the first loop.
+func (h *Host) visit(l *loopHost, f func(*loopHost)) {
+	if l == h.loopHost {
+		f(l)
+		return
+	}
+	l.node.Cfg.Loop.Exclusive(func() {
+		f(l)
+		l.members.Disk.Submit()
+	})
+}
+
+func (h *Host) eachLoop(f func(*loopHost)) {
+	for _, l := range h.loops {
+		h.visit(l, f)
+	}
+}
+
+// eachLoaded visits the loaded replicas, in no order.
+func (h *Host) eachLoaded(f func(*Replica)) {
+	h.eachLoop(func(l *loopHost) {
+		for _, r := range l.replicas {
+			f(r)
+		}
+	})
 }
 
 // Costs returns the measured times of the node's handlers.
 func (h *Host) Costs() *turns.Costs { return h.masters.Turns.Costs }
 
-// mayLoad reports to a waiting replica that a write is done.
-type mayLoad struct{}
-
-func (h *Host) receive(ctx actor.Context) {
-	switch m := ctx.Message().(type) {
-	case *actor.Started:
-		h.node.Inbox = ctx.Self()
-		h.masters.Rounds.Receive(m)
-	case *messages.RaftBatch:
-		h.receiveFrame(ctx.Sender(), m)
-	case *pass.Done:
-		if h.members.Disk.Finish(m) {
-			for _, r := range h.waiting {
-				r.env.Post(&mayLoad{})
-			}
-			h.waiting = nil
-		}
-	case *messages.SnapshotChunk:
-		if r := h.replicas[protocol.GroupID(m.GetPartition())]; r != nil && m.GetToReplica() == r.env.ID {
-			r.member.Learn(m.GetFromReplica(), ctx.Sender().GetAddress())
-			r.env.Post(m)
-		}
-	case *messages.SnapshotAck:
-		h.toReplica(protocol.GroupID(m.GetPartition()), m)
-	case *messages.RepairRequest:
-		h.supply(ctx.Sender().GetAddress(), m)
-	case *messages.RepairResponse:
-		if r := h.present[protocol.GroupID(m.GetGroup())]; r != nil {
-			r.env.Post(m)
-		}
-	case *messages.ReplicaCheck:
-		h.toReplica(protocol.GroupID(m.GetPartition()), m)
-	case *messages.ReplicaGone:
-		if g := protocol.GroupID(m.GetPartition()); h.present[g] != nil {
-			h.toReplica(g, m)
-		} else { // no actor runs, so the node itself has asked
-			h.node.ToParent(&Removable{Partition: m.GetPartition(), ReplicaID: m.GetReplicaId()})
-		}
-	case *messages.AttemptStatus:
-		h.toReplica(protocol.GroupID(m.GetGroup()), m)
-	case *actor.Stopping:
-		h.masters.Tasks.Stop()
-		h.masters.Turns.Host.Warnings.Flush()
-	default:
-		if !h.masters.Tasks.Receive(m) {
-			h.masters.Rounds.Receive(m)
-		}
-	}
-}
-
-// receiveFrame hands each message of a frame to its replica, unless the sender runs on an outdated
-// copy of its disk.
-func (h *Host) receiveFrame(from *actor.PID, frame *messages.RaftBatch) {
-	node := from.GetAddress()
-	if heard := h.node.Cfg.Heard; heard != nil && from != nil && heard(node, frame) {
-		return
-	}
-	h.members.Network.Receive(node, frame, func(g protocol.GroupID, m *pb.Message) {
-		if r := h.replicas[g]; r != nil {
-			r.member.Deliver(node, m)
-		}
-	})
-}
-
-func (h *Host) toReplica(g protocol.GroupID, m any) {
-	if r := h.replicas[g]; r != nil {
-		r.env.Post(m)
-	}
-}
-
 // StartOfPass lets the host measure the pass. Without it, background work is limited as on a fast node.
-func (h *Host) StartOfPass() { h.node.Throttle.PassBegan(h.node.Cfg.Steady()) }
+func (h *Host) StartOfPass() { h.startOfPass() }
 
 // EndOfPass submits the pass's write and sends its frames.
-func (h *Host) EndOfPass() {
-	h.node.At("replica.endOfPass")
-	h.members.Disk.Submit()
-	h.members.Network.Flush()
-	h.node.Throttle.PassEnded(h.node.Cfg.Steady())
-}
+func (h *Host) EndOfPass() { h.endOfPass() }
 
 // Silence stops this node from making promises: no vote and no acknowledgement leaves it
-// from now on. The caller ends the node.
-func (h *Host) Silence() { h.members.Disk.Fail() }
+// from now on. The caller ends the node. Any loop may call it.
+func (h *Host) Silence() { h.node.Silenced.Store(true) }
 
 // Resting reports whether the node is idle: no replica has entries to write as rows, a
 // timer that is due soon, a pending call, a group that changes, or a silent master. It is
@@ -150,16 +123,20 @@ func (h *Host) Silence() { h.members.Disk.Fail() }
 // An idle node wakes up less often: it gets its ticks a few at a time, and each replica
 // handles all of them. New work in any replica ends that.
 func (h *Host) Resting() bool {
-	for _, r := range h.present {
-		if !r.idle() {
-			return false
-		}
+	idle := h.masters.Tasks.Idle()
+	for i := 0; idle && i < len(h.loops); i++ {
+		h.visit(h.loops[i], func(l *loopHost) { idle = l.idle() })
 	}
-	return !h.members.Disk.Pending() && h.masters.Rounds.Idle() && h.masters.Tasks.Idle()
+	return idle
 }
 
 // Rest sets, at each tick, whether the node is idle.
-func (h *Host) Rest(is bool) { h.members.Network.Tick(is) }
+func (h *Host) Rest(is bool) {
+	h.members.Network.Tick(is)
+	for _, l := range h.loops[1:] {
+		h.node.Cfg.System.Root.Send(l.node.Inbox, &loopTick{is})
+	}
+}
 
 // RestTicks is the number of ticks between two heartbeats of the masters on an idle node,
 // and the most ticks that the node gets at once. It is at most half an election timeout, unless
@@ -170,7 +147,7 @@ func (h *Host) RestTicks() uint64 { return h.members.Network.IdleTicks() }
 // turns were suppressed. The node calls it at each tick.
 func (h *Host) TickTasks() {
 	h.masters.Tasks.Tick()
-	h.masters.Turns.Host.Warnings.Tick()
+	h.tickMasters()
 }
 
 // FinishTasks starts no more attempts, and calls done once none is left.
@@ -197,11 +174,11 @@ func (h *Host) SelectTasks(q call.TaskQuery) (call.TaskCounts, []call.Task) {
 func (h *Host) selectTasks(q call.TaskQuery) *tasks.Selection {
 	s := &tasks.Selection{Query: q, Counts: call.TaskCounts{}}
 	h.masters.Tasks.Each(s.Add)
-	for _, r := range h.replicas {
+	h.eachLoaded(func(r *Replica) {
 		if m := r.master(); m != nil {
 			m.SelectWaitingTasks(s)
 		}
-	}
+	})
 	return s
 }
 
@@ -211,19 +188,17 @@ func (h *Host) StalledTasks() []call.TaskStall { return h.masters.Tasks.Stalled(
 // CountTasks adds the tasks that EachTask would visit to counts, without a pass over the waiting tasks.
 func (h *Host) CountTasks(counts call.TaskCounts) {
 	h.masters.Tasks.Count(counts)
-	for _, r := range h.replicas {
+	h.eachLoaded(func(r *Replica) {
 		if m := r.master(); m != nil {
 			m.CountWaitingTasks(counts)
 		}
-	}
+	})
 }
 
 // BlockingDisks names the nodes whose full disks make a master of this node reject writes.
 func (h *Host) BlockingDisks() []string {
 	var names []string
-	for _, g := range slices.Sorted(maps.Keys(h.replicas)) {
-		names = append(names, h.replicas[g].member.BlockingDisks()...)
-	}
+	h.eachLoaded(func(r *Replica) { names = append(names, r.member.BlockingDisks()...) })
 	slices.Sort(names)
 	return slices.Compact(names)
 }
@@ -231,13 +206,13 @@ func (h *Host) BlockingDisks() []string {
 // EachErasure visits the partitions of the loaded replicas that have erased an actor, in no order. It
 // sees the rows that were submitted to the store.
 func (h *Host) EachErasure(visit func(partition uint64, e *messages.Erasures)) {
-	for _, r := range h.replicas {
+	h.eachLoaded(func(r *Replica) {
 		for _, pt := range r.state.Partitions() {
 			if e := pt.Base.GetErasures(); e != nil {
 				visit(pt.Number, e)
 			}
 		}
-	}
+	})
 }
 
 // PurgeLog deletes the entries of a group that may have erased data of a partition. False means that
@@ -248,10 +223,12 @@ func (h *Host) PurgeLog(first, partition uint64) bool {
 
 // PurgeLogUpTo is PurgeLog, but may leave the newest erasures for later, because the archive needs their entries. It
 // returns the messages.Erasures.newest up to which the log is purged: math.MaxInt64 for all, or 0 for none.
-func (h *Host) PurgeLogUpTo(first, partition uint64) int64 {
-	r := h.replicas[protocol.GroupID(first)]
-	if r == nil {
-		return 0
-	}
-	return r.member.PurgeLog(partition)
+func (h *Host) PurgeLogUpTo(first, partition uint64) (upTo int64) {
+	g := protocol.GroupID(first)
+	h.visit(h.loopOf(g), func(l *loopHost) {
+		if r := l.replicas[g]; r != nil {
+			upTo = r.member.PurgeLog(partition)
+		}
+	})
+	return upTo
 }

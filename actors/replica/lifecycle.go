@@ -7,7 +7,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors/replica/internal/consensus"
-	"github.com/ringmaster/ringmaster/actors/replica/internal/pass"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/internal/protocol"
@@ -45,20 +44,19 @@ func CheckOf(s rows.Store, row *messages.ReplicaRow, node string, epoch uint64) 
 	}, nil
 }
 
-// Submit queues a write after the replicas' writes of this pass. Submit must be called on the loop, and the
+// Submit queues a write after the first loop's writes of this pass. Submit must be called on that loop, and the
 // write's Done is called there too.
-func (h *Host) Submit(w *rows.Write) {
-	h.members.Disk.Add(w.Ops, w.Sync, pass.Then(func() {
-		if w.Done != nil {
-			w.Done(nil) // a failed write ends the node
-		}
-	}))
-}
+func (h *Host) Submit(w *rows.Write) { h.submit(w) }
 
 // Remove deletes a replica whose actor has ended and whose removal a master confirmed: its
-// rows, its log and its own metadata. Only the tombstone stays. done is called on the loop
-// when that is durable. Remove must be called on the loop.
-func (h *Host) Remove(row *messages.ReplicaRow, done func()) error {
+// rows, its log and its own metadata. Only the tombstone stays. done is called on the group's loop
+// when that is durable.
+func (h *Host) Remove(row *messages.ReplicaRow, done func()) (err error) {
+	h.visit(h.loopOf(protocol.GroupOf(row)), func(l *loopHost) { err = l.remove(row, done) })
+	return err
+}
+
+func (h *loopHost) remove(row *messages.ReplicaRow, done func()) error {
 	p := row.GetPartition()
 	shared.Invariant(h.present[protocol.GroupID(p)] == nil, "group %d: cannot remove a running replica", p)
 	before, err := Tombstone(h.node.Cfg.Store, p)
@@ -87,7 +85,7 @@ func (h *Host) Remove(row *messages.ReplicaRow, done func()) error {
 	}
 	delete(h.ended, protocol.GroupID(p))
 	h.node.At("replica.beforeRemove")
-	h.Submit(w)
+	h.submit(w)
 	h.node.At("replica.afterRemove")
 	return nil
 }

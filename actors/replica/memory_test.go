@@ -34,7 +34,7 @@ func TestUnwrittenRowsStayWithinTheirLimit(t *testing.T) {
 	for i := range 60 {
 		g.add(strconv.Itoa(i))
 		for id, n := range g.nodes {
-			if bytes := n.host.node.Unwritten; bytes > 2*limit {
+			if bytes := n.host.node.Unwritten.Load(); bytes > 2*limit {
 				t.Fatalf("%s has %d unwritten bytes after %d turns", id, bytes, i+1)
 			}
 		}

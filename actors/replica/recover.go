@@ -61,10 +61,14 @@ func CopyInStore(s rows.Store, row *messages.ReplicaRow, node, failure string) (
 // loop, once: with the replica's new row when that is durable, or with the error. Recover must be
 // called on the loop.
 func (h *Host) Recover(row *messages.ReplicaRow, m *messages.RecoverCopy, done func(*messages.ReplicaRow, error)) {
+	h.visit(h.loopOf(protocol.GroupOf(row)), func(l *loopHost) { l.recoverAlone(row, m, done) })
+}
+
+func (h *loopHost) recoverAlone(row *messages.ReplicaRow, m *messages.RecoverCopy, done func(*messages.ReplicaRow, error)) {
 	p := row.GetPartition()
 	shared.Invariant(h.present[protocol.GroupID(p)] == nil, "group %d: cannot recover a running replica", p)
 	// Its actor's last writes come before this one.
-	h.Submit(&rows.Write{Sync: true, Done: func(error) {
+	h.submit(&rows.Write{Sync: true, Done: func(error) {
 		alone, w, err := h.recovery(row, m)
 		if err != nil {
 			done(nil, err)
@@ -72,7 +76,7 @@ func (h *Host) Recover(row *messages.ReplicaRow, m *messages.RecoverCopy, done f
 		}
 		w.Done = func(error) { done(alone, nil) }
 		h.node.At("replica.beforeRecover")
-		h.Submit(w)
+		h.submit(w)
 		h.node.At("replica.afterRecover")
 	}})
 }
@@ -82,7 +86,7 @@ func (h *Host) Recover(row *messages.ReplicaRow, m *messages.RecoverCopy, done f
 const lostAtomicMax = 1 << 40
 
 // recovery is the write that makes a replica the only voter.
-func (h *Host) recovery(row *messages.ReplicaRow, m *messages.RecoverCopy) (*messages.ReplicaRow, *rows.Write, error) {
+func (h *loopHost) recovery(row *messages.ReplicaRow, m *messages.RecoverCopy) (*messages.ReplicaRow, *rows.Write, error) {
 	p, id := row.GetPartition(), row.GetReplicaId()
 	meta, err := consensus.ReadMeta(h.node.Cfg.Store, protocol.GroupID(p))
 	if err != nil {

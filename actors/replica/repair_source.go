@@ -22,7 +22,7 @@ const (
 
 // supply answers another node's request for data that is damaged there. It reads only the store, so a replica
 // that cannot start still supplies its copy.
-func (h *Host) supply(node string, ask *messages.RepairRequest) {
+func (h *loopHost) supply(node string, ask *messages.RepairRequest) {
 	response := &messages.RepairResponse{Group: ask.GetGroup(), Id: ask.GetId()}
 	if r := h.replicas[protocol.GroupID(ask.GetGroup())]; r != nil {
 		response.HasMaster = r.member.HasMaster()

@@ -19,7 +19,7 @@ import (
 // Replica is the actor that runs one replica of a group. Its zero value is not usable; see
 // Host.Props.
 type Replica struct {
-	host   *Host
+	host   *loopHost
 	env    *shared.Env
 	state  *apply.State
 	member *consensus.Member
@@ -36,12 +36,11 @@ func Name(partition uint64) string { return fmt.Sprintf("replica/%d", partition)
 // Props returns the props of the replica that row describes. The replica loads
 // itself from the store when it starts; it panics if it cannot.
 func (h *Host) Props(row *messages.ReplicaRow) *actor.Props {
-	return actor.PropsFromProducer(func() actor.Actor {
-		return newReplica(h, row)
-	}, call.OnLoop(h.node.Cfg.Loop))
+	l := h.loopOf(protocol.GroupOf(row))
+	return actor.PropsFromProducer(func() actor.Actor { return newReplica(l, row) }, call.OnLoop(l.node.Cfg.Loop))
 }
 
-func newReplica(h *Host, row *messages.ReplicaRow) *Replica {
+func newReplica(h *loopHost, row *messages.ReplicaRow) *Replica {
 	env := shared.NewEnv(h.node, protocol.GroupID(row.GetPartition()), row.GetReplicaId())
 	state := apply.New(env, &h.members.Buffers)
 	member := consensus.New(env, state, h.members, row.GetPeers())
@@ -186,8 +185,10 @@ func (r *Replica) answerUnready(message any, state string) {
 
 func (r *Replica) start(self *actor.PID) {
 	r.env.PID = self
+	if r.host.present[r.env.Group] == nil {
+		r.env.Groups.Add(1)
+	}
 	r.host.present[r.env.Group] = r
-	r.env.Groups = len(r.host.present)
 	r.loadAfter = r.host.members.Disk.Newest()
 	r.tryLoad()
 }
@@ -230,7 +231,7 @@ func (r *Replica) stop() {
 	}
 	if r.host.present[r.env.Group] == r {
 		delete(r.host.present, r.env.Group)
-		r.env.Groups = len(r.host.present)
+		r.env.Groups.Add(-1)
 	}
 	r.member.EndTerm()
 	r.reader.Stop()
@@ -272,7 +273,7 @@ func (r *Replica) ticked(t *call.Tick) {
 	r.member.TicksArrived(t)
 	for r.env.Tick < t.Number && !r.env.Stopped {
 		r.env.Tick++
-		if t.Number-r.env.Tick < r.host.RestTicks() || r.env.Planted("backlog-unthrottled") {
+		if t.Number-r.env.Tick < r.host.members.Network.IdleTicks() || r.env.Planted("backlog-unthrottled") {
 			r.member.TickElection()
 		}
 		if m := r.master(); m != nil {

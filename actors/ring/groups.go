@@ -88,14 +88,15 @@ func NewSharedTable(clusterID string, members []*messages.Member, partitions, re
 }
 
 // Splits returns the partitions that must start new groups, so that each member can master its
-// share. All groups split into the same number of pieces and stay about equal in size.
+// share and use its loops. All groups split into the same number of pieces and stay about equal in size.
 func Splits(table *messages.Table, members []*messages.Member) []uint64 {
 	if !SharesLogs(table) {
 		return nil
 	}
 	groups, partitions := Groups(table)[1:], int(table.GetPartitionCount())
 	pieces := 1
-	for n := len(groups); n < partitions && (n*GroupSizeMax < partitions || !balances(n, members)); n += len(groups) {
+	least, forLoops := (partitions+GroupSizeMax-1)/GroupSizeMax, groupsForLoops(table, members)
+	for n := len(groups); n < partitions && (n < least || n+len(groups) <= forLoops || !balances(n, members)); n += len(groups) {
 		pieces++
 	}
 	var starts []uint64
@@ -110,6 +111,15 @@ func Splits(table *messages.Table, members []*messages.Member) []uint64 {
 		}
 	}
 	return starts
+}
+
+// groupsForLoops is the number of groups that gives each loop of the members about one replica.
+func groupsForLoops(table *messages.Table, members []*messages.Member) int {
+	loops := 0
+	for _, m := range members {
+		loops += int(m.GetLoops())
+	}
+	return loops / max(min(int(table.GetReplicationFactor()), len(members)), 1)
 }
 
 // balances reports whether this number of groups gives each member its share, to within a quarter

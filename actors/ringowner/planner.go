@@ -72,7 +72,7 @@ func (p *planner) plan() *goal {
 	holders := p.replicaHolders()
 	var basis strings.Builder
 	for _, m := range holders {
-		fmt.Fprintf(&basis, "%s %q %d;", m.GetNodeId(), m.GetZone(), m.GetWeight())
+		fmt.Fprintf(&basis, "%s %q %d %d;", m.GetNodeId(), m.GetZone(), m.GetWeight(), m.GetLoops())
 	}
 	fmt.Fprintf(&basis, "%d %d", p.cluster.table.GetReplicationFactor(), len(p.cluster.groups))
 	if p.goal != nil && p.goal.basis == basis.String() && (!p.goal.reached || p.reaches(p.goal)) {

@@ -95,6 +95,8 @@ type Meta struct {
 	Version     string
 	// Weight is the relative capacity; 0 means 1.
 	Weight uint32
+	// Loops is the number of loops for groups; 0: the node has one loop.
+	Loops uint32
 	// Level is the highest feature level that the node's program supports.
 	Level uint32
 	// Expect is the number of nodes that form a new cluster.

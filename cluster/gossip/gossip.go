@@ -145,7 +145,7 @@ func (g *Gossip) self(address string) record {
 	return record{Member: Member{
 		NodeID: g.config.NodeID, Name: g.config.Name, Boot: g.config.Boot, ClusterID: g.config.ClusterID(),
 		APIAddress: m.APIAddress, PeerAddress: m.PeerAddress, GossipAddress: address,
-		Zone: m.Zone, Version: m.Version, Weight: m.Weight, Level: m.Level, Expect: m.Expect,
+		Zone: m.Zone, Version: m.Version, Weight: m.Weight, Level: m.Level, Expect: m.Expect, Loops: m.Loops,
 		Started: time.Unix(0, now.UnixNano()), State: Alive, Since: now, Self: true,
 	}}
 }

@@ -44,6 +44,7 @@ type Member struct {
 	Zone          string
 	Version       string
 	Weight        uint32
+	Loops         uint32
 	// Level is the highest feature level that its program supports.
 	Level  uint32
 	Expect uint32

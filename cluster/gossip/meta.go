@@ -29,7 +29,7 @@ func encodeMeta(r record) ([]byte, error) {
 	b, err := proto.MarshalOptions{Deterministic: true}.Marshal(&messages.GossipMeta{
 		Member: &messages.Member{
 			NodeId: r.NodeID, Name: r.Name, Zone: r.Zone, Weight: r.Weight, Boot: r.Boot, Version: r.Version, Level: r.Level,
-			ApiAddress: r.APIAddress, PeerAddress: r.PeerAddress, GossipAddress: r.GossipAddress,
+			ApiAddress: r.APIAddress, PeerAddress: r.PeerAddress, GossipAddress: r.GossipAddress, Loops: r.Loops,
 		},
 		ClusterId: r.ClusterID, Expect: r.Expect, Started: r.Started.UnixNano(), Leaving: r.leaving,
 	})
@@ -58,7 +58,7 @@ func decodeMeta(b []byte) (record, error) {
 			NodeID: m.GetNodeId(), Name: m.GetName(), Boot: m.GetBoot(), ClusterID: meta.GetClusterId(),
 			APIAddress: m.GetApiAddress(), PeerAddress: m.GetPeerAddress(), GossipAddress: m.GetGossipAddress(),
 			Zone: m.GetZone(), Version: m.GetVersion(), Weight: m.GetWeight(), Level: m.GetLevel(), Expect: meta.GetExpect(),
-			Started: time.Unix(0, meta.GetStarted()),
+			Started: time.Unix(0, meta.GetStarted()), Loops: m.GetLoops(),
 		},
 		leaving: meta.GetLeaving(),
 	}

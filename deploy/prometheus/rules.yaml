@@ -62,6 +62,13 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} takes no more data because its disk is nearly full'
           description: Free space, enlarge the disk or delete actors. Partitions reject commands unless a majority of their replicas has space.
+      - alert: RingmasterLoopSaturated
+        expr: max without (loop) (rate(ringmaster_loop_busy_seconds_total[5m])) > 0.8
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: 'A loop of {{ $labels.instance }} is busy {{ $value | humanizePercentage }} of the time'
+          description: If cores are idle, raise --loops; otherwise add cores or nodes. One actor never uses more than one loop.
       - alert: RingmasterMemoryLow
         expr: (process_resident_memory_bytes > ringmaster_memory_budget_bytes or ringmaster_memory_share < 0.25) and ringmaster_memory_enforced > 0
         for: 5m

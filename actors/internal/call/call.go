@@ -27,8 +27,7 @@ type Request struct {
 	Redirect func(*Request, *messages.Reply)
 	// Trail is the coordinator's record of the request. Only the coordinator uses it.
 	Trail Trail
-	// Span is the current step of a traced request: queued, forwarded, or handled by a replica
-	// of this node. It is used on the loop.
+	// Span is the step of a traced request at a replica of this node. Only that replica uses it.
 	Span actors.TraceSpan
 
 	answered atomic.Bool
@@ -44,6 +43,8 @@ type Trail struct {
 	QueuedAt int64
 	// ResendAt is when the current attempt at another node counts as lost, by the node's clock.
 	ResendAt int64
+	// Span is the current step of a traced request: queued or forwarded.
+	Span actors.TraceSpan
 	// Own: the coordinator numbered the request, in its session of that generation.
 	Generation uint64
 	Own        bool

@@ -8,12 +8,11 @@ import (
 
 // OnLoop runs an actor on a node's loop. protoactor registers an actor's name before it
 // connects the mailbox to the dispatcher, and a message from another node may arrive in
-// between; so the mailbox has its dispatcher from the start. The loop runs the mailbox later
-// than that, because it also spawns the actor.
+// between. So the mailbox only collects messages until it is started.
 func OnLoop(d actor.Dispatcher) actor.PropsOption {
 	return func(props *actor.Props) {
 		props.Configure(actor.WithDispatcher(d), actor.WithMailbox(func() actor.Mailbox {
-			m := &mailbox{dispatcher: d}
+			m := &mailbox{dispatcher: d, scheduled: true}
 			m.user.messages, m.drain = m.room[:0], m.run
 			return m
 		}))
@@ -67,7 +66,7 @@ func (m *mailbox) RegisterHandlers(invoker actor.MessageInvoker, _ actor.Dispatc
 }
 
 // Start implements actor.Mailbox.
-func (*mailbox) Start() {}
+func (m *mailbox) Start() { m.dispatcher.Schedule(m.drain) }
 
 // UserMessageCount implements actor.Mailbox.
 func (m *mailbox) UserMessageCount() int {

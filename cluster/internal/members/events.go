@@ -67,7 +67,7 @@ func (d *Directory) GossipEvent(e gossip.Event) {
 
 func memberOf(m gossip.Member) *messages.Member {
 	return &messages.Member{
-		NodeId: m.NodeID, Name: m.Name, Zone: m.Zone, Weight: m.Weight, Version: m.Version, Boot: m.Boot, Level: m.Level,
+		NodeId: m.NodeID, Name: m.Name, Zone: m.Zone, Weight: m.Weight, Version: m.Version, Boot: m.Boot, Level: m.Level, Loops: m.Loops,
 		ApiAddress: m.APIAddress, PeerAddress: m.PeerAddress, GossipAddress: m.GossipAddress,
 	}
 }

@@ -29,6 +29,7 @@ type Config struct {
 	Links        *transport.Transport
 	Gossip       *gossip.Gossip
 	Engine       *node.Node
+	Loops        *runner.Runner
 	Workers      *runner.Workers
 	Attempts     *Attempts
 	Stats        *status.Stats

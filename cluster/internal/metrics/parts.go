@@ -2,6 +2,7 @@ package metrics
 
 import (
 	"runtime"
+	"strconv"
 	"strings"
 	"time"
 
@@ -44,6 +45,7 @@ var (
 	droppedDesc    = desc("dead_letters_total", "Messages to other nodes that were dropped.", "reason")
 	turnsDesc      = desc("handler_turns_total", "Turns and queries that ran on this node.", "kind", "method")
 	turnTimeDesc   = desc("handler_seconds_total", "Time that the handlers of turns and queries ran on this node.", "kind", "method")
+	loopDesc       = desc("loop_busy_seconds_total", "Time that a loop of the engine was busy. At a rate of 1, it limits the node.", "loop")
 	workersDesc    = desc("workers", "Slow handlers that run outside the node's loop, and actors that wait to.", "state")
 	offLoopDesc    = desc("worker_batches_total", "Batches of turns that ran outside the node's loop.")
 	workerWaitDesc = desc("worker_wait_seconds_total", "Time that batches of turns waited for a worker.")
@@ -68,6 +70,9 @@ func (c *partsCollector) collectHandlers(ch chan<- prometheus.Metric) {
 		ch <- counterOf(turnsDesc, uint64(turns), kind, method)
 		ch <- prometheus.MustNewConstMetric(turnTimeDesc, prometheus.CounterValue, total.Seconds(), kind, method)
 	})
+	for i, busy := range c.cfg.Loops.Busy() {
+		ch <- prometheus.MustNewConstMetric(loopDesc, prometheus.CounterValue, busy.Seconds(), strconv.Itoa(i))
+	}
 	s := c.cfg.Workers.Status()
 	ch <- gaugeOf(workersDesc, float64(s.Busy), "busy")
 	ch <- gaugeOf(workersDesc, float64(s.Waiting), "waiting")

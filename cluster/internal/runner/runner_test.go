@@ -25,7 +25,7 @@ func TestBlockingHandlerLosesTheLoop(t *testing.T) {
 	l := loop.New()
 	ticks, stuck := make(chan struct{}, 1000), make(chan string, 10)
 	r := Start(Config{
-		Loop:     l,
+		Loops: []*loop.Loop{l},
 		Interval: time.Millisecond,
 		Tick: func() {
 			select {
@@ -57,12 +57,12 @@ func TestBlockingHandlerLosesTheLoop(t *testing.T) {
 	l.Schedule(func() { close(again) })
 	await(t, "an actor after the handler returned", again)
 	r.Close(patience)
-	await(t, "the end of the loop", r.ended)
+	await(t, "the end of the loop", r.loops[0].ended)
 }
 
 func TestCloseDoesNotWaitForAStuckHandler(t *testing.T) {
 	l := loop.New()
-	r := Start(Config{Loop: l, Interval: time.Hour, Tick: func() {}, Blocked: func(string) {}})
+	r := Start(Config{Loops: []*loop.Loop{l}, Interval: time.Hour, Tick: func() {}, Blocked: func(string) {}})
 	entered, release := make(chan struct{}), make(chan struct{})
 	l.Schedule(func() {
 		stay := l.EnterUser()
@@ -73,12 +73,12 @@ func TestCloseDoesNotWaitForAStuckHandler(t *testing.T) {
 	await(t, "the handler", entered)
 	r.Close(time.Millisecond)
 	select {
-	case <-r.ended:
+	case <-r.loops[0].ended:
 		t.Error("the loop ended under the handler")
 	default:
 	}
 	close(release)
-	await(t, "the end of the loop", r.ended)
+	await(t, "the end of the loop", r.loops[0].ended)
 }
 
 // TestTicksComeTogether checks that ticks are combined only while the node is idle.
@@ -89,7 +89,7 @@ func TestTicksComeTogether(t *testing.T) {
 	together <- 3
 	together <- long
 	r := Start(Config{
-		Loop: loop.New(), Interval: time.Millisecond, Awake: awake, Blocked: func(string) {},
+		Loops: []*loop.Loop{loop.New()}, Interval: time.Millisecond, Awake: awake, Blocked: func(string) {},
 		Tick: func() { ticks <- struct{}{} },
 		TicksTogether: func() int {
 			select {

@@ -6,7 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/ringmaster/ringmaster/actors/coordinator"
 	"github.com/ringmaster/ringmaster/actors/node"
 	"github.com/ringmaster/ringmaster/actors/replica"
 	"github.com/ringmaster/ringmaster/actors/ring"
@@ -22,8 +21,7 @@ import (
 func StoppedActors(failed []apitypes.SupervisedStatus) []string {
 	var stopped []string
 	for _, s := range failed {
-		needed := strings.HasPrefix(s.Name, "coordinator/") || s.Name == coordinator.CallsName ||
-			s.Name == replica.InboxName || s.Name == ringowner.Name
+		needed := strings.HasPrefix(s.Name, "coordinator/") || strings.HasPrefix(s.Name, replica.InboxName) || s.Name == ringowner.Name
 		if needed && s.State == supervisor.GaveUp.String() {
 			stopped = append(stopped, s.Name)
 		}

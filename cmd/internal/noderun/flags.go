@@ -155,6 +155,7 @@ func (s *Settings) actorLimitFlags(g cli.FlagGroup) {
 	g.Add("idle-after", cli.Default(&replicas.IdleAfter, 10*time.Minute),
 		"how long an idle actor stays in memory, unless its behavior decides")
 	g.Add("queued-requests-max", cli.Default(&replicas.QueuedRequests, 8192), "maximum pending requests per partition")
+	g.Add("loops", cli.Default(&s.Loops, 0), "goroutines that run groups; 0: one for each core from six cores on, else 1")
 	g.Add("workers-max", cli.Default(&s.Workers, 1024), "maximum slow handlers that run at a time")
 	g.Add("tasks-max", cli.Default(&s.Works, 256), "maximum tasks that run at a time; one task name gets three quarters")
 }

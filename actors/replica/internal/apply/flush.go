@@ -79,7 +79,7 @@ func (s *State) KeepUp() (flush bool) {
 		bytes += p.coming.patched
 	}
 	s.usage.Set(&s.env.Unwritten, bytes)
-	if s.usage.Excessive(s.env.Node, s.env.Unwritten, s.env.Cfg.Limits.UnwrittenBytes) {
+	if s.usage.Excessive(s.env.Node, s.env.Unwritten.Load(), s.env.Cfg.Limits.UnwrittenBytes) {
 		s.env.Reached("rows were written early to free memory")
 		return true
 	}

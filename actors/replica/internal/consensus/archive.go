@@ -41,18 +41,18 @@ func (w *archiveWait) continues(ro *roster, index uint64) bool {
 // equal share of the node's limit, or what the others leave: with its share alone, one busy group among many would
 // cause gaps while the store works.
 func (mb *Member) reserveForArchive(cut uint64) int {
-	mb.archiveUsage.Set(&mb.host.archiveBytes, 0)
+	mb.archiveUsage.Set(&mb.env.Archive, 0)
 	archived, needed := mb.roster.archived()
 	if !needed || archived >= cut || mb.env.Planted("archive-log-cut") {
 		return 0
 	}
 	limits := &mb.env.Cfg.Limits
-	limit := max(limits.ArchiveLogBytes/max(mb.env.Groups, 1), limits.ArchiveLogBytes-mb.host.archiveBytes)
+	limit := max(limits.ArchiveLogBytes/max(mb.env.Groups.Load(), 1), limits.ArchiveLogBytes-mb.env.Archive.Load())
 	if low := mb.env.Cfg.DiskLow; low != nil && low() {
 		limit = min(limit, limits.LogBytesMax)
 	}
 	keep := min(limit, mb.raft.log.BytesAfter(archived))
-	mb.archiveUsage.Set(&mb.host.archiveBytes, keep)
+	mb.archiveUsage.Set(&mb.env.Archive, keep)
 	return keep
 }
 

@@ -23,9 +23,10 @@ func TestLogKeptForArchive(t *testing.T) {
 			DiskLow:  func() bool { return low },
 			Limits:   shared.Limits{ArchiveLogBytes: 2 * limit, LogBytesMax: lowLimit},
 		}), 1, 1)
-		env.Groups = 2
+		env.Groups.Add(2)
+		env.Archive.Add(others)
 		l := &Log{Bytes: 2 * size}
-		mb := &Member{env: env, host: &Host{archiveBytes: others}, roster: roster{env: env}, raft: machine{log: l}}
+		mb := &Member{env: env, host: &Host{}, roster: roster{env: env}, raft: machine{log: l}}
 		for cut := archived + 1; cut < 100; cut++ {
 			if rapid.IntRange(0, 30).Draw(t, "upload") == 30 {
 				archived = rapid.Uint64Range(archived, cut).Draw(t, "archived")

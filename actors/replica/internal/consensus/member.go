@@ -52,21 +52,27 @@ type Reader interface {
 	Now() int64
 }
 
-// Host is what the members on one node share.
+// Host is what the members on one loop share.
 type Host struct {
 	Disk    *pass.Disk
 	Network *pass.Network
 	Buffers apply.Buffers
-	streams streams
+	// streams belongs to all loops of the node.
+	streams *streams
 	// repairRounds numbers the requests for damaged rows.
 	repairRounds uint64
-	// archiveBytes is the log that the members keep for the archive.
-	archiveBytes int
 }
 
 // NewHost returns the host of a node's members.
 func NewHost(node *shared.Node) *Host {
-	return &Host{Disk: pass.NewDisk(node), Network: pass.NewNetwork(node)}
+	return &Host{Disk: pass.NewDisk(node), Network: pass.NewNetwork(node), streams: &streams{}}
+}
+
+// OnLoop returns the host of a further loop.
+func (h *Host) OnLoop(node *shared.Node) *Host {
+	next := NewHost(node)
+	next.streams = h.streams
+	return next
 }
 
 // Member is one replica's part in the consensus of its group.
@@ -90,7 +96,7 @@ type Member struct {
 
 	// purges are those that wait for the archive, by partition.
 	purges map[uint64]*pendingPurge
-	// archiveUsage is this member's part of Host.archiveBytes.
+	// archiveUsage is this member's part of shared.Totals.Archive.
 	archiveUsage shared.Usage
 
 	inbox inbox
@@ -314,5 +320,5 @@ func (mb *Member) EndTerm() {
 func (mb *Member) Stop() {
 	mb.sender.stop()
 	mb.receiver.stop()
-	mb.archiveUsage.Set(&mb.host.archiveBytes, 0)
+	mb.archiveUsage.Set(&mb.env.Archive, 0)
 }

@@ -8,7 +8,6 @@ import (
 	pb "go.etcd.io/raft/v3/raftpb"
 
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
-	"github.com/ringmaster/ringmaster/actors/replica/internal/pass"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -66,7 +65,7 @@ func (rm *removal) ticked() {
 	delete(nodes, rm.env.Cfg.NodeID)
 	rm.env.At("replica.beforeCheck")
 	for _, node := range slices.Sorted(maps.Keys(nodes)) {
-		rm.env.Cfg.System.Root.Send(actor.NewPID(node, pass.InboxName), &messages.ReplicaCheck{
+		rm.env.Cfg.System.Root.Send(actor.NewPID(node, shared.InboxName), &messages.ReplicaCheck{
 			Partition: rm.env.Group.First(), ReplicaId: rm.env.ID, NodeId: rm.env.Cfg.NodeID, Term: rm.env.Term,
 			TableEpoch: rm.roster.placement.epoch,
 		})
@@ -111,7 +110,7 @@ func (rm *removal) check(c *messages.ReplicaCheck) {
 		return
 	}
 	rm.env.At("replica.beforeGone")
-	rm.env.Cfg.System.Root.Send(actor.NewPID(c.GetNodeId(), pass.InboxName), &messages.ReplicaGone{
+	rm.env.Cfg.System.Root.Send(actor.NewPID(c.GetNodeId(), shared.InboxName), &messages.ReplicaGone{
 		Partition: rm.env.Group.First(), ReplicaId: id, Term: rm.env.Term,
 	})
 }

@@ -88,7 +88,7 @@ func (mb *Member) trimLog() {
 			mb.host.Disk.Add(ops, false, nil)
 		}
 	} else {
-		mb.archiveUsage.Set(&mb.host.archiveBytes, 0)
+		mb.archiveUsage.Set(&mb.env.Archive, 0)
 	}
 }
 

@@ -1,6 +1,8 @@
 package consensus
 
 import (
+	"sync"
+
 	pb "go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
 
@@ -45,11 +47,32 @@ import (
 // streams counts a node's snapshots in progress, except those whose other end is unreachable. It also holds
 // the node's budget of bytes for this tick.
 type streams struct {
-	sending, receiving int
+	// Two loops may pass a limit at the same moment, and exceed it by one.
+	sending, receiving shared.Total
+
+	mu sync.Mutex
 	// left is how many bytes may still be sent in the tick refilled. It is negative after a piece
 	// exceeded the budget.
 	left     int
 	refilled uint64
+}
+
+// refill adds the bytes of a tick once, and reports whether any are left. debtMax limits the excess
+// that counts against the next ticks.
+func (s *streams) refill(tick uint64, bytes, debtMax int) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.refilled < tick {
+		s.refilled = tick
+		s.left = min(max(s.left, -debtMax)+bytes, bytes)
+	}
+	return s.left > 0
+}
+
+func (s *streams) spend(bytes int) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.left -= bytes
 }
 
 // attempt orders the snapshots to a replica: a term has one master, and that master numbers its attempts. So a

@@ -66,7 +66,7 @@ func (sn *snapshotReceiver) receive(c *messages.SnapshotChunk) *pb.Message {
 	in.touched = sn.env.Tick
 	if in.parked {
 		in.parked = false
-		sn.host.streams.receiving++
+		sn.host.streams.receiving.Add(1)
 	}
 	if c.GetNumber() != in.next {
 		sn.answerOutOfOrder(c, in)
@@ -107,11 +107,11 @@ func (sn *snapshotReceiver) beginIncoming(c *messages.SnapshotChunk) bool {
 		return false
 	}
 	sn.dropIncoming()
-	if sn.host.streams.receiving >= sn.env.Cfg.Limits.SnapshotsReceived || sn.env.Fails("replica.refuseSnapshot") {
+	if sn.host.streams.receiving.Load() >= sn.env.Cfg.Limits.SnapshotsReceived || sn.env.Fails("replica.refuseSnapshot") {
 		sn.env.Reached("a snapshot was refused because others were arriving")
 		return false
 	}
-	sn.host.streams.receiving++
+	sn.host.streams.receiving.Add(1)
 	if sn.newest != (attempt{}) {
 		// Never mix in the remains of another stream. Before the first stream, removeLeftovers has cleared the
 		// generation, and a needless deletion would keep the store from placing bulks in its last level.
@@ -135,7 +135,7 @@ func (sn *snapshotReceiver) ticked() {
 	idle := sn.env.Tick - in.touched
 	if !in.parked && idle > sn.env.Cfg.Limits.SnapshotStallTicks {
 		in.parked = true
-		sn.host.streams.receiving--
+		sn.host.streams.receiving.Add(-1)
 	}
 	if idle > sn.env.Cfg.Limits.SnapshotAwayTicks {
 		sn.dropIncoming()
@@ -198,7 +198,7 @@ func (sn *snapshotReceiver) completed(in *incoming) {
 		return // raft had the entries, and one of them was a split
 	}
 	sn.incoming = nil
-	sn.host.streams.receiving--
+	sn.host.streams.receiving.Add(-1)
 	if !in.installed {
 		sn.env.Reached("a received snapshot was not needed")
 		// Raft already has all of the snapshot's entries, or follows another master.
@@ -217,7 +217,7 @@ func (sn *snapshotReceiver) dropIncoming() {
 	in.discardBulk()
 	sn.incoming = nil
 	if !in.parked {
-		sn.host.streams.receiving--
+		sn.host.streams.receiving.Add(-1)
 	}
 	sn.host.Disk.Add(sn.clearStaging(), false, nil)
 }
@@ -276,6 +276,6 @@ func (sn *snapshotReceiver) removeLeftovers(left bool) error {
 func (sn *snapshotReceiver) stop() {
 	sn.incoming.discardBulk()
 	if sn.incoming != nil && !sn.incoming.parked {
-		sn.host.streams.receiving--
+		sn.host.streams.receiving.Add(-1)
 	}
 }

@@ -94,7 +94,7 @@ func (sn *snapshotSender) start(m *pb.Message) (needsRows bool) {
 		return false // already in progress
 	}
 	if sn.roster.unreachable(m.GetTo()) || sn.roster.skipsForSpace(m.GetTo()) || sn.damaged() ||
-		sn.host.streams.sending >= sn.env.Cfg.Limits.SnapshotsSent || sn.env.Fails("replica.beginSnapshot") {
+		sn.host.streams.sending.Load() >= sn.env.Cfg.Limits.SnapshotsSent || sn.env.Fails("replica.beginSnapshot") {
 		sn.env.Reached("a snapshot had to wait for its turn")
 		// Raft asks again with the slave's next heartbeat.
 		sn.raft.ReportSnapshot(m.GetTo(), raft.SnapshotFailure)
@@ -124,7 +124,7 @@ func (sn *snapshotSender) start(m *pb.Message) (needsRows bool) {
 		marks: []mark{{from: from}}, began: sn.env.Tick, touched: sn.env.Tick, attempt: sn.attempts,
 	}
 	sn.outgoing[o.to] = o
-	sn.host.streams.sending++
+	sn.host.streams.sending.Add(1)
 	delete(sn.trailing, o.to)
 	sn.sendPieces(o)
 	return false
@@ -138,7 +138,7 @@ func (sn *snapshotSender) dropOutgoing(to uint64) bool {
 	}
 	delete(sn.outgoing, to)
 	if !o.away {
-		sn.host.streams.sending--
+		sn.host.streams.sending.Add(-1)
 	}
 	o.reader.close()
 	return true
@@ -159,7 +159,7 @@ func (sn *snapshotSender) failOutgoing(to uint64) {
 func (sn *snapshotSender) suspendOutgoing(to uint64) {
 	if o := sn.outgoing[to]; o != nil && !o.away {
 		o.away = true
-		sn.host.streams.sending--
+		sn.host.streams.sending.Add(-1)
 	}
 }
 
@@ -173,7 +173,7 @@ func (sn *snapshotSender) resumeOutgoing(to uint64) {
 	if o.away {
 		sn.env.Reached("a snapshot resumed over a new link")
 		o.away = false
-		sn.host.streams.sending++
+		sn.host.streams.sending.Add(1)
 	}
 	o.touched = sn.env.Tick
 	o.rewind()
@@ -215,7 +215,7 @@ func (sn *snapshotSender) sendPieces(o *outgoing) {
 		o.sent = sn.env.Tick
 		o.spent += read.size
 		o.bytes += uint64(read.size)
-		sn.host.streams.left -= read.size
+		sn.host.streams.spend(read.size)
 		sn.env.At("replica.snapshotPiece")
 		sn.host.Network.SendTo(sn.roster.peers.node[o.to], piece)
 	}
@@ -233,13 +233,9 @@ func (sn *snapshotSender) sendAll() {
 // excess counts for the next ticks. It never holds a stream back until it counts as stalled: at a low
 // rate, a snapshot with one large row would then start again forever.
 func (sn *snapshotSender) maySpend(o *outgoing) bool {
-	s, limits := &sn.host.streams, &sn.env.Cfg.Limits
+	s, limits := sn.host.streams, &sn.env.Cfg.Limits
 	perTick := max(1, int(float64(limits.SnapshotRate)*limits.Tick.Seconds()))
-	if s.refilled < sn.env.Tick {
-		s.refilled = sn.env.Tick
-		s.left = min(max(s.left, -perTick*int(limits.SnapshotStallTicks/4))+perTick, perTick)
-	}
-	return s.left > 0 && o.spent <= perTick/max(1, s.sending)
+	return s.refill(sn.env.Tick, perTick, perTick*int(limits.SnapshotStallTicks/4)) && o.spent <= perTick/max(1, s.sending.Load())
 }
 
 // piece returns the message for the next piece. A piece that is read again is the same: the

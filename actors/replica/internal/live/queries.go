@@ -25,15 +25,11 @@ type Master interface {
 	TimersUnchanged(id actors.ActorID, from uint64) bool
 }
 
-// Usage counts the long polls and the memory of the live queries at all masters of a node.
-type Usage struct{ longPolls, bytes int }
-
 // Queries are the live queries at one master.
 type Queries struct {
 	env    *shared.Env
 	state  *apply.State
 	master Master
-	usage  *Usage
 	// all lists the queries in the order of their creation, so that a simulation repeats.
 	all    []*query
 	byKey  map[queryKey]*query
@@ -73,8 +69,8 @@ const (
 )
 
 // New returns the empty live queries of a master.
-func New(env *shared.Env, state *apply.State, master Master, usage *Usage) *Queries {
-	return &Queries{env: env, state: state, master: master, usage: usage}
+func New(env *shared.Env, state *apply.State, master Master) *Queries {
+	return &Queries{env: env, state: state, master: master}
 }
 
 // IsLongPoll reports whether a call is the long poll of a live query.
@@ -88,13 +84,13 @@ func (qs *Queries) Idle() bool { return len(qs.all) == 0 }
 // Add takes a long poll, and answers it now or later.
 func (qs *Queries) Add(req *call.Request) {
 	c, limits := req.Call, &qs.env.Cfg.Limits
-	if qs.usage.longPolls >= limits.LivePolls || qs.usage.bytes >= limits.LiveBytes {
+	if qs.env.LongPolls.Load() >= limits.LivePolls || qs.env.LiveBytes.Load() >= limits.LiveBytes {
 		qs.env.Reached("a node had too many live queries")
 		qs.send(req, &messages.Reply{
 			Code: messages.Code_CODE_OVERLOADED, RetryAfterMs: shared.SlowRetryMs, MasterNode: qs.env.Cfg.NodeID,
 			Message: fmt.Sprintf("the master's node has reached its limit of live queries (%d waiting, "+
 				"%d bytes); retry later, or add nodes",
-				qs.usage.longPolls, qs.usage.bytes),
+				qs.env.LongPolls.Load(), qs.env.LiveBytes.Load()),
 		})
 		return
 	}
@@ -108,8 +104,8 @@ func (qs *Queries) Add(req *call.Request) {
 	if ahead || p.ended || p.after == 0 || len(p.digest()) == 0 {
 		p.needsRound = q.rounds + 1
 	}
-	qs.usage.longPolls++
-	qs.usage.bytes += p.weight()
+	qs.env.LongPolls.Add(1)
+	qs.env.LiveBytes.Add(p.weight())
 	if p.needsRound == 0 && q.current() {
 		q.index = qs.state.Applied
 		if p.has(q) {
@@ -162,7 +158,7 @@ func (qs *Queries) queryOf(req *call.Request) *query {
 	}
 	q := &query{key: key, actor: a}
 	qs.byKey[key], qs.all, a.queries = q, append(qs.all, q), append(a.queries, q)
-	qs.usage.bytes += key.weight()
+	qs.env.LiveBytes.Add(key.weight())
 	return q
 }
 
@@ -257,17 +253,17 @@ func (qs *Queries) Redirect(node string) {
 
 func (qs *Queries) forget(q *query) {
 	qs.keepValue(q, nil)
-	qs.usage.bytes -= q.key.weight()
+	qs.env.LiveBytes.Add(-q.key.weight())
 	delete(qs.byKey, q.key)
 	q.forgotten = true
 }
 
 // hasRoom reports whether the node has memory to cache values and idle queries.
-func (qs *Queries) hasRoom() bool { return qs.usage.bytes < qs.env.Cfg.Limits.LiveBytes/2 }
+func (qs *Queries) hasRoom() bool { return qs.env.LiveBytes.Load() < qs.env.Cfg.Limits.LiveBytes/2 }
 
 // keepValue replaces the value that a query keeps; nil drops it.
 func (qs *Queries) keepValue(q *query, value *messages.Reply) {
-	qs.usage.bytes += weightOf(value) - weightOf(q.value)
+	qs.env.LiveBytes.Add(weightOf(value) - weightOf(q.value))
 	q.value = value
 }
 
@@ -279,8 +275,8 @@ func (qs *Queries) answer(q *query, p *longPoll, reply *messages.Reply) {
 }
 
 func (qs *Queries) release(p *longPoll) {
-	qs.usage.longPolls--
-	qs.usage.bytes -= p.weight()
+	qs.env.LongPolls.Add(-1)
+	qs.env.LiveBytes.Add(-p.weight())
 }
 
 func (qs *Queries) send(req *call.Request, reply *messages.Reply) {

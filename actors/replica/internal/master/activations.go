@@ -76,7 +76,7 @@ type activation struct {
 	afterBatch func()
 	backoff    turns.Backoff
 	warned     bool // of a large state
-	weight     int  // its share of Host.activeBytes
+	weight     int  // its share of shared.Totals.Active
 	cacheBytes int  // the journal and the function of a workflow's run
 	// unwritten keeps the actor's state until the store has it; see unwrittenRows.
 	unwritten unwrittenRow
@@ -247,7 +247,7 @@ func (as *activations) dropAll() {
 		as.setWeight(a, 0)
 	}
 	as.host.active = slices.DeleteFunc(as.host.active, func(other *activations) bool { return other == as })
-	as.released.Set(&as.host.releasedBytes, 0)
+	as.released.Set(&as.env.Released, 0)
 }
 
 // recall loads the state and the bucket writes of a turn that is committed, but not in the rows yet.
@@ -283,6 +283,6 @@ func (as *activations) recall(pt *apply.Partition, t *messages.Turn, index uint6
 // written forgets the states and buckets that the store has now.
 func (as *activations) written(index uint64) {
 	as.unwritten.written(index)
-	as.released.Set(&as.host.releasedBytes, as.unwritten.bytes)
+	as.released.Set(&as.env.Released, as.unwritten.bytes)
 	maps.DeleteFunc(as.buckets, func(_ actors.ActorID, o *rows.Overlay) bool { return o.Flushed(index) })
 }

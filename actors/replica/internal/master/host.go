@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/ringmaster/ringmaster/actors/internal/library"
-	"github.com/ringmaster/ringmaster/actors/replica/internal/live"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/tasks"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/timers"
@@ -14,35 +13,41 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// Host is what the masters of one node share.
+// Host is what the masters on one loop share.
 type Host struct {
-	// Turns configures all activations of the node, including those of stale reads.
+	// Turns configures all activations of the loop, including those of stale reads. Its Costs belong to the node.
 	Turns  turns.Config
 	Rounds *roundScheduler
-	Tasks  *tasks.Pool
+	// Tasks belongs to all loops of the node.
+	Tasks   *tasks.Pool
+	Permits *tasks.Permits
 
 	programs  programs
 	schedules *timers.ScheduleWatcher
-	// active lists the activations of all masters. activeBytes estimates their memory.
+	// active lists the activations of all masters. activeBytes is their part of shared.Totals.Active.
 	active      []*activations
 	activeBytes int
-	// releasedBytes is the size of the states of passivated actors that the store does not have yet.
-	releasedBytes int
-	spareRuns     spareRuns
-	live          live.Usage
-	entries       entryEncoder
+	spareRuns   spareRuns
+	entries     entryEncoder
 }
 
-// NewHost returns the host of a node's masters.
+// NewHost returns the host of the masters on a node's first loop.
 func NewHost(node *shared.Node) *Host {
+	return newHost(node, tasks.NewPool(node), turns.NewCosts(node.Cfg.Behaviors, node.Cfg.Steady))
+}
+
+// OnLoop returns the host of a further loop.
+func (h *Host) OnLoop(node *shared.Node) *Host { return newHost(node, h.Tasks, h.Turns.Costs) }
+
+func newHost(node *shared.Node, pool *tasks.Pool, costs *turns.Costs) *Host {
 	cfg, p := &node.Cfg, programs{node}
 	logger := cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler))
 	return &Host{
-		Rounds: newRoundScheduler(node), Tasks: tasks.NewPool(node),
+		Rounds: newRoundScheduler(node), Tasks: pool, Permits: tasks.NewPermits(node, pool),
 		programs: p, schedules: timers.NewScheduleWatcher(node), Turns: turns.Config{
 			System: cfg.System, Loop: cfg.Loop, Behaviors: cfg.Behaviors,
 			Elsewhere: func(kind string) bool { return len(p.nodesWith(kind)) > 0 }, Replies: p.replies, TaskOptions: p.taskOptions,
-			Costs: turns.NewCosts(cfg.Behaviors, cfg.Steady), Workers: cfg.Workers, Crashes: cfg.Crashes,
+			Costs: costs, Workers: cfg.Workers, Crashes: cfg.Crashes,
 			Host: library.Host{
 				Level4: node.WritesLevel4, Yields: true, Logger: logger, Warnings: library.NewWarningLimiter(logger, cfg.Steady),
 			},

@@ -27,7 +27,7 @@ const (
 
 // stepBudget limits a step. All partitions of a node share the budget of one question.
 func (ix *indexes) stepBudget(factor int) *shared.Budget {
-	whole, shares := ix.env.Budget(), max(ix.state.ForAll(ix.env.Groups), countAhead)
+	whole, shares := ix.env.Budget(), max(ix.state.ForAll(ix.env.Groups.Load()), countAhead)
 	return &shared.Budget{Rows: factor * max(whole.Rows/shares, 1), Bytes: factor * max(whole.Bytes/shares, 1)}
 }
 

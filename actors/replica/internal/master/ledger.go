@@ -19,8 +19,10 @@ type ledger struct {
 	env  *shared.Env
 	log  Log
 	term uint64
-	// pending counts the unanswered requests, and bytes is their size.
-	pending, bytes int
+	// pending counts the unanswered requests, and large is their part of shared.Totals.LargeRequests. ended is set
+	// once the term has ended, and that part is returned.
+	pending, large int
+	ended          bool
 	// parts is indexed by offset. It includes partitions that were split off in this term.
 	parts []part
 }
@@ -71,7 +73,7 @@ func (l *ledger) partOf(req *call.Request) *part {
 // started counts a request as pending.
 func (l *ledger) started(req *call.Request) {
 	l.pending++
-	l.bytes += len(req.Call.GetPayload())
+	l.addLarge(largeBytes(req))
 	*l.counterOf(req)++
 	l.env.Trace(req)
 }
@@ -79,8 +81,22 @@ func (l *ledger) started(req *call.Request) {
 // finished stops counting a request, without answering it.
 func (l *ledger) finished(req *call.Request) {
 	l.pending--
-	l.bytes -= len(req.Call.GetPayload())
+	l.addLarge(-largeBytes(req))
 	*l.counterOf(req)--
+}
+
+// addLarge changes the size of the large pending requests.
+func (l *ledger) addLarge(bytes int) {
+	if !l.ended {
+		l.large += bytes
+		l.env.LargeRequests.Add(bytes)
+	}
+}
+
+// end returns the ledger's part of the node's total. After a panic, some requests are never finished.
+func (l *ledger) end() {
+	l.addLarge(-l.large)
+	l.ended = true
 }
 
 // counterOf returns the counter of a request. Each partition counts the requests of clients apart from sends,

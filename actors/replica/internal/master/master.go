@@ -83,7 +83,7 @@ func New(env *shared.Env, state *apply.State, log Log, blocked *shared.Mode, rea
 	m.backups = backups{
 		env: env, state: state, log: log, mode: blocked, ledger: &m.ledger, reads: &m.reads, handle: m.handlePostponed,
 	}
-	m.liveQueries = live.New(env, state, m, &host.live)
+	m.liveQueries = live.New(env, state, m)
 	if env.Group.First() == ring.SystemPartition {
 		m.limiter = tasks.NewLimiter(env.Node)
 	}
@@ -99,6 +99,7 @@ func New(env *shared.Env, state *apply.State, log Log, blocked *shared.Mode, rea
 func (m *Master) End() {
 	m.mode.Set(shared.BlockEnded, true)
 	m.ignoreResults() // first: after a panic below, they would reach the restarted replica
+	m.ledger.end()
 	m.noteEnded()
 	m.env.At("replica.stepDown")
 	m.env.ObserveEach(0, m.state.Count(), shared.EventSlave, m.state.Applied, "")

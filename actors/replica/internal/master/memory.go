@@ -1,6 +1,7 @@
 package master
 
 import (
+	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -16,14 +17,22 @@ func (as *activations) weigh(a *activation) {
 // setWeight updates an actor's share of the node's memory.
 func (as *activations) setWeight(a *activation, bytes int) {
 	as.host.activeBytes += bytes - a.weight
+	as.env.Active.Add(bytes - a.weight)
 	a.weight = bytes
 }
 
-// shrink passivates the node's least recently used idle actors, of any group, while the active ones take
+// exceeds reports whether the node's active actors take more memory than a limit, and this loop has at least
+// its equal part of them. Each loop can passivate only its own actors.
+func (as *activations) exceeds(limit int) bool {
+	total := as.env.Active.Load()
+	return total > limit && as.host.activeBytes*max(len(as.env.Cfg.GroupLoops), 1) >= total
+}
+
+// shrink passivates the loop's least recently used idle actors, of any group, while the active ones take
 // too much memory.
 func (as *activations) shrink() {
 	limit := as.env.Within(as.env.Cfg.Limits.ActivationBytes)
-	for n := 0; n < shrunkAtOnce && as.host.activeBytes > limit; n++ {
+	for n := 0; n < shrunkAtOnce && as.exceeds(limit); n++ {
 		var owner *activations
 		var oldest *activation
 		for _, group := range as.host.active {
@@ -43,35 +52,39 @@ func (as *activations) shrink() {
 // state, so the limits of requests don't bound it. Each reason to wait ends without new activations:
 // handlers return, entries commit, and rows are written.
 func (rn *runner) mayActivate() bool {
-	as, host, limits := rn.active, rn.host, &rn.env.Cfg.Limits
-	as.released.Set(&host.releasedBytes, as.unwritten.bytes)
-	if as.released.Excessive(rn.env.Node, host.releasedBytes, limits.UnwrittenBytes) {
+	as, limits := rn.active, &rn.env.Cfg.Limits
+	as.released.Set(&rn.env.Released, as.unwritten.bytes)
+	if as.released.Excessive(rn.env.Node, rn.env.Released.Load(), limits.UnwrittenBytes) {
 		rn.log.Flush()
 		return false
 	}
 	// Only busy actors can exceed the limit for long, so a group without busy actors need not wait.
 	as.shrink()
-	return host.activeBytes/2 <= rn.env.Within(limits.ActivationBytes) || len(as.pool.Running()) == 0
+	return !as.exceeds(2*rn.env.Within(limits.ActivationBytes)) || len(as.pool.Running()) == 0
 }
 
 const (
 	// largeRequest is the size from which a request may be refused for memory.
 	largeRequest = 4 << 10
-	// The pending requests of a node's masters may take requestsShare times Limits.UnwrittenBytes, and at least
+	// The large pending requests of a node's masters may take requestsShare times Limits.UnwrittenBytes, and at least
 	// requestBytesMin. That is more than the node's own clients and two other nodes send at a time.
 	requestsShare, requestBytesMin = 4, 32 << 20
 )
+
+// largeBytes is what a request adds to shared.Totals.LargeRequests. Limits.QueuedRequests bounds the small ones.
+func largeBytes(req *call.Request) int {
+	if n := len(req.Call.GetPayload()); n >= largeRequest {
+		return n
+	}
+	return 0
+}
 
 // refuseForMemory refuses a large request while many nodes together have sent more than this node can hold.
 func (m *Master) refuseForMemory(t *turn) *messages.Reply {
 	if len(t.Payload) < largeRequest {
 		return nil
 	}
-	bytes := 0
-	for _, group := range m.host.active {
-		bytes += group.ledger.bytes
-	}
-	if bytes <= max(requestsShare*m.env.Cfg.Limits.UnwrittenBytes, requestBytesMin) {
+	if m.env.LargeRequests.Load() <= max(requestsShare*m.env.Cfg.Limits.UnwrittenBytes, requestBytesMin) {
 		return nil
 	}
 	return &messages.Reply{

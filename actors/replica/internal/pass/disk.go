@@ -1,4 +1,4 @@
-// Package pass batches what the replicas of a node send out during one pass of its loop: one write
+// Package pass batches what the replicas of a loop send out during one of its passes: one write
 // to the store, and one frame to each peer.
 //
 // Writes reach the store in the order in which they were added, and their waiters are notified in
@@ -20,7 +20,6 @@ type Disk struct {
 	waiters []Waiter
 	// submitted and done number the writes.
 	submitted, done uint64
-	failed          bool
 }
 
 // Waiter waits for a write.
@@ -76,7 +75,7 @@ func (d *Disk) IsDone(number uint64) bool { return d.done >= number }
 
 // Submit hands the write of this pass to the store.
 func (d *Disk) Submit() {
-	if d.write == nil || d.failed {
+	if d.write == nil || d.node.Silenced.Load() {
 		return
 	}
 	w, done := d.write, &Done{waiters: d.waiters}
@@ -108,7 +107,7 @@ func join(ops []rows.Op) {
 // SubmitBulk submits a bulk after the writes of this pass so far.
 func (d *Disk) SubmitBulk(b rows.Bulk) {
 	d.Submit()
-	if d.failed {
+	if d.node.Silenced.Load() {
 		b.Discard()
 		return
 	}
@@ -141,11 +140,11 @@ func (d *Disk) Finish(done *Done) bool {
 	if done.number > 0 {
 		d.done = done.number
 	}
-	if d.failed {
+	if d.node.Silenced.Load() {
 		return false
 	}
 	if done.err != nil && !d.node.Planted("fsync-retried") {
-		d.failed = true
+		d.node.Silenced.Store(true)
 		d.node.Cfg.Fatal(done.err)
 		return false
 	}
@@ -154,6 +153,3 @@ func (d *Disk) Finish(done *Done) bool {
 	}
 	return true
 }
-
-// Fail makes the Disk act as after a failed write.
-func (d *Disk) Fail() { d.failed = true }

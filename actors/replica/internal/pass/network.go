@@ -12,9 +12,6 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// InboxName is the actor on each node that receives what the replicas of other nodes send.
-const InboxName = "raft"
-
 // Network collects the frames of the current pass, and keeps what incoming frames say about nodes.
 type Network struct {
 	// Idle is set while nothing happens on the node. Its masters then send fewer heartbeats.
@@ -75,7 +72,7 @@ func (n *Network) Send(g protocol.GroupID, node string, m *pb.Message) {
 
 // SendTo sends a message to the inbox of another node, with this node as sender.
 func (n *Network) SendTo(node string, m any) {
-	n.node.Cfg.System.Root.RequestWithCustomSender(actor.NewPID(node, InboxName), m, n.node.Inbox)
+	n.node.Cfg.System.Root.RequestWithCustomSender(actor.NewPID(node, shared.InboxName), m, n.node.Address)
 }
 
 // Tick records that this pass has a tick, and whether the node is idle.
@@ -114,32 +111,28 @@ func (n *Network) transmit(p *peer) {
 		p.link, _ = process.(protocol.SpliceSender)
 	}
 	if p.link != nil {
-		p.link.SendFrames(InboxName, n.node.Inbox.GetId(), m, &p.frame)
+		p.link.SendFrames(shared.InboxName, n.node.Address.GetId(), m, &p.frame)
 		return
 	}
 	m.Frames = p.frame.Join()
-	cfg.System.Root.RequestWithCustomSender(p.pid, m, n.node.Inbox)
+	cfg.System.Root.RequestWithCustomSender(p.pid, m, n.node.Address)
 }
 
 func (n *Network) peer(node string) *peer {
 	i, found := slices.BinarySearchFunc(n.peers, node, func(p *peer, node string) int { return strings.Compare(p.node, node) })
 	if !found {
-		n.peers = slices.Insert(n.peers, i, &peer{node: node, pid: actor.NewPID(node, InboxName)})
+		n.peers = slices.Insert(n.peers, i, &peer{node: node, pid: actor.NewPID(node, shared.InboxName)})
 	}
 	return n.peers[i]
 }
 
-// Receive calls deliver for each message of a frame. A frame that cannot be read to its end is
-// dropped from there on.
-func (n *Network) Receive(from string, m *messages.RaftBatch, deliver func(protocol.GroupID, *pb.Message)) {
+// Heard records that a frame has arrived, and whether it reported a full disk.
+func (n *Network) Heard(from string, diskFull bool) {
 	n.HeardAt = n.node.Cfg.Steady()
-	if m.GetDiskFull() {
+	if diskFull {
 		n.full[from] = true
 	} else {
 		delete(n.full, from)
-	}
-	if err := DecodeMessages(m.GetFrames(), deliver); err != nil {
-		n.node.Cfg.Logger.Warn("malformed raft frame; dropped the rest", "error", err)
 	}
 }
 

@@ -21,6 +21,11 @@ import (
 type Config struct {
 	System *actor.ActorSystem
 	Loop   *loop.Loop
+	// GroupLoops are further loops, and LoopOf returns the loop of a group: 0 for Loop, else the position in
+	// GroupLoops plus 1. The result for a group must not change once it has a replica. With further loops, the functions
+	// of this Config that are "called on the loop" are called on all of them, at the same time.
+	GroupLoops []*loop.Loop
+	LoopOf     func(group uint64) int
 	// NodeID is the address of System.
 	NodeID string
 	Store  rows.Store

@@ -6,27 +6,31 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
+	"math/rand/v2"
 	"time"
 
 	"github.com/asynkron/protoactor-go/actor"
 
 	"github.com/ringmaster/ringmaster/actors/index"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/loop"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// Node is what the replicas of one node share.
+// InboxName is the receiver on each node of what the replicas of other nodes send.
+const InboxName = "raft"
+
+// Node is what the replicas on one loop of a node share.
 type Node struct {
+	// Cfg has the loop's own Loop and Rand.
 	Cfg Config
-	// Inbox is the actor that receives the messages for all replicas; nil until it has started.
-	Inbox *actor.PID
-	// Groups is the number of replicas on the node.
-	Groups int
-	// Unwritten is the memory of the replicas' committed effects that the store does not have yet.
-	Unwritten int
+	// Inbox is the actor that receives the messages for all replicas of the loop. Address is the name under which
+	// other nodes and loops reach them. On a node with one loop, both are the same.
+	Inbox, Address *actor.PID
+	*Totals
 	// Throttle limits the replicas' background work.
 	Throttle Throttle
 }
@@ -47,7 +51,16 @@ func NewNode(cfg Config) *Node {
 	if cfg.ClusterTime == nil {
 		cfg.ClusterTime = func() (int64, bool) { return cfg.Clock(), true }
 	}
-	return &Node{Cfg: cfg, Throttle: Throttle{window: windowStart}}
+	address := actor.NewPID(cfg.NodeID, InboxName)
+	return &Node{Cfg: cfg, Inbox: address, Address: address, Totals: &Totals{}, Throttle: Throttle{window: windowStart}}
+}
+
+// OnLoop returns the Node of a further loop, whose inbox has a name of its own.
+func (n *Node) OnLoop(l *loop.Loop, inbox string) *Node {
+	next := *n
+	next.Cfg.Loop, next.Cfg.Rand = l, rand.New(rand.NewPCG(n.Cfg.Rand.Uint64(), n.Cfg.Rand.Uint64()))
+	next.Inbox = actor.NewPID(n.Cfg.NodeID, inbox)
+	return &next
 }
 
 // ToParent sends a message to the node's root actor.
@@ -137,6 +150,9 @@ func (e *Env) Wake() {
 		e.Post(&Wakeup{})
 	}
 }
+
+// WakeFromAnyLoop is Wake for a caller that may run on another loop.
+func (e *Env) WakeFromAnyLoop() { e.Post(&Wakeup{}) }
 
 // Post sends a message to the replica's own actor. Any goroutine may call it.
 func (e *Env) Post(m any) { e.Cfg.System.Root.Send(e.PID, m) }

@@ -1,5 +1,7 @@
 package shared
 
+import "sync/atomic"
+
 // activationOverhead is about what an active actor costs beside its state, in bytes, including
 // the garbage collector's headroom.
 const activationOverhead = 3 << 10
@@ -20,19 +22,51 @@ func (n *Node) Within(limit int) int {
 }
 
 // PerGroup returns one replica's equal part of a node's limit in bytes.
-func (n *Node) PerGroup(limit int) int { return n.Within(limit) / max(n.Groups, 1) }
+func (n *Node) PerGroup(limit int) int { return n.Within(limit) / max(n.Groups.Load(), 1) }
+
+// Totals are what all loops of a node count together, for the limits of the node.
+type Totals struct {
+	// Groups is the number of replicas on the node.
+	Groups Total
+	// Unwritten is the memory of the replicas' committed effects that the store does not have yet.
+	Unwritten Total
+	// Active estimates the memory of the masters' activations. Released is the size of the states of
+	// passivated actors that the store does not have yet.
+	Active, Released Total
+	// LargeRequests is the size of the large requests that are pending at masters.
+	LargeRequests Total
+	// LongPolls and LiveBytes are the long polls and the memory of the live queries at masters.
+	LongPolls, LiveBytes Total
+	// Archive is the log that the replicas keep for the archive.
+	Archive Total
+	// Silenced is set once the node must make no more promises.
+	Silenced atomic.Bool
+}
+
+// Total is a sum that several loops change.
+type Total struct{ sum atomic.Int64 }
+
+// Add changes the sum. Adding 0 leaves it in the caches of the other cores.
+func (t *Total) Add(n int) {
+	if n != 0 {
+		t.sum.Add(int64(n))
+	}
+}
+
+// Load returns the sum.
+func (t *Total) Load() int { return int(t.sum.Load()) }
 
 // Usage is one replica's part of a total of its node, in bytes.
 type Usage struct{ bytes int }
 
 // Set changes the part, and the total with it.
-func (u *Usage) Set(total *int, bytes int) {
-	*total += bytes - u.bytes
+func (u *Usage) Set(total *Total, bytes int) {
+	total.Add(bytes - u.bytes)
 	u.bytes = bytes
 }
 
 // Excessive reports whether the total is above a limit, and this replica has at least the mean. So a lone busy
 // group may use the whole limit, and a small group never pays for the other groups.
 func (u *Usage) Excessive(n *Node, total, limit int) bool {
-	return total > n.Within(limit) && u.bytes*max(n.Groups, 1) >= total
+	return total > n.Within(limit) && u.bytes*max(n.Groups.Load(), 1) >= total
 }

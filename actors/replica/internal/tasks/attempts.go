@@ -7,6 +7,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -36,7 +37,7 @@ func (tb *Table) launch(t *task) {
 	if number := t.state().GetAttempt(); span != nil && number > 1 {
 		span.Set("attempt", int(number))
 	}
-	tb.Pool.Start(tb.pollOf(t), row, t.uid, slot, span)
+	tb.Pool.Start(tb.Env.Inbox, tb.pollOf(t), row, t.uid, slot, span)
 }
 
 // track counts the attempt in a task's row as alive, for as long as its node answers.
@@ -89,7 +90,7 @@ func (tb *Table) send(node string, m *messages.AttemptPoll) {
 	case node == tb.Env.Cfg.NodeID:
 		tb.Pool.Poll(m)
 	case tb.linked(node) || slices.ContainsFunc(tb.Env.Table().GetFormer(), removed):
-		tb.Env.Cfg.System.Root.Send(actor.NewPID(node, tb.Env.Inbox.GetId()), m)
+		tb.Env.Cfg.System.Root.Send(actor.NewPID(node, shared.InboxName), m)
 	}
 }
 

@@ -34,7 +34,7 @@
 // # Limits
 //
 // A task with a cluster-wide limit always waits in its line, and leaves it only with a permit from the [Limiter].
-// The node asks for permits for all of its lines together, and for no more than it has slots. A permit belongs to
+// Each loop asks for permits for all of its lines together, and for no more than the node has slots. A permit belongs to
 // the attempt's slot, so it stays with the function when the mastership moves. With a limit by key, a ready task has
 // a second entry, sorted by the hash of its key. A key has no other record on a master.
 //
@@ -73,5 +73,6 @@
 // their context. It keeps its part of the memory until its end is committed, so results that no command takes
 // can't pile up. A function that waits for the cluster lends its slot, because it may wait for another task.
 //
-// Everything but the tasks' functions runs on the node's loop.
+// Everything but the tasks' functions runs on the node's loops. They share the pool under its lock, so a split may
+// move a task to another loop during its attempt.
 package tasks

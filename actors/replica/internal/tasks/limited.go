@@ -28,7 +28,7 @@ type limitedLine struct {
 
 // joinLimits lets a new line ask for permits, if its task has limits.
 func (tb *Table) joinLimits(l *line) {
-	l.table, l.limited = tb, tb.Pool.permits.of(tb.function(l.taskName))
+	l.table, l.limited = tb, tb.Permits.of(tb.function(l.taskName))
 	if lt := l.limited; lt != nil {
 		lt.lines = append(lt.lines, l)
 	}

@@ -126,6 +126,6 @@ func (b *keyBatch) Deliver() {
 		l.limited.nextKeyErrorAt = now + int64(logInterval)
 		tb.Env.Logger.Error("a task has no key for its limit, and uses the empty key", "kind", l.kind, "task", l.name, "error", b.err)
 	}
-	tb.Pool.permits.askSoon()
+	tb.Permits.askSoon()
 	tb.Env.Wake()
 }

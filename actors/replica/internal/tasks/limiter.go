@@ -42,11 +42,13 @@ type Limiter struct {
 	// id is drawn at the first request, so that programs without limits use no random number.
 	id                 uint64
 	startedAt, sweptAt int64
-	// reported holds the nodes whose permits are all known. complete is set once no other node can have any.
-	reported map[string]bool
-	complete bool
-	holders  map[uint64]*holder
-	tasks    map[uint64]*taskCounters
+	// reported holds the nodes whose permits are all known, and reporters counts the holders of each node
+	// that have reported. complete is set once no other node can have any permits.
+	reported  map[string]bool
+	reporters map[string]uint32
+	complete  bool
+	holders   map[uint64]*holder
+	tasks     map[uint64]*taskCounters
 }
 
 // permitClass is the hash of a task's name, and the hash of a key or 0.
@@ -55,10 +57,12 @@ type permitClass struct{ task, key uint64 }
 // permitCount counts permits; see messages.HeldPermits.
 type permitCount struct{ running, starting int64 }
 
-// holder is one start of a node.
+// holder is one loop of a node, from one start on.
 type holder struct {
 	held    map[permitClass]permitCount
 	heardAt int64
+	// counted is set once it is part of Limiter.reporters.
+	counted bool
 	// answer is for repetitions of the request with this sequence.
 	sequence uint64
 	answer   *messages.GrantedPermits
@@ -74,7 +78,8 @@ type taskCounters struct {
 func NewLimiter(node *shared.Node) *Limiter {
 	return &Limiter{
 		node: node, startedAt: node.Cfg.Steady(),
-		reported: map[string]bool{}, holders: map[uint64]*holder{}, tasks: map[uint64]*taskCounters{},
+		reported: map[string]bool{}, reporters: map[string]uint32{},
+		holders: map[uint64]*holder{}, tasks: map[uint64]*taskCounters{},
 	}
 }
 
@@ -99,13 +104,23 @@ func (lm *Limiter) Answer(ask *messages.AskPermits, now int64) *messages.Granted
 		return h.answer
 	}
 	if !lm.complete {
-		lm.reported[ask.GetNodeId()] = true
+		lm.countReport(h, ask)
 		lm.complete = now-lm.startedAt >= int64(holderTime) || lm.allReported()
 	}
 	for _, w := range ask.GetWanted() {
 		h.answer.Counts = append(h.answer.Counts, lm.grant(h, w, now)...)
 	}
 	return h.answer
+}
+
+// countReport notes that a holder's permits are known.
+func (lm *Limiter) countReport(h *holder, ask *messages.AskPermits) {
+	node := ask.GetNodeId()
+	if !h.counted {
+		h.counted = true
+		lm.reporters[node]++
+	}
+	lm.reported[node] = lm.reporters[node] > ask.GetOtherHolders()
 }
 
 // allReported reports whether all nodes have reported their permits. A removed node may still finish attempts.

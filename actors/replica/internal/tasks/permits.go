@@ -10,6 +10,8 @@ import (
 	"github.com/cespare/xxhash/v2"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/internal/attempt"
 	"github.com/ringmaster/ringmaster/messages"
@@ -45,8 +47,9 @@ var (
 
 // permit is the limiter's consent to one attempt. It belongs to a slot, and ends with the slot's function.
 type permit struct {
-	task *limitedTask
-	key  uint64
+	owner *Permits
+	task  *limitedTask
+	key   uint64
 	// expiresAt and beganAt are by the steady clock. beganAt is 0 until the function begins.
 	expiresAt int64
 	beganAt   atomic.Int64
@@ -64,11 +67,11 @@ func (pm *permit) begin(steady func() int64) bool {
 	return now < pm.expiresAt
 }
 
-// limitedTask is a node's record of a task name with limits.
+// limitedTask is a loop's record of a task name with limits.
 type limitedTask struct {
 	method *taskMethod
 	hash   uint64
-	// lines are the lines of the node's masters, in the order in which they are served.
+	// lines are the lines of the loop's masters, in the order in which they are served.
 	lines []*line
 	// slot is set if the node had no room for an attempt. It takes its turn in the pool, and then lasts for one request.
 	slot *Slot
@@ -80,9 +83,10 @@ type limitedTask struct {
 	nextKeyErrorAt int64
 }
 
-// permits is the node's side of the limits; see [Limiter]. It has one request in flight at most, and each request
+// Permits is one loop's side of the limits; see [Limiter]. It has one request in flight at most, and each request
 // lists all of its permits. So a lost request or answer costs at most permits that are never used.
-type permits struct {
+type Permits struct {
+	node *shared.Node
 	pool *Pool
 	// tasks are sorted by kind and name.
 	tasks []*limitedTask
@@ -93,13 +97,18 @@ type permits struct {
 	// changed is set if the limiter may lack news of this node. asking is set while a request is in flight, and
 	// scheduled while an askDue is.
 	changed, asking, scheduled bool
-	// renewedAt is when the newest request with an answer was sent, and failingSince when the first one after it
-	// was; 0 if none has failed. No request is sent before pausedUntil, and no failure logged before nextLogAt.
-	renewedAt, failingSince, pausedUntil, nextLogAt int64
+	// renewedAt is when the newest request with an answer was sent. The pool reads it on any loop.
+	renewedAt atomic.Int64
+	// failingSince is when the first request after it was sent; 0 if none has failed.
+	// No request is sent before pausedUntil, and no failure logged before nextLogAt.
+	failingSince, pausedUntil, nextLogAt int64
 }
 
 // askDue ends an askDelay.
 type askDue struct{}
+
+// slotGranted reports that the node has room for a task with limits again.
+type slotGranted struct{}
 
 // permitRequest is a request to the limiter, and brings its reply to the loop.
 type permitRequest struct {
@@ -116,9 +125,10 @@ type want struct {
 	count int
 }
 
-func newPermits(p *Pool) *permits {
-	ps := &permits{pool: p}
-	for _, b := range p.node.Cfg.Behaviors {
+// NewPermits returns the permits of a loop.
+func NewPermits(node *shared.Node, pool *Pool) *Permits {
+	ps := &Permits{node: node, pool: pool}
+	for _, b := range node.Cfg.Behaviors {
 		for _, method := range b.Works() {
 			if method.Limits != nil {
 				ps.tasks = append(ps.tasks, &limitedTask{method: method, hash: xxhash.Sum64String(method.Kind + "." + method.Name)})
@@ -131,8 +141,26 @@ func newPermits(p *Pool) *permits {
 	return ps
 }
 
+// Receive handles a message to the loop's inbox, and reports whether it was for the permits.
+func (ps *Permits) Receive(message any) bool {
+	switch m := message.(type) {
+	case *askDue:
+		ps.scheduled = false
+		ps.Ask()
+	case *slotGranted:
+		ps.askSoon()
+	case *permitRequest:
+		ps.answered(m)
+	case *call.MasterChanged: // of partition 0
+		ps.limiterChanged()
+	default:
+		return false
+	}
+	return true
+}
+
 // of returns the record of a task, or nil if the task has no limit.
-func (ps *permits) of(method *taskMethod) *limitedTask {
+func (ps *Permits) of(method *taskMethod) *limitedTask {
 	if i := slices.IndexFunc(ps.tasks, func(lt *limitedTask) bool { return lt.method == method }); i >= 0 {
 		return ps.tasks[i]
 	}
@@ -140,7 +168,7 @@ func (ps *permits) of(method *taskMethod) *limitedTask {
 }
 
 // limiterChanged reports to a new limiter, which waits for all nodes.
-func (ps *permits) limiterChanged() {
+func (ps *Permits) limiterChanged() {
 	if len(ps.tasks) > 0 {
 		ps.changed = true
 		ps.askSoon()
@@ -148,28 +176,28 @@ func (ps *permits) limiterChanged() {
 }
 
 // askSoon schedules a request. Without a timer, the next tick sends it.
-func (ps *permits) askSoon() {
-	cfg, inbox := &ps.pool.node.Cfg, ps.pool.node.Inbox
+func (ps *Permits) askSoon() {
+	cfg, inbox := &ps.node.Cfg, ps.node.Inbox
 	if !ps.scheduled && cfg.After != nil {
 		ps.scheduled = true
 		cfg.After(askDelay, func() { cfg.System.Root.Send(inbox, &askDue{}) })
 	}
 }
 
-// ask sends a request, if there is a reason for one.
-func (ps *permits) ask() {
-	cfg, inbox := &ps.pool.node.Cfg, ps.pool.node.Inbox
+// Ask sends a request, if there is a reason for one. It is called at each tick.
+func (ps *Permits) Ask() {
+	cfg, inbox := &ps.node.Cfg, ps.node.Inbox
 	if len(ps.tasks) == 0 || ps.asking || cfg.Submit == nil || cfg.Steady() < ps.pausedUntil {
 		return
 	}
 	req := &permitRequest{sentAt: cfg.Steady()}
-	ask := &messages.AskPermits{NodeId: cfg.NodeID, Limiter: ps.limiter, Held: ps.held(req.sentAt)}
+	ask := &messages.AskPermits{NodeId: cfg.NodeID, Limiter: ps.limiter, Held: ps.held(req.sentAt), OtherHolders: uint32(len(cfg.GroupLoops))}
 	for _, lt := range ps.tasks {
 		if wanted := ps.wanted(lt, req); wanted != nil {
 			ask.Wanted = append(ask.Wanted, wanted)
 		}
 	}
-	renews := len(ps.slots) > 0 && req.sentAt-ps.renewedAt >= int64(renewInterval)
+	renews := len(ps.slots) > 0 && req.sentAt-ps.renewedAt.Load() >= int64(renewInterval)
 	if !ps.changed && !renews && len(req.wants) == 0 {
 		return
 	}
@@ -188,9 +216,9 @@ func (ps *permits) ask() {
 }
 
 // held forgets the permits that have ended, and counts the others.
-func (ps *permits) held(now int64) (list []*messages.HeldPermits) {
+func (ps *Permits) held(now int64) (list []*messages.HeldPermits) {
 	before := len(ps.slots)
-	ps.slots = slices.DeleteFunc(ps.slots, func(s *Slot) bool { return s.state != slotHeld && s.state != slotLent })
+	ps.slots = slices.DeleteFunc(ps.slots, func(s *Slot) bool { return s.state() != slotHeld && s.state() != slotLent })
 	ps.changed = ps.changed || len(ps.slots) < before
 	byClass := map[permitClass]*messages.HeldPermits{}
 	for _, s := range ps.slots {
@@ -220,9 +248,9 @@ func (lt *limitedTask) startingTime() time.Duration {
 }
 
 // returned notes that the function of a permit has returned.
-func (ps *permits) returned(pm *permit) {
+func (ps *Permits) returned(pm *permit) {
 	change := -1
-	if ps.pool.node.Cfg.Steady()-pm.beganAt.Load() > int64(requestTime) {
+	if ps.node.Cfg.Steady()-pm.beganAt.Load() > int64(requestTime) {
 		change = 1
 	}
 	pm.task.slowness = min(max(pm.task.slowness+change, 0), slownessMax)
@@ -230,7 +258,7 @@ func (ps *permits) returned(pm *permit) {
 }
 
 // wanted adds the waiting tasks of a name to a request. It returns nil if none of them could start.
-func (ps *permits) wanted(lt *limitedTask, req *permitRequest) *messages.WantedPermits {
+func (ps *Permits) wanted(lt *limitedTask, req *permitRequest) *messages.WantedPermits {
 	var wants []want
 	for _, l := range lt.lines {
 		wants = append(wants, l.wants()...)
@@ -244,7 +272,7 @@ func (ps *permits) wanted(lt *limitedTask, req *permitRequest) *messages.WantedP
 	for _, w := range wants {
 		wanted.Keys, wanted.Counts, total = append(wanted.Keys, w.key), append(wanted.Counts, uint32(w.count)), total+w.count
 	}
-	wanted.Room = uint32(ps.pool.room(lt.method, lt.rowBytes, min(total, roomMax)))
+	wanted.Room = uint32(ps.pool.Room(lt.method, lt.rowBytes, min(total, roomMax)))
 	if lt.slot.Held() {
 		wanted.Room++
 	}
@@ -253,7 +281,7 @@ func (ps *permits) wanted(lt *limitedTask, req *permitRequest) *messages.WantedP
 		return wanted
 	}
 	if lt.slot == nil {
-		lt.slot = ps.pool.Reserve(lt.method, lt.rowBytes, ps.askSoon)
+		lt.slot = ps.pool.Reserve(lt.method, lt.rowBytes, func() { ps.node.Cfg.System.Root.Send(ps.node.Inbox, &slotGranted{}) })
 	}
 	return nil
 }
@@ -268,13 +296,14 @@ func (lt *limitedTask) releaseSlot(p *Pool) {
 }
 
 // answered takes the reply to a request.
-func (ps *permits) answered(req *permitRequest) {
+func (ps *Permits) answered(req *permitRequest) {
 	ps.asking = false
 	answer := &messages.GrantedPermits{}
 	if req.reply.GetCode() != messages.Code_CODE_OK || proto.Unmarshal(req.reply.GetPayload(), answer) != nil {
 		ps.failed(req)
 	} else {
-		ps.renewedAt, ps.failingSince = req.sentAt, 0
+		ps.renewedAt.Store(req.sentAt)
+		ps.failingSince = 0
 		ps.changed = ps.changed || answer.GetLimiter() != ps.limiter
 		ps.limiter = answer.GetLimiter()
 		ps.distribute(req, answer.GetCounts())
@@ -290,7 +319,7 @@ func (ps *permits) answered(req *permitRequest) {
 }
 
 // distribute passes new permits to their lines, with slots. The next request returns the permits that get none.
-func (ps *permits) distribute(req *permitRequest, counts []uint32) {
+func (ps *Permits) distribute(req *permitRequest, counts []uint32) {
 	for i, w := range req.wants[:min(len(req.wants), len(counts))] {
 		lt := w.line.limited
 		for range counts[i] {
@@ -305,7 +334,7 @@ func (ps *permits) distribute(req *permitRequest, counts []uint32) {
 				slot = ps.pool.Reserve(lt.method, lt.rowBytes, nil)
 			}
 			if slot != nil {
-				slot.permit = &permit{task: lt, key: w.key, expiresAt: req.sentAt + int64(permitTime)}
+				slot.permit = &permit{owner: ps, task: lt, key: w.key, expiresAt: req.sentAt + int64(permitTime)}
 				ps.slots = append(ps.slots, slot)
 				w.line.grant(slot)
 			}
@@ -314,8 +343,8 @@ func (ps *permits) distribute(req *permitRequest, counts []uint32) {
 }
 
 // failed schedules the next request after a failure, and logs failures that last.
-func (ps *permits) failed(req *permitRequest) {
-	cfg := &ps.pool.node.Cfg
+func (ps *Permits) failed(req *permitRequest) {
+	cfg := &ps.node.Cfg
 	now := cfg.Steady()
 	ps.changed, ps.pausedUntil, ps.failingSince = true, now+int64(errorPause), cmp.Or(ps.failingSince, req.sentAt)
 	if cfg.Logger == nil || len(req.wants) == 0 || now-ps.failingSince < int64(leaseTime) || now < ps.nextLogAt {
@@ -330,8 +359,8 @@ func (ps *permits) failed(req *permitRequest) {
 }
 
 // lapsed reports whether an attempt must end, because the limiter is about to give its permit to another one.
-func (ps *permits) lapsed(r *run, now int64) bool {
-	if r.slot.permit == nil || r.endedAt != 0 || now-ps.renewedAt < int64(leaseTime) {
+func (r *run) lapsed(now int64) bool {
+	if r.slot.permit == nil || r.endedAt != 0 || now-r.slot.permit.owner.renewedAt.Load() < int64(leaseTime) {
 		return false
 	}
 	limits := r.slot.queue.method.Limits

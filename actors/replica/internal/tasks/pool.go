@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -39,10 +40,11 @@ var (
 	errShutdown = errors.New("the task's node is stopping; the task runs again")
 )
 
-// Pool runs the attempts of a node.
+// Pool runs the attempts of a node. All its loops may use it.
 type Pool struct {
-	Slots
-	permits *permits
+	// mu guards all but the counters. The exported methods take it.
+	mu sync.Mutex
+	slotTable
 
 	node *shared.Node
 	runs map[key]*run
@@ -52,7 +54,7 @@ type Pool struct {
 	lingering map[taskID]int
 	// BlockedBytes is the memory of the masters' tasks that wait for another program. Scans counts
 	// the pages of stored tasks that masters read in the background.
-	BlockedBytes int
+	BlockedBytes shared.Total
 	Scans        atomic.Int32
 	// finished are the callbacks of Finish. They wait until no attempt is left, at most until the steady clock
 	// reaches finishBy.
@@ -70,15 +72,13 @@ func keyOf(id *messages.AttemptID) key { return key{id.GetPartition(), id.GetTas
 
 // NewPool returns the pool of a node.
 func NewPool(node *shared.Node) *Pool {
-	p := &Pool{
-		Slots: Slots{limit: node.Cfg.TasksMax, bytesMax: node.Cfg.Limits.TaskBytes, queues: map[*taskMethod]*poolQueue{}},
-		node:  node, runs: map[key]*run{}, functions: map[*run]struct{}{}, lingering: map[taskID]int{},
+	return &Pool{
+		slotTable: slotTable{limit: node.Cfg.TasksMax, bytesMax: node.Cfg.Limits.TaskBytes, queues: map[*taskMethod]*poolQueue{}},
+		node:      node, runs: map[key]*run{}, functions: map[*run]struct{}{}, lingering: map[taskID]int{},
 	}
-	p.permits = newPermits(p)
-	return p
 }
 
-// Receive handles a message to the node's inbox, and reports whether it was for the pool.
+// Receive handles a message to a loop's inbox, and reports whether it was for the pool.
 func (p *Pool) Receive(message any) bool {
 	switch m := message.(type) {
 	case *messages.AttemptPoll:
@@ -87,21 +87,49 @@ func (p *Pool) Receive(message any) bool {
 		p.onReport(m)
 	case *returned:
 		p.onReturn(m)
-	case *askDue:
-		p.permits.scheduled = false
-		p.permits.ask()
-	case *permitRequest:
-		p.permits.answered(m)
-	case *call.MasterChanged: // of partition 0
-		p.permits.limiterChanged()
 	default:
 		return false
 	}
 	return true
 }
 
+// Reserve returns a slot for an attempt whose row has the given size. If the slot is not held at once, granted
+// is called when it becomes held, on any loop. granted must not call the pool. If granted is nil, Reserve returns nil instead
+// of waiting.
+func (p *Pool) Reserve(method *taskMethod, bytes int, granted func()) *Slot {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.reserve(method, bytes, granted)
+}
+
+// Room returns how many slots Reserve would grant at once, up to most.
+func (p *Pool) Room(method *taskMethod, bytes, most int) int {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.room(method, bytes, most)
+}
+
+// Release returns a slot, or leaves the queue. It does nothing for nil or a released slot.
+func (p *Pool) Release(s *Slot) {
+	if s == nil {
+		return
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.release(s)
+}
+
+// Lingers reports whether a function of a task still runs, although its context has ended.
+func (p *Pool) Lingers(id taskID) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.lingering[id] > 0
+}
+
 // Poll handles the poll of a master on any node.
 func (p *Pool) Poll(m *messages.AttemptPoll) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
 	r := p.runs[keyOf(m.GetAttempt())]
 	switch {
 	case m.GetStop():
@@ -156,6 +184,8 @@ func (p *Pool) withholds(r *run, e *messages.AttemptEvent) bool {
 // Detach reports that the local master that sent a poll has dropped its tasks. The attempt waits for the next
 // master, unless the log does not record the attempt or handovers are disabled.
 func (p *Pool) Detach(m *messages.AttemptPoll) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
 	r := p.runs[keyOf(m.GetAttempt())]
 	if r == nil || r.term != m.GetTerm() {
 		return
@@ -170,7 +200,7 @@ func (p *Pool) Detach(m *messages.AttemptPoll) {
 // send sends the status of an attempt to the master that polled it.
 func (p *Pool) send(to *messages.AttemptPoll, status *messages.AttemptStatus) {
 	status.Attempt, status.NodeId, status.Group = to.GetAttempt(), p.node.Cfg.NodeID, to.GetGroup()
-	inbox := p.node.Inbox // a new PID would be looked up again
+	inbox := p.node.Address // a new PID would be looked up again
 	if to.GetNodeId() != p.node.Cfg.NodeID {
 		inbox = actor.NewPID(to.GetNodeId(), inbox.GetId())
 	}
@@ -210,6 +240,8 @@ func (p *Pool) cancel(r *run, cause error) {
 
 // Tick ends the attempts that have run past a time limit, and reports the tasks that make no progress.
 func (p *Pool) Tick() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
 	now := p.node.Cfg.Steady()
 	for _, r := range p.sorted(func(r *run) bool { return r.timedOut(now) || p.overdue(r, now) != nil }) {
 		if r.timedOut(now) {
@@ -227,7 +259,6 @@ func (p *Pool) Tick() {
 	}
 	p.watchFunctions(now)
 	p.watchQueues(now)
-	p.permits.ask()
 	p.continueFinish()
 }
 
@@ -242,7 +273,7 @@ func (p *Pool) overdue(r *run, now int64) error {
 		return errHandover
 	case r.movedAt != 0 && now-r.polledAt >= int64(orphanTime):
 		return errOrphaned
-	case p.permits.lapsed(r, now):
+	case r.lapsed(now):
 		return errLeaseExpired
 	case p.closed && r.endedAt != 0 && now-r.endedAt >= int64(orphanTime):
 		return errShutdown // the command of its result keeps failing
@@ -278,6 +309,8 @@ func compareRuns(a, b *run) int {
 // Finish grants no more slots. It calls done once the end of every attempt is committed.
 // Attempts that remain after Config.TaskHandover are dropped.
 func (p *Pool) Finish(done func()) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
 	if !p.closed {
 		p.closed, p.finishBy = true, p.node.Cfg.Steady()+int64(min(p.node.Cfg.TaskHandover, forever))
 	}
@@ -301,6 +334,12 @@ const forever = 100 * 365 * 24 * time.Hour
 
 // Stop drops all attempts, and grants no more slots.
 func (p *Pool) Stop() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.stop()
+}
+
+func (p *Pool) stop() {
 	p.closed = true
 	for _, r := range p.sorted(func(*run) bool { return true }) {
 		p.drop(r, errShutdown)
@@ -308,4 +347,8 @@ func (p *Pool) Stop() {
 }
 
 // Idle reports whether the pool needs no ticks.
-func (p *Pool) Idle() bool { return len(p.runs)+len(p.finished) == 0 }
+func (p *Pool) Idle() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return len(p.runs)+len(p.finished) == 0
+}

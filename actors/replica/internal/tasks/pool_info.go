@@ -36,6 +36,8 @@ func (p *Pool) each(visit func(*run)) {
 
 // Each visits the attempts, in no particular order.
 func (p *Pool) Each(visit func(call.Task)) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
 	p.each(func(r *run) {
 		t := Describe(r.id.GetPartition(), r.attempt.Row, r.attempt.ID, r.state(), r.since)
 		t.Stopping = r.stopping
@@ -45,6 +47,8 @@ func (p *Pool) Each(visit func(call.Task)) {
 
 // Count adds the attempts to counts.
 func (p *Pool) Count(counts call.TaskCounts) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
 	p.each(func(r *run) {
 		counts[call.TaskClass{Kind: r.attempt.Row.GetKind(), Name: r.attempt.Row.GetName(), State: r.state()}]++
 	})

@@ -29,7 +29,7 @@ func (p *Pool) watchFunctions(now int64) {
 		if !r.attempt.Awaiting() {
 			r.workedAt = now
 		}
-		if r.slotState(now) != r.slot.state || r.becomesStuck(now) {
+		if r.slotState(now) != r.slot.state() || r.becomesStuck(now) {
 			changed = append(changed, r)
 		}
 	}
@@ -84,6 +84,8 @@ func (p *Pool) watchQueues(now int64) {
 
 // Stalled returns the tasks that wait without progress, sorted by kind and name.
 func (p *Pool) Stalled() []call.TaskStall {
+	p.mu.Lock()
+	defer p.mu.Unlock()
 	var list []call.TaskStall
 	for _, q := range p.backlog {
 		if q.stalled {

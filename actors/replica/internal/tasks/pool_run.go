@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/asynkron/protoactor-go/actor"
+
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/internal/attempt"
@@ -82,9 +84,12 @@ type returned struct {
 }
 
 // Start runs an attempt in a held slot, which then belongs to the pool. master is the poll of this
-// node's master, and row the task after the attempt's start. The span may be nil.
-func (p *Pool) Start(master *messages.AttemptPoll, row *taskRow, id string, slot *Slot, span actors.TraceSpan) {
-	cfg, method, inbox := &p.node.Cfg, slot.queue.method, p.node.Inbox
+// node's master, and row the task after the attempt's start. The span may be nil. The function's reports and its
+// outcome go to inbox, on the loop that has the slot's permit.
+func (p *Pool) Start(inbox *actor.PID, master *messages.AttemptPoll, row *taskRow, id string, slot *Slot, span actors.TraceSpan) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	cfg, method := &p.node.Cfg, slot.queue.method
 	if old := p.runs[keyOf(master.GetAttempt())]; old != nil { // a forced recovery has reused the task's number
 		old.master = nil
 		p.drop(old, errStopped)
@@ -147,16 +152,18 @@ func (r *run) end(result []byte, err error) event {
 }
 
 func (p *Pool) onReturn(m *returned) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
 	p.node.At("replica.workEnded")
 	r := m.run
 	if p.node.Cfg.TaskContext.Err() != nil {
-		p.Stop() // the closing of the node may have caused the outcome
+		p.stop() // the closing of the node may have caused the outcome
 	}
 	if errors.Is(m.err, errPermitExpired) && r.endedAt == 0 {
 		p.interrupt(r, errPermitExpired)
 	}
 	if r.slot.permit != nil {
-		p.permits.returned(r.slot.permit)
+		r.slot.permit.owner.returned(r.slot.permit)
 	}
 	delete(p.functions, r)
 	r.stuck = false
@@ -183,7 +190,7 @@ func (p *Pool) account(r *run) {
 		return
 	}
 	if p.runs[keyOf(r.id)] != r {
-		p.Release(r.slot)
+		p.release(r.slot)
 		return
 	}
 	bytes := resultBytes + RowBytes(r.attempt.Row)
@@ -208,6 +215,8 @@ func (p *Pool) logPanic(r *run, err error) {
 }
 
 func (p *Pool) onReport(m *reported) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
 	switch r := m.run; {
 	case r.ctx.Err() != nil:
 		m.done(r.ctx.Err())

@@ -3,6 +3,7 @@ package tasks
 import (
 	"container/list"
 	"slices"
+	"sync/atomic"
 
 	"github.com/ringmaster/ringmaster/internal/protocol"
 )
@@ -17,7 +18,8 @@ const (
 // Slot is the right to run one attempt, or a place in the queue for it.
 type Slot struct {
 	queue *poolQueue
-	state slotState
+	// status is a slotState. Its master reads it without the lock of the pool.
+	status atomic.Uint32
 	// bytes is the memory of its attempt, by estimate.
 	bytes int
 	// place is set while the slot waits, and granted is called when the slot is granted.
@@ -43,8 +45,10 @@ const (
 	slotStates
 )
 
+func (s *Slot) state() slotState { return slotState(s.status.Load()) }
+
 // Held reports whether the attempt may start. It is false for nil.
-func (s *Slot) Held() bool { return s != nil && s.state == slotHeld }
+func (s *Slot) Held() bool { return s != nil && s.state() == slotHeld }
 
 // usage counts slots by state, and their memory.
 type usage struct {
@@ -53,8 +57,8 @@ type usage struct {
 }
 
 func (u *usage) add(s *Slot, sign int) {
-	if s.state != slotUnused {
-		u.slots[s.state] += sign
+	if s.state() != slotUnused {
+		u.slots[s.state()] += sign
 		u.bytes += sign * s.bytes
 	}
 }
@@ -64,7 +68,7 @@ type poolQueue struct {
 	usage
 	method  *taskMethod
 	waiting list.List
-	// listed is set while the queue is in Slots.backlog.
+	// listed is set while the queue is in slotTable.backlog.
 	listed bool
 	// waitingSince is the steady time from which slots have waited without any progress; 0: none waits.
 	// stalled is set once the stall was logged.
@@ -75,9 +79,9 @@ type poolQueue struct {
 	nextStackAt, nextStuckAt int64
 }
 
-// Slots enforces the node's limits of attempts and of their memory, each task's share of both, and each
+// slotTable enforces the node's limits of attempts and of their memory, each task's share of both, and each
 // task's own limit. Attempts of one task get their slots in order, and tasks take turns.
-type Slots struct {
+type slotTable struct {
 	usage
 	// limit and bytesMax are the node's limits of attempts and of their memory; 0 means no limit.
 	limit, bytesMax int
@@ -88,10 +92,7 @@ type Slots struct {
 	closed bool
 }
 
-// Reserve returns a slot for an attempt whose row has the given size. If the slot is not held at once, granted
-// is called when it becomes held. granted must not call Slots. If granted is nil, Reserve returns nil instead
-// of waiting.
-func (ss *Slots) Reserve(method *taskMethod, bytes int, granted func()) *Slot {
+func (ss *slotTable) reserve(method *taskMethod, bytes int, granted func()) *Slot {
 	q := ss.queues[method]
 	if q == nil {
 		q = &poolQueue{method: method}
@@ -113,11 +114,10 @@ func (ss *Slots) Reserve(method *taskMethod, bytes int, granted func()) *Slot {
 	return s
 }
 
-// room returns how many slots Reserve would grant at once, up to most.
-func (ss *Slots) room(method *taskMethod, bytes, most int) int {
+func (ss *slotTable) room(method *taskMethod, bytes, most int) int {
 	var taken []*Slot
 	for len(taken) < most {
-		s := ss.Reserve(method, bytes, nil)
+		s := ss.reserve(method, bytes, nil)
 		if s == nil {
 			break
 		}
@@ -131,20 +131,18 @@ func (ss *Slots) room(method *taskMethod, bytes, most int) int {
 
 func runningBytes(row int) int { return attemptBytes + requestCopies*row }
 
-// Release returns a slot, or leaves the queue. It does nothing for nil or a released slot.
-func (ss *Slots) Release(s *Slot) {
+func (ss *slotTable) release(s *Slot) {
 	switch {
-	case s == nil:
 	case s.place != nil:
 		s.queue.waiting.Remove(s.place)
 		s.place = nil
-	case s.state != slotUnused:
+	case s.state() != slotUnused:
 		ss.change(s, slotUnused, 0)
 	}
 }
 
 // change sets what a slot counts toward, and passes on what has become free.
-func (ss *Slots) change(s *Slot, state slotState, bytes int) {
+func (ss *slotTable) change(s *Slot, state slotState, bytes int) {
 	ss.count(s, state, bytes)
 	for {
 		i := slices.IndexFunc(ss.backlog, func(q *poolQueue) bool { return q.waiting.Len() > 0 && ss.allows(q) })
@@ -160,15 +158,16 @@ func (ss *Slots) change(s *Slot, state slotState, bytes int) {
 	}
 }
 
-func (ss *Slots) count(s *Slot, state slotState, bytes int) {
+func (ss *slotTable) count(s *Slot, state slotState, bytes int) {
 	ss.add(s, -1)
 	s.queue.add(s, -1)
-	s.state, s.bytes = state, bytes
+	s.status.Store(uint32(state))
+	s.bytes = bytes
 	ss.add(s, 1)
 	s.queue.add(s, 1)
 }
 
-func (ss *Slots) allows(q *poolQueue) bool {
+func (ss *slotTable) allows(q *poolQueue) bool {
 	return !ss.closed && q.belowConcurrency() && ss.hasPlace(q) && ss.hasMemory(q)
 }
 
@@ -177,11 +176,11 @@ func (q *poolQueue) belowConcurrency() bool {
 	return limit == 0 || q.slots[slotHeld]+q.slots[slotLent] < limit
 }
 
-func (ss *Slots) hasPlace(q *poolQueue) bool {
+func (ss *slotTable) hasPlace(q *poolQueue) bool {
 	return protocol.WithinFairShare(q.slots[slotHeld], ss.slots[slotHeld], ss.limit)
 }
 
 // hasMemory lets every task run one attempt, so that no large request or result stops other tasks.
-func (ss *Slots) hasMemory(q *poolQueue) bool {
+func (ss *slotTable) hasMemory(q *poolQueue) bool {
 	return q.bytes == 0 || protocol.WithinFairShare(q.bytes, ss.bytes, ss.bytesMax)
 }

@@ -86,7 +86,7 @@ func (tb *Table) stoppedStep(t *task) *Step {
 // awaitsReturn reports whether the end of a stopped task has to wait for a function on this node. The next tick
 // then wakes the task.
 func (tb *Table) awaitsReturn(t *task) bool {
-	if tb.Pool.lingering[t.id()] == 0 {
+	if !tb.Pool.Lingers(t.id()) {
 		return false
 	}
 	now := tb.Env.Cfg.Steady()

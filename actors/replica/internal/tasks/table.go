@@ -27,6 +27,7 @@ type Config struct {
 	Clock   *apply.Clock
 	Failing *failing.List
 	Pool    *Pool
+	Permits *Permits
 	// Behavior returns the behavior of an actor, or why this node's program can't serve it.
 	Behavior func(*apply.Partition, actors.ActorID) (*actors.Behavior, *messages.Reply)
 }

@@ -78,13 +78,13 @@ func (tb *Table) enqueue(t *task, due int64) {
 	l := tb.lineOf(t.row)
 	l.add(e)
 	if l.limited != nil {
-		tb.Pool.permits.askSoon()
+		tb.Permits.askSoon()
 	}
 	if tb.evict(t) || t.unwritten {
 		return
 	}
 	t.unwritten, tb.unwritten = true, append(tb.unwritten, t)
-	if len(tb.unwritten) > unwrittenMax/max(tb.Env.Groups, 1) {
+	if len(tb.unwritten) > unwrittenMax/max(tb.Env.Groups.Load(), 1) {
 		tb.State.WriteSoon()
 	}
 }
@@ -190,7 +190,7 @@ func (tb *Table) mayStart(l *line) bool {
 		return tb.mayBlock()
 	}
 	if l.slot == nil {
-		l.slot = tb.Pool.Reserve(method, int(l.oldest().kib)<<10, tb.Env.Wake)
+		l.slot = tb.Pool.Reserve(method, int(l.oldest().kib)<<10, tb.Env.WakeFromAnyLoop)
 		tb.Env.ReachedIf(!l.slot.Held(), "a task waited for a slot")
 	}
 	return l.slot.Held()
@@ -224,7 +224,7 @@ func (tb *Table) reserve(t *task, method *taskMethod) bool {
 }
 
 func (tb *Table) mayBlock() bool {
-	return tb.Pool.BlockedBytes < tb.Env.Cfg.Limits.TaskBytes/blockedShare
+	return tb.Pool.BlockedBytes.Load() < tb.Env.Cfg.Limits.TaskBytes/blockedShare
 }
 
 // block makes a task wait for another program: as failing work, or in its line if the node has no memory for
@@ -239,7 +239,7 @@ func (tb *Table) block(t *task, refusal *messages.Reply) {
 }
 
 func (tb *Table) setBlocked(t *task, bytes int) {
-	tb.Pool.BlockedBytes += bytes - t.blockedBytes
+	tb.Pool.BlockedBytes.Add(bytes - t.blockedBytes)
 	t.blockedBytes = bytes
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/bootstrap"
 	"github.com/ringmaster/ringmaster/actors/coordinator"
+	"github.com/ringmaster/ringmaster/actors/loop"
 	"github.com/ringmaster/ringmaster/actors/node"
 	"github.com/ringmaster/ringmaster/actors/replica"
 	"github.com/ringmaster/ringmaster/actors/ringowner"
@@ -32,6 +33,7 @@ const (
 	ProbeTwoMasters  = "two masters of a partition at a time"
 	ProbeTask        = "a task ran"
 	ProbeSlowTurn    = "a handler took virtual time"
+	probeLoops       = "a node ran its groups on several loops"
 	probeWorkerTurn  = "a turn ran outside the loop"
 	probeWorkersFull = "a turn was rejected because too many handlers were waiting"
 )
@@ -47,7 +49,7 @@ type Config struct {
 	OwnerLimits          ringowner.Limits
 	// AwaitRestore is set if the cluster starts from a backup.
 	AwaitRestore bool
-	// Swarm makes workers slow or full at times.
+	// Swarm makes workers slow or full at times, and gives some nodes several loops.
 	Swarm bool
 }
 
@@ -96,16 +98,21 @@ func (s *Launcher) Start(h *machine.Host, l *machine.Life) (machine.Program, err
 	if err != nil {
 		return nil, err
 	}
+	seed := xxhash.Sum64String(fmt.Sprintf("%d/%d/%d", cfg.Seed, h.Index, l.Boot))
+	for range s.groupLoops(seed) {
+		l.Loops = append(l.Loops, loop.New())
+	}
 	self := &messages.Member{
 		NodeId: h.ID, Name: h.Name, Boot: who.Identity().GetBoot(), StoreId: h.Store,
-		ApiAddress: h.Address + ":7420", PeerAddress: h.Address + ":7421", Level: node.Level,
+		ApiAddress: h.Address + ":7420", PeerAddress: h.Address + ":7421", Level: node.Level, Loops: uint32(len(l.Loops) - 1),
 	}
 	h.Self, h.ClusterID = self, who.Identity().GetClusterId()
 	tasks, guard := &Tasks{fleet: s.fleet, h: h, l: l}, s.startProcess(h, l)
 	return node.Start(node.Config{
-		System: h.NewSystem(l), Loop: l.Loop, Self: self, Store: l.Store, Identities: who, Behaviors: l.Behaviors,
+		System: h.NewSystem(l), Loop: l.Loops[0], GroupLoops: l.Loops[1:],
+		Self: self, Store: l.Store, Identities: who, Behaviors: l.Behaviors,
 		KindsOf: s.kindsOf, VersionOf: s.versionOf, SchedulesOf: s.schedulesOf, AwaitRestore: cfg.AwaitRestore, Crashes: guard,
-		Clock: h.Clock, Steady: h.Steady, Seed: xxhash.Sum64String(fmt.Sprintf("%d/%d/%d", cfg.Seed, h.Index, l.Boot)),
+		Clock: h.Clock, Steady: h.Steady, Seed: seed,
 		After: func(d time.Duration, f func()) { h.After(l, d, f) },
 		Work:  tasks.run, TaskWait: tasks.wait, TaskClient: s.TaskClient(tasks), TasksMax: tasksMax, TaskHandover: s.taskHandover(),
 		Workers: &workers{times: s.TurnTimes, h: h, l: l},
@@ -123,6 +130,16 @@ func (s *Launcher) Start(h *machine.Host, l *machine.Life) (machine.Program, err
 		Clustered: func(id string) { h.ClusterID = id },
 		Fatal:     func(err error) { h.Fatal(l, err) },
 	})
+}
+
+// groupLoops returns the number of further loops for one start of a node. In a third of the swarm's runs, each start gets
+// none, or two to five.
+func (s *Launcher) groupLoops(start uint64) int {
+	if n := int(start % 6); s.Swarm && s.Seed%3 == 2 && n > 1 {
+		s.fleet.Journal.Probe(probeLoops)
+		return n
+	}
+	return 0
 }
 
 // behaviorsOf returns the behaviors with which a node last started. Real nodes learn them when a

@@ -1,5 +1,7 @@
 package machine
 
+import "github.com/ringmaster/ringmaster/actors/loop"
+
 // A loop takes no virtual time unless Host.StepTime is set. Each fault point that it passes then counts as a step:
 // a request, a timer, a turn, an entry or a frame. The node's steady clock advances with the steps, its output
 // leaves after them, and its next pass starts when they end. Ticks, messages and finished writes still arrive
@@ -16,12 +18,12 @@ func (h *Host) step() {
 
 // runActors runs the node's actors until none has a message, or for one pass if that takes time.
 func (h *Host) runActors() {
-	pick := h.env.Random.Schedule.IntN
-	if h.StepTime == 0 {
-		h.Life.Loop.Drain(pick)
-		return
+	loops, pick := h.Life.Loops, h.env.Random.Schedule.IntN
+	more := loop.StepAll(loops, pick)
+	for more && h.StepTime == 0 {
+		more = loop.StepAll(loops, pick)
 	}
-	if more := h.Life.Loop.Step(pick); h.Running() && (more || h.busyUntil > h.env.Scheduler.Now()) {
+	if h.StepTime != 0 && h.Running() && (more || h.busyUntil > h.env.Scheduler.Now()) {
 		h.runActorsAt(h.busyUntil)
 	}
 }

@@ -32,7 +32,8 @@ type Launcher func(h *Host, l *Life) (Program, error)
 type Life struct {
 	Boot   uint64
 	system *actor.ActorSystem
-	Loop   *loop.Loop
+	// Loops begins with the first loop. The launcher may add others.
+	Loops  []*loop.Loop
 	Points fault.Points
 	Store  rows.Store
 	// Behaviors are those of the program.
@@ -124,7 +125,7 @@ func (h *Host) Start() {
 	h.lives++
 	h.Boot = h.lives
 	h.due, h.held, h.Draining, h.busyUntil = false, nil, false, 0
-	h.Life = &Life{Boot: h.Boot, Loop: loop.New(), Points: &points{host: h, boot: h.Boot}, witnesses: map[string]bool{}}
+	h.Life = &Life{Boot: h.Boot, Loops: []*loop.Loop{loop.New()}, Points: &points{host: h, boot: h.Boot}, witnesses: map[string]bool{}}
 	h.Masters = map[uint64]bool{}
 	h.Silent = false
 	h.env.Journal.Log("node %d starts, life %d", h.Index, h.Boot)

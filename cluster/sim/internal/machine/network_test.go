@@ -49,7 +49,7 @@ func newListeners(t *testing.T, seed uint64, nodes int) (*Fleet, []*listener) {
 	f := newTestFleet(seed, nodes, func(h *Host, l *Life) (Program, error) {
 		e := &listener{host: h, links: map[string]bool{}}
 		e.system = h.NewSystem(l)
-		_, err := e.system.Root.SpawnNamed(actor.PropsFromFunc(e.receive, actor.WithDispatcher(l.Loop)), "ear")
+		_, err := e.system.Root.SpawnNamed(actor.PropsFromFunc(e.receive, actor.WithDispatcher(l.Loops[0])), "ear")
 		if h.Index < nodes {
 			ears[h.Index] = e
 		}
