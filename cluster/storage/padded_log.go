@@ -5,6 +5,7 @@ import "github.com/cockroachdb/pebble/v2/vfs"
 const (
 	// paddingBytes is how many zeros a log gets at a time.
 	paddingBytes = 256 << 10
+	pageBytes    = 4 << 10
 	// smallSync is the largest sync for which padding pays off: padded bytes are written twice.
 	smallSync = 16 << 10
 	// unpaddedSyncs small syncs come before any padding, so a padded log always has a durable record.
@@ -38,15 +39,27 @@ func (f *paddedLog) SyncData() error {
 	if added := f.end - f.synced; added > 0 && added <= smallSync {
 		f.smallSyncs++
 		if f.smallSyncs > unpaddedSyncs && f.end > f.size {
-			if _, err := f.WriteAt(padding[:], f.end); err != nil {
+			if err := f.pad(); err != nil {
 				return err
 			}
-			f.size = f.end + paddingBytes
 		}
 	}
 	f.synced = f.end
 	return f.File.SyncData()
 }
 
+// pad writes the zeros a page at a time. After one large write, Linux would keep them in a large folio, and treat all of
+// it as changed at each sync.
+func (f *paddedLog) pad() error {
+	for f.size = f.end; f.size+pageBytes <= f.end+paddingBytes; {
+		n, err := f.WriteAt(padding[f.size%pageBytes:], f.size)
+		f.size += int64(n)
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // padding is only read.
-var padding [paddingBytes]byte
+var padding [pageBytes]byte
