@@ -34,11 +34,11 @@ const defaultRows = "go/64/1,go/64/256,go/64/1024,go/4KiB/256,go/64KiB/64,read/6
 
 // options are the values of the flags.
 type options struct {
-	rows             string
-	runs, keys       int
-	warmup, duration time.Duration
-	alone            bool
-	dir              string
+	rows              string
+	runs, keys, cores int
+	warmup, duration  time.Duration
+	alone             bool
+	dir               string
 	// The servers, and the program with Restate's handlers.
 	program, etcd, restate, restateHandler, weed, postgres string
 	nodeFlags                                              []string
@@ -68,6 +68,7 @@ func parseFlags() (options, error) {
 		strings.Join(slices.Sorted(maps.Keys(clients)), ", "))
 	flag.IntVar(&o.runs, "runs", 3, "runs of which the median is reported")
 	flag.IntVar(&o.keys, "keys", 10_000, "keys that the callers use")
+	flag.IntVar(&o.cores, "cores", 0, "configure Ringmaster's nodes for this many cores, and extrapolate their ceiling; implies -alone")
 	flag.DurationVar(&o.warmup, "warmup", 2*time.Second, "time under load before a measurement")
 	flag.DurationVar(&o.duration, "duration", 4*time.Second, "length of a measurement")
 	flag.BoolVar(&o.alone, "alone", false, "measure only the rows, not what they are compared with")
@@ -88,6 +89,8 @@ func parseFlags() (options, error) {
 		return o, fmt.Errorf("unexpected argument %q: select rows with -rows, and quote the value of -node-flags", flag.Arg(0))
 	case o.runs < 1 || o.keys < 1 || o.duration <= 0:
 		return o, errors.New("-runs, -keys and -duration must be positive")
+	case o.cores > 0 && o.duration%time.Second != 0:
+		return o, errors.New("with -cores, -duration must be whole seconds")
 	}
 	return o, errors.Join(err, checkDisk(o.dir))
 }
@@ -109,7 +112,7 @@ func compare() error {
 	if err != nil {
 		return err
 	}
-	rows, err := parseRows(o.rows, o.alone)
+	rows, err := parseRows(o.rows, o.alone || o.cores > 0)
 	if err != nil {
 		return err
 	}

@@ -22,11 +22,18 @@ type result struct {
 	written float64
 	// peakMiB is the most resident memory that any node had.
 	peakMiB float64
+	// busiestMicros is the CPU time per call of the goroutine named busiest; 0 without -cores.
+	busiestMicros float64
+	busiest       string
 }
 
 func (r result) String() string {
-	return fmt.Sprintf("%.0f/s, p50 %.2f ms, p99 %.1f ms, CPU %.0f µs, written %.2f, peak %.0f MiB",
+	text := fmt.Sprintf("%.0f/s, p50 %.2f ms, p99 %.1f ms, CPU %.0f µs, written %.2f, peak %.0f MiB",
 		r.perSecond, r.p50Millis, r.p99Millis, r.cpuMicros, r.written, r.peakMiB)
+	if r.busiestMicros > 0 {
+		text += fmt.Sprintf(", %.2f µs in %s", r.busiestMicros, r.busiest)
+	}
+	return text
 }
 
 // measure runs a job on a new cluster, and removes the cluster.
@@ -68,10 +75,15 @@ func measure(ctx context.Context, o options, j job) (r result, err error) {
 func observe(o options, c *cluster, r *run) (result, error) {
 	r.load.Wait(o.warmup)
 	before, errBefore := c.usage()
+	profiled := func() (busiest, error) { return busiest{}, nil }
+	if o.cores > 0 {
+		profiled = profileNodes(r.ctx, c, o.duration)
+	}
 	s := r.load.Measure(o.duration)
 	after, errAfter := c.usage()
+	most, errProfile := profiled()
 	r.load.Stop(r.ctx)
-	if err := errors.Join(context.Cause(r.ctx), errBefore, errAfter); err != nil {
+	if err := errors.Join(context.Cause(r.ctx), errBefore, errAfter, errProfile); err != nil {
 		return result{}, err
 	}
 	if s.Calls() == 0 {
@@ -85,7 +97,7 @@ func observe(o options, c *cluster, r *run) (result, error) {
 	}
 	figures := result{
 		version: c.version, perSecond: s.PerSecond(), p50Millis: s.Millis(50), p99Millis: s.Millis(99),
-		cpuMicros: s.MicrosPerCall(cpu), peakMiB: float64(peak) / (1 << 20),
+		cpuMicros: s.MicrosPerCall(cpu), peakMiB: float64(peak) / (1 << 20), busiestMicros: s.MicrosPerCall(most.time), busiest: most.name,
 	}
 	if r.client.system.forks {
 		figures.cpuMicros, figures.peakMiB = 0, 0

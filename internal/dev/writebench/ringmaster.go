@@ -24,10 +24,16 @@ var ringmaster = &system{name: "Ringmaster", start: startRingmaster}
 func startRingmaster(ctx context.Context, o options, c *cluster) error {
 	c.addresses = c.listeners(0)
 	peers, gossip := c.listeners(1), c.listeners(2)
+	if o.cores > 0 {
+		c.env = append(c.env, "GOMAXPROCS="+strconv.Itoa(o.cores))
+	}
 	for i, address := range c.addresses {
 		args := []string{
 			"node", "--name", nodeNames[i], "--data-dir", filepath.Join(c.dir, nodeNames[i]), "--expect", strconv.Itoa(nodeCount),
 			"--listen", address, "--peer-listen", peers[i], "--gossip-listen", gossip[i], "--join", strings.Join(gossip, ","),
+		}
+		if o.cores > 0 {
+			args = append(args, "--debug-listen", c.listeners(debugPurpose)[i])
 		}
 		if err := c.spawn(nodeNames[i], o.program, append(args, o.nodeFlags...)...); err != nil {
 			return err

@@ -45,6 +45,21 @@ func printTables(w io.Writer, o options, rows []row, measured results) {
 			}
 		}
 	}
+	if o.cores > 0 {
+		printCeilings(w, o.cores, rows, measured)
+	}
+}
+
+func printCeilings(w io.Writer, cores int, rows []row, measured results) {
+	fmt.Fprintf(w, "\n| payload | callers | busiest goroutine, µs per call | extrapolated ceiling with %d cores |\n", cores)
+	fmt.Fprintln(w, "|---|---:|---:|---:|")
+	for _, r := range rows {
+		m := median(measured[r.job])
+		// All goroutines together can't use more than the cores.
+		micros := max(m.busiestMicros, m.cpuMicros/nodeCount/float64(cores))
+		fmt.Fprintf(w, "| %s | %s | %s | %s/s |\n",
+			r.job.client.payload.label(r.job.size), grouped(r.job.callers), rounded(m.busiestMicros, 2), rounded(1e6/micros, 2))
+	}
 }
 
 func printHeader(w io.Writer, base *client, runs []result) {
@@ -99,6 +114,8 @@ func median(runs []result) result {
 		cpuMicros: of(func(r result) float64 { return r.cpuMicros }),
 		written:   of(func(r result) float64 { return r.written }),
 		peakMiB:   of(func(r result) float64 { return r.peakMiB }),
+
+		busiestMicros: of(func(r result) float64 { return r.busiestMicros }),
 	}
 }
 
