@@ -107,8 +107,8 @@ type Config struct {
 	// JoinStable is the uninterrupted uptime after which a node receives replicas. It
 	// doubles each time that the node fails again. Default 10 s.
 	JoinStable time.Duration
-	// MovesMax limits the groups that move at a time, in the whole cluster. Default 4:
-	// snapshots share disks and links with calls.
+	// MovesMax limits the groups that move at a time, in the whole cluster. Default: a quarter of
+	// the members, and at least DefaultMovesMax. Snapshots share disks and links with calls.
 	MovesMax int
 	// SplitBytes is the size on disk above which groups split, which limits what one move copies.
 	// Groups never merge, so it must be at least 64 MiB. All nodes should have the same value.
@@ -302,7 +302,6 @@ func (c Config) WithDefaults() (Config, error) {
 	c.ReplaceAfter = cmp.Or(c.ReplaceAfter, DefaultReplaceAfter)
 	c.JoinStable = cmp.Or(c.JoinStable, DefaultJoinStable)
 	c.RejoinWait = cmp.Or(c.RejoinWait, DefaultRejoinWait)
-	c.MovesMax = cmp.Or(c.MovesMax, DefaultMovesMax)
 	c.SplitBytes = cmp.Or(c.SplitBytes, DefaultSplitBytes)
 	c.FinalizeAfter = cmp.Or(c.FinalizeAfter, DefaultFinalizeAfter)
 	c.Rebalance = cmp.Or(c.Rebalance, RebalanceAuto)
@@ -371,7 +370,7 @@ func (c Config) check() error {
 		{"Partitions (--partitions)", c.Partitions, 1, partitionsMax},
 		{"Replicas (--replicas)", c.Replicas, 1, replicasMax},
 		{"Expect (--expect)", c.Expect, 0, expectMax},
-		{"MovesMax (--moves-max)", c.MovesMax, 1, movesMax},
+		{"MovesMax (--moves-max)", c.MovesMax, 0, movesMax},
 		{"Loops (--loops)", c.Loops, 1, loopsMax},
 		{"Workers (--workers-max)", c.Workers, 1, workersMax},
 	} {

@@ -4,6 +4,8 @@ const (
 	// loopsFrom is the number of cores from which a node has several loops by default. With three replicas, each node then
 	// masters two groups.
 	loopsFrom = 6
+	// defaultLoopsMax is the largest number that the benchmarks cover. Groups never merge, so more loops take a decision.
+	defaultLoopsMax = 16
 	// loopsMax gives each of the default partitions a loop.
 	loopsMax = 64
 )
@@ -12,7 +14,7 @@ func defaultLoops(cores int) int {
 	if cores < loopsFrom {
 		return 1
 	}
-	return min(cores, loopsMax)
+	return min(cores, defaultLoopsMax)
 }
 
 // groupLoops is the number of loops beside the first one. A single loop runs the groups and all else.

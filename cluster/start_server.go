@@ -77,7 +77,8 @@ func (p *parts) operations() *backend.Operations {
 
 func (p *parts) measured() *metrics.Config {
 	return &metrics.Config{
-		Self: p.self, Store: p.store, Links: p.links, Gossip: p.gossip, Engine: p.engine, Loops: p.runner, Workers: p.workers, Attempts: p.attempts,
+		Self: p.self, Store: p.store, Links: p.links, Gossip: p.gossip, Engine: p.engine, Loops: p.runner,
+		Workers: p.workers, Attempts: p.attempts,
 		Stats: &p.stats, Status: p.status, Masterships: &p.history.Masterships, TLS: p.trust, Certificates: p.certificates,
 		Behaviors: p.cfg.Behaviors, Directory: p.client,
 	}

@@ -206,7 +206,9 @@ type LinkHello struct {
 	// The schedules that the sender's program declares.
 	Schedules []*DeclaredSchedule `protobuf:"bytes,110,rep,name=schedules,proto3" json:"schedules,omitempty"`
 	// The newest feature level that the sender's program supports; 0: the same as level.
-	NewestLevel   uint32 `protobuf:"varint,120,opt,name=newest_level,json=newestLevel,proto3" json:"newest_level,omitempty"`
+	NewestLevel uint32 `protobuf:"varint,120,opt,name=newest_level,json=newestLevel,proto3" json:"newest_level,omitempty"`
+	// The sender's program pings rarely on links without messages, and allows that on the links that it accepts.
+	Rests         bool `protobuf:"varint,121,opt,name=rests,proto3" json:"rests,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -351,6 +353,13 @@ func (x *LinkHello) GetNewestLevel() uint32 {
 		return x.NewestLevel
 	}
 	return 0
+}
+
+func (x *LinkHello) GetRests() bool {
+	if x != nil {
+		return x.Rests
+	}
+	return false
 }
 
 // DeclaredSchedule is a schedule that a behavior declares.
@@ -845,7 +854,7 @@ var File_links_proto protoreflect.FileDescriptor
 const file_links_proto_rawDesc = "" +
 	"\n" +
 	"\vlinks.proto\x12\n" +
-	"ringmaster\x1a\tlog.proto\"\x8b\x04\n" +
+	"ringmaster\x1a\tlog.proto\"\xa1\x04\n" +
 	"\tLinkHello\x12\x1a\n" +
 	"\bprotocol\x18\x01 \x01(\rR\bprotocol\x12!\n" +
 	"\fprotocol_min\x18\x02 \x01(\rR\vprotocolMin\x12\x1d\n" +
@@ -865,7 +874,8 @@ const file_links_proto_rawDesc = "" +
 	"\x05level\x18\r \x01(\rR\x05level\x125\n" +
 	"\tbehaviors\x18\x0e \x03(\v2\x17.ringmaster.KindVersionR\tbehaviors\x12:\n" +
 	"\tschedules\x18n \x03(\v2\x1c.ringmaster.DeclaredScheduleR\tschedules\x12!\n" +
-	"\fnewest_level\x18x \x01(\rR\vnewestLevel\"f\n" +
+	"\fnewest_level\x18x \x01(\rR\vnewestLevel\x12\x14\n" +
+	"\x05rests\x18y \x01(\bR\x05rests\"f\n" +
 	"\x10DeclaredSchedule\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x14\n" +

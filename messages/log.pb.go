@@ -5244,7 +5244,9 @@ type Member struct {
 	// The newest feature level that the node's program supports; 0: the same as level.
 	NewestLevel uint32 `protobuf:"varint,13,opt,name=newest_level,json=newestLevel,proto3" json:"newest_level,omitempty"`
 	// The number of loops that run its groups; 0: the one loop of the node does.
-	Loops         uint32 `protobuf:"varint,14,opt,name=loops,proto3" json:"loops,omitempty"`
+	Loops uint32 `protobuf:"varint,14,opt,name=loops,proto3" json:"loops,omitempty"`
+	// Its setting of the zones where masters belong, the best first. The list of most members applies.
+	MasterZones   []string `protobuf:"bytes,15,rep,name=master_zones,json=masterZones,proto3" json:"master_zones,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5375,6 +5377,13 @@ func (x *Member) GetLoops() uint32 {
 		return x.Loops
 	}
 	return 0
+}
+
+func (x *Member) GetMasterZones() []string {
+	if x != nil {
+		return x.MasterZones
+	}
+	return nil
 }
 
 // Assignment lists the nodes that hold one partition.
@@ -5917,7 +5926,7 @@ const file_log_proto_rawDesc = "" +
 	"\fApprovedPlan\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05since\x18\x02 \x01(\x03R\x05since\x128\n" +
-	"\vassignments\x18\x03 \x03(\v2\x16.ringmaster.AssignmentR\vassignments\"\xf8\x02\n" +
+	"\vassignments\x18\x03 \x03(\v2\x16.ringmaster.AssignmentR\vassignments\"\x9b\x03\n" +
 	"\x06Member\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
@@ -5934,7 +5943,8 @@ const file_log_proto_rawDesc = "" +
 	"\bstore_id\x18\v \x01(\tR\astoreId\x12\x12\n" +
 	"\x04life\x18\f \x01(\x06R\x04life\x12!\n" +
 	"\fnewest_level\x18\r \x01(\rR\vnewestLevel\x12\x14\n" +
-	"\x05loops\x18\x0e \x01(\rR\x05loops\"\xfa\x01\n" +
+	"\x05loops\x18\x0e \x01(\rR\x05loops\x12!\n" +
+	"\fmaster_zones\x18\x0f \x03(\tR\vmasterZones\"\xfa\x01\n" +
 	"\n" +
 	"Assignment\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\x04R\tpartition\x126\n" +

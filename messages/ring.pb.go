@@ -78,6 +78,51 @@ func (x *RegisterMemberRequest) GetReplaces() string {
 	return ""
 }
 
+// RegisterMembersRequest registers several nodes in one epoch.
+type RegisterMembersRequest struct {
+	state         protoimpl.MessageState   `protogen:"open.v1"`
+	Members       []*RegisterMemberRequest `protobuf:"bytes,1,rep,name=members,proto3" json:"members,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RegisterMembersRequest) Reset() {
+	*x = RegisterMembersRequest{}
+	mi := &file_ring_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RegisterMembersRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RegisterMembersRequest) ProtoMessage() {}
+
+func (x *RegisterMembersRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_ring_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RegisterMembersRequest.ProtoReflect.Descriptor instead.
+func (*RegisterMembersRequest) Descriptor() ([]byte, []int) {
+	return file_ring_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *RegisterMembersRequest) GetMembers() []*RegisterMemberRequest {
+	if x != nil {
+		return x.Members
+	}
+	return nil
+}
+
 // GetTableRequest asks for the table.
 type GetTableRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -87,7 +132,7 @@ type GetTableRequest struct {
 
 func (x *GetTableRequest) Reset() {
 	*x = GetTableRequest{}
-	mi := &file_ring_proto_msgTypes[1]
+	mi := &file_ring_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -99,7 +144,7 @@ func (x *GetTableRequest) String() string {
 func (*GetTableRequest) ProtoMessage() {}
 
 func (x *GetTableRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ring_proto_msgTypes[1]
+	mi := &file_ring_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -112,7 +157,7 @@ func (x *GetTableRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTableRequest.ProtoReflect.Descriptor instead.
 func (*GetTableRequest) Descriptor() ([]byte, []int) {
-	return file_ring_proto_rawDescGZIP(), []int{1}
+	return file_ring_proto_rawDescGZIP(), []int{2}
 }
 
 // MoveRequest changes the targets of groups. It is rejected unless epoch is the current one.
@@ -128,7 +173,7 @@ type MoveRequest struct {
 
 func (x *MoveRequest) Reset() {
 	*x = MoveRequest{}
-	mi := &file_ring_proto_msgTypes[2]
+	mi := &file_ring_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -140,7 +185,7 @@ func (x *MoveRequest) String() string {
 func (*MoveRequest) ProtoMessage() {}
 
 func (x *MoveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ring_proto_msgTypes[2]
+	mi := &file_ring_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -153,7 +198,7 @@ func (x *MoveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MoveRequest.ProtoReflect.Descriptor instead.
 func (*MoveRequest) Descriptor() ([]byte, []int) {
-	return file_ring_proto_rawDescGZIP(), []int{2}
+	return file_ring_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *MoveRequest) GetEpoch() uint64 {
@@ -189,7 +234,7 @@ type SettleRequest struct {
 
 func (x *SettleRequest) Reset() {
 	*x = SettleRequest{}
-	mi := &file_ring_proto_msgTypes[3]
+	mi := &file_ring_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -201,7 +246,7 @@ func (x *SettleRequest) String() string {
 func (*SettleRequest) ProtoMessage() {}
 
 func (x *SettleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ring_proto_msgTypes[3]
+	mi := &file_ring_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -214,7 +259,7 @@ func (x *SettleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleRequest.ProtoReflect.Descriptor instead.
 func (*SettleRequest) Descriptor() ([]byte, []int) {
-	return file_ring_proto_rawDescGZIP(), []int{3}
+	return file_ring_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *SettleRequest) GetAssignments() []*Assignment {
@@ -240,7 +285,7 @@ type SplitRequest struct {
 
 func (x *SplitRequest) Reset() {
 	*x = SplitRequest{}
-	mi := &file_ring_proto_msgTypes[4]
+	mi := &file_ring_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -252,7 +297,7 @@ func (x *SplitRequest) String() string {
 func (*SplitRequest) ProtoMessage() {}
 
 func (x *SplitRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ring_proto_msgTypes[4]
+	mi := &file_ring_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -265,7 +310,7 @@ func (x *SplitRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SplitRequest.ProtoReflect.Descriptor instead.
 func (*SplitRequest) Descriptor() ([]byte, []int) {
-	return file_ring_proto_rawDescGZIP(), []int{4}
+	return file_ring_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *SplitRequest) GetEpoch() uint64 {
@@ -309,7 +354,7 @@ type StandRequest struct {
 
 func (x *StandRequest) Reset() {
 	*x = StandRequest{}
-	mi := &file_ring_proto_msgTypes[5]
+	mi := &file_ring_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -321,7 +366,7 @@ func (x *StandRequest) String() string {
 func (*StandRequest) ProtoMessage() {}
 
 func (x *StandRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ring_proto_msgTypes[5]
+	mi := &file_ring_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -334,7 +379,7 @@ func (x *StandRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StandRequest.ProtoReflect.Descriptor instead.
 func (*StandRequest) Descriptor() ([]byte, []int) {
-	return file_ring_proto_rawDescGZIP(), []int{5}
+	return file_ring_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *StandRequest) GetNode() string {
@@ -369,7 +414,7 @@ type RemoveRequest struct {
 
 func (x *RemoveRequest) Reset() {
 	*x = RemoveRequest{}
-	mi := &file_ring_proto_msgTypes[6]
+	mi := &file_ring_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -381,7 +426,7 @@ func (x *RemoveRequest) String() string {
 func (*RemoveRequest) ProtoMessage() {}
 
 func (x *RemoveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ring_proto_msgTypes[6]
+	mi := &file_ring_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -394,7 +439,7 @@ func (x *RemoveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveRequest.ProtoReflect.Descriptor instead.
 func (*RemoveRequest) Descriptor() ([]byte, []int) {
-	return file_ring_proto_rawDescGZIP(), []int{6}
+	return file_ring_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *RemoveRequest) GetNode() string {
@@ -423,7 +468,7 @@ type ApproveRequest struct {
 
 func (x *ApproveRequest) Reset() {
 	*x = ApproveRequest{}
-	mi := &file_ring_proto_msgTypes[7]
+	mi := &file_ring_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -435,7 +480,7 @@ func (x *ApproveRequest) String() string {
 func (*ApproveRequest) ProtoMessage() {}
 
 func (x *ApproveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ring_proto_msgTypes[7]
+	mi := &file_ring_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -448,7 +493,7 @@ func (x *ApproveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApproveRequest.ProtoReflect.Descriptor instead.
 func (*ApproveRequest) Descriptor() ([]byte, []int) {
-	return file_ring_proto_rawDescGZIP(), []int{7}
+	return file_ring_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ApproveRequest) GetEpoch() uint64 {
@@ -475,7 +520,7 @@ type RaiseLevelRequest struct {
 
 func (x *RaiseLevelRequest) Reset() {
 	*x = RaiseLevelRequest{}
-	mi := &file_ring_proto_msgTypes[8]
+	mi := &file_ring_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -487,7 +532,7 @@ func (x *RaiseLevelRequest) String() string {
 func (*RaiseLevelRequest) ProtoMessage() {}
 
 func (x *RaiseLevelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ring_proto_msgTypes[8]
+	mi := &file_ring_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -500,7 +545,7 @@ func (x *RaiseLevelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RaiseLevelRequest.ProtoReflect.Descriptor instead.
 func (*RaiseLevelRequest) Descriptor() ([]byte, []int) {
-	return file_ring_proto_rawDescGZIP(), []int{8}
+	return file_ring_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *RaiseLevelRequest) GetLevel() uint32 {
@@ -523,7 +568,7 @@ type FinalizeUpgradeRequest struct {
 
 func (x *FinalizeUpgradeRequest) Reset() {
 	*x = FinalizeUpgradeRequest{}
-	mi := &file_ring_proto_msgTypes[9]
+	mi := &file_ring_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -535,7 +580,7 @@ func (x *FinalizeUpgradeRequest) String() string {
 func (*FinalizeUpgradeRequest) ProtoMessage() {}
 
 func (x *FinalizeUpgradeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ring_proto_msgTypes[9]
+	mi := &file_ring_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -548,7 +593,7 @@ func (x *FinalizeUpgradeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinalizeUpgradeRequest.ProtoReflect.Descriptor instead.
 func (*FinalizeUpgradeRequest) Descriptor() ([]byte, []int) {
-	return file_ring_proto_rawDescGZIP(), []int{9}
+	return file_ring_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *FinalizeUpgradeRequest) GetLevel() uint32 {
@@ -576,7 +621,7 @@ type AwaitUpgradeRequest struct {
 
 func (x *AwaitUpgradeRequest) Reset() {
 	*x = AwaitUpgradeRequest{}
-	mi := &file_ring_proto_msgTypes[10]
+	mi := &file_ring_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -588,7 +633,7 @@ func (x *AwaitUpgradeRequest) String() string {
 func (*AwaitUpgradeRequest) ProtoMessage() {}
 
 func (x *AwaitUpgradeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ring_proto_msgTypes[10]
+	mi := &file_ring_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -601,7 +646,7 @@ func (x *AwaitUpgradeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitUpgradeRequest.ProtoReflect.Descriptor instead.
 func (*AwaitUpgradeRequest) Descriptor() ([]byte, []int) {
-	return file_ring_proto_rawDescGZIP(), []int{10}
+	return file_ring_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *AwaitUpgradeRequest) GetWaited() int64 {
@@ -628,7 +673,7 @@ type RestoreRequest struct {
 
 func (x *RestoreRequest) Reset() {
 	*x = RestoreRequest{}
-	mi := &file_ring_proto_msgTypes[11]
+	mi := &file_ring_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -640,7 +685,7 @@ func (x *RestoreRequest) String() string {
 func (*RestoreRequest) ProtoMessage() {}
 
 func (x *RestoreRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ring_proto_msgTypes[11]
+	mi := &file_ring_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -653,7 +698,7 @@ func (x *RestoreRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreRequest.ProtoReflect.Descriptor instead.
 func (*RestoreRequest) Descriptor() ([]byte, []int) {
-	return file_ring_proto_rawDescGZIP(), []int{11}
+	return file_ring_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *RestoreRequest) GetBackup() string {
@@ -695,7 +740,7 @@ type PauseWorkRequest struct {
 
 func (x *PauseWorkRequest) Reset() {
 	*x = PauseWorkRequest{}
-	mi := &file_ring_proto_msgTypes[12]
+	mi := &file_ring_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -707,7 +752,7 @@ func (x *PauseWorkRequest) String() string {
 func (*PauseWorkRequest) ProtoMessage() {}
 
 func (x *PauseWorkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ring_proto_msgTypes[12]
+	mi := &file_ring_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -720,7 +765,7 @@ func (x *PauseWorkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseWorkRequest.ProtoReflect.Descriptor instead.
 func (*PauseWorkRequest) Descriptor() ([]byte, []int) {
-	return file_ring_proto_rawDescGZIP(), []int{12}
+	return file_ring_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *PauseWorkRequest) GetClasses() []string {
@@ -759,7 +804,7 @@ type RecoverRequest struct {
 
 func (x *RecoverRequest) Reset() {
 	*x = RecoverRequest{}
-	mi := &file_ring_proto_msgTypes[13]
+	mi := &file_ring_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -771,7 +816,7 @@ func (x *RecoverRequest) String() string {
 func (*RecoverRequest) ProtoMessage() {}
 
 func (x *RecoverRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ring_proto_msgTypes[13]
+	mi := &file_ring_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -784,7 +829,7 @@ func (x *RecoverRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RecoverRequest.ProtoReflect.Descriptor instead.
 func (*RecoverRequest) Descriptor() ([]byte, []int) {
-	return file_ring_proto_rawDescGZIP(), []int{13}
+	return file_ring_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *RecoverRequest) GetAssignments() []*Assignment {
@@ -852,7 +897,7 @@ type RingEvent struct {
 
 func (x *RingEvent) Reset() {
 	*x = RingEvent{}
-	mi := &file_ring_proto_msgTypes[14]
+	mi := &file_ring_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -864,7 +909,7 @@ func (x *RingEvent) String() string {
 func (*RingEvent) ProtoMessage() {}
 
 func (x *RingEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_ring_proto_msgTypes[14]
+	mi := &file_ring_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -877,7 +922,7 @@ func (x *RingEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RingEvent.ProtoReflect.Descriptor instead.
 func (*RingEvent) Descriptor() ([]byte, []int) {
-	return file_ring_proto_rawDescGZIP(), []int{14}
+	return file_ring_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *RingEvent) GetKind() string {
@@ -940,7 +985,7 @@ type RingChange struct {
 
 func (x *RingChange) Reset() {
 	*x = RingChange{}
-	mi := &file_ring_proto_msgTypes[15]
+	mi := &file_ring_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -952,7 +997,7 @@ func (x *RingChange) String() string {
 func (*RingChange) ProtoMessage() {}
 
 func (x *RingChange) ProtoReflect() protoreflect.Message {
-	mi := &file_ring_proto_msgTypes[15]
+	mi := &file_ring_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -965,7 +1010,7 @@ func (x *RingChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RingChange.ProtoReflect.Descriptor instead.
 func (*RingChange) Descriptor() ([]byte, []int) {
-	return file_ring_proto_rawDescGZIP(), []int{15}
+	return file_ring_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *RingChange) GetEpoch() uint64 {
@@ -984,7 +1029,9 @@ const file_ring_proto_rawDesc = "" +
 	"ringmaster\x1a\tlog.proto\"_\n" +
 	"\x15RegisterMemberRequest\x12*\n" +
 	"\x06member\x18\x01 \x01(\v2\x12.ringmaster.MemberR\x06member\x12\x1a\n" +
-	"\breplaces\x18\x02 \x01(\tR\breplaces\"\x11\n" +
+	"\breplaces\x18\x02 \x01(\tR\breplaces\"U\n" +
+	"\x16RegisterMembersRequest\x12;\n" +
+	"\amembers\x18\x01 \x03(\v2!.ringmaster.RegisterMemberRequestR\amembers\"\x11\n" +
 	"\x0fGetTableRequest\"\x85\x01\n" +
 	"\vMoveRequest\x12\x14\n" +
 	"\x05epoch\x18\x01 \x01(\x04R\x05epoch\x128\n" +
@@ -1055,43 +1102,45 @@ func file_ring_proto_rawDescGZIP() []byte {
 	return file_ring_proto_rawDescData
 }
 
-var file_ring_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
+var file_ring_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
 var file_ring_proto_goTypes = []any{
 	(*RegisterMemberRequest)(nil),  // 0: ringmaster.RegisterMemberRequest
-	(*GetTableRequest)(nil),        // 1: ringmaster.GetTableRequest
-	(*MoveRequest)(nil),            // 2: ringmaster.MoveRequest
-	(*SettleRequest)(nil),          // 3: ringmaster.SettleRequest
-	(*SplitRequest)(nil),           // 4: ringmaster.SplitRequest
-	(*StandRequest)(nil),           // 5: ringmaster.StandRequest
-	(*RemoveRequest)(nil),          // 6: ringmaster.RemoveRequest
-	(*ApproveRequest)(nil),         // 7: ringmaster.ApproveRequest
-	(*RaiseLevelRequest)(nil),      // 8: ringmaster.RaiseLevelRequest
-	(*FinalizeUpgradeRequest)(nil), // 9: ringmaster.FinalizeUpgradeRequest
-	(*AwaitUpgradeRequest)(nil),    // 10: ringmaster.AwaitUpgradeRequest
-	(*RestoreRequest)(nil),         // 11: ringmaster.RestoreRequest
-	(*PauseWorkRequest)(nil),       // 12: ringmaster.PauseWorkRequest
-	(*RecoverRequest)(nil),         // 13: ringmaster.RecoverRequest
-	(*RingEvent)(nil),              // 14: ringmaster.RingEvent
-	(*RingChange)(nil),             // 15: ringmaster.RingChange
-	(*Member)(nil),                 // 16: ringmaster.Member
-	(*Assignment)(nil),             // 17: ringmaster.Assignment
-	(StandingState)(0),             // 18: ringmaster.StandingState
-	(*ApprovedPlan)(nil),           // 19: ringmaster.ApprovedPlan
-	(*Table)(nil),                  // 20: ringmaster.Table
+	(*RegisterMembersRequest)(nil), // 1: ringmaster.RegisterMembersRequest
+	(*GetTableRequest)(nil),        // 2: ringmaster.GetTableRequest
+	(*MoveRequest)(nil),            // 3: ringmaster.MoveRequest
+	(*SettleRequest)(nil),          // 4: ringmaster.SettleRequest
+	(*SplitRequest)(nil),           // 5: ringmaster.SplitRequest
+	(*StandRequest)(nil),           // 6: ringmaster.StandRequest
+	(*RemoveRequest)(nil),          // 7: ringmaster.RemoveRequest
+	(*ApproveRequest)(nil),         // 8: ringmaster.ApproveRequest
+	(*RaiseLevelRequest)(nil),      // 9: ringmaster.RaiseLevelRequest
+	(*FinalizeUpgradeRequest)(nil), // 10: ringmaster.FinalizeUpgradeRequest
+	(*AwaitUpgradeRequest)(nil),    // 11: ringmaster.AwaitUpgradeRequest
+	(*RestoreRequest)(nil),         // 12: ringmaster.RestoreRequest
+	(*PauseWorkRequest)(nil),       // 13: ringmaster.PauseWorkRequest
+	(*RecoverRequest)(nil),         // 14: ringmaster.RecoverRequest
+	(*RingEvent)(nil),              // 15: ringmaster.RingEvent
+	(*RingChange)(nil),             // 16: ringmaster.RingChange
+	(*Member)(nil),                 // 17: ringmaster.Member
+	(*Assignment)(nil),             // 18: ringmaster.Assignment
+	(StandingState)(0),             // 19: ringmaster.StandingState
+	(*ApprovedPlan)(nil),           // 20: ringmaster.ApprovedPlan
+	(*Table)(nil),                  // 21: ringmaster.Table
 }
 var file_ring_proto_depIdxs = []int32{
-	16, // 0: ringmaster.RegisterMemberRequest.member:type_name -> ringmaster.Member
-	17, // 1: ringmaster.MoveRequest.assignments:type_name -> ringmaster.Assignment
-	17, // 2: ringmaster.SettleRequest.assignments:type_name -> ringmaster.Assignment
-	18, // 3: ringmaster.StandRequest.state:type_name -> ringmaster.StandingState
-	19, // 4: ringmaster.ApproveRequest.plan:type_name -> ringmaster.ApprovedPlan
-	17, // 5: ringmaster.RecoverRequest.assignments:type_name -> ringmaster.Assignment
-	20, // 6: ringmaster.RecoverRequest.table:type_name -> ringmaster.Table
-	7,  // [7:7] is the sub-list for method output_type
-	7,  // [7:7] is the sub-list for method input_type
-	7,  // [7:7] is the sub-list for extension type_name
-	7,  // [7:7] is the sub-list for extension extendee
-	0,  // [0:7] is the sub-list for field type_name
+	17, // 0: ringmaster.RegisterMemberRequest.member:type_name -> ringmaster.Member
+	0,  // 1: ringmaster.RegisterMembersRequest.members:type_name -> ringmaster.RegisterMemberRequest
+	18, // 2: ringmaster.MoveRequest.assignments:type_name -> ringmaster.Assignment
+	18, // 3: ringmaster.SettleRequest.assignments:type_name -> ringmaster.Assignment
+	19, // 4: ringmaster.StandRequest.state:type_name -> ringmaster.StandingState
+	20, // 5: ringmaster.ApproveRequest.plan:type_name -> ringmaster.ApprovedPlan
+	18, // 6: ringmaster.RecoverRequest.assignments:type_name -> ringmaster.Assignment
+	21, // 7: ringmaster.RecoverRequest.table:type_name -> ringmaster.Table
+	8,  // [8:8] is the sub-list for method output_type
+	8,  // [8:8] is the sub-list for method input_type
+	8,  // [8:8] is the sub-list for extension type_name
+	8,  // [8:8] is the sub-list for extension extendee
+	0,  // [0:8] is the sub-list for field type_name
 }
 
 func init() { file_ring_proto_init() }
@@ -1100,14 +1149,14 @@ func file_ring_proto_init() {
 		return
 	}
 	file_log_proto_init()
-	file_ring_proto_msgTypes[14].OneofWrappers = []any{}
+	file_ring_proto_msgTypes[15].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ring_proto_rawDesc), len(file_ring_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   16,
+			NumMessages:   17,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -3130,6 +3130,8 @@ type NodeReport struct {
 	Draining bool `protobuf:"varint,4,opt,name=draining,proto3" json:"draining,omitempty"`
 	// Members without a working link to this node.
 	Unreachable []string `protobuf:"bytes,10,rep,name=unreachable,proto3" json:"unreachable,omitempty"`
+	// The node can apply a TableChange.
+	TakesChanges bool `protobuf:"varint,11,opt,name=takes_changes,json=takesChanges,proto3" json:"takes_changes,omitempty"`
 	// Absent if its store has no known damage.
 	Damage        *DamageReport `protobuf:"bytes,140,opt,name=damage,proto3" json:"damage,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -3199,6 +3201,13 @@ func (x *NodeReport) GetUnreachable() []string {
 		return x.Unreachable
 	}
 	return nil
+}
+
+func (x *NodeReport) GetTakesChanges() bool {
+	if x != nil {
+		return x.TakesChanges
+	}
+	return false
 }
 
 func (x *NodeReport) GetDamage() *DamageReport {
@@ -4233,7 +4242,9 @@ type ClusterHealth struct {
 	// The sum over all masters.
 	Backlog *Backlog `protobuf:"bytes,6,opt,name=backlog,proto3" json:"backlog,omitempty"`
 	// The running nodes that wait for their first replicas, by node ID.
-	Joining       []*JoiningNode `protobuf:"bytes,160,rep,name=joining,proto3" json:"joining,omitempty"`
+	Joining []*JoiningNode `protobuf:"bytes,160,rep,name=joining,proto3" json:"joining,omitempty"`
+	// The zones of the members, by name. Empty unless there are at least two.
+	Zones         []*ZoneHealth `protobuf:"bytes,161,rep,name=zones,proto3" json:"zones,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4317,6 +4328,68 @@ func (x *ClusterHealth) GetJoining() []*JoiningNode {
 	return nil
 }
 
+func (x *ClusterHealth) GetZones() []*ZoneHealth {
+	if x != nil {
+		return x.Zones
+	}
+	return nil
+}
+
+// ZoneHealth says what the loss of a zone would do.
+type ZoneHealth struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Empty for the members without a zone.
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// Every partition has a majority of current voters in the other zones.
+	CanFail       bool `protobuf:"varint,2,opt,name=can_fail,json=canFail,proto3" json:"can_fail,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ZoneHealth) Reset() {
+	*x = ZoneHealth{}
+	mi := &file_wire_proto_msgTypes[43]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ZoneHealth) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ZoneHealth) ProtoMessage() {}
+
+func (x *ZoneHealth) ProtoReflect() protoreflect.Message {
+	mi := &file_wire_proto_msgTypes[43]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ZoneHealth.ProtoReflect.Descriptor instead.
+func (*ZoneHealth) Descriptor() ([]byte, []int) {
+	return file_wire_proto_rawDescGZIP(), []int{43}
+}
+
+func (x *ZoneHealth) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *ZoneHealth) GetCanFail() bool {
+	if x != nil {
+		return x.CanFail
+	}
+	return false
+}
+
 // JoiningNode is a node that waits to be registered as a member, or for its first replicas.
 type JoiningNode struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
@@ -4336,7 +4409,7 @@ type JoiningNode struct {
 
 func (x *JoiningNode) Reset() {
 	*x = JoiningNode{}
-	mi := &file_wire_proto_msgTypes[43]
+	mi := &file_wire_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4348,7 +4421,7 @@ func (x *JoiningNode) String() string {
 func (*JoiningNode) ProtoMessage() {}
 
 func (x *JoiningNode) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[43]
+	mi := &file_wire_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4361,7 +4434,7 @@ func (x *JoiningNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoiningNode.ProtoReflect.Descriptor instead.
 func (*JoiningNode) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{43}
+	return file_wire_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *JoiningNode) GetNodeId() string {
@@ -4427,7 +4500,7 @@ type PartitionHealth struct {
 
 func (x *PartitionHealth) Reset() {
 	*x = PartitionHealth{}
-	mi := &file_wire_proto_msgTypes[44]
+	mi := &file_wire_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4439,7 +4512,7 @@ func (x *PartitionHealth) String() string {
 func (*PartitionHealth) ProtoMessage() {}
 
 func (x *PartitionHealth) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[44]
+	mi := &file_wire_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4452,7 +4525,7 @@ func (x *PartitionHealth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionHealth.ProtoReflect.Descriptor instead.
 func (*PartitionHealth) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{44}
+	return file_wire_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *PartitionHealth) GetPartition() uint64 {
@@ -4520,6 +4593,8 @@ type MemberHealth struct {
 	Fresh bool `protobuf:"varint,6,opt,name=fresh,proto3" json:"fresh,omitempty"`
 	// Its disk is lost for good: another node has replaced it.
 	Replaced bool `protobuf:"varint,7,opt,name=replaced,proto3" json:"replaced,omitempty"`
+	// For a silent member whose zone is or was out: the time until its replicas are rebuilt. Else 0.
+	RebuildInMs uint64 `protobuf:"varint,8,opt,name=rebuild_in_ms,json=rebuildInMs,proto3" json:"rebuild_in_ms,omitempty"`
 	// Absent if its store has no known damage.
 	Damage        *DamageReport `protobuf:"bytes,140,opt,name=damage,proto3" json:"damage,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -4528,7 +4603,7 @@ type MemberHealth struct {
 
 func (x *MemberHealth) Reset() {
 	*x = MemberHealth{}
-	mi := &file_wire_proto_msgTypes[45]
+	mi := &file_wire_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4540,7 +4615,7 @@ func (x *MemberHealth) String() string {
 func (*MemberHealth) ProtoMessage() {}
 
 func (x *MemberHealth) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[45]
+	mi := &file_wire_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4553,7 +4628,7 @@ func (x *MemberHealth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MemberHealth.ProtoReflect.Descriptor instead.
 func (*MemberHealth) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{45}
+	return file_wire_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *MemberHealth) GetNodeId() string {
@@ -4605,6 +4680,13 @@ func (x *MemberHealth) GetReplaced() bool {
 	return false
 }
 
+func (x *MemberHealth) GetRebuildInMs() uint64 {
+	if x != nil {
+		return x.RebuildInMs
+	}
+	return 0
+}
+
 func (x *MemberHealth) GetDamage() *DamageReport {
 	if x != nil {
 		return x.Damage
@@ -4630,7 +4712,7 @@ type OwnerMove struct {
 
 func (x *OwnerMove) Reset() {
 	*x = OwnerMove{}
-	mi := &file_wire_proto_msgTypes[46]
+	mi := &file_wire_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4642,7 +4724,7 @@ func (x *OwnerMove) String() string {
 func (*OwnerMove) ProtoMessage() {}
 
 func (x *OwnerMove) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[46]
+	mi := &file_wire_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4655,7 +4737,7 @@ func (x *OwnerMove) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnerMove.ProtoReflect.Descriptor instead.
 func (*OwnerMove) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{46}
+	return file_wire_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *OwnerMove) GetPartition() uint64 {
@@ -4727,7 +4809,7 @@ type OwnerMember struct {
 
 func (x *OwnerMember) Reset() {
 	*x = OwnerMember{}
-	mi := &file_wire_proto_msgTypes[47]
+	mi := &file_wire_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4739,7 +4821,7 @@ func (x *OwnerMember) String() string {
 func (*OwnerMember) ProtoMessage() {}
 
 func (x *OwnerMember) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[47]
+	mi := &file_wire_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4752,7 +4834,7 @@ func (x *OwnerMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OwnerMember.ProtoReflect.Descriptor instead.
 func (*OwnerMember) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{47}
+	return file_wire_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *OwnerMember) GetNodeId() string {
@@ -4831,7 +4913,7 @@ type TroubledActor struct {
 
 func (x *TroubledActor) Reset() {
 	*x = TroubledActor{}
-	mi := &file_wire_proto_msgTypes[48]
+	mi := &file_wire_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4843,7 +4925,7 @@ func (x *TroubledActor) String() string {
 func (*TroubledActor) ProtoMessage() {}
 
 func (x *TroubledActor) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[48]
+	mi := &file_wire_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4856,7 +4938,7 @@ func (x *TroubledActor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TroubledActor.ProtoReflect.Descriptor instead.
 func (*TroubledActor) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{48}
+	return file_wire_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *TroubledActor) GetKind() string {
@@ -4917,15 +4999,17 @@ func (x *TroubledActor) GetRestsMs() uint64 {
 
 // TableUpdate sends the newest table to a node.
 type TableUpdate struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Table         *Table                 `protobuf:"bytes,1,opt,name=table,proto3" json:"table,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Table *Table                 `protobuf:"bytes,1,opt,name=table,proto3" json:"table,omitempty"`
+	// In place of table, for a node with NodeReport.takes_changes.
+	Change        *TableChange `protobuf:"bytes,2,opt,name=change,proto3" json:"change,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *TableUpdate) Reset() {
 	*x = TableUpdate{}
-	mi := &file_wire_proto_msgTypes[49]
+	mi := &file_wire_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4937,7 +5021,7 @@ func (x *TableUpdate) String() string {
 func (*TableUpdate) ProtoMessage() {}
 
 func (x *TableUpdate) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[49]
+	mi := &file_wire_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4950,7 +5034,7 @@ func (x *TableUpdate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableUpdate.ProtoReflect.Descriptor instead.
 func (*TableUpdate) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{49}
+	return file_wire_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *TableUpdate) GetTable() *Table {
@@ -4958,6 +5042,102 @@ func (x *TableUpdate) GetTable() *Table {
 		return x.Table
 	}
 	return nil
+}
+
+func (x *TableUpdate) GetChange() *TableChange {
+	if x != nil {
+		return x.Change
+	}
+	return nil
+}
+
+// TableChange is the difference between two tables.
+type TableChange struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The epoch of the table to which it applies.
+	BaseEpoch uint64 `protobuf:"varint,1,opt,name=base_epoch,json=baseEpoch,proto3" json:"base_epoch,omitempty"`
+	// The new table, with only those members and assignments that differ from the base.
+	Table          *Table   `protobuf:"bytes,2,opt,name=table,proto3" json:"table,omitempty"`
+	RemovedMembers []string `protobuf:"bytes,3,rep,name=removed_members,json=removedMembers,proto3" json:"removed_members,omitempty"`
+	// The new table has the former members, or the approved plan, of the base. They are left out.
+	SameFormer   bool `protobuf:"varint,4,opt,name=same_former,json=sameFormer,proto3" json:"same_former,omitempty"`
+	SameApproved bool `protobuf:"varint,5,opt,name=same_approved,json=sameApproved,proto3" json:"same_approved,omitempty"`
+	// The xxHash64 of the new table's deterministic encoding. After a forced recovery, two tables may have one epoch.
+	Checksum      uint64 `protobuf:"fixed64,6,opt,name=checksum,proto3" json:"checksum,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TableChange) Reset() {
+	*x = TableChange{}
+	mi := &file_wire_proto_msgTypes[51]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TableChange) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TableChange) ProtoMessage() {}
+
+func (x *TableChange) ProtoReflect() protoreflect.Message {
+	mi := &file_wire_proto_msgTypes[51]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TableChange.ProtoReflect.Descriptor instead.
+func (*TableChange) Descriptor() ([]byte, []int) {
+	return file_wire_proto_rawDescGZIP(), []int{51}
+}
+
+func (x *TableChange) GetBaseEpoch() uint64 {
+	if x != nil {
+		return x.BaseEpoch
+	}
+	return 0
+}
+
+func (x *TableChange) GetTable() *Table {
+	if x != nil {
+		return x.Table
+	}
+	return nil
+}
+
+func (x *TableChange) GetRemovedMembers() []string {
+	if x != nil {
+		return x.RemovedMembers
+	}
+	return nil
+}
+
+func (x *TableChange) GetSameFormer() bool {
+	if x != nil {
+		return x.SameFormer
+	}
+	return false
+}
+
+func (x *TableChange) GetSameApproved() bool {
+	if x != nil {
+		return x.SameApproved
+	}
+	return false
+}
+
+func (x *TableChange) GetChecksum() uint64 {
+	if x != nil {
+		return x.Checksum
+	}
+	return 0
 }
 
 // TableRequest requests a table newer than epoch.
@@ -4970,7 +5150,7 @@ type TableRequest struct {
 
 func (x *TableRequest) Reset() {
 	*x = TableRequest{}
-	mi := &file_wire_proto_msgTypes[50]
+	mi := &file_wire_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4982,7 +5162,7 @@ func (x *TableRequest) String() string {
 func (*TableRequest) ProtoMessage() {}
 
 func (x *TableRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[50]
+	mi := &file_wire_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4995,7 +5175,7 @@ func (x *TableRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TableRequest.ProtoReflect.Descriptor instead.
 func (*TableRequest) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{50}
+	return file_wire_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *TableRequest) GetEpoch() uint64 {
@@ -5016,7 +5196,7 @@ type TransferMastership struct {
 
 func (x *TransferMastership) Reset() {
 	*x = TransferMastership{}
-	mi := &file_wire_proto_msgTypes[51]
+	mi := &file_wire_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5028,7 +5208,7 @@ func (x *TransferMastership) String() string {
 func (*TransferMastership) ProtoMessage() {}
 
 func (x *TransferMastership) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[51]
+	mi := &file_wire_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5041,7 +5221,7 @@ func (x *TransferMastership) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferMastership.ProtoReflect.Descriptor instead.
 func (*TransferMastership) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{51}
+	return file_wire_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *TransferMastership) GetPartition() uint64 {
@@ -5068,7 +5248,7 @@ type BootstrapOffer struct {
 
 func (x *BootstrapOffer) Reset() {
 	*x = BootstrapOffer{}
-	mi := &file_wire_proto_msgTypes[52]
+	mi := &file_wire_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5080,7 +5260,7 @@ func (x *BootstrapOffer) String() string {
 func (*BootstrapOffer) ProtoMessage() {}
 
 func (x *BootstrapOffer) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[52]
+	mi := &file_wire_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5093,7 +5273,7 @@ func (x *BootstrapOffer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapOffer.ProtoReflect.Descriptor instead.
 func (*BootstrapOffer) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{52}
+	return file_wire_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *BootstrapOffer) GetPlan() *BootstrapPlan {
@@ -5122,7 +5302,7 @@ type BootstrapAnswer struct {
 
 func (x *BootstrapAnswer) Reset() {
 	*x = BootstrapAnswer{}
-	mi := &file_wire_proto_msgTypes[53]
+	mi := &file_wire_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5134,7 +5314,7 @@ func (x *BootstrapAnswer) String() string {
 func (*BootstrapAnswer) ProtoMessage() {}
 
 func (x *BootstrapAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[53]
+	mi := &file_wire_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5147,7 +5327,7 @@ func (x *BootstrapAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapAnswer.ProtoReflect.Descriptor instead.
 func (*BootstrapAnswer) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{53}
+	return file_wire_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *BootstrapAnswer) GetNodeId() string {
@@ -5205,7 +5385,7 @@ type BootstrapAsk struct {
 
 func (x *BootstrapAsk) Reset() {
 	*x = BootstrapAsk{}
-	mi := &file_wire_proto_msgTypes[54]
+	mi := &file_wire_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5217,7 +5397,7 @@ func (x *BootstrapAsk) String() string {
 func (*BootstrapAsk) ProtoMessage() {}
 
 func (x *BootstrapAsk) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[54]
+	mi := &file_wire_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5230,7 +5410,7 @@ func (x *BootstrapAsk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapAsk.ProtoReflect.Descriptor instead.
 func (*BootstrapAsk) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{54}
+	return file_wire_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *BootstrapAsk) GetNodeId() string {
@@ -5266,7 +5446,7 @@ type BootstrapRelease struct {
 
 func (x *BootstrapRelease) Reset() {
 	*x = BootstrapRelease{}
-	mi := &file_wire_proto_msgTypes[55]
+	mi := &file_wire_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5278,7 +5458,7 @@ func (x *BootstrapRelease) String() string {
 func (*BootstrapRelease) ProtoMessage() {}
 
 func (x *BootstrapRelease) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[55]
+	mi := &file_wire_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5291,7 +5471,7 @@ func (x *BootstrapRelease) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapRelease.ProtoReflect.Descriptor instead.
 func (*BootstrapRelease) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{55}
+	return file_wire_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *BootstrapRelease) GetPlan() string {
@@ -5311,7 +5491,7 @@ type BootstrapDone struct {
 
 func (x *BootstrapDone) Reset() {
 	*x = BootstrapDone{}
-	mi := &file_wire_proto_msgTypes[56]
+	mi := &file_wire_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5323,7 +5503,7 @@ func (x *BootstrapDone) String() string {
 func (*BootstrapDone) ProtoMessage() {}
 
 func (x *BootstrapDone) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[56]
+	mi := &file_wire_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5336,7 +5516,7 @@ func (x *BootstrapDone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapDone.ProtoReflect.Descriptor instead.
 func (*BootstrapDone) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{56}
+	return file_wire_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *BootstrapDone) GetPlan() *BootstrapPlan {
@@ -5364,7 +5544,7 @@ type MasterAnnounce struct {
 
 func (x *MasterAnnounce) Reset() {
 	*x = MasterAnnounce{}
-	mi := &file_wire_proto_msgTypes[57]
+	mi := &file_wire_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5376,7 +5556,7 @@ func (x *MasterAnnounce) String() string {
 func (*MasterAnnounce) ProtoMessage() {}
 
 func (x *MasterAnnounce) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[57]
+	mi := &file_wire_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5389,7 +5569,7 @@ func (x *MasterAnnounce) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MasterAnnounce.ProtoReflect.Descriptor instead.
 func (*MasterAnnounce) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{57}
+	return file_wire_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *MasterAnnounce) GetMasters() []*Mastership {
@@ -5431,7 +5611,7 @@ type Mastership struct {
 
 func (x *Mastership) Reset() {
 	*x = Mastership{}
-	mi := &file_wire_proto_msgTypes[58]
+	mi := &file_wire_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5443,7 +5623,7 @@ func (x *Mastership) String() string {
 func (*Mastership) ProtoMessage() {}
 
 func (x *Mastership) ProtoReflect() protoreflect.Message {
-	mi := &file_wire_proto_msgTypes[58]
+	mi := &file_wire_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5456,7 +5636,7 @@ func (x *Mastership) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Mastership.ProtoReflect.Descriptor instead.
 func (*Mastership) Descriptor() ([]byte, []int) {
-	return file_wire_proto_rawDescGZIP(), []int{58}
+	return file_wire_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *Mastership) GetPartition() uint64 {
@@ -5716,7 +5896,7 @@ const file_wire_proto_rawDesc = "" +
 	"\aattempt\x18\x04 \x01(\x04R\aattempt\x12\x16\n" +
 	"\x06number\x18\x05 \x01(\x04R\x06number\x12\x18\n" +
 	"\arefused\x18\x06 \x01(\bR\arefused\x12\x16\n" +
-	"\x06resume\x18\a \x01(\bR\x06resume\"\xf6\x01\n" +
+	"\x06resume\x18\a \x01(\bR\x06resume\"\x9b\x02\n" +
 	"\n" +
 	"NodeReport\x12*\n" +
 	"\x06member\x18\x01 \x01(\v2\x12.ringmaster.MemberR\x06member\x12\x14\n" +
@@ -5724,7 +5904,8 @@ const file_wire_proto_rawDesc = "" +
 	"\breplicas\x18\x03 \x03(\v2\x19.ringmaster.ReplicaReportR\breplicas\x12\x1a\n" +
 	"\bdraining\x18\x04 \x01(\bR\bdraining\x12 \n" +
 	"\vunreachable\x18\n" +
-	" \x03(\tR\vunreachable\x121\n" +
+	" \x03(\tR\vunreachable\x12#\n" +
+	"\rtakes_changes\x18\v \x01(\bR\ftakesChanges\x121\n" +
 	"\x06damage\x18\x8c\x01 \x01(\v2\x18.ringmaster.DamageReportR\x06damage\"\xac\a\n" +
 	"\rReplicaReport\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\x04R\tpartition\x12\x1d\n" +
@@ -5824,7 +6005,7 @@ const file_wire_proto_rawDesc = "" +
 	" \x03(\v2\x16.ringmaster.AssignmentR\x04plan\x12\x1c\n" +
 	"\tautomatic\x18\v \x01(\bR\tautomatic\x121\n" +
 	"\x06health\x18\x14 \x01(\v2\x19.ringmaster.ClusterHealthR\x06health\x122\n" +
-	"\ajoining\x18\xa0\x01 \x03(\v2\x17.ringmaster.JoiningNodeR\ajoining\"\xb2\x02\n" +
+	"\ajoining\x18\xa0\x01 \x03(\v2\x17.ringmaster.JoiningNodeR\ajoining\"\xe1\x02\n" +
 	"\rClusterHealth\x12\x14\n" +
 	"\x05epoch\x18\x01 \x01(\x04R\x05epoch\x12\x19\n" +
 	"\bcan_lose\x18\x02 \x01(\x11R\acanLose\x12;\n" +
@@ -5834,7 +6015,12 @@ const file_wire_proto_rawDesc = "" +
 	"\amembers\x18\x04 \x03(\v2\x18.ringmaster.MemberHealthR\amembers\x12\x1c\n" +
 	"\tremovable\x18\x05 \x03(\tR\tremovable\x12-\n" +
 	"\abacklog\x18\x06 \x01(\v2\x13.ringmaster.BacklogR\abacklog\x122\n" +
-	"\ajoining\x18\xa0\x01 \x03(\v2\x17.ringmaster.JoiningNodeR\ajoining\"\xac\x01\n" +
+	"\ajoining\x18\xa0\x01 \x03(\v2\x17.ringmaster.JoiningNodeR\ajoining\x12-\n" +
+	"\x05zones\x18\xa1\x01 \x03(\v2\x16.ringmaster.ZoneHealthR\x05zones\";\n" +
+	"\n" +
+	"ZoneHealth\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x19\n" +
+	"\bcan_fail\x18\x02 \x01(\bR\acanFail\"\xac\x01\n" +
 	"\vJoiningNode\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1e\n" +
@@ -5851,7 +6037,7 @@ const file_wire_proto_rawDesc = "" +
 	"\x06wanted\x18\x04 \x01(\rR\x06wanted\x12\x18\n" +
 	"\alacking\x18\x05 \x03(\tR\alacking\x12\x19\n" +
 	"\bcan_lose\x18\x06 \x01(\x11R\acanLose\x12\x18\n" +
-	"\ablocked\x18\a \x01(\tR\ablocked\"\xf8\x01\n" +
+	"\ablocked\x18\a \x01(\tR\ablocked\"\x9c\x02\n" +
 	"\fMemberHealth\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\tR\x06nodeId\x12\x16\n" +
 	"\x06silent\x18\x02 \x01(\bR\x06silent\x12\x18\n" +
@@ -5859,7 +6045,8 @@ const file_wire_proto_rawDesc = "" +
 	"\x06coming\x18\x04 \x01(\rR\x06coming\x12 \n" +
 	"\vunreachable\x18\x05 \x03(\tR\vunreachable\x12\x14\n" +
 	"\x05fresh\x18\x06 \x01(\bR\x05fresh\x12\x1a\n" +
-	"\breplaced\x18\a \x01(\bR\breplaced\x121\n" +
+	"\breplaced\x18\a \x01(\bR\breplaced\x12\"\n" +
+	"\rrebuild_in_ms\x18\b \x01(\x04R\vrebuildInMs\x121\n" +
 	"\x06damage\x18\x8c\x01 \x01(\v2\x18.ringmaster.DamageReportR\x06damage\"\xf9\x01\n" +
 	"\tOwnerMove\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\x04R\tpartition\x12.\n" +
@@ -5887,9 +6074,19 @@ const file_wire_proto_rawDesc = "" +
 	"\vquarantined\x18\x05 \x01(\rR\vquarantined\x12\x16\n" +
 	"\x06reason\x18\x06 \x01(\tR\x06reason\x12\x15\n" +
 	"\x06ago_ms\x18\a \x01(\x04R\x05agoMs\x12\x19\n" +
-	"\brests_ms\x18\b \x01(\x04R\arestsMs\"6\n" +
+	"\brests_ms\x18\b \x01(\x04R\arestsMs\"g\n" +
 	"\vTableUpdate\x12'\n" +
-	"\x05table\x18\x01 \x01(\v2\x11.ringmaster.TableR\x05table\"$\n" +
+	"\x05table\x18\x01 \x01(\v2\x11.ringmaster.TableR\x05table\x12/\n" +
+	"\x06change\x18\x02 \x01(\v2\x17.ringmaster.TableChangeR\x06change\"\xe0\x01\n" +
+	"\vTableChange\x12\x1d\n" +
+	"\n" +
+	"base_epoch\x18\x01 \x01(\x04R\tbaseEpoch\x12'\n" +
+	"\x05table\x18\x02 \x01(\v2\x11.ringmaster.TableR\x05table\x12'\n" +
+	"\x0fremoved_members\x18\x03 \x03(\tR\x0eremovedMembers\x12\x1f\n" +
+	"\vsame_former\x18\x04 \x01(\bR\n" +
+	"sameFormer\x12#\n" +
+	"\rsame_approved\x18\x05 \x01(\bR\fsameApproved\x12\x1a\n" +
+	"\bchecksum\x18\x06 \x01(\x06R\bchecksum\"$\n" +
 	"\fTableRequest\x12\x14\n" +
 	"\x05epoch\x18\x01 \x01(\x04R\x05epoch\"Q\n" +
 	"\x12TransferMastership\x12\x1c\n" +
@@ -5961,7 +6158,7 @@ func file_wire_proto_rawDescGZIP() []byte {
 }
 
 var file_wire_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_wire_proto_msgTypes = make([]protoimpl.MessageInfo, 59)
+var file_wire_proto_msgTypes = make([]protoimpl.MessageInfo, 61)
 var file_wire_proto_goTypes = []any{
 	(OutcomeState)(0),          // 0: ringmaster.OutcomeState
 	(Code)(0),                  // 1: ringmaster.Code
@@ -6008,133 +6205,138 @@ var file_wire_proto_goTypes = []any{
 	(*OwnerAsk)(nil),           // 42: ringmaster.OwnerAsk
 	(*OwnerView)(nil),          // 43: ringmaster.OwnerView
 	(*ClusterHealth)(nil),      // 44: ringmaster.ClusterHealth
-	(*JoiningNode)(nil),        // 45: ringmaster.JoiningNode
-	(*PartitionHealth)(nil),    // 46: ringmaster.PartitionHealth
-	(*MemberHealth)(nil),       // 47: ringmaster.MemberHealth
-	(*OwnerMove)(nil),          // 48: ringmaster.OwnerMove
-	(*OwnerMember)(nil),        // 49: ringmaster.OwnerMember
-	(*TroubledActor)(nil),      // 50: ringmaster.TroubledActor
-	(*TableUpdate)(nil),        // 51: ringmaster.TableUpdate
-	(*TableRequest)(nil),       // 52: ringmaster.TableRequest
-	(*TransferMastership)(nil), // 53: ringmaster.TransferMastership
-	(*BootstrapOffer)(nil),     // 54: ringmaster.BootstrapOffer
-	(*BootstrapAnswer)(nil),    // 55: ringmaster.BootstrapAnswer
-	(*BootstrapAsk)(nil),       // 56: ringmaster.BootstrapAsk
-	(*BootstrapRelease)(nil),   // 57: ringmaster.BootstrapRelease
-	(*BootstrapDone)(nil),      // 58: ringmaster.BootstrapDone
-	(*MasterAnnounce)(nil),     // 59: ringmaster.MasterAnnounce
-	(*Mastership)(nil),         // 60: ringmaster.Mastership
-	(*RequestID)(nil),          // 61: ringmaster.RequestID
-	(*Cause)(nil),              // 62: ringmaster.Cause
-	(*TraceContext)(nil),       // 63: ringmaster.TraceContext
-	(*FindActors)(nil),         // 64: ringmaster.FindActors
-	(*ListIndexes)(nil),        // 65: ringmaster.ListIndexes
-	(*AskFailing)(nil),         // 66: ringmaster.AskFailing
-	(*AskPermits)(nil),         // 67: ringmaster.AskPermits
-	(*ReadChanges)(nil),        // 68: ringmaster.ReadChanges
-	(*ReadTogether)(nil),       // 69: ringmaster.ReadTogether
-	(*ReadUnlock)(nil),         // 70: ringmaster.ReadUnlock
-	(*IndexStatus)(nil),        // 71: ringmaster.IndexStatus
-	(*TimerChange)(nil),        // 72: ringmaster.TimerChange
-	(*LockedActor)(nil),        // 73: ringmaster.LockedActor
-	(*EventRow)(nil),           // 74: ringmaster.EventRow
-	(*Rejection)(nil),          // 75: ringmaster.Rejection
-	(*Member)(nil),             // 76: ringmaster.Member
-	(*AppliedRow)(nil),         // 77: ringmaster.AppliedRow
-	(*LogSplit)(nil),           // 78: ringmaster.LogSplit
-	(*DamageReport)(nil),       // 79: ringmaster.DamageReport
-	(*Backlog)(nil),            // 80: ringmaster.Backlog
-	(*Assignment)(nil),         // 81: ringmaster.Assignment
-	(*ReplicaAddress)(nil),     // 82: ringmaster.ReplicaAddress
-	(StandingState)(0),         // 83: ringmaster.StandingState
-	(*Table)(nil),              // 84: ringmaster.Table
-	(*BootstrapPlan)(nil),      // 85: ringmaster.BootstrapPlan
-	(*Purges)(nil),             // 86: ringmaster.Purges
-	(*CrashRecords)(nil),       // 87: ringmaster.CrashRecords
+	(*ZoneHealth)(nil),         // 45: ringmaster.ZoneHealth
+	(*JoiningNode)(nil),        // 46: ringmaster.JoiningNode
+	(*PartitionHealth)(nil),    // 47: ringmaster.PartitionHealth
+	(*MemberHealth)(nil),       // 48: ringmaster.MemberHealth
+	(*OwnerMove)(nil),          // 49: ringmaster.OwnerMove
+	(*OwnerMember)(nil),        // 50: ringmaster.OwnerMember
+	(*TroubledActor)(nil),      // 51: ringmaster.TroubledActor
+	(*TableUpdate)(nil),        // 52: ringmaster.TableUpdate
+	(*TableChange)(nil),        // 53: ringmaster.TableChange
+	(*TableRequest)(nil),       // 54: ringmaster.TableRequest
+	(*TransferMastership)(nil), // 55: ringmaster.TransferMastership
+	(*BootstrapOffer)(nil),     // 56: ringmaster.BootstrapOffer
+	(*BootstrapAnswer)(nil),    // 57: ringmaster.BootstrapAnswer
+	(*BootstrapAsk)(nil),       // 58: ringmaster.BootstrapAsk
+	(*BootstrapRelease)(nil),   // 59: ringmaster.BootstrapRelease
+	(*BootstrapDone)(nil),      // 60: ringmaster.BootstrapDone
+	(*MasterAnnounce)(nil),     // 61: ringmaster.MasterAnnounce
+	(*Mastership)(nil),         // 62: ringmaster.Mastership
+	(*RequestID)(nil),          // 63: ringmaster.RequestID
+	(*Cause)(nil),              // 64: ringmaster.Cause
+	(*TraceContext)(nil),       // 65: ringmaster.TraceContext
+	(*FindActors)(nil),         // 66: ringmaster.FindActors
+	(*ListIndexes)(nil),        // 67: ringmaster.ListIndexes
+	(*AskFailing)(nil),         // 68: ringmaster.AskFailing
+	(*AskPermits)(nil),         // 69: ringmaster.AskPermits
+	(*ReadChanges)(nil),        // 70: ringmaster.ReadChanges
+	(*ReadTogether)(nil),       // 71: ringmaster.ReadTogether
+	(*ReadUnlock)(nil),         // 72: ringmaster.ReadUnlock
+	(*IndexStatus)(nil),        // 73: ringmaster.IndexStatus
+	(*TimerChange)(nil),        // 74: ringmaster.TimerChange
+	(*LockedActor)(nil),        // 75: ringmaster.LockedActor
+	(*EventRow)(nil),           // 76: ringmaster.EventRow
+	(*Rejection)(nil),          // 77: ringmaster.Rejection
+	(*Member)(nil),             // 78: ringmaster.Member
+	(*AppliedRow)(nil),         // 79: ringmaster.AppliedRow
+	(*LogSplit)(nil),           // 80: ringmaster.LogSplit
+	(*DamageReport)(nil),       // 81: ringmaster.DamageReport
+	(*Backlog)(nil),            // 82: ringmaster.Backlog
+	(*Assignment)(nil),         // 83: ringmaster.Assignment
+	(*ReplicaAddress)(nil),     // 84: ringmaster.ReplicaAddress
+	(StandingState)(0),         // 85: ringmaster.StandingState
+	(*Table)(nil),              // 86: ringmaster.Table
+	(*BootstrapPlan)(nil),      // 87: ringmaster.BootstrapPlan
+	(*Purges)(nil),             // 88: ringmaster.Purges
+	(*CrashRecords)(nil),       // 89: ringmaster.CrashRecords
 }
 var file_wire_proto_depIdxs = []int32{
-	61, // 0: ringmaster.Call.request:type_name -> ringmaster.RequestID
-	62, // 1: ringmaster.Call.cause:type_name -> ringmaster.Cause
+	63, // 0: ringmaster.Call.request:type_name -> ringmaster.RequestID
+	64, // 1: ringmaster.Call.cause:type_name -> ringmaster.Cause
 	6,  // 2: ringmaster.Call.question:type_name -> ringmaster.Question
-	63, // 3: ringmaster.Call.trace:type_name -> ringmaster.TraceContext
+	65, // 3: ringmaster.Call.trace:type_name -> ringmaster.TraceContext
 	4,  // 4: ringmaster.Call.claims:type_name -> ringmaster.CallerClaims
 	3,  // 5: ringmaster.Call.follow:type_name -> ringmaster.Follow
 	5,  // 6: ringmaster.CallerClaims.claims:type_name -> ringmaster.CallerClaim
 	9,  // 7: ringmaster.Question.list:type_name -> ringmaster.ListActors
-	64, // 8: ringmaster.Question.find:type_name -> ringmaster.FindActors
-	65, // 9: ringmaster.Question.indexes:type_name -> ringmaster.ListIndexes
+	66, // 8: ringmaster.Question.find:type_name -> ringmaster.FindActors
+	67, // 9: ringmaster.Question.indexes:type_name -> ringmaster.ListIndexes
 	10, // 10: ringmaster.Question.page:type_name -> ringmaster.ReadPage
 	15, // 11: ringmaster.Question.read:type_name -> ringmaster.ReadActor
 	20, // 12: ringmaster.Question.watch:type_name -> ringmaster.WatchEvents
 	24, // 13: ringmaster.Question.outcome:type_name -> ringmaster.AskOutcome
-	66, // 14: ringmaster.Question.failing:type_name -> ringmaster.AskFailing
+	68, // 14: ringmaster.Question.failing:type_name -> ringmaster.AskFailing
 	8,  // 15: ringmaster.Question.erasures:type_name -> ringmaster.AskErasures
-	67, // 16: ringmaster.Question.permits:type_name -> ringmaster.AskPermits
-	68, // 17: ringmaster.Question.changes:type_name -> ringmaster.ReadChanges
-	69, // 18: ringmaster.Question.together:type_name -> ringmaster.ReadTogether
-	70, // 19: ringmaster.Question.unlock:type_name -> ringmaster.ReadUnlock
+	69, // 16: ringmaster.Question.permits:type_name -> ringmaster.AskPermits
+	70, // 17: ringmaster.Question.changes:type_name -> ringmaster.ReadChanges
+	71, // 18: ringmaster.Question.together:type_name -> ringmaster.ReadTogether
+	72, // 19: ringmaster.Question.unlock:type_name -> ringmaster.ReadUnlock
 	26, // 20: ringmaster.TogetherReplies.replies:type_name -> ringmaster.Reply
 	9,  // 21: ringmaster.ReadPage.list:type_name -> ringmaster.ListActors
-	64, // 22: ringmaster.ReadPage.find:type_name -> ringmaster.FindActors
+	66, // 22: ringmaster.ReadPage.find:type_name -> ringmaster.FindActors
 	12, // 23: ringmaster.ActorList.actors:type_name -> ringmaster.ListedActor
-	71, // 24: ringmaster.FoundActors.index:type_name -> ringmaster.IndexStatus
+	73, // 24: ringmaster.FoundActors.index:type_name -> ringmaster.IndexStatus
 	14, // 25: ringmaster.FoundActors.actors:type_name -> ringmaster.FoundActor
 	13, // 26: ringmaster.FoundActors.others:type_name -> ringmaster.FoundActors
 	12, // 27: ringmaster.FoundActor.actor:type_name -> ringmaster.ListedActor
-	72, // 28: ringmaster.ActorState.timers:type_name -> ringmaster.TimerChange
+	74, // 28: ringmaster.ActorState.timers:type_name -> ringmaster.TimerChange
 	19, // 29: ringmaster.ActorState.buckets:type_name -> ringmaster.BucketSize
 	17, // 30: ringmaster.ActorState.sends:type_name -> ringmaster.PendingSends
-	73, // 31: ringmaster.ActorState.locked:type_name -> ringmaster.LockedActor
+	75, // 31: ringmaster.ActorState.locked:type_name -> ringmaster.LockedActor
 	18, // 32: ringmaster.PendingSends.sends:type_name -> ringmaster.PendingSend
 	21, // 33: ringmaster.WatchEvents.after:type_name -> ringmaster.EventPosition
 	23, // 34: ringmaster.EventList.events:type_name -> ringmaster.Event
 	21, // 35: ringmaster.EventList.next:type_name -> ringmaster.EventPosition
 	21, // 36: ringmaster.Event.position:type_name -> ringmaster.EventPosition
-	74, // 37: ringmaster.Event.event:type_name -> ringmaster.EventRow
-	61, // 38: ringmaster.AskOutcome.request:type_name -> ringmaster.RequestID
+	76, // 37: ringmaster.Event.event:type_name -> ringmaster.EventRow
+	63, // 38: ringmaster.AskOutcome.request:type_name -> ringmaster.RequestID
 	0,  // 39: ringmaster.OutcomeOf.state:type_name -> ringmaster.OutcomeState
-	75, // 40: ringmaster.OutcomeOf.rejection:type_name -> ringmaster.Rejection
+	77, // 40: ringmaster.OutcomeOf.rejection:type_name -> ringmaster.Rejection
 	1,  // 41: ringmaster.Reply.code:type_name -> ringmaster.Code
-	75, // 42: ringmaster.Reply.rejection:type_name -> ringmaster.Rejection
+	77, // 42: ringmaster.Reply.rejection:type_name -> ringmaster.Rejection
 	2,  // 43: ringmaster.CallBatch.calls:type_name -> ringmaster.Call
 	26, // 44: ringmaster.ReplyBatch.replies:type_name -> ringmaster.Reply
 	29, // 45: ringmaster.ReplyBatch.route:type_name -> ringmaster.Route
-	76, // 46: ringmaster.Route.members:type_name -> ringmaster.Member
+	78, // 46: ringmaster.Route.members:type_name -> ringmaster.Member
 	32, // 47: ringmaster.SnapshotChunk.rows:type_name -> ringmaster.Row
-	77, // 48: ringmaster.SnapshotChunk.applied:type_name -> ringmaster.AppliedRow
-	78, // 49: ringmaster.SnapshotChunk.splits:type_name -> ringmaster.LogSplit
-	76, // 50: ringmaster.NodeReport.member:type_name -> ringmaster.Member
+	79, // 48: ringmaster.SnapshotChunk.applied:type_name -> ringmaster.AppliedRow
+	80, // 49: ringmaster.SnapshotChunk.splits:type_name -> ringmaster.LogSplit
+	78, // 50: ringmaster.NodeReport.member:type_name -> ringmaster.Member
 	35, // 51: ringmaster.NodeReport.replicas:type_name -> ringmaster.ReplicaReport
-	79, // 52: ringmaster.NodeReport.damage:type_name -> ringmaster.DamageReport
-	50, // 53: ringmaster.ReplicaReport.troubled:type_name -> ringmaster.TroubledActor
+	81, // 52: ringmaster.NodeReport.damage:type_name -> ringmaster.DamageReport
+	51, // 53: ringmaster.ReplicaReport.troubled:type_name -> ringmaster.TroubledActor
 	37, // 54: ringmaster.ReplicaReport.copies:type_name -> ringmaster.CopyProgress
 	36, // 55: ringmaster.ReplicaReport.figures:type_name -> ringmaster.PartitionFigures
-	80, // 56: ringmaster.ReplicaReport.backlog:type_name -> ringmaster.Backlog
-	48, // 57: ringmaster.OwnerView.moves:type_name -> ringmaster.OwnerMove
-	49, // 58: ringmaster.OwnerView.members:type_name -> ringmaster.OwnerMember
-	81, // 59: ringmaster.OwnerView.plan:type_name -> ringmaster.Assignment
+	82, // 56: ringmaster.ReplicaReport.backlog:type_name -> ringmaster.Backlog
+	49, // 57: ringmaster.OwnerView.moves:type_name -> ringmaster.OwnerMove
+	50, // 58: ringmaster.OwnerView.members:type_name -> ringmaster.OwnerMember
+	83, // 59: ringmaster.OwnerView.plan:type_name -> ringmaster.Assignment
 	44, // 60: ringmaster.OwnerView.health:type_name -> ringmaster.ClusterHealth
-	45, // 61: ringmaster.OwnerView.joining:type_name -> ringmaster.JoiningNode
-	46, // 62: ringmaster.ClusterHealth.partitions:type_name -> ringmaster.PartitionHealth
-	47, // 63: ringmaster.ClusterHealth.members:type_name -> ringmaster.MemberHealth
-	80, // 64: ringmaster.ClusterHealth.backlog:type_name -> ringmaster.Backlog
-	45, // 65: ringmaster.ClusterHealth.joining:type_name -> ringmaster.JoiningNode
-	79, // 66: ringmaster.MemberHealth.damage:type_name -> ringmaster.DamageReport
-	82, // 67: ringmaster.OwnerMove.from:type_name -> ringmaster.ReplicaAddress
-	82, // 68: ringmaster.OwnerMove.to:type_name -> ringmaster.ReplicaAddress
-	37, // 69: ringmaster.OwnerMove.copies:type_name -> ringmaster.CopyProgress
-	83, // 70: ringmaster.OwnerMember.state:type_name -> ringmaster.StandingState
-	84, // 71: ringmaster.TableUpdate.table:type_name -> ringmaster.Table
-	85, // 72: ringmaster.BootstrapOffer.plan:type_name -> ringmaster.BootstrapPlan
-	85, // 73: ringmaster.BootstrapDone.plan:type_name -> ringmaster.BootstrapPlan
-	60, // 74: ringmaster.MasterAnnounce.masters:type_name -> ringmaster.Mastership
-	86, // 75: ringmaster.MasterAnnounce.purges:type_name -> ringmaster.Purges
-	87, // 76: ringmaster.MasterAnnounce.crashes:type_name -> ringmaster.CrashRecords
-	77, // [77:77] is the sub-list for method output_type
-	77, // [77:77] is the sub-list for method input_type
-	77, // [77:77] is the sub-list for extension type_name
-	77, // [77:77] is the sub-list for extension extendee
-	0,  // [0:77] is the sub-list for field type_name
+	46, // 61: ringmaster.OwnerView.joining:type_name -> ringmaster.JoiningNode
+	47, // 62: ringmaster.ClusterHealth.partitions:type_name -> ringmaster.PartitionHealth
+	48, // 63: ringmaster.ClusterHealth.members:type_name -> ringmaster.MemberHealth
+	82, // 64: ringmaster.ClusterHealth.backlog:type_name -> ringmaster.Backlog
+	46, // 65: ringmaster.ClusterHealth.joining:type_name -> ringmaster.JoiningNode
+	45, // 66: ringmaster.ClusterHealth.zones:type_name -> ringmaster.ZoneHealth
+	81, // 67: ringmaster.MemberHealth.damage:type_name -> ringmaster.DamageReport
+	84, // 68: ringmaster.OwnerMove.from:type_name -> ringmaster.ReplicaAddress
+	84, // 69: ringmaster.OwnerMove.to:type_name -> ringmaster.ReplicaAddress
+	37, // 70: ringmaster.OwnerMove.copies:type_name -> ringmaster.CopyProgress
+	85, // 71: ringmaster.OwnerMember.state:type_name -> ringmaster.StandingState
+	86, // 72: ringmaster.TableUpdate.table:type_name -> ringmaster.Table
+	53, // 73: ringmaster.TableUpdate.change:type_name -> ringmaster.TableChange
+	86, // 74: ringmaster.TableChange.table:type_name -> ringmaster.Table
+	87, // 75: ringmaster.BootstrapOffer.plan:type_name -> ringmaster.BootstrapPlan
+	87, // 76: ringmaster.BootstrapDone.plan:type_name -> ringmaster.BootstrapPlan
+	62, // 77: ringmaster.MasterAnnounce.masters:type_name -> ringmaster.Mastership
+	88, // 78: ringmaster.MasterAnnounce.purges:type_name -> ringmaster.Purges
+	89, // 79: ringmaster.MasterAnnounce.crashes:type_name -> ringmaster.CrashRecords
+	80, // [80:80] is the sub-list for method output_type
+	80, // [80:80] is the sub-list for method input_type
+	80, // [80:80] is the sub-list for extension type_name
+	80, // [80:80] is the sub-list for extension extendee
+	0,  // [0:80] is the sub-list for field type_name
 }
 
 func init() { file_wire_proto_init() }
@@ -6174,7 +6376,7 @@ func file_wire_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_wire_proto_rawDesc), len(file_wire_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   59,
+			NumMessages:   61,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

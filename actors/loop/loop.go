@@ -174,6 +174,9 @@ func (l *Loop) runNext(me uint64, pick func(n int) int) bool {
 	}
 	l.engine.Lock()
 	run()
+	if l.Visit() != 0 { // a panic has skipped LeaveUser, or another goroutine owns the loop
+		l.LeaveUser(Stay{owner: me})
+	}
 	if l.owner.Load() == me { // else LeaveUser has not taken the lock again
 		l.engine.Unlock()
 	}

@@ -1,11 +1,14 @@
 package node
 
 import (
+	"slices"
+
 	"github.com/asynkron/protoactor-go/actor"
 
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/actors/ringowner"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -75,6 +78,27 @@ func (r *root) onAnnounce(ctx actor.Context, m *messages.MasterAnnounce) {
 func (r *root) announceAll(ctx actor.Context) {
 	for _, node := range r.others() {
 		r.announceTo(ctx, node)
+	}
+}
+
+// repeatsAtOnce is how many nodes of a large cluster get a repeated announcement each time.
+const repeatsAtOnce = 2
+
+// repeatAnnouncements makes up for announcements that were lost although their link stayed up. That is rare, and
+// coordinators also find a master by probing.
+func (r *root) repeatAnnouncements(ctx actor.Context) {
+	members := r.table.GetMembers()
+	if len(members) < protocol.ManyMembers || r.draining {
+		r.announceAll(ctx)
+		return
+	}
+	// Each node starts at its own position, so that no node gets the announcements of all others at once.
+	own := slices.IndexFunc(members, func(m *messages.Member) bool { return m.GetNodeId() == r.nodeID })
+	for range repeatsAtOnce {
+		r.repeats++
+		if node := members[(own+r.repeats)%len(members)].GetNodeId(); node != r.nodeID {
+			r.announceTo(ctx, node)
+		}
 	}
 }
 

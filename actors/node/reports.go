@@ -95,10 +95,13 @@ func (r *root) startReport(ctx actor.Context) {
 		report := &messages.NodeReport{
 			Member: r.cfg.Self, Epoch: r.table.GetEpoch(), Replicas: reports, Draining: r.draining, Unreachable: r.unreachable(),
 		}
-		report.Damage = r.host.DamageReport()
+		report.Damage, report.TakesChanges = r.host.DamageReport(), true
 		owner := r.owner()
-		reached := slices.DeleteFunc(r.others(), func(node string) bool { return !r.up[node] })
-		if owner != r.nodeID && !r.up[owner] && len(reached) > 0 {
+		var reached []string
+		if owner != r.nodeID && !r.up[owner] {
+			reached = slices.DeleteFunc(r.others(), func(node string) bool { return !r.up[node] })
+		}
+		if len(reached) > 0 {
 			r.relays++
 			system.RequestWithCustomSender(actor.NewPID(reached[r.relays%len(reached)], ringowner.NodeName), report, self)
 			return

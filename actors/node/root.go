@@ -67,10 +67,11 @@ type root struct {
 	// busyUntil is the tick until which the node reports more often, because the table has
 	// changed. Reports of a few groups are cheap.
 	busyUntil uint64
-	// tableAsks and relays select, in turn, the node to ask for the table and to relay a report.
-	tableAsks, relays int
-	restarted         []string // children that restarted since the last tick
-	marked            uint32   // level for which the store was last marked; see prepare
+	// tableAsks, relays and repeats select, in turn, the node to ask for the table, to relay a report, and to
+	// get an announcement again.
+	tableAsks, relays, repeats int
+	restarted                  []string // children that restarted since the last tick
+	marked                     uint32   // level for which the store was last marked; see prepare
 }
 
 func newRoot(cfg Config, gateway *gateway, behaviors map[string]*actors.Behavior, rng *rand.Rand) *root {
@@ -154,7 +155,7 @@ func (r *root) Receive(ctx actor.Context) {
 	case *Gossip:
 		r.onGossip(ctx, m)
 	case *messages.TableUpdate:
-		r.adopt(ctx, m.GetTable())
+		r.onTableUpdate(ctx, m)
 	case *messages.TableRequest:
 		r.onTableRequest(ctx, m)
 	case *messages.NodeReport:

@@ -2,6 +2,7 @@ package node
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/asynkron/protoactor-go/actor"
 	"google.golang.org/protobuf/proto"
@@ -11,6 +12,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/actors/ringowner"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -29,6 +31,19 @@ func StoredTable(store rows.Store) (*messages.Table, error) {
 		return nil, fmt.Errorf("cannot decode the stored ring table: %w; %s", err, rows.DamageAdvice)
 	}
 	return table, nil
+}
+
+// onTableUpdate takes a table or its change. If the change does not fit, the node asks for the whole table.
+func (r *root) onTableUpdate(ctx actor.Context, m *messages.TableUpdate) {
+	change := m.GetChange()
+	if change.GetTable().GetEpoch() <= r.table.GetEpoch() {
+		r.adopt(ctx, m.GetTable())
+	} else if table := protocol.PatchTable(r.table, change); table != nil {
+		r.adopt(ctx, table)
+	} else if owner := r.owner(); owner != "" && owner != r.nodeID {
+		fault.Reached(r.cfg.Faults, "a node lacked the table to which a change applies")
+		ctx.Request(actor.NewPID(owner, ringowner.NodeName), &messages.TableRequest{Epoch: r.table.GetEpoch()})
+	}
 }
 
 // adopt stores and uses a newer table. Its members are not changed afterwards.
@@ -65,7 +80,7 @@ func (r *root) useTable(ctx actor.Context, table *messages.Table) {
 		r.table = table
 		r.masters = append(r.masters, make([]mastership, max(0, partitions-len(r.masters)))...)
 	})
-	if ring.SharesLogs(table) {
+	if ring.SharesLogs(table) && r.concernedBy(before) {
 		r.busyUntil = r.clock.number + 2*r.clock.perSecond
 	}
 	r.prepare(ctx)
@@ -79,6 +94,15 @@ func (r *root) useTable(ctx actor.Context, table *messages.Table) {
 	r.coordinators.sendNewlyUnreachable(ctx, before)
 	r.records.dropFormer()
 	r.applyMemberState(ctx)
+}
+
+// concernedBy reports whether the ring owner probably waits for this node after a change of the table. In a small cluster,
+// that is every node.
+func (r *root) concernedBy(before *messages.Table) bool {
+	return len(r.table.GetMembers()) < protocol.ManyMembers || slices.ContainsFunc(ring.Groups(r.table), func(a *messages.Assignment) bool {
+		old := ring.AssignmentOf(before, a.GetPartition())
+		return r.assignedID(a)+r.assignedID(old) != 0 && !proto.Equal(a, old)
+	})
 }
 
 // onTableRequest sends a newer table to a node.

@@ -100,7 +100,7 @@ func (r *root) onSecond(ctx actor.Context) {
 		return
 	}
 	if !r.gateway.idle.Load() || r.clock.number < r.busyUntil || r.clock.number/r.clock.perSecond%idleAnnounceSeconds == 0 {
-		r.announceAll(ctx)
+		r.repeatAnnouncements(ctx)
 	}
 	if !r.checking() {
 		r.startReport(ctx)

@@ -7,6 +7,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -88,14 +89,19 @@ func NewSharedTable(clusterID string, members []*messages.Member, partitions, re
 }
 
 // Splits returns the partitions that must start new groups, so that each member can master its
-// share and use its loops. All groups split into the same number of pieces and stay about equal in size.
+// share and use its loops. In a small cluster, all groups split into the same number of pieces and
+// stay about equal in size.
 func Splits(table *messages.Table, members []*messages.Member) []uint64 {
 	if !SharesLogs(table) {
 		return nil
 	}
 	groups, partitions := Groups(table)[1:], int(table.GetPartitionCount())
+	least, forLoops := divideUp(partitions, GroupSizeMax), groupsForLoops(table, members)
+	differs := func(m *messages.Member) bool { return weightOf(m) != weightOf(members[0]) }
+	if len(members) >= protocol.ManyMembers && !slices.ContainsFunc(members, differs) {
+		return splitsForMany(table, len(members), max(least, forLoops))
+	}
 	pieces := 1
-	least, forLoops := (partitions+GroupSizeMax-1)/GroupSizeMax, groupsForLoops(table, members)
 	for n := len(groups); n < partitions && (n < least || n+len(groups) <= forLoops || !balances(n, members)); n += len(groups) {
 		pieces++
 	}
@@ -112,6 +118,39 @@ func Splits(table *messages.Table, members []*messages.Member) []uint64 {
 	}
 	return starts
 }
+
+// splitsForMany is Splits for many members of one weight. It divides the groups with the largest pieces further, until there are
+// enough for all members, and no member has to master over a third more than its share. Each group costs its nodes heartbeats
+// and smaller batches, and in a large cluster no two of a node's groups share their frames. So fewer groups are worth a coarser balance.
+func splitsForMany(table *messages.Table, members, least int) []uint64 {
+	groups, partitions := Groups(table)[1:], int(table.GetPartitionCount())
+	sizes, pieces := make([]int, len(groups)), slices.Repeat([]int{1}, len(groups))
+	for i, g := range groups {
+		sizes[i] = len(Group(table, g.GetPartition()))
+	}
+	for n := len(groups); n < partitions; n++ {
+		widest := 0
+		for i := range groups {
+			if sizes[i]*pieces[widest] > sizes[widest]*pieces[i] {
+				widest = i
+			}
+		}
+		most := divideUp(n, members) * divideUp(sizes[widest], pieces[widest])
+		if n >= max(members, least) && 3*most*members <= 4*partitions {
+			break
+		}
+		pieces[widest]++
+	}
+	var starts []uint64
+	for i, g := range groups {
+		for piece := 1; piece < pieces[i]; piece++ {
+			starts = append(starts, g.GetPartition()+uint64(piece*sizes[i]/pieces[i]))
+		}
+	}
+	return starts
+}
+
+func divideUp(a, b int) int { return (a + b - 1) / b }
 
 // groupsForLoops is the number of groups that gives each loop of the members about one replica.
 func groupsForLoops(table *messages.Table, members []*messages.Member) int {

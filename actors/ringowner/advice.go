@@ -16,7 +16,7 @@ func (p *planner) advice() []string {
 		all = p.planFor(eligible).Problems
 	}
 	for _, s := range p.cluster.table.GetStandings() {
-		held := replicasOn(p.cluster.table, s.GetNodeId())
+		held := p.cluster.replicasOn(s.GetNodeId())
 		if held == 0 {
 			continue
 		}

@@ -16,9 +16,14 @@ type clusterState struct {
 	// table is nil until it was read for the first time. groups is ring.Groups(table).
 	table  *messages.Table
 	groups []*messages.Assignment
+	// held counts the partitions with a current or target replica on each node.
+	held map[string]int
 	// reports maps each node's ID to its newest report.
 	reports         map[string]*report
 	replicaShortage replicaShortage
+	// assessed is the newest verdict, from the time assessedAt. A new table or a restart of a node discards it.
+	assessed   *messages.ClusterHealth
+	assessedAt int64
 }
 
 func newClusterState(e *env) *clusterState {
@@ -37,12 +42,28 @@ func (c *clusterState) addReport(m *messages.NodeReport) bool {
 	if r := c.reports[id]; r != nil && m.GetMember().GetBoot() < r.GetMember().GetBoot() {
 		return false
 	}
+	if r := c.reports[id]; r == nil || m.GetMember().GetBoot() > r.GetMember().GetBoot() {
+		c.assessed = nil
+	}
 	c.reports[id] = &report{m, c.now}
 	c.recordReport(id, m)
 	return true
 }
 
-func (c *clusterState) setTable(table *messages.Table) { c.table, c.groups = table, ring.Groups(table) }
+func (c *clusterState) setTable(table *messages.Table) {
+	c.table, c.groups, c.held, c.assessed = table, ring.Groups(table), map[string]int{}, nil
+	for _, a := range table.GetAssignments() {
+		for _, id := range slices.Compact(sorted(nodesOf(slices.Concat(a.GetReplicas(), a.GetTarget())))) {
+			c.held[id]++
+		}
+	}
+}
+
+// replicasOn counts the partitions with a current or target replica on a node.
+func (c *clusterState) replicasOn(id string) int { return c.held[id] }
+
+// limits returns the limits for the present number of members.
+func (c *clusterState) limits() Limits { return c.cfg.Limits.forMembers(len(c.table.GetMembers())) }
 
 func (c *clusterState) name(id string) string { return ring.NameOf(c.table, id) }
 
@@ -95,7 +116,7 @@ func (c *clusterState) unsteady() string {
 	for _, m := range c.table.GetMembers() {
 		id := m.GetNodeId()
 		state := c.memberState(id)
-		if c.away(id) || state == messages.StandingState_STANDING_STATE_DEAD || !c.reporting(id) && replicasOn(c.table, id) == 0 {
+		if c.away(id) || state == messages.StandingState_STANDING_STATE_DEAD || !c.reporting(id) && c.replicasOn(id) == 0 {
 			continue
 		}
 		switch r := c.reports[id]; {

@@ -47,8 +47,8 @@ type Limits struct {
 	// silent. Default: 3 s, so two reports may be lost.
 	ReportAge time.Duration
 	// TransfersMax limits the mastership transfers in progress, and those started per
-	// Interval. Each one pauses its group for some milliseconds, so the default of 4
-	// has little impact, and still balances 64 groups within six seconds.
+	// Interval. Each one pauses its group for some milliseconds, so the default
+	// has little impact, and still balances 64 groups within six seconds: a quarter of the members, at least 4.
 	TransfersMax int
 	// TransferTimeout is when a transfer counts as failed. Default: 3 s; the master
 	// itself stops trying after one election timeout.
@@ -58,7 +58,8 @@ type Limits struct {
 	BackoffMax time.Duration
 	// MovesMax limits the concurrent moves of groups. A move copies a whole
 	// group, and the sending masters need most of their time for requests. Groups
-	// below 8 MiB count in proportion to their size, empty ones as 1/32. Default: 4.
+	// below 8 MiB count in proportion to their size, empty ones as 1/32. Default: a quarter
+	// of the members, at least 4.
 	MovesMax int
 	// MovesPerNode limits the moves that copy to or from one node, or remove from it.
 	// Default: 2.
@@ -102,13 +103,18 @@ type Limits struct {
 	CallTimeout time.Duration
 }
 
+// forMembers fills in the limits that follow the size of the cluster.
+func (l Limits) forMembers(members int) Limits {
+	l.TransfersMax = cmp.Or(max(l.TransfersMax, 0), max(members/4, 4))
+	l.MovesMax = cmp.Or(max(l.MovesMax, 0), max(members/4, 4))
+	return l
+}
+
 func (l Limits) withDefaults() Limits {
 	l.Interval = cmp.Or(max(l.Interval, 0), time.Second)
 	l.ReportAge = cmp.Or(max(l.ReportAge, 0), 3*time.Second)
-	l.TransfersMax = cmp.Or(max(l.TransfersMax, 0), 4)
 	l.TransferTimeout = cmp.Or(max(l.TransferTimeout, 0), 3*time.Second)
 	l.BackoffMax = cmp.Or(max(l.BackoffMax, 0), time.Minute)
-	l.MovesMax = cmp.Or(max(l.MovesMax, 0), 4)
 	l.MovesPerNode = cmp.Or(max(l.MovesPerNode, 0), 2)
 	l.SplitBytes = cmp.Or(max(l.SplitBytes, 0), 1<<30)
 	l.SplitAfter = cmp.Or(max(l.SplitAfter, 0), 30*time.Second)

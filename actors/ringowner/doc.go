@@ -20,8 +20,8 @@
 //
 // An active owner works in this order:
 //
-//  1. It reads the table, and sends it to every member that reports an older table.
-//  2. At each interval it sends at most one command, the most urgent: it completes moves and splits, cancels
+//  1. It reads the table, and sends it, or its change, to every member that reports an older table.
+//  2. At each interval it sends at most one command, the most urgent: it registers nodes, completes moves and splits, cancels
 //     moves, updates member states and the feature level, starts moves and splits, and finally removes
 //     members. It reads the table again before the next command.
 //  3. While the members are steady, it asks masters to transfer their masterships to the preferred replicas.

@@ -20,7 +20,7 @@ func joining(p *planner, ms *membership) []*messages.JoiningNode {
 	var queue *moveQueue
 	for _, id := range slices.Sorted(maps.Keys(c.reports)) {
 		state := c.memberState(id)
-		if !c.reporting(id) || ring.IsFormer(c.table, id) || replicasOn(c.table, id) > 0 ||
+		if !c.reporting(id) || ring.IsFormer(c.table, id) || c.replicasOn(id) > 0 ||
 			excluded(state) || state == messages.StandingState_STANDING_STATE_QUARANTINED {
 			continue
 		}
@@ -33,7 +33,7 @@ func joining(p *planner, ms *membership) []*messages.JoiningNode {
 		case !n.GetRegistered() && ms.rejections[id] != "":
 			n.Reason = ms.rejections[id]
 		case !n.GetRegistered():
-			n.Reason = "the ring owner registers one node at a time"
+			n.Reason = "the ring owner has not registered it yet"
 		case !stable && c.contactOf(id).interruptions > 0:
 			n.Reason = "restarts or gaps in the reports to the ring owner have prolonged --join-stable"
 		case !stable:

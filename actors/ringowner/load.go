@@ -1,7 +1,9 @@
 package ringowner
 
 import (
+	"cmp"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 
@@ -55,93 +57,108 @@ const (
 	busyMin = 500
 )
 
-// exchangeMasters lets the busiest and the least busy node exchange two masterships, if that
-// reduces the higher load considerably. Both keep the same number of masterships.
+// exchange moves the mastership of give to another of its replicas, and that of take in the other direction. take
+// is nil if the two nodes have no such group, which is usual in a large cluster.
+type exchange struct {
+	give, take *messages.Assignment
+	to         string
+	// top is the higher load of the two nodes afterwards.
+	top float64
+}
+
+// exchangeMasters lets the busiest nodes exchange masterships with the other nodes of their groups, if that
+// reduces their load considerably. Each node takes part in one exchange at most.
 func (l *loads) exchangeMasters() *command {
 	if l.cfg.Manual || l.planner.movesBlocked() != "" || l.cluster.unsteady() != "" ||
-		l.now-l.exchanged < int64(l.cfg.Limits.LoadInterval) {
+		l.now-l.exchanged < int64(l.cfg.Limits.LoadInterval) || slices.ContainsFunc(l.cluster.groups, changing) {
 		return nil
 	}
-	node := map[string]float64{}
-	for _, m := range l.cluster.table.GetMembers() {
-		if l.cluster.memberState(m.GetNodeId()) == messages.StandingState_STANDING_STATE_UNSPECIFIED && l.cluster.reporting(m.GetNodeId()) {
-			node[m.GetNodeId()] = 0
+	load := l.ofNodes()
+	request := &messages.MoveRequest{Epoch: l.cluster.table.GetEpoch(), NextReplicaId: l.cluster.table.GetNextReplicaId()}
+	busiestFirst := func(a, b string) int { return cmp.Or(cmp.Compare(load[b], load[a]), cmp.Compare(a, b)) }
+	for _, high := range slices.SortedFunc(maps.Keys(load), busiestFirst) {
+		if load[high] < busyMin || len(request.GetAssignments()) >= l.cluster.limits().TransfersMax {
+			continue
 		}
+		e := l.bestExchange(load, high)
+		if e.top > (1-gainMin)*load[high] {
+			continue
+		}
+		reason := fmt.Sprintf("%s has %.0f turns and queries per second, %s %.0f",
+			l.cluster.name(high), load[high], l.cluster.name(e.to), load[e.to])
+		request.Assignments = append(request.Assignments, preferredOn(e.give, e.to, reason))
+		if e.take != nil {
+			request.Assignments = append(request.Assignments, preferredOn(e.take, high, reason))
+		}
+		delete(load, high)
+		delete(load, e.to)
 	}
-	masters := l.cluster.masters()
-	for _, a := range l.cluster.groups {
-		if len(a.GetTarget()) > 0 {
-			return nil
-		}
-		id := a.GetReplicas()[0].GetNodeId()
-		if !l.cluster.reporting(id) {
-			id = masters[protocol.GroupOf(a)].node
-		}
-		if _, counts := node[id]; counts {
-			node[id] += l.rate[protocol.GroupOf(a)]
-		}
-	}
-	high, low := l.extremes(node)
-	if high == low || node[high] < busyMin {
+	if len(request.GetAssignments()) == 0 {
 		return nil
-	}
-	give, take, top := l.bestExchange(node, high, low)
-	if give == nil || top > (1-gainMin)*node[high] {
-		return nil
-	}
-	reason := fmt.Sprintf("%s has %.0f turns and queries per second, %s %.0f",
-		l.cluster.name(high), node[high], l.cluster.name(low), node[low])
-	request := &messages.MoveRequest{
-		Epoch: l.cluster.table.GetEpoch(), NextReplicaId: l.cluster.table.GetNextReplicaId(),
-		Assignments: []*messages.Assignment{preferredOn(give, low, reason), preferredOn(take, high, reason)},
 	}
 	return newCommand(Move.Name(), request, func() {
 		l.exchanged = l.now
 		for _, a := range request.GetAssignments() {
-			l.observe(Event{Kind: MasterChosen, Partition: a.GetPartition(), Node: a.GetReplicas()[0].GetNodeId(), Detail: reason})
+			l.observe(Event{Kind: MasterChosen, Partition: a.GetPartition(), Node: a.GetReplicas()[0].GetNodeId(), Detail: a.GetReason()})
 			l.planner.keep(a)
 		}
 	})
 }
 
-// extremes returns the busiest and the least busy node.
-func (l *loads) extremes(node map[string]float64) (high, low string) {
+// ofNodes returns the load of each member that may have masterships and reports.
+func (l *loads) ofNodes() map[string]float64 {
+	load := map[string]float64{}
 	for _, m := range l.cluster.table.GetMembers() {
-		id := m.GetNodeId()
-		if _, counts := node[id]; !counts {
-			continue
-		}
-		if high == "" || node[id] > node[high] {
-			high = id
-		}
-		if low == "" || node[id] < node[low] {
-			low = id
+		if l.cluster.memberState(m.GetNodeId()) == messages.StandingState_STANDING_STATE_UNSPECIFIED && l.cluster.reporting(m.GetNodeId()) {
+			load[m.GetNodeId()] = 0
 		}
 	}
-	return high, low
+	masters := l.cluster.masters()
+	for _, a := range l.cluster.groups {
+		id := a.GetReplicas()[0].GetNodeId()
+		if !l.cluster.reporting(id) {
+			id = masters[protocol.GroupOf(a)].node
+		}
+		if _, counts := load[id]; counts {
+			load[id] += l.rate[protocol.GroupOf(a)]
+		}
+	}
+	return load
 }
 
-// bestExchange returns the two groups whose exchange results in the lowest maximum load.
-func (l *loads) bestExchange(node map[string]float64, high, low string) (give, take *messages.Assignment, top float64) {
-	top = math.Inf(1)
-	holds := func(a *messages.Assignment, id string) bool {
-		return slices.ContainsFunc(a.GetReplicas(), func(r *messages.ReplicaAddress) bool { return r.GetNodeId() == id })
-	}
-	for _, p := range l.cluster.groups[1:] {
-		if p.GetReplicas()[0].GetNodeId() != high || !holds(p, low) {
-			continue
-		}
-		for _, q := range l.cluster.groups[1:] {
-			if q.GetReplicas()[0].GetNodeId() != low || !holds(q, high) {
+// bestExchange returns the exchange between a node and one of the others in load that results in the lowest maximum load.
+func (l *loads) bestExchange(load map[string]float64, high string) exchange {
+	best := exchange{top: math.Inf(1)}
+	for _, give := range l.preferredAt(high) {
+		for _, to := range nodesOf(give.GetReplicas())[1:] {
+			if _, free := load[to]; !free {
 				continue
 			}
-			shift := l.rate[protocol.GroupOf(p)] - l.rate[protocol.GroupOf(q)]
-			if t := max(node[high]-shift, node[low]+shift); t < top {
-				give, take, top = p, q, t
+			takes := slices.DeleteFunc(l.preferredAt(to), func(a *messages.Assignment) bool {
+				return !slices.Contains(nodesOf(a.GetReplicas()), high)
+			})
+			if len(takes) == 0 {
+				takes = append(takes, nil)
+			}
+			for _, take := range takes {
+				shift := l.rate[protocol.GroupOf(give)]
+				if take != nil {
+					shift -= l.rate[protocol.GroupOf(take)]
+				}
+				if top := max(load[high]-shift, load[to]+shift); top < best.top {
+					best = exchange{give, take, to, top}
+				}
 			}
 		}
 	}
-	return give, take, top
+	return best
+}
+
+// preferredAt returns the groups whose preferred master is on a node, without the system partition.
+func (l *loads) preferredAt(node string) []*messages.Assignment {
+	return slices.DeleteFunc(slices.Clone(l.cluster.groups[1:]), func(a *messages.Assignment) bool {
+		return a.GetReplicas()[0].GetNodeId() != node
+	})
 }
 
 // preferredOn returns an assignment with the replica on the given node first.

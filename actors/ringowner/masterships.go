@@ -77,10 +77,10 @@ func (ms *masterships) balance(ctx actor.Context) {
 		return
 	}
 	masters, wanted := ms.cluster.masters(), ms.wantedMasters()
-	started := 0
+	started, most := 0, ms.cluster.limits().TransfersMax
 	for i := range ms.cluster.groups {
 		g := protocol.GroupOf(ms.cluster.groups[(i+1)%len(ms.cluster.groups)])
-		if ms.inProgress >= ms.cfg.Limits.TransfersMax || started >= ms.cfg.Limits.TransfersMax {
+		if ms.inProgress >= most || started >= most {
 			return
 		}
 		if ms.isDue(g, masters[g], wanted[g]) {

@@ -2,6 +2,7 @@ package ringowner
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -21,6 +22,10 @@ type membership struct {
 	attempts map[string]attempt
 	// rejections maps each node whose newest entry the table rejected to the reason.
 	rejections map[string]string
+	// unregistered are the nodes that wait for the next batch. batch has the entries of the last one, until the next table
+	// shows which of them it took.
+	unregistered map[string]bool
+	batch        []*messages.Member
 }
 
 // attempt is an attempt to register a node.
@@ -30,20 +35,68 @@ type attempt struct {
 	// refused is the entry that the table rejected. It is not retried on the same table, unless it
 	// may replace another member.
 	refused *messages.Member
+	// batched is the entry that was last sent together with others. If the table skipped it, it is sent alone, for the reason.
+	batched *messages.Member
 }
 
 // registration returns the request that updates a node's entry in the table; nil: none is due.
 func (ms *membership) registration(member *messages.Member) *messages.RegisterMemberRequest {
 	id := member.GetNodeId()
-	if entry := ring.MemberByID(ms.cluster.table, id); proto.Equal(entry, member) || isOutdated(member, entry) {
+	if ms.isRegistered(member) {
 		return nil
 	}
 	last, replaces := ms.attempts[id], ms.replaced(member)
 	if last.refused != nil && proto.Equal(last.refused, member) && last.replaces == replaces {
 		return nil
 	}
-	ms.attempts[id] = attempt{replaces, last.refused}
+	ms.attempts[id] = attempt{replaces, last.refused, last.batched}
 	return &messages.RegisterMemberRequest{Member: member, Replaces: replaces}
+}
+
+// isRegistered reports whether the table has a node's entry, or a newer one.
+func (ms *membership) isRegistered(member *messages.Member) bool {
+	entry := ring.MemberByID(ms.cluster.table, member.GetNodeId())
+	return proto.Equal(entry, member) || isOutdated(member, entry)
+}
+
+func (ms *membership) registered(member *messages.Member) {
+	delete(ms.rejections, member.GetNodeId())
+	ms.observe(Event{Kind: Registered, Node: member.GetNodeId()})
+	ms.cfg.Logger.Info("member registered", "peer", member.GetNodeId(), "name", member.GetName(), "boot", member.GetBoot())
+}
+
+// batchMax limits a batch of registrations. Each node emits an event, and a turn's effects are limited.
+const batchMax = 64
+
+// awaitsBatch reports whether a node's entry goes to the table with the next batch. Each new table goes to all
+// nodes, so one table for each node would cost the square of their number.
+func (ms *membership) awaitsBatch(member *messages.Member) bool {
+	return len(ms.cluster.reports) >= protocol.ManyMembers && !proto.Equal(ms.attempts[member.GetNodeId()].batched, member)
+}
+
+// registerWaiting registers the nodes that wait for a batch.
+func (ms *membership) registerWaiting() *command {
+	batch := &messages.RegisterMembersRequest{}
+	for _, id := range slices.Sorted(maps.Keys(ms.unregistered)) {
+		member := ms.cluster.reports[id].GetMember()
+		if len(batch.GetMembers()) == batchMax {
+			break
+		}
+		delete(ms.unregistered, id)
+		if request := ms.registration(member); request != nil {
+			batch.Members = append(batch.Members, request)
+		}
+	}
+	if len(batch.GetMembers()) == 0 {
+		return nil
+	}
+	return newCommand(registerAll.Name(), batch, func() {
+		for _, request := range batch.GetMembers() {
+			member := request.GetMember()
+			ms.attempts[member.GetNodeId()] = attempt{replaces: request.GetReplaces(), batched: member}
+			ms.batch = append(ms.batch, member)
+		}
+	})
 }
 
 // replaced returns the silent member whose name a new node has taken. Empty: the name is
@@ -64,12 +117,10 @@ func (ms *membership) replaced(member *messages.Member) string {
 func (ms *membership) onRegistered(member *messages.Member, reply *messages.Reply) {
 	switch reply.GetCode() {
 	case messages.Code_CODE_OK:
-		delete(ms.rejections, member.GetNodeId())
-		ms.observe(Event{Kind: Registered, Node: member.GetNodeId()})
-		ms.cfg.Logger.Info("member registered", "peer", member.GetNodeId(), "name", member.GetName(), "boot", member.GetBoot())
+		ms.registered(member)
 	case messages.Code_CODE_REJECTED:
 		ms.rejections[member.GetNodeId()] = reply.GetRejection().GetMessage()
-		ms.attempts[member.GetNodeId()] = attempt{ms.attempts[member.GetNodeId()].replaces, member}
+		ms.attempts[member.GetNodeId()] = attempt{ms.attempts[member.GetNodeId()].replaces, member, member}
 		ms.observe(Event{Kind: RegisterRefused, Node: member.GetNodeId(), Detail: reply.GetRejection().GetCode()})
 		ms.cfg.Logger.Warn("member registration rejected", "peer", member.GetNodeId(), "name", member.GetName(),
 			"code", reply.GetRejection().GetCode(), "reason", reply.GetRejection().GetMessage())
@@ -78,8 +129,14 @@ func (ms *membership) onRegistered(member *messages.Member, reply *messages.Repl
 
 // onNewTable allows rejected entries to be tried again.
 func (ms *membership) onNewTable() {
+	for _, member := range ms.batch {
+		if ms.isRegistered(member) {
+			ms.registered(member)
+		}
+	}
+	ms.batch = nil
 	for id, a := range ms.attempts {
-		ms.attempts[id] = attempt{replaces: a.replaces}
+		ms.attempts[id] = attempt{replaces: a.replaces, batched: a.batched}
 	}
 }
 
@@ -88,7 +145,7 @@ func (ms *membership) onNewTable() {
 func (ms *membership) forgetMembers() *command {
 	for _, id := range ms.cluster.table.GetBlank() {
 		silent := ms.cluster.silentFor(id)
-		if ms.cluster.reporting(id) || silent < ms.cfg.Limits.ForgetAfter || replicasOn(ms.cluster.table, id) > 0 ||
+		if ms.cluster.reporting(id) || silent < ms.cfg.Limits.ForgetAfter || ms.cluster.replicasOn(id) > 0 ||
 			ms.cluster.memberState(id) != messages.StandingState_STANDING_STATE_UNSPECIFIED {
 			continue
 		}
@@ -150,7 +207,7 @@ func (ms *membership) removeMembers() *command {
 	for _, s := range ms.cluster.table.GetStandings() {
 		leaves := s.GetState() == messages.StandingState_STANDING_STATE_LEAVING
 		dead := s.GetState() == messages.StandingState_STANDING_STATE_DEAD && !ms.cluster.reporting(s.GetNodeId())
-		if !leaves && !dead || replicasOn(ms.cluster.table, s.GetNodeId()) > 0 ||
+		if !leaves && !dead || ms.cluster.replicasOn(s.GetNodeId()) > 0 ||
 			len(ms.cluster.table.GetMembers()) == 1 || !ms.isUnused(s.GetNodeId()) {
 			continue
 		}

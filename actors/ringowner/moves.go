@@ -126,7 +126,7 @@ func (mv *mover) startMoves() *command {
 			continue
 		}
 		a := mv.cluster.table.GetAssignments()[s.group]
-		if !s.reorder && (masters[s.group].ReplicaReport == nil || !traffic.admit(a, s, moveCost(masters[s.group]), mv.cfg.Limits)) {
+		if !s.reorder && (masters[s.group].ReplicaReport == nil || !traffic.admit(a, s, moveCost(masters[s.group]), mv.cluster.limits())) {
 			continue // a group cannot change without a master
 		}
 		request.Assignments = append(request.Assignments, assignmentFor(mv.cluster.table, s, request))

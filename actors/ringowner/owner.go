@@ -39,14 +39,15 @@ type owner struct {
 
 // parts is the state of an active owner. None of the parts refers to the owner.
 type parts struct {
-	client      *tableClient
-	cluster     *clusterState
-	planner     *planner
-	membership  *membership
-	mover       *mover
-	loads       *loads
-	masterships *masterships
-	upgrade     *upgrade
+	client       *tableClient
+	cluster      *clusterState
+	planner      *planner
+	membership   *membership
+	mover        *mover
+	loads        *loads
+	masterships  *masterships
+	upgrade      *upgrade
+	distribution *distribution
 
 	// nextCheck is when the owner next compares the reports with the table. Until busyUntil, it
 	// does so more often.
@@ -58,11 +59,15 @@ func newParts(e *env, client *tableClient) *parts {
 	p := &planner{env: e, cluster: c, sizes: &sizes{env: e, cluster: c}}
 	return &parts{
 		client: client, cluster: c, planner: p,
-		membership:  &membership{env: e, cluster: c, attempts: map[string]attempt{}, rejections: map[string]string{}},
-		mover:       &mover{env: e, cluster: c, planner: p, knownTargets: map[protocol.GroupID]knownTarget{}},
-		loads:       &loads{env: e, cluster: c, planner: p, rate: map[protocol.GroupID]float64{}, seen: map[protocol.GroupID]count{}},
-		masterships: &masterships{env: e, cluster: c, transfers: map[protocol.GroupID]*masterTransfer{}},
-		upgrade:     &upgrade{env: e, cluster: c},
+		membership: &membership{
+			env: e, cluster: c, attempts: map[string]attempt{}, rejections: map[string]string{},
+			unregistered: map[string]bool{},
+		},
+		mover:        &mover{env: e, cluster: c, planner: p, knownTargets: map[protocol.GroupID]knownTarget{}},
+		loads:        &loads{env: e, cluster: c, planner: p, rate: map[protocol.GroupID]float64{}, seen: map[protocol.GroupID]count{}},
+		masterships:  &masterships{env: e, cluster: c, transfers: map[protocol.GroupID]*masterTransfer{}},
+		upgrade:      &upgrade{env: e, cluster: c},
+		distribution: &distribution{env: e, cluster: c, sent: map[string]sentTable{}},
 	}
 }
 
@@ -151,7 +156,7 @@ func (o *owner) sendNextCommand() {
 		return
 	}
 	for _, due := range []func() *command{
-		o.mover.settleMoves, o.mover.settleSplits, o.mover.cancelMoves,
+		o.membership.registerWaiting, o.mover.settleMoves, o.mover.settleSplits, o.mover.cancelMoves,
 		o.membership.forgetMembers, o.membership.updateStates,
 		o.upgrade.raiseLevel, o.upgrade.finalize,
 		o.mover.startMoves, o.loads.exchangeMasters, o.mover.startSplits, o.mover.endPlan,
@@ -180,13 +185,16 @@ func (o *owner) onReport(ctx actor.Context, m *messages.NodeReport) {
 	}
 	switch epoch := o.cluster.table.GetEpoch(); {
 	case m.GetEpoch() < epoch:
-		o.sendTable(ctx, id)
+		o.distribution.catchUp(ctx, m)
 	case m.GetEpoch() > epoch:
 		o.client.stale = true
 	}
-	// One node registers at a time. The others follow with their next reports.
-	if o.client.mayChange() {
-		if request := o.membership.registration(m.GetMember()); request != nil {
+	switch member := m.GetMember(); {
+	case o.membership.isRegistered(member):
+	case o.membership.awaitsBatch(member):
+		o.membership.unregistered[id] = true
+	case o.client.mayChange():
+		if request := o.membership.registration(member); request != nil {
 			o.client.register(request)
 		}
 	}
@@ -210,6 +218,7 @@ func (o *owner) onAnswer(ctx actor.Context, a *answer) {
 
 // useTable makes a table the current one, and sends it to all members if it is new.
 func (o *owner) useTable(ctx actor.Context, table *messages.Table) {
+	before := o.cluster.table
 	newer := !o.hasTable() || table.GetEpoch() > o.cluster.table.GetEpoch()
 	o.cluster.setTable(table)
 	fault.Here(o.cfg.Faults, "ringowner.tableLoaded")
@@ -226,14 +235,5 @@ func (o *owner) useTable(ctx actor.Context, table *messages.Table) {
 	}
 	// Consequences of the change need not wait for the next interval.
 	o.nextCheck = min(o.nextCheck, o.now+int64(o.cfg.Limits.Interval)/4)
-	for _, m := range table.GetMembers() {
-		if r := o.cluster.reports[m.GetNodeId()]; r == nil || r.GetEpoch() < table.GetEpoch() {
-			o.sendTable(ctx, m.GetNodeId())
-		}
-	}
-}
-
-// sendTable sends the newest table to a node.
-func (o *owner) sendTable(ctx actor.Context, nodeID string) {
-	ctx.Send(actor.NewPID(nodeID, NodeName), &messages.TableUpdate{Table: o.cluster.table})
+	o.distribution.publish(ctx, before)
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -19,6 +20,8 @@ type planner struct {
 	goal *goal
 	// splitBlockedSince is since when something has prevented the splits of the goal; 0: nothing does.
 	splitBlockedSince int64
+	// newcomersSince is since when stable new members have waited for others that are not stable yet; 0: none do.
+	newcomersSince int64
 	// changedAt is when a group last moved or split; 0: none has under this owner.
 	changedAt int64
 }
@@ -48,10 +51,10 @@ func (p *planner) eligible(newcomers bool) []*messages.Member {
 	for _, m := range p.cluster.table.GetMembers() {
 		id := m.GetNodeId()
 		state := p.cluster.memberState(id)
-		if excluded(state) || state == messages.StandingState_STANDING_STATE_QUARANTINED && replicasOn(p.cluster.table, id) == 0 {
+		if excluded(state) || state == messages.StandingState_STANDING_STATE_QUARANTINED && p.cluster.replicasOn(id) == 0 {
 			continue
 		}
-		if replicasOn(p.cluster.table, id) == 0 && p.cluster.stableIn(id) > 0 && !(newcomers && p.cluster.reporting(id)) {
+		if p.cluster.replicasOn(id) == 0 && p.cluster.stableIn(id) > 0 && !(newcomers && p.cluster.reporting(id)) {
 			continue
 		}
 		all = append(all, m)
@@ -112,6 +115,7 @@ func (p *planner) keep(a *messages.Assignment) {
 	if p.goal == nil {
 		return
 	}
+	p.goal.reached = false // until the next table, it differs from the table
 	for _, part := range ring.Group(p.cluster.table, a.GetPartition()) {
 		p.goal.nodes[part.GetPartition()] = nodesOf(a.GetReplicas())
 	}
@@ -119,7 +123,9 @@ func (p *planner) keep(a *messages.Assignment) {
 
 // update adapts the planner to the newest table and reports.
 func (p *planner) update() {
-	p.sizes.update(len(p.replicaHolders()))
+	holders := p.replicaHolders()
+	p.sizes.update(len(holders))
+	p.noteNewcomers(holders)
 	if slices.ContainsFunc(p.cluster.groups, changing) {
 		p.changedAt = p.now
 	}
@@ -129,6 +135,24 @@ func (p *planner) update() {
 	case p.splitBlockedSince == 0:
 		p.splitBlockedSince = max(p.now, 1)
 	}
+}
+
+// noteNewcomers notes whether the nodes of a large cluster are becoming stable one after the other.
+func (p *planner) noteNewcomers(holders []*messages.Member) {
+	all := len(p.eligible(true))
+	isNew := func(m *messages.Member) bool { return isBlank(p.cluster.table, m.GetNodeId()) }
+	switch {
+	case all < protocol.ManyMembers || all == len(holders) || !slices.ContainsFunc(holders, isNew):
+		p.newcomersSince = 0
+	case p.newcomersSince == 0:
+		p.newcomersSince = max(p.now, 1)
+	}
+}
+
+// awaitsNewcomers reports whether splits and balancing moves wait for more new members. A plan for each of
+// them would split the groups too finely, and move them several times.
+func (p *planner) awaitsNewcomers() bool {
+	return p.newcomersSince != 0 && p.now-p.newcomersSince < int64(3*p.cfg.Limits.JoinStable)
 }
 
 // maySplit reports whether groups may split. An approved plan is applied first, and members that
@@ -142,7 +166,7 @@ func (p *planner) maySplit() bool {
 // members come first, because they make the groups smaller too.
 func (p *planner) dueSplits() (starts []uint64, reason string) {
 	switch {
-	case !p.maySplit():
+	case !p.maySplit() || p.awaitsNewcomers():
 	case len(p.plan().splits) > 0:
 		return p.plan().splits, fmt.Sprintf("%d nodes share the masterships", len(p.replicaHolders()))
 	case p.sizes.lasted(1):
@@ -190,6 +214,9 @@ func (p *planner) movesBlocked() string {
 	}
 	if !p.cluster.majorityReports() {
 		return "no majority of members is reporting to the ring owner"
+	}
+	if p.awaitsNewcomers() {
+		return "more new nodes are about to become stable"
 	}
 	if split := p.awaitedSplit(); split != "" {
 		return split

@@ -102,7 +102,7 @@ func TestOwnerSaysWhyANodeWaits(t *testing.T) {
 	c.join("d")
 	c.nodes["d"].member.Name = "name-b"
 	c.emit(c.reportOf("d"))
-	want(false, "one node at a time")
+	want(false, "has not registered it yet")
 	c.seconds(2)
 	want(false, `cannot use the name "name-b"`)
 	c.nodes["d"].member.Name = "d"

@@ -211,7 +211,7 @@ func (p *planner) spareNode(a *messages.Assignment) string {
 		if taken[id] || !p.cluster.mayReceive(id) {
 			continue
 		}
-		load := float64(replicasOn(p.cluster.table, id)) / float64(max(m.GetWeight(), 1))
+		load := float64(p.cluster.replicasOn(id)) / float64(max(m.GetWeight(), 1))
 		if zones[m.GetZone()] {
 			// Outweighs any load, so that a zone without a replica always wins.
 			load += 1e9

@@ -13,8 +13,8 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// tableBytesMax limits the encoded table, to about 100,000 replicas. Every change sends
-// the whole table, so it should stay far smaller.
+// tableBytesMax limits the encoded table, to about 100,000 replicas. Every node encodes and stores
+// all of it at each change, so it should stay far smaller.
 const tableBytesMax = actors.TurnBytesMax
 
 // The commands and queries of the ring's table, which is the actor ring/table on the
@@ -22,6 +22,8 @@ const tableBytesMax = actors.TurnBytesMax
 var (
 	// Register adds a node, or updates its name, addresses, boot or version.
 	Register = actors.NewCommand[*messages.RegisterMemberRequest, *messages.RingChange](ring.SystemKind, "Register")
+	// registerAll is Register for several nodes. It skips those that Register would reject.
+	registerAll = actors.NewCommand[*messages.RegisterMembersRequest, *messages.RingChange](ring.SystemKind, "RegisterAll")
 	// Move changes the targets of groups and their preferred masters, if the table is still the
 	// one that the plan was based on.
 	Move = actors.NewCommand[*messages.MoveRequest, *messages.RingChange](ring.SystemKind, "Move")
@@ -64,6 +66,7 @@ const (
 func Behavior() *actors.Behavior {
 	return actors.Define(ring.SystemKind, append(ringstore.Options(),
 		actors.On(Register, onceFormed(register)),
+		actors.On(registerAll, onceFormed(registerSeveral)),
 		actors.On(Move, move),
 		actors.On(Settle, onceFormed(settle)),
 		actors.On(Split, split),
@@ -143,6 +146,20 @@ func register(tx *actors.Tx[*messages.Table], m *messages.RegisterMemberRequest)
 	}
 	if other != nil {
 		replaceMember(tx, other, member)
+	}
+	return advance(table), nil
+}
+
+// registerSeveral registers nodes in one epoch. register changes nothing before it rejects a node.
+func registerSeveral(tx *actors.Tx[*messages.Table], m *messages.RegisterMembersRequest) (*messages.RingChange, error) {
+	table, epoch, changed := tx.State, tx.State.GetEpoch(), false
+	for _, request := range m.GetMembers() {
+		if change, err := register(tx, request); err == nil && change.GetEpoch() > epoch {
+			table.Epoch, changed = epoch, true
+		}
+	}
+	if !changed {
+		return &messages.RingChange{Epoch: epoch}, nil
 	}
 	return advance(table), nil
 }

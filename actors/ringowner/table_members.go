@@ -9,7 +9,7 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// formerMax limits the former members in the table, which is sent whole at every change. A node
+// formerMax limits the former members in the table, which every node stores at each change. A node
 // that was dropped from this list is still not a member: the table lists none of its replicas, so
 // they end when it returns.
 const formerMax = 1000

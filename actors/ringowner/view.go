@@ -20,10 +20,7 @@ func (o *owner) view(m *messages.OwnerAsk) *messages.OwnerView {
 		return v
 	}
 	if m.GetHealth() {
-		v.Epoch, v.Health = o.cluster.table.GetEpoch(), verdict(o.cluster, o.planner)
-		if v.GetHealth() != nil {
-			v.Health.Joining = joining(o.planner, o.membership)
-		}
+		v.Epoch, v.Health = o.cluster.table.GetEpoch(), o.health()
 		return v
 	}
 	if o.cluster.awaitsReports() {
@@ -59,6 +56,19 @@ func (o *owner) view(m *messages.OwnerAsk) *messages.OwnerView {
 		v.PlanId, v.Plan = o.planner.planned()
 	}
 	return v
+}
+
+// health returns the verdict. Any node may ask for it at any time, so a large cluster reuses it for a quarter of
+// the reports' interval.
+func (o *owner) health() *messages.ClusterHealth {
+	c := o.cluster
+	if c.assessed == nil || len(c.table.GetMembers()) < protocol.ManyMembers || o.now-c.assessedAt >= int64(o.cfg.Limits.Interval)/4 {
+		c.assessed, c.assessedAt = verdict(c, o.planner), o.now
+		if c.assessed != nil {
+			c.assessed.Joining = joining(o.planner, o.membership)
+		}
+	}
+	return c.assessed
 }
 
 // addMove adds the move of a group, once for each partition.
@@ -104,7 +114,7 @@ func viewMembers(c *clusterState, v *messages.OwnerView, masters map[protocol.Gr
 		id := m.GetNodeId()
 		view := &messages.OwnerMember{
 			NodeId: id, State: c.memberState(id), Silent: !c.reporting(id),
-			Replicas: uint32(replicasOn(c.table, id)), Masters: mastered[id], Failures: uint32(c.failures(id)),
+			Replicas: uint32(c.replicasOn(id)), Masters: mastered[id], Failures: uint32(c.failures(id)),
 		}
 		if view.GetReplicas() == 0 || c.contactOf(id).interruptions > 0 {
 			view.SettlesMs = uint64(c.stableIn(id).Milliseconds())
@@ -129,7 +139,7 @@ func verdict(c *clusterState, p *planner) *messages.ClusterHealth {
 	for _, m := range c.table.GetMembers() {
 		if id := m.GetNodeId(); c.reporting(id) {
 			in.Reports[id] = c.reports[id].NodeReport
-			in.Fresh[id] = replicasOn(c.table, id) == 0 && c.now-c.contactOf(id).since < int64(c.cfg.Limits.ReportAge)
+			in.Fresh[id] = c.replicasOn(id) == 0 && c.now-c.contactOf(id).since < int64(c.cfg.Limits.ReportAge)
 		}
 	}
 	in.Plan = p.plan().nodes

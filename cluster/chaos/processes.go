@@ -36,6 +36,8 @@ type ProcessConfig struct {
 	Nodes, Partitions, Replicas int
 	// Flags are additional flags for each node.
 	Flags []string
+	// FlagsOf returns further flags for one node, such as its zone. Nodes count from 1. It may be nil.
+	FlagsOf func(node int) []string
 	// Record makes the nodes write their turns to a file in Dir, with which a run checks kinds that have
 	// sends, timers or tasks. It has no effect if Dir has the data of an earlier cluster.
 	Record bool
@@ -70,6 +72,7 @@ type Processes struct {
 
 // process is one node.
 type process struct {
+	number            int
 	name              string
 	api, peer, gossip string
 	dir               string
@@ -117,7 +120,7 @@ func (p *Processes) add(ctx context.Context) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.count++
-	n.name = nodeName(p.count)
+	n.number, n.name = p.count, nodeName(p.count)
 	n.dir = filepath.Join(p.cfg.Dir, n.name)
 	p.nodes = append(p.nodes, n)
 	return os.MkdirAll(n.dir, 0o700)
@@ -277,13 +280,16 @@ func (p *Processes) flags(n *process) []string {
 	if p.cfg.Namespaces != nil {
 		flags = append(flags, "--insecure") // nobody else is in these networks
 	}
-	return append(flags, p.cfg.Flags...)
+	flags = append(flags, p.cfg.Flags...)
+	if p.cfg.FlagsOf != nil {
+		flags = append(flags, p.cfg.FlagsOf(n.number)...)
+	}
+	return flags
 }
 
 // expect is how many nodes form the cluster; later nodes join it.
 func (p *Processes) expect(n *process) int {
-	number, err := strconv.Atoi(strings.TrimPrefix(n.name, "n"))
-	if err != nil || number > p.cfg.Nodes {
+	if n.number > p.cfg.Nodes {
 		return 0
 	}
 	return p.cfg.Nodes

@@ -37,5 +37,6 @@
 //
 // A peer is down when its connection breaks and an immediate second dial fails, or when it has
 // acknowledged nothing for [Config.Silence], of which a stall of this process counts for two thirds at
-// most. Messages to a peer that is down are dropped immediately, because they would be outdated later.
+// most. Messages to a peer that is down are dropped immediately, because they would be outdated later. With more than
+// six peers, links without messages rest, and expect no acknowledgement until their next ping.
 package transport

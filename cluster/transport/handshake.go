@@ -157,6 +157,7 @@ func (t *Transport) hello(want string, lane Lane) *messages.LinkHello {
 		Types:       t.types.Names(),
 		Level:       skewLevel(t.config.Level),
 		NewestLevel: t.config.Level,
+		Rests:       true,
 		Behaviors:   t.config.Behaviors,
 		Schedules:   t.config.Schedules,
 	}

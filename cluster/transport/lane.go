@@ -27,9 +27,9 @@ type lane struct {
 	// before is closed when an earlier lane of this kind has ended; nil: there is none.
 	before <-chan struct{}
 	ended  chan struct{}
-	// kick has capacity for one signal: try to connect now.
-	kick  chan struct{}
-	queue queue
+	// kick and check have capacity for one signal: try to connect now; send a ping now.
+	kick, check chan struct{}
+	queue       queue
 
 	// mu guards link.
 	mu   sync.Mutex

@@ -25,10 +25,11 @@ func (c *stalledConn) Read(b []byte) (int, error) {
 }
 
 func TestOwnStallIsNoSilence(t *testing.T) {
-	if n, err := (patientReader{&stalledConn{expired: 1}, time.Second}).Read(make([]byte, 8)); n != 3 || err != nil {
+	if n, err := (&pinger{conn: &stalledConn{expired: 1}, silence: time.Second}).Read(make([]byte, 8)); n != 3 || err != nil {
 		t.Errorf("after one stall: %d bytes, %v; want the acknowledgement", n, err)
 	}
-	if _, err := (patientReader{&stalledConn{expired: 2}, time.Second}).Read(make([]byte, 8)); !errors.Is(err, os.ErrDeadlineExceeded) {
+	silent := &pinger{conn: &stalledConn{expired: 2}, silence: time.Second}
+	if _, err := silent.Read(make([]byte, 8)); !errors.Is(err, os.ErrDeadlineExceeded) {
 		t.Errorf("a silent peer: %v, want a timeout", err)
 	}
 }

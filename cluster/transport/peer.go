@@ -45,8 +45,9 @@ type peer struct {
 	received  atomic.Uint64
 	dropped   [reasonCount]atomic.Uint64
 	// logged is when a drop for each reason was last logged, in Unix nanoseconds.
-	logged [reasonCount]atomic.Int64
-	rtt    atomic.Int64
+	logged    [reasonCount]atomic.Int64
+	rtt       atomic.Int64
+	roundTrip roundTrip
 }
 
 var (
@@ -138,6 +139,7 @@ func (p *peer) open(kind Lane) *lane {
 		before: p.ended[kind],
 		ended:  make(chan struct{}),
 		kick:   make(chan struct{}, 1),
+		check:  make(chan struct{}, 1),
 		queue: queue{
 			types: p.t.types, pool: &p.t.pool,
 			bytesMax: p.t.config.QueueBytes, frameMax: p.t.config.FrameBytes,

@@ -33,7 +33,10 @@ func (t *Transport) receive(in *inbound) error {
 		decoder: decoder{types: types, elementsMax: t.config.ElementsMax},
 		senders: make(map[string]*actor.PID),
 	}
-	acks := &acknowledger{conn: in.conn, t: t, peer: p.id, lane: r.lane}
+	acks := &acknowledger{conn: in.conn, t: t, peer: p.id, lane: r.lane, silence: inboundSilenceFactor * t.config.Silence}
+	if in.hello.GetRests() {
+		acks.silence += restMax
+	}
 	records := newRecordReader(acks, t.config.FrameBytes, readBuffer)
 	for {
 		kind, body, err := records.next()
@@ -116,6 +119,8 @@ type acknowledger struct {
 	conn net.Conn
 	peer string
 	lane Lane
+	// silence is how long the connection may carry nothing.
+	silence time.Duration
 	// now is the time of the newest read, last the time of the newest acknowledgement.
 	now, last time.Time
 }
@@ -125,13 +130,19 @@ func (a *acknowledger) Read(b []byte) (int, error) {
 	if a.now.IsZero() {
 		a.now = time.Now()
 	}
-	a.conn.SetReadDeadline(a.now.Add(inboundSilenceFactor * a.t.config.Silence))
+	a.conn.SetReadDeadline(a.now.Add(a.silence))
 	n, err := a.conn.Read(b)
 	a.now = time.Now()
-	if err == nil && a.now.Sub(a.last) >= a.t.config.Heartbeat*3/2 {
+	if err == nil && a.now.Sub(a.last) >= a.t.config.Heartbeat*3/2 && !startsWithPing(b[:n]) {
 		err = a.send(0)
 	}
 	return n, err
+}
+
+// startsWithPing reports whether some bytes look like the start of a ping, which gets an answer anyway. A wrong
+// guess only leaves the acknowledgement to the next read.
+func startsWithPing(b []byte) bool {
+	return len(b) > 2 && b[0] <= 1+binary.MaxVarintLen64 && b[1] == kindPing
 }
 
 // send acknowledges a ping, or received bytes in general with 0.

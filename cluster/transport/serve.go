@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"net"
 	"os"
-	"sync/atomic"
 	"time"
 )
 
@@ -21,7 +20,14 @@ func (l *lane) serve(k *link) error {
 	release := context.AfterFunc(l.ctx, func() { k.conn.Close() })
 	defer release()
 
-	ping := &pinger{rtt: &l.peer.rtt}
+	if l.kind == Fast {
+		l.t.linked.Add(1)
+		defer l.t.linked.Add(-1)
+	}
+	ping := &pinger{conn: k.conn, silence: l.t.config.Silence, mayRest: k.hello.GetRests(), rtt: &l.peer.rtt}
+	if l.kind == Fast {
+		ping.shortest = &l.peer.roundTrip
+	}
 	failed := make(chan error, 1)
 	go func() { failed <- l.readAcks(k.conn, ping) }()
 	l.up()
@@ -41,7 +47,8 @@ func (l *lane) serve(k *link) error {
 //
 // On a busy link, a ping goes with the next envelopes, so that it causes no wake-up of
 // its own. A silent link gets a separate ping per heartbeat. A busy link is rarely
-// checked for silence, because a timer wakes up the process even if it is reset.
+// checked for silence, because a timer wakes up the process even if it is reset. A link
+// that may rest gets far fewer pings; see restInterval.
 func (l *lane) write(conn net.Conn, ping *pinger, failed chan error) error {
 	beat := l.t.config.Heartbeat
 	silent := time.NewTimer(beat)
@@ -55,6 +62,8 @@ func (l *lane) write(conn net.Conn, ping *pinger, failed chan error) error {
 			case <-l.queue.wake:
 			case <-silent.C:
 				alone = true
+			case <-l.check:
+				alone = true
 			case err := <-failed:
 				failed <- err
 				return nil
@@ -62,15 +71,21 @@ func (l *lane) write(conn net.Conn, ping *pinger, failed chan error) error {
 			continue
 		}
 		buffers := make(net.Buffers, 0, len(b.chunks)+1)
-		next := beat
+		next, between, rest := beat, beat, l.restInterval(ping)
+		if rest > 0 {
+			next, between = rest, 2*beat
+		}
 		if len(b.chunks) > 0 {
 			// Longer than a heartbeat, but the ping's answer can still arrive before the silence
 			// counts as a failure.
 			next = l.t.config.Silence * 3 / 5
 		}
-		if now := time.Now(); alone || now.Sub(pinged) >= beat {
-			buffers = append(buffers, ping.next(small[:0], now))
+		if now := time.Now(); alone || now.Sub(pinged) >= between {
+			buffers = append(buffers, ping.next(small[:0], now, rest > 0))
 			pinged, alone = now, false
+			if rest > 0 {
+				next = rest // its answer also shows that the envelopes have arrived
+			}
 		}
 		err := l.writeBatch(conn, b, b.appendTo(buffers))
 		l.queue.done(b)
@@ -79,6 +94,32 @@ func (l *lane) write(conn net.Conn, ping *pinger, failed chan error) error {
 		}
 		silent.Reset(next)
 	}
+}
+
+const (
+	// watchedLinks is the most links that a node pings at every heartbeat.
+	watchedLinks = 6
+	// restPerLink makes the resting links of a node send two pings a second together, however many they are.
+	restPerLink = 500 * time.Millisecond
+	// restMax keeps a link in the tables of firewalls.
+	restMax = time.Minute
+)
+
+// restInterval returns the time between two pings while the lane has no messages; 0: it does not rest.
+//
+// In a large cluster, most pairs of nodes share no group, and pings between them would be most of what an idle node
+// does. A resting link still breaks at once if the peer's process ends. If its machine fails, the link breaks one
+// Config.Silence after the next message, or after [Transport.Check].
+func (l *lane) restInterval(ping *pinger) time.Duration {
+	switch links := time.Duration(l.t.linked.Load()); {
+	case !ping.mayRest:
+		return 0
+	case l.kind != Fast:
+		return restMax
+	case links > watchedLinks:
+		return min(links*restPerLink, restMax)
+	}
+	return 0
 }
 
 func (l *lane) writeBatch(conn net.Conn, b batch, buffers net.Buffers) error {
@@ -108,7 +149,7 @@ func (l *lane) writeBatch(conn net.Conn, b batch, buffers net.Buffers) error {
 func (l *lane) readAcks(conn net.Conn, ping *pinger) error {
 	defer conn.Close()
 	// An acknowledgement has at most 12 bytes.
-	r := newRecordReader(patientReader{conn, l.t.config.Silence}, 64, 64)
+	r := newRecordReader(ping, 64, 64)
 	for {
 		kind, body, err := r.next()
 		if errors.Is(err, os.ErrDeadlineExceeded) {
@@ -122,44 +163,5 @@ func (l *lane) readAcks(conn net.Conn, ping *pinger) error {
 				ping.answered(number)
 			}
 		}
-	}
-}
-
-// patientReader fails once a connection has been silent for some time in which this process ran. A process that
-// was stopped or starved finds its deadline expired, although it has sent no ping and read no answer. So the last
-// part of the time starts only when the process has noticed the end of the first.
-type patientReader struct {
-	conn    net.Conn
-	silence time.Duration
-}
-
-// Read implements io.Reader.
-func (r patientReader) Read(b []byte) (int, error) {
-	last := r.silence / 3 // on a healthy link, an acknowledgement arrives before that part
-	r.conn.SetReadDeadline(time.Now().Add(r.silence - last))
-	n, err := r.conn.Read(b)
-	if n > 0 || !errors.Is(err, os.ErrDeadlineExceeded) {
-		return n, err
-	}
-	r.conn.SetReadDeadline(time.Now().Add(last))
-	return r.conn.Read(b)
-}
-
-// pinger numbers pings and measures the round trip time.
-type pinger struct {
-	number atomic.Uint64
-	sentAt atomic.Int64
-	rtt    *atomic.Int64
-}
-
-func (p *pinger) next(b []byte, now time.Time) []byte {
-	p.sentAt.Store(now.UnixNano())
-	return appendRecord(b, kindPing, p.number.Add(1))
-}
-
-func (p *pinger) answered(number uint64) {
-	sentAt := p.sentAt.Load()
-	if number != 0 && number == p.number.Load() {
-		p.rtt.Store(time.Now().UnixNano() - sentAt)
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/asynkron/protoactor-go/actor"
 
 	"github.com/ringmaster/ringmaster/cluster/internal/loglimit"
+	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
 // Transport manages a node's links. Its methods may be called from any goroutine, but a callback must not call Close.
@@ -30,6 +31,8 @@ type Transport struct {
 	// running counts the transport's goroutines.
 	running sync.WaitGroup
 
+	// linked counts the fast lanes that are connected.
+	linked   atomic.Int64
 	counters counters
 	refusals loglimit.Limiter[refusalKey]
 
@@ -149,6 +152,24 @@ func (t *Transport) Connect(nodeID string) {
 		p.lane(Fast)
 		p.kick()
 	}
+}
+
+// Check pings a node now. Call it when something else suggests that the node has failed: a resting link would
+// notice that much later.
+func (t *Transport) Check(nodeID string) {
+	if p, ok := t.known.Load(nodeID); ok {
+		if l := p.(*peer).lanes[Fast].Load(); l != nil {
+			sched.Notify(l.check)
+		}
+	}
+}
+
+// RoundTrip returns the shortest round trip to a node during the last minute or two; 0: unknown.
+func (t *Transport) RoundTrip(nodeID string) time.Duration {
+	if p, ok := t.known.Load(nodeID); ok {
+		return time.Duration(p.(*peer).roundTrip.value.Load())
+	}
+	return 0
 }
 
 // Forget closes the links to a former member. A message to it opens them again. Notify

@@ -62,6 +62,8 @@ func (d *Directory) GossipEvent(e gossip.Event) {
 		d.parts.Links.Connect(m.NodeID)
 	case m.State == gossip.Left && ring.MemberByID(d.Table(), m.NodeID) == nil:
 		d.parts.Links.Forget(m.NodeID)
+	default:
+		d.parts.Links.Check(m.NodeID)
 	}
 }
 

@@ -25,7 +25,7 @@ func TestBlockingHandlerLosesTheLoop(t *testing.T) {
 	l := loop.New()
 	ticks, stuck := make(chan struct{}, 1000), make(chan string, 10)
 	r := Start(Config{
-		Loops: []*loop.Loop{l},
+		Loops:    []*loop.Loop{l},
 		Interval: time.Millisecond,
 		Tick: func() {
 			select {

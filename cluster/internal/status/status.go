@@ -20,6 +20,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/storage"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/memory"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -59,8 +60,8 @@ type Reader struct {
 	// ready is closed when the node can serve for the first time.
 	ready     chan struct{}
 	readyOnce sync.Once
-	// nextSample is when Tick samples the loads next.
-	nextSample time.Time
+	// nextSample is when Tick samples the loads next, and nextCheck when it checks again whether the node is ready.
+	nextSample, nextCheck time.Time
 }
 
 // New returns the reader of a node's status.
@@ -78,12 +79,25 @@ func (r *Reader) Tick(now time.Time) {
 	select {
 	case <-r.ready:
 	default:
+		if now.Before(r.nextCheck) {
+			return
+		}
+		r.nextCheck = now.Add(checkInterval(len(r.cfg.Gossip.Members())))
 		r.cfg.Engine.Status(func(s *node.Status) {
 			if len(r.combine(s).Unready()) == 0 {
 				r.readyOnce.Do(func() { close(r.ready) })
 			}
 		})
 	}
+}
+
+// checkInterval is the time between two checks of a node that is not ready yet. Each asks the ring owner, and costs both in
+// proportion to the members. When many nodes start together, checks at every tick would leave the owner no time to admit them.
+func checkInterval(members int) time.Duration {
+	if members < protocol.ManyMembers {
+		return 0
+	}
+	return time.Duration(members) * 40 * time.Millisecond
 }
 
 // Status returns the node's status. It waits for the engine until the context ends, and briefly for

@@ -107,8 +107,8 @@ func (s *Settings) placementFlags(g cli.FlagGroup) {
 		"uninterrupted uptime before a node receives replicas; same value on all nodes", cli.NonZero)
 	g.Add("move-rate", cli.RateFlag(&s.ReplicaLimits.SnapshotRate),
 		"data that this node sends to new replicas per second; 0: 32MiB; default unit: MiB")
-	g.Add("moves-max", cli.Default(&s.MovesMax, cluster.DefaultMovesMax),
-		"maximum concurrent moves of groups, cluster-wide; same value on all nodes", cli.NonZero)
+	g.Add("moves-max", &s.MovesMax,
+		"maximum concurrent moves of groups, cluster-wide; 0: a quarter of the nodes, at least 4; same value on all nodes")
 	g.Add("split-size", cli.SizeFlag(cli.Default(&s.SplitBytes, cluster.DefaultSplitBytes), 1<<20),
 		"size above which groups of partitions split, such as 4GiB; default unit: MiB; same value on all nodes", cli.NonZero)
 }
@@ -155,7 +155,7 @@ func (s *Settings) actorLimitFlags(g cli.FlagGroup) {
 	g.Add("idle-after", cli.Default(&replicas.IdleAfter, 10*time.Minute),
 		"how long an idle actor stays in memory, unless its behavior decides")
 	g.Add("queued-requests-max", cli.Default(&replicas.QueuedRequests, 8192), "maximum pending requests per partition")
-	g.Add("loops", cli.Default(&s.Loops, 0), "goroutines that run groups; 0: one for each core from six cores on, else 1")
+	g.Add("loops", &s.Loops, "goroutines that run groups; 0: one for each core from six cores on, else 1")
 	g.Add("workers-max", cli.Default(&s.Workers, 1024), "maximum slow handlers that run at a time")
 	g.Add("tasks-max", cli.Default(&s.Works, 256), "maximum tasks that run at a time; one task name gets three quarters")
 }

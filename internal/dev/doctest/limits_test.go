@@ -64,7 +64,9 @@ var limitSections = []limitSection{
 		title:  "Node",
 		intro:  "Fields of {{cluster.Config}}. A cluster has at most $partitionsMax partitions with at most $replicasMax replicas each.",
 		folder: "cluster", typ: "Config",
-		except: []string{"Expect", "TraceSample", "DebugClockOffset", "DebugClockDrift", "Memory", "MemTableBytes", "CacheBytes"},
+		except: []string{
+			"Expect", "TraceSample", "DebugClockOffset", "DebugClockDrift", "Memory", "MemTableBytes", "CacheBytes", "MovesMax", "Loops",
+		},
 	},
 	{
 		title:  "Scheduled backups",
@@ -82,7 +84,7 @@ var limitSections = []limitSection{
 	},
 	{
 		title: "Ring owner", intro: "These are fixed, except for the one with a flag. [Node](#node) has the ring owner's other settings.",
-		folder: "actors/ringowner", typ: "Limits", except: []string{"MovesMax", "SplitBytes", "ReplaceAfter", "FinalizeAfter"},
+		folder: "actors/ringowner", typ: "Limits", except: []string{"MovesMax", "TransfersMax", "SplitBytes", "ReplaceAfter", "FinalizeAfter"},
 	},
 	{title: "Supervision", intro: "The restarts of the engine's own actors. These are fixed.", folder: "actors/supervisor", typ: "Policy"},
 	{

@@ -63,19 +63,12 @@ func BenchmarkInactive(b *testing.B) {
 // BenchmarkIdle reports the most CPU time and memory that a node of an idle cluster uses.
 func BenchmarkIdle(b *testing.B) {
 	n := start(b, cluster.DefaultPartitions)
-	pause(*warmup)
-	before := map[string]time.Duration{}
+	_, cpu := n.idleCPU()
+	memory := int64(0)
 	for _, name := range n.Nodes() {
-		before[name] = n.usage(name).CPU
+		memory = max(memory, n.usage(name).Resident)
 	}
-	period := 3 * *duration
-	pause(period)
-	cpu, memory := time.Duration(0), int64(0)
-	for name, used := range before {
-		u := n.usage(name)
-		cpu, memory = max(cpu, u.CPU-used), max(memory, u.Resident)
-	}
-	b.ReportMetric(100*cpu.Seconds()/period.Seconds(), "%core")
+	b.ReportMetric(cpu, "%core")
 	b.ReportMetric(float64(memory>>20), "MiB")
 }
 

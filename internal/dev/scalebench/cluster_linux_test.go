@@ -5,6 +5,7 @@ import (
 	"flag"
 	"net/http"
 	"slices"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -21,19 +22,29 @@ type nodes struct {
 	*chaos.Processes
 	b   *testing.B
 	dir string
+	// callers is the number of callers in write.
+	callers int
+	// failed is the first error of a call of count.
+	failed atomic.Pointer[error]
 }
 
 // start starts three nodes and waits until they serve.
 func start(b *testing.B, partitions int, flags ...string) *nodes {
 	b.Helper()
+	return startNodes(b, 3, partitions, func(int) []string { return flags })
+}
+
+// startNodes is start for any number of nodes, each with its own flags. They count from 1.
+func startNodes(b *testing.B, count, partitions int, flagsOf func(node int) []string) *nodes {
+	b.Helper()
 	if *program == "" {
 		b.Skip("needs -program")
 	}
-	n := &nodes{b: b, dir: b.TempDir()}
+	n := &nodes{b: b, dir: b.TempDir(), callers: *callers}
 	defaults := []string{"--join-stable=10s", "--replace-after=5m", "--allow-chaos=false"}
 	var err error
 	n.Processes, err = chaos.StartProcesses(b.Context(), chaos.ProcessConfig{
-		Program: *program, Dir: n.dir, Nodes: 3, Partitions: partitions, Flags: append(defaults, flags...),
+		Program: *program, Dir: n.dir, Nodes: count, Partitions: partitions, Flags: defaults, FlagsOf: flagsOf,
 	})
 	b.Cleanup(func() { n.check(n.Close()) })
 	n.check(err)
@@ -49,9 +60,17 @@ func (n *nodes) check(err error) {
 	}
 }
 
+func (n *nodes) checkLoad() {
+	n.b.Helper()
+	if err := n.failed.Load(); err != nil {
+		n.b.Fatalf("a call failed: %v", *err)
+	}
+}
+
 func (n *nodes) until(what string, limit time.Duration, done func() bool) {
 	n.b.Helper()
 	for began := time.Now(); !done(); pause(min(100*time.Millisecond+time.Since(began)/50, time.Second)) {
+		n.checkLoad()
 		if time.Since(began) > limit {
 			n.b.Fatalf("waited %v for %s", limit, what)
 		}
@@ -63,17 +82,23 @@ func pause(d time.Duration) { <-time.NewTimer(d).C }
 
 func (n *nodes) whole() bool { return n.Whole(n.b.Context()) }
 
-// balanced reports whether nothing moves, and each node masters its share to within a quarter.
-func (n *nodes) balanced() bool {
-	request, err := http.NewRequestWithContext(n.b.Context(), http.MethodGet, "http://"+n.Addresses()[0]+"/v1/rebalance", nil)
+// placement returns the ring owner's view, from the second node. The first may be down.
+func (n *nodes) placement() (view apitypes.RebalanceView, ok bool) {
+	request, err := http.NewRequestWithContext(n.b.Context(), http.MethodGet, "http://"+n.Addresses()[1]+"/v1/rebalance", nil)
 	n.check(err)
 	response, err := http.DefaultClient.Do(request)
 	if err != nil {
-		return false
+		return view, false
 	}
 	defer response.Body.Close()
-	var view apitypes.RebalanceView
-	if json.NewDecoder(response.Body).Decode(&view) != nil || len(view.Members) != len(n.Nodes()) || len(view.Moves) > 0 {
+	err = json.NewDecoder(response.Body).Decode(&view)
+	return view, err == nil && response.StatusCode == http.StatusOK
+}
+
+// balanced reports whether nothing moves, and each node masters its share to within a quarter.
+func (n *nodes) balanced() bool {
+	view, ok := n.placement()
+	if !ok || len(view.Members) != len(n.Nodes()) || len(view.Moves) > 0 {
 		return false
 	}
 	return !slices.ContainsFunc(view.Members, func(m apitypes.OwnerMemberView) bool {

@@ -57,7 +57,7 @@ func (n *nodes) write(keys, size, rate int) (l *load.Load, stop func()) {
 	if rate > 0 {
 		l.Pace(rate, start)
 	} else {
-		for range *callers {
+		for range n.callers {
 			l.Chain(start)
 		}
 	}

@@ -40,7 +40,7 @@ var dependencies = []dependency{
 	},
 	{
 		"github.com/cespare/xxhash/v2",
-		[]string{"actors/...", "cluster/...", "cmd/internal/simdriver", "internal/crashes"},
+		[]string{"actors/...", "cluster/...", "cmd/internal/simdriver", "internal/crashes", "internal/protocol"},
 		nil,
 		"a fast, stable hash for ring positions and request digests",
 	},

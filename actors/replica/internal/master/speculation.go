@@ -45,7 +45,8 @@ func (m *Master) speculate() {
 	s.failing = failing.NewList(env, state, ledger.answer)
 	s.outbox = outbox.New(env, state, s.failing)
 	s.tasks = tasks.New(tasks.Config{
-		Env: env, State: state, Clock: m.clock, Failing: s.failing, Pool: m.host.Tasks, Permits: m.host.Permits, Behavior: m.kinds.behaviorOf,
+		Env: env, State: state, Clock: m.clock, Failing: s.failing, Pool: m.host.Tasks, Permits: m.host.Permits,
+		Behavior: m.kinds.behaviorOf,
 	})
 	s.recorder = &recorder{
 		env: env, ledger: ledger, clock: m.clock, pipeline: s.pipeline, active: s.active, sets: s.sets,

@@ -191,7 +191,9 @@ func (ps *Permits) Ask() {
 		return
 	}
 	req := &permitRequest{sentAt: cfg.Steady()}
-	ask := &messages.AskPermits{NodeId: cfg.NodeID, Limiter: ps.limiter, Held: ps.held(req.sentAt), OtherHolders: uint32(len(cfg.GroupLoops))}
+	ask := &messages.AskPermits{
+		NodeId: cfg.NodeID, Limiter: ps.limiter, Held: ps.held(req.sentAt), OtherHolders: uint32(len(cfg.GroupLoops)),
+	}
 	for _, lt := range ps.tasks {
 		if wanted := ps.wanted(lt, req); wanted != nil {
 			ask.Wanted = append(ask.Wanted, wanted)

@@ -20,6 +20,7 @@ import (
 type link struct {
 	cfg    *Config
 	audit  *auditor
+	routes *routes
 	conn   net.Conn
 	frames *wire.FrameReader
 	// caller is the client. A change of the access rules replaces it.

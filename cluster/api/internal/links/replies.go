@@ -96,7 +96,7 @@ func (l *link) write() {
 			return
 		}
 		var err error
-		if now := l.cfg.Engine.Route(); now != route {
+		if now := l.routes.current(l.cfg.Engine.Route()); now != route {
 			route = now
 			buf, err = sendFrames(l.send, buf, route, taken)
 		} else if len(taken) > 0 || pong {

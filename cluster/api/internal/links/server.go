@@ -81,8 +81,9 @@ type Limits struct {
 
 // Server serves the links of one node. Its methods are safe for concurrent use.
 type Server struct {
-	cfg   Config
-	audit auditor
+	cfg    Config
+	audit  auditor
+	routes routes
 	// watching is the goroutine that sends new routes to links. stopWatch ends it, and linked wakes
 	// it for a new link.
 	watching  sync.WaitGroup
@@ -119,7 +120,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	l := &link{
-		cfg: &s.cfg, audit: &s.audit, polls: make(map[*longPoll]struct{}), live: make(map[*liveRequest]struct{}),
+		cfg: &s.cfg, routes: &s.routes, audit: &s.audit, polls: make(map[*longPoll]struct{}), live: make(map[*liveRequest]struct{}),
 		wake: make(chan struct{}, 1), drained: make(chan struct{}, 1),
 	}
 	c := s.cfg.Callers.Of(r.Context())
@@ -224,7 +225,7 @@ func (s *Server) watchRoute(ctx context.Context) {
 		case <-s.linked:
 		case <-due:
 		}
-		route := s.cfg.Engine.Route()
+		route := s.routes.current(s.cfg.Engine.Route())
 		s.mu.Lock()
 		idle = len(s.links) == 0
 		if route != last {

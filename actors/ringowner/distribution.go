@@ -1,0 +1,55 @@
+package ringowner
+
+import (
+	"github.com/asynkron/protoactor-go/actor"
+
+	"github.com/ringmaster/ringmaster/internal/protocol"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// distribution sends the table to the nodes. A node that has the previous table gets only the change, so the
+// traffic of a move does not grow with the table.
+type distribution struct {
+	*env
+	cluster *clusterState
+	// sent maps each node to the newest table that was sent to it.
+	sent map[string]sentTable
+}
+
+type sentTable struct {
+	epoch uint64
+	at    int64
+}
+
+// publish sends a new table to all members that lack it. before is the previous one, or nil.
+func (d *distribution) publish(ctx actor.Context, before *messages.Table) {
+	table, sent := d.cluster.table, d.sent
+	d.sent = map[string]sentTable{}
+	var change *messages.TableUpdate
+	if before != nil {
+		change = &messages.TableUpdate{Change: protocol.DiffTables(before, table)}
+	}
+	for _, m := range table.GetMembers() {
+		switch id, r := m.GetNodeId(), d.cluster.reports[m.GetNodeId()]; {
+		case r != nil && r.GetEpoch() >= table.GetEpoch():
+		case r != nil && r.GetTakesChanges() && before != nil && max(r.GetEpoch(), sent[id].epoch) == before.GetEpoch():
+			d.send(ctx, id, change)
+		default:
+			d.send(ctx, id, &messages.TableUpdate{Table: table})
+		}
+	}
+}
+
+// catchUp sends the whole table to a node that has reported an older one, unless the report may have crossed
+// the change on the way.
+func (d *distribution) catchUp(ctx actor.Context, r *messages.NodeReport) {
+	id := r.GetMember().GetNodeId()
+	if last, ok := d.sent[id]; !ok || !r.GetTakesChanges() || d.now-last.at >= int64(d.cfg.Limits.Interval)/2 {
+		d.send(ctx, id, &messages.TableUpdate{Table: d.cluster.table})
+	}
+}
+
+func (d *distribution) send(ctx actor.Context, node string, m *messages.TableUpdate) {
+	d.sent[node] = sentTable{d.cluster.table.GetEpoch(), d.now}
+	ctx.Send(actor.NewPID(node, NodeName), m)
+}
