@@ -93,6 +93,10 @@ type Config struct {
 	// Zone is the node's failure domain (rack, data center). Replicas are spread across
 	// zones. Default: none.
 	Zone string
+	// MasterZones lists the zones where masters belong, the best first. Each group's master is in the first
+	// of them that has a running replica of it. All nodes should have the same list; that of most nodes applies.
+	// Default: none, so masters spread over all nodes.
+	MasterZones []string
 	// Weight is the node's capacity relative to other nodes. Default 1.
 	Weight uint32
 
@@ -188,8 +192,8 @@ type Config struct {
 	// kind gets three quarters of them. Default 1024: each costs a goroutine and its batch of turns.
 	Workers int
 	// Loops is the number of goroutines that run the node's groups. Each can use one core. Groups split until there is
-	// about one replica for each loop, and never merge. Default: the number of cores from six on, at most 64. Below
-	// that, and in a Local, it is 1: one loop makes larger batches, and the rest of the node needs the other cores.
+	// about one replica for each loop, and never merge. At most 64. Default: the number of cores from six on, at most 16.
+	// Below six, and in a Local, it is 1: one loop makes larger batches, and the rest of the node needs the other cores.
 	Loops int
 	// TaskHandover limits how long a running task may finish on this node after its actor's
 	// mastership has moved away, or after the node began to stop. Then its context ends, and the
@@ -420,6 +424,9 @@ func (c Config) check() error {
 	if c.AccessFile != "" && c.Certificates == nil && c.APITLS == nil && c.exposed() {
 		return errors.New("AccessFile (--access-file) needs certificates (APITLS, " +
 			"--certs-dir) unless the node is on loopback: tokens would cross the network in clear text")
+	}
+	if err := c.checkMasterZones(); err != nil {
+		return err
 	}
 	if err := checkAdvertise(c.Advertise); err != nil {
 		return err

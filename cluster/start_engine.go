@@ -102,7 +102,7 @@ func (p *parts) engineConfig(o *opening, loops []*loop.Loop, awake chan<- struct
 		System: o.system, Loop: loops[0], GroupLoops: loops[1:],
 		Self: p.self, Behaviors: p.cfg.Behaviors, Seed: binary.BigEndian.Uint64(seed[:]),
 		KindsOf: p.links.KindsOf, VersionOf: p.links.VersionOf, Clustered: p.members.Clustered,
-		SchedulesOf: p.links.SchedulesOf, AwaitRestore: p.cfg.AwaitRestore,
+		SchedulesOf: p.links.SchedulesOf, RoundTrip: p.links.RoundTrip, AwaitRestore: p.cfg.AwaitRestore,
 
 		Store: p.store, Identities: p.store, Synced: p.store.Synced, SyncedAtStart: p.store.SyncedAtStart(),
 		DiskFull:    func() bool { return p.store.Space().Full },

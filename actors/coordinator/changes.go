@@ -79,6 +79,7 @@ func (c *coordinator) onTable(table *messages.Table) {
 		replicas = append(replicas, at.GetNodeId())
 	}
 	c.route.setReplicas(replicas, c.tick)
+	c.inZone = inZoneOf(table, c.cfg.Self, replicas)
 	c.sendQueued()
 }
 

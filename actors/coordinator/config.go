@@ -42,6 +42,8 @@ type Config struct {
 	// GroupOf returns the group whose replica on this node has the partition. nil: the
 	// partition is its own group.
 	GroupOf func(partition uint64) uint64
+	// RoundTrip returns the round trip to another node; 0 or nil: it is near.
+	RoundTrip func(node string) time.Duration
 	// Idle is set while the coordinator has no requests and needs no ticks. It then gets the
 	// time from Tick with its next message. Both are used on the loop, and may be nil.
 	Idle *bool
@@ -68,7 +70,8 @@ type Limits struct {
 	MaxHeldBytes int
 	// HoldFor is how long a request that certainly did not run waits for a master before
 	// it is answered with CODE_UNAVAILABLE. The default of 1.5 s is longer than an
-	// election timeout and keeps the promise of an answer within 2 s.
+	// election timeout and keeps the promise of an answer within 2 s. Distant replicas add the round trips
+	// of their election.
 	HoldFor time.Duration
 	// HoldBriefly is the same limit for a caller that can turn to other nodes. Default:
 	// 500 ms.

@@ -46,6 +46,8 @@ type coordinator struct {
 	inFlight inFlight
 	// nextReplica counts requests sent to any replica, to distribute them.
 	nextReplica int
+	// inZone are the other nodes with a replica in the zone of this node.
+	inZone []string
 
 	// probe is the number of the request that looks for the master, or 0. probeEnd is the tick at which that
 	// request is queued again.

@@ -56,7 +56,7 @@ func (c *coordinator) expireQueued(r *call.Request) bool {
 	if r.Call.GetElsewhere() {
 		hold = c.cfg.Limits.HoldBriefly
 	}
-	long := c.now-r.Trail.QueuedAt >= int64(hold) && !c.waitsForRoom()
+	long := c.now-r.Trail.QueuedAt >= int64(hold+electionTrips*c.farthest()) && !c.waitsForRoom()
 	switch {
 	case r.Answered():
 	case r.Trail.Unsure && (c.now >= r.Deadline || long && r.Call.GetElsewhere()):
@@ -138,4 +138,18 @@ func (c *coordinator) timeout(r *call.Request) time.Duration {
 		return time.Duration(ms) * time.Millisecond
 	}
 	return c.cfg.Limits.Timeout + waitOf(r)
+}
+
+// electionTrips is how many round trips a failover takes at most: four in a longer election timeout, then the pre-vote, the vote,
+// the first entry, and the announcement.
+const electionTrips = 8
+
+// farthest returns the round trip to the partition's most distant replica.
+func (c *coordinator) farthest() (most time.Duration) {
+	if c.cfg.RoundTrip != nil {
+		for _, node := range c.route.replicas {
+			most = max(most, c.cfg.RoundTrip(node))
+		}
+	}
+	return most
 }

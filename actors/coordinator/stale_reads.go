@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -18,7 +19,7 @@ func acceptsStale(c *messages.Call) bool {
 }
 
 // sendStaleRead sends a request that accepts an older state to a replica: first to the replica on this node,
-// then to the other replicas in turn. It returns false if the request has to go to the master.
+// then to the replicas in its zone, then to the other replicas in turn. It returns false if the request has to go to the master.
 func (c *coordinator) sendStaleRead(r *call.Request) bool {
 	if !acceptsStale(r.Call) || c.now == 0 || r.Trail.ReplicasTried >= replicasTriedMax {
 		return false
@@ -39,14 +40,27 @@ func (c *coordinator) selectReplica(r *call.Request) string {
 	if r.Trail.ReplicasTried == 0 && slices.Contains(c.route.replicas, c.cfg.Self) {
 		return c.cfg.Self
 	}
-	for range c.route.replicas {
-		node := c.route.replicas[c.nextReplica%len(c.route.replicas)]
-		c.nextReplica++
-		if node != c.cfg.Self && node != r.Trail.Node && c.route.reachable(node) {
-			return node
+	for _, nodes := range [][]string{c.inZone, c.route.replicas} {
+		for range nodes {
+			node := nodes[c.nextReplica%len(nodes)]
+			c.nextReplica++
+			if node != c.cfg.Self && node != r.Trail.Node && c.route.reachable(node) {
+				return node
+			}
 		}
 	}
 	return ""
+}
+
+// inZoneOf returns those of some nodes that share a zone with self.
+func inZoneOf(table *messages.Table, self string, nodes []string) []string {
+	zone := ring.MemberByID(table, self).GetZone()
+	if zone == "" {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(nodes), func(node string) bool {
+		return node == self || ring.MemberByID(table, node).GetZone() != zone
+	})
 }
 
 // tryNextReplica retries a request that a replica could not answer: at another replica, or at

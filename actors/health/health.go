@@ -29,6 +29,8 @@ const listedMax = 4096
 func Judge(in *Input) *messages.ClusterHealth {
 	v := &messages.ClusterHealth{Epoch: in.Table.GetEpoch(), CanLose: int32(len(in.Table.GetMembers()))}
 	as := &assessment{Input: in, member: map[string]*messages.MemberHealth{}, replicas: map[string]int{}, links: brokenLinksOf(in)}
+	as.zones, as.zoneOf = zonesOf(in.Table)
+	v.Zones = as.zones
 	for _, m := range in.Table.GetMembers() {
 		id := m.GetNodeId()
 		h := &messages.MemberHealth{
@@ -70,6 +72,9 @@ type assessment struct {
 	// replicas counts the replicas of each node in the table.
 	replicas map[string]int
 	links    brokenLinks
+	// zones are those of the result, and zoneOf maps each member to its zone.
+	zones  []*messages.ZoneHealth
+	zoneOf map[string]string
 }
 
 // Master is the newest reported master of a partition.
@@ -138,6 +143,7 @@ func (as *assessment) partition(a *messages.Assignment, m Master, wanted int) *m
 				p.Lacking = append(p.Lacking, r.GetNodeId())
 			}
 		}
+		as.countZones(nil, nil, nil)
 		as.countMissing(a, nil, nil) // nobody reports the other replicas
 		return p
 	}
@@ -153,6 +159,7 @@ func (as *assessment) partition(a *messages.Assignment, m Master, wanted int) *m
 	if len(m.Report.GetOutgoing()) > 0 {
 		halves = append(halves, m.Report.GetOutgoing())
 	}
+	as.countZones(halves, current, nodes)
 	p.CanLose = int32(len(current))
 	for _, half := range halves {
 		p.CanLose = min(p.CanLose, int32(common(half, current)-len(half)/2-1))
@@ -194,26 +201,29 @@ func common(a, b []uint64) int {
 	return n
 }
 
-// survivesAnyLoss reports whether after the loss of any one node another node can be elected: that node
-// has to reach a majority itself, without the lost node's help.
+// survivesAnyLoss reports whether after the loss of any one node another node can be elected.
 func (as *assessment) survivesAnyLoss(halves [][]uint64, current []uint64, nodes map[uint64]string) bool {
-	for _, lost := range current {
-		elected := slices.ContainsFunc(current, func(next uint64) bool {
-			return next != lost && !slices.ContainsFunc(halves, func(half []uint64) bool {
-				votes := 0
-				for _, id := range half {
-					if id != lost && slices.Contains(current, id) && (id == next || !as.links.between(nodes[id], nodes[next])) {
-						votes++
-					}
-				}
-				return votes <= len(half)/2
-			})
-		})
-		if !elected {
+	for i := range current {
+		if !as.canElect(halves, slices.Delete(slices.Clone(current), i, i+1), nodes) {
 			return false
 		}
 	}
 	return true
+}
+
+// canElect reports whether one of some replicas reaches a majority of each half among them, over its own links.
+func (as *assessment) canElect(halves [][]uint64, left []uint64, nodes map[uint64]string) bool {
+	return slices.ContainsFunc(left, func(next uint64) bool {
+		return !slices.ContainsFunc(halves, func(half []uint64) bool {
+			votes := 0
+			for _, id := range half {
+				if slices.Contains(left, id) && (id == next || !as.links.between(nodes[id], nodes[next])) {
+					votes++
+				}
+			}
+			return votes <= len(half)/2
+		})
+	})
 }
 
 // countMissing counts for each member the replicas that it should have and that are not current

@@ -51,6 +51,9 @@ type Config struct {
 	VersionOf func(node, kind string) uint64
 	// SchedulesOf returns the schedules that another node declares; see replica.Config.
 	SchedulesOf func(node string) (list []*messages.DeclaredSchedule, linked bool)
+	// RoundTrip returns the shortest recent round trip to another node, or 0. Timeouts and pipelines follow it. Called
+	// from any goroutine. Nil: all nodes are near.
+	RoundTrip func(node string) time.Duration
 	// AwaitRestore starts no declared schedule until a backup was restored into the cluster.
 	AwaitRestore bool
 	// Clock returns the wall clock, nanoseconds since 1970. Called from any goroutine.
@@ -195,6 +198,7 @@ func (c Config) withDefaults() Config {
 	if c.Steady == nil {
 		c.Steady = c.Clock
 	}
+	c.RoundTrip = significant(c.RoundTrip)
 	if c.RejoinWait == 0 {
 		c.RejoinWait = time.Second
 	}
@@ -217,4 +221,24 @@ func (c Config) withDefaults() Config {
 		c.Fatal = func(error) {}
 	}
 	return c
+}
+
+const (
+	// Nodes within nearRoundTrip count as having no distance. So little says more about their load than about the network.
+	nearRoundTrip = 1500 * time.Microsecond
+	// roundTripMax keeps a stall that was measured as a round trip from delaying a failover. No two regions are further apart.
+	roundTripMax = 400 * time.Millisecond
+)
+
+// significant returns the round trips that the engine adapts to.
+func significant(measured func(node string) time.Duration) func(node string) time.Duration {
+	if measured == nil {
+		return func(string) time.Duration { return 0 }
+	}
+	return func(node string) time.Duration {
+		if d := measured(node); d >= nearRoundTrip {
+			return min(d, roundTripMax)
+		}
+		return 0
+	}
 }

@@ -126,9 +126,9 @@ func (h *clusterHealth) lacksByMoves(m *messages.OwnerView) (missing int, why st
 	return 0, ""
 }
 
-// expire continues without a reply of the owner.
-func (h *clusterHealth) expire() {
-	if h.asked != 0 && h.clock.number-h.asked >= healthTimeoutTicks {
+// expire continues without a reply of the owner, which is some ticks away.
+func (h *clusterHealth) expire(away uint64) {
+	if h.asked != 0 && h.clock.number-h.asked >= healthTimeoutTicks+away {
 		h.answer()
 	}
 }

@@ -92,11 +92,31 @@ func (r *root) repeatAnnouncements(ctx actor.Context) {
 		r.announceAll(ctx)
 		return
 	}
+	if r.owner() == r.nodeID { // nodes can't register until they know the owner
+		for _, node := range r.others() {
+			if ring.MemberByID(r.table, node) == nil {
+				r.announceTo(ctx, node)
+			}
+		}
+	}
 	// Each node starts at its own position, so that no node gets the announcements of all others at once.
 	own := slices.IndexFunc(members, func(m *messages.Member) bool { return m.GetNodeId() == r.nodeID })
 	for range repeatsAtOnce {
 		r.repeats++
 		if node := members[(own+r.repeats)%len(members)].GetNodeId(); node != r.nodeID {
+			r.announceTo(ctx, node)
+		}
+	}
+}
+
+// announceToNewMembers informs the members that a table has added to a large cluster. They had no table when their links
+// came up, and so ignored those announcements.
+func (r *root) announceToNewMembers(ctx actor.Context, before *messages.Table) {
+	if len(r.table.GetMembers()) < protocol.ManyMembers {
+		return
+	}
+	for _, node := range r.otherMembers() {
+		if ring.MemberByID(before, node) == nil {
 			r.announceTo(ctx, node)
 		}
 	}

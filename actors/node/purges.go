@@ -24,9 +24,6 @@ type purgedNode struct {
 	purge   func(rows.Scope, func())
 }
 
-// filesPurged is the function to call on the loop after a purge of the store.
-type filesPurged func()
-
 // Holds implements purge.Node.
 func (n *purgedNode) Holds(partition uint64) bool {
 	for _, row := range n.local.creating {
@@ -55,7 +52,7 @@ func (n *purgedNode) PurgeFiles(partitions []uint64, done func()) {
 			done()
 			return
 		}
-		n.purge(rows.Scope{Partitions: partitions}, func() { n.gateway.send(filesPurged(done)) })
+		n.purge(rows.Scope{Partitions: partitions}, func() { n.gateway.send(callback(done)) })
 	}})
 }
 

@@ -52,10 +52,24 @@ func (n *Node) Recover(m *messages.RecoverCopy, reply func(error)) {
 	n.send(&recoverRequest{m, reply})
 }
 
+// receiveRecovery handles the messages of a recovery, and ignores all others.
+func (r *root) receiveRecovery(ctx actor.Context) {
+	switch m := ctx.Message().(type) {
+	case *recoveryReportsRequest:
+		r.onRecoveryReports(ctx, m)
+	case *recoverRequest:
+		r.onRecover(ctx, m)
+	case *recoverable:
+		r.onRecoverable(ctx, m)
+	case *recovered:
+		r.onRecovered(ctx, m)
+	}
+}
+
 // onRecoveryReports asks the running replicas, and reads the state of the stopped replicas from the store.
 func (r *root) onRecoveryReports(ctx actor.Context, m *recoveryReportsRequest) {
 	reports := make([]*messages.CopyReport, 0, len(r.local.groups))
-	waiting := 1
+	self, waiting := ctx.Self(), 1
 	answer := func() {
 		waiting--
 		if waiting == 0 {
@@ -78,10 +92,12 @@ func (r *root) onRecoveryReports(ctx actor.Context, m *recoveryReportsRequest) {
 		}
 		waiting++
 		ctx.Send(pid, &replica.AskCopy{Reply: func(c *messages.CopyReport) {
-			if c != nil {
-				reports = append(reports, c)
-			}
-			answer()
+			r.cfg.System.Root.Send(self, callback(func() { // the replica may be on another loop
+				if c != nil {
+					reports = append(reports, c)
+				}
+				answer()
+			}))
 		}})
 	}
 	answer()

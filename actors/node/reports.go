@@ -53,7 +53,8 @@ func (c *reportCollector) gather(ctx actor.Context, totals bool, then func([]*me
 		}
 		c.waiting++
 		round := c.round
-		ctx.Send(pid, &replica.Report{Totals: totals, Reply: func(rep *messages.ReplicaReport) { c.gateway.send(&replicaReport{round, rep}) }})
+		reply := func(rep *messages.ReplicaReport) { c.gateway.send(&replicaReport{round, rep}) }
+		ctx.Send(pid, &replica.Report{Totals: totals, Reply: reply})
 	}
 	c.finish()
 }

@@ -103,7 +103,7 @@ func newRoot(cfg Config, gateway *gateway, behaviors map[string]*actors.Behavior
 		template: coordinator.Config{
 			Self: v.nodeID, Limits: cfg.CoordinatorLimits, Names: shared.nameOf, Missing: shared.missing, GroupOf: shared.groupOf,
 			Tick: shared.tick, Faults: cfg.Faults, Observe: cfg.Observer.Coordinator, Tracer: cfg.Tracer,
-			Windows: &coordinator.Windows{},
+			Windows: &coordinator.Windows{}, RoundTrip: cfg.RoundTrip,
 		},
 	}
 
@@ -120,8 +120,10 @@ func newRoot(cfg Config, gateway *gateway, behaviors map[string]*actors.Behavior
 		TaskClient: cfg.TaskClient, TaskContext: cfg.TaskContext, TaskTimeout: cfg.TaskTimeout,
 		TasksMax: cfg.TasksMax, TaskHandover: cfg.TaskHandover, TaskAttempt: cfg.Observer.TaskAttempt,
 		DiskFull: cfg.DiskFull, MemoryShare: cfg.MemoryShare, Linked: shared.linked,
+		RoundTrip:   cfg.RoundTrip,
 		SchedulesOf: cfg.SchedulesOf, AwaitRestore: cfg.AwaitRestore, Crashes: cfg.Crashes, DiskLow: cfg.DiskLow, Archived: cfg.Archived,
-		Mark: marker(cfg.Synced, cfg.Self.GetBoot(), processID), Heard: r.records.onFrame, Tick: func() uint64 { return shared.tick().Number },
+		Mark: marker(cfg.Synced, cfg.Self.GetBoot(), processID), Heard: r.records.onFrame,
+		Tick: func() uint64 { return shared.tick().Number },
 		Forgot: func(g uint64, master string, last, known uint64) bool {
 			return r.onLostEntries(&lostEntries{protocol.GroupID(g), master, last, known})
 		},
@@ -132,6 +134,9 @@ func newRoot(cfg Config, gateway *gateway, behaviors map[string]*actors.Behavior
 }
 
 // Receive implements actor.Actor.
+// callback is a function that another goroutine has the root call.
+type callback func()
+
 func (r *root) Receive(ctx actor.Context) {
 	r.catchUp(ctx)
 	if r.Children.Handle(ctx) {
@@ -180,7 +185,7 @@ func (r *root) Receive(ctx actor.Context) {
 		r.reports.add(m)
 	case *identityRejection:
 		r.cfg.Fatal(m.why)
-	case filesPurged:
+	case callback:
 		m()
 	case *prepared:
 		r.onPrepared(ctx, m)
@@ -214,14 +219,6 @@ func (r *root) Receive(ctx actor.Context) {
 		r.toReplicas(ctx, m)
 	case *directed:
 		r.onDirected(ctx, m)
-	case *recoveryReportsRequest:
-		r.onRecoveryReports(ctx, m)
-	case *recoverRequest:
-		r.onRecover(ctx, m)
-	case *recoverable:
-		r.onRecoverable(ctx, m)
-	case *recovered:
-		r.onRecovered(ctx, m)
 	case *stop:
 		r.onStop(ctx, m)
 	case *actor.Stopped:
@@ -230,6 +227,8 @@ func (r *root) Receive(ctx actor.Context) {
 		}
 	case *actor.Started:
 		r.start(ctx)
+	default:
+		r.receiveRecovery(ctx)
 	}
 	r.continueStop(ctx)
 	r.publish()

@@ -93,6 +93,7 @@ func (r *root) useTable(ctx actor.Context, table *messages.Table) {
 	r.toReplicas(ctx, m)
 	r.coordinators.sendNewlyUnreachable(ctx, before)
 	r.records.dropFormer()
+	r.announceToNewMembers(ctx, before)
 	r.applyMemberState(ctx)
 }
 

@@ -74,7 +74,7 @@ func (r *root) onTick(ctx actor.Context) {
 			r.startReport(ctx)
 		}
 		r.continueDrain()
-		r.health.expire()
+		r.health.expire(uint64(r.cfg.RoundTrip(r.owner()) / r.cfg.TickInterval))
 	}
 	r.setIdle(r.isIdle())
 }

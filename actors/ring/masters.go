@@ -20,16 +20,23 @@ func (p *planner) chooseMasters() {
 	p.checkMasters(m)
 }
 
-// oldMaster returns the node of a partition's first replica if it stays, else -1.
+// oldMaster returns the node of a partition's first replica if it may stay the master, else -1.
 func (p *planner) oldMaster(partition int) int {
 	replicas := p.present[partition].GetReplicas()
 	if len(replicas) == 0 {
 		return -1
 	}
-	if n, ok := p.index[replicas[0].GetNodeId()]; ok && slices.Contains(p.on[partition], n) {
+	if n, ok := p.index[replicas[0].GetNodeId()]; ok && slices.Contains(p.candidates(partition), n) {
 		return n
 	}
 	return -1
+}
+
+// candidates returns the nodes that may master a partition: those with a replica in the best zone.
+func (p *planner) candidates(partition int) []int {
+	on := p.on[partition]
+	best := slices.MinFunc(on, func(a, b int) int { return p.nodes[a].rank - p.nodes[b].rank })
+	return slices.DeleteFunc(slices.Clone(on), func(n int) bool { return p.nodes[n].rank > p.nodes[best].rank })
 }
 
 // matchMasters returns the matching of slices with nodes, in which a slice can only go to
@@ -42,8 +49,8 @@ func (p *planner) matchMasters(old []int) *matching {
 		on:      make([][]int, len(slicesOf)),
 		choices: make([][]int, len(slicesOf)),
 	}
-	for i, on := range slicesOf {
-		m.choices[i] = slices.Clone(on)
+	for i := range slicesOf {
+		m.choices[i] = p.candidates(i + 1)
 		if old[i] >= 0 {
 			m.on[i] = []int{old[i]}
 		}
@@ -54,14 +61,20 @@ func (p *planner) matchMasters(old []int) *matching {
 // masterShares cuts a number of masterships into fair shares.
 func (p *planner) masterShares(total int) []share {
 	weights, lower, _ := p.nodeBounds(nil)
-	return fairShares(total, weights, lower, p.loads())
+	upper := make([]int, len(p.nodes))
+	for partition := range p.on {
+		for _, n := range p.candidates(partition) {
+			upper[n]++
+		}
+	}
+	return fairShares(total, weights, lower, upper)
 }
 
 // systemMaster chooses among the nodes of the system partition after the other masters: the old master if the
 // sum allows it, else a node below its share, else a node that can pass a slice's mastership on.
 func (p *planner) systemMaster(m *matching, old int) int {
 	want := p.masterShares(len(p.on))
-	candidates := slices.Clone(p.on[SystemPartition])
+	candidates := p.candidates(SystemPartition)
 	if old >= 0 {
 		candidates = append([]int{old}, candidates...)
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/ringmaster/ringmaster/internal/english"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -27,6 +28,8 @@ type PlanInput struct {
 	// NextReplicaID is the first replica ID that was never used. New IDs start at
 	// max(NextReplicaID, 1, highest present ID + 1).
 	NextReplicaID uint64
+	// masterZones are the zones where masters belong.
+	masterZones protocol.MasterZones
 }
 
 // PlanResult is the placement that Plan computed.
@@ -55,7 +58,8 @@ type PlanResult struct {
 //  4. Replicas stay where they are unless a rule above makes them move. Then as few as
 //     possible move, to the next suitable node clockwise. In rare cases one or two more
 //     move than necessary.
-//  5. Masters, the first replicas, are distributed evenly by weight, within one.
+//  5. Masters, the first replicas, are distributed evenly by weight, within one. If the table
+//     has zones for masters, each is in the best zone that has a replica.
 //
 // If the members make rule 1 with R, an even distribution or the load limit impossible,
 // the result reports it. The order of the input's lists does not matter.
@@ -90,7 +94,9 @@ func (p *planner) place(from, to int) []string {
 type node struct {
 	id, name string
 	zone     int
-	weight   uint64
+	// rank orders the nodes as places for masters; see protocol.MasterZones.
+	rank   int
+	weight uint64
 	// fair is the effective weight. A node cannot hold a partition twice, so a very high
 	// weight is capped. Only the ratio of these values matters, not their unit.
 	fair   uint64
@@ -166,6 +172,7 @@ func (p *planner) addNodes() {
 		p.index[m.GetNodeId()] = i
 		p.nodes = append(p.nodes, node{
 			id: m.GetNodeId(), name: cmp.Or(m.GetName(), m.GetNodeId()), zone: zone, weight: uint64(weightOf(m)),
+			rank: p.in.masterZones.Rank(m),
 		})
 	}
 }

@@ -53,6 +53,9 @@ func loadBound(total int, weight, sum uint64) int {
 
 // checkMasters reports nodes without their fair share of masterships.
 func (p *planner) checkMasters(m *matching) {
+	if len(p.in.masterZones) > 0 {
+		return // the zones take precedence
+	}
 	for n, s := range m.want {
 		if m.load[n] > s.high || m.load[n] < s.low {
 			p.problem("node %s masters %s instead of %d, because of the placement of its replicas; "+

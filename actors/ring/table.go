@@ -6,6 +6,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -43,6 +44,7 @@ func PlanFrom(table *messages.Table, members []*messages.Member, present func(*m
 	in := PlanInput{
 		Members: members, Partitions: table.GetPartitionCount(),
 		Replication: table.GetReplicationFactor(), NextReplicaID: table.GetNextReplicaId(),
+		masterZones: protocol.MasterZonesOf(table.GetMembers()),
 	}
 	groups := Groups(table)
 	for _, a := range groups {

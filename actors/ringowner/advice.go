@@ -44,7 +44,7 @@ func (p *planner) advice() []string {
 	if why := p.whyTooLarge(); why != "" {
 		all = append(all, p.sizes.excess()+": "+why)
 	}
-	return all
+	return slices.Concat(all, p.cluster.zoneAdvice())
 }
 
 // whyTooLarge returns why a group stays above Limits.SplitBytes; empty: none does, or it splits soon.

@@ -16,6 +16,10 @@ type clusterState struct {
 	// table is nil until it was read for the first time. groups is ring.Groups(table).
 	table  *messages.Table
 	groups []*messages.Assignment
+	// masterZones are the zones where masters belong, by the table.
+	masterZones protocol.MasterZones
+	// outages maps each zone that was silent as a whole to the last time at which it was.
+	outages map[string]int64
 	// held counts the partitions with a current or target replica on each node.
 	held map[string]int
 	// reports maps each node's ID to its newest report.
@@ -27,7 +31,7 @@ type clusterState struct {
 }
 
 func newClusterState(e *env) *clusterState {
-	return &clusterState{detector: newDetector(e), reports: map[string]*report{}}
+	return &clusterState{detector: newDetector(e), reports: map[string]*report{}, outages: map[string]int64{}}
 }
 
 // report is a node's newest report, and when it arrived.
@@ -52,6 +56,7 @@ func (c *clusterState) addReport(m *messages.NodeReport) bool {
 
 func (c *clusterState) setTable(table *messages.Table) {
 	c.table, c.groups, c.held, c.assessed = table, ring.Groups(table), map[string]int{}, nil
+	c.masterZones = protocol.MasterZonesOf(table.GetMembers())
 	for _, a := range table.GetAssignments() {
 		for _, id := range slices.Compact(sorted(nodesOf(slices.Concat(a.GetReplicas(), a.GetTarget())))) {
 			c.held[id]++

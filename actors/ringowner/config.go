@@ -74,7 +74,8 @@ type Limits struct {
 	MoveGiveUp time.Duration
 	// ReplaceAfter is how long a member may be silent before it is considered dead and
 	// its replicas are rebuilt elsewhere. Default: 5 min, longer than a machine's
-	// restart, since copying everything costs more than waiting.
+	// restart, since copying everything costs more than waiting. A zone that is silent as
+	// a whole gets twelve times as long.
 	ReplaceAfter time.Duration
 	// ForgetAfter is how long a member that never had a replica may be silent before it
 	// is forgotten. Default: 10 s; it can join again at any time.

@@ -131,7 +131,7 @@ func (l *loads) bestExchange(load map[string]float64, high string) exchange {
 	best := exchange{top: math.Inf(1)}
 	for _, give := range l.preferredAt(high) {
 		for _, to := range nodesOf(give.GetReplicas())[1:] {
-			if _, free := load[to]; !free {
+			if _, free := load[to]; !free || l.cluster.rank(to) != l.cluster.rank(high) {
 				continue
 			}
 			takes := slices.DeleteFunc(l.preferredAt(to), func(a *messages.Assignment) bool {

@@ -1,6 +1,7 @@
 package ringowner
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
@@ -124,12 +125,15 @@ func (ms *masterships) transfer(ctx actor.Context, g protocol.GroupID, present m
 }
 
 // wantedMasters returns the replica of each group that should be master. Normally this is the replica that the
-// table prefers. If its node is away or may not have masterships, it is the replica on the node with the
+// table prefers. If its node is away or may not have masterships, it is the replica in the best zone, on the node with the
 // fewest masterships.
 func (ms *masterships) wantedMasters() map[protocol.GroupID]*messages.ReplicaAddress {
 	all := make(map[protocol.GroupID]*messages.ReplicaAddress, len(ms.cluster.groups))
 	masters := map[string]int{}
 	available := func(id string) bool { return mayMaster(ms.cluster.memberState(id)) && !ms.cluster.away(id) }
+	better := func(a, b string) bool {
+		return cmp.Or(ms.cluster.rank(a)-ms.cluster.rank(b), masters[a]-masters[b]) < 0
+	}
 	for _, a := range ms.cluster.groups {
 		g := protocol.GroupOf(a)
 		if rs := a.GetReplicas(); len(rs) > 0 && available(rs[0].GetNodeId()) {
@@ -143,7 +147,7 @@ func (ms *masterships) wantedMasters() map[protocol.GroupID]*messages.ReplicaAdd
 			continue
 		}
 		for _, r := range a.GetReplicas() {
-			if available(r.GetNodeId()) && (all[g] == nil || masters[r.GetNodeId()] < masters[all[g].GetNodeId()]) {
+			if available(r.GetNodeId()) && (all[g] == nil || better(r.GetNodeId(), all[g].GetNodeId())) {
 				all[g] = r
 			}
 		}

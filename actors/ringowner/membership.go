@@ -193,7 +193,7 @@ func (ms *membership) nextState(id string) (state messages.StandingState, reason
 			return messages.StandingState_STANDING_STATE_UNSPECIFIED, "it reports again", true
 		}
 	case now == messages.StandingState_STANDING_STATE_LEAVING:
-	case !ms.cluster.reporting(id) && silent >= after:
+	case !ms.cluster.reporting(id) && silent >= after && ms.cluster.outageGrace(id) == 0:
 		return messages.StandingState_STANDING_STATE_DEAD, fmt.Sprintf("it has not reported for %v", silent.Round(time.Second)), true
 	case now == messages.StandingState_STANDING_STATE_UNSPECIFIED && ms.cluster.failures(id) >= limits.FailuresMax:
 		return messages.StandingState_STANDING_STATE_QUARANTINED,

@@ -144,6 +144,7 @@ func (o *owner) onTick(ctx actor.Context, now int64) {
 		o.client.load()
 	}
 	if o.hasTable() {
+		o.cluster.noteOutages()
 		o.planner.update()
 		o.sendNextCommand()
 		o.masterships.balance(ctx)

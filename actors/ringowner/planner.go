@@ -77,7 +77,7 @@ func (p *planner) plan() *goal {
 	for _, m := range holders {
 		fmt.Fprintf(&basis, "%s %q %d %d;", m.GetNodeId(), m.GetZone(), m.GetWeight(), m.GetLoops())
 	}
-	fmt.Fprintf(&basis, "%d %d", p.cluster.table.GetReplicationFactor(), len(p.cluster.groups))
+	fmt.Fprintf(&basis, "%d %d %q", p.cluster.table.GetReplicationFactor(), len(p.cluster.groups), p.cluster.masterZones)
 	if p.goal != nil && p.goal.basis == basis.String() && (!p.goal.reached || p.reaches(p.goal)) {
 		return p.goal
 	}

@@ -143,5 +143,7 @@ func verdict(c *clusterState, p *planner) *messages.ClusterHealth {
 		}
 	}
 	in.Plan = p.plan().nodes
-	return health.Judge(in)
+	v := health.Judge(in)
+	c.addOutages(v)
+	return v
 }

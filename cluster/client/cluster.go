@@ -114,6 +114,9 @@ func (c *Client) learnMembers(from *peer, route *messages.Route) {
 	}
 	for _, m := range route.GetMembers() {
 		c.learnMemberLocked(m)
+		if p := c.byNode[m.GetNodeId()]; p != nil {
+			p.zone.Store(new(m.GetZone()))
+		}
 	}
 	for _, p := range *c.peers.Load() {
 		isMember := slices.ContainsFunc(route.GetMembers(), func(m *messages.Member) bool { return m.GetNodeId() == p.id() })
@@ -175,6 +178,9 @@ func (c *Client) choose(op *operation) *peer {
 	masters := c.masters.Load()
 	if op.call.GetMaxLagMs() > 0 {
 		first, masters = int(c.next.Add(1)), nil // any node may have a replica
+		if p := c.chooseNear(first, op.avoid); p != nil {
+			return p
+		}
 	}
 	if masters != nil {
 		if p := (*masters)[op.partition].Load(); p != nil && p != op.avoid && p.healthy() {

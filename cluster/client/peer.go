@@ -42,6 +42,9 @@ type peer struct {
 	link   atomic.Pointer[link]
 	// local replaces link for the node that the client is part of.
 	local *localNode
+	// zone is the zone of the node, and handshake the time that its newest link took to open.
+	zone      atomic.Pointer[string]
+	handshake atomic.Int64
 	// failure is why there is no link.
 	failure atomic.Pointer[error]
 	life    context.Context //nolint:containedctx // the life of the peer, not of a call
@@ -154,7 +157,9 @@ func (p *peer) dial() (*link, error) {
 		return nil, err
 	}
 	release := context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) })
+	began := time.Now()
 	in, err := p.upgrade(conn)
+	p.handshake.Store(int64(time.Since(began)))
 	if !release() && err == nil {
 		err = ctx.Err()
 	}

@@ -124,6 +124,9 @@ func (c *ClusterStatus) whyDown(m *apitypes.MemberStatus) (why, then string) {
 		return why, ""
 	case c.NodesUp < c.ReplicationFactor:
 		return why, "no spare node: restart it or add a node"
+	case h != nil && h.RebuildInMillis > 0:
+		left := time.Duration(h.RebuildInMillis) * time.Millisecond
+		return why, "its whole zone failed, so the rebuild on other nodes starts in " + left.Round(time.Minute/6).String()
 	case m.Since.IsZero():
 		return why, ""
 	}

@@ -42,6 +42,8 @@ type ClusterStatus struct {
 	Members    []apitypes.MemberStatus `json:"members"`
 	Partitions []Partition             `json:"partitions"`
 
+	// Zones are the zones of the members, if there are several and the ring owner has checked the partitions.
+	Zones []apitypes.ZoneHealth `json:"zones,omitempty"`
 	// RingOwner is the name of the master of partition 0. Rebalance and
 	// ReplaceAfterMillis are settings of that node, or of the node that was asked.
 	RingOwner          string `json:"ring_owner"`

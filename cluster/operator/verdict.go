@@ -22,6 +22,7 @@ func (c *ClusterStatus) setVerdict(first *apitypes.Status) {
 	c.Hot = c.findHot()
 	c.CanLose = max(c.tolerance(), -1)
 	c.FailureTolerance = c.toleranceText()
+	c.Zones = c.zoneTolerance()
 	cuts := c.Cuts()
 	switch {
 	case lost > 0:

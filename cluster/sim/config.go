@@ -116,6 +116,8 @@ type Config struct {
 	// Trace, if set, is called with every event. Use it to find where two runs diverge.
 	Trace func(line string)
 
+	// zones are those of the machines, in turn. masterZones are the zones where masters belong.
+	zones, masterZones []string
 	// shrunk are the flags that made the run smaller; see Shrink.
 	shrunk []string
 	// liveClients is the number of extra clients that repeat the workload's queries as live queries.

@@ -86,6 +86,7 @@ func newWorld(cfg Config, start launcher) *World {
 		Seed: cfg.Seed, Partitions: cfg.Partitions, Replicas: cfg.Replicas, SharedLogs: cfg.SharedLogs, Manual: cfg.Manual,
 		Behaviors: cfg.Behaviors, Swarm: cfg.Faults.Swarm, AwaitRestore: cfg.Backup != nil,
 		Limits: cfg.Limits, CoordinatorLimits: cfg.CoordinatorLimits, OwnerLimits: cfg.OwnerLimits,
+		Zones: cfg.zones, MasterZones: cfg.masterZones,
 	}, w.fleet, w.committed)
 	w.deploy(cfg.Behaviors)
 	w.prepareDeploy()

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -49,6 +50,18 @@ type HealthStatus struct {
 	Removable []string `json:"removable"`
 	// Backlog is nil if no work or actor needs an operator.
 	Backlog *Backlog `json:"backlog,omitempty"`
+	// Zones are the zones of the members, if there are several.
+	Zones []ZoneHealth `json:"zones,omitempty"`
+}
+
+// ZoneHealth describes a zone.
+type ZoneHealth struct {
+	// Name is empty for the nodes without a zone.
+	Name string `json:"name"`
+	// CanFail means that every partition keeps a majority if all nodes of this zone fail now.
+	CanFail bool `json:"can_fail"`
+	// MasterRank is its position in --master-zones, from 1; 0: the list lacks it.
+	MasterRank int `json:"master_rank,omitempty"`
 }
 
 // PartitionHealth is a partition without a serving master or with too few replicas.
@@ -79,6 +92,8 @@ type MemberHealth struct {
 	Unreachable []string `json:"unreachable,omitempty"`
 	// Replaced means that its disk is lost, and a new node has its name.
 	Replaced bool `json:"replaced,omitempty"`
+	// RebuildInMillis is the time until its replicas are rebuilt, if its zone is or was out; otherwise 0.
+	RebuildInMillis int64 `json:"rebuild_in_ms,omitempty"`
 	// Damage is nil if it knows of no damage on its disk.
 	Damage *Damage `json:"damage,omitempty"`
 }
@@ -111,7 +126,13 @@ func HealthOf(v *messages.ClusterHealth, table *messages.Table) *HealthStatus {
 		h.Members = append(h.Members, MemberHealth{
 			Name: ring.NameOf(table, m.GetNodeId()), NodeID: m.GetNodeId(), Silent: m.GetSilent(), Missing: int(m.GetMissing()),
 			Coming: int(m.GetComing()), Unreachable: names(m.GetUnreachable()), Replaced: m.GetReplaced(), Damage: DamageOf(m.GetDamage()),
+			RebuildInMillis: int64(m.GetRebuildInMs()),
 		})
+	}
+	preferred := protocol.MasterZonesOf(table.GetMembers())
+	for _, z := range v.GetZones() {
+		rank := slices.Index(preferred, z.GetName()) + 1
+		h.Zones = append(h.Zones, ZoneHealth{Name: z.GetName(), CanFail: z.GetCanFail(), MasterRank: rank})
 	}
 	return h
 }

@@ -97,6 +97,7 @@ func (s *Settings) newClusterFlags(g cli.FlagGroup) {
 
 func (s *Settings) placementFlags(g cli.FlagGroup) {
 	g.Add("zone", &s.Zone, "failure domain (rack, data center); replicas spread across zones", cli.TakesName)
+	g.Add("master-zones", &s.MasterZones, "zones where masters belong, the best first; same value on all nodes")
 	g.Add("weight", cli.Default(&s.Weight, 1), "capacity relative to other nodes", cli.NonZero)
 	g.Add("rebalance", cli.Default(&s.Rebalance, cluster.RebalanceAuto),
 		"auto: move replicas automatically; manual: wait for 'rebalance apply'; same value on all nodes",
@@ -155,7 +156,7 @@ func (s *Settings) actorLimitFlags(g cli.FlagGroup) {
 	g.Add("idle-after", cli.Default(&replicas.IdleAfter, 10*time.Minute),
 		"how long an idle actor stays in memory, unless its behavior decides")
 	g.Add("queued-requests-max", cli.Default(&replicas.QueuedRequests, 8192), "maximum pending requests per partition")
-	g.Add("loops", &s.Loops, "goroutines that run groups; 0: one for each core from six cores on, else 1")
+	g.Add("loops", &s.Loops, "goroutines that run groups; 0: one per core from 6 to 16 cores, 1 below")
 	g.Add("workers-max", cli.Default(&s.Workers, 1024), "maximum slow handlers that run at a time")
 	g.Add("tasks-max", cli.Default(&s.Works, 256), "maximum tasks that run at a time; one task name gets three quarters")
 }

@@ -182,6 +182,7 @@ var exceptions = []exception{
 	{"sleep", "cluster/api/internal/dispatch/admission_test.go", "virtual time: the sleep is the wait of queued calls"},
 	{"sleep", "cluster/internal/runner/pacer.go", "pauses a loaded loop for fractions of a millisecond, so that passes carry more work"},
 	{"sleep", "cluster/storage/faulty_disk.go", "injects a slow disk"},
+	{"sleep", "internal/dev/writebench/proxy.go", "injects the delay between regions"},
 	{"world", "actors/actorstest/turn.go", "runtime/debug names the line of a handler that panicked"},
 	{"world", "actors/actorstest/saved_run.go", "a test names the file of a saved run"},
 	{"world", "actors/workflow/stack.go", "runtime names the line of a function that panicked"},

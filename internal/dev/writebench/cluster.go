@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"syscall"
 	"time"
 
@@ -42,8 +43,11 @@ type cluster struct {
 	dir          string
 	firstPort    int
 	releasePorts func()
-	// The first nodeCount processes are the nodes.
+	// The first nodeCount processes are the nodes. mu guards them against the proxies, which start earlier.
+	mu        sync.Mutex
 	processes []*process
+	// proxies are the functions that stop them.
+	proxies []func()
 	// addresses are those that clients call.
 	addresses []string
 	version   string
@@ -104,6 +108,8 @@ func (c *cluster) start(name string, cmd *exec.Cmd) error {
 	cmd.Env = append(cmd.Env, "AWS_EC2_METADATA_DISABLED=true")
 	// Ctrl-C reaches only this program, and the servers don't outlive it even after kill -9.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL, Credential: c.owner}
+	c.mu.Lock()
+	defer c.mu.Unlock()
 	if err := cmd.Start(); err != nil {
 		return err
 	}
@@ -161,6 +167,9 @@ func (c *cluster) close() error {
 	}
 	for _, p := range c.processes {
 		<-p.ended
+	}
+	for _, stop := range c.proxies {
+		stop()
 	}
 	c.releasePorts()
 	return os.RemoveAll(c.dir)

@@ -3,6 +3,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -19,14 +20,18 @@ var etcd = &system{name: "etcd", start: startEtcd}
 
 func startEtcd(ctx context.Context, o options, c *cluster) error {
 	addresses, peers := c.listeners(0), c.listeners(1)
+	far, err := c.advertised(o.regions, peers)
+	if err != nil {
+		return err
+	}
 	var members []string
-	for i, peer := range peers {
+	for i, peer := range far {
 		members = append(members, nodeNames[i]+"=http://"+peer)
 	}
 	for i, address := range addresses {
 		err := c.spawn(nodeNames[i], o.etcd, "--name", nodeNames[i], "--data-dir", filepath.Join(c.dir, nodeNames[i]),
 			"--listen-client-urls", "http://"+address, "--advertise-client-urls", "http://"+address,
-			"--listen-peer-urls", "http://"+peers[i], "--initial-advertise-peer-urls", "http://"+peers[i],
+			"--listen-peer-urls", "http://"+peers[i], "--initial-advertise-peer-urls", "http://"+far[i],
 			"--initial-cluster", strings.Join(members, ","), "--log-level", "error",
 			// etcd keeps every revision, so a long run of large values exceeds the default quota.
 			"--quota-backend-bytes", strconv.FormatInt(8<<30, 10))
@@ -36,7 +41,8 @@ func startEtcd(ctx context.Context, o options, c *cluster) error {
 	}
 	// Clients call the leader, which saves etcd the forwarding.
 	return c.await(ctx, func(ctx context.Context) error {
-		for _, address := range addresses {
+		var first string
+		for i, address := range addresses {
 			body, err := fetch(ctx, "http://"+address+"/v3/maintenance/status", "{}")
 			if err != nil {
 				return err
@@ -50,7 +56,13 @@ func startEtcd(ctx context.Context, o options, c *cluster) error {
 			if err := json.Unmarshal(body, &status); err != nil {
 				return err
 			}
-			if status.Leader == status.Header.Member {
+			first = cmp.Or(first, status.Header.Member)
+			switch {
+			case status.Leader != status.Header.Member:
+			case o.regions != nil && i > 0:
+				_, err := fetch(ctx, "http://"+address+"/v3/maintenance/transfer-leadership", `{"targetID":"`+first+`"}`)
+				return errors.Join(err, errors.New("the leader is not in the first region"))
+			default:
 				c.addresses, c.version = []string{address}, status.Version
 			}
 		}

@@ -39,6 +39,7 @@ type options struct {
 	warmup, duration  time.Duration
 	alone             bool
 	dir               string
+	regions           roundTrips
 	// The servers, and the program with Restate's handlers.
 	program, etcd, restate, restateHandler, weed, postgres string
 	nodeFlags                                              []string
@@ -83,6 +84,11 @@ func parseFlags() (options, error) {
 		o.nodeFlags = append(o.nodeFlags, strings.Fields(s)...)
 		return nil
 	})
+	flag.Func("regions", "`round trips` from n1 to n2, n1 to n3 and n2 to n3, such as 2ms,30ms,80ms; Ringmaster then also loses n1",
+		func(s string) (err error) {
+			o.regions, err = parseRoundTrips(s)
+			return err
+		})
 	flag.Parse()
 	switch {
 	case flag.NArg() > 0:

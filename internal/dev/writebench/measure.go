@@ -25,6 +25,8 @@ type result struct {
 	// busiestMicros is the CPU time per call of the goroutine named busiest; 0 without -cores.
 	busiestMicros float64
 	busiest       string
+	// failover describes the loss of a region; empty without -regions.
+	failover string
 }
 
 func (r result) String() string {
@@ -32,6 +34,9 @@ func (r result) String() string {
 		r.perSecond, r.p50Millis, r.p99Millis, r.cpuMicros, r.written, r.peakMiB)
 	if r.busiestMicros > 0 {
 		text += fmt.Sprintf(", %.2f µs in %s", r.busiestMicros, r.busiest)
+	}
+	if r.failover != "" {
+		text += "; " + r.failover
 	}
 	return text
 }
@@ -74,6 +79,11 @@ func measure(ctx context.Context, o options, j job) (r result, err error) {
 // observe lets a run warm up, records its calls and their cost, and stops it.
 func observe(o options, c *cluster, r *run) (result, error) {
 	r.load.Wait(o.warmup)
+	var masters []partitionView
+	var errMasters error
+	if o.regions != nil && r.client.system == ringmaster {
+		masters, errMasters = partitionsAt(r.ctx, c.listeners(0)[1])
+	}
 	before, errBefore := c.usage()
 	profiled := func() (busiest, error) { return busiest{}, nil }
 	if o.cores > 0 {
@@ -82,8 +92,12 @@ func observe(o options, c *cluster, r *run) (result, error) {
 	s := r.load.Measure(o.duration)
 	after, errAfter := c.usage()
 	most, errProfile := profiled()
+	var failover string
+	if masters != nil {
+		failover, errMasters = failOver(c, r, masters)
+	}
 	r.load.Stop(r.ctx)
-	if err := errors.Join(context.Cause(r.ctx), errBefore, errAfter, errProfile); err != nil {
+	if err := errors.Join(context.Cause(r.ctx), errBefore, errAfter, errProfile, errMasters); err != nil {
 		return result{}, err
 	}
 	if s.Calls() == 0 {
@@ -98,6 +112,7 @@ func observe(o options, c *cluster, r *run) (result, error) {
 	figures := result{
 		version: c.version, perSecond: s.PerSecond(), p50Millis: s.Millis(50), p99Millis: s.Millis(99),
 		cpuMicros: s.MicrosPerCall(cpu), peakMiB: float64(peak) / (1 << 20), busiestMicros: s.MicrosPerCall(most.time), busiest: most.name,
+		failover: failover,
 	}
 	if r.client.system.forks {
 		figures.cpuMicros, figures.peakMiB = 0, 0

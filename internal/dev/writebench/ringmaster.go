@@ -5,6 +5,7 @@ package main
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"path/filepath"
 	"strconv"
@@ -22,15 +23,24 @@ import (
 var ringmaster = &system{name: "Ringmaster", start: startRingmaster}
 
 func startRingmaster(ctx context.Context, o options, c *cluster) error {
-	c.addresses = c.listeners(0)
-	peers, gossip := c.listeners(1), c.listeners(2)
+	own, peers, gossip := c.listeners(0), c.listeners(1), c.listeners(2)
+	var errAPI, errPeers error
+	c.addresses, errAPI = c.advertised(o.regions, own)
+	_, errPeers = c.advertised(o.regions, peers)
+	if err := errors.Join(errAPI, errPeers); err != nil {
+		return err
+	}
 	if o.cores > 0 {
 		c.env = append(c.env, "GOMAXPROCS="+strconv.Itoa(o.cores))
 	}
-	for i, address := range c.addresses {
+	for i, address := range own {
 		args := []string{
 			"node", "--name", nodeNames[i], "--data-dir", filepath.Join(c.dir, nodeNames[i]), "--expect", strconv.Itoa(nodeCount),
 			"--listen", address, "--peer-listen", peers[i], "--gossip-listen", gossip[i], "--join", strings.Join(gossip, ","),
+		}
+		if o.regions != nil {
+			args = append(args, "--zone", zoneNames[i], "--master-zones", strings.Join(zoneNames[:], ","),
+				"--advertise", farHost, "--gossip-advertise", gossip[i])
 		}
 		if o.cores > 0 {
 			args = append(args, "--debug-listen", c.listeners(debugPurpose)[i])
@@ -44,6 +54,10 @@ func startRingmaster(ctx context.Context, o options, c *cluster) error {
 			if _, err := fetch(ctx, "http://"+address+"/readyz", ""); err != nil {
 				return err
 			}
+		}
+		if o.regions != nil {
+			c.addresses[0] = own[0] // the callers' own region needs no proxy
+			return checkMastersHome(ctx, own[1])
 		}
 		return checkMasters(ctx, c.addresses[0])
 	})

@@ -27,6 +27,9 @@ func printTables(w io.Writer, o options, rows []row, measured results) {
 	}
 	fmt.Fprintf(w, "Medians of %d × %v after a warm-up of %v, with %s keys and %d cores.",
 		o.runs, o.duration, o.warmup, grouped(o.keys), runtime.NumCPU())
+	if o.regions != nil {
+		fmt.Fprintf(w, " The round trips between the regions are %v.", o.regions)
+	}
 	if len(o.nodeFlags) > 0 {
 		fmt.Fprintf(w, " Ringmaster runs with `%s`.", strings.Join(o.nodeFlags, " "))
 	}

@@ -1,6 +1,8 @@
 package consensus
 
 import (
+	"cmp"
+
 	"go.etcd.io/raft/v3"
 
 	"github.com/ringmaster/ringmaster/actors/internal/call"
@@ -23,6 +25,8 @@ type election struct {
 	// campaigns counts the remaining ticks in which a replica that a split created stands for
 	// election.
 	campaigns int
+	// credit accumulates the ticks of a distant replica; see isSkipped.
+	credit uint64
 }
 
 // leavingSlowness slows down the election timer of a replica whose node must not have masterships,
@@ -31,7 +35,8 @@ type election struct {
 const leavingSlowness = 4
 
 // rankTicks separates the candidacies of the slaves after a master's link broke. It is time enough for
-// a pre-vote and a vote with their syncs, so that the first candidate usually wins alone.
+// a pre-vote and a vote with their syncs, so that the first candidate usually wins alone. Their round
+// trips come on top.
 const rankTicks = 3
 
 // ticked handles a tick.
@@ -61,7 +66,7 @@ func (e *election) tickRaft() {
 		}
 		return
 	}
-	if e.env.Tick <= e.heardAt {
+	if e.env.Tick <= e.heardAt || e.isSkipped() {
 		return
 	}
 	silent := e.env.Tick - e.heardAt
@@ -80,6 +85,19 @@ func (e *election) tickRaft() {
 	}
 }
 
+// isSkipped reports whether raft misses this tick. That stretches its election timeout by the two round trips of
+// a pre-vote and a vote. Otherwise a distant candidate would start again before its answers arrive.
+func (e *election) isSkipped() bool {
+	timeout := uint64(e.env.Cfg.Limits.ElectionTicks)
+	stretched := timeout + e.env.TripTicks(2)
+	e.credit = min(e.credit, stretched-1) + timeout
+	if e.credit < stretched {
+		return true
+	}
+	e.credit -= stretched
+	return false
+}
+
 // ticksArrived places the newest message of a master between the ticks that arrived
 // together: the ticks before it do not count against the master.
 func (e *election) ticksArrived(t *call.Tick) {
@@ -90,18 +108,18 @@ func (e *election) ticksArrived(t *call.Tick) {
 	e.tickedTime = t.Now
 }
 
-// plan makes the slaves that have a vote stand for election in the order of their replica IDs.
+// plan makes the slaves that have a vote stand for election in the order of their zones and replica IDs.
 func (e *election) plan(dead uint64) {
 	if !e.roster.conf.isVoter(e.env.ID) {
 		return
 	}
 	rank := uint64(0)
 	for _, id := range e.roster.conf.voters() {
-		if id < e.env.ID && id != dead {
+		if id != dead && cmp.Or(e.roster.rank(id)-e.roster.rank(e.env.ID), cmp.Compare(id, e.env.ID)) < 0 {
 			rank++
 		}
 	}
-	e.standAt = e.env.Tick + 1 + rankTicks*rank
+	e.standAt = e.env.Tick + 1 + (rankTicks+e.env.TripTicks(2))*rank
 	e.env.Reached("a slave planned an election because a link broke")
 	if rank == 0 && !e.transfers.leaving {
 		e.standAt = 0

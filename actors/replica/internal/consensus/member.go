@@ -260,7 +260,10 @@ func (mb *Member) Maintain() {
 }
 
 // TicksArrived is called when ticks arrive, before the first of them is handled.
-func (mb *Member) TicksArrived(t *call.Tick) { mb.election.ticksArrived(t) }
+func (mb *Member) TicksArrived(t *call.Tick) {
+	mb.env.Distance = mb.roster.distance()
+	mb.election.ticksArrived(t)
+}
 
 // TickElection passes a tick to raft, and stands for election if that is due.
 func (mb *Member) TickElection() { mb.election.ticked() }

@@ -125,7 +125,7 @@ func (mv *moves) groupState() *groupState {
 // caughtUp reports whether a replica has about everything that was committed a tick ago,
 // and receives new entries directly.
 func (mv *moves) caughtUp(p *tracker.Progress) bool {
-	return p.State == tracker.StateReplicate && p.Match+mv.env.Cfg.Limits.PromoteLag >= mv.raft.leading.commitBefore
+	return p.State == tracker.StateReplicate && p.Match+mv.env.LagAllowed() >= mv.raft.leading.commitBefore
 }
 
 func singleChange(t pb.ConfChangeType, id uint64) *pb.ConfChangeSingle {

@@ -49,10 +49,10 @@ func (mb *Member) reportMembers(rep *messages.ReplicaReport) {
 	progress := mb.raft.Status().Progress
 	for _, id := range mb.roster.conf.voters() {
 		p := progress[id]
-		if id == mb.env.ID || mb.roster.active(id) && p.Match+mb.env.Cfg.Limits.PromoteLag >= mb.raft.log.Last {
+		if id == mb.env.ID || mb.roster.active(id) && p.Match+mb.env.LagAllowed() >= mb.raft.log.Last {
 			rep.CaughtUp = append(rep.CaughtUp, id)
 		}
-		if id == mb.env.ID || mb.roster.active(id) && p.Match > 0 && p.Match+mb.env.Cfg.Limits.PromoteLag >= mb.expectedIndex() {
+		if id == mb.env.ID || mb.roster.active(id) && p.Match > 0 && p.Match+mb.env.LagAllowed() >= mb.expectedIndex() {
 			rep.Current = append(rep.Current, id)
 		}
 	}

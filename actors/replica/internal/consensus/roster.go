@@ -3,6 +3,7 @@ package consensus
 import (
 	"maps"
 	"slices"
+	"time"
 
 	pb "go.etcd.io/raft/v3/raftpb"
 
@@ -10,6 +11,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -77,7 +79,8 @@ type placement struct {
 	epoch      uint64
 	table      *messages.Table
 	// partitions is the size of the group in the table.
-	partitions int
+	partitions  int
+	masterZones protocol.MasterZones
 }
 
 // learn records the node of a replica.
@@ -163,6 +166,36 @@ func (ro *roster) active(id uint64) bool {
 	return ever && ro.env.Tick-at < uint64(ro.env.Cfg.Limits.ElectionTicks)+ro.host.Network.IdleTicks() && !ro.unreachable(id)
 }
 
+// rank orders the replicas as masters by their zones, the lowest first.
+func (ro *roster) rank(id uint64) int {
+	return ro.placement.masterZones.Rank(ring.MemberByID(ro.placement.table, ro.peers.node[id]))
+}
+
+// distance measures the round trips to the other members. A voter that can't be reached is not part of the nearest majority.
+func (ro *roster) distance() (d shared.Distance) {
+	roundTrip := ro.env.Cfg.RoundTrip
+	if roundTrip == nil {
+		return d
+	}
+	voters := ro.conf.state.GetVoters()
+	trips := make([]time.Duration, 0, 8)
+	for _, id := range voters {
+		trip := roundTrip(ro.peers.node[id])
+		d.Farthest = max(d.Farthest, trip)
+		if id == ro.env.ID || !ro.unreachable(id) {
+			trips = append(trips, trip)
+		}
+	}
+	for _, id := range ro.conf.state.GetLearners() {
+		d.Farthest = max(d.Farthest, roundTrip(ro.peers.node[id]))
+	}
+	if len(trips) > len(voters)/2 {
+		slices.Sort(trips)
+		d.Majority = trips[len(voters)/2]
+	}
+	return d
+}
+
 // reachesMajority reports whether the links reach a majority of the voters, of both halves if there are two.
 // The links notice a failure sooner than raft. A master without a majority takes no requests, so that callers
 // learn at once that their requests did not run.
@@ -210,6 +243,7 @@ func (ro *roster) tableChanged(t *messages.Table) bool {
 		return false
 	}
 	ro.placement = placement{assignment: a, epoch: t.GetEpoch(), table: t, partitions: len(ring.Group(t, ro.env.Group.First()))}
+	ro.placement.masterZones = protocol.MasterZonesOf(t.GetMembers())
 	clear(ro.nodes.drained)
 	for _, s := range t.GetStandings() {
 		switch s.GetState() {

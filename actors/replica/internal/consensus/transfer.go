@@ -1,6 +1,7 @@
 package consensus
 
 import (
+	"cmp"
 	"slices"
 
 	"go.etcd.io/raft/v3"
@@ -38,6 +39,9 @@ type transfer struct {
 // group wait with it.
 const drainTicks = 3
 
+// transferTrips are the round trips of a transfer: the pending commits, the catch-up, the order to stand, and the vote.
+const transferTrips = 4
+
 // kindRetryTicks is how long a master that lacks a kind waits before it asks another slave to take over.
 const kindRetryTicks = 20
 
@@ -66,7 +70,7 @@ func (tr *transfers) canTakeOver(id uint64) bool {
 	return ro.active(id) && !ro.skipsForSpace(id) && !ro.nodes.stopping[ro.peers.node[id]]
 }
 
-// mostCaughtUp is the voter with the longest log whose node stays. Nodes that must not have
+// mostCaughtUp is the voter in the best zone with the longest log, whose node stays. Nodes that must not have
 // masterships are the last choice, and do not transfer to one another.
 func (tr *transfers) mostCaughtUp(progress map[uint64]tracker.Progress) uint64 {
 	for _, drained := range []bool{false, true} {
@@ -77,7 +81,8 @@ func (tr *transfers) mostCaughtUp(progress map[uint64]tracker.Progress) uint64 {
 			best, match := uint64(0), uint64(0)
 			for _, id := range slices.Sorted(slices.Values(half)) {
 				p, node := progress[id], tr.roster.peers.node[id]
-				if id != tr.env.ID && tr.roster.nodes.drained[node] == drained && tr.canTakeOver(id) && p.Match > match {
+				if id != tr.env.ID && tr.roster.nodes.drained[node] == drained && tr.canTakeOver(id) && p.Match > 0 &&
+					(best == 0 || cmp.Or(tr.roster.rank(best)-tr.roster.rank(id), cmp.Compare(p.Match, match)) > 0) {
 					best, match = id, p.Match
 				}
 			}
@@ -100,7 +105,7 @@ func (tr *transfers) advance() {
 		}
 		return
 	}
-	if tr.env.Tick-t.began > tr.env.Cfg.Limits.TransferTicks {
+	if tr.env.Tick-t.began > tr.env.Cfg.Limits.TransferTicks+tr.env.TripTicks(transferTrips) {
 		tr.env.Reached("a mastership transfer took too long")
 		tr.abort()
 		return

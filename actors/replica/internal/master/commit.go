@@ -135,7 +135,7 @@ func (m *Master) Committed(index, term uint64) {
 			m.startEffects(b)
 		}
 		m.transactions.committed(b)
-		m.host.Rounds.Committed(len(b.entry.GetTurns()), m.env.Cfg.Steady()-b.began)
+		m.host.Rounds.Committed(len(b.entry.GetTurns()), m.env.Cfg.Steady()-b.began-int64(m.env.Distance.Majority))
 		b.entry = nil // rows, timers and buckets refer to the batch until they are written
 	}
 	m.reads.advance()

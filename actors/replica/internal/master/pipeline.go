@@ -48,7 +48,7 @@ import (
 //	state.Applied < inFlight[0].index < inFlight[1].index < ...
 //	b.index == 0            for open and for each b in queue
 //	partials == number of b in inFlight with b.partial
-//	len(inFlight) - partials <= Limits.RoundsInFlight
+//	len(inFlight) - partials <= the highest Env.RoundsInFlight of the term
 type pipeline struct {
 	env  *shared.Env
 	term uint64
@@ -176,7 +176,7 @@ func (p *pipeline) batch(number uint64) *batch {
 }
 
 // full reports whether further proposals have to wait for a commit.
-func (p *pipeline) full() bool { return len(p.inFlight)-p.partials >= p.env.Cfg.Limits.RoundsInFlight }
+func (p *pipeline) full() bool { return len(p.inFlight)-p.partials >= p.env.RoundsInFlight() }
 
 // empty reports whether everything that was recorded is committed.
 func (p *pipeline) empty() bool {

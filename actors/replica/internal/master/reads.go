@@ -3,6 +3,7 @@ package master
 import (
 	"bytes"
 	"encoding/binary"
+	"slices"
 
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
@@ -35,11 +36,12 @@ import (
 // because the majority may have answered before that arrival. So a read moves through three lists:
 //
 //	arrived    waits for the next check
-//	asked      waits for the check in flight; len(asked) > 0 exactly while there is one
+//	asked      waits for a check in flight, oldest first; len(asked) > 0 exactly while there is one
 //	confirmed  waits for its handler, or for a commit
 //
 // A check is named by the term and by context, which grows with each check and each repetition. So the answer
-// to an old check can't confirm a new one (etcd issue 20418).
+// to an old check can't confirm a new one (etcd issue 20418). Nearby, one check is in flight at a time. With a distant
+// majority, a read would then take up to two round trips, so several checks follow each other.
 type reads struct {
 	env      *shared.Env
 	state    *apply.State
@@ -50,10 +52,22 @@ type reads struct {
 	// A read is in at most one of these lists. Live queries and read locks may start in confirmed.
 	arrived, asked, confirmed []*read
 	context                   uint64
-	// askedAt and askedTime are the tick and the time at which the current check was sent.
-	askedAt   uint64
-	askedTime int64
+	// checks are the checks in flight, oldest first.
+	checks []readCheck
 }
+
+// readCheck is a check in flight.
+type readCheck struct {
+	context uint64
+	// reads is the number of reads in asked that wait for it and for no earlier check.
+	reads int
+	// tick and time are when it was sent, the time by query.Reader.CheckTime. sentAt is by the steady clock.
+	tick         uint64
+	time, sentAt int64
+}
+
+// checksPerTrip is how many checks start during the round trip to a distant majority.
+const checksPerTrip = 16
 
 // read is one query, or one question.
 type read struct {
@@ -113,35 +127,50 @@ func (rs *reads) holdReply(rd *read, g gatedReply) {
 	rs.tryAnswer(rd)
 }
 
-// startCheck starts a check if reads wait and no check is in flight.
+// startCheck starts a check if reads wait, and the last check is answered or far enough ahead.
 func (rs *reads) startCheck() {
-	if len(rs.arrived) == 0 || len(rs.asked) > 0 {
+	if len(rs.arrived) == 0 {
 		return
 	}
-	rs.asked, rs.arrived = rs.arrived, nil
-	rs.sendCheck()
+	if n, trip := len(rs.checks), int64(rs.env.Distance.Majority); n > 0 {
+		if trip == 0 || n > checksPerTrip || rs.env.Cfg.Steady()-rs.checks[n-1].sentAt < trip/checksPerTrip {
+			return
+		}
+		rs.env.Reached("a majority was asked before it had answered")
+	}
+	count := len(rs.arrived)
+	rs.asked, rs.arrived = append(rs.asked, rs.arrived...), nil
+	rs.sendCheck(count)
 }
 
-func (rs *reads) sendCheck() {
+// sendCheck sends a check for the last reads in asked.
+func (rs *reads) sendCheck(reads int) {
 	rs.context++
-	rs.askedAt, rs.askedTime = rs.env.Tick, rs.reader.CheckTime()
+	rs.checks = append(rs.checks, readCheck{rs.context, reads, rs.env.Tick, rs.reader.CheckTime(), rs.env.Cfg.Steady()})
 	if !rs.env.Fails("replica.loseQuestion") {
-		rs.log.ReadIndex(rs.checkName())
+		rs.log.ReadIndex(rs.checkName(rs.context))
 	}
 }
 
-func (rs *reads) checkName() []byte {
+func (rs *reads) checkName(context uint64) []byte {
 	b := binary.BigEndian.AppendUint64(nil, rs.ledger.term)
-	return binary.BigEndian.AppendUint64(b, rs.context)
+	return binary.BigEndian.AppendUint64(b, context)
 }
 
-// confirm takes raft's answer to a check: the commit index at the time of the request.
+// confirm takes raft's answer to a check: the commit index at the time of the request. It also confirms
+// the reads of earlier checks, which arrived before this one started.
 func (rs *reads) confirm(context []byte, index uint64) {
-	if !bytes.Equal(context, rs.checkName()) {
+	at := slices.IndexFunc(rs.checks, func(c readCheck) bool { return bytes.Equal(context, rs.checkName(c.context)) })
+	if at < 0 {
 		return
 	}
-	rs.reader.Learned(rs.askedTime, index)
-	for _, rd := range rs.asked {
+	rs.reader.Learned(rs.checks[at].time, index)
+	count := 0
+	for _, c := range rs.checks[:at+1] {
+		count += c.reads
+	}
+	rs.checks = slices.Delete(rs.checks, 0, at+1)
+	for _, rd := range rs.asked[:count] {
 		rd.confirmed, rd.index = true, index
 		rs.tryAnswer(rd)
 		if !rd.answered && rd.saw != nil {
@@ -151,7 +180,7 @@ func (rs *reads) confirm(context []byte, index uint64) {
 			rs.confirmed = append(rs.confirmed, rd)
 		}
 	}
-	rs.asked = nil
+	rs.asked = slices.Delete(rs.asked, 0, count)
 	rs.env.At("replica.readConfirmed")
 }
 
@@ -219,9 +248,10 @@ func (rs *reads) answerError(t *turn, reply *messages.Reply) {
 // ticked repeats a check whose answer is late: messages get lost.
 func (rs *reads) ticked() {
 	rs.advance() // without commits nothing else removes answered reads
-	if len(rs.asked) > 0 && rs.env.Tick-rs.askedAt > shared.ReadIndexTicks {
+	if len(rs.checks) > 0 && rs.env.Tick-rs.checks[0].tick > shared.ReadIndexTicks+rs.env.TripTicks(1) {
 		rs.env.Reached("a majority was asked again")
-		rs.sendCheck()
+		rs.checks = rs.checks[:0]
+		rs.sendCheck(len(rs.asked))
 	}
 }
 
@@ -241,5 +271,5 @@ func (rs *reads) reset() {
 			}
 		}
 	}
-	rs.arrived, rs.asked, rs.confirmed = nil, nil, nil
+	rs.arrived, rs.asked, rs.confirmed, rs.checks = nil, nil, nil, nil
 }

@@ -76,7 +76,7 @@ func (s *roundScheduler) Proposed(turns int) { s.plan.inFlight += turns }
 func (s *roundScheduler) Dropped(turns int) { s.plan.inFlight -= turns }
 
 // Committed stops counting the turns of a committed entry. took is its time to commit, in
-// nanoseconds.
+// nanoseconds, without the round trip: distance is no load.
 func (s *roundScheduler) Committed(turns int, took int64) {
 	s.plan.committed(turns, took)
 	s.checkSoon()

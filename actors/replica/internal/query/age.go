@@ -100,7 +100,7 @@ func (a *stateAge) name() []byte {
 // ticked gives up on a check whose answer is late, and starts a check every Limits.AgeTicks: after the
 // majority is lost, it is too late to ask.
 func (a *stateAge) ticked() {
-	if a.asked != 0 && !a.isConfirmed && a.env.Tick-a.askedAt > shared.ReadIndexTicks {
+	if a.asked != 0 && !a.isConfirmed && a.env.Tick-a.askedAt > shared.ReadIndexTicks+a.env.TripTicks(2) {
 		a.forgetCheck()
 	}
 	if a.env.Every(a.env.Cfg.Limits.AgeTicks) && a.asked == 0 && a.log.HasMaster() {

@@ -102,6 +102,8 @@ type Config struct {
 	TaskHandover time.Duration
 	// TaskAttempt, if set, gets the outcome of each attempt on this node, on the loop.
 	TaskAttempt func(kind, name, outcome string, took time.Duration)
+	// RoundTrip returns the round trip to another node; 0 or nil: it is near. Any loop may call it.
+	RoundTrip func(node string) time.Duration
 	// Linked reports, on the loop, whether the link to another node works. Nil: all do.
 	Linked func(node string) bool
 	// Background runs f, which reads the store, on another goroutine. Unlike Work, it never

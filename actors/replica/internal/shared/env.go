@@ -127,6 +127,8 @@ type Env struct {
 	Logger *slog.Logger
 	// Tick is the newest tick that the replica has handled, and Term is raft's current term.
 	Tick, Term uint64
+	// Distance is that to the other replicas, as of the newest tick.
+	Distance Distance
 	// Stopped is set once the replica's actor stops.
 	Stopped bool
 	// Woken is set while a Wakeup is on its way.

@@ -7,13 +7,14 @@ import "time"
 // watches and kept log.
 type Limits struct {
 	// ElectionTicks without a message from a master make a slave stand for election; raft
-	// adds up to as much again at random. Default 12.
+	// adds up to as much again at random. Default 12. Distant replicas add two round trips.
 	ElectionTicks int
 	// HeartbeatTicks between two heartbeats of a master; up to twice as many on an idle
 	// node. Default 3.
 	HeartbeatTicks int
 	// RoundsInFlight limits the proposals of a group that wait for their commit; further turns collect for the
-	// next proposal. Default 2: more rounds only make the entries smaller.
+	// next proposal. Default 2: more rounds only make the entries smaller. A distant majority adds one for every 2 ms of its
+	// round trip.
 	RoundsInFlight int
 	// GatherAbove is the time to commit from which a node counts as loaded: then its masters
 	// wait for the next requests of the callers they just answered, so that one round serves

@@ -47,6 +47,8 @@ type Config struct {
 	Limits               replica.Limits
 	CoordinatorLimits    coordinator.Limits
 	OwnerLimits          ringowner.Limits
+	// Zones are those of the machines, in turn. MasterZones is the setting of each node.
+	Zones, MasterZones []string
 	// AwaitRestore is set if the cluster starts from a backup.
 	AwaitRestore bool
 	// Swarm makes workers slow or full at times, and gives some nodes several loops.
@@ -106,6 +108,9 @@ func (s *Launcher) Start(h *machine.Host, l *machine.Life) (machine.Program, err
 		NodeId: h.ID, Name: h.Name, Boot: who.Identity().GetBoot(), StoreId: h.Store,
 		ApiAddress: h.Address + ":7420", PeerAddress: h.Address + ":7421", Level: node.Level, Loops: uint32(len(l.Loops) - 1),
 	}
+	if len(cfg.Zones) > 0 {
+		self.Zone, self.MasterZones = cfg.Zones[h.Index%len(cfg.Zones)], cfg.MasterZones
+	}
 	h.Self, h.ClusterID = self, who.Identity().GetClusterId()
 	tasks, guard := &Tasks{fleet: s.fleet, h: h, l: l}, s.startProcess(h, l)
 	return node.Start(node.Config{
@@ -115,7 +120,7 @@ func (s *Launcher) Start(h *machine.Host, l *machine.Life) (machine.Program, err
 		Clock: h.Clock, Steady: h.Steady, Seed: seed,
 		After: func(d time.Duration, f func()) { h.After(l, d, f) },
 		Work:  tasks.run, TaskWait: tasks.wait, TaskClient: s.TaskClient(tasks), TasksMax: tasksMax, TaskHandover: s.taskHandover(),
-		Workers: &workers{times: s.TurnTimes, h: h, l: l},
+		Workers: &workers{times: s.TurnTimes, h: h, l: l}, RoundTrip: func(to string) time.Duration { return s.roundTrip(h, to) },
 		Background: func(f func()) {
 			h.After(l, virtual.Between(s.fleet.Random.Tasks, 10*time.Microsecond, 2*time.Millisecond), f)
 		},
@@ -140,6 +145,20 @@ func (s *Launcher) groupLoops(start uint64) int {
 		return n
 	}
 	return 0
+}
+
+// roundTrip returns what a node has measured for its link to another one. No guarantee may depend on that. So in a quarter
+// of the swarm's runs, nodes believe that all others are far away.
+func (s *Launcher) roundTrip(from *machine.Host, node string) time.Duration {
+	to := s.fleet.ByID(node)
+	if to == nil || to == from {
+		return 0
+	}
+	measured := s.fleet.Network.RoundTrip(from.Index, to.Index)
+	if s.Swarm && s.Seed%4 == 3 {
+		return max(measured, 10*time.Millisecond)
+	}
+	return measured
 }
 
 // behaviorsOf returns the behaviors with which a node last started. Real nodes learn them when a

@@ -92,6 +92,11 @@ func (n *Network) Add(added *Host) {
 // Slow delays every message from one node to another.
 func (n *Network) Slow(from, to int, by time.Duration) { n.links[from][to].slow = int64(by) }
 
+// RoundTrip returns the delays of Slow between two nodes, there and back.
+func (n *Network) RoundTrip(a, b int) time.Duration {
+	return time.Duration(n.links[a][b].slow + n.links[b][a].slow)
+}
+
 // Clog holds back the messages from one node to another for a while.
 func (n *Network) Clog(from, to int, d time.Duration) {
 	n.links[from][to].clogged = n.scheduler.Now() + int64(d)

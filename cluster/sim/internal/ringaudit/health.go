@@ -70,11 +70,13 @@ func (r *Audit) CompareHealth(h Machine, v *messages.ClusterHealth) {
 		return
 	}
 	r.cfg.Journal.Probe(ProbeCanLose)
+	all := r.machines()
 	for _, a := range r.table.GetAssignments() {
-		group := r.groupOf(a)
-		for _, lost := range r.machines() {
+		group, holders := r.groupOf(a), r.holders(all, a.GetPartition())
+		for _, lost := range append(holders, all[0]) { // the loss of any other machine changes nothing
 			for _, half := range [][]uint64{group.voters, group.outgoing} {
-				left := slices.DeleteFunc(slices.Clone(half), func(id uint64) bool { return !r.onDisk(a.GetPartition(), id, lost) })
+				gone := func(id uint64) bool { return !r.onDisk(holders, a.GetPartition(), id, lost) }
+				left := slices.DeleteFunc(slices.Clone(half), gone)
 				if len(half) > 0 && len(left) <= len(half)/2 {
 					r.cfg.Journal.Violate(guaranteeCanLose,
 						"node %d reports it, but partition %d has voters %v, and without node %d only %v are left on disks",
@@ -86,11 +88,20 @@ func (r *Audit) CompareHealth(h Machine, v *messages.ClusterHealth) {
 	}
 }
 
-// onDisk reports whether a replica is on the disk of any other node.
-func (r *Audit) onDisk(partition, id uint64, but Machine) bool {
-	return slices.ContainsFunc(r.machines(), func(h Machine) bool {
-		return h.Index != but.Index && !h.Gone && (!h.Restored || h.Resumed) &&
-			h.Rows != nil && r.held[groupOnDisk{h.Store, partition}] == id
+// holders returns the machines whose disks count, and have a replica of a partition.
+func (r *Audit) holders(all []Machine, partition uint64) (found []Machine) {
+	for _, h := range all {
+		if !h.Gone && (!h.Restored || h.Resumed) && h.Rows != nil && r.held[groupOnDisk{h.Store, partition}] != 0 {
+			found = append(found, h)
+		}
+	}
+	return found
+}
+
+// onDisk reports whether a replica is on the disk of any other holder.
+func (r *Audit) onDisk(holders []Machine, partition, id uint64, but Machine) bool {
+	return slices.ContainsFunc(holders, func(h Machine) bool {
+		return h.Index != but.Index && r.held[groupOnDisk{h.Store, partition}] == id
 	})
 }
 

@@ -89,6 +89,8 @@ func (s *Scheduler) After(d time.Duration, f func()) {
 const (
 	eventsMax = 200_000
 	bytesMax  = 48 << 20
+	// Each nodesPerLimit nodes add as much again.
+	nodesPerLimit = 32
 )
 
 // Overrun is the reason why a run was stopped: the guarantee that it violated, and how.
@@ -108,7 +110,7 @@ func (s *Scheduler) Run(done func() bool, until time.Duration) *Overrun {
 		s.now = e.At
 		s.deliver(&e)
 		s.burst, s.burstBytes = s.burst+1, s.burstBytes+e.Size
-		if s.burst > eventsMax || s.burstBytes > bytesMax {
+		if scale := 1 + len(s.nodes)/nodesPerLimit; s.burst > scale*eventsMax || s.burstBytes > scale*bytesMax {
 			const loop = "%d events with %d bytes in one second: nodes answer each other in a loop"
 			return &Overrun{"bounded load", fmt.Sprintf(loop, s.burst, s.burstBytes)}
 		}
