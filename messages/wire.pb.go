@@ -5056,11 +5056,13 @@ type TableChange struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The epoch of the table to which it applies.
 	BaseEpoch uint64 `protobuf:"varint,1,opt,name=base_epoch,json=baseEpoch,proto3" json:"base_epoch,omitempty"`
-	// The new table, with only those members and assignments that differ from the base.
-	Table          *Table   `protobuf:"bytes,2,opt,name=table,proto3" json:"table,omitempty"`
-	RemovedMembers []string `protobuf:"bytes,3,rep,name=removed_members,json=removedMembers,proto3" json:"removed_members,omitempty"`
-	// The new table has the former members, or the approved plan, of the base. They are left out.
-	SameFormer   bool `protobuf:"varint,4,opt,name=same_former,json=sameFormer,proto3" json:"same_former,omitempty"`
+	// The new table. Its members, member states, former members and assignments are only those that differ from the base.
+	Table *Table `protobuf:"bytes,2,opt,name=table,proto3" json:"table,omitempty"`
+	// The node IDs that these lists no longer have.
+	RemovedMembers   []string `protobuf:"bytes,3,rep,name=removed_members,json=removedMembers,proto3" json:"removed_members,omitempty"`
+	RemovedStandings []string `protobuf:"bytes,4,rep,name=removed_standings,json=removedStandings,proto3" json:"removed_standings,omitempty"`
+	RemovedFormer    []string `protobuf:"bytes,7,rep,name=removed_former,json=removedFormer,proto3" json:"removed_former,omitempty"`
+	// The new table has the approved plan of the base, which is left out.
 	SameApproved bool `protobuf:"varint,5,opt,name=same_approved,json=sameApproved,proto3" json:"same_approved,omitempty"`
 	// The xxHash64 of the new table's deterministic encoding. After a forced recovery, two tables may have one epoch.
 	Checksum      uint64 `protobuf:"fixed64,6,opt,name=checksum,proto3" json:"checksum,omitempty"`
@@ -5119,11 +5121,18 @@ func (x *TableChange) GetRemovedMembers() []string {
 	return nil
 }
 
-func (x *TableChange) GetSameFormer() bool {
+func (x *TableChange) GetRemovedStandings() []string {
 	if x != nil {
-		return x.SameFormer
+		return x.RemovedStandings
 	}
-	return false
+	return nil
+}
+
+func (x *TableChange) GetRemovedFormer() []string {
+	if x != nil {
+		return x.RemovedFormer
+	}
+	return nil
 }
 
 func (x *TableChange) GetSameApproved() bool {
@@ -6077,14 +6086,14 @@ const file_wire_proto_rawDesc = "" +
 	"\brests_ms\x18\b \x01(\x04R\arestsMs\"g\n" +
 	"\vTableUpdate\x12'\n" +
 	"\x05table\x18\x01 \x01(\v2\x11.ringmaster.TableR\x05table\x12/\n" +
-	"\x06change\x18\x02 \x01(\v2\x17.ringmaster.TableChangeR\x06change\"\xe0\x01\n" +
+	"\x06change\x18\x02 \x01(\v2\x17.ringmaster.TableChangeR\x06change\"\x93\x02\n" +
 	"\vTableChange\x12\x1d\n" +
 	"\n" +
 	"base_epoch\x18\x01 \x01(\x04R\tbaseEpoch\x12'\n" +
 	"\x05table\x18\x02 \x01(\v2\x11.ringmaster.TableR\x05table\x12'\n" +
-	"\x0fremoved_members\x18\x03 \x03(\tR\x0eremovedMembers\x12\x1f\n" +
-	"\vsame_former\x18\x04 \x01(\bR\n" +
-	"sameFormer\x12#\n" +
+	"\x0fremoved_members\x18\x03 \x03(\tR\x0eremovedMembers\x12+\n" +
+	"\x11removed_standings\x18\x04 \x03(\tR\x10removedStandings\x12%\n" +
+	"\x0eremoved_former\x18\a \x03(\tR\rremovedFormer\x12#\n" +
 	"\rsame_approved\x18\x05 \x01(\bR\fsameApproved\x12\x1a\n" +
 	"\bchecksum\x18\x06 \x01(\x06R\bchecksum\"$\n" +
 	"\fTableRequest\x12\x14\n" +

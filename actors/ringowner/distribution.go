@@ -1,8 +1,12 @@
 package ringowner
 
 import (
+	"maps"
+	"slices"
+
 	"github.com/asynkron/protoactor-go/actor"
 
+	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -21,7 +25,7 @@ type sentTable struct {
 	at    int64
 }
 
-// publish sends a new table to all members that lack it. before is the previous one, or nil.
+// publish sends a new table to all members that lack it, and to the other nodes that report. before is the previous one, or nil.
 func (d *distribution) publish(ctx actor.Context, before *messages.Table) {
 	table, sent := d.cluster.table, d.sent
 	d.sent = map[string]sentTable{}
@@ -29,8 +33,8 @@ func (d *distribution) publish(ctx actor.Context, before *messages.Table) {
 	if before != nil {
 		change = &messages.TableUpdate{Change: protocol.DiffTables(before, table)}
 	}
-	for _, m := range table.GetMembers() {
-		switch id, r := m.GetNodeId(), d.cluster.reports[m.GetNodeId()]; {
+	for _, id := range d.receivers() {
+		switch r := d.cluster.reports[id]; {
 		case r != nil && r.GetEpoch() >= table.GetEpoch():
 		case r != nil && r.GetTakesChanges() && before != nil && max(r.GetEpoch(), sent[id].epoch) == before.GetEpoch():
 			d.send(ctx, id, change)
@@ -38,6 +42,20 @@ func (d *distribution) publish(ctx actor.Context, before *messages.Table) {
 			d.send(ctx, id, &messages.TableUpdate{Table: table})
 		}
 	}
+}
+
+// receivers returns the members, and then the other nodes that report and can apply a change. Those would
+// otherwise get the whole table after their next report.
+func (d *distribution) receivers() (nodes []string) {
+	for _, m := range d.cluster.table.GetMembers() {
+		nodes = append(nodes, m.GetNodeId())
+	}
+	for _, id := range slices.Sorted(maps.Keys(d.cluster.reports)) {
+		if d.cluster.reporting(id) && d.cluster.reports[id].GetTakesChanges() && ring.MemberByID(d.cluster.table, id) == nil {
+			nodes = append(nodes, id)
+		}
+	}
+	return nodes
 }
 
 // catchUp sends the whole table to a node that has reported an older one, unless the report may have crossed

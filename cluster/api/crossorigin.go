@@ -42,7 +42,7 @@ const preflightAge = 10 * time.Minute
 // the few standard ones.
 var exposedHeaders = strings.Join([]string{
 	HeaderNode, HeaderPartition, HeaderTerm, HeaderIndex, HeaderVersion, HeaderReplayed, HeaderLag, HeaderExplain,
-	HeaderCode, HeaderRejection, HeaderCommitted,
+	HeaderCode, HeaderRejection, HeaderCommitted, apitypes.HeaderPartitions,
 	"Allow", "Retry-After", "Grpc-Status", "Grpc-Message", "Grpc-Status-Details-Bin",
 }, ", ")
 

@@ -39,6 +39,9 @@ const (
 	HeaderCode = "Actor-Code"
 	// HeaderRejection is the behavior's code for a rejection, percent-encoded.
 	HeaderRejection = "Actor-Rejection"
+	// HeaderPartitions is the number of partitions, in the response to a batch or stream. With it, a client can compute
+	// the partition of a key.
+	HeaderPartitions = "Actor-Partitions"
 	// HeaderDrained is a trailer of a stream of calls: the calls without a result did not run.
 	HeaderDrained = "Actor-Drained"
 	// HeaderExplain is an ID of the error catalog.

@@ -2,6 +2,7 @@ package protocol
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"github.com/cespare/xxhash/v2"
@@ -15,29 +16,14 @@ import (
 // DiffTables returns the change that turns base into next. It shares the members and assignments of next.
 func DiffTables(base, next *messages.Table) *messages.TableChange {
 	c := &messages.TableChange{BaseEpoch: base.GetEpoch(), Table: shallowCopy(next), Checksum: checksumOf(next)}
-	gone := map[string]*messages.Member{}
-	for _, m := range base.GetMembers() {
-		gone[m.GetNodeId()] = m
-	}
-	c.Table.Members, c.Table.Assignments = nil, nil
-	for _, m := range next.GetMembers() {
-		if !proto.Equal(m, gone[m.GetNodeId()]) {
-			c.Table.Members = append(c.Table.Members, m)
-		}
-		delete(gone, m.GetNodeId())
-	}
-	for _, m := range base.GetMembers() {
-		if gone[m.GetNodeId()] != nil {
-			c.RemovedMembers = append(c.RemovedMembers, m.GetNodeId())
-		}
-	}
+	c.Table.Members, c.RemovedMembers = diffByNode(base.GetMembers(), next.GetMembers())
+	c.Table.Standings, c.RemovedStandings = diffByNode(base.GetStandings(), next.GetStandings())
+	c.Table.Former, c.RemovedFormer = diffByNode(base.GetFormer(), next.GetFormer())
+	c.Table.Assignments = nil
 	for i, a := range next.GetAssignments() {
 		if i >= len(base.GetAssignments()) || !proto.Equal(a, base.GetAssignments()[i]) {
 			c.Table.Assignments = append(c.Table.Assignments, a)
 		}
-	}
-	if slices.EqualFunc(base.GetFormer(), next.GetFormer(), func(a, b *messages.FormerMember) bool { return proto.Equal(a, b) }) {
-		c.SameFormer, c.Table.Former = true, nil
 	}
 	if proto.Equal(base.GetApproved(), next.GetApproved()) {
 		c.SameApproved, c.Table.Approved = true, nil
@@ -52,19 +38,14 @@ func PatchTable(base *messages.Table, c *messages.TableChange) *messages.Table {
 		return nil
 	}
 	next := shallowCopy(c.GetTable())
-	next.Members = slices.Concat(next.GetMembers(), base.GetMembers())
-	byID := func(a, b *messages.Member) int { return cmp.Compare(a.GetNodeId(), b.GetNodeId()) }
-	slices.SortStableFunc(next.Members, byID)
-	next.Members = slices.CompactFunc(next.Members, func(a, b *messages.Member) bool { return byID(a, b) == 0 })
-	next.Members = slices.DeleteFunc(next.Members, func(m *messages.Member) bool { return slices.Contains(c.GetRemovedMembers(), m.GetNodeId()) })
+	next.Members = sortedByNode(patchByNode(base.GetMembers(), next.GetMembers(), c.GetRemovedMembers()))
+	next.Standings = sortedByNode(patchByNode(base.GetStandings(), next.GetStandings(), c.GetRemovedStandings()))
+	next.Former = patchByNode(base.GetFormer(), next.GetFormer(), c.GetRemovedFormer())
 	next.Assignments = slices.Clone(base.GetAssignments())
 	for _, a := range c.GetTable().GetAssignments() {
 		if a.GetPartition() < uint64(len(next.GetAssignments())) {
 			next.Assignments[a.GetPartition()] = a
 		}
-	}
-	if c.GetSameFormer() {
-		next.Former = base.GetFormer()
 	}
 	if c.GetSameApproved() {
 		next.Approved = base.GetApproved()
@@ -73,6 +54,44 @@ func PatchTable(base *messages.Table, c *messages.TableChange) *messages.Table {
 		return nil
 	}
 	return next
+}
+
+// nodeEntry is an element of a list that has each node once.
+type nodeEntry interface {
+	proto.Message
+	GetNodeId() string
+}
+
+// diffByNode returns the entries of next that base lacks or has in another form, and the nodes that only base has.
+func diffByNode[E nodeEntry](base, next []E) (changed []E, removed []string) {
+	before := make(map[string]E, len(base))
+	for _, e := range base {
+		before[e.GetNodeId()] = e
+	}
+	for _, e := range next {
+		if old, had := before[e.GetNodeId()]; !had || !proto.Equal(e, old) {
+			changed = append(changed, e)
+		}
+		delete(before, e.GetNodeId())
+	}
+	return changed, slices.Sorted(maps.Keys(before))
+}
+
+// patchByNode reverses diffByNode. The changed entries come last.
+func patchByNode[E nodeEntry](base, changed []E, removed []string) []E {
+	outdated := map[string]bool{}
+	for _, id := range removed {
+		outdated[id] = true
+	}
+	for _, e := range changed {
+		outdated[e.GetNodeId()] = true
+	}
+	return append(slices.DeleteFunc(slices.Clone(base), func(e E) bool { return outdated[e.GetNodeId()] }), changed...)
+}
+
+func sortedByNode[E nodeEntry](list []E) []E {
+	slices.SortFunc(list, func(a, b E) int { return cmp.Compare(a.GetNodeId(), b.GetNodeId()) })
+	return list
 }
 
 // shallowCopy returns a table with the fields of another, including those that this program does not know.

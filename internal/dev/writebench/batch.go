@@ -5,52 +5,79 @@ package main
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
+	"slices"
+	"strconv"
+	"strings"
 )
 
 // callsPerMessage keeps a batch or a message of a stream within the default limits of a node.
 func callsPerMessage(valueBytes int) int { return max(1, min(1024, (512<<10)/valueBytes)) }
 
-// writeBatches posts JSON batches. It deals the callers into as few groups as fit into a batch each,
-// equally many for each node. Each group has a connection, and one batch in flight.
-func writeBatches(r *run) error {
-	perRound := callsPerMessage(r.size) * nodeCount
-	groups := min(r.callers, (r.callers+perRound-1)/perRound*nodeCount)
-	conns, err := dialHTTP(r, groups)
-	for group, conn := range conns {
-		// waiting has the callers of the next batch.
-		var waiting []func(error)
-		for caller := group; caller < r.callers; caller += groups {
-			r.load.Chain(func(done func(error)) { waiting = append(waiting, done) })
+// jsonCall is a caller's write.
+type jsonCall struct {
+	key  string
+	done func(error)
+}
+
+// writeBatches posts JSON batches. Each node has a connection, and one batch in flight.
+func writeBatches(route bool) func(*run) error {
+	return func(r *run) error {
+		conns, err := dialHTTP(r, nodeCount)
+		if err != nil {
+			return err
 		}
-		go func() {
-			var body []byte
-			for len(waiting) > 0 {
-				batch := waiting
-				waiting = nil
-				body = appendBatch(body[:0], r, len(batch))
-				err := postBatch(r.ctx, conn, body, len(batch))
-				for _, done := range batch {
-					done(err)
-				}
+		calls := newRouter[jsonCall](route)
+		if route {
+			if err := learnPartitions(r, calls); err != nil {
+				return err
 			}
-		}()
+		}
+		for caller := range r.callers {
+			r.load.Chain(func(done func(error)) {
+				key := strconv.Itoa(r.randomKey())
+				calls.add(key, caller%nodeCount, jsonCall{key, done})
+			})
+		}
+		for node, conn := range conns {
+			go postBatches(r, calls, node, conn)
+		}
+		return nil
 	}
-	return err
 }
 
-func appendBatch(body []byte, r *run, calls int) []byte {
-	body = append(body, `{"calls":[`...)
-	for range calls {
-		key, value := r.randomKey(), r.randomValue()
-		body = fmt.Appendf(body, `{"kind":"register","key":"%d","method":"Write","request":{"value":"%s"}},`, key, value)
+// learnPartitions posts an empty batch for its header, which httpConn does not read.
+func learnPartitions(r *run, calls *router[jsonCall]) error {
+	response, err := http.Post("http://"+r.addresses[0]+"/v1/batch", "application/json", strings.NewReader(`{"calls":[]}`))
+	if err != nil {
+		return err
 	}
-	return append(body[:len(body)-1], "]}"...)
+	_, err = readBody(response)
+	return errors.Join(err, calls.learnPartitions(response.Header.Get("Actor-Partitions")))
 }
 
-// postBatch returns an error unless all calls of the batch succeed.
-func postBatch(ctx context.Context, conn *httpConn, body []byte, calls int) error {
+// postBatches sends the calls that wait for a node, until the run ends.
+func postBatches(r *run, calls *router[jsonCall], node int, conn *httpConn) {
+	var body []byte
+	for waiting, ok := calls.take(node, r.ctx.Done()); ok; waiting, ok = calls.take(node, r.ctx.Done()) {
+		for batch := range slices.Chunk(waiting, callsPerMessage(r.size)) {
+			body = append(body[:0], `{"calls":[`...)
+			for _, c := range batch {
+				body = fmt.Appendf(body, `{"kind":"register","key":"%s","method":"Write","request":{"value":"%s"}},`,
+					c.key, r.randomValue())
+			}
+			err := postBatch(r.ctx, conn, append(body[:len(body)-1], "]}"...), len(batch), calls.learnMaster)
+			for _, c := range batch {
+				c.done(err)
+			}
+		}
+	}
+}
+
+// postBatch returns an error unless all calls of the batch succeed. It passes their receipts to answered.
+func postBatch(ctx context.Context, conn *httpConn, body []byte, calls int, answered func(partition uint64, node string)) error {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	answer, err := conn.post(ctx, "/v1/batch", body)
@@ -59,8 +86,10 @@ func postBatch(ctx context.Context, conn *httpConn, body []byte, calls int) erro
 	}
 	var response struct {
 		Results []struct {
-			Status int             `json:"status"`
-			Error  json.RawMessage `json:"error"`
+			Partition uint64          `json:"partition"`
+			Node      string          `json:"node"`
+			Status    int             `json:"status"`
+			Error     json.RawMessage `json:"error"`
 		} `json:"results"`
 	}
 	if err := json.Unmarshal(answer, &response); err != nil {
@@ -73,6 +102,7 @@ func postBatch(ctx context.Context, conn *httpConn, body []byte, calls int) erro
 		if result.Status != http.StatusOK {
 			return fmt.Errorf("status %d: %s", result.Status, result.Error)
 		}
+		answered(result.Partition, result.Node)
 	}
 	return nil
 }

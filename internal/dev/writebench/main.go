@@ -28,7 +28,7 @@ import (
 
 // defaultRows are those of docs/scale.md.
 const defaultRows = "go/64/1,go/64/256,go/64/1024,go/4KiB/256,go/64KiB/64,read/64/256," +
-	"grpc/64/256,typed/64/256,stream/64/256,routed/64/256,batch/64/256," +
+	"grpc/64/256,typed/64/256,stream/64/256,routed/64/256,batch/64/256,routed-batch/64/256," +
 	"transfer/10000/1,transfer/10000/256,one-receiver/10000/256," +
 	"counter/0/256,workflow/3/1,workflow/3/256,worker/3/256,busy/1000/64"
 

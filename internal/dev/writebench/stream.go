@@ -6,7 +6,8 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"sync"
+	"strings"
+	"sync/atomic"
 
 	"google.golang.org/grpc"
 
@@ -16,21 +17,9 @@ import (
 // streams has one gRPC stream of calls to each node. The ID of a call is the number of its caller.
 type streams struct {
 	*run
-	// route sends each call to the node that last answered its key, as docs/guides/clients.md advises.
-	route bool
-	// ready signals for each node that calls are waiting.
-	ready [nodeCount]chan struct{}
-
-	mu      sync.Mutex
-	waiting [nodeCount][]*batchpb.Call
-	// open has the current call of each caller, and masters the node of each key; -1: unknown.
-	open    []openCall
-	masters []int8
-}
-
-type openCall struct {
-	key  int
-	done func(error)
+	router *router[*batchpb.Call]
+	// open has the function that ends the current call of each caller.
+	open []atomic.Pointer[func(error)]
 }
 
 func writeStreams(route bool) func(*run) error {
@@ -39,14 +28,13 @@ func writeStreams(route bool) func(*run) error {
 		if err != nil {
 			return err
 		}
-		s := &streams{run: r, route: route, open: make([]openCall, r.callers), masters: slices.Repeat([]int8{-1}, r.keys)}
+		s := &streams{run: r, router: newRouter[*batchpb.Call](route), open: make([]atomic.Pointer[func(error)], r.callers)}
 		for node, conn := range conns {
 			desc := &grpc.StreamDesc{ClientStreams: true, ServerStreams: true}
 			stream, err := conn.NewStream(r.ctx, desc, "/ringmaster.batch.BatchService/Stream")
 			if err != nil {
 				return err
 			}
-			s.ready[node] = make(chan struct{}, 1)
 			go s.send(stream, node)
 			go func() { r.fail(s.receive(stream)) }()
 		}
@@ -59,36 +47,21 @@ func writeStreams(route bool) func(*run) error {
 
 // start queues a caller's next write.
 func (s *streams) start(id int, done func(error)) {
-	key, node := s.randomKey(), id%nodeCount
 	call := &batchpb.Call{
-		Id: uint64(id), Kind: "register", Key: strconv.Itoa(key), Method: "Write", Payload: writeRequest(s.randomValue()),
+		Id: uint64(id), Kind: "register", Key: strconv.Itoa(s.randomKey()), Method: "Write", Payload: writeRequest(s.randomValue()),
 		TimeoutMs: uint32(callTimeout.Milliseconds()),
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.route && s.masters[key] >= 0 {
-		node = int(s.masters[key])
-	}
-	s.open[id] = openCall{key, done}
-	s.waiting[node] = append(s.waiting[node], call)
-	select {
-	case s.ready[node] <- struct{}{}:
-	default:
-	}
+	s.open[id].Store(&done)
+	s.router.add(call.GetKey(), id%nodeCount, call)
 }
 
 // send puts all calls that are waiting for a node into as few messages as possible.
 func (s *streams) send(stream grpc.ClientStream, node int) {
 	for {
-		select {
-		case <-s.ready[node]:
-		case <-stream.Context().Done():
+		calls, ok := s.router.take(node, stream.Context().Done())
+		if !ok {
 			return // receive returns the reason
 		}
-		s.mu.Lock()
-		calls := s.waiting[node]
-		s.waiting[node] = nil
-		s.mu.Unlock()
 		for part := range slices.Chunk(calls, callsPerMessage(s.size)) {
 			_ = stream.SendMsg(&batchpb.StreamRequest{Calls: part}) // an error ends the stream
 		}
@@ -97,6 +70,13 @@ func (s *streams) send(stream grpc.ClientStream, node int) {
 
 // receive ends calls until the stream or a call fails.
 func (s *streams) receive(stream grpc.ClientStream) error {
+	header, err := stream.Header()
+	if err == nil && s.router.routes {
+		err = s.router.learnPartitions(strings.Join(header.Get("actor-partitions"), ""))
+	}
+	if err != nil {
+		return err
+	}
 	for {
 		var response batchpb.StreamResponse
 		if err := stream.RecvMsg(&response); err != nil {
@@ -106,11 +86,8 @@ func (s *streams) receive(stream grpc.ClientStream) error {
 			if e := result.GetError(); e != nil {
 				return fmt.Errorf("%s: %s", e.GetCode(), e.GetMessage())
 			}
-			s.mu.Lock()
-			call := s.open[result.GetId()]
-			s.masters[call.key] = int8(slices.Index(nodeNames[:], result.GetNode()))
-			s.mu.Unlock()
-			call.done(nil)
+			s.router.learnMaster(result.GetPartition(), result.GetNode())
+			(*s.open[result.GetId()].Load())(nil)
 		}
 	}
 }

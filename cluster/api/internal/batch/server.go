@@ -24,6 +24,7 @@ import (
 	"log/slog"
 	"math"
 	"net/http"
+	"strconv"
 	"sync/atomic"
 
 	"connectrpc.com/connect"
@@ -35,6 +36,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/streams"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
@@ -122,6 +124,9 @@ func (s *Server) withExchange(h http.Handler) http.Handler {
 		b := budget{node: s.unsent, users: s.cfg.Callers.Limits, client: s.cfg.Callers.Of(r.Context()).Identity}
 		x := &exchange{results: newQueue(s.share(), b, s.cfg.Metrics.dropped), body: r.Body}
 		defer x.results.close()
+		if count := s.cfg.Dispatcher.Engine.Route().GetPartitionCount(); count > 0 {
+			w.Header().Set(apitypes.HeaderPartitions, strconv.Itoa(int(count)))
+		}
 		h.ServeHTTP(w, r.WithContext(context.WithValue(r.Context(), exchangeKey{}, x)))
 	}))
 }

@@ -10,8 +10,6 @@ import (
 
 	"golang.org/x/net/http2"
 	"golang.org/x/net/http2/hpack"
-
-	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
 const (
@@ -28,6 +26,8 @@ type reader struct {
 	conn    *conn
 	ctx     context.Context
 	handler http.Handler
+	// start runs a handler on another goroutine.
+	start func(func())
 	// source supplies the client's bytes, and from buffers them.
 	source io.Reader
 	from   *bufio.Reader
@@ -43,8 +43,8 @@ type reader struct {
 	accepted []*exchange
 }
 
-func newReader(ctx context.Context, c *conn, from io.Reader, h http.Handler) *reader {
-	r := &reader{conn: c, ctx: ctx, handler: h, source: from, remoteAddr: c.socket.RemoteAddr().String()}
+func newReader(ctx context.Context, c *conn, from io.Reader, h http.Handler, start func(func())) *reader {
+	r := &reader{conn: c, ctx: ctx, handler: h, start: start, source: from, remoteAddr: c.socket.RemoteAddr().String()}
 	if secure, ok := c.socket.(*tls.Conn); ok {
 		r.tls = new(secure.ConnectionState())
 	}
@@ -71,7 +71,7 @@ func (r *reader) Read(p []byte) (int, error) {
 
 func (r *reader) startHandlers() {
 	for _, e := range r.accepted {
-		sched.Go(e.run)
+		r.start(e.run)
 	}
 	clear(r.accepted)
 	r.accepted = r.accepted[:0]

@@ -53,6 +53,9 @@ type Server struct {
 	// connContext is the ConnContext of the hosting HTTP server. It may be nil.
 	connContext func(context.Context, net.Conn) context.Context
 
+	// handlers keeps goroutines while there are connections.
+	handlers goroutines
+
 	mu               sync.Mutex
 	conns            map[*conn]struct{}
 	draining, closed bool
@@ -117,7 +120,7 @@ func (s *Server) serve(socket net.Conn, from io.Reader) {
 	if s.connContext != nil {
 		ctx = s.connContext(ctx, socket)
 	}
-	newReader(ctx, c, from, s.handler).run()
+	newReader(ctx, c, from, s.handler, s.handlers.run).run()
 }
 
 func (s *Server) add(c *conn) bool {
@@ -127,6 +130,7 @@ func (s *Server) add(c *conn) bool {
 		return false
 	}
 	s.conns[c] = struct{}{}
+	s.handlers.setKeep(true)
 	if s.draining {
 		c.drain()
 	}
@@ -137,6 +141,7 @@ func (s *Server) remove(c *conn) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(s.conns, c)
+	s.handlers.setKeep(len(s.conns) > 0)
 	if s.draining && len(s.conns) == 0 {
 		s.markDrained()
 	}
