@@ -37,6 +37,11 @@ func TestConfigErrors(t *testing.T) {
 		cfg  Config
 		want string // "" is fine
 	}{
+		{"too many loops", Config{Loops: 65}, "--loops"},
+		{"zones for masters", Config{Zone: "b", MasterZones: []string{"a", " b"}}, ""},
+		{"zones for masters without a zone", Config{MasterZones: []string{"a"}}, "--zone"},
+		{"a zone twice", Config{Zone: "a", MasterZones: []string{"a", "a "}}, "each zone once"},
+		{"a zone in capitals", Config{Zone: "east", MasterZones: []string{"East"}}, "letter case"},
 		{"no port", Config{Listen: "localhost"}, "--listen"},
 		{"port too large", Config{PeerListen: "127.0.0.1:70000"}, "--peer-listen"},
 		{"port with a name", Config{GossipListen: "127.0.0.1:http"}, "--gossip-listen"},

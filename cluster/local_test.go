@@ -57,9 +57,17 @@ func eventually(t *testing.T, n *Node, key, method, body, once string) map[strin
 	}
 }
 
-func TestThreeNodesSurviveLossOfEach(t *testing.T) {
+func TestThreeNodesSurviveLossOfEach(t *testing.T) { surviveLossOfEach(t, testConfig(t)) }
+
+func TestNodesWithSeveralLoopsSurviveLossOfEach(t *testing.T) {
+	cfg := testConfig(t)
+	cfg.Loops = 4
+	surviveLossOfEach(t, cfg)
+}
+
+func surviveLossOfEach(t *testing.T, cfg Config) {
 	defer noLeaks(t)()
-	l := startLocal(t, 3, testConfig(t))
+	l := startLocal(t, 3, cfg)
 	if diff := cmp.Diff([]string{"n1", "n2", "n3"}, l.Names()); diff != "" {
 		t.Errorf("names (-want +got):\n%s", diff)
 	}

@@ -123,3 +123,40 @@ func TestEngineHasPriority(t *testing.T) {
 		t.Errorf("order after a hand-off %v, want %v", order, want)
 	}
 }
+
+// The first loop of a node must not wait for a handler that blocks another loop.
+func TestExclusiveRunsBesideUserCode(t *testing.T) {
+	l := New()
+	entered, leave, done := make(chan struct{}), make(chan struct{}), make(chan bool)
+	var order []string
+	l.Schedule(func() {
+		order = append(order, "engine")
+		stay := l.EnterUser()
+		close(entered)
+		<-leave
+		l.LeaveUser(stay)
+		order = append(order, "engine again")
+		l.Close()
+	})
+	go func() { done <- l.Run() }()
+	<-entered
+	l.Exclusive(func() {
+		close(leave)
+		order = append(order, "exclusive")
+	})
+	<-done
+	if want := []string{"engine", "exclusive", "engine again"}; !slices.Equal(order, want) {
+		t.Errorf("the order is %q, want %q", order, want)
+	}
+}
+
+// A mailbox recovers from a panic, and then returns without a call of LeaveUser.
+func TestLoopSurvivesAnUnfinishedVisit(t *testing.T) {
+	l, ran := New(), false
+	l.Schedule(func() { l.EnterUser() })
+	l.Schedule(func() { ran = true })
+	l.Drain(nil)
+	if !ran || l.Visit() != 0 {
+		t.Errorf("the next mailbox ran: %v; the visit is %d", ran, l.Visit())
+	}
+}

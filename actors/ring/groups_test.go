@@ -68,3 +68,36 @@ func TestNewClustersAreEven(t *testing.T) {
 		}
 	}
 }
+
+func TestGroupsFollowTheLoops(t *testing.T) {
+	for _, test := range []struct{ nodes, loops, groups int }{{3, 0, 3}, {3, 6, 6}, {3, 16, 15}, {12, 16, 66}} {
+		all := members(test.nodes, nil, nil)
+		table := NewSharedTable("c", all[:3], 256, 3)
+		for _, m := range all {
+			m.Loops = uint32(test.loops)
+		}
+		if got := len(Groups(table)) - 1 + len(Splits(table, all)); got != test.groups {
+			t.Errorf("%d nodes with %d loops have %d groups, want %d", test.nodes, test.loops, got, test.groups)
+		}
+	}
+}
+
+func TestMastersAreInTheFirstZoneThatHasNodes(t *testing.T) {
+	all := members(9, func(i int) string { return []string{"a", "b", "c"}[i%3] }, nil)
+	for _, m := range all {
+		m.MasterZones = []string{"gone", "b", "a"}
+	}
+	all[0].MasterZones = []string{"c"} // the list of most members applies
+	table := NewSharedTable("c", all, 256, 3)
+	masters := map[string]int{}
+	for _, a := range table.GetAssignments() {
+		m := MemberByID(table, a.GetReplicas()[0].GetNodeId())
+		if m.GetZone() != "b" {
+			t.Fatalf("partition %d prefers zone %s", a.GetPartition(), m.GetZone())
+		}
+		masters[m.GetName()]++
+	}
+	if most := slices.Max(slices.Collect(maps.Values(masters))); most > 256/3*4/3 {
+		t.Errorf("the masters are uneven: %v", masters)
+	}
+}

@@ -3,14 +3,18 @@ package api_test
 import (
 	"encoding/json"
 	"fmt"
+	"math/bits"
 	"net/http"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
 
 	"connectrpc.com/connect"
 	"google.golang.org/protobuf/proto"
+
+	"github.com/cespare/xxhash/v2"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/access"
@@ -39,6 +43,20 @@ func statuses(v apitypes.BatchView) (list []int) {
 		list = append(list, r.Status)
 	}
 	return list
+}
+
+// Clients compute a key's partition by the formula in the manual.
+func TestBatchNamesTheNumberOfPartitions(t *testing.T) {
+	got := start(t).do(http.MethodPost, "/v1/batch", `{"calls":[{"kind":"counter","key":"a","method":"Get"}]}`)
+	count, err := strconv.ParseUint(got.header.Get(apitypes.HeaderPartitions), 10, 32)
+	if err != nil || count == 0 {
+		t.Fatalf("got %+v, %v", got, err)
+	}
+	for key, tag := range map[string]string{"alice": "alice", "bob": "bob", "order/{carol}-1": "carol"} {
+		if high, _ := bits.Mul64(xxhash.Sum64String(tag), count); 1+high != ring.PartitionOf(key, uint32(count)) {
+			t.Errorf("the formula gives partition %d for %s", 1+high, key)
+		}
+	}
 }
 
 // Each call gets the status and the body that it gets alone.

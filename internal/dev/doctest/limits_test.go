@@ -84,7 +84,8 @@ var limitSections = []limitSection{
 	},
 	{
 		title: "Ring owner", intro: "These are fixed, except for the one with a flag. [Node](#node) has the ring owner's other settings.",
-		folder: "actors/ringowner", typ: "Limits", except: []string{"MovesMax", "TransfersMax", "SplitBytes", "ReplaceAfter", "FinalizeAfter"},
+		folder: "actors/ringowner", typ: "Limits",
+		except: []string{"MovesMax", "TransfersMax", "SplitBytes", "ReplaceAfter", "FinalizeAfter"},
 	},
 	{title: "Supervision", intro: "The restarts of the engine's own actors. These are fixed.", folder: "actors/supervisor", typ: "Policy"},
 	{

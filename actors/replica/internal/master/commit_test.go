@@ -3,6 +3,7 @@ package master
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 
@@ -43,6 +44,27 @@ func TestQueryWaitsForTheMajorityAndForWhatItSaw(t *testing.T) {
 		f.passes()
 		if got.value() != 2 {
 			t.Errorf("with the %s: %v, want 2", last, got)
+		}
+	}
+}
+
+// With a distant majority, a query does not wait for the check before its own. But only its own check, or a later one, confirms it.
+func TestChecksOfADistantMajorityOverlap(t *testing.T) {
+	f := newFixture(t, shared.Limits{})
+	f.env.Distance.Majority, f.log.holdChecks = 80*time.Millisecond, true
+	var queries []*pending
+	for range 3 {
+		queries = append(queries, f.call(getOf("x")))
+		f.now += int64(10 * time.Millisecond)
+	}
+	if len(f.log.checks) != 3 {
+		t.Fatalf("%d checks are in flight, want 3", len(f.log.checks))
+	}
+	f.Confirmed(f.log.checks[1], f.state.Applied)
+	f.passes()
+	for i, want := range []bool{true, true, false} {
+		if got := queries[i].Reply != nil; got != want {
+			t.Errorf("after the second check, query %d is answered: %v", i+1, got)
 		}
 	}
 }

@@ -124,3 +124,18 @@ func TestOldestOfAKey(t *testing.T) {
 		q.remove(e)
 	}
 }
+
+func TestNewLimiterWaitsForAllLoopsOfANode(t *testing.T) {
+	c := newLimitedCluster(t, &messages.PermitLimit{Concurrency: 3}, nil)
+	report := func(holder uint64) {
+		c.sequence++
+		c.Answer(&messages.AskPermits{
+			NodeId: "b", Holder: holder, OtherHolders: 1, Sequence: c.sequence, Limiter: c.id, Held: []*messages.HeldPermits{{Running: 1}},
+		}, 0)
+	}
+	report(1)
+	report(1)
+	c.expect("b's second loop may have permits", "a", 0, 0, 0)
+	report(2)
+	c.expect("each loop of b has one permit", "a", 0, 0, 1)
+}
