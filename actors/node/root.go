@@ -70,8 +70,10 @@ type root struct {
 	// tableAsks, relays and repeats select, in turn, the node to ask for the table, to relay a report, and to
 	// get an announcement again.
 	tableAsks, relays, repeats int
-	restarted                  []string // children that restarted since the last tick
-	marked                     uint32   // level for which the store was last marked; see prepare
+	// tableMissedAt is the tick in which a change of the table last did not fit. One request serves all changes of a tick.
+	tableMissedAt uint64
+	restarted     []string // children that restarted since the last tick
+	marked        uint32   // level for which the store was last marked; see prepare
 }
 
 func newRoot(cfg Config, gateway *gateway, behaviors map[string]*actors.Behavior, rng *rand.Rand) *root {

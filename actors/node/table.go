@@ -40,7 +40,8 @@ func (r *root) onTableUpdate(ctx actor.Context, m *messages.TableUpdate) {
 		r.adopt(ctx, m.GetTable())
 	} else if table := protocol.PatchTable(r.table, change); table != nil {
 		r.adopt(ctx, table)
-	} else if owner := r.owner(); owner != "" && owner != r.nodeID {
+	} else if owner := r.owner(); owner != "" && owner != r.nodeID && r.tableMissedAt != r.clock.number {
+		r.tableMissedAt = r.clock.number
 		fault.Reached(r.cfg.Faults, "a node lacked the table to which a change applies")
 		ctx.Request(actor.NewPID(owner, ringowner.NodeName), &messages.TableRequest{Epoch: r.table.GetEpoch()})
 	}

@@ -38,6 +38,8 @@ func (d *distribution) publish(ctx actor.Context, before *messages.Table) {
 		case r != nil && r.GetEpoch() >= table.GetEpoch():
 		case r != nil && r.GetTakesChanges() && before != nil && max(r.GetEpoch(), sent[id].epoch) == before.GetEpoch():
 			d.send(ctx, id, change)
+		case r == nil && sent[id].epoch > 0 && len(table.GetMembers()) >= protocol.ManyMembers:
+			d.sent[id] = sent[id] // a new owner sends one whole table, and the next after the node's report
 		default:
 			d.send(ctx, id, &messages.TableUpdate{Table: table})
 		}

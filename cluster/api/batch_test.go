@@ -17,6 +17,7 @@ import (
 	"github.com/cespare/xxhash/v2"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/ticket"
@@ -53,7 +54,7 @@ func TestBatchNamesTheNumberOfPartitions(t *testing.T) {
 		t.Fatalf("got %+v, %v", got, err)
 	}
 	for key, tag := range map[string]string{"alice": "alice", "bob": "bob", "order/{carol}-1": "carol"} {
-		if high, _ := bits.Mul64(xxhash.Sum64String(tag), count); 1+high != ring.PartitionOf(key, uint32(count)) {
+		if high, _ := bits.Mul64(xxhash.Sum64String(tag), count); 1+high != ring.Partition("counter", key, uint32(count)) {
 			t.Errorf("the formula gives partition %d for %s", 1+high, key)
 		}
 	}
