@@ -1,6 +1,7 @@
 package ringowner
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -26,6 +27,10 @@ type membership struct {
 	// shows which of them it took.
 	unregistered map[string]bool
 	batch        []*messages.Member
+	// emptySince maps each member without replicas to the epoch since which all tables, up to notedEpoch, agree on
+	// that. Its report of any of these epochs counts, so that one removal does not delay the next.
+	emptySince map[string]uint64
+	notedEpoch uint64
 }
 
 // attempt is an attempt to register a node.
@@ -135,6 +140,7 @@ func (ms *membership) onNewTable() {
 		}
 	}
 	ms.batch = nil
+	ms.noteEmptyMembers()
 	for id, a := range ms.attempts {
 		ms.attempts[id] = attempt{replaces: a.replaces, batched: a.batched}
 	}
@@ -202,6 +208,20 @@ func (ms *membership) nextState(id string) (state messages.StandingState, reason
 	return 0, "", false
 }
 
+// noteEmptyMembers updates emptySince for a new table. A table that this owner has missed may have had a replica for any member.
+func (ms *membership) noteEmptyMembers() {
+	before, epoch := ms.emptySince, ms.cluster.table.GetEpoch()
+	if epoch != ms.notedEpoch+1 {
+		before = nil
+	}
+	ms.emptySince, ms.notedEpoch = map[string]uint64{}, epoch
+	for _, m := range ms.cluster.table.GetMembers() {
+		if id := m.GetNodeId(); ms.cluster.replicasOn(id) == 0 {
+			ms.emptySince[id] = cmp.Or(before[id], epoch)
+		}
+	}
+}
+
 // removeMembers removes members that are leaving or dead and have no replicas.
 func (ms *membership) removeMembers() *command {
 	for _, s := range ms.cluster.table.GetStandings() {
@@ -230,7 +250,7 @@ func (ms *membership) removeMembers() *command {
 func (ms *membership) isUnused(id string) bool {
 	if ms.cluster.reporting(id) {
 		r := ms.cluster.reports[id]
-		return r.GetEpoch() >= ms.cluster.table.GetEpoch() && len(r.GetReplicas()) == 0
+		return r.GetEpoch() >= ms.emptySince[id] && len(r.GetReplicas()) == 0
 	}
 	masters, lost := ms.cluster.masters(), ring.Lost(ms.cluster.table)
 	for _, a := range ms.cluster.groups {

@@ -176,7 +176,7 @@ func TestManyNodes(t *testing.T) {
 				w.Fail("decommission node %d: %v", node, err)
 			}
 		}
-		w.await(5*time.Minute, "shrunk", func() bool { return len(w.Table().GetMembers()) == staying && w.Placed() == "" })
+		w.await(2*time.Minute, "shrunk", func() bool { return len(w.Table().GetMembers()) == staying && w.Placed() == "" })
 		t.Logf("%d nodes are left after %v", staying, w.Now())
 		for node := staying; node < nodes; node++ {
 			w.Destroy(node)
