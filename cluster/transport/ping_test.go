@@ -43,8 +43,11 @@ func TestRoundTripIgnoresQueuesAndFollowsRoutes(t *testing.T) {
 	var r roundTrip
 	start := time.Now()
 	for _, step := range []struct{ at, measured, want time.Duration }{
-		{0, 30, 30}, {time.Second, 500, 30}, {2 * time.Second, 20, 20},
-		{roundTripMemory, 80, 20}, {2 * roundTripMemory, 90, 80},
+		{0, 30, 30},
+		{time.Second, 500, 30},
+		{2 * time.Second, 20, 20},
+		{roundTripMemory, 80, 20},
+		{2 * roundTripMemory, 90, 80},
 	} {
 		r.add(step.measured, start.Add(step.at))
 		if got := time.Duration(r.value.Load()); got != step.want {

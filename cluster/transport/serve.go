@@ -111,13 +111,13 @@ const (
 // does. A resting link still breaks at once if the peer's process ends. If its machine fails, the link breaks one
 // Config.Silence after the next message, or after [Transport.Check].
 func (l *lane) restInterval(ping *pinger) time.Duration {
-	switch links := time.Duration(l.t.linked.Load()); {
+	switch links := l.t.linked.Load(); {
 	case !ping.mayRest:
 		return 0
 	case l.kind != Fast:
 		return restMax
 	case links > watchedLinks:
-		return min(links*restPerLink, restMax)
+		return min(time.Duration(links)*restPerLink, restMax)
 	}
 	return 0
 }
