@@ -74,9 +74,12 @@ func (ms *membership) registered(member *messages.Member) {
 const batchMax = 64
 
 // awaitsBatch reports whether a node's entry goes to the table with the next batch. Each new table goes to all
-// nodes, so one table for each node would cost the square of their number.
+// nodes, so one table for each node would cost the square of their number. The table rejects a former member, whose
+// batch would only delay other commands.
 func (ms *membership) awaitsBatch(member *messages.Member) bool {
-	return len(ms.cluster.reports) >= protocol.ManyMembers && !proto.Equal(ms.attempts[member.GetNodeId()].batched, member)
+	id := member.GetNodeId()
+	former := slices.ContainsFunc(ms.cluster.table.GetFormer(), func(f *messages.FormerMember) bool { return f.GetNodeId() == id })
+	return len(ms.cluster.reports) >= protocol.ManyMembers && !former && !proto.Equal(ms.attempts[id].batched, member)
 }
 
 // registerWaiting registers the nodes that wait for a batch.
