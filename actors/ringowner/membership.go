@@ -78,8 +78,8 @@ const batchMax = 64
 // batch would only delay other commands.
 func (ms *membership) awaitsBatch(member *messages.Member) bool {
 	id := member.GetNodeId()
-	former := slices.ContainsFunc(ms.cluster.table.GetFormer(), func(f *messages.FormerMember) bool { return f.GetNodeId() == id })
-	return len(ms.cluster.reports) >= protocol.ManyMembers && !former && !proto.Equal(ms.attempts[id].batched, member)
+	return len(ms.cluster.reports) >= protocol.ManyMembers && !ring.IsFormer(ms.cluster.table, id) &&
+		!proto.Equal(ms.attempts[id].batched, member)
 }
 
 // registerWaiting registers the nodes that wait for a batch.
