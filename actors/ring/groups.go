@@ -112,9 +112,7 @@ func Splits(table *messages.Table, members []*messages.Member) []uint64 {
 		if 2*pieces*len(groups) > partitions {
 			n = size // groups of one and of two partitions would differ too much
 		}
-		for i := 1; i < n; i++ {
-			starts = append(starts, g.GetPartition()+uint64(i*size/n))
-		}
+		starts = appendStarts(starts, g.GetPartition(), size, n)
 	}
 	return starts
 }
@@ -143,9 +141,15 @@ func splitsForMany(table *messages.Table, members, least int) []uint64 {
 	}
 	var starts []uint64
 	for i, g := range groups {
-		for piece := 1; piece < pieces[i]; piece++ {
-			starts = append(starts, g.GetPartition()+uint64(piece*sizes[i]/pieces[i]))
-		}
+		starts = appendStarts(starts, g.GetPartition(), sizes[i], pieces[i])
+	}
+	return starts
+}
+
+// appendStarts divides a group into pieces of about equal size. It appends the first partition of each piece but the first.
+func appendStarts(starts []uint64, group uint64, size, pieces int) []uint64 {
+	for piece := 1; piece < pieces; piece++ {
+		starts = append(starts, group+uint64(piece*size/pieces))
 	}
 	return starts
 }
