@@ -3,6 +3,7 @@ package protocol
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -10,6 +11,15 @@ import (
 // ManyMembers is the size from which a cluster saves work that grows with the square of its members, at the cost of
 // a short delay. Below it, each node can afford to tell all others everything at once.
 const ManyMembers = 8
+
+// Pause is the time between two repetitions of work that every member does, and that costs in proportion to the members.
+// All members of a large cluster together then do that work about 25 times a second.
+func Pause(members int) time.Duration {
+	if members < ManyMembers {
+		return 0
+	}
+	return time.Duration(members) * 40 * time.Millisecond
+}
 
 // MasterZones lists the zones where masters belong, the best first. All other zones come after them.
 type MasterZones []string

@@ -82,22 +82,14 @@ func (r *Reader) Tick(now time.Time) {
 		if now.Before(r.nextCheck) {
 			return
 		}
-		r.nextCheck = now.Add(checkInterval(len(r.cfg.Gossip.Members())))
+		// Each check asks the ring owner. When many nodes start together, checks at every tick would leave it no time to admit them.
+		r.nextCheck = now.Add(protocol.Pause(len(r.cfg.Gossip.Members())))
 		r.cfg.Engine.Status(func(s *node.Status) {
 			if len(r.combine(s).Unready()) == 0 {
 				r.readyOnce.Do(func() { close(r.ready) })
 			}
 		})
 	}
-}
-
-// checkInterval is the time between two checks of a node that is not ready yet. Each asks the ring owner, and costs both in
-// proportion to the members. When many nodes start together, checks at every tick would leave the owner no time to admit them.
-func checkInterval(members int) time.Duration {
-	if members < protocol.ManyMembers {
-		return 0
-	}
-	return time.Duration(members) * 40 * time.Millisecond
 }
 
 // Status returns the node's status. It waits for the engine until the context ends, and briefly for

@@ -8,10 +8,6 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// pausePerMember is the time between two routes of a large cluster, for each of its members. A client gets the whole route from
-// every node, so it gets about 25 a second at most. Meanwhile, replies tell it of new masters.
-const pausePerMember = 40 * time.Millisecond
-
 // routes selects the route that the links send.
 type routes struct {
 	mu     sync.Mutex
@@ -19,15 +15,16 @@ type routes struct {
 	sentAt time.Time
 }
 
-// current returns the newest route, or the one before it during the pause.
+// current returns the newest route, or the one before it during a pause. A client gets the whole route from every node,
+// so the nodes of a large cluster pause between two routes. Meanwhile, replies tell the client of new masters.
 func (r *routes) current(newest *messages.Route) *messages.Route {
-	members := len(newest.GetMembers())
-	if members < protocol.ManyMembers {
+	pause := protocol.Pause(len(newest.GetMembers()))
+	if pause == 0 {
 		return newest
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if newest != r.sent && time.Since(r.sentAt) >= time.Duration(members)*pausePerMember {
+	if newest != r.sent && time.Since(r.sentAt) >= pause {
 		r.sent, r.sentAt = newest, time.Now()
 	}
 	return r.sent
