@@ -44,6 +44,7 @@ func (mb *Member) forgetFormerMembers() {
 			delete(mb.roster.peers.node, id)
 			delete(mb.sender.trailing, id)
 			delete(mb.roster.peers.sentEmpty, id)
+			delete(mb.roster.peers.sentEntries, id)
 			delete(mb.roster.peers.repliedAt, id)
 		}
 	}

@@ -112,6 +112,13 @@ func (mb *Member) send(m *pb.Message) {
 			return
 		}
 		mb.roster.peers.sentEmpty[m.GetTo()] = mb.env.Tick
+	case m.GetType() == pb.MsgApp:
+		// Raft repeats a probe, with all its entries, for each answer to a heartbeat. After a stall, a slave sends hundreds at once.
+		sent := sentEntries{tick: mb.env.Tick, term: m.GetTerm(), after: m.GetIndex(), count: len(m.GetEntries())}
+		if mb.roster.peers.sentEntries[m.GetTo()] == sent {
+			return
+		}
+		mb.roster.peers.sentEntries[m.GetTo()] = sent
 	}
 	mb.host.Network.Send(mb.env.Group, node, m)
 }

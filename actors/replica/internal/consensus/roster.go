@@ -38,7 +38,9 @@ type roster struct {
 func newRoster(env *shared.Env, state *apply.State, host *Host) roster {
 	return roster{
 		env: env, state: state, host: host,
-		peers: peers{node: map[uint64]string{}, repliedAt: map[uint64]uint64{}, sentEmpty: map[uint64]uint64{}},
+		peers: peers{
+			node: map[uint64]string{}, repliedAt: map[uint64]uint64{}, sentEmpty: map[uint64]uint64{}, sentEntries: map[uint64]sentEntries{},
+		},
 		nodes: nodeStates{down: map[string]bool{}, drained: map[string]bool{}, stopping: map[string]bool{}},
 		conf:  configuration{state: &pb.ConfState{}},
 	}
@@ -52,6 +54,14 @@ type peers struct {
 	repliedAt map[uint64]uint64
 	// sentEmpty is the tick of the newest empty append.
 	sentEmpty map[uint64]uint64
+	// sentEntries is the newest append with entries.
+	sentEntries map[uint64]sentEntries
+}
+
+// sentEntries identifies an append within its tick. The entries follow the index after.
+type sentEntries struct {
+	tick, term, after uint64
+	count             int
 }
 
 // nodeStates are the nodes that are not in full service.
