@@ -39,7 +39,8 @@ func newRoster(env *shared.Env, state *apply.State, host *Host) roster {
 	return roster{
 		env: env, state: state, host: host,
 		peers: peers{
-			node: map[uint64]string{}, repliedAt: map[uint64]uint64{}, sentEmpty: map[uint64]uint64{}, sentEntries: map[uint64]sentEntries{},
+			node: map[uint64]string{}, repliedAt: map[uint64]uint64{},
+			sentEmpty: map[uint64]uint64{}, sentEntries: map[uint64]sentEntries{},
 		},
 		nodes: nodeStates{down: map[string]bool{}, drained: map[string]bool{}, stopping: map[string]bool{}},
 		conf:  configuration{state: &pb.ConfState{}},
