@@ -104,10 +104,25 @@ func (s *shop) expect(command string, texts ...string) {
 	out := s.output(strings.Fields(command)...)
 	s.t.Logf("$ ringmaster %s\n%s", command, out)
 	for _, text := range texts {
-		if !strings.Contains(strings.Join(strings.Fields(out), " "), text) {
+		if lacks(out, text) {
 			s.t.Errorf("'%s' does not print %q", command, text)
 		}
 	}
+}
+
+// awaitOutput repeats a command until it prints all texts.
+func (s *shop) awaitOutput(command string, texts ...string) {
+	s.t.Helper()
+	s.wait(fmt.Sprintf("'%s' to print %q", command, texts), func() bool {
+		out := s.output(strings.Fields(command)...)
+		s.t.Logf("$ ringmaster %s\n%s", command, out)
+		return !slices.ContainsFunc(texts, func(text string) bool { return lacks(out, text) })
+	})
+}
+
+// lacks reports whether an output is without a text, wherever its lines break.
+func lacks(out, text string) bool {
+	return !strings.Contains(strings.Join(strings.Fields(out), " "), text)
 }
 
 // ask returns the JSON output of a command, once it has any.

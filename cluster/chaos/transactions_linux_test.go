@@ -159,10 +159,10 @@ func TestTransactionsAfterLostPartitions(t *testing.T) {
 		locked := s.status().Locked
 		return locked != nil && !slices.ContainsFunc(locked.Oldest, func(a apitypes.LockedActor) bool { return l.left[a.Partition] > 0 })
 	})
-	s.expect("status", "they unlock once the lost partitions start empty")
-	confirm := s.planRecovery().ConfirmReset
-	s.expect("recover plan", " is locked", "After the reset")
-	s.expect("recover reset --confirm "+confirm, "reset partition")
+	// Masters move after a recovery, and a new master reports its locked actors only after some seconds.
+	s.awaitOutput("status", "they unlock once the lost partitions start empty")
+	s.awaitOutput("recover plan", " is locked", "After the reset")
+	s.expect("recover reset --confirm "+s.planRecovery().ConfirmReset, "reset partition")
 	s.awaitSales(all, 30)
 	s.checkEnd(all, lost)
 }
