@@ -84,3 +84,16 @@ func TestCompactionLimit(t *testing.T) {
 		}
 	})
 }
+
+// Each flush adds a table to the first level. Pebble stops writes while that level has too many, until a compaction ends.
+func TestWritesContinueWithoutCompactions(t *testing.T) {
+	const flushes = 40
+	s := open(t, Config{FS: NewDisk().FS(), DisableCompactions: true})
+	for range flushes {
+		must(t, write(t, s, true, put("key", "value")))
+		must(t, s.engine.db.Flush())
+	}
+	if got := s.engine.db.Metrics().Levels[0].Sublevels; got < flushes {
+		t.Errorf("the first level has %d overlapping tables after %d flushes", got, flushes)
+	}
+}

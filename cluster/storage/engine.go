@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"io"
+	"math"
 	"slices"
 	"strings"
 	"sync"
@@ -158,6 +159,10 @@ func (e *Engine) options() *pebble.Options {
 		L0CompactionThreshold: 8,
 		L0StopWritesThreshold: 24,
 		LBaseMaxBytes:         4 * int64(e.cfg.MemTableBytes),
+	}
+	if e.cfg.DisableCompactions {
+		// Only a compaction would let writes continue.
+		opts.L0StopWritesThreshold = math.MaxInt32
 	}
 	opts.Experimental.CompactionScheduler = e.compactions
 	// Such a compaction would keep a table's file, with its deleted rows, where a purge does not expect them.
