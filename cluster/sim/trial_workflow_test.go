@@ -166,7 +166,8 @@ const taskResults = 1024
 func tripTaskAttempt(ctx context.Context, m number) (number, error) {
 	c := actors.RunningTask(ctx).Client.(*taskClient)
 	rng := c.env.fleet.Random.Tasks
-	if rng.IntN(64) == 0 {
+	// Two such attempts in a row would outlast pendingTime, so none starts once the run drains.
+	if rng.IntN(64) == 0 && !c.env.draining {
 		_ = Sleep(context.WithoutCancel(ctx), virtual.Between(rng, 0, 2*time.Minute)) // nothing ends it
 	}
 	if err := Sleep(ctx, virtual.Between(rng, 0, 500*time.Millisecond)); err != nil {
