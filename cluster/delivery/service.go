@@ -35,6 +35,10 @@ type Service struct {
 
 	mu        sync.Mutex
 	deliverer *subscription.Deliverer
+
+	// woken lists the cursors whose change the deliverer has not seen. It has its own lock, so that Wake does not block.
+	wokenMu sync.Mutex
+	woken   []string
 }
 
 // New returns a Service. It does not use the engine before the first Wake or request.
@@ -46,7 +50,19 @@ func New(engine Engine, logger *slog.Logger) *Service {
 }
 
 // Wake is for node.Observer.Subscription. It does not block.
-func (s *Service) Wake(key string) { go s.run(func() { s.deliverer.Wake(key) }) }
+func (s *Service) Wake(key string) {
+	s.wokenMu.Lock()
+	s.woken = append(s.woken, key)
+	s.wokenMu.Unlock()
+	go s.run(func() {})
+}
+
+func (s *Service) takeWoken() (keys []string) {
+	s.wokenMu.Lock()
+	defer s.wokenMu.Unlock()
+	keys, s.woken = s.woken, nil
+	return keys
+}
 
 // Close cancels the posts in flight. The next masters repeat them.
 func (s *Service) Close() {
@@ -55,13 +71,19 @@ func (s *Service) Close() {
 	s.transport.CloseIdleConnections()
 }
 
-// run gives f exclusive access to the deliverer, unless the service is closed.
+// run gives f exclusive access to the deliverer, unless the service is closed. The deliverer first sees all earlier
+// wakes: goroutines run in any order, and f could otherwise post a later event with an outdated URL or secret.
 func (s *Service) run(f func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.life.Err() == nil {
-		f()
+	woken := s.takeWoken()
+	if s.life.Err() != nil {
+		return
 	}
+	for _, key := range woken {
+		s.deliverer.Wake(key)
+	}
+	f()
 }
 
 // environment implements subscription.Environment.
