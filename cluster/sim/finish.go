@@ -26,7 +26,7 @@ const (
 	answerTime = 10 * time.Second
 	// catchUpTime lets slaves catch up and rows reach the disks.
 	catchUpTime = 8 * time.Second
-	// catchUpRounds limits how often that time is extended for snapshots.
+	// catchUpRounds limits how often that time is extended for snapshots and elections.
 	catchUpRounds = 8
 )
 
@@ -152,12 +152,15 @@ func (f *finalChecks) settlePending() {
 	f.rollout.Check()
 }
 
-// awaitCatchUp waits until no snapshot has been installed for catchUpTime. A node receives few at a
-// time, so a replica may wait for those of other groups.
+// awaitCatchUp waits until no snapshot has been installed and no master has been replaced for catchUpTime. A node
+// receives few snapshots at a time, so a replica may wait for those of other groups. An election appends an entry.
+// Frozen clocks can cause one, because an idle slave can't tell which of its ticks passed before a heartbeat.
 func (f *finalChecks) awaitCatchUp() {
-	const installed = "replica: " + replica.EventSnapshot
+	changes := func() int {
+		return f.journal.Probes["replica: "+replica.EventSnapshot] + f.journal.Probes["replica: "+replica.EventSlave]
+	}
 	for range catchUpRounds {
-		before := f.journal.Probes[installed]
+		before := changes()
 		for waited := time.Duration(0); f.cfg.brief && waited < catchUpTime; waited += briefPoll {
 			f.director.Sleep(briefPoll)
 			if f.fleet.Ring.CaughtUp(f.committed) {
@@ -165,7 +168,7 @@ func (f *finalChecks) awaitCatchUp() {
 			}
 		}
 		f.director.Sleep(catchUpTime)
-		if f.journal.Probes[installed] == before {
+		if changes() == before {
 			return
 		}
 	}
