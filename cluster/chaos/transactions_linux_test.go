@@ -159,7 +159,7 @@ func TestTransactionsAfterLostPartitions(t *testing.T) {
 		locked := s.status().Locked
 		return locked != nil && !slices.ContainsFunc(locked.Oldest, func(a apitypes.LockedActor) bool { return l.left[a.Partition] > 0 })
 	})
-	// Masters move after a recovery, and a new master reports its locked actors only after some seconds.
+	// Masters move after a recovery, and only a master reports locked actors.
 	s.awaitOutput("status", "they unlock once the lost partitions start empty")
 	s.awaitOutput("recover plan", " is locked", "After the reset")
 	s.expect("recover reset --confirm "+s.planRecovery().ConfirmReset, "reset partition")

@@ -320,7 +320,7 @@ const lockedListedMax = 16
 // report adds the actors that have been locked for long.
 func (ts *transactions) report(b *messages.Backlog) {
 	for _, p := range ts.open {
-		if !p.undecided() || ts.env.Tick-p.since < uint64(blockedAfter/ts.env.Cfg.Limits.Tick) {
+		if !p.undecided() || !p.lockedForLong(ts.env) {
 			continue
 		}
 		b.LockedActors++
@@ -328,6 +328,15 @@ func (ts *transactions) report(b *messages.Backlog) {
 			b.Locked = append(b.Locked, p.describe(ts.env))
 		}
 	}
+}
+
+// lockedForLong reports whether the turn has locked its actor for blockedAfter. A turn of an earlier master counts
+// from the start of its transaction.
+func (p *preparedTurn) lockedForLong(env *shared.Env) bool {
+	if p.loaded && env.ClusterTime()-p.row.GetBegan() >= int64(blockedAfter) {
+		return true
+	}
+	return env.Tick-p.since >= uint64(blockedAfter/env.Cfg.Limits.Tick)
 }
 
 func (p *preparedTurn) describe(env *shared.Env) *messages.LockedActor {

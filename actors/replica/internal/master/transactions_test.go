@@ -246,6 +246,20 @@ func TestUnavailableReceiver(t *testing.T) {
 	f.wantValues(t, map[string]int64{"a": 1, "b": 1})
 }
 
+func TestNewMasterReportsOldLocks(t *testing.T) {
+	f := newTransactionFixture(t)
+	f.call(moveOf("a", "b", 1))
+	f.failOver()
+	if locked := f.backlog().GetLocked(); len(locked) != 0 {
+		t.Errorf("the transaction has just begun, but the report is %v", locked)
+	}
+	f.ticks(int(blockedAfter / f.env.Cfg.Limits.Tick))
+	f.failOver()
+	if locked := f.backlog().GetLocked(); len(locked) != 1 {
+		t.Errorf("got the report %v, want the locked actor", locked)
+	}
+}
+
 // The middle actor's partition loses its majority, and with it the prepared turn. The last actor has committed.
 func TestRecoveredActorLearnsTheDecision(t *testing.T) {
 	f := newTransactionFixture(t)
