@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/ringmaster/ringmaster/actors/health"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -31,9 +32,12 @@ func (p *planner) advice() []string {
 			}
 		case messages.StandingState_STANDING_STATE_DEAD:
 			if holders < wanted {
-				all = append(all, fmt.Sprintf("the replicas of %s cannot be rebuilt: "+
-					"%d replicas need as many nodes, and %d remain; add a node, or restart %s",
-					name, wanted, holders, name))
+				fix := "add a node"
+				if !ring.IsFormer(p.cluster.table, s.GetNodeId()) && !health.Replaced(p.cluster.table, s.GetNodeId()) {
+					fix += ", or restart " + name
+				}
+				all = append(all, fmt.Sprintf("the replicas of %s cannot be rebuilt: %d replicas need as many nodes, and %d remain; %s",
+					name, wanted, holders, fix))
 			}
 		case messages.StandingState_STANDING_STATE_QUARANTINED:
 			all = append(all, fmt.Sprintf("%s receives no more replicas: %s; fix it, then run: ringmaster node recommission %s",

@@ -45,6 +45,21 @@ func TestDeadNodeThatReturnsStays(t *testing.T) {
 	c.settled(60)
 }
 
+func TestAdviceRestartsOnlyNodesThatCanReturn(t *testing.T) {
+	c := newCluster(t, 3, ring.NewTable("cluster", nodes("a", "b", "c"), 16, 3), quick)
+	c.seconds(5)
+	c.nodes["c"].down = true
+	c.seconds(40)
+	if got := strings.Join(c.ask().Wishes, "\n"); !strings.HasSuffix(got, "add a node, or restart name-c") {
+		t.Errorf("c is dead: the advice is %q", got)
+	}
+	c.ring.change("Recover", &messages.RecoverRequest{Lost: []string{"c"}})
+	c.seconds(40)
+	if got := strings.Join(c.ask().Wishes, "\n"); !strings.HasSuffix(got, "2 remain; add a node") {
+		t.Errorf("a recovery has removed c: the advice is %q", got)
+	}
+}
+
 // The dead node returns while the last of its replicas are rebuilt elsewhere. It stays a
 // member and receives others.
 func TestDeadNodeThatReturnsLate(t *testing.T) {
