@@ -89,7 +89,9 @@ func (s *shop) audit(all *sales) (reads *atomic.Int64, stop func()) {
 // checkHistory checks that the actors of a purchase each show it as one turn, and that no history shows attempts.
 func (s *shop) checkHistory(m *market) {
 	p := purchase{m.wallets[0], m.wallets[1], 5, []ticket{{m.events[0], 1}, {m.events[1], 2}}}
-	s.do(p.run(s.t.Context(), s.client))
+	for range 2 { // --diff needs the previous turn, and the log may have dropped the earlier ones
+		s.do(p.run(s.t.Context(), s.client))
+	}
 	want := &apitypes.TransactionView{Actors: []string{"wallet/w0", "wallet/w1", "event/e0", "event/e1"}}
 	for _, actor := range want.Actors {
 		turns := ask[apitypes.HistoryView](s, "actor", "history", actor, "--limit", "200").Turns
