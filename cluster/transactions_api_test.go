@@ -119,8 +119,13 @@ func TestTransactionsAsInMemory(t *testing.T) {
 		{strings.Join(keys[1:16], " "), "", "2 <nil>"},
 	} {
 		same(test.want, func(c actors.Client) (any, error) {
-			n, err := tallyRun.Call(ctx, c, "k0", wrapperspb.String(test.script), actors.Idempotent(test.idempotencyKey))
-			return n.GetValue(), err
+			for {
+				n, err := tallyRun.Call(ctx, c, "k0", wrapperspb.String(test.script), actors.Idempotent(test.idempotencyKey))
+				// A failure is not logged, so it has an unknown outcome if an earlier attempt got no answer.
+				if !strings.Contains(fmt.Sprint(err), "an earlier one got no answer") {
+					return n.GetValue(), err
+				}
+			}
 		})
 	}
 	const all = "[2 2 2 2 1 1 1 1 1 1 1 1 1 1 1 1 0 0"
