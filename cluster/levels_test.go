@@ -111,8 +111,8 @@ func TestNewClusterIsReadyAtItsLevel(t *testing.T) {
 }
 
 // A cluster of any release keeps its level under the new program, can return to the old one,
-// and takes backups of level 4 only after its upgrade is finalized.
-func TestUpgradeToLevel4(t *testing.T) {
+// and takes backups of level 5 only after its upgrade is finalized.
+func TestUpgradeToLevel5(t *testing.T) {
 	testkit.Slow(t)
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), "level4")
@@ -143,7 +143,7 @@ func TestUpgradeToLevel4(t *testing.T) {
 		}
 		restart(&old, "n1")
 		restart(nil, "n1", "n3")
-		waitFor(t, "the new programs to be known", func() bool { return ring.CommonLevel(newest(l.Nodes()).GetMembers()) == ring.Level4 })
+		waitFor(t, "the new programs to be known", func() bool { return ring.CommonLevel(newest(l.Nodes()).GetMembers()) == ring.Level5 })
 		for _, n := range l.Nodes() {
 			if used, marked := n.engine.Table().GetLevel(), n.store.Identity().GetLevel(); used != old || marked > old {
 				t.Errorf("before finalizing, %s uses level %d and its store has level %d, want %d", n.Name(), used, marked, old)
@@ -153,20 +153,20 @@ func TestUpgradeToLevel4(t *testing.T) {
 			!strings.Contains(err.Error(), "upgrade finalize") {
 			t.Errorf("restore at level %d: %v", old, err)
 		}
-		waitFor(t, "level 4", func() bool {
+		waitFor(t, "level 5", func() bool {
 			request, _ := http.NewRequestWithContext(within(t, patience),
 				http.MethodPost, "http://"+l.Addrs()[0]+api.FinalizePath, http.NoBody)
 			request.Close = true
 			response, err := http.DefaultClient.Do(request)
-			return err == nil && response.Body.Close() == nil && ring.Allows(newest(l.Nodes()), ring.Level4)
+			return err == nil && response.Body.Close() == nil && ring.Allows(newest(l.Nodes()), ring.Level5)
 		})
 		for _, n := range l.Nodes() {
-			if marked := n.store.Identity().GetLevel(); marked != ring.Level4 {
+			if marked := n.store.Identity().GetLevel(); marked != ring.Level5 {
 				t.Errorf("the store of %s has level %d, want 4", n.Name(), marked)
 			}
 		}
 		if newest(l.Nodes()).GetUpgrade().GetFromStart() {
-			t.Errorf("a cluster of level %d claims to have had level 4 from the start", old)
+			t.Errorf("a cluster of level %d claims to have had level 5 from the start", old)
 		}
 		if _, err := operatorOf(t, l).Restore(t.Context(), RestoreConfig{Path: path}); err != nil {
 			t.Errorf("restore after the upgrade from level %d: %v", old, err)

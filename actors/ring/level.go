@@ -16,6 +16,9 @@ const (
 	// Level4 adds data that programs of Level3 would misread or lose, such as the record of
 	// a damaged range of rows.
 	Level4 = 4
+	// Level5 adds data that programs of Level4 would misread or lose, such as the history that
+	// numbered a send.
+	Level5 = 5
 )
 
 // Allows reports whether a cluster with this table uses a level.

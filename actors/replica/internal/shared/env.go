@@ -82,18 +82,21 @@ func (n *Node) Table() *messages.Table {
 func (n *Node) WritesLevel2() bool { return ring.Allows(n.Table(), ring.Level2) }
 
 // WritesLevel3 reports whether entries may have fields that programs of level 2 do not know.
-//
-// A cluster that was created with level 3 need not wait until all members report their marks: a node
-// marks its store when it gets its first table, before it has any entry.
-func (n *Node) WritesLevel3() bool {
-	table := n.Table()
-	return ring.Allows(table, ring.Level3) || table.GetUpgrade().GetFromStart() && ring.Finalized(table) >= ring.Level3
-}
+func (n *Node) WritesLevel3() bool { return n.writesLevel(ring.Level3) }
 
 // WritesLevel4 is WritesLevel3 for the next level.
-func (n *Node) WritesLevel4() bool {
+func (n *Node) WritesLevel4() bool { return n.writesLevel(ring.Level4) }
+
+// WritesLevel5 is WritesLevel4 for the next level.
+func (n *Node) WritesLevel5() bool { return n.writesLevel(ring.Level5) }
+
+// writesLevel reports whether entries may use a feature level.
+//
+// A cluster that was created with the level need not wait until all members report their marks: a node
+// marks its store when it gets its first table, before it has any entry.
+func (n *Node) writesLevel(level uint32) bool {
 	table := n.Table()
-	return ring.Allows(table, ring.Level4) || table.GetUpgrade().GetFromStart() && ring.Finalized(table) >= ring.Level4
+	return ring.Allows(table, level) || table.GetUpgrade().GetFromStart() && ring.Finalized(table) >= level
 }
 
 // WritesIndex reports whether the feature level allows an index. Every master maintains the stored indexes, so all
