@@ -115,12 +115,12 @@ func TestNewClusterIsReadyAtItsLevel(t *testing.T) {
 func TestUpgradeToLevel5(t *testing.T) {
 	testkit.Slow(t)
 	t.Parallel()
-	path := filepath.Join(t.TempDir(), "level4")
+	path := filepath.Join(t.TempDir(), "level5")
 	if m, err := operatorOf(t, startLocal(t, 1, testConfig(t))).Backup(t.Context(),
-		BackupConfig{Path: path}); err != nil || m.GetFormat() != 4 {
-		t.Fatalf("the backup of a new cluster has format %d, want 4: %v", m.GetFormat(), err)
+		BackupConfig{Path: path}); err != nil || m.GetFormat() != 5 {
+		t.Fatalf("the backup of a new cluster has format %d, want 5: %v", m.GetFormat(), err)
 	}
-	for _, old := range []uint32{ring.FirstLevel, ring.Level2, ring.Level3} {
+	for _, old := range []uint32{ring.FirstLevel, ring.Level2, ring.Level3, ring.Level4} {
 		cfg := testConfig(t)
 		cfg.level = &old
 		l := startLocal(t, 3, cfg)
@@ -162,7 +162,7 @@ func TestUpgradeToLevel5(t *testing.T) {
 		})
 		for _, n := range l.Nodes() {
 			if marked := n.store.Identity().GetLevel(); marked != ring.Level5 {
-				t.Errorf("the store of %s has level %d, want 4", n.Name(), marked)
+				t.Errorf("the store of %s has level %d, want 5", n.Name(), marked)
 			}
 		}
 		if newest(l.Nodes()).GetUpgrade().GetFromStart() {
