@@ -3,10 +3,12 @@
 import itertools
 import json
 import math
+import multiprocessing
 import os
 import threading
 import time
 import unittest
+import warnings
 from collections.abc import Callable
 from concurrent.futures import Future, ThreadPoolExecutor
 from http.server import BaseHTTPRequestHandler, HTTPServer
@@ -181,6 +183,55 @@ class ClientTest(unittest.TestCase):
                 self.assertEqual(self.error_of(lambda: next(numbers)).code, code)
             self.client.call(api.echo.set, "python-live", BIG)
             self.assertEqual(next(numbers), BIG)
+
+    def test_another_thread_closes_a_live_query(self) -> None:
+        with ThreadPoolExecutor() as pool:
+            for _ in range(100):
+                with self.client.follow(api.echo.get, "none") as numbers:
+                    next(numbers)
+                    rest = pool.submit(lambda: list(numbers))
+                    self.client.call(api.echo.get, "none")  # lets the other thread start to read
+                self.assertEqual(rest.result(TIMEOUT), [])
+
+    def in_children(self, count: int, function: Callable[[int], object]) -> None:
+        """Runs a function in several forked processes at once."""
+        children = [multiprocessing.get_context("fork").Process(target=function, args=(i,), daemon=True) for i in range(count)]
+        with warnings.catch_warnings():
+            warnings.simplefilter("ignore", DeprecationWarning)  # Python 3.12 warns of a fork with threads
+            for child in children:
+                child.start()
+        for child in children:
+            child.join(TIMEOUT)
+            self.assertEqual(child.exitcode, 0)
+
+    def test_forked_processes_get_their_own_replies(self) -> None:
+        def use(child: int) -> None:
+            with self.client, numbers:
+                self.assertEqual(next(numbers), 1)
+                for number in range(100 * child, 100 * child + 25):
+                    self.assertEqual(self.client.call(api.echo.set, f"fork/{child}", number), number)
+
+        with self.client.follow(api.echo.get, "fork") as numbers:
+            self.assertEqual(next(numbers), 0)
+            self.client.call(api.echo.set, "fork", 1)
+            self.in_children(4, use)
+            self.assertEqual((next(numbers), self.client.call(api.echo.get, "fork")), (1, 1))
+
+    def test_fork_while_a_thread_renews_the_token(self) -> None:
+        renewing, forked = threading.Event(), threading.Event()
+
+        def token() -> str:
+            if not renewing.is_set():
+                renewing.set()
+                forked.wait(TIMEOUT)
+            return TOKEN
+
+        with Client(NODES, token=token, timeout=TIMEOUT) as client, ThreadPoolExecutor() as pool:
+            call = pool.submit(lambda: client.call(api.echo.get, "none"))
+            renewing.wait(TIMEOUT)
+            self.in_children(1, lambda _: client.call(api.echo.get, "none"))
+            forked.set()
+            self.assertEqual(call.result(TIMEOUT), 0)
 
     def test_commands_under_kills_take_effect_once(self) -> None:
         commands, keys, numbers = int(os.environ["COMMANDS"]), [f"python/{i}" for i in range(20)], itertools.count(1)

@@ -33,7 +33,7 @@ class Listed(Generic[State]):
 
 
 class Client:
-    """Calls one cluster, and retries on any node. It is safe for concurrent use by threads.
+    """Calls one cluster, and retries on any node. Threads can share it, and a forked process opens its own connections.
 
     nodes are the URLs of some nodes, or of a load balancer. token is a token or a ticket. A function is called again before
     a ticket expires, and when a node refuses it. timeout is how long a request is retried, in seconds, and at most 30 minutes.

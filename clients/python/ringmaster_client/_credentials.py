@@ -11,6 +11,7 @@ import time
 from collections.abc import Callable
 
 from ._error import AttemptFailed
+from ._process import PerProcess
 
 # After a failed renewal, the old token stays in use for this many seconds.
 _RENEWAL_PAUSE = 5.0
@@ -21,14 +22,14 @@ class Credentials:
 
     def __init__(self, source: str | Callable[[], str] | None) -> None:
         self._source = source
-        self._lock = threading.Lock()
+        self._lock = PerProcess(threading.Lock)
         self._text = None if callable(source) else _checked(source or "")
         self._renew_at = math.inf
         self.renews = callable(source)
 
     def get(self) -> str:
         """Returns the token, or "" if there is none. Concurrent requests share one renewal."""
-        with self._lock:
+        with self._lock.get():
             if callable(self._source) and (self._text is None or time.time() >= self._renew_at):
                 try:
                     self._text = _checked(self._source())
@@ -41,7 +42,7 @@ class Credentials:
 
     def discard(self, text: str) -> None:
         """Forgets a token that a node has refused."""
-        with self._lock:
+        with self._lock.get():
             if self.renews and text == self._text:
                 self._text = None
 

@@ -14,6 +14,7 @@ from urllib.parse import urlencode
 
 from ._convert import encode
 from ._error import AttemptFailed, RingmasterError, validating
+from ._process import PerProcess
 from ._transport import Countdown, Node, Retries, Transport, actor_path
 
 Reply = TypeVar("Reply")
@@ -28,6 +29,7 @@ class Live(Generic[Reply]):
 
     It reconnects to any node while the cluster is unreachable, and never returns to an older reply. At a rejection and
     at any other error, it raises RingmasterError; another loop over it then continues. Close it, or use it in a with statement.
+    A forked process continues on its own connection.
     """
 
     def __init__(
@@ -39,8 +41,8 @@ class Live(Generic[Reply]):
         self._path = f"/v1/actors/{actor_path(kind, key)}/{method}/live{query}"
         self._transport, self._decode = transport, decode
         self._countdown = Countdown(math.inf if timeout is None else timeout)
-        self._closed = threading.Event()
-        self._stream: _Stream | None = None
+        self._closed = False
+        self._reader = PerProcess(_Reader)
         self._last_id = ""
 
     def __iter__(self) -> Live[Reply]:
@@ -48,33 +50,36 @@ class Live(Generic[Reply]):
 
     def __next__(self) -> Reply:
         retries, cause = Retries(self._transport), ""
-        while not self._closed.is_set() and self._countdown.left() > 0:
-            stream = self._stream
+        reader = self._reader.get()
+        while not self._closed and self._countdown.left() > 0:
+            stream = reader.stream
             node = stream.node if stream else self._transport.node
             try:
                 if not stream:
-                    self._stream = self._open(node)
+                    reader.stream = self._open(node)
                     retries, cause = Retries(self._transport), ""
                     continue
                 name, event_id, data = stream.next_event(self._countdown)
                 if name == "problem":
                     raise AttemptFailed(data)
             except AttemptFailed as failure:
-                was_open = self._disconnect()
+                if self._closed:
+                    break
+                was_open = reader.disconnect()
                 # When the access rules change, only a new request tells whether the client has lost its rights.
                 delay = _RECHECK_DELAY if was_open and failure.problem["code"] == "forbidden" else retries.delay_after(failure, node)
                 if delay == math.inf:
                     raise RingmasterError(failure.problem) from None
                 if not was_open and self._countdown.left() > 0:
                     cause = "; " + failure.problem["message"]
-                self._closed.wait(min(delay, self._countdown.left()))
+                reader.wake.wait(min(delay, self._countdown.left()))
                 continue
             self._last_id = event_id
             if name == "rejected":
                 raise RingmasterError(data)
             return self._decode(data)
-        self._disconnect()
-        if self._closed.is_set():
+        reader.disconnect()
+        if self._closed:
             raise StopIteration
         raise RingmasterError({"code": "timeout", "message": "the timeout has ended" + cause})
 
@@ -86,8 +91,10 @@ class Live(Generic[Reply]):
 
     def close(self) -> None:
         """Ends the iteration, also that of another thread."""
-        self._closed.set()
-        self._disconnect()
+        self._closed = True
+        reader = self._reader.get()
+        reader.wake.set()
+        reader.disconnect()
 
     def _open(self, node: Node) -> _Stream:
         headers = {"Last-Event-ID": self._last_id} if self._last_id else {}
@@ -98,9 +105,18 @@ class Live(Generic[Reply]):
             raise node.bad_response(exchange.response.status)
         return stream
 
-    def _disconnect(self) -> bool:
+
+class _Reader:
+    """The connection of a live query in one process."""
+
+    def __init__(self) -> None:
+        self.stream: _Stream | None = None
+        # Ends the pause between two connections.
+        self.wake = threading.Event()
+
+    def disconnect(self) -> bool:
         """Closes the stream, and reports whether there was one."""
-        stream, self._stream = self._stream, None
+        stream, self.stream = self.stream, None
         if stream:
             stream.close()
         return stream is not None
@@ -111,9 +127,20 @@ class _Stream:
 
     def __init__(self, node: Node, connection: socket.socket, response: http.client.HTTPResponse) -> None:
         self.node, self._socket, self._response = node, connection, response
+        # A response must not be closed during a read.
+        self._in_use = threading.Lock()
+        self._closed = False
 
     def next_event(self, countdown: Countdown) -> tuple[str, str, Any]:
         """Returns the name, the ID and the data of the next event."""
+        try:
+            with self._in_use:
+                return self._read_event(countdown)
+        finally:
+            if self._closed:
+                self.close()
+
+    def _read_event(self, countdown: Countdown) -> tuple[str, str, Any]:
         fields: dict[bytes, bytes] = {}
         try:
             while True:
@@ -129,7 +156,13 @@ class _Stream:
             raise self.node.unreachable(error) from error
 
     def close(self) -> None:
+        """Ends a read in progress, whose thread then closes the response. It never waits, so a signal handler may call it."""
+        self._closed = True
         with contextlib.suppress(OSError):
-            self._socket.shutdown(socket.SHUT_RDWR)  # ends another thread's read
-        self._response.close()
-        self._socket.close()
+            socket.socket.shutdown(self._socket, socket.SHUT_RDWR)  # SSLSocket's method would take the TLS state from the reader
+        if self._in_use.acquire(blocking=False):
+            try:
+                self._response.close()
+                self._socket.close()
+            finally:
+                self._in_use.release()

@@ -17,6 +17,7 @@ from urllib.parse import quote, urlsplit
 
 from ._credentials import Credentials
 from ._error import AttemptFailed, RingmasterError, validating
+from ._process import PerProcess
 
 # Nodes remember a key for an hour, and a request is in transit for at most five minutes.
 _TIMEOUT_MAX = 30 * 60.0
@@ -59,14 +60,14 @@ class Node:
             raise ValueError(f"{url!r} is not the URL of a node, such as http://localhost:7420")
         self.prefix = self._parts.path
         self._tls = tls or (ssl.create_default_context() if self._parts.scheme == "https" else None)
-        self._lock = threading.Lock()
-        self._idle: list[tuple[http.client.HTTPConnection, Countdown]] = []
+        self._lock = PerProcess(threading.Lock)
+        self._idle: PerProcess[list[tuple[http.client.HTTPConnection, Countdown]]] = PerProcess(list)
 
     def connect(self, timeout: float) -> http.client.HTTPConnection:
         """Returns an open connection, which the caller closes or releases."""
-        with self._lock:
-            while self._idle:
-                connection, fresh = self._idle.pop()
+        with self._lock.get():
+            while idle := self._idle.get():
+                connection, fresh = idle.pop()
                 if fresh.left() > 0 and not is_readable(connection.sock):
                     connection.sock.settimeout(timeout)
                     return connection
@@ -93,14 +94,14 @@ class Node:
         return text
 
     def release(self, connection: http.client.HTTPConnection) -> None:
-        with self._lock:
+        with self._lock.get():
             if connection.sock is not None:
-                self._idle.append((connection, Countdown(_IDLE_MAX)))
+                self._idle.get().append((connection, Countdown(_IDLE_MAX)))
 
     def close(self) -> None:
-        with self._lock:
-            while self._idle:
-                self._idle.pop()[0].close()
+        with self._lock.get():
+            while idle := self._idle.get():
+                idle.pop()[0].close()
 
     def unreachable(self, error: Exception, in_doubt: bool = True) -> AttemptFailed:
         return AttemptFailed({"code": "unreachable", "message": f"no answer from {self.url}: {error}"}, in_doubt)
