@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors/subscription"
+	"github.com/ringmaster/ringmaster/cluster/internal/sender"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -23,7 +24,7 @@ func TestResponsesControlTheRate(t *testing.T) {
 	}{
 		{429, "30", subscription.EndpointError{RetryAfter: 30 * time.Second, RateLimited: true}},
 		{429, "-1", subscription.EndpointError{RateLimited: true}},
-		{429, "99999999999999999999999", subscription.EndpointError{RetryAfter: retryAfterMax, RateLimited: true}},
+		{429, "99999999999999999999999", subscription.EndpointError{RetryAfter: sender.RetryAfterMax, RateLimited: true}},
 		{
 			503, "Sun, 06 Nov 1994 08:51:00 GMT",
 			subscription.EndpointError{RetryAfter: 2 * time.Minute, RateLimited: true, Overloaded: true},

@@ -1,13 +1,11 @@
 package webhook
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net"
 	"net/http"
 	"net/url"
 	"strings"
@@ -19,6 +17,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoregistry"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cluster/internal/sender"
 	"github.com/ringmaster/ringmaster/internal/attempt"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 )
@@ -71,13 +70,7 @@ type taskRequest struct {
 // defaultTransport is shared by all workers. It closes idle connections before servers do, Node.js after 5 s:
 // a request that met the close would fail its attempt.
 var defaultTransport = sync.OnceValue(func() http.RoundTripper {
-	const connectTimeout, pingTimeout = 10 * time.Second, 10 * time.Second
-	return &http.Transport{
-		Proxy: http.ProxyFromEnvironment, DialContext: (&net.Dialer{Timeout: connectTimeout}).DialContext,
-		TLSHandshakeTimeout: connectTimeout, ForceAttemptHTTP2: true, MaxIdleConnsPerHost: 256, IdleConnTimeout: 2 * time.Second,
-		MaxResponseHeaderBytes: 64 << 10, DisableCompression: true,
-		HTTP2: &http.HTTP2Config{SendPingTimeout: pingTimeout, PingTimeout: pingTimeout},
-	}
+	return sender.NewTransport(sender.Timeouts{Connect: 10 * time.Second, Ping: 10 * time.Second, Idle: 2 * time.Second})
 })
 
 // run makes one attempt. Errors are stored and shown, so they have neither the URL's path nor a proxy's page.
@@ -88,17 +81,17 @@ func (w *Worker) run(ctx context.Context, request, result proto.Message) error {
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	r, err := w.newRequest(ctx, request, reportType)
+	endpoint, host, err := w.endpoint()
+	if err != nil {
+		return err
+	}
+	body, err := requestBody(ctx, request, reportType)
 	if err != nil {
 		return err
 	}
 	watch := newSilenceWatch(cmp.Or(max(w.Silence, 0), time.Minute), cancel)
 	defer watch.Stop()
-	transport := w.Transport
-	if transport == nil {
-		transport = defaultTransport()
-	}
-	response, err := transport.RoundTrip(r) // an http.Client would follow redirects
+	response, err := endpoint.Post(ctx, actors.RunningTask(ctx).ID, "application/json", body)
 	if err == nil {
 		defer response.Body.Close()
 		watch.Stop()
@@ -108,7 +101,7 @@ func (w *Worker) run(ctx context.Context, request, result proto.Message) error {
 		err = cause
 	}
 	if err != nil {
-		return fmt.Errorf("worker %s: %w", r.URL.Host, err)
+		return fmt.Errorf("worker %s: %w", host, err)
 	}
 	return nil
 }
@@ -122,15 +115,24 @@ func reportTypeOf(ctx context.Context) (protoreflect.MessageType, error) {
 	return protoregistry.GlobalTypes.FindMessageByName(a.ReportType)
 }
 
-func (w *Worker) newRequest(ctx context.Context, request proto.Message, reportType protoreflect.MessageType) (*http.Request, error) {
-	address := strings.TrimSpace(w.URL)
-	if u, err := url.Parse(address); err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.User != nil {
-		return nil, errors.New("the worker's URL is missing or invalid; use one such as http://localhost:8080, without a password")
+// endpoint checks the worker's settings.
+func (w *Worker) endpoint() (e sender.Endpoint, host string, err error) {
+	e = sender.Endpoint{URL: strings.TrimSpace(w.URL), Transport: w.Transport}
+	if e.Transport == nil {
+		e.Transport = defaultTransport()
 	}
-	secret, err := ParseSecret(w.Secret)
+	u, err := url.Parse(e.URL)
+	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.User != nil {
+		return e, "", errors.New("the worker's URL is missing or invalid; use one such as http://localhost:8080, without a password")
+	}
+	e.Signer, err = ParseSecret(w.Secret)
 	if err != nil {
-		return nil, fmt.Errorf("the worker's secret is missing or invalid: %w", err)
+		return e, "", fmt.Errorf("the worker's secret is missing or invalid: %w", err)
 	}
+	return e, u.Host, nil
+}
+
+func requestBody(ctx context.Context, request proto.Message, reportType protoreflect.MessageType) (text []byte, err error) {
 	task := actors.RunningTask(ctx)
 	body := taskRequest{ID: task.ID, Kind: task.Actor.Kind, Key: task.Actor.Key, Task: task.Name, Label: task.Label, Attempt: task.Attempt}
 	body.Request, err = protocol.JSON(request)
@@ -143,18 +145,7 @@ func (w *Worker) newRequest(ctx context.Context, request proto.Message, reportTy
 			return nil, err
 		}
 	}
-	text, err := json.Marshal(body)
-	if err != nil {
-		return nil, err
-	}
-	r, err := http.NewRequestWithContext(ctx, http.MethodPost, address, bytes.NewReader(text))
-	if err != nil {
-		return nil, err
-	}
-	r.Header.Set("Content-Type", "application/json")
-	r.Header.Set("User-Agent", "ringmaster")
-	secret.Sign(r.Header, task.ID, time.Now(), text)
-	return r, nil
+	return json.Marshal(body)
 }
 
 // lastReport returns the JSON form of the task's last report, or nil.
