@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/internal/backups"
+	"github.com/ringmaster/ringmaster/internal/s3"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -21,7 +22,7 @@ type Summary struct {
 	From, RecoveryPoint time.Time
 	Gaps                []backups.Gap
 	Encrypted           bool
-	// Problem is set if one of the newest segments is damaged.
+	// Problem is set if one of the newest segments is damaged, or in an archive storage class.
 	Problem string
 }
 
@@ -67,7 +68,7 @@ func (r *Reader) Describe(ctx context.Context) (Summary, error) {
 		}
 		read++
 		switch h, err := r.Header(ctx, o); {
-		case backups.ReadFailure(err) != nil:
+		case backups.ReadFailure(err) != nil && !s3.HasCause(err, s3.Cold): // an old chain must not hide the others
 			return s, err
 		case err != nil:
 			s.Problem = err.Error()

@@ -437,3 +437,26 @@ func TestInvalidLocations(t *testing.T) {
 		t.Errorf("objects: %v", s.Keys())
 	}
 }
+
+func TestUnreadableBackupHidesNoOther(t *testing.T) {
+	s := s3test.Start(t)
+	write(t, s.Location("shop/old"), 1, "old")
+	write(t, s.Location("shop/new"), 2, "new")
+	refuse := func(prefix string, status int, code string) {
+		s.SetFault(func(w http.ResponseWriter, r *http.Request) bool {
+			return r.Method == http.MethodGet && strings.Contains(r.URL.Path, prefix) && s3test.Reject(status, code)(w, r)
+		})
+	}
+	for code, status := range map[string]int{"InvalidObjectState": 403, "AccessDenied": 403, "KMS.DisabledException": 400} {
+		refuse("/shop/old/", status, code)
+		wantStates(t, s.Location("shop"), "old:damaged new:complete")
+	}
+	refuse("/shop/", http.StatusForbidden, "AccessDenied")
+	_, err := List(t.Context(), s.Location("shop"))
+	wantError(t, err, "denies it")
+
+	refuse("/shop/old/", http.StatusForbidden, "InvalidObjectState")
+	wantStates(t, s.Location("shop/old"), "old:damaged")
+	check(t, Delete(t.Context(), s.Location("shop/old")))
+	wantStates(t, s.Location("shop"), "new:complete")
+}

@@ -9,6 +9,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -64,7 +65,9 @@ func Survey(ctx context.Context, location string) (entries []Entry, itself bool,
 	}
 	defer done()
 	self, err := describe(ctx, p, bucket, time.Time{})
-	if err != nil {
+	if s3.HasCause(err, s3.Cold) {
+		self = unreadable(p, self, err)
+	} else if err != nil {
 		return nil, false, err
 	}
 	if self != nil {
@@ -82,7 +85,7 @@ func Survey(ctx context.Context, location string) (entries []Entry, itself bool,
 	if len(children) == 0 && p.key != "" {
 		// An interrupted backup may have nothing but its claim.
 		claims, err := claimsOf(ctx, p, bucket)
-		if e, ok := errors.AsType[*s3.Error](err); ok && e.Cause == s3.Denied {
+		if s3.HasCause(err, s3.Denied) {
 			return nil, false, nil // the claim would be beside the prefix, to which the credentials may be limited
 		}
 		if err != nil || len(claims) == 0 {
@@ -95,7 +98,7 @@ func Survey(ctx context.Context, location string) (entries []Entry, itself bool,
 }
 
 func describeAll(ctx context.Context, p place, bucket *s3.Bucket, children map[string]time.Time) ([]Entry, error) {
-	found := make([]*Entry, len(children))
+	found, refusals := make([]*Entry, len(children)), make([]error, len(children))
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(parallelRequests)
 	if !p.remote() {
@@ -104,11 +107,9 @@ func describeAll(ctx context.Context, p place, bucket *s3.Bucket, children map[s
 	for i, name := range slices.Collect(maps.Keys(children)) {
 		group.Go(func() (err error) {
 			found[i], err = describe(ctx, p.child(name), bucket, children[name])
-			if errors.Is(err, fs.ErrPermission) {
-				found[i], err = &Entry{Name: name, Location: p.child(name).String(), State: Damaged, Problem: err.Error()}, nil
-				if info, err := os.Stat(found[i].Location); err == nil {
-					found[i].Time = info.ModTime().UTC()
-				}
+			if concernsOneBackup(err) {
+				found[i], refusals[i] = unreadable(p.child(name), found[i], err), err
+				return nil
 			}
 			return err
 		})
@@ -122,11 +123,35 @@ func describeAll(ctx context.Context, p place, bucket *s3.Bucket, children map[s
 			entries = append(entries, *e)
 		}
 	}
+	anyRead := slices.ContainsFunc(entries, func(e Entry) bool { return e.ID != "" })
+	if i := slices.IndexFunc(refusals, func(err error) bool { return s3.HasCause(err, s3.Denied) }); i >= 0 && !anyRead {
+		return nil, refusals[i] // the credentials are the problem
+	}
 	slices.SortFunc(entries, func(a, b Entry) int { return cmp.Or(b.Time.Compare(a.Time), strings.Compare(b.Name, a.Name)) })
 	return entries, nil
 }
 
-// describe returns nil if the place has no backup. begun is the time of its newest claim or upload.
+// concernsOneBackup reports whether a failed read leaves the other backups of a location usable. An outage does not: a
+// list without the backups that it hides would make an older one the newest.
+func concernsOneBackup(err error) bool {
+	return errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.EIO) ||
+		s3.HasCause(err, s3.Cold) || s3.HasCause(err, s3.Denied) || s3.HasCause(err, s3.Rejected)
+}
+
+// unreadable completes the entry of a backup that cannot be read. e may be nil.
+func unreadable(p place, e *Entry, why error) *Entry {
+	if e == nil {
+		e = &Entry{Name: p.name(), Location: p.String()}
+		if info, err := os.Stat(p.path); err == nil {
+			e.Time = info.ModTime().UTC()
+		}
+	}
+	e.State, e.Problem = Damaged, why.Error()
+	return e
+}
+
+// describe returns nil if the place has no backup. begun is the time of its newest claim or upload. If only the
+// manifest cannot be read, describe returns an entry with the error.
 func describe(ctx context.Context, p place, bucket *s3.Bucket, begun time.Time) (*Entry, error) {
 	s, err := scan(ctx, p, bucket)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -149,10 +174,10 @@ func describe(ctx context.Context, p place, bucket *s3.Bucket, begun time.Time) 
 		return e, nil
 	}
 	sum, err := s.summary()
-	if gone, ok := errors.AsType[*s3.Error](err); ok && gone.Cause == s3.Gone {
+	if s3.HasCause(err, s3.Gone) {
 		return e, nil // it is being deleted
 	} else if ReadFailure(err) != nil {
-		return nil, err
+		return e, err
 	}
 	if err := cmp.Or(s.foreign, err); err != nil {
 		e.State, e.Problem = Damaged, err.Error()

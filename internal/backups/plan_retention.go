@@ -61,12 +61,21 @@ func (s *ScheduleState) retain() (pruned bool) {
 	keep, maxAge := cmp.Or(s.Schedule.Keep, KeepMax), s.Schedule.MaxAge()
 	var kept []RunRecord
 	newer, haveGood := 0, false
+	// superseded is when the next good backup began.
+	superseded := s.Elapsed
 	for _, b := range s.Backups {
 		if !s.current(&b) {
 			kept = append(kept, b)
 			continue
 		}
-		expired := newer >= keep || maxAge > 0 && s.Elapsed-b.Started.Elapsed > maxAge
+		age := s.Elapsed - b.Started.Elapsed
+		if b.Base.Running && !b.Partial { // with the archive, it restores every time up to the next backup
+			age = s.Elapsed - superseded
+		}
+		if b.good() {
+			superseded = b.Started.Elapsed
+		}
+		expired := newer >= keep || maxAge > 0 && age > maxAge
 		// The newest backup stays, and so does every complete one up to the last good one: an
 		// unavailable one may return.
 		if expired && newer > 0 && (haveGood || b.Partial) {

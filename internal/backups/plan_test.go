@@ -209,6 +209,19 @@ func TestRetention(t *testing.T) {
 		w.sweep()
 		w.wantKept(5)
 	})
+	t.Run("the archive keeps its base for the whole age", func(t *testing.T) {
+		w := five(hourly(0, 150*time.Minute))
+		for i := range w.Backups {
+			w.Backups[i].Base = Base{Epoch: 1, Running: true}
+		}
+		w.sweep(3)
+		w.wantKept(5, 4, 3, 2)
+		w.sweep()
+		w.wantKept(5, 4, 3)
+		w.pass(time.Hour)
+		w.sweep()
+		w.wantKept(5, 4)
+	})
 	t.Run("unavailable backups do not count", func(t *testing.T) {
 		w := five(hourly(2, 0))
 		w.sweep(5, 3)

@@ -26,6 +26,8 @@ const (
 	Denied
 	// Gone means that an object or an upload was deleted or replaced.
 	Gone
+	// Cold means that an object is in an archive storage class, such as Glacier.
+	Cold
 )
 
 // Error is a failure of the store or of its settings.
@@ -37,6 +39,12 @@ type Error struct {
 }
 
 func (e *Error) Error() string { return e.text }
+
+// HasCause reports whether err is an [Error] with a cause.
+func HasCause(err error, cause Cause) bool {
+	e, ok := errors.AsType[*Error](err)
+	return ok && e.Cause == cause
+}
 
 // explain converts an error of the client. what names the request.
 func (b *Bucket) explain(what string, err error) *Error {
@@ -108,6 +116,8 @@ func (b *Bucket) explainResponse(r minio.ErrorResponse) (Cause, string) {
 		return Misconfigured, fmt.Sprintf("%s answers %s; check AWS_REGION", store, answer)
 	case minio.NoSuchKey, minio.NoSuchUpload, minio.PreconditionFailed:
 		return Gone, "it was deleted or replaced meanwhile"
+	case "InvalidObjectState":
+		return Cold, "it is in an archive storage class; restore it in the store first"
 	case "InvalidPart":
 		return Rejected, fmt.Sprintf("%s answers %s; if it needs parts of one size, set %s", store, answer, partVariable)
 	case "PathStyleRequestNotAllowed", "SecondLevelDomainForbidden", "PathStyleDomainForbidden", "InvalidPathAccess":

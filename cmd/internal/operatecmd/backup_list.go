@@ -32,7 +32,7 @@ neither a cluster nor a key, and reads no rows. A backup is
   complete    if all its files exist and have their sizes
   partial     if it lacks partitions that its cluster had lost
   incomplete  while it is being written, and after an interruption
-  damaged     if its files do not match its manifest
+  damaged     if its files do not match its manifest, or cannot be read
 
 If the location has an archive of the log, the periods follow that a restore
 with --at can reach.`,

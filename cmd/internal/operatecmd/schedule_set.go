@@ -74,7 +74,7 @@ func (f *setFlags) add(c *cobra.Command) {
 	flags.StringVar(&f.zone, "time-zone", "UTC", "time zone of --cron, such as Europe/Berlin")
 	flags.DurationVar(&f.logEvery, "log-every", 0, "archive the log at this interval, from 1s to 1m; 0: no archive")
 	flags.IntVar(&f.keep, "keep", 0, "number of backups to keep; 30 without --max-age")
-	flags.DurationVar(&f.maxAge, "max-age", 0, "delete backups that are older")
+	flags.DurationVar(&f.maxAge, "max-age", 0, "delete backups that are older, except the one that the archive needs for this period")
 	flags.Var(cli.RateFlag(&f.rate), "rate", "read rate per second over all nodes; default unit: MiB; 0: no limit")
 	flags.DurationVar(&f.timeLimit, "time-limit", backups.DefaultTimeLimit, "give up an attempt that takes longer")
 	flags.BoolVar(&f.noEncryption, "no-encryption", false, "remove the recipients")
