@@ -70,29 +70,45 @@ func ExactTime(t time.Time) string { return t.UTC().Format(time.RFC3339Nano) }
 var (
 	// dateClockZone has no notation with day and month in an order that depends on the country.
 	dateClockZone = regexp.MustCompile(`(?i)^(today|yesterday|\d{4}-\d\d?-\d\d?)?` +
-		`(?:(?:^|[ t])(\d\d?(?::\d\d){0,2} ?[ap]m\b|\d\d?:\d\d(?::\d\d(?:[.,]\d+)?)?))? ?([-+a-z].*)?$`)
-	weeks     = regexp.MustCompile(`^(\d{1,4}) ?(?:weeks?|w)`)
-	unitWords = regexp.MustCompile(`(d)ays?|(h)(?:ou)?rs?|(m)in(?:ute)?s?|(s)ec(?:ond)?s?`)
+		`(?:(?:^|[ t_]|\b-)(\d\d?(?::\d\d){0,2} ?[ap]m\b|\d\d?:\d\d(?::\d\d(?:[.,]\d+)?)?))? ?([-+a-z].*)?$`)
+	// unixTime has seconds, milliseconds, microseconds or nanoseconds from 2001 to 2033; later times need the @. A number
+	// that starts with 20 may be a date without separators.
+	unixTime = regexp.MustCompile(`^(@\d{10}|1\d{9})(?:\.(\d{1,9})|((?:\d{3}){0,3}))$`)
+	// namedMonth matches the output of date in English locales, and the dates of mail and HTTP. It captures the day with the
+	// month, the year, the time with the zone, and the year again.
+	namedMonth = regexp.MustCompile(`(?i)^(?:[a-z]{3},? )?([a-z]{3} \d\d?|\d\d? [a-z]{3}),?( \d{4})? (\d\d?:.*?)( \d{4})?$`)
+	weeks      = regexp.MustCompile(`^(\d{1,4}) ?(?:weeks?|w)`)
+	unitWords  = regexp.MustCompile(`(d)ays?|(h)(?:ou)?rs?|(m)in(?:ute)?s?|(s)ec(?:ond)?s?`)
 
 	errTimeNotation = errors.New(`use an age (-10m, 7d, "2 hours ago"), today, yesterday, 14:30, "14:30 Europe/Berlin", ` +
 		`2030-01-31 or 2030-01-31T14:30:00Z`)
 )
 
 // ParseTime reads a point in time as people type it: an age such as 2h or "3 days ago", now, today,
-// yesterday, a time of today, or a date with an optional time and zone. The default zone is that of now.
-// A time that a change of daylight saving time skips or repeats is an error.
+// yesterday, a time of today, a date with an optional time and zone, a Unix time, or the output of date. The default
+// zone is that of now. A time that a change of daylight saving time skips or repeats is an error.
 func ParseTime(text string, now time.Time) (time.Time, error) {
 	text = strings.Join(strings.Fields(unquote(text)), " ")
 	if strings.EqualFold(text, "now") {
 		return now, nil
 	}
-	parts := dateClockZone.FindStringSubmatch(text)
+	if strings.HasPrefix(strings.TrimPrefix(text, "-"), "+") {
+		return time.Time{}, errors.New("a plus sign means the future; write an age as -10m")
+	}
+	if parts := unixTime.FindStringSubmatch(text); parts != nil {
+		elapsed, err := time.ParseDuration(strings.TrimPrefix(parts[1], "@") + "." + parts[2] + parts[3] + "s")
+		return time.Unix(0, 0).Add(elapsed).In(now.Location()), err
+	}
+	parts := dateClockZone.FindStringSubmatch(withNumericDate(text))
 	if parts == nil || parts[1]+parts[2] == "" {
 		age, err := parseAge(strings.ToLower(text))
 		if err != nil {
 			return time.Time{}, errTimeNotation
 		}
 		return now.Add(-age), nil
+	}
+	if parts[2] == "" && strings.IndexAny(parts[3], "+-") == 0 { // it could be a time of day or an offset
+		return time.Time{}, errTimeNotation
 	}
 	in, err := parseZone(parts[3], now)
 	if err != nil {
@@ -114,6 +130,20 @@ func ParseTime(text string, now time.Time) (time.Time, error) {
 		}
 	}
 	return time.Time{}, errTimeNotation
+}
+
+// withNumericDate rewrites a text that matches namedMonth for dateClockZone, and returns any other unchanged.
+func withNumericDate(text string) string {
+	parts := namedMonth.FindStringSubmatch(text)
+	if parts == nil {
+		return text
+	}
+	for _, layout := range []string{"Jan 2 2006", "2 Jan 2006"} {
+		if day, err := time.Parse(layout, parts[1]+parts[2]+parts[4]); err == nil {
+			return day.Format(time.DateOnly) + " " + parts[3]
+		}
+	}
+	return text
 }
 
 func parseAge(text string) (time.Duration, error) {

@@ -79,3 +79,21 @@ func TestTimeFlag(t *testing.T) {
 		}
 	}
 }
+
+func TestPastedTime(t *testing.T) {
+	want := time.Date(2026, 12, 30, 14, 0, 0, 0, time.FixedZone("", 60*60))
+	for _, text := range []string{
+		"2026-12-30-14:00", "2026-12-30_14:00:00", "1798635600", "@1798635600", "1798635600.0", "1798635600000", "1798635600000000000",
+		"Wed Dec 30 13:00:00 UTC 2026", "Wed Dec 30 02:00:00 PM CET 2026", "Wed 30 Dec 13:00:00 GMT 2026", "Wed Dec 30 16:00:00 +03 2026",
+		"Wed, 30 Dec 2026 14:00:00 +0100", "Wed 30 Dec 2026 01:00:00 PM UTC", "Dec 30, 2026 14:00",
+	} {
+		if got, err := ParseTime(text, want.AddDate(0, 0, 2)); err != nil || !got.Equal(want) {
+			t.Errorf("%q: got %v, %v; want %v", text, got, err, want)
+		}
+	}
+	for _, text := range []string{"+10m", "+1d", "-10:00", "2026-12-30-10", "2026-12-30+10:00", "today-1", "2026123014", "Dec 30 14:00"} {
+		if got, err := ParseTime(text, want); err == nil {
+			t.Errorf("%q: got %v, want an error", text, got)
+		}
+	}
+}
