@@ -257,7 +257,7 @@ func (s *Server) wireAdmin(p *parts) *admin.Status {
 		},
 		&admin.Backup{
 			Operations: cfg.Operations, Views: s.backupViews, Names: p.names, Timeouts: p.timeouts,
-			ChunkBytes: cfg.Limits.RestoreChunkBytes, Behaviors: cfg.Engine.Kinds(),
+			ChunkBytes: cfg.Limits.RestoreChunkBytes, Behaviors: cfg.Engine.Kinds(), Table: cfg.Engine.Table,
 		},
 	} {
 		s.add(subject.Endpoints())

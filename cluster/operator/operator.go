@@ -8,12 +8,14 @@ import (
 	"io"
 	"net/http"
 	"slices"
+	"strconv"
 	"sync"
 	"time"
 
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/cluster/access"
+	"github.com/ringmaster/ringmaster/cluster/backup"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/nodehttp"
 )
@@ -137,7 +139,9 @@ func (o *Operator) call(ctx context.Context, method, address, path string, reque
 		if err != nil {
 			return fmt.Errorf("encode %T: %w", request, err)
 		}
-		r.Header, r.Body = map[string]string{"Content-Type": "application/proto"}, body
+		// Each feature level has a backup format of the same number.
+		r.Header = map[string]string{"Content-Type": "application/proto", apitypes.LevelHeader: strconv.Itoa(backup.Format)}
+		r.Body = body
 	}
 	_, data, err := o.client().Read(ctx, r)
 	if err != nil {

@@ -59,3 +59,7 @@ const (
 
 // IndexesPath lists the indexes of all kinds, or of the one in the parameter kind.
 const IndexesPath = "/v1/indexes"
+
+// LevelHeader has the highest feature level that a program supports, in its requests for backups and recoveries.
+// Programs before level 5 don't send it.
+const LevelHeader = "Ringmaster-Level"

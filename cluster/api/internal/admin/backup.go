@@ -16,6 +16,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/schema"
@@ -53,6 +54,8 @@ type Backup struct {
 	ChunkBytes int
 	// Behaviors lists the behaviors of this node's program.
 	Behaviors []*actors.Behavior
+	// Table returns this node's view of the ring's table.
+	Table func() *messages.Table
 }
 
 // Endpoints returns the paths of the operations.
@@ -91,6 +94,9 @@ func operation[Q any, A proto.Message, PQ interface {
 	return httpio.Post(func(w http.ResponseWriter, r *http.Request) {
 		var ask PQ = new(Q)
 		asJSON, p := b.readOperation(w, r, ask)
+		if p == nil && !asJSON { // no program sends JSON
+			p = b.checkProgram(r)
+		}
 		if p != nil {
 			p.Write(w)
 			return
@@ -104,6 +110,21 @@ func operation[Q any, A proto.Message, PQ interface {
 		}
 		writeMessage(w, answer, asJSON)
 	})
+}
+
+// checkProgram refuses a program that would misread the cluster's data. The code is the only one after which released
+// programs don't retry.
+func (b *Backup) checkProgram(r *http.Request) *httpio.Problem {
+	supported, err := strconv.ParseUint(r.Header.Get(apitypes.LevelHeader), 10, 32)
+	if err != nil {
+		supported = ring.Level4
+	}
+	level := ring.Finalized(b.Table())
+	if supported >= uint64(level) {
+		return nil
+	}
+	return httpio.NewProblem(http.StatusForbidden, apitypes.CodeForbidden, fmt.Sprintf(
+		"this program is too old for the cluster's data, which has feature level %d; run the command with the program of the nodes", level))
 }
 
 // readOperation reads the body of a request.
