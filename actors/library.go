@@ -31,6 +31,8 @@ func (a *Activation) level4() bool {
 	return !a.belowLevel4 && (a.host == nil || a.host.Level4 == nil || a.host.Level4())
 }
 
+func (a *Activation) level5() bool { return a.host == nil || a.host.Level5 == nil || a.host.Level5() }
+
 // libraryTurn implements [library.Turn].
 type libraryTurn struct{ t *turn }
 

@@ -43,7 +43,10 @@ func (a *Activation) put(in Input) (Effects, error) {
 		return Effects{}, err
 	}
 	if step.Patch != nil || step.GetDelete() {
-		return a.patch(in.Method, step)
+		return a.patchTogether(in, step)
+	}
+	if in.Atomic != nil {
+		return Effects{}, invalidf("%s: a step of a transaction needs a patch", a.id)
 	}
 	first := step.StateDigest == nil
 	plan, err := a.planPut(step, first)
@@ -51,6 +54,9 @@ func (a *Activation) put(in Input) (Effects, error) {
 		return Effects{}, err
 	}
 	result := plan.result
+	if step.GetShowUpgraded() && in.Method.Query {
+		result.UpgradedState = append([]byte{}, plan.next.last...)
+	}
 	if !first && !in.Method.Query && (!a.exists || a.withheld || result.GetStateDigest() != step.GetStateDigest()) {
 		return Effects{}, failed(nil,
 			"%s changed while its buckets were stored, so it has only a part of the entries; stop its commands and store it again", a.id)
@@ -85,7 +91,8 @@ func (p *putPlan) differs() bool { return p.result.GetStateChanged() || len(p.di
 
 // planPut compares the state of a step, if it has one, with the actor's.
 func (a *Activation) planPut(step *messages.PutStep, hasState bool) (*putPlan, error) {
-	p := &putPlan{result: &messages.PutResult{Repair: step.GetRepair()}, next: a, version: step.GetBehaviorVersion()}
+	p := &putPlan{result: &messages.PutResult{Repair: step.GetRepair(), Undoes: step.GetUndoes()}, next: a}
+	p.version = step.GetBehaviorVersion()
 	if hasState {
 		var err error
 		p.next, p.state, err = a.withState(step)
@@ -134,7 +141,7 @@ func (a *Activation) carryOut(m *Method, p *putPlan) (Effects, error) {
 
 // checkPut returns an error if the behavior can't take a step.
 func (a *Activation) checkPut(step *messages.PutStep) error {
-	b := a.behavior
+	b, undoes := a.behavior, step.GetUndoes() != "" || len(step.GetTogether()) > 0
 	switch version := step.GetBehaviorVersion(); {
 	case ReservedKind(b.kind):
 		return invalidf("the kind %s belongs to the cluster itself, so its data cannot be replaced", b.kind)
@@ -148,6 +155,10 @@ func (a *Activation) checkPut(step *messages.PutStep) error {
 		return invalidf("%.80q is not the ID of a repair: use a-z, 0-9, _ and -, and start with a letter", step.GetRepair())
 	case (step.GetRepair() != "" || step.GetDelete() || step.Patch != nil) && !a.level4():
 		return failed(nil, "repairs need a finalized upgrade: once every node runs the new version, run 'ringmaster upgrade finalize'")
+	case len(step.GetUndoes()) > undoesBytesMax, undoes && step.Patch == nil:
+		return invalidf("%s: a step that undoes a change needs a patch, and an ID of at most %d bytes", a.id, undoesBytesMax)
+	case undoes && !a.level5():
+		return failed(nil, "repairs of transactions %s", protocol.NeedFinalizedUpgrade)
 	}
 	last := string(step.GetAfter())
 	for _, e := range step.GetEntries() {

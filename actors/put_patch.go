@@ -7,6 +7,35 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
+// undoesBytesMax limits PutStep.undoes, which the log stores.
+const undoesBytesMax = 64
+
+// patchTogether runs a patch, which may start or continue a transaction of patches.
+func (a *Activation) patchTogether(in Input, step *messages.PutStep) (Effects, error) {
+	if in.Atomic != nil && len(step.GetTogether()) > 0 { // the client's permissions were checked only for the first step's list
+		return Effects{}, invalidf("%s: only the first step of a transaction may name others", a.id)
+	}
+	t := &turn{actor: a.id, atomic: in.Atomic, effects: &pendingEffects{}}
+	for _, other := range step.GetTogether() {
+		s := &messages.Send{
+			Kind: other.GetKind(), Key: other.GetKey(), Method: messages.MethodPut, Payload: other.GetPayload(),
+			FromKind: a.id.Kind, FromKey: a.id.Key,
+		}
+		if ValidateKind(s.GetKind()) != nil || ReservedKind(s.GetKind()) || ValidateKey(s.GetKey()) != nil {
+			return Effects{}, invalidf("%.80q is not an actor that a repair can change", s.GetKind()+"/"+s.GetKey())
+		}
+		if e := t.checkAtomic(s); e != nil {
+			return Effects{}, e
+		}
+		t.effects.atomic = append(t.effects.atomic, s)
+	}
+	effects, err := a.patch(in.Method, step)
+	if err == nil && effects.Rejection == nil && !in.Method.Query {
+		effects.Atomic = t.remainingAtomic()
+	}
+	return effects, err
+}
+
 // patch runs a step of a put that is conditional, deletes its actor, or both.
 //
 // The condition is the data itself. An actor's version would not do: it ignores writes to buckets, and starts again
@@ -31,7 +60,7 @@ func (a *Activation) patch(m *Method, step *messages.PutStep) (Effects, error) {
 	}
 	expected := patch.GetExpectedState() == a.stateDigest()
 	err = a.readBuckets(func(read *bucketReader) (err error) {
-		expected = expected && plan.diff.patch(read, patch.GetEntries())
+		expected = expected && plan.diff.patch(read, patch.GetEntries(), step.GetUndoes() != "")
 		if expected && plan.result.GetDeleted() {
 			expected, err = plan.diff.coversAll(read)
 		}
@@ -59,15 +88,16 @@ func (a *Activation) stateDigest() uint64 {
 	return protocol.PutDigest(a.last)
 }
 
-// patch finds the writes that entries need, and reports whether all of those entries have the expected values.
-func (d *bucketDiff) patch(read *bucketReader, entries []*messages.EntryPatch) bool {
+// patch finds the writes that entries need, and reports whether all of those entries have the expected values. Unless
+// strict is set, an entry may also have its new value already.
+func (d *bucketDiff) patch(read *bucketReader, entries []*messages.EntryPatch, strict bool) bool {
 	for _, e := range entries {
 		w, digest := e.GetWrite(), uint64(protocol.DigestAbsent)
 		value, found := read.get(w.GetBucket(), string(w.GetKey()))
 		if found {
 			digest = protocol.PutDigest(value)
 		}
-		if found != w.GetDeleted() && (!found || bytes.Equal(value, w.GetValue())) {
+		if !strict && found != w.GetDeleted() && (!found || bytes.Equal(value, w.GetValue())) {
 			continue
 		}
 		if digest != e.GetExpected() {

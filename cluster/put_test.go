@@ -175,3 +175,43 @@ func TestPutWaitsForFinalizedUpgrade(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+// creatingBoth returns a step that creates its actor and another counter, if neither exists.
+func creatingBoth(other string) *messages.PutStep {
+	step := &messages.PutStep{Patch: &messages.PutPatch{}, Undoes: "1.1"}
+	payload, _ := proto.Marshal(step)
+	step.Together = []*messages.Send{{Kind: "counter", Key: other, Payload: payload}}
+	return step
+}
+
+func TestPutsTakeEffectTogether(t *testing.T) {
+	t.Parallel()
+	n := startNode(t, testConfig(t))
+	await(t, "the node to be ready", n.Ready())
+	c := n.Client()
+	mustPut(t, c, "counter/a", creatingBoth("b"))
+	if _, err := putStep(t, c, messages.MethodPut, "counter/c", "", creatingBoth("b")); actors.CodeOf(err) != actors.CodeRejected {
+		t.Errorf("with an actor that exists: got %v, want a conflict", err)
+	}
+	nested, plain := creatingBoth("d"), creatingBoth("d")
+	nested.Together[0].Payload, _ = proto.Marshal(creatingBoth("e"))
+	plain.Together[0].Payload = nil
+	for name, step := range map[string]*messages.PutStep{"nested": nested, "no patch": plain, "twice": creatingBoth("c")} {
+		if _, err := putStep(t, c, messages.MethodPut, "counter/c", "", step); actors.CodeOf(err) != actors.CodeInvalid {
+			t.Errorf("%s: got %v, want it to be invalid", name, err)
+		}
+	}
+	mustPut(t, c, "counter/c", creatingBoth("d")) // no failed step has created either
+}
+
+func TestPutsTogetherNeedLevel5(t *testing.T) {
+	t.Parallel()
+	cfg := testConfig(t)
+	cfg.level = new(uint32(ring.Level4))
+	n := startNode(t, cfg)
+	await(t, "the node to be ready", n.Ready())
+	_, err := putStep(t, n.Client(), messages.MethodPut, "counter/a", "", creatingBoth("b"))
+	if err == nil || !strings.Contains(err.Error(), "upgrade finalize") {
+		t.Errorf("got %v", err)
+	}
+}

@@ -48,7 +48,14 @@ type PutStep struct {
 	// The step deletes the actor, and has no state.
 	Delete bool `protobuf:"varint,9,opt,name=delete,proto3" json:"delete,omitempty"`
 	// Makes the step conditional. Of the fields above, only state, behavior_version, repair and delete apply.
-	Patch         *PutPatch `protobuf:"bytes,10,opt,name=patch,proto3" json:"patch,omitempty"`
+	Patch *PutPatch `protobuf:"bytes,10,opt,name=patch,proto3" json:"patch,omitempty"`
+	// Identifies the actor's change that the step undoes. Even an entry that needs no write must then have the
+	// expected value, because a later transaction may have set it.
+	Undoes string `protobuf:"bytes,11,opt,name=undoes,proto3" json:"undoes,omitempty"`
+	// The steps of other actors that take effect with this one, as a transaction. Only kind, key and payload are set.
+	Together []*Send `protobuf:"bytes,12,rep,name=together,proto3" json:"together,omitempty"`
+	// A comparison returns PutResult.upgraded_state.
+	ShowUpgraded  bool `protobuf:"varint,13,opt,name=show_upgraded,json=showUpgraded,proto3" json:"show_upgraded,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -151,6 +158,27 @@ func (x *PutStep) GetPatch() *PutPatch {
 		return x.Patch
 	}
 	return nil
+}
+
+func (x *PutStep) GetUndoes() string {
+	if x != nil {
+		return x.Undoes
+	}
+	return ""
+}
+
+func (x *PutStep) GetTogether() []*Send {
+	if x != nil {
+		return x.Together
+	}
+	return nil
+}
+
+func (x *PutStep) GetShowUpgraded() bool {
+	if x != nil {
+		return x.ShowUpgraded
+	}
+	return false
 }
 
 // PutPatch changes single entries instead of a range. The step is rejected, and changes nothing, unless the
@@ -288,8 +316,12 @@ type PutResult struct {
 	// Identifies the state. The next step fails if a command has changed it.
 	StateDigest uint64 `protobuf:"fixed64,8,opt,name=state_digest,json=stateDigest,proto3" json:"state_digest,omitempty"`
 	// PutStep.repair. The log stores replies, so this marks the turns of a repair.
-	Repair        string `protobuf:"bytes,9,opt,name=repair,proto3" json:"repair,omitempty"`
-	Deleted       bool   `protobuf:"varint,10,opt,name=deleted,proto3" json:"deleted,omitempty"`
+	Repair  string `protobuf:"bytes,9,opt,name=repair,proto3" json:"repair,omitempty"`
+	Deleted bool   `protobuf:"varint,10,opt,name=deleted,proto3" json:"deleted,omitempty"`
+	// PutStep.undoes, by which a repeated repair finds what is done.
+	Undoes string `protobuf:"bytes,11,opt,name=undoes,proto3" json:"undoes,omitempty"`
+	// The step's state as the master's handlers would see it. Older programs don't set it.
+	UpgradedState []byte `protobuf:"bytes,12,opt,name=upgraded_state,json=upgradedState,proto3,oneof" json:"upgraded_state,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -394,12 +426,26 @@ func (x *PutResult) GetDeleted() bool {
 	return false
 }
 
+func (x *PutResult) GetUndoes() string {
+	if x != nil {
+		return x.Undoes
+	}
+	return ""
+}
+
+func (x *PutResult) GetUpgradedState() []byte {
+	if x != nil {
+		return x.UpgradedState
+	}
+	return nil
+}
+
 var File_ringmaster_put_proto protoreflect.FileDescriptor
 
 const file_ringmaster_put_proto_rawDesc = "" +
 	"\n" +
 	"\x14ringmaster_put.proto\x12\n" +
-	"ringmaster\x1a\tlog.proto\"\xd9\x02\n" +
+	"ringmaster\x1a\tlog.proto\"\xc4\x03\n" +
 	"\aPutStep\x12\x14\n" +
 	"\x05state\x18\x01 \x01(\fR\x05state\x12)\n" +
 	"\x10behavior_version\x18\x02 \x01(\x04R\x0fbehaviorVersion\x12\x18\n" +
@@ -411,7 +457,10 @@ const file_ringmaster_put_proto_rawDesc = "" +
 	"\x06repair\x18\b \x01(\tR\x06repair\x12\x16\n" +
 	"\x06delete\x18\t \x01(\bR\x06delete\x12*\n" +
 	"\x05patch\x18\n" +
-	" \x01(\v2\x14.ringmaster.PutPatchR\x05patchB\x0f\n" +
+	" \x01(\v2\x14.ringmaster.PutPatchR\x05patch\x12\x16\n" +
+	"\x06undoes\x18\v \x01(\tR\x06undoes\x12,\n" +
+	"\btogether\x18\f \x03(\v2\x10.ringmaster.SendR\btogether\x12#\n" +
+	"\rshow_upgraded\x18\r \x01(\bR\fshowUpgradedB\x0f\n" +
 	"\r_state_digest\"\x82\x01\n" +
 	"\bPutPatch\x12%\n" +
 	"\x0eexpected_state\x18\x01 \x01(\x06R\rexpectedState\x12\x1d\n" +
@@ -421,7 +470,7 @@ const file_ringmaster_put_proto_rawDesc = "" +
 	"\n" +
 	"EntryPatch\x12-\n" +
 	"\x05write\x18\x01 \x01(\v2\x17.ringmaster.BucketWriteR\x05write\x12\x1a\n" +
-	"\bexpected\x18\x02 \x01(\x06R\bexpected\"\xa1\x02\n" +
+	"\bexpected\x18\x02 \x01(\x06R\bexpected\"\xf8\x02\n" +
 	"\tPutResult\x12\x18\n" +
 	"\acreated\x18\x01 \x01(\bR\acreated\x12#\n" +
 	"\rstate_changed\x18\x02 \x01(\bR\fstateChanged\x12\x18\n" +
@@ -433,7 +482,10 @@ const file_ringmaster_put_proto_rawDesc = "" +
 	"\fstate_digest\x18\b \x01(\x06R\vstateDigest\x12\x16\n" +
 	"\x06repair\x18\t \x01(\tR\x06repair\x12\x18\n" +
 	"\adeleted\x18\n" +
-	" \x01(\bR\adeletedB.Z,github.com/ringmaster/ringmaster/messagesb\x06proto3"
+	" \x01(\bR\adeleted\x12\x16\n" +
+	"\x06undoes\x18\v \x01(\tR\x06undoes\x12*\n" +
+	"\x0eupgraded_state\x18\f \x01(\fH\x00R\rupgradedState\x88\x01\x01B\x11\n" +
+	"\x0f_upgraded_stateB.Z,github.com/ringmaster/ringmaster/messagesb\x06proto3"
 
 var (
 	file_ringmaster_put_proto_rawDescOnce sync.Once
@@ -454,17 +506,19 @@ var file_ringmaster_put_proto_goTypes = []any{
 	(*EntryPatch)(nil),  // 2: ringmaster.EntryPatch
 	(*PutResult)(nil),   // 3: ringmaster.PutResult
 	(*BucketWrite)(nil), // 4: ringmaster.BucketWrite
+	(*Send)(nil),        // 5: ringmaster.Send
 }
 var file_ringmaster_put_proto_depIdxs = []int32{
 	4, // 0: ringmaster.PutStep.entries:type_name -> ringmaster.BucketWrite
 	1, // 1: ringmaster.PutStep.patch:type_name -> ringmaster.PutPatch
-	2, // 2: ringmaster.PutPatch.entries:type_name -> ringmaster.EntryPatch
-	4, // 3: ringmaster.EntryPatch.write:type_name -> ringmaster.BucketWrite
-	4, // [4:4] is the sub-list for method output_type
-	4, // [4:4] is the sub-list for method input_type
-	4, // [4:4] is the sub-list for extension type_name
-	4, // [4:4] is the sub-list for extension extendee
-	0, // [0:4] is the sub-list for field type_name
+	5, // 2: ringmaster.PutStep.together:type_name -> ringmaster.Send
+	2, // 3: ringmaster.PutPatch.entries:type_name -> ringmaster.EntryPatch
+	4, // 4: ringmaster.EntryPatch.write:type_name -> ringmaster.BucketWrite
+	5, // [5:5] is the sub-list for method output_type
+	5, // [5:5] is the sub-list for method input_type
+	5, // [5:5] is the sub-list for extension type_name
+	5, // [5:5] is the sub-list for extension extendee
+	0, // [0:5] is the sub-list for field type_name
 }
 
 func init() { file_ringmaster_put_proto_init() }
@@ -474,6 +528,7 @@ func file_ringmaster_put_proto_init() {
 	}
 	file_log_proto_init()
 	file_ringmaster_put_proto_msgTypes[0].OneofWrappers = []any{}
+	file_ringmaster_put_proto_msgTypes[3].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

@@ -30,10 +30,18 @@ func PutDigest(data []byte) uint64 {
 }
 
 // RepairOf returns the ID of the repair that a turn belongs to; empty if there is none.
-func RepairOf(t *messages.Turn) string {
-	result := &messages.PutResult{}
-	if t.GetMethod() != messages.MethodPut || proto.Unmarshal(t.GetReply(), result) != nil {
-		return ""
+func RepairOf(t *messages.Turn) string { return putResult(t).GetRepair() }
+
+// UndoneBy returns the ID of the change that a repair's turn undoes; empty if it names none.
+func UndoneBy(t *messages.Turn) string { return putResult(t).GetUndoes() }
+
+func putResult(t *messages.Turn) *messages.PutResult {
+	if t.GetMethod() != messages.MethodPut {
+		return nil
 	}
-	return result.GetRepair()
+	result := &messages.PutResult{}
+	if proto.Unmarshal(t.GetReply(), result) != nil {
+		return nil
+	}
+	return result
 }

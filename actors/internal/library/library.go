@@ -75,6 +75,8 @@ type StoppedTask struct{ Name, Label string }
 type Host struct {
 	// Level4 implements [Turn.Level4]. Any goroutine may call it.
 	Level4 func() bool
+	// Level5 is Level4 for the next level.
+	Level5 func() bool
 	// Yields is set if the host runs a turn again after [ErrYielded].
 	Yields bool
 	// Logger receives what handlers log; nil: nothing is logged.

@@ -19,7 +19,7 @@ func (n *Node) Method(c *messages.Call) (*actors.Behavior, *actors.Method, *mess
 	if !ok {
 		method, ok = b.Method(c.GetMethod())
 	}
-	if !ok && c.GetCause() == nil {
+	if !ok && (c.GetCause() == nil || c.GetCause().GetAtomic() != nil) { // only a put sends a put
 		method, ok = b.Builtin(c.GetMethod())
 	}
 	if !ok {

@@ -77,11 +77,19 @@ func (a *auditor) begin(l *link, caller *access.Identity, c *messages.Call) func
 	e := access.Entry{
 		Identity: caller.Name, Address: l.conn.RemoteAddr().String(), Action: action, Target: id.Kind, Result: access.ResultOK,
 	}
+	others := putTogether(c)
 	return func(r *messages.Reply) {
 		if r.GetCode() != messages.Code_CODE_OK {
 			e.Result, e.Cause = access.ResultFailed, actors.CodeName(r.GetCode())
 		}
 		a.add(e, repair, id.String())
+		if r.GetCode() != messages.Code_CODE_OK { // only the master validates the other actors' names
+			return
+		}
+		for _, other := range others {
+			e.Target = other.GetKind()
+			a.add(e, repair, other.GetKind()+"/"+other.GetKey())
+		}
 	}
 }
 
