@@ -28,6 +28,8 @@ type Archive struct {
 	chains            []archive.Summary
 	// bases are the complete backups, the newest first.
 	bases []base
+	// damaged is the newest damaged backup, if any.
+	damaged backups.Entry
 	// waitingBytes is a field for tests.
 	waitingBytes int
 }
@@ -52,6 +54,10 @@ func Open(ctx context.Context, location, cluster string, identities []string) (*
 	if err != nil {
 		return nil, err
 	}
+	var damaged backups.Entry
+	if i := slices.IndexFunc(entries, func(e backups.Entry) bool { return e.State == backups.Damaged }); i >= 0 {
+		damaged = entries[i]
+	}
 	entries = slices.DeleteFunc(entries, func(e backups.Entry) bool {
 		return e.State != backups.Complete || cluster != "" && e.Cluster != cluster
 	})
@@ -63,7 +69,7 @@ func Open(ctx context.Context, location, cluster string, identities []string) (*
 	case slices.ContainsFunc(entries, func(e backups.Entry) bool { return e.Cluster != entries[0].Cluster }):
 		return nil, fmt.Errorf("%s: %w", location, ErrSeveralClusters)
 	}
-	a := &Archive{location: location, cluster: entries[0].Cluster, identities: identities, waitingBytes: waitingBytes}
+	a := &Archive{location: location, cluster: entries[0].Cluster, identities: identities, damaged: damaged, waitingBytes: waitingBytes}
 	a.folder, err = archive.Open(location)
 	if err != nil {
 		return nil, err
@@ -77,6 +83,7 @@ func Open(ctx context.Context, location, cluster string, identities []string) (*
 	for _, e := range entries {
 		a.bases = append(a.bases, base{e, a.reach(e)})
 	}
+	a.dropFutureBases()
 	return a, nil
 }
 
@@ -109,12 +116,17 @@ func (a *Archive) Latest() time.Time { return a.periods()[0].To }
 // NewestBackup returns the time of the newest complete backup.
 func (a *Archive) NewestBackup() time.Time { return a.bases[0].Time }
 
-// Problem names a damaged segment among the newest, without which Latest may be earlier; empty if there is none.
+// Problem names a damaged backup or segment among the newest, without which Latest may be earlier; empty if there is none.
 func (a *Archive) Problem() string {
-	if len(a.chains) == 0 {
-		return ""
+	if a.damaged.Time.After(a.Latest()) {
+		return "skipped the newer backup " + a.damaged.Name + ": " + a.damaged.Problem
 	}
-	return a.chains[0].Problem
+	for _, c := range a.chains {
+		if c.Epoch == a.bases[0].Chain {
+			return c.Problem
+		}
+	}
+	return ""
 }
 
 // Earliest returns the oldest time from which the archive is complete up to Latest.

@@ -143,6 +143,9 @@ func (c *cluster) segment(seconds float64, groups ...uint64) string {
 	h := &messages.ArchiveHeader{
 		ClusterId: c.table.GetClusterId(), Epoch: c.table.GetArchive(), Time: now, Progress: proto.CloneOf(c.progress),
 	}
+	for _, position := range c.progress.GetPositions() {
+		h.Time = max(h.GetTime(), position.GetSegment()+1)
+	}
 	var values [][]byte
 	for _, group := range groups {
 		log := c.logs[group]

@@ -15,6 +15,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/internal/archive"
+	"github.com/ringmaster/ringmaster/internal/backups"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -60,6 +61,10 @@ type logs struct {
 	complete []int64
 	// reached is until, unless the time of a log was ahead.
 	reached int64
+	// toLatest is set if until is the recovery point. For the other two, see clocks.go.
+	toLatest    bool
+	corrections []correction
+	undated     []archive.Period
 	// limits are those of the node that wrote the current segment.
 	limits atomic.Pointer[replica.Limits]
 	// damage is the error of the newest segment that was skipped. A duplicate may have its entries.
@@ -72,6 +77,7 @@ func (a *Archive) logsAfter(m *messages.BackupManifest, only actors.ActorID, unt
 	l := &logs{
 		reader: &archive.Reader{Store: a.folder, Chain: archive.ChainOf(m.GetTable()), Identities: a.identities},
 		first:  1, last: uint64(count), since: time.Unix(0, m.GetTime()), until: until, reached: until.UnixNano(),
+		toLatest: !until.Before(a.Latest().Truncate(time.Millisecond)),
 	}
 	if only.Key != "" {
 		l.first = ring.Partition(only.Kind, only.Key, count)
@@ -101,8 +107,12 @@ func (l *logs) read(ctx context.Context, visit func(*entry) error, pause func() 
 	if err != nil {
 		return err
 	}
+	if err := l.findCorrections(ctx, start); err != nil {
+		return err
+	}
 	for s := range loadSegments(ctx, l.reader, l.reader.Segments(ctx, start)) {
-		if errors.Is(s.err, archive.ErrDamaged) {
+		// After a change of keys, the first segments may be for the old key, and have only entries of the base backup.
+		if errors.Is(s.err, archive.ErrDamaged) || errors.Is(s.err, backups.ErrWrongIdentity) {
 			l.damage = s.err
 			continue
 		} else if s.err != nil {
@@ -128,10 +138,6 @@ func (l *logs) read(ctx context.Context, visit func(*entry) error, pause func() 
 	return l.broken("the newest entries are missing")
 }
 
-// aheadMin is the lead over its segment from which an entry's time is not the time of a clock. The time of a log
-// never goes back, so it stays ahead for long after a wrong clock was corrected.
-const aheadMin = int64(time.Second)
-
 // readRange visits the new entries of a segment's range.
 func (l *logs) readRange(s *segment, number int, visit func(*entry) error) error {
 	r, until := s.Header.GetRanges()[number], l.until.UnixNano()
@@ -146,15 +152,22 @@ func (l *logs) readRange(s *segment, number int, visit func(*entry) error) error
 		return l.broken(fmt.Sprintf("entries %d to %d of group %d are missing before the segment %s",
 			l.index[first]+1, r.GetAfter(), r.GetGroup(), s.key))
 	}
+	written := l.writtenBy(s.Header, r)
 	index, complete := l.index[first], r.GetComplete()
+	if written < s.Header.GetTime() {
+		complete = min(complete, written)
+	}
+	ahead := slices.ContainsFunc(s.Entries[number], func(e archive.Entry) bool { return e.Index > index && e.Time > written+aheadMin })
+	if ahead {
+		l.noteUndated(l.complete[first], written)
+	}
 	for _, stored := range s.Entries[number] {
 		if stored.Index <= index {
 			continue
 		}
 		e := &entry{group: r.GetGroup(), count: int(r.GetCount()), index: stored.Index, time: stored.Time}
-		ahead := e.time > s.Header.GetTime()+aheadMin
 		if ahead {
-			e.time = s.Header.GetTime()
+			e.time = min(e.time, written)
 		}
 		if e.time > until {
 			if ahead {
@@ -177,6 +190,9 @@ func (l *logs) readRange(s *segment, number int, visit func(*entry) error) error
 
 // broken returns the error for a log that ends too early.
 func (l *logs) broken(why string) error {
+	if errors.Is(l.damage, backups.ErrWrongIdentity) {
+		return l.damage
+	}
 	if l.damage != nil {
 		why = l.damage.Error() + "\n" + why
 	}

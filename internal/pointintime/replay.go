@@ -29,6 +29,8 @@ type Config struct {
 	// refused a turn, it must refuse the actor's later ones, whose states may be deltas. A transaction's turn counts
 	// from the entry that ends its lock, so Keep gets no prepared turns, and the result has none.
 	Keep func(Turn) (bool, error)
+	// Transactions, if set, gets the committed transactions of all actors after the base backup. It needs Only.
+	Transactions func(*Transaction)
 	// Progress, if set, gets the number of turns so far and the time of the newest.
 	Progress func(turns uint64, at time.Time)
 }
@@ -43,6 +45,7 @@ type replay struct {
 	base    *backup.Reader
 	logs    *logs
 	streams streams
+	open    openTransactions
 	// batches has the unwritten changes by group, and unwritten their size.
 	batches   map[uint64]*replica.Replay
 	unwritten int
@@ -50,6 +53,9 @@ type replay struct {
 
 // Replay returns the state of the cluster at a time. The caller closes it.
 func (a *Archive) Replay(ctx context.Context, cfg Config) (*State, error) {
+	if cfg.Transactions != nil {
+		return a.replay(ctx, cfg, actors.ActorID{})
+	}
 	state, err := a.replay(ctx, cfg, cfg.Only)
 	if err != nil || cfg.Only.Key == "" {
 		return state, err
@@ -79,6 +85,7 @@ func (a *Archive) replay(ctx context.Context, cfg Config, partitionOf actors.Act
 	r := &replay{
 		State: state, cfg: cfg, base: base, logs: a.logsAfter(base.Manifest(), partitionOf, cfg.At),
 		streams: streams{}, batches: map[uint64]*replica.Replay{},
+		open: openTransactions{byFirst: map[actors.ActorID]*Transaction{}, visit: cfg.Transactions},
 	}
 	if err := r.run(ctx, partitionOf.Key != "", a.waitingBytes); err != nil {
 		state.Close()
@@ -105,6 +112,8 @@ func (r *replay) run(ctx context.Context, onePartition bool, memory int) (err er
 	if err := r.flush(); err != nil {
 		return err
 	}
+	r.open.endAll()
+	r.undated = r.logs.undated
 	r.describe(min(r.logs.reached, c.complete()))
 	return nil
 }
@@ -183,9 +192,11 @@ func (r *replay) apply(e *entry) error {
 func (r *replay) filter(e *entry) (err error) {
 	kept := e.effects.GetTurns()[:0]
 	for _, t := range e.effects.GetTurns() {
+		turn := e.turn(t)
+		turn.Transaction = r.open.add(turn)
 		keep := r.selects(t.GetKind(), t.GetKey()) && !isProvisional(t)
 		if keep && r.cfg.Keep != nil {
-			keep, err = r.cfg.Keep(e.turn(t))
+			keep, err = r.cfg.Keep(turn)
 			if err != nil {
 				return err
 			}

@@ -104,6 +104,38 @@ func TestLogAheadOfClocks(t *testing.T) {
 	}
 }
 
+// The clock is an hour ahead for one segment, so the times of later segments are ahead too.
+func TestSegmentsAheadOfClocks(t *testing.T) {
+	c := newCluster(t, 1, 1)
+	c.segment(5, 1)
+	c.turns(1, 3606, c.set(1, 1, "ahead"))
+	c.segment(3610, 1)
+	c.turns(1, 3611, c.set(1, 1, "good"))
+	c.segment(15, 1)
+	c.segment(20, 1)
+	c.turns(1, 3621, c.set(1, 1, "bad"))
+	c.segment(25, 1)
+	a := c.open()
+	c.expect(a, map[float64]string{4: "", 17: "1:good ", 22: "1:good ", 25: "1:bad "})
+	for seconds, want := range map[float64]bool{4: false, 8: true, 17: false, 22: true, 25: false} {
+		if around, got := c.replay(a, Config{At: at(seconds)}).Undated(at(seconds)); got != want {
+			t.Errorf("at %v s: undated is %v (%v), want %v", seconds, got, around, want)
+		}
+	}
+}
+
+// A clock that is behind for a moment must not redate the changes before it.
+func TestClockBehindForAMoment(t *testing.T) {
+	c := newCluster(t, 1, 1)
+	for n := range 4 {
+		c.turns(1, float64(5*n+1), c.set(1, 1, fmt.Sprint(n)))
+		c.segment(float64(5*n+5), 1)
+	}
+	c.segment(2, 1)
+	c.segment(30, 1)
+	c.expect(c.open(), map[float64]string{7: "1:1 ", 30: "1:3 "})
+}
+
 func TestBrokenArchive(t *testing.T) {
 	for name, spoil := range map[string]func(file string) error{
 		"is damaged":                            func(file string) error { return os.Truncate(file, 400) },

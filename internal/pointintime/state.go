@@ -18,6 +18,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/backup"
+	"github.com/ringmaster/ringmaster/internal/archive"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -39,6 +40,7 @@ type State struct {
 	Reached time.Time
 
 	at       time.Time
+	undated  []archive.Period
 	only     actors.ActorID
 	manifest *messages.BackupManifest
 	store    *scratch

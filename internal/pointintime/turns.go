@@ -23,6 +23,8 @@ type Turn struct {
 	// Index and Time are those of its entry.
 	Partition, Index uint64
 	Time             time.Time
+	// Transaction is set only with Config.Transactions. It gets its remaining parts later in the replay.
+	Transaction *Transaction
 }
 
 func (e *entry) turn(t *messages.Turn) Turn {

@@ -81,8 +81,12 @@ func (s *BackupSource) replay(ctx context.Context, env *Env, location string) (F
 	s.base = state.Base
 	env.Say("reached %s, from the backup %s and %s",
 		DescribeTime(state.Reached), term.Printable(s.base), english.Count(state.Turns, "turn"))
-	if s.At.Time.Sub(state.Reached) >= time.Second {
-		env.Say("warning: the nodes' clocks differed; the result has only some of the changes between that time and --at")
+	s.Doubt = DoubtAbout(state, "at", s.At.Time)
+	if s.Doubt == "" && s.At.Time.Sub(state.Reached) >= time.Second {
+		s.Doubt = "the nodes' clocks differed; the result has only some of the changes between " + ExactTime(state.Reached) + " and --at"
+	}
+	if s.Doubt != "" {
+		fmt.Fprintln(env.Err, "warning:", s.Doubt)
 	}
 	s.findErased(ctx, env, a, state)
 
@@ -92,6 +96,16 @@ func (s *BackupSource) replay(ctx context.Context, env *Env, location string) (F
 	}
 	found := FoundBackup{Location: filepath.Join(s.temporary, "backup"), Identities: []string{identity}, Encrypted: true}
 	return found, state.Save(ctx, found.Location, recipient)
+}
+
+// DoubtAbout says why a replay may have put changes on the wrong side of a flag's time; empty if it has not.
+func DoubtAbout(state *pointintime.State, flag string, at time.Time) string {
+	around, found := state.Undated(at)
+	if !found {
+		return ""
+	}
+	return fmt.Sprintf("a clock was wrong, so the archive cannot tell which changes from %s to %s came before --%s",
+		ExactTime(around.From), ExactTime(around.To), flag)
 }
 
 // resolve finds the time of --at, and shows it.

@@ -37,6 +37,8 @@ type BackupSource struct {
 	BeforeReplay func(*pointintime.Archive) error
 	// Erased are the actors of the result that were erased later, sorted. Find sets it.
 	Erased []actors.ActorID
+	// Doubt says why the result may lack changes from before At; empty if it has all. Find sets it.
+	Doubt string
 
 	// identities are the texts of IdentityFiles, which may be pipes that can be read only once.
 	identities []string
