@@ -541,8 +541,10 @@ type ArchiveState struct {
 	Recipients []string `protobuf:"bytes,3,rep,name=recipients,proto3" json:"recipients,omitempty"`
 	Every      int64    `protobuf:"varint,4,opt,name=every,proto3" json:"every,omitempty"`
 	// The newest failure of a node to write a segment, until that node succeeds.
-	FailedNode    string `protobuf:"bytes,5,opt,name=failed_node,json=failedNode,proto3" json:"failed_node,omitempty"`
-	Failure       string `protobuf:"bytes,6,opt,name=failure,proto3" json:"failure,omitempty"`
+	FailedNode string `protobuf:"bytes,5,opt,name=failed_node,json=failedNode,proto3" json:"failed_node,omitempty"`
+	Failure    string `protobuf:"bytes,6,opt,name=failure,proto3" json:"failure,omitempty"`
+	// The time of the chain's last segment for former recipients; 0: they have not changed. Written from level 5 on.
+	Rekeyed       int64 `protobuf:"varint,20,opt,name=rekeyed,proto3" json:"rekeyed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -617,6 +619,13 @@ func (x *ArchiveState) GetFailure() string {
 		return x.Failure
 	}
 	return ""
+}
+
+func (x *ArchiveState) GetRekeyed() int64 {
+	if x != nil {
+		return x.Rekeyed
+	}
+	return 0
 }
 
 // ArchiveRequest starts a chain unless there is one, or ends it.
@@ -810,7 +819,7 @@ const file_ringmaster_archive_proto_rawDesc = "" +
 	"ArchiveGap\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x12\n" +
 	"\x04from\x18\x02 \x01(\x03R\x04from\x12\x0e\n" +
-	"\x02to\x18\x03 \x01(\x03R\x02to\"\xd4\x01\n" +
+	"\x02to\x18\x03 \x01(\x03R\x02to\"\xee\x01\n" +
 	"\fArchiveState\x127\n" +
 	"\bprogress\x18\x01 \x01(\v2\x1b.ringmaster.ArchiveProgressR\bprogress\x12\x1a\n" +
 	"\blocation\x18\x02 \x01(\tR\blocation\x12\x1e\n" +
@@ -820,7 +829,8 @@ const file_ringmaster_archive_proto_rawDesc = "" +
 	"\x05every\x18\x04 \x01(\x03R\x05every\x12\x1f\n" +
 	"\vfailed_node\x18\x05 \x01(\tR\n" +
 	"failedNode\x12\x18\n" +
-	"\afailure\x18\x06 \x01(\tR\afailure\" \n" +
+	"\afailure\x18\x06 \x01(\tR\afailure\x12\x18\n" +
+	"\arekeyed\x18\x14 \x01(\x03R\arekeyed\" \n" +
 	"\x0eArchiveRequest\x12\x0e\n" +
 	"\x02on\x18\x01 \x01(\bR\x02on\"\xe9\x01\n" +
 	"\fCommittedLog\x12\x14\n" +

@@ -25,6 +25,8 @@ type Base struct {
 	Running bool `json:"running,omitempty"`
 	// Needs is the time of the oldest segment that the backup may need.
 	Needs time.Time `json:"needs,omitzero"`
+	// Rekeyed identifies the chain's newest change of recipients, if the backup needs no segment from before it.
+	Rekeyed int64 `json:"rekeyed,omitempty"`
 }
 
 // continuedBy reports whether the chain has had no gap between two of its states.
@@ -77,11 +79,13 @@ func (s *Schedule) LogEvery() time.Duration {
 	return millis(s.LogEveryMillis)
 }
 
-// NeedsBase reports whether a backup should start because the chain continues none. Unlike Request, that
-// does not end a backoff.
+// NeedsBase reports whether a backup should start because the chain continues none for its current keys.
+// Unlike Request, that does not end a backoff.
 func (s *ScheduleState) NeedsBase(now Base) bool {
 	return now.Running && s.Schedule.LogEvery() > 0 && s.Running == nil && s.Elapsed >= s.Retry.Elapsed &&
-		!slices.ContainsFunc(s.Backups, func(b RunRecord) bool { return s.current(&b) && b.Base.continuedBy(now) })
+		!slices.ContainsFunc(s.Backups, func(b RunRecord) bool {
+			return s.current(&b) && b.Base.continuedBy(now) && b.Base.Rekeyed >= now.Rekeyed
+		})
 }
 
 // SetBase records the state of the archive in the attempt that has just begun, and returns that attempt.

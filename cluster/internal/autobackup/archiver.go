@@ -3,6 +3,7 @@ package autobackup
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -44,6 +45,8 @@ type archiver struct {
 	epoch  uint64
 	// upload is the only one in progress, or nil. So a mount that hangs costs one goroutine.
 	upload *upload
+	// recipients are those of the newest upload.
+	recipients []string
 	// failures counts the uploads that failed in a row. None starts before retry.
 	failures int
 	retry    time.Time
@@ -131,6 +134,7 @@ func (a *archiver) step(ctx context.Context) error {
 	}
 	segment, err := w.Build(s.GetProgress(), logs, a.cfg.Now())
 	if err == nil && segment != nil {
+		a.recipients = s.GetRecipients()
 		err = a.start(ctx, s.GetLocation(), segment)
 	}
 	if err != nil {
@@ -210,6 +214,7 @@ func (a *archiver) finish(ctx context.Context, failure error) error {
 		case s.GetProgress().GetEpoch() != epoch:
 		case failure != nil:
 			s.FailedNode, s.Failure = self, backups.Shorten(failure.Error())
+		case !slices.Equal(a.recipients, s.GetRecipients()): // the node writes the entries again, for the new keys
 		default:
 			before := archive.Complete(s.GetProgress())
 			archive.Record(s.GetProgress(), header)

@@ -32,6 +32,8 @@ func (a *archiver) followSchedule(ctx context.Context, w *writer, s *messages.Ar
 		return setArchive(ctx, a.catalog, true)
 	case epoch == 0, stored > epoch:
 		return nil
+	case stored == epoch && changesOnlyKeys(s, schedule) && ring.Allows(table, ring.Level5):
+		return a.rekey(ctx, schedule.Recipients)
 	case schedule.LogEvery() == 0, stored == epoch && !writesFor(s, schedule):
 		return setArchive(ctx, a.catalog, false)
 	case stored == epoch && s.GetEvery() == int64(schedule.LogEvery()):
@@ -43,7 +45,7 @@ func (a *archiver) followSchedule(ctx context.Context, w *writer, s *messages.Ar
 	_, err := a.update(ctx, func(s *messages.ArchiveState) {
 		if s.GetProgress().GetEpoch() < epoch {
 			s.Progress, s.Location, s.Recipients = archive.NewProgress(table), schedule.Location, schedule.Recipients
-			s.FailedNode, s.Failure = "", ""
+			s.FailedNode, s.Failure, s.Rekeyed = "", "", 0
 		}
 		s.Every = int64(schedule.LogEvery())
 	})
@@ -83,6 +85,9 @@ func chainState(table *messages.Table, s *messages.ArchiveState, schedule *backu
 	state := backups.ChainState{
 		Base: backups.Base{Epoch: p.GetEpoch(), Gaps: archive.GapCount(p), Running: archive.Running(p), Needs: archive.NeededFrom(p)},
 		URL:  archive.ChainOf(table).URL(schedule.Location), Complete: archive.Complete(p), Gaps: archive.Gaps(p),
+	}
+	if state.Base.Running && state.Base.Needs.UnixNano() > s.GetRekeyed() {
+		state.Base.Rekeyed = s.GetRekeyed()
 	}
 	if s.GetFailure() != "" {
 		state.Problem = s.GetFailedNode() + ": " + s.GetFailure()
