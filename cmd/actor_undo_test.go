@@ -7,6 +7,8 @@ import (
 	"io"
 	"log/slog"
 	"net/http"
+	"os"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -16,6 +18,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster"
 	"github.com/ringmaster/ringmaster/cmd"
 	"github.com/ringmaster/ringmaster/examples/orders/orderspb"
+	"github.com/ringmaster/ringmaster/internal/backups"
 	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 	"github.com/ringmaster/ringmaster/internal/sched"
 )
@@ -27,8 +30,8 @@ var (
 )
 
 // invoices is a bad release: Discount sets the amount to 1, and deletes the invoices of 13 cents.
-func invoices() *actors.Behavior {
-	return actors.Define("invoice", actors.Index("cents"),
+func invoices(options ...actors.Option) *actors.Behavior {
+	return actors.Define("invoice", append(options, actors.Index("cents"),
 		actors.On(setInvoice, func(tx *actors.Tx[*orderspb.Purchase], m *orderspb.Purchase) (*orderspb.Purchase, error) {
 			tx.State.Cents, tx.State.Customer = m.GetCents(), m.GetCustomer()
 			invoiceNotes.Put(tx, "set", &orderspb.Purchase{Cents: m.GetCents()})
@@ -44,7 +47,7 @@ func invoices() *actors.Behavior {
 			invoiceNotes.Put(tx, "discount", m)
 			tx.Emit(m)
 			return nil, nil
-		}))
+		}))...)
 }
 
 // invoiceShop is a node with invoices whose log is archived.
@@ -227,4 +230,51 @@ func TestRestoreOfActorsAtATime(t *testing.T) {
 			t.Errorf("--from %s: exit code %d, want %q:\n%s", from, code, want, said)
 		}
 	}
+}
+
+func TestUndoSpansAChangeOfKeys(t *testing.T) {
+	testkit.Slow(t)
+	t.Parallel()
+	s := openInvoiceShop(t)
+	newKey := func() (flag string) {
+		identity, recipient, err := backups.NewKey()
+		file := filepath.Join(t.TempDir(), "key")
+		if err := cmp.Or(err, os.WriteFile(file, []byte(identity), 0o600)); err != nil {
+			t.Fatal(err)
+		}
+		s.expect("backup schedule set "+s.location+" --every 24h --log-every 1s --recipient "+recipient, 0)
+		return " --identity-file " + file
+	}
+	s.set("a", 100)
+	oldKey := newKey()
+	good, since := s.export(), s.archive()
+	s.discount("a")
+	key := newKey()
+	s.await("a base backup for the new key alone", func() bool {
+		s.discount("b")
+		code, _, _ := s.interrupted("", strings.Fields("actor undo invoice --method Discount --dry-run --since 1ms"+key)...)
+		return code == 0 || code == cmd.ExitNotFound
+	})
+	undo := "actor undo invoice --method Discount --until now --yes --since " + since
+	s.expect(undo+oldKey, cmd.ExitForbidden, "--identity-file")
+	s.expect(undo+oldKey+key, 0)
+	s.sameAs(good)
+}
+
+func TestUndoShowsUpgradedStates(t *testing.T) {
+	testkit.Slow(t)
+	t.Parallel()
+	dir := t.TempDir()
+	s := openShop(t, 1, cluster.Config{Dir: dir, Partitions: 2, Behaviors: []*actors.Behavior{invoices()}})
+	s.set("a", 7)
+	since := s.archive()
+	s.discount("a")
+	s.local.Kill()
+	inMills := actors.Upgrade(2, func(p *orderspb.Purchase) error {
+		p.Cents *= 10
+		return nil
+	})
+	s = openShop(t, 1, cluster.Config{Dir: dir, Partitions: 2, Behaviors: []*actors.Behavior{invoices(actors.Version(2), inMills)}})
+	s.expect("actor undo invoice --method Discount --dry-run --since "+since, 0, "cents: 10 -> 70$")
+	s.expect("actor restore invoice/a --dry-run --at "+since, 0, "cents: 10 -> 70$")
 }

@@ -156,12 +156,12 @@ func TestBackupsHaveWholeTransactions(t *testing.T) {
 	stop()
 	s.checkSettled()
 	t.Logf("%d payments", paid.Load())
-	s.expect("actor undo purse --method Pay --dry-run --until now --since "+since, 0, "^warning: transactions include ")
+	s.expect("actor undo purse --method Pay --dry-run --until now --since "+since, 0, "^would undo transaction ", "^would delete till/")
 
 	for _, source := range sources {
 		want := s.wholeBalances("--backup " + source)
 		for key := range want {
-			s.expect("actor restore purse/"+key+" --yes --from "+source, 0)
+			s.expect("actor restore purse/"+key+" --yes --split-transactions --from "+source, 0)
 		}
 		if got := s.balances("purse", ""); !maps.Equal(got, want) {
 			t.Errorf("actor restore --from %s: got %v, want %v", source, got, want)

@@ -120,7 +120,7 @@ func (p *patcher) run(ctx context.Context, from, to *Snapshot) error {
 	return err
 }
 
-func (p *patcher) addChange(ctx context.Context, pair entryPair) error {
+func (pair entryPair) patch() *messages.EntryPatch {
 	e := &messages.EntryPatch{Write: pair.to, Expected: protocol.DigestAbsent}
 	if pair.from != nil {
 		e.Expected = protocol.PutDigest(pair.from.GetValue())
@@ -128,6 +128,11 @@ func (p *patcher) addChange(ctx context.Context, pair entryPair) error {
 	if pair.to == nil {
 		e.Write = &Entry{Bucket: pair.from.GetBucket(), Key: pair.from.GetKey(), Deleted: true}
 	}
+	return e
+}
+
+func (p *patcher) addChange(ctx context.Context, pair entryPair) error {
+	e := pair.patch()
 	if err := p.checkSize("an entry", e.GetWrite().GetValue()); err != nil {
 		return err
 	}

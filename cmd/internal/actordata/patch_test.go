@@ -127,3 +127,15 @@ func TestLargePatchContinuesAfterAnInterruption(t *testing.T) {
 		}
 	}
 }
+
+// A later transaction may have given an entry its old value. Undoing only the other actors' parts would create money.
+func TestJointPatchNeedsEachEntryUnchanged(t *testing.T) {
+	before, after := lobbyWith(1, "coins", "100"), lobbyWith(1, "coins", "130")
+	for stored, want := range map[*Snapshot]bool{after: true, before: false} {
+		o := newActor()
+		o.set(stored)
+		if got, err := (&JointPatch{Client: o}).Add(t.Context(), after, before, "1.1"); err != nil || got != want {
+			t.Errorf("with %v: got %v, %v; want %v", entriesOf(stored), got, err, want)
+		}
+	}
+}

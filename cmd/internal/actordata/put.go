@@ -212,3 +212,15 @@ func CheckPut(ctx context.Context, c actors.Client, kind string) error {
 	_, err := Put(ctx, c, Actor{Kind: kind, Key: "*", KeepBuckets: true}, nil, Options{DryRun: true})
 	return err
 }
+
+// Upgraded returns a state as the handlers on its actor's master would see it, or false if the master does not say.
+func Upgraded(ctx context.Context, c actors.Client, a Actor) ([]byte, bool) {
+	p := &putter{client: c, actor: a, options: Options{DryRun: true}, step: &messages.PutStep{
+		State: a.State, BehaviorVersion: a.Version, Replace: true, ShowUpgraded: true,
+	}}
+	if len(a.State) > messageBytesMax {
+		return nil, false
+	}
+	result, err := p.send(ctx)
+	return result.GetUpgradedState(), err == nil && result.UpgradedState != nil
+}

@@ -51,8 +51,8 @@ func (s *TurnSorter) Close() { s.runs.Close() }
 // Changes reports whether a turn wrote the state or the buckets of its actor, or deleted it.
 func Changes(t *messages.Turn) bool { return t.GetState() != nil || len(t.GetBuckets()) > 0 }
 
-// Add takes the next turn, and keeps only what a repair needs of it.
-func (s *TurnSorter) Add(t Turn) error {
+// trimmed returns what a repair needs of a turn.
+func trimmed(t *messages.Turn) *messages.Turn {
 	kept := &messages.Turn{
 		Key: t.GetKey(), Method: t.GetMethod(), BehaviorVersion: t.GetBehaviorVersion(),
 		State: t.GetState(), Buckets: t.GetBuckets(), Erasure: t.GetErasure(),
@@ -60,7 +60,12 @@ func (s *TurnSorter) Add(t Turn) error {
 	if t.GetMethod() == messages.MethodPut {
 		kept.Reply = t.GetReply()
 	}
-	data, err := proto.Marshal(kept)
+	return kept
+}
+
+// Add takes the next turn.
+func (s *TurnSorter) Add(t Turn) error {
+	data, err := proto.Marshal(trimmed(t.Turn))
 	if err != nil {
 		return err
 	}

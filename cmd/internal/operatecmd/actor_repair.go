@@ -15,6 +15,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/pointintime"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 )
 
@@ -25,8 +26,13 @@ const (
 	replaced action = iota
 	created
 	deleted
+	// undone and split are for transactions.
+	undone
+	split
 	unchanged
 	kept
+	// spared is for an actor that --except names.
+	spared
 	// skipped is for an actor that has changed again, and erased for one that was erased.
 	skipped
 	erased
@@ -38,6 +44,7 @@ var actionNames = [...][2]string{
 	replaced: {"replaced", "would replace"}, created: {"created", "would create"}, deleted: {"deleted", "would delete"},
 	unchanged: {"unchanged", "unchanged"}, kept: {"kept", "would keep"}, skipped: {"skipped", "would skip"},
 	erased: {"left out", "would leave out"}, failed: {"failed", "would fail"},
+	undone: {"undid", "would undo"}, split: {"split", "would split"}, spared: {"excluded", "would exclude"},
 }
 
 var outcomeActions = map[actordata.Outcome]action{
@@ -54,7 +61,8 @@ type repair struct {
 	env     *cli.Env
 	nodes   *nodeapi.Client
 	cluster actors.Directory
-	types   *actordata.Types
+	// types is by kind.
+	types map[string]*actordata.Types
 	// id has no key for a whole kind.
 	id actors.ActorID
 	// options has the ID of the repair if the cluster archives its log. undo is then the command that undoes the repair.
@@ -63,8 +71,14 @@ type repair struct {
 	// again says how to do the same repair again. The same flags may not do, because they can have relative times.
 	again    string
 	progress *term.Progress
-	counts   [len(actionNames)]int
+	// counts is for actors.
+	counts, transactions tally
+	// putBack, if not nil, collects the actors that the repair changes.
+	putBack map[actors.ActorID]bool
 }
+
+// tally counts the results by their action.
+type tally [len(actionNames)]int
 
 // repairJob is the work for one actor, which keeps that many bytes in memory.
 type repairJob struct {
@@ -74,10 +88,11 @@ type repairJob struct {
 
 // repaired is the result for one actor. An unchanged actor without a detail is not printed.
 type repaired struct {
-	key    string
-	action action
-	detail string
-	err    error
+	// kind is empty for the kind of the repair.
+	kind, key string
+	action    action
+	detail    string
+	err       error
 }
 
 // repairedBy describes the result of a write.
@@ -92,15 +107,15 @@ func repairedBy(key string, result actordata.Result, err error) repaired {
 	return repaired{key: key, action: outcomeActions[result.Outcome], detail: strings.Join(details, ", "), err: err}
 }
 
-// run does the jobs, and prints a summary that starts with source.
-func (p *repair) run(jobs iter.Seq2[repairJob, error], source string) error {
+// run does the work, and prints a summary that starts with source.
+func (p *repair) run(source string, work func() error) error {
 	if p.undo != "" && !p.options.DryRun {
 		p.env.Say("starting repair %s", p.options.Repair) // a killed command prints nothing later
 	}
-	err := p.runJobs(jobs)
+	err := work()
 	page := p.env.Page()
 	page.Linef("%s: %s", source, p.summary())
-	if p.undo != "" && !p.options.DryRun && (err != nil || p.changes()+p.counts[failed] > 0) {
+	if p.undo != "" && !p.options.DryRun && (err != nil || p.changes()+p.counts[failed]+p.transactions[undone] > 0) {
 		page.Linef("to undo this repair: %s", p.undo)
 	}
 	if err != nil && !p.options.DryRun { // not in the error, which an interrupt replaces
@@ -144,14 +159,25 @@ func (p *repair) runJobs(jobs iter.Seq2[repairJob, error]) (err error) {
 // The limits of the changed fields that are listed for an actor: if it is the only one, and otherwise.
 const fieldsShown, fieldsShownOfMany = 40, 3
 
-// fieldChanges returns a line for each field in which two states differ.
-func (p *repair) fieldChanges(from, to []byte) string {
+// fieldChanges returns a line for each field in which two states differ, as handlers see them.
+func (p *repair) fieldChanges(ctx context.Context, from, to actordata.Actor) string {
 	most := fieldsShownOfMany
 	if p.id.Key != "" {
 		most = fieldsShown
 	}
 	var lines strings.Builder
-	for _, line := range p.types.StateChanges(from, to).Lines(most) {
+	types := p.types[to.Kind]
+	for _, a := range []*actordata.Actor{&from, &to} {
+		if a.Version == 0 || a.Version >= types.Version {
+			continue
+		}
+		if state, known := actordata.Upgraded(ctx, p.cluster, *a); known {
+			a.State = state
+		} else {
+			fmt.Fprintf(&lines, "\n  (a state of version %d is shown without its upgrade)", a.Version)
+		}
+	}
+	for _, line := range types.StateChanges(from.State, to.State).Lines(most) {
 		lines.WriteString("\n  " + line)
 	}
 	return lines.String()
@@ -159,19 +185,39 @@ func (p *repair) fieldChanges(from, to []byte) string {
 
 // record counts and prints a result. It returns the errors that would repeat for other actors.
 func (p *repair) record(r repaired) error {
+	id := actors.ActorID{Kind: cmp.Or(r.kind, p.id.Kind), Key: r.key}
 	if r.err != nil {
-		if code := actors.CodeOf(r.err); code != actors.CodeInvalid && code != actors.CodeFailed {
-			return fmt.Errorf("%s/%s: %w", p.id.Kind, term.Printable(r.key), r.err)
+		if endsRepair(r.err) {
+			return fmt.Errorf("%s/%s: %w", id.Kind, term.Printable(id.Key), r.err)
 		}
 		r.action, r.detail = failed, term.Printable(r.err.Error())
 	}
 	p.counts[r.action]++
+	if p.putBack != nil && (r.action == replaced || r.action == created || r.action == deleted) {
+		p.putBack[id] = true
+	}
 	if r.action == unchanged && r.detail == "" {
 		p.progress.Update(term.Quantity(p.counts[unchanged], "actor") + " unchanged so far")
 		return nil
 	}
 	p.progress.Clear()
-	_, err := fmt.Fprintf(p.env.Out, "%s %s/%s: %s\n", p.name(r.action), p.id.Kind, term.Printable(r.key), r.detail)
+	_, err := fmt.Fprintf(p.env.Out, "%s %s/%s: %s\n", p.name(r.action), id.Kind, term.Printable(id.Key), r.detail)
+	return err
+}
+
+// endsRepair reports whether an error would repeat for other actors.
+func endsRepair(err error) bool {
+	code := actors.CodeOf(err)
+	return err != nil && code != actors.CodeInvalid && code != actors.CodeFailed
+}
+
+// recordTransaction counts and prints what happens to a transaction.
+func (p *repair) recordTransaction(a action, tx *pointintime.Transaction, detail string) error {
+	p.transactions[a]++
+	if detail != "" {
+		detail = ": " + detail
+	}
+	_, err := fmt.Fprintf(p.env.Out, "%s %s%s\n", p.name(a), transactionText(tx), detail)
 	return err
 }
 
@@ -182,14 +228,21 @@ func (p *repair) name(a action) string {
 	return actionNames[a][0]
 }
 
-func (p *repair) summary() string {
+func (p *repair) tallyText(t tally) string {
 	var parts []string
-	for a, n := range p.counts {
+	for a, n := range t {
 		if n > 0 {
 			parts = append(parts, p.name(action(a))+" "+term.Thousands(int64(n)))
 		}
 	}
-	text := cmp.Or(strings.Join(parts, ", "), "no actors")
+	return strings.Join(parts, ", ")
+}
+
+func (p *repair) summary() string {
+	text := cmp.Or(p.tallyText(p.counts), "no actors")
+	if transactions := p.tallyText(p.transactions); transactions != "" {
+		text += "; transactions: " + transactions
+	}
 	if p.options.DryRun {
 		text += "; nothing was changed"
 	}

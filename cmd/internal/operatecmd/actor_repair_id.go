@@ -17,6 +17,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 	"github.com/ringmaster/ringmaster/internal/backups"
+	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
 // The ID of a repair marks its turns in the log, so the archive has all that is needed to undo it. The ID contains a
@@ -63,6 +64,20 @@ func askArchiving(ctx context.Context, nodes *nodeapi.Client) (*archiving, error
 		a.now = date
 	}
 	return a, nil
+}
+
+// await waits for a limited time until the archive has all turns that were acknowledged before the request.
+func (a *archiving) await(ctx context.Context, env *cli.Env, nodes *nodeapi.Client) (err error) {
+	now, interval := a.now, a.Schedule.LogEvery()
+	env.Say("waiting for the archive, which is written every %s", term.ShortDuration(interval.String()))
+	deadline := time.Now().Add(interval + nodes.Remote.Timeout)
+	for err == nil && a.Archive != nil && a.Archive.RecoveryPoint.Before(now) && time.Now().Before(deadline) {
+		err = sched.Sleep(ctx, pollInterval)
+		if err == nil {
+			a, err = askArchiving(ctx, nodes)
+		}
+	}
+	return err
 }
 
 // makeUndoable gives a repair an ID and the command that undoes it, if the cluster archives its log. from is the location

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/cluster/backup"
 	"github.com/ringmaster/ringmaster/cmd/internal/actordata"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
@@ -29,8 +30,7 @@ type actorRestore struct {
 	env    *cli.Env
 	remote nodeapi.Remote
 	source cli.BackupSource
-	// id has no key for a whole kind.
-	id                     actors.ActorID
+	repairScope
 	from                   string
 	yes, dryRun, deleteNew bool
 	partial, includeErased bool
@@ -46,9 +46,10 @@ func RestoreActors(env *cli.Env) *cobra.Command {
 		Short: "Put an actor or a kind back from a backup into the running cluster",
 		Long: `Gives one actor, or all actors of a kind, the state and buckets that they have
 in a backup, or had at a time. Their later changes are lost. Nothing else
-rolls back: sends, events, timers, tasks and other actors stay as they are,
-even those of the same transaction. To put back only what one method has
-damaged, use 'ringmaster actor undo'.
+rolls back: sends, events, timers, tasks and other actors stay as they are.
+If the archive shows that this would split transactions, the command lists them
+and needs --split-transactions. To put back only what one method has damaged,
+with whole transactions, use 'ringmaster actor undo'.
 
 Without --yes, the command only shows what would change. Actors that the
 backup lacks are kept, unless --delete-new is set. After an interruption, run
@@ -58,7 +59,7 @@ the command again.`,
 			"  ringmaster actor restore account/alice --at 14:04 --yes",
 		Args: cli.Between(1, 1, "a kind, or one actor as KIND/KEY"),
 		RunE: func(c *cobra.Command, args []string) (err error) {
-			r.id, err = kindOrActor(args[0])
+			err = r.parse(args[0])
 			if err == nil && r.from == "" && !r.source.At.IsSet() {
 				err = exit.Errorf(exit.Usage, "--from is missing; it names the backup. Or read the cluster's archive with --at")
 			}
@@ -72,6 +73,7 @@ the command again.`,
 	cli.RemoteFlags(c, &r.remote, repairTimeout, "time limit of each request")
 	r.source.AddFlags(c)
 	r.source.AddAtFlag(c)
+	r.addScopeFlags(c)
 	f := c.Flags()
 	f.StringVar(&r.from, "from", "", "the `backup` to read; default with --at: the location of the backup schedule")
 	f.BoolVar(&r.dryRun, "dry-run", false, "only show what would change")
@@ -109,6 +111,11 @@ func (r *actorRestore) run(ctx context.Context) error {
 		return err
 	}
 	defer from.Close()
+	if r.source.Doubt != "" {
+		if err := r.refuseDoubt("at"); err != nil {
+			return err
+		}
+	}
 	m := from.Manifest()
 	if err := errors.Join(checkBackupHas(m, r.id.Kind), checkLost(r.env, m.GetLost(), r.partial),
 		checkSkipped(r.env, m, r.id, r.partial)); err != nil {
@@ -143,7 +150,8 @@ func (r *actorRestore) run(ctx context.Context) error {
 		return exit.Errorf(exit.NotFound, "%s has no actor %s", source, term.Printable(r.id.String()))
 	}
 	p := &repair{
-		env: r.env, nodes: nodes, cluster: cluster, types: types, id: r.id, progress: r.env.Progress(),
+		env: r.env, nodes: nodes, cluster: cluster, id: r.id, progress: r.env.Progress(),
+		types:   map[string]*actordata.Types{r.id.Kind: types},
 		options: actordata.Options{Replace: true, DryRun: r.dryRun || !r.yes}, again: "run the same command again",
 	}
 	// A cluster that cannot report its schedule is restored all the same, as one without an archive is.
@@ -158,7 +166,14 @@ func (r *actorRestore) run(ctx context.Context) error {
 	if r.source.At.Relative {
 		p.again += ", with --at " + cli.ExactTime(r.source.At.Time)
 	}
-	err = p.run(r.jobs(ctx, p, data), "from "+source)
+	guard := &restoreGuard{restore: r, repair: p, data: data, cluster: m.GetClusterId(), since: time.Unix(0, m.GetTime())}
+	if err := guard.before(ctx); err != nil {
+		return err
+	}
+	err = p.run("from "+source, func() error { return p.runJobs(r.jobs(ctx, p, data)) })
+	if err == nil {
+		err = guard.after(ctx)
+	}
 	if p.undo != "" && !p.options.DryRun && p.changes() > 0 {
 		r.env.Say("the data from before this repair is in the archive: --at %s", cli.ExactTime(archiving.now))
 	}
@@ -210,6 +225,9 @@ func (r *actorRestore) checkCluster(ctx context.Context, nodes *nodeapi.Client, 
 func (r *actorRestore) jobs(ctx context.Context, p *repair, data *actordata.KindCopy) iter.Seq2[repairJob, error] {
 	return func(yieldJob func(repairJob, error) bool) {
 		yield := func(a actordata.CopiedActor, err error) bool {
+			if err == nil && !r.names(a.ID()) {
+				return true
+			}
 			return yieldJob(repairJob{len(a.State), func() repaired { return r.one(ctx, p, a) }}, err)
 		}
 		next, stop := iter.Pull2(data.Actors())
@@ -242,12 +260,13 @@ func (r *actorRestore) jobs(ctx context.Context, p *repair, data *actordata.Kind
 
 // one restores an actor. It has nil Buckets if the backup lacks it.
 func (r *actorRestore) one(ctx context.Context, p *repair, a actordata.CopiedActor) repaired {
+	if r.spares(a.ID()) {
+		return repaired{key: a.Key, action: spared, detail: sparedText}
+	}
 	if a.Buckets == nil {
 		return r.notInBackup(ctx, p, a.Actor)
 	}
-	_, wasErased := slices.BinarySearchFunc(r.source.Erased, a.Key, func(id actors.ActorID, key string) int {
-		return strings.Compare(id.Key, key)
-	})
+	wasErased := r.wasErased(a.ID())
 	if wasErased && !r.includeErased {
 		return repaired{key: a.Key, action: erased, detail: "it was erased later"}
 	}
@@ -255,7 +274,8 @@ func (r *actorRestore) one(ctx context.Context, p *repair, a actordata.CopiedAct
 	if r.id.Key != "" {
 		// After an error, the actor does not exist, or Put reports the error too.
 		if stored, err := p.cluster.ReadActor(ctx, r.id); err == nil {
-			fields = p.fieldChanges(stored.GetState(), a.State)
+			now := actordata.Actor{Kind: a.Kind, Key: a.Key, Version: stored.GetBehaviorVersion(), State: stored.GetState()}
+			fields = p.fieldChanges(ctx, now, a.Actor)
 		}
 	}
 	result, err := actordata.Put(ctx, p.cluster, a.Actor, a.Buckets, p.options)
@@ -267,6 +287,11 @@ func (r *actorRestore) one(ctx context.Context, p *repair, a actordata.CopiedAct
 		done.detail += fields
 	}
 	return done
+}
+
+func (r *actorRestore) wasErased(id actors.ActorID) bool {
+	_, found := slices.BinarySearchFunc(r.source.Erased, id, rows.CompareActors)
+	return found
 }
 
 func (r *actorRestore) notInBackup(ctx context.Context, p *repair, a actordata.Actor) repaired {

@@ -20,12 +20,16 @@ import (
 
 // actorUndo is the command 'actor undo'.
 type actorUndo struct {
-	env                    *cli.Env
-	remote                 nodeapi.Remote
-	turns                  turnSelection
-	yes, dryRun, overwrite bool
+	env         *cli.Env
+	remote      nodeapi.Remote
+	turns       turnSelection
+	yes, dryRun bool
 	// end is the time up to which the archive was read.
 	end time.Time
+	// guarded is set if an unconditional write could split a transaction that the archive lacks.
+	guarded bool
+	// partial counts the changed actors that keep some selected turns.
+	partial int
 }
 
 // UndoTurns returns the command 'actor undo'.
@@ -36,8 +40,10 @@ func UndoTurns(env *cli.Env) *cobra.Command {
 		Short: "Put back the actors that a method has changed in a period",
 		Long: `Finds, in the archive of the log, the actors that a method has changed in a
 period. It gives each one the state and buckets that it had before its first
-such turn. Nothing else rolls back: sends, events, timers, tasks and other
-actors stay as they are, even those of the same transaction.
+such turn. Sends, events, timers and tasks stay as they are.
+
+A transaction with such a turn is undone at all its actors, of any kind, or
+skipped whole and listed. Only --split-transactions undoes a part of one.
 
 Without --yes, the command only lists the actors. It skips those that have
 changed again since, unless --overwrite is set, and leaves out erased ones.
@@ -64,7 +70,7 @@ that undoes it.`,
 	f := c.Flags()
 	f.BoolVar(&u.dryRun, "dry-run", false, "only list the actors")
 	f.BoolVar(&u.yes, "yes", false, "confirm")
-	f.BoolVar(&u.overwrite, "overwrite", false, "also put back the actors that have changed again; they lose those changes")
+	f.BoolVar(&u.turns.overwrite, "overwrite", false, "also put back the actors that have changed again; they lose those changes")
 	cli.DisableVariables(f, "yes", "overwrite")
 	return c
 }
@@ -94,17 +100,30 @@ func (u *actorUndo) run(ctx context.Context) error {
 		return err
 	}
 	defer found.close()
-	u.end = found.end
+	u.end, u.guarded = found.end, found.transacts && !u.turns.split
+	if err := u.checkWholeRepair(found); err != nil {
+		return err
+	}
+	kinds := map[string]*actordata.Types{id.Kind: types}
+	for _, kind := range found.plan.kinds() {
+		kinds[kind], err = actordata.FetchTypes(ctx, nodes, kind, u.env.Behavior(kind))
+		if err != nil {
+			return err
+		}
+	}
 	archiving, err := askArchiving(ctx, nodes)
 	if err != nil {
 		return err
 	}
 	p := &repair{
-		env: u.env, nodes: nodes, cluster: cluster, types: types, id: id, progress: u.env.Progress(),
+		env: u.env, nodes: nodes, cluster: cluster, types: kinds, id: id, progress: u.env.Progress(),
 		options: actordata.Options{DryRun: u.dryRun || !u.yes},
 	}
-	flags := u.turns.exactFlags(found.end)
-	if u.overwrite {
+	if u.turns.split {
+		p.putBack = map[actors.ActorID]bool{}
+	}
+	flags := append(u.turns.exactFlags(found.end), u.turns.scopeFlags()...)
+	if u.turns.overwrite {
 		flags = append(flags, "--overwrite")
 	}
 	p.again = undoCommand(id, &u.remote, &u.turns.source, u.turns.from, flags...)
@@ -112,16 +131,26 @@ func (u *actorUndo) run(ctx context.Context) error {
 	if p.undo == "" {
 		fmt.Fprintln(u.env.Err, "warning: the cluster does not archive its log now, so this repair cannot be undone")
 	}
-	err = p.run(u.jobs(ctx, p, actordata.FindDamage(found.base, found.turns, u.turns.selects)), u.turns.text(found.end))
-	if p.counts[created] > 0 || u.overwrite && p.counts[replaced] > 0 {
+	err = p.run(u.turns.text(found.end), func() error {
+		if err := u.undoSteps(ctx, p, found.plan); err != nil {
+			return err
+		}
+		err := p.runJobs(u.jobs(ctx, p, found))
+		return cmp.Or(err, found.splits.report(p))
+	})
+	if p.counts[created] > 0 || u.turns.overwrite && p.counts[replaced] > 0 {
 		p.warnOfErasures(ctx, found.end, "run the same command again, which names the erased ones")
 	}
 	return cmp.Or(err, u.advise(p, found))
 }
 
-func (u *actorUndo) jobs(ctx context.Context, p *repair, all iter.Seq2[*actordata.Damage, error]) iter.Seq2[repairJob, error] {
+// jobs has a job for each actor that the plan lacks.
+func (u *actorUndo) jobs(ctx context.Context, p *repair, found *selectedTurns) iter.Seq2[repairJob, error] {
 	return func(yield func(repairJob, error) bool) {
-		for d, err := range all {
+		for d, err := range u.turns.damage(found) {
+			if err == nil && found.plan.members[d.Before.ID()] != nil {
+				continue
+			}
 			var job repairJob
 			if err == nil {
 				job.bytes = d.Before.MemoryBytes() + d.After.MemoryBytes() + d.Newest.MemoryBytes()
@@ -139,8 +168,9 @@ func (u *actorUndo) one(ctx context.Context, p *repair, d *actordata.Damage) rep
 	key := d.Before.Key
 	switch {
 	case d.RevivedBy != "":
-		return repaired{key: key, err: &actors.Error{Code: actors.CodeFailed, Message: fmt.Sprintf(
-			"it was erased at %s, but repair %s has brought it back; erase it again", clockText(d.Erased), d.RevivedBy)}}
+		return revived(key, d.Erased, "repair "+d.RevivedBy)
+	case u.turns.spares(d.Before.ID()):
+		return repaired{key: key, action: spared, detail: sparedText}
 	case !d.Erased.IsZero():
 		return repaired{key: key, action: erased, detail: "it was erased at " + clockText(d.Erased)}
 	case d.RepairedBy != "":
@@ -151,12 +181,17 @@ func (u *actorUndo) one(ctx context.Context, p *repair, d *actordata.Damage) rep
 	result, err := actordata.Patch(ctx, p.cluster, d.After, d.Before, p.options)
 	switch {
 	case err != nil || result.Outcome != actordata.Conflict:
-		return describeUndo(p, d, result, err)
-	case !u.overwrite && (result.StateChanged || result.Written+result.Removed > 0):
+		return describeUndo(ctx, p, d, result, err)
+	case !u.turns.overwrite && (result.StateChanged || result.Written+result.Removed > 0):
 		return repaired{key: key, err: &actors.Error{Code: actors.CodeFailed, Message: "it changed while its buckets were put back, " +
 			"so it has only a part of the entries; stop its commands, and add --overwrite"}}
 	}
 	return u.changedAgain(ctx, p, d, d.Repair)
+}
+
+func revived(key string, erased time.Time, by string) repaired {
+	return repaired{key: key, err: &actors.Error{Code: actors.CodeFailed, Message: fmt.Sprintf(
+		"it was erased at %s, but %s has brought it back; erase it again", clockText(erased), by)}}
 }
 
 // changedAgain handles an actor that has changed after the selected turns: by a turn that the archive has, or if that
@@ -169,12 +204,20 @@ func (u *actorUndo) changedAgain(ctx context.Context, p *repair, d *actordata.Da
 		how = "by " + term.Printable(by.GetMethod()) + " at " + clockText(by.Time)
 	}
 	options := p.options
-	options.DryRun = options.DryRun || !u.overwrite
-	result, err := actordata.Overwrite(ctx, p.cluster, d.Before, options)
-	done := describeUndo(p, d, result, err)
+	options.DryRun = options.DryRun || !u.turns.overwrite
+	var result actordata.Result
+	var err error
+	if u.guarded && u.turns.overwrite {
+		result, err = actordata.Patch(ctx, p.cluster, d.Newest, d.Before, options)
+	} else {
+		result, err = actordata.Overwrite(ctx, p.cluster, d.Before, options)
+	}
+	done := describeUndo(ctx, p, d, result, err)
 	switch {
 	case err != nil || done.action == unchanged:
-	case u.overwrite:
+	case result.Outcome == actordata.Conflict:
+		done.detail = "changed again after " + clockText(u.end) + ", perhaps in a transaction"
+	case u.turns.overwrite:
 		done.detail = "overwriting its changes " + how + "; " + done.detail
 	default:
 		done.action, done.detail = skipped, "changed again "+how
@@ -182,7 +225,7 @@ func (u *actorUndo) changedAgain(ctx context.Context, p *repair, d *actordata.Da
 	return done
 }
 
-func describeUndo(p *repair, d *actordata.Damage, result actordata.Result, err error) repaired {
+func describeUndo(ctx context.Context, p *repair, d *actordata.Damage, result actordata.Result, err error) repaired {
 	done := repairedBy(d.Before.Key, result, err)
 	switch done.action {
 	case unchanged:
@@ -192,7 +235,7 @@ func describeUndo(p *repair, d *actordata.Damage, result actordata.Result, err e
 	case created:
 		done.detail += "; it gets no timers back"
 	default:
-		done.detail += p.fieldChanges(d.Newest.State, d.Before.State)
+		done.detail += p.fieldChanges(ctx, d.Newest.Actor, d.Before.Actor)
 	}
 	return done
 }
@@ -202,18 +245,19 @@ func (u *actorUndo) advise(p *repair, found *selectedTurns) error {
 	if effects := found.effectsText(); effects != "" {
 		u.env.Say("a repair does not undo the other effects of these turns: %s", effects)
 	}
-	if found.inTransactions > 0 {
-		fmt.Fprintf(u.env.Err, "warning: transactions include %s of these turns; their other actors are put back only if they are listed\n",
-			term.Thousands(int64(found.inTransactions)))
+	choice := "see 'ringmaster actor history KIND/KEY --diff'; --overwrite puts back a kind or one actor without those changes"
+	why := "with later changes"
+	if len(found.plan.members) > 0 || u.guarded && u.turns.overwrite {
+		why = "in whole or in part"
+		choice = "correct what they keep with your own commands; --overwrite discards later changes, but no part of a transaction"
 	}
-	const choice = "see 'ringmaster actor history KIND/KEY --diff'; --overwrite puts back a kind or one actor without those changes"
-	switch n := p.counts[skipped]; {
+	switch n := p.counts[skipped] + u.partial; {
 	case p.counts[failed] > 0:
 		return p.failure()
 	case n > 0 && !p.options.DryRun:
-		return exit.Errorf(exit.Failed, "skipped %s with later changes\n  %s", term.Quantity(n, "actor"), choice)
+		return exit.Errorf(exit.Failed, "skipped %s %s\n  %s", term.Quantity(n, "actor"), why, choice)
 	case n > 0:
-		u.env.Say("for the actors that changed again, %s", choice)
+		u.env.Say("for the skipped actors, %s", choice)
 	}
 	switch {
 	case p.changes() == 0:

@@ -3,6 +3,7 @@ package operatecmd
 import (
 	"context"
 	"fmt"
+	"iter"
 	"maps"
 	"slices"
 	"strings"
@@ -10,7 +11,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cmd/internal/actordata"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
@@ -20,7 +20,7 @@ import (
 	"github.com/ringmaster/ringmaster/internal/english"
 	"github.com/ringmaster/ringmaster/internal/pointintime"
 	"github.com/ringmaster/ringmaster/internal/protocol"
-	"github.com/ringmaster/ringmaster/internal/sched"
+	"github.com/ringmaster/ringmaster/messages"
 )
 
 // turnSelection has the flags that select the turns to undo: those of some methods in a period, or those of a repair.
@@ -28,8 +28,8 @@ type turnSelection struct {
 	env    *cli.Env
 	source cli.BackupSource
 	from   string
-	// id has no key for a whole kind.
-	id           actors.ActorID
+	repairScope
+	overwrite    bool
 	methods      []string
 	since, until cli.TimeFlag
 	repair       string
@@ -37,6 +37,7 @@ type turnSelection struct {
 
 func (s *turnSelection) addFlags(c *cobra.Command) {
 	s.source.AddFlags(c)
+	s.addScopeFlags(c)
 	f := c.Flags()
 	f.StringSliceVar(&s.methods, "method", nil, "undo the turns of this `method`, as 'actor history' names it; repeatable")
 	f.Var(&s.since, "since", "the start of the period, such as 14:05 or -30m")
@@ -50,7 +51,7 @@ func (s *turnSelection) addFlags(c *cobra.Command) {
 
 // check reads the argument, and rejects flags that select nothing.
 func (s *turnSelection) check(arg string) (err error) {
-	s.id, err = kindOrActor(arg)
+	err = s.parse(arg)
 	switch {
 	case err != nil:
 	case s.repair != "":
@@ -65,15 +66,24 @@ func (s *turnSelection) check(arg string) (err error) {
 	return err
 }
 
-// selects reports whether a turn from the start of the period on is one to undo.
-func (s *turnSelection) selects(t actordata.Turn) bool {
+// selects reports whether a turn is one to undo, whatever its transaction.
+func (s *turnSelection) selects(t pointintime.Part) bool {
 	switch {
-	case !s.until.Time.IsZero() && t.Time.After(s.until.Time):
+	case !s.names(t.Actor), t.Time.Before(s.since.Time), !s.until.Time.IsZero() && t.Time.After(s.until.Time):
 		return false
 	case s.repair != "":
-		return protocol.RepairOf(t.Turn) == s.repair
+		return t.Repair == s.repair
 	}
-	return slices.Contains(s.methods, t.GetMethod())
+	return slices.Contains(s.methods, t.Method)
+}
+
+// damage iterates over the actors with a selected turn.
+func (s *turnSelection) damage(f *selectedTurns) iter.Seq2[*actordata.Damage, error] {
+	return actordata.FindDamage(f.base, f.turns, func(t actordata.Turn) bool {
+		part := pointintime.Turn{Turn: t.Turn, Time: t.Time}.Part()
+		part.Actor.Kind = s.id.Kind
+		return s.selects(part)
+	})
 }
 
 // text describes the selection in an archive that ends at a time.
@@ -117,13 +127,17 @@ type selectedTurns struct {
 	changed map[string]bool
 	// These count the other effects of the selected turns.
 	sends, tasks, events, timers int
-	// inTransactions counts the selected turns that changed their actor as a part of a transaction.
-	inTransactions int
+	// transacts is set if any actor of the kind has taken part in a transaction since the base backup.
+	transacts bool
+	// plan undoes the turns of the actors in transactions. With --split-transactions it is empty, and splits is used.
+	plan   *undoPlan
+	splits splitFinder
 }
 
 func (f *selectedTurns) close() {
 	f.base.Close()
 	f.turns.Close()
+	f.plan.close()
 }
 
 func (f *selectedTurns) effectsText() string {
@@ -155,7 +169,7 @@ func (s *turnSelection) read(ctx context.Context, nodes *nodeapi.Client) (*selec
 	if err := s.checkCovered(archive, now); err != nil {
 		return nil, err
 	}
-	f := &selectedTurns{changed: map[string]bool{}}
+	f := &selectedTurns{changed: map[string]bool{}, plan: newUndoPlan(s), splits: newSplitFinder()}
 	f.base, err = actordata.NewKindCopy(s.id.Kind, s.id.Key, "")
 	if err != nil {
 		return nil, err
@@ -181,16 +195,7 @@ func (s *turnSelection) awaitArchive(ctx context.Context, nodes *nodeapi.Client)
 	case s.from == "" && len(a.Schedule.Recipients) > 0 && len(s.source.IdentityFiles) == 0: // before the wait, not after it
 		return now, cli.ExplainBackupError(fmt.Errorf("the archive in %s: %w", a.Schedule.Location, backups.ErrNoIdentity))
 	}
-	now, interval := a.now, a.Schedule.LogEvery()
-	s.env.Say("waiting for the archive, which is written every %s", term.ShortDuration(interval.String()))
-	deadline := time.Now().Add(interval + nodes.Remote.Timeout)
-	for err == nil && a.Archive != nil && a.Archive.RecoveryPoint.Before(now) && time.Now().Before(deadline) {
-		err = sched.Sleep(ctx, pollInterval)
-		if err == nil {
-			a, err = askArchiving(ctx, nodes)
-		}
-	}
-	return now, err
+	return a.now, a.await(ctx, s.env, nodes)
 }
 
 // checkCovered returns an error if the archive lacks a part of the period.
@@ -215,54 +220,104 @@ func (s *turnSelection) checkCovered(archive *pointintime.Archive, now time.Time
 
 // replay fills f.
 func (s *turnSelection) replay(ctx context.Context, archive *pointintime.Archive, f *selectedTurns) error {
-	progress := s.env.Progress()
-	state, err := archive.Replay(ctx, pointintime.Config{
-		At: archive.Latest(), Since: s.since.Time, Only: s.id,
+	state, err := s.replayWith(ctx, archive, pointintime.Config{
+		Only: s.id, Transactions: func(tx *pointintime.Transaction) { s.takeTransaction(f, tx) },
 		Keep: func(t pointintime.Turn) (bool, error) {
 			if t.Time.Before(s.since.Time) {
 				return true, nil
 			}
-			return false, s.take(f, actordata.Turn{Turn: t.Turn, Time: t.Time})
+			return false, s.take(f, t)
 		},
-		Progress: func(_ uint64, at time.Time) { progress.Update("read the archive up to " + clockText(at)) },
 	})
-	progress.Clear()
 	if err != nil {
-		return cli.ExplainBackupError(err)
+		return err
 	}
 	defer state.Close()
 	f.end = state.Reached
-	m := state.Manifest()
-	if checkLost(s.env, m.GetLost(), false) != nil || checkSkipped(s.env, m, s.id, false) != nil {
-		// The repair would take the missing actors for new ones, and delete them.
-		return exit.Errorf(exit.Check, "the base backup %s lacks lost or damaged actors; name an older backup with --from",
-			term.Printable(state.Base))
+	if err := s.checkTimes(state); err != nil {
+		return err
 	}
 	if err := s.checkMatches(f); err != nil {
 		return err
 	}
-	return copyBackup(ctx, s.env, state, f.base, s.id)
+	if err := copyBackup(ctx, s.env, state, f.base, s.id); err != nil {
+		return err
+	}
+	return f.plan.load(ctx, archive, f.countEffects)
+}
+
+// replayWith replays the archive from a backup before the period up to its end. The caller closes the result.
+func (s *turnSelection) replayWith(ctx context.Context, archive *pointintime.Archive, cfg pointintime.Config) (*pointintime.State, error) {
+	progress := s.env.Progress()
+	cfg.At, cfg.Since = archive.Latest(), s.since.Time
+	cfg.Progress = func(_ uint64, at time.Time) { progress.Update("read the archive up to " + clockText(at)) }
+	state, err := archive.Replay(ctx, cfg)
+	progress.Clear()
+	if err != nil {
+		return nil, cli.ExplainBackupError(err)
+	}
+	if m := state.Manifest(); checkLost(s.env, m.GetLost(), false) != nil || checkSkipped(s.env, m, cfg.Only, false) != nil {
+		state.Close()
+		// The repair would take the missing actors for new ones, and delete them.
+		return nil, exit.Errorf(exit.Check, "the base backup %s lacks lost or damaged actors; name an older backup with --from",
+			term.Printable(state.Base))
+	}
+	return state, nil
+}
+
+// checkTimes reports the ends of the period that a wrong clock blurs. Undated turns count as late, so only a blurred start
+// can cost good changes.
+func (s *turnSelection) checkTimes(state *pointintime.State) error {
+	if doubt := cli.DoubtAbout(state, "until", s.until.Time); doubt != "" {
+		fmt.Fprintln(s.env.Err, "warning:", doubt)
+	}
+	doubt := cli.DoubtAbout(state, "since", s.since.Time)
+	if doubt == "" || s.repair != "" {
+		return nil
+	}
+	fmt.Fprintln(s.env.Err, "warning:", doubt)
+	return s.refuseDoubt("since")
 }
 
 // take takes a turn from the start of the period on.
-func (s *turnSelection) take(f *selectedTurns, t actordata.Turn) error {
-	selected := s.selects(t)
+func (s *turnSelection) take(f *selectedTurns, t pointintime.Turn) error {
+	part := t.Part()
+	selected := s.selects(part)
 	if selected {
-		f.sends, f.tasks, f.events = f.sends+len(t.GetSends()), f.tasks+len(t.GetWorks()), f.events+len(t.GetEvents())
-		for _, c := range t.GetTimers() {
-			if c.GetName() != protocol.ExpiryTimer {
-				f.timers++
-			}
-		}
+		f.countEffects(t.Turn)
 	}
 	if !actordata.Changes(t.Turn) {
 		return nil
 	}
-	if selected && (t.GetDecides() || t.GetCause().GetAtomic() != nil) {
-		f.inTransactions++
+	if s.split {
+		f.splits.add(part.Actor, t.Transaction, selected)
 	}
-	f.changed[t.GetMethod()] = f.changed[t.GetMethod()] || selected
-	return f.turns.Add(t)
+	f.changed[part.Method] = f.changed[part.Method] || selected
+	return f.turns.Add(actordata.Turn{Turn: t.Turn, Time: t.Time})
+}
+
+// takeTransaction takes any transaction after the base backup. One selected turn selects all its turns.
+func (s *turnSelection) takeTransaction(f *selectedTurns, tx *pointintime.Transaction) {
+	for _, part := range tx.Parts {
+		f.transacts = f.transacts || part.Actor.Kind == s.id.Kind
+		switch {
+		case s.split:
+		case s.selects(part):
+			f.changed[part.Method] = true
+			f.plan.selectTransaction(tx)
+		case s.overwrite && part.Changed && s.names(part.Actor) && (part.Time.IsZero() || !part.Time.Before(s.since.Time)):
+			f.plan.include(part.Actor)
+		}
+	}
+}
+
+func (f *selectedTurns) countEffects(t *messages.Turn) {
+	f.sends, f.tasks, f.events = f.sends+len(t.GetSends()), f.tasks+len(t.GetWorks()), f.events+len(t.GetEvents())
+	for _, c := range t.GetTimers() {
+		if c.GetName() != protocol.ExpiryTimer {
+			f.timers++
+		}
+	}
 }
 
 // checkMatches returns an error if no selected turn has changed an actor, and warns of each method without such a turn.

@@ -1,0 +1,123 @@
+package operatecmd
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cmd/internal/cli"
+	"github.com/ringmaster/ringmaster/cmd/internal/exit"
+	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/pointintime"
+)
+
+// repairScope has the flags that limit what a repair may change.
+type repairScope struct {
+	// id has no key for a whole kind.
+	id actors.ActorID
+	// only and except have actors as KIND/KEY, sorted.
+	only, except       []string
+	split, approximate bool
+}
+
+func (s *repairScope) addScopeFlags(c *cobra.Command) {
+	f := c.Flags()
+	f.StringArrayVar(&s.only, "only", nil, "select only this `actor` of the kind, as KIND/KEY; repeatable")
+	f.StringArrayVar(&s.except, "except", nil, "never change this `actor`, as KIND/KEY; repeatable")
+	f.BoolVar(&s.split, "split-transactions", false, "put each actor back separately, even if that undoes only a part of a transaction")
+	f.BoolVar(&s.approximate, "approximate", false, "accept a time near which a wrong clock has left changes undated")
+	cli.DisableVariables(f, "only", "except", "split-transactions", "approximate")
+}
+
+// parse reads the argument KIND[/KEY], and checks the flags.
+func (s *repairScope) parse(arg string) (err error) {
+	s.id, err = kindOrActor(arg)
+	if err != nil {
+		return err
+	}
+	for i, name := range slices.Concat(s.only, s.except) {
+		id, err := kindOrActor(name)
+		switch {
+		case err != nil || id.Key == "" || strings.Contains(id.Key, ","+id.Kind+"/"):
+			return exit.Errorf(exit.Usage, "--only and --except take one actor as KIND/KEY, not %q; repeat the flag for several", name)
+		case i < len(s.only) && (id.Kind != s.id.Kind || s.id.Key != ""):
+			return exit.Errorf(exit.Usage, "--only %q needs its kind as the argument, not %q", name, arg)
+		}
+	}
+	slices.Sort(s.only)
+	slices.Sort(s.except)
+	return nil
+}
+
+// names reports whether the argument and --only include an actor.
+func (s *repairScope) names(id actors.ActorID) bool {
+	if len(s.only) == 0 {
+		return id.Kind == s.id.Kind && (s.id.Key == "" || id.Key == s.id.Key)
+	}
+	_, found := slices.BinarySearch(s.only, id.String())
+	return found
+}
+
+// spares reports whether --except names an actor.
+func (s *repairScope) spares(id actors.ActorID) bool {
+	_, found := slices.BinarySearch(s.except, id.String())
+	return found
+}
+
+const sparedText = "--except names it"
+
+// scopeFlags returns the flags as they were given.
+func (s *repairScope) scopeFlags() (flags []string) {
+	for _, name := range s.only {
+		flags = append(flags, "--only", name)
+	}
+	for _, name := range s.except {
+		flags = append(flags, "--except", name)
+	}
+	if s.split {
+		flags = append(flags, "--split-transactions")
+	}
+	if s.approximate {
+		flags = append(flags, "--approximate")
+	}
+	return flags
+}
+
+// refuseDoubt returns the error for a time that could cost earlier changes, unless the user accepts that.
+func (s *repairScope) refuseDoubt(flag string) error {
+	if s.approximate {
+		return nil
+	}
+	return exit.Errorf(exit.Check, "this could discard changes from before --%s, so nothing was changed; "+
+		"choose a time outside that period, or add --approximate and check the dry run", flag)
+}
+
+// transactionText names a transaction by its turns and its time.
+func transactionText(tx *pointintime.Transaction) string {
+	var turns []string
+	for _, part := range tx.Parts {
+		turns = append(turns, strings.TrimSpace(part.Actor.String()+" "+part.Method))
+	}
+	return "transaction [" + term.Printable(strings.Join(turns, ", ")) + "] of " + clockText(tx.Parts[len(tx.Parts)-1].Time)
+}
+
+// splitText says how a repair that undoes the parts of some actors splits a transaction; empty if it does not.
+func splitText(tx *pointintime.Transaction, undoes func(actors.ActorID) bool) string {
+	var gone, left []string
+	for _, part := range tx.Parts {
+		if part.Changed && undoes(part.Actor) {
+			gone = append(gone, part.Actor.String())
+		} else if part.Changed {
+			left = append(left, part.Actor.String())
+		}
+	}
+	if tx.Decided.IsZero() {
+		left = append(left, "its last actors")
+	}
+	if len(gone) == 0 || len(left) == 0 {
+		return ""
+	}
+	return term.Printable("this repair undoes it at " + strings.Join(gone, ", ") + ", but not at " + strings.Join(left, ", "))
+}

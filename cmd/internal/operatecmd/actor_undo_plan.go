@@ -1,0 +1,277 @@
+package operatecmd
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/cmd/internal/actordata"
+	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/pointintime"
+	"github.com/ringmaster/ringmaster/internal/protocol"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// undoPlan undoes the turns of actors that take part in transactions.
+//
+// Transactions link any number of actors, so putting each actor back at once could not be atomic. The plan instead
+// reverts one transaction or single turn at a time, the newest first, each in a conditional transaction. So no
+// transaction is ever split, whether calls interfere or the command is killed. Each write names the change that it
+// undoes, and a repetition continues from there.
+type undoPlan struct {
+	selection *turnSelection
+	members   map[actors.ActorID]*plannedActor
+	selected  map[pointintime.TransactionID]bool
+	// steps has the selected steps, the newest first.
+	steps []*undoStep
+	// bases have the bucket entries of the actors' histories.
+	bases []*actordata.KindCopy
+}
+
+// plannedActor is an actor with its changes from the start of the period on.
+type plannedActor struct {
+	history actordata.History
+	changes []*change
+	// entry is the log index of the newest change, and inEntry the number of the actor's changes in that entry.
+	entry   uint64
+	inEntry int
+	// erasure is the newest change that erased the actor, or nil.
+	erasure *change
+	// first and last are the changes that this repair has undone first and last, or nil.
+	first, last *change
+}
+
+// change is a turn that changed an actor.
+type change struct {
+	pointintime.Part
+	transaction *pointintime.Transaction
+	actor       *plannedActor
+	position    int
+	// id is the same in every run. undoes is the id of the change that this one reverts, if any.
+	id, undoes string
+	selected   bool
+	// canceled is set for a change that an earlier repair has undone, and for the turn that did so.
+	canceled bool
+	// next is the actor's next change that still counts. Like step, it is set only if this one counts.
+	next *change
+	step *undoStep
+}
+
+// undoStep is a transaction or a single turn.
+type undoStep struct {
+	changes                 []*change
+	selected, checked, done bool
+	// obstacle says why the step stays.
+	obstacle string
+}
+
+func newUndoPlan(s *turnSelection) *undoPlan {
+	return &undoPlan{selection: s, members: map[actors.ActorID]*plannedActor{}, selected: map[pointintime.TransactionID]bool{}}
+}
+
+func (p *undoPlan) close() {
+	for _, base := range p.bases {
+		base.Close()
+	}
+}
+
+func (p *undoPlan) include(id actors.ActorID) {
+	if p.members[id] == nil {
+		p.members[id] = &plannedActor{}
+	}
+}
+
+func (p *undoPlan) selectTransaction(tx *pointintime.Transaction) {
+	p.selected[tx.ID] = true
+	for _, part := range tx.Parts {
+		if part.Changed {
+			p.include(part.Actor)
+		}
+	}
+}
+
+func (p *undoPlan) sortedActors() []actors.ActorID {
+	return slices.SortedFunc(maps.Keys(p.members), rows.CompareActors)
+}
+
+func (p *undoPlan) kinds() (kinds []string) {
+	for _, id := range p.sortedActors() {
+		kinds = append(kinds, id.Kind)
+	}
+	return slices.Compact(kinds)
+}
+
+// load reads the changes of the included actors, and finds the steps. joined gets the turns that only their transaction selects.
+func (p *undoPlan) load(ctx context.Context, archive *pointintime.Archive, joined func(*messages.Turn)) error {
+	for _, kind := range p.kinds() {
+		if err := p.loadKind(ctx, archive, kind, joined); err != nil {
+			return err
+		}
+	}
+	maps.DeleteFunc(p.members, func(_ actors.ActorID, a *plannedActor) bool {
+		return !slices.ContainsFunc(a.changes, func(c *change) bool { return c.selected })
+	})
+	transactions := map[pointintime.TransactionID]*undoStep{}
+	for _, id := range p.sortedActors() {
+		for _, c := range p.members[id].countingChanges() {
+			c.step = &undoStep{}
+			if tx := c.transaction; tx != nil {
+				c.step = cmp.Or(transactions[tx.ID], c.step)
+				transactions[tx.ID] = c.step
+			}
+			c.step.changes = append(c.step.changes, c)
+			if c.selected && !c.step.selected {
+				c.step.selected = true
+				p.steps = append(p.steps, c.step)
+			}
+		}
+	}
+	slices.SortStableFunc(p.steps, func(a, b *undoStep) int { return b.changes[0].Time.Compare(a.changes[0].Time) })
+	return nil
+}
+
+func (p *undoPlan) loadKind(ctx context.Context, archive *pointintime.Archive, kind string, joined func(*messages.Turn)) error {
+	all := actors.ActorID{Kind: kind}
+	state, err := p.selection.replayWith(ctx, archive, pointintime.Config{
+		Only: all, Transactions: func(*pointintime.Transaction) {},
+		Keep: func(t pointintime.Turn) (bool, error) { return p.take(t, joined), nil },
+	})
+	if err != nil {
+		return err
+	}
+	defer state.Close()
+	base, err := actordata.NewKindCopy(kind, "", "")
+	if err != nil {
+		return err
+	}
+	p.bases = append(p.bases, base)
+	if err := copyBackup(ctx, p.selection.env, state, base, all); err != nil {
+		return err
+	}
+	saved := map[actors.ActorID]actordata.CopiedActor{}
+	for a, err := range base.Actors() {
+		if err != nil {
+			return err
+		}
+		if p.members[a.ID()] != nil {
+			saved[a.ID()] = a
+		}
+	}
+	for id, a := range p.members {
+		if id.Kind != kind {
+			continue
+		}
+		before := saved[id]
+		before.Kind, before.Key = id.Kind, id.Key
+		if err := a.history.Finish(before); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// take takes a turn, and reports whether it precedes the history of an included actor. A selected transaction may have
+// turns from just before the period.
+func (p *undoPlan) take(t pointintime.Turn, joined func(*messages.Turn)) (precedes bool) {
+	s, part := p.selection, t.Part()
+	inSelected := t.Transaction != nil && p.selected[t.Transaction.ID]
+	if inSelected && !s.selects(part) {
+		joined(t.Turn)
+	}
+	a := p.members[part.Actor]
+	if a == nil || !part.Changed {
+		return false
+	}
+	if a.entry != t.Index {
+		a.entry, a.inEntry = t.Index, 0
+	}
+	a.inEntry++
+	if len(a.changes) == 0 && !inSelected && t.Time.Before(s.since.Time) {
+		return true
+	}
+	c := &change{
+		Part: part, transaction: t.Transaction, actor: a, position: a.history.Add(t.Turn),
+		id: fmt.Sprintf("%d.%d", a.entry, a.inEntry), undoes: protocol.UndoneBy(t.Turn),
+		selected: inSelected || s.selects(part) || s.repair != "" && part.Repair == s.repair,
+	}
+	if t.GetErasure() != nil {
+		a.erasure = c
+	}
+	a.changes = append(a.changes, c)
+	return false
+}
+
+// countingChanges links and returns the changes that are still in effect, the newest first. An upgrade changes only the
+// form of a state.
+func (a *plannedActor) countingChanges() (counting []*change) {
+	byID := map[string]*change{}
+	for _, c := range a.changes {
+		byID[c.id] = c
+	}
+	var next *change
+	for _, c := range slices.Backward(a.changes) {
+		switch reverted := byID[c.undoes]; {
+		case c.canceled, c.Method == messages.MethodUpgrade && !c.selected:
+		case reverted != nil && !c.selected:
+			c.canceled, reverted.canceled = true, true
+		default:
+			c.next, next = next, c
+			counting = append(counting, c)
+		}
+	}
+	return counting
+}
+
+// erased reports whether the data before a change was erased.
+func (c *change) erased() bool {
+	return c.actor.erasure != nil && c.position <= c.actor.erasure.position
+}
+
+// check returns what the archive shows against undoing a step and the later steps of its actors; empty if nothing.
+func (p *undoPlan) check(step *undoStep) string {
+	if step.checked {
+		return step.obstacle
+	}
+	step.checked, step.obstacle = true, p.ownObstacle(step)
+	for _, c := range step.changes {
+		if step.obstacle == "" && c.next != nil && (!c.next.step.selected && !p.selection.overwrite || p.check(c.next.step) != "") {
+			step.obstacle = c.next.staysText()
+		}
+	}
+	return step.obstacle
+}
+
+func (p *undoPlan) ownObstacle(step *undoStep) string {
+	for _, c := range step.changes {
+		switch {
+		case p.selection.spares(c.Actor):
+			return "--except names " + term.Printable(c.Actor.String())
+		case c.erased():
+			return term.Printable(c.Actor.String()) + " was erased at " + clockText(c.actor.erasure.Time)
+		}
+	}
+	inStep := func(id actors.ActorID) bool {
+		return slices.ContainsFunc(step.changes, func(c *change) bool { return c.Actor == id })
+	}
+	if tx := step.changes[0].transaction; tx != nil && splitText(tx, inStep) != "" {
+		return "some of its turns are before the base backup, or not archived yet"
+	}
+	return ""
+}
+
+// staysText describes a change as the obstacle to undoing the one before it.
+func (c *change) staysText() string {
+	by := term.Printable(c.Method)
+	if c.Repair != "" {
+		by = "repair " + c.Repair
+	}
+	text := fmt.Sprintf("%s changed again by %s at %s", term.Printable(c.Actor.String()), by, clockText(c.Time))
+	if c.transaction != nil {
+		text += ", in a transaction that stays"
+	}
+	return text
+}

@@ -1,0 +1,156 @@
+package operatecmd
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cmd/internal/actordata"
+	"github.com/ringmaster/ringmaster/cmd/internal/term"
+)
+
+// undoSteps carries out a plan, and prints each transaction and then each actor.
+func (u *actorUndo) undoSteps(ctx context.Context, p *repair, plan *undoPlan) error {
+	for _, step := range plan.steps {
+		if plan.check(step) == "" {
+			if err := u.undoStep(ctx, p, step); err != nil {
+				return err
+			}
+		}
+		wanted := slices.ContainsFunc(step.changes, func(c *change) bool { return !u.turns.spares(c.Actor) })
+		if tx := step.changes[0].transaction; tx != nil && !step.done && wanted {
+			if err := p.recordTransaction(skipped, tx, step.obstacle+stepChanges(ctx, p, step)); err != nil {
+				return err
+			}
+		}
+	}
+	for _, id := range plan.sortedActors() {
+		result := u.describePlanned(ctx, p, id, plan.members[id])
+		result.kind, result.key = id.Kind, id.Key
+		if err := p.record(result); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// undoStep undoes the later steps of a step's actors and then the step itself, or sets its obstacle.
+func (u *actorUndo) undoStep(ctx context.Context, p *repair, step *undoStep) error {
+	if step.done || step.obstacle != "" {
+		return nil
+	}
+	for _, c := range step.changes {
+		if c.next == nil {
+			continue
+		}
+		if err := u.undoStep(ctx, p, c.next.step); err != nil {
+			return err
+		}
+		if !c.next.step.done {
+			step.obstacle = c.next.staysText()
+			return nil
+		}
+	}
+	obstacle, err := u.revert(ctx, p, step)
+	switch {
+	case endsRepair(err):
+		return fmt.Errorf("%s: %w", term.Printable(step.changes[0].Actor.String()), err)
+	case err != nil:
+		step.obstacle = term.Printable(err.Error())
+		return nil
+	case obstacle != "":
+		step.obstacle = obstacle
+		return nil
+	}
+	step.done = true
+	for _, c := range step.changes {
+		c.actor.first, c.actor.last = cmp.Or(c.actor.first, c), c
+	}
+	switch tx := step.changes[0].transaction; {
+	case tx == nil:
+		return nil
+	case step.selected:
+		return p.recordTransaction(undone, tx, "")
+	default:
+		return p.recordTransaction(undone, tx, "a later change that --overwrite discards")
+	}
+}
+
+// revert gives the actors of a step their data from before it, unless one has changed since the archive's end.
+func (u *actorUndo) revert(ctx context.Context, p *repair, step *undoStep) (obstacle string, err error) {
+	changed := " changed again after " + clockText(u.end)
+	patch := &actordata.JointPatch{Client: p.cluster, Options: p.options}
+	for _, c := range step.changes {
+		expected, err := patch.Add(ctx, c.actor.history.After(c.position), c.actor.history.Before(c.position), c.id)
+		if err != nil {
+			return "", err
+		}
+		// A dry run has not written the actor's earlier steps.
+		if !expected && (!p.options.DryRun || c.actor.first == nil) {
+			return term.Printable(c.Actor.String()) + changed, nil
+		}
+	}
+	if expected, err := patch.Send(ctx); !expected {
+		return "one of its actors" + changed, err
+	}
+	return "", nil
+}
+
+// stepChanges lists what a step did to its actors' states, so that an operator can correct it with a command.
+func stepChanges(ctx context.Context, p *repair, step *undoStep) string {
+	var lines strings.Builder
+	for _, c := range step.changes {
+		if !c.erased() {
+			fields := p.fieldChanges(ctx, c.actor.history.Before(c.position).Actor, c.actor.history.After(c.position).Actor)
+			lines.WriteString(strings.ReplaceAll(fields, "\n  ", "\n  "+term.Printable(c.Actor.String())+" keeps "))
+		}
+	}
+	return lines.String()
+}
+
+// describePlanned sums up the steps of one actor.
+func (u *actorUndo) describePlanned(ctx context.Context, p *repair, id actors.ActorID, a *plannedActor) repaired {
+	left, overwritten, obstacle := 0, 0, ""
+	for _, c := range a.changes {
+		switch {
+		case c.erased() && c.canceled && a.revives(c):
+			return revived(id.Key, a.erasure.Time, "a repair")
+		case c.step == nil, c.erased():
+		case c.step.selected && !c.step.done:
+			left++
+			obstacle = c.step.obstacle
+		case !c.step.selected && c.step.done:
+			overwritten++
+		}
+	}
+	stays := "it keeps " + term.Quantity(left, "selected turn") + ": " + obstacle
+	switch {
+	case u.turns.spares(id):
+		return repaired{action: spared, detail: sparedText}
+	case a.first == nil && left > 0:
+		return repaired{action: skipped, detail: stays}
+	case a.first == nil && a.erasure != nil:
+		return repaired{action: erased, detail: "it was erased at " + clockText(a.erasure.Time)}
+	case a.first == nil:
+		return repaired{action: unchanged, detail: "an earlier repair has put it back"}
+	}
+	d := &actordata.Damage{Newest: a.history.After(a.first.position), Before: a.history.Before(a.last.position)}
+	result, err := actordata.Difference(d.Newest, d.Before)
+	done := describeUndo(ctx, p, d, result, err)
+	if overwritten > 0 {
+		done.detail = "overwriting " + term.Quantity(overwritten, "later change") + "; " + done.detail
+	}
+	if left > 0 {
+		u.partial++
+		done.detail += "\n  " + stays
+	}
+	return done
+}
+
+// revives reports whether a repair has undone a change after the actor's erasure.
+func (a *plannedActor) revives(c *change) bool {
+	return slices.ContainsFunc(a.changes[a.erasure.position:], func(later *change) bool { return later.undoes == c.id })
+}
