@@ -2374,7 +2374,7 @@ func (x *BucketWrite) GetDeleted() bool {
 type Send struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The receiving partition, and the send's number in the stream from the sending
-	// partition: 1, 2, 3, ...
+	// partition: 1, 2, 3, ... From level 5 on, each master of the sender starts with a gap.
 	Partition  uint64        `protobuf:"varint,1,opt,name=partition,proto3" json:"partition,omitempty"`
 	Sequence   uint64        `protobuf:"varint,2,opt,name=sequence,proto3" json:"sequence,omitempty"`
 	Kind       string        `protobuf:"bytes,3,opt,name=kind,proto3" json:"kind,omitempty"`
@@ -3033,7 +3033,7 @@ type Delivered struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Partition uint64                 `protobuf:"varint,1,opt,name=partition,proto3" json:"partition,omitempty"`
 	Sequence  uint64                 `protobuf:"varint,2,opt,name=sequence,proto3" json:"sequence,omitempty"`
-	// In an Entry: the first number that no earlier entry reported.
+	// In an Entry: the first number that no earlier entry reported. There is no gap up to sequence.
 	From uint64 `protobuf:"varint,3,opt,name=from,proto3" json:"from,omitempty"`
 	// In an Entry: the sending partition; see Turn.offset.
 	Offset        uint32 `protobuf:"varint,4,opt,name=offset,proto3" json:"offset,omitempty"`
@@ -3574,7 +3574,9 @@ type AppliedRow struct {
 	// Where the log ended when the group last recovered from the loss of its majority. Later entries were lost.
 	RecoveredIndex uint64 `protobuf:"varint,151,opt,name=recovered_index,json=recoveredIndex,proto3" json:"recovered_index,omitempty"`
 	// The highest number that a transaction has reserved in this group; see PreparedTurn.request. Written from level 4 on.
-	LastAtomic    uint64 `protobuf:"varint,160,opt,name=last_atomic,json=lastAtomic,proto3" json:"last_atomic,omitempty"`
+	LastAtomic uint64 `protobuf:"varint,160,opt,name=last_atomic,json=lastAtomic,proto3" json:"last_atomic,omitempty"`
+	// The first entries of the newest masterships, oldest first. Replicas may know different ones. Written from level 5 on.
+	Eras          []*LogMark `protobuf:"bytes,190,rep,name=eras,proto3" json:"eras,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3798,6 +3800,76 @@ func (x *AppliedRow) GetLastAtomic() uint64 {
 	return 0
 }
 
+func (x *AppliedRow) GetEras() []*LogMark {
+	if x != nil {
+		return x.Eras
+	}
+	return nil
+}
+
+// LogMark is a place in one history of a log. Another history can have the same index, but not at the same time.
+type LogMark struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Index uint64                 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
+	// Entry.time of that entry or a later one; 0: unknown.
+	Time int64 `protobuf:"varint,2,opt,name=time,proto3" json:"time,omitempty"`
+	// Only in AppliedRow.eras.
+	Term          uint64 `protobuf:"varint,3,opt,name=term,proto3" json:"term,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LogMark) Reset() {
+	*x = LogMark{}
+	mi := &file_log_proto_msgTypes[37]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LogMark) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LogMark) ProtoMessage() {}
+
+func (x *LogMark) ProtoReflect() protoreflect.Message {
+	mi := &file_log_proto_msgTypes[37]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LogMark.ProtoReflect.Descriptor instead.
+func (*LogMark) Descriptor() ([]byte, []int) {
+	return file_log_proto_rawDescGZIP(), []int{37}
+}
+
+func (x *LogMark) GetIndex() uint64 {
+	if x != nil {
+		return x.Index
+	}
+	return 0
+}
+
+func (x *LogMark) GetTime() int64 {
+	if x != nil {
+		return x.Time
+	}
+	return 0
+}
+
+func (x *LogMark) GetTerm() uint64 {
+	if x != nil {
+		return x.Term
+	}
+	return 0
+}
+
 // LogSplit is an entry after which some partitions continue in other logs.
 type LogSplit struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -3812,7 +3884,7 @@ type LogSplit struct {
 
 func (x *LogSplit) Reset() {
 	*x = LogSplit{}
-	mi := &file_log_proto_msgTypes[37]
+	mi := &file_log_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3824,7 +3896,7 @@ func (x *LogSplit) String() string {
 func (*LogSplit) ProtoMessage() {}
 
 func (x *LogSplit) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[37]
+	mi := &file_log_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3837,7 +3909,7 @@ func (x *LogSplit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogSplit.ProtoReflect.Descriptor instead.
 func (*LogSplit) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{37}
+	return file_log_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *LogSplit) GetIndex() uint64 {
@@ -3879,7 +3951,7 @@ type KindVersion struct {
 
 func (x *KindVersion) Reset() {
 	*x = KindVersion{}
-	mi := &file_log_proto_msgTypes[38]
+	mi := &file_log_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3891,7 +3963,7 @@ func (x *KindVersion) String() string {
 func (*KindVersion) ProtoMessage() {}
 
 func (x *KindVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[38]
+	mi := &file_log_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3904,7 +3976,7 @@ func (x *KindVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KindVersion.ProtoReflect.Descriptor instead.
 func (*KindVersion) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{38}
+	return file_log_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *KindVersion) GetKind() string {
@@ -3934,7 +4006,7 @@ type TruncatedRow struct {
 
 func (x *TruncatedRow) Reset() {
 	*x = TruncatedRow{}
-	mi := &file_log_proto_msgTypes[39]
+	mi := &file_log_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3946,7 +4018,7 @@ func (x *TruncatedRow) String() string {
 func (*TruncatedRow) ProtoMessage() {}
 
 func (x *TruncatedRow) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[39]
+	mi := &file_log_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3959,7 +4031,7 @@ func (x *TruncatedRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TruncatedRow.ProtoReflect.Descriptor instead.
 func (*TruncatedRow) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{39}
+	return file_log_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *TruncatedRow) GetIndex() uint64 {
@@ -3996,7 +4068,7 @@ type KeptLog struct {
 
 func (x *KeptLog) Reset() {
 	*x = KeptLog{}
-	mi := &file_log_proto_msgTypes[40]
+	mi := &file_log_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4008,7 +4080,7 @@ func (x *KeptLog) String() string {
 func (*KeptLog) ProtoMessage() {}
 
 func (x *KeptLog) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[40]
+	mi := &file_log_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4021,7 +4093,7 @@ func (x *KeptLog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeptLog.ProtoReflect.Descriptor instead.
 func (*KeptLog) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{40}
+	return file_log_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *KeptLog) GetTo() uint64 {
@@ -4053,7 +4125,7 @@ type ReplicaRow struct {
 
 func (x *ReplicaRow) Reset() {
 	*x = ReplicaRow{}
-	mi := &file_log_proto_msgTypes[41]
+	mi := &file_log_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4065,7 +4137,7 @@ func (x *ReplicaRow) String() string {
 func (*ReplicaRow) ProtoMessage() {}
 
 func (x *ReplicaRow) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[41]
+	mi := &file_log_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4078,7 +4150,7 @@ func (x *ReplicaRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaRow.ProtoReflect.Descriptor instead.
 func (*ReplicaRow) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{41}
+	return file_log_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *ReplicaRow) GetPartition() uint64 {
@@ -4130,7 +4202,7 @@ type IncomingRow struct {
 
 func (x *IncomingRow) Reset() {
 	*x = IncomingRow{}
-	mi := &file_log_proto_msgTypes[42]
+	mi := &file_log_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4142,7 +4214,7 @@ func (x *IncomingRow) String() string {
 func (*IncomingRow) ProtoMessage() {}
 
 func (x *IncomingRow) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[42]
+	mi := &file_log_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4155,7 +4227,7 @@ func (x *IncomingRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use IncomingRow.ProtoReflect.Descriptor instead.
 func (*IncomingRow) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{42}
+	return file_log_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *IncomingRow) GetFromReplica() uint64 {
@@ -4225,7 +4297,7 @@ type TombstoneRow struct {
 
 func (x *TombstoneRow) Reset() {
 	*x = TombstoneRow{}
-	mi := &file_log_proto_msgTypes[43]
+	mi := &file_log_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4237,7 +4309,7 @@ func (x *TombstoneRow) String() string {
 func (*TombstoneRow) ProtoMessage() {}
 
 func (x *TombstoneRow) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[43]
+	mi := &file_log_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4250,7 +4322,7 @@ func (x *TombstoneRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TombstoneRow.ProtoReflect.Descriptor instead.
 func (*TombstoneRow) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{43}
+	return file_log_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *TombstoneRow) GetReplicaId() uint64 {
@@ -4273,7 +4345,7 @@ type ChangeContext struct {
 
 func (x *ChangeContext) Reset() {
 	*x = ChangeContext{}
-	mi := &file_log_proto_msgTypes[44]
+	mi := &file_log_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4285,7 +4357,7 @@ func (x *ChangeContext) String() string {
 func (*ChangeContext) ProtoMessage() {}
 
 func (x *ChangeContext) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[44]
+	mi := &file_log_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4298,7 +4370,7 @@ func (x *ChangeContext) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeContext.ProtoReflect.Descriptor instead.
 func (*ChangeContext) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{44}
+	return file_log_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *ChangeContext) GetAdded() []*ReplicaAddress {
@@ -4326,7 +4398,7 @@ type ReplicaAddress struct {
 
 func (x *ReplicaAddress) Reset() {
 	*x = ReplicaAddress{}
-	mi := &file_log_proto_msgTypes[45]
+	mi := &file_log_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4338,7 +4410,7 @@ func (x *ReplicaAddress) String() string {
 func (*ReplicaAddress) ProtoMessage() {}
 
 func (x *ReplicaAddress) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[45]
+	mi := &file_log_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4351,7 +4423,7 @@ func (x *ReplicaAddress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaAddress.ProtoReflect.Descriptor instead.
 func (*ReplicaAddress) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{45}
+	return file_log_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *ReplicaAddress) GetReplicaId() uint64 {
@@ -4393,7 +4465,7 @@ type Identity struct {
 
 func (x *Identity) Reset() {
 	*x = Identity{}
-	mi := &file_log_proto_msgTypes[46]
+	mi := &file_log_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4405,7 +4477,7 @@ func (x *Identity) String() string {
 func (*Identity) ProtoMessage() {}
 
 func (x *Identity) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[46]
+	mi := &file_log_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4418,7 +4490,7 @@ func (x *Identity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Identity.ProtoReflect.Descriptor instead.
 func (*Identity) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{46}
+	return file_log_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *Identity) GetNodeId() string {
@@ -4488,7 +4560,7 @@ type Acquaintances struct {
 
 func (x *Acquaintances) Reset() {
 	*x = Acquaintances{}
-	mi := &file_log_proto_msgTypes[47]
+	mi := &file_log_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4500,7 +4572,7 @@ func (x *Acquaintances) String() string {
 func (*Acquaintances) ProtoMessage() {}
 
 func (x *Acquaintances) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[47]
+	mi := &file_log_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4513,7 +4585,7 @@ func (x *Acquaintances) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Acquaintances.ProtoReflect.Descriptor instead.
 func (*Acquaintances) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{47}
+	return file_log_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *Acquaintances) GetMembers() []*Acquaintance {
@@ -4540,7 +4612,7 @@ type Acquaintance struct {
 
 func (x *Acquaintance) Reset() {
 	*x = Acquaintance{}
-	mi := &file_log_proto_msgTypes[48]
+	mi := &file_log_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4552,7 +4624,7 @@ func (x *Acquaintance) String() string {
 func (*Acquaintance) ProtoMessage() {}
 
 func (x *Acquaintance) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[48]
+	mi := &file_log_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4565,7 +4637,7 @@ func (x *Acquaintance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Acquaintance.ProtoReflect.Descriptor instead.
 func (*Acquaintance) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{48}
+	return file_log_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *Acquaintance) GetNodeId() string {
@@ -4618,7 +4690,7 @@ type BootstrapPlan struct {
 
 func (x *BootstrapPlan) Reset() {
 	*x = BootstrapPlan{}
-	mi := &file_log_proto_msgTypes[49]
+	mi := &file_log_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4630,7 +4702,7 @@ func (x *BootstrapPlan) String() string {
 func (*BootstrapPlan) ProtoMessage() {}
 
 func (x *BootstrapPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[49]
+	mi := &file_log_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4643,7 +4715,7 @@ func (x *BootstrapPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BootstrapPlan.ProtoReflect.Descriptor instead.
 func (*BootstrapPlan) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{49}
+	return file_log_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *BootstrapPlan) GetClusterId() string {
@@ -4715,14 +4787,16 @@ type Table struct {
 	PausedWork *PausedWork `protobuf:"bytes,95,opt,name=paused_work,json=pausedWork,proto3" json:"paused_work,omitempty"`
 	// The epoch at which the current chain of the log's archive began; 0: the log is not archived. Written
 	// from level 4 on.
-	Archive       uint64 `protobuf:"varint,150,opt,name=archive,proto3" json:"archive,omitempty"`
+	Archive uint64 `protobuf:"varint,150,opt,name=archive,proto3" json:"archive,omitempty"`
+	// The epoch of the newest recovery from the loss of a majority. Written from level 5 on.
+	Recovered     uint64 `protobuf:"varint,190,opt,name=recovered,proto3" json:"recovered,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Table) Reset() {
 	*x = Table{}
-	mi := &file_log_proto_msgTypes[50]
+	mi := &file_log_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4734,7 +4808,7 @@ func (x *Table) String() string {
 func (*Table) ProtoMessage() {}
 
 func (x *Table) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[50]
+	mi := &file_log_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4747,7 +4821,7 @@ func (x *Table) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Table.ProtoReflect.Descriptor instead.
 func (*Table) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{50}
+	return file_log_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *Table) GetClusterId() string {
@@ -4876,6 +4950,13 @@ func (x *Table) GetArchive() uint64 {
 	return 0
 }
 
+func (x *Table) GetRecovered() uint64 {
+	if x != nil {
+		return x.Recovered
+	}
+	return 0
+}
+
 // PausedWork is the work that no node starts until an operator resumes it.
 type PausedWork struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -4891,7 +4972,7 @@ type PausedWork struct {
 
 func (x *PausedWork) Reset() {
 	*x = PausedWork{}
-	mi := &file_log_proto_msgTypes[51]
+	mi := &file_log_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4903,7 +4984,7 @@ func (x *PausedWork) String() string {
 func (*PausedWork) ProtoMessage() {}
 
 func (x *PausedWork) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[51]
+	mi := &file_log_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4916,7 +4997,7 @@ func (x *PausedWork) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PausedWork.ProtoReflect.Descriptor instead.
 func (*PausedWork) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{51}
+	return file_log_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *PausedWork) GetClasses() []string {
@@ -4957,7 +5038,7 @@ type Upgrade struct {
 
 func (x *Upgrade) Reset() {
 	*x = Upgrade{}
-	mi := &file_log_proto_msgTypes[52]
+	mi := &file_log_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4969,7 +5050,7 @@ func (x *Upgrade) String() string {
 func (*Upgrade) ProtoMessage() {}
 
 func (x *Upgrade) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[52]
+	mi := &file_log_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4982,7 +5063,7 @@ func (x *Upgrade) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Upgrade.ProtoReflect.Descriptor instead.
 func (*Upgrade) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{52}
+	return file_log_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *Upgrade) GetFinalized() uint32 {
@@ -5024,7 +5105,7 @@ type Standing struct {
 
 func (x *Standing) Reset() {
 	*x = Standing{}
-	mi := &file_log_proto_msgTypes[53]
+	mi := &file_log_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5036,7 +5117,7 @@ func (x *Standing) String() string {
 func (*Standing) ProtoMessage() {}
 
 func (x *Standing) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[53]
+	mi := &file_log_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5049,7 +5130,7 @@ func (x *Standing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Standing.ProtoReflect.Descriptor instead.
 func (*Standing) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{53}
+	return file_log_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *Standing) GetNodeId() string {
@@ -5100,7 +5181,7 @@ type FormerMember struct {
 
 func (x *FormerMember) Reset() {
 	*x = FormerMember{}
-	mi := &file_log_proto_msgTypes[54]
+	mi := &file_log_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5112,7 +5193,7 @@ func (x *FormerMember) String() string {
 func (*FormerMember) ProtoMessage() {}
 
 func (x *FormerMember) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[54]
+	mi := &file_log_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5125,7 +5206,7 @@ func (x *FormerMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FormerMember.ProtoReflect.Descriptor instead.
 func (*FormerMember) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{54}
+	return file_log_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *FormerMember) GetNodeId() string {
@@ -5169,7 +5250,7 @@ type ApprovedPlan struct {
 
 func (x *ApprovedPlan) Reset() {
 	*x = ApprovedPlan{}
-	mi := &file_log_proto_msgTypes[55]
+	mi := &file_log_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5181,7 +5262,7 @@ func (x *ApprovedPlan) String() string {
 func (*ApprovedPlan) ProtoMessage() {}
 
 func (x *ApprovedPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[55]
+	mi := &file_log_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5194,7 +5275,7 @@ func (x *ApprovedPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApprovedPlan.ProtoReflect.Descriptor instead.
 func (*ApprovedPlan) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{55}
+	return file_log_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *ApprovedPlan) GetId() string {
@@ -5253,7 +5334,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_log_proto_msgTypes[56]
+	mi := &file_log_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5265,7 +5346,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[56]
+	mi := &file_log_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5278,7 +5359,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{56}
+	return file_log_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *Member) GetNodeId() string {
@@ -5411,7 +5492,7 @@ type Assignment struct {
 
 func (x *Assignment) Reset() {
 	*x = Assignment{}
-	mi := &file_log_proto_msgTypes[57]
+	mi := &file_log_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5423,7 +5504,7 @@ func (x *Assignment) String() string {
 func (*Assignment) ProtoMessage() {}
 
 func (x *Assignment) ProtoReflect() protoreflect.Message {
-	mi := &file_log_proto_msgTypes[57]
+	mi := &file_log_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5436,7 +5517,7 @@ func (x *Assignment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Assignment.ProtoReflect.Descriptor instead.
 func (*Assignment) Descriptor() ([]byte, []int) {
-	return file_log_proto_rawDescGZIP(), []int{57}
+	return file_log_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *Assignment) GetPartition() uint64 {
@@ -5774,7 +5855,7 @@ const file_log_proto_rawDesc = "" +
 	"\acontent\x18\b \x01(\x04R\acontent\x12\x16\n" +
 	"\x06method\x18F \x01(\tR\x06method\x12\x15\n" +
 	"\x05actor\x18\x82\x01 \x01(\aR\x05actor\x12\x17\n" +
-	"\x06erased\x18\x83\x01 \x01(\bR\x06erased\"\xc2\a\n" +
+	"\x06erased\x18\x83\x01 \x01(\bR\x06erased\"\xec\a\n" +
 	"\n" +
 	"AppliedRow\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x12\n" +
@@ -5810,7 +5891,12 @@ const file_log_proto_rawDesc = "" +
 	"\x05feeds\x18\x96\x01 \x03(\v2\x17.ringmaster.FeedBacklogR\x05feeds\x12(\n" +
 	"\x0frecovered_index\x18\x97\x01 \x01(\x04R\x0erecoveredIndex\x12 \n" +
 	"\vlast_atomic\x18\xa0\x01 \x01(\x04R\n" +
-	"lastAtomic\"^\n" +
+	"lastAtomic\x12(\n" +
+	"\x04eras\x18\xbe\x01 \x03(\v2\x13.ringmaster.LogMarkR\x04eras\"G\n" +
+	"\aLogMark\x12\x14\n" +
+	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x12\n" +
+	"\x04time\x18\x02 \x01(\x03R\x04time\x12\x12\n" +
+	"\x04term\x18\x03 \x01(\x04R\x04term\"^\n" +
 	"\bLogSplit\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x14\n" +
@@ -5877,7 +5963,7 @@ const file_log_proto_rawDesc = "" +
 	"cluster_id\x18\x01 \x01(\tR\tclusterId\x12\x1a\n" +
 	"\bproposer\x18\x02 \x01(\tR\bproposer\x12'\n" +
 	"\x05table\x18\x03 \x01(\v2\x11.ringmaster.TableR\x05table\x12\x12\n" +
-	"\x04time\x18\x04 \x01(\x03R\x04time\"\xdf\x05\n" +
+	"\x04time\x18\x04 \x01(\x03R\x04time\"\xfe\x05\n" +
 	"\x05Table\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x01 \x01(\tR\tclusterId\x12\x14\n" +
@@ -5899,7 +5985,8 @@ const file_log_proto_rawDesc = "" +
 	"\x05blank\x18\x15 \x03(\tR\x05blank\x127\n" +
 	"\vpaused_work\x18_ \x01(\v2\x16.ringmaster.PausedWorkR\n" +
 	"pausedWork\x12\x19\n" +
-	"\aarchive\x18\x96\x01 \x01(\x04R\aarchive\"[\n" +
+	"\aarchive\x18\x96\x01 \x01(\x04R\aarchive\x12\x1d\n" +
+	"\trecovered\x18\xbe\x01 \x01(\x04R\trecovered\"[\n" +
 	"\n" +
 	"PausedWork\x12\x18\n" +
 	"\aclasses\x18\x01 \x03(\tR\aclasses\x12\x14\n" +
@@ -5978,7 +6065,7 @@ func file_log_proto_rawDescGZIP() []byte {
 }
 
 var file_log_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_log_proto_msgTypes = make([]protoimpl.MessageInfo, 58)
+var file_log_proto_msgTypes = make([]protoimpl.MessageInfo, 59)
 var file_log_proto_goTypes = []any{
 	(TimerPolicy)(0),        // 0: ringmaster.TimerPolicy
 	(StandingState)(0),      // 1: ringmaster.StandingState
@@ -6019,40 +6106,41 @@ var file_log_proto_goTypes = []any{
 	(*SessionRow)(nil),      // 36: ringmaster.SessionRow
 	(*Answer)(nil),          // 37: ringmaster.Answer
 	(*AppliedRow)(nil),      // 38: ringmaster.AppliedRow
-	(*LogSplit)(nil),        // 39: ringmaster.LogSplit
-	(*KindVersion)(nil),     // 40: ringmaster.KindVersion
-	(*TruncatedRow)(nil),    // 41: ringmaster.TruncatedRow
-	(*KeptLog)(nil),         // 42: ringmaster.KeptLog
-	(*ReplicaRow)(nil),      // 43: ringmaster.ReplicaRow
-	(*IncomingRow)(nil),     // 44: ringmaster.IncomingRow
-	(*TombstoneRow)(nil),    // 45: ringmaster.TombstoneRow
-	(*ChangeContext)(nil),   // 46: ringmaster.ChangeContext
-	(*ReplicaAddress)(nil),  // 47: ringmaster.ReplicaAddress
-	(*Identity)(nil),        // 48: ringmaster.Identity
-	(*Acquaintances)(nil),   // 49: ringmaster.Acquaintances
-	(*Acquaintance)(nil),    // 50: ringmaster.Acquaintance
-	(*BootstrapPlan)(nil),   // 51: ringmaster.BootstrapPlan
-	(*Table)(nil),           // 52: ringmaster.Table
-	(*PausedWork)(nil),      // 53: ringmaster.PausedWork
-	(*Upgrade)(nil),         // 54: ringmaster.Upgrade
-	(*Standing)(nil),        // 55: ringmaster.Standing
-	(*FormerMember)(nil),    // 56: ringmaster.FormerMember
-	(*ApprovedPlan)(nil),    // 57: ringmaster.ApprovedPlan
-	(*Member)(nil),          // 58: ringmaster.Member
-	(*Assignment)(nil),      // 59: ringmaster.Assignment
-	(Abort)(0),              // 60: ringmaster.Abort
-	(*IndexChange)(nil),     // 61: ringmaster.IndexChange
-	(*FeedUpdate)(nil),      // 62: ringmaster.FeedUpdate
-	(*LogPosition)(nil),     // 63: ringmaster.LogPosition
-	(*TaskLabel)(nil),       // 64: ringmaster.TaskLabel
-	(*ActorName)(nil),       // 65: ringmaster.ActorName
-	(*ReadLock)(nil),        // 66: ringmaster.ReadLock
-	(*FeedBacklog)(nil),     // 67: ringmaster.FeedBacklog
+	(*LogMark)(nil),         // 39: ringmaster.LogMark
+	(*LogSplit)(nil),        // 40: ringmaster.LogSplit
+	(*KindVersion)(nil),     // 41: ringmaster.KindVersion
+	(*TruncatedRow)(nil),    // 42: ringmaster.TruncatedRow
+	(*KeptLog)(nil),         // 43: ringmaster.KeptLog
+	(*ReplicaRow)(nil),      // 44: ringmaster.ReplicaRow
+	(*IncomingRow)(nil),     // 45: ringmaster.IncomingRow
+	(*TombstoneRow)(nil),    // 46: ringmaster.TombstoneRow
+	(*ChangeContext)(nil),   // 47: ringmaster.ChangeContext
+	(*ReplicaAddress)(nil),  // 48: ringmaster.ReplicaAddress
+	(*Identity)(nil),        // 49: ringmaster.Identity
+	(*Acquaintances)(nil),   // 50: ringmaster.Acquaintances
+	(*Acquaintance)(nil),    // 51: ringmaster.Acquaintance
+	(*BootstrapPlan)(nil),   // 52: ringmaster.BootstrapPlan
+	(*Table)(nil),           // 53: ringmaster.Table
+	(*PausedWork)(nil),      // 54: ringmaster.PausedWork
+	(*Upgrade)(nil),         // 55: ringmaster.Upgrade
+	(*Standing)(nil),        // 56: ringmaster.Standing
+	(*FormerMember)(nil),    // 57: ringmaster.FormerMember
+	(*ApprovedPlan)(nil),    // 58: ringmaster.ApprovedPlan
+	(*Member)(nil),          // 59: ringmaster.Member
+	(*Assignment)(nil),      // 60: ringmaster.Assignment
+	(Abort)(0),              // 61: ringmaster.Abort
+	(*IndexChange)(nil),     // 62: ringmaster.IndexChange
+	(*FeedUpdate)(nil),      // 63: ringmaster.FeedUpdate
+	(*LogPosition)(nil),     // 64: ringmaster.LogPosition
+	(*TaskLabel)(nil),       // 65: ringmaster.TaskLabel
+	(*ActorName)(nil),       // 66: ringmaster.ActorName
+	(*ReadLock)(nil),        // 67: ringmaster.ReadLock
+	(*FeedBacklog)(nil),     // 68: ringmaster.FeedBacklog
 }
 var file_log_proto_depIdxs = []int32{
-	60, // 0: ringmaster.Rejection.abort:type_name -> ringmaster.Abort
+	61, // 0: ringmaster.Rejection.abort:type_name -> ringmaster.Abort
 	9,  // 1: ringmaster.Entry.turns:type_name -> ringmaster.Turn
-	61, // 2: ringmaster.Entry.indexes:type_name -> ringmaster.IndexChange
+	62, // 2: ringmaster.Entry.indexes:type_name -> ringmaster.IndexChange
 	32, // 3: ringmaster.Entry.delivered:type_name -> ringmaster.Delivered
 	6,  // 4: ringmaster.Entry.restore:type_name -> ringmaster.RestoreStep
 	8,  // 5: ringmaster.RestoreProgress.event_entries:type_name -> ringmaster.RestoredEvents
@@ -6066,17 +6154,17 @@ var file_log_proto_depIdxs = []int32{
 	30, // 13: ringmaster.Turn.works:type_name -> ringmaster.Work
 	17, // 14: ringmaster.Turn.cause:type_name -> ringmaster.Cause
 	12, // 15: ringmaster.Turn.erasure:type_name -> ringmaster.Erasure
-	62, // 16: ringmaster.Turn.feed:type_name -> ringmaster.FeedUpdate
+	63, // 16: ringmaster.Turn.feed:type_name -> ringmaster.FeedUpdate
 	10, // 17: ringmaster.Turn.prepared:type_name -> ringmaster.PreparedTurn
-	63, // 18: ringmaster.Turn.after:type_name -> ringmaster.LogPosition
+	64, // 18: ringmaster.Turn.after:type_name -> ringmaster.LogPosition
 	9,  // 19: ringmaster.PreparedTurn.turn:type_name -> ringmaster.Turn
-	64, // 20: ringmaster.PreparedTurn.canceled_tasks:type_name -> ringmaster.TaskLabel
+	65, // 20: ringmaster.PreparedTurn.canceled_tasks:type_name -> ringmaster.TaskLabel
 	26, // 21: ringmaster.PreparedTurn.sends:type_name -> ringmaster.Send
 	2,  // 22: ringmaster.PreparedTurn.request:type_name -> ringmaster.RequestID
 	3,  // 23: ringmaster.PreparedTurn.trace:type_name -> ringmaster.TraceContext
-	65, // 24: ringmaster.AtomicSend.locked:type_name -> ringmaster.ActorName
+	66, // 24: ringmaster.AtomicSend.locked:type_name -> ringmaster.ActorName
 	26, // 25: ringmaster.AtomicSend.rest:type_name -> ringmaster.Send
-	63, // 26: ringmaster.AtomicSend.after:type_name -> ringmaster.LogPosition
+	64, // 26: ringmaster.AtomicSend.after:type_name -> ringmaster.LogPosition
 	4,  // 27: ringmaster.AtomicSend.give_up:type_name -> ringmaster.Rejection
 	13, // 28: ringmaster.Erasure.sends:type_name -> ringmaster.ErasedSend
 	13, // 29: ringmaster.Erasures.sends:type_name -> ringmaster.ErasedSend
@@ -6087,7 +6175,7 @@ var file_log_proto_depIdxs = []int32{
 	22, // 34: ringmaster.Cause.report:type_name -> ringmaster.TaskReport
 	23, // 35: ringmaster.Cause.update:type_name -> ringmaster.TaskUpdate
 	11, // 36: ringmaster.Cause.atomic:type_name -> ringmaster.AtomicSend
-	66, // 37: ringmaster.Cause.lock:type_name -> ringmaster.ReadLock
+	67, // 37: ringmaster.Cause.lock:type_name -> ringmaster.ReadLock
 	19, // 38: ringmaster.Delivery.if_rejected:type_name -> ringmaster.Compensation
 	4,  // 39: ringmaster.Delivery.rejection:type_name -> ringmaster.Rejection
 	4,  // 40: ringmaster.WorkDone.error:type_name -> ringmaster.Rejection
@@ -6107,34 +6195,35 @@ var file_log_proto_depIdxs = []int32{
 	37, // 54: ringmaster.SessionRow.answers:type_name -> ringmaster.Answer
 	4,  // 55: ringmaster.Answer.rejection:type_name -> ringmaster.Rejection
 	32, // 56: ringmaster.AppliedRow.last_sends:type_name -> ringmaster.Delivered
-	40, // 57: ringmaster.AppliedRow.kinds:type_name -> ringmaster.KindVersion
-	47, // 58: ringmaster.AppliedRow.peers:type_name -> ringmaster.ReplicaAddress
+	41, // 57: ringmaster.AppliedRow.kinds:type_name -> ringmaster.KindVersion
+	48, // 58: ringmaster.AppliedRow.peers:type_name -> ringmaster.ReplicaAddress
 	7,  // 59: ringmaster.AppliedRow.restore:type_name -> ringmaster.RestoreProgress
-	39, // 60: ringmaster.AppliedRow.splits:type_name -> ringmaster.LogSplit
+	40, // 60: ringmaster.AppliedRow.splits:type_name -> ringmaster.LogSplit
 	14, // 61: ringmaster.AppliedRow.erasures:type_name -> ringmaster.Erasures
-	67, // 62: ringmaster.AppliedRow.feeds:type_name -> ringmaster.FeedBacklog
-	42, // 63: ringmaster.TruncatedRow.kept:type_name -> ringmaster.KeptLog
-	47, // 64: ringmaster.ReplicaRow.peers:type_name -> ringmaster.ReplicaAddress
-	47, // 65: ringmaster.ChangeContext.added:type_name -> ringmaster.ReplicaAddress
-	51, // 66: ringmaster.Identity.plan:type_name -> ringmaster.BootstrapPlan
-	50, // 67: ringmaster.Acquaintances.members:type_name -> ringmaster.Acquaintance
-	52, // 68: ringmaster.BootstrapPlan.table:type_name -> ringmaster.Table
-	58, // 69: ringmaster.Table.members:type_name -> ringmaster.Member
-	59, // 70: ringmaster.Table.assignments:type_name -> ringmaster.Assignment
-	55, // 71: ringmaster.Table.standings:type_name -> ringmaster.Standing
-	56, // 72: ringmaster.Table.former:type_name -> ringmaster.FormerMember
-	57, // 73: ringmaster.Table.approved:type_name -> ringmaster.ApprovedPlan
-	54, // 74: ringmaster.Table.upgrade:type_name -> ringmaster.Upgrade
-	53, // 75: ringmaster.Table.paused_work:type_name -> ringmaster.PausedWork
-	1,  // 76: ringmaster.Standing.state:type_name -> ringmaster.StandingState
-	59, // 77: ringmaster.ApprovedPlan.assignments:type_name -> ringmaster.Assignment
-	47, // 78: ringmaster.Assignment.replicas:type_name -> ringmaster.ReplicaAddress
-	47, // 79: ringmaster.Assignment.target:type_name -> ringmaster.ReplicaAddress
-	80, // [80:80] is the sub-list for method output_type
-	80, // [80:80] is the sub-list for method input_type
-	80, // [80:80] is the sub-list for extension type_name
-	80, // [80:80] is the sub-list for extension extendee
-	0,  // [0:80] is the sub-list for field type_name
+	68, // 62: ringmaster.AppliedRow.feeds:type_name -> ringmaster.FeedBacklog
+	39, // 63: ringmaster.AppliedRow.eras:type_name -> ringmaster.LogMark
+	43, // 64: ringmaster.TruncatedRow.kept:type_name -> ringmaster.KeptLog
+	48, // 65: ringmaster.ReplicaRow.peers:type_name -> ringmaster.ReplicaAddress
+	48, // 66: ringmaster.ChangeContext.added:type_name -> ringmaster.ReplicaAddress
+	52, // 67: ringmaster.Identity.plan:type_name -> ringmaster.BootstrapPlan
+	51, // 68: ringmaster.Acquaintances.members:type_name -> ringmaster.Acquaintance
+	53, // 69: ringmaster.BootstrapPlan.table:type_name -> ringmaster.Table
+	59, // 70: ringmaster.Table.members:type_name -> ringmaster.Member
+	60, // 71: ringmaster.Table.assignments:type_name -> ringmaster.Assignment
+	56, // 72: ringmaster.Table.standings:type_name -> ringmaster.Standing
+	57, // 73: ringmaster.Table.former:type_name -> ringmaster.FormerMember
+	58, // 74: ringmaster.Table.approved:type_name -> ringmaster.ApprovedPlan
+	55, // 75: ringmaster.Table.upgrade:type_name -> ringmaster.Upgrade
+	54, // 76: ringmaster.Table.paused_work:type_name -> ringmaster.PausedWork
+	1,  // 77: ringmaster.Standing.state:type_name -> ringmaster.StandingState
+	60, // 78: ringmaster.ApprovedPlan.assignments:type_name -> ringmaster.Assignment
+	48, // 79: ringmaster.Assignment.replicas:type_name -> ringmaster.ReplicaAddress
+	48, // 80: ringmaster.Assignment.target:type_name -> ringmaster.ReplicaAddress
+	81, // [81:81] is the sub-list for method output_type
+	81, // [81:81] is the sub-list for method input_type
+	81, // [81:81] is the sub-list for extension type_name
+	81, // [81:81] is the sub-list for extension extendee
+	0,  // [0:81] is the sub-list for field type_name
 }
 
 func init() { file_log_proto_init() }
@@ -6166,7 +6255,7 @@ func file_log_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_log_proto_rawDesc), len(file_log_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   58,
+			NumMessages:   59,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -160,7 +160,9 @@ type ArchiveRange struct {
 	After uint64 `protobuf:"varint,3,opt,name=after,proto3" json:"after,omitempty"`
 	Last  uint64 `protobuf:"varint,4,opt,name=last,proto3" json:"last,omitempty"`
 	// No write that was acknowledged before this time is above last. 0: unknown.
-	Complete      int64 `protobuf:"varint,5,opt,name=complete,proto3" json:"complete,omitempty"`
+	Complete int64 `protobuf:"varint,5,opt,name=complete,proto3" json:"complete,omitempty"`
+	// LogMark.time for last. Written from level 5 on.
+	LogTime       int64 `protobuf:"varint,6,opt,name=log_time,json=logTime,proto3" json:"log_time,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -226,6 +228,13 @@ func (x *ArchiveRange) GetLast() uint64 {
 func (x *ArchiveRange) GetComplete() int64 {
 	if x != nil {
 		return x.Complete
+	}
+	return 0
+}
+
+func (x *ArchiveRange) GetLogTime() int64 {
+	if x != nil {
+		return x.LogTime
 	}
 	return 0
 }
@@ -385,7 +394,9 @@ type ArchivePosition struct {
 	// has the entry.
 	Missing int64 `protobuf:"varint,6,opt,name=missing,proto3" json:"missing,omitempty"`
 	// No replica has the next entry. The next range starts over.
-	Lost          bool `protobuf:"varint,7,opt,name=lost,proto3" json:"lost,omitempty"`
+	Lost bool `protobuf:"varint,7,opt,name=lost,proto3" json:"lost,omitempty"`
+	// LogMark.time for index. Written from level 5 on.
+	LogTime       int64 `protobuf:"varint,8,opt,name=log_time,json=logTime,proto3" json:"log_time,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -469,6 +480,13 @@ func (x *ArchivePosition) GetLost() bool {
 	return false
 }
 
+func (x *ArchivePosition) GetLogTime() int64 {
+	if x != nil {
+		return x.LogTime
+	}
+	return 0
+}
+
 // ArchiveGap is a period of which some entries were never archived.
 type ArchiveGap struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -544,7 +562,9 @@ type ArchiveState struct {
 	FailedNode string `protobuf:"bytes,5,opt,name=failed_node,json=failedNode,proto3" json:"failed_node,omitempty"`
 	Failure    string `protobuf:"bytes,6,opt,name=failure,proto3" json:"failure,omitempty"`
 	// The time of the chain's last segment for former recipients; 0: they have not changed. Written from level 5 on.
-	Rekeyed       int64 `protobuf:"varint,20,opt,name=rekeyed,proto3" json:"rekeyed,omitempty"`
+	Rekeyed int64 `protobuf:"varint,20,opt,name=rekeyed,proto3" json:"rekeyed,omitempty"`
+	// The chain has entries of a history that the cluster has left, so nothing may continue it.
+	Diverged      bool `protobuf:"varint,7,opt,name=diverged,proto3" json:"diverged,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -628,6 +648,13 @@ func (x *ArchiveState) GetRekeyed() int64 {
 	return 0
 }
 
+func (x *ArchiveState) GetDiverged() bool {
+	if x != nil {
+		return x.Diverged
+	}
+	return false
+}
+
 // ArchiveRequest starts a chain unless there is one, or ends it.
 type ArchiveRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -684,8 +711,13 @@ type CommittedLog struct {
 	Confirmed int64       `protobuf:"varint,4,opt,name=confirmed,proto3" json:"confirmed,omitempty"`
 	Splits    []*LogSplit `protobuf:"bytes,5,rep,name=splits,proto3" json:"splits,omitempty"`
 	// Table.archive, as the replica knows it.
-	Epoch         uint64         `protobuf:"varint,6,opt,name=epoch,proto3" json:"epoch,omitempty"`
-	Limits        *ArchiveLimits `protobuf:"bytes,7,opt,name=limits,proto3" json:"limits,omitempty"`
+	Epoch  uint64         `protobuf:"varint,6,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	Limits *ArchiveLimits `protobuf:"bytes,7,opt,name=limits,proto3" json:"limits,omitempty"`
+	// LogMark.time for applied, and AppliedRow.eras.
+	LogTime int64      `protobuf:"varint,8,opt,name=log_time,json=logTime,proto3" json:"log_time,omitempty"`
+	Eras    []*LogMark `protobuf:"bytes,9,rep,name=eras,proto3" json:"eras,omitempty"`
+	// The cluster's feature level lets the archive store log_time.
+	StoresLogTime bool `protobuf:"varint,10,opt,name=stores_log_time,json=storesLogTime,proto3" json:"stores_log_time,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -769,6 +801,27 @@ func (x *CommittedLog) GetLimits() *ArchiveLimits {
 	return nil
 }
 
+func (x *CommittedLog) GetLogTime() int64 {
+	if x != nil {
+		return x.LogTime
+	}
+	return 0
+}
+
+func (x *CommittedLog) GetEras() []*LogMark {
+	if x != nil {
+		return x.Eras
+	}
+	return nil
+}
+
+func (x *CommittedLog) GetStoresLogTime() bool {
+	if x != nil {
+		return x.StoresLogTime
+	}
+	return false
+}
+
 var File_ringmaster_archive_proto protoreflect.FileDescriptor
 
 const file_ringmaster_archive_proto_rawDesc = "" +
@@ -787,13 +840,14 @@ const file_ringmaster_archive_proto_rawDesc = "" +
 	"\x06erases\x18\b \x01(\bR\x06erases\x121\n" +
 	"\x06limits\x18\t \x01(\v2\x19.ringmaster.ArchiveLimitsR\x06limits\x127\n" +
 	"\bprogress\x18\n" +
-	" \x01(\v2\x1b.ringmaster.ArchiveProgressR\bprogress\"\x80\x01\n" +
+	" \x01(\v2\x1b.ringmaster.ArchiveProgressR\bprogress\"\x9b\x01\n" +
 	"\fArchiveRange\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\x04R\x05group\x12\x14\n" +
 	"\x05count\x18\x02 \x01(\rR\x05count\x12\x14\n" +
 	"\x05after\x18\x03 \x01(\x04R\x05after\x12\x12\n" +
 	"\x04last\x18\x04 \x01(\x04R\x04last\x12\x1a\n" +
-	"\bcomplete\x18\x05 \x01(\x03R\bcomplete\"\x9c\x01\n" +
+	"\bcomplete\x18\x05 \x01(\x03R\bcomplete\x12\x19\n" +
+	"\blog_time\x18\x06 \x01(\x03R\alogTime\"\x9c\x01\n" +
 	"\rArchiveLimits\x12\x1f\n" +
 	"\vevents_kept\x18\x01 \x01(\x04R\n" +
 	"eventsKept\x12\x1b\n" +
@@ -806,7 +860,7 @@ const file_ringmaster_archive_proto_rawDesc = "" +
 	"cluster_id\x18\x01 \x01(\tR\tclusterId\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x129\n" +
 	"\tpositions\x18\x03 \x03(\v2\x1b.ringmaster.ArchivePositionR\tpositions\x12*\n" +
-	"\x04gaps\x18\x04 \x03(\v2\x16.ringmaster.ArchiveGapR\x04gaps\"\xb7\x01\n" +
+	"\x04gaps\x18\x04 \x03(\v2\x16.ringmaster.ArchiveGapR\x04gaps\"\xd2\x01\n" +
 	"\x0fArchivePosition\x12\x14\n" +
 	"\x05first\x18\x01 \x01(\x04R\x05first\x12\x14\n" +
 	"\x05count\x18\x02 \x01(\rR\x05count\x12\x14\n" +
@@ -814,12 +868,13 @@ const file_ringmaster_archive_proto_rawDesc = "" +
 	"\bcomplete\x18\x04 \x01(\x03R\bcomplete\x12\x18\n" +
 	"\asegment\x18\x05 \x01(\x03R\asegment\x12\x18\n" +
 	"\amissing\x18\x06 \x01(\x03R\amissing\x12\x12\n" +
-	"\x04lost\x18\a \x01(\bR\x04lost\"H\n" +
+	"\x04lost\x18\a \x01(\bR\x04lost\x12\x19\n" +
+	"\blog_time\x18\b \x01(\x03R\alogTime\"H\n" +
 	"\n" +
 	"ArchiveGap\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\x04R\x06number\x12\x12\n" +
 	"\x04from\x18\x02 \x01(\x03R\x04from\x12\x0e\n" +
-	"\x02to\x18\x03 \x01(\x03R\x02to\"\xee\x01\n" +
+	"\x02to\x18\x03 \x01(\x03R\x02to\"\x8a\x02\n" +
 	"\fArchiveState\x127\n" +
 	"\bprogress\x18\x01 \x01(\v2\x1b.ringmaster.ArchiveProgressR\bprogress\x12\x1a\n" +
 	"\blocation\x18\x02 \x01(\tR\blocation\x12\x1e\n" +
@@ -830,9 +885,10 @@ const file_ringmaster_archive_proto_rawDesc = "" +
 	"\vfailed_node\x18\x05 \x01(\tR\n" +
 	"failedNode\x12\x18\n" +
 	"\afailure\x18\x06 \x01(\tR\afailure\x12\x18\n" +
-	"\arekeyed\x18\x14 \x01(\x03R\arekeyed\" \n" +
+	"\arekeyed\x18\x14 \x01(\x03R\arekeyed\x12\x1a\n" +
+	"\bdiverged\x18\a \x01(\bR\bdiverged\" \n" +
 	"\x0eArchiveRequest\x12\x0e\n" +
-	"\x02on\x18\x01 \x01(\bR\x02on\"\xe9\x01\n" +
+	"\x02on\x18\x01 \x01(\bR\x02on\"\xd5\x02\n" +
 	"\fCommittedLog\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\x04R\x05group\x12\x14\n" +
 	"\x05count\x18\x02 \x01(\rR\x05count\x12\x18\n" +
@@ -840,7 +896,11 @@ const file_ringmaster_archive_proto_rawDesc = "" +
 	"\tconfirmed\x18\x04 \x01(\x03R\tconfirmed\x12,\n" +
 	"\x06splits\x18\x05 \x03(\v2\x14.ringmaster.LogSplitR\x06splits\x12\x14\n" +
 	"\x05epoch\x18\x06 \x01(\x04R\x05epoch\x121\n" +
-	"\x06limits\x18\a \x01(\v2\x19.ringmaster.ArchiveLimitsR\x06limitsB.Z,github.com/ringmaster/ringmaster/messagesb\x06proto3"
+	"\x06limits\x18\a \x01(\v2\x19.ringmaster.ArchiveLimitsR\x06limits\x12\x19\n" +
+	"\blog_time\x18\b \x01(\x03R\alogTime\x12'\n" +
+	"\x04eras\x18\t \x03(\v2\x13.ringmaster.LogMarkR\x04eras\x12&\n" +
+	"\x0fstores_log_time\x18\n" +
+	" \x01(\bR\rstoresLogTimeB.Z,github.com/ringmaster/ringmaster/messagesb\x06proto3"
 
 var (
 	file_ringmaster_archive_proto_rawDescOnce sync.Once
@@ -866,21 +926,23 @@ var file_ringmaster_archive_proto_goTypes = []any{
 	(*ArchiveRequest)(nil),  // 7: ringmaster.ArchiveRequest
 	(*CommittedLog)(nil),    // 8: ringmaster.CommittedLog
 	(*LogSplit)(nil),        // 9: ringmaster.LogSplit
+	(*LogMark)(nil),         // 10: ringmaster.LogMark
 }
 var file_ringmaster_archive_proto_depIdxs = []int32{
-	1, // 0: ringmaster.ArchiveHeader.ranges:type_name -> ringmaster.ArchiveRange
-	2, // 1: ringmaster.ArchiveHeader.limits:type_name -> ringmaster.ArchiveLimits
-	3, // 2: ringmaster.ArchiveHeader.progress:type_name -> ringmaster.ArchiveProgress
-	4, // 3: ringmaster.ArchiveProgress.positions:type_name -> ringmaster.ArchivePosition
-	5, // 4: ringmaster.ArchiveProgress.gaps:type_name -> ringmaster.ArchiveGap
-	3, // 5: ringmaster.ArchiveState.progress:type_name -> ringmaster.ArchiveProgress
-	9, // 6: ringmaster.CommittedLog.splits:type_name -> ringmaster.LogSplit
-	2, // 7: ringmaster.CommittedLog.limits:type_name -> ringmaster.ArchiveLimits
-	8, // [8:8] is the sub-list for method output_type
-	8, // [8:8] is the sub-list for method input_type
-	8, // [8:8] is the sub-list for extension type_name
-	8, // [8:8] is the sub-list for extension extendee
-	0, // [0:8] is the sub-list for field type_name
+	1,  // 0: ringmaster.ArchiveHeader.ranges:type_name -> ringmaster.ArchiveRange
+	2,  // 1: ringmaster.ArchiveHeader.limits:type_name -> ringmaster.ArchiveLimits
+	3,  // 2: ringmaster.ArchiveHeader.progress:type_name -> ringmaster.ArchiveProgress
+	4,  // 3: ringmaster.ArchiveProgress.positions:type_name -> ringmaster.ArchivePosition
+	5,  // 4: ringmaster.ArchiveProgress.gaps:type_name -> ringmaster.ArchiveGap
+	3,  // 5: ringmaster.ArchiveState.progress:type_name -> ringmaster.ArchiveProgress
+	9,  // 6: ringmaster.CommittedLog.splits:type_name -> ringmaster.LogSplit
+	2,  // 7: ringmaster.CommittedLog.limits:type_name -> ringmaster.ArchiveLimits
+	10, // 8: ringmaster.CommittedLog.eras:type_name -> ringmaster.LogMark
+	9,  // [9:9] is the sub-list for method output_type
+	9,  // [9:9] is the sub-list for method input_type
+	9,  // [9:9] is the sub-list for extension type_name
+	9,  // [9:9] is the sub-list for extension extendee
+	0,  // [0:9] is the sub-list for field type_name
 }
 
 func init() { file_ringmaster_archive_proto_init() }

@@ -1833,7 +1833,9 @@ type WatchEvents struct {
 	// Limits the size of the answer's events; 0: the partition's limit.
 	MaxBytes uint32 `protobuf:"varint,70,opt,name=max_bytes,json=maxBytes,proto3" json:"max_bytes,omitempty"`
 	// The limit also applies to the first event, so the answer may have none.
-	Strict        bool `protobuf:"varint,71,opt,name=strict,proto3" json:"strict,omitempty"`
+	Strict bool `protobuf:"varint,71,opt,name=strict,proto3" json:"strict,omitempty"`
+	// The log_time that came with after. If the log has gone back since, the answer is a gap.
+	LogTime       int64 `protobuf:"varint,190,opt,name=log_time,json=logTime,proto3" json:"log_time,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1931,6 +1933,13 @@ func (x *WatchEvents) GetStrict() bool {
 	return false
 }
 
+func (x *WatchEvents) GetLogTime() int64 {
+	if x != nil {
+		return x.LogTime
+	}
+	return 0
+}
+
 // EventPosition is the position of an event within its partition.
 type EventPosition struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1995,7 +2004,9 @@ type EventList struct {
 	// With WatchEvents.count_passed: the number of other events before next.
 	Passed uint64 `protobuf:"varint,55,opt,name=passed,proto3" json:"passed,omitempty"`
 	// The size of the next event, if the answer had no room for it.
-	NextBytes     uint32 `protobuf:"varint,70,opt,name=next_bytes,json=nextBytes,proto3" json:"next_bytes,omitempty"`
+	NextBytes uint32 `protobuf:"varint,70,opt,name=next_bytes,json=nextBytes,proto3" json:"next_bytes,omitempty"`
+	// LogMark.time for next. Set from level 5 on.
+	LogTime       int64 `protobuf:"varint,190,opt,name=log_time,json=logTime,proto3" json:"log_time,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2065,11 +2076,20 @@ func (x *EventList) GetNextBytes() uint32 {
 	return 0
 }
 
+func (x *EventList) GetLogTime() int64 {
+	if x != nil {
+		return x.LogTime
+	}
+	return 0
+}
+
 // Event is one event with its position.
 type Event struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Position      *EventPosition         `protobuf:"bytes,1,opt,name=position,proto3" json:"position,omitempty"`
-	Event         *EventRow              `protobuf:"bytes,2,opt,name=event,proto3" json:"event,omitempty"`
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Position *EventPosition         `protobuf:"bytes,1,opt,name=position,proto3" json:"position,omitempty"`
+	Event    *EventRow              `protobuf:"bytes,2,opt,name=event,proto3" json:"event,omitempty"`
+	// LogMark.time for position. Set from level 5 on.
+	LogTime       int64 `protobuf:"varint,190,opt,name=log_time,json=logTime,proto3" json:"log_time,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2116,6 +2136,13 @@ func (x *Event) GetEvent() *EventRow {
 		return x.Event
 	}
 	return nil
+}
+
+func (x *Event) GetLogTime() int64 {
+	if x != nil {
+		return x.LogTime
+	}
+	return 0
 }
 
 // AskOutcome requests the outcome of a request. An unknown request is fenced first: it
@@ -5791,7 +5818,7 @@ const file_wire_proto_rawDesc = "" +
 	"BucketSize\x12\x16\n" +
 	"\x06bucket\x18\x01 \x01(\tR\x06bucket\x12\x18\n" +
 	"\aentries\x18\x02 \x01(\x04R\aentries\x12\x12\n" +
-	"\x04more\x18\x03 \x01(\bR\x04more\"\x86\x02\n" +
+	"\x04more\x18\x03 \x01(\bR\x04more\"\xa2\x02\n" +
 	"\vWatchEvents\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12/\n" +
@@ -5801,20 +5828,23 @@ const file_wire_proto_rawDesc = "" +
 	"\bfrom_now\x18\x06 \x01(\bR\afromNow\x12!\n" +
 	"\fcount_passed\x187 \x01(\bR\vcountPassed\x12\x1b\n" +
 	"\tmax_bytes\x18F \x01(\rR\bmaxBytes\x12\x16\n" +
-	"\x06strict\x18G \x01(\bR\x06strict\"=\n" +
+	"\x06strict\x18G \x01(\bR\x06strict\x12\x1a\n" +
+	"\blog_time\x18\xbe\x01 \x01(\x03R\alogTime\"=\n" +
 	"\rEventPosition\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x16\n" +
-	"\x06number\x18\x02 \x01(\rR\x06number\"\xae\x01\n" +
+	"\x06number\x18\x02 \x01(\rR\x06number\"\xca\x01\n" +
 	"\tEventList\x12)\n" +
 	"\x06events\x18\x01 \x03(\v2\x11.ringmaster.EventR\x06events\x12-\n" +
 	"\x04next\x18\x02 \x01(\v2\x19.ringmaster.EventPositionR\x04next\x12\x10\n" +
 	"\x03gap\x18\x03 \x01(\bR\x03gap\x12\x16\n" +
 	"\x06passed\x187 \x01(\x04R\x06passed\x12\x1d\n" +
 	"\n" +
-	"next_bytes\x18F \x01(\rR\tnextBytes\"j\n" +
+	"next_bytes\x18F \x01(\rR\tnextBytes\x12\x1a\n" +
+	"\blog_time\x18\xbe\x01 \x01(\x03R\alogTime\"\x86\x01\n" +
 	"\x05Event\x125\n" +
 	"\bposition\x18\x01 \x01(\v2\x19.ringmaster.EventPositionR\bposition\x12*\n" +
-	"\x05event\x18\x02 \x01(\v2\x14.ringmaster.EventRowR\x05event\"q\n" +
+	"\x05event\x18\x02 \x01(\v2\x14.ringmaster.EventRowR\x05event\x12\x1a\n" +
+	"\blog_time\x18\xbe\x01 \x01(\x03R\alogTime\"q\n" +
 	"\n" +
 	"AskOutcome\x12/\n" +
 	"\arequest\x18\x01 \x01(\v2\x15.ringmaster.RequestIDR\arequest\x12\x15\n" +

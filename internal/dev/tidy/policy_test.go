@@ -23,7 +23,7 @@ type layer struct {
 var layers = []layer{
 	{name: "protocol", deterministic: true, packages: []string{
 		"messages/...", "actors/cron", "actors/index", "actors/internal/library",
-		"internal/protocol", "internal/attempt", "internal/backoff", "internal/crashes", "internal/english",
+		"internal/protocol", "internal/attempt", "internal/backoff", "internal/crashes", "internal/english", "internal/history",
 	}},
 	{name: "behaviors", deterministic: true, packages: []string{"actors"}},
 	{name: "libraries", deterministic: true, packages: []string{
