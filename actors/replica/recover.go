@@ -82,7 +82,7 @@ func (h *loopHost) recoverAlone(row *messages.ReplicaRow, m *messages.RecoverCop
 }
 
 // lostAtomicMax exceeds the numbers that the transactions in a group's lost entries can have reserved. Other groups
-// remember these numbers.
+// remember these numbers. From level 5 on, every master skips them; see package history.
 const lostAtomicMax = 1 << 40
 
 // recovery is the write that makes a replica the only voter.
@@ -119,7 +119,9 @@ func (h *loopHost) recovery(row *messages.ReplicaRow, m *messages.RecoverCopy) (
 	applied.Peers, applied.TableEpoch = self, max(applied.GetTableEpoch(), m.GetEpoch())
 	if h.node.WritesLevel4() {
 		applied.RecoveredIndex = lastIndex
-		applied.LastAtomic += lostAtomicMax
+		if !h.node.WritesLevel5() {
+			applied.LastAtomic += lostAtomicMax
+		}
 	}
 	from, to := rows.GroupSpan(rows.NextGeneration(applied.GetGeneration()), p, rows.Count(applied))
 	term := max(hs.GetTerm()+1, m.GetTerm())

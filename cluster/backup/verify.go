@@ -9,6 +9,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/internal/history"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -62,6 +63,8 @@ type verification struct {
 	streams map[route]*messages.SessionRow
 	// emptied are the partitions that once lost their data, and with it sends.
 	emptied map[uint64]bool
+	// recovered are the partitions that once lost the end of their log, with what it had sent and received.
+	recovered map[uint64]bool
 }
 
 // Verify checks every row of a backup: it must be readable and in the right partition. All
@@ -71,7 +74,7 @@ type verification struct {
 func Verify(s Source) (*Report, error) {
 	v := &verification{
 		report: &Report{Problems: []string{}, Lost: s.Manifest().GetLost(), Skipped: s.Manifest().GetSkipped()},
-		count:  s.Manifest().GetTable().GetPartitionCount(), emptied: map[uint64]bool{},
+		count:  s.Manifest().GetTable().GetPartitionCount(), emptied: map[uint64]bool{}, recovered: map[uint64]bool{},
 		newest: map[route]uint64{}, waiting: map[route][]uint64{}, streams: map[route]*messages.SessionRow{},
 	}
 	for p := range uint64(v.count) + 1 {
@@ -125,6 +128,7 @@ func (v *verification) partition(s Source, p uint64) error {
 		v.report.problem("partition %d: has task %d, but the newest one is %d", p, lastTask, applied.GetLastWork())
 	}
 	v.emptied[p] = rows.WasEmptied(applied)
+	v.recovered[p] = applied.GetRecoveredIndex() > 0
 	for _, d := range applied.GetLastSends() {
 		v.newest[route{p, d.GetPartition()}] = d.GetSequence()
 	}
@@ -203,7 +207,7 @@ func (v *verification) route(r route) {
 		top = max(top, a.GetSequence())
 	}
 	low := max(stream.GetLowWater(), 1)
-	if got := max(top, low-1); got > newest {
+	if got := max(top, low-1); got > newest && !v.recovered[r.from] {
 		v.report.problem("partition %d received send %d of partition %d, which had sent %d: their states are from different times",
 			r.to, got, r.from, newest)
 		return
@@ -218,18 +222,18 @@ func (v *verification) route(r route) {
 		if n < low || received[n] {
 			v.report.Arrived++
 		}
-		next = v.arrived(r, received, next, n)
+		next = v.arrived(r, received, max(next, history.RunStart(n)), n)
 		if n >= next {
 			next = n + 1
 		}
 	}
-	v.arrived(r, received, next, newest+1)
+	v.arrived(r, received, max(next, history.RunStart(newest)), newest+1)
 }
 
 // arrived checks that the sends from next up to, but not including, until were received. It
 // returns the first number that it did not check.
 func (v *verification) arrived(r route, received map[uint64]bool, next, until uint64) uint64 {
-	if v.emptied[r.from] || v.emptied[r.to] {
+	if v.emptied[r.from] || v.emptied[r.to] || v.recovered[r.to] {
 		return until
 	}
 	for ; next < until; next++ {

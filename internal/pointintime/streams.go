@@ -39,8 +39,12 @@ func (all streams) wasSent(group uint64, t *messages.Turn) bool {
 // wereReceived reports whether the sends that an entry reports as delivered were received.
 func (all streams) wereReceived(group uint64, delivered []*messages.Delivered) bool {
 	for _, d := range delivered {
-		if all.of(group+uint64(d.GetOffset()), d.GetPartition()).received < d.GetSequence() {
-			return false
+		s := all.of(group+uint64(d.GetOffset()), d.GetPartition())
+		// Sends after a gap in the numbers stay early until a low-water mark passes the gap.
+		for n := max(d.GetFrom(), s.received+1); n <= d.GetSequence(); n++ {
+			if !s.early[n] {
+				return false
+			}
 		}
 	}
 	return true
@@ -61,7 +65,7 @@ func (all streams) record(group uint64, e *messages.Entry) {
 	}
 }
 
-// receiveBelow takes a low-water mark. It skips numbers only after a partition was lost.
+// receiveBelow takes a low-water mark. It skips the gaps between masters, and the sends that a recovery lost.
 func (s *stream) receiveBelow(lowWater uint64) {
 	if lowWater > s.received+1 {
 		s.received = lowWater - 2

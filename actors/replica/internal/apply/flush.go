@@ -190,6 +190,9 @@ func (s *State) Build(term uint64) []rows.Op {
 	}
 	s.Base = c.next
 	s.Base.Index, s.Base.Term = index, term
+	if s.env.WritesLevel5() {
+		s.Base.Eras = s.Eras
+	}
 	return ops
 }
 

@@ -253,6 +253,9 @@ func (c *changes) restoreApplied(a *messages.AppliedRow) {
 	c.next.Turns += a.GetTurns()
 	c.next.LastWork = max(c.next.GetLastWork(), a.GetLastWork())
 	c.group.next.LastAtomic = max(c.group.next.GetLastAtomic(), a.GetLastAtomic())
+	if a.GetRecoveredIndex() > 0 { // later backups still lack the sends that the recovery lost
+		c.group.next.RecoveredIndex = max(c.group.next.GetRecoveredIndex(), 1)
+	}
 	for _, d := range a.GetLastSends() {
 		c.sends[d.GetPartition()] = max(c.sends[d.GetPartition()], d.GetSequence())
 	}

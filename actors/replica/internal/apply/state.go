@@ -30,6 +30,8 @@ type State struct {
 	Stored uint64
 	// EffectsAt is the steady clock's time when the newest effects were applied.
 	EffectsAt int64
+	// Eras marks the first entries of the newest masterships. The list is replaced, never changed.
+	Eras []*messages.LogMark
 
 	env     *shared.Env
 	buffers *Buffers
@@ -63,7 +65,7 @@ func New(env *shared.Env, buffers *Buffers) *State { return &State{env: env, buf
 func (s *State) Reset(base *messages.AppliedRow) {
 	*s = State{
 		Unwritten: Unwritten{Applied: base.GetIndex()}, Base: base, Stored: base.GetIndex(), EffectsAt: s.env.Cfg.Steady(),
-		env: s.env, buffers: s.buffers, served: rows.Count(base), usage: s.usage,
+		Eras: base.GetEras(), env: s.env, buffers: s.buffers, served: rows.Count(base), usage: s.usage,
 	}
 	s.partitions = newPartitions(s.env, base, &s.Unwritten)
 }
@@ -76,6 +78,7 @@ func (s *State) Add(term uint64, data []byte, decoded *messages.Entry) (restores
 	s.progress.bytes += EntrySize(data)
 	s.progress.unfolded += EntrySize(data)
 	s.EffectsAt = s.env.Cfg.Steady()
+	s.noteEra(e)
 	return s.noteRestore(e), s.noteSplit(e)
 }
 

@@ -27,7 +27,7 @@ import (
 // A slow commit therefore makes the next batch larger, not the next turn later.
 //
 // Running ahead makes each batch depend on all earlier batches: a turn may have read their states, a delta
-// applies only to the version before it, and sends are numbered without gaps. Three rules make that safe:
+// applies only to the version before it, and a master numbers its sends without gaps. Three rules make that safe:
 //
 //  1. Batches enter the log in the order of their creation. Raft commits a prefix of the log, so a batch never
 //     commits without the batches that it depends on.

@@ -60,9 +60,9 @@ func (o *Outbox) pump(st *stream) bool {
 		return true
 	}
 	inWindow := st.sends
-	if n := st.done + st.window(&o.env.Cfg.Limits); len(inWindow) > 0 && inWindow[len(inWindow)-1].send.GetSequence() > n {
+	if n := st.window(&o.env.Cfg.Limits); uint64(len(inWindow)) > n {
 		o.env.Reached("the window of a stream was full")
-		inWindow = inWindow[:n-st.done]
+		inWindow = inWindow[:n]
 	}
 	first, _ := slices.BinarySearchFunc(inWindow, st.lastTried+1, func(s *outgoingSend, n uint64) int {
 		return cmp.Compare(s.send.GetSequence(), n)
@@ -205,13 +205,16 @@ func (o *Outbox) attemptEnded(st *stream, s *outgoingSend, reply *messages.Reply
 	if st.inFlightTo[to] <= 0 {
 		delete(st.inFlightTo, to)
 	}
+	if o.numberReused(st, s, reply) {
+		reply = numberReusedReply()
+	}
 	if failing.Fails(reply) {
 		o.attemptFailed(st, s, reply)
 		return
 	}
 	switch reply.GetCode() {
 	case messages.Code_CODE_OK, messages.Code_CODE_REJECTED, messages.Code_CODE_SESSION_EXPIRED:
-		// A number expires only after this partition has reported it as delivered.
+		// An expired number is that of a send which an earlier master has delivered.
 		if o.env.Observed() {
 			o.env.Observe(shared.EventDeliver, s.send.GetSequence(), to.String(), reply.GetCode().String())
 		}

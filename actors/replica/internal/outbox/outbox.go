@@ -6,9 +6,10 @@
 // A committed send takes effect once, and sends between the same two actors take effect in order. A slow or
 // full receiver delays only its own sends.
 //
-// The sends from one partition to another are a stream, numbered without gaps in the order of the log. The
-// receiver treats the stream as a session, so it recognizes a repeated delivery. Several sends are in flight
-// at a time; the type [Outbox] explains how they stay in order.
+// The sends from one partition to another are a stream, numbered in the order of the log. The numbers of one
+// master are consecutive, and the next master starts with a gap; see package history. The receiver treats the
+// stream as a session, so it recognizes a repeated delivery. Several sends are in flight at a time; the type
+// [Outbox] explains how they stay in order.
 //
 // # Order
 //
@@ -57,7 +58,7 @@ import (
 //
 // For each stream st, whose own invariants are at its type:
 //
-//	st.done + len(st.sends) <= next[st.id]   the difference is the number of uncommitted sends
+//	st.done + len(st.sends) <= next[st.id]   the difference is the uncommitted sends and the gaps
 //	count == sum of st.undelivered == sum of waiting
 //	st.done > st.reported implies delivered[st.id]
 //	st.throttled == (st is in throttled)
@@ -70,6 +71,9 @@ type Outbox struct {
 	// with sends whose delivery is not logged yet.
 	next    map[streamID]uint64
 	streams map[streamID]*stream
+	// firstOwn maps each stream to the first number that this outbox gave it. era is the time of the first of all.
+	firstOwn map[streamID]uint64
+	era      int64
 	// waiting counts the undelivered sends of each actor.
 	waiting map[actors.ActorID]int
 	// delivered marks the streams whose newest delivery is not in an entry yet.
@@ -96,7 +100,7 @@ type Outbox struct {
 // New returns an empty outbox.
 func New(env *shared.Env, state *apply.State, failures *failing.List) *Outbox {
 	return &Outbox{
-		env: env, state: state, failing: failures,
+		env: env, state: state, failing: failures, firstOwn: map[streamID]uint64{},
 		next: map[streamID]uint64{}, streams: map[streamID]*stream{}, waiting: map[actors.ActorID]int{},
 		delivered: map[streamID]bool{}, ready: map[streamID]bool{}, quota: env.NewQuota(),
 	}
@@ -104,16 +108,6 @@ func New(env *shared.Env, state *apply.State, failures *failing.List) *Outbox {
 
 // Close makes the outbox ignore the replies to its attempts in flight.
 func (o *Outbox) Close() { o.closed = true }
-
-// Number assigns the sends of a turn to streams.
-func (o *Outbox) Number(from uint32, sends []*messages.Send) {
-	for _, s := range sends {
-		s.Partition = o.env.Cfg.PartitionOf(s.GetKind(), s.GetKey())
-		id := streamID{from, s.GetPartition()}
-		o.next[id]++
-		s.Sequence = o.next[id]
-	}
-}
 
 // Load reads the undelivered sends from the store.
 func (o *Outbox) Load(pt *apply.Partition) error {
@@ -162,7 +156,7 @@ func (o *Outbox) Recall(e *messages.Entry, index uint64) {
 
 // logged records that the log has the deliveries of a stream up to a number.
 func (o *Outbox) logged(st *stream, sequence uint64) {
-	st.reported = max(st.reported, sequence)
+	st.reported, st.beforeGap = max(st.reported, sequence), nil
 	if len(st.sends) == 0 {
 		delete(o.streams, st.id)
 	}
@@ -269,9 +263,7 @@ func (o *Outbox) noteDelivered(id streamID) {
 func (o *Outbox) ReportDelivered(e *messages.Entry) {
 	for _, p := range sortedStreams(o.delivered) {
 		if st := o.streams[p]; st != nil && st.done > st.reported {
-			e.Delivered = append(e.Delivered, &messages.Delivered{
-				Offset: p.from, Partition: p.to, Sequence: st.done, From: st.reported + 1,
-			})
+			e.Delivered = append(append(e.Delivered, st.beforeGap...), st.unreported())
 			o.logged(st, st.done)
 		}
 	}

@@ -28,18 +28,20 @@ func sortedStreams[V any](m map[streamID]V) []streamID {
 // stream holds the committed sends from one partition to another, from the oldest undelivered send on.
 //
 //	reported <= done
-//	sends[i].send.Sequence == done + 1 + i
+//	sends[i].send.Sequence >= done + 1 + i   greater after a gap between two masters
 //	!sends[0].delivered
 //	undelivered == number of s in sends with !s.delivered
 //	inFlight == sum of inFlightTo <= Limits.SendWindow
 //	inFlightTo[actor] <= Limits.SendsToOne
-//	s.send.Sequence <= done + window()   when an attempt of s starts
+//	i < window()   when an attempt of sends[i] starts
 type stream struct {
 	id    streamID
 	sends []*outgoingSend
 	// done is the number up to which all sends are delivered. reported is the value of done in the newest entry.
 	done, reported uint64
-	undelivered    uint64
+	// beforeGap has the unreported deliveries before a gap in the numbers. reported is then the end of that gap.
+	beforeGap   []*messages.Delivered
+	undelivered uint64
 	// inFlight counts the attempts without an answer. rejected is the size of the rejections that the receiver
 	// keeps until done passes them.
 	inFlight, rejected int
@@ -99,9 +101,25 @@ func (s *outgoingSend) pair() pair {
 // trim forgets the delivered sends at the head.
 func (st *stream) trim() {
 	for len(st.sends) > 0 && st.sends[0].delivered {
-		st.done = st.sends[0].send.GetSequence()
+		st.advance(st.sends[0].send.GetSequence())
 		st.rejected -= st.sends[0].rejected
 		st.sends[0] = nil
 		st.sends = st.sends[1:]
 	}
+}
+
+// advance moves done to the next send.
+func (st *stream) advance(sequence uint64) {
+	if sequence > st.done+1 {
+		if st.done > st.reported {
+			st.beforeGap = append(st.beforeGap, st.unreported())
+		}
+		st.reported = sequence - 1
+	}
+	st.done = sequence
+}
+
+// unreported returns the deliveries after reported, whose numbers are consecutive.
+func (st *stream) unreported() *messages.Delivered {
+	return &messages.Delivered{Offset: st.id.from, Partition: st.id.to, From: st.reported + 1, Sequence: st.done}
 }

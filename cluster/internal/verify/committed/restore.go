@@ -2,6 +2,7 @@ package committed
 
 import (
 	"bytes"
+	"maps"
 	"slices"
 
 	"google.golang.org/protobuf/proto"
@@ -63,15 +64,13 @@ func (l *Log) Expect(b Backup) (keys map[string][]string) {
 
 // streamOf creates a stream of which only the sends are known that the sender still has.
 func streamOf(id streamID, newest uint64, waiting map[uint64]*messages.Send, got *messages.SessionRow) *sendStream {
-	st := &sendStream{queues: map[[2]actors.ActorID][]*sendRecord{}, delivered: newest - uint64(len(waiting))}
-	for n := uint64(1); n <= newest; n++ {
+	st := &sendStream{queues: map[[2]actors.ActorID][]*sendRecord{}, newest: newest}
+	for _, n := range slices.Sorted(maps.Keys(waiting)) {
 		s := &sendRecord{by: &Turn{Entry: &Entry{Partition: id.from}, Message: &messages.Turn{}}, send: waiting[n]}
-		st.sends = append(st.sends, s)
-		taken := s.send == nil || n < got.GetLowWater() ||
+		st.add(s)
+		taken := n < got.GetLowWater() ||
 			slices.ContainsFunc(got.GetAnswers(), func(a *messages.Answer) bool { return a.GetSequence() == n })
-		if s.send != nil {
-			s.by.Actor = actors.ActorID{Kind: s.send.GetFromKind(), Key: s.send.GetFromKey()}
-		}
+		s.by.Actor = actors.ActorID{Kind: s.send.GetFromKind(), Key: s.send.GetFromKey()}
 		if taken {
 			s.taken = s.by
 			continue

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/internal/history"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -18,11 +19,28 @@ type streamID struct{ from, to uint64 }
 // sendStream is the sequence of sends from one partition to another.
 type sendStream struct {
 	sends []*sendRecord
-	// delivered is the number up to which the sender's log confirms delivery.
-	delivered uint64
+	// numbers are those of sends. newest may belong to a send that only a backup's original cluster knew.
+	numbers []uint64
+	newest  uint64
+	// delivered counts the sends whose delivery the sender's log confirms.
+	delivered int
 	// queues hold the undelivered sends of each pair of actors.
 	queues map[[2]actors.ActorID][]*sendRecord
 	open   int
+}
+
+func (st *sendStream) add(s *sendRecord) {
+	st.sends = append(st.sends, s)
+	st.numbers = append(st.numbers, s.send.GetSequence())
+	st.newest = max(st.newest, s.send.GetSequence())
+}
+
+// find returns the index of a number in sends. st may be nil.
+func (st *sendStream) find(number uint64) (int, bool) {
+	if st == nil {
+		return 0, false
+	}
+	return slices.BinarySearch(st.numbers, number)
 }
 
 // sendRecord is one committed send.
@@ -38,7 +56,7 @@ func (r *Turn) Place() string {
 		r.number, cmp.Or(r.Message.GetPrepared().GetTurn(), r.Message).GetMethod(), r.Actor, r.Index, r.Term, r.Partition)
 }
 
-// sent records a committed send. The numbers of a stream have no gaps.
+// sent records a committed send. The numbers of a stream have no gaps within an era.
 func (l *Log) sent(r *Turn, s *messages.Send) {
 	id := streamID{r.Partition, s.GetPartition()}
 	st := l.streams[id]
@@ -46,14 +64,14 @@ func (l *Log) sent(r *Turn, s *messages.Send) {
 		st = &sendStream{queues: map[[2]actors.ActorID][]*sendRecord{}}
 		l.streams[id] = st
 	}
-	if want := uint64(len(st.sends)) + 1; s.GetSequence() != want {
+	if !history.Follows(st.newest, s.GetSequence()) {
 		l.World.Violate("sends are numbered without gaps", "%s makes number %d to partition %d; it has to be %d",
-			r.Place(), s.GetSequence(), s.GetPartition(), want)
+			r.Place(), s.GetSequence(), s.GetPartition(), st.newest+1)
 		return
 	}
 	l.sends++
 	rec := &sendRecord{by: r, send: s}
-	st.sends = append(st.sends, rec)
+	st.add(rec)
 	pair := rec.pair()
 	st.queues[pair] = append(st.queues[pair], rec)
 	st.open++
@@ -72,12 +90,13 @@ func (l *Log) delivery(r *Turn, d *messages.Delivery) {
 		return // a restore into other partitions has dropped the send
 	}
 	st := l.streams[streamID{d.GetSource(), r.Partition}]
-	if st == nil || d.GetSequence() == 0 || d.GetSequence() > uint64(len(st.sends)) {
+	i, found := st.find(d.GetSequence())
+	if !found {
 		l.World.Violate("nothing is delivered that was not sent",
 			"%s takes send %d of partition %d, which is not committed", r.Place(), d.GetSequence(), d.GetSource())
 		return
 	}
-	s := st.sends[d.GetSequence()-1]
+	s := st.sends[i]
 	pair := s.pair()
 	if r.Actor != pair[1] || d.GetFromKind() != pair[0].Kind ||
 		d.GetFromKey() != pair[0].Key || r.Method != "" && r.Method != s.send.GetMethod() {
@@ -184,18 +203,19 @@ func (r *Turn) handled() *messages.Turn {
 // markDelivered checks that the sender's log forgets only delivered sends.
 func (l *Log) markDelivered(e *Entry, d *messages.Delivered) {
 	st := l.streams[streamID{e.Partition, d.GetPartition()}]
-	if st == nil || d.GetSequence() > uint64(len(st.sends)) {
+	last, found := st.find(d.GetSequence())
+	if !found {
 		l.World.Violate("only what was sent is delivered", "entry %d of partition %d marks send %d to partition %d as delivered",
 			e.Index, e.Partition, d.GetSequence(), d.GetPartition())
 		return
 	}
-	for n := st.delivered + 1; n <= d.GetSequence(); n++ {
-		if st.sends[n-1].taken == nil {
+	for i := st.delivered; i <= last; i++ {
+		if st.sends[i].taken == nil {
 			l.World.Violate("no send is lost", "entry %d of partition %d marks send %d to partition %d as delivered, but it is not",
-				e.Index, e.Partition, n, d.GetPartition())
+				e.Index, e.Partition, st.numbers[i], d.GetPartition())
 		}
 	}
-	st.delivered = max(st.delivered, d.GetSequence())
+	st.delivered = max(st.delivered, last+1)
 }
 
 // openSends describes an undelivered send; "" if there is none.

@@ -186,7 +186,10 @@ func (s *Stream) forget(t TurnState) {
 	id := t.Message.GetRequest()
 	delete(s.asked, requestKey{t.Partition, string(id.GetClient()), id.GetSequence()})
 	if d := t.Message.GetCause().GetDelivery(); d != nil && t.request != nil {
-		s.streams[streamID{d.GetSource(), t.Partition}].sends[d.GetSequence()-1] = s.oldSend
+		st := s.streams[streamID{d.GetSource(), t.Partition}]
+		if i, found := st.find(d.GetSequence()); found {
+			st.sends[i] = s.oldSend
+		}
 	}
 	t.Origin, t.request, t.task, t.lock = nil, nil, nil, nil // otherwise a periodic timer keeps all its turns reachable
 	if len(s.timers[t.Actor]) == 0 {

@@ -1,0 +1,85 @@
+package outbox
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/failing"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// receiver is the partition of all sends.
+const receiver = 2
+
+// newMaster returns an outbox whose log has the undelivered sends with these numbers.
+func newMaster(level uint32, base *messages.AppliedRow, undelivered ...uint64) *Outbox {
+	env := shared.NewEnv(shared.NewNode(shared.Config{
+		Clock:       func() int64 { return 1e18 },
+		Table:       func() *messages.Table { return &messages.Table{Level: level} },
+		PartitionOf: func(string, string) uint64 { return receiver },
+	}), 1, 1)
+	env.Woken = true // no actor takes a wakeup
+	state := apply.New(env, &apply.Buffers{})
+	state.Reset(base)
+	o := New(env, state, failing.NewList(env, state, nil))
+	for _, n := range undelivered {
+		turn := &messages.Turn{Sends: []*messages.Send{{Partition: receiver, Sequence: n}}}
+		o.Recall(&messages.Entry{Turns: []*messages.Turn{turn}}, 1)
+	}
+	return o
+}
+
+func (o *Outbox) commitSend() uint64 {
+	turn := &messages.Turn{Sends: []*messages.Send{{}}}
+	o.Number(0, turn.GetSends())
+	o.Committed(turn, 2)
+	return turn.GetSends()[0].GetSequence()
+}
+
+// answerAll answers every undelivered send, and returns the ranges that the next entry reports.
+func (o *Outbox) answerAll(code messages.Code) (reported [][2]uint64) {
+	st, entry := o.streams[streamID{0, receiver}], &messages.Entry{}
+	for _, s := range slices.Clone(st.sends) {
+		o.attemptEnded(st, s, &messages.Reply{Code: code})
+	}
+	o.ReportDelivered(entry)
+	for _, d := range entry.GetDelivered() {
+		reported = append(reported, [2]uint64{d.GetFrom(), d.GetSequence()})
+	}
+	return reported
+}
+
+func TestReportsLeaveOutTheGap(t *testing.T) {
+	o := newMaster(ring.Level5, &messages.AppliedRow{}, 7, 8)
+	first, second := o.commitSend(), o.commitSend()
+	if got, want := o.answerAll(messages.Code_CODE_OK), [][2]uint64{{7, 8}, {first, second}}; !slices.Equal(got, want) || !o.Idle() {
+		t.Errorf("the entry reports %v, want %v", got, want)
+	}
+}
+
+func TestReusedNumberIsNotCountedAsDelivered(t *testing.T) {
+	o := newMaster(ring.Level4, &messages.AppliedRow{}, 7, 8)
+	o.commitSend()
+	if got, want := o.answerAll(messages.Code_CODE_SESSION_EXPIRED), [][2]uint64{{7, 8}}; !slices.Equal(got, want) {
+		t.Fatalf("the entry reports %v, want %v", got, want)
+	}
+	if o.streams[streamID{0, receiver}].sends[0].failure.Reason() == "" {
+		t.Error("the new send is not failing")
+	}
+}
+
+func TestNoGapBetweenStoredSendsBelowLevel5(t *testing.T) {
+	recovered := &messages.AppliedRow{RecoveredIndex: 5}
+	if got := newMaster(ring.Level4, recovered, 7).commitSend(); got != 8 {
+		t.Errorf("send %d follows the stored send 7", got)
+	}
+	if got := newMaster(ring.Level4, &messages.AppliedRow{}).commitSend(); got != 1 {
+		t.Errorf("without a recovery, the first send has the number %d", got)
+	}
+	if got := newMaster(ring.Level4, recovered).commitSend(); got < 1<<40 {
+		t.Errorf("after a recovery, the first send has the number %d", got)
+	}
+}
