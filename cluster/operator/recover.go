@@ -54,6 +54,10 @@ func (o *Operator) Recover(ctx context.Context, confirm string) (*RecoverPlan, e
 	return p, o.updateTable(ctx, p, recovered)
 }
 
+// lostTermsMax exceeds the elections that the remaining replicas can have missed. Nodes without a replica remember those
+// terms, and would ignore a master with a lower one.
+const lostTermsMax = 1000
+
 // recoverReplica makes the most complete replica of a partition the only voter.
 func (o *Operator) recoverReplica(ctx context.Context, p *RecoverPlan, r *PartitionRecovery) error {
 	best := r.Best()
@@ -71,7 +75,7 @@ func (o *Operator) recoverReplica(ctx context.Context, p *RecoverPlan, r *Partit
 		LastTerm: best.GetLastTerm(), LastIndex: best.GetLastIndex(), Epoch: p.epoch, Others: new(uint32(last - r.Partition)),
 	}
 	for _, c := range r.Copies {
-		m.Term = max(m.GetTerm(), c.GetTerm()+1)
+		m.Term = max(m.GetTerm(), c.GetTerm()+lostTermsMax)
 	}
 	response := &messages.RecoverDone{}
 	if err := o.call(ctx, http.MethodPost, p.addresses[best.GetNodeId()], apitypes.RecoverCopyPath, m, response); err != nil {
