@@ -428,3 +428,14 @@ func TestRefusalAfterLostAttempt(t *testing.T) {
 		}
 	}
 }
+
+func TestSeenIndexFollowsALogThatWentBack(t *testing.T) {
+	c := &Client{ready: make(chan struct{})}
+	c.learnPartitions(&messages.Route{PartitionCount: 1})
+	for _, reply := range []struct{ index, minIndex, want uint64 }{{90, 0, 90}, {80, 70, 90}, {20, 90, 20}, {25, 0, 25}, {21, 90, 25}} {
+		c.sawIndex(1, reply.index, reply.minIndex)
+		if got := (*c.seen.Load())[1].Load(); got != reply.want {
+			t.Errorf("after %+v, the client has seen %d", reply, got)
+		}
+	}
+}

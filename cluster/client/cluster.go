@@ -209,15 +209,17 @@ func (c *Client) hasAlternative(p *peer) bool {
 	return slices.ContainsFunc(*c.peers.Load(), func(other *peer) bool { return other != p && other.healthy() })
 }
 
-// sawIndex records that a reply has shown a partition's log up to index.
-func (c *Client) sawIndex(partition, index uint64) {
+// sawIndex records that a reply has shown a partition's log up to index. A reply below its call's minIndex is from
+// the master of a log that went back. Slaves would make each later stale read wait for the lost entries.
+func (c *Client) sawIndex(partition, index, minIndex uint64) {
 	seen := c.seen.Load()
 	if seen == nil || partition >= uint64(len(*seen)) {
 		return
 	}
 	for newest := &(*seen)[partition]; ; {
 		old := newest.Load()
-		if index <= old || newest.CompareAndSwap(old, index) {
+		wentBack := index != 0 && index < minIndex && old == minIndex
+		if index <= old && !wentBack || newest.CompareAndSwap(old, index) {
 			return
 		}
 	}

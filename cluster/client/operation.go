@@ -145,7 +145,7 @@ func (c *Client) settle(op *operation, from *peer, r *messages.Reply) {
 		if op.call.GetMaxLagMs() == 0 { // else a slave may have answered
 			c.learnMaster(op.partition, r.GetMasterNode())
 		}
-		c.sawIndex(op.partition, r.GetIndex())
+		c.sawIndex(op.partition, r.GetIndex(), op.call.GetMinIndex())
 		if op.session != nil && !op.session.known.Load() {
 			op.session.known.Store(true)
 		}

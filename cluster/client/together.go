@@ -23,7 +23,7 @@ func (c *Client) readTogether(ctx context.Context, call *messages.Call, t *actor
 		return &actors.Error{Code: actors.CodeFailed, Message: "the replies of ReadTogether do not decode: " + err.Error(), Err: err}
 	}
 	for _, r := range all.GetReplies() {
-		c.sawIndex(r.GetPartition(), r.GetIndex())
+		c.sawIndex(r.GetPartition(), r.GetIndex(), 0)
 	}
 	t.Replies = all.GetReplies()
 	return nil

@@ -93,7 +93,7 @@ func (f *fetcher) send(ctx context.Context, s step, watch *messages.WatchEvents,
 		done()
 		return
 	}
-	watch.After = s.from.message()
+	watch.After, watch.LogTime = s.from.message(), s.from.logTime()
 	timeout := pollGrace
 	if s.size == 0 {
 		timeout += f.request.Wait
@@ -113,9 +113,10 @@ func (f *fetcher) poll(ctx context.Context, s step) {
 
 // advance plans the request that follows a successful one.
 func (f *fetcher) advance(ctx context.Context, last step, list *messages.EventList) {
-	s := step{slot: last.slot, from: offsetOf(list.GetNext()), next: int(list.GetNextBytes())}
+	s := step{slot: last.slot, from: nextOffset(list), next: int(list.GetNextBytes())}
 	// An answer that ends within an entry was cut short, perhaps among events of other actors.
-	if s.next == 0 && (s.from == last.from || s.from.number == math.MaxUint32) {
+	moved := s.from.index != last.from.index || s.from.number != last.from.number
+	if s.next == 0 && (!moved || s.from.number == math.MaxUint32) {
 		f.poll(ctx, s)
 		return
 	}

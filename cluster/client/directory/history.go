@@ -34,21 +34,22 @@ func (r *Reader) ReadHistory(
 	if err != nil {
 		return nil, err
 	}
-	h, end := &History{}, offsetOf(newest.GetNext())
-	for f.offsets[0].before(end) {
-		list, err := f.ask(ctx, 0, &messages.WatchEvents{After: f.offsets[0].message()}, timeout)
+	h, end := &History{}, nextOffset(newest)
+	// The first question also finds a position beyond the end, which is from another history.
+	for first := true; first || f.offsets[0].before(end); first = false {
+		list, err := f.ask(ctx, 0, &messages.WatchEvents{After: f.offsets[0].message(), LogTime: f.offsets[0].logTime()}, timeout)
 		if err != nil {
 			return nil, err
 		}
 		h.Gap = h.Gap || list.GetGap()
 		for _, e := range list.GetEvents() {
-			f.offsets[0] = offsetOf(e.GetPosition())
+			f.offsets[0] = offsetOf(e.GetPosition(), e.GetLogTime())
 			if !visit(e.GetEvent(), f.position()) {
 				h.Next, h.More = f.position(), f.offsets[0].before(end)
 				return h, nil
 			}
 		}
-		if next := offsetOf(list.GetNext()); f.offsets[0].before(next) {
+		if next := nextOffset(list); list.GetGap() || f.offsets[0].before(next) {
 			f.offsets[0] = next
 		} else if len(list.GetEvents()) == 0 {
 			break // the partition has nothing further

@@ -31,7 +31,7 @@ type WatchRequest struct {
 type WatchItem struct {
 	// Event is nil for a gap, a note and a keepalive.
 	Event *messages.EventRow
-	// Gap reports that events before the following ones were deleted.
+	// Gap reports that events before the following ones were deleted, or that the log went back.
 	Gap bool
 	// Note is a human-readable reason why a partition sends no events for now.
 	Note string
@@ -136,7 +136,7 @@ func (f *feed) seekNow(ctx context.Context) error {
 	return eachPartition(uint64(len(f.offsets)), func(i uint64) error {
 		list, err := f.ask(ctx, int(i), &messages.WatchEvents{FromNow: true}, pollGrace)
 		if err == nil {
-			f.offsets[i] = offsetOf(list.GetNext())
+			f.offsets[i] = nextOffset(list)
 		}
 		return err
 	}, cancel)
@@ -226,12 +226,12 @@ func (f *feed) emit(slot int, list *messages.EventList, emit func(*WatchItem) er
 	}
 	events := list.GetEvents()
 	for i, e := range events {
-		f.offsets[slot] = offsetOf(e.GetPosition())
+		f.offsets[slot] = offsetOf(e.GetPosition(), e.GetLogTime())
 		item := &WatchItem{Partition: partition, Event: e.GetEvent(), Position: f.position(), More: i < len(events)-1}
 		if err := emit(item); err != nil {
 			return err
 		}
 	}
-	f.offsets[slot] = offsetOf(list.GetNext())
+	f.offsets[slot] = nextOffset(list)
 	return nil
 }

@@ -54,13 +54,12 @@ type eventAnswer struct {
 // read returns the available events for a watch.
 func (l *eventLog) read(pt *apply.Partition, ask *messages.WatchEvents, onMaster bool) (*messages.EventList, error) {
 	if ask.GetFromNow() {
-		return &messages.EventList{Next: l.lastPosition().Message()}, nil
+		return l.withLogTimes(pt, &messages.EventList{Next: l.lastPosition().Message()}), nil
 	}
 	a := l.newAnswer(ask, apply.PositionOf(rows.RestoredPosition(pt.Restore, ask.GetAfter())))
 	cut := apply.EventsCut(pt.Base)
-	// A master has applied every entry that a position can come from. A later position belongs to another
-	// cluster's log, so the watch starts over.
-	elsewhere := onMaster && a.at.Index > l.state.Applied
+	// A watch starts over if its position belongs to another history, or to another cluster.
+	elsewhere := onMaster && l.state.HasLeft(&messages.LogMark{Index: a.at.Index, Time: ask.GetLogTime()})
 	if elsewhere || cut.After(a.at) {
 		a.at, a.list.Gap = cut, !l.env.Planted("gap-untold")
 	}
@@ -78,7 +77,22 @@ func (l *eventLog) read(pt *apply.Partition, ask *messages.WatchEvents, onMaster
 		return nil, fmt.Errorf("partition %d: read events: %w", pt.Number, err)
 	}
 	a.list.Next = a.at.Message()
-	return a.list, nil
+	return l.withLogTimes(pt, a.list), nil
+}
+
+// withLogTimes makes the positions of an answer marks; see package history. pt is nil if no event can be from a backup.
+// Programs below level 5 would reject the text of such a position.
+func (l *eventLog) withLogTimes(pt *apply.Partition, list *messages.EventList) *messages.EventList {
+	if !l.env.WritesLevel5() {
+		return list
+	}
+	list.LogTime = l.state.End().GetTime()
+	for _, e := range list.GetEvents() {
+		if pt == nil || e.GetPosition().GetIndex() > pt.Restore.GetIndex() { // a restored event is older than its entry
+			e.LogTime = e.GetEvent().GetTime()
+		}
+	}
+	return list
 }
 
 func (l *eventLog) newAnswer(ask *messages.WatchEvents, after apply.Position) *eventAnswer {

@@ -110,7 +110,7 @@ func (l *eventLog) answer(w *watch, found []*messages.Event, skipped bool) bool 
 // end answers a watch with the events found so far.
 func (l *eventLog) end(w *watch, a *eventAnswer) {
 	a.list.Next, a.list.Passed = a.at.Message(), w.passed
-	l.send(w, Encode(a.list, l.state.Applied))
+	l.send(w, Encode(l.withLogTimes(nil, a.list), l.state.Applied))
 }
 
 func (l *eventLog) send(w *watch, reply *messages.Reply) {
