@@ -60,9 +60,9 @@ func (a backupAdmin) wantUnbroken(base *backups.Backup) (effects []byte) {
 		return files.Manifest, indexes
 	}
 	_, want := open(a.good(a.run()).LastGood.URL)
-	if v := a.caughtUp(); len(v.Archive.Gaps) > 0 {
-		a.t.Errorf("the archive has the gaps %v", v.Archive.Gaps)
-	}
+	a.caughtUp()
+	// An earlier gap is listed until the backup before it has expired.
+	a.until("the archive has no gaps", func(v *backups.View) bool { return len(v.Archive.Gaps) == 0 })
 	m, have := open(base.URL)
 	folder, err := logarchive.Open(base.Location)
 	must(err)
@@ -299,9 +299,9 @@ func TestArchiveStartsNewChains(t *testing.T) {
 	admin.set(dir, yearly+`,"keep":1`)
 	waitFor(t, "the chain to end", func() bool { return admin.n.engine.Table().GetArchive() == 0 })
 	admin.good(admin.run())
-	admin.until("the chains expire with their backups", func(v *backups.View) bool {
+	admin.until("the chains expire with their backups, except the one that the recovery abandoned", func(v *backups.View) bool {
 		left, err := os.ReadDir(filepath.Join(dir, logarchive.FolderName))
-		return v.Archive == nil && err == nil && len(left) == 0
+		return v.Archive == nil && err == nil && len(left) == 1 && left[0].Name() == filepath.Base(first.Archive.URL)
 	})
 }
 

@@ -61,7 +61,11 @@ func recordRecovery(tx *actors.Tx[*messages.Table], m *messages.RecoverRequest) 
 	table.NextReplicaId = max(table.GetNextReplicaId(), m.GetNextReplicaId())
 	table.Archive = 0 // the recovered groups reuse indexes
 	table.Epoch = max(table.GetEpoch(), m.GetEpoch())
-	return advance(table), nil
+	change := advance(table)
+	if ring.Allows(table, ring.Level5) {
+		table.Recovered = table.GetEpoch()
+	}
+	return change, nil
 }
 
 // recoveryRecorded reports whether the table already includes a recovery, or has moved on since.

@@ -252,6 +252,12 @@ groups:
         annotations:
           summary: Old backups cannot be listed or deleted
           description: Run 'ringmaster backup schedule show' for the cause. Let the nodes list and delete in the location.
+      - alert: RingmasterBackupDisplaced
+        expr: max by (job) (ringmaster_backup_displaced) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: Another copy of the cluster uses the backup location
+          description: This cluster writes no backups. Run 'ringmaster backup schedule show' for what to do.
       - alert: RingmasterArchiveBehind
         expr: max by (job) (ringmaster_archive_lag_seconds and ringmaster_archive_behind == 1)
         for: 2m

@@ -24,6 +24,10 @@ type Summary struct {
 	Encrypted           bool
 	// Problem is set if one of the newest segments is damaged, or in an archive storage class.
 	Problem string
+	// Progress is how far the stored segments reach.
+	Progress *messages.ArchiveProgress
+	// recorded is the time of the newest segment that a writer had found in its cluster's progress.
+	recorded int64
 }
 
 // List describes the chains in a store, the newest first. It reads a few headers of each, and needs no identity.
@@ -77,12 +81,13 @@ func (r *Reader) Describe(ctx context.Context) (Summary, error) {
 				progress, s.Encrypted = h.GetProgress(), h.GetEncrypted()
 			}
 			headers = append(headers, h)
+			s.recorded = max(s.recorded, newestSegment(h.GetProgress()))
 		}
 	}
 	for _, h := range slices.Backward(headers) {
 		Record(progress, h)
 	}
-	s.RecoveryPoint = Complete(progress)
+	s.Progress, s.RecoveryPoint = progress, Complete(progress)
 	s.Gaps = slices.DeleteFunc(Gaps(progress), func(g backups.Gap) bool { return !g.To.IsZero() && !g.To.After(s.From) })
 	return s, nil
 }

@@ -32,7 +32,7 @@ func Open(location string) (*backups.Folder, error) {
 }
 
 // Chain identifies one history of one cluster. A new chain begins when the archive gets another location or other
-// recipients, after a restore, and after the recovery of a lost majority, which reuses indexes.
+// recipients, after a restore, and when a log has gone back and reuses indexes.
 type Chain struct {
 	Cluster string
 	// Epoch is messages.Table.archive; 0: the cluster has no archive.

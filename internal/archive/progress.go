@@ -70,6 +70,14 @@ func NeededFrom(p *messages.ArchiveProgress) time.Time {
 	return timeOf(least(p, (*messages.ArchivePosition).GetSegment))
 }
 
+// newestSegment returns the time of the newest segment that a progress has recorded.
+func newestSegment(p *messages.ArchiveProgress) (at int64) {
+	for _, position := range p.GetPositions() {
+		at = max(at, position.GetSegment())
+	}
+	return at
+}
+
 func least(p *messages.ArchiveProgress, of func(*messages.ArchivePosition) int64) (value int64) {
 	for i, position := range p.GetPositions() {
 		if i == 0 || of(position) < value {
@@ -127,7 +135,7 @@ func change(p *messages.ArchiveProgress, first uint64, count uint32, do func(*me
 
 func samePosition(a, b *messages.ArchivePosition) bool {
 	return a.GetIndex() == b.GetIndex() && a.GetComplete() == b.GetComplete() && a.GetSegment() == b.GetSegment() &&
-		a.GetMissing() == b.GetMissing() && a.GetLost() == b.GetLost()
+		a.GetMissing() == b.GetMissing() && a.GetLost() == b.GetLost() && a.GetLogTime() == b.GetLogTime()
 }
 
 // Record advances the progress by a segment that is in the store. It ignores the ranges that add nothing or do not
@@ -149,7 +157,7 @@ func Record(p *messages.ArchiveProgress, h *messages.ArchiveHeader) {
 				}
 				position.Lost = false
 			}
-			position.Index, position.Segment = r.GetLast(), h.GetTime()
+			position.Index, position.LogTime, position.Segment = r.GetLast(), r.GetLogTime(), h.GetTime()
 			if r.GetComplete() != 0 {
 				position.Complete = r.GetComplete()
 			}

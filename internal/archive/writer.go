@@ -134,9 +134,7 @@ func (w *Writer) Build(p *messages.ArchiveProgress, logs []*messages.CommittedLo
 	if len(h.GetRanges()) == 0 {
 		return nil, nil
 	}
-	for _, position := range p.GetPositions() {
-		h.Time = max(h.GetTime(), position.GetSegment()+1)
-	}
+	h.Time = max(h.GetTime(), newestSegment(p)+1)
 	h.Limits, h.Progress = logs[0].GetLimits(), proto.CloneOf(p)
 	return e.finish(h, w.Recipients)
 }
@@ -144,6 +142,9 @@ func (w *Writer) Build(p *messages.ArchiveProgress, logs []*messages.CommittedLo
 // newRange returns a range without entries.
 func newRange(l *messages.CommittedLog, after uint64) *messages.ArchiveRange {
 	r := &messages.ArchiveRange{Group: l.GetGroup(), Count: countAt(l, after+1), After: after, Last: after}
+	if l.GetStoresLogTime() && r.GetCount() == l.GetCount() { // the partitions that a split has moved have their own time
+		r.LogTime = l.GetLogTime()
+	}
 	if after == l.GetApplied() {
 		r.Complete = l.GetConfirmed()
 	}

@@ -59,7 +59,8 @@ type ScheduleState struct {
 	Garbage    []Garbage `json:"garbage,omitempty"`
 	PruneError string    `json:"prune_error,omitempty"`
 	// FirstChain is the epoch of the oldest chain of the archive that an attempt has begun in; 0: there is none.
-	FirstChain uint64 `json:"first_chain,omitempty"`
+	FirstChain uint64    `json:"first_chain,omitempty"`
+	Ownership  Ownership `json:"ownership,omitzero"`
 }
 
 // Stamp is a moment by the clock, and in the measured time of State.Elapsed.
@@ -125,6 +126,9 @@ func (s *ScheduleState) Set(schedule Schedule, now time.Time) {
 		s.abandon()
 		s.Wanted = s.Attempts + 1
 	}
+	if moved || s.Ownership.Role == Displaced {
+		s.Ownership.Role = ""
+	}
 	s.Schedule, s.Retry = &schedule, Stamp{}
 }
 
@@ -138,6 +142,9 @@ func (s *ScheduleState) Delete() {
 func (s *ScheduleState) Request() error {
 	if s.Schedule == nil {
 		return ErrNoSchedule
+	}
+	if s.Role() == Displaced {
+		return ErrDisplaced
 	}
 	s.Wanted, s.Retry = s.Attempts+1, Stamp{}
 	return nil

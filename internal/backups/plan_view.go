@@ -46,6 +46,12 @@ type View struct {
 	PruneError string `json:"prune_error,omitempty"`
 	// Archive is nil unless the schedule archives the log.
 	Archive *ArchiveView `json:"archive,omitempty"`
+	// Role is the cluster's role in the location; empty if the ring owner does not answer.
+	Role Role `json:"role,omitempty"`
+	// Abandoning means that the location has a history that the cluster has left, and that no new one has begun there.
+	Abandoning bool `json:"abandoning,omitempty"`
+	// WentBack is when such a new history last began. Earlier backups and chains do not expire.
+	WentBack time.Time `json:"went_back,omitzero"`
 	// Wanted is the lowest number of an attempt that satisfies the request that was answered.
 	Wanted uint64 `json:"wanted,omitempty"`
 	// Warnings are the findings of the check when a schedule is set.
@@ -82,6 +88,9 @@ func (s *ScheduleState) View(now time.Time, join func(location, name string) str
 		return v
 	}
 	v.Failures, v.FailuresInARow, v.PruneError = append(v.Failures, s.Failures...), s.Streak, s.PruneError
+	if o := &s.Ownership; o.Location == s.Schedule.Location {
+		v.Abandoning, v.WentBack = o.Abandoning, o.WentBack
+	}
 	good, since := s.lastGood(), Stamp{s.Since, s.Elapsed}
 	for i := range s.Backups {
 		b := &s.Backups[i]

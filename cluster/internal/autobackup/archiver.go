@@ -9,6 +9,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/internal/archive"
 	"github.com/ringmaster/ringmaster/internal/backoff"
 	"github.com/ringmaster/ringmaster/internal/backups"
@@ -37,12 +38,15 @@ type archiver struct {
 	files   *files
 	// owner returns the node's writer, or nil.
 	owner func() *writer
+	// view asks the ring owner for the schedule.
+	view func(context.Context, request) (*backups.View, error)
 	// known is the newest state that the node has read. Nobody changes a state that is stored there.
 	known *atomic.Pointer[messages.ArchiveState]
 
 	// folder is the archive of the chain with this epoch; nil before the first upload and after a failure.
-	folder *backups.Folder
-	epoch  uint64
+	folder     *backups.Folder
+	epoch      uint64
+	continuity continuity
 	// upload is the only one in progress, or nil. So a mount that hangs costs one goroutine.
 	upload *upload
 	// recipients are those of the newest upload.
@@ -76,6 +80,10 @@ func (a *archiver) run(ctx context.Context) {
 		case <-timer.C:
 		case failure := <-uploaded:
 			err = a.finish(ctx, failure)
+		case result := <-a.continuity.reading:
+			if failure := a.continuity.finishRead(&result); failure != nil {
+				err = a.finish(ctx, failure)
+			}
 		}
 		if err == nil {
 			err = a.step(ctx)
@@ -91,7 +99,7 @@ func (a *archiver) run(ctx context.Context) {
 func (a *archiver) pause() time.Duration {
 	s, table := a.known.Load(), a.cfg.Engine.Table()
 	starting := s.GetProgress().GetEpoch() != table.GetArchive() || table.GetArchive() == 0 || archive.Complete(s.GetProgress()).IsZero()
-	if starting && a.failures == 0 && table.GetRestoring() == 0 {
+	if starting && !a.owner().abandoning() && a.failures == 0 && table.GetRestoring() == 0 {
 		return startInterval
 	}
 	now := a.cfg.Now()
@@ -113,12 +121,16 @@ func (a *archiver) step(ctx context.Context) error {
 	if epoch != a.epoch {
 		a.disconnect()
 		a.epoch, a.failures, a.retry = epoch, 0, time.Time{}
+		a.continuity = continuity{}
 	}
 	w := &archive.Writer{Node: a.cfg.Self.GetName(), Store: a.cfg.Store, Recipients: s.GetRecipients(), Every: time.Duration(s.GetEvery())}
-	if epoch == 0 || s.GetProgress().GetEpoch() != epoch || !w.Due(s.GetProgress(), a.cfg.Now()) {
+	if epoch == 0 || s.GetProgress().GetEpoch() != epoch || s.GetDiverged() || !w.Due(s.GetProgress(), a.cfg.Now()) {
 		return nil
 	}
 	logs := a.committedLogs(ctx)
+	if ring.Allows(a.cfg.Engine.Table(), ring.Level5) && a.continuity.diverged(w, s.GetProgress(), logs) {
+		return a.reportDiverged(ctx)
+	}
 	_, err = a.update(ctx, func(newest *messages.ArchiveState) {
 		gaps := archive.GapCount(newest.GetProgress())
 		w.Review(newest.GetProgress(), logs, a.cfg.Now())
@@ -129,7 +141,7 @@ func (a *archiver) step(ctx context.Context) error {
 			newest.FailedNode, newest.Failure = w.Node, fmt.Sprintf("%s has not taken a segment within %v", s.GetLocation(), slowUpload)
 		}
 	})
-	if err != nil || a.upload != nil || time.Now().Before(a.retry) {
+	if err != nil || a.upload != nil || time.Now().Before(a.retry) || !a.mayUpload(ctx, s) {
 		return err
 	}
 	segment, err := w.Build(s.GetProgress(), logs, a.cfg.Now())

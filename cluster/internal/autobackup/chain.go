@@ -28,6 +28,10 @@ func (a *archiver) followSchedule(ctx context.Context, w *writer, s *messages.Ar
 	}
 	schedule, epoch := plan.Schedule, table.GetArchive()
 	switch stored := s.GetProgress().GetEpoch(); {
+	case epoch != 0 && (plan.Ownership.Abandoning || plan.Ownership.Keeps(epoch)):
+		return setArchive(ctx, a.catalog, false)
+	case epoch == 0 && w.guard.role(plan) != backups.Owner:
+		return nil
 	case epoch == 0 && schedule.LogEvery() > 0 && table.GetRestoring() == 0:
 		return setArchive(ctx, a.catalog, true)
 	case epoch == 0, stored > epoch:
@@ -45,7 +49,7 @@ func (a *archiver) followSchedule(ctx context.Context, w *writer, s *messages.Ar
 	_, err := a.update(ctx, func(s *messages.ArchiveState) {
 		if s.GetProgress().GetEpoch() < epoch {
 			s.Progress, s.Location, s.Recipients = archive.NewProgress(table), schedule.Location, schedule.Recipients
-			s.FailedNode, s.Failure, s.Rekeyed = "", "", 0
+			s.FailedNode, s.Failure, s.Rekeyed, s.Diverged = "", "", 0, false
 		}
 		s.Every = int64(schedule.LogEvery())
 	})
@@ -123,7 +127,7 @@ func (w *writer) sweepArchive(ctx context.Context) (unfinished bool, err error) 
 		return false, err
 	}
 	s := w.state()
-	if s.Schedule == nil {
+	if s.Schedule == nil || w.guard.role(s) != backups.Owner {
 		return false, nil
 	}
 	chain := w.chain(s)
@@ -168,7 +172,8 @@ func isIntact(ctx context.Context, store archive.Store, c archive.Chain, chain b
 func prune(ctx context.Context, store archive.Store, table *messages.Table, s *backups.ScheduleState) error {
 	chains, err := archive.Chains(ctx, store)
 	for _, c := range chains {
-		if c.Cluster != table.GetClusterId() || c.Epoch < s.FirstChain || c.Epoch > table.GetEpoch() || err != nil {
+		known := c.Cluster == table.GetClusterId() && c.Epoch >= s.FirstChain && c.Epoch <= table.GetEpoch()
+		if !known || s.Ownership.Keeps(c.Epoch) || err != nil {
 			continue
 		}
 		if from, needed := s.Needs(c.Epoch); needed {

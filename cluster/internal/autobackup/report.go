@@ -62,7 +62,24 @@ func (s *Service) Status() (*apitypes.BackupStatus, []apitypes.Alert) {
 		status.Archive = &apitypes.ArchiveStatus{RecoveryPoint: a.RecoveryPoint, LagMillis: a.LagMillis, Gap: a.Gap, Problem: a.Problem}
 		alerts = append(alerts, archiveAlerts(a)...)
 	}
+	if v.Abandoning {
+		alerts = slices.Insert(alerts, 0, historyAlert(v))
+		if v.Role == backups.Displaced || v.FailuresInARow == 0 {
+			alerts = alerts[:1] // the others follow from it
+		}
+	}
 	return status, alerts
+}
+
+func historyAlert(v *backups.View) apitypes.Alert {
+	if v.Role == backups.Displaced {
+		return apitypes.Alert{Name: "backup_displaced", Message: backups.ErrDisplaced.Error(), Fix: backups.DisplacedFix}
+	}
+	return apitypes.Alert{
+		Name:    "backup_history_left",
+		Message: "the backups and the archive have a history that the cluster has left, so they do not restore its data",
+		Fix:     "wait: a new backup starts within a minute, unless a copy of the cluster uses the location",
+	}
 }
 
 func archiveAlerts(a *backups.ArchiveView) []apitypes.Alert {
@@ -131,6 +148,10 @@ var gauges = []gauge{
 	{
 		desc("backup_prune_failing", "1 if old backups cannot be listed or deleted."),
 		func(v *backups.View) float64 { return oneIf(v.PruneError != "") },
+	},
+	{
+		desc("backup_displaced", "1 if the cluster writes no backups because a copy of it uses the location."),
+		func(v *backups.View) float64 { return oneIf(v.Role == backups.Displaced) },
 	},
 	{
 		desc("backup_size_bytes", "Size of the last good scheduled backup; 0 without one."),

@@ -48,6 +48,9 @@ func handler[T any](serve func(context.Context, request) (T, error)) http.Handle
 		if errors.Is(err, backups.ErrNoSchedule) {
 			err = &api.RouteError{Status: http.StatusNotFound, Code: "not_found", Message: err.Error()}
 		}
+		if errors.Is(err, backups.ErrDisplaced) {
+			err = rejected(err.Error() + "; " + backups.DisplacedFix)
+		}
 		api.Respond(w, value, err)
 	})
 }

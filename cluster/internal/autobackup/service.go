@@ -16,6 +16,8 @@
 // With an archive, every node also uploads the logs that it masters; see package archive. The ring owner
 // starts the chain, makes a base backup whenever the chain continues none, and prunes the segments.
 //
+// A guard keeps clones, and a cluster that went back, from writing over another history; see backups.Ownership.
+//
 // No call of a client waits for this package, and a stopping node does not wait for the location.
 package autobackup
 
@@ -97,6 +99,7 @@ func (s *Service) Tick(route *messages.Route, table *messages.Table) {
 		w := newWriter(s.cfg, s.files, &s.archived)
 		s.writer, s.resign = w, cancel
 		s.writers.Go(func() { w.run(ctx) })
+		s.writers.Go(func() { w.guard.run(ctx) })
 	case !owner && s.writer != nil:
 		s.resign(errors.New("the node is no longer the ring owner"))
 		s.writer = nil
@@ -104,7 +107,7 @@ func (s *Service) Tick(route *messages.Route, table *messages.Table) {
 	switch archives := table.GetArchive() != 0 || s.writer.archives(); {
 	case archives && s.stopArchiver == nil && !s.closed:
 		ctx, cancel := context.WithCancel(context.Background())
-		a := &archiver{cfg: s.cfg, catalog: catalog{s.cfg.Engine}, files: s.files, owner: s.ownWriter, known: &s.archived}
+		a := &archiver{cfg: s.cfg, catalog: catalog{s.cfg.Engine}, files: s.files, owner: s.ownWriter, view: s.show, known: &s.archived}
 		s.stopArchiver = cancel
 		s.writers.Go(func() { a.run(ctx) })
 	case !archives && s.stopArchiver != nil:

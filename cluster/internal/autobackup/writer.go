@@ -34,6 +34,7 @@ type writer struct {
 	catalog catalog
 	nodes   nodes
 	files   *files
+	guard   *guard
 	// archived is Service.archived.
 	archived *atomic.Pointer[messages.ArchiveState]
 	// changed signals a newer state.
@@ -53,7 +54,9 @@ type writer struct {
 }
 
 func newWriter(cfg *Config, f *files, archived *atomic.Pointer[messages.ArchiveState]) *writer {
-	return &writer{cfg: cfg, catalog: catalog{cfg.Engine}, nodes: nodes{cfg}, files: f, archived: archived, changed: make(chan struct{}, 1)}
+	w := &writer{cfg: cfg, catalog: catalog{cfg.Engine}, nodes: nodes{cfg}, files: f, archived: archived, changed: make(chan struct{}, 1)}
+	w.guard = &guard{w: w, files: newFiles(f.node, f.space), changed: make(chan struct{}, 1)}
+	return w
 }
 
 func (w *writer) run(ctx context.Context) {
@@ -92,12 +95,29 @@ func (w *writer) step(ctx context.Context) error {
 		})
 	case s.Schedule == nil && len(s.Garbage) == 0:
 		return nil
+	case s.Schedule != nil && w.guard.role(s) != backups.Owner:
+		return w.failWhileBlocked(ctx, s)
 	case !time.Now().Before(w.nextSweep) || w.swept != w.sweepInputs(s):
 		return w.sweep(ctx)
 	case w.due(s):
 		return w.backUp(ctx)
 	}
 	return nil
+}
+
+// failWhileBlocked records a due backup as failed if a candidate cannot use the location.
+func (w *writer) failWhileBlocked(ctx context.Context, s *backups.ScheduleState) error {
+	cause, now := w.guard.blocked(s), time.Now().UTC()
+	if cause == nil || !s.Due(now) {
+		return nil
+	}
+	return w.update(ctx, func(s *backups.ScheduleState) error {
+		if !s.Due(now) {
+			return errNotDue
+		}
+		a := s.Begin(w.cfg.Engine.Route().GetClusterId(), w.cfg.Self.GetName(), now)
+		return s.Fail(a, cause.Error(), now)
+	})
 }
 
 // refresh reads the state if that is due.
@@ -132,6 +152,7 @@ func (w *writer) learn(v version) {
 	}
 	w.known = v
 	sched.Notify(w.changed)
+	sched.Notify(w.guard.changed)
 }
 
 // state returns the newest known state with the elapsed time of now; nil before the first load.
@@ -157,6 +178,15 @@ func (w *writer) archives() bool {
 	return w.known.ScheduleState != nil && w.known.Schedule.LogEvery() > 0
 }
 
+// abandoning reports whether the cluster has left its history in the location, and has no new one. w may be nil.
+func (w *writer) abandoning() bool {
+	if w == nil {
+		return false
+	}
+	s := w.state()
+	return s != nil && s.Ownership.Abandoning
+}
+
 // update commits a change, together with the elapsed time.
 func (w *writer) update(ctx context.Context, change func(*backups.ScheduleState) error) error {
 	v, err := w.catalog.update(ctx, func(s *backups.ScheduleState) error {
@@ -177,7 +207,7 @@ func (w *writer) update(ctx context.Context, change func(*backups.ScheduleState)
 func (w *writer) backUp(ctx context.Context) error {
 	a := &attempt{cfg: w.cfg, files: w.files, phase: phaseChecking}
 	err := w.update(ctx, func(s *backups.ScheduleState) error {
-		if !w.due(s) {
+		if w.guard.role(s) != backups.Owner || !w.due(s) {
 			return errNotDue
 		}
 		s.Begin(w.cfg.Engine.Route().GetClusterId(), w.cfg.Self.GetName(), time.Now().UTC())
@@ -232,6 +262,9 @@ func (w *writer) view() *backups.View {
 	}
 	v := s.View(time.Now().UTC(), backups.Join)
 	v.Archive = s.ArchiveView(w.chain(s), time.Now().UTC())
+	if s.Schedule != nil {
+		v.Role = w.guard.role(s)
+	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if a := w.running; a != nil && s.Runs(a.Attempt) {

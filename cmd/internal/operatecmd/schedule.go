@@ -120,6 +120,8 @@ func await(ctx context.Context, env *cli.Env, client *nodeapi.Client, number uin
 		case err != nil:
 		case view.Schedule == nil:
 			return nil, exit.Errorf(exit.Failed, "the schedule was deleted before the backup was complete")
+		case view.Role == backups.Displaced:
+			return nil, exit.Errorf(exit.Failed, "%v\n%s", backups.ErrDisplaced, backups.DisplacedFix)
 		case len(view.Backups) > 0 && view.Backups[0].Number >= number:
 			return &view.Backups[0], nil
 		case len(view.Failures) > 0 && view.Failures[0].Number >= number:

@@ -43,6 +43,11 @@ func scheduleText(p *term.Page, v *backups.View) {
 	p.Data("keeps:       " + strings.Join(keep, ", "))
 	p.Data("encryption:  " + encryption)
 	switch wait := time.Until(v.NextRun); {
+	case v.Role == backups.Displaced:
+		p.Data("next backup: none")
+		p.Wrapped("problem:     ", "             ", backups.ErrDisplaced.Error()+"; "+backups.DisplacedFix)
+	case v.Abandoning:
+		p.Data("next backup: within a minute, unless a copy of the cluster uses the location")
 	case v.Running != nil:
 		p.Data("next backup: now; " + progressText(v.Running))
 	case wait < time.Second:
@@ -87,6 +92,10 @@ func viewText(p *term.Page, v *backups.View) {
 	p.Data("last good:   " + last)
 	if v.Archive != nil {
 		archiveText(p, v.Archive)
+	}
+	if !v.WentBack.IsZero() {
+		p.Wrapped("history:     ", "             ", "began again at "+v.WentBack.Format(time.RFC3339)+
+			"; earlier backups and chains do not expire, see 'ringmaster backup list'")
 	}
 	if v.PruneError != "" {
 		p.Wrapped("problem:     ", "             ", "old backups cannot be listed or deleted: "+v.PruneError)
