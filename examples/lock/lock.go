@@ -46,6 +46,9 @@ func acquire(tx *actors.Tx[*pb.Lock], m *pb.AcquireRequest) (*pb.AcquireReply, e
 	case l.GetOwner() == "":
 		l.Owner = m.GetOwner()
 		l.Token++
+		if m.GetTokenFromTime() {
+			l.Token = max(l.GetToken(), uint64(tx.Now().UnixMicro()))
+		}
 	case l.GetOwner() != m.GetOwner():
 		return &pb.AcquireReply{}, nil
 	}

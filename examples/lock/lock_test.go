@@ -131,3 +131,20 @@ func TestRejections(t *testing.T) {
 		d.isHeldBy("", 0)
 	}
 }
+
+func TestTokenFromTimeExceedsLostTokens(t *testing.T) {
+	acquire := func(d door) uint64 {
+		got, err := lock.Acquire.Call(d.Context(), d.world, "door", &pb.AcquireRequest{Owner: "a", TtlMs: 1000, TokenFromTime: true})
+		if err != nil {
+			t.Fatal(err)
+		}
+		d.releases("a", got.GetToken(), true)
+		return got.GetToken()
+	}
+	original, restored := start(t), start(t)
+	first, second := acquire(original), acquire(original)
+	restored.world.Advance(time.Second)
+	if third := acquire(restored); second <= first || third <= second {
+		t.Errorf("the tokens are %d, %d and, after a restore, %d", first, second, third)
+	}
+}

@@ -83,7 +83,9 @@ type AcquireRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Owner string                 `protobuf:"bytes,1,opt,name=owner,proto3" json:"owner,omitempty"`
 	// How long it is held from now, unless it is released or renewed.
-	TtlMs         int64 `protobuf:"varint,2,opt,name=ttl_ms,json=ttlMs,proto3" json:"ttl_ms,omitempty"`
+	TtlMs int64 `protobuf:"varint,2,opt,name=ttl_ms,json=ttlMs,proto3" json:"ttl_ms,omitempty"`
+	// A new token is at least the time in microseconds, so it also exceeds the tokens that a recovery or a restore has lost.
+	TokenFromTime bool `protobuf:"varint,3,opt,name=token_from_time,json=tokenFromTime,proto3" json:"token_from_time,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -130,6 +132,13 @@ func (x *AcquireRequest) GetTtlMs() int64 {
 		return x.TtlMs
 	}
 	return 0
+}
+
+func (x *AcquireRequest) GetTokenFromTime() bool {
+	if x != nil {
+		return x.TokenFromTime
+	}
+	return false
 }
 
 // AcquireReply reports whether the caller got the lock.
@@ -472,10 +481,11 @@ const file_lock_lock_proto_rawDesc = "" +
 	"\x0flock/lock.proto\x12\x04lock\"2\n" +
 	"\x04Lock\x12\x14\n" +
 	"\x05owner\x18\x01 \x01(\tR\x05owner\x12\x14\n" +
-	"\x05token\x18\x02 \x01(\x04R\x05token\"=\n" +
+	"\x05token\x18\x02 \x01(\x04R\x05token\"e\n" +
 	"\x0eAcquireRequest\x12\x14\n" +
 	"\x05owner\x18\x01 \x01(\tR\x05owner\x12\x15\n" +
-	"\x06ttl_ms\x18\x02 \x01(\x03R\x05ttlMs\">\n" +
+	"\x06ttl_ms\x18\x02 \x01(\x03R\x05ttlMs\x12&\n" +
+	"\x0ftoken_from_time\x18\x03 \x01(\bR\rtokenFromTime\">\n" +
 	"\fAcquireReply\x12\x18\n" +
 	"\agranted\x18\x01 \x01(\bR\agranted\x12\x14\n" +
 	"\x05token\x18\x02 \x01(\x04R\x05token\"<\n" +
