@@ -653,7 +653,13 @@ type Items struct {
 	// The number of items of earlier maps in this round.
 	Base uint64 `protobuf:"varint,8,opt,name=base,proto3" json:"base,omitempty"`
 	// The size of the stored results.
-	Bytes         uint64 `protobuf:"varint,9,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	Bytes uint64 `protobuf:"varint,9,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	// The SHA-256 of the items, cut to 16 bytes. It is empty if an older program has started all of them.
+	Digest []byte `protobuf:"bytes,10,opt,name=digest,proto3" json:"digest,omitempty"`
+	// From feature level 5 on, a number that tells the map's stored outcomes from those of earlier rounds.
+	Mark uint64 `protobuf:"fixed64,11,opt,name=mark,proto3" json:"mark,omitempty"`
+	// The error of the first item that has failed, if the map continues after errors and has a mark.
+	FirstFailure  *Failure `protobuf:"bytes,12,opt,name=first_failure,json=firstFailure,proto3" json:"first_failure,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -751,11 +757,34 @@ func (x *Items) GetBytes() uint64 {
 	return 0
 }
 
+func (x *Items) GetDigest() []byte {
+	if x != nil {
+		return x.Digest
+	}
+	return nil
+}
+
+func (x *Items) GetMark() uint64 {
+	if x != nil {
+		return x.Mark
+	}
+	return 0
+}
+
+func (x *Items) GetFirstFailure() *Failure {
+	if x != nil {
+		return x.FirstFailure
+	}
+	return nil
+}
+
 // Item is the outcome of one item of a map.
 type Item struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Result        []byte                 `protobuf:"bytes,1,opt,name=result,proto3" json:"result,omitempty"`
-	Failure       *Failure               `protobuf:"bytes,2,opt,name=failure,proto3" json:"failure,omitempty"`
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Result  []byte                 `protobuf:"bytes,1,opt,name=result,proto3" json:"result,omitempty"`
+	Failure *Failure               `protobuf:"bytes,2,opt,name=failure,proto3" json:"failure,omitempty"`
+	// See Items.mark.
+	Mark          uint64 `protobuf:"fixed64,3,opt,name=mark,proto3" json:"mark,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -802,6 +831,13 @@ func (x *Item) GetFailure() *Failure {
 		return x.Failure
 	}
 	return nil
+}
+
+func (x *Item) GetMark() uint64 {
+	if x != nil {
+		return x.Mark
+	}
+	return 0
 }
 
 // Action is a compensation that has not started: a task, or a command if it has a kind.
@@ -1352,7 +1388,23 @@ type Run struct {
 	SourceNonce []byte `protobuf:"bytes,40,opt,name=source_nonce,json=sourceNonce,proto3" json:"source_nonce,omitempty"`
 	Seed        []byte `protobuf:"bytes,41,opt,name=seed,proto3" json:"seed,omitempty"`
 	// For a fork, ForkPlan.step_time.
-	ForkTime      *timestamppb.Timestamp `protobuf:"bytes,42,opt,name=fork_time,json=forkTime,proto3" json:"fork_time,omitempty"`
+	ForkTime *timestamppb.Timestamp `protobuf:"bytes,42,opt,name=fork_time,json=forkTime,proto3" json:"fork_time,omitempty"`
+	// For a fork, ForkPlan.origin_id and ForkPlan.resumed.
+	OriginId string `protobuf:"bytes,43,opt,name=origin_id,json=originId,proto3" json:"origin_id,omitempty"`
+	Resumed  *Items `protobuf:"bytes,44,opt,name=resumed,proto3" json:"resumed,omitempty"`
+	// Set if the function is known not to have read the run's ID.
+	IdUnread bool `protobuf:"varint,45,opt,name=id_unread,json=idUnread,proto3" json:"id_unread,omitempty"`
+	// For the child of a fork, the seed of that fork.
+	ParentSeed []byte `protobuf:"bytes,46,opt,name=parent_seed,json=parentSeed,proto3" json:"parent_seed,omitempty"`
+	// Set if the run is known to have started no item of a map, in any round.
+	NoItems bool `protobuf:"varint,60,opt,name=no_items,json=noItems,proto3" json:"no_items,omitempty"`
+	// The step ID of the newest map, unless all of its workers have reported their items.
+	BusyMap string `protobuf:"bytes,61,opt,name=busy_map,json=busyMap,proto3" json:"busy_map,omitempty"`
+	// The first children and forks, as KIND/ID, and whether there are more.
+	Related     []string `protobuf:"bytes,62,rep,name=related,proto3" json:"related,omitempty"`
+	MoreRelated bool     `protobuf:"varint,63,opt,name=more_related,json=moreRelated,proto3" json:"more_related,omitempty"`
+	// Set once a signal has asked for the next run with this ID. It needs feature level 5.
+	Next          *NextRun `protobuf:"bytes,64,opt,name=next,proto3" json:"next,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1618,6 +1670,123 @@ func (x *Run) GetForkTime() *timestamppb.Timestamp {
 	return nil
 }
 
+func (x *Run) GetOriginId() string {
+	if x != nil {
+		return x.OriginId
+	}
+	return ""
+}
+
+func (x *Run) GetResumed() *Items {
+	if x != nil {
+		return x.Resumed
+	}
+	return nil
+}
+
+func (x *Run) GetIdUnread() bool {
+	if x != nil {
+		return x.IdUnread
+	}
+	return false
+}
+
+func (x *Run) GetParentSeed() []byte {
+	if x != nil {
+		return x.ParentSeed
+	}
+	return nil
+}
+
+func (x *Run) GetNoItems() bool {
+	if x != nil {
+		return x.NoItems
+	}
+	return false
+}
+
+func (x *Run) GetBusyMap() string {
+	if x != nil {
+		return x.BusyMap
+	}
+	return ""
+}
+
+func (x *Run) GetRelated() []string {
+	if x != nil {
+		return x.Related
+	}
+	return nil
+}
+
+func (x *Run) GetMoreRelated() bool {
+	if x != nil {
+		return x.MoreRelated
+	}
+	return false
+}
+
+func (x *Run) GetNext() *NextRun {
+	if x != nil {
+		return x.Next
+	}
+	return nil
+}
+
+// NextRun is a run that starts when the current one is over.
+type NextRun struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Input *anypb.Any             `protobuf:"bytes,1,opt,name=input,proto3" json:"input,omitempty"`
+	// The signals with higher numbers are for the next run; see Run.signals_seen.
+	AfterSignal   uint64 `protobuf:"varint,2,opt,name=after_signal,json=afterSignal,proto3" json:"after_signal,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *NextRun) Reset() {
+	*x = NextRun{}
+	mi := &file_ringmaster_workflow_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *NextRun) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*NextRun) ProtoMessage() {}
+
+func (x *NextRun) ProtoReflect() protoreflect.Message {
+	mi := &file_ringmaster_workflow_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use NextRun.ProtoReflect.Descriptor instead.
+func (*NextRun) Descriptor() ([]byte, []int) {
+	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *NextRun) GetInput() *anypb.Any {
+	if x != nil {
+		return x.Input
+	}
+	return nil
+}
+
+func (x *NextRun) GetAfterSignal() uint64 {
+	if x != nil {
+		return x.AfterSignal
+	}
+	return 0
+}
+
 // ForkOrigin describes the source of a fork.
 type ForkOrigin struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1628,14 +1797,18 @@ type ForkOrigin struct {
 	// The number of steps to copy.
 	Steps uint32 `protobuf:"varint,3,opt,name=steps,proto3" json:"steps,omitempty"`
 	// Set until the copy is complete. The function does not run meanwhile.
-	Copying       bool `protobuf:"varint,4,opt,name=copying,proto3" json:"copying,omitempty"`
+	Copying bool `protobuf:"varint,4,opt,name=copying,proto3" json:"copying,omitempty"`
+	// If the step is a map, the number of items that have succeeded in the source, and do not run again.
+	KeptItems uint32 `protobuf:"varint,5,opt,name=kept_items,json=keptItems,proto3" json:"kept_items,omitempty"`
+	// What the fork does that its operator may not expect.
+	Warnings      []string `protobuf:"bytes,6,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ForkOrigin) Reset() {
 	*x = ForkOrigin{}
-	mi := &file_ringmaster_workflow_proto_msgTypes[14]
+	mi := &file_ringmaster_workflow_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1647,7 +1820,7 @@ func (x *ForkOrigin) String() string {
 func (*ForkOrigin) ProtoMessage() {}
 
 func (x *ForkOrigin) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_workflow_proto_msgTypes[14]
+	mi := &file_ringmaster_workflow_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1660,7 +1833,7 @@ func (x *ForkOrigin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForkOrigin.ProtoReflect.Descriptor instead.
 func (*ForkOrigin) Descriptor() ([]byte, []int) {
-	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{14}
+	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ForkOrigin) GetId() string {
@@ -1691,19 +1864,37 @@ func (x *ForkOrigin) GetCopying() bool {
 	return false
 }
 
+func (x *ForkOrigin) GetKeptItems() uint32 {
+	if x != nil {
+		return x.KeptItems
+	}
+	return 0
+}
+
+func (x *ForkOrigin) GetWarnings() []string {
+	if x != nil {
+		return x.Warnings
+	}
+	return nil
+}
+
 // ForkRequest starts a new run with the steps of this one.
 type ForkRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	NewId string                 `protobuf:"bytes,1,opt,name=new_id,json=newId,proto3" json:"new_id,omitempty"`
 	// The first step that runs again. If it is empty, all steps are copied.
-	Step          string `protobuf:"bytes,2,opt,name=step,proto3" json:"step,omitempty"`
+	Step string `protobuf:"bytes,2,opt,name=step,proto3" json:"step,omitempty"`
+	// Runs all items of the map at the step again, also those that have succeeded.
+	RepeatItems bool `protobuf:"varint,3,opt,name=repeat_items,json=repeatItems,proto3" json:"repeat_items,omitempty"`
+	// Starts nothing. The reply has only id and forked_from.
+	DryRun        bool `protobuf:"varint,4,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ForkRequest) Reset() {
 	*x = ForkRequest{}
-	mi := &file_ringmaster_workflow_proto_msgTypes[15]
+	mi := &file_ringmaster_workflow_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1715,7 +1906,7 @@ func (x *ForkRequest) String() string {
 func (*ForkRequest) ProtoMessage() {}
 
 func (x *ForkRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_workflow_proto_msgTypes[15]
+	mi := &file_ringmaster_workflow_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1728,7 +1919,7 @@ func (x *ForkRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForkRequest.ProtoReflect.Descriptor instead.
 func (*ForkRequest) Descriptor() ([]byte, []int) {
-	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{15}
+	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ForkRequest) GetNewId() string {
@@ -1745,6 +1936,20 @@ func (x *ForkRequest) GetStep() string {
 	return ""
 }
 
+func (x *ForkRequest) GetRepeatItems() bool {
+	if x != nil {
+		return x.RepeatItems
+	}
+	return false
+}
+
+func (x *ForkRequest) GetDryRun() bool {
+	if x != nil {
+		return x.DryRun
+	}
+	return false
+}
+
 // ForkPlan is what the source of a fork has agreed to. Callers pass it unchanged to the new run.
 type ForkPlan struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
@@ -1759,14 +1964,18 @@ type ForkPlan struct {
 	// When the first step that is not copied has started.
 	StepTime *timestamppb.Timestamp `protobuf:"bytes,7,opt,name=step_time,json=stepTime,proto3" json:"step_time,omitempty"`
 	// The attributes at the start of the round.
-	Attributes    map[string]string `protobuf:"bytes,9,rep,name=attributes,proto3" json:"attributes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	Attributes map[string]string `protobuf:"bytes,9,rep,name=attributes,proto3" json:"attributes,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// The ID of the first run in a chain of forks.
+	OriginId string `protobuf:"bytes,10,opt,name=origin_id,json=originId,proto3" json:"origin_id,omitempty"`
+	// The map of the source, if the fork keeps some of its results. done counts those that the fork has yet to take.
+	Resumed       *Items `protobuf:"bytes,11,opt,name=resumed,proto3" json:"resumed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ForkPlan) Reset() {
 	*x = ForkPlan{}
-	mi := &file_ringmaster_workflow_proto_msgTypes[16]
+	mi := &file_ringmaster_workflow_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1778,7 +1987,7 @@ func (x *ForkPlan) String() string {
 func (*ForkPlan) ProtoMessage() {}
 
 func (x *ForkPlan) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_workflow_proto_msgTypes[16]
+	mi := &file_ringmaster_workflow_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1791,7 +2000,7 @@ func (x *ForkPlan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForkPlan.ProtoReflect.Descriptor instead.
 func (*ForkPlan) Descriptor() ([]byte, []int) {
-	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{16}
+	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ForkPlan) GetOrigin() *ForkOrigin {
@@ -1857,6 +2066,20 @@ func (x *ForkPlan) GetAttributes() map[string]string {
 	return nil
 }
 
+func (x *ForkPlan) GetOriginId() string {
+	if x != nil {
+		return x.OriginId
+	}
+	return ""
+}
+
+func (x *ForkPlan) GetResumed() *Items {
+	if x != nil {
+		return x.Resumed
+	}
+	return nil
+}
+
 // ForkStarted has the status of a fork. Only signals return a plain Info besides Start, Cancel and Retry.
 type ForkStarted struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1867,7 +2090,7 @@ type ForkStarted struct {
 
 func (x *ForkStarted) Reset() {
 	*x = ForkStarted{}
-	mi := &file_ringmaster_workflow_proto_msgTypes[17]
+	mi := &file_ringmaster_workflow_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1879,7 +2102,7 @@ func (x *ForkStarted) String() string {
 func (*ForkStarted) ProtoMessage() {}
 
 func (x *ForkStarted) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_workflow_proto_msgTypes[17]
+	mi := &file_ringmaster_workflow_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1892,7 +2115,7 @@ func (x *ForkStarted) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForkStarted.ProtoReflect.Descriptor instead.
 func (*ForkStarted) Descriptor() ([]byte, []int) {
-	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{17}
+	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ForkStarted) GetInfo() *Info {
@@ -1917,7 +2140,7 @@ type JournalRequest struct {
 
 func (x *JournalRequest) Reset() {
 	*x = JournalRequest{}
-	mi := &file_ringmaster_workflow_proto_msgTypes[18]
+	mi := &file_ringmaster_workflow_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1929,7 +2152,7 @@ func (x *JournalRequest) String() string {
 func (*JournalRequest) ProtoMessage() {}
 
 func (x *JournalRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_workflow_proto_msgTypes[18]
+	mi := &file_ringmaster_workflow_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1942,7 +2165,7 @@ func (x *JournalRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalRequest.ProtoReflect.Descriptor instead.
 func (*JournalRequest) Descriptor() ([]byte, []int) {
-	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{18}
+	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *JournalRequest) GetPart() uint32 {
@@ -1987,7 +2210,7 @@ type JournalPage struct {
 
 func (x *JournalPage) Reset() {
 	*x = JournalPage{}
-	mi := &file_ringmaster_workflow_proto_msgTypes[19]
+	mi := &file_ringmaster_workflow_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1999,7 +2222,7 @@ func (x *JournalPage) String() string {
 func (*JournalPage) ProtoMessage() {}
 
 func (x *JournalPage) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_workflow_proto_msgTypes[19]
+	mi := &file_ringmaster_workflow_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2012,7 +2235,7 @@ func (x *JournalPage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalPage.ProtoReflect.Descriptor instead.
 func (*JournalPage) Descriptor() ([]byte, []int) {
-	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{19}
+	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *JournalPage) GetKind() string {
@@ -2076,7 +2299,7 @@ type JournalEntry struct {
 
 func (x *JournalEntry) Reset() {
 	*x = JournalEntry{}
-	mi := &file_ringmaster_workflow_proto_msgTypes[20]
+	mi := &file_ringmaster_workflow_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2088,7 +2311,7 @@ func (x *JournalEntry) String() string {
 func (*JournalEntry) ProtoMessage() {}
 
 func (x *JournalEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_workflow_proto_msgTypes[20]
+	mi := &file_ringmaster_workflow_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2101,7 +2324,7 @@ func (x *JournalEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalEntry.ProtoReflect.Descriptor instead.
 func (*JournalEntry) Descriptor() ([]byte, []int) {
-	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{20}
+	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *JournalEntry) GetPart() uint32 {
@@ -2148,7 +2371,7 @@ type ReplayReport struct {
 
 func (x *ReplayReport) Reset() {
 	*x = ReplayReport{}
-	mi := &file_ringmaster_workflow_proto_msgTypes[21]
+	mi := &file_ringmaster_workflow_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2160,7 +2383,7 @@ func (x *ReplayReport) String() string {
 func (*ReplayReport) ProtoMessage() {}
 
 func (x *ReplayReport) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_workflow_proto_msgTypes[21]
+	mi := &file_ringmaster_workflow_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2173,7 +2396,7 @@ func (x *ReplayReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplayReport.ProtoReflect.Descriptor instead.
 func (*ReplayReport) Descriptor() ([]byte, []int) {
-	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{21}
+	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ReplayReport) GetKind() string {
@@ -2246,7 +2469,7 @@ type Watcher struct {
 
 func (x *Watcher) Reset() {
 	*x = Watcher{}
-	mi := &file_ringmaster_workflow_proto_msgTypes[22]
+	mi := &file_ringmaster_workflow_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2258,7 +2481,7 @@ func (x *Watcher) String() string {
 func (*Watcher) ProtoMessage() {}
 
 func (x *Watcher) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_workflow_proto_msgTypes[22]
+	mi := &file_ringmaster_workflow_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2271,7 +2494,7 @@ func (x *Watcher) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Watcher.ProtoReflect.Descriptor instead.
 func (*Watcher) Descriptor() ([]byte, []int) {
-	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{22}
+	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Watcher) GetKind() string {
@@ -2315,15 +2538,17 @@ type Launch struct {
 	// For a schedule, whether it starts no run while its last run is open.
 	SkipOverlap bool `protobuf:"varint,5,opt,name=skip_overlap,json=skipOverlap,proto3" json:"skip_overlap,omitempty"`
 	// For a child, the nonce and the start time of the parent.
-	ParentNonce   []byte                 `protobuf:"bytes,6,opt,name=parent_nonce,json=parentNonce,proto3" json:"parent_nonce,omitempty"`
-	ParentStart   *timestamppb.Timestamp `protobuf:"bytes,7,opt,name=parent_start,json=parentStart,proto3" json:"parent_start,omitempty"`
+	ParentNonce []byte                 `protobuf:"bytes,6,opt,name=parent_nonce,json=parentNonce,proto3" json:"parent_nonce,omitempty"`
+	ParentStart *timestamppb.Timestamp `protobuf:"bytes,7,opt,name=parent_start,json=parentStart,proto3" json:"parent_start,omitempty"`
+	// For the child of a fork, the seed of that fork.
+	ParentSeed    []byte `protobuf:"bytes,8,opt,name=parent_seed,json=parentSeed,proto3" json:"parent_seed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Launch) Reset() {
 	*x = Launch{}
-	mi := &file_ringmaster_workflow_proto_msgTypes[23]
+	mi := &file_ringmaster_workflow_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2335,7 +2560,7 @@ func (x *Launch) String() string {
 func (*Launch) ProtoMessage() {}
 
 func (x *Launch) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_workflow_proto_msgTypes[23]
+	mi := &file_ringmaster_workflow_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2348,7 +2573,7 @@ func (x *Launch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Launch.ProtoReflect.Descriptor instead.
 func (*Launch) Descriptor() ([]byte, []int) {
-	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{23}
+	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Launch) GetInput() []byte {
@@ -2400,6 +2625,13 @@ func (x *Launch) GetParentStart() *timestamppb.Timestamp {
 	return nil
 }
 
+func (x *Launch) GetParentSeed() []byte {
+	if x != nil {
+		return x.ParentSeed
+	}
+	return nil
+}
+
 // CancelChild cancels a run for its parent.
 type CancelChild struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2411,7 +2643,7 @@ type CancelChild struct {
 
 func (x *CancelChild) Reset() {
 	*x = CancelChild{}
-	mi := &file_ringmaster_workflow_proto_msgTypes[24]
+	mi := &file_ringmaster_workflow_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2423,7 +2655,7 @@ func (x *CancelChild) String() string {
 func (*CancelChild) ProtoMessage() {}
 
 func (x *CancelChild) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_workflow_proto_msgTypes[24]
+	mi := &file_ringmaster_workflow_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2436,7 +2668,7 @@ func (x *CancelChild) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelChild.ProtoReflect.Descriptor instead.
 func (*CancelChild) Descriptor() ([]byte, []int) {
-	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{24}
+	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *CancelChild) GetOverdue() bool {
@@ -2462,7 +2694,7 @@ type MapWorker struct {
 
 func (x *MapWorker) Reset() {
 	*x = MapWorker{}
-	mi := &file_ringmaster_workflow_proto_msgTypes[25]
+	mi := &file_ringmaster_workflow_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2474,7 +2706,7 @@ func (x *MapWorker) String() string {
 func (*MapWorker) ProtoMessage() {}
 
 func (x *MapWorker) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_workflow_proto_msgTypes[25]
+	mi := &file_ringmaster_workflow_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2487,7 +2719,7 @@ func (x *MapWorker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MapWorker.ProtoReflect.Descriptor instead.
 func (*MapWorker) Descriptor() ([]byte, []int) {
-	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{25}
+	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *MapWorker) GetRun() string {
@@ -2541,7 +2773,7 @@ type StartItem struct {
 
 func (x *StartItem) Reset() {
 	*x = StartItem{}
-	mi := &file_ringmaster_workflow_proto_msgTypes[26]
+	mi := &file_ringmaster_workflow_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2553,7 +2785,7 @@ func (x *StartItem) String() string {
 func (*StartItem) ProtoMessage() {}
 
 func (x *StartItem) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_workflow_proto_msgTypes[26]
+	mi := &file_ringmaster_workflow_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2566,7 +2798,7 @@ func (x *StartItem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartItem.ProtoReflect.Descriptor instead.
 func (*StartItem) Descriptor() ([]byte, []int) {
-	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{26}
+	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *StartItem) GetStepId() string {
@@ -2622,7 +2854,7 @@ type StopItems struct {
 
 func (x *StopItems) Reset() {
 	*x = StopItems{}
-	mi := &file_ringmaster_workflow_proto_msgTypes[27]
+	mi := &file_ringmaster_workflow_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2634,7 +2866,7 @@ func (x *StopItems) String() string {
 func (*StopItems) ProtoMessage() {}
 
 func (x *StopItems) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_workflow_proto_msgTypes[27]
+	mi := &file_ringmaster_workflow_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2647,7 +2879,7 @@ func (x *StopItems) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StopItems.ProtoReflect.Descriptor instead.
 func (*StopItems) Descriptor() ([]byte, []int) {
-	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{27}
+	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *StopItems) GetAbandon() bool {
@@ -2669,7 +2901,7 @@ type ItemEnded struct {
 
 func (x *ItemEnded) Reset() {
 	*x = ItemEnded{}
-	mi := &file_ringmaster_workflow_proto_msgTypes[28]
+	mi := &file_ringmaster_workflow_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2681,7 +2913,7 @@ func (x *ItemEnded) String() string {
 func (*ItemEnded) ProtoMessage() {}
 
 func (x *ItemEnded) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_workflow_proto_msgTypes[28]
+	mi := &file_ringmaster_workflow_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2694,7 +2926,7 @@ func (x *ItemEnded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ItemEnded.ProtoReflect.Descriptor instead.
 func (*ItemEnded) Descriptor() ([]byte, []int) {
-	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{28}
+	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ItemEnded) GetStepId() string {
@@ -2727,7 +2959,7 @@ type EraseRequest struct {
 
 func (x *EraseRequest) Reset() {
 	*x = EraseRequest{}
-	mi := &file_ringmaster_workflow_proto_msgTypes[29]
+	mi := &file_ringmaster_workflow_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2739,7 +2971,7 @@ func (x *EraseRequest) String() string {
 func (*EraseRequest) ProtoMessage() {}
 
 func (x *EraseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_workflow_proto_msgTypes[29]
+	mi := &file_ringmaster_workflow_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2752,7 +2984,7 @@ func (x *EraseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EraseRequest.ProtoReflect.Descriptor instead.
 func (*EraseRequest) Descriptor() ([]byte, []int) {
-	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{29}
+	return file_ringmaster_workflow_proto_rawDescGZIP(), []int{30}
 }
 
 var File_ringmaster_workflow_proto protoreflect.FileDescriptor
@@ -2828,7 +3060,7 @@ const file_ringmaster_workflow_proto_rawDesc = "" +
 	"\x05items\x18\x17 \x01(\v2\x1a.ringmaster.workflow.ItemsR\x05items\x12 \n" +
 	"\fsteps_at_end\x18( \x01(\rR\n" +
 	"stepsAtEnd\x12\x16\n" +
-	"\x06copied\x18) \x01(\bR\x06copied\"\xf2\x01\n" +
+	"\x06copied\x18) \x01(\bR\x06copied\"\xe1\x02\n" +
 	"\x05Items\x12\x14\n" +
 	"\x05total\x18\x01 \x01(\rR\x05total\x12\x18\n" +
 	"\astarted\x18\x02 \x01(\rR\astarted\x12\x12\n" +
@@ -2838,10 +3070,15 @@ const file_ringmaster_workflow_proto_rawDesc = "" +
 	"\vconcurrency\x18\x06 \x01(\rR\vconcurrency\x12%\n" +
 	"\x0ecollect_errors\x18\a \x01(\bR\rcollectErrors\x12\x12\n" +
 	"\x04base\x18\b \x01(\x04R\x04base\x12\x14\n" +
-	"\x05bytes\x18\t \x01(\x04R\x05bytes\"V\n" +
+	"\x05bytes\x18\t \x01(\x04R\x05bytes\x12\x16\n" +
+	"\x06digest\x18\n" +
+	" \x01(\fR\x06digest\x12\x12\n" +
+	"\x04mark\x18\v \x01(\x06R\x04mark\x12A\n" +
+	"\rfirst_failure\x18\f \x01(\v2\x1c.ringmaster.workflow.FailureR\ffirstFailure\"j\n" +
 	"\x04Item\x12\x16\n" +
 	"\x06result\x18\x01 \x01(\fR\x06result\x126\n" +
-	"\afailure\x18\x02 \x01(\v2\x1c.ringmaster.workflow.FailureR\afailure\"\x97\x01\n" +
+	"\afailure\x18\x02 \x01(\v2\x1c.ringmaster.workflow.FailureR\afailure\x12\x12\n" +
+	"\x04mark\x18\x03 \x01(\x06R\x04mark\"\x97\x01\n" +
 	"\x06Action\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x16\n" +
@@ -2878,8 +3115,7 @@ const file_ringmaster_workflow_proto_rawDesc = "" +
 	"\x06queued\x18\x05 \x03(\v2\x1b.ringmaster.workflow.SignalR\x06queued\x12!\n" +
 	"\fqueued_count\x18\x06 \x01(\rR\vqueuedCount\x12\x18\n" +
 	"\asignals\x18\a \x03(\tR\asignals\x12\x16\n" +
-	"\x06offset\x18< \x01(\rR\x06offset\"\xaa\n" +
-	"\n" +
+	"\x06offset\x18< \x01(\rR\x06offset\"\xe0\f\n" +
 	"\x03Run\x12-\n" +
 	"\x04info\x18\x01 \x01(\v2\x19.ringmaster.workflow.InfoR\x04info\x12#\n" +
 	"\rreverse_start\x18\x02 \x01(\x03R\freverseStart\x12*\n" +
@@ -2918,19 +3154,37 @@ const file_ringmaster_workflow_proto_rawDesc = "" +
 	"\x14inherited_attributes\x184 \x03(\v21.ringmaster.workflow.Run.InheritedAttributesEntryR\x13inheritedAttributes\x12!\n" +
 	"\fsource_nonce\x18( \x01(\fR\vsourceNonce\x12\x12\n" +
 	"\x04seed\x18) \x01(\fR\x04seed\x127\n" +
-	"\tfork_time\x18* \x01(\v2\x1a.google.protobuf.TimestampR\bforkTime\x1aF\n" +
+	"\tfork_time\x18* \x01(\v2\x1a.google.protobuf.TimestampR\bforkTime\x12\x1b\n" +
+	"\torigin_id\x18+ \x01(\tR\boriginId\x124\n" +
+	"\aresumed\x18, \x01(\v2\x1a.ringmaster.workflow.ItemsR\aresumed\x12\x1b\n" +
+	"\tid_unread\x18- \x01(\bR\bidUnread\x12\x1f\n" +
+	"\vparent_seed\x18. \x01(\fR\n" +
+	"parentSeed\x12\x19\n" +
+	"\bno_items\x18< \x01(\bR\anoItems\x12\x19\n" +
+	"\bbusy_map\x18= \x01(\tR\abusyMap\x12\x18\n" +
+	"\arelated\x18> \x03(\tR\arelated\x12!\n" +
+	"\fmore_related\x18? \x01(\bR\vmoreRelated\x120\n" +
+	"\x04next\x18@ \x01(\v2\x1c.ringmaster.workflow.NextRunR\x04next\x1aF\n" +
 	"\x18InheritedAttributesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"`\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"X\n" +
+	"\aNextRun\x12*\n" +
+	"\x05input\x18\x01 \x01(\v2\x14.google.protobuf.AnyR\x05input\x12!\n" +
+	"\fafter_signal\x18\x02 \x01(\x04R\vafterSignal\"\x9b\x01\n" +
 	"\n" +
 	"ForkOrigin\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04step\x18\x02 \x01(\tR\x04step\x12\x14\n" +
 	"\x05steps\x18\x03 \x01(\rR\x05steps\x12\x18\n" +
-	"\acopying\x18\x04 \x01(\bR\acopying\"8\n" +
+	"\acopying\x18\x04 \x01(\bR\acopying\x12\x1d\n" +
+	"\n" +
+	"kept_items\x18\x05 \x01(\rR\tkeptItems\x12\x1a\n" +
+	"\bwarnings\x18\x06 \x03(\tR\bwarnings\"t\n" +
 	"\vForkRequest\x12\x15\n" +
 	"\x06new_id\x18\x01 \x01(\tR\x05newId\x12\x12\n" +
-	"\x04step\x18\x02 \x01(\tR\x04step\"\xb7\x03\n" +
+	"\x04step\x18\x02 \x01(\tR\x04step\x12!\n" +
+	"\frepeat_items\x18\x03 \x01(\bR\vrepeatItems\x12\x17\n" +
+	"\adry_run\x18\x04 \x01(\bR\x06dryRun\"\x8a\x04\n" +
 	"\bForkPlan\x127\n" +
 	"\x06origin\x18\x01 \x01(\v2\x1f.ringmaster.workflow.ForkOriginR\x06origin\x12\x14\n" +
 	"\x05nonce\x18\x02 \x01(\fR\x05nonce\x12\x12\n" +
@@ -2943,7 +3197,10 @@ const file_ringmaster_workflow_proto_rawDesc = "" +
 	"\tstep_time\x18\a \x01(\v2\x1a.google.protobuf.TimestampR\bstepTime\x12M\n" +
 	"\n" +
 	"attributes\x18\t \x03(\v2-.ringmaster.workflow.ForkPlan.AttributesEntryR\n" +
-	"attributes\x1a=\n" +
+	"attributes\x12\x1b\n" +
+	"\torigin_id\x18\n" +
+	" \x01(\tR\boriginId\x124\n" +
+	"\aresumed\x18\v \x01(\v2\x1a.ringmaster.workflow.ItemsR\aresumed\x1a=\n" +
 	"\x0fAttributesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"<\n" +
@@ -2978,7 +3235,7 @@ const file_ringmaster_workflow_proto_rawDesc = "" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x16\n" +
 	"\x06method\x18\x03 \x01(\tR\x06method\x12\x17\n" +
-	"\astep_id\x18\x04 \x01(\tR\x06stepId\"\xf0\x01\n" +
+	"\astep_id\x18\x04 \x01(\tR\x06stepId\"\x91\x02\n" +
 	"\x06Launch\x12\x14\n" +
 	"\x05input\x18\x01 \x01(\fR\x05input\x12\x16\n" +
 	"\x06notify\x18\x02 \x01(\tR\x06notify\x12\x17\n" +
@@ -2986,7 +3243,9 @@ const file_ringmaster_workflow_proto_rawDesc = "" +
 	"\bschedule\x18\x04 \x01(\tR\bschedule\x12!\n" +
 	"\fskip_overlap\x18\x05 \x01(\bR\vskipOverlap\x12!\n" +
 	"\fparent_nonce\x18\x06 \x01(\fR\vparentNonce\x12=\n" +
-	"\fparent_start\x18\a \x01(\v2\x1a.google.protobuf.TimestampR\vparentStart\"'\n" +
+	"\fparent_start\x18\a \x01(\v2\x1a.google.protobuf.TimestampR\vparentStart\x12\x1f\n" +
+	"\vparent_seed\x18\b \x01(\fR\n" +
+	"parentSeed\"'\n" +
 	"\vCancelChild\x12\x18\n" +
 	"\aoverdue\x18\x01 \x01(\bR\aoverdue\"r\n" +
 	"\tMapWorker\x12\x10\n" +
@@ -3023,7 +3282,7 @@ func file_ringmaster_workflow_proto_rawDescGZIP() []byte {
 	return file_ringmaster_workflow_proto_rawDescData
 }
 
-var file_ringmaster_workflow_proto_msgTypes = make([]protoimpl.MessageInfo, 33)
+var file_ringmaster_workflow_proto_msgTypes = make([]protoimpl.MessageInfo, 34)
 var file_ringmaster_workflow_proto_goTypes = []any{
 	(*Info)(nil),                  // 0: ringmaster.workflow.Info
 	(*Failure)(nil),               // 1: ringmaster.workflow.Failure
@@ -3039,83 +3298,89 @@ var file_ringmaster_workflow_proto_goTypes = []any{
 	(*TimelineRequest)(nil),       // 11: ringmaster.workflow.TimelineRequest
 	(*Timeline)(nil),              // 12: ringmaster.workflow.Timeline
 	(*Run)(nil),                   // 13: ringmaster.workflow.Run
-	(*ForkOrigin)(nil),            // 14: ringmaster.workflow.ForkOrigin
-	(*ForkRequest)(nil),           // 15: ringmaster.workflow.ForkRequest
-	(*ForkPlan)(nil),              // 16: ringmaster.workflow.ForkPlan
-	(*ForkStarted)(nil),           // 17: ringmaster.workflow.ForkStarted
-	(*JournalRequest)(nil),        // 18: ringmaster.workflow.JournalRequest
-	(*JournalPage)(nil),           // 19: ringmaster.workflow.JournalPage
-	(*JournalEntry)(nil),          // 20: ringmaster.workflow.JournalEntry
-	(*ReplayReport)(nil),          // 21: ringmaster.workflow.ReplayReport
-	(*Watcher)(nil),               // 22: ringmaster.workflow.Watcher
-	(*Launch)(nil),                // 23: ringmaster.workflow.Launch
-	(*CancelChild)(nil),           // 24: ringmaster.workflow.CancelChild
-	(*MapWorker)(nil),             // 25: ringmaster.workflow.MapWorker
-	(*StartItem)(nil),             // 26: ringmaster.workflow.StartItem
-	(*StopItems)(nil),             // 27: ringmaster.workflow.StopItems
-	(*ItemEnded)(nil),             // 28: ringmaster.workflow.ItemEnded
-	(*EraseRequest)(nil),          // 29: ringmaster.workflow.EraseRequest
-	nil,                           // 30: ringmaster.workflow.Info.AttributesEntry
-	nil,                           // 31: ringmaster.workflow.Run.InheritedAttributesEntry
-	nil,                           // 32: ringmaster.workflow.ForkPlan.AttributesEntry
-	(*timestamppb.Timestamp)(nil), // 33: google.protobuf.Timestamp
-	(*anypb.Any)(nil),             // 34: google.protobuf.Any
+	(*NextRun)(nil),               // 14: ringmaster.workflow.NextRun
+	(*ForkOrigin)(nil),            // 15: ringmaster.workflow.ForkOrigin
+	(*ForkRequest)(nil),           // 16: ringmaster.workflow.ForkRequest
+	(*ForkPlan)(nil),              // 17: ringmaster.workflow.ForkPlan
+	(*ForkStarted)(nil),           // 18: ringmaster.workflow.ForkStarted
+	(*JournalRequest)(nil),        // 19: ringmaster.workflow.JournalRequest
+	(*JournalPage)(nil),           // 20: ringmaster.workflow.JournalPage
+	(*JournalEntry)(nil),          // 21: ringmaster.workflow.JournalEntry
+	(*ReplayReport)(nil),          // 22: ringmaster.workflow.ReplayReport
+	(*Watcher)(nil),               // 23: ringmaster.workflow.Watcher
+	(*Launch)(nil),                // 24: ringmaster.workflow.Launch
+	(*CancelChild)(nil),           // 25: ringmaster.workflow.CancelChild
+	(*MapWorker)(nil),             // 26: ringmaster.workflow.MapWorker
+	(*StartItem)(nil),             // 27: ringmaster.workflow.StartItem
+	(*StopItems)(nil),             // 28: ringmaster.workflow.StopItems
+	(*ItemEnded)(nil),             // 29: ringmaster.workflow.ItemEnded
+	(*EraseRequest)(nil),          // 30: ringmaster.workflow.EraseRequest
+	nil,                           // 31: ringmaster.workflow.Info.AttributesEntry
+	nil,                           // 32: ringmaster.workflow.Run.InheritedAttributesEntry
+	nil,                           // 33: ringmaster.workflow.ForkPlan.AttributesEntry
+	(*timestamppb.Timestamp)(nil), // 34: google.protobuf.Timestamp
+	(*anypb.Any)(nil),             // 35: google.protobuf.Any
 }
 var file_ringmaster_workflow_proto_depIdxs = []int32{
-	33, // 0: ringmaster.workflow.Info.start_time:type_name -> google.protobuf.Timestamp
-	33, // 1: ringmaster.workflow.Info.end_time:type_name -> google.protobuf.Timestamp
-	33, // 2: ringmaster.workflow.Info.deadline:type_name -> google.protobuf.Timestamp
+	34, // 0: ringmaster.workflow.Info.start_time:type_name -> google.protobuf.Timestamp
+	34, // 1: ringmaster.workflow.Info.end_time:type_name -> google.protobuf.Timestamp
+	34, // 2: ringmaster.workflow.Info.deadline:type_name -> google.protobuf.Timestamp
 	3,  // 3: ringmaster.workflow.Info.waiting:type_name -> ringmaster.workflow.Step
-	34, // 4: ringmaster.workflow.Info.result:type_name -> google.protobuf.Any
+	35, // 4: ringmaster.workflow.Info.result:type_name -> google.protobuf.Any
 	1,  // 5: ringmaster.workflow.Info.failure:type_name -> ringmaster.workflow.Failure
 	2,  // 6: ringmaster.workflow.Info.parked:type_name -> ringmaster.workflow.Parked
-	30, // 7: ringmaster.workflow.Info.attributes:type_name -> ringmaster.workflow.Info.AttributesEntry
-	14, // 8: ringmaster.workflow.Info.forked_from:type_name -> ringmaster.workflow.ForkOrigin
-	33, // 9: ringmaster.workflow.Parked.since:type_name -> google.protobuf.Timestamp
-	33, // 10: ringmaster.workflow.Parked.retry_time:type_name -> google.protobuf.Timestamp
-	33, // 11: ringmaster.workflow.Step.start_time:type_name -> google.protobuf.Timestamp
-	33, // 12: ringmaster.workflow.Step.end_time:type_name -> google.protobuf.Timestamp
-	33, // 13: ringmaster.workflow.Step.due_time:type_name -> google.protobuf.Timestamp
-	34, // 14: ringmaster.workflow.Step.request:type_name -> google.protobuf.Any
-	34, // 15: ringmaster.workflow.Step.result:type_name -> google.protobuf.Any
+	31, // 7: ringmaster.workflow.Info.attributes:type_name -> ringmaster.workflow.Info.AttributesEntry
+	15, // 8: ringmaster.workflow.Info.forked_from:type_name -> ringmaster.workflow.ForkOrigin
+	34, // 9: ringmaster.workflow.Parked.since:type_name -> google.protobuf.Timestamp
+	34, // 10: ringmaster.workflow.Parked.retry_time:type_name -> google.protobuf.Timestamp
+	34, // 11: ringmaster.workflow.Step.start_time:type_name -> google.protobuf.Timestamp
+	34, // 12: ringmaster.workflow.Step.end_time:type_name -> google.protobuf.Timestamp
+	34, // 13: ringmaster.workflow.Step.due_time:type_name -> google.protobuf.Timestamp
+	35, // 14: ringmaster.workflow.Step.request:type_name -> google.protobuf.Any
+	35, // 15: ringmaster.workflow.Step.result:type_name -> google.protobuf.Any
 	1,  // 16: ringmaster.workflow.Step.failure:type_name -> ringmaster.workflow.Failure
 	6,  // 17: ringmaster.workflow.Step.undo:type_name -> ringmaster.workflow.Action
 	4,  // 18: ringmaster.workflow.Step.items:type_name -> ringmaster.workflow.Items
-	1,  // 19: ringmaster.workflow.Item.failure:type_name -> ringmaster.workflow.Failure
-	34, // 20: ringmaster.workflow.Action.request:type_name -> google.protobuf.Any
-	34, // 21: ringmaster.workflow.Signal.message:type_name -> google.protobuf.Any
-	33, // 22: ringmaster.workflow.Signal.time:type_name -> google.protobuf.Timestamp
-	0,  // 23: ringmaster.workflow.Timeline.info:type_name -> ringmaster.workflow.Info
-	34, // 24: ringmaster.workflow.Timeline.input:type_name -> google.protobuf.Any
-	3,  // 25: ringmaster.workflow.Timeline.steps:type_name -> ringmaster.workflow.Step
-	7,  // 26: ringmaster.workflow.Timeline.queued:type_name -> ringmaster.workflow.Signal
-	0,  // 27: ringmaster.workflow.Run.info:type_name -> ringmaster.workflow.Info
-	34, // 28: ringmaster.workflow.Run.input:type_name -> google.protobuf.Any
-	33, // 29: ringmaster.workflow.Run.round_time:type_name -> google.protobuf.Timestamp
-	22, // 30: ringmaster.workflow.Run.watchers:type_name -> ringmaster.workflow.Watcher
-	33, // 31: ringmaster.workflow.Run.last_replay:type_name -> google.protobuf.Timestamp
-	25, // 32: ringmaster.workflow.Run.worker:type_name -> ringmaster.workflow.MapWorker
-	31, // 33: ringmaster.workflow.Run.inherited_attributes:type_name -> ringmaster.workflow.Run.InheritedAttributesEntry
-	33, // 34: ringmaster.workflow.Run.fork_time:type_name -> google.protobuf.Timestamp
-	14, // 35: ringmaster.workflow.ForkPlan.origin:type_name -> ringmaster.workflow.ForkOrigin
-	33, // 36: ringmaster.workflow.ForkPlan.round_time:type_name -> google.protobuf.Timestamp
-	33, // 37: ringmaster.workflow.ForkPlan.step_time:type_name -> google.protobuf.Timestamp
-	32, // 38: ringmaster.workflow.ForkPlan.attributes:type_name -> ringmaster.workflow.ForkPlan.AttributesEntry
-	0,  // 39: ringmaster.workflow.ForkStarted.info:type_name -> ringmaster.workflow.Info
-	33, // 40: ringmaster.workflow.JournalPage.time:type_name -> google.protobuf.Timestamp
-	20, // 41: ringmaster.workflow.JournalPage.entries:type_name -> ringmaster.workflow.JournalEntry
-	18, // 42: ringmaster.workflow.JournalPage.next:type_name -> ringmaster.workflow.JournalRequest
-	0,  // 43: ringmaster.workflow.ReplayReport.recorded:type_name -> ringmaster.workflow.Info
-	34, // 44: ringmaster.workflow.ReplayReport.result:type_name -> google.protobuf.Any
-	1,  // 45: ringmaster.workflow.ReplayReport.failure:type_name -> ringmaster.workflow.Failure
-	2,  // 46: ringmaster.workflow.ReplayReport.parked:type_name -> ringmaster.workflow.Parked
-	33, // 47: ringmaster.workflow.Launch.parent_start:type_name -> google.protobuf.Timestamp
-	5,  // 48: ringmaster.workflow.ItemEnded.item:type_name -> ringmaster.workflow.Item
-	49, // [49:49] is the sub-list for method output_type
-	49, // [49:49] is the sub-list for method input_type
-	49, // [49:49] is the sub-list for extension type_name
-	49, // [49:49] is the sub-list for extension extendee
-	0,  // [0:49] is the sub-list for field type_name
+	1,  // 19: ringmaster.workflow.Items.first_failure:type_name -> ringmaster.workflow.Failure
+	1,  // 20: ringmaster.workflow.Item.failure:type_name -> ringmaster.workflow.Failure
+	35, // 21: ringmaster.workflow.Action.request:type_name -> google.protobuf.Any
+	35, // 22: ringmaster.workflow.Signal.message:type_name -> google.protobuf.Any
+	34, // 23: ringmaster.workflow.Signal.time:type_name -> google.protobuf.Timestamp
+	0,  // 24: ringmaster.workflow.Timeline.info:type_name -> ringmaster.workflow.Info
+	35, // 25: ringmaster.workflow.Timeline.input:type_name -> google.protobuf.Any
+	3,  // 26: ringmaster.workflow.Timeline.steps:type_name -> ringmaster.workflow.Step
+	7,  // 27: ringmaster.workflow.Timeline.queued:type_name -> ringmaster.workflow.Signal
+	0,  // 28: ringmaster.workflow.Run.info:type_name -> ringmaster.workflow.Info
+	35, // 29: ringmaster.workflow.Run.input:type_name -> google.protobuf.Any
+	34, // 30: ringmaster.workflow.Run.round_time:type_name -> google.protobuf.Timestamp
+	23, // 31: ringmaster.workflow.Run.watchers:type_name -> ringmaster.workflow.Watcher
+	34, // 32: ringmaster.workflow.Run.last_replay:type_name -> google.protobuf.Timestamp
+	26, // 33: ringmaster.workflow.Run.worker:type_name -> ringmaster.workflow.MapWorker
+	32, // 34: ringmaster.workflow.Run.inherited_attributes:type_name -> ringmaster.workflow.Run.InheritedAttributesEntry
+	34, // 35: ringmaster.workflow.Run.fork_time:type_name -> google.protobuf.Timestamp
+	4,  // 36: ringmaster.workflow.Run.resumed:type_name -> ringmaster.workflow.Items
+	14, // 37: ringmaster.workflow.Run.next:type_name -> ringmaster.workflow.NextRun
+	35, // 38: ringmaster.workflow.NextRun.input:type_name -> google.protobuf.Any
+	15, // 39: ringmaster.workflow.ForkPlan.origin:type_name -> ringmaster.workflow.ForkOrigin
+	34, // 40: ringmaster.workflow.ForkPlan.round_time:type_name -> google.protobuf.Timestamp
+	34, // 41: ringmaster.workflow.ForkPlan.step_time:type_name -> google.protobuf.Timestamp
+	33, // 42: ringmaster.workflow.ForkPlan.attributes:type_name -> ringmaster.workflow.ForkPlan.AttributesEntry
+	4,  // 43: ringmaster.workflow.ForkPlan.resumed:type_name -> ringmaster.workflow.Items
+	0,  // 44: ringmaster.workflow.ForkStarted.info:type_name -> ringmaster.workflow.Info
+	34, // 45: ringmaster.workflow.JournalPage.time:type_name -> google.protobuf.Timestamp
+	21, // 46: ringmaster.workflow.JournalPage.entries:type_name -> ringmaster.workflow.JournalEntry
+	19, // 47: ringmaster.workflow.JournalPage.next:type_name -> ringmaster.workflow.JournalRequest
+	0,  // 48: ringmaster.workflow.ReplayReport.recorded:type_name -> ringmaster.workflow.Info
+	35, // 49: ringmaster.workflow.ReplayReport.result:type_name -> google.protobuf.Any
+	1,  // 50: ringmaster.workflow.ReplayReport.failure:type_name -> ringmaster.workflow.Failure
+	2,  // 51: ringmaster.workflow.ReplayReport.parked:type_name -> ringmaster.workflow.Parked
+	34, // 52: ringmaster.workflow.Launch.parent_start:type_name -> google.protobuf.Timestamp
+	5,  // 53: ringmaster.workflow.ItemEnded.item:type_name -> ringmaster.workflow.Item
+	54, // [54:54] is the sub-list for method output_type
+	54, // [54:54] is the sub-list for method input_type
+	54, // [54:54] is the sub-list for extension type_name
+	54, // [54:54] is the sub-list for extension extendee
+	0,  // [0:54] is the sub-list for field type_name
 }
 
 func init() { file_ringmaster_workflow_proto_init() }
@@ -3129,7 +3394,7 @@ func file_ringmaster_workflow_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ringmaster_workflow_proto_rawDesc), len(file_ringmaster_workflow_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   33,
+			NumMessages:   34,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

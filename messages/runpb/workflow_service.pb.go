@@ -512,6 +512,8 @@ type ForkRunRequest struct {
 	// As in ForkRequest.
 	NewId         string `protobuf:"bytes,3,opt,name=new_id,json=newId,proto3" json:"new_id,omitempty"`
 	Step          string `protobuf:"bytes,4,opt,name=step,proto3" json:"step,omitempty"`
+	RepeatItems   bool   `protobuf:"varint,5,opt,name=repeat_items,json=repeatItems,proto3" json:"repeat_items,omitempty"`
+	DryRun        bool   `protobuf:"varint,6,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -572,6 +574,20 @@ func (x *ForkRunRequest) GetStep() string {
 		return x.Step
 	}
 	return ""
+}
+
+func (x *ForkRunRequest) GetRepeatItems() bool {
+	if x != nil {
+		return x.RepeatItems
+	}
+	return false
+}
+
+func (x *ForkRunRequest) GetDryRun() bool {
+	if x != nil {
+		return x.DryRun
+	}
+	return false
 }
 
 type GetTimelineRequest struct {
@@ -850,12 +866,14 @@ const file_ringmaster_workflow_service_proto_rawDesc = "" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x12\n" +
 	"\x04step\x18\x03 \x01(\tR\x04step\x12\x12\n" +
 	"\x04skip\x18\x04 \x01(\bR\x04skip\x12'\n" +
-	"\x0fidempotency_key\x18\x05 \x01(\tR\x0eidempotencyKey\"_\n" +
+	"\x0fidempotency_key\x18\x05 \x01(\tR\x0eidempotencyKey\"\x9b\x01\n" +
 	"\x0eForkRunRequest\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x15\n" +
 	"\x06new_id\x18\x03 \x01(\tR\x05newId\x12\x12\n" +
-	"\x04step\x18\x04 \x01(\tR\x04step\"\x9d\x01\n" +
+	"\x04step\x18\x04 \x01(\tR\x04step\x12!\n" +
+	"\frepeat_items\x18\x05 \x01(\bR\vrepeatItems\x12\x17\n" +
+	"\adry_run\x18\x06 \x01(\bR\x06dryRun\"\x9d\x01\n" +
 	"\x12GetTimelineRequest\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x16\n" +
