@@ -63,6 +63,8 @@ type Input struct {
 	// belowLevel4 is set in the input of an [Execution] whose cluster was below feature level 4, so that the
 	// turn has the same effects when it runs again.
 	belowLevel4 bool
+	// belowLevel5 is the same for feature level 5.
+	belowLevel5 bool
 }
 
 // Effects are the results of one turn. The engine may keep its slices and messages, but not

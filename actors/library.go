@@ -31,7 +31,9 @@ func (a *Activation) level4() bool {
 	return !a.belowLevel4 && (a.host == nil || a.host.Level4 == nil || a.host.Level4())
 }
 
-func (a *Activation) level5() bool { return a.host == nil || a.host.Level5 == nil || a.host.Level5() }
+func (a *Activation) level5() bool {
+	return a.level4() && !a.belowLevel5 && (a.host == nil || a.host.Level5 == nil || a.host.Level5())
+}
 
 // libraryTurn implements [library.Turn].
 type libraryTurn struct{ t *turn }
@@ -64,6 +66,8 @@ func (l libraryTurn) Yield() {
 }
 
 func (l libraryTurn) Level4() bool { return l.t.activation.level4() }
+
+func (l libraryTurn) Level5() bool { return l.t.activation.level5() }
 
 // requireLevel4 refuses the turn for now: a library has learned of the level from another node, so this one soon will.
 func (l libraryTurn) requireLevel4(method string) {

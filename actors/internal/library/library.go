@@ -17,6 +17,7 @@ type Turn interface {
 	Faults
 	Effects
 	Warnings
+	Node
 	// Try calls f. If f requests an impossible effect, Try returns that error, and the caller must
 	// Revert. Failed reads and effects that the engine refuses for now still end the turn.
 	Try(f func()) error
@@ -30,10 +31,16 @@ type Turn interface {
 	// Yield ends a turn that has only prepared its cache so far, and makes the engine run the turn again.
 	// Other actors run in between. Yield returns if the host has no other actors to care for.
 	Yield()
-	// Level4 reports whether the cluster uses feature level 4.
-	Level4() bool
 	// Tracing gives access to the turn's trace.
 	Tracing() Tracing
+}
+
+// Node is the part of a [Turn] that describes where it runs.
+type Node interface {
+	// Level4 reports whether the cluster uses feature level 4.
+	Level4() bool
+	// Level5 reports whether the cluster uses feature level 5.
+	Level5() bool
 }
 
 // Effects is the part of a [Turn] that concerns its sends and tasks.
@@ -73,10 +80,8 @@ type StoppedTask struct{ Name, Label string }
 // Host is what a node or a test offers to an activation and its libraries. Without a host, or with the zero
 // value, all features are allowed, turns never yield, and their loggers are silent.
 type Host struct {
-	// Level4 implements [Turn.Level4]. Any goroutine may call it.
-	Level4 func() bool
-	// Level5 is Level4 for the next level.
-	Level5 func() bool
+	// Level4 and Level5 implement those methods of [Node]. Any goroutine may call them.
+	Level4, Level5 func() bool
 	// Yields is set if the host runs a turn again after [ErrYielded].
 	Yields bool
 	// Logger receives what handlers log; nil: nothing is logged.
