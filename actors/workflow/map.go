@@ -1,6 +1,9 @@
 package workflow
 
 import (
+	"bytes"
+	"crypto/sha256"
+	"encoding/binary"
 	"fmt"
 
 	"google.golang.org/protobuf/proto"
@@ -20,7 +23,8 @@ import (
 // When an item has no attempt left, Map cancels the running items, and returns an [*Error]; see also [CollectErrors].
 // A [Compensation] reverts the whole map, however many items have run.
 //
-// The journal has the results, but not the items, so every replay must pass the same items.
+// The journal has the results, but not the items, so every replay must pass the same items in the same order.
+// Other items park the run.
 func Map[Req, Rep proto.Message](r *Run, name string, task actors.Task[Req, Rep], items []Req, options ...StepOption) ([]Rep, error) {
 	c := &r.cursor
 	step := mapStep{name: name, total: len(items), item: func(i int) proto.Message { return items[i] }}
@@ -31,7 +35,7 @@ func Map[Req, Rep proto.Message](r *Run, name string, task actors.Task[Req, Rep]
 	step.feed()
 	step.wait()
 	s := step.read()
-	step.requireTotal(s)
+	step.requireItems(s)
 	if err := errorOf(s); err != nil {
 		return nil, err
 	}
@@ -124,6 +128,8 @@ type mapStep struct {
 	name  string
 	total int
 	item  func(index int) proto.Message
+	// sum caches the result of digest.
+	sum []byte
 }
 
 // fill completes the row of a new map. It checks all items, so that a bad one shows before any has had an effect.
@@ -139,14 +145,27 @@ func (m *mapStep) fill(c *cursor, s *runpb.Step, options []StepOption) {
 	for _, o := range options {
 		o.apply(c, s)
 	}
+	s.Items.Digest = m.digest(c)
+}
+
+// digest identifies the items and their order. An item that could not start parks the run.
+func (m *mapStep) digest(c *cursor) []byte {
+	if m.sum != nil {
+		return m.sum
+	}
+	hash := sha256.New()
 	var buffer []byte
 	for i := range m.total {
 		var err error
-		buffer, err = proto.MarshalOptions{}.MarshalAppend(buffer[:0], m.item(i))
+		buffer, err = proto.MarshalOptions{Deterministic: true}.MarshalAppend(buffer[:0], m.item(i))
 		if err != nil || len(buffer) > MessageBytesMax {
 			c.encode(m.name, fmt.Sprint("item ", i), m.item(i))
 		}
+		buffer = binary.BigEndian.AppendUint32(buffer, uint32(len(buffer)))
+		hash.Write(buffer)
 	}
+	m.sum = hash.Sum(nil)[:16]
+	return m.sum
 }
 
 // feed starts the items as others end, and returns when the map has ended. The function holds the items, so they cost
@@ -159,7 +178,7 @@ func (m *mapStep) feed() {
 		}
 		c.requireEnd("waits")
 		s := c.row(m.position)
-		m.requireTotal(s)
+		m.requireItems(s)
 		items := s.GetItems()
 		full := runningItems(items) >= items.GetConcurrency() && !c.t.faults().Planted("workflow-map-unlimited")
 		if s.GetCancelSent() || items.GetStarted() == items.GetTotal() || full || !c.t.steps.hasRoom() {
@@ -167,13 +186,21 @@ func (m *mapStep) feed() {
 			continue
 		}
 		c.requireSpace(m.name, 0)
+		items.Digest = m.digest(c) // an older program may have started the map
 		c.t.steps.startItem(m.position, c.encode(m.name, "an item", m.item(int(items.GetStarted()))))
 	}
 }
 
-func (m *mapStep) requireTotal(s *runpb.Step) {
-	if total := int(s.GetItems().GetTotal()); total != m.total {
-		m.r.cursor.park(parkedMismatch, m.name, "the map %q has %d items in the journal, but the function passes %d. %s",
+// requireItems parks the run unless the function passes the items that the map has started with.
+func (m *mapStep) requireItems(s *runpb.Step) {
+	c, stored := &m.r.cursor, s.GetItems()
+	if total := int(stored.GetTotal()); total != m.total {
+		c.park(parkedMismatch, m.name, "the map %q has %d items in the journal, but the function passes %d. %s",
 			m.name, total, m.total, restoreAdvice)
 	}
+	if len(stored.GetDigest()) == 0 || bytes.Equal(stored.GetDigest(), m.digest(c)) {
+		return
+	}
+	c.park(parkedMismatch, m.name, "the function passes other items to the map %q than it started with, or in another order. %s",
+		m.name, restoreAdvice)
 }

@@ -187,3 +187,29 @@ func TestLargeMapsInSeveralRounds(t *testing.T) {
 	f.Advance(0)
 	f.wantEntries(2)
 }
+
+func TestMapComparesItsItems(t *testing.T) {
+	over := func(items ...string) function {
+		return steps(func(r *workflow.Run) {
+			workflow.Map(r, "all", job, texts(items...), workflow.Concurrency(1))
+			ping.Receive(r, "go", 0)
+		})
+	}
+	for _, other := range [][]string{{"", "a", "b"}, {"b", "a", ""}, {"b", "", "c"}} {
+		for _, ended := range []int{1, 3} {
+			f := started(t, over("b", "", "a"))
+			for range ended {
+				f.Settle()
+				f.RunTask(f.Tasks()[0])
+			}
+			f.deploy(over(other...))
+			f.Settle()
+			f.wantParked("mismatch", "all", `passes other items to the map "all"`)
+			f.deploy(over("b", "", "a"))
+			f.signal(ping, "")
+			flow.Wait(t.Context(), f, top.Key)
+			f.wantStatus(workflow.StatusCompleted)
+			f.wantEffects("b", "", "a")
+		}
+	}
+}

@@ -86,10 +86,14 @@ func (t *turn) waiting() (list []*runpb.Step) {
 			continue
 		}
 		s := t.steps.row(position)
+		items := proto.CloneOf(s.GetItems())
+		if items != nil {
+			items.Digest = nil // callers who may only see the status could test guesses of the items
+		}
 		list = append(list, &runpb.Step{
 			Name: s.GetName(), Type: s.GetType(), Status: s.GetStatus(), Kind: s.GetKind(), Key: s.GetKey(), Method: s.GetMethod(),
 			StartTime: s.GetStartTime(), DueTime: s.GetDueTime(), Failure: s.GetFailure(), Attempts: s.GetAttempts(),
-			Compensates: s.GetCompensates(), Id: s.GetId(), CancelSent: s.GetCancelSent(), Items: proto.CloneOf(s.GetItems()),
+			Compensates: s.GetCompensates(), Id: s.GetId(), CancelSent: s.GetCancelSent(), Items: items,
 		})
 		if len(list) == waitingMax {
 			break
