@@ -15,8 +15,4 @@ func (t *turn) Erase() {
 }
 
 // Erase is [Activation.Delete] with the further effects of [Tx.Erase].
-func (a *Activation) Erase() Effects {
-	e := a.Delete()
-	e.Erased, a.erased = true, true
-	return e
-}
+func (a *Activation) Erase() Effects { return a.remove(true) }

@@ -199,8 +199,19 @@ func (t *turn) CorrelationID() string {
 
 // Delete deletes the actor without a handler, with its state, buckets and timers. Call it only
 // if [Activation.Deletable] returns nil.
-func (a *Activation) Delete() Effects {
-	e := Effects{Deleted: true}
+func (a *Activation) Delete() Effects { return a.remove(false) }
+
+func (a *Activation) remove(erase bool) Effects {
+	e := Effects{Deleted: true, Erased: erase}
+	a.erased = a.erased || erase
+	if removal := a.behavior.hints.Removal; removal != nil && a.level4() {
+		further := removal(a.id.Key, a.state, erase)
+		e.Sends = further.Sends
+		for _, task := range further.Canceled {
+			e.Canceled = append(e.Canceled, CanceledTask(task))
+		}
+		a.canceled = append(a.canceled, e.Canceled...)
+	}
 	a.reset(&e, nil)
 	if a.broken {
 		a.broken, a.running = false, false

@@ -44,6 +44,10 @@ func (w *World) ReadActor(_ context.Context, id actors.ActorID) (*messages.Actor
 
 // DeleteActor deletes an actor with its state, buckets and timers. Declared schedules continue.
 func (w *World) DeleteActor(_ context.Context, id actors.ActorID) error {
+	return w.removeActor(id, false)
+}
+
+func (w *World) removeActor(id actors.ActorID, erase bool) error {
 	if err := w.knows(id.Kind); err != nil {
 		return err
 	}
@@ -55,6 +59,15 @@ func (w *World) DeleteActor(_ context.Context, id actors.ActorID) error {
 		return actors.FromReply(refusal(messages.Code_CODE_INVALID,
 			"%s cannot be deleted by the handler of another actor, %s; use tx.Delete in a handler of its own", id, w.running.id))
 	}
+	effects := actors.Effects{Erased: erase}
+	if removal := s.behavior.Hints().Removal; removal != nil {
+		further := removal(id.Key, w.runState(id), erase)
+		effects.Sends = further.Sends
+		for _, task := range further.Canceled {
+			effects.Canceled = append(effects.Canceled, actors.CanceledTask(task))
+		}
+	}
+	w.apply(s, effects)
 	schedules := slices.DeleteFunc(slices.Clone(s.stored.Timers), func(c *messages.TimerChange) bool {
 		return !protocol.IsScheduleTimer(c.GetName())
 	})

@@ -8,13 +8,8 @@ import (
 )
 
 // EraseActor erases an actor, like 'ringmaster actor erase'; see [actors.Tx.Erase].
-func (w *World) EraseActor(ctx context.Context, id actors.ActorID) error {
-	if err := w.DeleteActor(ctx, id); err != nil {
-		return err
-	}
-	w.changeTasks(id, actors.Effects{Erased: true})
-	w.erase(w.record(id))
-	return nil
+func (w *World) EraseActor(_ context.Context, id actors.ActorID) error {
+	return w.removeActor(id, true)
 }
 
 // erase removes an actor's events and stored replies. The events keep their places, because positions

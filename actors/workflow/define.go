@@ -93,6 +93,7 @@ func Define[In, Out proto.Message](w Workflow[In, Out], run func(r *Run, in In) 
 		NoPut:            "a run of a workflow depends on its timers, tasks and messages; only 'ringmaster restore' brings those back",
 		TimersNeedState:  func(key string) bool { return !strings.HasPrefix(key, schedulePrefix) },
 		EmptyUntilTimers: d.methods.status().Name(), // see turn.save
+		Removal:          d.removal,
 		Workflow: &library.Workflow{
 			Version: d.version, Versions: slices.Sorted(maps.Keys(d.functions)), Result: result.ProtoReflect().Type(),
 			Replayer: rundebug.Replayer(d.replaySaved),

@@ -123,6 +123,7 @@ func (st *steps) launch(position int) {
 			ParentNonce: st.tx.State.GetNonce(), ParentStart: st.tx.State.GetInfo().GetStartTime(),
 		}
 		methods(s.GetKind()).launch().Send(st.tx, s.GetKey(), launch, ifRejected(ended), actors.CorrelationID(s.GetId()))
+		addRelated(st.tx.State, s.GetKind(), s.GetKey())
 	default:
 		st.starting = ""
 		return

@@ -8,7 +8,7 @@ import (
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
 
-// planFork checks a fork at its source, and changes nothing. It is a command because only a turn can load a long journal.
+// planFork checks a fork at its source, which only notes the new ID.
 // Its verdict lasts: the steps that it accepts either can't change, or only wait.
 func planFork(tx journal.Tx, m *runpb.ForkRequest) (*runpb.ForkPlan, error) {
 	state, info := tx.State, tx.State.GetInfo()
@@ -40,6 +40,9 @@ func planFork(tx journal.Tx, m *runpb.ForkRequest) (*runpb.ForkPlan, error) {
 			name, tx.Actor(), obstacle(j.Summary(cause), j.Step(tx, cause), cause != position), name)
 	}
 	plan.Origin = &runpb.ForkOrigin{Id: tx.Actor().Key, Step: m.GetStep(), Steps: uint32(steps)}
+	if actors.ValidateKey(m.GetNewId()) == nil {
+		addRelated(state, tx.Actor().Kind, m.GetNewId())
+	}
 	return plan, nil
 }
 

@@ -87,19 +87,6 @@ func (h handlers) cancelChild(tx journal.Tx, m *runpb.CancelChild) (*emptypb.Emp
 	return nil, nil
 }
 
-func (handlers) erase(tx journal.Tx, _ *runpb.EraseRequest) (*emptypb.Empty, error) {
-	switch s := tx.State; {
-	case tx.Caller().EndUser:
-		return nil, actors.Reject(CodeOperatorsOnly, "end users cannot erase %s", tx.Actor())
-	case s.GetWorker() != nil:
-		return nil, noRun(tx.Actor())
-	case s.GetInfo() != nil && !isOver(s):
-		return nil, actors.Reject(CodeNotEnded, "%s is %s; cancel it, and erase it after its end", tx.Actor(), s.GetInfo().GetStatus())
-	}
-	tx.Erase()
-	return nil, nil
-}
-
 // isOver reports whether a run has ended, and has told all its watchers.
 func isOver(s *runpb.Run) bool { return s.GetInfo().GetEnded() && len(s.GetWatchers()) == 0 }
 

@@ -7,17 +7,15 @@ import (
 	"google.golang.org/protobuf/types/known/emptypb"
 
 	"github.com/ringmaster/ringmaster/actors/workflow/internal/journal"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
 
 // A task runs on the master of its actor. So a run deals the items of a map to workers: actors of its own kind, whose
 // keys spread over all partitions. The run only counts the items, and stores their outcomes.
 
-// mapWorkers is the number of workers of a map. It covers the nodes of a large cluster, and a stop fits into a turn.
-const mapWorkers = 128
-
 func workerKey(stepID string, index uint32) string {
-	return fmt.Sprintf("map:%s:%d", stepID, index%mapWorkers)
+	return protocol.MapWorkerKey(stepID, index%protocol.MapWorkers)
 }
 
 func runningItems(items *runpb.Items) uint32 {
@@ -34,6 +32,7 @@ func (st *steps) startItem(position int, request *anypb.Any) {
 	st.methods.startItem().Send(st.tx, workerKey(s.GetId(), start.GetIndex()), start)
 	st.sent(len(request.GetValue()))
 	traceEffect(st.tx, s)
+	st.tx.State.NoItems, st.tx.State.BusyMap = false, s.GetId()
 	s.Items.Started++
 	st.journal.Changed(position) // the row is written once, however many items start
 }
@@ -54,6 +53,9 @@ func (st *steps) finishItem(position int, index uint32, item *runpb.Item) {
 		items.Canceled++
 	default:
 		items.Failed++
+	}
+	if runningItems(items) == 0 {
+		st.tx.State.BusyMap = ""
 	}
 	st.journal.PutItem(st.tx, items, index, item)
 	st.bytes += len(item.GetResult())
@@ -78,7 +80,7 @@ func (st *steps) stopMap(position int, await bool) {
 		st.endMap(position)
 		return
 	}
-	workers := min(s.GetItems().GetStarted(), mapWorkers)
+	workers := min(s.GetItems().GetStarted(), protocol.MapWorkers)
 	if !st.hasRoomFor(int(workers)) {
 		return
 	}

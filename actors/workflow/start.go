@@ -45,6 +45,7 @@ func (h handlers) begin(tx journal.Tx, input *anypb.Any, watcher *runpb.Watcher,
 		s := t.state
 		s.Info = &runpb.Info{Id: tx.Actor().Key, Version: h.version, Round: 1, StartTime: t.now}
 		s.Input, s.InputDigest, s.Nonce, s.RoundTime = input, digest[:16], nonce, t.now
+		s.NoItems = actors.ForLibrary(tx).Level5() // an older program would not clear it
 		s.Trace = traceOfStart(tx)
 		s.ReverseStart = math.MaxInt64 - tx.Now().UnixNano()
 		if h.deadline > 0 {

@@ -144,7 +144,7 @@ func (w Workflow[In, Out]) Retry(ctx context.Context, client actors.Client, id s
 
 // Erase removes a run that has ended from all nodes, like [actors.Tx.Erase]. Its ID then starts a new run. An open
 // run is rejected with [CodeNotEnded]: cancel it, and wait for its compensations. Erase is safe to repeat, also after
-// the [Retention]. Children are runs of their own.
+// the [Retention]. It includes the items of maps. Children and forks are runs of their own.
 func (w Workflow[In, Out]) Erase(ctx context.Context, client actors.Client, id string) error {
 	_, err := w.methods.erase().Call(ctx, client, id, nil)
 	return err

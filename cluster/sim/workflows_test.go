@@ -2,6 +2,7 @@ package sim_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -278,4 +279,21 @@ func TestRunsOfSchedulesAndBehaviorsAreChecked(t *testing.T) {
 	if missing := r.Coverage.Missing(); len(missing) > 0 || r.Coverage.Effects["timer loan.Tick"] == 0 {
 		t.Errorf("the coverage is not complete: %v\n%s", r.Coverage.Effects, r.Coverage)
 	}
+}
+
+func TestRunWithAMapIsErased(t *testing.T) {
+	testkit.Slow(t)
+	cfg := tiny(loanOf(func(r *workflow.Run, m integer) (integer, error) {
+		_, err := workflow.Map(r, "all", score, make([]integer, 3))
+		return m, err
+	}))
+	cfg.Partitions = 3
+	mustPass(t, cfg, func(w *sim.World) {
+		c := w.Client()
+		c.Typical()
+		_, err := loan.Execute(c.Context(), c, "l1", nil)
+		if err := errors.Join(err, loan.Erase(c.Context(), c, "l1")); err != nil {
+			w.Fail("%v", err)
+		}
+	})
 }

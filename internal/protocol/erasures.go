@@ -26,6 +26,11 @@ type ErasureReceipt struct {
 	Partition uint64 `json:"partition"`
 	// Existed is false if the actor had no state: it was deleted earlier, or the key is wrong.
 	Existed bool `json:"existed"`
+	// AllPartitions is set for a run that may have had a map. The erasure's sends then start one in every partition.
+	AllPartitions bool `json:"all_partitions,omitempty"`
+	// Related are runs that may have data of this run, and are not erased, as KIND/ID. MoreRelated is set if there are others.
+	Related     []string `json:"related,omitempty"`
+	MoreRelated bool     `json:"more_related,omitempty"`
 }
 
 // ErasureStatus reports which of the erasures that were committed before the request are not complete,

@@ -112,8 +112,17 @@ type Hints struct {
 	EmptyUntilTimers string
 	// NoPut is why admins can't store the data of an actor without a handler; empty: they can.
 	NoPut string
+	// Removal returns the further effects of an actor's deletion or erasure without a handler, from feature level 4 on.
+	// It must not change the state.
+	Removal func(key string, state proto.Message, erase bool) Removal
 	// Workflow is nil unless the behavior's actors are runs.
 	Workflow *Workflow
+}
+
+// Removal keeps other actors from waiting for an actor that is gone, or from keeping its data.
+type Removal struct {
+	Sends    []*messages.Send
+	Canceled []StoppedTask
 }
 
 // Workflow describes the function of a workflow.

@@ -113,7 +113,15 @@ func (ec *erasureCommand) erase(ctx context.Context, actor protocol.ErasureReque
 	if err := json.Unmarshal(response, &result.ErasureReceipt); err != nil {
 		return fmt.Errorf("this version of ringmaster cannot read the response: %w", err)
 	}
-	ec.partition = result.Partition
+	if !result.AllPartitions {
+		ec.partition = result.Partition
+	}
+	if related := term.Printable(strings.Join(result.Related, ", ")); related != "" {
+		if result.MoreRelated {
+			related += ", and further children or forks"
+		}
+		ec.env.Say("warning: other runs may have data of %s; erase them too: %s", name, related)
+	}
 	if !result.Existed {
 		ec.env.Say("%s had no state: it was deleted earlier, or the key is wrong", name)
 	}
@@ -208,14 +216,20 @@ func (ec *erasureCommand) await(ctx context.Context, nodes *nodeapi.Client) (pro
 		defer cancel()
 	}
 	var wait protocol.ErasureWait
+	// The sends of an erased run start erasures in other partitions, so a wait for all partitions has a second round.
+	lastRound := ec.partition != 0
 	for reported := "an answer"; ; {
 		s, err := ec.status(ctx, nodes)
 		now := reported
 		switch code := exit.Code(err); {
 		case err == nil:
 			s = wait.Left(s)
-			if s.Complete {
+			if s.Complete && lastRound {
 				return s, nil
+			}
+			if s.Complete {
+				wait, lastRound = protocol.ErasureWait{}, true
+				continue
 			}
 			now = awaited(&s)
 		case ctx.Err() != nil:

@@ -9,6 +9,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -18,6 +19,9 @@ const forgetMethod = "Forget"
 // recordErasure turns a deletion into an erasure, before it joins the open entry.
 func (rc *recorder) recordErasure(a *activation, e *messages.Turn) {
 	e.Erasure, e.Sends = &messages.Erasure{}, slices.Clip(e.GetSends())
+	if i := slices.IndexFunc(e.GetSends(), func(s *messages.Send) bool { return protocol.IsPastMaps(s.GetKey()) }); i >= 0 {
+		e.Sends = append(e.Sends, rc.toOtherPartitions(e.GetSends()[i])...)
+	}
 	for _, key := range subscriptionActors([]*apply.Partition{a.pt}, &rc.active.unwritten) {
 		if rc.env.Cfg.PartitionOf(actors.SubscriptionKind, key) == a.pt.Number && key != catalogKey {
 			e.Sends = append(e.Sends, &messages.Send{Kind: actors.SubscriptionKind, Key: key, Method: forgetMethod})
@@ -29,17 +33,40 @@ func (rc *recorder) recordErasure(a *activation, e *messages.Turn) {
 	b.erases = true
 }
 
+// toOtherPartitions repeats a send to protocol.PastMaps for each partition that it does not reach.
+func (rc *recorder) toOtherPartitions(s *messages.Send) (sends []*messages.Send) {
+	partitionOf := rc.env.Cfg.PartitionOf
+	reached := map[uint64]bool{partitionOf(s.GetKind(), s.GetKey()): true}
+	for n := uint32(1); len(reached) < int(rc.env.Table().GetPartitionCount()); n++ {
+		key := protocol.MapWorkerKey(protocol.PastMaps, n)
+		if p := partitionOf(s.GetKind(), key); !reached[p] {
+			reached[p] = true
+			sends = append(sends, &messages.Send{Kind: s.GetKind(), Key: key, Method: s.GetMethod()})
+		}
+	}
+	return sends
+}
+
+// erasedSender returns the name under which an erasure waits for the sends of an actor. All workers of maps in a
+// partition share one, because the sends with their results outlive them.
+func (m *Master) erasedSender(id actors.ActorID) actors.ActorID {
+	if protocol.IsMapWorker(id.Key) {
+		id.Key = protocol.MapWorkerKey(protocol.PastMaps, uint32(m.env.Cfg.PartitionOf(id.Kind, id.Key)))
+	}
+	return id
+}
+
 // completeErasures adds what depends on the time of a batch's entry, and on the deliveries that the log
 // has by then. No later entry may be proposed yet.
 func (m *Master) completeErasures(b *batch) {
 	newest := map[actors.ActorID]map[uint64]uint64{} // by receiving partition
 	for _, t := range b.entry.GetTurns() {
 		if t.Erasure != nil {
-			newest[actorOf(t)] = map[uint64]uint64{}
+			newest[m.erasedSender(actorOf(t))] = map[uint64]uint64{}
 		}
 	}
 	note := func(from actors.ActorID, s *messages.Send) {
-		if to := newest[from]; to != nil {
+		if to := newest[m.erasedSender(from)]; to != nil {
 			to[s.GetPartition()] = max(to[s.GetPartition()], s.GetSequence())
 		}
 	}
@@ -55,7 +82,7 @@ func (m *Master) completeErasures(b *batch) {
 		if t.Erasure == nil {
 			continue
 		}
-		to := newest[actorOf(t)]
+		to := newest[m.erasedSender(actorOf(t))]
 		for _, p := range slices.Sorted(maps.Keys(to)) {
 			t.Erasure.Sends = append(t.Erasure.Sends, &messages.ErasedSend{Partition: p, Sequence: to[p]})
 		}

@@ -19,7 +19,9 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/cluster/client/directory"
 	"github.com/ringmaster/ringmaster/internal/protocol"
+	"github.com/ringmaster/ringmaster/internal/runlist"
 	"github.com/ringmaster/ringmaster/messages"
+	"github.com/ringmaster/ringmaster/messages/runpb"
 )
 
 // Purger is an engine that knows how far the nodes have removed erased data from their files.
@@ -118,7 +120,22 @@ func (e *Erasures) erase(w http.ResponseWriter, r *http.Request, timeoutMs uint3
 	case reply.GetCode() != actors.CodeOK:
 		return nil, httpio.PartitionProblem(httpio.ErrorOf(reply), partition, e.Names)
 	}
-	return &protocol.ErasureReceipt{Partition: partition, Existed: read.GetCode() != actors.CodeNotFound}, nil
+	receipt := &protocol.ErasureReceipt{Partition: partition, Existed: read.GetCode() != actors.CodeNotFound}
+	if kind != nil && kind.Behavior != nil && runlist.IsWorkflow(kind.Behavior) {
+		describeRun(receipt, kind.Behavior, id.Key, read)
+	}
+	return receipt, nil
+}
+
+// describeRun adds where else the data of an erased run is. read has the run's state from before the erasure.
+func describeRun(receipt *protocol.ErasureReceipt, b *actors.Behavior, key string, read *messages.Reply) {
+	stored, run := &messages.ActorState{}, &runpb.Run{}
+	if proto.Unmarshal(read.GetPayload(), stored) != nil || proto.Unmarshal(stored.GetState(), run) != nil {
+		run.Reset()
+	}
+	run.NoItems = run.GetNoItems() && run.GetInfo().GetEnded() // an open run may have started a map since
+	receipt.AllPartitions = runlist.MayHaveMapped(b, key, run)
+	receipt.Related, receipt.MoreRelated = runlist.Related(b.Kind(), run), run.GetMoreRelated()
 }
 
 func (e *Erasures) supported() bool { return ring.Finalized(e.Table()) >= ring.Level3 }

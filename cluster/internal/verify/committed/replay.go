@@ -213,6 +213,9 @@ func outward(t *messages.Turn, state []byte, atomic []*messages.Send) []byte {
 	}
 	if t.GetCause().GetDelivery() == nil || t.GetRejection() == nil {
 		for _, s := range t.GetSends() {
+			if protocol.IsPastMaps(s.GetKey()) {
+				continue
+			}
 			o.Sends = append(o.Sends, &messages.Send{
 				Kind: s.GetKind(), Key: s.GetKey(), Method: s.GetMethod(), Payload: s.GetPayload(),
 				IfRejected: s.GetIfRejected(), ReplyTo: s.GetReplyTo(), CorrelationId: s.GetCorrelationId(),
