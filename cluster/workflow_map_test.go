@@ -82,3 +82,19 @@ func TestErasedRunLeavesNoItems(t *testing.T) {
 	}
 	wantNoTrace("open")
 }
+
+func TestMapShowsItsItemsButNotItsWorkers(t *testing.T) {
+	t.Parallel()
+	e, ctx := startMailings(t), t.Context()
+	client := e.Node("n1").Client()
+	for _, id := range []string{"a", "b"} {
+		info, err := mailing.Start(ctx, client, id, wrapperspb.String("!"))
+		e.must(err)
+		e.awaitRetrying("key=" + protocol.AllMapWorkers(info.GetWaiting()[0].GetId()))
+	}
+	for prefix, want := range map[string]uint64{"": 2, "map:": 2 * mailingItems} {
+		if got, err := client.CountActors(ctx, mailing.Kind(), prefix); got != want {
+			t.Errorf("the prefix %q has %d actors (%v), want %d", prefix, got, err, want)
+		}
+	}
+}

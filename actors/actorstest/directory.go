@@ -5,7 +5,6 @@ import (
 	"iter"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/internal/protocol"
@@ -19,7 +18,7 @@ func (w *World) CountActors(_ context.Context, kind, prefix string) (uint64, err
 	}
 	n := uint64(0)
 	for _, s := range w.subjects {
-		if s.id.Kind == kind && s.version > 0 && strings.HasPrefix(s.id.Key, prefix) {
+		if s.id.Kind == kind && s.version > 0 && s.listPosition(actors.ListQuery{Prefix: prefix}, nil) != "" {
 			n++
 		}
 	}

@@ -9,6 +9,8 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/index"
+	"github.com/ringmaster/ringmaster/internal/protocol"
+	"github.com/ringmaster/ringmaster/internal/runlist"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -73,6 +75,9 @@ func (w *World) ListActors(_ context.Context, q actors.ListQuery) (*actors.ListP
 func (a *actorRecord) listPosition(q actors.ListQuery, matching *index.Selection) string {
 	key := a.id.Key
 	if matching == nil {
+		if runlist.IsWorkflow(a.behavior) && protocol.HidesMapWorker(q.Prefix, key) {
+			return ""
+		}
 		if !strings.HasPrefix(key, q.Prefix) || q.After != "" && (key == q.After || (key < q.After) != q.Descending) {
 			return ""
 		}

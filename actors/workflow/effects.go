@@ -74,6 +74,9 @@ func isExternal(s *runpb.Step) bool {
 func (st *steps) start(s *runpb.Step) {
 	s.Status, s.StartTime = journal.Open, st.now
 	position := st.journal.Add(st.tx.State, s)
+	if items := s.GetItems(); items != nil && items.GetMark() == 0 && actors.ForLibrary(st.tx).Level5() {
+		items.Mark = journal.Mark(s.GetId())
+	}
 	if s.GetType() == journal.Compensate || s.GetType() == journal.Commit || s.GetType() == journal.Map && s.GetItems().GetTotal() == 0 {
 		st.end(position, journal.Done, nanos(st.now), nil)
 		return

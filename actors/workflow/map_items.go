@@ -53,6 +53,9 @@ func (st *steps) finishItem(position int, index uint32, item *runpb.Item) {
 		items.Canceled++
 	default:
 		items.Failed++
+		if items.GetFailed() == 1 && items.GetCollectErrors() && items.GetMark() != 0 { // an older program would show it to end users
+			items.FirstFailure = itemFailure(index, failure)
+		}
 	}
 	if runningItems(items) == 0 {
 		st.tx.State.BusyMap = ""
@@ -66,11 +69,15 @@ func (st *steps) finishItem(position int, index uint32, item *runpb.Item) {
 			st.endMap(position)
 		}
 	case failure != nil && !items.GetCollectErrors():
-		s.Failure = &runpb.Failure{Code: failure.GetCode(), Message: storedText(fmt.Sprintf("item %d: %s", index, failure.GetMessage()))}
+		s.Failure = itemFailure(index, failure)
 		st.stopMap(position, st.awaitsTasks())
 	case items.GetDone()+items.GetFailed() == items.GetTotal():
 		st.end(position, journal.Done, nanos(st.now), nil)
 	}
+}
+
+func itemFailure(index uint32, f *runpb.Failure) *runpb.Failure {
+	return &runpb.Failure{Code: f.GetCode(), Message: storedText(fmt.Sprintf("item %d: %s", index, f.GetMessage()))}
 }
 
 // stopMap starts no further item, and cancels those that run. With await, the map stays open until they have stopped.

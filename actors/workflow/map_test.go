@@ -52,11 +52,11 @@ func (f *fixture) wantItems(want string) {
 	}
 }
 
-// wantNoWorkers checks that the run top is the only actor of its kind.
+// wantNoWorkers checks that no worker and no task is left.
 func (f *fixture) wantNoWorkers() {
 	f.t.Helper()
 	f.Settle()
-	if n, err := f.CountActors(f.t.Context(), "flow", ""); n != 1 || len(f.Tasks()) > 0 {
+	if n, err := f.CountActors(f.t.Context(), "flow", "map:"); n > 0 || err != nil || len(f.Tasks()) > 0 {
 		f.t.Errorf("%d actors (%v) and the tasks %v are left", n, err, f.Tasks())
 	}
 }
@@ -102,6 +102,9 @@ func TestMapCollectsErrors(t *testing.T) {
 	f.failures = map[string]int{"b": 1, "d": 1}
 	f.wantEnd("a!<all failed>c!<all failed>", "a", "c")
 	f.wantItems("4 of 4 started, 2 done, 2 failed, 0 canceled")
+	if got := f.timeline().GetSteps()[0].GetItems().GetFirstFailure().GetMessage(); got != "item 1: out of order" {
+		t.Errorf("the first error is %q", got)
+	}
 
 	f = started(t, func(r *workflow.Run, _ Text) (Text, error) {
 		_, err := workflow.Map(r, "all", job, texts("a", "b"), workflow.CollectErrors())
@@ -210,6 +213,16 @@ func TestMapComparesItsItems(t *testing.T) {
 			flow.Wait(t.Context(), f, top.Key)
 			f.wantStatus(workflow.StatusCompleted)
 			f.wantEffects("b", "", "a")
+		}
+	}
+}
+
+func TestListsShowWorkersOnlyOnRequest(t *testing.T) {
+	f := started(t, mapOver("abc"))
+	f.Settle()
+	for prefix, want := range map[string]uint64{"": 1, "m": 0, "map:": 3} {
+		if got, err := f.CountActors(t.Context(), "flow", prefix); got != want {
+			t.Errorf("the prefix %q has %d actors (%v), want %d", prefix, got, err, want)
 		}
 	}
 }

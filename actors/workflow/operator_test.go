@@ -1,6 +1,7 @@
 package workflow_test
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/ringmaster/ringmaster/actors"
@@ -53,4 +54,16 @@ func TestEndUsersCannotForceOrSkip(t *testing.T) {
 	_, err = flow.Retry(t.Context(), ann, "top", &runpb.RetryRequest{Skip: true})
 	wantRejection(t, err, "operators_only", "skip")
 	f.wantEnd(endCanceled, "undo a")
+}
+
+func TestEndUsersDoNotSeeTheErrorOfAnItem(t *testing.T) {
+	f := started(t, mapOver("ab", workflow.CollectErrors()))
+	f.failures["a"] = 1
+	f.Settle()
+	f.run("all[0]")
+	f.Settle()
+	timeline, err := flow.Timeline(t.Context(), f.As(actors.Caller{Name: "ann", EndUser: true}), top.Key)
+	if text := timeline.String(); strings.Contains(text, "out of order") || strings.Count(text, "hidden from end users") != 2 {
+		t.Errorf("an end user gets %v, %v", timeline, err)
+	}
 }

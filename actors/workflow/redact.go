@@ -40,13 +40,17 @@ func redactSteps(r request, steps []*runpb.Step) {
 		return
 	}
 	for _, s := range steps {
-		if hasError(s) {
-			s.Failure.Message = redacted
+		for _, f := range []*runpb.Failure{s.GetFailure(), s.GetItems().GetFirstFailure()} {
+			if isError(f) {
+				f.Message = redacted
+			}
 		}
 	}
 }
 
-func hasError(s *runpb.Step) bool { return isError(s.GetFailure()) }
+func hasError(s *runpb.Step) bool {
+	return isError(s.GetFailure()) || isError(s.GetItems().GetFirstFailure())
+}
 
 // isError reports whether a failure contains the text of an error. A timeout's failure quotes the task's error.
 func isError(f *runpb.Failure) bool {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/internal/schema"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -36,6 +37,9 @@ func (f *finalChecks) checkKind(c *Client, partition uint64, kind string) {
 		a, least, most := got[key], before[key], after[key]
 		if least == nil {
 			continue // it was created in the meantime
+		}
+		if a == nil && protocol.HidesMapWorker("", key) {
+			continue
 		}
 		if a == nil || a.GetVersion() < least.GetVersion() || a.GetVersion() > most.GetVersion() {
 			f.journal.Violate(guarantee, "partition %d lists %s/%s as %v; it has version %d", partition, kind, key, a, most.GetVersion())

@@ -33,3 +33,22 @@ func IsMapWorker(key string) bool {
 // IsPastMaps reports whether a key has [PastMaps]. An erasing turn sends to worker 0 of them, and its master repeats that
 // send for each other partition.
 func IsPastMaps(key string) bool { return strings.HasPrefix(key, MapWorkerPrefix+PastMaps) }
+
+// HidesMapWorker reports whether a list of a workflow's actors leaves out a key. Only a prefix of their own lists workers.
+func HidesMapWorker(prefix, key string) bool {
+	return !strings.HasPrefix(prefix, MapWorkerPrefix) && IsMapWorker(key)
+}
+
+// AllMapWorkers returns the key with which a list of tasks selects the items of a map.
+func AllMapWorkers(stepID string) string { return MapWorkerPrefix + stepID + ":*" }
+
+// SelectedKeys returns the keys that a list of tasks selects with a key; see [AllMapWorkers].
+func SelectedKeys(key string) []string {
+	keys := []string{key}
+	if prefix, ok := strings.CutSuffix(key, ":*"); ok && IsMapWorker(prefix+":0") {
+		for worker := range MapWorkers {
+			keys = append(keys, fmt.Sprintf("%s:%d", prefix, worker))
+		}
+	}
+	return keys
+}

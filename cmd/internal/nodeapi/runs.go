@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 )
 
 // This file reads workflows and their runs from a node's HTTP API, without the types of their
@@ -139,4 +140,19 @@ const tasksMax = 1000
 func (r RunReader) Tasks(ctx context.Context, run RunRef) (apitypes.TasksView, error) {
 	return get[apitypes.TasksView](ctx, r, apitypes.TasksPath,
 		url.Values{"kind": {run.Kind}, "key": {run.ID}, "limit": {strconv.Itoa(tasksMax)}})
+}
+
+// ItemTasks returns open tasks of a map. Of more than fit into a list, it prefers those that wait for a retry.
+func (r RunReader) ItemTasks(ctx context.Context, run RunRef, stepID string) (apitypes.TasksView, error) {
+	query := url.Values{"kind": {run.Kind}, "key": {protocol.AllMapWorkers(stepID)}, "limit": {strconv.Itoa(tasksMax)}}
+	all, err := get[apitypes.TasksView](ctx, r, apitypes.TasksPath, query)
+	if err != nil || all.Total <= uint64(len(all.Tasks)) {
+		return all, err
+	}
+	query.Set("state", apitypes.TaskRetrying)
+	retrying, err := get[apitypes.TasksView](ctx, r, apitypes.TasksPath, query)
+	if err != nil || len(retrying.Tasks) > 0 {
+		return retrying, err
+	}
+	return all, nil
 }

@@ -117,7 +117,10 @@ func (s *RunStep) UnmarshalJSON(text []byte) error {
 func (s *RunStep) MarshalJSON() ([]byte, error) { return s.raw, nil }
 
 // RunItems counts the items of a map.
-type RunItems struct{ Total, Started, Done, Failed, Canceled int }
+type RunItems struct {
+	Total, Started, Done, Failed, Canceled int
+	FirstFailure                           *RunFailure
+}
 
 // String returns the counts that are not zero: "70 of 100 done, 2 failed, 8 running".
 func (i *RunItems) String() string {

@@ -14,6 +14,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/internal/runlist"
 )
 
@@ -56,11 +57,26 @@ type tasks []apitypes.TaskView
 
 // of returns the task of a step, or nil.
 func (t tasks) of(s *nodeapi.RunStep) *apitypes.TaskView {
+	if s.Items != nil && s.Status == stepOpen {
+		return t.delayedItem(s)
+	}
 	current := func(task apitypes.TaskView) bool { return task.ID == s.ID && task.State != apitypes.TaskStuck }
 	if i := slices.IndexFunc(t, current); i >= 0 && s.Status == stepOpen {
 		return &t[i]
 	}
 	return nil
+}
+
+// delayedItem returns the item of a map that has failed most often, or else one that waits for a limit, or nil.
+func (t tasks) delayedItem(s *nodeapi.RunStep) (found *apitypes.TaskView) {
+	for i := range t {
+		task := &t[i]
+		delayed := task.State != apitypes.TaskStuck && (task.LastError != "" || task.Limited)
+		if delayed && strings.Contains(task.Actor, protocol.MapWorkerPrefix+s.ID) && (found == nil || task.Failures > found.Failures) {
+			found = task
+		}
+	}
+	return found
 }
 
 const (
@@ -71,18 +87,25 @@ const (
 
 // openTasks returns the tasks of open steps. They only add details, so an error is a warning.
 func openTasks(ctx context.Context, env *cli.Env, r nodeapi.RunReader, run nodeapi.RunRef, steps []*nodeapi.RunStep) tasks {
-	if !slices.ContainsFunc(steps, func(s *nodeapi.RunStep) bool { return s.Type == "task" && s.Status == stepOpen }) {
-		return tasks{}
+	all := tasks{}
+	add := func(view apitypes.TasksView, err error) {
+		switch {
+		case err != nil:
+			env.Say("warning: the attempts of open tasks are unknown: %v", err)
+		case len(view.Unanswered) > 0:
+			env.Say("warning: the attempts of open tasks on %s are unknown: %s", strings.Join(view.Unanswered, ", "), view.Problem)
+		}
+		all = append(all, view.Tasks...)
 	}
-	view, err := r.Tasks(ctx, run)
-	switch {
-	case err != nil:
-		env.Say("warning: the attempts of open tasks are unknown: %v", err)
-		return tasks{}
-	case len(view.Unanswered) > 0:
-		env.Say("warning: the attempts of open tasks on %s are unknown: %s", strings.Join(view.Unanswered, ", "), view.Problem)
+	if slices.ContainsFunc(steps, func(s *nodeapi.RunStep) bool { return s.Type == "task" && s.Status == stepOpen }) {
+		add(r.Tasks(ctx, run))
 	}
-	return view.Tasks
+	for _, s := range steps {
+		if s.Items != nil && s.Status == stepOpen {
+			add(r.ItemTasks(ctx, run, s.ID))
+		}
+	}
+	return all
 }
 
 // status prints the status of a run.

@@ -65,3 +65,22 @@ func TestStatusAndSummary(t *testing.T) {
 		}
 	}
 }
+
+func TestStatusShowsTheErrorsOfItems(t *testing.T) {
+	items := &nodeapi.RunItems{Total: 3, Started: 3, Failed: 1, FirstFailure: &nodeapi.RunFailure{Code: "gone", Message: "item 0: moved"}}
+	s := &status{
+		info: &nodeapi.RunInfo{Waiting: []*nodeapi.RunStep{{ID: "id", Name: "m", Type: "map", Status: stepOpen, Items: items}}},
+		tasks: tasks{
+			{Actor: "k/map:id:1", Label: "m[1]"},
+			{Actor: "k/map:id:2", Label: "m[2]", Failures: 2, LastError: "status 400"},
+			{Actor: "k/a", Label: "other", Failures: 3, LastError: "status 500"},
+		},
+	}
+	p := (&term.Terminal{}).Page()
+	s.text(p)
+	for _, want := range []string{"item 0: moved", "m[2] fails: status 400"} {
+		if !strings.Contains(p.String(), want) {
+			t.Errorf("the status lacks %q:\n%s", want, p.String())
+		}
+	}
+}

@@ -116,7 +116,7 @@ func (t *timeline) row(p *term.Page, s *nodeapi.RunStep) []string {
 	case s.Items != nil && s.Failure != nil:
 		detail = s.Items.String() + "; " + s.Failure.String()
 	case s.Items != nil:
-		detail = s.Items.String()
+		detail = itemsText(s.Items)
 	case s.Failure != nil:
 		detail = s.Failure.String()
 	case s.Winner != "":

@@ -125,13 +125,15 @@ func progress(s *nodeapi.RunStep, task *apitypes.TaskView) string {
 		lastError = s.Failure.String()
 	}
 	if s.Items != nil {
-		parts = append(parts, s.Items.String())
+		parts = append(parts, itemsText(s.Items))
 	}
 	switch {
 	case s.CancelSent && s.DueTime.IsZero():
 		parts = append(parts, "stopping")
 	case s.CancelSent:
 		parts = append(parts, "stopping; the run gives it up "+until(s.DueTime))
+	case task != nil && s.Items != nil && task.LastError != "":
+		parts = append(parts, fmt.Sprintf("%s fails: %s", term.Printable(task.Label), term.Printable(task.LastError)), taskState(task))
 	case task != nil:
 		if task.LastError != "" {
 			lastError = term.Printable(task.LastError)
@@ -149,6 +151,13 @@ func progress(s *nodeapi.RunStep, task *apitypes.TaskView) string {
 		parts = append(parts, "last error: "+lastError)
 	}
 	return strings.Join(parts, "; ")
+}
+
+func itemsText(items *nodeapi.RunItems) string {
+	if items.FirstFailure == nil {
+		return items.String()
+	}
+	return fmt.Sprintf("%s; first error: %s", items, items.FirstFailure)
 }
 
 func taskState(t *apitypes.TaskView) string {

@@ -10,6 +10,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -25,12 +26,13 @@ const (
 // listing builds a list of actors, in the order of their keys, from the rows in the store
 // and the effects of waiting entries.
 type listing struct {
-	pt         *apply.Partition
-	ask        *messages.ListActors
-	descending bool
-	limit      int
-	budget     *shared.Budget
-	list       *messages.ActorList
+	pt           *apply.Partition
+	ask          *messages.ListActors
+	descending   bool
+	hidesWorkers bool
+	limit        int
+	budget       *shared.Budget
+	list         *messages.ActorList
 	// over maps the keys of the actors that unwritten entries change to their list entries, or to nil if they
 	// are deleted. keys are the keys in over that are not listed yet, in order.
 	over map[string]*messages.ListedActor
@@ -39,14 +41,19 @@ type listing struct {
 
 // ListActors lists or counts the actors of a kind.
 func ListActors(pt *apply.Partition, ask *messages.ListActors, budget *shared.Budget) (*messages.ActorList, error) {
-	return listActors(pt, ask, false, budget)
+	return (&listing{pt: pt, ask: ask, budget: budget}).build()
 }
 
-func listActors(pt *apply.Partition, ask *messages.ListActors, descending bool, budget *shared.Budget) (*messages.ActorList, error) {
-	l := &listing{
-		pt: pt, ask: ask, descending: descending, limit: pageSize(ask.GetLimit()), budget: budget,
-		list: &messages.ActorList{}, over: map[string]*messages.ListedActor{},
-	}
+// listForClient is ListActors without the workers of maps.
+func listForClient(env *shared.Env, pt *apply.Partition, ask *messages.ListActors, descending bool) (*messages.ActorList, error) {
+	b := env.Cfg.Behaviors[ask.GetKind()]
+	l := &listing{pt: pt, ask: ask, descending: descending, budget: env.Budget(), hidesWorkers: b != nil && b.Hints().Workflow != nil}
+	return l.build()
+}
+
+func (l *listing) build() (*messages.ActorList, error) {
+	pt, ask := l.pt, l.ask
+	l.limit, l.list, l.over = pageSize(ask.GetLimit()), &messages.ActorList{}, map[string]*messages.ListedActor{}
 	pt.EachWaiting(func(e *messages.Entry, _ uint64) {
 		for _, t := range e.GetTurns() {
 			if t.GetOffset() == pt.Offset && t.GetState() != nil && l.wants(t) {
@@ -56,7 +63,7 @@ func listActors(pt *apply.Partition, ask *messages.ListActors, descending bool, 
 	})
 	l.keys = slices.Sorted(maps.Keys(l.over))
 	scan := pt.ScanActors
-	if descending {
+	if l.descending {
 		scan = pt.ScanActorsBack
 		slices.Reverse(l.keys)
 	}
@@ -135,7 +142,7 @@ func (l *listing) add(key string, a *messages.ListedActor, size int) error {
 	l.budget.Spend(size)
 	l.list.NextAfter = key
 	switch {
-	case a == nil:
+	case a == nil, l.hidesWorkers && protocol.HidesMapWorker(l.ask.GetPrefix(), key):
 	case l.ask.GetCount():
 		l.list.Count++
 	default:

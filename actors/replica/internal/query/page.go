@@ -39,7 +39,7 @@ func (s *pageStates) add(a *messages.ListedActor, row *messages.ActorRow) {
 // listPage lists actors by key, with the options of a page.
 func listPage(env *shared.Env, pt *apply.Partition, page *messages.ReadPage) (*messages.ActorList, error) {
 	kind := page.GetList().GetKind()
-	list, err := listActors(pt, page.GetList(), page.GetDescending(), env.Budget())
+	list, err := listForClient(env, pt, page.GetList(), page.GetDescending())
 	if err != nil || !page.GetStates() || len(list.GetActors()) == 0 {
 		return list, err
 	}

@@ -130,7 +130,7 @@ func (r *Reader) answer(req *call.Request, anywhere bool) *messages.Reply {
 	var err error
 	switch {
 	case q.GetList() != nil:
-		answer, err = ListActors(pt, q.GetList(), r.env.Budget())
+		answer, err = listForClient(r.env, pt, q.GetList(), false)
 	case q.GetFind() != nil:
 		answer, err = lookup{r.env, r.state, r.master}.findActors(pt,
 			&messages.ReadPage{Selection: &messages.ReadPage_Find{Find: q.GetFind()}})

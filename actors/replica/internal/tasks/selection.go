@@ -16,6 +16,8 @@ type Selection struct {
 	// Counts counts all tasks that match.
 	Counts call.TaskCounts
 
+	// keys caches the result of selectedKeys.
+	keys  []string
 	found []candidate
 	// full is set once Limit candidates began to wait no later than newest.
 	full   bool
@@ -32,10 +34,21 @@ type candidate struct {
 
 // Add offers a task that is in memory.
 func (s *Selection) Add(t call.Task) {
-	if (s.Query.Key == "" || s.Query.Key == t.Actor.Key) && s.Query.Selects(t.Class()) {
+	if s.Query.Selects(t.Class()) && s.selectsKey(t.Actor.Key) {
 		s.Counts[t.Class()]++
 		s.offer(candidate{since: t.Since.UnixNano(), task: &t})
 	}
+}
+
+func (s *Selection) selectedKeys() []string {
+	if s.keys == nil {
+		s.keys = protocol.SelectedKeys(s.Query.Key)
+	}
+	return s.keys
+}
+
+func (s *Selection) selectsKey(key string) bool {
+	return s.Query.Key == "" || slices.Contains(s.selectedKeys(), key)
 }
 
 func (s *Selection) offer(c candidate) {
@@ -69,7 +82,7 @@ func (s *Selection) List(bytes int) []call.Task {
 		bytes -= int(c.entry.kib) << 10
 		switch t, readable := c.table.describe(c.entry); {
 		case !readable:
-		case s.Query.Key == "" || s.Query.Key == t.Actor.Key:
+		case s.selectsKey(t.Actor.Key):
 			list = append(list, t)
 		default: // another key has the same hash
 			s.Counts[t.Class()]--
@@ -86,11 +99,18 @@ func (tb *Table) Select(s *Selection) {
 			s.Add(Describe(t.pt.Number, t.row, t.uid, call.TaskWaiting, t.since))
 		}
 	}
-	first, last := uint64(0), uint64(math.MaxUint64)
-	if s.Query.Key != "" {
-		first = hashOf(s.Query.Key, "") &^ labelBits
-		last = first | labelBits
+	if s.Query.Key == "" {
+		s.addQueued(tb, 0, math.MaxUint64)
+		return
 	}
+	for _, key := range s.selectedKeys() {
+		first := hashOf(key, "") &^ labelBits
+		s.addQueued(tb, first, first|labelBits)
+	}
+}
+
+// addQueued offers the queued tasks in a range of hashes.
+func (s *Selection) addQueued(tb *Table, first, last uint64) {
 	for _, l := range tb.lines {
 		tb.hasReady(l)
 		s.addEntries(tb, l, l.waitingClass(), first, last)

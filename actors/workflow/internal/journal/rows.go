@@ -90,6 +90,7 @@ func (j *Journal) PutItem(tx Tx, of *runpb.Items, index uint32, item *runpb.Item
 	size := itemBytes + len(item.GetResult()) + len(item.GetFailure().GetMessage())
 	of.Bytes += uint64(size)
 	j.Bytes += size
+	item.Mark = of.GetMark()
 	items.Put(tx, actors.OrderedKey(of.GetBase()+uint64(index)), item)
 }
 

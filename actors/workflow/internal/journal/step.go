@@ -80,3 +80,6 @@ func uuid(seed []byte, last uint32) string {
 	}
 	return string(text)
 }
+
+// Mark returns the mark of the map with this step ID. It is not 0.
+func Mark(stepID string) uint64 { return hash(stepID) | 1 }

@@ -93,6 +93,9 @@ func (r *run) checkOutcome(c *change) *violation {
 	e.items.reported[index] = true
 	e.items.ended++
 	e.running = e.items.running() > 0
+	if item := m.GetItem(); item != nil {
+		item.Mark = s.GetItems().GetMark()
+	}
 	stored := len(written) == 1 && actors.KeyNumber(string(written[0].GetKey())) == s.GetItems().GetBase()+uint64(index) &&
 		proto.Equal(decode(&runpb.Item{}, written[0].GetValue()), m.GetItem())
 	if !stored && !c.continued { // the items go with their round
