@@ -1,6 +1,7 @@
 package actors
 
 import (
+	"math"
 	"slices"
 	"time"
 
@@ -68,6 +69,13 @@ func (l libraryTurn) Yield() {
 func (l libraryTurn) Level4() bool { return l.t.activation.level4() }
 
 func (l libraryTurn) Level5() bool { return l.t.activation.level5() }
+
+func (l libraryTurn) ActivationBytes() int {
+	if h := l.t.activation.host; h != nil && h.ActivationBytes > 0 {
+		return h.ActivationBytes
+	}
+	return math.MaxInt
+}
 
 // requireLevel4 refuses the turn for now: a library has learned of the level from another node, so this one soon will.
 func (l libraryTurn) requireLevel4(method string) {

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"fmt"
+	"iter"
 
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/anypb"
@@ -24,8 +25,62 @@ import (
 // A [Compensation] reverts the whole map, however many items have run.
 //
 // The journal has the results, but not the items, so every replay must pass the same items in the same order.
-// Other items park the run.
+// Other items park the run. So do results that exceed the node's memory for active actors; use [MapSeq] for those.
 func Map[Req, Rep proto.Message](r *Run, name string, task actors.Task[Req, Rep], items []Req, options ...StepOption) ([]Rep, error) {
+	s := runMap(r, name, task, items, options)
+	if err := errorOf(s); err != nil {
+		return nil, err
+	}
+	r.cursor.requireMemory(s)
+	results := make([]Rep, len(items))
+	var failures []error
+	for i := range results {
+		var err error
+		results[i], err = readItem[Rep](r, s, i)
+		if err == nil {
+			continue
+		}
+		if failures == nil {
+			failures = make([]error, len(items))
+		}
+		failures[i] = err
+	}
+	if failures != nil {
+		return results, &MapError{Errors: failures}
+	}
+	return results, nil
+}
+
+// MapSeq is [Map] for results that are large or unused. It returns an iterator that reads one result at a time, in the
+// order of the items. With [CollectErrors], a failed item yields its [*Error], and MapSeq itself returns no [*MapError].
+//
+//	pages, err := workflow.MapSeq(r, "fetch", Fetch, urls)
+//	if err != nil {
+//		return nil, err
+//	}
+//	for page := range pages {
+//		words += page.GetWords()
+//	}
+//
+// Both functions start the same step, so a release may replace one with the other without a new [Version].
+func MapSeq[Req, Rep proto.Message](
+	r *Run, name string, task actors.Task[Req, Rep], items []Req, options ...StepOption,
+) (iter.Seq2[Rep, error], error) {
+	s := runMap(r, name, task, items, options)
+	if err := errorOf(s); err != nil {
+		return func(func(Rep, error) bool) {}, err
+	}
+	return func(yield func(Rep, error) bool) {
+		for i := range int(s.GetItems().GetTotal()) {
+			if !yield(readItem[Rep](r, s, i)) {
+				return
+			}
+		}
+	}, nil
+}
+
+// runMap returns the row of a map once it has ended.
+func runMap[Req, Rep proto.Message](r *Run, name string, task actors.Task[Req, Rep], items []Req, options []StepOption) *runpb.Step {
 	c := &r.cursor
 	step := mapStep{name: name, total: len(items), item: func(i int) proto.Message { return items[i] }}
 	step.pending = pending{r, c.step(target{name: name, typ: journal.Map, method: task.Name()}, func(s *runpb.Step) {
@@ -36,28 +91,34 @@ func Map[Req, Rep proto.Message](r *Run, name string, task actors.Task[Req, Rep]
 	step.wait()
 	s := step.read()
 	step.requireItems(s)
-	if err := errorOf(s); err != nil {
-		return nil, err
+	return s
+}
+
+// readItem returns the outcome of one item of a map that is done.
+func readItem[Rep proto.Message](r *Run, s *runpb.Step, index int) (Rep, error) {
+	c := &r.cursor
+	c.check()
+	item := journal.Item(c.t.tx, s.GetItems(), index)
+	c.spend(len(item.GetResult()))
+	if f := item.GetFailure(); f != nil {
+		var none Rep
+		return none, &Error{Step: s.GetName(), Code: f.GetCode(), Message: f.GetMessage()}
 	}
-	results, result := make([]Rep, len(items)), &anypb.Any{TypeUrl: typeURL[Rep]()}
-	var failures []error
-	for i := range results {
-		item := journal.Item(c.t.tx, s.GetItems(), i)
-		c.spend(len(item.GetResult()))
-		if f := item.GetFailure(); f == nil {
-			result.Value = item.GetResult()
-			results[i] = decode[Rep](r, name, result)
-		} else {
-			if failures == nil {
-				failures = make([]error, len(items))
-			}
-			failures[i] = &Error{Step: name, Code: f.GetCode(), Message: f.GetMessage()}
-		}
+	return decode[Rep](r, s.GetName(), &anypb.Any{TypeUrl: typeURL[Rep](), Value: item.GetResult()}), nil
+}
+
+// resultsBytesMin is what the results of a map may take on any node.
+const resultsBytesMin = 32 << 20
+
+// requireMemory parks the run unless the node can hold all results of a map. A map from before feature level 5
+// has started without this limit, and keeps that promise.
+func (c *cursor) requireMemory(s *runpb.Step) {
+	limit := max(actors.ForLibrary(c.t.tx).ActivationBytes(), resultsBytesMin)
+	if items := s.GetItems(); items.GetBytes() > uint64(limit) && items.GetMark() != 0 {
+		c.park(CodeTooLarge, s.GetName(), "the results of the map %q have %d bytes, and this node can hold %d at once. "+
+			"Replace workflow.Map with workflow.MapSeq, which needs no new version, or raise --memory",
+			s.GetName(), items.GetBytes(), limit)
 	}
-	if failures != nil {
-		return results, &MapError{Errors: failures}
-	}
-	return results, nil
 }
 
 // mapOption is an option that only [Map] takes.

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/actorstest"
 	"github.com/ringmaster/ringmaster/actors/workflow"
@@ -225,4 +227,40 @@ func TestListsShowWorkersOnlyOnRequest(t *testing.T) {
 			t.Errorf("the prefix %q has %d actors (%v), want %d", prefix, got, err, want)
 		}
 	}
+}
+
+func TestMapSeqYieldsResultsAndErrors(t *testing.T) {
+	f := started(t, func(r *workflow.Run, in Text) (Text, error) {
+		results, err := workflow.MapSeq(r, "all", job, texts("a", "b", "c"), workflow.CollectErrors())
+		for result, err := range results {
+			task(r, outcome(result, err)).Get()
+		}
+		return in, err
+	})
+	f.failures["b"] = 1
+	f.wantEnd("in", "a", "c", "a!", "all failed", "c!")
+}
+
+func TestResultsBeyondTheMemoryNeedMapSeq(t *testing.T) {
+	const n = 33
+	h := newHost(t, true, mapOver(strings.Repeat("a", n)))
+	h.ActivationBytes = 1
+	h.call("Start", nil)
+	id := h.state().GetInfo().GetWaiting()[0].GetId()
+	result, _ := proto.Marshal(say(large[:1<<20]))
+	for i := range uint32(n) {
+		h.call("MapItemEnded", &runpb.ItemEnded{StepId: id, Index: i, Item: &runpb.Item{Result: result}})
+	}
+	h.wantParked("too_large", "workflow.MapSeq")
+
+	h.live, h.behavior = nil, (&fixture{}).define(func(r *workflow.Run, _ Text) (Text, error) {
+		results, err := workflow.MapSeq(r, "all", job, slices.Repeat(texts("a"), n))
+		size := 0
+		for result := range results {
+			size += len(result.GetValue())
+		}
+		return say(fmt.Sprint(size)), err
+	})
+	h.call("Retry", nil)
+	h.wantResult(fmt.Sprint(n << 20))
 }

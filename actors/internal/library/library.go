@@ -41,6 +41,8 @@ type Node interface {
 	Level4() bool
 	// Level5 reports whether the cluster uses feature level 5.
 	Level5() bool
+	// ActivationBytes is the memory for all active actors of the node.
+	ActivationBytes() int
 }
 
 // Effects is the part of a [Turn] that concerns its sends and tasks.
@@ -82,6 +84,8 @@ type StoppedTask struct{ Name, Label string }
 type Host struct {
 	// Level4 and Level5 implement those methods of [Node]. Any goroutine may call them.
 	Level4, Level5 func() bool
+	// ActivationBytes implements that method of [Node]; 0: there is no limit.
+	ActivationBytes int
 	// Yields is set if the host runs a turn again after [ErrYielded].
 	Yields bool
 	// Logger receives what handlers log; nil: nothing is logged.

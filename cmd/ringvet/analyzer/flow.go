@@ -13,7 +13,7 @@ const workflowPath = actorsPath + "/workflow"
 
 // namedSteps maps the functions that start a step to the index of the step's name.
 var namedSteps = map[string]int{
-	"Task": 1, "Call": 1, "Query": 1, "Child": 1, "Start": 1, "Map": 1, "First": 1,
+	"Task": 1, "Call": 1, "Query": 1, "Child": 1, "Start": 1, "Map": 1, "MapSeq": 1, "First": 1,
 	"Signal.Next": 1, "Signal.Receive": 1, "Signal.ReceiveUntil": 1,
 	"Run.Timer": 0, "Run.Sleep": 0, "Run.SleepUntil": 0, "Run.Compensate": 0, "Run.Commit": 0,
 }
