@@ -123,7 +123,7 @@ func (st *steps) launch(position int) {
 	case journal.Child:
 		launch := &runpb.Launch{
 			Input: s.GetRequest().GetValue(), Notify: st.methods.childEnded().Name(), StepId: s.GetId(),
-			ParentNonce: st.tx.State.GetNonce(), ParentStart: st.tx.State.GetInfo().GetStartTime(),
+			ParentNonce: st.tx.State.GetNonce(), ParentStart: st.tx.State.GetInfo().GetStartTime(), ParentSeed: st.tx.State.GetSeed(),
 		}
 		methods(s.GetKind()).launch().Send(st.tx, s.GetKey(), launch, ifRejected(ended), actors.CorrelationID(s.GetId()))
 		addRelated(st.tx.State, s.GetKind(), s.GetKey())

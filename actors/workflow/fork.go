@@ -2,6 +2,7 @@ package workflow
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/hex"
 	"errors"
@@ -25,6 +26,9 @@ import (
 // The new run has the program's current [Version] and a new [Deadline], but the source's input, round and random numbers.
 // It gets none of the source's queued signals. Sleeps and waits for signals that were open when the step started
 // are open again, with their due times.
+//
+// If the step is a map in which only some items have succeeded, the fork keeps their results, and runs the others. A child
+// that runs again replaces the source's ended child with the same ID. The status has warnings in ForkedFrom.
 //
 // Copied steps have no compensations. So Fork is rejected with [CodeCannotFork] if the source has reverted one of
 // them, or is open and may still do so, or if a task, call, child or map among them has not finished.
@@ -82,11 +86,20 @@ func (t *turn) beginCopy(plan *runpb.ForkPlan) {
 	s.SourceNonce, s.Seed, s.ForkTime = plan.GetNonce(), plan.GetSeed(), plan.GetStepTime()
 	s.Info.Attributes, s.AttributePairs = plan.GetAttributes(), runlist.AttributePairs(plan.GetAttributes())
 	s.Revision = plan.GetRevision() // new inputs must arrive after those of the copied steps
-	origin.Copying, t.copying = origin.GetSteps() > 0, origin.GetSteps() > 0
-	if t.copying {
+	s.OriginId, s.Resumed = plan.GetOriginId(), proto.CloneOf(plan.GetResumed())
+	switch {
+	case origin.GetSteps() > 0:
 		t.pull(journal.FirstEntries(journal.StepsPart, uint64(origin.GetSteps())))
+	case t.itemsToCopy() > 0:
+		t.pull(journal.FirstEntries(journal.ItemsPart, t.itemsToCopy()))
+	default:
+		return
 	}
+	origin.Copying, t.copying = true, true
 }
+
+// itemsToCopy counts the items of the copied maps, and of the map that the fork resumes.
+func (t *turn) itemsToCopy() uint64 { return t.journal.Items + uint64(t.state.GetResumed().GetTotal()) }
 
 // pull asks the source of a fork for a page.
 func (t *turn) pull(request *runpb.JournalRequest) {
@@ -132,8 +145,8 @@ func (t *turn) copyPage(page *runpb.JournalPage) error {
 	switch {
 	case page.GetNext() != nil:
 		t.pull(page.GetNext())
-	case t.journal.Len() > before && t.journal.Items > 0:
-		t.pull(journal.FirstEntries(journal.ItemsPart, t.journal.Items))
+	case t.journal.Len() > before && t.itemsToCopy() > 0:
+		t.pull(journal.FirstEntries(journal.ItemsPart, t.itemsToCopy()))
 	default: // the function starts in the next turn, which can divide a long replay
 		info.ForkedFrom.Copying, t.steps.again = false, true
 	}
@@ -159,6 +172,11 @@ func (t *turn) copyStep(row []byte) error {
 
 // isWait reports whether a step is a sleep or a wait for a signal.
 func isWait(s *runpb.Step) bool { return s.GetType() == journal.Sleep || s.GetType() == journal.Signal }
+
+// originID implements [Run.OriginID]. A fork that an older program has planned knows only its source.
+func originID(state *runpb.Run) string {
+	return cmp.Or(state.GetOriginId(), state.GetInfo().GetForkedFrom().GetId(), state.GetInfo().GetId())
+}
 
 // seedOf returns the seed of a run's random numbers.
 func seedOf(state *runpb.Run) []byte {

@@ -3,8 +3,11 @@ package workflow
 import (
 	"fmt"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/workflow/internal/journal"
+	"github.com/ringmaster/ringmaster/internal/english"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
 
@@ -24,6 +27,7 @@ func planFork(tx journal.Tx, m *runpb.ForkRequest) (*runpb.ForkPlan, error) {
 	plan := &runpb.ForkPlan{
 		Nonce: state.GetNonce(), Seed: seedOf(state), Round: info.GetRound(), RoundTime: state.GetRoundTime(),
 		Input: state.GetInput().GetValue(), Revision: state.GetRevision(), Attributes: inheritedAttributes(state),
+		OriginId: originID(state),
 	}
 	j := load(tx).journal
 	steps := j.FunctionSteps()
@@ -40,10 +44,69 @@ func planFork(tx journal.Tx, m *runpb.ForkRequest) (*runpb.ForkPlan, error) {
 			name, tx.Actor(), obstacle(j.Summary(cause), j.Step(tx, cause), cause != position), name)
 	}
 	plan.Origin = &runpb.ForkOrigin{Id: tx.Actor().Key, Step: m.GetStep(), Steps: uint32(steps)}
-	if actors.ValidateKey(m.GetNewId()) == nil {
+	if steps < j.FunctionSteps() && !m.GetRepeatItems() {
+		plan.Resumed = resumable(tx, j, steps)
+		plan.Origin.KeptItems = plan.GetResumed().GetDone()
+	}
+	plan.Origin.Warnings = forkWarnings(tx, j, plan.GetOrigin())
+	if !m.GetDryRun() && actors.ValidateKey(m.GetNewId()) == nil {
 		addRelated(state, tx.Actor().Kind, m.GetNewId())
 	}
 	return plan, nil
+}
+
+// resumable returns the items of the step at a position, if it is a map that has ended with only some of its results, and
+// no compensation reverts those.
+func resumable(tx journal.Tx, j *journal.Journal, position int) *runpb.Items {
+	items := proto.CloneOf(j.Step(tx, position).GetItems())
+	if items.GetMark() == 0 || j.Summary(position).Any(journal.IsOpen) {
+		return nil
+	}
+	for other := range j.FunctionSteps() {
+		m := j.Summary(other)
+		reverts := m.Any(journal.IsCompensated) || m.Any(journal.HasUndo) && !tx.State.GetInfo().GetEnded()
+		if reverts && (other == position || !m.Any(journal.IsExternal)) {
+			return nil
+		}
+	}
+	if inherited := tx.State.GetResumed(); inherited.GetMark() == items.GetMark() {
+		items.Done += inherited.GetDone()
+	}
+	if items.GetDone() == 0 || items.GetDone() == items.GetTotal() {
+		return nil
+	}
+	return items
+}
+
+// forkWarnings describes where a fork may differ from a continuation of its source.
+func forkWarnings(tx journal.Tx, j *journal.Journal, origin *runpb.ForkOrigin) (warnings []string) {
+	copiesEffects := false
+	var repeated, maps, children int
+	for position := range j.FunctionSteps() {
+		switch m := j.Summary(position); {
+		case position < int(origin.GetSteps()):
+			copiesEffects = copiesEffects || m.Any(journal.IsExternal)
+		case m.Any(journal.IsChild):
+			children++
+		case m.Any(journal.IsCompensated), position == int(origin.GetSteps()) && origin.GetKeptItems() > 0:
+		case m.Any(journal.HasResults):
+			maps++
+		case position > int(origin.GetSteps()) && m.Any(journal.IsExternal) && m.Any(journal.IsDone):
+			repeated++
+		}
+	}
+	warnIf := func(holds bool, format string, args ...any) {
+		if holds {
+			warnings = append(warnings, fmt.Sprintf(format, args...))
+		}
+	}
+	warnIf(copiesEffects && !tx.State.GetIdUnread(), "the copied steps may have used r.ID(), which is no longer %q in the fork; "+
+		"a function that names an order or an actor after its run needs r.OriginID()", origin.GetId())
+	warnIf(maps > 0, "the fork repeats the finished items of %s, with new task IDs", english.Count(maps, "map"))
+	warnIf(repeated > 0, "the fork repeats %s that the source has finished and not compensated", english.Count(repeated, "later step"))
+	warnIf(children > 0, "the fork starts %s again; with the same ID, a new child replaces one that has ended, "+
+		"and fails while the old one is open", english.Count(children, "child run"))
+	return warnings
 }
 
 // noStep rejects an unknown step. It looks for a similar name among as many of the last steps as a turn may read.

@@ -3,6 +3,7 @@ package workflow_test
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -213,4 +214,107 @@ func TestForkNeedsFeatureLevel4(t *testing.T) {
 			t.Errorf("%s: got %v, %v; want a rejection that names the upgrade", name, effects.Rejection, err)
 		}
 	}
+}
+
+func (f *fixture) forkWith(request *runpb.ForkRequest) *runpb.ForkOrigin {
+	f.t.Helper()
+	request.NewId = forkID
+	return f.must(rundebug.Fork(f.t.Context(), f, top, request)).GetForkedFrom()
+}
+
+func wantWarnings(t *testing.T, origin *runpb.ForkOrigin, want ...string) {
+	t.Helper()
+	if !slices.EqualFunc(origin.GetWarnings(), want, strings.Contains) {
+		t.Errorf("the warnings are %q, want %q", origin.GetWarnings(), want)
+	}
+}
+
+func TestForkWarnsOfItsNewID(t *testing.T) {
+	order := func(id func(*workflow.Run) string) function {
+		return func(r *workflow.Run, _ Text) (Text, error) {
+			workflow.Task(r, "authorize", job, say("authorize "+id(r))).Get()
+			return workflow.Task(r, "capture", job, say("capture "+id(r))).Get()
+		}
+	}
+	f := started(t, order((*workflow.Run).ID))
+	f.wantEnd("capture top!", "authorize top", "capture top")
+	wantWarnings(t, f.forkWith(&runpb.ForkRequest{Step: "authorize", DryRun: true}), "repeats 1 later step")
+	wantWarnings(t, f.forkWith(&runpb.ForkRequest{Step: "capture", DryRun: true}), "r.OriginID()")
+	_, err := flow.Status(t.Context(), f, forkID)
+	wantRejection(t, err, workflow.CodeNoRun, "")
+
+	f.deploy(order((*workflow.Run).OriginID))
+	f.must(f.fork("capture"))
+	f.wantForkEnd("capture top!", "capture top")
+	wantWarnings(t, f.must(flow.Fork(t.Context(), f, forkID, "third", "capture")).GetForkedFrom())
+	if got := outcome(flow.Wait(t.Context(), f, "third")); got != "capture top!" {
+		t.Errorf("the fork of the fork ended with %q", got)
+	}
+}
+
+func TestForkReplacesTheEndedChildOfItsSource(t *testing.T) {
+	f := started(t, func(r *workflow.Run, in Text) (Text, error) {
+		if r.OriginID() == "kid" {
+			return task(r, "a").Get()
+		}
+		return workflow.Child(r, "child", flow, "kid", in).Get()
+	})
+	f.failures["a"] = 2
+	f.wantEnd("failed child failed")
+	wantWarnings(t, f.forkWith(&runpb.ForkRequest{Step: "child"}), "starts 1 child run again")
+	f.wantForkEnd("failed child failed")
+	f.must(flow.Fork(t.Context(), f, top.Key, "third", "child"))
+	if got := outcome(flow.Wait(t.Context(), f, "third")); got != "a!" {
+		t.Errorf("the second fork ended with %q", got)
+	}
+	if got := outcome(flow.Execute(t.Context(), f, "unrelated", nil)); got != "failed child already_started" {
+		t.Errorf("a run that is no fork ended with %q", got)
+	}
+}
+
+func TestForkKeepsTheFinishedItemsOfAMap(t *testing.T) {
+	serial := workflow.Concurrency(1)
+	failed := func(run function) *fixture {
+		f := started(t, run)
+		f.failures["b"] = 1
+		flow.Wait(t.Context(), f, top.Key)
+		return f
+	}
+	// The first round leaves a result at the place of the item that the second round never starts.
+	f := failed(func(r *workflow.Run, in Text) (Text, error) {
+		workflow.Map(r, "before", job, texts("w"))
+		if r.Round() == 1 {
+			mapOver("xyz")(r, in)
+			return flow.Continue(r, in)
+		}
+		return mapOver("abc", serial)(r, in)
+	})
+	wantWarnings(t, f.forkWith(&runpb.ForkRequest{Step: "all"}))
+	f.wantForkEnd("a!b!c!", "b", "c")
+
+	f = failed(mapOver("abc", serial))
+	wantWarnings(t, f.forkWith(&runpb.ForkRequest{Step: "all", RepeatItems: true}), "repeats the finished items of 1 map")
+	f.wantForkEnd("a!b!c!", "a", "b", "c")
+
+	f = failed(mapOver("abc", serial, undoTask("all")))
+	wantWarnings(t, f.forkWith(&runpb.ForkRequest{Step: "all"}))
+	f.wantForkEnd("a!b!c!", "a", "b", "c")
+
+	f = failed(mapOver("abc", workflow.CollectErrors()))
+	f.deploy(mapOver("cba"))
+	f.must(f.fork("all"))
+	f.Settle()
+	f.Advance(0)
+	if p := f.must(flow.Status(t.Context(), f, forkID)).GetParked(); !strings.Contains(p.GetReason(), "--repeat-items") {
+		t.Errorf("with other items, the fork is parked with %v", p)
+	}
+	// This fork fails before it has taken the result of the last item.
+	f.deploy(mapOver("abc", serial))
+	f.failures["b"] = 1
+	f.wantForkEnd("failed all failed")
+	kept := f.must(flow.Fork(t.Context(), f, forkID, "third", "all")).GetForkedFrom().GetKeptItems()
+	if got := outcome(flow.Wait(t.Context(), f, "third")); got != "a!b!c!" || kept != 2 {
+		t.Errorf("the fork of the fork kept %d items, and ended with %q", kept, got)
+	}
+	f.wantEffects("b")
 }

@@ -207,7 +207,16 @@ func (m *mapStep) fill(c *cursor, s *runpb.Step, options []StepOption) {
 		o.apply(c, s)
 	}
 	s.Items.Digest = m.digest(c)
+	if resumed := c.t.state.GetResumed(); resumed != nil && resumed.GetBase() == c.journal.Items {
+		if !bytes.Equal(resumed.GetDigest(), m.digest(c)) {
+			c.park(parkedMismatch, m.name, "the fork keeps results of its source, but the function passes other items to the map %q. "+
+				"%s. To run all items, cancel this run, and fork with --repeat-items", m.name, sameItemsAdvice)
+		}
+		s.Items.Mark = resumed.GetMark()
+	}
 }
+
+const sameItemsAdvice = "Deploy code that passes the items of the source, with r.OriginID() in place of r.ID()"
 
 // digest identifies the items and their order. An item that could not start parks the run.
 func (m *mapStep) digest(c *cursor) []byte {
@@ -247,6 +256,9 @@ func (m *mapStep) feed() {
 			continue
 		}
 		c.requireSpace(m.name, 0)
+		if c.t.steps.keepItem(m.position) {
+			continue
+		}
 		items.Digest = m.digest(c) // an older program may have started the map
 		c.t.steps.startItem(m.position, c.encode(m.name, "an item", m.item(int(items.GetStarted()))))
 	}
@@ -262,6 +274,10 @@ func (m *mapStep) requireItems(s *runpb.Step) {
 	if len(stored.GetDigest()) == 0 || bytes.Equal(stored.GetDigest(), m.digest(c)) {
 		return
 	}
+	advice := restoreAdvice
+	if s.GetCopied() {
+		advice = sameItemsAdvice
+	}
 	c.park(parkedMismatch, m.name, "the function passes other items to the map %q than it started with, or in another order. %s",
-		m.name, restoreAdvice)
+		m.name, advice)
 }

@@ -37,6 +37,24 @@ func (st *steps) startItem(position int, request *anypb.Any) {
 	st.journal.Changed(position) // the row is written once, however many items start
 }
 
+// keepItem ends the next item of a map with the result that a fork has copied, and reports whether there is one.
+func (st *steps) keepItem(position int) bool {
+	items, resumed := st.row(position).GetItems(), st.tx.State.GetResumed()
+	if resumed.GetDone() == 0 || resumed.GetMark() != items.GetMark() {
+		return false
+	}
+	index := items.GetStarted()
+	item := journal.Item(st.tx, items, int(index))
+	if item.GetMark() != items.GetMark() || item.GetFailure() != nil {
+		return false
+	}
+	resumed.Done--
+	items.Started++
+	st.rows++
+	st.finishItem(position, index, item)
+	return true
+}
+
 func (h handlers) itemEnded(tx journal.Tx, m *runpb.ItemEnded) (*emptypb.Empty, error) {
 	h.withOpenStep(tx, m.GetStepId(), func(t *turn, position int) { t.steps.finishItem(position, m.GetIndex(), m.GetItem()) })
 	return nil, nil

@@ -53,6 +53,8 @@ type cursor struct {
 	journal *journal.Journal
 	// now is the latest end of a step that the function has waited for.
 	now time.Time
+	// readID is set once the function has called [Run.ID].
+	readID bool
 	// left is set once the function must not continue.
 	left bool
 	// attributes are those of the run at this point of the function; nil until the function sets one.

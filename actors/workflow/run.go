@@ -28,8 +28,15 @@ func (r *Run) state() *runpb.Run {
 	return r.cursor.t.state
 }
 
-// ID is the ID that the run was started with.
-func (r *Run) ID() string { return r.state().GetInfo().GetId() }
+// ID is the ID that the run was started with. A fork has its own; see [Run.OriginID].
+func (r *Run) ID() string {
+	r.cursor.readID = true
+	return r.state().GetInfo().GetId()
+}
+
+// OriginID is [Run.ID], except that a fork keeps that of its source. Use it to name what the run works on, such as an
+// order, so that a fork continues with the same one. Use ID as the address for signals.
+func (r *Run) OriginID() string { return originID(r.state()) }
 
 // Round starts at 1 and increases with each [Workflow.Continue].
 func (r *Run) Round() int { return int(r.state().GetInfo().GetRound()) }

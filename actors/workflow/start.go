@@ -45,7 +45,8 @@ func (h handlers) begin(tx journal.Tx, input *anypb.Any, watcher *runpb.Watcher,
 		s := t.state
 		s.Info = &runpb.Info{Id: tx.Actor().Key, Version: h.version, Round: 1, StartTime: t.now}
 		s.Input, s.InputDigest, s.Nonce, s.RoundTime = input, digest[:16], nonce, t.now
-		s.NoItems = actors.ForLibrary(tx).Level5() // an older program would not clear it
+		level5 := actors.ForLibrary(tx).Level5()
+		s.NoItems, s.IdUnread = level5, level5 // an older program would not clear them
 		s.Trace = traceOfStart(tx)
 		s.ReverseStart = math.MaxInt64 - tx.Now().UnixNano()
 		if h.deadline > 0 {
@@ -98,12 +99,13 @@ func (h handlers) launch(tx journal.Tx, m *runpb.Launch) (*emptypb.Empty, error)
 	err := h.begin(tx, &anypb.Any{TypeUrl: h.inURL, Value: m.GetInput()}, watcher, func(t *turn) {
 		if watcher.GetStepId() != "" {
 			t.state.Info.Parent, t.state.ParentNonce = tx.From().String(), m.GetParentNonce()
+			t.state.ParentSeed = m.GetParentSeed()
 		}
 	})
 	if err == nil || watcher == nil {
 		return nil, err
 	}
-	replaced := outlivedParent(tx, m) && actors.RejectionOf(err).GetCode() == CodeAlreadyStarted
+	replaced := (outlivedParent(tx, m) || supersededByFork(tx.State, m)) && actors.RejectionOf(err).GetCode() == CodeAlreadyStarted
 	if replaced {
 		tx.Delete()
 	}
@@ -124,4 +126,14 @@ func outlivedParent(tx journal.Tx, m *runpb.Launch) bool {
 		return m.GetParentStart().AsTime().Sub(s.GetInfo().GetEndTime().AsTime()) > clockSkewMax
 	}
 	return !bytes.Equal(s.GetParentNonce(), m.GetParentNonce())
+}
+
+// supersededByFork reports whether the launching parent is a fork, and the run is the ended child of its source, or of
+// another fork with the same origin.
+func supersededByFork(s *runpb.Run, m *runpb.Launch) bool {
+	seed := m.GetParentSeed()
+	if !isOver(s) || len(seed) == 0 || bytes.Equal(s.GetParentNonce(), m.GetParentNonce()) {
+		return false
+	}
+	return bytes.Equal(seed, s.GetParentNonce()) || bytes.Equal(seed, s.GetParentSeed())
 }

@@ -50,7 +50,8 @@ func Query[Req, Rep proto.Message](r *Run, name string, query actors.Query[Req, 
 
 // Child starts a run of a workflow, as a step that ends when the child run ends. The child is canceled
 // with its parent. If a run with this ID exists, the step fails with [CodeAlreadyStarted], so derive
-// the ID from [Run.ID] and, in a loop, [Run.Round]. The ended child of an earlier run with the parent's ID is replaced.
+// the ID from [Run.ID] and, in a loop, [Run.Round]. The ended child of an earlier run with the parent's ID is replaced,
+// and so is that of a fork's source.
 func Child[In, Out proto.Message](r *Run, name string, w Workflow[In, Out], id string, in In, options ...StepOption) *Future[Out] {
 	c := &r.cursor
 	return newFuture[Out](r, c.step(target{name: name, typ: journal.Child, kind: w.Kind(), key: id}, func(s *runpb.Step) {

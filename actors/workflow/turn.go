@@ -223,6 +223,7 @@ func (t *turn) advanceFunction() *runpb.Parked {
 		}
 		c := t.replay()
 		t.state.Returned, t.state.Reached = c.result != nil, c.progress
+		t.state.IdUnread = t.state.GetIdUnread() && !c.readID
 		switch {
 		case c.parked != nil && !t.state.GetOverdue():
 			return c.parked
@@ -269,6 +270,7 @@ func (t *turn) nextRound(input *anypb.Any) {
 	t.dropFunction()
 	t.journal = t.journal.NextRound(t.state)
 	t.state.Input, t.state.RoundTime, t.state.Info.Version, t.state.Reached = input, t.now, t.def.version, 0
+	t.state.Resumed = nil
 	t.state.Info.Round++
 }
 

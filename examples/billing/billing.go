@@ -83,7 +83,7 @@ func bill(r *workflow.Run, s *pb.Subscription) (*pb.Subscription, error) {
 
 func collect(r *workflow.Run, s *pb.Subscription) error {
 	for n := 1; ; n++ {
-		_, err := workflow.Task(r, fmt.Sprint("charge ", n), Charge, &pb.Payment{Customer: r.ID(), Cents: s.Cents}).Get()
+		_, err := workflow.Task(r, fmt.Sprint("charge ", n), Charge, &pb.Payment{Customer: r.OriginID(), Cents: s.Cents}).Get()
 		if err == nil || n == chargesMax {
 			return err
 		}

@@ -29,7 +29,7 @@ func checkout(r *workflow.Run, o *pb.Order) (*pb.Receipt, error) {
 	if actors.ValidateKey(o.Item) != nil || o.Quantity < 1 || o.Cents < 1 {
 		return nil, actors.Reject("bad_order", "an order needs an item, a quantity and a price")
 	}
-	goods, payment := &pb.Goods{Quantity: o.Quantity}, &pb.Payment{Order: r.ID(), Cents: o.Cents}
+	goods, payment := &pb.Goods{Quantity: o.Quantity}, &pb.Payment{Order: r.OriginID(), Cents: o.Cents}
 
 	_, err := workflow.Call(r, "reserve", Reserve, o.Item, goods, workflow.UndoCall(Release, o.Item, goods)).Get()
 	if err != nil {

@@ -52,7 +52,7 @@ func Fork(ctx context.Context, client actors.Client, source actors.ActorID, requ
 		}
 	}
 	plan, err := PlanFork(source.Kind).Call(ctx, client, source.Key, request)
-	if actors.RejectionOf(err) != nil { // the source may have changed since an earlier request succeeded
+	if actors.RejectionOf(err) != nil && !request.GetDryRun() { // the source may have changed since an earlier request succeeded
 		status := actors.NewQuery[*runpb.StatusRequest, *runpb.Info](source.Kind, "Status")
 		if info, _ := status.Call(ctx, client, request.GetNewId(), nil); IsFork(info, source.Key, request.GetStep()) {
 			return info, nil
@@ -60,6 +60,9 @@ func Fork(ctx context.Context, client actors.Client, source actors.ActorID, requ
 	}
 	if err != nil {
 		return nil, err
+	}
+	if request.GetDryRun() {
+		return &runpb.Info{Id: request.GetNewId(), ForkedFrom: plan.GetOrigin()}, nil
 	}
 	started, err := StartFork(source.Kind).Call(ctx, client, request.GetNewId(), plan)
 	return started.GetInfo(), err

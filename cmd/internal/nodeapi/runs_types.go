@@ -58,9 +58,11 @@ func (i *RunInfo) FailingCompensation() *RunStep {
 
 // ForkOrigin describes the source of a fork.
 type ForkOrigin struct {
-	ID, Step string
-	Steps    uint32
-	Copying  bool
+	ID, Step  string
+	Steps     uint32
+	Copying   bool
+	KeptItems int
+	Warnings  []string
 }
 
 // RunFailure is the error of a run or a step.

@@ -17,7 +17,7 @@ import (
 
 func forkCommand(env *cli.Env) *cobra.Command {
 	var v cli.View
-	var step string
+	var request forkRequest
 	var all bool
 	c := &cobra.Command{
 		Use:   "fork KIND/ID NEW_ID --from STEP",
@@ -27,36 +27,51 @@ These return their recorded results; STEP and all later steps run again, with
 the workflow's current version. --all-steps copies all steps, for a run that
 is parked before its next one. The command is safe to repeat.
 
+If STEP is a map in which only some items have succeeded, the fork runs only
+the others. Read the warnings of --dry-run first: a fork starts at once.
+
 Copied steps have no compensations. The command refuses to copy a step that
 the source has compensated or may still compensate, or that has not finished.
 It does not change the source: cancel one that is open, or both runs continue.`,
-		Example: `  ringmaster workflow fork checkout/1001 1001-b --from ship
+		Example: `  ringmaster workflow fork checkout/1001 1001-b --from ship --dry-run
+  ringmaster workflow fork checkout/1001 1001-b --from ship
   ringmaster workflow fork report/march march-b --all-steps`,
 		Args: cli.Between(2, 2, "KIND/ID NEW_ID"),
 		RunE: func(c *cobra.Command, args []string) error {
 			return onRun(c, env, &v, args[0], func(ctx context.Context, r nodeapi.RunReader, run nodeapi.RunRef) (*cli.Result, error) {
-				if all == (step != "") {
+				if all == (request.Step != "") {
 					return nil, exit.Errorf(exit.Usage,
 						"name the first step that runs again with --from, or else use --all-steps\n  see: %s", run.Command("steps"))
 				}
-				return fork(ctx, env, r, run, strings.TrimPrefix(args[1], run.Kind+"/"), step)
+				request.NewID = strings.TrimPrefix(args[1], run.Kind+"/")
+				return fork(ctx, env, r, run, request)
 			})
 		},
 		ValidArgsFunction: complete(&v.Remote, newestRuns()),
 	}
 	v.AddRequestFlags(c, cli.CallTimeout, "request timeout")
-	c.Flags().StringVar(&step, "from", "", "the first step that runs again")
+	c.Flags().StringVar(&request.Step, "from", "", "the first step that runs again")
 	c.Flags().BoolVar(&all, "all-steps", false, "copy all steps, instead of those before --from")
-	cli.DisableVariables(c.Flags(), "from", "all-steps")
+	c.Flags().BoolVar(&request.RepeatItems, "repeat-items", false, "run all items of the map at --from again")
+	c.Flags().BoolVar(&request.DryRun, "dry-run", false, "show what the fork would keep and repeat, and start nothing")
+	cli.DisableVariables(c.Flags(), "from", "all-steps", "repeat-items", "dry-run")
 	return c
 }
 
-func fork(ctx context.Context, env *cli.Env, r nodeapi.RunReader, source nodeapi.RunRef, id, step string) (*cli.Result, error) {
-	body, err := json.Marshal(map[string]string{"newId": id, "step": step})
+// forkRequest is a runpb.ForkRequest. Nodes of earlier releases take it unless it has an option.
+type forkRequest struct {
+	NewID       string `json:"newId"`
+	Step        string `json:"step"`
+	RepeatItems bool   `json:"repeatItems,omitempty"`
+	DryRun      bool   `json:"dryRun,omitempty"`
+}
+
+func fork(ctx context.Context, env *cli.Env, r nodeapi.RunReader, source nodeapi.RunRef, request forkRequest) (*cli.Result, error) {
+	body, err := json.Marshal(request)
 	if err != nil {
 		return nil, err
 	}
-	run := nodeapi.RunRef{Kind: source.Kind, ID: id}
+	run := nodeapi.RunRef{Kind: source.Kind, ID: request.NewID}
 	info, err := (&change{run: source, path: "/fork", body: string(body), ifUnknown: safeToRepeat}).send(ctx, r.Nodes)
 	if rejection(err) == workflow.CodeAlreadyStarted {
 		return nil, exit.Errorf(exit.Failed, "%s exists, and is not this fork; use another ID\n  see: %s", run, run.Command("status"))
@@ -66,6 +81,18 @@ func fork(ctx context.Context, env *cli.Env, r nodeapi.RunReader, source nodeapi
 	}
 	if was, err := r.Status(ctx, source); err == nil && !was.Ended { // only for advice
 		env.Say("warning: %s is still %s, and may also take the next steps; to stop it: %s", source, was.Status, source.Command("cancel"))
+	}
+	if origin := info.ForkedFrom; origin != nil {
+		for _, warning := range origin.Warnings {
+			env.Say("warning: %s", term.Printable(warning))
+		}
+		if origin.KeptItems > 0 {
+			env.Say("the fork keeps %s of the map, and runs the others", term.Quantity(origin.KeptItems, "finished item"))
+		}
+	}
+	if request.DryRun {
+		text := func(p *term.Page) { p.Data(fmt.Sprintf("would fork %s %s", run, originText(run.Kind, info))) }
+		return &cli.Result{Value: info, Text: text, Names: cli.Name(run.String())}, nil
 	}
 	if !info.Ended {
 		env.Say("to wait for the result: %s", run.Command("wait"))

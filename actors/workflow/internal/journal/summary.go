@@ -59,6 +59,8 @@ const (
 	OverdueSent
 	// IsCopied is set if a fork has copied the step.
 	IsCopied
+	// HasResults is set for a map in which an item has succeeded.
+	HasResults
 
 	// IsExternal has the types that do something outside the run, and so end by themselves.
 	IsExternal = RunsTasks | IsCall | IsChild
@@ -118,6 +120,7 @@ func flagsOf(s *runpb.Step) (flags Flags) {
 	set(CancelSent, s.GetCancelSent())
 	set(OverdueSent, s.GetOverdueSent())
 	set(IsCopied, s.GetCopied())
+	set(HasResults, s.GetItems().GetDone() > 0)
 	return flags
 }
 

@@ -55,7 +55,9 @@ func (h *HTTP) serveFork(w http.ResponseWriter, r *http.Request, q *request) *ht
 }
 
 func (s *Service) fork(ctx context.Context, req *connect.Request[runpb.ForkRunRequest]) (*infoResponse, error) {
-	message := &runpb.ForkRequest{NewId: req.Msg.GetNewId(), Step: req.Msg.GetStep()}
+	message := &runpb.ForkRequest{
+		NewId: req.Msg.GetNewId(), Step: req.Msg.GetStep(), RepeatItems: req.Msg.GetRepeatItems(), DryRun: req.Msg.GetDryRun(),
+	}
 	q, err := s.prepare(ctx, req.Header(), rpc{run: req.Msg, method: rundebug.PlanForkName, message: message})
 	if err != nil {
 		return nil, err
@@ -77,7 +79,9 @@ func (rs *Runs) fork(ctx context.Context, q *request, header http.Header) (*runp
 	q.needs, q.call.Trace = cmp.Or(c.Needs, access.Call), rs.Dispatcher.TraceOf(header)
 	info, err := rundebug.Fork(ctx, forkClient{rs, q}, actors.ActorID{Kind: q.call.GetKind(), Key: q.call.GetKey()}, message)
 	if err == nil && q.needs == access.Operate && !c.Has(access.ReadState) {
+		origin := info.GetForkedFrom() // it has only names from the request, and counts
 		redactAsInList(info)
+		info.ForkedFrom = origin
 	}
 	return info, err
 }
