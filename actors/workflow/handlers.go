@@ -90,14 +90,20 @@ func (h handlers) cancelChild(tx journal.Tx, m *runpb.CancelChild) (*emptypb.Emp
 // isOver reports whether a run has ended, and has told all its watchers.
 func isOver(s *runpb.Run) bool { return s.GetInfo().GetEnded() && len(s.GetWatchers()) == 0 }
 
+// isDisposable reports whether a run is over, and holds no signals for a next run.
+func isDisposable(s *runpb.Run) bool { return isOver(s) && s.GetNext() == nil }
+
 // wake handles the run's timer.
 func (h handlers) wake(tx journal.Tx, _ *emptypb.Empty) (*emptypb.Empty, error) {
 	switch info := tx.State.GetInfo(); {
 	case info == nil:
-	case isOver(tx.State) && !tx.Now().Before(info.GetEndTime().AsTime().Add(h.retention)):
+	case isDisposable(tx.State) && !tx.Now().Before(info.GetEndTime().AsTime().Add(h.retention)):
 		tx.Delete()
 	default:
-		takeTurn(h.definition, tx, func(t *turn) { t.state.Wake = 0 })
+		takeTurn(h.definition, tx, func(t *turn) {
+			t.state.Wake = 0
+			t.beginNext()
+		})
 	}
 	return nil, nil
 }

@@ -57,8 +57,8 @@ const (
 	rowBytesMax = 3*MessageBytesMax + 64<<10
 	// effectsBytesMax leaves room for a signal, turnBytes, one more step, and the deletion of old rows.
 	effectsBytesMax = MessageBytesMax + turnBytes + rowBytesMax + 1<<20
-	// stateBytesMax leaves room for the input and the result.
-	stateBytesMax = 2*MessageBytesMax + 512<<10
+	// stateBytesMax leaves room for the input, the result, and the input of the next run.
+	stateBytesMax = 3*MessageBytesMax + 512<<10
 	// sentSignalsMax replaces SignalsMax for actors, which have no caller that could try again.
 	sentSignalsMax = 1_000_000
 	// watchersMax limits the actors that wait for one run.

@@ -18,7 +18,7 @@ const (
 	pageBytes = 512 << 10
 	// replyBytesMax leaves room for a page with one step, the input and the result, all of the
 	// largest size.
-	replyBytesMax = pageBytes + rowBytesMax + stateBytesMax
+	replyBytesMax = pageBytes + rowBytesMax + stateBytesMax - MessageBytesMax
 	queuedShown   = 20
 )
 

@@ -119,6 +119,8 @@ func (t *turn) wakeTime() (wake int64) {
 		return wake
 	case t.steps.again:
 		return nanos(t.now)
+	case info.GetEnded() && t.state.GetNext() != nil:
+		return nanos(info.GetEndTime()) + int64(nextRunDelay)
 	case info.GetEnded():
 		return nanos(stamp(info.GetEndTime().AsTime().Add(t.def.retention)))
 	}

@@ -64,8 +64,11 @@ func Accept[M proto.Message](s Signal[M]) actors.Option {
 	return setting{set: func(d *definition) { accept(d, s, nil) }}
 }
 
-// AcceptAndStart is [Accept] for a signal that starts its run if there is none. input returns the input of that
+// AcceptAndStart is [Accept] for a signal that starts its run if none is open. input returns the input of that
 // run, or a rejection. The start and the signal are one turn, so neither happens without the other.
+//
+// From feature level 5 on, the new run replaces one that has ended, with its result. A run that is still ending keeps
+// the signal, and starts the next run after its end.
 //
 //	workflow.AcceptAndStart(AddItem, func(id string, _ *pb.Item) (*pb.Cart, error) { return &pb.Cart{Owner: id}, nil })
 func AcceptAndStart[M, In proto.Message](s Signal[M], input func(id string, signal M) (In, error)) actors.Option {
@@ -85,13 +88,13 @@ func accept[M proto.Message](d *definition, s Signal[M], input func(id string, s
 	h := handlers{d}
 	d.signals = append(d.signals, s.Name())
 	d.options = append(d.options, actors.On(s.Command, reported(func(tx journal.Tx, m M) (*runpb.Info, error) {
-		enqueue, err := storeSignal(tx, s.Name(), m)
+		signal, err := newSignal(tx, s.Name(), m)
 		switch {
 		case err != nil:
-		case tx.State.GetInfo() == nil && input != nil:
-			err = h.startWithSignal(tx, func() (proto.Message, error) { return input(tx.Actor().Key, m) }, enqueue)
+		case input != nil && needsNewRun(tx):
+			err = h.startWithSignal(tx, func() (proto.Message, error) { return input(tx.Actor().Key, m) }, signal)
 		default:
-			err = h.signal(tx, s.Name(), enqueue)
+			err = h.signal(tx, signal)
 		}
 		if err != nil {
 			return nil, err
@@ -100,49 +103,75 @@ func accept[M proto.Message](d *definition, s Signal[M], input func(id string, s
 	})))
 }
 
-// storeSignal returns the function that puts a signal into its run's queue.
-func storeSignal(tx journal.Tx, name string, m proto.Message) (enqueue func(t *turn), err error) {
+// newSignal returns the row of the signal that the turn handles.
+func newSignal(tx journal.Tx, name string, m proto.Message) (*runpb.Signal, error) {
 	message, err := pack(m)
 	if size, limit := len(message.GetValue()), limitsOf(atLevel4(tx)); size > limit.messageBytes {
 		err = actors.Reject(CodeTooLarge, "%s", limit.tooLarge("the signal", size))
 	}
-	return func(t *turn) {
-		journal.Enqueue(tx, &runpb.Signal{Name: name, Message: message, Time: t.now, Arrival: t.steps.arrival()})
-	}, err
+	return &runpb.Signal{Name: name, Message: message, Time: stamp(tx.Now())}, err
 }
 
-func (h handlers) startWithSignal(tx journal.Tx, input func() (proto.Message, error), enqueue func(t *turn)) error {
+func (t *turn) enqueue(signal *runpb.Signal) {
+	signal.Arrival = t.steps.arrival()
+	journal.Enqueue(t.tx, signal)
+}
+
+func (h handlers) startWithSignal(tx journal.Tx, input func() (proto.Message, error), signal *runpb.Signal) error {
+	if next := tx.State.GetNext(); next != nil {
+		return h.signalNext(tx, next, signal)
+	}
 	in, err := input()
 	var packed *anypb.Any
 	if err == nil {
 		packed, err = pack(in)
 	}
-	if err != nil {
+	switch {
+	case err != nil:
 		return err
+	case tx.State.GetInfo() != nil:
+		return h.signalNext(tx, &runpb.NextRun{Input: packed, AfterSignal: tx.State.GetSignalsSeen()}, signal)
 	}
-	return h.begin(tx, packed, nil, enqueue)
+	return h.begin(tx, packed, nil, func(t *turn) { t.enqueue(signal) })
 }
 
-func (h handlers) signal(tx journal.Tx, name string, enqueue func(t *turn)) error {
-	queuedMax := uint32(SignalsMax)
-	if tx.From().Kind != "" {
-		queuedMax = sentSignalsMax
-	}
-	switch s := tx.State; {
+func (h handlers) signal(tx journal.Tx, signal *runpb.Signal) error {
+	switch s, closed := tx.State, whyClosed(tx); {
 	case s.GetInfo() == nil:
 		return noRun(tx.Actor())
-	case s.GetInfo().GetEnded() || s.GetOutcome() != "":
-		return actors.Reject(CodeEnded, "%s takes no signals any more: its status is %s", tx.Actor(), s.GetInfo().GetStatus())
-	case s.GetReturned():
-		return actors.Reject(CodeEnded, "%s takes no signals any more: its function has returned", tx.Actor())
-	case pastDeadline(tx, 0):
-		return actors.Reject(CodeEnded, "%s takes no signals any more: its deadline has passed", tx.Actor())
-	case s.GetSignalsQueued() >= queuedMax && !awaitsSignal(s.GetInfo(), name):
-		return actors.Reject(CodeTooManySignals, "%s has %d signals that no step has received; try again when it has caught up",
-			tx.Actor(), s.GetSignalsQueued())
+	case s.GetNext() != nil:
+		return h.signalNext(tx, s.GetNext(), signal)
+	case closed != "":
+		return actors.Reject(CodeEnded, "%s takes no signals any more: %s", tx.Actor(), closed)
+	case !awaitsSignal(s.GetInfo(), signal.GetName()):
+		if err := checkQueue(tx, s.GetSignalsQueued()); err != nil {
+			return err
+		}
 	}
-	takeInput(h.definition, tx, enqueue)
+	takeInput(h.definition, tx, func(t *turn) { t.enqueue(signal) })
 	return nil
+}
+
+// whyClosed returns why a run takes no more signals, or "".
+func whyClosed(tx journal.Tx) string {
+	switch s := tx.State; {
+	case s.GetInfo().GetEnded() || s.GetOutcome() != "":
+		return "its status is " + s.GetInfo().GetStatus()
+	case s.GetReturned():
+		return "its function has returned"
+	case pastDeadline(tx, 0):
+		return "its deadline has passed"
+	}
+	return ""
+}
+
+// checkQueue rejects a signal if too many wait.
+func checkQueue(tx journal.Tx, queued uint32) error {
+	if queued < SignalsMax || tx.From().Kind != "" && queued < sentSignalsMax {
+		return nil
+	}
+	return actors.Reject(CodeTooManySignals, "%s has %d signals that no step has received; try again when it has caught up",
+		tx.Actor(), queued)
 }
 
 // awaitsSignal reports whether a step would receive the signal at once. A full queue must not refuse

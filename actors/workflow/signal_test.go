@@ -233,6 +233,9 @@ func TestSignalStartsItsRun(t *testing.T) {
 	wantRejection(t, err, "empty", "")
 	f.signal(add, "a", "b")
 	f.wantEnd("top:ab")
-	_, err = add.Call(t.Context(), f, "top", say("c"))
-	wantRejection(t, err, workflow.CodeEnded, "")
+	_, err = add.Call(t.Context(), f, "top", nil)
+	wantRejection(t, err, "empty", "")
+	f.wantEnd("top:ab")
+	f.signal(add, "c", "d")
+	f.wantEnd("top:cd")
 }

@@ -29,12 +29,11 @@ func (h handlers) start(tx journal.Tx, in proto.Message) (*runpb.Info, error) {
 
 // begin starts the run unless it exists, and adds the watcher if there is one. store completes a new run.
 func (h handlers) begin(tx journal.Tx, input *anypb.Any, watcher *runpb.Watcher, store func(t *turn)) error {
-	if size, limit := len(input.GetValue()), limitsOf(atLevel4(tx)); size > limit.messageBytes {
-		return actors.Reject(CodeTooLarge, "%s", limit.tooLarge("the input", size))
+	if err := checkInput(tx, input); err != nil {
+		return err
 	}
-	digest := sha256.Sum256(input.GetValue())
 	if tx.State.GetInfo() != nil {
-		return join(tx, digest[:16], watcher)
+		return join(tx, inputDigest(input), watcher)
 	}
 	if tx.State.GetWorker() != nil {
 		return actors.Reject(CodeAlreadyStarted, "%s is a worker of a map; use another ID", tx.Actor())
@@ -42,22 +41,39 @@ func (h handlers) begin(tx journal.Tx, input *anypb.Any, watcher *runpb.Watcher,
 	actors.ForLibrary(tx).RequireTaskOptions()
 	nonce := newNonce(tx)
 	takeTurn(h.definition, tx, func(t *turn) {
-		s := t.state
-		s.Info = &runpb.Info{Id: tx.Actor().Key, Version: h.version, Round: 1, StartTime: t.now}
-		s.Input, s.InputDigest, s.Nonce, s.RoundTime = input, digest[:16], nonce, t.now
-		level5 := actors.ForLibrary(tx).Level5()
-		s.NoItems, s.IdUnread = level5, level5 // an older program would not clear them
-		s.Trace = traceOfStart(tx)
-		s.ReverseStart = math.MaxInt64 - tx.Now().UnixNano()
-		if h.deadline > 0 {
-			s.Info.Deadline = stamp(tx.Now().Add(h.deadline))
-		}
+		t.begin(input, nonce)
 		if watcher != nil {
-			s.Watchers = []*runpb.Watcher{watcher}
+			t.state.Watchers = []*runpb.Watcher{watcher}
 		}
 		store(t)
 	})
 	return nil
+}
+
+func checkInput(tx journal.Tx, input *anypb.Any) error {
+	if size, limit := len(input.GetValue()), limitsOf(atLevel4(tx)); size > limit.messageBytes {
+		return actors.Reject(CodeTooLarge, "%s", limit.tooLarge("the input", size))
+	}
+	return nil
+}
+
+func inputDigest(input *anypb.Any) []byte {
+	digest := sha256.Sum256(input.GetValue())
+	return digest[:16]
+}
+
+// begin fills the state of a new run.
+func (t *turn) begin(input *anypb.Any, nonce []byte) {
+	s, tx := t.state, t.tx
+	s.Info = &runpb.Info{Id: tx.Actor().Key, Version: t.def.version, Round: 1, StartTime: t.now}
+	s.Input, s.InputDigest, s.Nonce, s.RoundTime = input, inputDigest(input), nonce, t.now
+	level5 := actors.ForLibrary(tx).Level5()
+	s.NoItems, s.IdUnread = level5, level5 // an older program would not clear them
+	s.Trace = traceOfStart(tx)
+	s.ReverseStart = math.MaxInt64 - tx.Now().UnixNano()
+	if t.def.deadline > 0 {
+		s.Info.Deadline = stamp(tx.Now().Add(t.def.deadline))
+	}
 }
 
 const nonceBytes = 12
@@ -120,7 +136,7 @@ const clockSkewMax = 30 * time.Second
 func outlivedParent(tx journal.Tx, m *runpb.Launch) bool {
 	s := tx.State
 	switch {
-	case !isOver(s) || s.GetInfo().GetParent() != tx.From().String() || len(m.GetParentNonce()) == 0:
+	case !isDisposable(s) || s.GetInfo().GetParent() != tx.From().String() || len(m.GetParentNonce()) == 0:
 		return false
 	case len(s.GetParentNonce()) == 0: // an older program has started it
 		return m.GetParentStart().AsTime().Sub(s.GetInfo().GetEndTime().AsTime()) > clockSkewMax
@@ -132,7 +148,7 @@ func outlivedParent(tx journal.Tx, m *runpb.Launch) bool {
 // another fork with the same origin.
 func supersededByFork(s *runpb.Run, m *runpb.Launch) bool {
 	seed := m.GetParentSeed()
-	if !isOver(s) || len(seed) == 0 || bytes.Equal(s.GetParentNonce(), m.GetParentNonce()) {
+	if !isDisposable(s) || len(seed) == 0 || bytes.Equal(s.GetParentNonce(), m.GetParentNonce()) {
 		return false
 	}
 	return bytes.Equal(seed, s.GetParentNonce()) || bytes.Equal(seed, s.GetParentSeed())

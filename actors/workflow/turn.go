@@ -231,6 +231,7 @@ func (t *turn) advanceFunction() *runpb.Parked {
 			t.giveUpFunction(c.parked.GetCode(), c.parked.GetReason())
 		case c.suspended && (!t.stopping() || t.steps.again):
 			t.blocked = c.blocked
+			t.reclaimSignals()
 			return nil
 		case c.failure != nil:
 			t.stop(StatusFailed, c.failure)

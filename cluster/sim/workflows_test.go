@@ -297,3 +297,29 @@ func TestRunWithAMapIsErased(t *testing.T) {
 		}
 	})
 }
+
+// Signals meet runs that are open, compensating and over.
+func TestSignalsStartNextRuns(t *testing.T) {
+	testkit.Slow(t)
+	cfg := tiny(loanOf(func(r *workflow.Run, m integer) (integer, error) {
+		approve.Receive(r, "approval", time.Second)
+		_, _ = workflow.Task(r, "score", score, m, workflow.UndoTask(score, m)).Get()
+		workflow.Task(r, "report", score, m)
+		if m.GetValue()%2 == 0 {
+			return nil, actors.Reject("even", "the amount must be odd")
+		}
+		return m, nil
+	}, workflow.AcceptAndStart(approve, func(_ string, m integer) (integer, error) { return m, nil })))
+	mustPass(t, cfg, func(w *sim.World) {
+		c := w.Client()
+		c.Typical()
+		for n := range int64(200) {
+			if _, err := approve.Call(c.Context(), c, "l1", wrapperspb.Int64(n)); err != nil {
+				w.Fail("%v", err)
+			}
+			w.Sleep(time.Duration(n%7) * 5 * time.Millisecond)
+		}
+	})
+	cfg.Duration = 10 * time.Second
+	mustPass(t, cfg, nil)
+}

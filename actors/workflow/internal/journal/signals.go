@@ -2,6 +2,7 @@ package journal
 
 import (
 	"iter"
+	"strings"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/messages/runpb"
@@ -19,10 +20,18 @@ type Queued struct {
 
 func signalKey(name string, number uint64) string { return name + "/" + actors.OrderedKey(number) }
 
-// Enqueue stores a signal until a step receives it.
+// isHeld reports whether the signal with this key is for the next run.
+func isHeld(state *runpb.Run, key string) bool {
+	_, number, _ := strings.Cut(key, "/")
+	return state.GetNext() != nil && actors.KeyNumber(number) > state.GetNext().GetAfterSignal()
+}
+
+// Enqueue stores a signal until a step receives it. If there is a next run, the signal is for that one.
 func Enqueue(tx Tx, s *runpb.Signal) {
 	tx.State.SignalsSeen++
-	tx.State.SignalsQueued++
+	if tx.State.GetNext() == nil {
+		tx.State.SignalsQueued++
+	}
 	signals.Put(tx, signalKey(s.GetName(), tx.State.GetSignalsSeen()), s)
 }
 
@@ -30,6 +39,9 @@ func Enqueue(tx Tx, s *runpb.Signal) {
 func Oldest(tx Tx, name string) *Queued {
 	if tx.State.GetSignalsQueued() > 0 {
 		for key, s := range signals.Prefix(tx, name+"/") {
+			if isHeld(tx.State, key) {
+				break
+			}
 			return &Queued{s, actors.KeyNumber(key[len(name)+1:])}
 		}
 	}

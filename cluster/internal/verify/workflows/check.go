@@ -182,6 +182,9 @@ func (r *run) advance(t *committed.Turn) *change {
 	c := &change{Turn: t, before: r.state, steps: r.steps, previous: r.steps, answer: answerOf(t)}
 	c.accepted = t.Method != "" && t.Message.GetRejection() == nil
 	r.state, r.steps = State(&r.stored), slices.Clone(r.steps)
+	if r.replaced(c) {
+		c.before, c.steps, c.previous, r.steps = &runpb.Run{}, nil, nil, nil
+	}
 	c.continued = r.state.GetInfo().GetRound() > max(1, c.before.GetInfo().GetRound())
 	if c.continued {
 		c.steps, r.steps = nil, Journal(&r.stored)
@@ -197,9 +200,17 @@ func (r *run) advance(t *committed.Turn) *change {
 	return c
 }
 
+// replaced reports whether a signal has started the next run, after the end of the previous one.
+func (r *run) replaced(c *change) bool {
+	if !c.before.GetInfo().GetEnded() || r.state.GetInfo() == nil || bytes.Equal(c.before.GetNonce(), r.state.GetNonce()) {
+		return false
+	}
+	return len(r.watchers) == 0 && (c.before.GetNext() != nil || r.state.GetSignalsSeen() > c.before.GetSignalsSeen())
+}
+
 // readBackup takes a restored run as it is, and assumes that its open steps are under way.
 func (r *run) readBackup() {
-	r.state, r.steps, r.signals = State(&r.stored), Journal(&r.stored), queued(&r.stored)
+	r.state, r.steps, r.signals = State(&r.stored), Journal(&r.stored), receivable(&r.stored)
 	r.watchers = slices.Clone(r.state.GetWatchers())
 	for _, s := range r.steps {
 		if !isExternal(s) {

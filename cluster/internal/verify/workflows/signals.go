@@ -16,7 +16,10 @@ func (r *run) checkSignals(c *change) *violation {
 	if len(signals) == 0 {
 		return nil
 	}
-	received, stored := r.received(c), queued(&r.stored)
+	received, stored := r.received(c), queued(&r.stored, 0)
+	if c.before.GetInfo().GetEnded() {
+		stored = receivable(&r.stored)
+	}
 	for _, m := range signals {
 		accepted := r.signals[m.Name]
 		if c.accepted && c.Method == m.Name {
@@ -38,6 +41,9 @@ func (r *run) checkSignals(c *change) *violation {
 		if taken > 0 {
 			r.log.Coverage.Effects[signalEffect(c.Actor.Kind, m.Name)] += taken
 		}
+	}
+	if r.state.GetInfo().GetEnded() {
+		r.signals = receivable(&r.stored)
 	}
 	return nil
 }

@@ -1,6 +1,8 @@
 package workflows
 
 import (
+	"strings"
+
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
@@ -103,12 +105,25 @@ func Written(writes []*messages.BucketWrite) (steps []*runpb.Step) {
 	return steps
 }
 
-// queued returns the messages of the signals that no step has received, by name and oldest first.
-func queued(s *consistency.ActorState) map[string][]string {
+// receivable is queued for the signals that a step may still receive. After a run's end, those are for the next run.
+func receivable(s *consistency.ActorState) map[string][]string {
+	switch state := State(s); {
+	case !state.GetInfo().GetEnded():
+		return queued(s, 0)
+	case state.GetNext() != nil:
+		return queued(s, state.GetNext().GetAfterSignal())
+	}
+	return map[string][]string{}
+}
+
+// queued returns the messages of the stored signals with numbers above after, by name and oldest first.
+func queued(s *consistency.ActorState, after uint64) map[string][]string {
 	byName := map[string][]string{}
-	_ = s.Scan(signalsBucket, nil, nil, false, func(_, value []byte) bool { // it never fails
+	_ = s.Scan(signalsBucket, nil, nil, false, func(key, value []byte) bool { // it never fails
 		signal := decode(&runpb.Signal{}, value)
-		byName[signal.GetName()] = append(byName[signal.GetName()], string(signal.GetMessage().GetValue()))
+		if actors.KeyNumber(strings.TrimPrefix(string(key), signal.GetName()+"/")) > after {
+			byName[signal.GetName()] = append(byName[signal.GetName()], string(signal.GetMessage().GetValue()))
+		}
 		return true
 	})
 	return byName
