@@ -3,6 +3,7 @@
 package turnview
 
 import (
+	"cmp"
 	"encoding/hex"
 	"fmt"
 
@@ -93,8 +94,25 @@ func (k *Types) View(t *apitypes.LoggedTurn) apitypes.TurnView {
 		v.Result, v.Message = "rejected", t.GetRejection().GetMessage()
 	default:
 		if reply := k.Replies[t.GetMethod()]; reply != nil {
-			v.Reply = apitypes.ContentOf("", reply.New().Interface(), t.GetReply()).JSON
+			v.Reply = apitypes.ContentOf("", reply.New().Interface(), replyOf(t.Turn)).JSON
 		}
 	}
 	return v
+}
+
+// stepEnded is the command of a workflow that takes the replies to its calls.
+const stepEnded = "StepEnded"
+
+// replyOf returns the reply of a turn that has succeeded. If the sender has asked for it, the turn's last send has it.
+// Earlier releases did not log that request, so only the calls of workflows can be recognized in their turns.
+func replyOf(t *messages.Turn) []byte {
+	sends, cause := t.GetSends(), t.GetCause()
+	replyTo := cmp.Or(cause.GetDelivery().GetReplyTo(), cause.GetAtomic().GetReplyTo())
+	if len(t.GetReply()) > 0 || len(sends) == 0 || replyTo == "" && cause.GetDelivery() == nil {
+		return t.GetReply()
+	}
+	if last := sends[len(sends)-1]; last.GetMethod() == cmp.Or(replyTo, stepEnded) {
+		return last.GetPayload()
+	}
+	return nil
 }

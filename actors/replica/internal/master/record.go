@@ -250,9 +250,9 @@ func (rc *recorder) recordCause(e *messages.Turn, cause *messages.Cause) int {
 	}
 	e.Cause = &messages.Cause{Cause: &messages.Cause_Delivery{Delivery: &messages.Delivery{
 		Source: d.GetSource(), Sequence: d.GetSequence(), FromKind: d.GetFromKind(), FromKey: d.GetFromKey(),
-		GiveUp: d.GetGiveUp(),
+		GiveUp: d.GetGiveUp(), ReplyTo: d.GetReplyTo(),
 	}}}
-	return len(d.GetFromKey()) + len(d.GetGiveUp()) + deliveryOverhead
+	return len(d.GetFromKey()) + len(d.GetGiveUp()) + len(d.GetReplyTo()) + deliveryOverhead
 }
 
 // recordAtomicCause is recordCause for an atomic send.
@@ -263,9 +263,9 @@ func recordAtomicCause(e *messages.Turn, a *messages.AtomicSend) int {
 		})
 		e.Reply = nil
 	}
-	logged := &messages.AtomicSend{FromKind: a.GetFromKind(), FromKey: a.GetFromKey(), Locked: a.GetLocked()}
+	logged := &messages.AtomicSend{FromKind: a.GetFromKind(), FromKey: a.GetFromKey(), Locked: a.GetLocked(), ReplyTo: a.GetReplyTo()}
 	e.Cause, e.After = &messages.Cause{Cause: &messages.Cause_Atomic{Atomic: logged}}, a.GetAfter()
-	size := len(a.GetFromKey()) + deliveryOverhead
+	size := len(a.GetFromKey()) + len(a.GetReplyTo()) + deliveryOverhead
 	for _, name := range a.GetLocked() {
 		size += len(name.GetKind()) + len(name.GetKey()) + causeOverhead
 	}
