@@ -188,3 +188,48 @@ func TestLimitsHoldThroughFaults(t *testing.T) {
 		Test(t, cfg, body)
 	}
 }
+
+// A deploy neither delays a key that is unused, nor lets a used one start early or wait anew.
+func TestSlowRateSurvivesRestarts(t *testing.T) {
+	testkit.Slow(t)
+	const per = 3 * time.Minute
+	p := &provider{}
+	b := actors.Define("meter",
+		actors.On(meterBegin, func(tx jobTx, m *trialpb.Story) (*trialpb.Nothing, error) {
+			meterCall.Go(tx, m, meterDone)
+			return nil, nil
+		}),
+		actors.On(meterDone, func(jobTx, *trialpb.Nothing) (*trialpb.Nothing, error) { return nil, nil }),
+		actors.LimitBy(meterCall, (*trialpb.Story).GetLabel, actors.TaskLimit{Rate: 1, Per: per}), actors.Do(meterCall, p.call))
+	for _, seed := range seeds(t, 2) {
+		Test(t, Config{Seed: seed, Partitions: 2, Behaviors: []*actors.Behavior{b}}, func(w *World) {
+			*p = provider{w: w}
+			c := w.Client()
+			c.Typical()
+			begin := func(customer string, wantCalls int) {
+				w.Sleep(10 * time.Second)
+				_, err := meterBegin.Call(c.Context(), c, customer, &trialpb.Story{Label: customer})
+				w.Sleep(10 * time.Second)
+				if err != nil || len(p.calls) != wantCalls {
+					w.Fail("after a task for %s (%v), there were %d calls, want %d", customer, err, len(p.calls), wantCalls)
+				}
+			}
+			begin("a", 1)
+			disturb(w, w.MasterOf(0), 0)
+			begin("b", 2)
+			w.Sleep(per / 2)
+			for node := range w.Nodes() {
+				w.Crash(node)
+			}
+			for node := range w.Nodes() {
+				w.Start(node)
+			}
+			begin("c", 3)
+			begin("a", 3)
+			w.Sleep(time.Minute)
+			if len(p.calls) != 4 || p.calls[3].from-p.calls[0].from < per {
+				w.Fail("there were %d calls, the last one at %v", len(p.calls), p.calls[len(p.calls)-1].from)
+			}
+		})
+	}
+}

@@ -22,7 +22,7 @@ type Limits struct {
 	Key func(payload []byte) (string, error)
 }
 
-// intervalMax limits the time between two attempts, because a new limiter waits that long.
+// intervalMax limits the time between two attempts, because a limiter must remember a grant for that long.
 const intervalMax = time.Hour
 
 // Check returns an error if the limit cannot be what its author meant.

@@ -1,5 +1,5 @@
 // Package ringstore keeps small documents of the cluster itself on the system partition, with
-// compare-and-swap.
+// compare-and-swap. It also keeps the grants of the limiter of tasks.
 //
 // A document is the bucket entry of an actor of the ring's kind, beside the ring's table. Clients
 // cannot reach it, and a restore does not copy it into the new cluster. Programs before feature
@@ -34,9 +34,12 @@ var (
 	swap = actors.NewCommand[*wrapperspb.BytesValue, *emptypb.Empty](actors.SystemKind, "SwapDocument")
 )
 
-// Options are the handlers and limits that the ring's behavior needs for documents.
+// Options are the handlers and limits that the ring's behavior needs for documents and grants.
 func Options() []actors.Option {
-	return []actors.Option{actors.Read(get, onGet), actors.On(swap, onSwap), actors.MaxValue(bytesMax), actors.MaxEffects(2 * bytesMax)}
+	return []actors.Option{
+		actors.Read(get, onGet), actors.On(swap, onSwap), actors.MaxValue(bytesMax), actors.MaxEffects(2 * bytesMax),
+		actors.On(AddGrants, onAddGrants), actors.Read(ReadGrants, onReadGrants), actors.On(ageGrants, onAgeGrants),
+	}
 }
 
 func onGet(v actors.View[*messages.Table], _ *emptypb.Empty) (*wrapperspb.BytesValue, error) {

@@ -65,6 +65,9 @@ func (c *Clock) Ahead() int64 {
 // SessionTime is the time by which sessions age.
 func (c *Clock) SessionTime() int64 { return c.last - c.sessions.leaps }
 
+// SessionOffset converts a time of the steady clock to a session time.
+func (c *Clock) SessionOffset() int64 { return c.sessions.time - c.sessions.at }
+
 // Load reads the time of the log from the rows.
 func (c *Clock) Load() {
 	base := c.state.Base

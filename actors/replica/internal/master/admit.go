@@ -155,7 +155,7 @@ func (m *Master) admitQuestion(req *call.Request, read func()) {
 	q := req.Call.GetQuestion()
 	m.env.ObserveAt(m.env.PartitionOf(req), shared.EventRequest, 0, "", query.Name(q))
 	if q.GetPermits() != nil && m.limiter != nil {
-		m.askLimiter(req)
+		m.limiter.ask(req)
 		return
 	}
 	if unlock := q.GetUnlock(); unlock != nil {

@@ -6,7 +6,6 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/internal/live"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/query"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
-	"github.com/ringmaster/ringmaster/actors/replica/internal/tasks"
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/messages"
@@ -57,7 +56,7 @@ type Master struct {
 	failures    turns.Failures
 	liveQueries *live.Queries
 	// limiter is nil except in partition 0.
-	limiter *tasks.Limiter
+	limiter *limiter
 	// The parts in speculation are replaced by each reset.
 	speculation
 
@@ -85,7 +84,7 @@ func New(env *shared.Env, state *apply.State, log Log, blocked *shared.Mode, rea
 	}
 	m.liveQueries = live.New(env, state, m)
 	if env.Group.First() == ring.SystemPartition {
-		m.limiter = tasks.NewLimiter(env.Node)
+		m.limiter = newLimiter(m)
 	}
 	m.speculate()
 	if env.Planted("early-exec") {

@@ -6,7 +6,6 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
-	"github.com/ringmaster/ringmaster/actors/replica/internal/query"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/tasks"
 	"github.com/ringmaster/ringmaster/messages"
@@ -20,15 +19,6 @@ func (m *Master) SelectWaitingTasks(s *tasks.Selection) { m.tasks.Select(s) }
 
 // CountWaitingTasks adds the open tasks without a running attempt to counts.
 func (m *Master) CountWaitingTasks(counts call.TaskCounts) { m.tasks.CountWaiting(counts) }
-
-// askLimiter answers a node's request for permits, once a majority has confirmed the master. No overload
-// refuses it, because running attempts depend on the answer.
-func (m *Master) askLimiter(req *call.Request) {
-	arrivedAt := m.env.Cfg.Steady()
-	m.reads.arriveQuestion(req, func() {
-		m.ledger.answer(req, query.Encode(m.limiter.Answer(req.Call.GetQuestion().GetPermits(), arrivedAt), m.state.Applied))
-	})
-}
 
 // advanceTasks takes the steps that tasks are ready for.
 func (m *Master) advanceTasks() {

@@ -24,7 +24,7 @@ const (
 )
 
 // Limiter grants the permits that attempts of tasks with cluster-wide limits need. It is part of the master of
-// partition 0, lasts for one term, stores nothing, and uses only its own node's steady clock.
+// partition 0, lasts for one term, and uses only its own node's steady clock.
 //
 // Both limits are semaphores. A permit counts toward the concurrency until its node reports that the function has
 // returned. It counts toward the rate until one period after its node reports that the attempt's request has left.
@@ -36,7 +36,8 @@ const (
 // all grants of its predecessors have run out:
 //
 //   - It grants nothing under a concurrency until all nodes have reported their permits, or holderTime has passed.
-//   - It grants nothing under a rate for quietTime.
+//   - It grants nothing under a rate for quietTime. Under a slow rate, that pause applies only after a recorded grant;
+//     see grantRecord.
 type Limiter struct {
 	node *shared.Node
 	// id is drawn at the first request, so that programs without limits use no random number.
@@ -49,6 +50,7 @@ type Limiter struct {
 	complete  bool
 	holders   map[uint64]*holder
 	tasks     map[uint64]*taskCounters
+	record    grantRecord
 }
 
 // permitClass is the hash of a task's name, and the hash of a key or 0.
@@ -193,6 +195,8 @@ func (lm *Limiter) grant(h *holder, w *messages.WantedPermits, now int64) []uint
 			}
 			class := permitClass{w.GetTask(), key}
 			lm.setHeld(h, class, permitCount{h.held[class].running + 1, h.held[class].starting + 1}, now)
+			lm.noteGrant(w.GetLimit(), permitClass{task: w.GetTask()}, now)
+			lm.noteGrant(w.GetKeyLimit(), class, now)
 			granted[i]++
 			room, more = room-1, true
 		}
@@ -202,7 +206,7 @@ func (lm *Limiter) grant(h *holder, w *messages.WantedPermits, now int64) []uint
 
 // knows reports whether the limiter knows everything that counts toward a limit.
 func (lm *Limiter) knows(limit *messages.PermitLimit, now int64) bool {
-	return (limit.GetConcurrency() == 0 || lm.complete) && (limit.GetRate() == 0 || now-lm.startedAt >= quietTime(limit)) ||
+	return (limit.GetConcurrency() == 0 || lm.complete) && (limit.GetRate() == 0 || lm.knowsRate(limit, now)) ||
 		lm.node.Planted("task-limit-forgotten")
 }
 
@@ -255,6 +259,9 @@ type counter struct {
 	started []int64
 	// nextAt is when the pace allows the next permit. quiet is the quietTime of the newest grant; 0: it had no rate.
 	nextAt, quiet int64
+	// inherited is set if a predecessor has recorded a grant, and inheritedAt is the time of the newest.
+	inherited   bool
+	inheritedAt int64
 	// idleAt is when the counter may be forgotten, unless it has permits.
 	idleAt int64
 	// waiters are the nodes that were refused, in order. Each is owed one permit. Otherwise a node that returns
@@ -286,6 +293,9 @@ func (c *counter) free(limit *messages.PermitLimit, now int64) int64 {
 	}
 	if limit.GetRate() == 0 {
 		return free
+	}
+	if c.inherited && now-c.inheritedAt < quietTime(limit) {
+		return 0
 	}
 	for len(c.started) > 0 && now-c.started[0] >= limit.GetPer() {
 		c.started = c.started[1:]

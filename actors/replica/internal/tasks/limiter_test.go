@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/internal/ringstore"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -138,4 +140,29 @@ func TestNewLimiterWaitsForAllLoopsOfANode(t *testing.T) {
 	c.expect("b's second loop may have permits", "a", 0, 0, 0)
 	report(2)
 	c.expect("each loop of b has one permit", "a", 0, 0, 1)
+}
+
+// Limiters before the upgrade have recorded nothing. Their successors wait for one interval in all, not for one each.
+func TestSlowRateAfterAnUpgrade(t *testing.T) {
+	var stored []ringstore.Grant
+	var sessionTime int64
+	for i, want := range []uint32{0, 0, 1, 0, 1} {
+		c := newLimitedCluster(t, &messages.PermitLimit{Rate: 1, Per: int64(time.Hour)}, nil)
+		c.node.Table().Level = ring.Level5
+		ask := func() uint32 {
+			request := c.request("a", nil, 0)
+			request.Wanted[0].Task = 1
+			return c.Answer(request, 0).GetCounts()[0]
+		}
+		if ask() > 0 || !c.NeedsGrants() {
+			t.Fatalf("limiter %d does not wait for the stored grants", i)
+		}
+		c.Inherit(stored, sessionTime)
+		c.Inherit(nil, sessionTime)
+		if got := ask(); got != want {
+			t.Fatalf("limiter %d granted %d permits, want %d", i, got, want)
+		}
+		stored = append(stored, c.TakeUnsaved(sessionTime)...)
+		sessionTime += int64(40 * time.Minute)
+	}
 }

@@ -7,6 +7,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
 	"github.com/ringmaster/ringmaster/cluster/coverage"
 	"github.com/ringmaster/ringmaster/messages"
@@ -365,7 +366,7 @@ func (l *Log) turn(b *partitionLog, r *Turn) {
 	if t.GetErasure() != nil {
 		l.erased(r)
 	}
-	if r.Partition == 0 {
+	if r.Partition == 0 && r.Actor.Key == ring.TableKey {
 		l.World.TableChanged(r)
 	}
 	if t.GetFenced() &&

@@ -169,6 +169,9 @@ func (l *Log) NextDue(horizon int64) int64 {
 	last := int64(0)
 	l.retries(func(at int64) { last = max(last, at) })
 	for id, timers := range l.timers {
+		if id.Kind == actors.SystemKind {
+			continue // its timer only ages the grants of the limiter
+		}
 		b := l.behavior(id.Kind)
 		isRun := b != nil && runlist.IsWorkflow(b)
 		for _, set := range timers {
