@@ -20,12 +20,22 @@ function knownSteps({ info, steps }: Timeline): Step[] {
   return [...(info.waiting ?? []).filter((w) => !steps.some((s) => s.id === w.id)), ...steps];
 }
 
-/** useOpenTasks returns the tasks of a run by their IDs. Each load asks every node, so it needs an open task. */
-function useOpenTasks(kind: string, key: string, timeline?: Timeline): Map<string, Task> {
-  const needed = may("view") && Boolean(timeline && knownSteps(timeline).some((s) => s.type === "task" && s.status === "open"));
-  const list = useLoad<TaskList | undefined>(`tasks ${needed}`, async (signal) => (needed ? get(`/v1/tasks${query({ kind, key, limit: 1000 })}`, { signal }) : undefined));
+/** useTasks returns the tasks of a key, unless it is undefined. Each load asks every node. */
+function useTasks(kind: string, key?: string): Task[] {
+  const needed = may("view") && key !== undefined;
+  const list = useLoad<TaskList | undefined>(`tasks ${needed} ${key}`, async (signal) => (needed ? get(`/v1/tasks${query({ kind, key, limit: 1000 })}`, { signal }) : undefined));
   useRefresh(list, needed ? 2000 : undefined);
-  return new Map(list.data?.tasks.map((t) => [t.id, t]));
+  return list.data?.tasks ?? [];
+}
+
+/** useOpenTasks returns the tasks of a run by the IDs of their steps. That of a map is an item that fails. */
+function useOpenTasks(kind: string, key: string, timeline?: Timeline): Map<string, Task> {
+  const open = (type: string) => timeline && knownSteps(timeline).find((s) => s.type === type && s.status === "open");
+  const tasks = new Map(useTasks(kind, open("task") && key).map((t) => [t.id, t]));
+  const map = open("map");
+  const item = useTasks(kind, map && `map:${map.id}:*`).find((t) => t.last_error);
+  if (map && item) tasks.set(map.id, { ...item, last_error: `${item.label}: ${item.last_error}` });
+  return tasks;
 }
 
 export function RunPage({ kind, id }: { kind: string; id: string }) {

@@ -22,7 +22,7 @@ export const Fact = ({ of, children }: { of: string; children: ComponentChildren
 export const attemptsOf = (s: Step, task?: Task) => s.attempts + (task?.attempt ?? 0);
 
 /** isFailing reports whether an open step has had an attempt that failed. */
-export const isFailing = (s: Step, task?: Task) => s.status === "open" && !s.cancelSent && s.type !== "map" && Boolean(s.failure || task?.last_error);
+export const isFailing = (s: Step, task?: Task) => s.status === "open" && !s.cancelSent && Boolean((s.type !== "map" && s.failure) || task?.last_error);
 
 /** StepLink opens a step in the timeline. */
 export const StepLink = ({ name }: { name: string }) => (
@@ -75,6 +75,7 @@ export function StepDetails({ run, step: s, task }: { run: Subject; step: Step; 
         <Fact of="Ended">{s.endTime && clock(s.endTime, true)}</Fact>
         <Fact of={s.cancelSent ? "Given up at" : (dues[s.type] ?? "Next attempt")}>{s.dueTime && clock(s.dueTime)}</Fact>
         <Fact of="Items">{s.items && <ItemCounts of={s.items} />}</Fact>
+        <Fact of="First error">{s.items?.firstFailure && <Cause of={s.items.firstFailure} />}</Fact>
         <Fact of="Attempts">{attempts > 0 && number(attempts)}</Fact>
         <Fact of="Winner">{s.winner && <StepLink name={s.winner} />}</Fact>
         <Fact of="Reverts">{s.compensates && <StepLink name={s.compensates} />}</Fact>

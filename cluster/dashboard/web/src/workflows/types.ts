@@ -49,6 +49,7 @@ export interface Items {
   done: number;
   failed: number;
   canceled: number;
+  firstFailure?: RunFailure | null;
 }
 
 export interface Report {
