@@ -17,7 +17,7 @@ import (
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
 
-// releasedRun describes a run in testdata/b8f22ad1. Its step "a" has ended.
+// releasedRun describes a run in the files runs.txt of testdata. Its step "a" has ended.
 type releasedRun struct {
 	// stored is its status, with the reason or the first step that it waits for.
 	stored string
@@ -46,9 +46,47 @@ var releasedRuns = map[string]releasedRun{
 // The runs that commit b8f22ad1 has left open finish before the upgrade is finalized, and afterwards. Only
 // a run that needs the higher limits waits for that.
 func TestRunsOfB8f22ad1Finish(t *testing.T) {
-	data, err := os.ReadFile("testdata/b8f22ad1/runs.txt")
-	if n := strings.Count(string(data), "\n"); err != nil || n != len(releasedRuns) {
-		t.Fatalf("read %d of %d runs: %v", n, len(releasedRuns), err)
+	eachReleased(t, "b8f22ad1/runs.txt", len(releasedRuns), func(t *testing.T, id string, entry *messages.Entry, finalized bool) {
+		finishReleasedRun(t, id, entry, finalized, true)
+	})
+}
+
+func TestRunsOfC212614dFinish(t *testing.T) {
+	eachReleased(t, "c212614d/runs.txt", len(releasedRuns)-2, func(t *testing.T, id string, entry *messages.Entry, finalized bool) {
+		finishReleasedRun(t, id, entry, true, finalized)
+	})
+}
+
+func TestMapsOfC212614dFinish(t *testing.T) {
+	want := map[string]string{"sent": "edcba, paid edcba", "running": "edcba, paid cba", "stopping": ", paid -", "done": "edcba, paid "}
+	eachReleased(t, "c212614d/maps.txt", len(want), func(t *testing.T, id string, entry *messages.Entry, finalized bool) {
+		p := &payrolls{people: "edcba"}
+		w := actorstest.New(t, p.behavior())
+		w.Load(entry, nil, func() bool { return finalized })
+		w.Settle()
+		if id == "running" { // the map has got its digest with its next item
+			p.people = "abcde"
+			w.Restart()
+			w.RunTask(w.Tasks()[0])
+			w.Settle()
+			if info, err := payroll.Status(t.Context(), w, id); info.GetParked().GetCode() != "mismatch" {
+				t.Fatalf("with sorted items, the run is %v (%v)", info, err)
+			}
+			p.people = "edcba"
+		}
+		result, err := payroll.Wait(t.Context(), w, id)
+		if got := result.GetValue() + ", paid " + p.paid; got != want[id] {
+			t.Errorf("got %q (%v), want %q", got, err, want[id])
+		}
+	})
+}
+
+// eachReleased tests each run of a file before the upgrade is finalized, and afterwards.
+func eachReleased(t *testing.T, file string, runs int, test func(t *testing.T, id string, entry *messages.Entry, finalized bool)) {
+	t.Helper()
+	data, err := os.ReadFile("testdata/" + file)
+	if n := strings.Count(string(data), "\n"); err != nil || n != runs {
+		t.Fatalf("read %d of %d runs: %v", n, runs, err)
 	}
 	for line := range strings.Lines(string(data)) {
 		id, encoded, _ := strings.Cut(line, "\t")
@@ -58,17 +96,17 @@ func TestRunsOfB8f22ad1Finish(t *testing.T) {
 				if err := protojson.Unmarshal([]byte(encoded), entry); err != nil {
 					t.Fatal(err)
 				}
-				finishReleasedRun(t, id, entry, finalized)
+				test(t, id, entry, finalized)
 			})
 		}
 	}
 }
 
-func finishReleasedRun(t *testing.T, id string, entry *messages.Entry, finalized bool) {
+func finishReleasedRun(t *testing.T, id string, entry *messages.Entry, level4, level5 bool) {
 	t.Helper()
 	p, want := &errands{}, releasedRuns[id]
 	w := actorstest.New(t, p.behaviors()...)
-	w.Load(entry, func() bool { return finalized })
+	w.Load(entry, func() bool { return level4 }, func() bool { return level5 })
 	status := func() *runpb.Info {
 		info, err := errand.Status(t.Context(), w, id)
 		if err != nil {
@@ -92,7 +130,7 @@ func finishReleasedRun(t *testing.T, id string, entry *messages.Entry, finalized
 			t.Fatalf("got the end and effects %q, want %q", got, want)
 		}
 	}
-	if !finalized {
+	if !level4 {
 		wantEnd(want.end)
 		if actorstest.State[*runpb.Run](w, actors.ActorID{Kind: errand.Kind(), Key: id}).GetLevel4() {
 			t.Fatal("the run uses feature level 4 before the upgrade is finalized")
@@ -100,7 +138,7 @@ func finishReleasedRun(t *testing.T, id string, entry *messages.Entry, finalized
 		if status().GetEnded() {
 			return
 		}
-		finalized = true
+		level4 = true
 	}
 	wantEnd(cmp.Or(want.finalEnd, want.end))
 }
