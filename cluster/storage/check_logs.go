@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,6 +15,10 @@ import (
 // checkLogs replaces damaged files that only the next start reads, while their content is still in memory or, for a deleted
 // value file, in an open file. It calls pause between long steps.
 func (e *Engine) checkLogs(ctx context.Context, pause func() error) error {
+	e.restoreLock()
+	if err := cmp.Or(e.restoreMarkers(), e.restoreMarks()); err != nil {
+		return err
+	}
 	manifest, logs := e.marks.current()
 	for _, log := range logs {
 		name := fmt.Sprintf("%06d.log", log.number)
@@ -44,6 +49,18 @@ func (e *Engine) checkLogs(ctx context.Context, pause func() error) error {
 		}
 		return err
 	})
+}
+
+// restoreMarks recreates the file of the sync marks if it was deleted.
+func (e *Engine) restoreMarks() error {
+	if !e.isMissing(marksFile) {
+		return nil
+	}
+	if err := cmp.Or(e.marks.close(false), e.marks.open(e.failure.fs, e.cfg.Dir), e.syncDirectory()); err != nil {
+		return err
+	}
+	e.repaired(marksFile, "memory")
+	return nil
 }
 
 // hasLostRecords reports whether the synced part of a log, or of a manifest with the number 0, is damaged.

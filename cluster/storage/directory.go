@@ -16,8 +16,10 @@ import (
 // directoryMode: a node's data is for its own user only.
 const directoryMode os.FileMode = 0o700
 
-// claim creates the directory if necessary, verifies that it is empty or has a store of
-// ours, and locks it. The caller closes the lock.
+// lockFile is the empty file that Pebble locks.
+const lockFile = "LOCK"
+
+// claim creates the directory if necessary, and locks it. The caller closes the lock.
 func claim(fsys FS, dir string) (*pebble.Lock, error) {
 	if err := prepare(fsys, dir); err != nil {
 		return nil, err
@@ -26,10 +28,30 @@ func claim(fsys FS, dir string) (*pebble.Lock, error) {
 	if err != nil {
 		return nil, explainLock(fsys, dir, err)
 	}
-	if err := recognize(fsys, dir); err != nil {
-		return nil, errors.Join(err, lock.Close())
-	}
 	return lock, nil
+}
+
+// restoreLock locks the directory again if its lock file was deleted. Otherwise a second process could open the store.
+func (e *Engine) restoreLock() {
+	if !e.isMissing(lockFile) {
+		return
+	}
+	e.releaseRestoredLock()
+	// Pebble refuses a path that this process has locked already, so this one is spelled differently.
+	lock, err := e.failure.fs.Lock(e.cfg.Dir + "/./" + lockFile)
+	if err != nil {
+		e.cfg.Logger.Warn("cannot replace the deleted lock file; start no other process on this directory", "dir", e.cfg.Dir, "error", err)
+		return
+	}
+	e.restoredLock = lock
+	e.repaired(lockFile, "memory")
+}
+
+func (e *Engine) releaseRestoredLock() {
+	if e.restoredLock != nil {
+		e.restoredLock.Close()
+		e.restoredLock = nil
+	}
 }
 
 // prepare creates the directory if necessary.
@@ -119,7 +141,7 @@ func recognize(fsys FS, dir string) error {
 // fromBeginning reports whether a file may exist before a store does: the lock, files of
 // an interrupted first start, and files that file systems create in their root.
 func fromBeginning(name string) bool {
-	if name == "LOCK" || name == ballastFile || name == "lost+found" {
+	if name == lockFile || name == ballastFile || name == "lost+found" {
 		return true
 	}
 	for _, prefix := range []string{"MANIFEST-", "OPTIONS-", "marker.", "temporary."} {

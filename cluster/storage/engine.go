@@ -29,6 +29,9 @@ type Engine struct {
 	lock    *pebble.Lock
 	failure failure
 	marks   syncMarks
+	markers markers
+	// restoredLock replaces lock after its file was deleted. Only the check and Close use it.
+	restoredLock io.Closer
 	// compactions schedules the compactions of db.
 	compactions *compactions
 	logs        *logRecycler
@@ -97,11 +100,18 @@ func newEngine(cfg Config) *Engine {
 
 func (e *Engine) start() (err error) {
 	defer e.failure.guard(&err)
+	if err := e.deriveMarkers(); err != nil {
+		return explain(e.failure.fs, e.cfg.Dir, "check the marker files", err)
+	}
+	if err := recognize(e.failure.fs, e.cfg.Dir); err != nil {
+		return err
+	}
 	names, err := e.failure.fs.List(e.cfg.Dir)
 	if err != nil {
 		return explain(e.failure.fs, e.cfg.Dir, "list the directory", err)
 	}
 	e.hadTables = slices.ContainsFunc(names, func(name string) bool { return strings.HasSuffix(name, ".sst") })
+	e.markers.names = slices.DeleteFunc(names, func(name string) bool { return !isMarker(name) })
 	e.marks.manifest, err = e.verify()
 	if err != nil {
 		return explain(e.failure.fs, e.cfg.Dir, "verify the store", err)
@@ -142,7 +152,7 @@ func (e *Engine) options() *pebble.Options {
 	reserved := 2 * e.cfg.MemTableBytes
 	e.compactions = newCompactions()
 	e.logs = newLogRecycler(tunedFS{sparingFS{e.parity, e.cfg.Dir, e.compactions}})
-	fs := markedFS{e.logs, &e.marks}
+	fs := markedFS{markerFS{e.logs, &e.markers}, &e.marks}
 	opts := &pebble.Options{
 		FS:                          newBreaker(fs, &e.failure),
 		Lock:                        e.lock,
@@ -208,6 +218,7 @@ func (e *Engine) Close() (err error) {
 	if e.failure.stuck.Load() {
 		return err
 	}
+	defer e.releaseRestoredLock()
 	return errors.Join(err, e.marks.close(e.failure.err() == nil), e.lock.Close(), e.unwatch())
 }
 

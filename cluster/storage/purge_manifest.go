@@ -50,6 +50,9 @@ func (e *Engine) replaceManifest(ctx context.Context, pause func() error) error 
 
 // manifest returns the number and the size of the current manifest.
 func (e *Engine) manifest() (number uint64, size int, err error) {
+	if err := e.restoreMarkers(); err != nil {
+		return 0, 0, err
+	}
 	fsys := e.failure.fs
 	found, err := pebble.Peek(e.cfg.Dir, fsys)
 	if err != nil {

@@ -1,0 +1,123 @@
+package storage
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+	"github.com/cockroachdb/pebble/v2/vfs/atomicfs"
+)
+
+// Pebble records its format and its current manifest in the names of empty files, and can't open a store without
+// them. Cleanup jobs and some copy tools drop empty files, so the store restores these markers.
+
+func isMarker(name string) bool { return strings.HasPrefix(name, "marker.") }
+
+// markers lists the marker files that should exist.
+type markers struct {
+	// mu is held while a marker is created or restored, so a removed marker never returns.
+	mu    sync.Mutex
+	names []string
+}
+
+// markerFS keeps the list of markers current.
+type markerFS struct {
+	vfs.FS
+	markers *markers
+}
+
+// Create implements vfs.FS.
+func (m markerFS) Create(path string, category vfs.DiskWriteCategory) (vfs.File, error) {
+	if name := m.PathBase(path); isMarker(name) {
+		m.markers.mu.Lock()
+		defer m.markers.mu.Unlock()
+		m.markers.names = append(m.markers.names, name)
+	}
+	return m.FS.Create(path, category)
+}
+
+// Remove implements vfs.FS.
+func (m markerFS) Remove(path string) error {
+	if name := m.PathBase(path); isMarker(name) {
+		m.markers.mu.Lock()
+		defer m.markers.mu.Unlock()
+		m.markers.names = slices.DeleteFunc(m.markers.names, func(n string) bool { return n == name })
+	}
+	return m.FS.Remove(path)
+}
+
+// Unwrap implements vfs.FS.
+func (m markerFS) Unwrap() vfs.FS { return m.FS }
+
+// restoreMarkers recreates the markers that were deleted while the store was open.
+func (e *Engine) restoreMarkers() error {
+	e.markers.mu.Lock()
+	defer e.markers.mu.Unlock()
+	fsys := e.failure.fs
+	for _, name := range e.markers.names {
+		if !e.isMissing(name) || e.Err() != nil {
+			continue
+		}
+		f, err := fsys.Create(fsys.PathJoin(e.cfg.Dir, name), vfs.WriteCategoryUnspecified)
+		if err != nil {
+			return err
+		}
+		if err := cmp.Or(f.Close(), syncDir(fsys, e.cfg.Dir)); err != nil {
+			return err
+		}
+		e.repaired(name, "memory")
+	}
+	return nil
+}
+
+func (e *Engine) isMissing(name string) bool {
+	_, err := e.failure.fs.Stat(e.failure.fs.PathJoin(e.cfg.Dir, name))
+	return errors.Is(err, fs.ErrNotExist)
+}
+
+// deriveMarkers recreates missing markers before the store opens. It does so only if the sync marks name the newest
+// manifest: a later one may be incomplete, and an earlier one may lack tables.
+func (e *Engine) deriveMarkers() error {
+	marked, _, err := readMarks(e.failure.fs, e.cfg.Dir)
+	if err != nil || marked.number == 0 {
+		return err
+	}
+	names, err := e.failure.fs.List(e.cfg.Dir)
+	if err != nil {
+		return err
+	}
+	var newest uint64
+	for _, name := range names {
+		if number, ok := manifestNumber(name); ok {
+			newest = max(newest, number)
+		}
+	}
+	if newest != marked.number {
+		return nil
+	}
+	if err := e.ensureMarker("format-version", engineFormats[0].String()); err != nil {
+		return err
+	}
+	return e.ensureMarker("manifest", fmt.Sprintf("MANIFEST-%06d", newest))
+}
+
+// ensureMarker gives a marker a value unless it has one.
+func (e *Engine) ensureMarker(name, value string) error {
+	marker, current, err := atomicfs.LocateMarker(e.failure.fs, e.cfg.Dir, name)
+	if err != nil {
+		return err
+	}
+	if current != "" {
+		return marker.Close()
+	}
+	if err := errors.Join(marker.Move(value), marker.Close()); err != nil {
+		return err
+	}
+	e.repaired("marker."+name, marksFile)
+	return nil
+}
