@@ -28,12 +28,14 @@ var once sync.Once
 func UseHugePages() {
 	once.Do(func() {
 		mode, _ := os.ReadFile("/sys/kernel/mm/transparent_hugepage/enabled")
+		defrag, _ := os.ReadFile("/sys/kernel/mm/transparent_hugepage/defrag")
 		overcommit, _ := os.ReadFile("/proc/sys/vm/overcommit_memory")
 		godebug, limit := os.Getenv("GODEBUG"), debug.SetMemoryLimit(-1)
-		if wanted(string(mode), string(overcommit), godebug) {
+		if wanted(string(mode), string(overcommit), godebug) && !faultsStall(string(defrag)) {
 			advise(advisedBytes(limit))
 		}
-		if allowed(string(mode), godebug) && limit >= collapseLimitMin {
+		// A collapse compacts memory even if the operator has turned that off.
+		if allowed(string(mode), godebug) && !strings.Contains(string(defrag), "[never]") && limit >= collapseLimitMin {
 			go collapseProgram() // it may have to read the program from the disk
 		}
 	})
@@ -43,6 +45,12 @@ func UseHugePages() {
 // would charge the addresses as memory.
 func wanted(mode, overcommit, godebug string) bool {
 	return allowed(mode, godebug) && strings.Contains(mode, "[madvise]") && strings.TrimSpace(overcommit) != "2"
+}
+
+// faultsStall reports whether a page fault in advised memory waits while the kernel reclaims and compacts memory for a
+// huge page. On a fragmented machine, that would stop a loop.
+func faultsStall(defrag string) bool {
+	return !strings.Contains(defrag, "[defer]") && !strings.Contains(defrag, "[never]")
 }
 
 // allowed reports whether the kernel has huge pages, and the operator has not turned them off.

@@ -32,3 +32,18 @@ func TestAdviceStaysWithinTheLimit(t *testing.T) {
 		}
 	}
 }
+
+func TestFaultsStall(t *testing.T) {
+	for defrag, want := range map[string]bool{
+		"[always] defer defer+madvise madvise never\n": true,
+		"always [defer] defer+madvise madvise never\n": false,
+		"always defer [defer+madvise] madvise never\n": true,
+		"always defer defer+madvise [madvise] never\n": true,
+		"always defer defer+madvise madvise [never]\n": false,
+		"": true,
+	} {
+		if got := faultsStall(defrag); got != want {
+			t.Errorf("%q: got %t", defrag, got)
+		}
+	}
+}
