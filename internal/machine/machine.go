@@ -71,3 +71,20 @@ func Existing(path string) (string, error) {
 		path = filepath.Dir(path)
 	}
 }
+
+// MemoryKills counts the processes that the kernel has killed for lack of memory.
+type MemoryKills struct {
+	// Machine counts all of them, and Group those in this process's control group.
+	Machine, Group uint64
+	// GroupID changes when the group is recreated; 0: the group is unknown.
+	GroupID uint64
+}
+
+// RoseSince reports whether the kernel may have killed the process that read the earlier counts. A restarted container
+// or service gets a new group, and then only the machine's count remains.
+func (k MemoryKills) RoseSince(earlier MemoryKills) bool {
+	if k.GroupID != 0 && k.GroupID == earlier.GroupID {
+		return k.Group > earlier.Group
+	}
+	return k.Machine > earlier.Machine
+}

@@ -11,6 +11,9 @@ func OpenFilesMax() (uint64, error) { return 0, ErrUnsupported }
 // MemoryLimits returns the machine's memory, and the limit of this process's control group.
 func MemoryLimits() (total, limit uint64, err error) { return 0, 0, ErrUnsupported }
 
+// CountMemoryKills returns zeros: only Linux has the counts.
+func CountMemoryKills() MemoryKills { return MemoryKills{} }
+
 // Resident returns the resident memory of this process.
 func Resident() (uint64, error) { return 0, ErrUnsupported }
 

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 )
 
 // MemoryLimits returns the machine's memory, and the lowest limit of this process's control group and
@@ -28,7 +29,7 @@ func memoryLimits(root fs.FS) (total, limit uint64, err error) {
 	if total == 0 {
 		return 0, 0, errors.New("/proc/meminfo has no MemTotal")
 	}
-	for _, file := range limitFiles(root) {
+	for _, file := range groupFiles(root, []string{"memory.max", "memory.high"}, []string{"memory.limit_in_bytes", v1Statistics}) {
 		text, _ := fs.ReadFile(root, file) // most of them don't exist, or contain "max"
 		if n := limitIn(path.Base(file), string(text)); n > 0 && n < total && (limit == 0 || n < limit) {
 			limit = n
@@ -43,16 +44,45 @@ const v1Statistics = "memory.stat"
 // limitIn returns the limit in the text of a file; 0 if it has none.
 func limitIn(file, text string) uint64 {
 	if file == v1Statistics {
-		_, text, _ = strings.Cut("\n"+text, "\nhierarchical_memory_limit ")
-		text, _, _ = strings.Cut(text, "\n")
+		n, _ := numberIn(text, "hierarchical_memory_limit")
+		return n
 	}
 	n, _ := strconv.ParseUint(strings.TrimSpace(text), 10, 64)
 	return n
 }
 
-// limitFiles returns the files that may limit this process, for both versions of control groups. They
-// include those at the root of the mount, where a container sees its own group.
-func limitFiles(root fs.FS) []string {
+// numberIn returns the number in the line "NAME NUMBER" of a text.
+func numberIn(text, name string) (n uint64, found bool) {
+	_, text, _ = strings.Cut("\n"+text, "\n"+name+" ")
+	text, _, _ = strings.Cut(text, "\n")
+	n, err := strconv.ParseUint(text, 10, 64)
+	return n, err == nil
+}
+
+// CountMemoryKills returns the current counts. Those that the kernel does not show are 0.
+func CountMemoryKills() MemoryKills { return countMemoryKills(os.DirFS("/")) }
+
+func countMemoryKills(root fs.FS) (k MemoryKills) {
+	text, _ := fs.ReadFile(root, "proc/vmstat")
+	k.Machine, _ = numberIn(string(text), "oom_kill")
+	for _, file := range groupFiles(root, []string{"memory.events"}, []string{"memory.oom_control"}) {
+		info, err := fs.Stat(root, file)
+		if err != nil {
+			continue
+		}
+		text, _ := fs.ReadFile(root, file)
+		count, found := numberIn(string(text), "oom_kill")
+		if stat, ok := info.Sys().(*syscall.Stat_t); ok && found {
+			k.Group, k.GroupID = count, stat.Ino
+			break
+		}
+	}
+	return k
+}
+
+// groupFiles returns the paths of files in this process's control group and then its ancestors, for both versions of
+// control groups. They include those at the root of the mount, where a container sees its own group.
+func groupFiles(root fs.FS, v2Names, v1Names []string) []string {
 	var files []string
 	add := func(mount, group string, names ...string) {
 		for group = path.Join("/", group); ; group = path.Dir(group) {
@@ -75,8 +105,8 @@ func limitFiles(root fs.FS) []string {
 			v1 = f[2]
 		}
 	}
-	add("sys/fs/cgroup", v2, "memory.max", "memory.high")
-	add("sys/fs/cgroup/memory", v1, "memory.limit_in_bytes", v1Statistics)
+	add("sys/fs/cgroup", v2, v2Names...)
+	add("sys/fs/cgroup/memory", v1, v1Names...)
 	return files
 }
 

@@ -1,6 +1,8 @@
 package machine
 
 import (
+	"fmt"
+	"syscall"
 	"testing"
 	"testing/fstest"
 )
@@ -45,5 +47,28 @@ func TestMemoryLimits(t *testing.T) {
 func TestResident(t *testing.T) {
 	if n, err := Resident(); err != nil || n < 1<<20 {
 		t.Errorf("got %d, %v", n, err)
+	}
+}
+
+func TestMemoryKillsAreThoseOfTheGroup(t *testing.T) {
+	for groups, file := range map[string]string{
+		"0::/a/b\n": "a/b/memory.events", "0::/\n": "memory.events", "4:memory:/a\n0::/\n": "memory/a/memory.oom_control",
+	} {
+		count := func(machine, group, inode uint64) MemoryKills {
+			events := fmt.Appendf(nil, "oom_kill_disable 0\noom_kill %d\n", group)
+			return countMemoryKills(fstest.MapFS{
+				"proc/self/cgroup":      {Data: []byte(groups)},
+				"proc/vmstat":           {Data: fmt.Appendf(nil, "pgfault 9\noom_kill %d\n", machine)},
+				"sys/fs/cgroup/" + file: {Data: events, Sys: &syscall.Stat_t{Ino: inode}},
+			})
+		}
+		before := count(5, 1, 100)
+		for now, want := range map[MemoryKills]bool{
+			count(6, 1, 100): false, count(6, 2, 100): true, count(6, 0, 101): true, count(5, 2, 101): false,
+		} {
+			if got := now.RoseSince(before); got != want {
+				t.Errorf("%s: %+v after %+v: got %t", file, now, before, got)
+			}
+		}
 	}
 }

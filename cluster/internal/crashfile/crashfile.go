@@ -3,6 +3,8 @@
 //	running  exists while the node runs; has the machine's boot and the slots of the running work
 //	report   gets Go's report of a panic or fatal error
 //	records  has the crash records
+//	history  lists the crashes since the last orderly stop
+//	kills    has the kernel's counts of kills for lack of memory, as the node last saw them
 //
 // The files must outlive only the process, so nothing is synced, and missing or damaged files count as
 // empty. No failure here stops a node.
@@ -10,6 +12,7 @@ package crashfile
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"io/fs"
 	"log/slog"
@@ -18,10 +21,12 @@ import (
 	"runtime/pprof"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/internal/crashes"
+	"github.com/ringmaster/ringmaster/internal/machine"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -30,14 +35,20 @@ const (
 	subdirectory = "crashes"
 
 	runningFile, reportFile, recordsFile = "running", "report", "records"
+	historyFile, killsFile               = "history", "kills"
 )
 
 // Files implements crashes.Recorder.
 type Files struct {
 	// dir is empty if nothing is stored.
-	dir    string
-	logger *slog.Logger
-	slots  slots
+	dir     string
+	logger  *slog.Logger
+	slots   slots
+	history []Crash
+
+	// following runs followKills until stopFollowing is called.
+	following     sync.WaitGroup
+	stopFollowing context.CancelFunc
 
 	// pending are the records that wait to be written. writing serializes the writes, and guards closed.
 	pending atomic.Pointer[messages.CrashRecords]
@@ -55,11 +66,17 @@ func Open(dataDir string, cfg crashes.Config) (*Files, *crashes.Guard) {
 		return f, guard
 	}
 	f.dir = filepath.Join(dataDir, subdirectory)
-	machine := readMachine()
-	saved, death := f.readRecords(), f.readDeath(machine)
-	if err := f.create(machine); err != nil {
+	now := readHost()
+	saved, death := f.readRecords(), f.readDeath(now)
+	if death != nil {
+		f.extendHistory(Crash{Restarted: time.Now(), Cause: death.Cause})
+	}
+	if err := f.create(now); err != nil {
 		f.logger.Warn("cannot record crashes; work that crashes this node may not be found", "error", err)
 	}
+	ctx, cancel := context.WithCancel(context.Background())
+	f.stopFollowing = cancel
+	f.following.Go(func() { f.followKills(ctx, now.kills, machine.CountMemoryKills) })
 	guard.Recover(saved, death)
 	return f, guard
 }
@@ -80,31 +97,49 @@ func (f *Files) readRecords() *messages.CrashRecords {
 }
 
 // readDeath returns nil if the previous process stopped its node, or ended with its machine.
-func (f *Files) readDeath(now machine) *crashes.Death {
+func (f *Files) readDeath(now host) *crashes.Death {
 	data, _ := os.ReadFile(f.path(runningFile))
-	before, d := decodeSlots(data)
+	boot, d := decodeSlots(data)
 	if d == nil {
 		return nil
 	}
 	d.Cause, d.Label = readReport(f.path(reportFile))
 	switch {
-	case before.boot == now.boot:
+	case boot == now.boot:
 	case d.Cause == "":
 		return nil
 	default:
 		d.Running, d.AliveAt = nil, 0 // the disk may have got an older version of the slots
 	}
-	if d.Cause == "" && now.memoryKills > before.memoryKills {
+	if d.Cause == "" && f.killedForMemory(now.kills) {
 		d.Cause = "the process was killed, probably for lack of memory"
 	}
 	return d
 }
 
-func (f *Files) create(m machine) error {
+func (f *Files) create(m host) error {
 	if err := os.MkdirAll(f.dir, 0o700); err != nil {
 		return err
 	}
-	return errors.Join(captureReport(f), f.slots.create(f.path(runningFile), m))
+	return errors.Join(captureReport(f), f.slots.create(f.path(runningFile), m),
+		f.writeJSON(killsFile, m.kills), f.writeJSON(historyFile, f.history))
+}
+
+func (f *Files) writeJSON(name string, value any) error {
+	data, err := json.Marshal(value)
+	if err != nil {
+		return err
+	}
+	return f.replace(name, data)
+}
+
+// replace writes a file so that a crash leaves either its old or its new content.
+func (f *Files) replace(name string, data []byte) error {
+	path := f.path(name)
+	if err := os.WriteFile(path+".new", data, 0o600); err != nil {
+		return err
+	}
+	return os.Rename(path+".new", path)
 }
 
 // Close notes that the node has stopped. It accepts nil.
@@ -112,6 +147,8 @@ func (f *Files) Close() {
 	if f == nil || f.dir == "" {
 		return
 	}
+	f.stopFollowing()
+	f.following.Wait()
 	f.Flush()
 	f.writing.Lock()
 	defer f.writing.Unlock()
@@ -153,13 +190,9 @@ func (f *Files) Flush() {
 	if records == nil || f.closed {
 		return
 	}
-	name := f.path(recordsFile)
 	data, err := proto.Marshal(records)
 	if err == nil {
-		err = os.WriteFile(name+".new", data, 0o600)
-	}
-	if err == nil {
-		err = os.Rename(name+".new", name)
+		err = f.replace(recordsFile, data)
 	}
 	if err != nil {
 		f.logger.Warn("cannot store the crash records; held work may run again after a restart", "error", err)

@@ -1,6 +1,7 @@
 package crashfile
 
 import (
+	"context"
 	"log/slog"
 	"os"
 	"os/exec"
@@ -10,9 +11,11 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/ringmaster/ringmaster/internal/crashes"
+	"github.com/ringmaster/ringmaster/internal/machine"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -82,8 +85,8 @@ func TestEvidenceOfRealProcesses(t *testing.T) {
 		t.Run(ending, func(t *testing.T) {
 			dir := t.TempDir()
 			endProcess(t, dir, ending)
-			f, m := &Files{dir: filepath.Join(dir, subdirectory)}, readMachine()
-			m.memoryKills = 0
+			f, m := &Files{dir: filepath.Join(dir, subdirectory)}, readHost()
+			m.kills = machine.MemoryKills{}
 			d := f.readDeath(m)
 			if d.Cause != want || strings.HasPrefix(d.Label, "job/task Work ") != (want != "") || len(d.Running) != 1 || d.AliveAt == 0 {
 				t.Errorf("got %+v, want the cause %q", d, want)
@@ -112,7 +115,7 @@ func TestHoldOutlivesProcesses(t *testing.T) {
 func TestDamagedFilesCountAsEmpty(t *testing.T) {
 	dir := t.TempDir()
 	endProcess(t, dir, "panic")
-	for _, name := range []string{runningFile, reportFile, recordsFile} {
+	for _, name := range []string{runningFile, reportFile, recordsFile, historyFile, killsFile} {
 		if err := os.WriteFile(filepath.Join(dir, subdirectory, name), []byte("\xff\xff"), 0o600); err != nil {
 			t.Fatal(err)
 		}
@@ -134,4 +137,42 @@ func TestOutOfMemoryNamesNobody(t *testing.T) {
 	if cause, label := parseReport(report); cause != "out of memory" || label != "" {
 		t.Errorf("got %q and the label %q", cause, label)
 	}
+}
+
+func TestReportsOfEachGoVersion(t *testing.T) {
+	for _, header := range []string{
+		`goroutine 7 [running labels:{"ringmaster_work": "job/Do 1f"}]:`,
+		`goroutine 7 [running] {ringmaster_work: "job/Do 1f"}:`,
+		`goroutine 7 gp=0x2 m=0 mp=0x5 [running, locked to thread] {a: b, ringmaster_work: "job/Do 1f", z: "[x]"}:`,
+	} {
+		report := "panic: x\n\n" + header + "\nmain.f()\n\tmain.go:3\n\ngoroutine 1 [select]:\nmain.main()\n"
+		if cause, label := parseReport(report); cause != "panic in main.f" || label != "job/Do 1f" {
+			t.Errorf("%s: got %q and the label %q", header, cause, label)
+		}
+	}
+}
+
+func TestHistoryLastsUntilAnOrderlyStop(t *testing.T) {
+	dir := t.TempDir()
+	for range 2 {
+		endProcess(t, dir, "exit")
+		endProcess(t, dir, "panic")
+		f, _ := open(dir)
+		if got := f.History(); len(got) != 2 || got[1].Cause != "panic in crashfile.fail" {
+			t.Errorf("got %+v, want an exit and a panic", got)
+		}
+		f.Close()
+	}
+}
+
+func TestSurvivedKillsDoNotCount(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f, survived := &Files{dir: t.TempDir()}, machine.MemoryKills{Machine: 1}
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		f.followKills(ctx, machine.MemoryKills{}, func() machine.MemoryKills { return survived })
+		if f.killedForMemory(survived) || !f.killedForMemory(machine.MemoryKills{Machine: 2}) {
+			t.Error("want only the second kill to count")
+		}
+	})
 }

@@ -65,8 +65,9 @@ func readReport(name string) (cause, label string) {
 
 var (
 	// goroutineLine starts a stack. Goroutine 0 is the stack of a thread, which has no labels.
-	goroutineLine = regexp.MustCompile(`(?m)^goroutine [1-9]\d* .*\]:$`)
-	labelValue    = regexp.MustCompile(`"` + labelKey + `": "([^"]*)"`)
+	goroutineLine = regexp.MustCompile(`(?m)^goroutine [1-9]\d* .*\].*:$`)
+	// Go 1.26 prints labels within the brackets. Go 1.27 prints them afterward, and quotes only text with special characters.
+	labelValue = regexp.MustCompile(`\b` + labelKey + `"?: "([^"]*)"`)
 	// fromOutside matches the signals with which operators and watchdogs end a process. An abort in C code
 	// is the process's own failure.
 	fromOutside = regexp.MustCompile(`^SIG(QUIT|ABRT)`)

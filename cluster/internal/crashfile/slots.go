@@ -3,11 +3,7 @@ package crashfile
 import (
 	"encoding/binary"
 	"os"
-	"strconv"
-	"strings"
 	"sync"
-
-	"github.com/cespare/xxhash/v2"
 
 	"github.com/ringmaster/ringmaster/internal/crashes"
 )
@@ -27,9 +23,9 @@ type slots struct {
 	file *mappedFile
 }
 
-func (s *slots) create(name string, m machine) error {
+func (s *slots) create(name string, m host) error {
 	data := make([]byte, fileBytes)
-	putPair(data, m.boot, m.memoryKills)
+	putPair(data, m.boot, m.kills.Machine) // earlier releases read the count here
 	err := os.WriteFile(name, data, 0o600)
 	if err == nil {
 		s.file, err = openMapped(name)
@@ -65,11 +61,11 @@ func pair(from []byte) (a, b uint64) {
 }
 
 // decodeSlots returns a nil death for an incomplete file.
-func decodeSlots(data []byte) (m machine, d *crashes.Death) {
+func decodeSlots(data []byte) (boot uint64, d *crashes.Death) {
 	if len(data) != fileBytes {
-		return m, nil
+		return 0, nil
 	}
-	m.boot, m.memoryKills = pair(data)
+	boot, _ = pair(data)
 	alive, _ := pair(data[aliveOffset:])
 	d = &crashes.Death{AliveAt: int64(alive)}
 	for at := headerBytes; at < len(data); at += slotBytes {
@@ -77,22 +73,5 @@ func decodeSlots(data []byte) (m machine, d *crashes.Death) {
 			d.Running = append(d.Running, crashes.Running{ID: id, Began: int64(began)})
 		}
 	}
-	return m, d
-}
-
-// machine is what Linux reports about the machine. It never changes on other systems.
-type machine struct {
-	// boot differs after a power loss.
-	boot uint64
-	// memoryKills counts the processes that the kernel has killed for lack of memory.
-	memoryKills uint64
-}
-
-func readMachine() machine {
-	boot, _ := os.ReadFile("/proc/sys/kernel/random/boot_id")
-	counters, _ := os.ReadFile("/proc/vmstat")
-	_, rest, _ := strings.Cut(string(counters), "\noom_kill ")
-	count, _, _ := strings.Cut(rest, "\n")
-	kills, _ := strconv.ParseUint(count, 10, 64)
-	return machine{boot: xxhash.Sum64(boot), memoryKills: kills}
+	return boot, d
 }
