@@ -61,7 +61,7 @@ func (p *parts) startEngine(o *opening) error {
 		Self: p.self, Started: p.started, Rebalance: p.cfg.Rebalance, ReplaceAfter: p.cfg.ReplaceAfter,
 		Engine: engine, Stats: &p.stats, Store: p.store, Gossip: p.gossip, Certificates: p.certificates, Workers: p.workers.Status,
 		NodesWith: p.members.NodesWith, DeliveryAlerts: p.delivery.Alerts, Failure: p.failure.get, Memory: p.memory,
-		Backups: p.backups.Status,
+		Backups: p.backups.Status, Crashes: p.crashFiles.History(), Suspects: cfg.Crashes.Suspects,
 	})
 	p.openFeed(o)
 	p.members.Attach(members.Parts{

@@ -96,16 +96,19 @@ func (g *Guard) Admit(w *Work) *messages.Reply {
 	id, handler := w.id(), handlerOf(w.Kind, w.Method).id()
 	g.mu.Lock()
 	r := g.records[id]
-	// The next start must be able to name the work, even if nobody asks for it again.
-	describe := r != nil && !r.described() && r.newest().GetWeight() > 0
+	describe := r != nil && !r.described() && r.suspected()
 	if describe {
 		r.describe(w)
 		g.changed()
+	}
+	// The next start must be able to name blamed work, even if nobody asks for it again.
+	store := describe && r.newest().GetWeight() > 0
+	if store {
 		g.save()
 	}
 	refusal := g.refusal(w, r, g.records[handler])
 	g.mu.Unlock()
-	if describe {
+	if store {
 		g.cfg.Recorder.Flush()
 	}
 	return refusal

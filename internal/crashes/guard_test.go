@@ -297,3 +297,23 @@ func TestRetryWithoutFixCrashesOneNode(t *testing.T) {
 		t.Error("the suspect still waits for a node that does not return")
 	}
 }
+
+func TestSuspectsAreNamedBeforeAHold(t *testing.T) {
+	n := newNode("n1")
+	guilty, harmless := task("x"), Task(&messages.Work{Kind: "job", Key: "b", Name: "Wait"}, "y")
+	for range 4 { // the last time, only the first task is on trial
+		n.try(guilty)
+		n.try(harmless)
+		n.pass(time.Second)
+		n.kill()
+	}
+	if got, want := n.Suspects(), []string{"task Work of job/a", "task Wait of job/b"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+	run, _ := n.try(harmless)
+	run.End()
+	n.Erase("job", "a")
+	if got := n.Suspects(); len(got) > 0 {
+		t.Errorf("finished or erased work is named: %q", got)
+	}
+}

@@ -51,6 +51,27 @@ func (g *Guard) Holds() []Hold {
 	return list
 }
 
+// Suspects names the work that may have crashed this node and has not finished since, the likeliest first.
+func (g *Guard) Suspects() []string {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	var suspects []*record
+	for _, r := range g.records {
+		here := slices.ContainsFunc(r.Crashes, func(c *messages.Crash) bool { return c.GetNode() == g.cfg.Node })
+		if here && r.described() && r.finishedAt == 0 && r.Type != messages.WorkType_WORK_TYPE_HANDLER {
+			suspects = append(suspects, r)
+		}
+	}
+	slices.SortFunc(suspects, func(a, b *record) int {
+		return cmp.Or(cmp.Compare(b.total(), a.total()), cmp.Compare(len(b.Crashes), len(a.Crashes)), cmp.Compare(a.Id, b.Id))
+	})
+	var names []string
+	for _, r := range suspects {
+		names = append(names, r.Method+" of "+r.Kind+"/"+r.Key)
+	}
+	return names
+}
+
 // Release lets held work run again. Its next crash holds it again.
 func (g *Guard) Release(id uint64) {
 	g.changeHold(id, func(r *record, now int64) { r.ReleasedAt, r.refusedAt = now, 0 })

@@ -79,6 +79,9 @@ func (r *record) total() (weight uint32) {
 	return weight
 }
 
+// suspected reports whether the work was blamed for a crash, or ran during several.
+func (r *record) suspected() bool { return r.total() > 0 || len(r.Crashes) > 1 }
+
 // heldUntil returns the end of the hold that the newest crash has caused, or 0.
 func (r *record) heldUntil() int64 {
 	last := r.newest()

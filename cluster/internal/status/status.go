@@ -16,6 +16,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/node"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/gossip"
+	"github.com/ringmaster/ringmaster/cluster/internal/crashfile"
 	"github.com/ringmaster/ringmaster/cluster/operator"
 	"github.com/ringmaster/ringmaster/cluster/storage"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
@@ -39,6 +40,9 @@ type Config struct {
 	Certificates Certificates
 	Workers      func() apitypes.WorkersStatus
 	Memory       *memory.Governor
+	// Crashes are those of the node's earlier processes. Suspects names the work that may have caused them.
+	Crashes  []crashfile.Crash
+	Suspects func() []string
 	// NodesWith returns the members that serve a kind.
 	NodesWith      func(kind string) []string
 	DeliveryAlerts func() []apitypes.Alert
@@ -164,6 +168,7 @@ func (r *Reader) combine(s *node.Status) *apitypes.Status {
 	status.Memory, status.Damage = r.Memory(), apitypes.DamageOf(s.Damage)
 	status.Alerts = append(status.Alerts, memoryAlerts(r.cfg.Self.GetName(), status.Memory, r.cfg.Memory.Exhausted())...)
 	status.Alerts = append(status.Alerts, engineAlerts(r.cfg.Self.GetName(), status.Supervised)...)
+	status.Alerts = append(status.Alerts, crashAlerts(r.cfg.Self.GetName(), r.cfg.Crashes, r.cfg.Suspects, time.Now())...)
 	status.JoinProblems = joinProblems(r.cfg.Gossip.Members(), r.cfg.Gossip.Problems())
 	if err := r.cfg.Failure(); err != nil {
 		status.Failure = err.Error()
