@@ -53,6 +53,10 @@ func newProject(ctx context.Context, env *cli.Env, p *scaffold.Project, source s
 		return exit.With(exit.Usage, err)
 	}
 	p.Library = library
+	return writeProject(ctx, env, p)
+}
+
+func writeProject(ctx context.Context, env *cli.Env, p *scaffold.Project) error {
 	files, err := p.Files(ctx)
 	if err != nil {
 		return exit.With(exit.Usage, err)
@@ -60,20 +64,19 @@ func newProject(ctx context.Context, env *cli.Env, p *scaffold.Project, source s
 	if err := scaffold.Write(p.Name, files); err != nil {
 		return err
 	}
-	var steps []string
-	if library.Dir == "" {
+	if p.Library.Dir == "" {
 		if err := tidy(ctx, p.Name); err != nil {
-			env.Say("%v\nIf Ringmaster %s cannot be downloaded, delete %s and create it with --ringmaster DIR, from a checkout.",
-				err, library.Version, p.Name)
-			steps = append(steps, "go mod tidy")
+			return exit.Errorf(exit.Failed, "%s was created, but does not build yet: %w\nFix that, and run 'go mod tidy' in %[1]s. "+
+				"If Ringmaster %[3]s cannot be downloaded, delete %[1]s and create it with --ringmaster DIR, from a checkout",
+				p.Name, err, p.Library.Version)
 		}
 	}
-	printSteps(env, p, len(files), steps)
+	printSteps(env, p, len(files))
 	return nil
 }
 
 // printSteps describes the project and the next steps.
-func printSteps(env *cli.Env, p *scaffold.Project, files int, steps []string) {
+func printSteps(env *cli.Env, p *scaffold.Project, files int) {
 	out := env.Out
 	fmt.Fprintf(out, "%s: %d files, kind %s, module %s\n\n", p.Name, files, p.Kind, p.Module)
 	fmt.Fprintf(out, "  cd %s\n", p.Name)
@@ -83,7 +86,7 @@ func printSteps(env *cli.Env, p *scaffold.Project, files int, steps []string) {
 		first = []string{"go run . dev --watch --types web/src/api.ts --allow-origin http://localhost:5173"}
 		then = "npm --prefix web install\n  npm --prefix web run dev\n\nOpen http://localhost:5173."
 	}
-	for _, s := range append(steps, first...) {
+	for _, s := range first {
 		fmt.Fprintf(out, "  %s\n", s)
 	}
 	fmt.Fprintf(out, "\nThen, in another terminal:\n\n  %s\n", then)
