@@ -2,11 +2,13 @@ package chaos
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"math/rand/v2"
 	"slices"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/ringmaster/ringmaster/cluster"
@@ -308,9 +310,7 @@ func (r *run) disturb(perNode map[string]cluster.InjectedFaults, length time.Dur
 				defer cancel()
 				next := faults[name]
 				next.Number = time.Now().UnixNano()
-				if err := r.target.Disturb(ctx, name, next); err != nil {
-					r.tell("note", fmt.Sprintf("cannot inject faults into %s: %v", name, err))
-				}
+				r.noteUndisturbed(name, r.target.Disturb(ctx, name, next))
 			})
 		}
 		all.Wait()
@@ -319,6 +319,19 @@ func (r *run) disturb(perNode map[string]cluster.InjectedFaults, length time.Dur
 	return func() error {
 		set(nil)
 		return nil
+	}
+}
+
+// noteUndisturbed reports a node whose faults could not be set.
+func (r *run) noteUndisturbed(name string, err error) {
+	switch {
+	case err == nil:
+	case r.control != nil && errors.Is(err, syscall.ECONNREFUSED):
+		// The run stops and starts this node, and its faults end with its process.
+	case errors.Is(err, context.DeadlineExceeded):
+		r.tell("note", name+" is paused or slow, and has not confirmed the change of its faults")
+	default:
+		r.tell("note", fmt.Sprintf("cannot inject faults into %s: %v", name, err))
 	}
 }
 
@@ -394,10 +407,12 @@ func (r *run) heal() error {
 	if r.control != nil {
 		wait = r.awaitWhole
 	}
+	text := "all faults ended and the cluster recovered"
 	if err := wait(); err != nil {
+		text = "all faults ended, but the cluster did not recover"
 		r.verifier.violate("after recovery: %v", err)
 	}
-	r.note(Event{At: began, For: r.rec.now() - began, Kind: "heal", Text: "all faults ended and the cluster recovered"})
+	r.note(Event{At: began, For: r.rec.now() - began, Kind: "heal", Text: text})
 	return nil
 }
 
