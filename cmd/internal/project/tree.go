@@ -54,6 +54,9 @@ type Tree struct {
 	read  map[string]*file
 }
 
+// ErrNoProtos means that there is nothing to generate code from.
+var ErrNoProtos = errors.New("no proto files")
+
 // LoadTree finds the proto files in the given files and directories, by default in the roots.
 func LoadTree(cfg TreeConfig, paths []string) (*Tree, error) {
 	t := &Tree{Files: fstest.MapFS{}, Paths: map[string]string{}, cfg: cfg, read: map[string]*file{}}
@@ -68,7 +71,7 @@ func LoadTree(cfg TreeConfig, paths []string) (*Tree, error) {
 		return nil, err
 	}
 	if len(sources) == 0 {
-		return nil, fmt.Errorf("no proto files in %s", strings.Join(paths, ", "))
+		return nil, fmt.Errorf("%w in %s", ErrNoProtos, strings.Join(paths, ", "))
 	}
 	for _, f := range sources {
 		if err := t.resolveImports(f); err != nil {

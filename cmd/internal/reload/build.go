@@ -33,6 +33,8 @@ type builder struct {
 	*Config
 	// root is the directory of the module, and pkg the import path of the program.
 	root, module, pkg string
+	// workspace is the path of go.work, "off" or empty.
+	workspace string
 	// prefix lists the arguments that lead to cmd.Run.
 	prefix []string
 	// fresh is set while the watcher itself may be a build of the current sources.
@@ -61,11 +63,13 @@ func newBuilder(ctx context.Context, cfg *Config) (b *builder, err error) {
 	if _, err := exec.LookPath("go"); err != nil {
 		return nil, exit.Errorf(exit.Usage, "--watch needs the go command; install Go, and add it to PATH")
 	}
-	goflags, err := b.goCommand(ctx, nil, "env", "GOFLAGS")
+	env, err := b.goCommand(ctx, nil, "env", "GOWORK", "GOFLAGS")
 	if err != nil {
 		return nil, err
 	}
-	for _, flag := range flagPattern.FindAllStringSubmatch(string(goflags), -1) {
+	workspace, goflags, _ := strings.Cut(string(env), "\n")
+	b.workspace = workspace
+	for _, flag := range flagPattern.FindAllStringSubmatch(goflags, -1) {
 		name, value, _ := strings.Cut(strings.TrimLeft(flag[1]+flag[2]+flag[3], "-"), "=")
 		b.flags[name] = value
 	}

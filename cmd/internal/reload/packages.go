@@ -2,7 +2,6 @@ package reload
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"encoding/json"
 	"os"
@@ -72,13 +71,12 @@ func (b *builder) findProgram(ctx context.Context) (string, error) {
 }
 
 // inspect runs after the imports have changed, and finds out whether the program needs cgo.
-// It returns patterns for the sources that a search of the module
-// would miss: embedded files, and packages in other local modules.
-func (b *builder) inspect(ctx context.Context) (patterns []string, err error) {
+// It returns the inputs of the build, some of which a search of the module would miss.
+func (b *builder) inspect(ctx context.Context) (inputs, error) {
 	b.compiled = nil
 	all, err := b.survey(ctx, "ImportPath,Dir,Standard,Imports,CgoFiles,EmbedPatterns,Module", "-deps", b.pkg)
 	if err != nil {
-		return nil, err
+		return inputs{}, err
 	}
 	// A failed build would not tell: some drivers compile without cgo, and then fail at run time. Ringmaster and its
 	// dependencies work without it. The list has each package after its imports.
@@ -90,18 +88,13 @@ func (b *builder) inspect(ctx context.Context) (patterns []string, err error) {
 		if p.Module.Path != scaffold.Ringmaster || p.ImportPath == b.pkg {
 			needsCgo[p.ImportPath] = len(p.CgoFiles) > 0 || slices.ContainsFunc(p.Imports, func(i string) bool { return needsCgo[i] })
 		}
-		if m := cmp.Or(p.Module.Replace, p.Module); m.Version != "" {
-			continue
-		} else if m.Path != b.module {
-			patterns = append(patterns, filepath.Join(literal(p.Dir), "*.go"), literal(m.GoMod))
-		}
-		for _, embed := range p.EmbedPatterns {
-			patterns = append(patterns, filepath.Join(literal(p.Dir), filepath.FromSlash(strings.TrimPrefix(embed, "all:"))))
-		}
 	}
 	b.needsCgo = needsCgo[b.pkg]
-	slices.Sort(patterns)
-	return slices.Compact(patterns), nil
+	in := inputsOf(all)
+	if filepath.IsAbs(b.workspace) {
+		in.files = append(in.files, b.workspace)
+	}
+	return in, nil
 }
 
 // literal returns a pattern that matches only this path.

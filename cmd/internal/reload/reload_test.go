@@ -32,7 +32,7 @@ func TestWhichFilesAreSources(t *testing.T) {
 	} {
 		before := s.scan()
 		write(t, filepath.Join(root, name), "")
-		s.setPatterns([]string{filepath.Join(literal(root), "web", "dist")}) // which also discards their cached matches
+		s.setInputs(inputs{embeds: []embedPattern{{glob: filepath.Join(literal(root), "web", "dist")}}}) // which discards cached matches
 		if changed := s.scan().changedSince(before); (len(changed) > 0) != want {
 			t.Errorf("after writing %s, the changed sources are %v", name, changed)
 		}
@@ -93,6 +93,51 @@ func TestProgramAndCgoAreFound(t *testing.T) {
 	}
 }
 
+// The project has no proto file of its own, so the watcher must not run the generator either.
+func TestAllInputsOfTheBuildAreWatched(t *testing.T) {
+	const library = "github.com/ringmaster/ringmaster"
+	root := filepath.Join(t.TempDir(), "shop")
+	write(t, filepath.Join(root, "go.mod"), "module shop\ngo 1.21")
+	t.Chdir(root)
+	t.Setenv("GOWORK", "")
+	write(t, "../go.work", "go 1.21\nuse ./shop\nuse ./lib")
+	write(t, "../lib/go.mod", "module "+library+"\ngo 1.21")
+	write(t, "../lib/cmd/cmd.go", "package cmd\nimport _ \"embed\"\n//go:embed a.proto\nvar text string")
+	write(t, "../lib/cmd/a.proto", "")
+	write(t, "nested/go.mod", "module nested")
+	write(t, "nested/vendor/b.proto", "")
+	write(t, "../shared/a.go", "package linked")
+	write(t, ".gen/model/a.go", "package model")
+	if err := os.Symlink("../shared", "linked"); err != nil {
+		t.Skip(err)
+	}
+	write(t, "main.go", `package main
+import ("embed"; _ "shop/.gen/model"; _ "shop/.gen/later"; _ "shop/linked"; _ "`+library+`/cmd")
+//go:embed pages/*.html static all:dist .env
+var files embed.FS`)
+	b, err := newBuilder(t.Context(), &Config{Generate: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := newSources(b.root, "", "")
+	if _, err := (&watcher{Config: b.Config, builder: b, sources: s}).prepare(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	for name, want := range map[string]bool{
+		"pages/_layout.html": true, "dist/_next/.a": true, "static/node_modules/a.js": true, "static/a_test.go": true, ".env": true,
+		".gen/model/a.go": true, ".gen/later/a.go": true, "../shared/a.go": true,
+		"../lib/cmd/a.c": true, "../lib/cmd/a.S": true, "../lib/go.mod": true, "../go.work": true,
+		"static/.a.swp": false, "static/_drafts/a": false, ".gen/unused/a.go": false, "../lib/cmd/a_test.go": false,
+	} {
+		before := s.scan()
+		write(t, name, "changed")
+		s.setInputs(s.inputs)
+		if changed := s.scan().changedSince(before); (len(changed) > 0) != want {
+			t.Errorf("after writing %s, the changed sources are %v", name, changed)
+		}
+	}
+}
+
 // A relinked program must behave like the one of 'go build'.
 func TestRelink(t *testing.T) {
 	testkit.Slow(t)
@@ -118,7 +163,7 @@ func main() {
 	b := &builder{Config: &Config{}, root: root, module: "shop", pkg: "shop", work: t.TempDir()}
 	b.flags = map[string]string{"gcflags": "all=-dwarf=false"}
 	s := newSources(root, "", "")
-	s.patterns = []string{filepath.Join(literal(root), "page.txt")}
+	s.inputs.files = []string{filepath.Join(root, "page.txt")}
 	for _, step := range []struct {
 		name, text, want string
 		// archives is the number of packages that the watcher has compiled itself.
@@ -132,7 +177,7 @@ func main() {
 		{"prices/more.go", `package prices; func init() { print("more ") }`, "more new page 400 true", 0},
 	} {
 		write(t, step.name, step.text)
-		s.setPatterns(s.patterns)
+		s.setInputs(s.inputs)
 		var out []byte
 		executable, err := b.build(t.Context(), s.scan())
 		if err == nil {

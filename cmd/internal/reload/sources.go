@@ -26,7 +26,8 @@ const (
 )
 
 // sourceName matches the files that affect a build or the generated code.
-var sourceName = regexp.MustCompile(`\.(go|proto|s|c|h|cc|cpp|hpp|m|syso)$|^(go\.(mod|sum|work)|buf\..*yaml)$`)
+var sourceName = regexp.MustCompile(
+	`\.(go|proto|[sSchmfF]|sx|cc|cpp|cxx|hh|hpp|hxx|for|f90|swig|swigcxx|syso)$|^(go\.(mod|sum|work)|buf\..*yaml)$`)
 
 // A snapshot has the stamps of files, by path.
 type snapshot map[string]stamp
@@ -36,9 +37,9 @@ type stamp struct{ modified, size int64 }
 // sources finds the files that a program is built from.
 type sources struct {
 	root, dataDir string
-	// patterns match further files and directories.
-	patterns []string
-	// matched has their files. They may be thousands and seldom change, so they are polled again only at rematch.
+	inputs        inputs
+	// matched has the inputs that the search of root misses. They may be thousands and seldom change, so they are polled
+	// again only at rematch.
 	matched snapshot
 	rematch time.Time
 	// cost is how long the last scan took without them.
@@ -57,41 +58,46 @@ func newSources(root, dataDir, seed string) *sources {
 	return s
 }
 
-func (s *sources) setPatterns(patterns []string) { s.patterns, s.rematch = patterns, time.Time{} }
+func (s *sources) setInputs(in inputs) { s.inputs, s.rematch = in, time.Time{} }
 
 // scan omits what it cannot read; the build reports such a file if it needs it.
 func (s *sources) scan() snapshot {
+	began := time.Now()
+	found := s.search()
+	s.cost = time.Since(began)
 	if began := time.Now(); !began.Before(s.rematch) {
-		s.matched = snapshot{}
-		for _, pattern := range s.patterns {
-			matches, _ := filepath.Glob(pattern)
-			for _, match := range matches {
-				s.walk(s.matched, match, func(string) bool { return true })
-			}
+		s.matched = s.inputs.scan()
+		for path := range found {
+			delete(s.matched, path)
 		}
 		s.rematch = time.Now().Add(2 * pollShare * time.Since(began))
 	}
-	began := time.Now()
-	defer func() { s.cost = time.Since(began) }()
-	found := maps.Clone(s.matched)
-	s.walk(found, s.root+string(filepath.Separator), sourceName.MatchString) // the separator follows a symbolic link
-	found.add(s.seed)
-	return found
+	all := maps.Clone(s.matched)
+	maps.Copy(all, found)
+	return all
 }
 
-func (s *sources) walk(found snapshot, top string, wanted func(name string) bool) {
+// search returns the seed, and the sources in the module's ordinary directories.
+func (s *sources) search() snapshot {
+	found := snapshot{}
+	found.add(s.seed)
+	top := s.root + string(filepath.Separator) // the separator follows a symbolic link
 	_ = filepath.WalkDir(top, func(path string, d fs.DirEntry, err error) error {
 		switch {
 		case err != nil:
-		case !d.IsDir():
-			if !ignored(d.Name()) && wanted(d.Name()) {
-				found.add(path)
-			}
-		case path != top && (ignored(d.Name()) || path == s.dataDir || d.Name() == "node_modules" || d.Name() == "testdata"):
+		case isSource(d):
+			found.add(path)
+		case !d.IsDir() || path == top:
+		case ignored(d.Name()) || path == s.dataDir || d.Name() == "node_modules" || d.Name() == "testdata":
 			return fs.SkipDir
 		}
 		return nil
 	})
+	return found
+}
+
+func isSource(d fs.DirEntry) bool {
+	return !d.IsDir() && !ignored(d.Name()) && sourceName.MatchString(d.Name())
 }
 
 // ignored reports whether a name is one that 'go build' ignores, or that of an editor's temporary file.
@@ -164,10 +170,13 @@ func (s snapshot) changedSince(old snapshot) []string {
 	return slices.Sorted(maps.Keys(all))
 }
 
-// ofGenerator returns the files that the generator reads or writes.
-func (s snapshot) ofGenerator() snapshot {
-	part := maps.Clone(s)
+// ofGenerator returns the files of the latest scan that the generator reads or writes. It omits those of other modules.
+func (s *sources) ofGenerator(latest snapshot) snapshot {
+	part := maps.Clone(latest)
 	maps.DeleteFunc(part, func(path string, _ stamp) bool {
+		if _, outside := s.matched[path]; outside {
+			return true
+		}
 		return !strings.HasSuffix(path, ".proto") && !strings.HasSuffix(path, ".pb.go") && !strings.HasPrefix(filepath.Base(path), "buf.")
 	})
 	return part

@@ -120,7 +120,7 @@ func untilOrphaned(ctx context.Context) context.Context {
 
 func (w *watcher) run(ctx context.Context) {
 	if now := w.sources.scan(); !now.hasEditedProto() {
-		w.generated = now.ofGenerator() // the project may have been generated with other flags
+		w.generated = w.sources.ofGenerator(now) // the project may have been generated with other flags
 	}
 	for first := true; ctx.Err() == nil; first = false {
 		changed := time.Now()
@@ -149,16 +149,16 @@ func (w *watcher) run(ctx context.Context) {
 func (w *watcher) prepare(ctx context.Context) (snapshot, error) {
 	for {
 		seen := w.sources.scan()
-		if err := w.generate(ctx, seen.ofGenerator()); err != nil {
+		if err := w.generate(ctx, w.sources.ofGenerator(seen)); err != nil {
 			return seen, err
 		}
 		if w.sources.importsChanged(seen) {
-			patterns, err := w.builder.inspect(ctx)
+			in, err := w.builder.inspect(ctx)
 			if err != nil {
 				w.sources.forgetImports()
 				return seen, err
 			}
-			w.sources.setPatterns(patterns)
+			w.sources.setInputs(in)
 		}
 		if ctx.Err() != nil || maps.Equal(seen, w.sources.scan()) {
 			return seen, ctx.Err()
@@ -175,6 +175,10 @@ func (w *watcher) generate(ctx context.Context, input snapshot) error {
 		tree.Roots = []string{w.builder.root}
 	}
 	update, err := project.Plan(ctx, tree, nil)
+	if errors.Is(err, project.ErrNoProtos) { // they all belong to vendored or nested modules
+		w.generated = input
+		return nil
+	}
 	if err != nil {
 		return err
 	}
