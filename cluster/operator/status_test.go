@@ -76,6 +76,9 @@ func TestJudge(t *testing.T) {
 			t.Errorf("%s: %+v, want %s, %d, %q with reason %q and fix %q",
 				name, v, test.word, test.canLose, test.tolerance, test.reason, test.fix)
 		}
+		if advised := strings.Contains(strings.Join(v.Fixes, "\n"), "recover plan"); advised != (v.Word == apitypes.Unavailable) {
+			t.Errorf("%s: fixes %q, want a recovery exactly if the majority is lost", name, v.Fixes)
+		}
 		if test.reason == "" && len(v.Reasons) > 0 {
 			t.Errorf("%s: reasons %q, want none", name, v.Reasons)
 		}

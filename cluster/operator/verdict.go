@@ -267,6 +267,10 @@ func (c *ClusterStatus) fixes() []string {
 		lines = append(lines,
 			fmt.Sprintf("check that %s is running and that other nodes can reach its --peer-listen port", strings.Join(cut, ", ")))
 	}
+	if c.NodesUp < c.Nodes && slices.ContainsFunc(c.Partitions, func(p Partition) bool { return p.State == StateNoMajority }) {
+		lines = append(lines, "if the missing nodes have lost their disks or stop with "+apitypes.ErrorIDCorruptData+
+			", keep all data directories, and see 'ringmaster recover plan' or restore a backup into a new cluster")
+	}
 	return lines
 }
 
