@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/asynkron/protoactor-go/actor"
@@ -40,7 +41,7 @@ type (
 )
 
 // Copies returns what a recovery needs to know about this node's replicas. reply is called once,
-// on the loop, with the reports of the replicas that answer. A replica that is just restarting
+// on the loop. A replica that does not run yet has the role "loading". One that is just restarting
 // may prevent the call, so the caller limits its wait.
 func (n *Node) Copies(reply func([]*messages.CopyReport, error)) {
 	n.send(&recoveryReportsRequest{reply})
@@ -66,41 +67,59 @@ func (r *root) receiveRecovery(ctx actor.Context) {
 	}
 }
 
-// onRecoveryReports asks the running replicas, and reads the state of the stopped replicas from the store.
+// roleLoading is the role of a replica that is about to run.
+const roleLoading = "loading"
+
+// onRecoveryReports asks the running replicas, and reads the state of the others from the store. A recovery would
+// give up the data of a replica that is left out.
 func (r *root) onRecoveryReports(ctx actor.Context, m *recoveryReportsRequest) {
 	reports := make([]*messages.CopyReport, 0, len(r.local.groups))
-	self, waiting := ctx.Self(), 1
-	answer := func() {
+	var failure error
+	self, waiting := ctx.Self(), len(r.local.groups)+1
+	add := func(c *messages.CopyReport, err error) {
+		failure = cmp.Or(failure, err)
+		if c != nil {
+			reports = append(reports, c)
+		}
 		waiting--
 		if waiting == 0 {
-			m.reply(reports, nil)
+			m.reply(reports, failure)
 		}
 	}
 	for _, g := range r.local.groups {
-		if why, failed := r.local.failures[g]; failed {
-			c, err := replica.CopyInStore(r.cfg.Store, r.local.rows[g], r.nodeID, why)
-			if err != nil {
-				m.reply(nil, err)
-				return
-			}
-			reports = append(reports, c)
+		pid, running := r.PID(replicaName(g))
+		if _, failed := r.local.failures[g]; failed || !running {
+			add(r.storedReport(g))
 			continue
 		}
-		pid, ok := r.PID(replicaName(g))
-		if !ok {
-			continue // it is starting
-		}
-		waiting++
 		ctx.Send(pid, &replica.AskCopy{Reply: func(c *messages.CopyReport) {
 			r.cfg.System.Root.Send(self, callback(func() { // the replica may be on another loop
-				if c != nil {
-					reports = append(reports, c)
+				if c.GetRole() == roleLoading {
+					add(r.storedReport(g))
+				} else {
+					add(c, nil)
 				}
-				answer()
 			}))
 		}})
 	}
-	answer()
+	add(nil, nil)
+}
+
+// storedReport describes a replica that has failed or is about to run. It returns nil for one that is being removed.
+func (r *root) storedReport(g protocol.GroupID) (*messages.CopyReport, error) {
+	row := r.local.rows[g]
+	if row == nil || r.local.removing[g] != 0 {
+		return nil, nil
+	}
+	why, failed := r.local.failures[g]
+	c, err := replica.CopyInStore(r.cfg.Store, row, r.nodeID, why)
+	if err != nil {
+		return nil, err
+	}
+	if !failed {
+		c.Role = roleLoading
+	}
+	return c, nil
 }
 
 // onRecover starts a recovery if the replica is unchanged since the operator's plan.
@@ -152,7 +171,7 @@ func (r *root) onRecoverable(ctx actor.Context, m *recoverable) {
 	}
 	c, ask := m.report, m.recovery.ask
 	switch {
-	case c == nil:
+	case c == nil || c.GetRole() == roleLoading:
 		r.endRecovery(g, fmt.Errorf("group %d: its replica is starting; retry", g))
 		return
 	case c.GetMaster() != 0:

@@ -173,7 +173,11 @@ func (r *Replica) answerUnready(message any, state string) {
 	case *Restore:
 		m.Reply(&messages.RestoreState{Partition: max(m.Partition, r.env.Group.First()), Elsewhere: true})
 	case *AskCopy:
-		m.Reply(nil)
+		if r.member.Loaded() || r.entry != nil {
+			m.Reply(nil) // it is leaving or damaged, so no group can continue from it
+		} else {
+			m.Reply(&messages.CopyReport{Role: state})
+		}
 	case *call.AskCommittedLog:
 		m.Reply(nil)
 	case *Campaign:

@@ -76,13 +76,16 @@ func (p *PartitionRecovery) Best() *messages.CopyReport {
 // nothing. Addrs should include every node that is left: a member that does not answer
 // counts as lost.
 func (o *Operator) PlanRecovery(ctx context.Context) (*RecoverPlan, error) {
-	reports, err := o.replicas(ctx)
+	reports, errs, err := o.replicas(ctx)
 	if err != nil {
 		return nil, err
 	}
 	p := &RecoverPlan{addresses: map[string]string{}}
 	answered := map[string]*messages.CopyReports{}
 	for address, r := range reports {
+		if r.GetClusterId() == "" {
+			continue // a new node has the address of a lost one, and cannot join yet
+		}
 		if p.ClusterID == "" {
 			p.ClusterID = r.GetClusterId()
 		}
@@ -101,6 +104,9 @@ func (o *Operator) PlanRecovery(ctx context.Context) (*RecoverPlan, error) {
 	}
 	p.findLost(answered)
 	p.findPartitions(answered)
+	if len(p.Partitions) > 0 {
+		p.findUnready(answered, errs)
+	}
 	slices.Sort(p.Obstacles)
 	p.chooseNumbers(answered)
 	p.Confirm = p.confirmation()
@@ -112,13 +118,12 @@ func (o *Operator) PlanRecovery(ctx context.Context) (*RecoverPlan, error) {
 }
 
 // replicas asks the given nodes for their replicas, and then the members that they know. It
-// returns the reports by address.
-func (o *Operator) replicas(ctx context.Context) (map[string]*messages.CopyReports, error) {
-	found := map[string]*messages.CopyReports{}
+// returns the reports by address, and the errors of the other addresses.
+func (o *Operator) replicas(ctx context.Context) (found map[string]*messages.CopyReports, errs []error, err error) {
+	found = map[string]*messages.CopyReports{}
 	nodes := map[string]bool{}
 	asked := map[string]bool{}
 	next := slices.Clone(o.Addrs)
-	var errs []error
 	for len(next) > 0 {
 		var mu sync.Mutex
 		var wait sync.WaitGroup
@@ -150,9 +155,25 @@ func (o *Operator) replicas(ctx context.Context) (map[string]*messages.CopyRepor
 		next = slices.DeleteFunc(learned, func(a string) bool { return asked[a] })
 	}
 	if len(found) == 0 {
-		return nil, fmt.Errorf("%w: %w", hostport.ErrUnreachable, errors.Join(errs...))
+		return nil, nil, fmt.Errorf("%w: %w", hostport.ErrUnreachable, errors.Join(errs...))
 	}
-	return found, nil
+	return found, errs, nil
+}
+
+// findUnready finds the nodes that run, but cannot tell yet what they have. A starting node may still learn that its disk
+// is outdated, or complete a majority.
+func (p *RecoverPlan) findUnready(answered map[string]*messages.CopyReports, errs []error) {
+	for _, r := range answered {
+		if slices.ContainsFunc(r.GetCopies(), func(c *messages.CopyReport) bool { return c.GetRole() == "loading" }) {
+			p.Obstacles = append(p.Obstacles, r.GetName()+" is still starting its replicas; wait a few seconds and make a new plan")
+		}
+	}
+	for _, err := range errs {
+		if e, ok := errors.AsType[*NodeError](err); ok && e.Problem.Code != "" { // an error without a code comes from a proxy
+			p.Obstacles = append(p.Obstacles, fmt.Sprintf("the node at %s runs, but did not report its replicas (%s); "+
+				"make a new plan, or stop it to recover without its data", e.Address, e.Problem.Message))
+		}
+	}
 }
 
 // findLost finds the members that did not answer. A silent member that another node is still connected to is

@@ -1,0 +1,66 @@
+package operator
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// Of five voters, n1 is intact, and three are lost. The plan depends on what answers at the address of n2.
+func TestPlanWaitsForRunningNodes(t *testing.T) {
+	table := &messages.Table{Epoch: 1, Assignments: []*messages.Assignment{{}}}
+	var voters []*messages.ReplicaAddress
+	for id := uint64(1); id <= 5; id++ {
+		voters = append(voters, &messages.ReplicaAddress{ReplicaId: id, NodeId: fmt.Sprint("n", id)})
+	}
+	reply := func(r *messages.CopyReports) http.HandlerFunc {
+		body, _ := proto.Marshal(r)
+		return func(w http.ResponseWriter, _ *http.Request) { w.Write(body) }
+	}
+	node := func(id uint64, role string) http.HandlerFunc {
+		name := fmt.Sprint("n", id)
+		return reply(&messages.CopyReports{NodeId: name, Name: name, ClusterId: "c", Table: table, Copies: []*messages.CopyReport{
+			{ReplicaId: id, NodeId: name, Role: role, Applied: 1, Voters: voters},
+		}})
+	}
+	refuse := func(body string) http.HandlerFunc {
+		return func(w http.ResponseWriter, _ *http.Request) {
+			w.Header().Set("Content-Type", "application/json")
+			w.WriteHeader(http.StatusServiceUnavailable)
+			fmt.Fprint(w, body)
+		}
+	}
+	for name, test := range map[string]struct {
+		n2       http.HandlerFunc
+		obstacle string
+	}{
+		"running":  {node(2, "slave"), ""},
+		"starting": {node(2, "loading"), "n2 is still starting"},
+		"busy":     {refuse(`{"code":"not_ready","message":"its replicas do not answer"}`), "did not report its replicas"},
+		"proxy":    {refuse("no upstream"), ""},
+		"new node": {reply(&messages.CopyReports{NodeId: "new", Name: "n2"}), ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			o := New(Operator{})
+			defer o.Close()
+			for _, handler := range []http.HandlerFunc{node(1, "slave"), test.n2} {
+				server := httptest.NewServer(handler)
+				t.Cleanup(server.Close)
+				o.Addrs = append(o.Addrs, server.Listener.Addr().String())
+			}
+			p, err := o.PlanRecovery(t.Context())
+			if err != nil {
+				t.Fatal(err)
+			}
+			if got := strings.Join(p.Obstacles, "; "); !strings.Contains(got, test.obstacle) || test.obstacle == "" && got != "" {
+				t.Errorf("obstacles %q, want %q", got, test.obstacle)
+			}
+		})
+	}
+}
