@@ -69,6 +69,9 @@ func TestRecoverFromOneReplica(t *testing.T) {
 	if len(p.Lost) != 2 || !strings.HasPrefix(p.Confirm, "without-n") || newest == 0 {
 		t.Errorf("the plan: lost %v, confirm %q, newest entry at %d", p.Lost, p.Confirm, newest)
 	}
+	if p.Split != nil {
+		t.Errorf("the logs are complete and have no transactions, but the plan reports %+v", p.Split)
+	}
 	if _, err := o.Recover(t.Context(), "yes"); err == nil {
 		t.Fatal("a wrong confirmation was accepted")
 	}

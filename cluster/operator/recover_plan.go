@@ -15,6 +15,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/hostport"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/turnview"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -40,7 +41,11 @@ type RecoverPlan struct {
 	ConfirmReset string
 	// Locked are the actors of serving partitions that wait for transactions; nil: there are none.
 	Locked *apitypes.LockedActors
+	// Split has the transactions that lose some of their parts; nil: there are none, or the plan is blocked.
+	Split *turnview.SplitReport
 
+	// logs has the most complete replica of each group of actors, in the order of their partitions.
+	logs []*messages.CopyReport
 	// addresses maps the ID of each node that answered to its address.
 	addresses map[string]string
 	epoch     uint64
@@ -113,6 +118,9 @@ func (o *Operator) PlanRecovery(ctx context.Context) (*RecoverPlan, error) {
 	p.findEmpty()
 	if len(p.Partitions) > 0 {
 		p.Locked = o.askLocked(ctx, p.addresses)
+	}
+	if len(p.Obstacles) == 0 {
+		p.Split = o.findSplitTransactions(ctx, p)
 	}
 	return p, nil
 }
@@ -207,6 +215,9 @@ func (p *RecoverPlan) findPartitions(answered map[string]*messages.CopyReports) 
 			}
 		}
 		slices.SortFunc(r.Copies, compareLogs)
+		if r.Partition != ring.SystemPartition && r.Best().GetPartition() == r.Partition {
+			p.logs = append(p.logs, r.Best())
+		}
 		for _, c := range r.Copies {
 			r.Names = append(r.Names, ring.NameOf(p.Table, c.GetNodeId()))
 		}

@@ -223,6 +223,7 @@ var table = []Route{
 	{"POST /v1/restore/state", Operate, "", "Returns the progress of a restore in some partitions."},
 	{"POST /v1/work/pause", Operate, "pause work", "Pauses the timers, tasks or subscriptions of the cluster."},
 	{"POST /v1/work/resume", Operate, "resume work", "Resumes paused timers, tasks or subscriptions."},
+	{"GET /v1/recover/transactions", Operate, "", "Lists the actors of the transactions in one of this node's logs."},
 	{"POST /v1/recover/copy", Operate, "recover replica", "Makes this node's replica the only voter of its group."},
 	{"POST /v1/recover", Operate, "recover", "Records the recovered partitions in the ring's table."},
 

@@ -9,8 +9,6 @@ import (
 	"slices"
 	"time"
 
-	"google.golang.org/protobuf/proto"
-
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
@@ -96,7 +94,7 @@ func logsOf(store rows.Store, partition, end uint64) ([]keySpan, error) {
 
 // begin finds the oldest entry with effects.
 func (h *historyReader) begin(key, value []byte) error {
-	e, err := decodeLogged(value)
+	e, err := turnview.DecodeEntry(value)
 	if err != nil || e == nil {
 		return err
 	}
@@ -132,7 +130,7 @@ func (h *historyReader) visit(ctx context.Context) func(key, value []byte) error
 		if !bytes.Contains(value, []byte(h.id.Key)) {
 			return nil
 		}
-		e, err := decodeLogged(value)
+		e, err := turnview.DecodeEntry(value)
 		if err != nil {
 			return fmt.Errorf("entry %d: %w", index, err)
 		}
@@ -166,18 +164,7 @@ func (h *historyReader) add(t apitypes.LoggedTurn) {
 	}
 }
 
-// decodeLogged decodes a log entry. It returns nil if the entry has no turns that took effect.
-func decodeLogged(value []byte) (*messages.Entry, error) {
-	term, kind, data, err := rows.DecodeLogEntry(value)
-	if err != nil || kind != 0 || len(data) == 0 { // another kind changes the configuration
-		return nil, err
-	}
-	e := &messages.Entry{}
-	if err := proto.Unmarshal(data, e); err != nil {
-		return nil, err
-	}
-	if e.GetTerm() != term {
-		return nil, nil
-	}
-	return e, nil
+// TransactionParts reads a page of a group's log on this node. It needs no majority.
+func (o *Operations) TransactionParts(group, from uint64) (*turnview.PartPage, error) {
+	return turnview.ReadParts(o.Store, group, from)
 }

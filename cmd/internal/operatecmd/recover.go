@@ -16,6 +16,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/turnview"
 )
 
 // Recover returns the command 'recover'.
@@ -135,6 +136,8 @@ type recoverView struct {
 	ConfirmReset string `json:"confirm_reset,omitempty"`
 	// Locked are the actors of serving partitions that wait for transactions.
 	Locked *apitypes.LockedActors `json:"locked,omitempty"`
+	// Split has the transactions that lose some of their parts.
+	Split *turnview.SplitReport `json:"split,omitempty"`
 
 	// transactions is set if the cluster's feature level allows them.
 	transactions bool
@@ -162,7 +165,7 @@ func recoverViewOf(p *operator.RecoverPlan) *recoverView {
 	v := &recoverView{
 		Cluster: p.ClusterID, Epoch: p.Table.GetEpoch(), Asked: p.Asked, Lost: []string{}, Obstacles: append([]string{}, p.Obstacles...),
 		Confirm: p.Confirm, ConfirmReset: p.ConfirmReset, Partitions: []recoverPartition{},
-		Locked: p.Locked, transactions: ring.Finalized(p.Table) >= ring.Level4,
+		Locked: p.Locked, Split: p.Split, transactions: ring.Finalized(p.Table) >= ring.Level4,
 	}
 	for _, l := range p.Lost {
 		v.Lost = append(v.Lost, l.Name)
@@ -203,6 +206,9 @@ func recoverPlan(ctx context.Context, env *cli.Env, r *nodeapi.Remote, out *cli.
 	return err
 }
 
+// entryTimeFormat prints the time of a log entry in UTC.
+const entryTimeFormat = "2006-01-02T15:04:05.000Z"
+
 func (v *recoverView) text(p *term.Page, r *nodeapi.Remote) {
 	p.Linef("answered: %s; no answer: %s", strings.Join(v.Asked, ", "), orNone(v.Lost))
 	if len(v.Partitions) == 0 {
@@ -234,7 +240,7 @@ func (v *recoverView) text(p *term.Page, r *nodeapi.Remote) {
 			}
 			at := ""
 			if !c.LastTime.IsZero() {
-				at = c.LastTime.Format("2006-01-02T15:04:05.000Z")
+				at = c.LastTime.Format(entryTimeFormat)
 			}
 			rows = append(rows, []string{
 				strconv.FormatUint(part.Partition, 10), strings.Join(part.Voters, " "), use, strconv.FormatUint(c.LastTerm, 10),
@@ -254,6 +260,7 @@ func (v *recoverView) text(p *term.Page, r *nodeapi.Remote) {
 		p.Linef("%s only missing nodes have %s. After the recovery, that data cannot return.",
 			p.Paint(term.Red, "warning:"), ring.Ranges(gone))
 	}
+	splitText(p, v.Split, p.Wide)
 	if v.Locked != nil {
 		p.Linef("")
 	}
@@ -310,6 +317,9 @@ func recoverApply(ctx context.Context, env *cli.Env, r *nodeapi.Remote, confirm 
 	gone := v.withoutReplica()
 	fmt.Fprintf(env.Out, "recovered %s with one replica each; the ring owner builds the others on available nodes\n",
 		term.Quantity(len(p.Partitions)-len(gone), "partition"))
+	if err := env.Print(&cli.Output{Format: "table"}, v, func(page *term.Page) { splitText(page, v.Split, true) }, nil); err != nil {
+		return err
+	}
 	env.Say("removed: %s; a removed node that returns joins as a new node", orNone(v.Lost))
 	if len(gone) > 0 {
 		return exit.Errorf(exit.Failed, "no replica left of %s; restore a backup into a new cluster, "+

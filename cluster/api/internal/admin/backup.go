@@ -20,6 +20,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/schema"
+	"github.com/ringmaster/ringmaster/internal/turnview"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -83,6 +84,7 @@ func (b *Backup) Endpoints() httpio.Endpoints {
 			return &messages.RecoverDone{}, nil
 		}),
 		apitypes.RecoverPath: operation(b, ops.Recovered),
+		turnview.PartsPath:   httpio.GetOnly(httpio.JSON(b.transactionParts)),
 	}
 }
 

@@ -1,0 +1,51 @@
+package turnview
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+// A transaction of a, b and c. Each has its own log, with its prepared turn in entry 10 and its decision in entry 20.
+func TestSplitFinder(t *testing.T) {
+	all, session := []string{"a", "b", "c"}, []byte("tx")
+	parts := map[string]*Part{
+		"a?":       {Index: 10, ID: "t", Actors: all, Prepared: true},
+		"b?":       {Index: 10, ID: "t", Actors: all, Place: 1, Prepared: true, After: 10, Session: session, Number: 1, LowWater: 1},
+		"c":        {Index: 20, ID: "t", Actors: all, Place: 2, After: 10, Session: session, Number: 2, LowWater: 1},
+		"b":        {Index: 20, ID: "t", Actors: all[:2], Place: 1, Decides: true, After: 20, Session: session, Number: 1, LowWater: 1},
+		"a":        {Index: 20, Actors: all[:1], Decides: true, After: 20},
+		"rejected": {Index: 20, ID: "t", Actors: all, Place: 2, Rejected: true, After: 10, Session: session, Number: 2, LowWater: 1},
+		"later":    {Index: 30, ID: "u", Actors: []string{"x", "c"}, Place: 1, Rejected: true, Session: session, Number: 16, LowWater: 16},
+	}
+	for _, test := range []struct {
+		name, parts string
+		start       uint64
+		// want has the kept, the lost and the undecided actors.
+		want string
+	}{
+		{"complete", "a? a b? b c", 1, ""},
+		{"the first part is lost", "b? b c", 1, "[b c] [a] []"},
+		{"the last part is lost", "a? a b? b", 1, "[a b] [c] []"},
+		{"only the first part remains", "a? a", 1, "[a] [b c] []"},
+		{"only the last part remains", "c", 1, "[c] [a b] []"},
+		{"a decision is lost", "a? a b? c", 1, "[a c] [] [b]"},
+		{"the first actor still waits", "a? c", 1, ""},
+		{"the first actor had stopped waiting", "a? b? b c later", 1, "[b c] [] [a]"},
+		{"nothing was committed", "rejected", 1, ""},
+		{"the prepared turns have left the logs", "a b c", 11, ""},
+		{"the other parts have left the logs", "c", 21, ""},
+	} {
+		f := NewSplitFinder()
+		for name := range strings.FieldsSeq(test.parts) {
+			f.Add(parts[name])
+		}
+		got := ""
+		for _, s := range f.Find(func(string) (uint64, bool) { return test.start, true }) {
+			got += fmt.Sprint(s.Kept, s.Lost, s.Undecided)
+		}
+		if got != test.want {
+			t.Errorf("%s: got %q, want %q", test.name, got, test.want)
+		}
+	}
+}
