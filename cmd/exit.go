@@ -41,7 +41,7 @@ const exitCodes = `Exit codes:
   0 success   1 failed or rejected   2 invalid usage or input
   3 no node reachable   4 unavailable: no majority, no master or overloaded
   5 not found   6 timed out   7 forbidden   8 verification failed
-  9 verification incomplete (--strict)   130, 143 killed by a second signal`
+  9 verification incomplete   130, 143 killed by a second signal`
 
 // report prints the error and returns the exit code.
 func (a *app) report(ctx context.Context, ran *cobra.Command, err error) int {

@@ -59,7 +59,8 @@ the program, with its workloads, fakes and invariants.
 
 The verdict is SOUND only if every method and workload succeeded and every
 send, timer and task happened. Otherwise it is INCOMPLETE, with a list of what
-is missing. It names the invariants that were checked.
+is missing. It names the invariants that were checked. A run that is too slow
+for --patience is INCOMPLETE too, and exits with 9.
 
 The first failing seed is reduced to the faults and requests that matter, and
 reported with a timeline, a picture and a command that repeats it. Exits with
@@ -145,6 +146,9 @@ func runSim(ctx context.Context, env *cli.Env, cfg *simConfig) error {
 	}
 	if sum.Failure != nil {
 		return exit.Errorf(exit.Check, "%s failed", sum.Failure.Run())
+	}
+	if err := sum.RequireFinished(); err != nil {
+		return err
 	}
 	return requireComplete(cfg.strict, sum.Missing)
 }

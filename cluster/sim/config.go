@@ -115,6 +115,9 @@ type Config struct {
 	Logger *slog.Logger
 	// Trace, if set, is called with every event. Use it to find where two runs diverge.
 	Trace func(line string)
+	// Progress, if set, gets the virtual time before every event, and once more, with ended set, before the histories
+	// are checked. It tells a slow run from one that hangs.
+	Progress func(virtual time.Duration, ended bool)
 
 	// zones are those of the machines, in turn. masterZones are the zones where masters belong.
 	zones, masterZones []string

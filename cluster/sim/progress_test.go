@@ -3,6 +3,7 @@ package sim
 import (
 	"context"
 	"errors"
+	"slices"
 	"testing"
 	"time"
 
@@ -50,5 +51,38 @@ func TestFailingWorkIsReportedAndDiscarded(t *testing.T) {
 	})
 	if n := r.Probes[probeDiscarded]; n != 3 {
 		t.Errorf("the operator discarded %d pieces of work, want 3", n)
+	}
+}
+
+func TestOnlyUnhandledSendsNeedAnOperator(t *testing.T) {
+	type request = *counterpb.AddRequest
+	command := func(name string) actors.Command[request, request] {
+		return actors.NewCommand[request, request]("flop", name)
+	}
+	start, handled, unhandled, undo := command("Start"), command("Handled"), command("Unhandled"), command("Undo")
+	fail := func(countTx, request) (request, error) { return nil, errors.New("broken") }
+	flop := actors.Define("flop",
+		actors.On(start, func(tx countTx, m request) (request, error) {
+			handled.Send(tx, "b", m, actors.IfRejected(undo, m))
+			unhandled.Send(tx, "c", m)
+			return m, nil
+		}),
+		actors.On(handled, fail), actors.On(unhandled, fail),
+		actors.On(undo, func(_ countTx, m request) (request, error) { return m, nil }),
+	)
+	r := Test(t, Config{Behaviors: []*actors.Behavior{flop}}, func(w *World) {
+		c := w.Client()
+		if _, err := start.Call(c.Context(), c, "a/1", &counterpb.AddRequest{}); err != nil {
+			w.Fail("%v", err)
+		}
+	})
+	var failing []string
+	for _, w := range r.Coverage.WarningDetails {
+		if w.Code == "failing_work" {
+			failing = append(failing, w.Handler)
+		}
+	}
+	if !slices.Equal(failing, []string{"Unhandled"}) {
+		t.Errorf("%v need an operator, want only Unhandled", failing)
 	}
 }

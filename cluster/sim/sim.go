@@ -146,7 +146,11 @@ func run(cfg Config, body func(w *World), program launcher) *Result {
 		w.final.conclude()
 	})
 	failedFast := func() bool { return cfg.failFast && len(w.journal.Violations) > 0 }
-	if o := w.scheduler.Run(func() bool { return w.director.Done() || failedFast() }, cfg.Duration+virtualMax); o != nil {
+	done := func() bool {
+		w.reportProgress(false)
+		return w.director.Done() || failedFast()
+	}
+	if o := w.scheduler.Run(done, cfg.Duration+virtualMax); o != nil {
 		w.journal.Violate(o.Guarantee, "%s", o.Text)
 	}
 	if w.scenario != nil {
@@ -154,12 +158,19 @@ func run(cfg Config, body func(w *World), program launcher) *Result {
 	}
 	w.scheduler.Stop()
 	w.fleet.Close()
+	w.reportProgress(true)
 	if !failedFast() {
 		w.final.checkHistories()
 	}
 	r := w.result()
 	r.Wall = time.Since(start)
 	return r
+}
+
+func (w *World) reportProgress(ended bool) {
+	if w.cfg.Progress != nil {
+		w.cfg.Progress(w.Now(), ended)
+	}
 }
 
 // begin starts the faults and restores the backup. With a scenario, the faults start last, after its

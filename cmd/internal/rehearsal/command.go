@@ -97,6 +97,9 @@ func (f *flags) run(ctx context.Context, env *cli.Env, location string) error {
 		return exit.Errorf(exit.Check, "the release is not safe to deploy: fix %s, or pass --accept ID for intended changes",
 			term.Quantity(report.Breaks, "problem"))
 	}
+	if sum := report.Simulation.Result; sum != nil {
+		return sum.RequireFinished()
+	}
 	return nil
 }
 

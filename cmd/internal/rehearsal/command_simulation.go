@@ -1,6 +1,7 @@
 package rehearsal
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"runtime"
@@ -33,6 +34,7 @@ func (s *simulation) addFlags(c *cobra.Command) {
 	f.DurationVar(&job.Duration, "duration", 20*time.Second, "virtual time with faults in each run")
 	f.StringSliceVar(&s.scenarios, "scenario", nil, "scenarios to run, or 'generated' for generated requests; default: all")
 	f.BoolVar(&job.AllowOverflow, "allow-overflow", false, "accept integers that wrap around, as in checksums")
+	f.DurationVar(&s.driver.TimeLimit, "patience", simdriver.DefaultTimeLimit, "real time limit of one run")
 	f.IntVar(&s.shrink, "shrink", 50, "number of runs to reduce a failure")
 	f.StringVar(&s.report, "report", "ringmaster-sim", "directory for the report of a failed simulation")
 }
@@ -40,11 +42,11 @@ func (s *simulation) addFlags(c *cobra.Command) {
 // prepare checks the flags and the scenarios, so that a mistake shows before the scan.
 func (s *simulation) prepare(env *cli.Env) (err error) {
 	d := &s.driver
-	if s.seeds < 0 || d.Job.SampleSize < 1 || d.Job.Duration <= 0 {
-		return exit.Errorf(exit.Usage, "--sample and --duration must be positive, and --seeds must not be negative")
+	if s.seeds < 0 || d.Job.SampleSize < 1 || d.Job.Duration <= 0 || d.TimeLimit <= 0 {
+		return exit.Errorf(exit.Usage, "--patience, --sample and --duration must be positive, and --seeds must not be negative")
 	}
 	d.Job.Seed, d.Job.Clients, d.Job.Actors = 1, simdriver.DefaultClients, simdriver.DefaultActors
-	d.Env, d.Workers, d.TimeLimit = env, runtime.GOMAXPROCS(0), simdriver.DefaultTimeLimit
+	d.Env, d.Workers = env, runtime.GOMAXPROCS(0)
 	d.Selected, err = d.Job.Select(env, s.scenarios)
 	return err
 }
@@ -85,8 +87,8 @@ func simulationText(p *term.Page, r *Report) {
 	summaryLine(p,
 		"simulation", fmt.Sprintf("%s, %s from %s of %s; runs: %s", strings.ToUpper(s.Result.Verdict), counted(s.Result.Seeds, "seed"),
 			number(s.Actors), counted(s.Of, "actor"), strings.Join(s.Result.Scenarios, ", ")))
-	if s.Result.Failure != nil {
-		s.Result.Failure.Print(p)
+	if f := cmp.Or(s.Result.Failure, s.Result.Unfinished); f != nil {
+		f.Print(p)
 		return
 	}
 	findings := s.Result.Coverage.Findings()

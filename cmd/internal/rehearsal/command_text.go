@@ -72,6 +72,8 @@ func verdictText(p *term.Page, r *Report) {
 	accepted := len(slices.DeleteFunc(slices.Clone(r.Findings), func(f Finding) bool { return !f.Accepted }))
 	if r.Breaks > 0 {
 		verdict, parts = p.Paint(term.Red, "FAILED"), []string{counted(r.Breaks, "problem")}
+	} else if s := r.Simulation; s != nil && s.Result != nil && s.Result.Unfinished != nil {
+		verdict, parts = p.Paint(term.Yellow, "INCOMPLETE"), []string{"the simulation did not finish"}
 	} else if accepted > 0 {
 		parts = nil
 	}

@@ -1,8 +1,11 @@
 package simdriver
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"sync"
@@ -24,7 +27,7 @@ type Driver struct {
 	Command []string
 	// Workers is the number of concurrent runs.
 	Workers int
-	// TimeLimit is the real time after which a run fails.
+	// TimeLimit is the real time after which a run is ended.
 	TimeLimit time.Duration
 }
 
@@ -36,11 +39,14 @@ func (d *Driver) Test(ctx context.Context, count, shrink int, dir string) (*Summ
 	}
 	d.Command = slices.Concat([]string{executable}, d.Program.Prefix, []string{"sim", "--worker"})
 	sum, err := d.Run(ctx, count)
-	if err == nil && sum.Failure != nil {
-		d.Explain(ctx, sum.Failure, shrink, dir)
-		sum.Failure.Again = d.Pasteable(sum.Failure.Again)
+	if err != nil {
+		return nil, err
 	}
-	return sum, err
+	if f := cmp.Or(sum.Failure, sum.Unfinished); f != nil {
+		d.Explain(ctx, f, shrink, dir)
+		f.Again = d.Pasteable(f.Again)
+	}
+	return sum, nil
 }
 
 // One seed in repeatedOneIn runs twice, which keeps the cost of that check at five percent.
@@ -73,6 +79,9 @@ func (d *Driver) Run(ctx context.Context, count int) (*Summary, error) {
 	workers.Wait()
 	if err := context.Cause(ctx); err != nil {
 		return nil, err
+	}
+	if d.Job.Backup == "" { // work in a backup may have been failing before
+		sum.requireWorkSucceeds()
 	}
 	sum.end(time.Since(began))
 	return sum, errors.Join(errs...)
@@ -108,8 +117,11 @@ func (d *Driver) Explain(ctx context.Context, f *Failure, shrink int, dir string
 		job.Scenario = f.Scenario
 	}
 	f.Again = job.command(f.run.Repeat)
-	if f.run.Lost {
-		return // the run ended its process, and would end this one
+	if f.run.Lost || f.ofAllRuns { // a lost run would end or block this process, too
+		if err := d.writeSummary(f, dir); err != nil {
+			d.Say("write the report: %v", err)
+		}
+		return
 	}
 	d.Say("%s failed: %s", f.Run(), f.Violations[0])
 	b, done, err := job.openBackup(ctx)
@@ -143,4 +155,18 @@ func (d *Driver) Explain(ctx context.Context, f *Failure, shrink int, dir string
 	if picture := r.Picture(); picture != "" {
 		f.Picture = filepath.Join(path, picture)
 	}
+}
+
+// writeSummary writes the report of a failure that has no timeline.
+func (d *Driver) writeSummary(f *Failure, dir string) error {
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return err
+	}
+	path := filepath.Join(dir, fmt.Sprintf("seed-%d.txt", f.Seed))
+	text := fmt.Sprintf("%s: %s\nrepeat with: %s\n", f.Run(), f.Violations[0], d.Pasteable(f.Again))
+	if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
+		return err
+	}
+	f.Report = path
+	return nil
 }

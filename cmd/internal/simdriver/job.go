@@ -73,6 +73,10 @@ type result struct {
 	Coverage   *coverage.Report `json:"coverage"`
 	// Lost is set if the worker process ended or did not answer.
 	Lost bool `json:"lost"`
+	// Unfinished says how far a lost run got that was only too slow.
+	Unfinished string `json:"-"`
+	// Progress is the only field in the lines that precede a result.
+	Progress *progress `json:"progress,omitempty"`
 }
 
 func (r *result) faults() int {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/cluster/coverage"
 	"github.com/ringmaster/ringmaster/cluster/sim"
+	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 	"github.com/ringmaster/ringmaster/internal/english"
 )
@@ -28,6 +29,8 @@ type Summary struct {
 	Coverage   *coverage.Report `json:"coverage"`
 	Missing    []string         `json:"missing"`
 	Failure    *Failure         `json:"failure,omitempty"`
+	// Unfinished is a run that was too slow for its time limit. Its only violation says so.
+	Unfinished *Failure `json:"unfinished,omitempty"`
 	// Scenarios names the runs of each seed, and Invariants the rules that were checked and held.
 	Scenarios  []string `json:"scenarios"`
 	Invariants []string `json:"invariants"`
@@ -71,6 +74,8 @@ type Failure struct {
 	// excerpt is the part of the timeline that is printed; nil: all of it.
 	excerpt []string
 	run     *result
+	// ofAllRuns is set if no run fails on its own, so that there is nothing to reduce.
+	ofAllRuns bool
 }
 
 // Run names the run that failed: "seed 3", or "seed 3 of scenario sales".
@@ -88,12 +93,12 @@ func newSummary(seeds int, selected []string, say func(format string, args ...an
 	}
 }
 
-// take returns a function that hands out runs until one has failed.
+// take returns a function that hands out runs until one has failed or was too slow.
 func (s *Summary) take(runs []runID) func() (runID, bool) {
 	return func() (runID, bool) {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		if len(runs) == 0 || s.Failure != nil {
+		if len(runs) == 0 || s.Failure != nil || s.Unfinished != nil {
 			return runID{}, false
 		}
 		id := runs[0]
@@ -119,6 +124,9 @@ func (s *Summary) add(r *result) {
 	addCounts(s.Faults, r.Faults)
 	addCounts(s.Probes, r.Probes)
 	s.Coverage.Add(r.Coverage)
+	if r.Unfinished != "" && s.Unfinished == nil {
+		s.Unfinished = failureOf(r, r.Unfinished)
+	}
 	s.fail(r)
 	s.match(r)
 	if time.Since(s.reported) > progressEvery {
@@ -139,8 +147,20 @@ func (s *Summary) fail(r *result) {
 		return r.Seed < f.Seed || r.Seed == f.Seed && slices.Index(s.Scenarios, r.Scenario) < slices.Index(s.Scenarios, f.Scenario)
 	}
 	if len(r.Violations) > 0 && (s.Failure == nil || before(s.Failure)) {
-		s.Failure = &Failure{Seed: r.Seed, Scenario: r.Scenario, Violations: r.Violations, run: r}
+		s.Failure = failureOf(r, r.Violations...)
 	}
+}
+
+func failureOf(r *result, violations ...string) *Failure {
+	return &Failure{Seed: r.Seed, Scenario: r.Scenario, Violations: violations, run: r}
+}
+
+// RequireFinished returns an error if a run was too slow for a verdict.
+func (s *Summary) RequireFinished() error {
+	if s.Unfinished == nil {
+		return nil
+	}
+	return exit.Errorf(exit.Incomplete, "%s was too slow for a verdict; raise --patience or lower --duration", s.Unfinished.Run())
 }
 
 // compare adds the second run of a seed.
@@ -152,10 +172,13 @@ func (s *Summary) compare(r *result) {
 
 // match compares the two runs of a seed once both are complete.
 func (s *Summary) match(r *result) {
+	if r.Lost {
+		return
+	}
 	id := runID{r.Seed, r.Scenario}
 	first := s.traces[id]
 	s.traces[id] = r
-	if first == nil || first.Lost || r.Lost {
+	if first == nil {
 		return
 	}
 	s.repeated[r.Seed] = true
@@ -178,7 +201,7 @@ func (s *Summary) end(wall time.Duration) {
 	switch {
 	case s.Failure != nil:
 		s.Verdict = "broken"
-	case len(s.Missing) > 0:
+	case len(s.Missing) > 0 || s.Unfinished != nil:
 		s.Verdict = "incomplete"
 	default:
 		s.Verdict = "sound"

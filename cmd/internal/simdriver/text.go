@@ -1,6 +1,7 @@
 package simdriver
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -15,6 +16,8 @@ func (s *Summary) Print(p *term.Page) {
 	tint, verdict, scope := term.Green, "SOUND", "   "+s.Coverage.Scope()
 	if s.Failure != nil {
 		tint, verdict, scope = term.Red, "BROKEN", ""
+	} else if s.Unfinished != nil {
+		tint, verdict, scope = term.Yellow, "INCOMPLETE", ""
 	} else if len(s.Missing) > 0 {
 		tint, verdict = term.Yellow, "INCOMPLETE"
 	}
@@ -44,8 +47,8 @@ func (s *Summary) Print(p *term.Page) {
 	} else {
 		p.Linef("  states   reached %d kinds of rare states; -o wide lists them", len(s.Probes))
 	}
-	if s.Failure != nil {
-		s.Failure.Print(p)
+	if f := cmp.Or(s.Failure, s.Unfinished); f != nil {
+		f.Print(p)
 		return
 	}
 	if p.Wide {

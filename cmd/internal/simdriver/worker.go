@@ -2,6 +2,7 @@ package simdriver
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -38,7 +39,11 @@ func Work(ctx context.Context, env *cli.Env) error {
 		if err != nil {
 			return err
 		}
-		r := sim.Run(j.Config(env, b), nil)
+		cfg := j.Config(env, b)
+		cfg.Progress = throttled(func(p *progress) {
+			_ = out.Encode(result{Progress: p}) // the write of the result reports a broken pipe
+		})
+		r := sim.Run(cfg, nil)
 		done()
 		err = out.Encode(result{
 			Seed: r.Seed, Scenario: j.Scenario, Trace: r.Trace, Violations: r.Violations,
@@ -89,32 +94,42 @@ func startWorker(ctx context.Context, command []string) (_ *worker, err error) {
 
 // run runs one job. If the process ends or takes too long, the result reports that.
 func (w *worker) run(j Job, timeLimit time.Duration) *result {
-	late := time.AfterFunc(timeLimit, func() { _ = w.process.Process.Kill() })
-	lost := func(err error) *result {
-		why := fmt.Sprintf("the process of the run ended: %v: %s", err, w.stderr)
-		if !late.Stop() {
-			why = fmt.Sprintf("the run did not finish within %v; a handler may never return", timeLimit)
-			if isScenario(j.Scenario) {
-				why += ", or the scenario waits for a channel or a lock"
-			}
-		}
-		return &result{
-			Seed: j.Seed, Scenario: j.Scenario, Violations: []string{why}, Repeat: fmt.Sprintf("-sim.seed=%d", j.Seed), Lost: true,
-		}
+	dog := startWatchdog(timeLimit, func() { _ = w.process.Process.Kill() })
+	r, err := w.exchange(j, dog.advanced)
+	if dog.stop() {
+		return dog.result(j)
 	}
-	if err := json.NewEncoder(w.in).Encode(j); err != nil {
-		return lost(errors.Join(err, w.process.Wait()))
-	}
-	line, err := w.out.ReadBytes('\n')
 	if err != nil {
-		return lost(w.process.Wait())
-	}
-	late.Stop()
-	r := &result{}
-	if err := json.Unmarshal(line, r); err != nil {
-		return lost(fmt.Errorf("unexpected output %q: %w", line, err))
+		r = lostResult(j)
+		r.Violations = []string{fmt.Sprintf("the process of the run ended: %v: %s", err, w.stderr)}
 	}
 	return r
+}
+
+// exchange sends a job, and reads its progress and its result.
+func (w *worker) exchange(j Job, advanced func(*progress)) (*result, error) {
+	if err := json.NewEncoder(w.in).Encode(j); err != nil {
+		return nil, errors.Join(err, w.process.Wait())
+	}
+	for {
+		line, err := w.out.ReadBytes('\n')
+		if err != nil {
+			return nil, cmp.Or(w.process.Wait(), errors.New("exit status 0"))
+		}
+		r := &result{}
+		if err := json.Unmarshal(line, r); err != nil {
+			_ = w.process.Process.Kill() // it would block on its reports
+			return nil, fmt.Errorf("unexpected output %q: %w", line, err)
+		}
+		if r.Progress == nil {
+			return r, nil
+		}
+		advanced(r.Progress)
+	}
+}
+
+func lostResult(j Job) *result {
+	return &result{Seed: j.Seed, Scenario: j.Scenario, Repeat: fmt.Sprintf("-sim.seed=%d", j.Seed), Lost: true}
 }
 
 // end closes the input of the worker and waits for its exit.

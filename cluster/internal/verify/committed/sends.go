@@ -218,6 +218,18 @@ func (l *Log) markDelivered(e *Entry, d *messages.Delivered) {
 	st.delivered = max(st.delivered, last+1)
 }
 
+// HandlesRejection reports whether all undelivered sends of a command between two actors have IfRejected.
+func (l *Log) HandlesRejection(from, to actors.ActorID, method string) bool {
+	for _, st := range l.streams {
+		for _, s := range st.queues[[2]actors.ActorID{from, to}] {
+			if s.send.GetMethod() == method && s.send.GetIfRejected() == nil {
+				return false
+			}
+		}
+	}
+	return true
+}
+
 // openSends describes an undelivered send; "" if there is none.
 func (l *Log) openSends() string {
 	for _, id := range sortedStreams(l.streams) {

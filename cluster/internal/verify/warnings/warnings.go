@@ -8,10 +8,12 @@ package warnings
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/coverage"
 	"github.com/ringmaster/ringmaster/cluster/internal/verify/committed"
+	"github.com/ringmaster/ringmaster/internal/schema"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -55,11 +57,18 @@ func Check(log *committed.Log, seed uint64) {
 	})
 }
 
-// Discarded warns about work that an operator had to discard.
+// Discarded warns about work that an operator had to discard. A send with IfRejected would have ended by itself.
 func Discarded(log *committed.Log, seed uint64, f *messages.FailingWork) {
+	actor := actors.ActorID{Kind: f.GetKind(), Key: f.GetKey()}
+	if f.GetType() == messages.WorkType_WORK_TYPE_SEND {
+		kind, key, _ := strings.Cut(f.GetName(), "/")
+		if log.HandlesRejection(actors.ActorID{Kind: kind, Key: key}, actor, f.GetMethod()) {
+			return
+		}
+	}
 	check(log, seed, func(c *checker) {
-		c.warn(actors.ActorID{Kind: f.GetKind(), Key: f.GetKey()}, coverage.Warning{
-			Code: codeFailingWork, Handler: f.GetMethod(),
+		c.warn(actor, coverage.Warning{
+			Code: codeFailingWork, Handler: f.GetMethod(), Detail: schema.Clip(f.GetReason(), detailMax),
 			Text: fmt.Sprintf("%s.%s kept failing for a timer, send or task, which needs an operator", f.GetKind(), f.GetMethod()),
 			Fix:  "Fix the handler, or return actors.Reject to drop the work.",
 		})
