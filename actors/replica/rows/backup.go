@@ -34,8 +34,15 @@ type View struct {
 // NewView returns a view of the snapshot's rows in chunks of about size bytes. applied is
 // the partition's applied row in the snapshot.
 func NewView(partition uint64, s Snapshot, applied *messages.AppliedRow, size int) *View {
-	from, to := SpaceSpan(Space(applied.GetGeneration(), partition))
-	return &View{partition: partition, snapshot: s, applied: applied, spans: [][2][]byte{{from, to}}, size: size}
+	space := Space(applied.GetGeneration(), partition)
+	from, to := SpaceSpan(space)
+	spans := [][2][]byte{{from, to}}
+	if len(applied.GetFeeds()) > 0 {
+		// A restored feed starts with a new copy, so it needs no backlog.
+		backlogFrom, backlogTo := rowSpan(space, rowChange)
+		spans = [][2][]byte{{from, backlogFrom}, {backlogTo, to}}
+	}
+	return &View{partition: partition, snapshot: s, applied: applied, spans: spans, size: size}
 }
 
 // LimitToKind leaves only the states, buckets and timers of a kind in the view, and the tasks and

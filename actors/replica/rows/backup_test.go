@@ -81,3 +81,15 @@ func TestDamagedPreparedTurnIsNotSkipped(t *testing.T) {
 		}
 	}
 }
+
+func TestViewHasNoBacklog(t *testing.T) {
+	store, backlog := memstore.New(), &messages.FeedBacklog{Cursor: "1/mirror", Newest: 70}
+	store.Edit(
+		rows.Op{Kind: rows.Put, Key: rows.BucketKey(space, actors.ActorID{Kind: "till", Key: "a"}, "sales", []byte("1"))},
+		rows.PutMessage(rows.Key(space, protocol.ChangeKey(backlog, 70)), &messages.Change{Key: "deleted"}),
+		rows.PutMessage(rows.SessionKey(space, "a client's bytes"), &messages.SessionRow{LowWater: 1}))
+	view := rows.NewView(1, store.Snapshot(), &messages.AppliedRow{Feeds: []*messages.FeedBacklog{backlog}}, 1<<20)
+	if got, err := sorts(view); err != nil || !slices.Equal(got, []string{"bucket", "session"}) {
+		t.Errorf("got %q, %v; want the rows before and after the backlog", got, err)
+	}
+}
