@@ -15,6 +15,10 @@ const (
 	CopyEnded   = "ringmaster.copy.ended"
 )
 
+// ErrorHeader is the header in which an endpoint can explain a failure to operators. The cluster stores the text, so
+// keep personal data out of it.
+const ErrorHeader = "Ringmaster-Error"
+
 // Change is the data of a change feed's event. All events of a batch belong to one partition.
 type Change struct {
 	Partition uint64 `json:"partition"`

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"path"
+	"slices"
 	"strings"
 	"time"
 
@@ -40,6 +41,22 @@ func decodeBatch(events []*webhook.Event) (*batch, error) {
 		b.changes = append(b.changes, c)
 	}
 	return b, nil
+}
+
+// removesActors reports whether a batch can remove any number of rows.
+func (b *batch) removesActors() bool {
+	return slices.ContainsFunc(b.changes, func(c *change) bool {
+		return c.eventType == webhook.ActorDeleted || c.eventType == webhook.ActorErased || c.eventType == webhook.CopyEnded
+	})
+}
+
+// onlyKey returns the key that all changes have, or "". A node narrows a failing batch down to one actor.
+func (b *batch) onlyKey() string {
+	key := b.changes[0].key
+	if slices.ContainsFunc(b.changes, func(c *change) bool { return c.key != key }) {
+		return ""
+	}
+	return key
 }
 
 // outcome is what remains to do after a sequence of changes, with each row once.

@@ -62,8 +62,10 @@ type endpoint struct {
 
 // ServeHTTP responds after PostgreSQL has committed the batch.
 func (e endpoint) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	logger := slog.Default()
 	fail := func(status int, err error) {
-		slog.Warn("batch not stored", "error", err)
+		logger.Warn("batch not stored", "error", err)
+		w.Header().Set(webhook.ErrorHeader, reason(err))
 		w.WriteHeader(status)
 	}
 	events, err := webhook.ReceiveBatch(r, e.secret)
@@ -76,9 +78,13 @@ func (e endpoint) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		fail(http.StatusBadRequest, err)
 		return
 	}
+	logger = logger.With("kind", b.kind, "partition", b.changes[0].Partition)
 	switch err := e.mirror.store(r.Context(), b); {
 	case errors.Is(err, errOutOfStep):
 		fail(http.StatusConflict, err)
+	case rejectsRow(err):
+		logger = logger.With("key", b.onlyKey())
+		fail(http.StatusUnprocessableEntity, err)
 	case err != nil:
 		fail(http.StatusServiceUnavailable, err)
 	}

@@ -16,9 +16,10 @@ const (
 	entriesSuffix = "_entries"
 	// nameBytesMax is PostgreSQL's limit, beyond which it truncates names. The name of a kind always fits.
 	nameBytesMax = 63
-	// writeTimeout is much longer than a node waits, so that the removal of millions of rows can finish. The next
-	// attempt then finds it done.
-	writeTimeout = time.Hour
+	// The timeouts are longer than a node waits, so that slow writes and the removal of millions of rows can finish. The
+	// next attempt then finds them done.
+	writeTimeout   = time.Minute
+	removalTimeout = time.Hour
 )
 
 // errOutOfStep makes the partition start a new copy.
@@ -36,61 +37,55 @@ func openMirror(ctx context.Context, database, schema string) (*mirror, error) {
 	if limit := nameBytesMax - len(entriesSuffix); schema == "" || len(schema) > limit {
 		return nil, fmt.Errorf("-schema must have 1 to %d bytes", limit)
 	}
-	cfg, err := pgxpool.ParseConfig(database)
+	pool, err := connect(ctx, database)
 	if err != nil {
-		return nil, fmt.Errorf("-database: %w", err)
-	}
-	cfg.ConnConfig.RuntimeParams["client_encoding"] = "UTF8"
-	pool, err := pgxpool.NewWithConfig(context.WithoutCancel(ctx), cfg)
-	if err != nil {
-		return nil, fmt.Errorf("-database: %w", err)
-	}
-	var encoding string
-	if err := pool.QueryRow(ctx, "SHOW server_encoding").Scan(&encoding); err != nil {
-		return nil, fmt.Errorf("connect to PostgreSQL: %w", err)
-	}
-	if encoding != "UTF8" {
-		return nil, fmt.Errorf("the database has the encoding %s; create one with UTF8", encoding)
+		return nil, err
 	}
 	return &mirror{pool: pool, schema: schema}, nil
 }
 
 // store writes a batch and its partition's progress in one transaction.
 func (m *mirror) store(ctx context.Context, b *batch) error {
+	err := m.write(ctx, b)
+	if err != nil {
+		m.tables.Delete(b.kind) // somebody may have dropped them
+		prepareRetry(ctx, m.pool, err)
+	}
+	return err
+}
+
+func (m *mirror) write(ctx context.Context, b *batch) error {
 	t, err := m.tablesOf(ctx, b.kind)
 	if err != nil {
-		return fmt.Errorf("create the tables of %s: %w", b.kind, err)
+		return fmt.Errorf("prepare the tables: %w", err)
 	}
-	first, last := b.changes[0], b.changes[len(b.changes)-1]
-	writing, cancel := context.WithTimeout(context.WithoutCancel(ctx), writeTimeout)
+	limit := writeTimeout
+	if b.removesActors() {
+		limit = removalTimeout
+	}
+	writing, cancel := context.WithTimeout(context.WithoutCancel(ctx), limit)
 	defer cancel()
-	tx, err := m.pool.BeginTx(ctx, pgx.TxOptions{IsoLevel: pgx.ReadCommitted})
+	tx, err := m.pool.BeginTx(ctx, transaction)
 	if err != nil {
 		return err
 	}
 	defer tx.Rollback(writing) //nolint:errcheck // it does nothing after the commit, and a failure closes the connection
-	err = func() error {
-		newest, err := t.lockProgress(ctx, tx, first.Partition)
-		if err != nil {
-			return err
-		}
-		if err := checkOrder(first, newest); err != nil || last.Version <= newest {
-			return err
-		}
-		o, err := b.outcomeAfter(newest)
-		if err != nil {
-			return err
-		}
-		if err := tx.SendBatch(writing, t.writes(o, last)).Close(); err != nil {
-			return err
-		}
-		return tx.Commit(writing)
-	}()
+	first, last := b.changes[0], b.changes[len(b.changes)-1]
+	newest, err := t.lockProgress(ctx, tx, first.Partition)
 	if err != nil {
-		m.tables.Delete(b.kind) // somebody may have dropped them
-		return fmt.Errorf("%s, partition %d: %w", b.kind, first.Partition, err)
+		return err
 	}
-	return nil
+	if err := checkOrder(first, newest); err != nil || last.Version <= newest {
+		return err
+	}
+	o, err := b.outcomeAfter(newest)
+	if err != nil {
+		return err
+	}
+	if err := tx.SendBatch(writing, t.writes(o, last)).Close(); err != nil {
+		return err
+	}
+	return tx.Commit(writing)
 }
 
 // checkOrder checks that a batch continues or repeats what the mirror has of its partition.
@@ -112,7 +107,7 @@ func (m *mirror) tablesOf(ctx context.Context, kind string) (*tables, error) {
 		return known.(*tables), nil
 	}
 	t := newTables(m.schema, kind)
-	if err := pgx.BeginFunc(ctx, m.pool, func(tx pgx.Tx) error { return t.create(ctx, tx) }); err != nil {
+	if err := pgx.BeginTxFunc(ctx, m.pool, transaction, func(tx pgx.Tx) error { return t.create(ctx, tx) }); err != nil {
 		return nil, err
 	}
 	m.tables.Store(kind, t)
