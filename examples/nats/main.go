@@ -26,7 +26,11 @@ const (
 	subjectPrefix = "ringmaster."
 	// timeout is shorter than the time that a node waits for the response.
 	timeout = 10 * time.Second
+	// pingInterval lets the adapter leave a frozen server within seconds instead of minutes.
+	pingInterval = 5 * time.Second
 )
+
+var errTooLarge = errors.New("the event exceeds the NATS server's max_payload")
 
 func main() {
 	listen := flag.String("listen", "127.0.0.1:7450", "address of the endpoint")
@@ -63,7 +67,8 @@ func connect(server, secret string) (*adapter, error) {
 		return nil, errors.New("-secret-file must contain the secret that 'ringmaster subscription create' printed")
 	}
 	// Without a buffer, a publish fails while NATS is down, and the cluster retries it.
-	conn, err := nats.Connect(server, nats.MaxReconnects(-1), nats.ReconnectBufSize(-1))
+	conn, err := nats.Connect(server, nats.MaxReconnects(-1), nats.IgnoreAuthErrorAbort(), nats.ReconnectBufSize(-1),
+		nats.PingInterval(pingInterval))
 	if err != nil {
 		return nil, fmt.Errorf("connect to NATS: %w", err)
 	}
@@ -85,11 +90,19 @@ func connect(server, secret string) (*adapter, error) {
 func (a *adapter) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	fail := func(status int, err error) {
 		slog.Warn("event not published", "error", err)
+		w.Header().Set("Ringmaster-Error", err.Error())
 		w.WriteHeader(status)
 	}
+	if strings.HasPrefix(r.Header.Get("Content-Type"), "application/cloudevents-batch") {
+		fail(http.StatusBadRequest, errors.New("this adapter publishes events; create the subscription without --changes"))
+		return
+	}
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, a.js.Conn().MaxPayload()))
-	if err != nil {
-		fail(http.StatusRequestEntityTooLarge, err)
+	if errors.As(err, new(*http.MaxBytesError)) {
+		fail(http.StatusRequestEntityTooLarge, errTooLarge)
+		return
+	} else if err != nil {
+		fail(http.StatusBadRequest, err)
 		return
 	}
 	if err := a.signatures.Verify(body, r.Header); err != nil {
@@ -106,7 +119,12 @@ func (a *adapter) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	m := &nats.Msg{
 		Subject: subjectPrefix + path.Base(event.Source), Data: body, Header: nats.Header{"Content-Type": {"application/cloudevents+json"}},
 	}
-	if _, err := a.js.PublishMsg(ctx, m, jetstream.WithMsgID(event.ID)); err != nil {
+	switch _, err := a.js.PublishMsg(ctx, m, jetstream.WithMsgID(event.ID)); {
+	case errors.Is(err, nats.ErrMaxPayload):
+		fail(http.StatusRequestEntityTooLarge, errTooLarge)
+	case errors.Is(err, nats.ErrReconnectBufExceeded):
+		fail(http.StatusServiceUnavailable, errors.New("the adapter has no connection to NATS"))
+	case err != nil:
 		fail(http.StatusServiceUnavailable, err)
 	}
 }

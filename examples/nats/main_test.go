@@ -58,7 +58,7 @@ func TestEventsReachJetStream(t *testing.T) {
 		}
 		ringmaster(`"number"`, "call", "room/hall", "Post", `{"author":"a","text":"hello"}`, "--idempotency-key", strconv.Itoa(i))
 	}
-	ringmaster("HTTP 503", "subscription", "show", "nats")
+	ringmaster("HTTP 503 Service Unavailable: the adapter has no connection to NATS", "subscription", "show", "nats")
 	startNATS()
 	ringmaster(`"delivered": 8`, "subscription", "show", "nats", "-o", "json")
 
