@@ -36,6 +36,8 @@ const (
 	// The markers around a copy are not stored, and have no key.
 	ChangeType_CHANGE_TYPE_COPY_STARTED ChangeType = 5
 	ChangeType_CHANGE_TYPE_COPY_ENDED   ChangeType = 6
+	// Repeats the newest delivered version. It is not stored either.
+	ChangeType_CHANGE_TYPE_HEARTBEAT ChangeType = 7
 )
 
 // Enum value maps for ChangeType.
@@ -48,6 +50,7 @@ var (
 		4: "CHANGE_TYPE_ACTOR_ERASED",
 		5: "CHANGE_TYPE_COPY_STARTED",
 		6: "CHANGE_TYPE_COPY_ENDED",
+		7: "CHANGE_TYPE_HEARTBEAT",
 	}
 	ChangeType_value = map[string]int32{
 		"CHANGE_TYPE_STATE_UNSPECIFIED": 0,
@@ -57,6 +60,7 @@ var (
 		"CHANGE_TYPE_ACTOR_ERASED":      4,
 		"CHANGE_TYPE_COPY_STARTED":      5,
 		"CHANGE_TYPE_COPY_ENDED":        6,
+		"CHANGE_TYPE_HEARTBEAT":         7,
 	}
 )
 
@@ -96,8 +100,10 @@ type FeedUpdate struct {
 	Epoch int64  `protobuf:"varint,2,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	After uint64 `protobuf:"varint,3,opt,name=after,proto3" json:"after,omitempty"`
 	// See Subscription.
-	Kind          string `protobuf:"bytes,4,opt,name=kind,proto3" json:"kind,omitempty"`
-	BacklogBytes  uint64 `protobuf:"varint,5,opt,name=backlog_bytes,json=backlogBytes,proto3" json:"backlog_bytes,omitempty"`
+	Kind         string `protobuf:"bytes,4,opt,name=kind,proto3" json:"kind,omitempty"`
+	BacklogBytes uint64 `protobuf:"varint,5,opt,name=backlog_bytes,json=backlogBytes,proto3" json:"backlog_bytes,omitempty"`
+	// Remove the delivered changes now, however few they are. Written from level 5 on.
+	Remove        bool `protobuf:"varint,6,opt,name=remove,proto3" json:"remove,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -165,6 +171,13 @@ func (x *FeedUpdate) GetBacklogBytes() uint64 {
 		return x.BacklogBytes
 	}
 	return 0
+}
+
+func (x *FeedUpdate) GetRemove() bool {
+	if x != nil {
+		return x.Remove
+	}
+	return false
 }
 
 // FeedBacklog describes the stored changes of one feed in one partition. The offset of a change is
@@ -411,7 +424,13 @@ type FeedProgress struct {
 	After   uint64 `protobuf:"varint,2,opt,name=after,proto3" json:"after,omitempty"`
 	Version string `protobuf:"bytes,3,opt,name=version,proto3" json:"version,omitempty"`
 	// Absent once the copy is complete.
-	Copy          *FeedCopy `protobuf:"bytes,4,opt,name=copy,proto3" json:"copy,omitempty"`
+	Copy *FeedCopy `protobuf:"bytes,4,opt,name=copy,proto3" json:"copy,omitempty"`
+	// The time of the newest delivered change. Another history has another time at the same offset.
+	Time int64 `protobuf:"varint,5,opt,name=time,proto3" json:"time,omitempty"`
+	// A hash of the names and types that the epoch's values have in JSON; 0: unknown.
+	Schema uint64 `protobuf:"fixed64,6,opt,name=schema,proto3" json:"schema,omitempty"`
+	// The replicas were told to remove the changes up to this offset.
+	Removed       uint64 `protobuf:"varint,7,opt,name=removed,proto3" json:"removed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -472,6 +491,27 @@ func (x *FeedProgress) GetCopy() *FeedCopy {
 		return x.Copy
 	}
 	return nil
+}
+
+func (x *FeedProgress) GetTime() int64 {
+	if x != nil {
+		return x.Time
+	}
+	return 0
+}
+
+func (x *FeedProgress) GetSchema() uint64 {
+	if x != nil {
+		return x.Schema
+	}
+	return 0
+}
+
+func (x *FeedProgress) GetRemoved() uint64 {
+	if x != nil {
+		return x.Removed
+	}
+	return 0
 }
 
 // FeedCopy is the newest row that a copy has delivered. States come first, then bucket entries.
@@ -563,7 +603,13 @@ type ReadChanges struct {
 	// How long to wait if there is no change yet.
 	WaitMs uint32 `protobuf:"varint,4,opt,name=wait_ms,json=waitMs,proto3" json:"wait_ms,omitempty"`
 	// Leave the changes out of the answer.
-	Peek          bool `protobuf:"varint,5,opt,name=peek,proto3" json:"peek,omitempty"`
+	Peek bool `protobuf:"varint,5,opt,name=peek,proto3" json:"peek,omitempty"`
+	// Limits the number of changes, except to complete a turn; 0: no limit.
+	MaxChanges uint32 `protobuf:"varint,6,opt,name=max_changes,json=maxChanges,proto3" json:"max_changes,omitempty"`
+	// Read no further than the first turn, and apply max_changes within it.
+	SplitTurn bool `protobuf:"varint,7,opt,name=split_turn,json=splitTurn,proto3" json:"split_turn,omitempty"`
+	// What the endpoint has instead of progress: only epoch, after and time. The master checks that it is part of this history.
+	Checkpoint    *FeedProgress `protobuf:"bytes,8,opt,name=checkpoint,proto3" json:"checkpoint,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -633,6 +679,27 @@ func (x *ReadChanges) GetPeek() bool {
 	return false
 }
 
+func (x *ReadChanges) GetMaxChanges() uint32 {
+	if x != nil {
+		return x.MaxChanges
+	}
+	return 0
+}
+
+func (x *ReadChanges) GetSplitTurn() bool {
+	if x != nil {
+		return x.SplitTurn
+	}
+	return false
+}
+
+func (x *ReadChanges) GetCheckpoint() *FeedProgress {
+	if x != nil {
+		return x.Checkpoint
+	}
+	return nil
+}
+
 // ChangeBatch answers ReadChanges.
 type ChangeBatch struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
@@ -640,7 +707,7 @@ type ChangeBatch struct {
 	// The progress before and after these changes.
 	From *FeedProgress `protobuf:"bytes,2,opt,name=from,proto3" json:"from,omitempty"`
 	To   *FeedProgress `protobuf:"bytes,3,opt,name=to,proto3" json:"to,omitempty"`
-	// The backlog is gone, so the feed needs a new copy. No other field is set.
+	// The backlog is gone, so the feed needs a new copy. No other field is set, except diverged.
 	Gap bool `protobuf:"varint,4,opt,name=gap,proto3" json:"gap,omitempty"`
 	// Further changes or rows of the copy are ready.
 	More bool `protobuf:"varint,5,opt,name=more,proto3" json:"more,omitempty"`
@@ -648,10 +715,15 @@ type ChangeBatch struct {
 	BacklogBytes uint64 `protobuf:"varint,6,opt,name=backlog_bytes,json=backlogBytes,proto3" json:"backlog_bytes,omitempty"`
 	Oldest       int64  `protobuf:"varint,7,opt,name=oldest,proto3" json:"oldest,omitempty"`
 	// The partition, and the number of partitions.
-	Partition     uint64 `protobuf:"varint,8,opt,name=partition,proto3" json:"partition,omitempty"`
-	Partitions    uint32 `protobuf:"varint,9,opt,name=partitions,proto3" json:"partitions,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Partition  uint64 `protobuf:"varint,8,opt,name=partition,proto3" json:"partition,omitempty"`
+	Partitions uint32 `protobuf:"varint,9,opt,name=partitions,proto3" json:"partitions,omitempty"`
+	// With gap: ReadChanges.checkpoint is not part of this history.
+	Diverged bool `protobuf:"varint,10,opt,name=diverged,proto3" json:"diverged,omitempty"`
+	// The deliverer sets these: the endpoint's checkpoints before and after the batch.
+	PreviousCheckpoint string `protobuf:"bytes,11,opt,name=previous_checkpoint,json=previousCheckpoint,proto3" json:"previous_checkpoint,omitempty"`
+	Checkpoint         string `protobuf:"bytes,12,opt,name=checkpoint,proto3" json:"checkpoint,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *ChangeBatch) Reset() {
@@ -747,19 +819,41 @@ func (x *ChangeBatch) GetPartitions() uint32 {
 	return 0
 }
 
+func (x *ChangeBatch) GetDiverged() bool {
+	if x != nil {
+		return x.Diverged
+	}
+	return false
+}
+
+func (x *ChangeBatch) GetPreviousCheckpoint() string {
+	if x != nil {
+		return x.PreviousCheckpoint
+	}
+	return ""
+}
+
+func (x *ChangeBatch) GetCheckpoint() string {
+	if x != nil {
+		return x.Checkpoint
+	}
+	return ""
+}
+
 var File_ringmaster_feed_proto protoreflect.FileDescriptor
 
 const file_ringmaster_feed_proto_rawDesc = "" +
 	"\n" +
 	"\x15ringmaster_feed.proto\x12\n" +
-	"ringmaster\"\x8b\x01\n" +
+	"ringmaster\"\xa3\x01\n" +
 	"\n" +
 	"FeedUpdate\x12\x18\n" +
 	"\arestart\x18\x01 \x01(\bR\arestart\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x03R\x05epoch\x12\x14\n" +
 	"\x05after\x18\x03 \x01(\x04R\x05after\x12\x12\n" +
 	"\x04kind\x18\x04 \x01(\tR\x04kind\x12#\n" +
-	"\rbacklog_bytes\x18\x05 \x01(\x04R\fbacklogBytes\"\xe5\x01\n" +
+	"\rbacklog_bytes\x18\x05 \x01(\x04R\fbacklogBytes\x12\x16\n" +
+	"\x06remove\x18\x06 \x01(\bR\x06remove\"\xe5\x01\n" +
 	"\vFeedBacklog\x12\x16\n" +
 	"\x06cursor\x18\x01 \x01(\tR\x06cursor\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x14\n" +
@@ -781,25 +875,35 @@ const file_ringmaster_feed_proto_rawDesc = "" +
 	"\x05index\x18\b \x01(\x04R\x05index\x12\x1c\n" +
 	"\tcontinued\x18\t \x01(\bR\tcontinued\x12\x18\n" +
 	"\aversion\x18\n" +
-	" \x01(\tR\aversion\"~\n" +
+	" \x01(\tR\aversion\"\xc4\x01\n" +
 	"\fFeedProgress\x12\x14\n" +
 	"\x05epoch\x18\x01 \x01(\x03R\x05epoch\x12\x14\n" +
 	"\x05after\x18\x02 \x01(\x04R\x05after\x12\x18\n" +
 	"\aversion\x18\x03 \x01(\tR\aversion\x12(\n" +
-	"\x04copy\x18\x04 \x01(\v2\x14.ringmaster.FeedCopyR\x04copy\"}\n" +
+	"\x04copy\x18\x04 \x01(\v2\x14.ringmaster.FeedCopyR\x04copy\x12\x12\n" +
+	"\x04time\x18\x05 \x01(\x03R\x04time\x12\x16\n" +
+	"\x06schema\x18\x06 \x01(\x06R\x06schema\x12\x18\n" +
+	"\aremoved\x18\a \x01(\x04R\aremoved\"}\n" +
 	"\bFeedCopy\x12\x1d\n" +
 	"\n" +
 	"in_buckets\x18\x01 \x01(\bR\tinBuckets\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x16\n" +
 	"\x06bucket\x18\x03 \x01(\tR\x06bucket\x12\x14\n" +
 	"\x05entry\x18\x04 \x01(\fR\x05entry\x12\x12\n" +
-	"\x04rows\x18\x05 \x01(\x04R\x04rows\"\xa5\x01\n" +
+	"\x04rows\x18\x05 \x01(\x04R\x04rows\"\x9f\x02\n" +
 	"\vReadChanges\x12\x16\n" +
 	"\x06cursor\x18\x01 \x01(\tR\x06cursor\x124\n" +
 	"\bprogress\x18\x02 \x01(\v2\x18.ringmaster.FeedProgressR\bprogress\x12\x1b\n" +
 	"\tmax_bytes\x18\x03 \x01(\rR\bmaxBytes\x12\x17\n" +
 	"\await_ms\x18\x04 \x01(\rR\x06waitMs\x12\x12\n" +
-	"\x04peek\x18\x05 \x01(\bR\x04peek\"\xb4\x02\n" +
+	"\x04peek\x18\x05 \x01(\bR\x04peek\x12\x1f\n" +
+	"\vmax_changes\x18\x06 \x01(\rR\n" +
+	"maxChanges\x12\x1d\n" +
+	"\n" +
+	"split_turn\x18\a \x01(\bR\tsplitTurn\x128\n" +
+	"\n" +
+	"checkpoint\x18\b \x01(\v2\x18.ringmaster.FeedProgressR\n" +
+	"checkpoint\"\xa1\x03\n" +
 	"\vChangeBatch\x12,\n" +
 	"\achanges\x18\x01 \x03(\v2\x12.ringmaster.ChangeR\achanges\x12,\n" +
 	"\x04from\x18\x02 \x01(\v2\x18.ringmaster.FeedProgressR\x04from\x12(\n" +
@@ -811,7 +915,13 @@ const file_ringmaster_feed_proto_rawDesc = "" +
 	"\tpartition\x18\b \x01(\x04R\tpartition\x12\x1e\n" +
 	"\n" +
 	"partitions\x18\t \x01(\rR\n" +
-	"partitions*\xdc\x01\n" +
+	"partitions\x12\x1a\n" +
+	"\bdiverged\x18\n" +
+	" \x01(\bR\bdiverged\x12/\n" +
+	"\x13previous_checkpoint\x18\v \x01(\tR\x12previousCheckpoint\x12\x1e\n" +
+	"\n" +
+	"checkpoint\x18\f \x01(\tR\n" +
+	"checkpoint*\xf7\x01\n" +
 	"\n" +
 	"ChangeType\x12!\n" +
 	"\x1dCHANGE_TYPE_STATE_UNSPECIFIED\x10\x00\x12\x15\n" +
@@ -820,7 +930,8 @@ const file_ringmaster_feed_proto_rawDesc = "" +
 	"\x19CHANGE_TYPE_ACTOR_DELETED\x10\x03\x12\x1c\n" +
 	"\x18CHANGE_TYPE_ACTOR_ERASED\x10\x04\x12\x1c\n" +
 	"\x18CHANGE_TYPE_COPY_STARTED\x10\x05\x12\x1a\n" +
-	"\x16CHANGE_TYPE_COPY_ENDED\x10\x06B.Z,github.com/ringmaster/ringmaster/messagesb\x06proto3"
+	"\x16CHANGE_TYPE_COPY_ENDED\x10\x06\x12\x19\n" +
+	"\x15CHANGE_TYPE_HEARTBEAT\x10\aB.Z,github.com/ringmaster/ringmaster/messagesb\x06proto3"
 
 var (
 	file_ringmaster_feed_proto_rawDescOnce sync.Once
@@ -850,14 +961,15 @@ var file_ringmaster_feed_proto_depIdxs = []int32{
 	0, // 0: ringmaster.Change.type:type_name -> ringmaster.ChangeType
 	5, // 1: ringmaster.FeedProgress.copy:type_name -> ringmaster.FeedCopy
 	4, // 2: ringmaster.ReadChanges.progress:type_name -> ringmaster.FeedProgress
-	3, // 3: ringmaster.ChangeBatch.changes:type_name -> ringmaster.Change
-	4, // 4: ringmaster.ChangeBatch.from:type_name -> ringmaster.FeedProgress
-	4, // 5: ringmaster.ChangeBatch.to:type_name -> ringmaster.FeedProgress
-	6, // [6:6] is the sub-list for method output_type
-	6, // [6:6] is the sub-list for method input_type
-	6, // [6:6] is the sub-list for extension type_name
-	6, // [6:6] is the sub-list for extension extendee
-	0, // [0:6] is the sub-list for field type_name
+	4, // 3: ringmaster.ReadChanges.checkpoint:type_name -> ringmaster.FeedProgress
+	3, // 4: ringmaster.ChangeBatch.changes:type_name -> ringmaster.Change
+	4, // 5: ringmaster.ChangeBatch.from:type_name -> ringmaster.FeedProgress
+	4, // 6: ringmaster.ChangeBatch.to:type_name -> ringmaster.FeedProgress
+	7, // [7:7] is the sub-list for method output_type
+	7, // [7:7] is the sub-list for method input_type
+	7, // [7:7] is the sub-list for extension type_name
+	7, // [7:7] is the sub-list for extension extendee
+	0, // [0:7] is the sub-list for field type_name
 }
 
 func init() { file_ringmaster_feed_proto_init() }

@@ -277,8 +277,10 @@ type SubscriptionCursor struct {
 	// Short hashes of the keys that were erased since the last round, which may have read their events.
 	Erased []uint32 `protobuf:"fixed32,130,rep,packed,name=erased,proto3" json:"erased,omitempty"`
 	// A change feed has these instead of a position and queues. failure describes its next batch, if that has failed.
-	Feed          *FeedProgress     `protobuf:"bytes,150,opt,name=feed,proto3" json:"feed,omitempty"`
-	Failure       *UndeliveredEvent `protobuf:"bytes,151,opt,name=failure,proto3" json:"failure,omitempty"`
+	Feed    *FeedProgress     `protobuf:"bytes,150,opt,name=feed,proto3" json:"feed,omitempty"`
+	Failure *UndeliveredEvent `protobuf:"bytes,151,opt,name=failure,proto3" json:"failure,omitempty"`
+	// Why the feed started its newest copy, unless an operator did. Written from level 5 on.
+	GapCause      string `protobuf:"bytes,170,opt,name=gap_cause,json=gapCause,proto3" json:"gap_cause,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -416,6 +418,13 @@ func (x *SubscriptionCursor) GetFailure() *UndeliveredEvent {
 		return x.Failure
 	}
 	return nil
+}
+
+func (x *SubscriptionCursor) GetGapCause() string {
+	if x != nil {
+		return x.GapCause
+	}
+	return ""
 }
 
 // EventQueue describes the undelivered events of one actor, which are in a bucket.
@@ -883,10 +892,13 @@ type DeliveryRound struct {
 	Delivered      uint64         `protobuf:"varint,5,opt,name=delivered,proto3" json:"delivered,omitempty"`
 	Changes        []*QueueChange `protobuf:"bytes,6,rep,name=changes,proto3" json:"changes,omitempty"`
 	// For a change feed: its progress if a batch was delivered, or why it was not. With gap, a new copy starts.
-	Feed          *FeedProgress `protobuf:"bytes,150,opt,name=feed,proto3" json:"feed,omitempty"`
-	Failure       *FeedFailure  `protobuf:"bytes,151,opt,name=failure,proto3" json:"failure,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Feed    *FeedProgress `protobuf:"bytes,150,opt,name=feed,proto3" json:"feed,omitempty"`
+	Failure *FeedFailure  `protobuf:"bytes,151,opt,name=failure,proto3" json:"failure,omitempty"`
+	// From level 5 on: the details of that copy, and whether to remove the delivered changes from the backlog.
+	Copy            *NewCopy `protobuf:"bytes,170,opt,name=copy,proto3" json:"copy,omitempty"`
+	RemoveDelivered bool     `protobuf:"varint,171,opt,name=remove_delivered,json=removeDelivered,proto3" json:"remove_delivered,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *DeliveryRound) Reset() {
@@ -975,6 +987,83 @@ func (x *DeliveryRound) GetFailure() *FeedFailure {
 	return nil
 }
 
+func (x *DeliveryRound) GetCopy() *NewCopy {
+	if x != nil {
+		return x.Copy
+	}
+	return nil
+}
+
+func (x *DeliveryRound) GetRemoveDelivered() bool {
+	if x != nil {
+		return x.RemoveDelivered
+	}
+	return false
+}
+
+// NewCopy describes a copy that a feed starts.
+type NewCopy struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Cause string                 `protobuf:"bytes,1,opt,name=cause,proto3" json:"cause,omitempty"`
+	// See FeedProgress.
+	Schema uint64 `protobuf:"fixed64,2,opt,name=schema,proto3" json:"schema,omitempty"`
+	// An epoch that the endpoint has. The new one must be greater, even if the clock is behind.
+	EndpointEpoch int64 `protobuf:"varint,3,opt,name=endpoint_epoch,json=endpointEpoch,proto3" json:"endpoint_epoch,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *NewCopy) Reset() {
+	*x = NewCopy{}
+	mi := &file_ringmaster_subscription_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *NewCopy) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*NewCopy) ProtoMessage() {}
+
+func (x *NewCopy) ProtoReflect() protoreflect.Message {
+	mi := &file_ringmaster_subscription_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use NewCopy.ProtoReflect.Descriptor instead.
+func (*NewCopy) Descriptor() ([]byte, []int) {
+	return file_ringmaster_subscription_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *NewCopy) GetCause() string {
+	if x != nil {
+		return x.Cause
+	}
+	return ""
+}
+
+func (x *NewCopy) GetSchema() uint64 {
+	if x != nil {
+		return x.Schema
+	}
+	return 0
+}
+
+func (x *NewCopy) GetEndpointEpoch() int64 {
+	if x != nil {
+		return x.EndpointEpoch
+	}
+	return 0
+}
+
 // FeedFailure is a failed attempt to read or to post a batch.
 type FeedFailure struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -989,7 +1078,7 @@ type FeedFailure struct {
 
 func (x *FeedFailure) Reset() {
 	*x = FeedFailure{}
-	mi := &file_ringmaster_subscription_proto_msgTypes[12]
+	mi := &file_ringmaster_subscription_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1001,7 +1090,7 @@ func (x *FeedFailure) String() string {
 func (*FeedFailure) ProtoMessage() {}
 
 func (x *FeedFailure) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_subscription_proto_msgTypes[12]
+	mi := &file_ringmaster_subscription_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1014,7 +1103,7 @@ func (x *FeedFailure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FeedFailure.ProtoReflect.Descriptor instead.
 func (*FeedFailure) Descriptor() ([]byte, []int) {
-	return file_ringmaster_subscription_proto_rawDescGZIP(), []int{12}
+	return file_ringmaster_subscription_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *FeedFailure) GetEvent() *OutboundEvent {
@@ -1057,7 +1146,7 @@ type QueueChange struct {
 
 func (x *QueueChange) Reset() {
 	*x = QueueChange{}
-	mi := &file_ringmaster_subscription_proto_msgTypes[13]
+	mi := &file_ringmaster_subscription_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1069,7 +1158,7 @@ func (x *QueueChange) String() string {
 func (*QueueChange) ProtoMessage() {}
 
 func (x *QueueChange) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_subscription_proto_msgTypes[13]
+	mi := &file_ringmaster_subscription_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1082,7 +1171,7 @@ func (x *QueueChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueueChange.ProtoReflect.Descriptor instead.
 func (*QueueChange) Descriptor() ([]byte, []int) {
-	return file_ringmaster_subscription_proto_rawDescGZIP(), []int{13}
+	return file_ringmaster_subscription_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *QueueChange) GetKey() string {
@@ -1137,7 +1226,7 @@ type UndeliveredEvents struct {
 
 func (x *UndeliveredEvents) Reset() {
 	*x = UndeliveredEvents{}
-	mi := &file_ringmaster_subscription_proto_msgTypes[14]
+	mi := &file_ringmaster_subscription_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1149,7 +1238,7 @@ func (x *UndeliveredEvents) String() string {
 func (*UndeliveredEvents) ProtoMessage() {}
 
 func (x *UndeliveredEvents) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_subscription_proto_msgTypes[14]
+	mi := &file_ringmaster_subscription_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1162,7 +1251,7 @@ func (x *UndeliveredEvents) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndeliveredEvents.ProtoReflect.Descriptor instead.
 func (*UndeliveredEvents) Descriptor() ([]byte, []int) {
-	return file_ringmaster_subscription_proto_rawDescGZIP(), []int{14}
+	return file_ringmaster_subscription_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *UndeliveredEvents) GetEvents() []*UndeliveredEvent {
@@ -1185,7 +1274,7 @@ type UndeliveredEvent struct {
 
 func (x *UndeliveredEvent) Reset() {
 	*x = UndeliveredEvent{}
-	mi := &file_ringmaster_subscription_proto_msgTypes[15]
+	mi := &file_ringmaster_subscription_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1197,7 +1286,7 @@ func (x *UndeliveredEvent) String() string {
 func (*UndeliveredEvent) ProtoMessage() {}
 
 func (x *UndeliveredEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_subscription_proto_msgTypes[15]
+	mi := &file_ringmaster_subscription_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1210,7 +1299,7 @@ func (x *UndeliveredEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UndeliveredEvent.ProtoReflect.Descriptor instead.
 func (*UndeliveredEvent) Descriptor() ([]byte, []int) {
-	return file_ringmaster_subscription_proto_rawDescGZIP(), []int{15}
+	return file_ringmaster_subscription_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *UndeliveredEvent) GetEvent() *OutboundEvent {
@@ -1248,7 +1337,7 @@ type SelectEvents struct {
 
 func (x *SelectEvents) Reset() {
 	*x = SelectEvents{}
-	mi := &file_ringmaster_subscription_proto_msgTypes[16]
+	mi := &file_ringmaster_subscription_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1260,7 +1349,7 @@ func (x *SelectEvents) String() string {
 func (*SelectEvents) ProtoMessage() {}
 
 func (x *SelectEvents) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_subscription_proto_msgTypes[16]
+	mi := &file_ringmaster_subscription_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1273,7 +1362,7 @@ func (x *SelectEvents) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SelectEvents.ProtoReflect.Descriptor instead.
 func (*SelectEvents) Descriptor() ([]byte, []int) {
-	return file_ringmaster_subscription_proto_rawDescGZIP(), []int{16}
+	return file_ringmaster_subscription_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *SelectEvents) GetId() string {
@@ -1314,7 +1403,7 @@ type SelectedEvents struct {
 
 func (x *SelectedEvents) Reset() {
 	*x = SelectedEvents{}
-	mi := &file_ringmaster_subscription_proto_msgTypes[17]
+	mi := &file_ringmaster_subscription_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1326,7 +1415,7 @@ func (x *SelectedEvents) String() string {
 func (*SelectedEvents) ProtoMessage() {}
 
 func (x *SelectedEvents) ProtoReflect() protoreflect.Message {
-	mi := &file_ringmaster_subscription_proto_msgTypes[17]
+	mi := &file_ringmaster_subscription_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1339,7 +1428,7 @@ func (x *SelectedEvents) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SelectedEvents.ProtoReflect.Descriptor instead.
 func (*SelectedEvents) Descriptor() ([]byte, []int) {
-	return file_ringmaster_subscription_proto_rawDescGZIP(), []int{17}
+	return file_ringmaster_subscription_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *SelectedEvents) GetCount() uint64 {
@@ -1375,7 +1464,7 @@ const file_ringmaster_subscription_proto_rawDesc = "" +
 	"\alast_id\x18\x02 \x01(\x04R\x06lastId\x12\x1e\n" +
 	"\n" +
 	"partitions\x18\x03 \x01(\x04R\n" +
-	"partitions\"\xc4\x04\n" +
+	"partitions\"\xe2\x04\n" +
 	"\x12SubscriptionCursor\x12<\n" +
 	"\fsubscription\x18\x01 \x01(\v2\x18.ringmaster.SubscriptionR\fsubscription\x12/\n" +
 	"\x05after\x18\x02 \x01(\v2\x19.ringmaster.EventPositionR\x05after\x12(\n" +
@@ -1393,7 +1482,8 @@ const file_ringmaster_subscription_proto_rawDesc = "" +
 	"\blast_gap\x18\f \x01(\x03R\alastGap\x12\x17\n" +
 	"\x06erased\x18\x82\x01 \x03(\aR\x06erased\x12-\n" +
 	"\x04feed\x18\x96\x01 \x01(\v2\x18.ringmaster.FeedProgressR\x04feed\x127\n" +
-	"\afailure\x18\x97\x01 \x01(\v2\x1c.ringmaster.UndeliveredEventR\afailure\"\xa8\x01\n" +
+	"\afailure\x18\x97\x01 \x01(\v2\x1c.ringmaster.UndeliveredEventR\afailure\x12\x1c\n" +
+	"\tgap_cause\x18\xaa\x01 \x01(\tR\bgapCause\"\xa8\x01\n" +
 	"\n" +
 	"EventQueue\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x16\n" +
@@ -1426,7 +1516,7 @@ const file_ringmaster_subscription_proto_rawDesc = "" +
 	"\tDueEvents\x126\n" +
 	"\x06cursor\x18\x01 \x01(\v2\x1e.ringmaster.SubscriptionCursorR\x06cursor\x121\n" +
 	"\x06events\x18\x02 \x03(\v2\x19.ringmaster.OutboundEventR\x06events\x12\x12\n" +
-	"\x04wait\x18\x03 \x01(\x03R\x04wait\"\xc5\x02\n" +
+	"\x04wait\x18\x03 \x01(\x03R\x04wait\"\x9b\x03\n" +
 	"\rDeliveryRound\x12'\n" +
 	"\x0fsubscription_id\x18\x01 \x01(\x04R\x0esubscriptionId\x12\x14\n" +
 	"\x05round\x18\x02 \x01(\x04R\x05round\x12/\n" +
@@ -1435,7 +1525,13 @@ const file_ringmaster_subscription_proto_rawDesc = "" +
 	"\tdelivered\x18\x05 \x01(\x04R\tdelivered\x121\n" +
 	"\achanges\x18\x06 \x03(\v2\x17.ringmaster.QueueChangeR\achanges\x12-\n" +
 	"\x04feed\x18\x96\x01 \x01(\v2\x18.ringmaster.FeedProgressR\x04feed\x122\n" +
-	"\afailure\x18\x97\x01 \x01(\v2\x17.ringmaster.FeedFailureR\afailure\"u\n" +
+	"\afailure\x18\x97\x01 \x01(\v2\x17.ringmaster.FeedFailureR\afailure\x12(\n" +
+	"\x04copy\x18\xaa\x01 \x01(\v2\x13.ringmaster.NewCopyR\x04copy\x12*\n" +
+	"\x10remove_delivered\x18\xab\x01 \x01(\bR\x0fremoveDelivered\"^\n" +
+	"\aNewCopy\x12\x14\n" +
+	"\x05cause\x18\x01 \x01(\tR\x05cause\x12\x16\n" +
+	"\x06schema\x18\x02 \x01(\x06R\x06schema\x12%\n" +
+	"\x0eendpoint_epoch\x18\x03 \x01(\x03R\rendpointEpoch\"u\n" +
 	"\vFeedFailure\x12/\n" +
 	"\x05event\x18\x01 \x01(\v2\x19.ringmaster.OutboundEventR\x05event\x12\x14\n" +
 	"\x05error\x18\x02 \x01(\tR\x05error\x12\x1f\n" +
@@ -1475,7 +1571,7 @@ func file_ringmaster_subscription_proto_rawDescGZIP() []byte {
 	return file_ringmaster_subscription_proto_rawDescData
 }
 
-var file_ringmaster_subscription_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
+var file_ringmaster_subscription_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
 var file_ringmaster_subscription_proto_goTypes = []any{
 	(*Subscription)(nil),        // 0: ringmaster.Subscription
 	(*SubscriptionState)(nil),   // 1: ringmaster.SubscriptionState
@@ -1489,48 +1585,50 @@ var file_ringmaster_subscription_proto_goTypes = []any{
 	(*LoadDueEvents)(nil),       // 9: ringmaster.LoadDueEvents
 	(*DueEvents)(nil),           // 10: ringmaster.DueEvents
 	(*DeliveryRound)(nil),       // 11: ringmaster.DeliveryRound
-	(*FeedFailure)(nil),         // 12: ringmaster.FeedFailure
-	(*QueueChange)(nil),         // 13: ringmaster.QueueChange
-	(*UndeliveredEvents)(nil),   // 14: ringmaster.UndeliveredEvents
-	(*UndeliveredEvent)(nil),    // 15: ringmaster.UndeliveredEvent
-	(*SelectEvents)(nil),        // 16: ringmaster.SelectEvents
-	(*SelectedEvents)(nil),      // 17: ringmaster.SelectedEvents
-	(*EventPosition)(nil),       // 18: ringmaster.EventPosition
-	(*FeedProgress)(nil),        // 19: ringmaster.FeedProgress
-	(*EventRow)(nil),            // 20: ringmaster.EventRow
-	(*ChangeBatch)(nil),         // 21: ringmaster.ChangeBatch
+	(*NewCopy)(nil),             // 12: ringmaster.NewCopy
+	(*FeedFailure)(nil),         // 13: ringmaster.FeedFailure
+	(*QueueChange)(nil),         // 14: ringmaster.QueueChange
+	(*UndeliveredEvents)(nil),   // 15: ringmaster.UndeliveredEvents
+	(*UndeliveredEvent)(nil),    // 16: ringmaster.UndeliveredEvent
+	(*SelectEvents)(nil),        // 17: ringmaster.SelectEvents
+	(*SelectedEvents)(nil),      // 18: ringmaster.SelectedEvents
+	(*EventPosition)(nil),       // 19: ringmaster.EventPosition
+	(*FeedProgress)(nil),        // 20: ringmaster.FeedProgress
+	(*EventRow)(nil),            // 21: ringmaster.EventRow
+	(*ChangeBatch)(nil),         // 22: ringmaster.ChangeBatch
 }
 var file_ringmaster_subscription_proto_depIdxs = []int32{
 	2,  // 0: ringmaster.SubscriptionState.catalog:type_name -> ringmaster.SubscriptionCatalog
 	3,  // 1: ringmaster.SubscriptionState.cursor:type_name -> ringmaster.SubscriptionCursor
 	0,  // 2: ringmaster.SubscriptionCatalog.subscriptions:type_name -> ringmaster.Subscription
 	0,  // 3: ringmaster.SubscriptionCursor.subscription:type_name -> ringmaster.Subscription
-	18, // 4: ringmaster.SubscriptionCursor.after:type_name -> ringmaster.EventPosition
+	19, // 4: ringmaster.SubscriptionCursor.after:type_name -> ringmaster.EventPosition
 	4,  // 5: ringmaster.SubscriptionCursor.queues:type_name -> ringmaster.EventQueue
-	19, // 6: ringmaster.SubscriptionCursor.feed:type_name -> ringmaster.FeedProgress
-	15, // 7: ringmaster.SubscriptionCursor.failure:type_name -> ringmaster.UndeliveredEvent
-	20, // 8: ringmaster.OutboundEvent.event:type_name -> ringmaster.EventRow
-	21, // 9: ringmaster.OutboundEvent.batch:type_name -> ringmaster.ChangeBatch
+	20, // 6: ringmaster.SubscriptionCursor.feed:type_name -> ringmaster.FeedProgress
+	16, // 7: ringmaster.SubscriptionCursor.failure:type_name -> ringmaster.UndeliveredEvent
+	21, // 8: ringmaster.OutboundEvent.event:type_name -> ringmaster.EventRow
+	22, // 9: ringmaster.OutboundEvent.batch:type_name -> ringmaster.ChangeBatch
 	0,  // 10: ringmaster.CreateSubscription.subscription:type_name -> ringmaster.Subscription
-	18, // 11: ringmaster.CreateSubscription.starts:type_name -> ringmaster.EventPosition
+	19, // 11: ringmaster.CreateSubscription.starts:type_name -> ringmaster.EventPosition
 	0,  // 12: ringmaster.ConfigureCursor.subscription:type_name -> ringmaster.Subscription
-	18, // 13: ringmaster.ConfigureCursor.start:type_name -> ringmaster.EventPosition
+	19, // 13: ringmaster.ConfigureCursor.start:type_name -> ringmaster.EventPosition
 	3,  // 14: ringmaster.DueEvents.cursor:type_name -> ringmaster.SubscriptionCursor
 	5,  // 15: ringmaster.DueEvents.events:type_name -> ringmaster.OutboundEvent
-	18, // 16: ringmaster.DeliveryRound.after:type_name -> ringmaster.EventPosition
-	13, // 17: ringmaster.DeliveryRound.changes:type_name -> ringmaster.QueueChange
-	19, // 18: ringmaster.DeliveryRound.feed:type_name -> ringmaster.FeedProgress
-	12, // 19: ringmaster.DeliveryRound.failure:type_name -> ringmaster.FeedFailure
-	5,  // 20: ringmaster.FeedFailure.event:type_name -> ringmaster.OutboundEvent
-	5,  // 21: ringmaster.QueueChange.added:type_name -> ringmaster.OutboundEvent
-	15, // 22: ringmaster.UndeliveredEvents.events:type_name -> ringmaster.UndeliveredEvent
-	5,  // 23: ringmaster.UndeliveredEvent.event:type_name -> ringmaster.OutboundEvent
-	4,  // 24: ringmaster.UndeliveredEvent.queue:type_name -> ringmaster.EventQueue
-	25, // [25:25] is the sub-list for method output_type
-	25, // [25:25] is the sub-list for method input_type
-	25, // [25:25] is the sub-list for extension type_name
-	25, // [25:25] is the sub-list for extension extendee
-	0,  // [0:25] is the sub-list for field type_name
+	19, // 16: ringmaster.DeliveryRound.after:type_name -> ringmaster.EventPosition
+	14, // 17: ringmaster.DeliveryRound.changes:type_name -> ringmaster.QueueChange
+	20, // 18: ringmaster.DeliveryRound.feed:type_name -> ringmaster.FeedProgress
+	13, // 19: ringmaster.DeliveryRound.failure:type_name -> ringmaster.FeedFailure
+	12, // 20: ringmaster.DeliveryRound.copy:type_name -> ringmaster.NewCopy
+	5,  // 21: ringmaster.FeedFailure.event:type_name -> ringmaster.OutboundEvent
+	5,  // 22: ringmaster.QueueChange.added:type_name -> ringmaster.OutboundEvent
+	16, // 23: ringmaster.UndeliveredEvents.events:type_name -> ringmaster.UndeliveredEvent
+	5,  // 24: ringmaster.UndeliveredEvent.event:type_name -> ringmaster.OutboundEvent
+	4,  // 25: ringmaster.UndeliveredEvent.queue:type_name -> ringmaster.EventQueue
+	26, // [26:26] is the sub-list for method output_type
+	26, // [26:26] is the sub-list for method input_type
+	26, // [26:26] is the sub-list for extension type_name
+	26, // [26:26] is the sub-list for extension extendee
+	0,  // [0:26] is the sub-list for field type_name
 }
 
 func init() { file_ringmaster_subscription_proto_init() }
@@ -1548,7 +1646,7 @@ func file_ringmaster_subscription_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ringmaster_subscription_proto_rawDesc), len(file_ringmaster_subscription_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   18,
+			NumMessages:   19,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
