@@ -24,7 +24,8 @@ const (
 	// changeOverhead is about the size of a change's row besides its names and value. Offsets depend on it, so it
 	// must never change.
 	changeOverhead = 64
-	// removedAtOnce bytes of delivered changes are removed together, because range deletions are expensive.
+	// removedAtOnce bytes of delivered changes are removed together, because range deletions are expensive. The
+	// deliverer removes fewer after some time.
 	removedAtOnce = 256 << 10
 )
 
@@ -44,7 +45,7 @@ func (c *changes) updateFeed(cursor string, u *messages.FeedUpdate, time int64, 
 	case b != nil && b.GetEpoch() == u.GetEpoch():
 		// After a recovery, a former master can report changes that this log has lost.
 		b.Delivered = min(u.GetAfter(), b.GetNewest())
-		if b.GetDelivered()-b.GetRemoved() >= removedAtOnce || b.GetErasure() > b.GetRemoved() {
+		if u.GetRemove() || b.GetDelivered()-b.GetRemoved() >= removedAtOnce || b.GetErasure() > b.GetRemoved() {
 			c.removeChanges(b, b.GetDelivered(), time, index)
 		}
 	}

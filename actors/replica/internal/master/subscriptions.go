@@ -27,8 +27,8 @@ func recordSubscription(env *shared.Env, t *messages.Turn, before, after []byte)
 	// Replicas need not decode the state, which may be damaged on some of them.
 	if was := cursorIn(before).GetFeed(); was.GetEpoch() != feed.GetEpoch() {
 		t.Feed = &messages.FeedUpdate{Restart: true, Epoch: feed.GetEpoch(), Kind: s.GetKind(), BacklogBytes: s.GetBacklogBytes()}
-	} else if was.GetAfter() != feed.GetAfter() {
-		t.Feed = &messages.FeedUpdate{Epoch: feed.GetEpoch(), After: feed.GetAfter()}
+	} else if remove := was.GetRemoved() != feed.GetRemoved(); remove || was.GetAfter() != feed.GetAfter() {
+		t.Feed = &messages.FeedUpdate{Epoch: feed.GetEpoch(), After: feed.GetAfter(), Remove: remove}
 	}
 	// A feed delivers an erasure like any change. Many erasures would interrupt each of its reads.
 	quiet := t.GetMethod() == commitRound || t.GetMethod() == forgetMethod && s.GetChanges()

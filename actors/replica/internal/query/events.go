@@ -76,6 +76,10 @@ func (l *eventLog) read(pt *apply.Partition, ask *messages.WatchEvents, onMaster
 	case !errors.Is(err, rows.ErrStop):
 		return nil, fmt.Errorf("partition %d: read events: %w", pt.Number, err)
 	}
+	// A subscription's cursor went back with the log, but its endpoint did not. It gets a gap where the lost entries were.
+	if end := l.state.Base.GetRecoveredIndex(); ask.GetCountPassed() && end > 0 && ask.GetAfter().GetIndex() <= end && end < a.at.Index {
+		a.list.Gap = true
+	}
 	a.list.Next = a.at.Message()
 	return l.withLogTimes(pt, a.list), nil
 }

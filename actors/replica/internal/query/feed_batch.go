@@ -2,6 +2,7 @@ package query
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 
@@ -21,6 +22,7 @@ type feedBatch struct {
 	*messages.ChangeBatch
 	env    *shared.Env
 	pt     *apply.Partition
+	ask    *messages.ReadChanges
 	kind   string
 	budget *shared.Budget
 	// bytes is the size so far, and limit the size that the read has asked for.
@@ -34,8 +36,11 @@ func readBatch(
 	if backlog == nil {
 		return &messages.ChangeBatch{Gap: true}, nil
 	}
+	if gap, err := checkEndpoint(pt, backlog, ask); gap != nil || err != nil {
+		return gap, err
+	}
 	from := ask.GetProgress()
-	b := &feedBatch{env: env, pt: pt, kind: backlog.GetKind(), budget: budget}
+	b := &feedBatch{env: env, pt: pt, ask: ask, kind: backlog.GetKind(), budget: budget}
 	b.limit = min(int(ask.GetMaxBytes()), env.Cfg.Limits.AnswerBytes)
 	b.ChangeBatch = &messages.ChangeBatch{
 		From: from, To: proto.CloneOf(from), BacklogBytes: backlog.GetNewest() - min(from.GetAfter(), backlog.GetNewest()),
@@ -52,6 +57,9 @@ func readBatch(
 			return rows.ErrStop
 		}
 		b.To.After = offset
+		if env.WritesLevel5() {
+			b.To.Time = c.GetTime()
+		}
 		b.add(c, 0)
 		return nil
 	})
@@ -69,6 +77,41 @@ func readBatch(
 	return b.ChangeBatch, nil
 }
 
+// checkEndpoint returns a gap unless the backlog continues the checkpoint that the endpoint has reported. After a lost
+// response, that is one of the undelivered changes.
+func checkEndpoint(pt *apply.Partition, backlog *messages.FeedBacklog, ask *messages.ReadChanges) (*messages.ChangeBatch, error) {
+	at, stored := ask.GetProgress(), ask.GetCheckpoint()
+	gap := &messages.ChangeBatch{Gap: true}
+	behind := cmp.Or(cmp.Compare(stored.GetEpoch(), at.GetEpoch()), cmp.Compare(stored.GetAfter(), at.GetAfter())) < 0
+	switch {
+	case stored == nil, behind && at.GetVersion() == "":
+		return nil, nil
+	case behind:
+		return gap, nil
+	case stored.GetEpoch() != at.GetEpoch() || stored.GetAfter() == at.GetAfter():
+		gap.Diverged = true
+		return gap, nil
+	}
+	var found *messages.Change
+	err := pt.ScanChanges(backlog, stored.GetAfter()-1, func(offset uint64, c *messages.Change) error {
+		if offset == stored.GetAfter() {
+			found = c
+		}
+		return rows.ErrStop
+	})
+	switch {
+	case pt.Unrepaired(err):
+		return gap, nil
+	case err != nil && !errors.Is(err, rows.ErrStop):
+		return nil, fmt.Errorf("partition %d: read the changes of %s: %w", pt.Number, backlog.GetKind(), err)
+	case found != nil && found.GetTime() == stored.GetTime():
+		return nil, nil
+	}
+	mayBeErased := found == nil && stored.GetAfter() < backlog.GetErasure()
+	gap.Diverged = !mayBeErased
+	return gap, nil
+}
+
 func sizeOf(c *messages.Change) int {
 	return len(c.GetKey()) + len(c.GetEntry()) + len(c.GetValue()) + eventOverhead
 }
@@ -77,7 +120,15 @@ func sizeOf(c *messages.Change) int {
 // Limits.AnswerBytes.
 func (b *feedBatch) fits(c *messages.Change) bool {
 	n, size := len(b.Changes), b.bytes+sizeOf(c)
-	return n == 0 || size <= b.limit || b.Changes[n-1].GetContinued() && size <= b.env.Cfg.Limits.AnswerBytes
+	if n == 0 {
+		return true
+	}
+	inTurn := b.Changes[n-1].GetContinued() && size <= b.env.Cfg.Limits.AnswerBytes
+	full := b.ask.GetMaxChanges() > 0 && n >= int(b.ask.GetMaxChanges())
+	if b.ask.GetSplitTurn() {
+		return inTurn && !full
+	}
+	return inTurn || size <= b.limit && !full
 }
 
 // add appends a change, or the row with a number in the copy.
@@ -109,7 +160,11 @@ func (b *feedBatch) copyRows() error {
 	if err := b.scanEntries(at, take); err != nil {
 		return err
 	}
-	b.add(&messages.Change{Type: messages.ChangeType_CHANGE_TYPE_COPY_ENDED, Time: now}, at.GetRows()+1)
+	end := &messages.Change{Type: messages.ChangeType_CHANGE_TYPE_COPY_ENDED, Time: now}
+	if !b.fits(end) {
+		return rows.ErrStop
+	}
+	b.add(end, at.GetRows()+1)
 	b.To.Copy = nil
 	return nil
 }
