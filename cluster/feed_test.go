@@ -32,35 +32,59 @@ type feedInbox struct {
 	// status is the status of a failure; 0: requests succeed.
 	status atomic.Int32
 
-	mu     sync.Mutex
-	newest map[uint64]string
+	// refuse, if set before the feed exists, returns the status of a batch's failure, or 0.
+	refuse func([]*webhook.Event) int
+	// loseResponse fails the next request that stores a change.
+	loseResponse atomic.Bool
+
+	mu                  sync.Mutex
+	newest, checkpoints map[uint64]string
 	// lines describes the changes that await has not taken yet, without repeats.
 	lines []string
 }
 
 func newFeedInbox(t *testing.T) *feedInbox {
-	in := &feedInbox{t: t, secret: webhook.NewSecret(), newest: map[uint64]string{}}
+	in := &feedInbox{t: t, secret: webhook.NewSecret(), newest: map[uint64]string{}, checkpoints: map[uint64]string{}}
 	in.Server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		events, err := webhook.ReceiveBatch(r, in.secret)
 		if status := in.status.Load(); status != 0 || err != nil {
 			w.WriteHeader(max(int(status), http.StatusBadRequest))
 			return
 		}
-		in.mu.Lock()
-		defer in.mu.Unlock()
-		for _, e := range events {
-			var c webhook.Change
-			if err := json.Unmarshal(e.Data, &c); err != nil || c.Previous > in.newest[c.Partition] {
-				t.Errorf("got %s after %s: %v", e.Data, in.newest[c.Partition], err)
-			}
-			if c.Version > in.newest[c.Partition] {
-				in.newest[c.Partition] = c.Version
-				in.lines = append(in.lines, strings.TrimSpace(strings.TrimPrefix(e.Type, "ringmaster.")+" "+e.Subject))
-			}
+		if in.refuse != nil && in.refuse(events) != 0 {
+			w.Header().Set(webhook.ErrorHeader, "not wanted")
+			w.WriteHeader(in.refuse(events))
+			return
 		}
+		in.store(w, events)
 	}))
 	t.Cleanup(in.Close)
 	return in
+}
+
+func (in *feedInbox) store(w http.ResponseWriter, events []*webhook.Event) {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	for _, e := range events {
+		var c webhook.Change
+		err := json.Unmarshal(e.Data, &c)
+		if stored := in.checkpoints[c.Partition]; stored != "" && c.PreviousCheckpoint != "" && c.PreviousCheckpoint != stored {
+			w.Header().Set(webhook.CheckpointHeader, stored)
+			w.WriteHeader(http.StatusPreconditionFailed)
+			return
+		}
+		if err != nil || c.Previous > in.newest[c.Partition] {
+			in.t.Errorf("got %s after %s: %v", e.Data, in.newest[c.Partition], err)
+		}
+		if c.Version <= in.newest[c.Partition] {
+			continue
+		}
+		in.newest[c.Partition], in.checkpoints[c.Partition] = c.Version, c.Checkpoint
+		in.lines = append(in.lines, strings.TrimSpace(strings.TrimPrefix(e.Type, "ringmaster.")+" "+e.Subject))
+		if in.loseResponse.Swap(false) {
+			w.WriteHeader(http.StatusBadGateway)
+		}
+	}
 }
 
 func (in *feedInbox) creation(kind string) string {
@@ -196,6 +220,9 @@ func TestFeedCopiesAfterRecovery(t *testing.T) {
 	s := subscriber{startLocal(t, 3, cfg), t}
 	s.request(http.MethodPost, createChat, in.creation("room"), http.StatusOK)
 	in.await("copy.started", "copy.ended")
+	events := newInbox(t)
+	s.request(http.MethodPost, delivery.Path+"/create?name=events",
+		fmt.Sprintf(`{"kind":"room","url":"%s/","secret":%q}`, events.URL, events.secret.Text()), http.StatusOK)
 	v := &vault{t: t}
 	v.until("every copy has all", func() string { return lagging(s.Local, t) })
 	if err := s.Kill("n2", "n3"); err != nil {
@@ -214,4 +241,9 @@ func TestFeedCopiesAfterRecovery(t *testing.T) {
 		return fmt.Sprint("no complete plan, or ", err)
 	})
 	in.await("copy.started", "copy.ended")
+	waitFor(t, "a gap event", func() bool {
+		events.mu.Lock()
+		defer events.mu.Unlock()
+		return events.gaps > 0
+	})
 }

@@ -41,8 +41,8 @@ func onConfigure(tx turn, m *messages.ConfigureCursor) (*emptypb.Empty, error) {
 			// the restored log.
 			c.After, c.StartClusterId = nil, ""
 		}
-		if m.GetStart() != nil {
-			// The cursor has outlived a lost catalog, and now belongs to a new subscription.
+		if m.GetStart() != nil || s.GetId() != c.GetSubscription().GetId() {
+			// The cursor has outlived a lost catalog or missed its deletion, and now belongs to a new subscription.
 			c.Feed, c.Failure = nil, nil
 		}
 		c.Subscription = s

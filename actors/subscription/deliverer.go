@@ -75,6 +75,7 @@ func (d *Deliverer) Wake(key string) {
 		w.round.interrupt()
 		return
 	}
+	w.feed.endpoint.term = 0 // it may be another endpoint now
 	if !w.feed.busy {
 		w.load()
 	}
@@ -93,6 +94,11 @@ func (d *Deliverer) Cursors(visit func(*messages.SubscriptionCursor)) {
 func (d *Deliverer) allPaused() bool {
 	env, ok := d.env.(tableSource)
 	return ok && protocol.IsPaused(env.Table(), protocol.PauseSubscriptions)
+}
+
+func (d *Deliverer) usesLevel5() bool {
+	env, ok := d.env.(tableSource)
+	return ok && ring.Allows(env.Table(), ring.Level5)
 }
 
 // worker runs the rounds of one cursor, until it is deleted or has another master.
@@ -136,6 +142,8 @@ func (w *worker) load() {
 		switch {
 		case w.cursor == nil:
 			delete(w.workers, w.key)
+		case w.removalDue():
+			w.removeDelivered()
 		case w.cursor.GetSubscription().GetClusterId() != w.env.Route().GetClusterId():
 			w.after(idleWait, w.load) // paused
 		case w.allPaused():

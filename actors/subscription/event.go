@@ -9,8 +9,8 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// GapType is the type of the event which reports that events expired before their delivery. It
-// has no key and no payload.
+// GapType is the type of the event which reports that events expired before their delivery, or
+// that a recovery may have lost some. It has no key and no payload.
 const GapType = "ringmaster.gap"
 
 // outbound gives an event its ID. The time is part of it, because a restored or recovered

@@ -15,7 +15,8 @@ import (
 //
 // The sequence starts with a copy of the existing rows, between two markers and mixed with the changes that happen
 // meanwhile. Whenever changes are missing, the cursor starts a new epoch with a new copy: if the backlog has
-// overflowed, after a restore or a recovery, and if the endpoint or an operator asks for it.
+// overflowed, after a restore or a recovery, and if the endpoint or an operator asks for it. It also does so if the
+// endpoint's rows are from another history, or have the field names of another release.
 //
 // Changes are the same whichever master reads them, but copied rows are not. An endpoint ignores a former master's
 // rows if it has newer changes from the successor, and yet responds with success. That round must not count. So
@@ -30,8 +31,12 @@ const (
 	// batchPause times the number of partitions, and at most for batchPauseMax.
 	batchPause    = 4 * time.Millisecond
 	batchPauseMax = time.Second
-	// batchType stands for the type of a failing batch.
-	batchType = "(batch)"
+	// These stand for the type of a failing batch. copyType has rows of a copy.
+	batchType     = "(batch)"
+	copyType      = "(copy)"
+	heartbeatType = "(heartbeat)"
+	// removeEvery is the interval at which delivered changes leave the backlog, however few they are.
+	removeEvery = time.Minute
 )
 
 // feedWorker is what a worker needs for a change feed.
@@ -43,6 +48,35 @@ type feedWorker struct {
 	// behind is set if the newest batch was full. Otherwise, the next one is read at readAt.
 	behind bool
 	readAt time.Duration
+	// removeAt is the earliest time for the next removal of delivered changes.
+	removeAt time.Duration
+	limit    batchLimit
+	endpoint endpointCheck
+}
+
+// schemaSource is an Environment that converts values to JSON.
+type schemaSource interface {
+	// Schema returns a hash of the names and types in a kind's JSON; 0 if the node lacks the kind.
+	Schema(kind string) uint64
+}
+
+// schema returns the value for FeedProgress.schema.
+func (w *worker) schema() uint64 {
+	if env, ok := w.env.(schemaSource); ok && w.usesLevel5() {
+		return env.Schema(w.cursor.GetSubscription().GetKind())
+	}
+	return 0
+}
+
+// removalDue reports whether it is time to remove the delivered changes of a feed.
+func (w *worker) removalDue() bool {
+	at := w.cursor.GetFeed()
+	return at.GetRemoved() < at.GetAfter() && w.env.Steady() >= w.feed.removeAt && w.usesLevel5()
+}
+
+func (w *worker) removeDelivered() {
+	w.feed.removeAt = w.env.Steady() + removeEvery
+	w.commitFeed(&messages.DeliveryRound{RemoveDelivered: true})
 }
 
 // readChanges starts a round, unless a failed batch or the pause after a batch makes it wait.
@@ -51,12 +85,21 @@ func (w *worker) readChanges(retryIn time.Duration) {
 		w.after(min(retryIn, idleWait)+time.Millisecond, w.load)
 		return
 	}
+	if schema, copied := w.schema(), w.cursor.GetFeed().GetSchema(); schema != 0 && schema != copied {
+		cause := "a release changed the kind's fields"
+		if copied == 0 {
+			cause = "the endpoint may have had the fields of an earlier release"
+		}
+		w.copyAgain(cause)
+		return
+	}
 	ask := &messages.ReadChanges{
 		Cursor: w.key, Progress: w.cursor.GetFeed(), MaxBytes: min(readBytes/max(w.env.Route().GetPartitionCount(), 1), batchBytesMax),
+		MaxChanges: uint32(w.feed.limit.changes), SplitTurn: w.feed.limit.splitTurn, Checkpoint: w.reportedCheckpoint(),
 	}
-	if !w.feed.behind {
+	if !w.feed.behind && !w.mustCheckEndpoint() {
 		ask.WaitMs = uint32(idleWait.Milliseconds())
-	} else if w.largeBatches() < largeBatchesMax {
+	} else if w.feed.behind && w.largeBatches() < largeBatchesMax {
 		ask.MaxBytes, w.feed.large = batchBytesMax, true
 	}
 	batch := &messages.ChangeBatch{}
@@ -75,13 +118,16 @@ func (d *Deliverer) largeBatches() (n int) {
 
 func (w *worker) startBatch(batch *messages.ChangeBatch) {
 	w.feed.behind = batch.GetMore()
+	if len(batch.GetChanges()) == 0 && w.heartbeatDue() {
+		batch.Changes = []*messages.Change{{Type: messages.ChangeType_CHANGE_TYPE_HEARTBEAT, Version: batch.GetFrom().GetVersion()}}
+	}
 	switch {
+	case batch.GetDiverged():
+		w.replaceOtherHistory()
+	case batch.GetGap() && w.reportedCheckpoint() != nil:
+		w.copyAgain("the backlog did not continue the endpoint's checkpoint")
 	case batch.GetGap():
-		if w.cursor.GetFeed() != nil {
-			w.logger.Warn("a change feed has lost its backlog; starting a new copy",
-				"subscription", w.cursor.GetSubscription().GetName(), "partition", w.partition)
-		}
-		w.commitFeed(&messages.DeliveryRound{Gap: true})
+		w.copyAgain("the backlog was lost to an overflow, damage, a restore or a recovery")
 	case len(batch.GetChanges()) == 0:
 		w.load()
 	case w.cursor.GetFeed().GetCopy() != nil && w.feed.claimed != w.term:
@@ -108,16 +154,53 @@ func (w *worker) postBatch(t *throttle, batch *messages.ChangeBatch) {
 	}
 	to, e := w.cursor.GetSubscription(), w.batchEvent(batch)
 	e.Batch = batch
+	w.setCheckpoints(batch)
 	t.post(to, e, func() {}, func(err error) {
 		if endpointError(err).Gone {
 			w.pauseGone(to)
 		}
-		if err != nil {
+		switch {
+		case err == nil:
+			w.batchDelivered(batch)
+		case w.noteCheckpoint(err), errors.Is(err, protocol.ErrBatchTooLarge) && w.feed.limit.halve(batch.GetChanges()):
+			w.load()
+		default:
 			w.failBatch(batch, err)
-			return
 		}
-		w.commitFeed(&messages.DeliveryRound{Feed: batch.GetTo(), Delivered: countChanges(batch)})
 	})
+}
+
+func (w *worker) batchDelivered(batch *messages.ChangeBatch) {
+	w.endpointConfirmed()
+	if isHeartbeat(batch) && w.cursor.GetFailure() == nil {
+		w.load()
+		return
+	}
+	w.feed.limit.grow(batch.GetChanges())
+	batch.To.Schema = w.schema() // it differs if this node lacks the kind, and has posted no JSON
+	w.commitFeed(&messages.DeliveryRound{Feed: batch.GetTo(), Delivered: countChanges(batch)})
+}
+
+// copyAgain starts a new copy, unless that would overwrite what another sender keeps at the endpoint.
+func (w *worker) copyAgain(cause string) {
+	if w.cursor.GetFailure().GetEvent().GetEvent().GetType() == protocol.FeedConflict {
+		w.stopForConflict()
+		return
+	}
+	if w.cursor.GetFeed() != nil {
+		w.logger.Warn("a change feed starts a new copy",
+			"subscription", w.cursor.GetSubscription().GetName(), "partition", w.partition, "cause", cause)
+	}
+	w.commitFeed(w.copyRound(cause))
+}
+
+// copyRound returns the result of a round that starts a new copy.
+func (w *worker) copyRound(cause string) *messages.DeliveryRound {
+	round := &messages.DeliveryRound{Gap: true}
+	if w.usesLevel5() {
+		round.Copy = &messages.NewCopy{Cause: cause, Schema: w.schema(), EndpointEpoch: w.reportedCheckpoint().GetEpoch()}
+	}
+	return round
 }
 
 // countChanges leaves out the markers.
@@ -130,20 +213,45 @@ func countChanges(batch *messages.ChangeBatch) (n uint64) {
 	return n
 }
 
-// batchEvent describes a batch by its first change. It has no key, because a cursor may store it. A batch that could
-// not be read is nil.
+// batchEvent describes a batch by its first change, without its key. A batch that could not be read is nil.
 func (w *worker) batchEvent(batch *messages.ChangeBatch) *messages.OutboundEvent {
 	row, version := &messages.EventRow{Kind: w.cursor.GetSubscription().GetKind(), Type: batchType}, "unread"
 	if changes := batch.GetChanges(); len(changes) > 0 {
 		row.Time, version = changes[0].GetTime(), changes[0].GetVersion()
 	}
+	if isHeartbeat(batch) {
+		row.Type = heartbeatType
+	} else if copyAdvanced(batch.GetFrom(), batch.GetTo()) {
+		row.Type = copyType
+	}
 	return &messages.OutboundEvent{Id: fmt.Sprintf("%d-%s", w.partition, version), Event: row}
 }
 
 func (w *worker) failBatch(batch *messages.ChangeBatch, err error) {
-	w.commitFeed(&messages.DeliveryRound{Gap: errors.Is(err, protocol.ErrCopyWanted), Failure: &messages.FeedFailure{
-		Event: w.batchEvent(batch), Error: actors.ErrorText(err.Error(), errorBytesMax), RetryAfter: int64(endpointError(err).RetryAfter),
-	}})
+	round, e := &messages.DeliveryRound{}, w.batchEvent(batch)
+	if errors.Is(err, protocol.ErrCopyWanted) {
+		round = w.copyRound("the endpoint asked for it")
+	} else if w.cursor.GetFailure() != nil && len(batch.GetChanges()) > 0 {
+		w.feed.limit.isolate()
+		if w.usesLevel5() { // older programs would keep the key after an erasure
+			e.Event.Key = onlyKey(batch.GetChanges())
+		}
+	}
+	round.Failure = &messages.FeedFailure{
+		Event: e, Error: actors.ErrorText(err.Error(), errorBytesMax), RetryAfter: int64(endpointError(err).RetryAfter),
+	}
+	w.commitFeed(round)
+}
+
+// onlyKey returns the key that all changes have; "" if there is none, or if it is erased.
+func onlyKey(changes []*messages.Change) string {
+	key := changes[0].GetKey()
+	for _, c := range changes {
+		if c.GetKey() != key || c.GetType() == messages.ChangeType_CHANGE_TYPE_ACTOR_ERASED {
+			return ""
+		}
+	}
+	return key
 }
 
 func (w *worker) commitFeed(result *messages.DeliveryRound) {

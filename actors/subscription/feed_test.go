@@ -55,3 +55,27 @@ func TestCopyForgetsErasedKey(t *testing.T) {
 		t.Errorf("after the erasure, the progress is %v", c.GetFeed())
 	}
 }
+
+func TestFailureForgetsErasedKey(t *testing.T) {
+	row := &messages.EventRow{Key: "ann"}
+	forgetCopied(&messages.SubscriptionCursor{Failure: &messages.UndeliveredEvent{Event: &messages.OutboundEvent{Event: row}}}, "ann")
+	if row.GetKey() != "" {
+		t.Errorf("the failure still names %s", row.GetKey())
+	}
+}
+
+func TestHalvingSplitsOnlyALoneTurn(t *testing.T) {
+	// A plus is a change whose turn continues.
+	for batch, want := range map[string]batchLimit{
+		"....": {changes: 2}, ".++++.": {changes: 1}, "+++...": {changes: 4}, "+++.": {changes: 2, splitTurn: true}, ".": {},
+	} {
+		var changes []*messages.Change
+		for _, c := range batch {
+			changes = append(changes, &messages.Change{Continued: c == '+'})
+		}
+		var got batchLimit
+		if ok := got.halve(changes); got != want || ok != (want.changes > 0) {
+			t.Errorf("%s: got %+v, %v; want %+v", batch, got, ok, want)
+		}
+	}
+}

@@ -51,11 +51,14 @@ func onForget(tx turn, erasedAt *wrapperspb.Int64Value) (*emptypb.Empty, error) 
 	return &emptypb.Empty{}, nil
 }
 
-// forgetCopied removes an erased key from the progress of a feed's copy, which then repeats some rows.
+// forgetCopied removes an erased key from a feed's failure, and from the progress of its copy, which then repeats some rows.
 func forgetCopied(c *messages.SubscriptionCursor, key string) {
-	at := c.GetFeed().GetCopy()
-	if at == nil {
+	at, failed := c.GetFeed().GetCopy(), c.GetFailure().GetEvent().GetEvent()
+	if at == nil && failed == nil {
 		return
+	}
+	if failed.GetKey() == key {
+		failed.Key = ""
 	}
 	if at.GetKey() == key {
 		at.Key, at.Bucket, at.Entry = "", "", nil

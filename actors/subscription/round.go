@@ -68,7 +68,8 @@ func (w *worker) startRound(due *messages.DueEvents, list *messages.EventList) {
 		// Commit the gap before posting what follows it. A former master may still have the
 		// expired events: if its round commits first, they would be out of order without a gap.
 		r.interrupted = true
-		w.logger.Warn("events expired before their delivery; sending a gap event", "subscription", s.GetName(), "partition", w.partition)
+		w.logger.Warn("events expired before their delivery, or a recovery may have lost some; sending a gap event",
+			"subscription", s.GetName(), "partition", w.partition)
 	}
 	byKey := map[string]*lane{}
 	laneOf := func(key string) *lane {

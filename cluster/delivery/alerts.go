@@ -7,6 +7,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/subscription"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -56,9 +57,15 @@ func alertOf(d Definition, c *messages.SubscriptionCursor) (a apitypes.Alert, ok
 			Name:    "subscription_stalled",
 			Message: "is stalled: its endpoint fails or is too slow, and its unread events can expire", Fix: show,
 		}
+	case c.GetFailure().GetEvent().GetEvent().GetType() == protocol.FeedConflict:
+		a = apitypes.Alert{
+			Name: "subscription_conflict", Message: "has stopped: a clone of this cluster, or another feed, writes to the same endpoint",
+			Fix: fmt.Sprintf("if this cluster is the clone, delete its feed; "+
+				"otherwise, stop the other sender and run 'ringmaster subscription resend %s all'", d.Name),
+		}
 	case c.GetFailure().GetQueue().GetAttempts() >= alertAttempts:
 		a = apitypes.Alert{
-			Name: failingAlert, Message: "has changes that keep failing and block their partitions' later changes",
+			Name: failingAlert, Message: "has batches that keep failing and block their partitions' later changes",
 			Fix: fmt.Sprintf("see the errors with 'ringmaster subscription show %s', and fix their cause", d.Name),
 		}
 	case slices.ContainsFunc(c.GetQueues(), func(q *messages.EventQueue) bool { return q.GetAttempts() >= alertAttempts }):

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"math/bits"
+	"time"
 	"unicode"
 	"unicode/utf8"
 
@@ -56,6 +57,7 @@ var changeTypes = map[messages.ChangeType]string{
 	messages.ChangeType_CHANGE_TYPE_ACTOR_ERASED:      webhook.ActorErased,
 	messages.ChangeType_CHANGE_TYPE_COPY_STARTED:      webhook.CopyStarted,
 	messages.ChangeType_CHANGE_TYPE_COPY_ENDED:        webhook.CopyEnded,
+	messages.ChangeType_CHANGE_TYPE_HEARTBEAT:         webhook.Heartbeat,
 }
 
 // postBatch makes one attempt to deliver a batch of changes. The request has the ID of its last event, because the
@@ -69,10 +71,18 @@ func (s *Service) postBatch(to *messages.Subscription, batch *messages.ChangeBat
 	for i, c := range batch.GetChanges() {
 		data := types.change(batch, c)
 		if i == 0 {
-			data.Previous = batch.GetFrom().GetVersion()
+			data.Previous, data.PreviousCheckpoint = batch.GetFrom().GetVersion(), batch.GetPreviousCheckpoint()
+		}
+		if i == len(events)-1 {
+			data.Checkpoint = batch.GetCheckpoint()
 		}
 		id := fmt.Sprintf("%d-%s", batch.GetPartition(), c.GetVersion())
-		events[i] = envelope(id, to.GetKind(), c.GetKey(), changeTypes[c.GetType()], c.GetTime())
+		at := c.GetTime()
+		if c.GetType() == messages.ChangeType_CHANGE_TYPE_HEARTBEAT {
+			at = time.Now().UnixNano()
+			id = fmt.Sprintf("%s-%x", id, at) // a gateway may drop repeated IDs
+		}
+		events[i] = envelope(id, to.GetKind(), c.GetKey(), changeTypes[c.GetType()], at)
 		events[i].Data, err = apitypes.JSONText(data)
 		if err != nil {
 			return err

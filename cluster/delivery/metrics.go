@@ -32,13 +32,16 @@ func newMetrics() metrics {
 		failing: gauge("failing_events", "Events whose last attempt failed."),
 		stopped: gauge("stopped_partitions", "Partitions that read no new events, because they are paused or their queues are full."),
 		stalled: gauge("stalled_partitions", "Partitions that read no new events, because their queues are full."),
-		gaps:    gauge("gaps", "How often events expired before their delivery, or a change feed started a new copy."),
+		gaps:    gauge("gaps", "How often events expired unread or were lost in a recovery, or a change feed started a new copy."),
 	}
 }
 
 func (m *metrics) attempted(to *messages.Subscription, e *messages.OutboundEvent, err error) {
 	if err != nil {
 		m.attempts.WithLabelValues(to.GetName(), "failed").Inc()
+		return
+	}
+	if changes := e.GetBatch().GetChanges(); len(changes) > 0 && changes[0].GetType() == messages.ChangeType_CHANGE_TYPE_HEARTBEAT {
 		return
 	}
 	m.attempts.WithLabelValues(to.GetName(), "ok").Inc()

@@ -53,17 +53,39 @@ func send(ctx context.Context, transport http.RoundTripper, to *messages.Subscri
 	case 3:
 		return fmt.Errorf("HTTP %d: redirects are not followed; use the final URL", status)
 	default:
-		if status == http.StatusConflict && to.GetChanges() {
-			return protocol.ErrCopyWanted
+		if err := feedError(response); err != nil && to.GetChanges() {
+			return err
 		}
 		wait := sender.RetryAfter(response.Header)
 		return &subscription.EndpointError{
-			Message: strings.TrimSpace(fmt.Sprintf("HTTP %d %s", status, http.StatusText(status))), RetryAfter: wait,
+			Message: strings.TrimSpace(fmt.Sprintf("HTTP %d %s", status, http.StatusText(status))) + reasonOf(response), RetryAfter: wait,
 			Overloaded:  status == http.StatusBadGateway || status == http.StatusServiceUnavailable || status == http.StatusGatewayTimeout,
 			RateLimited: status == http.StatusTooManyRequests || status == http.StatusServiceUnavailable && wait > 0,
 			Gone:        status == http.StatusGone,
 		}
 	}
+}
+
+// feedError returns the error for a status that has a meaning of its own in change feeds, or nil.
+func feedError(response *http.Response) error {
+	switch response.StatusCode {
+	case http.StatusConflict:
+		return fmt.Errorf("%w%s", protocol.ErrCopyWanted, reasonOf(response))
+	case http.StatusRequestEntityTooLarge:
+		details := &subscription.EndpointError{Message: reasonOf(response), RetryAfter: sender.RetryAfter(response.Header)}
+		return fmt.Errorf("%w%w", protocol.ErrBatchTooLarge, details)
+	case http.StatusPreconditionFailed:
+		return protocol.CheckpointMismatch(response.Header.Get(webhook.CheckpointHeader))
+	}
+	return nil
+}
+
+// reasonOf returns the endpoint's explanation of a failure as the end of an error's text; "" if it gave none.
+func reasonOf(response *http.Response) string {
+	if reason := response.Header.Get(webhook.ErrorHeader); reason != "" {
+		return ": " + reason
+	}
+	return ""
 }
 
 func cloudEvent(e *messages.OutboundEvent) *webhook.Event {

@@ -29,12 +29,15 @@ type Service struct {
 	started   time.Time
 	life      context.Context //nolint:containedctx // ends the posts when the node stops
 	end       context.CancelFunc
-	posts     sync.WaitGroup
+	running   sync.WaitGroup
 	// types maps each kind with a change feed to its valueTypes.
 	types sync.Map
 
 	mu        sync.Mutex
 	deliverer *subscription.Deliverer
+	schemas   map[string]uint64
+	// reconciling starts keepCursors when this node first masters the catalog.
+	reconciling sync.Once
 
 	// woken lists the cursors whose change the deliverer has not seen. It has its own lock, so that Wake does not block.
 	wokenMu sync.Mutex
@@ -43,7 +46,7 @@ type Service struct {
 
 // New returns a Service. It does not use the engine before the first Wake or request.
 func New(engine Engine, logger *slog.Logger) *Service {
-	s := &Service{engine: engine, transport: newTransport(), metrics: newMetrics(), started: time.Now()}
+	s := &Service{engine: engine, transport: newTransport(), metrics: newMetrics(), started: time.Now(), schemas: map[string]uint64{}}
 	s.life, s.end = context.WithCancel(context.Background())
 	s.deliverer = subscription.NewDeliverer(environment{s}, logger, nil)
 	return s
@@ -67,7 +70,7 @@ func (s *Service) takeWoken() (keys []string) {
 // Close cancels the posts in flight. The next masters repeat them.
 func (s *Service) Close() {
 	s.run(s.end)
-	s.posts.Wait()
+	s.running.Wait()
 	s.transport.CloseIdleConnections()
 }
 
@@ -81,6 +84,9 @@ func (s *Service) run(f func()) {
 		return
 	}
 	for _, key := range woken {
+		if key == subscription.CatalogKey {
+			s.reconciling.Do(func() { s.running.Go(s.keepCursors) })
+		}
 		s.deliverer.Wake(key)
 	}
 	f()
@@ -102,7 +108,7 @@ func (e environment) Submit(c *messages.Call, done func(*messages.Reply)) {
 }
 
 func (e environment) Post(to *messages.Subscription, event *messages.OutboundEvent, done func(error)) {
-	e.posts.Go(func() {
+	e.running.Go(func() {
 		var err error
 		if batch := event.GetBatch(); batch != nil {
 			err = e.postBatch(to, batch)

@@ -149,7 +149,7 @@ func (s *Status) add(c *messages.SubscriptionCursor) {
 	s.Skipped += c.GetSkipped()
 	s.Gaps += c.GetGaps()
 	if at := timeOf(c.GetLastGap()); c.GetLastGap() != 0 && at.After(s.LastGap) {
-		s.LastGap = at
+		s.LastGap, s.LastGapCause = at, c.GetGapCause()
 	}
 }
 

@@ -70,9 +70,11 @@ type Status struct {
 	// undelivered changes. If both are 0 and the state is active, the endpoint has every change.
 	Copying      uint64 `json:"copying,omitempty"`
 	BacklogBytes uint64 `json:"backlog_bytes,omitempty"`
-	// Gaps counts how often events expired before their delivery, or how often a partition of a feed was copied again.
+	// Gaps counts how often events expired unread or were lost in a recovery, or how often a partition of a feed was copied again.
 	Gaps    uint64    `json:"gaps"`
 	LastGap time.Time `json:"last_gap,omitzero"`
+	// LastGapCause is why a feed started its newest copy, unless an operator did.
+	LastGapCause string `json:"last_gap_cause,omitempty"`
 	// OldestPending is the time of the oldest event that is failing or not read yet. Its age is the
 	// subscription's lag. It is zero if there is no such event.
 	OldestPending time.Time `json:"oldest_pending,omitzero"`

@@ -2,7 +2,7 @@ package webhook
 
 import "encoding/json"
 
-// The types of a change feed's events. Their subject is the actor's key, except in the two markers of a copy.
+// The types of a change feed's events. Their subject is the actor's key, except in the last three.
 const (
 	StatePut     = "ringmaster.state.put"
 	EntryPut     = "ringmaster.entry.put"
@@ -13,7 +13,12 @@ const (
 	// Between CopyStarted and CopyEnded, a partition delivers all its states and entries, mixed with new changes.
 	CopyStarted = "ringmaster.copy.started"
 	CopyEnded   = "ringmaster.copy.ended"
+	// Heartbeat repeats the newest version of an idle partition, so that the endpoint checks it and then ignores it.
+	Heartbeat = "ringmaster.heartbeat"
 )
+
+// CheckpointHeader has the endpoint's checkpoint in a response with the status 412; see [Change].
+const CheckpointHeader = "Ringmaster-Checkpoint"
 
 // ErrorHeader is the header in which an endpoint can explain a failure to operators. The cluster stores the text, so
 // keep personal data out of it.
@@ -30,6 +35,12 @@ type Change struct {
 	// Previous is set in the first event of a batch, unless that starts a copy. If it is greater than your newest version
 	// for the partition, you have lost changes: respond with 409 Conflict to get a new copy.
 	Previous string `json:"previous,omitempty"`
+	// Checkpoint is set in the last event of a batch; store it with that event's version. PreviousCheckpoint is set in the
+	// first event. If you have another checkpoint for the partition, check nothing else: respond with 412 Precondition Failed,
+	// and put yours in CheckpointHeader. The cluster then finds out whether its history has gone back. Both are opaque,
+	// and empty before feature level 5.
+	Checkpoint         string `json:"checkpoint,omitempty"`
+	PreviousCheckpoint string `json:"previous_checkpoint,omitempty"`
 	// Hash is the actor's place on the ring, in 16 hexadecimal digits. Store it with each row, for CopyEnded.
 	Hash string `json:"hash,omitempty"`
 

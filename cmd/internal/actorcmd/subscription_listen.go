@@ -60,6 +60,9 @@ func printDeliveries(ctx context.Context, env *cli.Env, address string, secret w
 			return
 		}
 		for _, e := range events {
+			if e.Type == webhook.Heartbeat {
+				continue
+			}
 			line, err := apitypes.JSONText(e)
 			if err == nil {
 				_, err = fmt.Fprintf(env.Out, "%s\n", line)

@@ -2,6 +2,7 @@ package actorcmd
 
 import (
 	"context"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -14,6 +15,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 )
 
 func subscriptionListCommand(env *cli.Env) *cobra.Command {
@@ -83,7 +85,7 @@ func subscriptionsText(p *term.Page, list ...*delivery.Status) {
 		if s.Changes {
 			feedText(p, s)
 		} else if s.Gaps > 0 {
-			p.Linef("%s has gaps: events expired before their delivery", s.Name)
+			p.Linef("%s has gaps: events expired before their delivery, or a recovery may have lost some", s.Name)
 		}
 		if n := len(s.Unavailable); n > 0 {
 			p.Linef("the counts of %s lack %s that did not answer; see 'ringmaster status'", s.Name, term.Quantity(n, "partition"))
@@ -100,6 +102,9 @@ func feedText(p *term.Page, s *delivery.Status) {
 	}
 	if s.Gaps > 0 {
 		p.Linef("%s has replaced each gap with a new copy of its partition", s.Name)
+	}
+	if s.LastGapCause != "" {
+		p.Linef("%s started its newest copy because %s", s.Name, s.LastGapCause)
 	}
 }
 
@@ -126,6 +131,20 @@ func undeliveredText(p *term.Page, s *delivery.Status) {
 	p.Table([]string{"EVENT", "KEY", "TYPE", "ATTEMPTS", "RETRY", "ERROR"}, rows)
 	if more := int(s.Failing+s.Skipped) - len(rows); more > 0 {
 		p.Linef("and %d more", more)
+	}
+	if s.Changes {
+		feedAdvice(p, s)
+	}
+}
+
+func feedAdvice(p *term.Page, s *delivery.Status) {
+	switch {
+	case slices.ContainsFunc(s.Events, func(e delivery.Undelivered) bool { return e.Type == protocol.FeedConflict }):
+		p.Linef("if this cluster is the clone, delete its feed; "+
+			"otherwise, stop the other sender and run 'ringmaster subscription resend %s all'", s.Name)
+	case slices.ContainsFunc(s.Events, func(e delivery.Undelivered) bool { return e.Key != "" }):
+		p.Linef("fix the endpoint; if it can't accept a value, change that actor and then run 'ringmaster subscription skip %s failing'",
+			s.Name)
 	}
 }
 

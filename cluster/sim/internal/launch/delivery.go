@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"github.com/ringmaster/ringmaster/actors/node"
 	"github.com/ringmaster/ringmaster/actors/subscription"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/machine"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/virtual"
@@ -27,6 +28,13 @@ func (s *Launcher) deliver(h *machine.Host, l *machine.Life) func(key string) {
 
 func (d deliveryHost) Route() *messages.Route {
 	return &messages.Route{NodeId: d.h.ID, ClusterId: d.h.ClusterID}
+}
+
+func (d deliveryHost) Table() *messages.Table {
+	if n, ok := d.h.Program.(*node.Node); ok {
+		return n.Table()
+	}
+	return nil
 }
 
 func (d deliveryHost) Steady() time.Duration { return time.Duration(d.h.Steady()) }

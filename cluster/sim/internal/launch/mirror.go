@@ -14,8 +14,8 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// This file simulates the receiver of a change feed. It follows the manual: it keeps one version for each partition,
-// and no record of deleted rows. It fails at times, and loses a version.
+// This file simulates the receiver of a change feed. It follows the manual: it keeps one version and checkpoint for
+// each partition, and no record of deleted rows. It fails at times, and loses a version.
 
 // States of change feeds.
 const (
@@ -26,8 +26,8 @@ const (
 
 // mirror is what an endpoint has stored of one partition.
 type mirror struct {
-	newest string
-	rows   map[mirrorKey]*messages.Change
+	newest, checkpoint string
+	rows               map[mirrorKey]*messages.Change
 	// copied is set between the end of a copy and the start of the next one. lost is set from the loss of the
 	// version until the end of a copy.
 	copied, lost bool
@@ -57,7 +57,13 @@ func (e *Endpoint) serveBatch(id string, batch *messages.ChangeBatch) error {
 		return errors.New("rejected")
 	}
 	if !e.Healthy && e.Rand.IntN(100) == 0 && batch.GetFrom().GetVersion() != "" && e.isNext(batch) {
-		m.newest, m.lost = "", true
+		m.newest, m.checkpoint, m.lost = "", "", true
+	}
+	if want := batch.GetPreviousCheckpoint(); m.checkpoint != "" && want != "" && m.checkpoint != want {
+		return protocol.CheckpointMismatch(m.checkpoint)
+	}
+	if !e.Healthy && len(batch.GetChanges()) > 1 && e.Rand.IntN(20) == 0 {
+		return protocol.ErrBatchTooLarge
 	}
 	if batch.GetFrom().GetVersion() > m.newest {
 		e.Journal.Probe(ProbeMirrorLost)
@@ -72,6 +78,7 @@ func (e *Endpoint) serveBatch(id string, batch *messages.ChangeBatch) error {
 			continue
 		}
 		e.applyChange(m, c)
+		m.checkpoint = batch.GetCheckpoint()
 	}
 	if !e.Healthy && e.Rand.IntN(30) == 0 {
 		return errors.New("the response was lost")
