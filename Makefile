@@ -75,7 +75,7 @@ deploy: ## check the Helm chart, and update the manifests in deploy/kubernetes f
 nats: ## test the adapter in examples/nats; needs nats-server
 	cd examples/nats && $(GO) vet . && $(GO) test -count=1 .
 
-postgres: ## test the adapter in examples/postgres; needs PostgreSQL's server programs
+postgres: ## test the adapter in examples/postgres; needs PostgreSQL's server programs and PgBouncer
 	cd examples/postgres && $(GO) test -mod=mod -count=1 .
 
 nginx: ## call a node's API through nginx; NGINX=path selects the program

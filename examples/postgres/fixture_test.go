@@ -105,12 +105,15 @@ func (s *site) address() string {
 // serverProgram finds a program of PostgreSQL. Debian keeps them out of the PATH.
 func serverProgram(t testing.TB, name string) string {
 	found, _ := filepath.Glob("/usr/lib/postgresql/*/bin/" + name)
+	if len(found) == 0 {
+		found, _ = filepath.Glob("/usr/sbin/" + name)
+	}
 	if len(found) > 0 {
 		return found[len(found)-1]
 	}
 	path, err := exec.LookPath(name)
 	if err != nil {
-		t.Fatalf("%v; install PostgreSQL's server", err)
+		t.Fatalf("%v; install PostgreSQL's server and PgBouncer", err)
 	}
 	return path
 }

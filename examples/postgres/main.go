@@ -79,11 +79,17 @@ func (e endpoint) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	logger = logger.With("kind", b.kind, "partition", b.changes[0].Partition)
+	var stored checkpointError
 	switch err := e.mirror.store(r.Context(), b); {
+	case errors.As(err, &stored):
+		w.Header().Set(webhook.CheckpointHeader, string(stored))
+		w.WriteHeader(http.StatusPreconditionFailed)
 	case errors.Is(err, errOutOfStep):
 		fail(http.StatusConflict, err)
 	case rejectsRow(err):
-		logger = logger.With("key", b.onlyKey())
+		if key := b.onlyKey(); key != "" {
+			logger = logger.With("key", key)
+		}
 		fail(http.StatusUnprocessableEntity, err)
 	case err != nil:
 		fail(http.StatusServiceUnavailable, err)

@@ -10,6 +10,8 @@ import (
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
+
+	"github.com/ringmaster/ringmaster/cluster/webhook"
 )
 
 const (
@@ -24,6 +26,11 @@ const (
 
 // errOutOfStep makes the partition start a new copy.
 var errOutOfStep = errors.New("asking for a new copy")
+
+// checkpointError is the stored checkpoint, if a batch expects another one.
+type checkpointError string
+
+func (e checkpointError) Error() string { return "the mirror has the checkpoint " + string(e) }
 
 // mirror stores batches in PostgreSQL. It is safe for concurrent use.
 type mirror struct {
@@ -71,14 +78,14 @@ func (m *mirror) write(ctx context.Context, b *batch) error {
 	}
 	defer tx.Rollback(writing) //nolint:errcheck // it does nothing after the commit, and a failure closes the connection
 	first, last := b.changes[0], b.changes[len(b.changes)-1]
-	newest, err := t.lockProgress(ctx, tx, first.Partition)
+	stored, err := t.lockProgress(ctx, tx, first.Partition)
 	if err != nil {
 		return err
 	}
-	if err := checkOrder(first, newest); err != nil || last.Version <= newest {
+	if err := checkOrder(first, stored); err != nil || last.Version <= stored.version {
 		return err
 	}
-	o, err := b.outcomeAfter(newest)
+	o, err := b.outcomeAfter(stored.version)
 	if err != nil {
 		return err
 	}
@@ -89,12 +96,17 @@ func (m *mirror) write(ctx context.Context, b *batch) error {
 }
 
 // checkOrder checks that a batch continues or repeats what the mirror has of its partition.
-func checkOrder(first *change, newest string) error {
-	epoch, _, _ := strings.Cut(newest, "-")
+func checkOrder(first *change, stored progress) error {
+	epoch, _, _ := strings.Cut(stored.version, "-")
+	unexpected := stored.checkpoint != "" && stored.checkpoint != first.PreviousCheckpoint
+	startsNewCopy := first.eventType == webhook.CopyStarted && first.Version > stored.version
 	switch {
-	case first.Previous > newest:
-		return fmt.Errorf("the mirror lacks earlier changes (if it was emptied or restored, "+
-			"run 'ringmaster subscription resend NAME all' to refill the idle partitions too); %w", errOutOfStep)
+	case unexpected && first.PreviousCheckpoint != "":
+		return checkpointError(stored.checkpoint)
+	case unexpected && !startsNewCopy:
+		return fmt.Errorf("the cluster has gone back to a time before it sent checkpoints; %w", errOutOfStep)
+	case first.Previous > stored.version:
+		return fmt.Errorf("the mirror lacks earlier changes; %w", errOutOfStep)
 	case first.Version < epoch:
 		// The response to a late duplicate does not count. Any other sender must not see its changes ignored.
 		return fmt.Errorf("the mirror has a later copy (from a second feed of this kind, or a clock that was ahead); %w", errOutOfStep)

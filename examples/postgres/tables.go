@@ -35,7 +35,7 @@ func (t *tables) sql(statement string) string { return t.names.Replace(statement
 const createTables = `
 CREATE TABLE IF NOT EXISTS {progress} (
 	kind text, partition bigint, version text COLLATE "C" NOT NULL, copying boolean NOT NULL, changed_at timestamptz NOT NULL,
-	PRIMARY KEY (kind, partition));
+	checkpoint text, checkpoint_version text COLLATE "C", PRIMARY KEY (kind, partition));
 CREATE TABLE IF NOT EXISTS {states} (
 	key text COLLATE "C", state jsonb, state_text text, state_binary bytea, behavior_version bigint NOT NULL,
 	changed_at timestamptz NOT NULL, version text COLLATE "C" NOT NULL, hash text COLLATE "C" NOT NULL,
@@ -64,6 +64,9 @@ func (t *tables) create(ctx context.Context, tx pgx.Tx) error {
 			return err
 		}
 	}
+	if err := t.addCheckpoints(ctx, tx); err != nil {
+		return err
+	}
 	var complete bool
 	err := tx.QueryRow(ctx, "SELECT num_nulls(to_regclass($1), to_regclass($2), to_regclass($3)) = 0",
 		t.sql("{states}"), t.sql("{entries}"), t.sql("{progress}")).Scan(&complete)
@@ -77,14 +80,35 @@ func (t *tables) create(ctx context.Context, tx pgx.Tx) error {
 	return err
 }
 
-// lockProgress waits for other transactions of a partition, and returns its newest version; "" if it has none.
-func (t *tables) lockProgress(ctx context.Context, tx pgx.Tx, partition uint64) (newest string, err error) {
+// addCheckpoints extends the progress table of an older adapter.
+func (t *tables) addCheckpoints(ctx context.Context, tx pgx.Tx) error {
+	// ALTER TABLE would lock the table even if it has the columns.
+	var exists bool
+	err := tx.QueryRow(ctx, "SELECT EXISTS (SELECT FROM pg_attribute WHERE attrelid = to_regclass($1) AND attname = 'checkpoint')",
+		t.sql("{progress}")).Scan(&exists)
+	if err != nil || exists {
+		return err
+	}
+	_, err = tx.Exec(ctx, t.sql(`ALTER TABLE IF EXISTS {progress} ADD checkpoint text, ADD checkpoint_version text COLLATE "C"`))
+	return err
+}
+
+// progress is the newest version of a partition, and its checkpoint. Each is empty if there is none.
+type progress struct{ version, checkpoint string }
+
+// getProgress ignores a checkpoint if an older adapter has advanced the version since.
+const getProgress = `
+SELECT coalesce(max(version), ''), coalesce(max(checkpoint) FILTER (WHERE checkpoint_version = version), '')
+FROM {progress} WHERE kind = $1 AND partition = $2`
+
+// lockProgress waits for other transactions of a partition, and returns its progress.
+func (t *tables) lockProgress(ctx context.Context, tx pgx.Tx, partition uint64) (stored progress, err error) {
 	b := &pgx.Batch{}
 	b.Queue("SELECT pg_advisory_xact_lock(hashtext($1), $2)", t.sql("{states}"), partition)
-	b.Queue(t.sql("SELECT coalesce(max(version), '') FROM {progress} WHERE kind = $1 AND partition = $2"), t.kind, partition).
-		QueryRow(func(row pgx.Row) error { return row.Scan(&newest) })
+	b.Queue(t.sql(getProgress), t.kind, partition).
+		QueryRow(func(row pgx.Row) error { return row.Scan(&stored.version, &stored.checkpoint) })
 	err = tx.SendBatch(ctx, b).Close()
-	return newest, err
+	return stored, err
 }
 
 const (
@@ -102,8 +126,10 @@ ON CONFLICT (key, bucket, entry) DO UPDATE SET value = excluded.value, value_tex
 	deleteEntries = `DELETE FROM {entries} WHERE (key, bucket, entry) IN (SELECT * FROM unnest($1::text[], $2::text[], $3::bytea[]))`
 	// A NULL for copying keeps its value.
 	putProgress = `
-INSERT INTO {progress} AS p (kind, partition, version, copying, changed_at) VALUES ($1, $2, $3, coalesce($4, true), $5)
-ON CONFLICT (kind, partition) DO UPDATE SET version = $3, copying = coalesce($4, p.copying), changed_at = $5`
+INSERT INTO {progress} AS p (kind, partition, version, copying, changed_at, checkpoint, checkpoint_version)
+VALUES ($1, $2, $3, coalesce($4, true), $5, $6, $3)
+ON CONFLICT (kind, partition) DO UPDATE SET version = $3, copying = coalesce($4, p.copying), changed_at = $5,
+	checkpoint = $6, checkpoint_version = $3`
 )
 
 // writes returns the statements that store an outcome, which ends with the change last.
@@ -145,7 +171,7 @@ func (t *tables) writes(o *outcome, last *change) *pgx.Batch {
 			b.Queue(t.sql("DELETE FROM "+table+" WHERE hash BETWEEN $1 AND $2 AND version < $3"), end.FirstHash, end.LastHash, end.Since)
 		}
 	}
-	b.Queue(t.sql(putProgress), t.kind, last.Partition, last.Version, copying, last.time)
+	b.Queue(t.sql(putProgress), t.kind, last.Partition, last.Version, copying, last.time, last.Checkpoint)
 	return b
 }
 
