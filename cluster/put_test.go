@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"os"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -13,10 +14,11 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/ring"
-	pb "github.com/ringmaster/ringmaster/examples/counter/counterpb"
+	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/examples/users/userspb"
 	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 	"github.com/ringmaster/ringmaster/messages"
+	pb "github.com/ringmaster/ringmaster/examples/counter/counterpb"
 )
 
 // replacing returns the step that gives an actor a state and no bucket entries.
@@ -214,4 +216,23 @@ func TestPutsTogetherNeedLevel5(t *testing.T) {
 	if err == nil || !strings.Contains(err.Error(), "upgrade finalize") {
 		t.Errorf("got %v", err)
 	}
+}
+
+func TestPutsTogetherNeedAccessToEachKind(t *testing.T) {
+	t.Parallel()
+	s := startSite(t, 1, func(cfg *Config) {
+		const rules = "revision: 1\ntokens:\n  - {name: admin, hash: %q, role: admin}\n" +
+			"  - {name: diarist, hash: %q, role: admin, kinds: [diary]}\n"
+		text := fmt.Appendf(nil, rules, access.HashOf("admin"), access.HashOf("diarist"))
+		if err := os.WriteFile(cfg.AccessFile, text, 0o600); err != nil {
+			t.Fatal(err)
+		}
+	})
+	link, step := s.dial("diarist"), creatingBoth("b")
+	step.Together[0].Kind = "cart"
+	if _, err := putStep(t, link, messages.MethodPut, "diary/a", "", step); actors.CodeOf(err) != actors.CodeForbidden {
+		t.Errorf("with another kind: got %v, want it to be forbidden", err)
+	}
+	step.Together[0].Kind = "diary"
+	mustPut(t, link, "diary/a", step)
 }
