@@ -2,6 +2,7 @@ package backups
 
 import (
 	"errors"
+	"math"
 	"slices"
 	"time"
 )
@@ -30,6 +31,10 @@ const DisplacedFix = "in the copy, run 'ringmaster backup schedule delete --yes'
 // tokensKept is how many numbers back the state remembers tokens. It ignores older ones, which a store has failed to delete.
 const tokensKept = 32
 
+// movedHold is how long a cluster that starts at another address keeps its earlier backups. It may be the clone of a
+// stopped original.
+const movedHold = 7 * 24 * time.Hour
+
 // Ownership lets only one history of a cluster use a location. It is stored from feature level 5 on.
 //
 // A clone, or a cluster whose disks went back, has the same ID, schedule and list of backups as the original. So the evidence
@@ -50,6 +55,8 @@ type Ownership struct {
 	// Attempts and Recovered are ScheduleState.Attempts and messages.Table.recovered when Token was made.
 	Attempts  uint64 `json:"attempts"`
 	Recovered uint64 `json:"recovered,omitempty"`
+	// Addresses are those of the members at that time.
+	Addresses []string `json:"addresses"`
 	// Contested makes a candidate wait longer, so that a copy with a better right comes first.
 	Contested bool `json:"contested,omitempty"`
 	// WentBack is when the cluster last abandoned a history in the location. Abandoning is set until it is the Owner again.
@@ -65,6 +72,9 @@ type Sighting struct {
 	Tokens   []Token
 	// Chains are the epochs of the cluster's chains. Only a cluster that is Abandoning needs them.
 	Chains []uint64
+	// Addresses are the peer addresses of the members, and Self is that of the ring owner.
+	Addresses []string
+	Self      string
 	// First is set until the ring owner has committed a sighting.
 	First bool
 	// Unanswered is a candidate's token that has been in the location for long enough.
@@ -96,6 +106,7 @@ func (s *ScheduleState) Observe(seen *Sighting) (changed bool) {
 	unknown := slices.DeleteFunc(slices.Clone(seen.Tokens), o.knows)
 	otherOwner := slices.ContainsFunc(unknown, func(t Token) bool { return t.Role == Owner })
 	starting := seen.First || o.Role == ""
+	s.holdInherited(seen, len(unknown) > 0)
 	switch {
 	case otherOwner && !starting:
 		s.forgetBackups()
@@ -111,12 +122,31 @@ func (s *ScheduleState) Observe(seen *Sighting) (changed bool) {
 		o.Role, o.Contested = Candidate, o.Abandoning || len(unknown) > 0
 	case o.Role == Candidate && seen.Unanswered == o.Token:
 		s.becomeOwner(seen)
-	case o.Role == Candidate, len(unknown) == 0 && o.Attempts == s.Attempts:
+	case o.Role == Candidate, len(unknown) == 0 && o.Attempts == s.Attempts && slices.Equal(o.Addresses, seen.Addresses):
 		return false
 	}
-	o.Attempts, o.Recovered = s.Attempts, max(o.Recovered, seen.Recovered)
+	o.Attempts, o.Addresses, o.Recovered = s.Attempts, seen.Addresses, max(o.Recovered, seen.Recovered)
 	o.nextToken(unknown, seen.Nonce)
 	return true
+}
+
+// holdInherited exempts the backups from before a change of address from retention: for a while or, if another copy
+// appears meanwhile, for good.
+func (s *ScheduleState) holdInherited(seen *Sighting, otherCopy bool) {
+	moved := seen.First && len(s.Ownership.Addresses) > 0 && !slices.Contains(s.Ownership.Addresses, seen.Self)
+	if !moved && !otherCopy {
+		return
+	}
+	s.Backups = slices.Clone(s.Backups)
+	for i := range s.Backups {
+		b := &s.Backups[i]
+		if moved && b.HeldUntil == 0 {
+			b.HeldUntil = s.Elapsed + movedHold
+		}
+		if otherCopy && b.HeldUntil > s.Elapsed {
+			b.HeldUntil = math.MaxInt64
+		}
+	}
 }
 
 // forgetBackups leaves all files in the location to the history that the cluster has left.

@@ -109,3 +109,26 @@ func TestClusterThatWentBackKeepsTheAbandonedHistory(t *testing.T) {
 		})
 	}
 }
+
+func TestCloneOfAStoppedOriginalDeletesNothingInherited(t *testing.T) {
+	for _, originalStarts := range []bool{true, false} {
+		l, original, clone := copied(t)
+		clone.Ownership.Addresses = []string{"original:7421"}
+		l.look(clone, Sighting{First: true, Self: "clone:7421"})
+		l.endWait(clone)
+		for range 3 {
+			clone.backUp(Result{})
+			clone.sweep()
+			clone.wantRole(Owner, 2)
+		}
+		want := 1
+		if originalStarts {
+			l.start(original)
+			l.look(clone, Sighting{})
+			want = 2
+		}
+		clone.pass(movedHold)
+		clone.sweep()
+		clone.wantRole(Owner, want)
+	}
+}

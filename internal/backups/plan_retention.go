@@ -78,7 +78,7 @@ func (s *ScheduleState) retain() (pruned bool) {
 		expired := newer >= keep || maxAge > 0 && age > maxAge
 		// The newest backup stays, and so does every complete one up to the last good one: an
 		// unavailable one may return.
-		if expired && newer > 0 && (haveGood || b.Partial) {
+		if expired && !s.holds(&b) && newer > 0 && (haveGood || b.Partial) {
 			s.discard(Garbage{Place: b.Place})
 			pruned = true
 			continue

@@ -104,6 +104,8 @@ type RunRecord struct {
 	Result
 	// Unavailable is why it could not be found when the location was last listed.
 	Unavailable string `json:"unavailable,omitempty"`
+	// HeldUntil is the elapsed time before which it does not expire, because the original of this cluster may need it.
+	HeldUntil time.Duration `json:"held_until,omitempty"`
 }
 
 // Failure is an attempt that did not become a backup.
@@ -222,6 +224,10 @@ func (s *ScheduleState) abandon() {
 		s.discard(Garbage{s.Running.Place, s.Elapsed + s.Schedule.TimeLimit()})
 		s.Running = nil
 	}
+}
+
+func (s *ScheduleState) holds(b *RunRecord) bool {
+	return b.Unavailable == "" && b.HeldUntil > s.Elapsed
 }
 
 func (s *ScheduleState) noteFailure(a Attempt, cause string, now time.Time) {

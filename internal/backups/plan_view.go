@@ -79,6 +79,8 @@ type Backup struct {
 	Result
 	// Unavailable is why it could not be found when the location was last listed.
 	Unavailable string `json:"unavailable,omitempty"`
+	// Held means that it does not expire yet, because the cluster may be a clone.
+	Held bool `json:"held,omitempty"`
 }
 
 // View describes the state. join makes the URL of a backup.
@@ -97,7 +99,7 @@ func (s *ScheduleState) View(now time.Time, join func(location, name string) str
 		if !s.current(b) {
 			continue
 		}
-		shown := Backup{b.Number, b.Place, join(b.Location, b.Name), b.Result, b.Unavailable}
+		shown := Backup{b.Number, b.Place, join(b.Location, b.Name), b.Result, b.Unavailable, s.holds(b)}
 		v.Backups = append(v.Backups, shown)
 		if b == good {
 			v.LastGood, since = &shown, b.Started

@@ -125,6 +125,10 @@ func (g *guard) look(ctx context.Context, s *backups.ScheduleState) (*backups.Si
 	seen := &backups.Sighting{
 		Location: location, First: !g.started.Load(), Recovered: table.GetRecovered(), Nonce: rand.Uint64(), Time: time.Now().UTC(),
 	}
+	seen.Self = g.w.cfg.Self.GetPeerAddress()
+	for _, m := range table.GetMembers() {
+		seen.Addresses = append(seen.Addresses, m.GetPeerAddress())
+	}
 	if archived := g.w.archived.Load(); archived.GetDiverged() {
 		seen.Diverged = archived.GetProgress().GetEpoch()
 	}

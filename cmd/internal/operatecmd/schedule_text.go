@@ -146,6 +146,9 @@ func backupsText(p *term.Page, all []backups.Backup) {
 		} else if b.Partial {
 			state = "partial"
 		}
+		if b.Held {
+			state += ", held"
+		}
 		rows = append(rows, []string{b.Name, term.Ago(b.Time), b.Node, term.Size(b.Bytes), took(b), state})
 	}
 	p.Data("")
