@@ -148,7 +148,8 @@ func (c *changes) session(t *messages.Turn, time int64, index uint64) *Answer {
 	}
 	client := string(t.GetRequest().GetClient())
 	s := c.sessions[client]
-	if s == nil {
+	first := s == nil
+	if first {
 		var err error
 		s, err = c.pt.StoredSession(client)
 		if s != nil {
@@ -161,6 +162,9 @@ func (c *changes) session(t *messages.Turn, time int64, index uint64) *Answer {
 	// was used again, and removed the session's row then.
 	if s == nil || s.expired(&c.env.Cfg.Limits, time) {
 		s = NewSession(client)
+	}
+	if first {
+		c.group.patched += s.Bytes()
 	}
 	c.sessions[client], c.lastSession = s, s
 	return s.addReusing(t, time, index, limit)

@@ -25,7 +25,7 @@ type flushProgress struct {
 	folded int
 	// bytes is the size of all entries, and unfolded the size of the entries that are not folded.
 	bytes, unfolded int
-	// patched is the size of the states in the pending write that were computed from deltas.
+	// patched is groupTotals.patched of the pending write.
 	patched int
 	// seen is the applied index at the last periodic check of FlushDue. wroteAt is the tick of the newest write.
 	seen, wroteAt uint64

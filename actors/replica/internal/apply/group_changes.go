@@ -30,7 +30,7 @@ type groupTotals struct {
 	kinds map[string]uint64
 	// actors counts the changed actors, and created those that did not exist before.
 	actors, created int
-	// patched is the size of the states that were computed from deltas, which the entries don't show.
+	// patched is the size of what the entries change without showing it: sessions, and states that were computed from deltas.
 	patched int
 	// fed is set if a change feed has a new change.
 	fed bool

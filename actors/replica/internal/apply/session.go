@@ -65,6 +65,12 @@ type Answer struct {
 
 func (a *Answer) bytes() int { return len(a.Reply) + len(a.Rejection.GetMessage()) }
 
+// sessionOverhead and answerOverhead are the memory of a Session and an Answer, with their entries in maps.
+const sessionOverhead, answerOverhead = 256, 192
+
+// Bytes estimates the memory of a session.
+func (s *Session) Bytes() int { return sessionOverhead + s.Answers.Count*answerOverhead + s.replyBytes }
+
 // IsClusterSession reports whether a session belongs to sends, atomic or not. Such a session never expires, because a
 // send may wait for any length of time.
 func IsClusterSession(client string) bool {

@@ -193,6 +193,6 @@ func (m *Master) RowsWritten(index uint64) {
 	m.tasks.Written()
 	m.outbox.Written(index)
 	m.sessions.erasuresWritten(index)
-	m.sessions.forget(index)
+	m.sessions.trim() // the next tick writes more rows, if necessary
 	m.reader.RowsWritten()
 }

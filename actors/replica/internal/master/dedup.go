@@ -42,7 +42,6 @@ type dedup struct {
 	env      *shared.Env
 	state    *apply.State
 	ledger   *ledger
-	clock    *apply.Clock
 	reads    *reads
 	pipeline *pipeline
 	sessions *sessions
@@ -74,7 +73,7 @@ func (d *dedup) check(t *turn) bool {
 		})
 		return false
 	}
-	s.seen = true
+	s.seen = s.seen || id.GetSequence() != 0
 	s.RaiseLowWater(id.GetLowWater())
 	if a := s.Answers.Get(id.GetSequence()); a != nil {
 		d.replay(t, d.sessions.left(t.pt, a), id != t.req.Call.GetRequest())

@@ -42,11 +42,14 @@ type fakeLog struct {
 	entries                         [][]byte
 	checks                          [][]byte
 	holdEntries, holdChecks, refuse bool
+	// flushes counts the requests to write rows.
+	flushes int
 	// onAdvance, if set, is called by the next Advance.
 	onAdvance func()
 }
 
 func (l *fakeLog) Announce()                {}
+func (l *fakeLog) Flush()                   { l.flushes++ }
 func (l *fakeLog) HasMaster() bool          { return true }
 func (l *fakeLog) MasterNode() string       { return "A" }
 func (l *fakeLog) NoSpace() string          { return "" }

@@ -85,7 +85,7 @@ func (m *Master) recallTurn(pt *apply.Partition, t *messages.Turn, index uint64)
 		if s.unreadable != nil {
 			return s.unreadable
 		}
-		s.Add(t, m.clock.SessionTime(), index, m.env.Cfg.Limits.StoredReplyBytes)
+		m.sessions.add(s, t, new(index))
 	}
 	if t.Erasure != nil {
 		m.sessions.erase(t, index)

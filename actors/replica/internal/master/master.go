@@ -133,6 +133,9 @@ func (m *Master) Tick() {
 	m.kinds.transferForKind()
 	m.openIfRestored()
 	m.backups.ticked()
+	if m.sessions.trim() {
+		m.log.Flush()
+	}
 }
 
 // StartWork starts the timers, retries and steps of index builds that are due in this tick.

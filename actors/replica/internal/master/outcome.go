@@ -88,9 +88,6 @@ func (d *dedup) tryOutcome(req *call.Request) bool {
 	passed := id.GetSequence() != 0 && id.GetSequence() < max(s.LowWater, id.GetLowWater())
 	tooOld := ask.GetAgeMs() > uint64(d.env.Cfg.Limits.SessionTTL)/1e6
 	if passed || unknown && id.GetLowWater() > 1 || tooOld {
-		if unknown && s.running.Count == 0 {
-			delete(d.sessions.byID, sessionID{pt.Offset, s.Client}) // nothing to remember
-		}
 		// A master that was cut off may not know what its successor does.
 		d.reads.arriveQuestion(req, func() {
 			forgotten := &messages.OutcomeOf{State: messages.OutcomeState_OUTCOME_STATE_FORGOTTEN}
@@ -145,9 +142,7 @@ func (d *dedup) fence(pt *apply.Partition, s *session, id *messages.RequestID) {
 	e := &messages.Turn{Request: id, Fenced: true, Offset: pt.Offset}
 	b := d.pipeline.open
 	s.seen = true
-	a := s.Add(e, d.clock.SessionTime(), 0, d.env.Cfg.Limits.StoredReplyBytes)
-	a.Batch = b.number
-	b.answers = append(b.answers, a)
+	d.sessions.addUncommitted(s, e, b)
 	d.pipeline.addTurn(e)
 	b.bytes += turnOverhead
 	d.env.Wake()

@@ -27,6 +27,7 @@ type recorder struct {
 	ledger   *ledger
 	clock    *apply.Clock
 	pipeline *pipeline
+	sessions *sessions
 	active   *activations
 	sets     *timers.Sets
 	outbox   *outbox.Outbox
@@ -189,9 +190,7 @@ func (rc *recorder) appendTurn(t *turn, e *messages.Turn, reply *messages.Reply,
 		e.Content = t.storedContent()
 		s := t.session
 		t.leaveSession()
-		stored := s.Add(e, rc.clock.SessionTime(), 0, rc.env.Cfg.Limits.StoredReplyBytes)
-		stored.Batch = b.number
-		b.answers = append(b.answers, stored)
+		rc.sessions.addUncommitted(s, e, b)
 	}
 	rc.pipeline.addTurn(e)
 	b.bytes += len(e.GetKey()) + len(e.GetReply()) + len(e.GetRejection().GetMessage()) + size + turnOverhead + otherEffectsBytes(e)

@@ -16,6 +16,11 @@ type sessions struct {
 	byID  map[sessionID]*session
 	// erased maps a partition's offset to its committed erasures that the store does not have yet.
 	erased map[uint32]*apply.Erased
+	// Each session of byID is in one of these lists; see session_memory.go.
+	fresh, kept []*session
+	// bytes is the sum of their weights. usage is what the node's total has of it.
+	bytes int
+	usage shared.Usage
 }
 
 // session is a client's session on the master: its answers, committed or not, and its pending requests.
@@ -23,8 +28,15 @@ type sessions struct {
 // A number is in Answers or in running, never in both: recording a turn moves it from running to Answers.
 type session struct {
 	apply.Session
-	// seen is set once this master has admitted a request of the session.
-	seen    bool
+	offset uint32
+	// seen is set once this master has admitted a numbered request of the session. reused is set by each use but the
+	// first, and spares the session one eviction.
+	seen, reused bool
+	// weight is the session's part of sessions.bytes.
+	weight int
+	// changed points to the log index of the newest change, which is 0 until the change is proposed. It is nil
+	// if the session is as the store has it.
+	changed *uint64
 	running apply.Numbered[turn]
 	// unreadable is set if the session's row is damaged. Such a session is empty, and is not kept.
 	unreadable error
@@ -54,45 +66,37 @@ func (ss *sessions) get(pt *apply.Partition, client []byte) *session {
 		offset = 0
 	}
 	s := ss.byID[sessionID{offset, string(client)}]
-	if s == nil {
-		stored, err := pt.StoredSession(string(client))
-		if err != nil {
-			return &session{unreadable: err}
-		}
-		if stored == nil ||
-			!apply.IsClusterSession(stored.Client) && ss.clock.SessionTime()-stored.Touched > ss.env.Cfg.Limits.SessionTTL {
-			stored = apply.NewSession(string(client))
-		}
-		s = &session{Session: *stored}
-		ss.byID[sessionID{offset, s.Client}] = s
+	if s != nil {
+		s.reused = true
+		return s
 	}
+	stored, err := pt.StoredSession(string(client))
+	if err != nil {
+		return &session{unreadable: err}
+	}
+	if stored == nil || !apply.IsClusterSession(stored.Client) && ss.clock.SessionTime()-stored.Touched > ss.env.Cfg.Limits.SessionTTL {
+		stored = apply.NewSession(string(client))
+	}
+	s = &session{Session: *stored, offset: offset}
+	ss.byID[sessionID{offset, s.Client}] = s
+	ss.fresh = append(ss.fresh, s)
+	ss.weigh(s)
 	return s
 }
 
-// sessionsMax limits the sessions of a partition in memory, besides sessions with running requests or
-// unwritten answers.
-const sessionsMax = 4096
+// add stores the answer of a turn. index points to the index of the turn's entry.
+func (ss *sessions) add(s *session, t *messages.Turn, index *uint64) *apply.Answer {
+	a := s.Add(t, ss.clock.SessionTime(), *index, ss.env.Cfg.Limits.StoredReplyBytes)
+	s.changed = index
+	ss.weigh(s)
+	return a
+}
 
-// groupSessionsMax limits the sessions in memory for a whole group, which may have hundreds of partitions.
-const groupSessionsMax = 16 * sessionsMax
-
-// forget drops sessions that can be read from the store again.
-func (ss *sessions) forget(index uint64) {
-	if len(ss.byID) <= min(ss.state.ForAll(sessionsMax), groupSessionsMax) {
-		return
-	}
-	for client, s := range ss.byID {
-		newest := uint64(0)
-		for _, a := range s.Answers.All {
-			if a.Batch != 0 {
-				newest = index + 1
-			}
-			newest = max(newest, a.Index)
-		}
-		if s.running.Count == 0 && newest <= index && newest > 0 {
-			delete(ss.byID, client)
-		}
-	}
+// addUncommitted stores the answer of a turn in the open batch.
+func (ss *sessions) addUncommitted(s *session, t *messages.Turn, b *batch) {
+	a := ss.add(s, t, &b.index)
+	a.Batch = b.number
+	b.answers = append(b.answers, a)
 }
 
 // knownID returns the ID under which a partition knows a request: id, or the alias of its

@@ -38,7 +38,7 @@ func (m *Master) speculate() {
 	s.sessions = &sessions{env: env, state: state, clock: m.clock, byID: map[sessionID]*session{}}
 	s.active = newActivations(env, state, m.host, ledger)
 	s.dedup = &dedup{
-		env: env, state: state, ledger: ledger, clock: m.clock, reads: &m.reads, pipeline: s.pipeline,
+		env: env, state: state, ledger: ledger, reads: &m.reads, pipeline: s.pipeline,
 		sessions: s.sessions, active: s.active,
 	}
 	s.sets = timers.NewSets(env)
@@ -50,7 +50,7 @@ func (m *Master) speculate() {
 	})
 	s.recorder = &recorder{
 		env: env, ledger: ledger, clock: m.clock, pipeline: s.pipeline, active: s.active, sets: s.sets,
-		outbox: s.outbox, tasks: s.tasks,
+		outbox: s.outbox, tasks: s.tasks, sessions: s.sessions,
 	}
 	for _, part := range ledger.parts {
 		s.recorder.indexes = append(s.recorder.indexes, indexes{
@@ -110,9 +110,10 @@ func (m *Master) reset() {
 	}
 }
 
-// ignoreResults makes every Result of the current speculation do nothing.
+// ignoreResults makes every Result of the current speculation do nothing, and returns its part of the node's memory.
 func (m *Master) ignoreResults() {
 	m.runner.closed = true
+	m.sessions.close()
 	m.outbox.Close()
 	m.tasks.Close()
 }

@@ -65,6 +65,9 @@ type Limits struct {
 	// TaskBytes limits the memory of a node's attempts of tasks, by estimate: 16 KiB each, twice the request, and the
 	// result until it is committed. Further tasks wait on disk. One task name gets three quarters. Default 128 MiB.
 	TaskBytes int
+	// SessionBytes limits the sessions and idempotency keys that a node's masters keep in memory, with their replies.
+	// The others are read from disk when a request needs them. Default 96 MiB, or about 100,000 with small replies.
+	SessionBytes int
 	// LogBytes is how much log a group keeps in memory. For the history of actors, an eighth
 	// of it stays on disk for each partition after the first. Default 1 MiB.
 	LogBytes int
@@ -213,6 +216,7 @@ func WithDefaults(l Limits) Limits {
 	set(&l.FlushBytes, 8<<20)
 	set(&l.UnwrittenBytes, 96<<20)
 	set(&l.TaskBytes, 128<<20)
+	set(&l.SessionBytes, 96<<20)
 	set(&l.LogBytes, 1<<20)
 	set(&l.LogBytesMax, 16<<20)
 	set(&l.KeptLogBytes, 0)

@@ -33,6 +33,8 @@ type Totals struct {
 	// Active estimates the memory of the masters' activations. Released is the size of the states of
 	// passivated actors that the store does not have yet.
 	Active, Released Total
+	// Sessions estimates the memory of the masters' sessions.
+	Sessions Total
 	// LargeRequests is the size of the large requests that are pending at masters.
 	LargeRequests Total
 	// LongPolls and LiveBytes are the long polls and the memory of the live queries at masters.

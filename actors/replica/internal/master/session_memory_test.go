@@ -1,0 +1,82 @@
+package master
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// keyed gives a call the nth idempotency key.
+func keyed(c *messages.Call, n int) *messages.Call {
+	c.Request = &messages.RequestID{Client: fmt.Appendf(nil, "%032d", n)}
+	return c
+}
+
+func TestFailedKeysLeaveNothing(t *testing.T) {
+	f := newFixture(t, shared.Limits{})
+	for n, c := range []*messages.Call{moveOf("fails", "", 0), command("x", "Unknown", 1, 0)} {
+		if got := f.call(keyed(c, n)); got.Reply == nil || got.value() != -1 {
+			t.Fatalf("got %v, want an error", got.Reply)
+		}
+	}
+	f.ticks(1)
+	if n, bytes := len(f.sessions.byID), f.env.Sessions.Load(); n != 0 || bytes != 0 {
+		t.Errorf("%d sessions of %d bytes remain", n, bytes)
+	}
+}
+
+func TestSessionOutlastsItsFailedFirstRequest(t *testing.T) {
+	f := newFixture(t, shared.Limits{})
+	f.call(moveOf("fails", "", 1))
+	f.ticks(1)
+	second := command("x", "Add", 1, 2)
+	second.Request.LowWater = 2
+	if got := f.call(second); got.value() != 1 {
+		t.Errorf("got %v, want the value 1", got.Reply)
+	}
+}
+
+func TestSessionsStayWithinTheirMemory(t *testing.T) {
+	const limit, keys = 8 << 10, 100
+	f := newFixture(t, shared.Limits{SessionBytes: limit})
+	f.env.Groups.Add(1)
+	callAll := func(when string) {
+		for n := range keys {
+			if got := f.call(keyed(command("x", "Add", 1, 0), n)); got.value() != int64(n+1) {
+				t.Fatalf("%s: key %d got %v", when, n, got.Reply)
+			}
+		}
+		f.ticks(2)
+	}
+	callAll("first attempts")
+	if f.log.flushes == 0 {
+		t.Error("the master did not ask for a write of rows")
+	}
+	callAll("before the rows are written")
+	f.failOver()
+	f.ticks(2)
+	callAll("after a failover")
+	f.flush()
+	callAll("from the rows")
+	if n, bytes := len(f.sessions.byID), f.env.Sessions.Load(); n > limit/cachedSessionBytes || bytes == 0 || bytes > limit {
+		t.Errorf("%d sessions take %d bytes, want up to %d", n, bytes, limit)
+	}
+	f.End()
+	if bytes := f.env.Sessions.Load(); bytes != 0 {
+		t.Errorf("%d bytes still count after the term", bytes)
+	}
+}
+
+func TestRunningRequestKeepsItsSession(t *testing.T) {
+	f := newLimitedTransactionFixture(t, shared.Limits{SessionBytes: 1})
+	for _, c := range []*messages.Call{moveOf("a", "b", 1), keyed(moveOf("c", "d", 0), 1)} {
+		f.call(c)
+		f.flush()
+		f.ticks(2)
+		f.call(c)
+		f.deliverAll()
+	}
+	f.wantValues(t, map[string]int64{"a": 1, "b": 1, "c": 1, "d": 1})
+}
