@@ -77,7 +77,7 @@ type Limits struct {
 	// 500 ms.
 	HoldBriefly time.Duration
 	// MaxInFlight bounds the requests in flight at other nodes, and separately those at
-	// this node's replica. Default: 16384.
+	// this node's replica. A transaction that has begun may exceed it. Default: 16384.
 	MaxInFlight int
 	// MaxNumbered bounds how far the coordinator's own numbers may run ahead of its
 	// lowest unanswered request; the partition keeps that many replies. Default: 4096.

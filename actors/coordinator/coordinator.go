@@ -169,7 +169,7 @@ func (c *coordinator) onRequest(r *call.Request) {
 
 // sendToMaster sends a request to the master, or queues it until there is one.
 func (c *coordinator) sendToMaster(r *call.Request) {
-	if c.backlog.len() == 0 && c.canSend() && c.fits(r) {
+	if (c.backlog.len() == 0 || unlocks(r)) && c.canSend(r) && c.fits(r) {
 		c.send(r, c.route.nextHop())
 		return
 	}
@@ -183,26 +183,39 @@ func (c *coordinator) overloaded(r *call.Request) *messages.Reply {
 	switch {
 	case longPolls(r) > 0:
 		return c.refuseLongPoll(r)
+	case unlocks(r) && c.canSend(r):
+		return nil
 	case needsNumber(r.Call) && c.session.window.Span() >= l.MaxNumbered:
 		return c.overloadedReply("too many pending requests without an idempotency key")
 	case held.count >= l.MaxHeld || held.count > 0 && held.bytes+weight(r) > l.MaxHeldBytes && !c.waitsForRoom():
 		return c.overloadedReply("too many requests are waiting for a master")
-	case c.route.open() && c.full(c.route.nextHop()):
+	case c.route.open() && c.full(c.route.nextHop(), r):
 		return c.overloadedReply("too many requests are in flight")
 	}
 	return nil
 }
 
-// canSend reports whether the next request may be sent to the target.
-func (c *coordinator) canSend() bool {
-	return c.now != 0 && c.route.open() && c.tick >= c.pausedUntil && !c.full(c.route.nextHop())
+// canSend reports whether a request may be sent to the target.
+func (c *coordinator) canSend(r *call.Request) bool {
+	return c.now != 0 && c.route.open() && c.tick >= c.pausedUntil && !c.full(c.route.nextHop(), r)
 }
 
-func (c *coordinator) full(node string) bool {
-	if node == c.cfg.Self {
-		return c.inFlight.localFull(c.cfg.Limits.MaxInFlight)
+// full reports whether too many requests are in flight for r to go to a node.
+func (c *coordinator) full(node string, r *call.Request) bool {
+	if unlocks(r) {
+		return false
 	}
-	return len(c.inFlight.remote)-c.inFlight.remoteLongPolls >= c.cfg.Limits.MaxInFlight
+	limit := protocol.PendingLimit(r.Call, c.cfg.Limits.MaxInFlight)
+	if node == c.cfg.Self {
+		return c.inFlight.localFull(limit)
+	}
+	return len(c.inFlight.remote)-c.inFlight.remoteLongPolls >= limit
+}
+
+// unlocks reports whether a locked actor waits for a request. The requests in flight may wait for that actor, so such
+// a request never waits for them. Each lock has one at a time, and the request that took the lock has passed the limits.
+func unlocks(r *call.Request) bool {
+	return r.Call.GetCause().GetAtomic() != nil || r.Call.GetQuestion().GetUnlock() != nil
 }
 
 // enqueue adds a request to the backlog.
@@ -281,7 +294,7 @@ func (c *coordinator) callsOf(node string) *actor.PID {
 // sendQueued sends queued requests in order, as far as possible. While there is no master, the first request
 // probes for the master.
 func (c *coordinator) sendQueued() {
-	for c.backlog.len() > 0 && c.canSend() && c.fits(c.backlog.first()) {
+	for c.backlog.len() > 0 && c.canSend(c.backlog.first()) && c.fits(c.backlog.first()) {
 		if r := c.backlog.take(); !r.Answered() {
 			c.send(r, c.route.nextHop())
 		}
@@ -299,7 +312,7 @@ func (c *coordinator) sendQueued() {
 		// A local attempt costs nothing, and its success is not reported here.
 		c.setTarget(node)
 		c.sendQueued()
-	case !c.full(node):
+	case !c.full(node, c.backlog.first()):
 		r := c.backlog.take()
 		c.probe, c.probeEnd = r.Trail.Number, c.tick+probeTicks
 		c.observe(Event{Kind: Probed, Request: r.Call.GetId(), Node: node})

@@ -25,7 +25,7 @@ func (c *coordinator) sendStaleRead(r *call.Request) bool {
 		return false
 	}
 	node := c.selectReplica(r)
-	if node == "" || c.full(node) {
+	if node == "" || c.full(node, r) {
 		return false
 	}
 	r.Trail.ReplicasTried++

@@ -50,3 +50,12 @@ func IsAborted(t *messages.Turn) bool {
 func StartsTransaction(p *messages.PreparedTurn) bool {
 	return p.GetTurn().GetCause().GetAtomic() == nil
 }
+
+// PendingLimit adapts a limit of pending requests to a call. A read of one moment sends all its queries at once,
+// so a lower limit would refuse it on every attempt.
+func PendingLimit(c *messages.Call, limit int) int {
+	if c.GetCause().GetLock() != nil {
+		return max(limit, TogetherQueriesMax)
+	}
+	return limit
+}

@@ -10,6 +10,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/internal/query"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -208,7 +209,7 @@ func (m *Master) overLimit(id actors.ActorID, t *turn) *messages.Reply {
 		// The requests and sends that reach a limit may wait for this transaction. Its first actor has admitted it.
 		return nil
 	}
-	pending, limit := *m.ledger.counterOf(t.req), m.env.Cfg.Limits.QueuedRequests
+	pending, limit := *m.ledger.counterOf(t.req), protocol.PendingLimit(t.req.Call, m.env.Cfg.Limits.QueuedRequests)
 	switch {
 	case pending > limit && pending > limit+min(limit, m.runner.queuedAtOthers(t.pt, id)) || m.env.Fails("replica.refuseRequest"):
 		m.env.Reached("a partition had too many requests")

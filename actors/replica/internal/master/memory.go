@@ -84,7 +84,11 @@ func (m *Master) refuseForMemory(t *turn) *messages.Reply {
 	if len(t.Payload) < largeRequest {
 		return nil
 	}
-	if m.env.LargeRequests.Load() <= max(requestsShare*m.env.Cfg.Limits.UnwrittenBytes, requestBytesMin) {
+	limit := max(requestsShare*m.env.Cfg.Limits.UnwrittenBytes, requestBytesMin)
+	if t.Atomic != nil {
+		limit += limit / 2 // the requests that fill the limit may wait for this transaction
+	}
+	if m.env.LargeRequests.Load() <= limit {
 		return nil
 	}
 	return &messages.Reply{
