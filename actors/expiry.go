@@ -9,13 +9,8 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-const (
-	// expiryMin and expiryMax limit the period of [ExpireAfter].
-	expiryMin, expiryMax = time.Second, 100 * 365 * 24 * time.Hour
-	// expirySlackMax limits how much later than necessary the timer is set. Commands within that time
-	// don't rewrite the timer.
-	expirySlackMax = time.Hour
-)
+// expiryMin and expiryMax limit the period of [ExpireAfter].
+const expiryMin, expiryMax = time.Second, 100 * 365 * 24 * time.Hour
 
 // ExpireAfter deletes an actor that has handled no command for d, as [Tx.Delete] would. Every
 // successful or rejected command counts, whether a client, a send, a timer or a task caused it. Queries
@@ -43,7 +38,7 @@ func (b *Behavior) ExpireAfter() time.Duration { return b.expireAfter }
 
 // expiryDue returns the time of the timer for a command that runs now.
 func (b *Behavior) expiryDue(now time.Time) int64 {
-	return nanos(now.Add(b.expireAfter + min(b.expireAfter/16, expirySlackMax)))
+	return nanos(now.Add(protocol.ExpiryDelay(b.expireAfter)))
 }
 
 // postponeExpiry moves the expiry timer, if necessary, so that a command keeps its actor for another period.

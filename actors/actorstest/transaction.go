@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -76,7 +77,12 @@ func (w *World) handleAtomic(prepared []handledTurn) (handledTurn, *messages.Rep
 // discard replaces the effects of prepared turns with a rejection. It drops their activations, which show the effects.
 func discard(prepared []handledTurn, why *messages.Rejection) {
 	for i := range prepared {
-		prepared[i].actor.live, prepared[i].effects = nil, actors.Effects{Rejection: why}
+		t := &prepared[i]
+		s := t.actor
+		s.live, t.effects = nil, actors.Effects{Rejection: why}
+		if s.version > 0 || len(s.stored.Timers)+len(s.shelf.sizes()) > 0 {
+			t.effects.Timers = protocol.RestartExpiry(s.stored.Timers, s.behavior.ExpireAfter(), t.in.Now.UnixNano())
+		}
 	}
 }
 

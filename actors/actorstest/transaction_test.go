@@ -128,3 +128,24 @@ func TestExploreAWorkflowThatPays(t *testing.T) {
 		}
 	}, behavior, bank.Behavior())
 }
+
+func TestRejectedTransactionRestartsExpiry(t *testing.T) {
+	bump := actors.NewCommand[*pb.AddRequest, *pb.Count]("brief", "Bump")
+	w := actorstest.New(t, actors.Define("brief", actors.ExpireAfter(time.Hour),
+		actors.On(bump, func(tx *actors.Tx[*pb.Counter], m *pb.AddRequest) (*pb.Count, error) {
+			if tx.Actor().Key == "closed" {
+				return nil, actors.Reject("closed", "it is closed")
+			}
+			if m.GetDelta() > 1 {
+				bump.Send(tx, "closed", m, actors.Atomic())
+			}
+			tx.State.Value += m.GetDelta()
+			return &pb.Count{Value: tx.State.GetValue()}, nil
+		})))
+	for _, step := range []struct{ delta, want int64 }{{1, 1}, {2, 0}, {1, 2}} {
+		if got, err := bump.Call(t.Context(), w, "a", one(step.delta)); got.GetValue() != step.want {
+			t.Errorf("adding %d: got %v, %v; want %d", step.delta, got, err, step.want)
+		}
+		w.Advance(50 * time.Minute)
+	}
+}

@@ -4,6 +4,8 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/protobuf/types/known/wrapperspb"
+
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
@@ -24,6 +26,12 @@ func expiringCounter(period time.Duration) *actors.Behavior {
 		return &counterpb.Count{Value: state.GetValue() + entry.GetValue()}
 	}
 	options := []actors.Option{
+		actors.On(move, moveTo),
+		actors.On(pass, func(tx tx, _ *counterpb.AddRequest) (*counterpb.Count, error) {
+			move.Send(tx, "rejects", &wrapperspb.StringValue{}, actors.Atomic())
+			tx.Delete()
+			return nil, nil
+		}),
 		actors.On(add, func(tx tx, m *counterpb.AddRequest) (*counterpb.Count, error) {
 			before := value(tx, tx.State)
 			tx.State.Value += m.GetDelta()
@@ -178,6 +186,39 @@ func TestAnswersWaitForTheCommitOfAnExpiry(t *testing.T) {
 		}
 		if first.GetCode() != wantRead || second.GetCode() != wantRead || query.GetCode() != wantQuery || f.Pending() > 0 {
 			t.Errorf("commits: %v; got %v, %v, %v, with %d pending requests", commits, first, query, second, f.Pending())
+		}
+	}
+}
+
+func TestRejectedTransactionRestartsExpiry(t *testing.T) {
+	for name, tc := range map[string]struct {
+		call *messages.Call
+		want int64
+	}{
+		"first actor":  {moveOf("x", "rejects", 1), 10},
+		"middle actor": {moveOf("new", "x rejects", 1), 10},
+		"deletion":     {command("x", "Pass", 0, 1), 10},
+		"failure":      {moveOf("x", "fails", 1), 0},
+	} {
+		for _, failover := range []bool{false, true} {
+			f := newTransactionFixture(t)
+			f.restart(expiryPeriod)
+			f.call(command("x", "Add", 5, 0))
+			f.now += int64(expiryPeriod - time.Minute)
+			f.call(tc.call)
+			if failover {
+				f.failOver()
+			}
+			f.deliverAll()
+			if row, err := f.state.Partitions()[0].Actor(actors.ActorID{Kind: "counter", Key: "new"}); row != nil || err != nil {
+				t.Errorf("%s, failover %v: the rejection created %v, error %v", name, failover, row, err)
+			}
+			for _, want := range []int64{tc.want, 0} {
+				f.now += int64(expiryPeriod - time.Minute)
+				if got := f.call(getOf("x")); got.value() != want {
+					t.Errorf("%s, failover %v: got %v, want the value %d", name, failover, got.Reply, want)
+				}
+			}
 		}
 	}
 }

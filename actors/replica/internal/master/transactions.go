@@ -138,7 +138,8 @@ func (ts *transactions) advance() {
 // record adds a decision to the open entry, and unlocks the actor. It returns false if the decision has to wait.
 func (ts *transactions) record(p *preparedTurn) bool {
 	a, t, why := p.act, p.turn, p.decision.rejection
-	if why == nil && !a.warm && !ts.runner.loadFor(p) {
+	changes := why == nil || why.GetAbort() == messages.Abort_ABORT_UNSPECIFIED && shared.Expires(a.Behavior)
+	if changes && !a.warm && !ts.runner.loadFor(p) {
 		return false
 	}
 	ts.env.At("replica.decide")
@@ -157,7 +158,7 @@ func (ts *transactions) record(p *preparedTurn) bool {
 		done := effectsOf(p.row)
 		ts.recorder.record(a, t, done, &messages.Reply{Code: messages.Code_CODE_OK, Payload: done.Reply})
 	case why.GetAbort() == messages.Abort_ABORT_UNSPECIFIED || t.Atomic != nil:
-		ts.recorder.record(a, t, &actors.Effects{Rejection: why}, &messages.Reply{Code: messages.Code_CODE_REJECTED, Rejection: why})
+		ts.recorder.record(a, t, ts.rejected(a, why), &messages.Reply{Code: messages.Code_CODE_REJECTED, Rejection: why})
 	default:
 		ts.abort(p)
 	}
@@ -165,6 +166,15 @@ func (ts *transactions) record(p *preparedTurn) bool {
 	a.promoteWaiting(protocol.StartsTransaction(p.row))
 	ts.runner.startOrIdle(a)
 	return true
+}
+
+// rejected returns the effects of a discarded turn. An abort is an error, so it does not count as a command.
+func (ts *transactions) rejected(a *activation, why *messages.Rejection) *actors.Effects {
+	done := &actors.Effects{Rejection: why}
+	if why.GetAbort() == messages.Abort_ABORT_UNSPECIFIED && a.version > 0 {
+		done.Timers = protocol.RestartExpiry(a.timers, a.Behavior.ExpireAfter(), ts.runner.clock.Now())
+	}
+	return done
 }
 
 // abort ends an attempt at the transaction's first actor, without an answer in the log. After a conflict, the

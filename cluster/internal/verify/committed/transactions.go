@@ -9,6 +9,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -107,6 +108,13 @@ func (l *Log) violate(guarantee string, r *Turn, format string, args ...any) {
 // changesActor reports whether a turn has effects other than sends, with which the engine also reports rejections.
 func changesActor(t *messages.Turn) bool {
 	return t.GetState() != nil || len(t.GetBuckets())+len(t.GetTimers())+len(t.GetWorks())+len(t.GetEvents())+len(t.GetCanceledTasks()) > 0
+}
+
+// withoutExpiry returns a turn without the restart of its actor's expiry, which a rejected command has too.
+func withoutExpiry(t *messages.Turn) *messages.Turn {
+	t = proto.CloneOf(t)
+	t.Timers = slices.DeleteFunc(t.Timers, protocol.IsExpiry)
+	return t
 }
 
 // prepared records a new or restored lock.
@@ -224,7 +232,7 @@ func (l *Log) decided(r *Turn) {
 	case aborted:
 	case t.GetMethod() != prepared.GetMethod() || !proto.Equal(t.GetRequest(), prepared.GetRequest()):
 		l.violate(hasPreparedEffects, r, "answers another request than %s", own.by.Place())
-	case why != nil && changesActor(t):
+	case why != nil && changesActor(withoutExpiry(t)):
 		l.violate(allOrNothing, r, "is rejected, and has effects")
 	case why != nil && prepared.GetCause().GetAtomic() == nil:
 		l.World.Reached(ProbeRejected)
