@@ -17,6 +17,7 @@ func (c *Config) sizeParts(plan *memory.Plan) {
 	c.ReplicaLimits.UnwrittenBytes = cmp.Or(c.ReplicaLimits.UnwrittenBytes, plan.Unwritten)
 	c.ReplicaLimits.TaskBytes = cmp.Or(c.ReplicaLimits.TaskBytes, plan.Tasks)
 	c.ReplicaLimits.SessionBytes = cmp.Or(c.ReplicaLimits.SessionBytes, plan.Sessions)
+	c.ReplicaLimits.SendBytes = cmp.Or(c.ReplicaLimits.SendBytes, plan.Sends)
 	// The store copies a write of half a memtable or more once again, and keeps it until the next flush.
 	c.ReplicaLimits.FlushBytes = cmp.Or(c.ReplicaLimits.FlushBytes, min(plan.MemTable/4, 8<<20))
 	c.ReplicaLimits.LiveBytes = cmp.Or(c.ReplicaLimits.LiveBytes, plan.LivePolls)

@@ -60,7 +60,7 @@ type Plan struct {
 
 	// The others are parts of the heap. Several hold their data in more than one copy, and the garbage
 	// collector needs headroom, so they add up to far less than the heap.
-	Activations, Unwritten, Calls, Watches, LivePolls, PeerQueue, Tasks, Sessions int
+	Activations, Unwritten, Calls, Watches, LivePolls, PeerQueue, Tasks, Sessions, Sends int
 	// LiveQueries is a count, and LiveHeap the heap for live queries and their connections.
 	LiveQueries, LiveHeap int
 }
@@ -133,6 +133,7 @@ func (r Request) divide(budget int, source string, goLimit int) Plan {
 	p.Unwritten = wholeMiB(heap / 16)
 	p.Tasks = wholeMiB(heap / 8)
 	p.Sessions = wholeMiB(heap / 16)
+	p.Sends = wholeMiB(heap / 8)
 	p.Calls = wholeMiB(heap / 16)
 	p.Watches = min(wholeMiB(heap/32), 16<<20)
 	p.LivePolls = min(wholeMiB(heap/8), 128<<20)

@@ -109,7 +109,7 @@ var limitFlags = map[string]string{
 	"KeptLogBytes": "keep-log", "SnapshotRate": "move-rate", "BodyBytes": "request-size-max", "Activations": "active-actors-max",
 	"QueuedRequests": "queued-requests-max", "Workers": "workers-max", "Works": "tasks-max", "Links": "links-max",
 	"Watches": "watches-max", "EventTTL": "event-retention", "EventsKept": "events-max", "SplitBytes": "split-size",
-	"ActivationBytes": "memory", "UnwrittenBytes": "memory", "TaskBytes": "memory", "SessionBytes": "memory",
+	"ActivationBytes": "memory", "UnwrittenBytes": "memory", "TaskBytes": "memory", "SessionBytes": "memory", "SendBytes": "memory",
 	"LiveBytes": "memory", "CallBytes": "memory", "WatchBytes": "memory", "LiveQueryHeap": "memory",
 	"LiveQueryBytes": "memory", "FlushBytes": "memory", "BatchBytes": "memory",
 	"QueueBytes": "memory", "MemTableBytes": "memory", "CacheBytes": "memory",

@@ -62,7 +62,7 @@ func (m *Master) completeErasures(b *batch) {
 	newest := map[actors.ActorID]map[uint64]uint64{} // by receiving partition
 	for _, t := range b.entry.GetTurns() {
 		if t.Erasure != nil {
-			newest[m.erasedSender(actorOf(t))] = map[uint64]uint64{}
+			newest[m.erasedSender(actorOf(t))] = maps.Collect(m.outbox.NewestInTails(t.GetOffset(), actorOf(t)))
 		}
 	}
 	note := func(from actors.ActorID, s *messages.Send) {

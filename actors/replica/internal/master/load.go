@@ -68,7 +68,9 @@ func (m *Master) recall() (err error) {
 				err = m.recallTurn(m.ledger.parts[t.GetOffset()].Partition, t, index)
 			}
 		}
-		m.outbox.Recall(e, index)
+		if err == nil {
+			err = m.outbox.Recall(e, index)
+		}
 	})
 	if err != nil {
 		return err

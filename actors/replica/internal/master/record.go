@@ -173,7 +173,7 @@ func (rc *recorder) appendTurn(t *turn, e *messages.Turn, reply *messages.Reply,
 	if len(e.GetSends()) > 0 {
 		rc.outbox.Number(t.pt.Offset, e.GetSends())
 		if rc.env.Planted("send-ungated") {
-			rc.outbox.Recall(&messages.Entry{Turns: []*messages.Turn{e}}, math.MaxUint64)
+			_ = rc.outbox.Recall(&messages.Entry{Turns: []*messages.Turn{e}}, math.MaxUint64) // only deliveries can fail
 		}
 	}
 	if t.req.Span != nil {

@@ -72,9 +72,9 @@ func (m *Master) backlog() *messages.Backlog {
 			overdue[h.Actor.Kind] = true
 		}
 	}
-	for s := range m.outbox.QueuedBefore(old) {
-		b.StalledSends++
-		stalled[s.GetKind()] = true
+	for kind, count := range m.outbox.QueuedBefore(old) {
+		b.StalledSends += count
+		stalled[kind] = true
 	}
 	m.transactions.report(b)
 	if len(failed)+len(overdue)+len(stalled)+len(b.GetLocked())+len(b.GetNewer())+len(b.GetRefusedKinds()) == 0 && b.GetTimeAhead() == 0 {

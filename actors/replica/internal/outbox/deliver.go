@@ -2,6 +2,8 @@ package outbox
 
 import (
 	"cmp"
+	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/ringmaster/ringmaster/actors"
@@ -56,6 +58,9 @@ func (o *Outbox) Pump() {
 
 // pump delivers the ready sends of a stream. It returns false if the quota ran out first.
 func (o *Outbox) pump(st *stream) bool {
+	if err := o.refill(st); err != nil && !rows.IsDamage(err) { // after damage, a later tick reads them
+		panic(fmt.Errorf("group %d: read undelivered sends: %w", o.env.Group, err))
+	}
 	if st.paused > o.env.Tick {
 		return true
 	}
@@ -117,7 +122,8 @@ func (o *Outbox) mayDeliver(st *stream, s *outgoingSend) bool {
 // Tick checks all streams again: a pause may have ended.
 func (o *Outbox) Tick() {
 	for p, st := range o.streams {
-		if len(st.sends) > 0 && !st.throttled {
+		maps.DeleteFunc(st.pausedReceivers, func(_ actors.ActorID, until uint64) bool { return until <= o.env.Tick })
+		if !st.empty() && !st.throttled {
 			o.ready[p] = true
 		}
 	}
@@ -222,7 +228,7 @@ func (o *Outbox) attemptEnded(st *stream, s *outgoingSend, reply *messages.Reply
 		st.rejected += s.rejected
 		o.failing.Ended(s.failure, s.discard)
 		o.markDelivered(st, s)
-		st.trim()
+		o.trim(st)
 		o.noteDelivered(st.id)
 	case messages.Code_CODE_TOO_EARLY:
 		o.env.Reached("a send overtook its predecessor")

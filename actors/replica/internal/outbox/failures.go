@@ -38,6 +38,8 @@ func (o *Outbox) failureOf(st *stream, s *outgoingSend) *failing.Record {
 	if s.failure != nil {
 		return s.failure
 	}
+	s.weight += failureBytes
+	o.charge(st, failureBytes)
 	listed := s.send
 	if s.bytes <= 2*failing.ListedPayloadMax {
 		listed, _ = o.whole(st, s) // the attempt reports an error

@@ -58,8 +58,8 @@ import (
 //
 // For each stream st, whose own invariants are at its type:
 //
-//	st.done + len(st.sends) <= next[st.id]   the difference is the uncommitted sends and the gaps
-//	count == sum of st.undelivered == sum of waiting
+//	st.done + len(st.sends) <= next[st.id]   the difference is the uncommitted sends, the tail and the gaps
+//	count == sum of st.undelivered >= sum of waiting
 //	st.done > st.reported implies delivered[st.id]
 //	st.throttled == (st is in throttled)
 type Outbox struct {
@@ -74,7 +74,7 @@ type Outbox struct {
 	// firstOwn maps each stream to the first number that this outbox gave it. era is the time of the first of all.
 	firstOwn map[streamID]uint64
 	era      int64
-	// waiting counts the undelivered sends of each actor.
+	// waiting counts the undelivered sends of each actor; see tail.uncounted for the exception.
 	waiting map[actors.ActorID]int
 	// delivered marks the streams whose newest delivery is not in an entry yet.
 	delivered map[streamID]bool
@@ -91,10 +91,12 @@ type Outbox struct {
 	prepaid int
 	// count is the number of undelivered sends.
 	count int
-	// unstored lists the large sends whose rows are not written, in the order of their entries. reread is the
+	// unstored lists the large sends whose rows are not written. reread is the
 	// size of the payloads in flight that were read from rows.
 	unstored []unstored
 	reread   int
+	// usage is the memory of the streams.
+	usage shared.Usage
 }
 
 // New returns an empty outbox.
@@ -106,8 +108,11 @@ func New(env *shared.Env, state *apply.State, failures *failing.List) *Outbox {
 	}
 }
 
-// Close makes the outbox ignore the replies to its attempts in flight.
-func (o *Outbox) Close() { o.closed = true }
+// Close makes the outbox ignore the replies to its attempts in flight, and returns its part of the node's memory.
+func (o *Outbox) Close() {
+	o.closed = true
+	o.usage.Set(&o.env.Sends, 0)
+}
 
 // Load reads the undelivered sends from the store.
 func (o *Outbox) Load(pt *apply.Partition) error {
@@ -120,15 +125,13 @@ func (o *Outbox) Load(pt *apply.Partition) error {
 		if err := proto.Unmarshal(value, s); err != nil {
 			return rows.Corrupt("send", key, err)
 		}
-		if out := o.add(pt.Offset, s); out.bytes > payloadKept {
-			out.dropPayloads()
-		}
+		o.add(pt.Offset, s, inStore)
 		return nil
 	})
 }
 
 // Recall adds the effects of an entry that is committed and not in the rows.
-func (o *Outbox) Recall(e *messages.Entry, index uint64) {
+func (o *Outbox) Recall(e *messages.Entry, index uint64) error {
 	for _, t := range e.GetTurns() {
 		if !o.state.Serves(t.GetOffset()) {
 			continue
@@ -144,20 +147,37 @@ func (o *Outbox) Recall(e *messages.Entry, index uint64) {
 		if st == nil {
 			continue
 		}
+		if err := o.skipDelivered(st, d.GetSequence()); err != nil {
+			return err
+		}
+		o.logged(st, d.GetSequence())
+	}
+	return nil
+}
+
+// skipDelivered forgets the sends of a stream up to a number.
+func (o *Outbox) skipDelivered(st *stream, sequence uint64) error {
+	for {
 		for _, s := range st.sends {
-			if s.send.GetSequence() <= d.GetSequence() {
+			if s.send.GetSequence() <= sequence {
 				o.markDelivered(st, s)
 			}
 		}
-		st.trim()
-		o.logged(st, d.GetSequence())
+		o.trim(st)
+		if st.tail == nil || len(st.sends) > 0 {
+			return nil
+		}
+		if err := o.refill(st); err != nil {
+			return err
+		}
 	}
 }
 
 // logged records that the log has the deliveries of a stream up to a number.
 func (o *Outbox) logged(st *stream, sequence uint64) {
 	st.reported, st.beforeGap = max(st.reported, sequence), nil
-	if len(st.sends) == 0 {
+	if st.empty() {
+		o.charge(st, -st.bytes)
 		delete(o.streams, st.id)
 	}
 }
@@ -172,14 +192,15 @@ func (o *Outbox) Committed(t *messages.Turn, index uint64) {
 
 func (o *Outbox) addTurn(t *messages.Turn, index uint64) {
 	for _, s := range t.GetSends() {
-		if out := o.add(t.GetOffset(), apply.SendOf(actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}, s)); out.bytes > payloadKept {
-			o.unstored = append(o.unstored, unstored{out, index})
-		}
+		o.add(t.GetOffset(), apply.SendOf(actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}, s), index)
 	}
 }
 
-// add queues a committed send.
-func (o *Outbox) add(from uint32, s *messages.Send) *outgoingSend {
+// inStore replaces the index of a send's entry if the store has its row.
+const inStore = 0
+
+// add queues a committed send. index is that of its entry, or inStore.
+func (o *Outbox) add(from uint32, s *messages.Send, index uint64) {
 	id := streamID{from, s.GetPartition()}
 	st := o.streams[id]
 	if st == nil {
@@ -188,16 +209,35 @@ func (o *Outbox) add(from uint32, s *messages.Send) *outgoingSend {
 			last: map[pair]*outgoingSend{}, inFlightTo: map[actors.ActorID]int{}, pausedReceivers: map[actors.ActorID]uint64{},
 		}
 		o.streams[id] = st
+		o.charge(st, streamBytes)
 	}
+	o.ready[st.id] = true
+	st.undelivered++
+	o.count++
+	if st.tail == nil && o.hasRoom(st) {
+		o.keep(st, s, index)
+	} else {
+		o.addToTail(st, s, index)
+	}
+}
+
+// keep appends a send to those of its stream that are in memory.
+func (o *Outbox) keep(st *stream, s *messages.Send, index uint64) *outgoingSend {
 	out := &outgoingSend{send: s, bytes: payloadBytes(s), compensated: s.GetIfRejected() != nil, queued: o.env.Tick}
 	p := out.pair()
 	out.after = st.last[p]
 	st.last[p] = out
 	st.sends = append(st.sends, out)
-	o.ready[st.id] = true
 	o.waiting[p.from]++
-	st.undelivered++
-	o.count++
+	out.weight = weightOf(s)
+	o.charge(st, out.weight)
+	switch {
+	case out.bytes <= payloadKept:
+	case index == inStore:
+		out.dropPayloads()
+	default:
+		o.unstored = append(o.unstored, unstored{out, index})
+	}
 	return out
 }
 
@@ -205,7 +245,7 @@ func (o *Outbox) add(from uint32, s *messages.Send) *outgoingSend {
 func (o *Outbox) Waiting(id actors.ActorID) int { return o.waiting[id] }
 
 // EachStored visits the committed sends whose rows remain after the entries that ReportDelivered has
-// completed, in no particular order.
+// completed, in no particular order. NewestInTails covers those that are not in memory.
 func (o *Outbox) EachStored(visit func(*messages.Send)) {
 	for _, st := range o.streams {
 		for _, s := range st.sends {
@@ -217,7 +257,7 @@ func (o *Outbox) EachStored(visit func(*messages.Send)) {
 // Idle reports whether every send is delivered, and every delivery is logged.
 func (o *Outbox) Idle() bool {
 	for _, st := range o.streams {
-		if len(st.sends) > 0 {
+		if !st.empty() {
 			return false
 		}
 	}

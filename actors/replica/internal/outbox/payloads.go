@@ -3,6 +3,7 @@ package outbox
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"google.golang.org/protobuf/proto"
 
@@ -25,14 +26,19 @@ func payloadBytes(s *messages.Send) int {
 	return len(s.GetPayload()) + len(s.GetIfRejected().GetPayload())
 }
 
-// Written drops the payloads of the large sends up to an entry, because the store has their rows now.
+// Written drops the payloads of large sends, and the sends in tails, up to an entry, because the store has their rows now.
 func (o *Outbox) Written(index uint64) {
-	n := 0
-	for ; n < len(o.unstored) && o.unstored[n].index <= index; n++ {
-		o.unstored[n].send.dropPayloads()
+	o.unstored = slices.DeleteFunc(o.unstored, func(u unstored) bool {
+		if u.index <= index {
+			u.send.dropPayloads()
+		}
+		return u.index <= index
+	})
+	for _, st := range o.streams {
+		if st.tail != nil {
+			st.tail.written(index)
+		}
 	}
-	clear(o.unstored[:n])
-	o.unstored = o.unstored[n:]
 }
 
 // dropPayloads frees the payloads of a send, which remain in its row. It changes a copy, because an attempt

@@ -50,15 +50,20 @@ func (o *Outbox) CountByPartition(figures []*messages.PartitionFigures) {
 	}
 }
 
-// QueuedBefore yields the undelivered sends that this master got before a tick.
-func (o *Outbox) QueuedBefore(tick uint64) iter.Seq[*messages.Send] {
-	return func(yield func(*messages.Send) bool) {
+// QueuedBefore yields the receivers' kinds of the undelivered sends that this master got before a tick, each with a
+// number of sends. A tail counts under the kind of the send that it waits for.
+func (o *Outbox) QueuedBefore(tick uint64) iter.Seq2[string, uint64] {
+	return func(yield func(string, uint64) bool) {
 		for _, st := range o.streams {
-			for _, s := range st.sends {
+			for i, s := range st.sends {
 				if s.queued >= tick {
 					break
 				}
-				if !s.delivered && !yield(s.send) {
+				count := uint64(1)
+				if i == 0 && st.tail != nil {
+					count += uint64(st.tail.count)
+				}
+				if !s.delivered && !yield(s.send.GetKind(), count) {
 					return
 				}
 			}

@@ -30,13 +30,17 @@ func sortedStreams[V any](m map[streamID]V) []streamID {
 //	reported <= done
 //	sends[i].send.Sequence >= done + 1 + i   greater after a gap between two masters
 //	!sends[0].delivered
-//	undelivered == number of s in sends with !s.delivered
+//	undelivered == number of s in sends with !s.delivered, plus tail.count
 //	inFlight == sum of inFlightTo <= Limits.SendWindow
 //	inFlightTo[actor] <= Limits.SendsToOne
 //	i < window()   when an attempt of sends[i] starts
 type stream struct {
 	id    streamID
 	sends []*outgoingSend
+	// tail has the later sends, for which there was no memory; nil if there are none.
+	tail *tail
+	// bytes is the stream's part of Outbox.usage.
+	bytes int
 	// done is the number up to which all sends are delivered. reported is the value of done in the newest entry.
 	done, reported uint64
 	// beforeGap has the unreported deliveries before a gap in the numbers. reported is then the end of that gap.
@@ -89,6 +93,8 @@ type outgoingSend struct {
 	// rejected is the send's share of stream.rejected.
 	rejected int
 	retryAt  uint64
+	// weight is the send's share of stream.bytes.
+	weight int
 }
 
 func (s *outgoingSend) pair() pair {
@@ -98,11 +104,14 @@ func (s *outgoingSend) pair() pair {
 	}
 }
 
+func (st *stream) empty() bool { return len(st.sends) == 0 && st.tail == nil }
+
 // trim forgets the delivered sends at the head.
-func (st *stream) trim() {
+func (o *Outbox) trim(st *stream) {
 	for len(st.sends) > 0 && st.sends[0].delivered {
 		st.advance(st.sends[0].send.GetSequence())
 		st.rejected -= st.sends[0].rejected
+		o.charge(st, -st.sends[0].weight)
 		st.sends[0] = nil
 		st.sends = st.sends[1:]
 	}

@@ -68,6 +68,9 @@ type Limits struct {
 	// SessionBytes limits the sessions and idempotency keys that a node's masters keep in memory, with their replies.
 	// The others are read from disk when a request needs them. Default 96 MiB, or about 100,000 with small replies.
 	SessionBytes int
+	// SendBytes limits the undelivered sends that a node's masters keep in memory, at about 700 bytes for a small one.
+	// Further sends wait on disk, behind the earlier ones between the same partitions. Default 128 MiB.
+	SendBytes int
 	// LogBytes is how much log a group keeps in memory. For the history of actors, an eighth
 	// of it stays on disk for each partition after the first. Default 1 MiB.
 	LogBytes int
@@ -217,6 +220,7 @@ func WithDefaults(l Limits) Limits {
 	set(&l.UnwrittenBytes, 96<<20)
 	set(&l.TaskBytes, 128<<20)
 	set(&l.SessionBytes, 96<<20)
+	set(&l.SendBytes, 128<<20)
 	set(&l.LogBytes, 1<<20)
 	set(&l.LogBytesMax, 16<<20)
 	set(&l.KeptLogBytes, 0)

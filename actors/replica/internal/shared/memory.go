@@ -33,8 +33,8 @@ type Totals struct {
 	// Active estimates the memory of the masters' activations. Released is the size of the states of
 	// passivated actors that the store does not have yet.
 	Active, Released Total
-	// Sessions estimates the memory of the masters' sessions.
-	Sessions Total
+	// Sessions and Sends estimate the memory of the masters' sessions and undelivered sends.
+	Sessions, Sends Total
 	// LargeRequests is the size of the large requests that are pending at masters.
 	LargeRequests Total
 	// LongPolls and LiveBytes are the long polls and the memory of the live queries at masters.
@@ -66,6 +66,9 @@ func (u *Usage) Set(total *Total, bytes int) {
 	total.Add(bytes - u.bytes)
 	u.bytes = bytes
 }
+
+// Add is Set for a difference.
+func (u *Usage) Add(total *Total, bytes int) { u.Set(total, u.bytes+bytes) }
 
 // Excessive reports whether the total is above a limit, and this replica has at least the mean. So a lone busy
 // group may use the whole limit, and a small group never pays for the other groups.

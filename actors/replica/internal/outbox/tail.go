@@ -1,0 +1,153 @@
+package outbox
+
+import (
+	"errors"
+	"iter"
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/internal/protocol"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// tail holds the end of a stream while memory is short. Its sends wait in their rows, and return to memory in order.
+//
+// Refusing turns instead would let one broken receiver stop all senders of a node.
+type tail struct {
+	// count sends have numbers from next to newest.
+	count        int
+	next, newest uint64
+	// unwritten are the last of them, whose rows the store may not have yet. Limits.UnwrittenBytes bounds their entries.
+	unwritten []unwrittenSend
+	// senders is the tail's part of Outbox.waiting. uncounted is set once there was no memory to count a send.
+	senders   map[actors.ActorID]int
+	uncounted bool
+	// The sends up to the number marked have waited since the tick markedAt, or longer.
+	marked, markedAt uint64
+}
+
+// unwrittenSend is a send with the index of its entry.
+type unwrittenSend struct {
+	send  *messages.Send
+	index uint64
+}
+
+func senderOf(s *messages.Send) actors.ActorID {
+	return actors.ActorID{Kind: s.GetFromKind(), Key: s.GetFromKey()}
+}
+
+// addToTail appends a send to the tail of its stream.
+func (o *Outbox) addToTail(st *stream, s *messages.Send, index uint64) {
+	if st.tail == nil {
+		st.tail = &tail{next: s.GetSequence(), senders: map[actors.ActorID]int{}}
+	}
+	t, from := st.tail, senderOf(s)
+	t.count++
+	t.newest = s.GetSequence()
+	if index != inStore {
+		t.unwritten = append(t.unwritten, unwrittenSend{s, index})
+	}
+	if t.senders[from] == 0 {
+		if len(t.senders) > 0 && !o.hasRoomForSender() {
+			t.uncounted = true
+			return
+		}
+		o.charge(st, senderBytes+len(from.Key))
+	}
+	t.senders[from]++
+	o.waiting[from]++
+}
+
+// written drops the sends up to an entry.
+func (t *tail) written(index uint64) {
+	t.unwritten = slices.DeleteFunc(t.unwritten, func(u unwrittenSend) bool { return u.index <= index })
+	if len(t.unwritten) == 0 {
+		t.unwritten = nil
+	}
+}
+
+// wantsMore reports whether a stream could deliver the first send of its tail, and has memory for it.
+func (o *Outbox) wantsMore(st *stream) bool {
+	return st.tail != nil && uint64(len(st.sends)) < st.window(&o.env.Cfg.Limits) && o.hasRoom(st)
+}
+
+// refill moves sends from the tail of a stream into memory.
+func (o *Outbox) refill(st *stream) error {
+	for o.wantsMore(st) {
+		t := st.tail
+		if t.count > len(t.unwritten) {
+			return o.readTail(st)
+		}
+		first := t.unwritten[0]
+		t.unwritten[0], t.unwritten = unwrittenSend{}, t.unwritten[1:]
+		o.takeFromTail(st, first.send, first.index)
+	}
+	return nil
+}
+
+// readTail is refill for the sends that only the store has.
+func (o *Outbox) readTail(st *stream) error {
+	t, space, budget := st.tail, o.state.Partitions()[st.id.from].Space, o.env.Budget()
+	from, to := rows.SendKey(space, st.id.to, t.next), rows.SendKey(space, st.id.to, t.newest+1)
+	err := o.env.Cfg.Store.Scan(from, to, func(key, value []byte) error {
+		s := &messages.Send{}
+		if err := proto.Unmarshal(value, s); err != nil {
+			return rows.Corrupt("send", key, err)
+		}
+		o.takeFromTail(st, s, inStore)
+		budget.Spend(len(value))
+		if t.count == len(t.unwritten) || budget.Spent() || !o.wantsMore(st) {
+			return rows.ErrStop
+		}
+		return nil
+	})
+	switch {
+	case err == nil:
+		return rows.Corrupt("send", from, errors.New("it is missing"))
+	case errors.Is(err, rows.ErrStop):
+		return nil
+	}
+	return err
+}
+
+// takeFromTail moves the first send of a tail into memory.
+func (o *Outbox) takeFromTail(st *stream, s *messages.Send, index uint64) {
+	t, from := st.tail, senderOf(s)
+	if s.GetSequence() > t.marked {
+		t.marked, t.markedAt = t.newest, o.env.Tick
+	}
+	o.keep(st, s, index).queued = t.markedAt
+	if t.senders[from] > 0 {
+		o.waiting[from]--
+		t.senders[from]--
+		if t.senders[from] == 0 {
+			delete(t.senders, from)
+			o.charge(st, -senderBytes-len(from.Key))
+		}
+	}
+	t.count--
+	t.next = s.GetSequence() + 1
+	if t.count == 0 {
+		st.tail = nil
+	}
+}
+
+// mayHave reports whether the tail may have a send of an actor. The worker of a map stands for all workers.
+func (t *tail) mayHave(from actors.ActorID) bool {
+	return t.uncounted || t.senders[from] > 0 || protocol.IsMapWorker(from.Key)
+}
+
+// NewestInTails yields the receiving partition and the newest number of each tail that may have a send of an actor,
+// in no particular order. offset is that of the actor's partition.
+func (o *Outbox) NewestInTails(offset uint32, from actors.ActorID) iter.Seq2[uint64, uint64] {
+	return func(yield func(uint64, uint64) bool) {
+		for id, st := range o.streams {
+			if t := st.tail; t != nil && id.from == offset && t.mayHave(from) && !yield(id.to, t.newest) {
+				return
+			}
+		}
+	}
+}
