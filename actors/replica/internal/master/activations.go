@@ -78,6 +78,8 @@ type activation struct {
 	warned     bool // of a large state
 	weight     int  // its share of shared.Totals.Active
 	cacheBytes int  // the journal and the function of a workflow's run
+	// timerBytes is the memory of timers. effectBytes is that of the writes to buckets that the actor keeps until its next batch.
+	timerBytes, effectBytes int
 	// unwritten keeps the actor's state until the store has it; see unwrittenRows.
 	unwritten unwrittenRow
 	// buckets reads through overlay, which is ownOverlay unless an earlier activation left unwritten entries.

@@ -50,7 +50,7 @@ func (rn *runner) activateDamaged(a *activation, run *turnRun, cause error) {
 	var err error
 	replaceable := rn.env.Unrepaired(cause)
 	if replaceable {
-		a.timers, err = rn.sets.Of(a.pt, a.ID, false)
+		err = rn.loadTimers(a)
 	}
 	a.queue = slices.DeleteFunc(a.queue, func(t *turn) bool {
 		refused := !replaceable || err != nil || t.NeedsState()

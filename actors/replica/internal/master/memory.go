@@ -9,9 +9,21 @@ import (
 // shrunkAtOnce limits the passivations of one call of shrink, which blocks the loop.
 const shrunkAtOnce = 256
 
-// weigh estimates an actor's memory from its state.
+// weigh estimates an actor's memory from its state and what it keeps besides.
 func (as *activations) weigh(a *activation) {
-	as.setWeight(a, shared.ActivationBytes(a.state)+a.cacheBytes)
+	as.setWeight(a, shared.ActivationBytes(a.state)+a.cacheBytes+a.timerBytes+a.effectBytes)
+}
+
+// setTimers replaces the timers of an activation.
+func (a *activation) setTimers(list []*messages.TimerChange) {
+	a.timers, a.timerBytes = list, shared.TimerBytes(list)
+}
+
+// loadTimers reads the timers of an actor that is not warm.
+func (rn *runner) loadTimers(a *activation) error {
+	list, err := rn.sets.Of(a.pt, a.ID, false)
+	a.setTimers(list)
+	return err
 }
 
 // setWeight updates an actor's share of the node's memory.

@@ -74,7 +74,7 @@ func (rc *recorder) record(a *activation, t *turn, done *actors.Effects, reply *
 			})
 		}
 		rc.plantScheduleDefects(t.Fired, e.GetTimers())
-		a.timers = rc.sets.Change(a.pt, a.ID, a.timers, e.GetTimers(), &rc.pipeline.open.index)
+		a.setTimers(rc.sets.Change(a.pt, a.ID, a.timers, e.GetTimers(), &rc.pipeline.open.index))
 	}
 	e.Sends, e.Events, e.Works = done.Sends, done.Events, done.Works
 	if done.Erased {
@@ -149,6 +149,7 @@ func (rc *recorder) recordBuckets(a *activation, done *actors.Effects, e *messag
 	for _, w := range e.GetBuckets() {
 		size += len(w.GetKey()) + len(w.GetValue()) + bucketOverhead
 	}
+	a.effectBytes += size
 	return size
 }
 

@@ -121,7 +121,7 @@ func (rn *runner) start(a *activation) {
 			run.Turns[i].Caller, run.Turns[i].Claims = run.Turns[0].Caller, run.Turns[0].Claims
 		}
 	}
-	a.running = run
+	a.running, a.effectBytes = run, 0
 	rn.active.pool.Start(a, rn.env.Tick)
 	rn.host.Turns.Run(&a.Activation, run, rn.env.PID)
 }
@@ -152,9 +152,9 @@ func (rn *runner) activate(a *activation, run *turnRun) {
 		return
 	}
 	if needState := a.Behavior.Hints().TimersNeedState; len(row.GetState()) == 0 && needState != nil && needState(a.ID.Key) {
-		a.timers = nil // which saves each new actor a scan of the store
+		a.setTimers(nil) // which saves each new actor a scan of the store
 	} else if err == nil {
-		a.timers, err = rn.sets.Of(a.pt, a.ID, false)
+		err = rn.loadTimers(a)
 	}
 	if err != nil {
 		for _, t := range a.queue {

@@ -100,7 +100,10 @@ func (ts *transactions) prepare(a *activation, t *turn, done *actors.Effects) {
 	b := ts.pipeline.open
 	b.prepared = append(b.prepared, p)
 	e := &messages.Turn{Kind: a.ID.Kind, Key: a.ID.Key, Prepared: p.row, After: t.Atomic.GetAfter()}
-	ts.recorder.appendUnanswered(t, e, preparedBytes(p.row))
+	size := preparedBytes(p.row)
+	ts.active.weigh(a)
+	ts.active.setWeight(a, a.weight+size) // until the actor is idle
+	ts.recorder.appendUnanswered(t, e, size)
 	if ts.env.Planted("atomic-send-ungated") {
 		b.prepared = b.prepared[:len(b.prepared)-1]
 		ts.deliver(p)
@@ -275,7 +278,7 @@ func (rn *runner) loadFor(p *preparedTurn) bool {
 		a.version, err = 1, nil // see activateDamaged
 	}
 	if err == nil {
-		a.timers, err = rn.sets.Of(a.pt, a.ID, false)
+		err = rn.loadTimers(a)
 	}
 	if err != nil && !rows.IsDamage(err) {
 		panic(fmt.Errorf("partition %d: read %s: %w", a.pt.Number, a.ID, err))

@@ -117,7 +117,8 @@ func (rs *staleReaders) activate(pt *apply.Partition, id actors.ActorID) (*stale
 	}
 	a := &staleReader{
 		Activation: turns.Activation{ID: id, Behavior: b},
-		version:    row.GetVersion(), timers: timers, buckets: turns.Guard(pt.Buckets(id)), weight: shared.ActivationBytes(row.GetState()),
+		version:    row.GetVersion(), timers: timers, buckets: turns.Guard(pt.Buckets(id)),
+		weight: shared.ActivationBytes(row.GetState()) + shared.TimerBytes(timers),
 	}
 	rs.bytes += a.weight
 	a.start = &turns.Start{

@@ -1,6 +1,10 @@
 package shared
 
-import "sync/atomic"
+import (
+	"sync/atomic"
+
+	"github.com/ringmaster/ringmaster/messages"
+)
 
 // activationOverhead is about what an active actor costs beside its state, in bytes, including
 // the garbage collector's headroom.
@@ -12,6 +16,17 @@ const stateCopies = 3
 
 // ActivationBytes estimates the memory of an active actor from its encoded state.
 func ActivationBytes(state []byte) int { return activationOverhead + stateCopies*len(state) }
+
+// timerOverhead is the memory of an active actor's timer, besides its name and payload.
+const timerOverhead = 320
+
+// TimerBytes estimates the memory of an active actor's timers.
+func TimerBytes(timers []*messages.TimerChange) (bytes int) {
+	for _, c := range timers {
+		bytes += timerOverhead + len(c.GetName()) + len(c.GetTimer().GetPayload())
+	}
+	return bytes
+}
 
 // Within returns the part of a limit in bytes that the node can afford now; see Config.MemoryShare.
 func (n *Node) Within(limit int) int {
