@@ -23,6 +23,8 @@ func (c *Config) sizeParts(plan *memory.Plan) {
 	c.ReplicaLimits.LiveBytes = cmp.Or(c.ReplicaLimits.LiveBytes, plan.LivePolls)
 	c.APILimits.CallBytes = cmp.Or(c.APILimits.CallBytes, plan.Calls)
 	c.APILimits.BatchBytes = cmp.Or(c.APILimits.BatchBytes, min(2*plan.Calls, 64<<20))
+	c.APILimits.IdleConnectionBytes = cmp.Or(c.APILimits.IdleConnectionBytes, plan.IdleConnections)
+	c.APILimits.Links = cmp.Or(c.APILimits.Links, plan.Links)
 	c.APILimits.WatchBytes = cmp.Or(c.APILimits.WatchBytes, plan.Watches)
 	c.APILimits.LiveQueries = cmp.Or(c.APILimits.LiveQueries, plan.LiveQueries)
 	c.APILimits.LiveQueryHeap = cmp.Or(c.APILimits.LiveQueryHeap, plan.LiveHeap)

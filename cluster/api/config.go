@@ -104,6 +104,9 @@ type Limits struct {
 	WriteTimeout time.Duration
 	// IdleTimeout closes connections without requests, and streams without calls. Default 2 min.
 	IdleTimeout time.Duration
+	// IdleConnectionBytes limits the connections that wait for another request, each counted as 24 KiB, or 56 KiB with
+	// TLS. Beyond it, the one that has waited longest is closed. Default 256 MiB.
+	IdleConnectionBytes int
 	// CallTimeout is the timeout of calls that set none. Default 5 s.
 	CallTimeout time.Duration
 	// CallTimeoutMax is the longest timeout that callers can set. Default 2 min.
@@ -203,6 +206,7 @@ func (l Limits) withDefaults() Limits {
 	set(&l.BodyTimeout, 20*time.Second)
 	set(&l.WriteTimeout, 20*time.Second)
 	set(&l.IdleTimeout, 2*time.Minute)
+	set(&l.IdleConnectionBytes, 256<<20)
 	set(&l.CallTimeout, 5*time.Second)
 	set(&l.CallTimeoutMax, 2*time.Minute)
 	set(&l.StatusTimeout, time.Second)

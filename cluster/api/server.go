@@ -83,10 +83,12 @@ func New(cfg Config) (*Server, error) {
 		},
 	}
 	s.wire(life, p)
+	idle := newIdleConnections(&cfg)
 	s.http = &http.Server{
 		Handler:           s,
 		TLSConfig:         cfg.TLS.Clone(), // net/http changes it, while others read the original
 		ConnContext:       streams.ConnContext,
+		ConnState:         idle.stateChanged,
 		ReadHeaderTimeout: cfg.Limits.HeaderTimeout,
 		IdleTimeout:       cfg.Limits.IdleTimeout,
 		MaxHeaderBytes:    cfg.Limits.HeaderBytes,
@@ -95,7 +97,7 @@ func New(cfg Config) (*Server, error) {
 	s.h2 = h2.Install(s.http, h2.Config{
 		Logger: cfg.Logger, HeaderBytes: cfg.Limits.HeaderBytes,
 		PrefaceTimeout: cfg.Limits.HeaderTimeout, IdleTimeout: cfg.Limits.IdleTimeout, WriteTimeout: cfg.Limits.WriteTimeout,
-		GoAwayTimeout: goAwayTimeout,
+		GoAwayTimeout: goAwayTimeout, Idle: idle,
 	})
 	return s, nil
 }

@@ -25,6 +25,8 @@ const (
 	memTableMax = 64 << 20
 	// liveQuery is the heap that one live query needs, including the garbage collector's headroom.
 	liveQuery = 24 << 10
+	// link is the heap that an idle link of a Go client needs.
+	link = 96 << 10
 )
 
 // Sources of a budget.
@@ -60,7 +62,9 @@ type Plan struct {
 
 	// The others are parts of the heap. Several hold their data in more than one copy, and the garbage
 	// collector needs headroom, so they add up to far less than the heap.
-	Activations, Unwritten, Calls, Watches, LivePolls, PeerQueue, Tasks, Sessions, Sends int
+	Activations, Unwritten, Calls, Watches, LivePolls, PeerQueue, Tasks, Sessions, Sends, IdleConnections int
+	// Links counts the connections of Go clients.
+	Links int
 	// LiveQueries is a count, and LiveHeap the heap for live queries and their connections.
 	LiveQueries, LiveHeap int
 }
@@ -134,6 +138,8 @@ func (r Request) divide(budget int, source string, goLimit int) Plan {
 	p.Tasks = wholeMiB(heap / 8)
 	p.Sessions = wholeMiB(heap / 16)
 	p.Sends = wholeMiB(heap / 8)
+	p.IdleConnections = wholeMiB(heap / 4)
+	p.Links = min(heap/2/link, 4096)
 	p.Calls = wholeMiB(heap / 16)
 	p.Watches = min(wholeMiB(heap/32), 16<<20)
 	p.LivePolls = min(wholeMiB(heap/8), 128<<20)

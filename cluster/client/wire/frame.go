@@ -50,6 +50,9 @@ func (f *FrameReader) Next() ([]byte, error) {
 	if size > f.bytesMax {
 		return nil, fmt.Errorf("%w: %d bytes, the limit is %d", ErrFrameTooLarge, size, f.bytesMax)
 	}
+	if size == 0 {
+		f.buf = nil // a keepalive: an idle link must not keep its largest frame
+	}
 	// The buffer grows with the bytes that arrive, not with the announced length.
 	f.buf = f.buf[:0]
 	for len(f.buf) < size {

@@ -130,6 +130,18 @@ func (c *conn) established() {
 	if !c.ended {
 		c.socket.SetReadDeadline(time.Time{})
 		c.idleTimer = time.AfterFunc(c.cfg.IdleTimeout, c.checkIdle)
+		c.reportIdle()
+	}
+}
+
+// reportIdle updates Config.Idle. The caller holds the mutex.
+func (c *conn) reportIdle() {
+	switch {
+	case c.cfg.Idle == nil:
+	case len(c.streams) == 0 && !c.ended:
+		c.cfg.Idle.Add(c.socket, func(net.Conn) { c.drain() })
+	default:
+		c.cfg.Idle.Remove(c.socket)
 	}
 }
 
@@ -255,6 +267,7 @@ func (c *conn) end() {
 		return
 	}
 	c.ended = true
+	c.reportIdle()
 	for _, st := range c.streams {
 		c.closeStream(st, errDisconnected)
 	}
@@ -296,6 +309,7 @@ func (c *conn) closeStream(st *stream, why error) {
 	}
 	if len(c.streams) == 0 {
 		c.idleSince = time.Now()
+		c.reportIdle()
 		if c.draining {
 			c.end()
 		}

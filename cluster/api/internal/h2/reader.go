@@ -250,6 +250,9 @@ func (r *reader) onHeaders(f *http2.MetaHeadersFrame) error {
 	}
 	e := newExchange(r.ctx, c, id, &request, handler)
 	c.lastID, c.streams[id] = id, &e.stream
+	if len(c.streams) == 1 {
+		c.reportIdle()
+	}
 	c.handlers++
 	r.accepted = append(r.accepted, e)
 	return nil

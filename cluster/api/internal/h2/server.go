@@ -29,7 +29,7 @@ import (
 	"golang.org/x/net/http2"
 )
 
-// Config configures a Server. All fields are required.
+// Config configures a Server. All fields but Idle are required.
 type Config struct {
 	// Logger gets protocol errors at level debug, and panics.
 	Logger *slog.Logger
@@ -43,6 +43,16 @@ type Config struct {
 	WriteTimeout time.Duration
 	// GoAwayTimeout limits how long a closing connection accepts the requests that are on their way.
 	GoAwayTimeout time.Duration
+	// Idle gets the connections without requests.
+	Idle IdleSet
+}
+
+// IdleSet may end idle connections before their timeout.
+type IdleSet interface {
+	// Add adds a connection. The set may pass it to end, on another goroutine.
+	Add(socket net.Conn, end func(net.Conn))
+	// Remove removes a connection, if the set has it.
+	Remove(socket net.Conn)
 }
 
 // Server tracks the open connections. Its methods are safe for concurrent use.

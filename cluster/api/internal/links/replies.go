@@ -107,7 +107,7 @@ func (l *link) write() {
 			l.abort()
 			continue
 		}
-		if cap(buf) > bufferKeptMax || reserved > 0 {
+		if cap(buf) > bufferKeptMax || reserved > 0 || pong { // an idle link gets only keepalives
 			buf = nil
 		}
 		if len(taken) > 0 {
