@@ -89,7 +89,7 @@ func (i *issuer) verify(ctx context.Context, keyID, token string) (*Identity, er
 		return nil, err
 	}
 	identity.issuer = i.issuer
-	i.verified.put(hash, keys, identity)
+	i.verified.put(hash, keys, identity, len(token))
 	return identity, nil
 }
 

@@ -77,6 +77,6 @@ func (r *ruleSet) ticket(text, key string) (*Identity, error) {
 			i.Methods = append(i.Methods, method)
 		}
 	}
-	r.verifiedTickets.put(hash, nil, i.complete())
+	r.verifiedTickets.put(hash, nil, i.complete(), len(text))
 	return i, nil
 }
