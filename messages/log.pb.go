@@ -293,7 +293,10 @@ type Rejection struct {
 	Code    string                 `protobuf:"bytes,1,opt,name=code,proto3" json:"code,omitempty"`
 	Message string                 `protobuf:"bytes,2,opt,name=message,proto3" json:"message,omitempty"`
 	// Only between the actors of a transaction: no behavior rejected. Written from level 4 on.
-	Abort         Abort `protobuf:"varint,160,opt,name=abort,proto3,enum=ringmaster.Abort" json:"abort,omitempty"`
+	Abort Abort `protobuf:"varint,160,opt,name=abort,proto3,enum=ringmaster.Abort" json:"abort,omitempty"`
+	// In the earlier actors of a transaction: the short hash of the actor that rejected; see Answer.actor.
+	// Its erasure removes the message. Written from level 5 on.
+	Origin        uint32 `protobuf:"fixed32,170,opt,name=origin,proto3" json:"origin,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -347,6 +350,13 @@ func (x *Rejection) GetAbort() Abort {
 		return x.Abort
 	}
 	return Abort_ABORT_UNSPECIFIED
+}
+
+func (x *Rejection) GetOrigin() uint32 {
+	if x != nil {
+		return x.Origin
+	}
+	return 0
 }
 
 // Entry is the data of one log entry: the effects of many turns.
@@ -5584,11 +5594,12 @@ const file_log_proto_rawDesc = "" +
 	"\aspan_id\x18\x02 \x01(\fR\x06spanId\x12\x18\n" +
 	"\asampled\x18\x03 \x01(\bR\asampled\x12\x14\n" +
 	"\x05state\x18\x04 \x01(\tR\x05state\x12\x12\n" +
-	"\x04hops\x18\x05 \x01(\rR\x04hops\"c\n" +
+	"\x04hops\x18\x05 \x01(\rR\x04hops\"|\n" +
 	"\tRejection\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12(\n" +
-	"\x05abort\x18\xa0\x01 \x01(\x0e2\x11.ringmaster.AbortR\x05abort\"\xc0\x02\n" +
+	"\x05abort\x18\xa0\x01 \x01(\x0e2\x11.ringmaster.AbortR\x05abort\x12\x17\n" +
+	"\x06origin\x18\xaa\x01 \x01(\aR\x06origin\"\xc0\x02\n" +
 	"\x05Entry\x12\x12\n" +
 	"\x04term\x18\x01 \x01(\x04R\x04term\x12\x12\n" +
 	"\x04time\x18\x02 \x01(\x03R\x04time\x12&\n" +

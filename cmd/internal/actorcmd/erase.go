@@ -194,9 +194,27 @@ func (ec *erasureCommand) show(ctx context.Context, wait bool) error {
 }
 
 func (ec *erasureCommand) status(ctx context.Context, nodes *nodeapi.Client) (protocol.ErasureStatus, error) {
+	return ec.statusOf(ctx, nodes, ec.partition)
+}
+
+// withOtherPurges is status, plus the purges that are pending in the other partitions that answer.
+func (ec *erasureCommand) withOtherPurges(ctx context.Context, nodes *nodeapi.Client) (protocol.ErasureStatus, error) {
+	s, err := ec.status(ctx, nodes)
+	if err != nil || ec.partition == 0 {
+		return s, err
+	}
+	all, err := ec.statusOf(ctx, nodes, 0)
+	s.Pending = all.Pending
+	for i := range s.Pending {
+		s.Pending[i].SendsSince = time.Time{} // those are the sends of other actors
+	}
+	return s, err
+}
+
+func (ec *erasureCommand) statusOf(ctx context.Context, nodes *nodeapi.Client, partition uint64) (protocol.ErasureStatus, error) {
 	path := protocol.ErasuresPath
-	if ec.partition != 0 {
-		path += fmt.Sprintf("?partition=%d", ec.partition)
+	if partition != 0 {
+		path += fmt.Sprintf("?partition=%d", partition)
 	}
 	return nodeapi.Ask[protocol.ErasureStatus](ctx, nodes, http.MethodGet, path,
 		map[string]string{apitypes.HeaderRequestTimeout: ec.remote.Timeout.String()})
@@ -216,10 +234,10 @@ func (ec *erasureCommand) await(ctx context.Context, nodes *nodeapi.Client) (pro
 		defer cancel()
 	}
 	var wait protocol.ErasureWait
-	// The sends of an erased run start erasures in other partitions, so a wait for all partitions has a second round.
-	lastRound := ec.partition != 0
+	// The sends of an erased actor start erasures in other partitions, so the wait has a second round.
+	status, lastRound := ec.status, false
 	for reported := "an answer"; ; {
-		s, err := ec.status(ctx, nodes)
+		s, err := status(ctx, nodes)
 		now := reported
 		switch code := exit.Code(err); {
 		case err == nil:
@@ -228,7 +246,7 @@ func (ec *erasureCommand) await(ctx context.Context, nodes *nodeapi.Client) (pro
 				return s, nil
 			}
 			if s.Complete {
-				wait, lastRound = protocol.ErasureWait{}, true
+				wait, status, lastRound = protocol.ErasureWait{}, ec.withOtherPurges, true
 				continue
 			}
 			now = awaited(&s)

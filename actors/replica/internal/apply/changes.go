@@ -81,8 +81,8 @@ func (c *changes) turn(t *messages.Turn, time int64, index uint64) {
 			a.Actor = unknownActor
 		}
 	}
-	if t.Erasure != nil {
-		c.erase(id, t, time, index)
+	if Erases(t) {
+		c.erase(t, time, index)
 	}
 	if HasOtherEffects(t) {
 		c.otherEffects(id, t)

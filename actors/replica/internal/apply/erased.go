@@ -17,9 +17,9 @@ const (
 	noActor = 1
 )
 
-// actorTag is too short to identify a key. If two actors of a partition have the same one, erasing
+// ActorTag is too short to identify a key. If two actors of a partition have the same one, erasing
 // either also erases the other's stored replies. It is stored, and must never change.
-func actorTag(kind, key string) uint32 {
+func ActorTag(kind, key string) uint32 {
 	return max(uint32((xxhash.Sum64String(kind)*31+xxhash.Sum64String(key))>>32), noActor+1)
 }
 
@@ -28,13 +28,15 @@ func answerTag(t *messages.Turn) uint32 {
 	if t.GetFenced() || t.Erasure != nil && len(t.GetReply()) == 0 {
 		return noActor
 	}
-	return actorTag(t.GetKind(), t.GetKey())
+	return ActorTag(t.GetKind(), t.GetKey())
 }
 
 // Erased is a set of erased actors, each with the log index of its newest erasure. The zero value is empty.
 type Erased struct {
 	byID  map[actors.ActorID]uint64
 	byTag map[uint32]uint64
+	// byOrigin has the tags of actors whose rejections are erased from the answers of other actors.
+	byOrigin map[uint32]uint64
 }
 
 // Add adds an erasure. Entries must be added in order.
@@ -42,15 +44,42 @@ func (e *Erased) Add(id actors.ActorID, index uint64) {
 	if e.byID == nil {
 		e.byID, e.byTag = map[actors.ActorID]uint64{}, map[uint32]uint64{}
 	}
-	e.byID[id], e.byTag[actorTag(id.Kind, id.Key)], e.byTag[unknownActor] = index, index, index
+	e.byID[id], e.byTag[ActorTag(id.Kind, id.Key)], e.byTag[unknownActor] = index, index, index
+}
+
+// EraseRejectionsMethod is the method of a send from an erased actor to a partition whose transactions it has rejected.
+const EraseRejectionsMethod = "EraseRejections"
+
+// Erases reports whether a turn erases its actor, or the rejections of its sender.
+func Erases(t *messages.Turn) bool {
+	return t.Erasure != nil || t.Method == EraseRejectionsMethod && t.Kind == actors.SubscriptionKind
+}
+
+// AddTurn is Add for a turn that Erases.
+func (e *Erased) AddTurn(t *messages.Turn, index uint64) {
+	if t.Erasure != nil {
+		e.Add(actors.ActorID{Kind: t.GetKind(), Key: t.GetKey()}, index)
+		return
+	}
+	if e.byOrigin == nil {
+		e.byOrigin = map[uint32]uint64{}
+	}
+	d := t.GetCause().GetDelivery()
+	e.byOrigin[ActorTag(d.GetFromKind(), d.GetFromKey())] = index
+}
+
+// upTo returns the newest entry that erases an answer with a tag and a rejection; 0 if there is none.
+func (e *Erased) upTo(actor uint32, why *messages.Rejection) uint64 {
+	return max(e.byTag[actor], e.byOrigin[why.GetOrigin()])
 }
 
 // Empty reports whether the set has no actor.
-func (e *Erased) Empty() bool { return len(e.byID) == 0 }
+func (e *Erased) Empty() bool { return len(e.byID)+len(e.byOrigin) == 0 }
 
 // Forget removes the erasures up to an entry.
 func (e *Erased) Forget(index uint64) {
 	maps.DeleteFunc(e.byID, func(_ actors.ActorID, at uint64) bool { return at <= index })
+	maps.DeleteFunc(e.byOrigin, func(_ uint32, at uint64) bool { return at <= index })
 	maps.DeleteFunc(e.byTag, func(_ uint32, at uint64) bool { return at <= index })
 }
 
@@ -59,7 +88,7 @@ const erasedRejection = "the reason was erased with the actor"
 
 // Answer returns what remains of an answer after the erasures. It does not change its argument.
 func (e *Erased) Answer(a *Answer) *Answer {
-	if a.Batch != 0 || a.Fenced || a.Erased || a.Index > e.byTag[a.Actor] {
+	if a.Batch != 0 || a.Fenced || a.Erased || a.Index > e.upTo(a.Actor, a.Rejection) {
 		return a
 	}
 	left := &Answer{Sequence: a.Sequence, Index: a.Index, Method: a.Method, Actor: noActor, Erased: true, Dropped: true}

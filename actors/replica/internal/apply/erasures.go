@@ -16,8 +16,8 @@ import (
 
 // erase adds what an erasure does besides deleting its actor. The stored rows wait for
 // finishErasures, so that one pass over them serves all erasures of a write.
-func (c *changes) erase(id actors.ActorID, t *messages.Turn, time int64, index uint64) {
-	c.erased.Add(id, index)
+func (c *changes) erase(t *messages.Turn, time int64, index uint64) {
+	c.erased.AddTurn(t, index)
 	c.next.Erasures = afterErasure(c.next.GetErasures(), t.GetErasure(), time, index)
 	for _, s := range c.sessions {
 		s.Erase(&c.erased)
@@ -44,6 +44,7 @@ func (g *groupChanges) finishErasures() {
 func (c *changes) eraseStoredAnswers() error {
 	from, to := rows.SessionSpan(c.space)
 	row := &messages.SessionRow{}
+	isErased := func(a *messages.Answer) bool { return c.erased.upTo(a.GetActor(), a.GetRejection()) > 0 }
 	return c.scanReadable(from, to, func(key, value []byte) error {
 		if c.sessions[string(key[len(from):])] != nil {
 			return nil
@@ -51,7 +52,7 @@ func (c *changes) eraseStoredAnswers() error {
 		if err := proto.Unmarshal(value, row); err != nil {
 			return rows.Corrupt("session", key, err)
 		}
-		if slices.ContainsFunc(row.GetAnswers(), func(a *messages.Answer) bool { return c.erased.byTag[a.GetActor()] > 0 }) {
+		if slices.ContainsFunc(row.GetAnswers(), isErased) {
 			if s := sessionOf(string(key[len(from):]), row); s.Erase(&c.erased) {
 				c.sessions[s.Client] = s
 			}
@@ -147,7 +148,7 @@ func (s *State) Erasures(pt *Partition) *messages.Erasures {
 	for i := range entries {
 		e := entries[i].Effects()
 		for _, t := range e.GetTurns() {
-			if t.Erasure != nil && t.GetOffset() == pt.Offset {
+			if Erases(t) && t.GetOffset() == pt.Offset {
 				summary = afterErasure(summary, t.GetErasure(), e.GetTime(), entries[i].Index)
 			}
 		}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/live"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/query"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
@@ -88,6 +89,10 @@ func (m *Master) admitCall(req *call.Request) {
 	}
 	if why := t.Atomic.GetGiveUp(); why != nil {
 		m.endSend(id, t, why)
+		return
+	}
+	if t.Delivery != nil && id.Kind == actors.SubscriptionKind && c.GetMethod() == apply.EraseRejectionsMethod {
+		m.eraseRejections(t)
 		return
 	}
 	b, method, problem := m.env.Method(c)

@@ -69,7 +69,7 @@ func (a *atomicAttempt) Deliver() {
 	switch reply.GetCode() {
 	case messages.Code_CODE_OK, messages.Code_CODE_REJECTED:
 		after := &messages.LogPosition{Partition: reply.GetPartition(), Index: reply.GetIndex()}
-		ts.decide(p, &decision{rejection: reply.GetRejection(), after: after})
+		ts.decide(p, &decision{rejection: ts.withOrigin(p, reply.GetRejection()), after: after})
 	case messages.Code_CODE_SESSION_EXPIRED, messages.Code_CODE_CONFLICT:
 		// Only after 'ringmaster recover': this group has lost the entry with the decision, and later ones.
 		next := p.row.GetSends()[0]

@@ -1,6 +1,7 @@
 package master
 
 import (
+	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -152,7 +153,7 @@ func (m *Master) sendReplies(b *batch) {
 			*newest = nil
 		}
 		m.kinds.newer.committed(t)
-		if t.Erasure != nil {
+		if apply.Erases(t) {
 			m.erased(t, b.index)
 		}
 	}

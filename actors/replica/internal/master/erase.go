@@ -27,6 +27,7 @@ func (rc *recorder) recordErasure(a *activation, e *messages.Turn) {
 			e.Sends = append(e.Sends, &messages.Send{Kind: actors.SubscriptionKind, Key: key, Method: forgetMethod})
 		}
 	}
+	e.Sends = append(e.Sends, rc.sendsToEraseRejections(a)...)
 	// Events are erased up to an entry, so the events of the actor's next turn need a later entry.
 	b := rc.pipeline.open
 	b.seal(a.ID)
@@ -97,6 +98,9 @@ func (m *Master) completeErasures(b *batch) {
 // erased forgets what the master remembers of an actor whose erasure is committed.
 func (m *Master) erased(t *messages.Turn, index uint64) {
 	m.sessions.erase(t, index)
+	if t.Erasure == nil {
+		return // only its rejections were here
+	}
 	m.failures.Erase(actorOf(t))
 	m.env.Cfg.Crashes.Erase(t.GetKind(), t.GetKey())
 	m.failing.HurryTimers(t.GetOffset(), actorOf(t))

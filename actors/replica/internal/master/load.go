@@ -89,7 +89,7 @@ func (m *Master) recallTurn(pt *apply.Partition, t *messages.Turn, index uint64)
 		}
 		m.sessions.add(s, t, new(index))
 	}
-	if t.Erasure != nil {
+	if apply.Erases(t) {
 		m.sessions.erase(t, index)
 	}
 	if err := m.tasks.Recall(pt, t, index); err != nil {

@@ -170,6 +170,8 @@ func (rc *recorder) appendTurn(t *turn, e *messages.Turn, reply *messages.Reply,
 	}
 	if d := t.decision; d != nil {
 		e.Decides, e.After = true, d.after
+	} else if t.Atomic != nil && mayHaveData(e.GetRejection()) {
+		rc.noteRejection(t)
 	}
 	if len(e.GetSends()) > 0 {
 		rc.outbox.Number(t.pt.Offset, e.GetSends())

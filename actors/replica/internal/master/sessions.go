@@ -132,7 +132,7 @@ func (ss *sessions) erase(t *messages.Turn, index uint64) {
 	if ss.erased[t.GetOffset()] == nil {
 		ss.erased[t.GetOffset()] = &apply.Erased{}
 	}
-	ss.erased[t.GetOffset()].Add(actorOf(t), index)
+	ss.erased[t.GetOffset()].AddTurn(t, index)
 }
 
 // left returns what remains of an answer after the unwritten erasures.

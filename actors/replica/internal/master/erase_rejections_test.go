@@ -1,0 +1,85 @@
+package master
+
+import (
+	"bytes"
+	"slices"
+	"testing"
+
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+// closedText is the message with which moveTo rejects.
+const closedText = "it is closed"
+
+func newLevel5Fixture(t *testing.T) *fixture {
+	f := newTransactionFixture(t)
+	f.env.Cfg.Table = func() *messages.Table {
+		return &messages.Table{Upgrade: &messages.Upgrade{Finalized: ring.Level5, FromStart: true}}
+	}
+	return f
+}
+
+// wantErasedRejection checks that neither a retry nor a row shows closedText.
+func (f *fixture) wantErasedRejection(t *testing.T, retry *messages.Call) {
+	t.Helper()
+	for _, next := range []func(){f.failOver, f.flush, f.failOver} {
+		if got := f.call(retry).GetRejection(); got.GetCode() != "closed" || got.GetMessage() == closedText {
+			t.Errorf("a retry got %v, want the code without its message", got)
+		}
+		next()
+	}
+	from, to := rows.SpaceSpan(f.state.Partitions()[0].Space)
+	f.store.Scan(from, to, func(key, value []byte) error {
+		if bytes.Contains(value, []byte(closedText)) {
+			t.Errorf("the row %q has the message", key)
+		}
+		return nil
+	})
+}
+
+func TestErasureReachesRejectionsAtEarlierActors(t *testing.T) {
+	for _, flushed := range []bool{false, true} {
+		f, pay := newLevel5Fixture(t), keyed(moveOf("a", "b rejects", 0), 1)
+		f.call(pay)
+		f.deliverAll()
+		if flushed {
+			f.flush()
+		}
+		f.failOver()
+		f.call(eraseOf("other"))
+		if got := f.call(pay); got.GetRejection().GetMessage() != closedText || len(f.inNetwork) > 0 {
+			t.Errorf("after another erasure, a retry got %v, and %d sends left", got.Reply, len(f.inNetwork))
+		}
+		f.call(eraseOf("rejects"))
+		f.deliverAll()
+		f.wantErasedRejection(t, pay)
+	}
+}
+
+func TestErasureWaitsForRejectionOnItsWay(t *testing.T) {
+	f, pay := newLevel5Fixture(t), keyed(moveOf("a", "rejects", 0), 1)
+	f.call(pay)
+	var rejection *messages.Reply
+	arrive := f.inNetwork[0].Done
+	f.inNetwork[0].Done = func(r *messages.Reply) { rejection = r }
+	f.deliverAll()
+	f.call(eraseOf("rejects"))
+	f.deliverAll()
+	arrive(rejection)
+	f.ticks(3)
+	f.deliverAll()
+	f.wantErasedRejection(t, pay)
+}
+
+func TestRejectionsHaveNoOriginBeforeLevel5(t *testing.T) {
+	f := newTransactionFixture(t)
+	got := f.call(moveOf("a", "rejects", 1))
+	f.deliverAll()
+	f.call(eraseOf("rejects"))
+	sent := slices.ContainsFunc(f.delivered, func(c *messages.Call) bool { return c.GetCause().GetDelivery() != nil })
+	if got.GetRejection().GetCode() != "closed" || got.GetRejection().GetOrigin() != 0 || sent {
+		t.Errorf("got %v; the erasure has a send: %v", got.Reply, sent)
+	}
+}
