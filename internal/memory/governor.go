@@ -47,7 +47,7 @@ type Governor struct {
 	cycles, ticks uint64
 }
 
-// Share is the part of their planned sizes that active actors, unwritten rows and calls may take now.
+// Share is the part of their planned sizes that active actors, sessions, sends, unwritten rows and calls may take now.
 // Any goroutine may call it.
 func (g *Governor) Share() float64 { return 1 - math.Float64frombits(g.cut.Load()) }
 

@@ -60,8 +60,8 @@ type Plan struct {
 	// Margin covers the garbage collector's delay, since its limit is soft.
 	Margin int
 
-	// The others are parts of the heap. Several hold their data in more than one copy, and the garbage
-	// collector needs headroom, so they add up to far less than the heap.
+	// The others are parts of the heap. They are rarely all full at once. If they leave the garbage
+	// collector too little headroom, the Governor shrinks them.
 	Activations, Unwritten, Calls, Watches, LivePolls, PeerQueue, Tasks, Sessions, Sends, IdleConnections int
 	// Links counts the connections of Go clients.
 	Links int
