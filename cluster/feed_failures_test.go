@@ -216,9 +216,14 @@ func TestFeedRemovesFewDeliveredChanges(t *testing.T) {
 }
 
 func noteOf[S proto.Message]() *actors.Behavior {
-	return actors.Define("note", actors.Read(actors.NewQuery[S, S]("note", "Get"), func(v actors.View[S], _ S) (S, error) {
-		return v.State, nil
+	return actors.Define("note", actors.On(writeNote[S](), func(tx *actors.Tx[S], m S) (S, error) {
+		tx.State = m
+		return m, nil
 	}))
+}
+
+func writeNote[S proto.Message]() actors.Command[S, S] {
+	return actors.NewCommand[S, S]("note", "Write")
 }
 
 func TestFeedCopiesAfterFieldsChange(t *testing.T) {
@@ -227,9 +232,15 @@ func TestFeedCopiesAfterFieldsChange(t *testing.T) {
 	in := newFeedInbox(t)
 	s.request(http.MethodPost, createChat, in.creation("note"), http.StatusOK)
 	in.await("copy.started", "copy.ended")
+	s.awaitFeed(0)
+	s.pause()
+	if _, err := writeNote[*wrapperspb.Int32Value]().Call(t.Context(), s.Nodes()[0].Client(), "a", wrapperspb.Int32(1)); err != nil {
+		t.Fatal(err)
+	}
 	s.setBehaviors("n1", noteOf[*wrapperspb.Int64Value]())
 	s.restart(func() error { return nil })
-	in.await("copy.started", "copy.ended")
+	s.do("resume", "")
+	in.await("state.put a", "copy.started", "state.put a", "copy.ended")
 	if cause := s.awaitFeed(1).LastGapCause; !strings.Contains(cause, "fields") {
 		t.Errorf("the cause of the copy is %q", cause)
 	}

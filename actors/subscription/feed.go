@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
@@ -68,6 +70,9 @@ func (w *worker) schema() uint64 {
 	return 0
 }
 
+// schemaOutdated reports whether the endpoint may have rows of another schema than this node's.
+func (w *worker) schemaOutdated() bool { return w.cursor.GetFeed().GetSchema() == 0 && w.schema() != 0 }
+
 // removalDue reports whether it is time to remove the delivered changes of a feed.
 func (w *worker) removalDue() bool {
 	at := w.cursor.GetFeed()
@@ -85,12 +90,11 @@ func (w *worker) readChanges(retryIn time.Duration) {
 		w.after(min(retryIn, idleWait)+time.Millisecond, w.load)
 		return
 	}
-	if schema, copied := w.schema(), w.cursor.GetFeed().GetSchema(); schema != 0 && schema != copied {
-		cause := "a release changed the kind's fields"
-		if copied == 0 {
-			cause = "the endpoint may have had the fields of an earlier release"
-		}
-		w.copyAgain(cause)
+	if at := w.cursor.GetFeed(); at.GetSchema() != 0 && at.GetSchema() != w.schema() && w.usesLevel5() {
+		// The endpoint is about to have rows of two schemas, even if the release is rolled back.
+		mixed := proto.CloneOf(at)
+		mixed.Schema = 0
+		w.commitFeed(&messages.DeliveryRound{Feed: mixed})
 		return
 	}
 	ask := &messages.ReadChanges{
@@ -172,13 +176,17 @@ func (w *worker) postBatch(t *throttle, batch *messages.ChangeBatch) {
 
 func (w *worker) batchDelivered(batch *messages.ChangeBatch) {
 	w.endpointConfirmed()
-	if isHeartbeat(batch) && w.cursor.GetFailure() == nil {
+	round := &messages.DeliveryRound{}
+	// A new copy discards the backlog, so that is delivered first.
+	if drained := !batch.GetMore() || copyAdvanced(batch.GetFrom(), batch.GetTo()); drained && w.schemaOutdated() {
+		round = w.copyRound("a release may have changed the kind's fields")
+	} else if isHeartbeat(batch) && w.cursor.GetFailure() == nil {
 		w.load()
 		return
 	}
 	w.feed.limit.grow(batch.GetChanges())
-	batch.To.Schema = w.schema() // it differs if this node lacks the kind, and has posted no JSON
-	w.commitFeed(&messages.DeliveryRound{Feed: batch.GetTo(), Delivered: countChanges(batch)})
+	round.Feed, round.Delivered = batch.GetTo(), countChanges(batch)
+	w.commitFeed(round)
 }
 
 // copyAgain starts a new copy, unless that would overwrite what another sender keeps at the endpoint.
@@ -187,15 +195,15 @@ func (w *worker) copyAgain(cause string) {
 		w.stopForConflict()
 		return
 	}
-	if w.cursor.GetFeed() != nil {
-		w.logger.Warn("a change feed starts a new copy",
-			"subscription", w.cursor.GetSubscription().GetName(), "partition", w.partition, "cause", cause)
-	}
 	w.commitFeed(w.copyRound(cause))
 }
 
 // copyRound returns the result of a round that starts a new copy.
 func (w *worker) copyRound(cause string) *messages.DeliveryRound {
+	if w.cursor.GetFeed() != nil {
+		w.logger.Warn("a change feed starts a new copy",
+			"subscription", w.cursor.GetSubscription().GetName(), "partition", w.partition, "cause", cause)
+	}
 	round := &messages.DeliveryRound{Gap: true}
 	if w.usesLevel5() {
 		round.Copy = &messages.NewCopy{Cause: cause, Schema: w.schema(), EndpointEpoch: w.reportedCheckpoint().GetEpoch()}

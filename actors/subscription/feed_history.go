@@ -71,7 +71,8 @@ func (w *worker) endpointConfirmed() {
 
 // mustCheckEndpoint reports whether the next post must not wait for a change.
 func (w *worker) mustCheckEndpoint() bool {
-	return w.usesLevel5() && (w.feed.endpoint.term != w.term || w.cursor.GetFailure() != nil || w.reportedCheckpoint() != nil)
+	unconfirmed := w.feed.endpoint.term != w.term || w.cursor.GetFailure() != nil || w.reportedCheckpoint() != nil
+	return w.usesLevel5() && (unconfirmed || w.schemaOutdated())
 }
 
 func (w *worker) heartbeatDue() bool {
