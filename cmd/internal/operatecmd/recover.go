@@ -260,7 +260,7 @@ func (v *recoverView) text(p *term.Page, r *nodeapi.Remote) {
 		p.Linef("%s only missing nodes have %s. After the recovery, that data cannot return.",
 			p.Paint(term.Red, "warning:"), ring.Ranges(gone))
 	}
-	splitText(p, v.Split, p.Wide)
+	splitReportText(p, v.Split, p.Wide)
 	if v.Locked != nil {
 		p.Linef("")
 	}
@@ -317,7 +317,7 @@ func recoverApply(ctx context.Context, env *cli.Env, r *nodeapi.Remote, confirm 
 	gone := v.withoutReplica()
 	fmt.Fprintf(env.Out, "recovered %s with one replica each; the ring owner builds the others on available nodes\n",
 		term.Quantity(len(p.Partitions)-len(gone), "partition"))
-	if err := env.Print(&cli.Output{Format: "table"}, v, func(page *term.Page) { splitText(page, v.Split, true) }, nil); err != nil {
+	if err := env.Print(&cli.Output{Format: "table"}, v, func(page *term.Page) { splitReportText(page, v.Split, true) }, nil); err != nil {
 		return err
 	}
 	env.Say("removed: %s; a removed node that returns joins as a new node", orNone(v.Lost))

@@ -10,8 +10,8 @@ import (
 // splitShown limits the transactions that a plan prints.
 const splitShown = 10
 
-// splitText lists the transactions that a recovery splits. r may be nil.
-func splitText(p *term.Page, r *turnview.SplitReport, all bool) {
+// splitReportText lists the transactions that a recovery splits. r may be nil.
+func splitReportText(p *term.Page, r *turnview.SplitReport, all bool) {
 	if r == nil {
 		return
 	}
