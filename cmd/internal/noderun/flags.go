@@ -144,7 +144,7 @@ func (s *Settings) clientLimitFlags(g cli.FlagGroup) {
 	clients := &s.APILimits
 	g.Add("request-size-max", cli.SizeFlag(&clients.BodyBytes, 1), "maximum size of a request, up to 15MiB; 0: 1MiB")
 	g.Add("call-timeout", cli.Default(&clients.CallTimeout, 5*time.Second), "timeout of calls that set none, up to 2m")
-	g.Add("links-max", cli.Default(&clients.Links, 4096), "maximum connections of Go clients")
+	g.Add("links-max", &clients.Links, "maximum connections of Go clients; 0: 4096, or less to fit --memory")
 	g.Add("watches-max", cli.Default(&clients.Watches, 1024), "maximum open watches over HTTP and gRPC, and per partition")
 	g.Add("live-queries", &clients.LiveQueries,
 		"maximum open live queries and waits of clients; 0: 50000, or less to fit --memory and 3/4 of the limit of open files")

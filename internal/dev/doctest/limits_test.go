@@ -111,8 +111,7 @@ var limitFlags = map[string]string{
 	"Watches": "watches-max", "EventTTL": "event-retention", "EventsKept": "events-max", "SplitBytes": "split-size",
 	"ActivationBytes": "memory", "UnwrittenBytes": "memory", "TaskBytes": "memory", "SessionBytes": "memory", "SendBytes": "memory",
 	"LiveBytes": "memory", "CallBytes": "memory", "WatchBytes": "memory", "LiveQueryHeap": "memory",
-	"IdleConnectionBytes": "memory",
-	"LiveQueryBytes": "memory", "FlushBytes": "memory", "BatchBytes": "memory",
+	"IdleConnectionBytes": "memory", "LiveQueryBytes": "memory", "FlushBytes": "memory", "BatchBytes": "memory",
 	"QueueBytes": "memory", "MemTableBytes": "memory", "CacheBytes": "memory",
 }
 
