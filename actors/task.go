@@ -278,6 +278,7 @@ func (w *WorkMethod) Run(ctx context.Context, payload []byte) (reply []byte, err
 		}
 	}()
 	if a := attempt.From(ctx); a != nil && w.method != nil {
+		a.Limited = w.Policy.Concurrency > 0 || w.Limits != nil && (w.Limits.All.Concurrency > 0 || w.Limits.ByKey.Concurrency > 0)
 		if m, ok := w.method(a.Row.GetOnProgress()); ok {
 			a.ReportType = m.Request.Descriptor().FullName()
 		} else if w.Report != nil {

@@ -293,7 +293,9 @@ type AttemptEvent struct {
 	Failure   *Rejection `protobuf:"bytes,4,opt,name=failure,proto3" json:"failure,omitempty"`
 	Permanent bool       `protobuf:"varint,5,opt,name=permanent,proto3" json:"permanent,omitempty"`
 	// The span of the attempt.
-	Trace         *TraceContext `protobuf:"bytes,6,opt,name=trace,proto3" json:"trace,omitempty"`
+	Trace *TraceContext `protobuf:"bytes,6,opt,name=trace,proto3" json:"trace,omitempty"`
+	// With failure: the shortest delay before the next attempt, in nanoseconds. Masters up to 0.4 ignore it.
+	RetryAfter    int64 `protobuf:"varint,7,opt,name=retry_after,json=retryAfter,proto3" json:"retry_after,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -370,6 +372,13 @@ func (x *AttemptEvent) GetTrace() *TraceContext {
 	return nil
 }
 
+func (x *AttemptEvent) GetRetryAfter() int64 {
+	if x != nil {
+		return x.RetryAfter
+	}
+	return 0
+}
+
 var File_ringmaster_tasks_proto protoreflect.FileDescriptor
 
 const file_ringmaster_tasks_proto_rawDesc = "" +
@@ -395,14 +404,16 @@ const file_ringmaster_tasks_proto_rawDesc = "" +
 	"\anode_id\x18\x02 \x01(\tR\x06nodeId\x12\x14\n" +
 	"\x05group\x18\x03 \x01(\x04R\x05group\x12\x12\n" +
 	"\x04gone\x18\x04 \x01(\bR\x04gone\x12.\n" +
-	"\x05event\x18\x05 \x01(\v2\x18.ringmaster.AttemptEventR\x05event\"\xd5\x01\n" +
+	"\x05event\x18\x05 \x01(\v2\x18.ringmaster.AttemptEventR\x05event\"\xf6\x01\n" +
 	"\fAttemptEvent\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12\x10\n" +
 	"\x03end\x18\x02 \x01(\bR\x03end\x12\x18\n" +
 	"\apayload\x18\x03 \x01(\fR\apayload\x12/\n" +
 	"\afailure\x18\x04 \x01(\v2\x15.ringmaster.RejectionR\afailure\x12\x1c\n" +
 	"\tpermanent\x18\x05 \x01(\bR\tpermanent\x12.\n" +
-	"\x05trace\x18\x06 \x01(\v2\x18.ringmaster.TraceContextR\x05traceB.Z,github.com/ringmaster/ringmaster/messagesb\x06proto3"
+	"\x05trace\x18\x06 \x01(\v2\x18.ringmaster.TraceContextR\x05trace\x12\x1f\n" +
+	"\vretry_after\x18\a \x01(\x03R\n" +
+	"retryAfterB.Z,github.com/ringmaster/ringmaster/messagesb\x06proto3"
 
 var (
 	file_ringmaster_tasks_proto_rawDescOnce sync.Once

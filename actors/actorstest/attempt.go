@@ -227,7 +227,7 @@ func (w *World) attemptEnded(k *Task, reply []byte, err error) {
 	k.failures++
 	k.LastError = attempt.Failure(err)
 	if policy := w.policyOf(k); policy.Retries(k.failures, err) {
-		k.RetryAt = w.now.Add(policy.Delay(k.failures, w.rand.Uint64()))
+		k.RetryAt = w.now.Add(max(policy.Delay(k.failures, w.rand.Uint64()), attempt.RetryAfter(err)))
 		return
 	}
 	w.t.Logf("the task %s failed: %v", k, err)

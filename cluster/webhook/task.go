@@ -79,8 +79,6 @@ func (w *Worker) run(ctx context.Context, request, result proto.Message) error {
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
 	endpoint, host, err := w.endpoint()
 	if err != nil {
 		return err
@@ -89,18 +87,12 @@ func (w *Worker) run(ctx context.Context, request, result proto.Message) error {
 	if err != nil {
 		return err
 	}
-	watch := newSilenceWatch(cmp.Or(max(w.Silence, 0), time.Minute), cancel)
-	defer watch.Stop()
-	response, err := endpoint.Post(ctx, actors.RunningTask(ctx).ID, "application/json", body)
-	if err == nil {
-		defer response.Body.Close()
-		watch.Stop()
-		err = (&taskResponse{Response: response, watch: watch, reportType: reportType}).read(ctx, result)
+	a := attempt.From(ctx)
+	x := &exchange{
+		endpoint: endpoint, id: actors.RunningTask(ctx).ID, reportType: reportType,
+		silence: cmp.Or(max(w.Silence, 0), time.Minute), limited: a != nil && a.Limited,
 	}
-	if cause := context.Cause(ctx); err != nil && errors.Is(cause, errSilent) {
-		err = cause
-	}
-	if err != nil {
+	if err := x.run(ctx, body, result); err != nil {
 		return fmt.Errorf("worker %s: %w", host, err)
 	}
 	return nil

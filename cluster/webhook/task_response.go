@@ -18,6 +18,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cluster/internal/sender"
 )
 
 const (
@@ -36,9 +37,21 @@ type taskLine struct {
 	Error  *struct {
 		Message string `json:"message"`
 		// Code makes the error a rejection.
-		Code      string `json:"code"`
-		Permanent bool   `json:"permanent"`
+		Code      errorCode `json:"code"`
+		Permanent bool      `json:"permanent"`
 	} `json:"error"`
+}
+
+// errorCode is a string, or the text of any other JSON value. A code such as 402 must not make its line malformed,
+// which would retry a permanent error.
+type errorCode string
+
+// UnmarshalJSON implements json.Unmarshaler.
+func (c *errorCode) UnmarshalJSON(text []byte) error {
+	if json.Unmarshal(text, (*string)(c)) != nil {
+		*c = errorCode(text)
+	}
+	return nil
 }
 
 // taskResponse reads the response to an attempt.
@@ -47,11 +60,16 @@ type taskResponse struct {
 	watch *silenceWatch
 	// reportType is nil if the task has no reports.
 	reportType protoreflect.MessageType
+	// ended means that the last line has arrived.
+	ended bool
 }
 
 // read passes on the reports, and decodes the result.
 func (r *taskResponse) read(ctx context.Context, result proto.Message) error {
 	if !strings.HasPrefix(strings.ToLower(r.Header.Get("Content-Type")), linesContentType) {
+		if r.StatusCode == http.StatusTooManyRequests {
+			return errors.New("status 429: too many requests")
+		}
 		return fmt.Errorf("the response has the status %d, and is not %s; check the URL and any proxy", r.StatusCode, linesContentType)
 	}
 	lines := bufio.NewScanner(r)
@@ -66,6 +84,7 @@ func (r *taskResponse) read(ctx context.Context, result proto.Message) error {
 			return fmt.Errorf("a line of the response is malformed: %w", err)
 		}
 		if line.Report == nil || r.StatusCode != http.StatusOK {
+			r.ended = true
 			r.awaitEnd()
 			return r.decodeLast(&line, result)
 		}
@@ -94,7 +113,7 @@ func (r *taskResponse) Read(p []byte) (int, error) {
 func (r *taskResponse) awaitEnd() {
 	timer := time.AfterFunc(endTimeout, func() { r.watch.cancel(nil) })
 	defer timer.Stop()
-	_, _ = io.CopyN(io.Discard, r.Body, 512) // the attempt has its last line in any case
+	sender.Discard(r.Body)
 }
 
 func (r *taskResponse) report(ctx context.Context, text []byte) error {
@@ -115,7 +134,7 @@ func (r *taskResponse) decodeLast(line *taskLine, result proto.Message) error {
 	case r.StatusCode != http.StatusOK:
 		return fmt.Errorf("status %d", r.StatusCode)
 	case e != nil && e.Code != "":
-		return actors.Reject(e.Code, "%s", e.Message)
+		return actors.Reject(string(e.Code), "%s", e.Message)
 	case e != nil && e.Permanent:
 		return actors.Permanent(errors.New(e.Message))
 	case e != nil:

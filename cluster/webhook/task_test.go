@@ -116,6 +116,8 @@ func TestResponsesOfWorkers(t *testing.T) {
 		"error":      {serve: lines(`{"error":{"message":"busy"}}` + "\n"), want: "2: failed W: busy; "},
 		"permanent":  {serve: lines(`{"error":{"message":"never","permanent":true}}` + "\n"), want: "1: failed W: never; "},
 		"rejection":  {serve: lines(`{"error":{"message":"no money","code":"declined"}}` + "\n"), want: "1: declined no money; "},
+		"number":     {serve: lines(`{"error":{"message":"no money","code":402}}` + "\n"), want: "1: 402 no money; "},
+		"null code":  {serve: lines(`{"error":{"message":"busy","code":null}}` + "\n"), want: "2: failed W: busy; "},
 		"bad report": {serve: hang(`{"report":-1}` + "\n"), want: "1: negative a report is negative; "},
 		"cut line":   {serve: lines(`{"report":1}` + "\n" + `{"result":12}`), want: "2: report 1; 2: failed W: the response ended"},
 		"cut connection": {

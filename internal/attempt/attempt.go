@@ -31,6 +31,8 @@ type Attempt struct {
 	Wait Waiter
 	// ReportType is the request type of the progress command, if there is one. WorkMethod.Run sets it.
 	ReportType protoreflect.FullName
+	// Limited means that the function counts toward a limit of concurrency. WorkMethod.Run sets it.
+	Limited bool
 
 	// ended returns the error of the attempt's context.
 	ended    func() error

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -58,7 +59,9 @@ type Error struct {
 	Message string
 	// Permanent rules out a retry.
 	Permanent bool
-	Err       error
+	// RetryAfter is the shortest delay before the next attempt.
+	RetryAfter time.Duration
+	Err        error
 	// Stack is the stack of a panic. It is logged, and never stored.
 	Stack []byte
 }
@@ -68,6 +71,14 @@ func (e *Error) Error() string { return e.Err.Error() }
 
 // Unwrap returns the cause.
 func (e *Error) Unwrap() error { return e.Err }
+
+// RetryAfter returns the delay that an attempt's error asks for, or 0.
+func RetryAfter(err error) time.Duration {
+	if e, ok := errors.AsType[*Error](err); ok {
+		return e.RetryAfter
+	}
+	return 0
+}
 
 // TimedOut is the error of an attempt that ran past its timeout. err is what its function
 // returned, or nil if it has not returned.

@@ -148,6 +148,7 @@ func (r *run) end(result []byte, err error) event {
 	e, classified := errors.AsType[*attempt.Error](err)
 	return event{AttemptEvent: &messages.AttemptEvent{
 		End: true, Payload: result, Failure: attempt.Failure(err), Permanent: classified && e.Permanent,
+		RetryAfter: int64(attempt.RetryAfter(err)),
 	}}
 }
 

@@ -103,8 +103,9 @@ func (tb *Table) eventStep(t *task) *Step {
 	}
 	if failures := t.state().GetFailures() + 1; method != nil && attempt.Policy(method.Policy).Retries(failures, nil) {
 		delay := attempt.Policy(method.Policy).Delay(failures, tb.Env.Cfg.Rand.Uint64())
+		retryAt := tb.Clock.Now() + max(int64(delay), e.GetRetryAfter())
 		return t.updateStep(&messages.TaskUpdate{
-			Attempt: t.state().GetAttempt(), Failures: failures, RetryAt: tb.Clock.Now() + int64(delay), LastError: e.GetFailure(),
+			Attempt: t.state().GetAttempt(), Failures: failures, RetryAt: retryAt, LastError: e.GetFailure(),
 		})
 	}
 	command, payload := t.endCommand()
