@@ -55,6 +55,8 @@ type link struct {
 	peer *peer
 	conn net.Conn
 	in   *wire.FrameReader
+	// frameBytesMax is the largest frame that the node reads; 0: unknown.
+	frameBytesMax int
 
 	mu       sync.Mutex
 	inflight inflight
@@ -91,22 +93,15 @@ func (l *link) send(op *operation, due int64) bool {
 		return false
 	}
 	first := len(l.unsent) == 0
-	if first || len(l.unsent)-l.frame > callFrameBytes {
+	if first || len(l.unsent)-l.frame+len(op.call.GetPayload()) > callFrameBytes {
 		l.openFrame()
 	}
-	before := len(l.unsent)
 	id := l.inflight.put(op, due)
 	op.call.Id = id
-	out, err := wire.AppendCall(l.unsent, op.call)
-	if err != nil {
-		l.unsent = l.unsent[:before]
+	if err := l.appendCall(op.call); err != nil {
 		l.inflight.take(id)
-		// Nothing was sent. The caller passed a string that is not valid UTF-8.
-		go l.peer.client.settle(op, l.peer,
-			&messages.Reply{Code: messages.Code_CODE_INVALID, Message: "cannot encode the call: " + err.Error()})
-		return true
+		go l.peer.client.settle(op, l.peer, &messages.Reply{Code: messages.Code_CODE_INVALID, Message: err.Error()})
 	}
-	l.unsent = out
 	switch {
 	case !first:
 	case l.peer.client.settling.Load() > 0:
@@ -115,6 +110,21 @@ func (l *link) send(op *operation, due int64) bool {
 		sched.Notify(l.wake)
 	}
 	return true
+}
+
+// appendCall adds a call to the open frame, unless it has a string that is not valid UTF-8, or is so large that the node
+// would close the link. A frame that stays empty is a keepalive.
+func (l *link) appendCall(call *messages.Call) error {
+	out, err := wire.AppendCall(l.unsent, call)
+	if err != nil {
+		return fmt.Errorf("cannot encode the call: %w", err)
+	}
+	if size := len(out) - len(l.unsent); l.frameBytesMax > 0 && size > l.frameBytesMax {
+		return fmt.Errorf("the request has %d bytes, more than %s accepts (--request-size-max); keep messages small, or split them",
+			size, l.peer.address)
+	}
+	l.unsent = out
+	return nil
 }
 
 // cork delays the writers of all links while a reader settles the replies of one frame:

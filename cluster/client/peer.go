@@ -19,6 +19,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/client/wire"
 	"github.com/ringmaster/ringmaster/internal/backoff"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -158,7 +159,7 @@ func (p *peer) dial() (*link, error) {
 	}
 	release := context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) })
 	began := time.Now()
-	in, err := p.upgrade(conn)
+	l, err := p.upgrade(conn)
 	p.handshake.Store(int64(time.Since(began)))
 	if !release() && err == nil {
 		err = ctx.Err()
@@ -167,12 +168,12 @@ func (p *peer) dial() (*link, error) {
 		conn.Close()
 		return nil, err
 	}
-	return newLink(p, conn, in), nil
+	return l, nil
 }
 
 // upgrade asks the node to turn an HTTP connection into a link. It reads the response
 // itself: net/http would be a third of a small program that calls actors.
-func (p *peer) upgrade(conn net.Conn) (*bufio.Reader, error) {
+func (p *peer) upgrade(conn net.Conn) (*link, error) {
 	request := "GET " + wire.LinkPath + " HTTP/1.1\r\nHost: " + p.address +
 		"\r\nConnection: Upgrade\r\nUpgrade: " + wire.LinkProtocol + "\r\n"
 	token, err := p.token(conn)
@@ -189,8 +190,8 @@ func (p *peer) upgrade(conn net.Conn) (*bufio.Reader, error) {
 	in := bufio.NewReaderSize(conn, 64<<10)
 	response := textproto.NewReader(in)
 	line, err := response.ReadLine()
-	protocol, status, _ := strings.Cut(line, " ")
-	if err == nil && !strings.HasPrefix(protocol, "HTTP/1.") {
+	version, status, _ := strings.Cut(line, " ")
+	if err == nil && !strings.HasPrefix(version, "HTTP/1.") {
 		err = fmt.Errorf("%.40q is not an HTTP response", line)
 	}
 	var header textproto.MIMEHeader
@@ -201,7 +202,9 @@ func (p *peer) upgrade(conn net.Conn) (*bufio.Reader, error) {
 		return nil, fmt.Errorf("not a ringmaster node: %w", err)
 	}
 	if strings.HasPrefix(status, "101") {
-		return in, nil
+		l := newLink(p, conn, in)
+		l.frameBytesMax, _ = strconv.Atoi(header.Get(protocol.HeaderLinkFrameBytes)) // 0 without the header
+		return l, nil
 	}
 	text := refusal(in, header)
 	switch {

@@ -41,7 +41,8 @@ func (c *Client) retryRefused(op *operation, from *peer, r *messages.Reply) {
 		}
 	case messages.Code_CODE_OVERLOADED:
 		op.avoid = nil // another node would forward the call to the same master
-		pause = max(pause, jittered(time.Duration(r.GetRetryAfterMs())*time.Millisecond))
+		wait := time.Duration(r.GetRetryAfterMs()) * time.Millisecond
+		pause = max(pause, wait+rand.N(wait/2+1)) // jitter must not shorten it
 	default:
 		c.forgetMaster(op.partition, from)
 		if c.opts.failFast {

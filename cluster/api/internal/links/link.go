@@ -2,6 +2,7 @@ package links
 
 import (
 	"bytes"
+	"fmt"
 	"io"
 	"net"
 	"sync"
@@ -11,6 +12,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
 	"github.com/ringmaster/ringmaster/cluster/client/wire"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/internal/sched"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -70,8 +72,8 @@ func (l *link) serve(conn net.Conn, buffered int, early io.Reader) {
 		in = io.MultiReader(bytes.NewReader(first), conn)
 	}
 	l.frames = wire.NewFrameReader(in, l.cfg.Limits.FrameBytes)
-	if _, err := io.WriteString(conn,
-		"HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: "+wire.LinkProtocol+"\r\n\r\n"); err != nil {
+	if _, err := fmt.Fprintf(conn, "HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: %s\r\n%s: %d\r\n\r\n",
+		wire.LinkProtocol, protocol.HeaderLinkFrameBytes, l.cfg.Limits.FrameBytes); err != nil {
 		return
 	}
 	var writer sync.WaitGroup
