@@ -71,14 +71,18 @@ func (c *Client) nodes() nodehttp.Client {
 func (c *Client) Request(
 	ctx context.Context, method, addr, path string, body string, headers map[string]string,
 ) (http.Header, []byte, error) {
-	var sent atomic.Bool
-	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{WroteHeaders: func() { sent.Store(true) }})
+	var sent atomic.Int32
+	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{WroteHeaders: func() { sent.Add(1) }})
 	r := nodehttp.Request{Method: method, Address: addr, Path: path, Header: headers, Body: []byte(body)}
 	header, text, err := c.nodes().Read(ctx, r)
 	if e, answered := errors.AsType[*nodehttp.Error](err); answered {
+		// When a reused connection breaks, net/http repeats a request that has an idempotency key.
+		if c.lost != nil && sent.Load() > 1 {
+			c.lost(addr, err)
+		}
 		return nil, nil, problemOf(e)
 	}
-	if err != nil && c.lost != nil && sent.Load() {
+	if err != nil && c.lost != nil && sent.Load() > 0 {
 		c.lost(addr, err)
 	}
 	return header, text, err
