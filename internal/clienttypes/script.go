@@ -14,8 +14,8 @@ import (
 // Kinds, with the conversions of clients/typescript/src/convert.ts in place of types.
 type script struct {
 	*model
-	jsDoc bool
-	out   bytes.Buffer
+	jsDoc, commonJS bool
+	out             bytes.Buffer
 }
 
 var (
@@ -46,7 +46,11 @@ func (s *script) file() []byte {
 		types = "/** @type {Kinds} */ ({})"
 	}
 	kinds := s.kindTable(func(md message) string { return strconv.Quote(s.conversionOf(messageShape(md), md)) })
-	fmt.Fprintf(&s.out, "\nexport const api = %s;\n", block([]string{"types: " + types, "kinds: " + kinds, "messages: " + block(messages)}))
+	export := "export const api"
+	if s.commonJS {
+		export = "exports.api"
+	}
+	fmt.Fprintf(&s.out, "\n%s = %s;\n", export, block([]string{"types: " + types, "kinds: " + kinds, "messages: " + block(messages)}))
 	return s.out.Bytes()
 }
 

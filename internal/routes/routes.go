@@ -86,7 +86,7 @@ var table = []Route{
 	{"GET /v1/kinds", Describe, "", "Lists the kinds with their methods, tasks and declared schedules."},
 	{"GET /v1/schema", Describe, "", "Describes the methods and message types of one kind."},
 	{"GET /v1/descriptors", Describe, "", "Returns the protobuf descriptors of one kind's state, buckets and requests."},
-	{"GET /v1/types", Describe, "", "Returns the types of all kinds for the `language` typescript, javascript or python."},
+	{"GET /v1/types", Describe, "", "Returns the types of all kinds for the `language` typescript, javascript, commonjs or python."},
 	{"GET /openapi.json", Describe, "", "Describes the methods of all behaviors in OpenAPI."},
 	{"POST /grpc.reflection.v1.ServerReflection/ServerReflectionInfo", Describe, "", "Describes the services to gRPC tools."},
 	{"POST /grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo", Describe, "", "Describes the services to older gRPC tools."},
