@@ -3,12 +3,13 @@
 The package is not named ringmaster, because protoc generates a package of that name for gRPC clients.
 """
 
+from ._attempt import Attempt, Canceled, PermanentError
 from ._client import Client, Listed
 from ._error import Outcome, Rejection, RingmasterError
 from ._live import Live
 from ._run import Failure, Run, RunStatus
 from ._tokens import Command, Kind, Query, Read, Signal, Task, Workflow
-from ._worker import Attempt, Canceled, PermanentError, Worker
+from ._worker import Worker
 
 __all__ = [
     "Attempt", "Canceled", "Client", "Command", "Failure", "Kind", "Listed", "Live", "Outcome", "PermanentError", "Query", "Read",

@@ -6,17 +6,15 @@ import re
 import uuid
 from typing import Any
 
-from ._convert import encode
 from ._error import validating
 from ._transport import Transport, actor_path
 
 
 def command(
-    transport: Transport, kind: str, key: str, method: str, request: object, idempotency_key: str | None, timeout: float | None,
+    transport: Transport, kind: str, key: str, method: str, body: bytes, idempotency_key: str | None, timeout: float | None,
 ) -> Any:
     """Returns the JSON of a command's reply."""
     with validating():
-        body = encode(request)
         if idempotency_key is None:
             idempotency_key = uuid.uuid4().hex
         elif not re.fullmatch("[!-~][ -~]*", idempotency_key):
@@ -24,8 +22,6 @@ def command(
     return transport.request(f"/v1/actors/{actor_path(kind, key)}/{method}", body, timeout, idempotency_key)
 
 
-def query(transport: Transport, kind: str, key: str, method: str, request: object, max_lag: float | None, timeout: float | None) -> Any:
+def query(transport: Transport, kind: str, key: str, method: str, body: bytes, max_lag: float | None, timeout: float | None) -> Any:
     """Returns the JSON of a query's reply."""
-    with validating():
-        body = encode(request)
     return transport.request(f"/v1/actors/{actor_path(kind, key)}/{method}", body, timeout, max_lag=max_lag)

@@ -10,7 +10,7 @@ from typing import Generic, TypeVar, cast
 from urllib.parse import urlencode
 
 from . import _call
-from ._convert import decode, encode
+from ._convert import decode, dump, encode, message_json
 from ._credentials import Credentials
 from ._error import RingmasterError, validating
 from ._live import Live
@@ -37,6 +37,7 @@ class Client:
 
     nodes are the URLs of some nodes, or of a load balancer. token is a token or a ticket. A function is called again before
     a ticket expires, and when a node refuses it. timeout is how long a request is retried, in seconds, and at most 30 minutes.
+    With tls, all connections are encrypted: an address without a scheme means HTTPS.
     """
 
     def __init__(
@@ -53,17 +54,19 @@ class Client:
         Commands with the same idempotency_key take effect once, within an hour. By default, each gets a random key.
         With max_lag, any replica may answer a query, with a state that is at most that many seconds old.
         """
+        body = encode(method.types[0], request)
         if isinstance(method, Query):
-            reply = _call.query(self._transport, method.kind, key, method.name, request, max_lag, timeout)
+            reply = _call.query(self._transport, method.kind, key, method.name, body, max_lag, timeout)
         else:
-            reply = _call.command(self._transport, method.kind, key, method.name, request, idempotency_key, timeout)
+            reply = _call.command(self._transport, method.kind, key, method.name, body, idempotency_key, timeout)
         return cast(Reply, decode(method.types[1], reply))
 
     def follow(
         self, query: Query[Request, Reply], key: str, request: Request | None = None, *, timeout: float | None = None,
     ) -> Live[Reply]:
         """Follows a query, by default without a time limit. After timeout seconds, the error has the code "timeout"."""
-        return Live(self._transport, query.kind, key, query.name, request, functools.partial(decode, query.types[1]), timeout)
+        body = None if request is None else encode(query.types[0], request)
+        return Live(self._transport, query.kind, key, query.name, body, functools.partial(decode, query.types[1]), timeout)
 
     def workflow(self, workflow: Workflow[Request, Reply], id: str) -> Run[Request, Reply]:
         """Returns a run of a workflow, whether or not it has started."""
@@ -74,8 +77,7 @@ class Client:
         if not reads:
             return []
         with validating():
-            calls = [{"kind": r.query.kind, "key": r.key, "method": r.query.name, "request": _or_empty(r.request)} for r in reads]
-            body = encode({"calls": calls})
+            body = dump({"calls": [_call_of(read) for read in reads]})
         results = self._transport.request("/v1/read-together", body, timeout)["results"]
         for result in results:
             if "error" in result:
@@ -108,5 +110,6 @@ class Client:
         self.close()
 
 
-def _or_empty(request: object) -> object:
-    return {} if request is None else request
+def _call_of(read: Read[Reply]) -> dict[str, object]:
+    query = read.query
+    return {"kind": query.kind, "key": read.key, "method": query.name, "request": message_json(query.types[0], read.request)}

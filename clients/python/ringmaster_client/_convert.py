@@ -4,11 +4,18 @@ from __future__ import annotations
 
 import base64
 import dataclasses
+import datetime
+import decimal
+import enum
 import functools
 import json
 import math
 import types
+import uuid
+from collections.abc import Mapping
 from typing import Any, Union, get_args, get_origin, get_type_hints
+
+from ._error import validating
 
 
 @functools.cache
@@ -40,23 +47,78 @@ def decode(annotation: Any, value: Any) -> Any:
     return value
 
 
-def to_json(value: Any) -> Any:
-    """Converts a value to its JSON form. Nodes read integers of any size exactly."""
+def to_json(annotation: Any, value: Any) -> Any:
+    """Converts a value to its JSON form, and refuses one that a node would misread. The annotation is None if it is unknown."""
+    origin, arguments = get_origin(annotation), get_args(annotation)
+    if origin in (Union, types.UnionType):
+        return to_json(arguments[0], value)
     if dataclasses.is_dataclass(value):
-        fields = ((key, getattr(value, name)) for name, key, _ in _fields(value.__class__))
-        return {key: to_json(field) for key, field in fields if field is not None}
-    if isinstance(value, (list, tuple)):
-        return [to_json(element) for element in value]
-    if isinstance(value, dict):
-        return {key: to_json(element) for key, element in value.items()}
-    if isinstance(value, (bytes, bytearray)):
-        return base64.b64encode(value).decode()
-    if isinstance(value, float) and not math.isfinite(value):
-        return json.dumps(value)
-    return value
+        fields = ((key, hint, getattr(value, name)) for name, key, hint in _fields(value.__class__))
+        return {key: to_json(hint, field) for key, hint, field in fields if field is not None}
+    if isinstance(value, (list, tuple, set, frozenset)):
+        return [to_json(arguments[0] if origin is list else annotation, element) for element in value]
+    if isinstance(value, Mapping):
+        if None in value:
+            raise TypeError("None cannot be the key of a map")
+        return {_scalar(str, key): to_json(_annotation_at(annotation, key), element) for key, element in value.items()}
+    return _scalar(annotation, value)
 
 
-def encode(message: Any) -> bytes:
-    """Returns the JSON text of a message. None is the empty message."""
+def _annotation_at(annotation: Any, key: object) -> Any:
+    """Returns the annotation of an entry in a dict, which may stand for a message."""
+    if get_origin(annotation) is dict:
+        return get_args(annotation)[1]
+    if dataclasses.is_dataclass(annotation):
+        return next((hint for name, json_name, hint in _fields(annotation) if key in (name, json_name)), None)
+    return annotation
+
+
+def _scalar(annotation: Any, value: Any) -> Any:
+    if isinstance(value, enum.Enum):
+        value = value.value
+    if isinstance(value, (bytes, bytearray, memoryview)):
+        if annotation in (str, int, float):
+            raise TypeError(f"got bytes for a field of the type {annotation.__name__}; decode them")
+        return base64.b64encode(bytes(value)).decode()
+    if annotation is bytes and value is not None:
+        raise TypeError(f"got {type(value).__name__} for a field of the type bytes; encode it")
+    if isinstance(value, float):
+        return _float(annotation, value)
+    if isinstance(value, datetime.datetime):
+        if value.utcoffset() is None:
+            raise ValueError("a datetime has no time zone; give it one, for example with astimezone()")
+        return value.astimezone(datetime.timezone.utc).isoformat().replace("+00:00", "Z")
+    if isinstance(value, datetime.timedelta):
+        seconds, rest = divmod(abs(value), datetime.timedelta(seconds=1))
+        sign = "-" if value.days < 0 else ""
+        return f"{sign}{seconds}.{rest.microseconds:06}s"
+    if isinstance(value, (datetime.date, decimal.Decimal, uuid.UUID)):
+        return str(value)
+    return value  # nodes read integers of any size exactly
+
+
+def _float(annotation: Any, value: float) -> float | str:
+    if annotation is int and not (value.is_integer() and abs(value) < 2**53):
+        raise ValueError(f"the float {value} is not an exact integer; use an int")
+    if math.isfinite(value):
+        return value
+    if annotation in (str, Any):
+        raise ValueError(f"only a field of the type float can hold {value}")
+    return json.dumps(value)
+
+
+def message_json(annotation: Any, message: object) -> Any:
+    """Returns the JSON form of a message. None is the empty message."""
+    return {} if message is None else to_json(annotation, message)
+
+
+def dump(value: object) -> bytes:
+    """Returns the text of a JSON form."""
     # Without escapes, a lone surrogate fails here. A node would read it as another character.
-    return json.dumps({} if message is None else to_json(message), ensure_ascii=False, separators=(",", ":")).encode()
+    return json.dumps(value, ensure_ascii=False, separators=(",", ":")).encode()
+
+
+def encode(annotation: Any, request: object) -> bytes:
+    """Returns the JSON text of a request, or raises the error of an invalid call."""
+    with validating():
+        return dump(message_json(annotation, request))

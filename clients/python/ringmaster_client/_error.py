@@ -66,5 +66,5 @@ def validating() -> Iterator[None]:
     """Reports the errors in preparing a request as those of an invalid call."""
     try:
         yield
-    except (TypeError, ValueError) as error:
+    except (OverflowError, RecursionError, TypeError, ValueError) as error:
         raise RingmasterError({"code": "invalid", "message": str(error)}) from error

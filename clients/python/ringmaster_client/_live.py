@@ -12,8 +12,7 @@ from collections.abc import Callable
 from typing import Any, Generic, TypeVar
 from urllib.parse import urlencode
 
-from ._convert import encode
-from ._error import AttemptFailed, RingmasterError, validating
+from ._error import AttemptFailed, RingmasterError
 from ._process import PerProcess
 from ._transport import Countdown, Node, Retries, Transport, actor_path
 
@@ -33,11 +32,10 @@ class Live(Generic[Reply]):
     """
 
     def __init__(
-        self, transport: Transport, kind: str, key: str, method: str, request: object, decode: Callable[[Any], Reply],
+        self, transport: Transport, kind: str, key: str, method: str, request: bytes | None, decode: Callable[[Any], Reply],
         timeout: float | None,
     ) -> None:
-        with validating():
-            query = "" if request is None else "?" + urlencode({"request": encode(request)})
+        query = "" if request is None else "?" + urlencode({"request": request})
         self._path = f"/v1/actors/{actor_path(kind, key)}/{method}/live{query}"
         self._transport, self._decode = transport, decode
         self._countdown = Countdown(math.inf if timeout is None else timeout)
@@ -102,7 +100,7 @@ class Live(Generic[Reply]):
         stream = _Stream(node, exchange.socket, exchange.response)
         if not exchange.response.headers.get("Content-Type", "").startswith("text/event-stream"):
             stream.close()
-            raise node.bad_response(exchange.response.status)
+            raise node.bad_response(exchange.response)
         return stream
 
 

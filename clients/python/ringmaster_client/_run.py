@@ -6,7 +6,7 @@ import dataclasses
 from typing import Any, Generic, NamedTuple, TypeVar
 
 from . import _call
-from ._convert import decode
+from ._convert import decode, encode
 from ._error import RingmasterError
 from ._live import Live
 from ._tokens import Signal, Workflow
@@ -46,21 +46,21 @@ class Run(Generic[Input, Result]):
 
     def start(self, input: Input, *, timeout: float | None = None) -> RunStatus[Result]:
         """Starts the run. A repeated start has no effect."""
-        return self._command("Start", input, None, timeout)
+        return self._command("Start", encode(self._workflow.types[0], input), None, timeout)
 
     def signal(
         self, signal: Signal[Message], message: Message, *, idempotency_key: str | None = None, timeout: float | None = None,
     ) -> RunStatus[Result]:
         """Sends a signal to the run, at most once."""
-        return self._command(signal.name, message, idempotency_key, timeout)
+        return self._command(signal.name, encode(signal.types[0], message), idempotency_key, timeout)
 
     def cancel(self, reason: str = "", *, timeout: float | None = None) -> RunStatus[Result]:
         """Cancels the run, which then compensates its steps."""
-        return self._command("Cancel", {"reason": reason}, None, timeout)
+        return self._command("Cancel", encode(dict[str, str], {"reason": reason}), None, timeout)
 
     def status(self, *, timeout: float | None = None) -> RunStatus[Result]:
         """Returns the run's status."""
-        return self._decode(_call.query(self._transport, self._workflow.kind, self.id, "Status", None, None, timeout))
+        return self._decode(_call.query(self._transport, self._workflow.kind, self.id, "Status", b"{}", None, timeout))
 
     def follow(self, *, timeout: float | None = None) -> Live[RunStatus[Result]]:
         """Follows the run's status."""
@@ -68,7 +68,7 @@ class Run(Generic[Input, Result]):
 
     def result(self, *, timeout: float | None = None) -> Result:
         """Waits for the run's result, by default without a time limit. Without a result, the error has the code "run_failed"."""
-        with Live(self._transport, self._workflow.kind, self.id, "Status", {"endedOnly": True}, self._decode, timeout) as statuses:
+        with Live(self._transport, self._workflow.kind, self.id, "Status", b'{"endedOnly":true}', self._decode, timeout) as statuses:
             end = next(status for status in statuses if status.ended)
         if end.failure is None:
             return end.result  # type: ignore[return-value]  # a completed run has one
@@ -77,8 +77,8 @@ class Run(Generic[Input, Result]):
             "message": f"the run {self._workflow.kind}/{self.id} has the status {end.status}: {end.failure.message}",
         })
 
-    def _command(self, method: str, request: object, idempotency_key: str | None, timeout: float | None) -> RunStatus[Result]:
-        return self._decode(_call.command(self._transport, self._workflow.kind, self.id, method, request, idempotency_key, timeout))
+    def _command(self, method: str, body: bytes, idempotency_key: str | None, timeout: float | None) -> RunStatus[Result]:
+        return self._decode(_call.command(self._transport, self._workflow.kind, self.id, method, body, idempotency_key, timeout))
 
     def _decode(self, info: dict[str, Any]) -> RunStatus[Result]:
         result, failure, result_type = info["result"], info["failure"], self._workflow.types[1]

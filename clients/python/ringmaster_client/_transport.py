@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import contextlib
+import email.utils
 import http.client
 import json
 import math
@@ -54,10 +56,13 @@ class Node:
 
     def __init__(self, url: str, tls: ssl.SSLContext | None) -> None:
         url = url.strip().rstrip("/")
-        self.url = url if "://" in url else "http://" + url
+        scheme = "https://" if tls else "http://"
+        self.url = url if "://" in url else scheme + url
         self._parts = urlsplit(self.url)
         if self._parts.scheme not in ("http", "https") or not self._parts.hostname or self._parts.port == 0:
             raise ValueError(f"{url!r} is not the URL of a node, such as http://localhost:7420")
+        if tls and self._parts.scheme == "http":
+            raise ValueError(f"{url!r} is not encrypted, although tls is set; use https://")
         self.prefix = self._parts.path
         self._tls = tls or (ssl.create_default_context() if self._parts.scheme == "https" else None)
         self._lock = PerProcess(threading.Lock)
@@ -106,11 +111,29 @@ class Node:
     def unreachable(self, error: Exception, in_doubt: bool = True) -> AttemptFailed:
         return AttemptFailed({"code": "unreachable", "message": f"no answer from {self.url}: {error}"}, in_doubt)
 
-    def bad_response(self, status: int) -> AttemptFailed:
+    def bad_response(self, response: http.client.HTTPResponse) -> AttemptFailed:
         """Describes the response of something other than a node. A proxy's error may pass."""
+        status = response.status
         code = "unreachable" if status >= 500 or status in (408, 429) else "bad_response"
         message = f"{self.url} answered with status {status}, but not as a node; check the URL and any proxy"
-        return AttemptFailed({"code": code, "message": message}, in_doubt=True)
+        return AttemptFailed({"code": code, "message": message, "retry_after_ms": 1000 * _retry_after(response)}, in_doubt=True)
+
+
+def _retry_after(response: http.client.HTTPResponse) -> float:
+    """Returns the delay in the header Retry-After, which has seconds or a date. The server's clock may differ from ours."""
+    text = response.headers.get("Retry-After", "").strip()
+    if text.isdecimal():
+        return min(float(text), _TIMEOUT_MAX)
+    at = _parse_date(text) or 0
+    now = _parse_date(response.headers.get("Date", "")) or time.time()
+    return min(max(at - now, 0), _TIMEOUT_MAX)
+
+
+def _parse_date(text: str) -> float | None:
+    try:
+        return email.utils.parsedate_to_datetime(text).timestamp()
+    except (OverflowError, ValueError):
+        return None
 
 
 def is_readable(connection: socket.socket) -> bool:
@@ -165,7 +188,7 @@ class Transport:
         try:
             return json.loads(text)
         except ValueError:
-            raise node.bad_response(exchange.response.status) from None
+            raise node.bad_response(exchange.response) from None
 
     def open(
         self, node: Node, path: str, body: bytes | None, headers: dict[str, str], timeout: float, countdown: Countdown,
@@ -181,7 +204,9 @@ class Transport:
             node.release(connection)
             raise AttemptFailed({"code": "unavailable", "message": "the timeout ended before the request was sent"})
         try:
-            connection.request("GET" if body is None else "POST", node.prefix + path, body, headers)
+            # A node refuses a large request without reading it. Its response is readable after the write has failed.
+            with contextlib.suppress(ConnectionError, ssl.SSLEOFError):
+                connection.request("GET" if body is None else "POST", node.prefix + path, body, headers)
             exchange = Exchange(connection, connection.sock, connection.getresponse())
         except _CONNECTION_ERRORS as error:
             connection.close()
@@ -194,7 +219,7 @@ class Transport:
         except ValueError:
             problem = None
         if not isinstance(problem, dict) or "explain" not in problem:
-            raise node.bad_response(exchange.response.status)
+            raise node.bad_response(exchange.response)
         if problem["code"] == "unauthenticated":
             self.credentials.discard(token)
         raise AttemptFailed(problem, in_doubt=problem["code"] in ("outcome_unknown", "internal", "session_expired"))

@@ -6,18 +6,20 @@ import base64
 import binascii
 import contextlib
 import hmac
+import inspect
 import json
-import logging
 import queue
 import signal
+import socket
 import threading
 import time
-from collections.abc import Callable, Sequence
+import uuid
+from collections.abc import Awaitable, Callable, Sequence
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
-from typing import Any, Generic, TypeVar
+from typing import Any, TypeVar
 
-from ._convert import decode, encode
-from ._error import RingmasterError
+from ._attempt import CHECK_INTERVAL, Attempt, log, perform
+from ._convert import decode
 from ._tokens import Task
 from ._transport import is_readable
 
@@ -28,56 +30,12 @@ Report = TypeVar("Report")
 # A recorded request is useless after this many seconds.
 _TOLERANCE = 5 * 60
 _BODY_BYTES_MAX = 64 << 20
-# The seconds between the keepalives of a slow attempt, and between the checks for its cancellation.
-_KEEPALIVE_INTERVAL, _CHECK_INTERVAL = 10.0, 0.1
-
-_log = logging.getLogger("ringmaster_client")
-
-
-class PermanentError(Exception):
-    """Ends a task without further attempts. With a code, it is a rejection."""
-
-    def __init__(self, message: str, code: str = "") -> None:
-        super().__init__(message)
-        self.code = code
-
-
-class Canceled(Exception):
-    """The node has ended the attempt."""
-
-
-class Attempt(Generic[Report]):
-    """One attempt of a task."""
-
-    def __init__(self, body: dict[str, Any], report_type: Any) -> None:
-        # All attempts have the same ID. Pass it to other systems as an idempotency key.
-        self.id: str = body["id"]
-        # The actor that started the task, and the task's label.
-        self.kind: str = body["kind"]
-        self.key: str = body["key"]
-        self.label: str = body["label"]
-        # Counts from 1.
-        self.number: int = body["attempt"]
-        # The last report that took effect in an earlier attempt.
-        self.last_report: Report | None = decode(report_type, body.get("last_report"))
-        # Set when the attempt times out, is canceled or is replaced. Return then.
-        self.canceled = threading.Event()
-        # The lines of the response, each with whether it is the last.
-        self._lines: queue.Queue[tuple[bytes, bool]] = queue.Queue(maxsize=1)
-
-    def report(self, progress: Report) -> None:
-        """Sends progress. Reports take effect once, in order, and before the result. Raises Canceled once the attempt has ended."""
-        self._send(encode({"report": progress}), last=False)
-
-    def _send(self, line: bytes, last: bool) -> None:
-        while not self.canceled.is_set():
-            with contextlib.suppress(queue.Full):
-                return self._lines.put((line + b"\n", last), timeout=_CHECK_INTERVAL)
-        raise Canceled("the node has ended the attempt")
+# The seconds between the keepalives of a slow attempt.
+_KEEPALIVE_INTERVAL = 10.0
 
 
 class Worker:
-    """Runs tasks, each attempt in a thread of its own.
+    """Runs tasks, each attempt in a thread of its own. Async functions share one event loop.
 
     secret is that of the behavior's webhook.Worker. While you change it, pass the old and the new one.
     """
@@ -88,10 +46,12 @@ class Worker:
 
     def task(
         self, task: Task[Request, Result, Report],
-    ) -> Callable[[Callable[[Request, Attempt[Report]], Result]], Callable[[Request, Attempt[Report]], Result]]:
-        """Returns a decorator for the function of a task."""
+    ) -> Callable[[Callable[[Request, Attempt[Report]], Result | Awaitable[Result]]], Callable[[Request, Attempt[Report]], Any]]:
+        """Returns a decorator for the function of a task, which may be async."""
 
-        def register(function: Callable[[Request, Attempt[Report]], Result]) -> Callable[[Request, Attempt[Report]], Result]:
+        def register(function: Callable[[Request, Attempt[Report]], Any]) -> Callable[[Request, Attempt[Report]], Any]:
+            if inspect.isgeneratorfunction(function) or inspect.isasyncgenfunction(function):
+                raise TypeError(f"the function of task {task!r} is a generator; return the result, and report the progress")
             self._tasks[task.kind, task.name] = task, function
             return function
 
@@ -104,8 +64,15 @@ class Worker:
     def serve(self, host: str, port: int) -> None:
         """Serves until SIGINT or SIGTERM, and then lets the running attempts finish. Call it in the main thread."""
         signal.signal(signal.SIGTERM, signal.default_int_handler)
-        with self.server(host, port) as server, contextlib.suppress(KeyboardInterrupt):
-            server.serve_forever()
+        with self.server(host, port) as server:
+            # In this thread, the signal's exception could break a connection that the server is accepting.
+            threading.Thread(target=server.serve_forever, args=(CHECK_INTERVAL,), daemon=True).start()
+            try:
+                with contextlib.suppress(KeyboardInterrupt):
+                    while True:
+                        time.sleep(CHECK_INTERVAL)  # a signal that another thread receives does not end a sleep
+            finally:
+                server.shutdown()
 
     def _verify(self, message_id: str, timestamp: str, signatures: str, body: bytes) -> str | None:
         """Checks a signature of Standard Webhooks, and returns what is wrong."""
@@ -127,17 +94,37 @@ def _parse_secret(text: str) -> bytes:
 
 
 class _Server(ThreadingHTTPServer):
-    daemon_threads = False
+    # server_close waits for attempts, but not for the threads of idle connections.
+    daemon_threads = True
     # Nodes open a connection for each concurrent attempt.
     request_queue_size = 1024
 
     def __init__(self, address: tuple[str, int], worker: Worker) -> None:
         self.worker, self.closing = worker, False
-        super().__init__(address, _Handler)
+        # The attempts whose functions run, by the tokens that cancel them.
+        self.running: dict[str, Attempt[Any]] = {}
+        self._changed = threading.Condition()
+        host, port = address
+        if ":" in host:
+            self.address_family = socket.AF_INET6
+        super().__init__((host.strip("[]"), port), _Handler)
+
+    def admit(self, token: str, attempt: Attempt[Any]) -> bool:
+        with self._changed:
+            if not self.closing:
+                self.running[token] = attempt
+            return not self.closing
+
+    def release(self, token: str) -> None:
+        with self._changed:
+            del self.running[token]
+            self._changed.notify_all()
 
     def server_close(self) -> None:
-        self.closing = True
-        super().server_close()
+        with self._changed:
+            self.closing = True
+            super().server_close()
+            self._changed.wait_for(lambda: not self.running)
 
 
 class _Handler(BaseHTTPRequestHandler):
@@ -148,9 +135,11 @@ class _Handler(BaseHTTPRequestHandler):
     timeout = 60
 
     def log_message(self, format: str, *args: Any) -> None:
-        _log.debug(format, *args)
+        log.debug(format, *args)
 
     def do_GET(self) -> None:
+        if self.server.closing:
+            return self._refuse(503, "the worker is stopping")
         self._respond(200, "text/plain", b"This is a worker for Ringmaster's tasks.\n")
 
     def do_POST(self) -> None:
@@ -163,26 +152,47 @@ class _Handler(BaseHTTPRequestHandler):
             return self._refuse(401, mistake)
         try:
             body = json.loads(text)
+            if "cancel" in body:
+                return self._cancel(body["cancel"])
             if (body["kind"], body["task"]) not in worker._tasks:
                 return self._refuse(404, f"the worker has no task {body['kind']}.{body['task']}")
             task, function = worker._tasks[body["kind"], body["task"]]
             request, attempt = decode(task.types[0], body["request"]), Attempt[Any](body, task.types[2])
         except (LookupError, TypeError, ValueError) as error:
             return self._refuse(400, f"the request is not that of a task: {error!r}")
-        threading.Thread(target=_perform, args=(task, function, request, attempt)).start()
+        token = uuid.uuid4().hex
+        if not self.server.admit(token, attempt):
+            return self._refuse(503, "the worker is stopping")
         try:
+            self._run(token, attempt, threading.Thread(target=perform, args=(task, function, request, attempt)))
+        finally:
+            self.server.release(token)
+
+    def _cancel(self, token: str) -> None:
+        attempt = self.server.running.get(token)
+        if attempt is None:
+            return self._refuse(404, "the attempt does not run in this process")
+        attempt.canceled.set()
+        self._respond(202, "text/plain", b"")
+
+    def _run(self, token: str, attempt: Attempt[Any], function: threading.Thread) -> None:
+        """Returns after the function. A broken connection cancels the attempt."""
+        try:
+            self._begin(200, "application/x-ndjson", {"Transfer-Encoding": "chunked", "X-Accel-Buffering": "no", "Worker-Cancel": token})
+            function.start()
             self._stream(attempt)
         except OSError:
             self.close_connection = True
             attempt.canceled.set()
+        attempt._disconnected.set()
+        if function.is_alive():
+            function.join()
 
     def _stream(self, attempt: Attempt[Any]) -> None:
-        """Sends the lines of an attempt. The node cancels it by closing the connection."""
-        self._begin(200, "application/x-ndjson", {"Transfer-Encoding": "chunked", "X-Accel-Buffering": "no"})
         last, written = False, time.monotonic()
         while not last:
             try:
-                line, last = attempt._lines.get(timeout=_CHECK_INTERVAL)
+                line, last = attempt._lines.get(timeout=CHECK_INTERVAL)
             except queue.Empty:
                 if is_readable(self.connection):
                     raise ConnectionAbortedError from None
@@ -204,28 +214,8 @@ class _Handler(BaseHTTPRequestHandler):
         self.send_response(status)
         if self.close_connection or self.server.closing:
             self.send_header("Connection", "close")
+        if status == 503:
+            self.send_header("Worker-Stopping", "true")
         for name, value in {"Content-Type": content_type, **headers}.items():
             self.send_header(name, value)
         self.end_headers()
-
-
-def _perform(task: Task[Any, Any, Any], function: Callable[[Any, Attempt[Any]], Any], request: Any, attempt: Attempt[Any]) -> None:
-    try:
-        result = function(request, attempt)
-        line = encode({"result": {} if result is None else result})
-    except BaseException as error:  # also SystemExit: without a last line, the attempt would never end
-        described = _describe(error)
-        if not attempt.canceled.is_set() and not described.get("permanent"):
-            _log.exception("attempt %d of task %r failed", attempt.number, task)
-        line = json.dumps({"error": described}).encode()
-    with contextlib.suppress(Canceled):
-        attempt._send(line, last=True)
-
-
-def _describe(error: BaseException) -> dict[str, Any]:
-    """As in Go, the rejection of a called actor ends the task."""
-    if isinstance(error, RingmasterError) and error.rejection and error.code == "rejected":
-        return {**error.rejection._asdict(), "permanent": True}
-    if isinstance(error, PermanentError):
-        return {"message": str(error), "code": error.code, "permanent": True}
-    return {"message": f"{type(error).__name__}: {error}"}
