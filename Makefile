@@ -110,18 +110,22 @@ DASHBOARD_MODULES := cluster/dashboard/web/node_modules/.package-lock.json
 
 modules: $(CLIENTS_MODULES) $(SHOP_MODULES) $(CHAT_MODULES) $(DASHBOARD_MODULES) ## install the npm packages of the clients, the examples and the dashboard
 
+# $(call compile,directory) builds the TypeScript package as ES modules, and for CommonJS.
+compile = npx tsc -p typescript --outDir $(1) && npx tsc -p typescript/tsconfig.commonjs.json --outDir $(1)/commonjs && \
+  echo '{ "type": "commonjs" }' >$(1)/commonjs/package.json
+
 typescript: $(CLIENTS_MODULES) ## format the TypeScript package, and build it into clients/typescript/dist
-	cd clients && npx biome check --write && rm -rf typescript/dist && npx tsc -p typescript
+	cd clients && npx biome check --write && rm -rf typescript/dist && $(call compile,typescript/dist)
 
 checktypescript: $(CLIENTS_MODULES) ## check the TypeScript package: types, lint, size, and that its build matches its source
 	cd clients && npx biome check --error-on-warnings
-	@cd clients && new=$$(mktemp -d) && trap 'rm -rf "$$new"' EXIT && npx tsc -p typescript --outDir "$$new" && \
+	@cd clients && new=$$(mktemp -d) && trap 'rm -rf "$$new"' EXIT && $(call compile,"$$new") && \
 	  { diff -r "$$new" typescript/dist || { echo "the build is out of date: make typescript"; exit 1; }; }
 	@cd clients && size=$$(echo 'export * from "@ringmaster/client"; export * from "@ringmaster/client/react"' | \
 	  npx esbuild --bundle --minify --format=esm --external:react | gzip -9 | wc -c) && \
 	  echo "the client and its hook have $$size bytes, minified and compressed; the limit is 8,000" && [ $$size -gt 1000 -a $$size -lt 8000 ]
 
-clients: $(CLIENTS_MODULES) $(SHOP_MODULES) ## call three nodes from Python, Node.js, Chromium and curl, with COMMANDS=10000 under kills
+clients: $(CLIENTS_MODULES) $(SHOP_MODULES) ## run the conformance suite, and call three nodes from Python, Node.js, Chromium and curl, with COMMANDS=10000 under kills
 	$(GO) test ./clients -count=1 -timeout 20m -v -run '^TestPackages$$' -args -clients -clients.commands=$(COMMANDS)
 	$(GO) build -o $(TMP)/ringmaster-clients ./cmd/ringmaster
 	$(GO) test ./examples/shop -count=1 -v -run '^TestClients$$' -args -clients.program=$(TMP)/ringmaster-clients
@@ -169,7 +173,7 @@ ringvet: ## check behaviors and workflows for violations of their rules
 	$(GO) run ./cmd/ringvet -test=false ./...
 
 # The examples with gRPC generate their protobuf modules when they run. 'make clients' checks the types of its own scripts.
-TYPED_PYTHON := clients/python/ringmaster_client examples/shop/python
+TYPED_PYTHON := clients/python/ringmaster_client clients/python/build_backend.py examples/shop/python
 checkpython: ## lint the Python code, and check its types; needs flake8 and mypy
 	flake8 --max-line-length 140 $$(git ls-files '*.py')
 	mypy --cache-dir $(TMP)/mypy/strict --strict $(TYPED_PYTHON)

@@ -10,27 +10,74 @@ const encoders = {
         return String(value);
     },
     float: (value) => (Number.isFinite(value) ? value : String(value)),
-    bytes: (value) => btoa(Array.from(value, (byte) => String.fromCharCode(byte)).join("")),
+    bytes: (value) => btoa(Array.from(bytesOf(value), (byte) => String.fromCharCode(byte)).join("")),
 };
-function convert(api, scalars, conversion, value) {
-    if (!conversion || value === null || value === undefined)
-        return value;
-    if (Array.isArray(value))
-        return value.map((element) => convert(api, scalars, conversion, element));
-    const scalar = scalars[conversion];
-    if (scalar)
-        return scalar(value);
-    if (typeof value !== "object")
-        return value; // the node explains the mistake
+/** Returns a name such as "Map". Unlike instanceof, it also knows the values of another frame or a test's sandbox. */
+function classOf(value) {
+    return Object.prototype.toString.call(value).slice("[object ".length, -1);
+}
+function bytesOf(value) {
+    const name = classOf(value);
+    if (name.endsWith("ArrayBuffer"))
+        return new Uint8Array(value);
+    // Wider elements could stand for one byte each, or for several.
+    if (ArrayBuffer.isView(value) && /8|DataView/.test(name))
+        return new Uint8Array(value.buffer, value.byteOffset, value.byteLength);
+    throw new TypeError(`got ${name} for a field of bytes; use a Uint8Array`);
+}
+/** Returns the conversion of a message's field, or of a map's value. */
+function conversionAt(api, conversion, name) {
     const fields = api.messages[conversion];
-    const conversionOf = (name) => (fields ? (Object.hasOwn(fields, name) ? fields[name] : "") : conversion.slice("map:".length));
-    return Object.fromEntries(Object.entries(value).map(([name, field]) => [name, convert(api, scalars, conversionOf(name), field)]));
+    if (!fields)
+        return conversion.slice("map:".length);
+    // Nodes also accept the names in the proto file.
+    const known = Object.hasOwn(fields, name) ? name : name.replace(/_(.)/g, (_, letter) => letter.toUpperCase());
+    return Object.hasOwn(fields, known) ? fields[known] : "";
 }
 /** Converts a message from its JSON form. */
 export function decode(api, conversion, json) {
-    return convert(api, decoders, conversion, json);
+    if (!conversion || json === null || json === undefined)
+        return json;
+    if (Array.isArray(json))
+        return json.map((element) => decode(api, conversion, element));
+    const scalar = decoders[conversion];
+    if (scalar)
+        return scalar(json);
+    if (typeof json !== "object")
+        return json;
+    const fields = Object.entries(json).map(([name, field]) => [name, decode(api, conversionAt(api, conversion, name), field)]);
+    return Object.fromEntries(fields);
+}
+/** Converts a value to its JSON form. It throws where JSON.stringify would write null or {}, which a node reads as unset. */
+function toJson(api, conversion, value) {
+    if (value === null || value === undefined)
+        return value;
+    const name = classOf(value);
+    if (name === "Array" || name === "Set")
+        return Array.from(value, (element) => toJson(api, conversion, element));
+    const scalar = encoders[conversion];
+    if (scalar)
+        return scalar(value);
+    if ((name === "Number" || name === "Date") && !Number.isFinite(Number(value)))
+        throw new RangeError(`this field cannot hold ${value}`);
+    if (name === "String" && /\p{Surrogate}/u.test(value))
+        throw new RangeError("a string has half of a surrogate pair");
+    if (["Boolean", "Number", "String", "Date"].includes(name))
+        return value; // the node explains a wrong type
+    const { toJSON } = value;
+    if (!conversion && typeof toJSON === "function")
+        return toJson(api, "", toJSON.call(value));
+    if (name !== "Object" && name !== "Map")
+        throw new TypeError(`this field cannot hold a value of the type ${name}`);
+    const entries = name === "Map" ? [...value] : Object.entries(value);
+    const fields = entries.map(([key, field]) => {
+        if (typeof key === "object" || key === undefined)
+            throw new TypeError(`a map cannot have a key of the type ${classOf(key)}`);
+        return [key, toJson(api, conversionAt(api, conversion, `${key}`), field)];
+    });
+    return Object.fromEntries(fields);
 }
 /** Returns the JSON text of a message. */
 export function encode(api, conversion, message = {}) {
-    return JSON.stringify(convert(api, encoders, conversion, message));
+    return JSON.stringify(toJson(api, conversion ?? "", message));
 }

@@ -51,7 +51,7 @@ function notify(entry, listener) {
 }
 function update(entry, state) {
     const old = entry.state;
-    if (state.data === old.data && state.node === old.node && state.error?.message === old.error?.message)
+    if (Object.is(state.data, old.data) && state.node === old.node && state.error?.message === old.error?.message)
         return;
     entry.state = state;
     for (const listener of entry.listeners)

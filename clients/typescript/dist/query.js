@@ -42,7 +42,7 @@ export class Query {
                 const { data, error, connected } = newest ?? { connected: false };
                 if (error && !isTemporary(error))
                     throw error;
-                if (connected && data !== yielded) {
+                if (connected && !Object.is(data, yielded)) {
                     yielded = data;
                     yield data;
                 }

@@ -49,7 +49,7 @@ export declare class Transport {
     open(node: string, path: string, body: string | undefined, headers: Record<string, string>, signal: AbortSignal, inTime?: () => boolean): Promise<Response | Failure>;
 }
 /** Describes the response of something other than a node. A proxy's error may pass. */
-export declare function badResponse(node: string, { status }: Response): Failure;
+export declare function badResponse(node: string, { status, headers }: Response): Failure;
 /** Describes a broken connection. Only Node.js can tell that a request was never sent. */
 export declare function unreachable(node: string, thrown: unknown): Failure;
 export {};

@@ -16,6 +16,12 @@ const firstPatience = 5000;
 const networkMargin = 2000;
 /** A retry with less time would only turn a known outcome into an unknown one. */
 const attemptMin = 250;
+/**
+ * When a reused connection breaks, a browser sends the request again, and tells nobody. A refusal may then be that of
+ * the copy, after the original ran. Only Node.js is known to send each request once; the other runtimes imitate its version.
+ */
+const runtimes = globalThis.process?.versions;
+const sendsOnce = runtimes?.node && !(runtimes.bun || runtimes.deno || globalThis.location);
 /** Returns the delay after some failures in a row, with jitter. */
 export function backoff(failures, problem, most = 2000) {
     return Math.max(Math.min(50 * 2 ** failures, most), problem.retry_after_ms ?? 0) * (1 + Math.random() / 2);
@@ -136,7 +142,7 @@ export class Transport {
             return badResponse(node, response);
         if (problem.code === "unauthenticated")
             this.token.discard(token);
-        return new Failure(problem, ["outcome_unknown", "internal", "session_expired"].includes(problem.code));
+        return new Failure(problem, !sendsOnce || ["outcome_unknown", "internal", "session_expired"].includes(problem.code));
     }
 }
 /** Returns the time that is left. Only the wall clock counts a device's sleep, and only the other never jumps back. */
@@ -153,13 +159,22 @@ function parse(text) {
     }
 }
 /** Describes the response of something other than a node. A proxy's error may pass. */
-export function badResponse(node, { status }) {
+export function badResponse(node, { status, headers }) {
     const code = status >= 500 || status === 408 || status === 429 ? "unreachable" : "bad_response";
-    return new Failure({ code, message: `${node} answered with status ${status}, but not as a node; check the URL and any proxy` }, true);
+    const message = `${node} answered with status ${status}, but not as a node; check the URL and any proxy`;
+    return new Failure({ code, message, retry_after_ms: Math.min(retryAfter(headers), timeoutMax) }, true);
+}
+/** Returns the milliseconds in the header Retry-After, which has seconds or a date. The server's clock may differ from ours. */
+function retryAfter(headers) {
+    const text = headers.get("Retry-After") ?? "";
+    if (/^\d+$/.test(text))
+        return Number(text) * 1000;
+    const now = Date.parse(headers.get("Date") ?? "") || Date.now();
+    return Date.parse(text) - now || 0;
 }
 /** Describes a broken connection. Only Node.js can tell that a request was never sent. */
 export function unreachable(node, thrown) {
-    const unsent = thrown?.cause?.code === "ECONNREFUSED";
+    const unsent = sendsOnce && thrown?.cause?.code === "ECONNREFUSED";
     const hint = globalThis.location ? `. If it runs, it may need --allow-origin ${location.origin}` : "";
     return new Failure({ code: "unreachable", message: `no answer from ${node}: ${textOf(thrown)}${hint}` }, !unsent);
 }

@@ -17,7 +17,7 @@ export interface Api<Kinds = unknown> {
     messages: Record<string, Record<string, string>>;
 }
 /** A message that a program sends. It may leave out any field, and use a number for a bigint. */
-export type Input<T> = T extends bigint ? bigint | number : T extends Uint8Array ? T : T extends (infer Element)[] ? readonly Input<Element>[] : T extends object ? {
+export type Input<T> = T extends bigint ? bigint | number : T extends Uint8Array ? T | ArrayBuffer : T extends (infer Element)[] ? readonly Input<Element>[] : T extends object ? {
     [Field in keyof T]?: Input<T[Field]> | Inherited<Field>;
 } : T;
 /** An object without a field such as toString has the method of that name. */

@@ -1,13 +1,16 @@
-import { createHmac, timingSafeEqual } from "node:crypto";
+import { createHmac, randomUUID, timingSafeEqual } from "node:crypto";
 import { decode, encode } from "./convert.js";
-import { RingmasterError, textOf } from "./error.js";
+import { textOf } from "./error.js";
+/** A program that both imports and requires the package has each class twice, so instanceof would miss some errors. */
+const permanent = Symbol.for("ringmaster.PermanentError");
 /** Ends a task without further attempts. With a code, it is a rejection. */
 export class PermanentError extends Error {
-    code;
     name = "PermanentError";
+    code;
     constructor(message, code = "") {
         super(message);
-        this.code = code;
+        this.code = String(code ?? "");
+        Object.defineProperty(this, permanent, { value: true });
     }
 }
 /** A recorded request is useless after this many seconds. */
@@ -16,13 +19,17 @@ const bodyBytesMax = 64 << 20;
 /** Tells the node and any proxy that a slow attempt is alive. */
 const keepaliveInterval = 10_000;
 const startsPerIteration = 4;
+/** Nodes store less, and refuse a very long line. */
+const messageLengthMax = 16 << 10;
 const responseHeaders = { "Content-Type": "application/x-ndjson", "X-Accel-Buffering": "no" };
 /**
  * Returns a request listener for `http.createServer` that runs tasks. `secret` is that of the behavior's
  * `webhook.Worker`. While you change it, pass the old and the new one.
+ *
+ * If a framework reads the request first, it must leave the body in `request.rawBody` or `request.body`.
  */
 export function worker(api, secret, tasks) {
-    const keys = [secret ?? ""].flat().map(parseSecret);
+    const keys = [secret?.length ? secret : ""].flat().map(parseSecret);
     const functions = tasks;
     for (const [kind, ofKind] of Object.entries(functions)) {
         for (const name of Object.keys(ofKind ?? {})) {
@@ -31,27 +38,55 @@ export function worker(api, secret, tasks) {
         }
     }
     return (request, response) => {
+        if (isStopping(request))
+            return refuse(response.setHeader("Worker-Stopping", "true"), 503, "the worker is stopping");
         if (request.method !== "POST")
             return void response.end("This is a worker for Ringmaster's tasks.\n");
-        if (request.readableEnded)
-            return refuse(response, 500, "the body was already read; put the worker before any body parser");
-        const chunks = [];
-        let size = 0;
-        request.on("data", (chunk) => {
-            size += chunk.length;
-            if (size > bodyBytesMax)
-                request.destroy();
-            else
-                chunks.push(chunk);
-        });
-        request.on("end", () => {
-            const body = Buffer.concat(chunks);
+        readBody(request, (body) => {
+            if (!body)
+                return refuse(response, 500, "the body was already read; pass it as request.rawBody");
             const mistake = verify(request, body, keys);
             if (mistake)
                 return refuse(response, 401, mistake);
-            startInTurn(() => response.closed || run(api, functions, body, response).catch((thrown) => refuse(response, 400, textOf(thrown))));
+            startInTurn(() => response.closed || serve(api, functions, body, response).catch((thrown) => refuse(response, 400, textOf(thrown))));
         });
     };
+}
+/** A server that gets its connections from other code never listens. */
+const listened = new WeakSet();
+/** Reports whether a request's server is closed. Node.js keeps serving the connections that were busy at that time. */
+function isStopping({ socket }) {
+    const server = socket?.server;
+    if (!server)
+        return false;
+    if (server.listening)
+        listened.add(server);
+    return !server.listening && listened.has(server);
+}
+function readBody(request, done) {
+    if (request.readableEnded || request.rawBody !== undefined) {
+        done(restoreBody(request.rawBody ?? request.body));
+        return;
+    }
+    const chunks = [];
+    let size = 0;
+    request.on("data", (chunk) => {
+        size += chunk.length;
+        if (size > bodyBytesMax)
+            request.destroy();
+        else
+            chunks.push(chunk);
+    });
+    request.on("end", () => done(Buffer.concat(chunks)));
+}
+/** Returns the bytes of a body that a framework has read. For parsed JSON, the signature tells whether they are the node's. */
+function restoreBody(body) {
+    if (body === undefined)
+        return undefined;
+    if (typeof body === "string" || body instanceof Uint8Array)
+        return Buffer.from(body);
+    // Nodes write compact JSON, and escape these characters.
+    return Buffer.from(JSON.stringify(body).replace(/[<>&\u2028\u2029]/g, (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, "0")}`));
 }
 const waiting = [];
 /**
@@ -78,7 +113,7 @@ function parseSecret(text) {
     return key;
 }
 /** Checks a signature of Standard Webhooks, and returns what is wrong. */
-function verify({ headers }, body, keys) {
+function verify({ headers, body: parsed, rawBody }, body, keys) {
     const timestamp = headers["webhook-timestamp"];
     if (!(Math.abs(Date.now() / 1000 - Number(timestamp)) <= tolerance)) {
         return "the timestamp is missing, or differs from the worker's clock by more than 5 minutes";
@@ -90,15 +125,29 @@ function verify({ headers }, body, keys) {
         if (signatures.some((got) => Buffer.byteLength(got) === want.length && timingSafeEqual(Buffer.from(got), want)))
             return undefined;
     }
-    return "the signature does not match the worker's secret";
+    const hint = parsed && !rawBody ? ", or a parser has changed the body; pass its bytes as request.rawBody" : "";
+    return `the signature does not match the worker's secret${hint}`;
 }
+/** Also closes the connection, so that a load balancer can pass the node's next request to another process. */
 function refuse(response, status, message) {
     if (!response.headersSent)
-        response.writeHead(status, responseHeaders);
+        response.writeHead(status, { ...responseHeaders, Connection: "close" });
     response.end(`${JSON.stringify({ error: { message } })}\n`);
 }
+/** Cancels each attempt whose function runs, by the token in its response. */
+const cancelers = new Map();
+async function serve(api, functions, text, response) {
+    const body = JSON.parse(text.toString());
+    if (!body.cancel)
+        return run(api, functions, body, response);
+    const cancel = cancelers.get(body.cancel);
+    if (!cancel)
+        return refuse(response, 404, "the attempt does not run in this process");
+    cancel();
+    response.writeHead(202).end();
+}
 async function run(api, functions, body, response) {
-    const { id, kind, key, label, attempt, task: name, request, last_report } = JSON.parse(body.toString());
+    const { id, kind, key, label, attempt, task: name, request, last_report } = body;
     const perform = functions[kind]?.[name];
     const types = api.kinds[kind]?.tasks?.[name];
     if (!perform || !types)
@@ -107,14 +156,25 @@ async function run(api, functions, body, response) {
     // Most functions never look at the signal, which takes long to create.
     let cancellation;
     let canceled = false;
-    const cancel = () => cancellation?.abort(new Error("the node has ended the attempt"));
+    const cancel = () => {
+        canceled = true;
+        cancellation?.abort(new Error("the node has ended the attempt"));
+    };
     const keepalive = setInterval(() => response.write("\n"), keepaliveInterval);
     response.on("close", () => {
         clearInterval(keepalive);
-        canceled = !response.writableEnded;
-        if (canceled)
+        if (!response.writableEnded)
             cancel();
     });
+    const send = async (progress) => {
+        if (response.writableEnded)
+            throw new Error("the attempt has already ended");
+        const line = `{"report":${encode(api, reportType, progress)}}\n`;
+        if (!canceled && !response.write(line))
+            await drained(response);
+        if (canceled)
+            throw task.signal.reason;
+    };
     const task = {
         id,
         kind,
@@ -128,20 +188,23 @@ async function run(api, functions, body, response) {
                 cancel();
             return cancellation.signal;
         },
-        async report(progress) {
-            if (response.writableEnded)
-                throw new Error("the attempt has already ended");
-            const line = `{"report":${encode(api, reportType, progress)}}\n`;
-            if (!canceled && !response.write(line))
-                await drained(response);
-            if (canceled)
-                throw task.signal.reason;
+        report(progress) {
+            const sent = send(progress);
+            // A callback cannot await its report, and an unhandled rejection would end the process.
+            sent.catch((thrown) => {
+                if (!canceled && !response.writableEnded)
+                    console.error(`a report of task ${kind}.${name} failed:`, thrown);
+            });
+            return sent;
         },
     };
-    response.writeHead(200, responseHeaders);
+    const token = randomUUID();
+    response.writeHead(200, { ...responseHeaders, "Worker-Cancel": token });
+    response.flushHeaders();
+    cancelers.set(token, cancel);
     let last;
     try {
-        last = `{"result":${encode(api, resultType, await perform(decode(api, requestType, request), task))}}`;
+        last = resultLine(api, resultType, await perform(decode(api, requestType, request), task));
     }
     catch (thrown) {
         const error = describe(thrown);
@@ -149,8 +212,20 @@ async function run(api, functions, body, response) {
             console.error(`attempt ${attempt} of task ${kind}.${name} failed:`, thrown);
         last = JSON.stringify({ error });
     }
-    clearInterval(keepalive);
+    finally {
+        cancelers.delete(token);
+        clearInterval(keepalive);
+    }
     response.end(`${last}\n`);
+}
+function resultLine(api, type, result) {
+    try {
+        return `{"result":${encode(api, type, result)}}`;
+    }
+    catch (thrown) {
+        // Another attempt would repeat the function's effects, and fail again.
+        throw new PermanentError(`the result does not encode: ${textOf(thrown)}`);
+    }
 }
 /** Waits until the node has read more, or has gone. */
 function drained(response) {
@@ -164,9 +239,11 @@ function drained(response) {
 }
 /** As in Go, the rejection of a called actor ends the task. */
 function describe(thrown) {
-    if (thrown instanceof RingmasterError && thrown.rejection && thrown.code === "rejected")
-        return { ...thrown.rejection, permanent: true };
-    if (thrown instanceof PermanentError)
-        return { message: thrown.message, code: thrown.code, permanent: true };
-    return { message: textOf(thrown) };
+    const { name, code, rejection } = (thrown ?? {});
+    if (name === "RingmasterError" && rejection && code === "rejected")
+        return { ...rejection, permanent: true };
+    const message = textOf(thrown).slice(0, messageLengthMax);
+    if (permanent in Object(thrown))
+        return { message, code: String(code ?? ""), permanent: true };
+    return { message };
 }

@@ -16,26 +16,64 @@ const encoders: Scalars = {
     return String(value);
   },
   float: (value: number) => (Number.isFinite(value) ? value : String(value)),
-  bytes: (value: Uint8Array) => btoa(Array.from(value, (byte) => String.fromCharCode(byte)).join("")),
+  bytes: (value: unknown) => btoa(Array.from(bytesOf(value), (byte) => String.fromCharCode(byte)).join("")),
 };
 
-function convert(api: Api, scalars: Scalars, conversion: string | undefined, value: unknown): unknown {
-  if (!conversion || value === null || value === undefined) return value;
-  if (Array.isArray(value)) return value.map((element) => convert(api, scalars, conversion, element));
-  const scalar = scalars[conversion];
-  if (scalar) return scalar(value as never);
-  if (typeof value !== "object") return value; // the node explains the mistake
+/** Returns a name such as "Map". Unlike instanceof, it also knows the values of another frame or a test's sandbox. */
+function classOf(value: unknown): string {
+  return Object.prototype.toString.call(value).slice("[object ".length, -1);
+}
+
+function bytesOf(value: unknown): Uint8Array {
+  const name = classOf(value);
+  if (name.endsWith("ArrayBuffer")) return new Uint8Array(value as ArrayBuffer);
+  // Wider elements could stand for one byte each, or for several.
+  if (ArrayBuffer.isView(value) && /8|DataView/.test(name)) return new Uint8Array(value.buffer, value.byteOffset, value.byteLength);
+  throw new TypeError(`got ${name} for a field of bytes; use a Uint8Array`);
+}
+
+/** Returns the conversion of a message's field, or of a map's value. */
+function conversionAt(api: Api, conversion: string, name: string): string {
   const fields = api.messages[conversion];
-  const conversionOf = (name: string) => (fields ? (Object.hasOwn(fields, name) ? fields[name] : "") : conversion.slice("map:".length));
-  return Object.fromEntries(Object.entries(value).map(([name, field]) => [name, convert(api, scalars, conversionOf(name), field)]));
+  if (!fields) return conversion.slice("map:".length);
+  // Nodes also accept the names in the proto file.
+  const known = Object.hasOwn(fields, name) ? name : name.replace(/_(.)/g, (_, letter) => letter.toUpperCase());
+  return Object.hasOwn(fields, known) ? (fields[known] as string) : "";
 }
 
 /** Converts a message from its JSON form. */
 export function decode<T>(api: Api, conversion: string | undefined, json: unknown): T {
-  return convert(api, decoders, conversion, json) as T;
+  if (!conversion || json === null || json === undefined) return json as T;
+  if (Array.isArray(json)) return json.map((element) => decode(api, conversion, element)) as T;
+  const scalar = decoders[conversion];
+  if (scalar) return scalar(json as never) as T;
+  if (typeof json !== "object") return json as T;
+  const fields = Object.entries(json).map(([name, field]) => [name, decode(api, conversionAt(api, conversion, name), field)]);
+  return Object.fromEntries(fields);
+}
+
+/** Converts a value to its JSON form. It throws where JSON.stringify would write null or {}, which a node reads as unset. */
+function toJson(api: Api, conversion: string, value: unknown): unknown {
+  if (value === null || value === undefined) return value;
+  const name = classOf(value);
+  if (name === "Array" || name === "Set") return Array.from(value as unknown[], (element) => toJson(api, conversion, element));
+  const scalar = encoders[conversion];
+  if (scalar) return scalar(value as never);
+  if ((name === "Number" || name === "Date") && !Number.isFinite(Number(value))) throw new RangeError(`this field cannot hold ${value}`);
+  if (name === "String" && /\p{Surrogate}/u.test(value as string)) throw new RangeError("a string has half of a surrogate pair");
+  if (["Boolean", "Number", "String", "Date"].includes(name)) return value; // the node explains a wrong type
+  const { toJSON } = value as { toJSON?: unknown };
+  if (!conversion && typeof toJSON === "function") return toJson(api, "", toJSON.call(value));
+  if (name !== "Object" && name !== "Map") throw new TypeError(`this field cannot hold a value of the type ${name}`);
+  const entries = name === "Map" ? [...(value as Map<unknown, unknown>)] : Object.entries(value);
+  const fields = entries.map(([key, field]) => {
+    if (typeof key === "object" || key === undefined) throw new TypeError(`a map cannot have a key of the type ${classOf(key)}`);
+    return [key, toJson(api, conversionAt(api, conversion, `${key}`), field)];
+  });
+  return Object.fromEntries(fields);
 }
 
 /** Returns the JSON text of a message. */
 export function encode(api: Api, conversion: string | undefined, message: unknown = {}): string {
-  return JSON.stringify(convert(api, encoders, conversion, message));
+  return JSON.stringify(toJson(api, conversion ?? "", message));
 }

@@ -87,7 +87,7 @@ function notify(entry: Entry, listener: (state: LiveState<never>) => void): void
 
 function update(entry: Entry, state: LiveState<unknown>): void {
   const old = entry.state;
-  if (state.data === old.data && state.node === old.node && state.error?.message === old.error?.message) return;
+  if (Object.is(state.data, old.data) && state.node === old.node && state.error?.message === old.error?.message) return;
   entry.state = state;
   for (const listener of entry.listeners) notify(entry, listener);
 }

@@ -40,7 +40,7 @@ export class Query<T> {
       while (!signal?.aborted) {
         const { data, error, connected } = newest ?? { connected: false };
         if (error && !isTemporary(error)) throw error;
-        if (connected && data !== yielded) {
+        if (connected && !Object.is(data, yielded)) {
           yielded = data;
           yield data as T;
         } else {

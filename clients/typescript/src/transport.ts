@@ -42,6 +42,12 @@ const firstPatience = 5000;
 const networkMargin = 2000;
 /** A retry with less time would only turn a known outcome into an unknown one. */
 const attemptMin = 250;
+/**
+ * When a reused connection breaks, a browser sends the request again, and tells nobody. A refusal may then be that of
+ * the copy, after the original ran. Only Node.js is known to send each request once; the other runtimes imitate its version.
+ */
+const runtimes = globalThis.process?.versions;
+const sendsOnce = runtimes?.node && !(runtimes.bun || runtimes.deno || globalThis.location);
 
 /** Returns the delay after some failures in a row, with jitter. */
 export function backoff(failures: number, problem: Problem, most = 2000): number {
@@ -161,7 +167,7 @@ export class Transport {
     const problem = parse<Problem & { explain?: string }>(await response.text());
     if (!problem?.explain) return badResponse(node, response);
     if (problem.code === "unauthenticated") this.token.discard(token);
-    return new Failure(problem, ["outcome_unknown", "internal", "session_expired"].includes(problem.code));
+    return new Failure(problem, !sendsOnce || ["outcome_unknown", "internal", "session_expired"].includes(problem.code));
   }
 }
 
@@ -180,14 +186,23 @@ function parse<T>(text: string): T | undefined {
 }
 
 /** Describes the response of something other than a node. A proxy's error may pass. */
-export function badResponse(node: string, { status }: Response): Failure {
+export function badResponse(node: string, { status, headers }: Response): Failure {
   const code = status >= 500 || status === 408 || status === 429 ? "unreachable" : "bad_response";
-  return new Failure({ code, message: `${node} answered with status ${status}, but not as a node; check the URL and any proxy` }, true);
+  const message = `${node} answered with status ${status}, but not as a node; check the URL and any proxy`;
+  return new Failure({ code, message, retry_after_ms: Math.min(retryAfter(headers), timeoutMax) }, true);
+}
+
+/** Returns the milliseconds in the header Retry-After, which has seconds or a date. The server's clock may differ from ours. */
+function retryAfter(headers: Headers): number {
+  const text = headers.get("Retry-After") ?? "";
+  if (/^\d+$/.test(text)) return Number(text) * 1000;
+  const now = Date.parse(headers.get("Date") ?? "") || Date.now();
+  return Date.parse(text) - now || 0;
 }
 
 /** Describes a broken connection. Only Node.js can tell that a request was never sent. */
 export function unreachable(node: string, thrown: unknown): Failure {
-  const unsent = (thrown as { cause?: { code?: string } } | undefined)?.cause?.code === "ECONNREFUSED";
+  const unsent = sendsOnce && (thrown as { cause?: { code?: string } } | undefined)?.cause?.code === "ECONNREFUSED";
   const hint = globalThis.location ? `. If it runs, it may need --allow-origin ${location.origin}` : "";
   return new Failure({ code: "unreachable", message: `no answer from ${node}: ${textOf(thrown)}${hint}` }, !unsent);
 }

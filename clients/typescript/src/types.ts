@@ -23,7 +23,7 @@ export interface Api<Kinds = unknown> {
 export type Input<T> = T extends bigint
   ? bigint | number
   : T extends Uint8Array
-    ? T
+    ? T | ArrayBuffer
     : T extends (infer Element)[]
       ? readonly Input<Element>[]
       : T extends object

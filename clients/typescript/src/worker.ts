@@ -1,7 +1,7 @@
-import { createHmac, timingSafeEqual } from "node:crypto";
-import type { IncomingMessage, ServerResponse } from "node:http";
+import { createHmac, randomUUID, timingSafeEqual } from "node:crypto";
+import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import { decode, encode } from "./convert.js";
-import { RingmasterError, textOf } from "./error.js";
+import { type RingmasterError, textOf } from "./error.js";
 import type { Api, Input, Part, ReplyOf } from "./types.js";
 
 /** One attempt of a task. */
@@ -18,19 +18,22 @@ export interface Task<Report = never> {
   signal: AbortSignal;
   /** The last report that took effect in an earlier attempt. */
   lastReport: Report | undefined;
-  /** Sends progress. Reports take effect once, in order, and before the result. It throws once the signal has aborted. */
+  /** Sends progress. Reports take effect once, in order, and before the result. It rejects once the signal has aborted. */
   report(progress: Input<Report>): Promise<void>;
 }
+
+/** A program that both imports and requires the package has each class twice, so instanceof would miss some errors. */
+const permanent = Symbol.for("ringmaster.PermanentError");
 
 /** Ends a task without further attempts. With a code, it is a rejection. */
 export class PermanentError extends Error {
   override name = "PermanentError";
+  readonly code: string;
 
-  constructor(
-    message: string,
-    readonly code = "",
-  ) {
+  constructor(message: string, code: string | number = "") {
     super(message);
+    this.code = String(code ?? "");
+    Object.defineProperty(this, permanent, { value: true });
   }
 }
 
@@ -46,10 +49,15 @@ export type Tasks<Kinds> = {
 
 type Functions = Record<string, Record<string, (request: unknown, task: Task<unknown>) => unknown> | undefined>;
 
+/** A request with the fields that frameworks add. */
+type Request = IncomingMessage & { rawBody?: unknown; body?: unknown };
+
 interface Attempt extends Pick<Task, "id" | "kind" | "key" | "label" | "attempt"> {
   task: string;
   request: unknown;
   last_report?: unknown;
+  /** Replaces all other fields in the request that cancels an attempt. */
+  cancel?: string;
 }
 
 /** A recorded request is useless after this many seconds. */
@@ -58,18 +66,22 @@ const bodyBytesMax = 64 << 20;
 /** Tells the node and any proxy that a slow attempt is alive. */
 const keepaliveInterval = 10_000;
 const startsPerIteration = 4;
+/** Nodes store less, and refuse a very long line. */
+const messageLengthMax = 16 << 10;
 const responseHeaders = { "Content-Type": "application/x-ndjson", "X-Accel-Buffering": "no" };
 
 /**
  * Returns a request listener for `http.createServer` that runs tasks. `secret` is that of the behavior's
  * `webhook.Worker`. While you change it, pass the old and the new one.
+ *
+ * If a framework reads the request first, it must leave the body in `request.rawBody` or `request.body`.
  */
 export function worker<Kinds>(
   api: Api<Kinds>,
   secret: string | readonly string[] | undefined,
   tasks: NoInfer<Tasks<Kinds>>,
 ): (request: IncomingMessage, response: ServerResponse) => void {
-  const keys = [secret ?? ""].flat().map(parseSecret);
+  const keys = [secret?.length ? secret : ""].flat().map(parseSecret);
   const functions = tasks as Functions;
   for (const [kind, ofKind] of Object.entries(functions)) {
     for (const name of Object.keys(ofKind ?? {})) {
@@ -77,22 +89,51 @@ export function worker<Kinds>(
     }
   }
   return (request, response) => {
+    if (isStopping(request)) return refuse(response.setHeader("Worker-Stopping", "true"), 503, "the worker is stopping");
     if (request.method !== "POST") return void response.end("This is a worker for Ringmaster's tasks.\n");
-    if (request.readableEnded) return refuse(response, 500, "the body was already read; put the worker before any body parser");
-    const chunks: Buffer[] = [];
-    let size = 0;
-    request.on("data", (chunk: Buffer) => {
-      size += chunk.length;
-      if (size > bodyBytesMax) request.destroy();
-      else chunks.push(chunk);
-    });
-    request.on("end", () => {
-      const body = Buffer.concat(chunks);
+    readBody(request, (body) => {
+      if (!body) return refuse(response, 500, "the body was already read; pass it as request.rawBody");
       const mistake = verify(request, body, keys);
       if (mistake) return refuse(response, 401, mistake);
-      startInTurn(() => response.closed || run(api, functions, body, response).catch((thrown) => refuse(response, 400, textOf(thrown))));
+      startInTurn(() => response.closed || serve(api, functions, body, response).catch((thrown) => refuse(response, 400, textOf(thrown))));
     });
   };
+}
+
+/** A server that gets its connections from other code never listens. */
+const listened = new WeakSet<Server>();
+
+/** Reports whether a request's server is closed. Node.js keeps serving the connections that were busy at that time. */
+function isStopping({ socket }: IncomingMessage): boolean {
+  const server = (socket as { server?: Server } | undefined)?.server;
+  if (!server) return false;
+  if (server.listening) listened.add(server);
+  return !server.listening && listened.has(server);
+}
+
+function readBody(request: Request, done: (body: Buffer | undefined) => void): void {
+  if (request.readableEnded || request.rawBody !== undefined) {
+    done(restoreBody(request.rawBody ?? request.body));
+    return;
+  }
+  const chunks: Buffer[] = [];
+  let size = 0;
+  request.on("data", (chunk: Buffer) => {
+    size += chunk.length;
+    if (size > bodyBytesMax) request.destroy();
+    else chunks.push(chunk);
+  });
+  request.on("end", () => done(Buffer.concat(chunks)));
+}
+
+/** Returns the bytes of a body that a framework has read. For parsed JSON, the signature tells whether they are the node's. */
+function restoreBody(body: unknown): Buffer | undefined {
+  if (body === undefined) return undefined;
+  if (typeof body === "string" || body instanceof Uint8Array) return Buffer.from(body);
+  // Nodes write compact JSON, and escape these characters.
+  return Buffer.from(
+    JSON.stringify(body).replace(/[<>&\u2028\u2029]/g, (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, "0")}`),
+  );
 }
 
 const waiting: (() => unknown)[] = [];
@@ -121,7 +162,7 @@ function parseSecret(text: string): Buffer {
 }
 
 /** Checks a signature of Standard Webhooks, and returns what is wrong. */
-function verify({ headers }: IncomingMessage, body: Buffer, keys: Buffer[]): string | undefined {
+function verify({ headers, body: parsed, rawBody }: Request, body: Buffer, keys: Buffer[]): string | undefined {
   const timestamp = headers["webhook-timestamp"];
   if (!(Math.abs(Date.now() / 1000 - Number(timestamp)) <= tolerance)) {
     return "the timestamp is missing, or differs from the worker's clock by more than 5 minutes";
@@ -132,16 +173,30 @@ function verify({ headers }: IncomingMessage, body: Buffer, keys: Buffer[]): str
     const want = Buffer.from(`v1,${digest}`);
     if (signatures.some((got) => Buffer.byteLength(got) === want.length && timingSafeEqual(Buffer.from(got), want))) return undefined;
   }
-  return "the signature does not match the worker's secret";
+  const hint = parsed && !rawBody ? ", or a parser has changed the body; pass its bytes as request.rawBody" : "";
+  return `the signature does not match the worker's secret${hint}`;
 }
 
+/** Also closes the connection, so that a load balancer can pass the node's next request to another process. */
 function refuse(response: ServerResponse, status: number, message: string): void {
-  if (!response.headersSent) response.writeHead(status, responseHeaders);
+  if (!response.headersSent) response.writeHead(status, { ...responseHeaders, Connection: "close" });
   response.end(`${JSON.stringify({ error: { message } })}\n`);
 }
 
-async function run(api: Api, functions: Functions, body: Buffer, response: ServerResponse): Promise<void> {
-  const { id, kind, key, label, attempt, task: name, request, last_report }: Attempt = JSON.parse(body.toString());
+/** Cancels each attempt whose function runs, by the token in its response. */
+const cancelers = new Map<string, () => void>();
+
+async function serve(api: Api, functions: Functions, text: Buffer, response: ServerResponse): Promise<void> {
+  const body: Attempt = JSON.parse(text.toString());
+  if (!body.cancel) return run(api, functions, body, response);
+  const cancel = cancelers.get(body.cancel);
+  if (!cancel) return refuse(response, 404, "the attempt does not run in this process");
+  cancel();
+  response.writeHead(202).end();
+}
+
+async function run(api: Api, functions: Functions, body: Attempt, response: ServerResponse): Promise<void> {
+  const { id, kind, key, label, attempt, task: name, request, last_report } = body;
   const perform = functions[kind]?.[name];
   const types = api.kinds[kind]?.tasks?.[name];
   if (!perform || !types) return refuse(response, 404, `the worker has no task ${kind}.${name}`);
@@ -150,13 +205,21 @@ async function run(api: Api, functions: Functions, body: Buffer, response: Serve
   // Most functions never look at the signal, which takes long to create.
   let cancellation: AbortController | undefined;
   let canceled = false;
-  const cancel = () => cancellation?.abort(new Error("the node has ended the attempt"));
+  const cancel = () => {
+    canceled = true;
+    cancellation?.abort(new Error("the node has ended the attempt"));
+  };
   const keepalive = setInterval(() => response.write("\n"), keepaliveInterval);
   response.on("close", () => {
     clearInterval(keepalive);
-    canceled = !response.writableEnded;
-    if (canceled) cancel();
+    if (!response.writableEnded) cancel();
   });
+  const send = async (progress: unknown) => {
+    if (response.writableEnded) throw new Error("the attempt has already ended");
+    const line = `{"report":${encode(api, reportType, progress)}}\n`;
+    if (!canceled && !response.write(line)) await drained(response);
+    if (canceled) throw task.signal.reason;
+  };
   const task: Task<unknown> = {
     id,
     kind,
@@ -169,24 +232,40 @@ async function run(api: Api, functions: Functions, body: Buffer, response: Serve
       if (canceled) cancel();
       return cancellation.signal;
     },
-    async report(progress) {
-      if (response.writableEnded) throw new Error("the attempt has already ended");
-      const line = `{"report":${encode(api, reportType, progress)}}\n`;
-      if (!canceled && !response.write(line)) await drained(response);
-      if (canceled) throw task.signal.reason;
+    report(progress) {
+      const sent = send(progress);
+      // A callback cannot await its report, and an unhandled rejection would end the process.
+      sent.catch((thrown) => {
+        if (!canceled && !response.writableEnded) console.error(`a report of task ${kind}.${name} failed:`, thrown);
+      });
+      return sent;
     },
   };
-  response.writeHead(200, responseHeaders);
+  const token = randomUUID();
+  response.writeHead(200, { ...responseHeaders, "Worker-Cancel": token });
+  response.flushHeaders();
+  cancelers.set(token, cancel);
   let last: string;
   try {
-    last = `{"result":${encode(api, resultType, await perform(decode(api, requestType, request), task))}}`;
+    last = resultLine(api, resultType, await perform(decode(api, requestType, request), task));
   } catch (thrown) {
     const error = describe(thrown);
     if (!canceled && !error.permanent) console.error(`attempt ${attempt} of task ${kind}.${name} failed:`, thrown);
     last = JSON.stringify({ error });
+  } finally {
+    cancelers.delete(token);
+    clearInterval(keepalive);
   }
-  clearInterval(keepalive);
   response.end(`${last}\n`);
+}
+
+function resultLine(api: Api, type: string | undefined, result: unknown): string {
+  try {
+    return `{"result":${encode(api, type, result)}}`;
+  } catch (thrown) {
+    // Another attempt would repeat the function's effects, and fail again.
+    throw new PermanentError(`the result does not encode: ${textOf(thrown)}`);
+  }
 }
 
 /** Waits until the node has read more, or has gone. */
@@ -202,7 +281,9 @@ function drained(response: ServerResponse): Promise<void> {
 
 /** As in Go, the rejection of a called actor ends the task. */
 function describe(thrown: unknown): { message: string; code?: string; permanent?: boolean } {
-  if (thrown instanceof RingmasterError && thrown.rejection && thrown.code === "rejected") return { ...thrown.rejection, permanent: true };
-  if (thrown instanceof PermanentError) return { message: thrown.message, code: thrown.code, permanent: true };
-  return { message: textOf(thrown) };
+  const { name, code, rejection } = (thrown ?? {}) as Partial<RingmasterError>;
+  if (name === "RingmasterError" && rejection && code === "rejected") return { ...rejection, permanent: true };
+  const message = textOf(thrown).slice(0, messageLengthMax);
+  if (permanent in Object(thrown)) return { message, code: String(code ?? ""), permanent: true };
+  return { message };
 }

@@ -1,0 +1,62 @@
+"use strict";
+Object.defineProperty(exports, "__esModule", { value: true });
+exports.Actor = void 0;
+const convert_js_1 = require("./convert.js");
+const error_js_1 = require("./error.js");
+const query_js_1 = require("./query.js");
+/** One actor. Creating one sends nothing. */
+class Actor {
+    kind;
+    key;
+    session;
+    schema;
+    constructor(session, kind, key) {
+        this.kind = kind;
+        this.key = key;
+        this.session = session;
+        this.schema = session.api.kinds[kind] ?? {};
+    }
+    /** Calls a command or a query, and retries on any node. A command takes effect at most once. */
+    async call(name, ...[request, options]) {
+        const query = this.schema.queries?.[name];
+        const [requestType, replyType] = query ?? this.schema.commands?.[name] ?? [];
+        return (0, convert_js_1.decode)(this.session.api, replyType, await this.send(name, !query, requestType, request, options));
+    }
+    /** Describes a query, to follow it, or to read it together with others. */
+    query(name, ...[request]) {
+        const [requestType, replyType] = this.schema.queries?.[name] ?? [];
+        return this.describe(name, requestType, request, (json) => (0, convert_js_1.decode)(this.session.api, replyType, json));
+    }
+    describe(method, type, request, decodeReply) {
+        const id = (0, error_js_1.validated)(() => {
+            encodeURIComponent(this.key); // fails for a lone surrogate, which a node would read as another key
+            const names = JSON.stringify({ kind: this.kind, key: this.key, method }).slice(1, -1);
+            return `${names},"request":${(0, convert_js_1.encode)(this.session.api, type, request)}`;
+        });
+        return new query_js_1.Query(this.session.live, id, decodeReply);
+    }
+    async send(method, isCommand, type, request, options = {}) {
+        const { timeout, signal, maxLag } = options;
+        const idempotencyKey = isCommand ? (options.idempotencyKey ?? randomKey()) : undefined;
+        const body = (0, error_js_1.validated)(() => {
+            if (isCommand && !/^[!-~][ -~]*$/.test(idempotencyKey))
+                throw new Error("an idempotency key is printable ASCII");
+            return (0, convert_js_1.encode)(this.session.api, type, request);
+        });
+        return this.session.transport.request(`/v1/actors/${this.path()}/${method}`, { timeout, signal, maxLag, body, idempotencyKey });
+    }
+    /** Returns the kind and the key, for a URL. */
+    path() {
+        return (0, error_js_1.validated)(() => {
+            // A missing key must not become the actor "undefined", and URLs resolve dots.
+            if (typeof this.key !== "string" || /^\.{0,2}$/.test(this.key))
+                throw new Error(`${JSON.stringify(this.key)} cannot be a key`);
+            return `${this.kind}/${encodeURIComponent(this.key)}`;
+        });
+    }
+}
+exports.Actor = Actor;
+/** Pages without HTTPS lack crypto.randomUUID. */
+function randomKey() {
+    return Array.from(crypto.getRandomValues(new Uint32Array(4)), (word) => word.toString(36)).join("-");
+}

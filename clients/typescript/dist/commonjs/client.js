@@ -1,0 +1,59 @@
+"use strict";
+Object.defineProperty(exports, "__esModule", { value: true });
+exports.Client = void 0;
+exports.connect = connect;
+const actor_js_1 = require("./actor.js");
+const convert_js_1 = require("./convert.js");
+const error_js_1 = require("./error.js");
+const live_js_1 = require("./live.js");
+const run_js_1 = require("./run.js");
+const transport_js_1 = require("./transport.js");
+/** Calls one cluster. It needs no closing: only subscriptions keep a connection open. */
+class Client {
+    #session;
+    constructor(api, options) {
+        const transport = new transport_js_1.Transport(options);
+        this.#session = { api, transport, live: new live_js_1.LiveQueries(transport) };
+    }
+    /** Returns an actor. Every key exists, with an empty state. */
+    actor(kind, key) {
+        return new actor_js_1.Actor(this.#session, kind, key);
+    }
+    /** Returns a run of a workflow, whether or not it has started. */
+    workflow(kind, id) {
+        return new run_js_1.Run(this.#session, kind, id);
+    }
+    /** Yields the stored actors of a kind. End users get their own, and no others. */
+    async *list(kind, { prefix, where, descending, states, ...options } = {}) {
+        const { api, transport } = this.#session;
+        const query = new URLSearchParams({
+            ...(prefix && { prefix }),
+            ...(where !== undefined && { where }),
+            ...(descending && { order: "desc" }),
+            ...(states && { states: "true" }),
+        });
+        do {
+            const page = await transport.request(`/v1/actors/${kind}?${query}`, options);
+            for (const { key, version, state } of page.actors)
+                yield { key, version, state: (0, convert_js_1.decode)(api, api.kinds[kind]?.state, state) };
+            query.set("after", page.next);
+        } while (query.get("after"));
+    }
+    /** Returns the replies of up to 100 queries as of one moment. If one rejects, it throws that rejection. */
+    async readTogether(queries, options) {
+        if (!queries.length)
+            return [];
+        const body = `{"calls":[${queries.map(({ id }) => `{${id}}`)}]}`;
+        const { results } = await this.#session.transport.request("/v1/read-together", { ...options, body });
+        return results.map(({ reply, error }, i) => {
+            if (error)
+                throw new error_js_1.RingmasterError(error);
+            return queries[i]?.decode(reply);
+        });
+    }
+}
+exports.Client = Client;
+/** Returns a client for the kinds of a generated file. It sends nothing until the first call. */
+function connect(api, options) {
+    return new Client(api, options);
+}

@@ -1,0 +1,12 @@
+export type { CallOptions } from "./actor.js";
+export { Actor } from "./actor.js";
+export type { Listed, ListOptions } from "./client.js";
+export { Client, connect } from "./client.js";
+export type { Outcome } from "./error.js";
+export { RingmasterError } from "./error.js";
+export type { LiveState } from "./live.js";
+export { Query } from "./query.js";
+export type { RunStatus } from "./run.js";
+export { Run } from "./run.js";
+export type { Options, RequestOptions } from "./transport.js";
+export type { Api, Input } from "./types.js";

@@ -1,0 +1,14 @@
+"use strict";
+Object.defineProperty(exports, "__esModule", { value: true });
+exports.Run = exports.Query = exports.RingmasterError = exports.connect = exports.Client = exports.Actor = void 0;
+var actor_js_1 = require("./actor.js");
+Object.defineProperty(exports, "Actor", { enumerable: true, get: function () { return actor_js_1.Actor; } });
+var client_js_1 = require("./client.js");
+Object.defineProperty(exports, "Client", { enumerable: true, get: function () { return client_js_1.Client; } });
+Object.defineProperty(exports, "connect", { enumerable: true, get: function () { return client_js_1.connect; } });
+var error_js_1 = require("./error.js");
+Object.defineProperty(exports, "RingmasterError", { enumerable: true, get: function () { return error_js_1.RingmasterError; } });
+var query_js_1 = require("./query.js");
+Object.defineProperty(exports, "Query", { enumerable: true, get: function () { return query_js_1.Query; } });
+var run_js_1 = require("./run.js");
+Object.defineProperty(exports, "Run", { enumerable: true, get: function () { return run_js_1.Run; } });

@@ -1,0 +1,55 @@
+import { type Problem } from "./error.js";
+import { Token, type TokenSource } from "./token.js";
+/** The options of `connect`. */
+export interface Options {
+    /** The URLs of some nodes, or of a load balancer. */
+    nodes: readonly string[];
+    /** A token or a ticket. A function is called again before a ticket expires, and when a node refuses it. */
+    token?: TokenSource | undefined;
+    /** The default of `RequestOptions.timeout`. */
+    timeout?: number | undefined;
+}
+/** The options of every request. */
+export interface RequestOptions {
+    /** How long to retry, in milliseconds: 30 s by default, and at most 30 minutes. */
+    timeout?: number | undefined;
+    /** Ends the request. A command may still take effect. */
+    signal?: AbortSignal | undefined;
+}
+interface Request extends RequestOptions {
+    /** Without a body, the request is a GET. */
+    body?: string | undefined;
+    /** Every command has a key. */
+    idempotencyKey?: string | undefined;
+    maxLag?: number | undefined;
+}
+/** The end of an attempt that did not succeed. `inDoubt` means that a command may have run. */
+export declare class Failure {
+    readonly problem: Problem;
+    readonly inDoubt: boolean;
+    constructor(problem: Problem, inDoubt?: boolean);
+}
+/** Returns the delay after some failures in a row, with jitter. */
+export declare function backoff(failures: number, problem: Problem, most?: number): number;
+/** Waits for some time, or until a signal aborts. */
+export declare function sleep(milliseconds: number, signal?: AbortSignal): Promise<void>;
+/** Sends requests to one node, and moves on to the next when it fails. */
+export declare class Transport {
+    #private;
+    readonly nodes: string[];
+    readonly token: Token;
+    /** The node in use. */
+    node: string;
+    constructor({ nodes, token, timeout }: Options);
+    /** Moves on from a node that has failed, unless another request already has. A busy node stays in use. */
+    leave(node: string, problem: Problem): void;
+    /** Returns the JSON of a response. All attempts of a command have the same key, so it takes effect once. */
+    request<T>(path: string, request: Request): Promise<T>;
+    /** Sends one request, and returns a successful response. It throws if the connection fails. */
+    open(node: string, path: string, body: string | undefined, headers: Record<string, string>, signal: AbortSignal, inTime?: () => boolean): Promise<Response | Failure>;
+}
+/** Describes the response of something other than a node. A proxy's error may pass. */
+export declare function badResponse(node: string, { status, headers }: Response): Failure;
+/** Describes a broken connection. Only Node.js can tell that a request was never sent. */
+export declare function unreachable(node: string, thrown: unknown): Failure;
+export {};

@@ -1,0 +1,189 @@
+"use strict";
+Object.defineProperty(exports, "__esModule", { value: true });
+exports.Transport = exports.Failure = void 0;
+exports.backoff = backoff;
+exports.sleep = sleep;
+exports.badResponse = badResponse;
+exports.unreachable = unreachable;
+const error_js_1 = require("./error.js");
+const token_js_1 = require("./token.js");
+/** The end of an attempt that did not succeed. `inDoubt` means that a command may have run. */
+class Failure {
+    problem;
+    inDoubt;
+    constructor(problem, inDoubt = false) {
+        this.problem = problem;
+        this.inDoubt = inDoubt;
+    }
+}
+exports.Failure = Failure;
+/** Nodes remember a key for an hour, and a request is in transit for at most five minutes. */
+const timeoutMax = 30 * 60_000;
+/** The time that a node gets for a first attempt, and what the network may add to it. */
+const firstPatience = 5000;
+const networkMargin = 2000;
+/** A retry with less time would only turn a known outcome into an unknown one. */
+const attemptMin = 250;
+/**
+ * When a reused connection breaks, a browser sends the request again, and tells nobody. A refusal may then be that of
+ * the copy, after the original ran. Only Node.js is known to send each request once; the other runtimes imitate its version.
+ */
+const runtimes = globalThis.process?.versions;
+const sendsOnce = runtimes?.node && !(runtimes.bun || runtimes.deno || globalThis.location);
+/** Returns the delay after some failures in a row, with jitter. */
+function backoff(failures, problem, most = 2000) {
+    return Math.max(Math.min(50 * 2 ** failures, most), problem.retry_after_ms ?? 0) * (1 + Math.random() / 2);
+}
+/** Waits for some time, or until a signal aborts. */
+function sleep(milliseconds, signal) {
+    return new Promise((resolve) => {
+        const end = () => {
+            clearTimeout(timer);
+            signal?.removeEventListener("abort", end);
+            resolve();
+        };
+        const timer = setTimeout(end, signal?.aborted ? 0 : milliseconds);
+        signal?.addEventListener("abort", end);
+    });
+}
+/** Sends requests to one node, and moves on to the next when it fails. */
+class Transport {
+    nodes;
+    token;
+    /** The node in use. */
+    node;
+    #timeout;
+    constructor({ nodes, token, timeout = 30_000 }) {
+        if (!Array.isArray(nodes) || !nodes.length)
+            throw new TypeError('nodes must be a list of URLs, such as ["http://localhost:7420"]');
+        this.nodes = nodes.map((node) => node
+            .trim()
+            .replace(/^(?!\w+:\/\/|\/)/, "http://")
+            .replace(/\/+$/, ""));
+        this.node = this.nodes[Math.floor(Math.random() * nodes.length)];
+        this.token = new token_js_1.Token(token);
+        this.#timeout = timeout;
+    }
+    /** Moves on from a node that has failed, unless another request already has. A busy node stays in use. */
+    leave(node, problem) {
+        if (node !== this.node || ["overloaded", "no_token"].includes(problem.code))
+            return;
+        this.node = this.nodes[(this.nodes.indexOf(node) + 1) % this.nodes.length];
+    }
+    /** Returns the JSON of a response. All attempts of a command have the same key, so it takes effect once. */
+    async request(path, request) {
+        const { signal, idempotencyKey } = request;
+        const left = countdown(Math.min(request.timeout ?? this.#timeout, timeoutMax));
+        let problem = { code: "unavailable", message: "the timeout ended before the first attempt" };
+        let inDoubt = false;
+        let patience = firstPatience;
+        for (let failures = 0, refusals = 0; left() > 0 && !signal?.aborted;) {
+            const [node, began] = [this.node, Date.now()];
+            const result = await this.#attempt(node, path, request, patience, left);
+            if (!(result instanceof Failure))
+                return result;
+            problem = result.problem;
+            inDoubt ||= result.inDoubt && idempotencyKey !== undefined;
+            // During a rolling upgrade, only some nodes may accept a new token.
+            const renews = problem.code === "unauthenticated" && this.token.renews && refusals++ < this.nodes.length;
+            if (signal?.aborted || (!(0, error_js_1.isTemporary)(problem) && !renews))
+                break;
+            this.leave(node, problem);
+            patience = Math.max(patience, 2 * (Date.now() - began)); // the handler may be slow
+            const delay = backoff(failures++, problem);
+            if (delay + attemptMin > left())
+                break;
+            await sleep(delay, signal);
+        }
+        if (signal?.aborted)
+            problem = { code: "canceled", message: (0, error_js_1.textOf)(signal.reason) };
+        throw new error_js_1.RingmasterError(problem, idempotencyKey, inDoubt);
+    }
+    async #attempt(node, path, request, patience, left) {
+        const { body, idempotencyKey, maxLag, signal } = request;
+        const headers = { "Request-Timeout": `${Math.ceil(Math.min(patience, left() * 0.9))}ms` };
+        if (idempotencyKey)
+            headers["Idempotency-Key"] = idempotencyKey;
+        if (maxLag)
+            headers.Read = `stale; max-lag=${Math.ceil(maxLag)}ms`;
+        const attempt = new AbortController();
+        const abort = () => attempt.abort(new Error("timed out"));
+        const timer = setTimeout(abort, Math.min(patience + networkMargin, left()));
+        signal?.addEventListener("abort", abort);
+        try {
+            // The device may sleep while it waits for a token.
+            const response = await this.open(node, path, body, headers, attempt.signal, () => left() > 0);
+            if (response instanceof Failure)
+                return response;
+            const json = parse(await response.text());
+            return json === undefined ? badResponse(node, response) : json;
+        }
+        catch (thrown) {
+            return unreachable(node, thrown);
+        }
+        finally {
+            clearTimeout(timer);
+            signal?.removeEventListener("abort", abort);
+        }
+    }
+    /** Sends one request, and returns a successful response. It throws if the connection fails. */
+    async open(node, path, body, headers, signal, inTime = () => true) {
+        let token;
+        try {
+            token = await this.token.get();
+            if (signal.aborted || !inTime())
+                throw new Error("timed out while waiting for the token");
+        }
+        catch (thrown) {
+            return new Failure({ code: "no_token", message: (0, error_js_1.textOf)(thrown) });
+        }
+        if (token)
+            headers.Authorization = `Bearer ${token}`;
+        if (body !== undefined)
+            headers["Content-Type"] = "application/json";
+        const method = body === undefined ? "GET" : "POST";
+        const response = await fetch(node + path, { method, headers, body: body ?? null, signal, redirect: "manual" });
+        if (response.ok)
+            return response;
+        const problem = parse(await response.text());
+        if (!problem?.explain)
+            return badResponse(node, response);
+        if (problem.code === "unauthenticated")
+            this.token.discard(token);
+        return new Failure(problem, !sendsOnce || ["outcome_unknown", "internal", "session_expired"].includes(problem.code));
+    }
+}
+exports.Transport = Transport;
+/** Returns the time that is left. Only the wall clock counts a device's sleep, and only the other never jumps back. */
+function countdown(timeout) {
+    const [wall, steady] = [Date.now(), performance.now()];
+    return () => timeout - Math.max(Date.now() - wall, performance.now() - steady);
+}
+function parse(text) {
+    try {
+        return JSON.parse(text);
+    }
+    catch {
+        return undefined;
+    }
+}
+/** Describes the response of something other than a node. A proxy's error may pass. */
+function badResponse(node, { status, headers }) {
+    const code = status >= 500 || status === 408 || status === 429 ? "unreachable" : "bad_response";
+    const message = `${node} answered with status ${status}, but not as a node; check the URL and any proxy`;
+    return new Failure({ code, message, retry_after_ms: Math.min(retryAfter(headers), timeoutMax) }, true);
+}
+/** Returns the milliseconds in the header Retry-After, which has seconds or a date. The server's clock may differ from ours. */
+function retryAfter(headers) {
+    const text = headers.get("Retry-After") ?? "";
+    if (/^\d+$/.test(text))
+        return Number(text) * 1000;
+    const now = Date.parse(headers.get("Date") ?? "") || Date.now();
+    return Date.parse(text) - now || 0;
+}
+/** Describes a broken connection. Only Node.js can tell that a request was never sent. */
+function unreachable(node, thrown) {
+    const unsent = sendsOnce && thrown?.cause?.code === "ECONNREFUSED";
+    const hint = globalThis.location ? `. If it runs, it may need --allow-origin ${location.origin}` : "";
+    return new Failure({ code: "unreachable", message: `no answer from ${node}: ${(0, error_js_1.textOf)(thrown)}${hint}` }, !unsent);
+}
