@@ -42,6 +42,8 @@ type stage struct {
 	dir   string
 	// env tells nodes, scripts and workers of each other.
 	env []string
+	// probes has each probeRun by its ID.
+	probes sync.Map
 }
 
 // The scripts in testdata use the packages against three node processes.
@@ -52,17 +54,19 @@ func TestPackages(t *testing.T) {
 	s := newStage(t)
 	s.install(t)
 	s.nodes.AwaitReady(limited(t))
-	for _, file := range []string{"api.ts", "javascript/api.js", "api.py"} {
+	for _, file := range []string{"api.ts", "javascript/api.js", "javascript/api.cjs", "api.py"} {
 		s.run(t, os.Args[0], "kinds", "types", file, "--addr", s.nodes.Addrs[0], "--token-file", "admin.token")
 	}
 	t.Run("types", func(t *testing.T) {
 		s.run(t, tool(t, "tsc"))
-		s.run(t, "mypy", "--strict", "--cache-dir", os.DevNull, "api.py", "client_test.py", "worker.py")
+		s.run(t, "mypy", "--strict", "--cache-dir", os.DevNull, "api.py", "client_test.py", "worker.py", "conformance/driver.py")
 	})
-	s.run(t, tool(t, "esbuild"), "client.test.ts", "browser.test.ts", "worker.ts", "--bundle", "--packages=external", "--format=esm",
-		"--outdir=out", "--log-level=warning")
-	s.run(t, tool(t, "esbuild"), "page.tsx", "--bundle", "--format=esm", "--outdir=out", "--log-level=warning")
+	s.run(t, tool(t, "esbuild"), "client.test.ts", "browser.test.ts", "worker.ts", "conformance/driver.ts",
+		"--bundle", "--packages=external", "--format=esm", "--outdir=out", "--log-level=warning")
+	s.run(t, tool(t, "esbuild"), "page.tsx", "calls=conformance/calls.ts", "--bundle", "--format=esm", "--outdir=out", "--log-level=warning")
 
+	t.Run("conformance", s.testConformance)
+	t.Run("CommonJS", func(t *testing.T) { s.run(t, "node", "commonjs.cjs") })
 	t.Run("Node.js", func(t *testing.T) { t.Log(s.run(t, "node", "--test-reporter=spec", "out/client.test.js")) })
 	t.Run("Python", func(t *testing.T) { s.run(t, python, "-W", "error", "-m", "unittest", "-v", "client_test") })
 	t.Run("Chromium", func(t *testing.T) { t.Log(s.run(t, "node", "--test-reporter=spec", "out/browser.test.js")) })
@@ -85,19 +89,21 @@ func newStage(t *testing.T) *stage {
 		asProgram + "=1", "NODES=" + strings.Join(s.nodes.URLs, ","), "CONTROL=" + origin, "TOKEN=" + adminToken,
 		"NODE_WORKER=http://" + s.nodes.SpareAddr(0), "PYTHON_WORKER=http://" + s.nodes.SpareAddr(1),
 		"WORKER_SECRET=" + webhook.NewSecret().Text(), "CHROMIUM=" + chromium(t), "no_proxy=127.0.0.1",
-		"COMMANDS=" + strconv.Itoa(*commands),
+		"COMMANDS=" + strconv.Itoa(*commands), "BALANCER=http://" + s.nodes.SpareAddr(balancerAddr),
 	}
 	s.nodes.StartAll()
 	control.Config.Handler = s.controls()
 	control.Start()
 	t.Cleanup(control.Close)
+	t.Cleanup(control.CloseClientConnections) // after a failure, functions may wait for orders
 	return s
 }
 
-// controls lets the scripts kill nodes and get tickets. It also serves the page.
+// controls lets the scripts kill nodes, and get tickets and orders. It also serves the page.
 func (s *stage) controls() http.Handler {
 	mux, restarting := http.NewServeMux(), new(sync.Mutex)
 	mux.Handle("/", http.FileServer(http.Dir(s.dir)))
+	mux.HandleFunc("/order/{attempt}/{process}/{run...}", s.serveOrder)
 	mux.HandleFunc("/restart/{nodes}", func(_ http.ResponseWriter, r *http.Request) {
 		restarting.Lock()
 		defer restarting.Unlock()
@@ -134,8 +140,7 @@ func (s *stage) install(t *testing.T) {
 	for _, name := range []string{"@types", "playwright-core", "react", "react-dom"} {
 		check(t, os.Symlink(filepath.Join(here, "node_modules", name), filepath.Join(s.dir, "node_modules", name)))
 	}
-	s.run(t, python, "-m", "pip", "--quiet", "wheel", "--no-index", "--no-build-isolation", "--wheel-dir", "wheels",
-		filepath.Join(here, "python"))
+	s.run(t, python, "-m", "pip", "--quiet", "wheel", "--no-index", "--wheel-dir", "wheels", filepath.Join(here, "python"))
 	s.run(t, python, "-m", "pip", "--quiet", "install", "--no-index", "--find-links", "wheels", "--target", ".",
 		"--root-user-action", "ignore", "ringmaster-client")
 }

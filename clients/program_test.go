@@ -8,8 +8,10 @@ import (
 	"time"
 
 	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/durationpb"
 	"google.golang.org/protobuf/types/known/emptypb"
 	"google.golang.org/protobuf/types/known/structpb"
+	"google.golang.org/protobuf/types/known/timestamppb"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"github.com/ringmaster/ringmaster/actors"
@@ -27,7 +29,7 @@ const asProgram = "CLIENTS_TEST_AS_PROGRAM"
 
 func TestMain(m *testing.M) {
 	if os.Getenv(asProgram) != "" {
-		cmd.Main(counter.Behavior(), steps.Behavior(), echoBehavior(), jobBehavior())
+		cmd.Main(counter.Behavior(), steps.Behavior(), echoBehavior(), jobBehavior(), storeBehavior(), probeBehavior())
 		return
 	}
 	m.Run()
@@ -36,6 +38,7 @@ func TestMain(m *testing.M) {
 type (
 	number = *wrapperspb.Int64Value
 	leaf   = *statepb.Leaf
+	kinds  = *statepb.Kinds
 )
 
 func echo[M proto.Message](name string) actors.Option {
@@ -46,6 +49,7 @@ func echo[M proto.Message](name string) actors.Option {
 func echoBehavior() *actors.Behavior {
 	return actors.Define("echo",
 		echo[*statepb.Kinds]("Kinds"), echo[*structpb.Value]("Value"), echo[*wrapperspb.BytesValue]("Bytes"), echo[*messages.Call]("List"),
+		echo[*timestamppb.Timestamp]("Time"), echo[*durationpb.Duration]("Duration"),
 		actors.On(actors.NewCommand[number, number]("echo", "Set"), func(tx *actors.Tx[number], n number) (number, error) {
 			tx.State.Value = n.GetValue()
 			return n, nil
@@ -87,4 +91,44 @@ func jobBehavior() *actors.Behavior {
 		more, _ := approve.Receive(r, "approval", time.Hour)
 		return &statepb.Leaf{Text: in.GetText(), Number: in.GetNumber() + more.GetValue()}, nil
 	}, options...)
+}
+
+var (
+	storeSet = actors.NewCommand[kinds, *emptypb.Empty]("store", "Set")
+	storeGet = actors.NewQuery[*emptypb.Empty, kinds]("store", "Get")
+	probe    = workflow.New[leaf, kinds]("probe")
+)
+
+// storeBehavior keeps the values of the conformance suite.
+func storeBehavior() *actors.Behavior {
+	double := actors.NewQuery[*emptypb.Empty, *wrapperspb.DoubleValue]("store", "Double")
+	return actors.Define("store",
+		actors.On(storeSet, func(tx *actors.Tx[kinds], value kinds) (*emptypb.Empty, error) {
+			proto.Merge(tx.State, value)
+			return nil, nil
+		}),
+		actors.Read(storeGet, func(v actors.View[kinds], _ *emptypb.Empty) (kinds, error) { return v.State, nil }),
+		actors.Read(double, func(v actors.View[kinds], _ *emptypb.Empty) (*wrapperspb.DoubleValue, error) {
+			return wrapperspb.Double(v.State.GetPlainDouble()), nil
+		}),
+	)
+}
+
+// probeBehavior runs the task that its input names, for the conformance suite.
+func probeBehavior() *actors.Behavior {
+	task := func(name string) actors.Task[leaf, kinds] { return actors.NewTask[leaf, kinds]("probe", name) }
+	policy := actors.TaskPolicy{MaxAttempts: 3, Backoff: 10 * time.Millisecond}
+	worker := webhook.Worker{URL: os.Getenv("BALANCER"), Secret: os.Getenv("WORKER_SECRET")}
+	one := actors.TaskLimit{Concurrency: 1}
+	run := func(r *workflow.Run, in leaf) (kinds, error) {
+		r.Compensate("undo", workflow.UndoCall(storeSet, "undone", &statepb.Kinds{}))
+		// A worker that gets a parsed body must restore the escapes of this text.
+		return workflow.Task(r, "work", task(in.GetText()), &statepb.Leaf{Text: "<&>\u2028\x00\b\n\"é😀"}).Get()
+	}
+	return workflow.Define(probe, run,
+		actors.DoWith(task("Local"), policy, obey), actors.DoWith(task("LocalLimited"), policy, obey),
+		webhook.Do(task("Remote"), policy, worker), webhook.Do(task("RemoteLimited"), policy, worker),
+		actors.Reports[number](task("Remote")), actors.Reports[number](task("RemoteLimited")),
+		actors.Limit(task("LocalLimited"), one), actors.Limit(task("RemoteLimited"), one),
+	)
 }

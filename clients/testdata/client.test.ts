@@ -26,9 +26,9 @@ async function mock(t: TestContext, ...handlers: Handler[]) {
 }
 
 const answer =
-  (status: number, body: object | string): Handler =>
+  (status: number, body: string): Handler =>
   (_, response) =>
-    response.writeHead(status).end(typeof body === "string" ? body : JSON.stringify({ message: "no", explain: "RM-0000", ...body }));
+    response.writeHead(status).end(body);
 const hangUp: Handler = (request) => request.socket.destroy();
 
 /** Waits until a live query has a state. */
@@ -100,33 +100,7 @@ test("mistakes are errors of the type checker, and of calls that did not run", a
   assert.deepEqual([outcome, rejection?.code], ["rejected", "overflow"]);
 });
 
-test("an error says whether any attempt may have run", async (t) => {
-  const forbidden = answer(403, { code: "forbidden" });
-  const cutOff: Handler = (request, response) =>
-    response.writeHead(200, { "Content-Length": 99 }).write("{", () => hangUp(request, response));
-  for (const [want, ...handlers] of [
-    ["not_run", answer(503, { code: "unavailable" }), answer(429, { code: "overloaded" }), forbidden],
-    ["not_run", answer(500, { code: "failed" })],
-    ["not_run", hangUp, answer(409, { code: "fenced" })],
-    ["unknown", hangUp, forbidden],
-    ["unknown", cutOff, answer(500, { code: "failed" })],
-    ["unknown", answer(502, "Bad Gateway"), answer(503, { code: "unavailable" }), forbidden],
-    ["unknown", answer(504, { code: "outcome_unknown" }), forbidden],
-    ["unknown", answer(500, { code: "internal" })],
-    ["unknown", answer(200, "<html>")],
-    ["rejected", hangUp, answer(422, { code: "rejected" })],
-    ["committed", answer(504, { code: "outcome_unknown", committed: true })],
-  ] as [string, ...Handler[]][]) {
-    const { url, requests } = await mock(t, ...handlers);
-    const error = await errorOf(
-      connect(api, { nodes: [url], timeout })
-        .actor("counter", "a")
-        .call("Add"),
-    );
-    assert.equal(error.outcome, want, error.message);
-    const used = requests.map(({ headers }) => headers["idempotency-key"]);
-    assert.deepEqual(used, Array(handlers.length).fill(error.idempotencyKey));
-  }
+test("a refused connection has run nothing, and a canceled call may have", async (t) => {
   const down = await mock(t, hangUp);
   down.close();
   const refused = await errorOf(
@@ -241,6 +215,18 @@ test("live queries share streams, and fail one at a time", async (t) => {
     await client.actor("echo", "live/1").call("Set", number + 1n);
   }
   assert.deepEqual(seen, [0n, 1n, 2n]);
+});
+
+test("a reply of NaN is yielded once", async () => {
+  const store = client.actor("store", "nan");
+  await store.call("Set", { plainDouble: Number.NaN });
+  const replies = store.query("Double").follow();
+  assert.equal((await replies.next()).value, Number.NaN);
+  const second = replies.next();
+  await store.call("Set", { plainDouble: 1 });
+  const { value } = await second;
+  await replies.return(undefined as never);
+  assert.equal(value, 1);
 });
 
 test("a live query says why it cannot connect", async (t) => {

@@ -1,22 +1,24 @@
 """Uses the installed package against three nodes, and against mocks that fail in chosen ways."""
 
 import itertools
-import json
 import math
 import multiprocessing
 import os
+import socket
+import ssl
 import threading
 import time
 import unittest
 import warnings
 from collections.abc import Callable
 from concurrent.futures import Future, ThreadPoolExecutor
+from datetime import datetime, timedelta
 from http.server import BaseHTTPRequestHandler, HTTPServer
 from typing import Any
 from unittest import mock
 from urllib.request import urlopen
 
-from ringmaster_client import Client, RingmasterError
+from ringmaster_client import Client, RingmasterError, Worker
 
 import api
 
@@ -29,15 +31,6 @@ Response = Callable[[], bytes]
 def control(path: str) -> str:
     with urlopen(CONTROL + path, timeout=TIMEOUT) as response:
         return str(response.read().decode())
-
-
-def answer(status: int, body: str = "", missing: int = 0, **problem: object) -> Response:
-    body = body or json.dumps({"message": "no", "explain": "RM-0000", **problem})
-    return lambda: f"HTTP/1.0 {status} Mock\r\nContent-Length: {len(body) + missing}\r\n\r\n{body}".encode()
-
-
-def hang_up() -> bytes:
-    return b""
 
 
 class ClientTest(unittest.TestCase):
@@ -97,25 +90,25 @@ class ClientTest(unittest.TestCase):
         error = self.error_of(lambda: self.client.call(add, "python-big", ONE))
         self.assertEqual((error.outcome, error.rejection and error.rejection.code), ("rejected", "overflow"))
 
-    def test_an_error_says_whether_any_attempt_may_have_run(self) -> None:
-        forbidden = answer(403, code="forbidden")
-        cases: list[tuple[str, list[Response]]] = [
-            ("not_run", [answer(503, code="unavailable"), answer(429, code="overloaded"), forbidden]),
-            ("not_run", [answer(500, code="failed")]),
-            ("not_run", [hang_up, answer(409, code="fenced")]),
-            ("unknown", [hang_up, forbidden]),
-            ("unknown", [answer(200, "1", missing=1), answer(500, code="failed")]),
-            ("unknown", [answer(502, "Bad Gateway"), answer(503, code="unavailable"), forbidden]),
-            ("unknown", [answer(504, code="outcome_unknown"), forbidden]),
-            ("unknown", [answer(500, code="internal")]),
-            ("unknown", [answer(200, "<html>")]),
-            ("rejected", [hang_up, answer(422, code="rejected")]),
-            ("committed", [answer(504, code="outcome_unknown", committed=True)]),
-        ]
-        for want, responses in cases:
-            client, keys = self.serve(*responses)
-            error = self.error_of(lambda: client.call(api.counter.add, "a"))
-            self.assertEqual((error.outcome, keys), (want, [error.idempotency_key] * len(responses)), error)
+    def test_times_and_durations(self) -> None:
+        moment: Any = datetime.fromisoformat("2027-01-02T16:04:05.250+01:00")
+        duration: Any = timedelta(seconds=-1.5)
+        self.assertEqual(self.client.call(api.echo.time, "a", moment), "2027-01-02T15:04:05.250Z")
+        self.assertEqual(self.client.call(api.echo.duration, "a", duration), "-1.500s")
+
+    def test_tls_is_never_ignored(self) -> None:
+        tls = ssl.create_default_context()
+        self.assertRaisesRegex(ValueError, "not encrypted", Client, NODES, tls=tls)
+        client = Client([NODES[0].removeprefix("http://")], token=TOKEN, tls=tls, timeout=0.2)
+        self.assertIn("no answer from https://", self.error_of(lambda: client.call(api.echo.get, "a")).message)
+
+    def test_a_worker_listens_on_ipv6(self) -> None:
+        try:
+            socket.create_server(("::1", 0), family=socket.AF_INET6).close()
+        except OSError:
+            self.skipTest("this machine has no IPv6")
+        with Worker(os.environ["WORKER_SECRET"]).server("::1", 0) as server:
+            self.assertEqual(server.server_address[0], "::1")
 
     def test_no_retry_after_the_hour_of_deduplication(self) -> None:
         def sleep_for_an_hour() -> bytes:

@@ -1,0 +1,13 @@
+// A CommonJS project loads the package and its types, also where require cannot load ES modules.
+const assert = require("node:assert/strict");
+const { isModuleNamespaceObject } = require("node:util/types");
+const { connect } = require("@ringmaster/client");
+const { worker } = require("@ringmaster/client/worker");
+const { api } = require("./javascript/api.cjs");
+
+for (const path of ["", "/react", "/worker"]) assert(!isModuleNamespaceObject(require(`@ringmaster/client${path}`)));
+for (const secret of [undefined, "", [], [""]]) assert.throws(() => worker(api, secret, {}), /secret is missing/);
+
+const { NODES = "", TOKEN } = process.env;
+const counter = connect(api, { nodes: NODES.split(","), token: TOKEN }).actor("counter", "commonjs");
+counter.call("Add", { delta: 1 }).then(({ value }) => assert.equal(value, 1n));

@@ -1,0 +1,67 @@
+# What all clients and workers must do. conformance_test.go runs each case in each language.
+
+# A mock answers the attempts of one command, in this order. A response with a code is a node's. Go's client has its own
+# protocol, and skips the cases with other responses. A browser may send a request twice, so few refusals are final there.
+outcomes:
+  - name: refused each time
+    responses: [{status: 503, code: unavailable}, {status: 429, code: overloaded}, {status: 403, code: forbidden}]
+    outcome: not_run
+    browser: unknown
+  - {name: handler failed, responses: [{status: 500, code: failed}], outcome: not_run, browser: unknown}
+  - {name: lost then answered, responses: [{break: before}, {status: 200, code: ok}], outcome: ok}
+  - {name: lost then fenced, responses: [{break: before}, {status: 409, code: fenced}], outcome: not_run}
+  - {name: lost then rejected, responses: [{break: before}, {status: 422, code: rejected}], outcome: rejected}
+  - {name: lost then forbidden, responses: [{break: before}, {status: 403, code: forbidden}], outcome: unknown}
+  - {name: lost then unauthenticated, responses: [{break: before}, {status: 401, code: unauthenticated}], outcome: unknown}
+  - {name: lost then invalid, responses: [{break: before}, {status: 400, code: invalid}], outcome: unknown}
+  - {name: lost then not found, responses: [{break: before}, {status: 404, code: not_found}], outcome: unknown}
+  - {name: lost then expired, responses: [{break: before}, {status: 409, code: session_expired}], outcome: unknown}
+  - {name: cut off then answered, responses: [{break: within}, {status: 200, code: ok}], outcome: ok}
+  - {name: cut off then failed, responses: [{break: within}, {status: 500, code: failed}], outcome: unknown}
+  - {name: unknown then forbidden, responses: [{status: 504, code: outcome_unknown}, {status: 403, code: forbidden}], outcome: unknown}
+  - {name: reply missing, responses: [{status: 504, code: outcome_unknown, committed: true}], outcome: committed}
+  - {name: bug in the node, responses: [{status: 500, code: internal}], outcome: unknown}
+  - {name: page of a proxy, responses: [{status: 200}], outcome: unknown}
+  - name: error of a proxy
+    responses: [{status: 502}, {status: 503, code: unavailable}, {status: 403, code: forbidden}]
+    outcome: unknown
+  - {name: node asks for a pause, responses: [{status: 429, code: overloaded, wait: 1s}, {status: 200, code: ok}], outcome: ok}
+  - {name: proxy asks for a pause, responses: [&seconds {status: 429, wait: 1s}, {status: 200, code: ok}], outcome: ok}
+  - {name: proxy names a date, responses: [&date {status: 503, wait: 1s, date: true}, {status: 200, code: ok}], outcome: ok}
+
+# A gateway gives each of these responses to a task's first attempt.
+gateways: [*seconds, *date]
+
+# Each driver has a value of each name. A client sends it, and a worker returns it. It must arrive in one of the forms
+# in stored. If there is none, the command must not run, and the task must fail without a retry.
+values:
+  - {name: extreme integers, stored: ['{"plainInt64": "-9223372036854775808", "plainUint64": "18446744073709551615"}']}
+  - {name: floats that are not finite, stored: ['{"plainDouble": "NaN", "repeatedFloat": ["Infinity", "-Infinity"]}']}
+  - {name: unusual text, stored: ['{"plainString": "\u0000\n\u2028<é😀"}']}
+  - {name: optional zero, stored: ['{"optionalInt32": 0}']}
+  - {name: buffer, stored: ['{"plainBytes": "AP8+"}']}
+  - {name: part of a buffer, stored: ['{"plainBytes": "/w=="}']}
+  - {name: map type, stored: ['{"toInt32": {"a": 1}, "fromInt64": {"7": {"number": "8"}}}']}
+  - {name: set, stored: ['{"repeatedString": ["a"]}'], except: [Go]}
+  - {name: UUID, stored: ['{"plainString": "00000000-0000-0000-0000-000000000001"}'], except: [Go, TypeScript]}
+  - name: time
+    stored: ['{"plainString": "2027-01-02T15:04:05Z"}', '{"plainString": "2027-01-02T15:04:05.000Z"}']
+    except: [Go]
+  - {name: invalid time, except: [Go]}
+  - {name: invalid text}
+  - {name: NaN as an integer, except: [Go]}
+  - {name: NaN as text, except: [Go]}
+  - {name: inexact integer, except: [Go]}
+  - {name: text as bytes, except: [Go]}
+  - {name: text as bytes under the proto name, except: [Go]}
+  - {name: bytes as text, except: [Go]}
+  - {name: pending message, except: [Go]}
+  - {name: too large, request: true}
+
+# Each attempt of a task fails as its order says. The task has three attempts.
+failures:
+  - {order: error, attempts: 3, code: failed}
+  - {order: permanent, attempts: 1, code: failed}
+  - {order: long message, attempts: 1, code: failed}
+  - {order: rejection, attempts: 1, code: declined}
+  - {order: numeric code, attempts: 1, code: "402"}
