@@ -63,7 +63,8 @@ func TestPackages(t *testing.T) {
 	})
 	s.run(t, tool(t, "esbuild"), "client.test.ts", "browser.test.ts", "worker.ts", "conformance/driver.ts",
 		"--bundle", "--packages=external", "--format=esm", "--outdir=out", "--log-level=warning")
-	s.run(t, tool(t, "esbuild"), "page.tsx", "calls=conformance/calls.ts", "--bundle", "--format=esm", "--outdir=out", "--log-level=warning")
+	s.run(t, tool(t, "esbuild"), "page.tsx", "calls=conformance/calls.ts", "--bundle", "--format=esm", "--outdir=out",
+		"--log-level=warning")
 
 	t.Run("conformance", s.testConformance)
 	t.Run("CommonJS", func(t *testing.T) { s.run(t, "node", "commonjs.cjs") })
