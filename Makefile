@@ -64,7 +64,7 @@ release: ## build archives, checksums and SBOMs for all platforms in dist/, with
 	$(GO) run github.com/goreleaser/goreleaser/v2@v2.17.0 release --snapshot --clean
 
 image: ## build the image ringmaster:latest with podman or docker
-	@dir=$$(mktemp -d) && trap 'rm -rf "$$dir"' EXIT && mkdir "$$dir/data" && \
+	@dir=$$(mktemp -d) && trap 'rm -rf "$$dir"' EXIT && mkdir -m 755 "$$dir/data" "$$dir/root" && mkdir -m 1777 "$$dir/root/tmp" && \
 	  CGO_ENABLED=0 GOOS=linux $(GO) build -trimpath $(PGO) -ldflags '-s -w -X $(MODULE)/cmd.commit=$(COMMIT)' -o "$$dir/ringmaster" $(PROGRAM) && \
 	  cp /etc/ssl/certs/ca-certificates.crt "$$dir" && \
 	  $(CONTAINERS) build $(if $(findstring podman,$(CONTAINERS)),--format docker) -t ringmaster:latest -f deploy/image/Containerfile "$$dir"

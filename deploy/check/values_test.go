@@ -7,6 +7,8 @@ import (
 	"helm.sh/helm/v3/pkg/chart/loader"
 	"helm.sh/helm/v3/pkg/chartutil"
 	"helm.sh/helm/v3/pkg/engine"
+	apps "k8s.io/api/apps/v1"
+	"sigs.k8s.io/yaml"
 )
 
 // A template's conversion to a number turns other text into 0, which would end the wait.
@@ -24,6 +26,45 @@ func TestWaitsMustBeSeconds(t *testing.T) {
 			if err == nil || !strings.Contains(err.Error(), "a number of seconds") {
 				t.Errorf("%s %v: got %v", name, wait, err)
 			}
+		}
+	}
+}
+
+func TestSecretsAndVolumesReachThePod(t *testing.T) {
+	values, err := chartutil.ReadValues([]byte(`
+env: { API_KEY: { secretKeyRef: { name: shop, key: api-key } } }
+envFrom: [{ secretRef: { name: s3 } }]
+serviceAccountName: writer
+automountServiceAccountToken: true
+imagePullSecrets: [{ name: registry }]
+podAnnotations: { team: shop }
+extraVolumes: [{ name: backups, persistentVolumeClaim: { claimName: shared } }]
+extraVolumeMounts: [{ name: backups, mountPath: /backups }]
+`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, tls := range []bool{true, false} {
+		values["tls"] = map[string]any{"enabled": tls}
+		documents := strings.Split(render(t, values), "---\n")
+		var set apps.StatefulSet
+		if err := yaml.UnmarshalStrict([]byte(documents[len(documents)-1]), &set); err != nil {
+			t.Fatal(err)
+		}
+		pod := set.Spec.Template.Spec
+		c := pod.Containers[0]
+		for want, got := range map[string]string{
+			"api-key": c.Env[len(c.Env)-1].ValueFrom.SecretKeyRef.Key, "s3": c.EnvFrom[0].SecretRef.Name,
+			"writer": pod.ServiceAccountName, "registry": pod.ImagePullSecrets[0].Name, "shop": set.Spec.Template.Annotations["team"],
+			"/tmp": c.VolumeMounts[1].MountPath, "/backups": c.VolumeMounts[2].MountPath,
+			"tmp": pod.Volumes[0].Name, "shared": pod.Volumes[1].PersistentVolumeClaim.ClaimName,
+		} {
+			if got != want {
+				t.Errorf("TLS %t: got %q, want %q", tls, got, want)
+			}
+		}
+		if !*pod.AutomountServiceAccountToken {
+			t.Errorf("TLS %t: the pod has no token", tls)
 		}
 	}
 }

@@ -8,6 +8,7 @@ name: ringmaster
 x-node: &node
   image: ringmaster:latest
   read_only: true
+  tmpfs: ["/tmp"]
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
   restart: unless-stopped

@@ -151,8 +151,10 @@ spec:
             capabilities: { drop: [ALL] }
           volumeMounts:
             - { name: data, mountPath: /data }
+            - { name: tmp, mountPath: /tmp }
             - { name: certs, mountPath: /certs, readOnly: true }
       volumes:
+        - { name: tmp, emptyDir: {} }
         - name: certs
           projected:
             defaultMode: 0440

@@ -41,7 +41,21 @@ resources:
   limits: { memory: 2Gi }
 
 # Further settings of nodes, as environment variables, for example RINGMASTER_REPLACE_AFTER: 10m.
+# A map is the variable's valueFrom, for example API_KEY: { secretKeyRef: { name: shop, key: api-key } }.
 env: {}
+# Secrets and config maps whose keys all become variables, for example [{ secretRef: { name: shop } }].
+envFrom: []
+
+# An existing service account, such as one that may write backups. Empty: the namespace's default.
+serviceAccountName: ""
+# Only tasks that call the Kubernetes API need the token.
+automountServiceAccountToken: false
+imagePullSecrets: []
+podAnnotations: {}
+
+# Further volumes and their mounts, as in a pod. The names data, tmp and certs are taken.
+extraVolumes: []
+extraVolumeMounts: []
 
 nodeSelector: {}
 tolerations: []

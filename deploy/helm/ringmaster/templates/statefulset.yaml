@@ -26,10 +26,19 @@ spec:
   template:
     metadata:
       labels: {{- include "ringmaster.labels" . | nindent 8 }}
+      {{- with .Values.podAnnotations }}
+      annotations: {{- toYaml . | nindent 8 }}
+      {{- end }}
     spec:
       # Longer than the preStop pause, --stop-wait, --task-handover, --drain-timeout (30s) and 15 s for pending calls.
       terminationGracePeriodSeconds: {{ add $stopWait $handover 60 }}
-      automountServiceAccountToken: false
+      automountServiceAccountToken: {{ .Values.automountServiceAccountToken | default false }}
+      {{- with .Values.serviceAccountName }}
+      serviceAccountName: {{ . | quote }}
+      {{- end }}
+      {{- with .Values.imagePullSecrets }}
+      imagePullSecrets: {{- toYaml . | nindent 8 }}
+      {{- end }}
       # The variables that Kubernetes adds for services look like settings of the node.
       enableServiceLinks: false
       securityContext:
@@ -78,8 +87,15 @@ spec:
             - { name: RINGMASTER_INSECURE, value: "true" }
             {{- end }}
             {{- range $name, $value := .Values.env }}
+            {{- if kindIs "map" $value }}
+            - { name: {{ $name }}, valueFrom: {{ toJson $value }} }
+            {{- else }}
             - { name: {{ $name }}, value: {{ $value | quote }} }
             {{- end }}
+            {{- end }}
+          {{- with .Values.envFrom }}
+          envFrom: {{- toYaml . | nindent 12 }}
+          {{- end }}
           ports:
             - { name: api, containerPort: 7420 }
             - { name: peer, containerPort: 7421 }
@@ -101,11 +117,19 @@ spec:
             capabilities: { drop: [ALL] }
           volumeMounts:
             - { name: data, mountPath: /data }
+            - { name: tmp, mountPath: /tmp }
+            {{- with .Values.extraVolumeMounts }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
             {{- if .Values.tls.enabled }}
             - { name: certs, mountPath: /certs, readOnly: true }
             {{- end }}
-      {{- if .Values.tls.enabled }}
       volumes:
+        - { name: tmp, emptyDir: {} }
+        {{- with .Values.extraVolumes }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+        {{- if .Values.tls.enabled }}
         - name: certs
           projected:
             defaultMode: 0440
@@ -114,7 +138,7 @@ spec:
               {{- with .Values.tls.gossipSecret }}
               - secret: { name: {{ . }} }
               {{- end }}
-      {{- end }}
+        {{- end }}
   volumeClaimTemplates:
     - metadata:
         name: data
