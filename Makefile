@@ -1,7 +1,7 @@
 # Requires Go, a C compiler for the race detector, and npm for buf. Other tools run at
 # pinned versions, from the user's cache.
 .DEFAULT_GOAL := all
-.PHONY: all help build builds release image deploy package profile test modules typescript checktypescript clients web chat nats postgres nginx s3 protoactor upgrade race slow slowtests long lint ringvet checkpython fix generate reference checkgenerate breaking released cover bench scalebench writebench fuzz sim seeds plants mistakes reach model dashboard checkdashboard dashboardtest screenshots clean
+.PHONY: all help build builds release image deploy package profile test newestgo modules typescript checktypescript clients web chat nats postgres nginx s3 protoactor upgrade race slow slowtests long lint ringvet checkpython fix generate reference checkgenerate breaking released cover bench scalebench writebench fuzz sim seeds plants mistakes reach model dashboard checkdashboard dashboardtest screenshots clean
 
 GO            ?= go
 # .ci/golangci-lint has the version.
@@ -27,6 +27,9 @@ SIM           ?= ^(TestSwarm|TestTrials|TestTransactions|TestBacklogOnStarvedNod
 RACE          ?= $$($(GO) list ./actors/... ./cluster/... ./cmd/... ./internal/pointintime | grep -v -e /cluster/sim$$ -e /cmd$$)
 # race, slow: a pattern of tests to leave out.
 SKIP          ?=
+# newestgo: the toolchain, which the go command downloads, and the packages to test.
+NEWEST_GO     ?= go1.27.3
+PACKAGES      ?= ./...
 # clients: the commands that each package sends while nodes are killed.
 COMMANDS      ?= 10000
 # plants: the defects to plant. reach: the time limit.
@@ -99,6 +102,9 @@ profile: ## update the profile of 'make build', and check that the program still
 # The documentation's tests start first, because they take long and mostly wait.
 test: ## run the tests
 	$(GO) test ./internal/dev/doctest ./...
+
+newestgo: ## run the tests of PACKAGES with the newest Go
+	GOTOOLCHAIN=$(NEWEST_GO) $(GO) test $(PACKAGES)
 
 # npm writes these files after an installation.
 CLIENTS_MODULES   := clients/node_modules/.package-lock.json
