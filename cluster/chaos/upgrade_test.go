@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -36,11 +35,17 @@ func TestUpgrade(t *testing.T) {
 		return
 	}
 	for commit := range strings.FieldsSeq(*upgradeFrom) {
-		t.Run(commit, func(t *testing.T) { upgradeCluster(t, buildRelease(t, t.TempDir(), commit), newer) })
+		t.Run(commit, func(t *testing.T) {
+			source := unpackRelease(t, commit)
+			if level := upgradeCluster(t, buildRelease(t, source, "./cmd/ringmaster"), newer); level >= transactionsLevel {
+				upgradeFormat4(t, source)
+			}
+		})
 	}
 }
 
-func upgradeCluster(t *testing.T, older, newer string) {
+// upgradeCluster returns the feature level of the release.
+func upgradeCluster(t *testing.T, older, newer string) uint32 {
 	ctx, cancel := context.WithTimeout(t.Context(), 8*time.Minute)
 	defer cancel()
 	p, err := StartProcesses(ctx, ProcessConfig{Program: older, Dir: t.TempDir(), Nodes: 3, Partitions: upgradePartitions})
@@ -123,6 +128,7 @@ func upgradeCluster(t *testing.T, older, newer string) {
 		u.restart(newer, "n2")
 		u.check()
 	}
+	return level
 }
 
 func execute(t *testing.T, dir, program string, args ...string) {
@@ -134,21 +140,25 @@ func execute(t *testing.T, dir, program string, args ...string) {
 	}
 }
 
-// buildRelease builds the program of a commit.
-func buildRelease(t *testing.T, dir, commit string) string {
+// unpackRelease returns a directory with the source of a commit.
+func unpackRelease(t *testing.T, commit string) string {
 	t.Helper()
 	known := exec.CommandContext(t.Context(), "git", "cat-file", "-e", commit+"^{commit}")
 	if err := known.Run(); err != nil {
 		t.Skipf("the history here lacks the release %s, as a shallow clone's does: %v", commit, err)
 	}
-	source, packed, program := filepath.Join(dir, "source"), filepath.Join(dir, "source.tar"), filepath.Join(dir, "older")
-	if err := os.Mkdir(source, 0o700); err != nil {
-		t.Fatal(err)
-	}
+	source, packed := t.TempDir(), filepath.Join(t.TempDir(), "source.tar")
 	execute(t, filepath.Join("..", ".."), "git", "archive", "-o", packed, commit)
 	execute(t, source, "tar", "-xf", packed)
+	return source
+}
+
+// buildRelease builds a main package in the source of a release.
+func buildRelease(t *testing.T, source, pkg string) string {
+	t.Helper()
+	program := filepath.Join(t.TempDir(), "older")
 	// The build cache never has the packages of this directory, and they compile faster without optimizations.
-	execute(t, source, "go", "build", "-gcflags=./...=-N -l -dwarf=false", "-o", program, "./cmd/ringmaster")
+	execute(t, source, "go", "build", "-gcflags=./...=-N -l -dwarf=false", "-o", program, pkg)
 	return program
 }
 
@@ -200,7 +210,7 @@ func (u *upgrading) call(path, body string, into any) error {
 			if err == nil && response.StatusCode == http.StatusOK {
 				return json.Unmarshal(text, into)
 			}
-			if err == nil && response.StatusCode < http.StatusInternalServerError {
+			if err == nil && response.StatusCode < http.StatusInternalServerError && response.StatusCode != http.StatusTooManyRequests {
 				return fmt.Errorf("%s: %s: %s", path, response.Status, text)
 			}
 		}
@@ -227,13 +237,13 @@ func (u *upgrading) open() {
 }
 
 // load starts callers that make each actor count, pay the next account, and take a lock
-// that only its timer releases. One of them also places orders.
+// that only its timer releases. One of them also places orders. If the release has transactions, they return each payment.
 func (u *upgrading) load() {
 	ctx, stop := context.WithCancel(u.ctx)
 	var callers sync.WaitGroup
 	u.ends = func() { stop(); callers.Wait() }
 	u.t.Cleanup(u.ends)
-	ordering := !u.tasksPaused
+	ordering, atomically := !u.tasksPaused, u.level >= transactionsLevel
 	for i := range upgradeActors {
 		callers.Go(func() {
 			for turn := 0; ctx.Err() == nil; turn++ {
@@ -243,6 +253,10 @@ func (u *upgrading) load() {
 					u.added[i]++
 					err = u.call(fmt.Sprintf("account/a%d/Transfer", i),
 						fmt.Sprintf(`{"to":"a%d","amount":1}`, (i+1)%upgradeActors), &struct{}{})
+				}
+				if err == nil && atomically {
+					err = u.call(fmt.Sprintf("account/a%d/Pay", (i+1)%upgradeActors),
+						fmt.Sprintf(`{"to":"a%d","amount":1}`, i), &struct{}{})
 				}
 				if err == nil {
 					err = u.call(fmt.Sprintf("lock/l%d/Acquire", i), fmt.Sprintf(`{"owner":"o%d","ttl_ms":200}`, turn), &lock)

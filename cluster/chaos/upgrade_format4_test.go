@@ -1,0 +1,286 @@
+package chaos
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/ringmaster/ringmaster/internal/backups"
+)
+
+// This file has the data that format 4 added: prepared transactions, archives, feeds, maps and parity files.
+
+// transactionsLevel is the feature level of that data.
+const transactionsLevel = 4
+
+// format4 is a cluster of the program in testdata/format4.
+type format4 struct {
+	*upgrading
+	// dir has the archive and the gates.
+	dir  string
+	feed counterFeed
+}
+
+// upgradeFormat4 lets each program finish the work that the other has begun.
+func upgradeFormat4(t *testing.T, source string) {
+	if err := os.CopyFS(filepath.Join(source, "format4"), os.DirFS("testdata/format4")); err != nil {
+		t.Fatal(err)
+	}
+	older, newer := buildRelease(t, source, "./format4"), filepath.Join(t.TempDir(), "newer")
+	execute(t, "", "go", "build", "-o", newer, "./testdata/format4")
+	u := startFormat4(t, older)
+	u.openMap("upgraded")
+	u.openMap("finalized")
+	u.underLoad(func() { u.restart(older, "n1") }) // a start writes a table
+	before, counts := u.awaitArchive(), u.added
+
+	u.repairTables(newer, "n1")
+	u.underLoad(func() { u.restart(newer, "n2", "n3") })
+	u.finishMap("upgraded")
+	u.openMap("rolled-back")
+	u.feed.refusing.Store(true)
+	u.underLoad(func() {})
+	u.handOverTransaction("rolled-back", older)
+	u.checkFeed()
+	u.finishMap("rolled-back")
+	u.checkArchive(u.awaitArchive(), u.added)
+
+	u.feed.refusing.Store(true)
+	u.underLoad(func() {})
+	u.handOverTransaction("upgraded", newer)
+	u.state("n1", "not-finalized")
+	u.checkFeed()
+	u.underLoad(u.finalize)
+	for i, count := range u.added { // the new level starts a new copy
+		u.awaitChange(i, count)
+	}
+	u.finishMap("finalized")
+	u.checkArchive(before, counts)
+	u.checkArchive(u.awaitArchive(), u.added)
+}
+
+// startFormat4 starts a cluster with an archive and a feed.
+func startFormat4(t *testing.T, program string) *format4 {
+	ctx, cancel := context.WithTimeout(t.Context(), 8*time.Minute)
+	t.Cleanup(cancel)
+	dir := t.TempDir()
+	p, err := StartProcesses(ctx, ProcessConfig{
+		Program: program, Dir: t.TempDir(), Nodes: 3, Partitions: upgradePartitions, Flags: []string{"--task-handover", "0"},
+	})
+	if p != nil {
+		t.Cleanup(func() { p.Close() })
+	}
+	u := &format4{upgrading: &upgrading{t: t, ctx: ctx, p: p, level: transactionsLevel}, dir: dir}
+	u.require(err)
+	u.awaitNodes()
+	u.open()
+	u.writeValues()
+	receiver := httptest.NewServer(&u.feed)
+	t.Cleanup(receiver.Close)
+	u.run("subscription", "create", "counts", "--kind", "counter", "--changes", "--url", receiver.URL)
+	u.run("backup", "schedule", "set", filepath.Join(dir, "archive"), "--every", "24h", "--log-every", "1s")
+	u.awaitArchive()
+	return u
+}
+
+func (u *format4) require(err error) {
+	u.t.Helper()
+	if err != nil {
+		u.t.Fatal(err)
+	}
+}
+
+// run runs a command of the program that was started last.
+func (u *format4) run(args ...string) {
+	u.t.Helper()
+	execute(u.t, u.dir, u.p.cfg.Program, append(args, "--addr", u.p.Addresses()[0], "--timeout", "2m")...)
+}
+
+func (u *format4) awaitNodes() {
+	u.t.Helper()
+	for _, node := range u.p.Nodes() {
+		u.wait(node+" to be ready", func() bool { return u.p.Ready(u.ctx, node) })
+	}
+	u.whole("the cluster")
+}
+
+func (u *format4) underLoad(step func()) {
+	u.t.Helper()
+	u.load()
+	step()
+	u.stopLoad()
+	u.check()
+}
+
+// stall closes a gate, passes its path to start as JSON, and waits until some work has reached it.
+func (u *format4) stall(name string, start func(gate string)) {
+	u.t.Helper()
+	gate := filepath.Join(u.dir, name)
+	u.require(os.WriteFile(gate, nil, 0o600))
+	start(strconv.Quote(gate))
+	u.wait("work to reach the gate "+name, func() bool {
+		_, err := os.Stat(gate + ".reached")
+		return err == nil
+	})
+}
+
+// openMap starts a run whose map has finished, running and waiting items.
+func (u *format4) openMap(id string) {
+	u.t.Helper()
+	u.stall("map-"+id, func(gate string) { u.run("workflow", "start", "letters/"+id, gate) })
+}
+
+func (u *format4) finishMap(id string) {
+	u.t.Helper()
+	u.require(os.Remove(filepath.Join(u.dir, "map-"+id)))
+	u.wantResult("letters/"+id, "ABCDEF")
+}
+
+// handOverTransaction kills all nodes while a turn is prepared. Another program must commit it, without a retry by the caller.
+func (u *format4) handOverTransaction(key, program string) {
+	u.t.Helper()
+	var caller sync.WaitGroup
+	u.stall(key, func(gate string) {
+		caller.Go(func() { // the kill ends the call
+			_ = ask(u.ctx, http.MethodPost, u.p.Addresses()[0], "/v1/actors/pair/"+key+"/Both", json.RawMessage(gate), nil)
+		})
+	})
+	u.require(forEach(u.p.Nodes(), u.p.Kill))
+	caller.Wait()
+	u.require(os.Remove(filepath.Join(u.dir, key)))
+	u.p.cfg.Program = program
+	u.require(forEach(u.p.Nodes(), func(node string) error { return u.p.Start(u.ctx, node) }))
+	u.awaitNodes()
+	for _, actor := range []string{key, key + "-next"} {
+		var marks string
+		u.must("pair/"+actor+"/Marks", `""`, &marks)
+		if marks != "x" {
+			u.t.Errorf("pair/%s has %q, want one mark", actor, marks)
+		}
+	}
+}
+
+// repairTables damages the tables of a node, which another program must repair from their parity files.
+func (u *format4) repairTables(program, node string) {
+	u.t.Helper()
+	parityFiles := func() []string {
+		files, _ := filepath.Glob(filepath.Join(u.p.cfg.Dir, node, "data", "store", "*.sst.parity"))
+		return files
+	}
+	u.wait("a parity file", func() bool { return len(parityFiles()) > 0 })
+	u.require(u.p.Stop(u.ctx, node))
+	for _, file := range parityFiles() {
+		table := strings.TrimSuffix(file, ".parity")
+		data, err := os.ReadFile(table)
+		u.require(err)
+		data[10] ^= 0xff
+		u.require(os.WriteFile(table, data, 0o600))
+	}
+	u.restart(program, node)
+	u.wait("the repair", func() bool {
+		log, _ := os.ReadFile(filepath.Join(u.p.cfg.Dir, node, "log"))
+		return strings.Contains(string(log), "its parity file")
+	})
+}
+
+// awaitArchive returns the present time once the archive has passed it.
+func (u *format4) awaitArchive() time.Time {
+	u.t.Helper()
+	now := time.Now().Add(time.Second) // --at may end a second early
+	var v backups.View
+	u.wait("the archive", func() bool {
+		err := ask(u.ctx, http.MethodGet, u.p.Addresses()[0], backups.Path, nil, &v)
+		return err == nil && v.Archive != nil && v.Archive.RecoveryPoint.After(now)
+	})
+	if len(v.Archive.Gaps) > 0 {
+		u.t.Errorf("the archive has the gaps %v", v.Archive.Gaps)
+	}
+	return now
+}
+
+// counterState is the JSON form of a counter.
+type counterState struct {
+	Value int64 `json:",string"`
+}
+
+// checkArchive compares the counters at a point in time with their acknowledged values.
+func (u *format4) checkArchive(at time.Time, want [upgradeActors]int64) {
+	u.t.Helper()
+	file := filepath.Join(u.t.TempDir(), "counters.jsonl")
+	u.run("export", "counter", file, "--backup", "archive", "--at", at.Format(time.RFC3339Nano))
+	text, err := os.ReadFile(file)
+	u.require(err)
+	got := map[string]int64{}
+	for line := range strings.Lines(string(text)) {
+		var row struct {
+			Key   string
+			State counterState
+		}
+		u.require(json.Unmarshal([]byte(line), &row))
+		got[row.Key] = row.State.Value
+	}
+	for i, count := range want {
+		if got[fmt.Sprint("c", i)] != count {
+			u.t.Fatalf("at %v, want the counts %v; the archive has\n%s", at, want, text)
+		}
+	}
+}
+
+// counterFeed receives the changes of counters.
+type counterFeed struct {
+	// refusing makes the nodes store a backlog.
+	refusing atomic.Bool
+	// seen has the key "COUNTER VALUE" for each change. versions has the newest version of each partition.
+	seen, versions sync.Map
+}
+
+func (f *counterFeed) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	var events []struct {
+		Subject string
+		Data    struct {
+			Partition int
+			Version   string
+			Value     counterState
+		}
+	}
+	if f.refusing.Load() || json.NewDecoder(r.Body).Decode(&events) != nil {
+		w.WriteHeader(http.StatusServiceUnavailable)
+		return
+	}
+	for _, e := range events {
+		if newest, _ := f.versions.LoadOrStore(e.Data.Partition, ""); e.Data.Version > newest.(string) {
+			f.versions.Store(e.Data.Partition, e.Data.Version)
+			f.seen.Store(fmt.Sprintf("%s %d", e.Subject, e.Data.Value.Value), true)
+		}
+	}
+}
+
+// checkFeed accepts the backlog, and waits for every value that a counter has had. A new copy would skip some.
+func (u *format4) checkFeed() {
+	u.t.Helper()
+	u.feed.refusing.Store(false)
+	for i, count := range u.added {
+		for value := range count {
+			u.awaitChange(i, value+1)
+		}
+	}
+}
+
+func (u *format4) awaitChange(counter int, value int64) {
+	u.t.Helper()
+	change := fmt.Sprintf("c%d %d", counter, value)
+	u.wait("the change "+change, func() bool {
+		_, seen := u.feed.seen.Load(change)
+		return seen
+	})
+}
