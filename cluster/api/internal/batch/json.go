@@ -76,7 +76,8 @@ func decodeCalls[Call any](body []byte, limit int) ([]Call, error) {
 		return nil, errShape
 	}
 	var list []Call
-	for i := 0; d.More(); i++ {
+	end := int64(len(bytes.TrimRight(body, " \t\r\n"))) // since Go 1.27, More is true at the end of a truncated body
+	for i := 0; d.More() && d.InputOffset() < end; i++ {
 		if i == limit {
 			return nil, tooManyCalls(limit)
 		}
