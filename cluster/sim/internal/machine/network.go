@@ -69,6 +69,8 @@ type link struct {
 	// it. check numbers the pending reports, of which only the newest counts.
 	up    bool
 	check uint64
+	// peer is the node ID with which the link last connected. A machine that loses its disk gets another one.
+	peer string
 }
 
 // NewNetwork returns a healthy network without nodes.
@@ -227,7 +229,10 @@ func (n *Network) notice(a, b int) {
 				return
 			}
 			l.up = want
-			n.nodes[a].Program.PeerEvent(n.nodes[b].ID, want)
+			if want {
+				l.peer = n.nodes[b].ID
+			}
+			n.nodes[a].Program.PeerEvent(l.peer, want)
 		},
 	})
 }
@@ -270,7 +275,7 @@ func (n *Network) breakLink(a, b int) {
 		Run: func() {
 			if l.up && l.check == check {
 				l.up = false
-				n.nodes[a].Program.PeerEvent(n.nodes[b].ID, false)
+				n.nodes[a].Program.PeerEvent(l.peer, false)
 			}
 			n.notice(a, b)
 		},
