@@ -22,7 +22,7 @@ VERSION       ?= 0.0.0
 SEEDS         ?= 200
 FIRST         ?= 1
 SEED          ?=
-SIM           ?= ^(TestSwarm|TestTrials|TestTransactions|TestBacklogOnStarvedNodes|TestCrashingWorkIsHeld|TestHiddenDamageAndALostDisk|TestChangeFeeds)$$
+SIM           ?= ^(TestSwarm|TestTrials|TestTransactions|TestBacklogOnStarvedNodes|TestCrashingWorkIsHeld|TestHiddenDamageAndALostDisk|TestChangeFeeds|TestDisasters)$$
 # race: the packages to test. Simulations run on one goroutine and have no races.
 RACE          ?= $$($(GO) list ./actors/... ./cluster/... ./cmd/... ./internal/pointintime | grep -v -e /cluster/sim$$ -e /cmd$$)
 # race, slow: a pattern of tests to leave out.

@@ -27,6 +27,8 @@ type Operator struct {
 	Addrs []string
 	// TLS secures the connections. Default: no TLS.
 	TLS *tls.Config
+	// Transport, if set, replaces the operator's own connections. TLS then only selects https.
+	Transport http.RoundTripper
 	// Token is a bearer token for nodes with access rules. Default: none.
 	Token string
 	// Program is the version of the calling program, for the manifest of a backup.
@@ -47,7 +49,11 @@ type addressList struct {
 
 // New returns an operator; Close closes its connections.
 func New(o Operator) *Operator {
-	o.http = access.Client(&http.Transport{TLSClientConfig: o.TLS, ForceAttemptHTTP2: true, MaxIdleConnsPerHost: 16}, o.Token)
+	transport := o.Transport
+	if transport == nil {
+		transport = &http.Transport{TLSClientConfig: o.TLS, ForceAttemptHTTP2: true, MaxIdleConnsPerHost: 16}
+	}
+	o.http = access.Client(transport, o.Token)
 	o.learned = &addressList{}
 	if o.Say == nil {
 		o.Say = func(string, ...any) {}

@@ -52,6 +52,8 @@ type archivist struct {
 	// inspect checks each backup and each cut. keep gets each backup.
 	inspect func(Backup) error
 	keep    func(Backup)
+	// mayContinue, if set, decides whether a node continues the chain with its logs.
+	mayContinue func(*machine.Life, *archive.Writer, *messages.ArchiveProgress, []*messages.CommittedLog) bool
 }
 
 // memoryBackup is a backup that outlives its run.
@@ -197,6 +199,9 @@ func (a *archivist) tick() {
 func (a *archivist) write(h *machine.Host, life *machine.Life, progress *messages.ArchiveProgress, logs []*messages.CommittedLog) {
 	writer := &archive.Writer{
 		Node: h.Name, Store: life.Store, Every: time.Second, SegmentBytes: 4 << 10 << a.random.IntN(8), Faults: life.Points,
+	}
+	if a.mayContinue != nil && !a.mayContinue(life, writer, progress, logs) {
+		return
 	}
 	now, shared := time.Unix(0, h.Clock()), a.w.nodes.Archive
 	if proto.Equal(progress, shared) { // as the compare-and-swap of a real node

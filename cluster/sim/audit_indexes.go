@@ -78,6 +78,9 @@ func (c *Client) checkLookup(partition uint64, b *actors.Behavior, x *index.Inde
 		if reply.GetCode() != messages.Code_CODE_OK || proto.Unmarshal(reply.GetPayload(), found) != nil {
 			return
 		}
+		if c.env.committed.Abandoned {
+			return
+		}
 		if status := found.GetIndex(); !status.GetReady() {
 			if status.GetBuilt() > 0 {
 				c.env.journal.Probe(probeBuilding)

@@ -69,6 +69,8 @@ const (
 	NeedsSteps Need = "steps"
 	// NeedsArchive: the archive of the log and backups to compare it with, as in the tests of this package.
 	NeedsArchive Need = "archive"
+	// NeedsDisasters: a recovery, or disks that go back, as in the tests of this package.
+	NeedsDisasters Need = "disasters"
 	// NeedsBackups: backups, which a simulation does not take, or a restore. The tests of
 	// actors/node and cluster detect these defects.
 	NeedsBackups Need = "backups"
@@ -84,6 +86,7 @@ var defects = []Defect{
 	{"applied-before-rows", "the applied index changes atomically with its rows", NeedsCommands},
 	{"archive-backlog-hidden", "the archive has every write before its recovery point", NeedsArchive},
 	{"archive-log-cut", "replicas keep the log until it is archived", NeedsArchive},
+	{"archive-rollback-unnoticed", "the archive leaves a history that the cluster has left", NeedsDisasters},
 	{"archive-split-ignored", "the archive has a partition's entries from before its split", NeedsArchive},
 	{"atomic-send-ungated", "an atomic send is delivered after its prepared turn is committed", NeedsTransactions},
 	{"backlog-unthrottled", "a backlog causes no election, and delays no call", NeedsTimers},
@@ -128,6 +131,7 @@ var defects = []Defect{
 	{"missed-runs-dropped", "a schedule makes up for missed runs", NeedsSchedules},
 	{"no-dedup", "a request ID takes effect once", NeedsCommands},
 	{"no-tombstone", "a removed replica never comes back under its id", NeedsSteps},
+	{"numbers-reused", "sends after a recovery are delivered", NeedsDisasters},
 	{"outbox-dropped", "a send is kept until its receiver has it", NeedsSends},
 	{"outbox-replayed", "a send takes effect once", NeedsSends},
 	{"prepared-not-running", "a prepared request is neither fenced nor repeated after a failover", NeedsTransactions},

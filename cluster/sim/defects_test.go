@@ -32,6 +32,10 @@ func proving(d Defect, seed uint64) (Config, func(w *World)) {
 		return stageTransactions(seed)
 	case d.Needs == NeedsArchive:
 		return stageArchiveOutage(seed)
+	case d.Needs == NeedsDisasters && strings.HasPrefix(d.Name, "archive-"):
+		return allDisksGoBack.stage(seed)
+	case d.Needs == NeedsDisasters:
+		return someGroupsRecovered.stage(seed)
 	case d.Needs == NeedsSplits:
 		return stageCalmSplit(seed)
 	case d.Needs == NeedsMoves:

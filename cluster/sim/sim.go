@@ -143,7 +143,9 @@ func run(cfg Config, body func(w *World), program launcher) *Result {
 		startLookups(w)
 		startLiveClients(w)
 		body(w)
-		w.final.conclude()
+		if !w.committed.Abandoned { // otherwise the body has its own checks
+			w.final.conclude()
+		}
 	})
 	failedFast := func() bool { return cfg.failFast && len(w.journal.Violations) > 0 }
 	done := func() bool {
@@ -159,7 +161,7 @@ func run(cfg Config, body func(w *World), program launcher) *Result {
 	w.scheduler.Stop()
 	w.fleet.Close()
 	w.reportProgress(true)
-	if !failedFast() {
+	if !failedFast() && !w.committed.Abandoned {
 		w.final.checkHistories()
 	}
 	r := w.result()

@@ -26,13 +26,19 @@ func (w *World) Mirror(name, kind string) {
 	w.subscribe(name, kind, 1<<(9+virtual.Stream(w.cfg.Seed, "backlog "+name).IntN(8)))
 }
 
-// subscribe creates a change feed if it gets the size of a backlog.
-func (w *World) subscribe(name, kind string, backlogBytes uint64) {
+// addEndpoint adds the endpoint of a subscription, or of a change feed if it gets the size of a backlog.
+func (w *World) addEndpoint(name, kind string, backlogBytes uint64) subscriber {
 	e := subscriber{launch.NewEndpoint(launch.EndpointConfig{
 		Name: name, Kind: kind, BacklogBytes: backlogBytes, Scheduler: w.scheduler, Journal: w.journal, Log: w.committed,
 		Rand: virtual.Stream(w.cfg.Seed+w.cfg.Shuffle, "endpoint "+name), Partitions: w.cfg.Partitions, Limits: w.cfg.Limits,
 	})}
 	w.nodes.Endpoints[name] = e.Endpoint
+	return e
+}
+
+// subscribe adds an endpoint with its operator.
+func (w *World) subscribe(name, kind string, backlogBytes uint64) {
+	e := w.addEndpoint(name, kind, backlogBytes)
 	w.Go(func(c *Client) {
 		for c.Running() && !e.create(c) {
 			c.Sleep(time.Second)

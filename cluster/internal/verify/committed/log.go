@@ -66,6 +66,8 @@ type Log struct {
 	Coverage *coverage.Report
 	// Stranded, if set, selects the work that [Log.Pending] ignores, because no node has its handler.
 	Stranded func(Work) bool
+	// Abandoned is set once the cluster has lost committed entries on purpose. The log then ignores further entries.
+	Abandoned bool
 
 	byKind, previous map[string]*actors.Behavior
 	// masters maps each mastership of a deploy to its release.
@@ -242,6 +244,9 @@ func New(cfg Config) *Log {
 // Applied receives every entry that a replica applies, in log order. Later replicas must
 // apply the same entry as the first one.
 func (l *Log) Applied(node int, partition, index, term uint64, data []byte) {
+	if l.Abandoned {
+		return
+	}
 	b := l.partitions[partition]
 	if b == nil {
 		b = &partitionLog{first: index}

@@ -51,6 +51,8 @@ type Endpoint struct {
 	EndpointConfig
 	// Healthy ends the failures.
 	Healthy bool
+	// Receive gets the events that the endpoint accepts. By default, it compares them with the log.
+	Receive func(*messages.OutboundEvent)
 	// LastFailed is the ID of the event that was rejected last.
 	LastFailed string
 	// rejectUntil has the actors whose events fail for a while.
@@ -70,11 +72,13 @@ type Endpoint struct {
 
 // NewEndpoint returns an Endpoint that has received nothing.
 func NewEndpoint(cfg EndpointConfig) *Endpoint {
-	return &Endpoint{
+	e := &Endpoint{
 		EndpointConfig: cfg, rejectUntil: map[string]int64{}, Skipped: map[string]bool{}, ids: map[*committed.Event]string{},
 		newest: map[string]*messages.EventPosition{}, gaps: map[uint64]int64{}, gapIDs: map[string]bool{},
 		mirrors: map[uint64]*mirror{},
 	}
+	e.Receive = e.receive
+	return e
 }
 
 // Serve handles one request.
@@ -90,7 +94,7 @@ func (e *Endpoint) Serve(m *messages.OutboundEvent) error {
 		e.LastFailed = m.GetId()
 		return errors.New("rejected")
 	}
-	e.receive(m)
+	e.Receive(m)
 	if !e.Healthy && e.Rand.IntN(60) == 0 {
 		return errors.New("the response was lost")
 	}

@@ -94,7 +94,7 @@ func (e *Endpoint) isNext(batch *messages.ChangeBatch) bool {
 }
 
 func (e *Endpoint) applyChange(m *mirror, c *messages.Change) {
-	if c.GetIndex() != 0 {
+	if c.GetIndex() != 0 && !e.Log.Abandoned {
 		e.checkChange(m, c)
 	}
 	m.newest = c.GetVersion()
@@ -140,6 +140,18 @@ func (e *Endpoint) checkChange(m *mirror, c *messages.Change) {
 		e.Journal.Violate("a feed delivers every change", "%s got %v without the change of entry %d", e.Name, c, skipped)
 	}
 	m.index = c.GetIndex()
+}
+
+// Mirrored returns the state of an actor in the mirror, and the sorted keys of its buckets' entries.
+func (e *Endpoint) Mirrored(partition uint64, key string) (state []byte, entries []string) {
+	rows := e.mirrorOf(partition).rows
+	for at := range rows {
+		if at.key == key && at.bucket != "" {
+			entries = append(entries, at.entry)
+		}
+	}
+	slices.Sort(entries)
+	return rows[mirrorKey{key: key}].GetValue(), entries
 }
 
 // mirrorDifference describes a difference between the mirror and the committed state; "" if there is none.

@@ -119,7 +119,7 @@ func (r *Audit) CaughtUp(entries *committed.Log) bool {
 }
 
 // CompareReplicas checks that all replicas of a group have applied the same entries at the end of
-// the run, have the same rows, and that these match the committed entries.
+// the run, have the same rows, and that these match the committed entries, unless those are nil.
 func (r *Audit) CompareReplicas(entries *committed.Log) {
 	first := map[uint64]*replicaRows{}
 	where := map[uint64]int{}
@@ -141,6 +141,9 @@ func (r *Audit) CompareReplicas(entries *committed.Log) {
 			if other == nil {
 				first[p], where[p] = c, h.Index
 				r.checkIndexRows(p, c.rows)
+				if entries == nil {
+					continue
+				}
 				if d := entries.CompareRows(p, c.applied.GetIndex(), c.rows); d != "" {
 					r.cfg.Journal.Violate("rows match the log", "partition %d, node %d: %s", p, h.Index, d)
 				}
