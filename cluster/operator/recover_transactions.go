@@ -16,12 +16,6 @@ import (
 // searchTimeout limits the search for split transactions. A plan is valid without it.
 const searchTimeout = 20 * time.Second
 
-// logStart is the oldest entry that a replica has, and its time.
-type logStart struct {
-	index uint64
-	time  int64
-}
-
 // findSplitTransactions compares the most complete logs of all groups. It returns nil if no transaction is split.
 func (o *Operator) findSplitTransactions(ctx context.Context, p *RecoverPlan) *turnview.SplitReport {
 	recovered := map[uint64]*messages.CopyReport{}
@@ -38,7 +32,7 @@ func (o *Operator) findSplitTransactions(ctx context.Context, p *RecoverPlan) *t
 	ctx, cancel := context.WithTimeout(ctx, searchTimeout)
 	defer cancel()
 	report, finder := &turnview.SplitReport{}, turnview.NewSplitFinder()
-	starts := map[*messages.CopyReport]uint64{}
+	starts := map[*messages.CopyReport]turnview.LogStart{}
 	var completeSince int64
 	for _, c := range p.logs {
 		start, err := o.readParts(ctx, p.addresses[c.GetNodeId()], c, finder)
@@ -46,19 +40,17 @@ func (o *Operator) findSplitTransactions(ctx context.Context, p *RecoverPlan) *t
 			report.Incomplete = append(report.Incomplete, fmt.Sprintf("the log of group %d was not read: %v", c.GetPartition(), err))
 			continue
 		}
-		starts[c] = start.index
-		if start.index > firstEntry {
-			completeSince = max(completeSince, start.time)
-		}
+		starts[c] = start
+		completeSince = max(completeSince, start.Time)
 	}
 	if completeSince > lostSince {
 		report.Incomplete = append(report.Incomplete,
 			"some logs reach back only to "+time.Unix(0, completeSince).UTC().Format(time.RFC3339))
 	}
-	report.Transactions = finder.Find(func(actor string) (uint64, bool) {
+	report.Transactions = finder.Find(func(actor string) (turnview.LogStart, bool) {
 		kind, key, _ := strings.Cut(actor, "/")
-		index, read := starts[recovered[ring.Partition(kind, key, p.Table.GetPartitionCount())]]
-		return index, read
+		start, read := starts[recovered[ring.Partition(kind, key, p.Table.GetPartitionCount())]]
+		return start, read
 	})
 	if len(report.Transactions)+len(report.Incomplete) == 0 {
 		return nil
@@ -70,15 +62,17 @@ func (o *Operator) findSplitTransactions(ctx context.Context, p *RecoverPlan) *t
 const firstEntry = 11
 
 // readParts passes all parts of transactions in a replica's log to a finder.
-func (o *Operator) readParts(ctx context.Context, address string, c *messages.CopyReport, finder *turnview.SplitFinder) (logStart, error) {
-	var start logStart
-	for from := uint64(1); from > 0; {
+func (o *Operator) readParts(
+	ctx context.Context, address string, c *messages.CopyReport, finder *turnview.SplitFinder,
+) (turnview.LogStart, error) {
+	var start turnview.LogStart
+	for from := uint64(firstEntry); from > 0; {
 		page, err := get[turnview.PartPage](ctx, o, address, fmt.Sprintf("%s?group=%d&from=%d", turnview.PartsPath, c.GetPartition(), from))
 		if err != nil {
 			return start, err
 		}
-		if page.First != from { // the log starts here, or was cut since the previous page
-			start = logStart{cmp.Or(page.First, c.GetLastIndex()+1), cmp.Or(page.FirstTime, c.GetLastTime())}
+		if page.First != from { // the log was cut, perhaps since the previous page
+			start = turnview.LogStart{Index: cmp.Or(page.First, c.GetLastIndex()+1), Time: cmp.Or(page.FirstTime, c.GetLastTime())}
 		}
 		for i := range page.Parts {
 			finder.Add(&page.Parts[i])

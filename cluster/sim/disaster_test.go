@@ -279,22 +279,22 @@ func (d *disaster) checkLosses(old []order) {
 	if slices.ContainsFunc(old, func(o order) bool { return o.err == nil && d.book.marksOf(o)[0] == 0 }) {
 		d.w.journal.Probe(probeOrderLost)
 	}
-	lost, undecided := map[string]int{}, map[string]int{}
+	lost, uncertain := map[string]int{}, map[string]int{}
 	for _, t := range d.split.Transactions {
 		d.w.journal.Probe(probeSplitListed)
 		for _, actor := range t.Lost {
 			lost[actor]++
 		}
-		for _, actor := range t.Undecided {
-			undecided[actor]++
+		for _, actor := range t.Uncertain {
+			uncertain[actor]++
 		}
 	}
 	actual := d.book.lostParts(old)
 	for _, key := range d.book.depots {
 		actor := "depot/" + key
-		if actual[actor] < lost[actor] || actual[actor] > lost[actor]+undecided[actor] && len(d.split.Incomplete) == 0 {
-			d.w.journal.Violate(splitsAreListed, "%s has lost its part of %d transactions; the plan lists %d as lost, and %d as undecided",
-				actor, actual[actor], lost[actor], undecided[actor])
+		if actual[actor] < lost[actor] || actual[actor] > lost[actor]+uncertain[actor] && len(d.split.Incomplete) == 0 {
+			d.w.journal.Violate(splitsAreListed, "%s has lost its part of %d transactions; the plan lists %d as lost, and %d as uncertain",
+				actor, actual[actor], lost[actor], uncertain[actor])
 		}
 	}
 }

@@ -15,7 +15,7 @@ type SplitReport struct {
 	Incomplete []string `json:"incomplete,omitempty"`
 }
 
-// SplitTransaction is a committed transaction of which only some parts remain.
+// SplitTransaction is a transaction of which only some parts remain.
 type SplitTransaction struct {
 	// ID is the one that the histories of its actors show.
 	ID   string    `json:"id"`
@@ -23,8 +23,8 @@ type SplitTransaction struct {
 	// Kept are the actors that have its effects, and Lost those that have lost them.
 	Kept []string `json:"kept"`
 	Lost []string `json:"lost"`
-	// Undecided actors have their prepared turns. These take effect only if the next actor still has the decision.
-	Undecided []string `json:"undecided"`
+	// Uncertain actors may still complete their parts, or have logs that are too short to tell.
+	Uncertain []string `json:"uncertain"`
 }
 
 // SplitFinder joins the parts of transactions from the logs of all groups.
@@ -48,7 +48,9 @@ type transaction struct {
 	first        string
 	session      string
 	number       uint64
-	committed    bool
+	rejected     bool
+	// committed is the committed part that comes first in the chain, or nil.
+	committed *Part
 }
 
 // participant is what the logs show of one actor in a transaction.
@@ -56,8 +58,8 @@ type participant struct {
 	prepared, committed bool
 	// reached is an index that the actor's log had during the transaction; 0: unknown.
 	reached uint64
-	// next is the receiver of its atomic send.
-	next *participant
+	// later are the actors that its prepared turn sends to, in order.
+	later []string
 }
 
 // NewSplitFinder returns a finder without parts.
@@ -67,7 +69,7 @@ func NewSplitFinder() *SplitFinder {
 	}
 }
 
-// Add takes a part. The parts of each actor must arrive in the order of its log.
+// Add takes a part, and may keep it. The parts of each actor must arrive in the order of its log.
 func (f *SplitFinder) Add(p *Part) {
 	actor := p.Actors[p.Place]
 	t := f.locked[actor]
@@ -84,14 +86,18 @@ func (f *SplitFinder) Add(p *Part) {
 	own := t.participants[actor]
 	own.prepared = p.Prepared
 	own.committed = !p.Prepared && !p.Rejected
-	t.committed = t.committed || own.committed
+	t.rejected = t.rejected || p.Rejected
+	if own.committed && (t.committed == nil || p.Place < t.committed.Place) {
+		t.committed = p
+	}
 	if p.Prepared {
 		f.locked[actor] = t
-		own.next = t.participants[p.Actors[p.Place+1]]
+		own.later = p.Actors[p.Place+1:]
 	}
 	switch {
-	case p.Decides && own.next != nil:
-		own.next.reached = max(own.next.reached, p.After)
+	case p.Decides && len(own.later) > 0:
+		next := t.participants[own.later[0]]
+		next.reached = max(next.reached, p.After)
 	case !p.Decides && p.Place > 0:
 		previous := t.participants[p.Actors[p.Place-1]]
 		previous.reached = max(previous.reached, p.After)
@@ -117,19 +123,24 @@ func (f *SplitFinder) transaction(p *Part) *transaction {
 	return t
 }
 
-// LogStart returns the first entry of an actor's log, or false if that log has lost nothing or was not read.
-type LogStart func(actor string) (index uint64, recovered bool)
+// LogStart is the oldest entry of a log.
+type LogStart struct {
+	Index uint64
+	// Time is 0 if the log was never cut.
+	Time int64
+}
+
+// RecoveredLog returns the start of an actor's log, or false if that log has lost nothing or was not read.
+type RecoveredLog func(actor string) (LogStart, bool)
 
 // Find returns the split transactions, the oldest first.
-func (f *SplitFinder) Find(start LogStart) []SplitTransaction {
+func (f *SplitFinder) Find(logOf RecoveredLog) []SplitTransaction {
 	found := []SplitTransaction{}
 	for id, t := range f.byID {
-		// A first actor that still waits repeats its send, so lost parts run again.
-		continues := t.participants[t.first].prepared && f.lowWater[t.session] <= t.number
-		if !t.committed || continues {
+		if t.committed == nil && (t.rejected || t.participants[t.first].prepared) {
 			continue
 		}
-		if s, split := f.classify(t, start); split {
+		if s, split := f.classify(t, logOf); split {
 			s.ID = id
 			found = append(found, s)
 		}
@@ -138,25 +149,47 @@ func (f *SplitFinder) Find(start LogStart) []SplitTransaction {
 	return found
 }
 
-// classify sorts the actors of a committed transaction by what remains of their parts.
-func (f *SplitFinder) classify(t *transaction, start LogStart) (s SplitTransaction, split bool) {
-	s = SplitTransaction{Time: time.Unix(0, t.time).UTC(), Lost: []string{}, Undecided: []string{}}
+// partsApart is how much older than the others a part of a transaction may usually be.
+const partsApart = int64(time.Second)
+
+// classify sorts the actors of a transaction by what remains of their parts.
+func (f *SplitFinder) classify(t *transaction, logOf RecoveredLog) (s SplitTransaction, split bool) {
+	s = SplitTransaction{Time: time.Unix(0, t.time).UTC(), Kept: []string{}, Lost: []string{}, Uncertain: []string{}}
 	for _, actor := range slices.Sorted(maps.Keys(t.participants)) {
 		p := t.participants[actor]
-		first, recovered := start(actor)
-		beforeLog := p.reached > 0 && p.reached < max(first, f.unmatched[actor])
+		start, recovered := logOf(actor)
+		beforeLog := !p.prepared && p.reached > 0 && p.reached < max(start.Index, f.unmatched[actor])
 		switch {
-		case p.committed || !recovered:
+		case p.committed || beforeLog || f.completes(t, actor) || !recovered && t.committed != nil:
 			s.Kept = append(s.Kept, actor)
-		case p.prepared:
-			s.Undecided = append(s.Undecided, actor)
-			split = true
-		case beforeLog:
-			s.Kept = append(s.Kept, actor)
+			continue
+		case !recovered || p.prepared || t.awaits(actor) || start.Time > t.time-partsApart:
+			s.Uncertain = append(s.Uncertain, actor)
 		default:
 			s.Lost = append(s.Lost, actor)
-			split = split || p.reached > 0
+		}
+		if p.prepared {
+			split = split || t.committed != nil
+		} else {
+			split = split || recovered && p.reached > 0
 		}
 	}
 	return s, split
+}
+
+// completes reports whether an actor will get the decision. A first actor that still waits repeats its send, so the
+// parts up to the first committed one run again.
+func (f *SplitFinder) completes(t *transaction, actor string) bool {
+	waits := t.participants[t.first].prepared && f.lowWater[t.session] <= t.number
+	return waits && t.committed != nil && slices.Contains(t.committed.Actors[:t.committed.Place], actor)
+}
+
+// awaits reports whether an undecided turn may still reach an actor.
+func (t *transaction) awaits(actor string) bool {
+	for _, p := range t.participants {
+		if p.prepared && slices.Contains(p.later, actor) {
+			return true
+		}
+	}
+	return false
 }

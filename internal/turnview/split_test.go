@@ -8,6 +8,7 @@ import (
 
 // A transaction of a, b and c. Each has its own log, with its prepared turn in entry 10 and its decision in entry 20.
 func TestSplitFinder(t *testing.T) {
+	const now = 1000 * partsApart
 	all, session := []string{"a", "b", "c"}, []byte("tx")
 	parts := map[string]*Part{
 		"a?":       {Index: 10, ID: "t", Actors: all, Prepared: true},
@@ -21,7 +22,7 @@ func TestSplitFinder(t *testing.T) {
 	for _, test := range []struct {
 		name, parts string
 		start       uint64
-		// want has the kept, the lost and the undecided actors.
+		// want has the kept, the lost and the uncertain actors.
 		want string
 	}{
 		{"complete", "a? a b? b c", 1, ""},
@@ -32,17 +33,24 @@ func TestSplitFinder(t *testing.T) {
 		{"a decision is lost", "a? a b? c", 1, "[a c] [] [b]"},
 		{"the first actor still waits", "a? c", 1, ""},
 		{"the first actor had stopped waiting", "a? b? b c later", 1, "[b c] [] [a]"},
+		{"the first actor waits, but the second has decided", "a? b? b", 1, "[a b] [] [c]"},
+		{"the others continue without the first actor", "b?", 1, "[] [a] [b c]"},
+		{"the logs are too short to tell", "c", 10, "[c] [] [a b]"},
 		{"nothing was committed", "rejected", 1, ""},
 		{"the prepared turns have left the logs", "a b c", 11, ""},
 		{"the other parts have left the logs", "c", 21, ""},
 	} {
 		f := NewSplitFinder()
 		for name := range strings.FieldsSeq(test.parts) {
+			parts[name].Time = now
 			f.Add(parts[name])
 		}
-		got := ""
-		for _, s := range f.Find(func(string) (uint64, bool) { return test.start, true }) {
-			got += fmt.Sprint(s.Kept, s.Lost, s.Undecided)
+		got, start := "", LogStart{Index: test.start}
+		if test.start > 1 {
+			start.Time = now
+		}
+		for _, s := range f.Find(func(string) (LogStart, bool) { return start, true }) {
+			got += fmt.Sprint(s.Kept, s.Lost, s.Uncertain)
 		}
 		if got != test.want {
 			t.Errorf("%s: got %q, want %q", test.name, got, test.want)

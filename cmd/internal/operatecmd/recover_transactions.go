@@ -25,17 +25,17 @@ func splitReportText(p *term.Page, r *turnview.SplitReport, all bool) {
 }
 
 func splitTable(p *term.Page, list []turnview.SplitTransaction, all bool) {
-	p.Linef("%s the recovery splits %s:", p.Paint(term.Red, "warning:"), term.Quantity(len(list), "committed transaction"))
+	p.Linef("%s the recovery splits %s:", p.Paint(term.Red, "warning:"), term.Quantity(len(list), "transaction"))
 	var rows [][]string
-	undecided := false
+	uncertain := false
 	for _, t := range list {
 		if len(rows) == splitShown && !all {
 			break
 		}
 		lost := t.Lost
-		for _, actor := range t.Undecided {
+		for _, actor := range t.Uncertain {
 			lost = append(lost, actor+" (maybe)")
-			undecided = true
+			uncertain = true
 		}
 		rows = append(rows, []string{t.ID, t.Time.Format(entryTimeFormat), actorsCell(t.Kept), actorsCell(lost)})
 	}
@@ -43,8 +43,8 @@ func splitTable(p *term.Page, list []turnview.SplitTransaction, all bool) {
 	if more := len(list) - len(rows); more > 0 {
 		p.Linef("and %d more; -o wide and -o json list all", more)
 	}
-	if undecided {
-		p.Linef("(maybe): the actor completes its part if the next actor still has the decision.")
+	if uncertain {
+		p.Linef("(maybe): the actor may still complete its part, or its log is too short to tell.")
 	}
 	p.Linef("Save this list: no command shows it after the recovery. To repair the actors, look up")
 	p.Linef("each transaction with 'ringmaster actor history KIND/KEY --diff' where it was kept.")
