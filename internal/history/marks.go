@@ -7,8 +7,8 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// Resolution is the precision that the time of a mark needs.
-const Resolution = int64(time.Millisecond)
+// resolution is the precision that the time of a mark needs. The positions of watches keep no more.
+const resolution = int64(time.Millisecond)
 
 // erasMax limits the eras that a log remembers.
 const erasMax = 16
@@ -35,4 +35,4 @@ func Left(mark, end *messages.LogMark, eras []*messages.LogMark) bool {
 	return later(mark, end) || slices.ContainsFunc(eras, replaces)
 }
 
-func later(a, b *messages.LogMark) bool { return a.GetTime()/Resolution > b.GetTime()/Resolution }
+func later(a, b *messages.LogMark) bool { return a.GetTime()/resolution > b.GetTime()/resolution }

@@ -6,11 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"google.golang.org/protobuf/encoding/protowire"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/internal/history"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -39,18 +39,18 @@ const positionBytesMax = 128 << 10
 type offset struct {
 	index  uint64
 	number uint32
-	// time names the history of the log, in units of history.Resolution; 0: unknown.
+	// time names the history of the log, in milliseconds; 0: unknown.
 	time int64
 }
 
 func offsetOf(p *messages.EventPosition, logTime int64) offset {
-	return offset{p.GetIndex(), p.GetNumber(), logTime / history.Resolution}
+	return offset{p.GetIndex(), p.GetNumber(), logTime / int64(time.Millisecond)}
 }
 
 // nextOffset returns the offset after an answer.
 func nextOffset(list *messages.EventList) offset { return offsetOf(list.GetNext(), list.GetLogTime()) }
 
-func (o offset) logTime() int64 { return o.time * history.Resolution }
+func (o offset) logTime() int64 { return o.time * int64(time.Millisecond) }
 
 func (o offset) message() *messages.EventPosition {
 	return &messages.EventPosition{Index: o.index, Number: o.number}
