@@ -14,7 +14,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/sim/testdata/trialpb"
 )
 
-// An order is a piece of work that marks three depots once each. Its text is "SORT NUMBER DEPOT DEPOT DEPOT", and its
+// An order is a piece of work that marks three depots once each. Its text is "SORT NUMBER DEPOT1 DEPOT2 DEPOT3", and its
 // sort decides how it gets from the first depot to the others. The marks show what happened without the log.
 type (
 	orderText = *wrapperspb.StringValue
