@@ -47,7 +47,7 @@ func RestoreActors(env *cli.Env) *cobra.Command {
 		Long: `Gives one actor, or all actors of a kind, the state and buckets that they have
 in a backup, or had at a time. Their later changes are lost. Nothing else
 rolls back: sends, events, timers, tasks and other actors stay as they are.
-If the archive shows that this would split transactions, the command lists them
+If the archive shows that this splits transactions, the command lists them
 and needs --split-transactions. To put back only what one method has damaged,
 with whole transactions, use 'ringmaster actor undo'.
 
