@@ -26,4 +26,4 @@ func (w *Writer) Diverged(p *messages.ArchiveProgress, logs []*messages.Committe
 
 // AheadOf reports whether the shared progress has gone back: a stored segment continues a later one. That reveals a
 // copy of the cluster even if no log has changed since. The progress must be newer than the summary.
-func (s *Summary) AheadOf(p *messages.ArchiveProgress) bool { return s.recorded > newestSegment(p) }
+func (s *Summary) AheadOf(p *messages.ArchiveProgress) bool { return s.recorded > NewestSegment(p) }

@@ -81,7 +81,7 @@ func (r *Reader) Describe(ctx context.Context) (Summary, error) {
 				progress, s.Encrypted = h.GetProgress(), h.GetEncrypted()
 			}
 			headers = append(headers, h)
-			s.recorded = max(s.recorded, newestSegment(h.GetProgress()))
+			s.recorded = max(s.recorded, NewestSegment(h.GetProgress()))
 		}
 	}
 	for _, h := range slices.Backward(headers) {

@@ -70,8 +70,8 @@ func NeededFrom(p *messages.ArchiveProgress) time.Time {
 	return timeOf(least(p, (*messages.ArchivePosition).GetSegment))
 }
 
-// newestSegment returns the time of the newest segment that a progress has recorded.
-func newestSegment(p *messages.ArchiveProgress) (at int64) {
+// NewestSegment returns the time of the newest segment that a progress has recorded.
+func NewestSegment(p *messages.ArchiveProgress) (at int64) {
 	for _, position := range p.GetPositions() {
 		at = max(at, position.GetSegment())
 	}

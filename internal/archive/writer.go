@@ -134,7 +134,7 @@ func (w *Writer) Build(p *messages.ArchiveProgress, logs []*messages.CommittedLo
 	if len(h.GetRanges()) == 0 {
 		return nil, nil
 	}
-	h.Time = max(h.GetTime(), newestSegment(p)+1)
+	h.Time = max(h.GetTime(), NewestSegment(p)+1)
 	h.Limits, h.Progress = logs[0].GetLimits(), proto.CloneOf(p)
 	return e.finish(h, w.Recipients)
 }

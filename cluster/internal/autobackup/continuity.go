@@ -2,12 +2,16 @@ package autobackup
 
 import (
 	"context"
+	"time"
 
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/internal/archive"
 	"github.com/ringmaster/ringmaster/internal/backups"
 	"github.com/ringmaster/ringmaster/messages"
 )
+
+// describeTimeout limits the read of a chain's newest headers.
+const describeTimeout = time.Minute
 
 // continuity decides whether a node may continue one chain. After a start, the node's disk may be an old or a cloned one.
 type continuity struct {
@@ -24,23 +28,28 @@ type storedChain struct {
 }
 
 // read starts to read the chain, unless that is done or in progress. Nothing waits for its goroutine.
-func (c *continuity) read(ctx context.Context, s *messages.ArchiveState) {
+func (c *continuity) read(ctx context.Context, f *files, s *messages.ArchiveState) {
 	if c.stored != nil || c.reading != nil {
 		return
 	}
 	result := make(chan storedChain, 1)
 	c.reading = result
 	go func() {
-		folder, err := archive.Open(s.GetLocation())
-		if err != nil {
-			result <- storedChain{err: err}
-			return
-		}
-		defer folder.Close()
-		chain := archive.Chain{Cluster: s.GetProgress().GetClusterId(), Epoch: s.GetProgress().GetEpoch()}
-		summary, err := (&archive.Reader{Store: folder, Chain: chain}).Describe(ctx)
+		ctx, cancel := withDeadline(ctx, s.GetLocation(), describeTimeout)
+		defer cancel()
+		summary, err := detach(ctx, f, func() (archive.Summary, error) { return describeChain(ctx, s) })
 		result <- storedChain{summary, err}
 	}()
+}
+
+func describeChain(ctx context.Context, s *messages.ArchiveState) (archive.Summary, error) {
+	folder, err := archive.Open(s.GetLocation())
+	if err != nil {
+		return archive.Summary{}, err
+	}
+	defer folder.Close()
+	chain := archive.Chain{Cluster: s.GetProgress().GetClusterId(), Epoch: s.GetProgress().GetEpoch()}
+	return (&archive.Reader{Store: folder, Chain: chain}).Describe(ctx)
 }
 
 // finishRead takes the result from reading.
@@ -63,7 +72,7 @@ func (a *archiver) mayUpload(ctx context.Context, s *messages.ArchiveState) bool
 		return true
 	}
 	c := &a.continuity
-	c.read(ctx, s)
+	c.read(ctx, a.files, s)
 	if !c.permitted {
 		v, err := a.view(ctx, request{})
 		c.permitted = err == nil && v.Role == backups.Owner && v.Schedule.Location == s.GetLocation()

@@ -64,9 +64,14 @@ func detach[T any](ctx context.Context, f *files, do func() (T, error)) (T, erro
 	return none, context.Cause(ctx)
 }
 
+// withDeadline limits the time that a location may take to answer.
+func withDeadline(ctx context.Context, location string, limit time.Duration) (context.Context, context.CancelFunc) {
+	return context.WithTimeoutCause(ctx, limit, fmt.Errorf("%s did not answer within %v", location, limit))
+}
+
 // probe returns an error unless the node can write backups to a location.
 func (f *files) probe(ctx context.Context, location string) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, probeTimeout, fmt.Errorf("%s did not answer within %v", location, probeTimeout))
+	ctx, cancel := withDeadline(ctx, location, probeTimeout)
 	defer cancel()
 	if _, err := detach(ctx, f, func() (any, error) { return nil, tryLocation(ctx, location) }); err != nil {
 		return err

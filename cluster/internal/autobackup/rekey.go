@@ -3,6 +3,7 @@ package autobackup
 import (
 	"context"
 
+	"github.com/ringmaster/ringmaster/internal/archive"
 	"github.com/ringmaster/ringmaster/internal/backups"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -18,9 +19,7 @@ func changesOnlyKeys(s *messages.ArchiveState, schedule *backups.Schedule) bool 
 func (a *archiver) rekey(ctx context.Context, recipients []string) error {
 	_, err := a.update(ctx, func(s *messages.ArchiveState) {
 		s.Recipients = recipients
-		for _, p := range s.GetProgress().GetPositions() {
-			s.Rekeyed = max(s.GetRekeyed(), p.GetSegment())
-		}
+		s.Rekeyed = max(s.GetRekeyed(), archive.NewestSegment(s.GetProgress()))
 	})
 	return err
 }
