@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"github.com/ringmaster/ringmaster/actors/node"
 	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/cluster/internal/autobackup"
 	"github.com/ringmaster/ringmaster/cluster/internal/events"
 	"github.com/ringmaster/ringmaster/cluster/internal/members"
 	"github.com/ringmaster/ringmaster/cluster/internal/verify/record"
@@ -44,6 +46,14 @@ func (p *parts) openStore(o *opening, disk storage.FS) (err error) {
 	p.members = members.New(p.self.GetNodeId(), o.stored, p.logger)
 	p.history = events.OpenHistory(p.cfg.Dir, p.self, p.members.Table, p.logger)
 	return nil
+}
+
+// copiedAt returns when the data directory was made as a copy, or zero.
+func (p *parts) copiedAt() time.Time {
+	if p.cfg.Dir == "" {
+		return time.Time{}
+	}
+	return autobackup.CopiedAt(filepath.Join(p.cfg.Dir, storeDir), p.self.GetStoreId())
 }
 
 // identify sets the node's identity. Its name is the first of: the config's, the table's, the

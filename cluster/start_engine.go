@@ -51,7 +51,7 @@ func (p *parts) startEngine(o *opening) error {
 	p.backups = autobackup.New(&autobackup.Config{
 		Self: p.self, Engine: engine, Linked: p.members.Linked, Space: p.store.Space, Logger: p.logger,
 		Peers: api.Peers{Transport: p.trust.OneShotTransport(), Secure: p.trust.Secure()}, TLS: p.trust.CurrentAPI, Token: p.trust.Token,
-		Store: p.store, Now: func() time.Time {
+		Store: p.store, Copied: p.copiedAt(), Now: func() time.Time {
 			now, _ := cfg.ClusterTime()
 			return time.Unix(0, now)
 		},

@@ -16,6 +16,7 @@ import (
 	"github.com/ringmaster/ringmaster/examples/room/roompb"
 	"github.com/ringmaster/ringmaster/internal/backups"
 	"github.com/ringmaster/ringmaster/internal/dev/testkit"
+	"github.com/ringmaster/ringmaster/internal/machine"
 	"github.com/ringmaster/ringmaster/internal/pointintime"
 )
 
@@ -138,6 +139,32 @@ func TestCloneLeavesTheLocationAlone(t *testing.T) {
 	}
 	m.admin().stores(location, 1)
 	wantArchived(t, location, time.Time{}, map[string]bool{"original": true, "clone": false})
+}
+
+// The clone even has the original's addresses, so only its files show that it is one.
+func TestCloneOfAStoppedOriginalKeepsItsBackups(t *testing.T) {
+	testkit.Slow(t)
+	t.Parallel()
+	m, location := startVirtualMachine(t, t.TempDir()), t.TempDir()
+	if _, err := machine.Created(m.disk); err != nil {
+		t.Skip("the file system does not record when a directory was created:", err)
+	}
+	m.admin().good(m.admin().set(location, everySecond+`,"keep":1`))
+	m.whileStopped(func() error { return nil })
+	m.admin().good(m.admin().run())
+	m.admin().stores(location, 1) // a restart holds nothing
+	original := m.admin().caughtUp()
+
+	m.whileStopped(func() error {
+		return errors.Join(os.Rename(m.disk, m.snapshot), os.CopyFS(m.disk, os.DirFS(m.snapshot)))
+	})
+	for range 2 {
+		m.admin().good(m.admin().run())
+	}
+	m.admin().stores(location, 2)
+	if _, err := os.Stat(filepath.Join(location, original.LastGood.Name)); err != nil {
+		t.Errorf("the clone has deleted the backup of its original: %v", err)
+	}
 }
 
 func TestWatchLearnsThatADiskWentBack(t *testing.T) {

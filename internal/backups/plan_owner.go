@@ -31,8 +31,8 @@ const DisplacedFix = "in the copy, run 'ringmaster backup schedule delete --yes'
 // tokensKept is how many numbers back the state remembers tokens. It ignores older ones, which a store has failed to delete.
 const tokensKept = 32
 
-// movedHold is how long a cluster that starts at another address keeps its earlier backups. It may be the clone of a
-// stopped original.
+// movedHold is how long a cluster that starts at another address, or on copied data, keeps its earlier backups. It may
+// be the clone of a stopped original.
 const movedHold = 7 * 24 * time.Hour
 
 // Ownership lets only one history of a cluster use a location. It is stored from feature level 5 on.
@@ -75,6 +75,8 @@ type Sighting struct {
 	// Addresses are the peer addresses of the members, and Self is that of the ring owner.
 	Addresses []string
 	Self      string
+	// Copied is when the ring owner's data directory was made as a copy, or zero.
+	Copied time.Time
 	// First is set until the ring owner has committed a sighting.
 	First bool
 	// Unanswered is a candidate's token that has been in the location for long enough.
@@ -130,17 +132,18 @@ func (s *ScheduleState) Observe(seen *Sighting) (changed bool) {
 	return true
 }
 
-// holdInherited exempts the backups from before a change of address from retention: for a while or, if another copy
-// appears meanwhile, for good.
+// holdInherited exempts the backups from before a change of address or a copy of the data from retention: for a while
+// or, if another copy appears meanwhile, for good.
 func (s *ScheduleState) holdInherited(seen *Sighting, otherCopy bool) {
-	moved := seen.First && len(s.Ownership.Addresses) > 0 && !slices.Contains(s.Ownership.Addresses, seen.Self)
-	if !moved && !otherCopy {
+	if !seen.First && !otherCopy {
 		return
 	}
+	moved := len(s.Ownership.Addresses) > 0 && !slices.Contains(s.Ownership.Addresses, seen.Self)
 	s.Backups = slices.Clone(s.Backups)
 	for i := range s.Backups {
 		b := &s.Backups[i]
-		if moved && b.HeldUntil == 0 {
+		inherited := moved || b.Started.Time.Before(seen.Copied)
+		if seen.First && inherited && b.HeldUntil == 0 {
 			b.HeldUntil = s.Elapsed + movedHold
 		}
 		if otherCopy && b.HeldUntil > s.Elapsed {

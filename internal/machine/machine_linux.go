@@ -10,6 +10,9 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
+	"time"
+
+	"golang.org/x/sys/unix"
 )
 
 // fileSystems are the types that an operator may meet, by the numbers of statfs(2).
@@ -31,6 +34,18 @@ func FileSystemOf(dir string) (FileSystem, error) {
 	}
 	block := uint64(s.Bsize)
 	return FileSystem{Type: name, Free: s.Bavail * block, Size: s.Blocks * block}, nil
+}
+
+// Created returns when a file was created. Unlike the time of its last change, a copy never keeps it.
+func Created(path string) (time.Time, error) {
+	var s unix.Statx_t
+	if err := unix.Statx(unix.AT_FDCWD, path, 0, unix.STATX_BTIME, &s); err != nil {
+		return time.Time{}, fmt.Errorf("%s: %w", path, err)
+	}
+	if s.Mask&unix.STATX_BTIME == 0 {
+		return time.Time{}, ErrUnsupported
+	}
+	return time.Unix(s.Btime.Sec, int64(s.Btime.Nsec)), nil
 }
 
 // OpenFilesMax returns how many files and connections this process may open.

@@ -2,8 +2,13 @@
 
 package machine
 
+import "time"
+
 // FileSystemOf describes the file system of a directory.
 func FileSystemOf(string) (FileSystem, error) { return FileSystem{}, ErrUnsupported }
+
+// Created returns when a file was created.
+func Created(string) (time.Time, error) { return time.Time{}, ErrUnsupported }
 
 // OpenFilesMax returns how many files and connections this process may open.
 func OpenFilesMax() (uint64, error) { return 0, ErrUnsupported }

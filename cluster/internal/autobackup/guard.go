@@ -3,7 +3,6 @@ package autobackup
 import (
 	"context"
 	"errors"
-	"fmt"
 	"math/rand/v2"
 	"slices"
 	"sync/atomic"
@@ -125,7 +124,7 @@ func (g *guard) look(ctx context.Context, s *backups.ScheduleState) (*backups.Si
 	seen := &backups.Sighting{
 		Location: location, First: !g.started.Load(), Recovered: table.GetRecovered(), Nonce: rand.Uint64(), Time: time.Now().UTC(),
 	}
-	seen.Self = g.w.cfg.Self.GetPeerAddress()
+	seen.Self, seen.Copied = g.w.cfg.Self.GetPeerAddress(), g.w.cfg.Copied
 	for _, m := range table.GetMembers() {
 		seen.Addresses = append(seen.Addresses, m.GetPeerAddress())
 	}
@@ -189,7 +188,7 @@ func (g *guard) show(ctx context.Context, seen *backups.Sighting, token backups.
 
 // use runs a function on a location, for a limited time.
 func (g *guard) use(ctx context.Context, location string, do func(context.Context, *backups.Folder) error) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, probeTimeout, fmt.Errorf("%s did not answer within %v", location, probeTimeout))
+	ctx, cancel := withDeadline(ctx, location, probeTimeout)
 	defer cancel()
 	_, err := detach(ctx, g.files, func() (any, error) {
 		folder, err := backups.OpenFolder(location)

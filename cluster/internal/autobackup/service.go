@@ -59,6 +59,8 @@ type Config struct {
 	// Store has the logs of the node's replicas, and Now returns the cluster's time.
 	Store rows.Store
 	Now   func() time.Time
+	// Copied is when the node's data directory was made as a copy; see CopiedAt.
+	Copied time.Time
 	// Space describes the disk with the node's data.
 	Space  func() storage.Space
 	Logger *slog.Logger

@@ -142,6 +142,12 @@ var dependencies = []dependency{
 		"encrypts backups as streams, in a format that a standard tool decrypts",
 	},
 	{
+		"golang.org/x/sys",
+		[]string{"internal/machine"},
+		nil,
+		"statx, which tells when a directory was created; Pebble links it already",
+	},
+	{
 		"golang.org/x/text",
 		[]string{"cmd/internal/rowfile"},
 		nil,
