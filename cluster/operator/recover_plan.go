@@ -256,13 +256,22 @@ func (p *RecoverPlan) checkMissedSplit(r *PartitionRecovery) {
 }
 
 // compareLogs sorts replicas by their logs, the most complete first, as raft compares them.
-// A log that was split off continues the one it came from.
+// A log that was split off continues the one it came from. A failed replica comes after those that run, because it
+// would fail again as the only voter.
 func compareLogs(a, b *messages.CopyReport) int {
 	return -cmp.Or(
-		cmp.Compare(a.GetPartition(), b.GetPartition()),
+		cmp.Compare(a.GetPartition(), b.GetPartition()), cmp.Compare(votesOf(a), votesOf(b)),
 		cmp.Compare(a.GetLastTerm(), b.GetLastTerm()), cmp.Compare(a.GetLastIndex(), b.GetLastIndex()),
 		cmp.Compare(a.GetCommit(), b.GetCommit()), -cmp.Compare(a.GetReplicaId(), b.GetReplicaId()),
 	)
+}
+
+// votesOf returns 0 for a replica that its supervisor has given up, and otherwise 1.
+func votesOf(c *messages.CopyReport) int {
+	if c.GetFailure() != "" {
+		return 0
+	}
+	return 1
 }
 
 // hasMajority reports whether replicas can elect a master. The replica that has applied the most entries
@@ -271,10 +280,10 @@ func hasMajority(replicas []*messages.CopyReport) bool {
 	if len(replicas) == 0 {
 		return false
 	}
-	left := map[uint64]bool{}
+	votes := map[uint64]int{}
 	newest := replicas[0]
 	for _, c := range replicas {
-		left[c.GetReplicaId()] = true
+		votes[c.GetReplicaId()] = votesOf(c)
 		if c.GetPartition() == newest.GetPartition() && c.GetApplied() > newest.GetApplied() {
 			newest = c
 		}
@@ -282,9 +291,7 @@ func hasMajority(replicas []*messages.CopyReport) bool {
 	for _, half := range [][]*messages.ReplicaAddress{newest.GetVoters(), newest.GetOutgoing()} {
 		n := 0
 		for _, v := range half {
-			if left[v.GetReplicaId()] {
-				n++
-			}
+			n += votes[v.GetReplicaId()]
 		}
 		if len(half) > 0 && n <= len(half)/2 {
 			return false

@@ -64,3 +64,18 @@ func TestPlanWaitsForRunningNodes(t *testing.T) {
 		})
 	}
 }
+
+// Of three voters, n3 is lost, and the supervisor of n2 has given up the replica with the longest log.
+func TestPlanCountsNoFailedReplica(t *testing.T) {
+	voters := []*messages.ReplicaAddress{{ReplicaId: 1}, {ReplicaId: 2}, {ReplicaId: 3}}
+	running := &messages.CopyReport{ReplicaId: 1, Applied: 5, LastIndex: 5, Voters: voters}
+	failed := &messages.CopyReport{ReplicaId: 2, Applied: 9, LastIndex: 9, Voters: voters, Failure: "the log is damaged"}
+	p := &RecoverPlan{Table: &messages.Table{Assignments: []*messages.Assignment{{}}}}
+	p.findPartitions(map[string]*messages.CopyReports{
+		"n1": {Copies: []*messages.CopyReport{running}},
+		"n2": {Copies: []*messages.CopyReport{failed}},
+	})
+	if len(p.Partitions) != 1 || p.Partitions[0].Best() != running {
+		t.Errorf("the plan has %+v, want a recovery from the running replica", p.Partitions)
+	}
+}

@@ -206,6 +206,21 @@ func recoverPlan(ctx context.Context, env *cli.Env, r *nodeapi.Remote, out *cli.
 	return err
 }
 
+// failuresText names the first failed replica of each node.
+func (v *recoverView) failuresText(p *term.Page) {
+	named := map[string]bool{}
+	for _, part := range v.Partitions {
+		for _, c := range part.Replicas {
+			if c.Failure == "" || named[c.Node] {
+				continue
+			}
+			named[c.Node] = true
+			p.Linef("%s the replica of partition %d on %s has failed: %s", p.Paint(term.Red, "warning:"), part.Partition, c.Node, c.Failure)
+			p.Linef("If you can fix that, restart %s instead: its replicas may restore the majority.", c.Node)
+		}
+	}
+}
+
 // entryTimeFormat prints the time of a log entry in UTC.
 const entryTimeFormat = "2006-01-02T15:04:05.000Z"
 
@@ -238,6 +253,9 @@ func (v *recoverView) text(p *term.Page, r *nodeapi.Remote) {
 			if part.Done && i == 0 {
 				use = c.Node + " (done)"
 			}
+			if c.Failure != "" {
+				use += " (failed)"
+			}
 			at := ""
 			if !c.LastTime.IsZero() {
 				at = c.LastTime.Format(entryTimeFormat)
@@ -256,6 +274,7 @@ func (v *recoverView) text(p *term.Page, r *nodeapi.Remote) {
 		p.Linef("Lost entries may be parts of transactions, whose parts in other partitions remain.")
 	}
 	p.Linef("If a missing node can return with its disk, restart it instead: nothing is lost.")
+	v.failuresText(p)
 	if gone := v.withoutReplica(); len(gone) > 0 {
 		p.Linef("%s only missing nodes have %s. After the recovery, that data cannot return.",
 			p.Paint(term.Red, "warning:"), ring.Ranges(gone))
