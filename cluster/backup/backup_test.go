@@ -19,6 +19,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/internal/backups"
+	"github.com/ringmaster/ringmaster/internal/history"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -377,3 +378,39 @@ func FuzzChunk(f *testing.F) {
 }
 
 func newBuffered(in []byte) *bufio.Reader { return bufio.NewReader(bytes.NewReader(in)) }
+
+// After all disks went back to different moments, the sends of earlier masters may have only one side. That must not
+// fail every later backup.
+func TestVerifyTellsAbandonedSendsFromProblems(t *testing.T) {
+	const hour = int64(time.Hour)
+	then := time.Unix(1<<31, 0).UnixNano()
+	number := history.Skip(0, then) + 1
+	for name, test := range map[string]struct {
+		term     uint64
+		eras     []*messages.LogMark
+		oneSided bool
+	}{
+		"the sender's own send": {2, []*messages.LogMark{{Term: 2, Time: then}}, false},
+		"a later master":        {3, []*messages.LogMark{{Term: 2, Time: then}, {Term: 3, Time: then + hour}}, true},
+		"an idle master":        {3, []*messages.LogMark{{Term: 2, Time: then}}, true},
+	} {
+		for lacks, ends := range map[string][2]uint64{"sender": {number, number + 2}, "receiver": {number + 1, number}} {
+			s := sound(t)
+			sender := sent(2, ends[0])
+			sender.Term, sender.Eras = test.term, test.eras
+			s[1], s[2] = chunkOf(1, sender), chunkOf(2, s[2].GetApplied(), streamRow(t, 1, ends[1]))
+			report, err := Verify(level5Source{s})
+			if err != nil || len(report.OneSided)+len(report.Problems) != 1 || test.oneSided != (len(report.OneSided) == 1) {
+				t.Errorf("%s, which the %s lacks: one-sided %q, problems %q, %v", name, lacks, report.OneSided, report.Problems, err)
+			}
+		}
+	}
+}
+
+type level5Source struct{ memorySource }
+
+func (s level5Source) Manifest() *messages.BackupManifest {
+	m := s.memorySource.Manifest()
+	m.Table.Level = ring.Level5
+	return m
+}

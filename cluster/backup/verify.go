@@ -36,6 +36,9 @@ type Report struct {
 	Lost []uint64 `json:"lost_partitions,omitempty"`
 	// Skipped are the damaged actors and ranges of rows that a partial backup lacks.
 	Skipped []string `json:"skipped,omitempty"`
+	// OneSided lists at most problemsMax sends that only their sender or their receiver remembers, because the cluster's
+	// history went back. The backup shows the cluster correctly, so they are no problems of it.
+	OneSided []string `json:"one_sided_sends,omitempty"`
 	// Problems lists at most problemsMax problems; a consistent backup has none.
 	Problems []string `json:"problems"`
 }
@@ -65,6 +68,8 @@ type verification struct {
 	emptied map[uint64]bool
 	// recovered are the partitions that once lost the end of their log, with what it had sent and received.
 	recovered map[uint64]bool
+	// eraStart has, from level 5 on, the lowest send number of each partition's current master.
+	eraStart map[uint64]uint64
 }
 
 // Verify checks every row of a backup: it must be readable and in the right partition. All
@@ -76,6 +81,7 @@ func Verify(s Source) (*Report, error) {
 		report: &Report{Problems: []string{}, Lost: s.Manifest().GetLost(), Skipped: s.Manifest().GetSkipped()},
 		count:  s.Manifest().GetTable().GetPartitionCount(), emptied: map[uint64]bool{}, recovered: map[uint64]bool{},
 		newest: map[route]uint64{}, waiting: map[route][]uint64{}, streams: map[route]*messages.SessionRow{},
+		eraStart: map[uint64]uint64{},
 	}
 	for p := range uint64(v.count) + 1 {
 		if err := v.partition(s, p); err != nil {
@@ -129,6 +135,9 @@ func (v *verification) partition(s Source, p uint64) error {
 	}
 	v.emptied[p] = rows.WasEmptied(applied)
 	v.recovered[p] = applied.GetRecoveredIndex() > 0
+	if ring.Finalized(s.Manifest().GetTable()) >= ring.Level5 {
+		v.eraStart[p] = history.FirstNumber(applied.GetTerm(), applied.GetEras())
+	}
 	for _, d := range applied.GetLastSends() {
 		v.newest[route{p, d.GetPartition()}] = d.GetSequence()
 	}
@@ -207,9 +216,10 @@ func (v *verification) route(r route) {
 		top = max(top, a.GetSequence())
 	}
 	low := max(stream.GetLowWater(), 1)
-	if got := max(top, low-1); got > newest && !v.recovered[r.from] {
-		v.report.problem("partition %d received send %d of partition %d, which had sent %d: their states are from different times",
-			r.to, got, r.from, newest)
+	if got := max(top, low-1); got > newest {
+		v.mismatch(r, r.from, got, fmt.Sprintf(
+			"partition %d received send %d of partition %d, which had sent %d: their states are from different times",
+			r.to, got, r.from, newest))
 		return
 	}
 	// next is the first number from the mark on that was not found yet.
@@ -233,15 +243,26 @@ func (v *verification) route(r route) {
 // arrived checks that the sends from next up to, but not including, until were received. It
 // returns the first number that it did not check.
 func (v *verification) arrived(r route, received map[uint64]bool, next, until uint64) uint64 {
-	if v.emptied[r.from] || v.emptied[r.to] || v.recovered[r.to] {
+	if v.emptied[r.from] || v.emptied[r.to] {
 		return until
 	}
 	for ; next < until; next++ {
 		if !received[next] {
-			v.report.problem("send %d of partition %d to partition %d is lost: it is neither in the outbox nor received",
-				next, r.from, r.to)
+			v.mismatch(r, r.to, next, fmt.Sprintf(
+				"send %d of partition %d to partition %d is lost: it is neither in the outbox nor received", next, r.from, r.to))
 			return until // report each gap once, however wide it is
 		}
 	}
 	return next
+}
+
+// mismatch reports a send that one end of its route lacks. That is a problem of the backup, unless this end may have gone
+// back since: in a recovery, or with all disks. The second also ends the sender's era.
+func (v *verification) mismatch(r route, lacking, number uint64, text string) {
+	switch {
+	case !v.recovered[lacking] && number >= v.eraStart[r.from]:
+		v.report.problem("%s", text)
+	case len(v.report.OneSided) < problemsMax:
+		v.report.OneSided = append(v.report.OneSided, text)
+	}
 }

@@ -59,6 +59,8 @@ type BackupConfig struct {
 	// Progress, if set, receives the size of each chunk that was written or verified. Several
 	// goroutines call it.
 	Progress func(bytes int, verifying bool)
+	// Verified, if set, receives the report of a verification that found no problem.
+	Verified func(*backup.Report)
 	// BeforeCommit, if set, runs last before the backup becomes complete. Its error aborts the backup.
 	BeforeCommit func(context.Context) error
 }
@@ -300,6 +302,9 @@ func verifyStored(ctx context.Context, cfg BackupConfig, w *backup.Writer, m *me
 	}})
 	if err == nil && len(report.Problems) > 0 {
 		return fmt.Errorf("it is inconsistent: %s", report.Problems[0])
+	}
+	if err == nil && cfg.Verified != nil {
+		cfg.Verified(report)
 	}
 	return err
 }

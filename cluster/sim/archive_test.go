@@ -370,7 +370,11 @@ func (a *archivist) rollForward(from, to time.Time, name string) error {
 		if got.Reached.Before(at) {
 			a.w.journal.Probe(probeCutRetreated)
 		}
-		if report, err := backup.Verify(got); err != nil || len(report.Problems) > 0 {
+		report, err := backup.Verify(got)
+		if !a.w.committed.Abandoned {
+			report.Problems = append(report.Problems, report.OneSided...)
+		}
+		if err != nil || len(report.Problems) > 0 {
 			return fmt.Errorf("the cut at %v is inconsistent: %v, %w", at, report.Problems, err)
 		}
 		if err := a.inspect(got); err != nil {

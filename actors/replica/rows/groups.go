@@ -37,12 +37,20 @@ func Standalone(group, part *messages.AppliedRow) *messages.AppliedRow {
 		Time: group.GetTime(), Leaps: group.GetLeaps(), Measured: group.GetMeasured(), RecoveredIndex: group.GetRecoveredIndex(),
 		Voters: group.GetVoters(), VotersOutgoing: group.GetVotersOutgoing(), AutoLeave: group.GetAutoLeave(),
 		Learners: group.GetLearners(), LearnersNext: group.GetLearnersNext(), Peers: group.GetPeers(), TableEpoch: group.GetTableEpoch(),
-		LastAtomic: group.GetLastAtomic(),
+		LastAtomic: group.GetLastAtomic(), Eras: erasUpTo(group.GetEras(), group.GetIndex()),
 
 		Turns: part.GetTurns(), LastWork: part.GetLastWork(), LastSends: part.GetLastSends(), Restore: part.GetRestore(),
 		Events: part.GetEvents(), EventsCutIndex: part.GetEventsCutIndex(), EventsCutNumber: part.GetEventsCutNumber(),
 		Erasures: part.GetErasures(), Feeds: part.GetFeeds(),
 	})
+}
+
+// erasUpTo leaves out the eras that begin after an entry. A log that is split off there does not have them.
+func erasUpTo(eras []*messages.LogMark, index uint64) []*messages.LogMark {
+	for len(eras) > 0 && eras[len(eras)-1].GetIndex() > index {
+		eras = eras[:len(eras)-1]
+	}
+	return eras
 }
 
 // SplitOf returns the entry at which a partition left a group; nil if it did not.

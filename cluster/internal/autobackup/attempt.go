@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/ringmaster/ringmaster/cluster/backup"
 	"github.com/ringmaster/ringmaster/cluster/operator"
 	"github.com/ringmaster/ringmaster/internal/backups"
 	"github.com/ringmaster/ringmaster/internal/sched"
@@ -79,6 +80,12 @@ func (a *attempt) write(ctx context.Context, source *writer) (*messages.BackupMa
 				a.advance(phaseVerifying, bytes)
 			} else {
 				a.advance(phaseWriting, bytes)
+			}
+		},
+		Verified: func(r *backup.Report) {
+			if len(r.OneSided) > 0 {
+				a.cfg.Logger.Warn("the cluster lost one side of some sends when its history went back; "+
+					"'ringmaster backup verify' lists them", "backup", a.Name, "first", r.OneSided[0])
 			}
 		},
 		BeforeCommit: func(ctx context.Context) error {

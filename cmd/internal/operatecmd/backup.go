@@ -343,7 +343,14 @@ func (v *verifyView) text(p *term.Page) {
 		p.Linef("%s %s", p.Paint(term.Red, "problem:"), problem)
 	}
 	skippedText(p, v.Skipped)
-	if len(v.Problems)+len(v.Lost)+len(v.Skipped) == 0 {
+	for _, send := range v.OneSided {
+		p.Linef("%s %s", p.Paint(term.Yellow, "warning:"), send)
+	}
+	switch {
+	case len(v.Problems)+len(v.Lost)+len(v.Skipped) > 0:
+	case len(v.OneSided) > 0:
+		p.Linef("complete; the cluster itself lost one side of these sends when its history went back")
+	default:
 		p.Linef("complete and consistent")
 	}
 }
