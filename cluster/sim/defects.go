@@ -108,6 +108,7 @@ var defects = []Defect{
 	{"delivery-overtakes", "an actor's events reach an endpoint in order", NeedsSubscriptions},
 	{"delivery-unsent-dropped", "an event is kept until its endpoint has it", NeedsSubscriptions},
 	{"dirty-read", "a query is answered after the state that it read is committed", NeedsCommands},
+	{"divergence-unnoticed", "a replica with abandoned entries is replaced", NeedsDisasters},
 	{"dup-ungated", "a retry is answered when the first attempt is committed", NeedsCommands},
 	{"early-exec", "a new master runs no turn before it has applied all committed entries", NeedsCommands},
 	{"events-by-flush", "all replicas of a partition keep the same events", NeedsEvents},

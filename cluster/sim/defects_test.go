@@ -34,6 +34,8 @@ func proving(d Defect, seed uint64) (Config, func(w *World)) {
 		return stageArchiveOutage(seed)
 	case d.Needs == NeedsDisasters && strings.HasPrefix(d.Name, "archive-"):
 		return allDisksGoBack.stage(seed)
+	case d.Name == "divergence-unnoticed":
+		return skewedDisksGoBack.stage(seed)
 	case d.Needs == NeedsDisasters:
 		return someGroupsRecovered.stage(seed)
 	case d.Needs == NeedsSplits:

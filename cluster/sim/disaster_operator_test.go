@@ -39,6 +39,9 @@ func recoverCluster(w *World) (*operator.RecoverPlan, error) {
 			return nil, err
 		}
 		obstacles = plan.Obstacles
+		if len(plan.Partitions) == 0 && len(plan.Lost) == 0 {
+			return plan, nil
+		}
 		if len(plan.Partitions) > 0 && len(obstacles) == 0 {
 			return o.Recover(context.Background(), plan.Confirm)
 		}

@@ -42,6 +42,7 @@ var (
 	// With four nodes, some groups keep their majority, and remember what the others lose.
 	someGroupsRecovered = disasterType{"recover-some", 4, (*disaster).loseMajority}
 	allDisksGoBack      = disasterType{"all-disks", 3, (*disaster).restoreAllDisks}
+	skewedDisksGoBack   = disasterType{"skewed-disks", 3, (*disaster).restoreSkewedDisks}
 
 	disasterTypes = []disasterType{
 		someGroupsRecovered,
@@ -49,6 +50,8 @@ var (
 		allDisksGoBack,
 		{"majority-unnoticed", 3, (*disaster).restoreMajorityAlone},
 		{"majority-noticed", 3, (*disaster).restoreMajorityBesideWitness},
+		skewedDisksGoBack,
+		{"skewed-disks-of-five", 5, (*disaster).restoreSkewedDisks},
 	}
 )
 
@@ -64,6 +67,9 @@ type disaster struct {
 	// Clients place orders while open is set. calling counts their open calls.
 	open    bool
 	calling int
+	// skewed is set if the disks went back to different moments. Groups then lose entries without a recovery, and all nodes
+	// of one may set their data aside, which sets partitionLost.
+	skewed, partitionLost bool
 	// split is what the recovery has listed.
 	split turnview.SplitReport
 	// tasks maps the IDs of tasks to their orders.
@@ -105,6 +111,9 @@ func (d *disaster) run(strike func(*disaster)) {
 	}
 	d.pause()
 	strike(d)
+	if d.partitionLost {
+		return
+	}
 	w.settler.awaitPlacement()
 	old := len(d.book.placed)
 	if len(w.journal.Violations) > 0 {
@@ -194,16 +203,31 @@ func (d *disaster) loseMajority() {
 }
 
 func (d *disaster) restoreAllDisks() {
-	d.w.nodes.Archive = d.restoreDisks(d.machines)
+	d.w.nodes.Archive = d.restoreDisks(d.machines, 0)
 	d.abandonHistory()
 	for _, i := range d.machines {
 		d.w.Start(i)
 	}
 }
 
+// restoreSkewedDisks returns to snapshots of running machines, which a cloud takes at slightly different moments.
+// Nodes may or may not notice that, so a recovery may be necessary.
+func (d *disaster) restoreSkewedDisks() {
+	d.w.nodes.Archive = d.restoreDisks(d.machines, 300*time.Millisecond)
+	d.abandonHistory()
+	for _, i := range d.machines {
+		d.w.fleet.Hosts[i].Skewed = true
+		d.w.Start(i)
+		d.w.Sleep(virtual.Between(d.random, 0, time.Second))
+	}
+	d.w.Sleep(10 * time.Second)
+	d.skewed = true
+	d.recoverGroups()
+}
+
 // restoreMajorityAlone loses the only node that knows better.
 func (d *disaster) restoreMajorityAlone() {
-	d.w.nodes.Archive = d.restoreDisks(d.machines[1:])
+	d.w.nodes.Archive = d.restoreDisks(d.machines[1:], 0)
 	d.w.Destroy(d.machines[0])
 	d.abandonHistory()
 	d.w.Start(d.machines[1])
@@ -213,20 +237,23 @@ func (d *disaster) restoreMajorityAlone() {
 
 // restoreMajorityBesideWitness makes two nodes set their data aside, so the cluster needs a recovery from the third.
 func (d *disaster) restoreMajorityBesideWitness() {
-	d.restoreDisks(d.machines[1:])
+	d.restoreDisks(d.machines[1:], 0)
 	d.abandonHistory()
 	d.w.Start(d.machines[1])
 	d.w.Start(d.machines[2])
 	d.recoverGroups()
 }
 
-// restoreDisks takes snapshots of some disks at one moment, and returns to them a while later. It returns the
-// archive's progress in the snapshots, which real nodes keep in the system partition.
-func (d *disaster) restoreDisks(machines []int) *messages.ArchiveProgress {
+// restoreDisks takes snapshots of some disks, each up to skew after the last, and returns to them a while later. It
+// returns the archive's progress in the snapshots, which real nodes keep in the system partition.
+func (d *disaster) restoreDisks(machines []int, skew time.Duration) *messages.ArchiveProgress {
 	progress := proto.CloneOf(d.w.nodes.Archive)
 	snapshots := map[int]*DiskCopy{}
 	for _, i := range machines {
 		snapshots[i] = d.w.CopyDisk(i)
+		if skew > 0 {
+			d.w.Sleep(virtual.Between(d.random, 0, skew))
+		}
 	}
 	d.pause()
 	d.require(oldHistoryKept, d.chains.noteRecoveryPoint())
@@ -265,7 +292,8 @@ func (d *disaster) recoverGroups() {
 		return
 	}
 	for _, p := range plan.Partitions {
-		if p.Best() == nil {
+		d.partitionLost = d.partitionLost || p.Best() == nil
+		if p.Best() == nil && !d.skewed {
 			d.w.journal.Violate(recoveryKeepsData, "the plan has no replica of partition %d", p.Partition)
 		}
 	}
@@ -278,6 +306,9 @@ func (d *disaster) recoverGroups() {
 func (d *disaster) checkLosses(old []order) {
 	if slices.ContainsFunc(old, func(o order) bool { return o.err == nil && d.book.marksOf(o)[0] == 0 }) {
 		d.w.journal.Probe(probeOrderLost)
+	}
+	if d.skewed {
+		return
 	}
 	lost, uncertain := map[string]int{}, map[string]int{}
 	for _, t := range d.split.Transactions {

@@ -9,4 +9,6 @@
 //
 //   - Numbers that other groups remember start afresh in each era; see [Skip].
 //   - Whoever remembers a place in a log also keeps the log's time. [Left] compares such a mark with the log's eras.
+//
+// A replica remembers its log itself. If its master has replaced a committed entry, package consensus gives the replica up.
 package history

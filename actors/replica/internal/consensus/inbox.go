@@ -112,6 +112,9 @@ func (mb *Member) step(m *pb.Message) {
 	if m.GetType() == pb.MsgHeartbeat && mb.lostEntries(m) {
 		return
 	}
+	if m.GetType() == pb.MsgApp || m.GetType() == pb.MsgSnap {
+		mb.raft.checkHistory(m)
+	}
 	if m.GetType() == pb.MsgReadIndex {
 		mb.raft.onceSettled(func() { mb.raft.step(m) })
 		return

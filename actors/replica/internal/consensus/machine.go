@@ -21,6 +21,8 @@ type machine struct {
 	log    *Log
 	// advance is Member.Advance. log.Last is exact only right after it.
 	advance func()
+	// startCommit is the commit index that the replica was loaded with.
+	startCommit uint64
 
 	lead uint64
 	role raft.StateType

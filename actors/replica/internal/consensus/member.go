@@ -154,7 +154,7 @@ func (mb *Member) Load(reader Reader, newMaster func(*shared.Mode) Master) error
 	if err := log.StartAt(commit); err != nil {
 		return fmt.Errorf("group %d: %w", mb.env.Group, err)
 	}
-	mb.env.Term = meta.Hard.GetTerm()
+	mb.env.Term, mb.raft.startCommit = meta.Hard.GetTerm(), commit
 	mb.state.Reset(meta.Applied)
 	if uncommitted := slices.DeleteFunc(entries, func(e *pb.Entry) bool { return e.GetIndex() <= commit }); len(uncommitted) > 0 {
 		mb.roster.conf.noteChanges(uncommitted)

@@ -226,6 +226,9 @@ func (s *Launcher) observer(h *machine.Host, l *machine.Life, release committed.
 			case e.Kind == supervisor.GaveUp && h.HasDamagedLog(e.Who):
 				s.fleet.Ring.Moving = true
 				s.fleet.Journal.Probe("a replica failed for good")
+			case e.Kind == supervisor.GaveUp && h.Skewed:
+				s.fleet.Ring.Moving = true
+				s.fleet.Journal.Probe("a replica failed for good")
 			default:
 				s.fleet.Journal.Violate("no actor fails", "node %d: %s %s: %s", h.Index, e.Who, e.Kind, e.Why)
 			}

@@ -51,6 +51,8 @@ type Host struct {
 	ID, Store string
 	// Name and Address may change with each restart.
 	Name, Address string
+	// Skewed is set if all disks have returned to snapshots of different moments, so a replica may have abandoned entries.
+	Skewed bool
 	// Expect is how many nodes the node waits for to form a cluster; 0: it joins one.
 	Expect int
 	Disk   *Disk
