@@ -189,6 +189,13 @@ func (l *List) Ended(r *Record, wasDiscarded bool) {
 	}
 }
 
+// Forget unlists work that returns to its row without having ended. r may be nil.
+func (l *List) Forget(r *Record) {
+	if r != nil {
+		delete(l.byID[r.offset], r.Work.GetId())
+	}
+}
+
 // HurryTimers ends the pauses of an actor's failing timers, so that removed timers leave the list.
 func (l *List) HurryTimers(offset uint32, id actors.ActorID) {
 	var ids []string

@@ -29,9 +29,17 @@ const (
 
 // Pump delivers the sends that are ready, as far as the node's throttle allows.
 func (o *Outbox) Pump() {
-	if o.env.Cfg.Submit == nil || len(o.ready)+len(o.throttled) == 0 {
+	if o.env.Cfg.Submit == nil || len(o.ready)+len(o.throttled)+len(o.starved) == 0 {
 		return
 	}
+	o.pumpReady()
+	if o.lend() {
+		o.pumpReady()
+	}
+	o.prepaid = 0
+}
+
+func (o *Outbox) pumpReady() {
 	for _, p := range sortedStreams(o.ready) {
 		if st := o.streams[p]; st != nil && !st.throttled {
 			st.throttled = len(o.throttled) > 0 && o.prepaid == 0 || !o.pump(st)
@@ -53,7 +61,6 @@ func (o *Outbox) Pump() {
 			o.throttled = append(o.throttled, st)
 		}
 	}
-	o.prepaid = 0
 }
 
 // pump delivers the ready sends of a stream. It returns false if the quota ran out first.
@@ -62,6 +69,10 @@ func (o *Outbox) pump(st *stream) bool {
 		panic(fmt.Errorf("group %d: read undelivered sends: %w", o.env.Group, err))
 	}
 	if st.paused > o.env.Tick {
+		return true
+	}
+	if len(st.sends) == 0 {
+		o.awaitLoan(st)
 		return true
 	}
 	inWindow := st.sends
@@ -112,18 +123,18 @@ func (o *Outbox) mayDeliver(st *stream, s *outgoingSend) bool {
 	if (s.waits || s.failure != nil) && s.after != nil && !s.after.delivered {
 		return false // the receiver would refuse it
 	}
-	to, limits := s.pair().to, &o.env.Cfg.Limits
+	to, limits := st.destinationOf(s), &o.env.Cfg.Limits
 	if s.onDisk && st.inFlight > 0 && o.reread > o.env.PerGroup(limits.UnwrittenBytes) {
 		return false // a receiver that does not answer would bring its whole backlog into memory
 	}
-	return st.pausedReceivers[to] <= o.env.Tick && st.inFlightTo[to] < limits.SendsToOne && st.inFlight < limits.SendWindow
+	return o.pausedReceivers[to] <= o.env.Tick && o.inFlightTo[to] < limits.SendsToOne && st.inFlight < limits.SendWindow
 }
 
 // Tick checks all streams again: a pause may have ended.
 func (o *Outbox) Tick() {
+	maps.DeleteFunc(o.pausedReceivers, func(_ destination, until uint64) bool { return until <= o.env.Tick })
 	for p, st := range o.streams {
-		maps.DeleteFunc(st.pausedReceivers, func(_ actors.ActorID, until uint64) bool { return until <= o.env.Tick })
-		if !st.empty() && !st.throttled {
+		if !st.empty() && !st.throttled && (len(st.sends) > 0 || !st.starved && st.paused <= o.env.Tick) {
 			o.ready[p] = true
 		}
 	}
@@ -137,6 +148,7 @@ func (o *Outbox) deliver(st *stream, s *outgoingSend, slot shared.Slot) {
 	send, err := o.whole(st, s)
 	if err != nil && !s.failure.Discarding() {
 		o.attemptFailed(st, s, actors.ToReply(rows.ReadError(err)))
+		o.settleLoan(st, s.retryAt)
 		return
 	}
 	s.inFlight = true
@@ -145,7 +157,7 @@ func (o *Outbox) deliver(st *stream, s *outgoingSend, slot shared.Slot) {
 		o.reread += s.bytes
 	}
 	st.inFlight++
-	st.inFlightTo[s.pair().to]++
+	o.inFlightTo[st.destinationOf(s)]++
 	o.env.At("replica.deliver")
 	d := &messages.Delivery{
 		Source: source, Sequence: send.GetSequence(), LowWater: st.done + 1,
@@ -199,17 +211,18 @@ func (a *Attempt) Deliver() {
 	o.quota.Release(a.slot)
 	o.reread -= a.reread
 	o.attemptEnded(a.stream, a.send, a.reply)
+	o.settleLoan(a.stream, o.nextAttemptAt(a.stream, a.send))
 }
 
 // attemptEnded handles the answer to one attempt.
 func (o *Outbox) attemptEnded(st *stream, s *outgoingSend, reply *messages.Reply) {
-	to := s.pair().to
+	to := st.destinationOf(s)
 	s.inFlight = false
 	st.inFlight--
 	o.ready[st.id] = true
-	st.inFlightTo[to]--
-	if st.inFlightTo[to] <= 0 {
-		delete(st.inFlightTo, to)
+	o.inFlightTo[to]--
+	if o.inFlightTo[to] <= 0 {
+		delete(o.inFlightTo, to)
 	}
 	if o.numberReused(st, s, reply) {
 		reply = numberReusedReply()
@@ -222,7 +235,7 @@ func (o *Outbox) attemptEnded(st *stream, s *outgoingSend, reply *messages.Reply
 	case messages.Code_CODE_OK, messages.Code_CODE_REJECTED, messages.Code_CODE_SESSION_EXPIRED:
 		// An expired number is that of a send which an earlier master has delivered.
 		if o.env.Observed() {
-			o.env.Observe(shared.EventDeliver, s.send.GetSequence(), to.String(), reply.GetCode().String())
+			o.env.Observe(shared.EventDeliver, s.send.GetSequence(), to.actor.String(), reply.GetCode().String())
 		}
 		s.rejected = len(reply.GetRejection().GetMessage())
 		st.rejected += s.rejected
@@ -239,7 +252,7 @@ func (o *Outbox) attemptEnded(st *stream, s *outgoingSend, reply *messages.Reply
 			break
 		}
 		o.env.Reached("the receiver of a send was busy")
-		st.pausedReceivers[to] = o.env.Tick + failing.PauseOf(o.env, reply, busyTicks)
+		o.pausedReceivers[to] = o.env.Tick + failing.PauseOf(o.env, reply, busyTicks)
 	default:
 		s.retryAt = o.env.Tick + lostTicks
 	}

@@ -48,10 +48,11 @@ func (o *Outbox) failureOf(st *stream, s *outgoingSend) *failing.Record {
 		Type: messages.WorkType_WORK_TYPE_SEND, Kind: s.send.GetKind(), Key: s.send.GetKey(),
 		Name: s.pair().from.String(), Method: s.send.GetMethod(), Payload: listed.GetPayload(),
 	}, s.send.GetSequence())
+	s.failure.Failures = s.earlierFailures
 	s.failure.RetryNow = func() { s.retryAt = 0 }
 	s.failure.Behind = func() []*failing.Record {
 		var later []*failing.Record
-		for next := st.last[s.pair()]; next != nil && next != s; next = next.after {
+		for next := o.last[s.pair()]; next != nil && next != s; next = next.after {
 			later = append(later, o.failureOf(st, next))
 		}
 		slices.Reverse(later)
@@ -72,10 +73,13 @@ func (s *outgoingSend) givesUp(l *shared.Limits) bool {
 	return s.failure.Failures >= l.SendFailures && !s.failure.Work.GetNeedsProgram()
 }
 
+// unknownMax limits the commands that logUnknown remembers and logs. Senders can make up any names.
+const unknownMax = 256
+
 // logUnknown logs once per command that its sends wait for an upgrade.
 func (o *Outbox) logUnknown(s *outgoingSend, reply *messages.Reply) {
 	command := s.send.GetKind() + "." + s.send.GetMethod()
-	if o.unknown[command] {
+	if o.unknown[command] || len(o.unknown) >= unknownMax {
 		return
 	}
 	if o.unknown == nil {

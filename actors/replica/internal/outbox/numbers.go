@@ -5,22 +5,40 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
+// numbers tracks the sequence numbers of a stream.
+type numbers struct {
+	// newest is that of the newest send, committed or not. firstOwn is the first that this outbox gave, or 0.
+	newest, firstOwn uint64
+}
+
+// numbersOf returns the numbers of a stream, which may be new.
+func (o *Outbox) numbersOf(id streamID) *numbers {
+	n := o.numbers[id]
+	if n == nil {
+		n = &numbers{}
+		o.numbers[id] = n
+		o.usage.Add(&o.env.Sends, numbersBytes)
+	}
+	return n
+}
+
 // Number assigns the sends of a turn to streams.
 func (o *Outbox) Number(from uint32, sends []*messages.Send) {
 	for _, s := range sends {
 		s.Partition = o.env.Cfg.PartitionOf(s.GetKind(), s.GetKey())
 		id := streamID{from, s.GetPartition()}
-		if o.firstOwn[id] == 0 {
-			o.startEra(id)
+		n := o.numbersOf(id)
+		if n.firstOwn == 0 {
+			o.startEra(id, n)
 		}
-		o.next[id]++
-		s.Sequence = o.next[id]
+		n.newest++
+		s.Sequence = n.newest
 	}
 }
 
 // startEra precedes the first number that this outbox gives a stream. The receiver may remember numbers from entries that
 // this log has lost, and would drop new sends with those numbers.
-func (o *Outbox) startEra(id streamID) {
+func (o *Outbox) startEra(id streamID, n *numbers) {
 	if o.env.Planted("numbers-reused") {
 		return
 	}
@@ -29,9 +47,9 @@ func (o *Outbox) startEra(id streamID) {
 	}
 	// Programs below level 5 can't handle a gap between two stored sends.
 	if o.env.WritesLevel5() || o.state.Base.GetRecoveredIndex() > 0 && o.streams[id] == nil {
-		o.next[id] = history.Skip(o.next[id], o.era)
+		n.newest = history.Skip(n.newest, o.era)
 	}
-	o.firstOwn[id] = o.next[id] + 1
+	n.firstOwn = n.newest + 1
 }
 
 // numberReused reports whether the receiver has dropped a send because another history had used its number. A number
@@ -40,7 +58,7 @@ func (o *Outbox) numberReused(st *stream, s *outgoingSend, reply *messages.Reply
 	if reply.GetCode() != messages.Code_CODE_SESSION_EXPIRED || s.discard {
 		return false
 	}
-	first := o.firstOwn[st.id]
+	first := o.numbersOf(st.id).firstOwn
 	return first != 0 && s.send.GetSequence() >= first
 }
 

@@ -58,22 +58,27 @@ import (
 //
 // For each stream st, whose own invariants are at its type:
 //
-//	st.done + len(st.sends) <= next[st.id]   the difference is the uncommitted sends, the tail and the gaps
+//	st.done + len(st.sends) <= numbers[st.id].newest   the difference is the uncommitted sends, the tail and the gaps
 //	count == sum of st.undelivered >= sum of waiting
 //	st.done > st.reported implies delivered[st.id]
 //	st.throttled == (st is in throttled)
+//	st.starved == (st is in starved)
 type Outbox struct {
 	env     *shared.Env
 	state   *apply.State
 	failing *failing.List
 	closed  bool
-	// next maps each stream to the number of its newest send, committed or not. streams holds only the streams
-	// with sends whose delivery is not logged yet.
-	next    map[streamID]uint64
+	// numbers has all streams that ever had a send. streams holds only those with sends whose delivery is not logged yet.
+	numbers map[streamID]*numbers
 	streams map[streamID]*stream
-	// firstOwn maps each stream to the first number that this outbox gave it. era is the time of the first of all.
-	firstOwn map[streamID]uint64
-	era      int64
+	// era is the time at which this outbox gave its first number.
+	era int64
+	// last maps each pair of actors to its newest undelivered send in memory.
+	last map[pair]*outgoingSend
+	// inFlightTo counts the sends in flight to each receiver.
+	inFlightTo map[destination]int
+	// pausedReceivers maps a busy receiver to the tick until which it gets nothing.
+	pausedReceivers map[destination]uint64
 	// waiting counts the undelivered sends of each actor; see tail.uncounted for the exception.
 	waiting map[actors.ActorID]int
 	// delivered marks the streams whose newest delivery is not in an entry yet.
@@ -86,6 +91,10 @@ type Outbox struct {
 	// throttled are the streams that wait for the quota, in order.
 	throttled []*stream
 	quota     *shared.Quota
+	// loaded counts the streams with sends in memory, and loans those that have borrowed it. starved are the
+	// streams that wait for a loan, in order.
+	loaded, loans int
+	starved       []*stream
 	// prepaid counts the sends of clients' calls that Pump has not seen yet. They need no slot: they are part of
 	// their calls, and would pile up if they had to yield to further calls.
 	prepaid int
@@ -93,7 +102,7 @@ type Outbox struct {
 	count int
 	// unstored lists the large sends whose rows are not written. reread is the
 	// size of the payloads in flight that were read from rows.
-	unstored []unstored
+	unstored []*outgoingSend
 	reread   int
 	// usage is the memory of the streams.
 	usage shared.Usage
@@ -102,8 +111,9 @@ type Outbox struct {
 // New returns an empty outbox.
 func New(env *shared.Env, state *apply.State, failures *failing.List) *Outbox {
 	return &Outbox{
-		env: env, state: state, failing: failures, firstOwn: map[streamID]uint64{},
-		next: map[streamID]uint64{}, streams: map[streamID]*stream{}, waiting: map[actors.ActorID]int{},
+		env: env, state: state, failing: failures,
+		last: map[pair]*outgoingSend{}, inFlightTo: map[destination]int{}, pausedReceivers: map[destination]uint64{},
+		numbers: map[streamID]*numbers{}, streams: map[streamID]*stream{}, waiting: map[actors.ActorID]int{},
 		delivered: map[streamID]bool{}, ready: map[streamID]bool{}, quota: env.NewQuota(),
 	}
 }
@@ -117,7 +127,7 @@ func (o *Outbox) Close() {
 // Load reads the undelivered sends from the store.
 func (o *Outbox) Load(pt *apply.Partition) error {
 	for _, d := range pt.Base.GetLastSends() {
-		o.next[streamID{pt.Offset, d.GetPartition()}] = d.GetSequence()
+		o.numbersOf(streamID{pt.Offset, d.GetPartition()}).newest = d.GetSequence()
 	}
 	from, to := rows.SendSpan(pt.Space)
 	return o.env.Cfg.Store.Scan(from, to, func(key, value []byte) error {
@@ -137,8 +147,8 @@ func (o *Outbox) Recall(e *messages.Entry, index uint64) error {
 			continue
 		}
 		for _, s := range t.GetSends() {
-			id := streamID{t.GetOffset(), s.GetPartition()}
-			o.next[id] = max(o.next[id], s.GetSequence())
+			n := o.numbersOf(streamID{t.GetOffset(), s.GetPartition()})
+			n.newest = max(n.newest, s.GetSequence())
 		}
 		o.addTurn(t, index)
 	}
@@ -165,7 +175,11 @@ func (o *Outbox) skipDelivered(st *stream, sequence uint64) error {
 		}
 		o.trim(st)
 		if st.tail == nil || len(st.sends) > 0 {
+			o.settleLoan(st, 0)
 			return nil
+		}
+		if !o.hasRoom(st) {
+			o.borrow(st)
 		}
 		if err := o.refill(st); err != nil {
 			return err
@@ -204,10 +218,7 @@ func (o *Outbox) add(from uint32, s *messages.Send, index uint64) {
 	id := streamID{from, s.GetPartition()}
 	st := o.streams[id]
 	if st == nil {
-		st = &stream{
-			id: id, done: s.GetSequence() - 1, reported: s.GetSequence() - 1,
-			last: map[pair]*outgoingSend{}, inFlightTo: map[actors.ActorID]int{}, pausedReceivers: map[actors.ActorID]uint64{},
-		}
+		st = &stream{id: id, done: s.GetSequence() - 1, reported: s.GetSequence() - 1}
 		o.streams[id] = st
 		o.charge(st, streamBytes)
 	}
@@ -223,10 +234,13 @@ func (o *Outbox) add(from uint32, s *messages.Send, index uint64) {
 
 // keep appends a send to those of its stream that are in memory.
 func (o *Outbox) keep(st *stream, s *messages.Send, index uint64) *outgoingSend {
-	out := &outgoingSend{send: s, bytes: payloadBytes(s), compensated: s.GetIfRejected() != nil, queued: o.env.Tick}
+	out := &outgoingSend{send: s, index: index, bytes: payloadBytes(s), compensated: s.GetIfRejected() != nil, queued: o.env.Tick}
 	p := out.pair()
-	out.after = st.last[p]
-	st.last[p] = out
+	out.after = o.last[p]
+	o.last[p] = out
+	if len(st.sends) == 0 {
+		o.loaded++
+	}
 	st.sends = append(st.sends, out)
 	o.waiting[p.from]++
 	out.weight = weightOf(s)
@@ -236,7 +250,7 @@ func (o *Outbox) keep(st *stream, s *messages.Send, index uint64) *outgoingSend 
 	case index == inStore:
 		out.dropPayloads()
 	default:
-		o.unstored = append(o.unstored, unstored{out, index})
+		o.unstored = append(o.unstored, out)
 	}
 	return out
 }
@@ -281,9 +295,14 @@ func (o *Outbox) markDelivered(st *stream, s *outgoingSend) {
 	s.delivered, s.after = true, nil
 	st.undelivered--
 	o.count--
+	o.unlist(s)
+}
+
+// unlist removes a send from the maps of its actors.
+func (o *Outbox) unlist(s *outgoingSend) {
 	p := s.pair()
-	if st.last[p] == s {
-		delete(st.last, p)
+	if o.last[p] == s {
+		delete(o.last, p)
 	}
 	o.waiting[p.from]--
 	if o.waiting[p.from] <= 0 {

@@ -15,12 +15,6 @@ import (
 // than the rest of the send.
 const payloadKept = 256
 
-// unstored is a large send whose row the store may not have yet, with the entry that brings the row.
-type unstored struct {
-	send  *outgoingSend
-	index uint64
-}
-
 // payloadBytes is the size of a send's payload and of its compensation's payload.
 func payloadBytes(s *messages.Send) int {
 	return len(s.GetPayload()) + len(s.GetIfRejected().GetPayload())
@@ -28,11 +22,11 @@ func payloadBytes(s *messages.Send) int {
 
 // Written drops the payloads of large sends, and the sends in tails, up to an entry, because the store has their rows now.
 func (o *Outbox) Written(index uint64) {
-	o.unstored = slices.DeleteFunc(o.unstored, func(u unstored) bool {
-		if u.index <= index {
-			u.send.dropPayloads()
+	o.unstored = slices.DeleteFunc(o.unstored, func(s *outgoingSend) bool {
+		if s.index <= index {
+			s.dropPayloads()
 		}
-		return u.index <= index
+		return s.index <= index
 	})
 	for _, st := range o.streams {
 		if st.tail != nil {

@@ -31,8 +31,8 @@ func sortedStreams[V any](m map[streamID]V) []streamID {
 //	sends[i].send.Sequence >= done + 1 + i   greater after a gap between two masters
 //	!sends[0].delivered
 //	undelivered == number of s in sends with !s.delivered, plus tail.count
-//	inFlight == sum of inFlightTo <= Limits.SendWindow
-//	inFlightTo[actor] <= Limits.SendsToOne
+//	inFlight <= Limits.SendWindow, and at most Limits.SendsToOne go to one actor
+//	len(sends) <= 1   if borrows
 //	i < window()   when an attempt of sends[i] starts
 type stream struct {
 	id    streamID
@@ -49,18 +49,22 @@ type stream struct {
 	// inFlight counts the attempts without an answer. rejected is the size of the rejections that the receiver
 	// keeps until done passes them.
 	inFlight, rejected int
-	// last maps each pair of actors to its newest undelivered send.
-	last map[pair]*outgoingSend
-	// inFlightTo counts the sends in flight to each receiver.
-	inFlightTo map[actors.ActorID]int
-	// pausedReceivers maps a busy receiver to the tick until which it gets nothing.
-	pausedReceivers map[actors.ActorID]uint64
-	// paused is the tick until which nothing is sent: the route to the partition is overloaded.
+	// paused is the tick until which nothing is sent: the route to the partition is overloaded, or a borrowed attempt has failed.
 	paused uint64
 	// lastTried is the number of the send that was tried last. The next pump starts after it, so that no send starves.
 	lastTried uint64
-	// throttled is set while the stream is in Outbox.throttled.
-	throttled bool
+	// throttled and starved are set while the stream is in those lists of its outbox. borrows is set while it has a loan.
+	throttled, starved, borrows bool
+}
+
+// destination is an actor that gets sends from the partition at an offset.
+type destination struct {
+	from  uint32
+	actor actors.ActorID
+}
+
+func (st *stream) destinationOf(s *outgoingSend) destination {
+	return destination{st.id.from, s.pair().to}
 }
 
 // pair is the sender and the receiver of a send.
@@ -74,6 +78,8 @@ type outgoingSend struct {
 	bytes       int
 	onDisk      bool
 	compensated bool
+	// index is that of the send's entry, or inStore.
+	index uint64
 
 	after *outgoingSend // the previous send between the same actors
 	// queued is the tick at which this master queued the send.
@@ -88,6 +94,8 @@ type outgoingSend struct {
 	// send.
 	failure *failing.Record
 	discard bool
+	// earlierFailures counts the failures before the send last returned to its tail.
+	earlierFailures int
 	// unknown is set if the receiver's node lacks the kind or the method.
 	unknown bool
 	// rejected is the send's share of stream.rejected.
@@ -111,9 +119,18 @@ func (o *Outbox) trim(st *stream) {
 	for len(st.sends) > 0 && st.sends[0].delivered {
 		st.advance(st.sends[0].send.GetSequence())
 		st.rejected -= st.sends[0].rejected
-		o.charge(st, -st.sends[0].weight)
-		st.sends[0] = nil
-		st.sends = st.sends[1:]
+		o.dropFirst(st)
+	}
+}
+
+// dropFirst frees the memory of a stream's first send.
+func (o *Outbox) dropFirst(st *stream) {
+	o.charge(st, -st.sends[0].weight)
+	st.sends[0] = nil
+	st.sends = st.sends[1:]
+	if len(st.sends) == 0 {
+		st.sends = nil
+		o.loaded--
 	}
 }
 

@@ -27,6 +27,10 @@ type tail struct {
 	uncounted bool
 	// The sends up to the number marked have waited since the tick markedAt, or longer.
 	marked, markedAt uint64
+	// kind is that of the receiver of its first send, or of an earlier one.
+	kind string
+	// attempts and failures are those of its first send, if a loan has returned it.
+	attempts, failures uint32
 }
 
 // unwrittenSend is a send with the index of its entry.
@@ -42,18 +46,29 @@ func senderOf(s *messages.Send) actors.ActorID {
 // addToTail appends a send to the tail of its stream.
 func (o *Outbox) addToTail(st *stream, s *messages.Send, index uint64) {
 	if st.tail == nil {
-		st.tail = &tail{next: s.GetSequence(), senders: map[actors.ActorID]int{}}
+		st.tail = &tail{next: s.GetSequence(), marked: s.GetSequence(), markedAt: o.env.Tick, kind: s.GetKind()}
 	}
-	t, from := st.tail, senderOf(s)
+	t := st.tail
 	t.count++
 	t.newest = s.GetSequence()
 	if index != inStore {
 		t.unwritten = append(t.unwritten, unwrittenSend{s, index})
 	}
+	o.countSender(st, senderOf(s))
+}
+
+// countSender counts a send in a tail for its sender, if there is memory. A stream with sends in memory can always
+// count one sender.
+func (o *Outbox) countSender(st *stream, from actors.ActorID) {
+	t := st.tail
 	if t.senders[from] == 0 {
-		if len(t.senders) > 0 && !o.hasRoomForSender() {
+		if (len(t.senders) > 0 || len(st.sends) == 0) && !o.hasRoomForSender() {
 			t.uncounted = true
 			return
+		}
+		if t.senders == nil {
+			t.senders = map[actors.ActorID]int{}
+			o.charge(st, sendersBytes)
 		}
 		o.charge(st, senderBytes+len(from.Key))
 	}
@@ -119,13 +134,19 @@ func (o *Outbox) takeFromTail(st *stream, s *messages.Send, index uint64) {
 	if s.GetSequence() > t.marked {
 		t.marked, t.markedAt = t.newest, o.env.Tick
 	}
-	o.keep(st, s, index).queued = t.markedAt
+	out := o.keep(st, s, index)
+	out.queued, out.attempts, out.earlierFailures = t.markedAt, t.attempts, int(t.failures)
+	t.kind, t.attempts, t.failures = s.GetKind(), 0, 0
 	if t.senders[from] > 0 {
 		o.waiting[from]--
 		t.senders[from]--
 		if t.senders[from] == 0 {
 			delete(t.senders, from)
 			o.charge(st, -senderBytes-len(from.Key))
+		}
+		if len(t.senders) == 0 {
+			t.senders = nil
+			o.charge(st, -sendersBytes)
 		}
 	}
 	t.count--

@@ -1,0 +1,92 @@
+package outbox
+
+import (
+	"slices"
+
+	"github.com/ringmaster/ringmaster/internal/backoff"
+)
+
+// There are as many streams as pairs of partitions, so even one send each may not fit into memory. The streams
+// that have it may fail until an operator acts, and must not block the others. So the others take turns: a
+// stream borrows the memory for one attempt, and a send that is not delivered returns to its tail.
+
+// awaitLoan queues a stream that has no send in memory, if it has any in its tail.
+func (o *Outbox) awaitLoan(st *stream) {
+	if st.borrows { // the row of its first send is damaged
+		o.settleLoan(st, 0)
+	} else if st.tail != nil && !st.starved {
+		st.starved, o.starved = true, append(o.starved, st)
+	}
+}
+
+// lend gives the free loans to the streams that have waited longest, and reports whether any got one.
+func (o *Outbox) lend() (lent bool) {
+	for len(o.starved) > 0 && o.loans < o.spareStreams() {
+		st := o.starved[0]
+		o.starved[0], o.starved = nil, o.starved[1:]
+		st.starved = false
+		if len(st.sends) == 0 && st.tail != nil {
+			o.borrow(st)
+			o.ready[st.id], lent = true, true
+		}
+	}
+	return lent
+}
+
+// borrow lets a stream keep one send, until settleLoan.
+func (o *Outbox) borrow(st *stream) {
+	if !st.borrows {
+		st.borrows = true
+		o.loans++
+	}
+}
+
+// nextAttemptAt returns the tick from which a send that has returned to its tail is tried again.
+func (o *Outbox) nextAttemptAt(st *stream, s *outgoingSend) uint64 {
+	if !st.borrows {
+		return 0
+	}
+	return max(o.pausedReceivers[st.destinationOf(s)], o.env.Tick+backoff.Delay[uint64](1, sendPauseMax, s.attempts))
+}
+
+// settleLoan ends the loan of a stream that has no attempt in flight. Without memory, an undelivered send returns to
+// its tail until a tick. A send that gives up keeps the loan for that attempt.
+func (o *Outbox) settleLoan(st *stream, retryAt uint64) {
+	if !st.borrows {
+		return
+	}
+	if len(st.sends) > 0 && !o.hasRoomForStream() {
+		if st.sends[0].givesUp(&o.env.Cfg.Limits) {
+			return
+		}
+		o.returnToTail(st)
+		st.paused = max(st.paused, retryAt)
+	}
+	st.borrows = false
+	o.loans--
+}
+
+// returnToTail makes the only send that a stream has in memory the first of its tail.
+func (o *Outbox) returnToTail(st *stream) {
+	s := st.sends[0]
+	sequence := s.send.GetSequence()
+	o.unlist(s)
+	o.dropFirst(st)
+	o.failing.Forget(s.failure)
+	if st.tail == nil {
+		st.tail = &tail{newest: sequence}
+	}
+	t := st.tail
+	t.count++
+	t.next, t.kind = sequence, s.send.GetKind()
+	t.marked, t.markedAt = max(t.marked, sequence), s.queued
+	t.attempts, t.failures = s.attempts, uint32(s.earlierFailures)
+	if s.failure != nil {
+		t.failures = uint32(s.failure.Failures)
+	}
+	if s.index > o.state.Stored {
+		t.unwritten = slices.Insert(t.unwritten, 0, unwrittenSend{s.send, s.index})
+		o.unstored = slices.DeleteFunc(o.unstored, func(other *outgoingSend) bool { return other == s })
+	}
+	o.countSender(st, senderOf(s.send))
+}
