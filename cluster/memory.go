@@ -16,6 +16,7 @@ func (c *Config) sizeParts(plan *memory.Plan) {
 	c.ReplicaLimits.ActivationBytes = cmp.Or(c.ReplicaLimits.ActivationBytes, plan.Activations)
 	c.ReplicaLimits.UnwrittenBytes = cmp.Or(c.ReplicaLimits.UnwrittenBytes, plan.Unwritten)
 	c.ReplicaLimits.TaskBytes = cmp.Or(c.ReplicaLimits.TaskBytes, plan.Tasks)
+	c.ReplicaLimits.WaitingTaskBytes = cmp.Or(c.ReplicaLimits.WaitingTaskBytes, plan.Tasks)
 	c.ReplicaLimits.SessionBytes = cmp.Or(c.ReplicaLimits.SessionBytes, plan.Sessions)
 	c.ReplicaLimits.SendBytes = cmp.Or(c.ReplicaLimits.SendBytes, plan.Sends)
 	// The store copies a write of half a memtable or more once again, and keeps it until the next flush.

@@ -141,6 +141,7 @@ var probes = []Probe{
 	{"a transaction waited for another", false},
 	{"a turn waited until tasks were loaded", false},
 	{"a turn was answered while its batch ran", false},
+	{"a turn was refused because too many tasks waited", false},
 	{"a waiting task was canceled", false},
 	{"a waiting task was read from the store", false},
 	{"a watcher missed deleted events", false},

@@ -1,8 +1,10 @@
 package master
 
 import (
+	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/actors/replica/turns"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -89,6 +91,42 @@ func largeBytes(req *call.Request) int {
 		return n
 	}
 	return 0
+}
+
+// refuseEffects returns the reply to a turn whose tasks or transaction would wait in memory that is full, or nil.
+// Only the handler shows whether a turn has any. Its activation has seen the effects, and must be released.
+func (rn *runner) refuseEffects(a *activation, t *turn, done *turns.Turn) *messages.Reply {
+	e := &done.Effects
+	if len(e.Works)+len(e.Atomic) == 0 || !done.Ran || done.Err != nil || done.Panic != nil || actors.ReservedKind(a.ID.Kind) {
+		return nil
+	}
+	if len(e.Atomic) > 0 && !rn.transactions.hasRoom(t) {
+		return &messages.Reply{
+			Code: messages.Code_CODE_OVERLOADED, RetryAfterMs: shared.QueueRetryMs,
+			Message: "the node of the actor's master has no memory for more transactions (--memory); nothing was changed; retry later",
+		}
+	}
+	return rn.tasks.RefuseNew(a.ID.Kind, e.Works, t.req.Call.GetCause())
+}
+
+// preparedBytesMin keeps a small Limits.ActivationBytes from refusing a few transactions.
+const preparedBytesMin = 1 << 20
+
+// hasRoom reports whether a turn may lock its actor, which then can't be passivated.
+func (ts *transactions) hasRoom(t *turn) bool {
+	limit := max(ts.env.Within(ts.env.Cfg.Limits.ActivationBytes), preparedBytesMin)
+	if t.Atomic != nil {
+		limit += limit / 2 // the actors that fill the limit may wait for this one
+	}
+	return ts.env.Prepared.Load() < limit
+}
+
+// weigh counts a locked actor and its prepared turn toward the node's memory. The actor keeps that weight until it is idle.
+func (ts *transactions) weigh(p *preparedTurn, rowBytes int) {
+	ts.active.weigh(p.act)
+	p.weight = p.act.weight + rowBytes
+	ts.active.setWeight(p.act, p.weight)
+	ts.usage.Add(&ts.env.Prepared, p.weight)
 }
 
 // refuseForMemory refuses a large request while many nodes together have sent more than this node can hold.

@@ -247,10 +247,15 @@ func (rn *runner) finished(run *turnRun) {
 	}
 	yielded := !run.Turns[0].Ran // so it has more to prepare, for any time
 	var unrun, failed []*turn
+	refused := false // the later turns have seen discarded effects
 	for i := run.taken; i < len(run.requests); i++ {
 		t, done := run.requests[i], &run.Turns[i]
-		switch {
-		case !done.Ran:
+		switch refusal := rn.refuseEffects(a, t, done); {
+		case refusal != nil:
+			rn.active.release(a)
+			rn.answerFailure(t, refusal)
+			failed, refused = append(failed, t), true
+		case !done.Ran || refused:
 			unrun = append(unrun, t)
 		case done.Panic != nil:
 			rn.handlePanic(a, t, done.Panic)

@@ -35,11 +35,12 @@ func (rn *runner) checkSlowActors() {
 	}
 }
 
-// takeFinished takes the results that a running batch has so far. A failed send is left to
-// runner.finished, which holds back the sends behind it.
+// takeFinished takes the results that a running batch has so far. A failed send and a refused turn are left to
+// runner.finished, which holds back the turns behind them.
 func (rn *runner) takeFinished(run *turnRun) {
 	for end := run.Current(); run.taken < end && rn.mode.Allows(shared.ActivityRecord); run.taken++ {
-		if done := &run.Turns[run.taken]; done.Err != nil && done.Delivery != nil {
+		done := &run.Turns[run.taken]
+		if done.Err != nil && done.Delivery != nil || rn.refuseEffects(run.act, run.requests[run.taken], done) != nil {
 			return
 		}
 		rn.env.Reached("a turn was answered while its batch ran")

@@ -114,6 +114,7 @@ func (m *Master) reset() {
 func (m *Master) ignoreResults() {
 	m.runner.closed = true
 	m.sessions.close()
+	m.transactions.usage.Set(&m.env.Prepared, 0)
 	m.outbox.Close()
 	m.tasks.Close()
 }

@@ -47,6 +47,8 @@ type transactions struct {
 	ready []*preparedTurn
 	// delayed are the turns that start again at the next tick.
 	delayed []*preparedTurn
+	// usage is the master's part of shared.Totals.Prepared.
+	usage shared.Usage
 }
 
 // preparedTurn is a turn from its handler's return until the commit of its decision.
@@ -56,6 +58,8 @@ type preparedTurn struct {
 	row  *messages.PreparedTurn
 	// since is the tick from which this master has had the turn.
 	since uint64
+	// weight is its part of transactions.usage.
+	weight int
 	atomicSend
 	// numbers is in a lane if the turn starts its transaction.
 	numbers *reservation
@@ -101,8 +105,7 @@ func (ts *transactions) prepare(a *activation, t *turn, done *actors.Effects) {
 	b.prepared = append(b.prepared, p)
 	e := &messages.Turn{Kind: a.ID.Kind, Key: a.ID.Key, Prepared: p.row, After: t.Atomic.GetAfter()}
 	size := preparedBytes(p.row)
-	ts.active.weigh(a)
-	ts.active.setWeight(a, a.weight+size) // until the actor is idle
+	ts.weigh(p, size)
 	ts.recorder.appendUnanswered(t, e, size)
 	if ts.env.Planted("atomic-send-ungated") {
 		b.prepared = b.prepared[:len(b.prepared)-1]
@@ -149,6 +152,7 @@ func (ts *transactions) record(p *preparedTurn) bool {
 	ts.pipeline.makeWay(a.ID)
 	b := ts.pipeline.open
 	a.prepared, b.decided = nil, append(b.decided, p)
+	ts.usage.Add(&ts.env.Prepared, -p.weight)
 	if why != nil && !ts.env.Planted("aborted-state-kept") {
 		ts.active.release(a) // its memory has the discarded effects
 	}
@@ -241,7 +245,9 @@ func (ts *transactions) load() error {
 		if b == nil {
 			b = placeholder(e.GetKind(), e.GetBehaviorVersion())
 		}
-		ts.lock(ts.active.get(t.pt, actorOf(e), b), t, stored.PreparedTurn).loaded = true
+		p := ts.lock(ts.active.get(t.pt, actorOf(e), b), t, stored.PreparedTurn)
+		p.loaded = true
+		ts.weigh(p, preparedBytes(p.row))
 		if id := e.GetRequest(); id != nil {
 			s := ts.sessions.get(t.pt, id.GetClient())
 			if s.unreadable != nil {

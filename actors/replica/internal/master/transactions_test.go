@@ -2,6 +2,7 @@ package master
 
 import (
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
 
@@ -365,5 +366,30 @@ func TestReaderAndTransaction(t *testing.T) {
 			}
 			f.wantValues(t, map[string]int64{"a": 1, "b": 1})
 		})
+	}
+}
+
+func TestLockedActorsStayWithinTheirMemory(t *testing.T) {
+	const count = 600
+	f := newLimitedTransactionFixture(t, shared.Limits{ActivationBytes: preparedBytesMin})
+	var calls []*pending
+	for i := range uint64(count) {
+		calls = append(calls, f.call(moveOf(fmt.Sprint(i), "b", i+1)))
+	}
+	locked, last := int64(len(f.inNetwork)), fmt.Sprint(count-1)
+	if got := calls[count-1]; got.GetCode() != messages.Code_CODE_OVERLOADED || f.env.Active.Load() > preparedBytesMin+8<<10 {
+		t.Fatalf("with %d locked actors in %d bytes, the last transaction got %v", locked, f.env.Active.Load(), got.Reply)
+	}
+	f.failOver()
+	if f.env.Prepared.Load() < preparedBytesMin*9/10 {
+		t.Errorf("the next master counts %d bytes", f.env.Prepared.Load())
+	}
+	f.deliverAll()
+	f.wantValues(t, map[string]int64{"0": 1, last: 0, "b": locked})
+	f.call(moveOf(last, "b", count))
+	f.deliverAll()
+	f.wantValues(t, map[string]int64{last: 1, "b": locked + 1})
+	if bytes := f.env.Prepared.Load(); bytes != 0 {
+		t.Errorf("%d bytes still count", bytes)
 	}
 }

@@ -65,6 +65,9 @@ type Limits struct {
 	// TaskBytes limits the memory of a node's attempts of tasks, by estimate: 16 KiB each, twice the request, and the
 	// result until it is committed. Further tasks wait on disk. One task name gets three quarters. Default 128 MiB.
 	TaskBytes int
+	// WaitingTaskBytes limits the index of the tasks that wait at a node's masters, at 36 bytes each, or 72 with a limit
+	// by key. Turns that would start further tasks are refused. One task name gets three quarters. Default 128 MiB.
+	WaitingTaskBytes int
 	// SessionBytes limits the sessions and idempotency keys that a node's masters keep in memory, with their replies.
 	// The others are read from disk when a request needs them. Default 96 MiB, or about 100,000 with small replies.
 	SessionBytes int
@@ -220,6 +223,7 @@ func WithDefaults(l Limits) Limits {
 	set(&l.FlushBytes, 8<<20)
 	set(&l.UnwrittenBytes, 96<<20)
 	set(&l.TaskBytes, 128<<20)
+	set(&l.WaitingTaskBytes, 128<<20)
 	set(&l.SessionBytes, 96<<20)
 	set(&l.SendBytes, 128<<20)
 	set(&l.LogBytes, 1<<20)

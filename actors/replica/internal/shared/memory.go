@@ -50,6 +50,8 @@ type Totals struct {
 	Active, Released Total
 	// Sessions and Sends estimate the memory of the masters' sessions and undelivered sends.
 	Sessions, Sends Total
+	// WaitingTasks is the memory of the masters' queued tasks. Prepared is that of the actors that transactions lock.
+	WaitingTasks, Prepared Total
 	// LargeRequests is the size of the large requests that are pending at masters.
 	LargeRequests Total
 	// LongPolls and LiveBytes are the long polls and the memory of the live queries at masters.

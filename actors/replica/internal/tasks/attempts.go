@@ -131,6 +131,7 @@ func (tb *Table) interrupted(t *task) {
 // Tick continues to load tasks, polls the attempts, and gives up the attempts whose nodes are silent.
 func (tb *Table) Tick() {
 	tb.continueLoad()
+	tb.weighLines()
 	tb.wakeLingering()
 	if len(tb.polled) == 0 {
 		return

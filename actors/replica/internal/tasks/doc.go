@@ -29,7 +29,7 @@
 // A task that waits for a slot, for its retry or for the end of a pause is queued: it has an entry of 32 bytes
 // in the line of its name. Once the store has its row, nothing else of the task stays in memory, and the
 // master reads the row again to start, cancel or list the task. A new master builds the lines from the rows, a
-// page at a time.
+// page at a time. Limits.WaitingTaskBytes bounds the lines: the master refuses turns that would add to them.
 //
 // # Limits
 //

@@ -52,6 +52,8 @@ type Pool struct {
 	functions map[*run]struct{}
 	// lingering counts the functions whose contexts have ended, by task, if the task awaits their return.
 	lingering map[taskID]int
+	// waitingBytes divides shared.Totals.WaitingTasks by name.
+	waitingBytes map[taskName]*shared.Total
 	// BlockedBytes is the memory of the masters' tasks that wait for another program. Scans counts
 	// the pages of stored tasks that masters read in the background.
 	BlockedBytes shared.Total
@@ -75,6 +77,7 @@ func NewPool(node *shared.Node) *Pool {
 	return &Pool{
 		slotTable: slotTable{limit: node.Cfg.TasksMax, bytesMax: node.Cfg.Limits.TaskBytes, queues: map[*taskMethod]*poolQueue{}},
 		node:      node, runs: map[key]*run{}, functions: map[*run]struct{}{}, lingering: map[taskID]int{},
+		waitingBytes: map[taskName]*shared.Total{},
 	}
 }
 

@@ -44,6 +44,7 @@ func (tb *Table) Advance(take func(*Step)) {
 	}
 	tb.startLimited(take)
 	tb.startQueued(take)
+	tb.weighLines()
 }
 
 // takeStep takes the next step of a task, if there is one.

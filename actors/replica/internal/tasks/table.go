@@ -164,6 +164,7 @@ func (tb *Table) Close() {
 	for _, l := range tb.lines {
 		tb.Pool.Release(l.slot)
 		tb.leaveLimits(l)
+		tb.setLineBytes(l, 0)
 	}
 	var holders []*task
 	for _, t := range tb.open {

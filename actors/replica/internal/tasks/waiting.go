@@ -39,6 +39,9 @@ type line struct {
 	limitedLine
 	// slot is for its oldest ready task. A line has only one place in the pool's queue, so groups take turns.
 	slot *Slot
+	// bytes is its part of the node's memory for waiting tasks, and of nameBytes.
+	bytes     int
+	nameBytes *shared.Total
 }
 
 func nameOf(row *taskRow) taskName { return taskName{row.GetKind(), row.GetName()} }
@@ -46,7 +49,7 @@ func nameOf(row *taskRow) taskName { return taskName{row.GetKind(), row.GetName(
 func (tb *Table) lineOf(row *taskRow) *line {
 	l := tb.byName[nameOf(row)]
 	if l == nil {
-		l = &line{taskName: nameOf(row)}
+		l = &line{taskName: nameOf(row), nameBytes: tb.Pool.waitingBytesOf(nameOf(row))}
 		tb.byName[l.taskName], tb.lines = l, append(tb.lines, l)
 		tb.joinLimits(l)
 	}
