@@ -9,7 +9,7 @@
 //   - The applied index is in the same write as the rows that it describes.
 //   - A read of a [Partition] shows every applied entry, whether the store has it yet or not.
 //
-// An erasure also removes the actor's events, stored answers and changes, in the write that deletes its state.
+// An erasure also removes the actor's events, stored answers and changes, at the latest in the write that deletes its state.
 //
 // # Assumptions
 //
@@ -22,7 +22,8 @@
 //  2. [State.KeepUp] folds such entries into changes of rows, some at a time. Folding all of them
 //     at once would block the loop.
 //  3. [State.Build] returns one sorted batch in which each actor and session appears once. The
-//     caller writes it, without a sync.
+//     caller writes it, without a sync. If memory is short, a batch has only the oldest entries, and
+//     [State.Prepare] returns parts of a sweep or an erasure ahead of it.
 //  4. [State.Written] forgets the entries.
 //
 // Rows are written late because writing those of each entry would cost more than the rest of

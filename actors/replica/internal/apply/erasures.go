@@ -24,41 +24,17 @@ func (c *changes) erase(t *messages.Turn, time int64, index uint64) {
 	}
 }
 
-// finishErasures erases the stored answers, events and changes of the erased actors. It must run before expire,
-// because its writes would otherwise bring expired rows back.
+// finishErasures erases the events and changes of the erased actors; sessionPass erases their answers. It must run before
+// expire, because its writes would otherwise bring expired rows back.
 func (g *groupChanges) finishErasures() {
 	for _, c := range g.parts {
 		if c == nil || c.erased.Empty() {
 			continue
 		}
-		err := cmp.Or(c.eraseEvents(), c.eraseChanges())
-		if err == nil && !c.discarded {
-			err = c.eraseStoredAnswers()
-		}
-		if err != nil {
+		if err := cmp.Or(c.eraseEvents(), c.eraseChanges()); err != nil {
 			panic(fmt.Errorf("partition %d: erase actors: %w", c.pt.Number, err))
 		}
 	}
-}
-
-func (c *changes) eraseStoredAnswers() error {
-	from, to := rows.SessionSpan(c.space)
-	row := &messages.SessionRow{}
-	isErased := func(a *messages.Answer) bool { return c.erased.upTo(a.GetActor(), a.GetRejection()) > 0 }
-	return c.scanReadable(from, to, func(key, value []byte) error {
-		if c.sessions[string(key[len(from):])] != nil {
-			return nil
-		}
-		if err := proto.Unmarshal(value, row); err != nil {
-			return rows.Corrupt("session", key, err)
-		}
-		if slices.ContainsFunc(row.GetAnswers(), isErased) {
-			if s := sessionOf(string(key[len(from):]), row); s.Erase(&c.erased) {
-				c.sessions[s.Client] = s
-			}
-		}
-		return nil
-	})
 }
 
 // eraseEvents empties the rows of events instead of deleting them. Which events expire depends on

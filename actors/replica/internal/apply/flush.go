@@ -1,6 +1,7 @@
 package apply
 
 import (
+	"cmp"
 	"iter"
 	"slices"
 
@@ -25,8 +26,14 @@ type flushProgress struct {
 	folded int
 	// bytes is the size of all entries, and unfolded the size of the entries that are not folded.
 	bytes, unfolded int
-	// patched is groupTotals.patched of the pending write.
+	// patched is groupTotals.patched of the pending write, or the size of a write ahead.
 	patched int
+	// until is the entry at which coming ends, because it is full or its session pass has begun; 0 while it is open.
+	until uint64
+	// behind is set from a Fold that ran out of memory until one that does not.
+	behind bool
+	// ahead is set while a part of the session pass is written.
+	ahead bool
 	// seen is the applied index at the last periodic check of FlushDue. wroteAt is the tick of the newest write.
 	seen, wroteAt uint64
 	// urgent is an entry whose effects the store needs soon; see WriteSoon.
@@ -48,7 +55,21 @@ const (
 )
 
 // Writing reports whether a write of rows is pending.
-func (s *State) Writing() bool { return s.progress.writing > 0 || s.progress.replacing }
+func (s *State) Writing() bool {
+	return s.progress.writing > 0 || s.progress.replacing || s.progress.ahead
+}
+
+// Behind reports whether the entries change more states than fit into memory, so that they need several writes of rows.
+func (s *State) Behind() bool {
+	s.Fold()
+	return s.progress.behind
+}
+
+// Backlogged reports whether the entries that wait behind a series of writes fill the group's memory.
+func (s *State) Backlogged() bool {
+	p := &s.progress
+	return (p.behind || p.until != 0) && p.unfolded > s.env.PerGroup(s.env.Cfg.Limits.UnwrittenBytes)
+}
 
 // WriteSoon makes the rows up to the applied entry due at the next tick. A new member gets no snapshot until
 // the rows have its configuration, and a partition whose partial restore was deleted does not serve until the
@@ -58,48 +79,74 @@ func (s *State) WriteSoon() { s.progress.urgent = s.Applied }
 // NextIndex is the entry up to which the next write of rows reaches. New groups start from the
 // state at their split, and a replacement fits only its own entry.
 func (s *State) NextIndex() uint64 {
+	index := cmp.Or(s.progress.until, s.Applied)
 	if len(s.splits) > 0 {
-		return s.splits[0].Index
+		return min(index, s.splits[0].Index)
 	}
 	if s.ReplacementDue() {
-		return s.progress.replacement.Applied.GetIndex()
+		return min(index, s.progress.replacement.Applied.GetIndex())
 	}
-	return s.Applied
+	return index
 }
 
 // KeepUp folds the entries that have accumulated. It reports whether their rows should be written
 // now.
 func (s *State) KeepUp() (flush bool) {
 	p := &s.progress
-	if len(s.entries)-p.folded >= foldedAtOnce || p.unfolded >= foldedBytes {
+	if len(s.entries)-p.folded >= foldedAtOnce || p.unfolded >= foldedBytes || p.behind {
 		s.Fold()
 	}
+	s.weigh()
+	if s.usage.Excessive(s.env.Node, s.env.Unwritten.Load(), s.env.Cfg.Limits.UnwrittenBytes) {
+		s.env.Reached("rows were written early to free memory")
+		return true
+	}
+	return p.until != 0 || len(s.splits) > 0 || s.ReplacementDue() || p.coming != nil && p.coming.actors >= flushedActors
+}
+
+// weigh updates the group's part of the node's unwritten bytes.
+func (s *State) weigh() {
+	p := &s.progress
 	bytes := p.bytes + p.patched
 	if p.coming != nil {
 		bytes += p.coming.patched
 	}
 	s.usage.Set(&s.env.Unwritten, bytes)
-	if s.usage.Excessive(s.env.Node, s.env.Unwritten.Load(), s.env.Cfg.Limits.UnwrittenBytes) {
-		s.env.Reached("rows were written early to free memory")
-		return true
+}
+
+// full reports whether the coming rows may take no further entry. Small entries can change large states and sessions.
+//
+// The node's limit is that of active actors, which is enough for the states that three masters keep changing. With
+// less, a slave would write a state for each change, and never catch up.
+func (s *State) full(c *groupChanges) bool {
+	limits := &s.env.Cfg.Limits
+	if c.patched <= s.env.PerGroup(limits.UnwrittenBytes) {
+		return false
 	}
-	return len(s.splits) > 0 || s.ReplacementDue() || p.coming != nil && p.coming.actors >= flushedActors
+	s.weigh()
+	return s.env.Unwritten.Load() > s.env.Within(limits.ActivationBytes)
 }
 
 // Close stops counting the unwritten entries toward the node's limit.
 func (s *State) Close() { s.usage.Set(&s.env.Unwritten, 0) }
 
-// Fold adds the waiting entries to the coming rows. It waits while a write is pending: the store may not show
-// that write yet, and the new rows would be computed from outdated rows.
+// Fold adds the waiting entries to the coming rows, until those are full. It waits while a write is pending: the store
+// may not show that write yet, and the new rows would be computed from outdated rows.
 func (s *State) Fold() {
 	p := &s.progress
-	if s.Writing() || p.folded == len(s.entries) {
+	if s.Writing() || p.until != 0 || p.folded == len(s.entries) {
 		return
 	}
 	c := s.coming()
-	p.unfolded = 0
+	p.behind = false
 	for ; p.folded < len(s.entries) && s.entries[p.folded].Index <= s.NextIndex(); p.folded++ {
+		if s.full(c) {
+			s.env.Reached("entries needed several writes of rows")
+			p.until, p.behind = s.entries[p.folded-1].Index, true
+			return
+		}
 		entry := s.entries[p.folded]
+		p.unfolded -= EntrySize(entry.data)
 		s.entries[p.folded].decoded = nil // rarely needed again, and larger than the entry
 		if entry.decoded != nil && rows.HasLargeTurn(entry.data) {
 			entry.decoded = nil // the master's own values are not slices of the data
@@ -166,17 +213,36 @@ func (g *groupChanges) mostlyNew() bool {
 	return g != nil && g.created >= createdActors && 2*g.created > g.actors
 }
 
+// Prepare settles NextIndex for the next write of rows. If that write would change too many stored sessions, Prepare
+// returns some of them instead. The caller then writes only those, and calls Written with the index of Base. No
+// other write of rows may be pending.
+func (s *State) Prepare() (ahead []rows.Op) {
+	p, c := &s.progress, s.foldNext()
+	ahead = c.passSessions(c.sweeps(), max(s.env.PerGroup(s.env.Cfg.Limits.UnwrittenBytes), 1))
+	if ahead != nil {
+		s.env.Reached("sessions were written ahead of their entry")
+		p.until, p.ahead, p.patched = s.NextIndex(), true, sizeOf(ahead...)
+	}
+	return ahead
+}
+
+// foldNext returns the changes of exactly the entries up to NextIndex.
+func (s *State) foldNext() *groupChanges {
+	if p := &s.progress; p.folded > 0 && s.entries[p.folded-1].Index > s.NextIndex() { // a replacement has arrived
+		p.coming, p.folded, p.unfolded, p.until = nil, 0, p.bytes, 0
+	}
+	s.Fold()
+	return s.coming()
+}
+
 // Build returns the rows up to NextIndex, each once, in the order of their keys. term is the term of the entry
 // at NextIndex. Their applied row becomes Base, which the caller completes and adds to the write. No other
 // write of rows may be pending.
 func (s *State) Build(term uint64) []rows.Op {
-	p, replaces := &s.progress, s.ReplacementDue()
-	if replaces {
-		p.coming, p.folded = nil, 0 // they may include later entries
-	}
-	s.Fold()
-	c, index := s.coming(), s.NextIndex()
-	p.coming, p.writing, p.folded, p.wroteAt = nil, p.folded, 0, s.env.Tick
+	p, c := &s.progress, s.foldNext()
+	index := s.NextIndex()
+	replaces := s.ReplacementDue() && p.replacement.Applied.GetIndex() == index
+	p.coming, p.writing, p.folded, p.until, p.wroteAt = nil, p.folded, 0, 0, s.env.Tick
 	p.patched = c.patched
 	c.finishErasures()
 	c.expire()
@@ -191,7 +257,7 @@ func (s *State) Build(term uint64) []rows.Op {
 	s.Base = c.next
 	s.Base.Index, s.Base.Term = index, term
 	if s.env.WritesLevel5() {
-		s.Base.Eras = s.Eras
+		s.Base.Eras = slices.DeleteFunc(slices.Clone(s.Eras), func(m *messages.LogMark) bool { return m.GetIndex() > index })
 	}
 	return ops
 }
@@ -208,7 +274,8 @@ func (s *State) Written(index uint64) bool {
 		p.bytes -= EntrySize(e.data)
 	}
 	s.entries = slices.Delete(s.entries, 0, p.writing)
-	p.writing, p.patched, p.replacing, s.recent, s.Stored = 0, 0, false, recency{}, index
+	p.writing, p.patched, p.replacing, p.ahead = 0, 0, false, false
+	s.recent, s.Stored = recency{}, index
 	s.erased, s.erasedTo = Erased{}, 0
 	return true
 }
@@ -223,5 +290,6 @@ func Replay(
 		c.add(e, index)
 	}
 	c.finishErasures()
+	c.finishSessions(false)
 	return c.next, c.finish(&rows.Arena{})
 }

@@ -20,7 +20,8 @@ type groupChanges struct {
 	base       *messages.AppliedRow
 	partitions []*Partition
 	// parts holds the changes by offset; nil for a partition without changes.
-	parts []*changes
+	parts       []*changes
+	sessionPass sessionPass
 }
 
 // groupTotals is what the changes of all partitions of a group add to.
@@ -94,9 +95,10 @@ func (g *groupChanges) add(e *messages.Entry, index uint64) {
 // sessionTime is the time by which sessions age.
 func (g *groupTotals) sessionTime() int64 { return g.next.GetTime() - g.next.GetLeaps() }
 
-// expire removes old events and sessions.
+// expire removes old events and sessions, and erases stored answers.
 func (g *groupChanges) expire() {
-	sweep := g.sessionTime()/sessionSweep != (g.base.GetTime()-g.base.GetLeaps())/sessionSweep
+	sweep := g.sweeps()
+	g.finishSessions(sweep)
 	for _, pt := range g.partitions {
 		if g.parts[pt.Offset] != nil || pt.Base.GetEvents() > 0 {
 			g.of(pt.Offset).expireEvents()

@@ -210,27 +210,11 @@ func (s *Session) expired(l *shared.Limits, time int64) bool {
 	return !IsClusterSession(s.Client) && s.Touched < sessionEnd(l, time)
 }
 
-// expireSessions removes the rows of old sessions. A session that is used after it expired starts
-// empty; see changes.session.
+// expireSessions removes the changed sessions that are old; sessionPass handles the others. A session that is used
+// after it expired starts empty; see changes.session.
 func (c *changes) expireSessions() {
-	before := sessionEnd(&c.env.Cfg.Limits, c.group.sessionTime())
-	from, to := rows.SessionSpan(c.space)
-	err := c.scanReadable(from, to, func(key, value []byte) error {
-		row := &messages.SessionRow{}
-		if err := proto.Unmarshal(value, row); err != nil {
-			return rows.Corrupt("session", key, err)
-		}
-		client := string(key[len(from):])
-		if c.sessions[client] == nil && !IsClusterSession(client) && row.GetTouched() < before {
-			c.ops.remove(append([]byte(nil), key...))
-		}
-		return nil
-	})
-	if err != nil {
-		panic(fmt.Errorf("partition %d: look for old sessions: %w", c.pt.Number, err))
-	}
 	for client, s := range c.sessions {
-		if !IsClusterSession(client) && s.Touched < before {
+		if s.expired(&c.env.Cfg.Limits, c.group.sessionTime()) {
 			delete(c.sessions, client)
 			c.ops.remove(rows.SessionKey(c.space, client))
 		}

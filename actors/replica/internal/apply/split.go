@@ -43,15 +43,22 @@ func (s *State) KeepOnly(count int) { s.served = count }
 // Splitting reports whether a split is applied, but not written.
 func (s *State) Splitting() bool { return len(s.splits) > 0 }
 
+// AtSplit reports whether Build has advanced Base to the oldest split.
+func (s *State) AtSplit() bool { return s.Splitting() && s.splits[0].Index == s.Base.GetIndex() }
+
+// CopyMembers copies the configuration of an applied row.
+func CopyMembers(to, from *messages.AppliedRow) {
+	to.Voters, to.VotersOutgoing, to.AutoLeave = from.GetVoters(), from.GetVotersOutgoing(), from.GetAutoLeave()
+	to.Learners, to.LearnersNext = from.GetLearners(), from.GetLearnersNext()
+	to.Peers, to.TableEpoch = from.GetPeers(), from.GetTableEpoch()
+}
+
 // Divide removes the partitions that the oldest split moves from Base, which Build has just
 // advanced to that split. It returns the new groups, the last one first.
 func (s *State) Divide() (created []NewGroup) {
 	split, whole := s.splits[0], s.Base
 	s.splits = s.splits[1:]
-	m := split.Members
-	whole.Voters, whole.VotersOutgoing, whole.AutoLeave = m.GetVoters(), m.GetVotersOutgoing(), m.GetAutoLeave()
-	whole.Learners, whole.LearnersNext = m.GetLearners(), m.GetLearnersNext()
-	whole.Peers, whole.TableEpoch = m.GetPeers(), m.GetTableEpoch()
+	CopyMembers(whole, split.Members)
 	whole.Splits = append(whole.Splits, &messages.LogSplit{
 		Index: split.Index, Term: whole.GetTerm(), First: split.Starts[0], Last: s.partitions[len(s.partitions)-1].Number,
 	})

@@ -22,6 +22,7 @@ func (mb *Member) applyConfChange(e *pb.Entry) {
 	if err := proto.Unmarshal(cc.AsV2().GetContext(), context); err != nil {
 		shared.Invariant(false, "decode the context of the configuration change at %d: %v", e.GetIndex(), err)
 	}
+	mb.roster.keepFormer(e.GetIndex())
 	mb.roster.peers.learnAll(context.GetAdded())
 	mb.roster.conf.state, mb.roster.conf.changedAt = mb.raft.ApplyConfChange(cc), e.GetIndex()
 	mb.roster.conf.epoch = max(mb.roster.conf.epoch, context.GetEpoch())

@@ -115,6 +115,9 @@ func (mb *Member) step(m *pb.Message) {
 	if m.GetType() == pb.MsgApp || m.GetType() == pb.MsgSnap {
 		mb.raft.checkHistory(m)
 	}
+	if m.GetType() == pb.MsgApp && len(m.GetEntries()) > 0 && mb.state.Backlogged() {
+		return // the master repeats it
+	}
 	if m.GetType() == pb.MsgReadIndex {
 		mb.raft.onceSettled(func() { mb.raft.step(m) })
 		return

@@ -82,6 +82,9 @@ type configuration struct {
 	// changes are the entries in the log that change the configuration and that the stored commit
 	// index does not cover yet.
 	changes []uint64
+	// former lists the configurations that the rows may still need, oldest first. Their index is that of the change that
+	// replaced them.
+	former []*messages.AppliedRow
 }
 
 // placement is where the newest table wants the group.
@@ -238,6 +241,23 @@ func (ro *roster) withConfiguration(a *messages.AppliedRow) {
 		}
 	}
 	a.TableEpoch = ro.conf.epoch
+}
+
+// keepFormer remembers the configuration that the change at an index replaces.
+func (ro *roster) keepFormer(index uint64) {
+	former := &messages.AppliedRow{Index: index}
+	ro.withConfiguration(former)
+	ro.conf.former = append(ro.conf.former, former)
+}
+
+// withConfigurationAtIndex is withConfiguration for the applied row of a write, which may end before the newest change.
+func (ro *roster) withConfigurationAtIndex(a *messages.AppliedRow) {
+	ro.conf.former = slices.DeleteFunc(ro.conf.former, func(f *messages.AppliedRow) bool { return f.GetIndex() <= a.GetIndex() })
+	if len(ro.conf.former) > 0 {
+		apply.CopyMembers(a, ro.conf.former[0])
+	} else {
+		ro.withConfiguration(a)
+	}
 }
 
 // configureFrom takes the configuration from an applied row.

@@ -9,10 +9,14 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 )
 
-// Flush submits the rows of everything applied, unless such a write is pending.
+// Flush submits the rows of the applied entries, as far as they fit into memory, unless such a write is pending.
 func (mb *Member) Flush() {
 	if mb.state.Writing() || !mb.repairs.allowsFlush() || mb.env.Stopped ||
 		mb.state.Applied == mb.state.Base.GetIndex() && !mb.state.ReplacementDue() || mb.env.Fails("replica.postponeRows") {
+		return
+	}
+	if ahead := mb.state.Prepare(); ahead != nil {
+		mb.host.Disk.Add(ahead, false, &write{inbox: &mb.inbox, rows: mb.state.Base.GetIndex()})
 		return
 	}
 	// Raft returns entries to apply only once they are stable, and reads them from this
@@ -20,9 +24,9 @@ func (mb *Member) Flush() {
 	index := mb.state.NextIndex()
 	ops := mb.state.Build(mb.raft.log.TermOf(index))
 	if !mb.env.Planted("conf-not-in-batch") {
-		mb.roster.withConfiguration(mb.state.Base)
+		mb.roster.withConfigurationAtIndex(mb.state.Base)
 	}
-	if mb.state.Splitting() {
+	if mb.state.AtSplit() {
 		created, done := mb.divide()
 		ops = append(ops, created...)
 		defer mb.reportResized(done)

@@ -15,8 +15,8 @@ import (
 func (m *Master) load() {
 	m.mode.Set(shared.BlockLoading, true)
 	m.reloadAt = 0
-	m.mode.Set(shared.BlockFlushing, m.state.Writing())
-	if m.state.Writing() {
+	m.mode.Set(shared.BlockFlushing, m.state.Writing() || m.state.Behind())
+	if m.mode.Is(shared.BlockFlushing) {
 		m.env.Reached("a new master waited for a write of rows")
 		return // RowsWritten tries again
 	}

@@ -60,7 +60,8 @@ type Limits struct {
 	// FlushBytes of committed entries cause an earlier write of rows. Default 8 MiB.
 	FlushBytes int
 	// UnwrittenBytes limits the committed effects of all groups of a node that are not written as rows
-	// yet; above it, the largest groups write theirs. It also limits their logs in memory. Default 96 MiB.
+	// yet; above it, the largest groups write theirs. It also limits their logs in memory, and one write of expired
+	// or erased sessions. The states behind small changes may exceed it by up to ActivationBytes. Default 96 MiB.
 	UnwrittenBytes int
 	// TaskBytes limits the memory of a node's attempts of tasks, by estimate: 16 KiB each, twice the request, and the
 	// result until it is committed. Further tasks wait on disk. One task name gets three quarters. Default 128 MiB.

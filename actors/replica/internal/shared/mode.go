@@ -42,7 +42,7 @@ const (
 	// Before that, it may not know everything that earlier masters promised.
 	BlockLoading BlockReason = iota
 	// BlockFlushing: loading waits for a write of rows. The store may already show some of the entries
-	// in that write, and they would count twice.
+	// in that write, and they would count twice. It also waits while the entries change more states than fit into memory.
 	BlockFlushing
 	// BlockResetting: after a refused proposal or a split, the master has dropped its speculation, and
 	// waits until everything that it proposed before is applied.
