@@ -68,6 +68,8 @@ func drawMore(r *rand.Rand, l *replica.Limits, c *coordinator.Limits) {
 	l.PanicsBeforeBackoff, l.PoisonAfter = maybeSmall(r, 1, 5), maybeSmall(r, 1, 5)
 	c.MaxHeldBytes = maybeSmall(r, 200, 8000)
 	l.SnapshotBulkPieces = maybeSmall(r, 1, 16)
+	l.SessionBytes, l.SendBytes = maybeSmall(r, 1, 16<<10), maybeSmall(r, 1, 16<<10)
+	l.WaitingTaskBytes = maybeSmall(r, 1, 1000)
 }
 
 // maybeSmall draws from [from, to] in half of the cases; otherwise it returns 0, the
