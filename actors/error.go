@@ -216,5 +216,5 @@ func cut(s string, size int) string {
 	for size > 0 && !utf8.RuneStart(s[size]) {
 		size--
 	}
-	return s[:size]
+	return strings.Clone(s[:size]) // a slice would keep all of s in memory
 }

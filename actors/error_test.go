@@ -3,6 +3,8 @@ package actors_test
 import (
 	"errors"
 	"fmt"
+	"reflect"
+	"strings"
 	"testing"
 	"time"
 
@@ -63,5 +65,13 @@ func TestErrorTexts(t *testing.T) {
 	huge := actors.ToReply(&actors.Error{Code: messages.Code_CODE_OVERLOADED, RetryAfter: time.Duration(1<<63 - 1)})
 	if huge.GetRetryAfterMs() == 0 {
 		t.Error("a huge RetryAfter became none")
+	}
+}
+
+// Masters keep the shortened reasons of many failures.
+func TestErrorTextKeepsNoLongerText(t *testing.T) {
+	long := strings.Repeat("x", 1<<20)
+	if short := actors.ErrorText(long, 10); short != long[:10] || reflect.ValueOf(short).UnsafePointer() == reflect.ValueOf(long).UnsafePointer() {
+		t.Errorf("%q is a part of the long text, or differs from its start", short)
 	}
 }

@@ -74,12 +74,12 @@ type longPoll struct {
 const queryOverhead, longPollOverhead = 512, 512
 
 func (k *queryKey) weight() int {
-	return queryOverhead + len(k.actor.Key) + len(k.payload) + len(k.caller) + len(k.claims)
+	return queryOverhead + len(k.actor.Kind) + len(k.actor.Key) + len(k.method) + len(k.payload) + len(k.caller) + len(k.claims)
 }
 
 func (p *longPoll) weight() int {
 	c := p.req.Call
-	return longPollOverhead + len(c.GetKey()) + len(c.GetPayload()) + len(p.digest())
+	return longPollOverhead + len(c.GetKey()) + len(c.GetPayload()) + len(p.digest()) + len(c.GetCaller()) + proto.Size(c.GetClaims())
 }
 
 func weightOf(value *messages.Reply) int {

@@ -27,6 +27,8 @@ type activations struct {
 	unwritten unwrittenRows
 	// buckets are the writes of turns to buckets that are not in the store yet.
 	buckets map[actors.ActorID]*rows.Overlay
+	// releasedTimers is the memory of the changed timers of the actors that were passivated since the last write of rows.
+	releasedTimers int
 	// moreExpired is set if the last check for idle actors has reached its limit.
 	moreExpired bool
 	// listed is set while Host.active contains these activations. released is their share of Host.releasedBytes.
@@ -154,6 +156,9 @@ func (as *activations) passivateExpired() {
 // passivate removes an idle actor from memory; its next request activates it again.
 func (as *activations) passivate(a *activation) {
 	as.release(a)
+	if b := a.timersChanged; b != nil && (b.index == 0 || b.index > as.state.Stored) {
+		as.releasedTimers += a.timerBytes
+	}
 	as.setWeight(a, 0)
 	as.pool.Remove(a)
 	as.counts[a.pt.Offset]--
@@ -285,6 +290,7 @@ func (as *activations) recall(pt *apply.Partition, t *messages.Turn, index uint6
 // written forgets the states and buckets that the store has now.
 func (as *activations) written(index uint64) {
 	as.unwritten.written(index)
+	as.releasedTimers = 0
 	as.released.Set(&as.env.Released, as.unwritten.bytes)
 	maps.DeleteFunc(as.buckets, func(_ actors.ActorID, o *rows.Overlay) bool { return o.Flushed(index) })
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -15,13 +16,18 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
 var (
 	arm  = actors.NewCommand[*counterpb.AddRequest, *counterpb.Count]("alarm", "Arm")
 	bell = actors.NewCommand[*counterpb.GetRequest, *counterpb.Count]("alarm", "Bell")
-	mail = actors.NewCommand[*wrapperspb.BytesValue, *counterpb.Count]("alarm", "Mail")
+	// armWith sets a timer that is due at once, and that fails with its request. armLater sets one for tomorrow.
+	armWith  = actors.NewCommand[*wrapperspb.BytesValue, *counterpb.Count]("alarm", "ArmWith")
+	armLater = actors.NewCommand[*wrapperspb.BytesValue, *counterpb.Count]("alarm", "ArmLater")
+	fail     = actors.NewCommand[*wrapperspb.BytesValue, *counterpb.Count]("alarm", "Fail")
+	mail     = actors.NewCommand[*wrapperspb.BytesValue, *counterpb.Count]("alarm", "Mail")
 )
 
 // alarms is a master with actors that each set one timer.
@@ -54,6 +60,15 @@ func newAlarms(t *testing.T) *alarms {
 			a.rung[tx.Actor().Key]++
 			return &counterpb.Count{}, nil
 		}),
+		actors.On(armWith, func(tx tx, m *wrapperspb.BytesValue) (*counterpb.Count, error) {
+			fail.Schedule(tx, m, actors.In(0))
+			return &counterpb.Count{}, nil
+		}),
+		actors.On(armLater, func(tx tx, m *wrapperspb.BytesValue) (*counterpb.Count, error) {
+			fail.Schedule(tx, m, actors.In(24*time.Hour), actors.Named(fmt.Sprint(len(m.GetValue()))))
+			return &counterpb.Count{}, nil
+		}),
+		actors.On(fail, func(tx, *wrapperspb.BytesValue) (*counterpb.Count, error) { return nil, errors.New("broken") }),
 		actors.On(mail, func(tx tx, m *wrapperspb.BytesValue) (*counterpb.Count, error) {
 			mail.Send(tx, "receiver", m, actors.IfRejected(mail, m))
 			return &counterpb.Count{}, nil
@@ -133,6 +148,69 @@ func TestBacklogOfFailingTimersStaysInTheRows(t *testing.T) {
 	}
 	a.broken = false
 	a.drain(count)
+}
+
+func alarmCall(key, method string, payloadBytes int) *messages.Call {
+	payload := rows.PutMessage(nil, wrapperspb.Bytes(make([]byte, payloadBytes))).Value
+	return &messages.Call{Kind: "alarm", Key: key, Method: method, Payload: payload}
+}
+
+func TestFailingTimersCountForTheirPayloads(t *testing.T) {
+	const payloadBytes = 4000
+	a := newAlarms(t)
+	for i := range dueLimit / 2 {
+		a.call(alarmCall(fmt.Sprint(i), "ArmWith", payloadBytes))
+	}
+	a.flush()
+	a.ticks(40)
+	if got := a.due() * payloadBytes; got == 0 || got > 1<<20 {
+		t.Errorf("the failing timers keep %d bytes of payloads", got)
+	}
+}
+
+func TestHintsOfTimersFollowTheMemory(t *testing.T) {
+	a := newAlarms(t)
+	a.armAll(4 * dueLimit)
+	a.log.holdEntries = true
+	a.ticks(3)
+	if a.due() > 2*dueLimit {
+		t.Errorf("%d timers are in memory", a.due())
+	}
+}
+
+// One small change keeps all timers of an actor in memory, until the rows are written.
+func TestTimersOfPassivatedActorsCauseAWrite(t *testing.T) {
+	const count, payloadBytes = 20, 200 << 10
+	a := newAlarms(t)
+	for i := range count {
+		a.call(alarmCall(fmt.Sprint(i), "ArmLater", payloadBytes))
+	}
+	a.flush()
+	a.env.Cfg.Limits.UnwrittenBytes = 1 << 20
+	for i := range count {
+		a.call(alarmCall(fmt.Sprint(i), "ArmLater", 1))
+	}
+	a.ticks(1)
+	if a.log.flushes == 0 {
+		t.Errorf("the master wants no write of rows, with %d released bytes", a.env.Released.Load())
+	}
+}
+
+func TestLongPollsCountForTheirClaims(t *testing.T) {
+	const count, claimBytes = 10, 4000
+	f := newFixture(t, shared.Limits{})
+	c := getOf("a")
+	c.Follow, c.Claims = &messages.Follow{WaitMs: 1000}, protocol.EncodeClaims(true, map[string][]string{"x": {strings.Repeat("y", claimBytes)}})
+	for range count {
+		f.send(c)
+	}
+	if got := f.env.LiveBytes.Load(); got < count*claimBytes {
+		t.Errorf("the long polls count for %d bytes", got)
+	}
+	f.End()
+	if got := f.env.LiveBytes.Load(); got != 0 {
+		t.Errorf("%d bytes count after the mastership", got)
+	}
 }
 
 func TestBacklogOfTimersIsReported(t *testing.T) {

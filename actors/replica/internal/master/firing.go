@@ -121,10 +121,10 @@ func (f *firing) retry(d *timers.Due, reply *messages.Reply) {
 	if d.Failure == nil && failing.Fails(reply) {
 		list, _ := f.timersOf(d) // the record of a damaged timer has no method
 		timer := timers.Find(list, &messages.Fired{Name: d.Name, Due: d.At}).GetTimer()
-		d.Failure = failing.NewRecord(f.env.Group.Partition(d.Offset), d.Offset, &messages.FailingWork{
+		f.queue.SetFailure(d, failing.NewRecord(f.env.Group.Partition(d.Offset), d.Offset, &messages.FailingWork{
 			Type: messages.WorkType_WORK_TYPE_TIMER, Kind: d.Actor.Kind, Key: d.Actor.Key,
 			Name: d.Name, Method: timer.GetMethod(), Payload: timer.GetPayload(),
-		}, uint64(d.At))
+		}, uint64(d.At)))
 	}
 	f.failing.RetryLater(d.Failure, reply, func() { f.queue.Enqueue(d) })
 }

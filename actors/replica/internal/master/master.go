@@ -133,7 +133,7 @@ func (m *Master) Tick() {
 	m.kinds.transferForKind()
 	m.openIfRestored()
 	m.backups.ticked()
-	if m.sessions.trim() {
+	if m.sessions.trim() || m.active.needsWrite() {
 		m.log.Flush()
 	}
 }

@@ -62,13 +62,18 @@ func (as *activations) shrink() {
 	}
 }
 
+// needsWrite reports whether passivated actors keep too much memory until the rows are written.
+func (as *activations) needsWrite() bool {
+	as.released.Set(&as.env.Released, as.unwritten.bytes+as.releasedTimers)
+	return as.released.Excessive(as.env.Node, as.env.Released.Load(), as.env.Cfg.Limits.UnwrittenBytes)
+}
+
 // mayActivate reports whether there is memory for further actors. A small request can activate a large
 // state, so the limits of requests don't bound it. Each reason to wait ends without new activations:
 // handlers return, entries commit, and rows are written.
 func (rn *runner) mayActivate() bool {
 	as, limits := rn.active, &rn.env.Cfg.Limits
-	as.released.Set(&rn.env.Released, as.unwritten.bytes)
-	if as.released.Excessive(rn.env.Node, rn.env.Released.Load(), limits.UnwrittenBytes) {
+	if as.needsWrite() {
 		rn.log.Flush()
 		return false
 	}

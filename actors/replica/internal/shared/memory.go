@@ -45,7 +45,7 @@ type Totals struct {
 	Groups Total
 	// Unwritten is the memory of the replicas' committed effects that the store does not have yet.
 	Unwritten Total
-	// Active estimates the memory of the masters' activations. Released is the size of the states of
+	// Active estimates the memory of the masters' activations. Released is the size of the states and timers of
 	// passivated actors that the store does not have yet.
 	Active, Released Total
 	// Sessions and Sends estimate the memory of the masters' sessions and undelivered sends.

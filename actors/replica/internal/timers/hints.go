@@ -39,7 +39,7 @@ func (h *hintHeap) Push(x any) {
 // Pop removes the last hint.
 func (h *hintHeap) Pop() any {
 	last := (*h)[len(*h)-1]
-	*h = (*h)[:len(*h)-1]
+	(*h)[len(*h)-1], *h = Hint{}, (*h)[:len(*h)-1]
 	return last
 }
 
@@ -57,7 +57,7 @@ func compareHints(a, b Hint) int {
 const (
 	// horizonSpan is how far ahead hints are loaded, in nanoseconds.
 	horizonSpan = int64(60e9)
-	// hintsMax is about how many hints are loaded at a time.
+	// hintsMax is about the most hints that are loaded at a time.
 	hintsMax = 4096
 	// scanMin is the fewest rows that one load reads from a partition.
 	scanMin = 16
@@ -94,9 +94,12 @@ func (q *Queue) add(h Hint) {
 	}
 }
 
+// loadSize is about how many hints are loaded at a time.
+func (q *Queue) loadSize() int { return min(q.limit()/4, hintsMax) }
+
 // trim drops the later half of the hints if there are too many. A later load finds them again.
 func (q *Queue) trim() {
-	if len(q.near) <= max(q.limit(), 4*hintsMax) {
+	if len(q.near) <= q.limit() {
 		return
 	}
 	slices.SortFunc(q.near, compareHints) // a sorted slice is a heap
@@ -130,7 +133,7 @@ func (q *Queue) Tick(now int64) error {
 		}
 		q.skipped = nil
 	}
-	if len(q.near) < min(2*want, hintsMax) && q.horizon.At <= now+horizonSpan/2 {
+	if len(q.near) < min(2*want, q.loadSize()) && q.horizon.At <= now+horizonSpan/2 {
 		if err := q.refill(now); err != nil {
 			return err
 		}
@@ -163,9 +166,9 @@ func (q *Queue) refill(now int64) error {
 	}
 	q.horizon = to
 	// A backlog may be spread over all partitions or be in one of them.
-	if loaded := len(q.near) - before; loaded > 2*hintsMax {
+	if loaded := len(q.near) - before; loaded > 2*q.loadSize() {
 		q.scan = max(q.scan/2, scanMin)
-	} else if loaded < hintsMax/2 && to.Actor.Kind != "" {
+	} else if loaded < q.loadSize()/2 && to.Actor.Kind != "" {
 		q.scan = min(q.scan*2, hintsMax)
 	}
 	q.trim()

@@ -44,7 +44,7 @@ type Queue struct {
 	// due holds the timers that are due. queued counts the due timers that are not waiting for a retry.
 	due     map[Hint]*Due
 	queued  int
-	retried int // counts Due.retried
+	retried int // the sum of Due.retried
 	byActor slots[actors.ActorID]
 	byKind  slots[string]
 	// ready holds the timers that have both slots.
@@ -60,8 +60,8 @@ type Due struct {
 	Failure *failing.Record // nil until its turn fails
 	// again is set if the timer was set for the same time while its turn was pending.
 	again bool
-	// retried is set once a turn of the timer has changed nothing.
-	retried bool
+	// retried is 0 until a turn of the timer has changed nothing. Then it is how many timers it counts for.
+	retried int
 }
 
 // NewQueue returns the queue of a new master. The first Tick loads the hints.
@@ -73,7 +73,7 @@ func NewQueue(env *shared.Env, state *apply.State, sets *Sets) *Queue {
 	}
 }
 
-// limit is the maximum number of timers that wait for a slot, and also of timers that wait for a retry.
+// limit is the maximum number of hints, of timers that wait for a slot, and of timers that wait for a retry.
 // Further timers stay in their rows.
 func (q *Queue) limit() int {
 	return min(max(q.env.PerGroup(q.env.Cfg.Limits.ActivationBytes)/dueShare, dueMin), dueMax)
@@ -132,11 +132,10 @@ func (q *Queue) TakeReady() *Due {
 // Skip forgets a dequeued timer whose first turn changed nothing, if too many timers are being retried. It
 // reports whether it forgot the timer. The timer keeps its row, and is loaded again later.
 func (q *Queue) Skip(d *Due) bool {
-	if !d.retried && q.retried < q.limit() {
-		d.retried = true
-		q.retried++
+	if d.retried == 0 && q.retried < q.limit() {
+		q.weigh(d)
 	}
-	if d.retried {
+	if d.retried > 0 {
 		return false
 	}
 	delete(q.due, d.Hint)
@@ -149,11 +148,26 @@ func (q *Queue) Skip(d *Due) bool {
 	return true
 }
 
+// SetFailure records that a timer which Skip has kept is failing.
+func (q *Queue) SetFailure(d *Due, failure *failing.Record) {
+	d.Failure = failure
+	q.weigh(d)
+}
+
+// weigh counts a retried timer, with its names and with the payload that its failure lists.
+func (q *Queue) weigh(d *Due) {
+	bytes := len(d.Actor.Key) + len(d.Name)
+	if d.Failure != nil {
+		bytes += len(d.Failure.Work.GetPayload())
+	}
+	q.retried -= d.retried
+	d.retried = 1 + bytes/(dueShare/2)
+	q.retried += d.retried
+}
+
 // Done forgets a timer whose turn is committed.
 func (q *Queue) Done(d *Due) {
-	if d.retried {
-		q.retried--
-	}
+	q.retried -= d.retried
 	delete(q.due, d.Hint)
 	if d.again {
 		q.becameDue(d.Hint)
