@@ -71,7 +71,8 @@ func TestErrorTexts(t *testing.T) {
 // Masters keep the shortened reasons of many failures.
 func TestErrorTextKeepsNoLongerText(t *testing.T) {
 	long := strings.Repeat("x", 1<<20)
-	if short := actors.ErrorText(long, 10); short != long[:10] || reflect.ValueOf(short).UnsafePointer() == reflect.ValueOf(long).UnsafePointer() {
+	short := actors.ErrorText(long, 10)
+	if short != long[:10] || reflect.ValueOf(short).UnsafePointer() == reflect.ValueOf(long).UnsafePointer() {
 		t.Errorf("%q is a part of the long text, or differs from its start", short)
 	}
 }

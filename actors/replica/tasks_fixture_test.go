@@ -98,7 +98,11 @@ func (o *orders) behavior() *actors.Behavior {
 		on(orderCommand("Charge"), func(tx textTx, m text) error { charge.Go(tx, m, note, ifFailed); return nil }),
 		on(orderCommand("Mail"), func(tx textTx, m text) error { mail.Go(tx, m, note); return nil }),
 		on(orderCommand("NoteOnly"), func(tx textTx, _ text) error { tx.State.Value += "only "; return nil }),
-		on(orderCommand("NoteAndCharge"), func(tx textTx, m text) error { tx.State.Value += "charged "; charge.Go(tx, m, note); return nil }),
+		on(orderCommand("NoteAndCharge"), func(tx textTx, m text) error {
+			tx.State.Value += "charged "
+			charge.Go(tx, m, note)
+			return nil
+		}),
 		on(orderCommand("MailThenCharge"), func(tx textTx, m text) error { mail.Go(tx, m, orderCommand("NoteAndCharge")); return nil }),
 		on(orderCommand("Stream"), func(tx textTx, m text) error {
 			charge.Go(tx, m, note, ifFailed, actors.Labeled("x"), actors.OnProgress(note))

@@ -110,7 +110,8 @@ var limitFlags = map[string]string{
 	"QueuedRequests": "queued-requests-max", "Workers": "workers-max", "Works": "tasks-max", "Links": "links-max",
 	"Watches": "watches-max", "EventTTL": "event-retention", "EventsKept": "events-max", "SplitBytes": "split-size",
 	"ActivationBytes": "memory", "UnwrittenBytes": "memory", "TaskBytes": "memory", "SessionBytes": "memory", "SendBytes": "memory",
-	"LiveBytes": "memory", "CallBytes": "memory", "WatchBytes": "memory", "LiveQueryHeap": "memory",
+	"WaitingTaskBytes": "memory",
+	"LiveBytes":        "memory", "CallBytes": "memory", "WatchBytes": "memory", "LiveQueryHeap": "memory",
 	"IdleConnectionBytes": "memory", "LiveQueryBytes": "memory", "FlushBytes": "memory", "BatchBytes": "memory",
 	"QueueBytes": "memory", "MemTableBytes": "memory", "CacheBytes": "memory",
 }

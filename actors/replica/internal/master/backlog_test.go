@@ -200,7 +200,8 @@ func TestLongPollsCountForTheirClaims(t *testing.T) {
 	const count, claimBytes = 10, 4000
 	f := newFixture(t, shared.Limits{})
 	c := getOf("a")
-	c.Follow, c.Claims = &messages.Follow{WaitMs: 1000}, protocol.EncodeClaims(true, map[string][]string{"x": {strings.Repeat("y", claimBytes)}})
+	c.Follow = &messages.Follow{WaitMs: 1000}
+	c.Claims = protocol.EncodeClaims(true, map[string][]string{"x": {strings.Repeat("y", claimBytes)}})
 	for range count {
 		f.send(c)
 	}

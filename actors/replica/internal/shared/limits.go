@@ -72,7 +72,7 @@ type Limits struct {
 	// SessionBytes limits the sessions and idempotency keys that a node's masters keep in memory, with their replies.
 	// The others are read from disk when a request needs them. Default 96 MiB, or about 100,000 with small replies.
 	SessionBytes int
-	// SendBytes limits the undelivered sends that a node's masters keep in memory, at about 700 bytes for a small one.
+	// SendBytes limits the undelivered sends that a node's masters keep in memory, at about 800 bytes for a small one.
 	// Further sends wait on disk, behind the earlier ones between the same partitions. Another quarter ensures that
 	// all pairs of partitions progress. Default 128 MiB.
 	SendBytes int
