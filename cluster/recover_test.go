@@ -1,12 +1,18 @@
 package cluster
 
 import (
+	"context"
+	"errors"
 	"fmt"
+	"net/http"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/ringmaster/ringmaster/examples/counter"
 	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
+	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -92,6 +98,89 @@ func TestRecoverFromOneReplica(t *testing.T) {
 		t.Errorf("the table has epoch %d and the former members %v", table.GetEpoch(), table.GetFormer())
 	}
 	v.until("the plan after the recovery is empty", plansSomething)
+}
+
+// If the lost nodes return after an interrupted recovery, they continue their history. So the recovered groups must not
+// acknowledge a write before.
+func TestInterruptedRecoveryServesNoCall(t *testing.T) {
+	testkit.Slow(t)
+	t.Parallel()
+	for _, lostReturn := range []bool{true, false} {
+		t.Run(fmt.Sprint("return=", lostReturn), func(t *testing.T) {
+			t.Parallel()
+			l, v := startLocal(t, 3, testConfig(t)), &vault{t: t}
+			n1 := l.Node("n1")
+			countUp(t, n1, "before")
+			v.until("every copy has all", func() string { return lagging(l, t) })
+			if err := l.Kill("n2", "n3"); err != nil {
+				t.Fatal(err)
+			}
+			ctx, interrupt := context.WithCancel(t.Context())
+			defer interrupt()
+			if err := recoverOnce(ctx, t, n1, interruptAt{apitypes.RecoverPath, interrupt}); !errors.Is(err, context.Canceled) {
+				t.Fatalf("the interrupted recovery returns %v", err)
+			}
+			v.until("the group names the recovery", func() string {
+				ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+				defer cancel()
+				_, err := counter.Add.Call(ctx, n1.Client(), "during", &counterpb.AddRequest{Delta: 1})
+				if err == nil {
+					t.Fatal("a write was acknowledged before the lost nodes were removed")
+				}
+				if !strings.Contains(err.Error(), "recover plan") {
+					return err.Error()
+				}
+				return ""
+			})
+
+			var err error
+			if lostReturn {
+				err = errors.Join(l.Restart(t.Context(), "n2"), l.Restart(t.Context(), "n3"))
+			} else {
+				err = recoverOnce(t.Context(), t, n1, nil)
+			}
+			if err != nil {
+				t.Fatal(err)
+			}
+			v.until("the earlier write is there", func() string {
+				if c, err := counter.Get.Call(t.Context(), n1.Client(), "before", &counterpb.GetRequest{}); c.GetValue() != 1 {
+					return fmt.Sprint(c, err)
+				}
+				return ""
+			})
+		})
+	}
+}
+
+// recoverOnce applies the first plan for all partitions that is not blocked.
+func recoverOnce(ctx context.Context, t *testing.T, n *Node, transport http.RoundTripper) error {
+	o := NewOperator(Operator{Addrs: []string{n.Addr()}, Say: t.Logf, Transport: transport})
+	defer o.Close()
+	var confirm string
+	(&vault{t: t}).until("the plan can be applied", func() string {
+		p, err := o.PlanRecovery(ctx)
+		if err != nil || len(p.Partitions) != len(p.Table.GetAssignments()) || len(p.Obstacles) > 0 {
+			return fmt.Sprintf("%+v, %v", p, err)
+		}
+		confirm = p.Confirm
+		return ""
+	})
+	_, err := o.Recover(ctx, confirm)
+	return err
+}
+
+// interruptAt is an http.RoundTripper that interrupts a command before its first request for a path.
+type interruptAt struct {
+	path      string
+	interrupt func()
+}
+
+func (i interruptAt) RoundTrip(r *http.Request) (*http.Response, error) {
+	if r.URL.Path == i.path {
+		i.interrupt()
+		return nil, context.Canceled
+	}
+	return http.DefaultTransport.RoundTrip(r)
 }
 
 // lagging returns a replica that lacks entries of another one; empty: there is none.

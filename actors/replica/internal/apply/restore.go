@@ -10,7 +10,7 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// WaitsForRestore returns why a restore keeps the group from serving, or an empty string.
+// WaitsForRestore returns why a restore or a recovery keeps the group from serving, or an empty string.
 func (s *State) WaitsForRestore() string {
 	if s.env.Group == 0 || s.env.Cfg.Table == nil {
 		return ""
@@ -23,6 +23,9 @@ func (s *State) WaitsForRestore() string {
 		return fmt.Sprintf("group %d is deleting a partial restore; retry later", s.env.Group)
 	case table.GetRestoring() != 0:
 		return WhileRestoring(table)
+	case s.Recovering():
+		return fmt.Sprintf("the recovery of group %d is not complete; if it was interrupted, continue with 'ringmaster recover plan'",
+			s.env.Group)
 	case s.restored:
 		return ""
 	}
@@ -39,6 +42,12 @@ func (s *State) WaitsForRestore() string {
 	}
 	s.restored = true
 	return ""
+}
+
+// Recovering reports whether a recovery has made this replica the only voter, but has not removed the lost nodes from the
+// table yet. If those returned, they would form a majority again, and replace whatever this replica had acknowledged.
+func (s *State) Recovering() bool {
+	return s.Base.GetRecoveredIndex() > 0 && len(s.Base.GetVoters()) == 1 && s.Base.GetTableEpoch() > s.env.Table().GetEpoch()
 }
 
 // WhileRestoring returns why a cluster with this table serves no clients now, or an empty string if

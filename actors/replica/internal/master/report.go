@@ -40,6 +40,8 @@ func (m *Master) obstacle() string {
 // blocked returns why the master has not served calls for a while, or an empty string.
 func (m *Master) blocked() string {
 	switch {
+	case m.mode.Is(shared.BlockRestoring) && m.state.Recovering():
+		return "a recovery is not complete"
 	case m.mode.Is(shared.BlockRestoring) || m.state.WaitsForRestore() != "":
 		return "a restore is not complete"
 	case m.env.Cfg.Steady()-m.servedAt > int64(blockedAfter):
