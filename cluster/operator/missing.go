@@ -108,6 +108,8 @@ func (c *ClusterStatus) whyDown(m *apitypes.MemberStatus) (why, then string) {
 	switch {
 	case h != nil && h.Replaced:
 		return m.Name + " lost its disk", "its replicas are being rebuilt on other nodes"
+	case c.replaced(m):
+		return m.Name + " runs as a new node, without its data", ""
 	case m.Standing == apitypes.StandingDead:
 		return m.Name + " was declared dead " + ago(m.StandingSince) + " ago", "its replicas are being rebuilt on other nodes"
 	case m.State == "alive":

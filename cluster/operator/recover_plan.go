@@ -98,16 +98,15 @@ func (o *Operator) PlanRecovery(ctx context.Context) (*RecoverPlan, error) {
 			return nil, fmt.Errorf("the nodes belong to different clusters, %s and %s", p.ClusterID, r.GetClusterId())
 		}
 		answered[r.GetNodeId()], p.addresses[r.GetNodeId()] = r, address
-		p.Asked = append(p.Asked, r.GetName())
 		if r.GetTable().GetEpoch() > p.Table.GetEpoch() {
 			p.Table = r.GetTable()
 		}
 	}
-	slices.Sort(p.Asked)
 	if p.Table == nil {
 		return nil, errors.New("none of the nodes has a ring table: they never belonged to a running cluster")
 	}
 	p.findLost(answered)
+	p.nameAsked(answered)
 	p.findPartitions(answered)
 	if len(p.Partitions) > 0 {
 		p.findUnready(answered, errs)
@@ -200,6 +199,16 @@ func (p *RecoverPlan) findLost(answered map[string]*messages.CopyReports) {
 		}
 	}
 	slices.SortFunc(p.Lost, func(a, b LostNode) int { return cmp.Compare(a.Name, b.Name) })
+}
+
+// nameAsked lists the nodes that answered, except new ones with the names of lost members.
+func (p *RecoverPlan) nameAsked(answered map[string]*messages.CopyReports) {
+	for _, r := range answered {
+		if !slices.ContainsFunc(p.Lost, func(l LostNode) bool { return l.Name == r.GetName() }) {
+			p.Asked = append(p.Asked, r.GetName())
+		}
+	}
+	slices.Sort(p.Asked)
 }
 
 // findPartitions finds the partitions whose remaining replicas are not a majority.

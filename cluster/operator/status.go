@@ -86,6 +86,8 @@ type ClusterStatus struct {
 	OpenStates []apitypes.OpenState `json:"open_states"`
 
 	health *apitypes.HealthStatus
+	// successors maps the IDs of members to those of the new nodes that run under their names.
+	successors map[string]string
 	// unverified: more nodes might be lost than CanLose, but the ring owner has not
 	// confirmed it.
 	unverified bool
@@ -163,12 +165,14 @@ func Merge(first *apitypes.Status, views map[string]*apitypes.Status) *ClusterSt
 // mergeMembers lists the members, and returns which of them are up, by name.
 func (c *ClusterStatus) mergeMembers(first, newest *apitypes.Status, views map[string]*apitypes.Status) map[string]bool {
 	up := map[string]bool{}
+	c.successors = successors(first.Members, views)
 	for _, m := range first.Members {
 		gone := slices.ContainsFunc(newest.Former, func(f apitypes.FormerStatus) bool { return f.NodeID == m.NodeID })
 		if gone && m.State == "alive" {
 			c.StillRun = append(c.StillRun, m.Name)
 		}
-		if m.State == "left" || gone {
+		// A node that stops leaves the gossip, but the cluster still counts on its replicas.
+		if m.State == "left" && m.Copies == 0 || gone || c.waitsForName(&m) {
 			continue
 		}
 		c.Nodes++

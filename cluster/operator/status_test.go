@@ -17,7 +17,7 @@ func nodeStatus(change func(*apitypes.Status)) *apitypes.Status {
 	}
 	for id, name := range names {
 		s.Members = append(s.Members,
-			apitypes.MemberStatus{Name: name, NodeID: "id-" + name, State: "alive", Linked: true, APIAddress: name + ":7420"})
+			apitypes.MemberStatus{Name: name, NodeID: "id-" + name, State: "alive", Linked: true, Copies: 3, APIAddress: name + ":7420"})
 		s.Health.Members = append(s.Health.Members, apitypes.MemberHealth{Name: name, NodeID: "id-" + name})
 		s.Partitions = append(s.Partitions,
 			apitypes.PartitionStatus{ID: uint64(id), Term: 5, Role: apitypes.RoleSlave, Master: name, Replicas: names})
@@ -57,6 +57,17 @@ func TestJudge(t *testing.T) {
 			fail(s, "n3", 2)
 			s.Partitions[2].Master = "n1"
 		}, apitypes.Degraded, 0, "none", "n3 (n3:7420) is failed", "restart n3"},
+		"a node was stopped": {func(s *apitypes.Status) {
+			fail(s, "n3", 2)
+			s.Members[2].State, s.Partitions[2].Master = "left", "n1"
+		}, apitypes.Degraded, 0, "none", "2 partitions have 2 of 3 replicas: n3 is down", "restart n3"},
+		"two nodes run without their data": {func(s *apitypes.Status) {
+			for at, name := range []string{"n2", "n3"} {
+				fail(s, name, at+1)
+				s.Members = append(s.Members, apitypes.MemberStatus{Name: name, NodeID: "new-" + name, State: "alive", Linked: true})
+			}
+			s.Health = nil
+		}, apitypes.Unavailable, -1, "none", "n2 runs as a new node, without its data, n3 runs as a new node", "recover plan"},
 		"two nodes failed": {func(s *apitypes.Status) {
 			fail(s, "n2", 1)
 			fail(s, "n3", 2)

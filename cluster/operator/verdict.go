@@ -41,7 +41,9 @@ func (c *ClusterStatus) setVerdict(first *apitypes.Status) {
 		c.Word = apitypes.Healthy
 	}
 	for _, m := range c.Members {
-		if m.State != "alive" {
+		if m.State == "left" {
+			c.Reasons = append(c.Reasons, fmt.Sprintf("%s (%s) is stopped", m.Name, m.APIAddress))
+		} else if m.State != "alive" {
 			c.Reasons = append(c.Reasons, fmt.Sprintf("%s (%s) is %s", m.Name, m.APIAddress, m.State))
 		}
 	}
@@ -137,7 +139,7 @@ func (c *ClusterStatus) memberState(m *apitypes.MemberStatus, views map[string]*
 	h, answered := c.healthOf(m.NodeID), views[m.NodeID] != nil
 	runs := answered || m.State == "alive"
 	switch {
-	case h != nil && h.Replaced:
+	case c.replaced(m):
 		return "failed", false // another node has its name and address
 	case c.isolated(h):
 		return "unreachable", false
@@ -247,9 +249,8 @@ func (c *ClusterStatus) fixes() []string {
 	var gone, cut, lines []string
 	for i := range c.Members {
 		m := &c.Members[i]
-		h := c.healthOf(m.NodeID)
 		switch {
-		case m.State == "alive", h != nil && h.Replaced:
+		case m.State == "alive", c.replaced(m):
 		case m.State == "unreachable":
 			cut = append(cut, m.Name)
 		default:

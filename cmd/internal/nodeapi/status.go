@@ -58,11 +58,11 @@ func (c *Client) askAll(ctx context.Context, addrs map[string]string) map[string
 	views := map[string]*apitypes.Status{}
 	var mu sync.Mutex
 	var asked sync.WaitGroup
-	for id, addr := range addrs {
+	for _, addr := range addrs {
 		asked.Go(func() {
 			if view := c.StatusOf(ctx, addr); view != nil {
 				mu.Lock()
-				views[id] = view
+				views[view.NodeID] = view // a new node may have taken the address
 				mu.Unlock()
 			}
 		})
