@@ -21,12 +21,12 @@ const (
 )
 
 // ErrDisplaced is why a Displaced cluster makes no backup.
-var ErrDisplaced = errors.New("another copy of this cluster, such as a cloned machine, uses the backup location, " +
-	"so this one writes no backups and no archive")
+var ErrDisplaced = errors.New("another copy of this cluster, such as a cloned machine or what a recovery has left of it, " +
+	"uses the backup location, so this one writes no backups and no archive")
 
 // DisplacedFix is the advice for ErrDisplaced.
-const DisplacedFix = "in the copy, run 'ringmaster backup schedule delete --yes' or set another location; " +
-	"if this is the original, then run 'ringmaster backup schedule set' here"
+const DisplacedFix = "stop the copy, because it also runs the subscriptions and tasks, or pause those and change its schedule; " +
+	"if this is the original, then repeat 'ringmaster backup schedule set LOCATION' here, with its flags"
 
 // tokensKept is how many numbers back the state remembers tokens. It ignores older ones, which a store has failed to delete.
 const tokensKept = 32
@@ -46,6 +46,8 @@ const movedHold = 7 * 24 * time.Hour
 //   - An unknown owner's token that appears later shows a running copy. The cluster is Displaced.
 //   - An unknown owner's token that was there before shows that the cluster went back. It abandons its backups and
 //     chains, which stay in the location. If nobody answers, it starts afresh.
+//   - A token of a later recovery shows that the other nodes have continued without these. The cluster is Displaced, even
+//     if nobody answers.
 type Ownership struct {
 	Location string `json:"location"`
 	Role     Role   `json:"role"`
@@ -107,10 +109,11 @@ func (s *ScheduleState) Observe(seen *Sighting) (changed bool) {
 	}
 	unknown := slices.DeleteFunc(slices.Clone(seen.Tokens), o.knows)
 	otherOwner := slices.ContainsFunc(unknown, func(t Token) bool { return t.Role == Owner })
+	removed := slices.ContainsFunc(unknown, func(t Token) bool { return t.Recovered > seen.Recovered })
 	starting := seen.First || o.Role == ""
 	s.holdInherited(seen, len(unknown) > 0)
 	switch {
-	case otherOwner && !starting:
+	case otherOwner && !starting, removed && o.Role != "":
 		s.forgetBackups()
 		o.Role, o.Abandoning = Displaced, true
 		return true
@@ -178,7 +181,7 @@ func (o *Ownership) nextToken(others []Token, nonce uint64) {
 	for _, t := range others {
 		number = max(number, t.Number)
 	}
-	o.Token = Token{Role: o.Role, Number: number + 1, Nonce: nonce}
+	o.Token = Token{Role: o.Role, Number: number + 1, Nonce: nonce, Recovered: o.Recovered}
 	o.Known = slices.DeleteFunc(slices.Concat(o.Known, others, []Token{o.Token}), o.outdated)
 }
 

@@ -132,3 +132,18 @@ func TestCloneOfAStoppedOriginalDeletesNothingInherited(t *testing.T) {
 		clone.wantRole(Owner, want)
 	}
 }
+
+// The nodes that a recovery has removed return while the recovered cluster is down.
+func TestRemovedNodesLeaveTheLocationAlone(t *testing.T) {
+	l, removed, recovered := copied(t)
+	l.look(recovered, Sighting{Recovered: 1007})
+	l.look(recovered, Sighting{Recovered: 1007, Unanswered: recovered.Ownership.Token})
+	l.start(removed)
+	l.endWait(removed)
+	removed.wantRole(Displaced, 0)
+
+	removed.set(hourly(1, 0)) // the operator wants this history after all
+	l.start(removed)
+	l.endWait(removed)
+	removed.wantRole(Owner, 0)
+}

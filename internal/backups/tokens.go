@@ -14,6 +14,8 @@ type Token struct {
 	Role   Role   `json:"role"`
 	Number uint64 `json:"number"`
 	Nonce  uint64 `json:"nonce"`
+	// Recovered is messages.Table.recovered of the token's history.
+	Recovered uint64 `json:"recovered,omitempty"`
 }
 
 const tokenText = "Ringmaster finds copies of a cluster by the name of this file. Do not delete it.\n"
@@ -21,7 +23,7 @@ const tokenText = "Ringmaster finds copies of a cluster by the name of this file
 func tokenPrefix(cluster string) string { return TokensFolder + "/" + cluster + "." }
 
 func (t Token) key(cluster string) string {
-	return fmt.Sprintf("%s%d.%x.%s", tokenPrefix(cluster), t.Number, t.Nonce, t.Role)
+	return fmt.Sprintf("%s%d.%x.%d.%s", tokenPrefix(cluster), t.Number, t.Nonce, t.Recovered, t.Role)
 }
 
 // Tokens lists the tokens of a cluster. The Folder is the location.
@@ -29,7 +31,8 @@ func (f *Folder) Tokens(ctx context.Context, cluster string) (tokens []Token, er
 	files, _, err := f.List(ctx, TokensFolder)
 	for _, file := range files {
 		var t Token
-		_, malformed := fmt.Sscanf(strings.TrimPrefix(file.Key, tokenPrefix(cluster)), "%d.%x.%s", &t.Number, &t.Nonce, &t.Role)
+		name := strings.TrimPrefix(file.Key, tokenPrefix(cluster))
+		_, malformed := fmt.Sscanf(name, "%d.%x.%d.%s", &t.Number, &t.Nonce, &t.Recovered, &t.Role)
 		if malformed == nil && (t.Role == Owner || t.Role == Candidate) {
 			tokens = append(tokens, t)
 		}
