@@ -68,7 +68,7 @@ func recoverApplyCommand(env *cli.Env) *cobra.Command {
 		Use:   "apply",
 		Short: "Rebuild each affected partition from its most complete replica",
 		Long: `Carries out the plan of 'recover plan'. --confirm must match the text that the
-plan shows; it changes if the plan does. Safe to repeat after an interruption.`,
+plan shows; it changes if the plan does. After an interruption, make a new plan.`,
 		Example: "  ringmaster recover apply --confirm without-n2-n3-1f2e3d4c",
 		Args:    cli.NoArguments,
 		RunE: func(c *cobra.Command, _ []string) error {
@@ -339,7 +339,10 @@ func recoverApply(ctx context.Context, env *cli.Env, r *nodeapi.Remote, confirm 
 	if err := env.Print(&cli.Output{Format: "table"}, v, func(page *term.Page) { splitReportText(page, v.Split, true) }, nil); err != nil {
 		return err
 	}
-	env.Say("removed: %s; a removed node that returns joins as a new node", orNone(v.Lost))
+	env.Say("removed: %s; a removed node that reaches this cluster joins as a new node", orNone(v.Lost))
+	if len(v.Lost) > 1 {
+		env.Say("keep them stopped while this cluster is down: together, they would serve the abandoned data")
+	}
 	if len(gone) > 0 {
 		return exit.Errorf(exit.Failed, "no replica left of %s; restore a backup into a new cluster, "+
 			"or see 'ringmaster recover plan' for how to continue without that data", ring.Ranges(gone))

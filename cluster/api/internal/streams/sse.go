@@ -45,7 +45,7 @@ func (s *SSE) emit(i *directory.WatchItem) error {
 	case i.Gap:
 		// Its ID is the position before the gap: a client that resumes there gets it again.
 		s.event(apitypes.EventGap, i.Position, apitypes.GapView{
-			Message:   "earlier events were deleted; read the actors for their current state",
+			Message:   "earlier events were deleted, or the cluster went back; read the actors for their current state",
 			Partition: i.Partition,
 		})
 	case i.Event != nil:
