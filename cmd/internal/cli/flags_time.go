@@ -59,7 +59,7 @@ func DescribeTime(t time.Time) string {
 	}
 	age := time.Since(t).Round(time.Second)
 	if age < 0 {
-		return text + ", in " + (-age).String()
+		return text + ", in " + time.Until(t).Round(time.Second).String()
 	}
 	return text + ", " + age.String() + " ago"
 }
@@ -77,8 +77,11 @@ var (
 	// namedMonth matches the output of date in English locales, and the dates of mail and HTTP. It captures the day with the
 	// month, the year, the time with the zone, and the year again.
 	namedMonth = regexp.MustCompile(`(?i)^(?:[a-z]{3},? )?([a-z]{3} \d\d?|\d\d? [a-z]{3}),?( \d{4})? (\d\d?:.*?)( \d{4})?$`)
-	weeks      = regexp.MustCompile(`^(\d{1,4}) ?(?:weeks?|w)`)
-	unitWords  = regexp.MustCompile(`(d)ays?|(h)(?:ou)?rs?|(m)in(?:ute)?s?|(s)ec(?:ond)?s?`)
+	// slashedDate has the year first, as in the lines of Go's log package. basicTime is ISO 8601 without separators.
+	slashedDate = regexp.MustCompile(`^(\d{4})/(\d\d?)/(\d\d?)\b`)
+	basicTime   = regexp.MustCompile(`^(\d{4})(\d\d)(\d\d)[Tt](\d\d)(\d\d)(\d\d)`)
+	weeks       = regexp.MustCompile(`^(\d{1,4}) ?(?:weeks?|w)`)
+	unitWords   = regexp.MustCompile(`(d)ays?|(h)(?:ou)?rs?|(m)in(?:ute)?s?|(s)ec(?:ond)?s?`)
 
 	errTimeNotation = errors.New(`use an age (-10m, 7d, "2 hours ago"), today, yesterday, 14:30, "14:30 Europe/Berlin", ` +
 		`2030-01-31 or 2030-01-31T14:30:00Z`)
@@ -88,6 +91,7 @@ var (
 // yesterday, a time of today, a date with an optional time and zone, a Unix time, or the output of date. The default
 // zone is that of now. A time that a change of daylight saving time skips or repeats is an error.
 func ParseTime(text string, now time.Time) (time.Time, error) {
+	text = strings.TrimPrefix(text, "\ufeff") // from a file that Windows wrote
 	text = strings.Join(strings.Fields(unquote(text)), " ")
 	if strings.EqualFold(text, "now") {
 		return now, nil
@@ -132,8 +136,10 @@ func ParseTime(text string, now time.Time) (time.Time, error) {
 	return time.Time{}, errTimeNotation
 }
 
-// withNumericDate rewrites a text that matches namedMonth for dateClockZone, and returns any other unchanged.
+// withNumericDate rewrites the other notations of a date for dateClockZone.
 func withNumericDate(text string) string {
+	text = slashedDate.ReplaceAllString(text, "$1-$2-$3")
+	text = basicTime.ReplaceAllString(text, "$1-$2-$3 $4:$5:$6")
 	parts := namedMonth.FindStringSubmatch(text)
 	if parts == nil {
 		return text

@@ -1,12 +1,15 @@
 package operatecmd
 
 import (
+	"context"
+	"maps"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/cmd/internal/cli"
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
@@ -20,6 +23,8 @@ type repairScope struct {
 	// only and except have actors as KIND/KEY, sorted.
 	only, except       []string
 	split, approximate bool
+	// unseen has the actors of only and except that the repair has not found in its source.
+	unseen map[actors.ActorID]bool
 }
 
 func (s *repairScope) addScopeFlags(c *cobra.Command) {
@@ -37,8 +42,10 @@ func (s *repairScope) parse(arg string) (err error) {
 	if err != nil {
 		return err
 	}
+	s.unseen = map[actors.ActorID]bool{}
 	for i, name := range slices.Concat(s.only, s.except) {
 		id, err := kindOrActor(name)
+		s.unseen[id] = true
 		switch {
 		case err != nil || id.Key == "" || strings.Contains(id.Key, ","+id.Kind+"/"):
 			return exit.Errorf(exit.Usage, "--only and --except take one actor as KIND/KEY, not %q; repeat the flag for several", name)
@@ -48,6 +55,25 @@ func (s *repairScope) parse(arg string) (err error) {
 	}
 	slices.Sort(s.only)
 	slices.Sort(s.except)
+	return nil
+}
+
+// see notes that the source of the repair has an actor.
+func (s *repairScope) see(id actors.ActorID) { delete(s.unseen, id) }
+
+// checkNames rejects an actor that is neither in the source nor in the cluster. A mistyped --except would protect nothing.
+func (s *repairScope) checkNames(ctx context.Context, cluster actors.Directory) error {
+	for _, id := range slices.SortedFunc(maps.Keys(s.unseen), rows.CompareActors) {
+		flag := "--only"
+		if s.spares(id) {
+			flag = "--except"
+		}
+		// After another error, the actor may be damaged. The repair reports a cluster that is unavailable.
+		if _, err := cluster.ReadActor(ctx, id); actors.CodeOf(err) == actors.CodeNotFound {
+			return exit.Errorf(exit.NotFound, "%s %q names no actor, so nothing was changed; "+
+				"write one KIND/KEY for each flag, with its exact case and without wildcards", flag, id.String())
+		}
+	}
 	return nil
 }
 

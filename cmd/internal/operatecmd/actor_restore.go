@@ -142,6 +142,9 @@ func (r *actorRestore) run(ctx context.Context) error {
 	if err := copyBackup(ctx, r.env, from, data, r.id); err != nil {
 		return err
 	}
+	if err := r.checkNamesIn(ctx, data, cluster); err != nil {
+		return err
+	}
 	source := "the backup of " + backupTimeText(m)
 	if r.source.At.IsSet() {
 		source = "the archive at " + backupTimeText(m)
@@ -219,6 +222,17 @@ func (r *actorRestore) checkCluster(ctx context.Context, nodes *nodeapi.Client, 
 			term.Printable(m.GetClusterId()), status.ClusterID)
 	}
 	return types, err
+}
+
+// checkNamesIn is checkNames with the actors of a backup.
+func (r *actorRestore) checkNamesIn(ctx context.Context, data *actordata.KindCopy, cluster actors.Directory) error {
+	for a, err := range data.Actors() {
+		if err != nil || len(r.unseen) == 0 {
+			return err
+		}
+		r.see(a.ID())
+	}
+	return r.checkNames(ctx, cluster)
 }
 
 // jobs merges the backup's actors with the actors that only the cluster has.

@@ -57,9 +57,8 @@ that undoes it.`,
 			if err := u.turns.check(args[0]); err != nil {
 				return err
 			}
-			if u.yes && !u.dryRun && u.turns.repair == "" && !u.turns.until.IsSet() {
-				return exit.Errorf(exit.Usage, "--until is missing, so the method's turns after the fix would be undone too; "+
-					"pass the time of the fix, or --until now")
+			if err := u.checkUntil(); err != nil {
+				return err
 			}
 			return u.run(c.Context())
 		},
@@ -73,6 +72,22 @@ that undoes it.`,
 	f.BoolVar(&u.turns.overwrite, "overwrite", false, "also put back the actors that have changed again; they lose those changes")
 	cli.DisableVariables(f, "yes", "overwrite")
 	return c
+}
+
+// clockTolerance is how far this machine's clock may be behind the one from which the user took a time.
+const clockTolerance = time.Minute
+
+// checkUntil rejects a confirmed repair whose period has no end. A time in the future usually has the wrong zone.
+func (u *actorUndo) checkUntil() error {
+	const advice = "so the method's turns after the fix would be undone too; pass the time of the fix, or --until now"
+	switch until := u.turns.until; {
+	case !u.yes || u.dryRun || u.turns.repair != "":
+	case !until.IsSet():
+		return exit.Errorf(exit.Usage, "--until is missing, %s", advice)
+	case time.Until(until.Time) > clockTolerance:
+		return exit.Errorf(exit.Usage, "--until %s is in the future (%s), %s", until.Text, cli.DescribeTime(until.Time), advice)
+	}
+	return nil
 }
 
 func (u *actorUndo) run(ctx context.Context) error {
@@ -101,6 +116,9 @@ func (u *actorUndo) run(ctx context.Context) error {
 	}
 	defer found.close()
 	u.end, u.guarded = found.end, found.transacts && !u.turns.split
+	if err := u.turns.checkNames(ctx, cluster); err != nil {
+		return err
+	}
 	if err := u.checkWholeRepair(found); err != nil {
 		return err
 	}

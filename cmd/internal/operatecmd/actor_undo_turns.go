@@ -282,6 +282,7 @@ func (s *turnSelection) checkTimes(state *pointintime.State) error {
 // take takes a turn from the start of the period on.
 func (s *turnSelection) take(f *selectedTurns, t pointintime.Turn) error {
 	part := t.Part()
+	s.see(part.Actor)
 	selected := s.selects(part)
 	if selected {
 		f.countEffects(t.Turn)
@@ -299,6 +300,7 @@ func (s *turnSelection) take(f *selectedTurns, t pointintime.Turn) error {
 // takeTransaction takes any transaction after the base backup. One selected turn selects all its turns.
 func (s *turnSelection) takeTransaction(f *selectedTurns, tx *pointintime.Transaction) {
 	for _, part := range tx.Parts {
+		s.see(part.Actor)
 		f.transacts = f.transacts || part.Actor.Kind == s.id.Kind
 		switch {
 		case s.split:
