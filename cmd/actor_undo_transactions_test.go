@@ -200,6 +200,31 @@ func TestUndoWhilePlayersPay(t *testing.T) {
 	}
 	t.Logf("undid %d payments and named %d", undone, left)
 	g.wantTotal(bonus * left)
+
+	// The listed changes are all that a correction needs.
+	_, out, _ = g.interrupted("", strings.Fields(undo+" --dry-run -o json")...)
+	for _, line := range repairLines(t, out) {
+		for _, turn := range line.Turns {
+			if line.Action == "skipped" {
+				g.correct(turn.Actor, turn.Changes[0])
+			}
+		}
+	}
+	g.wantTotal(0)
+}
+
+// correct reverts a change with a command.
+func (g *coinGame) correct(actor string, c fieldChange) {
+	before, _ := strconv.Atoi(c.Before)
+	after, _ := strconv.Atoi(c.After)
+	kind, key, _ := strings.Cut(actor, "/")
+	add := coinsAdd
+	if kind == "fees" {
+		add = feesCollect
+	}
+	if _, err := add.Call(g.t.Context(), g.local.Nodes()[0].Client(), key, wrapperspb.Int64(int64(before-after))); err != nil {
+		g.t.Fatal(err)
+	}
 }
 
 func TestRestoreOfActorsInTransactions(t *testing.T) {
@@ -219,7 +244,7 @@ func TestRestoreOfActorsInTransactions(t *testing.T) {
 	pay("bob", "cat")
 	g.expect(undoCommand.FindStringSubmatch(out)[1], cmd.ExitCheck, "could split transactions")
 	code, out := g.runUntil(restore, "starting repair", func(func()) { pay("cat", "ann") })
-	if code != cmd.ExitFailed || !strings.Contains(out, "may have split transaction [account/cat Pay") {
+	if code != cmd.ExitFailed || !strings.Contains(out, "split transaction [account/cat Pay") {
 		t.Errorf("with a payment during the restore: exit code %d:\n%s", code, out)
 	}
 }

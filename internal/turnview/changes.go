@@ -61,7 +61,7 @@ func (k *Types) AddChanges(v *apitypes.TurnView, t *messages.Turn, before State,
 		k.addDifferences(v, before.Data, after.Data)
 	}
 	for _, w := range clip(v, t.GetBuckets()) {
-		c := apitypes.TurnChange{Action: "removed", Path: entryPath(w)}
+		c := apitypes.TurnChange{Action: "removed", Path: EntryPath(w)}
 		if !w.GetDeleted() {
 			c.Action, c.After = "set", schema.TextOf(k.Buckets[w.GetBucket()], w.GetValue())
 		}
@@ -100,8 +100,8 @@ func clip[T any](v *apitypes.TurnView, changes []T) []T {
 	return changes[:listed]
 }
 
-// entryPath names a bucket entry, with a binary key in hexadecimal.
-func entryPath(w *messages.BucketWrite) string {
+// EntryPath names a bucket entry, with a binary key in hexadecimal.
+func EntryPath(w *messages.BucketWrite) string {
 	if key := w.GetKey(); !utf8.Valid(key) || bytes.ContainsFunc(key, unicode.IsControl) {
 		return fmt.Sprintf("bucket %s[%#x]", w.GetBucket(), key)
 	}

@@ -50,6 +50,41 @@ func (c *KindCopy) stored() iter.Seq2[CopiedActor, error] {
 	}
 }
 
+// Lookup finds actors of a copy in the order of their keys.
+type Lookup struct {
+	kind string
+	next func() (CopiedActor, error, bool)
+	// Close ends the reading.
+	Close func()
+	// ahead is the actor that was read last.
+	ahead CopiedActor
+}
+
+// Lookup starts at the first actor. The caller closes the result.
+func (c *KindCopy) Lookup() *Lookup {
+	l := &Lookup{kind: c.kind}
+	l.next, l.Close = iter.Pull2(c.Actors())
+	return l
+}
+
+// Find returns an actor, which need not exist. Its key must not be less than that of the previous call.
+func (l *Lookup) Find(key string) (*Snapshot, error) {
+	for l.ahead.Key < key {
+		a, err, more := l.next()
+		if err != nil {
+			return nil, err
+		}
+		if !more {
+			break
+		}
+		l.ahead = a
+	}
+	if l.ahead.Key != key {
+		return &Snapshot{Actor: Actor{Kind: l.kind, Key: key}}, nil
+	}
+	return l.ahead.Snapshot(), nil
+}
+
 // cursor reads the actors of one partition.
 type cursor struct {
 	file           io.ReaderAt

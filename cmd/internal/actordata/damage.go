@@ -27,42 +27,62 @@ type Damage struct {
 
 	// unchecked is set until the result of Repair was compared with Before.
 	unchecked bool
+	// turns counts the actor's turns so far, and first those before the one that follows Before.
+	turns, first int
 }
 
 // FindDamage lays turns over the base backup that they follow, and iterates over the actors with a selected turn in
 // the order of their keys. It has one actor in memory at a time. An error is the last element.
 func FindDamage(base *KindCopy, turns *TurnSorter, selects func(Turn) bool) iter.Seq2[*Damage, error] {
 	return func(yield func(*Damage, error) bool) {
-		nextSaved, stopSaved := iter.Pull2(base.Actors())
-		defer stopSaved()
-		nextTurn, stopTurns := iter.Pull2(turns.sorted())
-		defer stopTurns()
-		saved, savedErr, moreSaved := nextSaved()
-		t, err, more := nextTurn()
-		for more && err == nil {
-			key := t.GetKey()
-			for moreSaved && savedErr == nil && saved.Key < key {
-				saved, savedErr, moreSaved = nextSaved()
+		var d *Damage
+		finish := func() bool {
+			if err := d.finish(); err != nil {
+				yield(nil, err)
+				return false
 			}
-			d := &Damage{Newest: &Snapshot{Actor: Actor{Kind: base.kind, Key: key}}}
-			if saved.Key == key {
-				d.Newest.Exists, d.Newest.Version, d.Newest.State, d.Newest.saved = true, saved.Version, saved.State, saved.Buckets
-			}
-			for err = savedErr; more && err == nil && t.GetKey() == key; {
-				err = d.add(t, selects(t))
-				if err == nil {
-					t, err, more = nextTurn()
+			return d.Before == nil || yield(d, nil)
+		}
+		for t, err := range withActors(base, turns) {
+			if err == nil && (d == nil || d.Newest != t.actor) {
+				if d != nil && !finish() {
+					return
 				}
+				d = &Damage{Newest: t.actor}
 			}
 			if err == nil {
-				err = d.finish()
+				err = d.add(t.Turn, selects(t.Turn))
 			}
-			if err == nil && d.Before != nil && !yield(d, nil) {
+			if err != nil {
+				yield(nil, err)
 				return
 			}
 		}
-		if err != nil {
-			yield(nil, err)
+		if d != nil {
+			finish()
+		}
+	}
+}
+
+// actorTurn is a turn with its actor. The turns of an actor share one snapshot, to which the reader applies each of them.
+type actorTurn struct {
+	Turn
+	actor *Snapshot
+}
+
+// withActors iterates over turns in the order of their actors' keys. An error is the last element.
+func withActors(base *KindCopy, turns *TurnSorter) iter.Seq2[actorTurn, error] {
+	return func(yield func(actorTurn, error) bool) {
+		saved := base.Lookup()
+		defer saved.Close()
+		var actor *Snapshot
+		for t, err := range turns.sorted() {
+			if err == nil && (actor == nil || actor.Key != t.GetKey()) {
+				actor, err = saved.Find(t.GetKey())
+			}
+			if !yield(actorTurn{t, actor}, err) || err != nil {
+				return
+			}
 		}
 	}
 }
@@ -78,7 +98,7 @@ func (d *Damage) add(t Turn, selected bool) error {
 	}
 	switch {
 	case selected && (d.Before == nil || d.RepairedBy != "" || !d.Erased.IsZero()):
-		*d = Damage{Before: d.Newest.clone(), Newest: d.Newest}
+		*d = Damage{Before: d.Newest.clone(), Newest: d.Newest, turns: d.turns, first: d.turns}
 	case selected:
 		if d.Later.Turn == nil {
 			d.Later = d.Repair
@@ -99,6 +119,7 @@ func (d *Damage) add(t Turn, selected bool) error {
 	if t.GetErasure() != nil && d.Before != nil {
 		d.Erased, d.RevivedBy = t.Time, ""
 	}
+	d.turns++
 	return d.Newest.apply(t.Turn)
 }
 

@@ -23,10 +23,8 @@ func (h *History) Add(t *messages.Turn) int {
 	return len(h.turns) - 1
 }
 
-// Finish lays the turns over the actor before them. It has nil Buckets if it did not exist.
-func (h *History) Finish(base CopiedActor) error {
-	s := &Snapshot{Actor: base.Actor, Exists: base.Buckets != nil, saved: base.Buckets}
-	s.Entries = 0
+// Finish lays the turns over the actor before them.
+func (h *History) Finish(s *Snapshot) error {
 	h.checkpoints, h.stride = []*Snapshot{s.clone()}, max(strideMin, len(h.turns)/checkpointsMax)
 	for i, t := range h.turns {
 		if err := s.apply(t); err != nil {
@@ -50,6 +48,11 @@ func (h *History) Before(position int) *Snapshot {
 
 // After returns the actor after the turn at a position.
 func (h *History) After(position int) *Snapshot { return h.Before(position + 1) }
+
+// Change describes the turn at a position.
+func (h *History) Change(position int) (Change, error) {
+	return h.Before(position).changeBy(h.turns[position])
+}
 
 // Difference describes the change from one snapshot to another.
 func Difference(from, to *Snapshot) (Result, error) {

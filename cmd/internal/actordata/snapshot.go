@@ -25,6 +25,13 @@ type Snapshot struct {
 	writes map[string]*Entry
 }
 
+// Snapshot returns the data of an actor in a copy. It has nil Buckets if the copy lacks it.
+func (a CopiedActor) Snapshot() *Snapshot {
+	s := &Snapshot{Actor: a.Actor, Exists: a.Buckets != nil, saved: a.Buckets}
+	s.Entries = 0
+	return s
+}
+
 // apply adds the effects of a turn.
 func (s *Snapshot) apply(t *messages.Turn) (err error) {
 	switch change := t.GetState(); {

@@ -15,7 +15,6 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
-	"github.com/ringmaster/ringmaster/internal/pointintime"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 )
 
@@ -71,6 +70,8 @@ type repair struct {
 	// again says how to do the same repair again. The same flags may not do, because they can have relative times.
 	again    string
 	progress *term.Progress
+	// format is that of --output.
+	format string
 	// counts is for actors.
 	counts, transactions tally
 	// putBack, if not nil, collects the actors that the repair changes.
@@ -93,6 +94,8 @@ type repaired struct {
 	action    action
 	detail    string
 	err       error
+	// printTurns, if not nil, prints the turns that stay if the actor is skipped.
+	printTurns func() error
 }
 
 // repairedBy describes the result of a write.
@@ -113,15 +116,7 @@ func (p *repair) run(source string, work func() error) error {
 		p.env.Say("starting repair %s", p.options.Repair) // a killed command prints nothing later
 	}
 	err := work()
-	page := p.env.Page()
-	page.Linef("%s: %s", source, p.summary())
-	if p.undo != "" && !p.options.DryRun && (err != nil || p.changes()+p.counts[failed]+p.transactions[undone] > 0) {
-		page.Linef("to undo this repair: %s", p.undo)
-	}
-	if err != nil && !p.options.DryRun { // not in the error, which an interrupt replaces
-		page.Linef("the repair is incomplete; to continue: %s", p.again)
-	}
-	return errors.Join(err, p.env.Write(page))
+	return errors.Join(err, p.printSummary(source, err))
 }
 
 // runJobs runs several jobs at a time, and prints their results in order. After an error that is not an actor's own,
@@ -156,33 +151,6 @@ func (p *repair) runJobs(jobs iter.Seq2[repairJob, error]) (err error) {
 	return err
 }
 
-// The limits of the changed fields that are listed for an actor: if it is the only one, and otherwise.
-const fieldsShown, fieldsShownOfMany = 40, 3
-
-// fieldChanges returns a line for each field in which two states differ, as handlers see them.
-func (p *repair) fieldChanges(ctx context.Context, from, to actordata.Actor) string {
-	most := fieldsShownOfMany
-	if p.id.Key != "" {
-		most = fieldsShown
-	}
-	var lines strings.Builder
-	types := p.types[to.Kind]
-	for _, a := range []*actordata.Actor{&from, &to} {
-		if a.Version == 0 || a.Version >= types.Version {
-			continue
-		}
-		if state, known := actordata.Upgraded(ctx, p.cluster, *a); known {
-			a.State = state
-		} else {
-			fmt.Fprintf(&lines, "\n  (a state of version %d is shown without its upgrade)", a.Version)
-		}
-	}
-	for _, line := range types.StateChanges(from.State, to.State).Lines(most) {
-		lines.WriteString("\n  " + line)
-	}
-	return lines.String()
-}
-
 // record counts and prints a result. It returns the errors that would repeat for other actors.
 func (p *repair) record(r repaired) error {
 	id := actors.ActorID{Kind: cmp.Or(r.kind, p.id.Kind), Key: r.key}
@@ -200,53 +168,18 @@ func (p *repair) record(r repaired) error {
 		p.progress.Update(term.Quantity(p.counts[unchanged], "actor") + " unchanged so far")
 		return nil
 	}
-	p.progress.Clear()
-	_, err := fmt.Fprintf(p.env.Out, "%s %s/%s: %s\n", p.name(r.action), id.Kind, term.Printable(id.Key), r.detail)
-	return err
+	line := repairLine{Type: "actor", Action: actionNames[r.action][0], Actor: id.String(), Detail: r.detail}
+	err := p.print(line, fmt.Sprintf("%s %s/%s: %s", p.name(r.action), id.Kind, term.Printable(id.Key), r.detail))
+	if err != nil || r.action != skipped || r.printTurns == nil {
+		return err
+	}
+	return r.printTurns()
 }
 
 // endsRepair reports whether an error would repeat for other actors.
 func endsRepair(err error) bool {
 	code := actors.CodeOf(err)
 	return err != nil && code != actors.CodeInvalid && code != actors.CodeFailed
-}
-
-// recordTransaction counts and prints what happens to a transaction.
-func (p *repair) recordTransaction(a action, tx *pointintime.Transaction, detail string) error {
-	p.transactions[a]++
-	if detail != "" {
-		detail = ": " + detail
-	}
-	_, err := fmt.Fprintf(p.env.Out, "%s %s%s\n", p.name(a), transactionText(tx), detail)
-	return err
-}
-
-func (p *repair) name(a action) string {
-	if p.options.DryRun {
-		return actionNames[a][1]
-	}
-	return actionNames[a][0]
-}
-
-func (p *repair) tallyText(t tally) string {
-	var parts []string
-	for a, n := range t {
-		if n > 0 {
-			parts = append(parts, p.name(action(a))+" "+term.Thousands(int64(n)))
-		}
-	}
-	return strings.Join(parts, ", ")
-}
-
-func (p *repair) summary() string {
-	text := cmp.Or(p.tallyText(p.counts), "no actors")
-	if transactions := p.tallyText(p.transactions); transactions != "" {
-		text += "; transactions: " + transactions
-	}
-	if p.options.DryRun {
-		text += "; nothing was changed"
-	}
-	return text
 }
 
 // changes counts the actors that the repair changes.

@@ -1,6 +1,7 @@
 package operatecmd
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -16,18 +17,20 @@ import (
 	"github.com/ringmaster/ringmaster/internal/pointintime"
 )
 
-// repairScope has the flags that limit what a repair may change.
+// repairScope has the flags of all repairs. Most limit what it may change.
 type repairScope struct {
 	// id has no key for a whole kind.
 	id actors.ActorID
 	// only and except have actors as KIND/KEY, sorted.
 	only, except       []string
 	split, approximate bool
+	output             cli.Output
 	// unseen has the actors of only and except that the repair has not found in its source.
 	unseen map[actors.ActorID]bool
 }
 
 func (s *repairScope) addScopeFlags(c *cobra.Command) {
+	s.output.AddFlags(c)
 	f := c.Flags()
 	f.StringArrayVar(&s.only, "only", nil, "select only this `actor` of the kind, as KIND/KEY; repeatable")
 	f.StringArrayVar(&s.except, "except", nil, "never change this `actor`, as KIND/KEY; repeatable")
@@ -39,7 +42,7 @@ func (s *repairScope) addScopeFlags(c *cobra.Command) {
 // parse reads the argument KIND[/KEY], and checks the flags.
 func (s *repairScope) parse(arg string) (err error) {
 	s.id, err = kindOrActor(arg)
-	if err != nil {
+	if err := cmp.Or(err, s.output.Check()); err != nil {
 		return err
 	}
 	s.unseen = map[actors.ActorID]bool{}
@@ -118,15 +121,6 @@ func (s *repairScope) refuseDoubt(flag string) error {
 	}
 	return exit.Errorf(exit.Check, "this could discard changes from before --%s, so nothing was changed; "+
 		"choose a time outside that period, or add --approximate and check the dry run", flag)
-}
-
-// transactionText names a transaction by its turns and its time.
-func transactionText(tx *pointintime.Transaction) string {
-	var turns []string
-	for _, part := range tx.Parts {
-		turns = append(turns, strings.TrimSpace(part.Actor.String()+" "+part.Method))
-	}
-	return "transaction [" + term.Printable(strings.Join(turns, ", ")) + "] of " + clockText(tx.Parts[len(tx.Parts)-1].Time)
 }
 
 // splitText says how a repair that undoes the parts of some actors splits a transaction; empty if it does not.

@@ -153,7 +153,7 @@ func (r *actorRestore) run(ctx context.Context) error {
 		return exit.Errorf(exit.NotFound, "%s has no actor %s", source, term.Printable(r.id.String()))
 	}
 	p := &repair{
-		env: r.env, nodes: nodes, cluster: cluster, id: r.id, progress: r.env.Progress(),
+		env: r.env, nodes: nodes, cluster: cluster, id: r.id, progress: r.env.Progress(), format: r.output.Format,
 		types:   map[string]*actordata.Types{r.id.Kind: types},
 		options: actordata.Options{Replace: true, DryRun: r.dryRun || !r.yes}, again: "run the same command again",
 	}

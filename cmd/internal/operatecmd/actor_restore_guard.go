@@ -81,7 +81,9 @@ func (g *restoreGuard) after(ctx context.Context) error {
 	}
 	during = slices.DeleteFunc(during, func(tx *pointintime.Transaction) bool { return tx.Decided.After(asked) })
 	for _, tx := range during {
-		fmt.Fprintln(p.env.Out, "may have split", transactionText(tx))
+		if err := p.recordTransaction(split, tx, "it ran during the restore"); err != nil {
+			return err
+		}
 	}
 	if len(during) == 0 {
 		return nil

@@ -15,6 +15,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/pointintime"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 )
 
@@ -134,7 +135,7 @@ func (u *actorUndo) run(ctx context.Context) error {
 		return err
 	}
 	p := &repair{
-		env: u.env, nodes: nodes, cluster: cluster, types: kinds, id: id, progress: u.env.Progress(),
+		env: u.env, nodes: nodes, cluster: cluster, types: kinds, id: id, progress: u.env.Progress(), format: u.turns.output.Format,
 		options: actordata.Options{DryRun: u.dryRun || !u.yes},
 	}
 	if u.turns.split {
@@ -153,7 +154,9 @@ func (u *actorUndo) run(ctx context.Context) error {
 		if err := u.undoSteps(ctx, p, found.plan); err != nil {
 			return err
 		}
-		err := p.runJobs(u.jobs(ctx, p, found))
+		changes := actordata.NewChangeReader(found.base, found.turns, u.turns.selectsSorted)
+		defer changes.Close()
+		err := p.runJobs(u.jobs(ctx, p, found, changes))
 		return cmp.Or(err, found.splits.report(p))
 	})
 	if p.counts[created] > 0 || u.turns.overwrite && p.counts[replaced] > 0 {
@@ -163,7 +166,7 @@ func (u *actorUndo) run(ctx context.Context) error {
 }
 
 // jobs has a job for each actor that the plan lacks.
-func (u *actorUndo) jobs(ctx context.Context, p *repair, found *selectedTurns) iter.Seq2[repairJob, error] {
+func (u *actorUndo) jobs(ctx context.Context, p *repair, found *selectedTurns, reader *actordata.ChangeReader) iter.Seq2[repairJob, error] {
 	return func(yield func(repairJob, error) bool) {
 		for d, err := range u.turns.damage(found) {
 			if err == nil && found.plan.members[d.Before.ID()] != nil {
@@ -172,13 +175,24 @@ func (u *actorUndo) jobs(ctx context.Context, p *repair, found *selectedTurns) i
 			var job repairJob
 			if err == nil {
 				job.bytes = d.Before.MemoryBytes() + d.After.MemoryBytes() + d.Newest.MemoryBytes()
-				job.run = func() repaired { return u.one(ctx, p, d) }
+				job.run = func() repaired {
+					done := u.one(ctx, p, d)
+					done.printTurns = func() error { return u.printTurns(ctx, p, reader, d) }
+					return done
+				}
 			}
 			if !yield(job, err) {
 				return
 			}
 		}
 	}
+}
+
+// printTurns prints the selected turns of a skipped actor.
+func (u *actorUndo) printTurns(ctx context.Context, p *repair, changes *actordata.ChangeReader, d *actordata.Damage) error {
+	return changes.Visit(d, func(t actordata.Turn, c actordata.Change) error {
+		return p.printSkipped(ctx, "turn", []pointintime.Part{u.turns.partOf(t)}, "", []actordata.Change{c})
+	})
 }
 
 // one puts an actor back.
@@ -278,7 +292,7 @@ func (u *actorUndo) advise(p *repair, found *selectedTurns) error {
 		u.env.Say("for the skipped actors, %s", choice)
 	}
 	switch {
-	case p.changes() == 0:
+	case p.changes()+p.transactions[undone] == 0:
 	case u.dryRun:
 		u.env.Say("to repair these actors: %s", p.again)
 	case !u.yes:

@@ -152,22 +152,17 @@ func (p *undoPlan) loadKind(ctx context.Context, archive *pointintime.Archive, k
 	if err := copyBackup(ctx, p.selection.env, state, base, all); err != nil {
 		return err
 	}
-	saved := map[actors.ActorID]actordata.CopiedActor{}
-	for a, err := range base.Actors() {
-		if err != nil {
-			return err
-		}
-		if p.members[a.ID()] != nil {
-			saved[a.ID()] = a
-		}
-	}
-	for id, a := range p.members {
+	saved := base.Lookup()
+	defer saved.Close()
+	for _, id := range p.sortedActors() {
 		if id.Kind != kind {
 			continue
 		}
-		before := saved[id]
-		before.Kind, before.Key = id.Kind, id.Key
-		if err := a.history.Finish(before); err != nil {
+		before, err := saved.Find(id.Key)
+		if err != nil {
+			return err
+		}
+		if err := p.members[id].history.Finish(before); err != nil {
 			return err
 		}
 	}

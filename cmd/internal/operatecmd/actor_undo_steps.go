@@ -5,11 +5,11 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cmd/internal/actordata"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/pointintime"
 )
 
 // undoSteps carries out a plan, and prints each transaction and then each actor.
@@ -21,8 +21,8 @@ func (u *actorUndo) undoSteps(ctx context.Context, p *repair, plan *undoPlan) er
 			}
 		}
 		wanted := slices.ContainsFunc(step.changes, func(c *change) bool { return !u.turns.spares(c.Actor) })
-		if tx := step.changes[0].transaction; tx != nil && !step.done && wanted {
-			if err := p.recordTransaction(skipped, tx, step.obstacle+stepChanges(ctx, p, step)); err != nil {
+		if !step.done && wanted {
+			if err := p.recordSkipped(ctx, step); err != nil {
 				return err
 			}
 		}
@@ -99,16 +99,28 @@ func (u *actorUndo) revert(ctx context.Context, p *repair, step *undoStep) (obst
 	return "", nil
 }
 
-// stepChanges lists what a step did to its actors' states, so that an operator can correct it with a command.
-func stepChanges(ctx context.Context, p *repair, step *undoStep) string {
-	var lines strings.Builder
+// recordSkipped prints a step that stays, with its changes.
+func (p *repair) recordSkipped(ctx context.Context, step *undoStep) error {
+	var changes []actordata.Change
 	for _, c := range step.changes {
-		if !c.erased() {
-			fields := p.fieldChanges(ctx, c.actor.history.Before(c.position).Actor, c.actor.history.After(c.position).Actor)
-			lines.WriteString(strings.ReplaceAll(fields, "\n  ", "\n  "+term.Printable(c.Actor.String())+" keeps "))
+		if c.erased() {
+			continue
 		}
+		change, err := c.actor.history.Change(c.position)
+		if err != nil {
+			return err
+		}
+		changes = append(changes, change)
 	}
-	return lines.String()
+	switch first := step.changes[0]; {
+	case first.transaction != nil:
+		p.transactions[skipped]++
+		return p.printSkipped(ctx, "transaction", first.transaction.Parts, step.obstacle, changes)
+	case first.erased():
+		return nil
+	default:
+		return p.printSkipped(ctx, "turn", []pointintime.Part{first.Part}, step.obstacle, changes)
+	}
 }
 
 // describePlanned sums up the steps of one actor.

@@ -79,11 +79,17 @@ func (s *turnSelection) selects(t pointintime.Part) bool {
 
 // damage iterates over the actors with a selected turn.
 func (s *turnSelection) damage(f *selectedTurns) iter.Seq2[*actordata.Damage, error] {
-	return actordata.FindDamage(f.base, f.turns, func(t actordata.Turn) bool {
-		part := pointintime.Turn{Turn: t.Turn, Time: t.Time}.Part()
-		part.Actor.Kind = s.id.Kind
-		return s.selects(part)
-	})
+	return actordata.FindDamage(f.base, f.turns, s.selectsSorted)
+}
+
+// selectsSorted is selects for a turn of a sorter.
+func (s *turnSelection) selectsSorted(t actordata.Turn) bool { return s.selects(s.partOf(t)) }
+
+// partOf summarizes a turn of a sorter, which lacks its kind.
+func (s *turnSelection) partOf(t actordata.Turn) pointintime.Part {
+	part := pointintime.Turn{Turn: t.Turn, Time: t.Time}.Part()
+	part.Actor.Kind = s.id.Kind
+	return part
 }
 
 // text describes the selection in an archive that ends at a time.
