@@ -17,7 +17,6 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster"
 	"github.com/ringmaster/ringmaster/cmd"
-	"github.com/ringmaster/ringmaster/examples/bank"
 	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
@@ -227,24 +226,46 @@ func (g *coinGame) correct(actor string, c fieldChange) {
 	}
 }
 
-func TestRestoreOfActorsInTransactions(t *testing.T) {
+func TestUndoSurvivesAFailover(t *testing.T) {
 	testkit.Slow(t)
 	t.Parallel()
-	g := &coinGame{invoiceShop: openShop(t, 1, cluster.Config{Partitions: 2, Behaviors: []*actors.Behavior{bank.Behavior()}})}
-	for _, key := range []string{"ann", "bob", "cat"} {
-		g.expect("call account/"+key+` Open {"deposit":100}`, 0)
+	const wallets = 12
+	g, since := openCoinGame(t, 3, wallets)
+	good := g.numbers()
+	g.bonus.Store(5)
+	for i := range 2 * wallets {
+		g.transfer(i%wallets, (i+1)%wallets)
 	}
-	at := g.archive()
-	restore := "actor restore account --yes --at " + at
-	pay := func(from, to string) { g.expect("call account/"+from+` Pay {"amount":30,"to":"`+to+`"}`, 0) }
-	pay("ann", "bob")
-	g.expect("actor undo account --method Pay --dry-run --since "+at, 0) // it waits for the archive
-	g.expect(restore+" --except account/bob", cmd.ExitCheck, "at account/ann, but not at account/bob$")
-	out := g.expect(restore+" --only account/ann --only account/bob", 0, ": replaced 2$")
-	pay("bob", "cat")
-	g.expect(undoCommand.FindStringSubmatch(out)[1], cmd.ExitCheck, "could split transactions")
-	code, out := g.runUntil(restore, "starting repair", func(func()) { pay("cat", "ann") })
-	if code != cmd.ExitFailed || !strings.Contains(out, "split transaction [account/cat Pay") {
-		t.Errorf("with a payment during the restore: exit code %d:\n%s", code, out)
+	undo, victim := "actor undo coins --yes"+payPeriod(since), g.local.Names()[1]
+	_, first := g.runUntil(undo, "undid transaction [coins/9 ", func(interrupt func()) { interrupt() })
+	code, second := g.runUntil(undo, "undid transaction [coins/3 ", func(func()) {
+		if err := g.local.Kill(victim); err != nil {
+			t.Error(err)
+		}
+	})
+	if n := strings.Count(first+second, "undid transaction ["); code != 0 || n != 2*wallets || strings.Contains(first, "no actors") {
+		t.Fatalf("exit code %d, with %d of %d payments undone:\n%s%s", code, n, 2*wallets, first, second)
 	}
+	g.wantNumbers(good)
+	g.expect(undo, 0, ": unchanged 24$")
+	g.wantNumbers(good)
+}
+
+func TestUndoLimitsItsMemory(t *testing.T) {
+	testkit.Slow(t)
+	t.Parallel()
+	g, since := openCoinGame(t, 1, 10)
+	good := g.numbers()
+	for i := range 10 {
+		g.transfer(i, i^1)
+	}
+	bad, undo := g.numbers(), "actor undo coins --yes --memory "
+	for _, flags := range []string{"1KiB", "30KiB", "1KiB --split-transactions"} {
+		g.expect(undo+flags+payPeriod(since), cmd.ExitCheck, "of memory, so nothing was changed")
+	}
+	g.expect("actor restore coins --yes --memory 1KiB --at "+since, cmd.ExitCheck, "more than 1.0 KiB of memory")
+	g.wantNumbers(bad)
+	g.expect(undo+"30KiB --only coins/0 --only coins/1"+payPeriod(since), 0, "transactions: undid 2$")
+	g.expect(undo+"1MiB"+payPeriod(since), 0, "transactions: undid 8$")
+	g.wantNumbers(good)
 }

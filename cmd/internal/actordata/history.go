@@ -1,6 +1,8 @@
 package actordata
 
 import (
+	"strings"
+
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/messages"
@@ -17,24 +19,38 @@ type History struct {
 	stride      int
 }
 
-// Add takes the next turn, and returns its position.
-func (h *History) Add(t *messages.Turn) int {
-	h.turns = append(h.turns, proto.CloneOf(trimmed(t)))
-	return len(h.turns) - 1
+// entryOverhead is the memory for a bucket write besides its encoding, in bytes.
+const entryOverhead = 128
+
+// Add takes the next turn, and returns its position and the bytes of its data.
+func (h *History) Add(t *messages.Turn) (position, bytes int) {
+	kept := proto.CloneOf(trimmed(t))
+	// A clone shares its strings, which would keep the turn's whole entry in memory.
+	kept.Key, kept.Method = "", ""
+	for _, w := range kept.GetBuckets() {
+		w.Bucket = strings.Clone(w.GetBucket())
+	}
+	h.turns = append(h.turns, kept)
+	return len(h.turns) - 1, proto.Size(kept) + entryOverhead*len(kept.GetBuckets())
 }
 
-// Finish lays the turns over the actor before them.
-func (h *History) Finish(s *Snapshot) error {
-	h.checkpoints, h.stride = []*Snapshot{s.clone()}, max(strideMin, len(h.turns)/checkpointsMax)
+// Finish lays the turns over the actor before them, and returns the bytes that this adds to the history.
+func (h *History) Finish(s *Snapshot) (bytes int, err error) {
+	keep := func() {
+		h.checkpoints = append(h.checkpoints, s.clone())
+		bytes += len(s.State) + entryOverhead*len(s.writes) // the turns have the values
+	}
+	h.stride = max(strideMin, len(h.turns)/checkpointsMax)
+	keep()
 	for i, t := range h.turns {
 		if err := s.apply(t); err != nil {
-			return err
+			return 0, err
 		}
 		if (i+1)%h.stride == 0 {
-			h.checkpoints = append(h.checkpoints, s.clone())
+			keep()
 		}
 	}
-	return nil
+	return bytes, nil
 }
 
 // Before returns the actor before the turn at a position.

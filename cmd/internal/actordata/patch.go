@@ -81,6 +81,15 @@ func stateDigest(ctx context.Context, c actors.Client, a Actor, stored *messages
 	return result.GetStateDigest(), err
 }
 
+// Unreadable reports whether an actor's master says that it cannot read the stored state.
+func Unreadable(ctx context.Context, c actors.Client, a Actor) bool {
+	p := &putter{client: c, actor: a, options: Options{DryRun: true}, step: &messages.PutStep{
+		Patch: &messages.PutPatch{ExpectedState: protocol.DigestUnreadable, KeepState: true},
+	}}
+	_, err := p.send(ctx)
+	return err == nil
+}
+
 // patcher sends the steps of a patch.
 type patcher struct {
 	putter

@@ -139,3 +139,15 @@ func TestJointPatchNeedsEachEntryUnchanged(t *testing.T) {
 		}
 	}
 }
+
+func TestUnreadable(t *testing.T) {
+	newer := lobbyWith(2)
+	newer.Version = 2
+	for stored, want := range map[*Snapshot]bool{newer: true, lobbyWith(2): false, noLobby(): false} {
+		o := newActor()
+		o.set(stored)
+		if got := Unreadable(t.Context(), o, stored.Actor); got != want || !o.has(stored) {
+			t.Errorf("with version %d: got %v, want %v and no change", stored.Version, got, want)
+		}
+	}
+}

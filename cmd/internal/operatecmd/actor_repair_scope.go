@@ -5,6 +5,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -25,6 +26,7 @@ type repairScope struct {
 	only, except       []string
 	split, approximate bool
 	output             cli.Output
+	memory             repairMemory
 	// unseen has the actors of only and except that the repair has not found in its source.
 	unseen map[actors.ActorID]bool
 }
@@ -36,7 +38,10 @@ func (s *repairScope) addScopeFlags(c *cobra.Command) {
 	f.StringArrayVar(&s.except, "except", nil, "never change this `actor`, as KIND/KEY; repeatable")
 	f.BoolVar(&s.split, "split-transactions", false, "put each actor back separately, even if that undoes only a part of a transaction")
 	f.BoolVar(&s.approximate, "approximate", false, "accept a time near which a wrong clock has left changes undated")
-	cli.DisableVariables(f, "only", "except", "split-transactions", "approximate")
+	s.memory.limit = repairMemoryDefault
+	f.Var(cli.SizeFlag(&s.memory.limit, 1), "memory", "limit of the transactions and turns that the command keeps in memory")
+	f.Lookup("memory").DefValue = "1GiB"
+	cli.DisableVariables(f, "only", "except", "split-transactions", "approximate", "memory")
 }
 
 // parse reads the argument KIND[/KEY], and checks the flags.
@@ -110,6 +115,9 @@ func (s *repairScope) scopeFlags() (flags []string) {
 	}
 	if s.approximate {
 		flags = append(flags, "--approximate")
+	}
+	if s.memory.limit != repairMemoryDefault {
+		flags = append(flags, "--memory", strconv.Itoa(s.memory.limit))
 	}
 	return flags
 }

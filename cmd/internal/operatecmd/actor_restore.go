@@ -47,9 +47,9 @@ func RestoreActors(env *cli.Env) *cobra.Command {
 		Long: `Gives one actor, or all actors of a kind, the state and buckets that they have
 in a backup, or had at a time. Their later changes are lost. Nothing else
 rolls back: sends, events, timers, tasks and other actors stay as they are.
-If the archive shows that this splits transactions, the command lists them
-and needs --split-transactions. To put back only what one method has damaged,
-with whole transactions, use 'ringmaster actor undo'.
+The command undoes the actors' archived transactions whole. If one has other
+actors too, it lists that and needs --split-transactions. To put back only
+what one method has damaged, use 'ringmaster actor undo'.
 
 Without --yes, the command only shows what would change. Actors that the
 backup lacks are kept, unless --delete-new is set. After an interruption, run
@@ -170,10 +170,16 @@ func (r *actorRestore) run(ctx context.Context) error {
 		p.again += ", with --at " + cli.ExactTime(r.source.At.Time)
 	}
 	guard := &restoreGuard{restore: r, repair: p, data: data, cluster: m.GetClusterId(), since: time.Unix(0, m.GetTime())}
+	defer guard.close()
 	if err := guard.before(ctx); err != nil {
 		return err
 	}
-	err = p.run("from "+source, func() error { return p.runJobs(r.jobs(ctx, p, data)) })
+	err = p.run("from "+source, func() error {
+		if whole := guard.whole; whole != nil {
+			return whole.run(ctx, r, p, r.merge(data, whole.keys))
+		}
+		return p.runJobs(r.jobs(ctx, p, data))
+	})
 	if err == nil {
 		err = guard.after(ctx)
 	}
@@ -199,6 +205,9 @@ func (r *actorRestore) open(ctx context.Context, nodes *nodeapi.Client) (*backup
 		if err != nil {
 			return nil, err
 		}
+		if err := r.awaitTime(ctx, nodes); err != nil {
+			return nil, err
+		}
 	}
 	r.source.Only = r.id
 	r.source.BeforeReplay = func(a *pointintime.Archive) error {
@@ -208,6 +217,15 @@ func (r *actorRestore) open(ctx context.Context, nodes *nodeapi.Client) (*backup
 		return nil
 	}
 	return r.source.Open(ctx, r.env, r.from)
+}
+
+// awaitTime waits for the archive if --at is in its last interval.
+func (r *actorRestore) awaitTime(ctx context.Context, nodes *nodeapi.Client) error {
+	a, err := askArchiving(ctx, nodes)
+	if at := r.source.At.Time; err != nil || a.Archive == nil || !at.After(a.Archive.RecoveryPoint) || at.After(a.now) {
+		return err
+	}
+	return a.await(ctx, r.env, nodes)
 }
 
 // checkCluster returns the cluster's types, and warns if the backup is not its own.
@@ -235,34 +253,49 @@ func (r *actorRestore) checkNamesIn(ctx context.Context, data *actordata.KindCop
 	return r.checkNames(ctx, cluster)
 }
 
-// jobs merges the backup's actors with the actors that only the cluster has.
+// jobs has a job for each actor, which writes without a condition.
 func (r *actorRestore) jobs(ctx context.Context, p *repair, data *actordata.KindCopy) iter.Seq2[repairJob, error] {
-	return func(yieldJob func(repairJob, error) bool) {
-		yield := func(a actordata.CopiedActor, err error) bool {
-			if err == nil && !r.names(a.ID()) {
-				return true
+	listed := func(yield func(string, error) bool) {
+		for a, err := range actors.List(ctx, p.cluster, r.id.Kind, r.id.Key) {
+			// The actor itself comes before others with its key as prefix.
+			if err == nil && r.id.Key != "" && a.GetKey() != r.id.Key || !yield(a.GetKey(), err) {
+				return
 			}
-			return yieldJob(repairJob{len(a.State), func() repaired { return r.one(ctx, p, a) }}, err)
+		}
+	}
+	return func(yield func(repairJob, error) bool) {
+		for a, err := range r.merge(data, listed) {
+			write := func() repaired { return r.overwrite(ctx, p, a) }
+			if !yield(repairJob{len(a.State), func() repaired { return r.one(a, write) }}, err) {
+				return
+			}
+		}
+	}
+}
+
+// merge iterates over the named actors of the backup and of the cluster, which has these sorted keys. An actor has nil
+// Buckets if the backup lacks it. An error is the last element.
+func (r *actorRestore) merge(data *actordata.KindCopy, keys iter.Seq2[string, error]) iter.Seq2[actordata.CopiedActor, error] {
+	return func(yieldAny func(actordata.CopiedActor, error) bool) {
+		yield := func(a actordata.CopiedActor, err error) bool {
+			return err == nil && !r.names(a.ID()) || yieldAny(a, err)
 		}
 		next, stop := iter.Pull2(data.Actors())
 		defer stop()
 		saved, savedErr, more := next()
-		for listed, err := range actors.List(ctx, p.cluster, p.id.Kind, p.id.Key) {
+		for key, err := range keys {
 			if err != nil {
 				yield(actordata.CopiedActor{}, err)
 				return
 			}
-			key, found := listed.GetKey(), false
-			if p.id.Key != "" && key != p.id.Key { // the actor itself comes before others with its key as prefix
-				break
-			}
+			found := false
 			for ; more && (saved.Key <= key || savedErr != nil); saved, savedErr, more = next() {
 				found = saved.Key == key
 				if !yield(saved, savedErr) || savedErr != nil {
 					return
 				}
 			}
-			if !found && !yield(actordata.CopiedActor{Actor: actordata.Actor{Kind: p.id.Kind, Key: key}}, nil) {
+			if !found && !yield(actordata.CopiedActor{Actor: actordata.Actor{Kind: r.id.Kind, Key: key}}, nil) {
 				return
 			}
 		}
@@ -272,33 +305,50 @@ func (r *actorRestore) jobs(ctx context.Context, p *repair, data *actordata.Kind
 	}
 }
 
-// one restores an actor. It has nil Buckets if the backup lacks it.
-func (r *actorRestore) one(ctx context.Context, p *repair, a actordata.CopiedActor) repaired {
-	if r.spares(a.ID()) {
-		return repaired{key: a.Key, action: spared, detail: sparedText}
-	}
-	if a.Buckets == nil {
-		return r.notInBackup(ctx, p, a.Actor)
-	}
+// one restores an actor with write, unless it must stay as it is.
+func (r *actorRestore) one(a actordata.CopiedActor, write func() repaired) repaired {
 	wasErased := r.wasErased(a.ID())
-	if wasErased && !r.includeErased {
+	switch {
+	case r.spares(a.ID()):
+		return repaired{key: a.Key, action: spared, detail: sparedText}
+	case a.Buckets == nil && !r.deleteNew:
+		return repaired{key: a.Key, action: kept, detail: notSavedText}
+	case wasErased && !r.includeErased:
 		return repaired{key: a.Key, action: erased, detail: "it was erased later"}
 	}
-	fields := ""
+	done := write()
+	if wasErased && (done.action == created || done.action == replaced) {
+		head, fields, _ := strings.Cut(done.detail, "\n")
+		done.detail = strings.TrimSpace(head + "; this brings back erased data\n" + fields)
+	}
+	return done
+}
+
+const notSavedText = "not in the backup"
+
+// overwrite gives an actor its saved data, whatever it has.
+func (r *actorRestore) overwrite(ctx context.Context, p *repair, a actordata.CopiedActor) repaired {
+	if a.Buckets == nil {
+		return r.deleteNewActor(ctx, p, a.Actor)
+	}
+	now := a.Actor
 	if r.id.Key != "" {
 		// After an error, the actor does not exist, or Put reports the error too.
 		if stored, err := p.cluster.ReadActor(ctx, r.id); err == nil {
-			now := actordata.Actor{Kind: a.Kind, Key: a.Key, Version: stored.GetBehaviorVersion(), State: stored.GetState()}
-			fields = p.fieldChanges(ctx, now, a.Actor)
+			now.Version, now.State = stored.GetBehaviorVersion(), stored.GetState()
 		}
 	}
 	result, err := actordata.Put(ctx, p.cluster, a.Actor, a.Buckets, p.options)
-	done := repairedBy(a.Key, result, err)
-	if wasErased && done.action != unchanged {
-		done.detail += "; this brings back erased data"
-	}
-	if done.action != unchanged {
-		done.detail += fields
+	return p.restored(ctx, now, a.Actor, result, err)
+}
+
+// restored describes the result of a restore's write.
+func (p *repair) restored(ctx context.Context, from, to actordata.Actor, result actordata.Result, err error) repaired {
+	done := repairedBy(to.Key, result, err)
+	if done.action == deleted {
+		done.detail = notSavedText
+	} else if done.action == replaced && p.id.Key != "" {
+		done.detail += p.fieldChanges(ctx, from, to)
 	}
 	return done
 }
@@ -308,11 +358,9 @@ func (r *actorRestore) wasErased(id actors.ActorID) bool {
 	return found
 }
 
-func (r *actorRestore) notInBackup(ctx context.Context, p *repair, a actordata.Actor) repaired {
-	done := repaired{key: a.Key, action: deleted, detail: "not in the backup"}
+func (r *actorRestore) deleteNewActor(ctx context.Context, p *repair, a actordata.Actor) repaired {
+	done := repaired{key: a.Key, action: deleted, detail: notSavedText}
 	switch {
-	case !r.deleteNew:
-		done.action = kept
 	case p.options.DryRun:
 	case p.options.Repair != "":
 		_, done.err = actordata.Delete(ctx, p.cluster, a, p.options)
@@ -332,6 +380,13 @@ func (r *actorRestore) advise(p *repair, source actordata.CopyTotals) error {
 	}
 	if p.counts[erased] > 0 {
 		r.env.Say("to bring back the actors that were erased, add --include-erased")
+	}
+	if n := p.counts[skipped]; n > 0 && p.counts[failed] == 0 {
+		const choice = "stop their commands, and %s; --split-transactions overwrites each actor separately"
+		if !p.options.DryRun {
+			return exit.Errorf(exit.Failed, "skipped %s, and split no transaction\n  "+choice, term.Quantity(n, "actor"), p.again)
+		}
+		r.env.Say("for the skipped actors, "+choice, p.again)
 	}
 	if err := p.failure(); err != nil || p.changes() == 0 || r.yes || r.dryRun {
 		return err

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
@@ -26,6 +27,8 @@ type undoPlan struct {
 	selection *turnSelection
 	members   map[actors.ActorID]*plannedActor
 	selected  map[pointintime.TransactionID]bool
+	// end is the time up to which the archive was read.
+	end time.Time
 	// steps has the selected steps, the newest first.
 	steps []*undoStep
 	// bases have the bucket entries of the actors' histories.
@@ -73,51 +76,57 @@ func newUndoPlan(s *turnSelection) *undoPlan {
 	return &undoPlan{selection: s, members: map[actors.ActorID]*plannedActor{}, selected: map[pointintime.TransactionID]bool{}}
 }
 
-func (p *undoPlan) close() {
-	for _, base := range p.bases {
+func (plan *undoPlan) close() {
+	for _, base := range plan.bases {
 		base.Close()
 	}
 }
 
-func (p *undoPlan) include(id actors.ActorID) {
-	if p.members[id] == nil {
-		p.members[id] = &plannedActor{}
+func (plan *undoPlan) include(id actors.ActorID) {
+	if plan.members[id] == nil && plan.selection.memory.take(actorBytes) {
+		plan.members[id] = &plannedActor{}
 	}
 }
 
-func (p *undoPlan) selectTransaction(tx *pointintime.Transaction) {
-	p.selected[tx.ID] = true
+func (plan *undoPlan) selectTransaction(tx *pointintime.Transaction) {
+	if plan.selected[tx.ID] || !plan.selection.memory.take(partBytes) {
+		return
+	}
+	plan.selected[tx.ID] = true
 	for _, part := range tx.Parts {
 		if part.Changed {
-			p.include(part.Actor)
+			plan.include(part.Actor)
 		}
 	}
 }
 
-func (p *undoPlan) sortedActors() []actors.ActorID {
-	return slices.SortedFunc(maps.Keys(p.members), rows.CompareActors)
+func (plan *undoPlan) sortedActors() []actors.ActorID {
+	return slices.SortedFunc(maps.Keys(plan.members), rows.CompareActors)
 }
 
-func (p *undoPlan) kinds() (kinds []string) {
-	for _, id := range p.sortedActors() {
+func (plan *undoPlan) kinds() (kinds []string) {
+	for _, id := range plan.sortedActors() {
 		kinds = append(kinds, id.Kind)
 	}
 	return slices.Compact(kinds)
 }
 
 // load reads the changes of the included actors, and finds the steps. joined gets the turns that only their transaction selects.
-func (p *undoPlan) load(ctx context.Context, archive *pointintime.Archive, joined func(*messages.Turn)) error {
-	for _, kind := range p.kinds() {
-		if err := p.loadKind(ctx, archive, kind, joined); err != nil {
+func (plan *undoPlan) load(ctx context.Context, archive *pointintime.Archive, joined func(*messages.Turn)) error {
+	if err := plan.selection.memory.check(); err != nil {
+		return err
+	}
+	for _, kind := range plan.kinds() {
+		if err := plan.loadKind(ctx, archive, kind, joined); err != nil {
 			return err
 		}
 	}
-	maps.DeleteFunc(p.members, func(_ actors.ActorID, a *plannedActor) bool {
+	maps.DeleteFunc(plan.members, func(_ actors.ActorID, a *plannedActor) bool {
 		return !slices.ContainsFunc(a.changes, func(c *change) bool { return c.selected })
 	})
 	transactions := map[pointintime.TransactionID]*undoStep{}
-	for _, id := range p.sortedActors() {
-		for _, c := range p.members[id].countingChanges() {
+	for _, id := range plan.sortedActors() {
+		for _, c := range plan.members[id].countingChanges() {
 			c.step = &undoStep{}
 			if tx := c.transaction; tx != nil {
 				c.step = cmp.Or(transactions[tx.ID], c.step)
@@ -126,19 +135,19 @@ func (p *undoPlan) load(ctx context.Context, archive *pointintime.Archive, joine
 			c.step.changes = append(c.step.changes, c)
 			if c.selected && !c.step.selected {
 				c.step.selected = true
-				p.steps = append(p.steps, c.step)
+				plan.steps = append(plan.steps, c.step)
 			}
 		}
 	}
-	slices.SortStableFunc(p.steps, func(a, b *undoStep) int { return b.changes[0].Time.Compare(a.changes[0].Time) })
+	slices.SortStableFunc(plan.steps, func(a, b *undoStep) int { return b.changes[0].Time.Compare(a.changes[0].Time) })
 	return nil
 }
 
-func (p *undoPlan) loadKind(ctx context.Context, archive *pointintime.Archive, kind string, joined func(*messages.Turn)) error {
+func (plan *undoPlan) loadKind(ctx context.Context, archive *pointintime.Archive, kind string, joined func(*messages.Turn)) error {
 	all := actors.ActorID{Kind: kind}
-	state, err := p.selection.replayWith(ctx, archive, pointintime.Config{
+	state, err := plan.selection.replayWith(ctx, archive, pointintime.Config{
 		Only: all, Transactions: func(*pointintime.Transaction) {},
-		Keep: func(t pointintime.Turn) (bool, error) { return p.take(t, joined), nil },
+		Keep: func(t pointintime.Turn) (bool, error) { return plan.take(t, joined), plan.selection.memory.check() },
 	})
 	if err != nil {
 		return err
@@ -148,13 +157,13 @@ func (p *undoPlan) loadKind(ctx context.Context, archive *pointintime.Archive, k
 	if err != nil {
 		return err
 	}
-	p.bases = append(p.bases, base)
-	if err := copyBackup(ctx, p.selection.env, state, base, all); err != nil {
+	plan.bases = append(plan.bases, base)
+	if err := copyBackup(ctx, plan.selection.env, state, base, all); err != nil {
 		return err
 	}
 	saved := base.Lookup()
 	defer saved.Close()
-	for _, id := range p.sortedActors() {
+	for _, id := range plan.sortedActors() {
 		if id.Kind != kind {
 			continue
 		}
@@ -162,8 +171,9 @@ func (p *undoPlan) loadKind(ctx context.Context, archive *pointintime.Archive, k
 		if err != nil {
 			return err
 		}
-		if err := p.members[id].history.Finish(before); err != nil {
-			return err
+		bytes, err := plan.members[id].history.Finish(before)
+		if err != nil || !plan.selection.memory.take(bytes) {
+			return cmp.Or(err, plan.selection.memory.check())
 		}
 	}
 	return nil
@@ -171,13 +181,13 @@ func (p *undoPlan) loadKind(ctx context.Context, archive *pointintime.Archive, k
 
 // take takes a turn, and reports whether it precedes the history of an included actor. A selected transaction may have
 // turns from just before the period.
-func (p *undoPlan) take(t pointintime.Turn, joined func(*messages.Turn)) (precedes bool) {
-	s, part := p.selection, t.Part()
-	inSelected := t.Transaction != nil && p.selected[t.Transaction.ID]
+func (plan *undoPlan) take(t pointintime.Turn, joined func(*messages.Turn)) (precedes bool) {
+	s, part := plan.selection, t.Part()
+	inSelected := t.Transaction != nil && plan.selected[t.Transaction.ID]
 	if inSelected && !s.selects(part) {
 		joined(t.Turn)
 	}
-	a := p.members[part.Actor]
+	a := plan.members[part.Actor]
 	if a == nil || !part.Changed {
 		return false
 	}
@@ -188,8 +198,13 @@ func (p *undoPlan) take(t pointintime.Turn, joined func(*messages.Turn)) (preced
 	if len(a.changes) == 0 && !inSelected && t.Time.Before(s.since.Time) {
 		return true
 	}
+	position, bytes := a.history.Add(t.Turn)
+	if t.Transaction != nil {
+		bytes += partBytes
+	}
+	s.memory.take(changeBytes + bytes)
 	c := &change{
-		Part: part, transaction: t.Transaction, actor: a, position: a.history.Add(t.Turn),
+		Part: part, transaction: t.Transaction, actor: a, position: position,
 		id: fmt.Sprintf("%d.%d", a.entry, a.inEntry), undoes: protocol.UndoneBy(t.Turn),
 		selected: inSelected || s.selects(part) || s.repair != "" && part.Repair == s.repair,
 	}
@@ -211,7 +226,7 @@ func (a *plannedActor) countingChanges() (counting []*change) {
 	for _, c := range slices.Backward(a.changes) {
 		switch reverted := byID[c.undoes]; {
 		case c.canceled, c.Method == messages.MethodUpgrade && !c.selected:
-		case reverted != nil && !c.selected:
+		case reverted != nil && (!c.selected || reverted.selected):
 			c.canceled, reverted.canceled = true, true
 		default:
 			c.next, next = next, c
@@ -227,23 +242,23 @@ func (c *change) erased() bool {
 }
 
 // check returns what the archive shows against undoing a step and the later steps of its actors; empty if nothing.
-func (p *undoPlan) check(step *undoStep) string {
+func (plan *undoPlan) check(step *undoStep) string {
 	if step.checked {
 		return step.obstacle
 	}
-	step.checked, step.obstacle = true, p.ownObstacle(step)
+	step.checked, step.obstacle = true, plan.ownObstacle(step)
 	for _, c := range step.changes {
-		if step.obstacle == "" && c.next != nil && (!c.next.step.selected && !p.selection.overwrite || p.check(c.next.step) != "") {
+		if step.obstacle == "" && c.next != nil && (!c.next.step.selected && !plan.selection.overwrite || plan.check(c.next.step) != "") {
 			step.obstacle = c.next.staysText()
 		}
 	}
 	return step.obstacle
 }
 
-func (p *undoPlan) ownObstacle(step *undoStep) string {
+func (plan *undoPlan) ownObstacle(step *undoStep) string {
 	for _, c := range step.changes {
 		switch {
-		case p.selection.spares(c.Actor):
+		case plan.selection.spares(c.Actor):
 			return "--except names " + term.Printable(c.Actor.String())
 		case c.erased():
 			return term.Printable(c.Actor.String()) + " was erased at " + clockText(c.actor.erasure.Time)

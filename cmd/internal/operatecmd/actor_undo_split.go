@@ -22,18 +22,20 @@ func newSplitFinder() splitFinder {
 	return splitFinder{selected: map[actors.ActorID]bool{}, losers: map[*pointintime.Transaction][]actors.ActorID{}}
 }
 
-// add takes an actor's next change. tx may be nil.
-func (f *splitFinder) add(id actors.ActorID, tx *pointintime.Transaction, selected bool) {
-	if selected {
-		f.selected[id] = true
+// add takes an actor's next change, and returns the bytes that it keeps. tx may be nil.
+func (f *splitFinder) add(id actors.ActorID, tx *pointintime.Transaction, selected bool) (bytes int) {
+	if selected && !f.selected[id] {
+		f.selected[id], bytes = true, actorBytes
 	}
 	if tx == nil || !f.selected[id] {
-		return
+		return bytes
 	}
 	if f.losers[tx] == nil {
 		f.order = append(f.order, tx)
+		bytes += partBytes * len(tx.Parts)
 	}
 	f.losers[tx] = append(f.losers[tx], id)
+	return bytes
 }
 
 // report prints the transactions that a repair has split.

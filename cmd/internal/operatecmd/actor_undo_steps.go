@@ -12,20 +12,28 @@ import (
 	"github.com/ringmaster/ringmaster/internal/pointintime"
 )
 
-// undoSteps carries out a plan, and prints each transaction and then each actor.
-func (u *actorUndo) undoSteps(ctx context.Context, p *repair, plan *undoPlan) error {
+// run undoes the selected steps, and prints each transaction and each skipped turn.
+func (plan *undoPlan) run(ctx context.Context, p *repair) error {
 	for _, step := range plan.steps {
 		if plan.check(step) == "" {
-			if err := u.undoStep(ctx, p, step); err != nil {
+			if err := plan.undoStep(ctx, p, step); err != nil {
 				return err
 			}
 		}
-		wanted := slices.ContainsFunc(step.changes, func(c *change) bool { return !u.turns.spares(c.Actor) })
+		wanted := slices.ContainsFunc(step.changes, func(c *change) bool { return !plan.selection.spares(c.Actor) })
 		if !step.done && wanted {
 			if err := p.recordSkipped(ctx, step); err != nil {
 				return err
 			}
 		}
+	}
+	return nil
+}
+
+// undoSteps carries out a plan, and then prints each of its actors.
+func (u *actorUndo) undoSteps(ctx context.Context, p *repair, plan *undoPlan) error {
+	if err := plan.run(ctx, p); err != nil {
+		return err
 	}
 	for _, id := range plan.sortedActors() {
 		result := u.describePlanned(ctx, p, id, plan.members[id])
@@ -38,7 +46,7 @@ func (u *actorUndo) undoSteps(ctx context.Context, p *repair, plan *undoPlan) er
 }
 
 // undoStep undoes the later steps of a step's actors and then the step itself, or sets its obstacle.
-func (u *actorUndo) undoStep(ctx context.Context, p *repair, step *undoStep) error {
+func (plan *undoPlan) undoStep(ctx context.Context, p *repair, step *undoStep) error {
 	if step.done || step.obstacle != "" {
 		return nil
 	}
@@ -46,7 +54,7 @@ func (u *actorUndo) undoStep(ctx context.Context, p *repair, step *undoStep) err
 		if c.next == nil {
 			continue
 		}
-		if err := u.undoStep(ctx, p, c.next.step); err != nil {
+		if err := plan.undoStep(ctx, p, c.next.step); err != nil {
 			return err
 		}
 		if !c.next.step.done {
@@ -54,7 +62,7 @@ func (u *actorUndo) undoStep(ctx context.Context, p *repair, step *undoStep) err
 			return nil
 		}
 	}
-	obstacle, err := u.revert(ctx, p, step)
+	obstacle, err := plan.revert(ctx, p, step)
 	switch {
 	case endsRepair(err):
 		return fmt.Errorf("%s: %w", term.Printable(step.changes[0].Actor.String()), err)
@@ -80,8 +88,8 @@ func (u *actorUndo) undoStep(ctx context.Context, p *repair, step *undoStep) err
 }
 
 // revert gives the actors of a step their data from before it, unless one has changed since the archive's end.
-func (u *actorUndo) revert(ctx context.Context, p *repair, step *undoStep) (obstacle string, err error) {
-	changed := " changed again after " + clockText(u.end)
+func (plan *undoPlan) revert(ctx context.Context, p *repair, step *undoStep) (obstacle string, err error) {
+	changed := " changed again after " + clockText(plan.end)
 	patch := &actordata.JointPatch{Client: p.cluster, Options: p.options}
 	for _, c := range step.changes {
 		expected, err := patch.Add(ctx, c.actor.history.After(c.position), c.actor.history.Before(c.position), c.id)

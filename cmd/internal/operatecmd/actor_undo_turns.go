@@ -239,7 +239,7 @@ func (s *turnSelection) replay(ctx context.Context, archive *pointintime.Archive
 		return err
 	}
 	defer state.Close()
-	f.end = state.Reached
+	f.end, f.plan.end = state.Reached, state.Reached
 	if err := s.checkTimes(state); err != nil {
 		return err
 	}
@@ -297,7 +297,10 @@ func (s *turnSelection) take(f *selectedTurns, t pointintime.Turn) error {
 		return nil
 	}
 	if s.split {
-		f.splits.add(part.Actor, t.Transaction, selected)
+		s.memory.take(f.splits.add(part.Actor, t.Transaction, selected))
+	}
+	if err := s.memory.check(); err != nil {
+		return err
 	}
 	f.changed[part.Method] = f.changed[part.Method] || selected
 	return f.turns.Add(actordata.Turn{Turn: t.Turn, Time: t.Time})
