@@ -92,3 +92,13 @@ func repairLines(t *testing.T, out string) (lines []repairLine) {
 	}
 	return lines
 }
+
+func TestUndoWarnsOfSends(t *testing.T) {
+	testkit.Slow(t)
+	t.Parallel()
+	b := openArchivedBank(t, 2)
+	since := time.Now().UTC().Format(time.RFC3339Nano)
+	b.expect(`call account/0 Transfer {"amount":30,"to":"1"}`, 0)
+	b.expect("actor undo account --method Transfer --dry-run --quiet --since "+since, 0,
+		"^warning: the receivers keep the effects of 1 send by these turns: account Credit$")
+}

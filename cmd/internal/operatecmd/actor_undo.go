@@ -5,6 +5,8 @@ import (
 	"context"
 	"fmt"
 	"iter"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -15,6 +17,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
+	"github.com/ringmaster/ringmaster/internal/english"
 	"github.com/ringmaster/ringmaster/internal/pointintime"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 )
@@ -150,6 +153,7 @@ func (u *actorUndo) run(ctx context.Context) error {
 	if p.undo == "" {
 		fmt.Fprintln(u.env.Err, "warning: the cluster does not archive its log now, so this repair cannot be undone")
 	}
+	u.warnOfSends(found)
 	err = p.run(u.turns.text(found.end), func() error {
 		if err := u.undoSteps(ctx, p, found.plan); err != nil {
 			return err
@@ -270,6 +274,15 @@ func describeUndo(ctx context.Context, p *repair, d *actordata.Damage, result ac
 		done.detail += p.fieldChanges(ctx, d.Newest.Actor, d.Before.Actor)
 	}
 	return done
+}
+
+// warnOfSends warns, even with --quiet, because undoing only the sender of a transfer creates money.
+func (u *actorUndo) warnOfSends(found *selectedTurns) {
+	const shown = 10
+	if found.sends > 0 {
+		fmt.Fprintf(u.env.Err, "warning: the receivers keep the effects of %s by these turns: %s\n",
+			english.Count(found.sends, "send"), term.Printable(english.List(slices.Sorted(maps.Keys(found.receivers)), shown)))
+	}
 }
 
 // advise says what is left to do, and returns the command's error.

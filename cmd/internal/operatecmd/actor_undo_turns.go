@@ -133,6 +133,8 @@ type selectedTurns struct {
 	changed map[string]bool
 	// These count the other effects of the selected turns.
 	sends, tasks, events, timers int
+	// receivers has the kinds and methods of the sends.
+	receivers map[string]bool
 	// transacts is set if any actor of the kind has taken part in a transaction since the base backup.
 	transacts bool
 	// plan undoes the turns of the actors in transactions. With --split-transactions it is empty, and splits is used.
@@ -175,7 +177,7 @@ func (s *turnSelection) read(ctx context.Context, nodes *nodeapi.Client) (*selec
 	if err := s.checkCovered(archive, now); err != nil {
 		return nil, err
 	}
-	f := &selectedTurns{changed: map[string]bool{}, plan: newUndoPlan(s), splits: newSplitFinder()}
+	f := &selectedTurns{changed: map[string]bool{}, receivers: map[string]bool{}, plan: newUndoPlan(s), splits: newSplitFinder()}
 	f.base, err = actordata.NewKindCopy(s.id.Kind, s.id.Key, "")
 	if err != nil {
 		return nil, err
@@ -324,6 +326,9 @@ func (s *turnSelection) takeTransaction(f *selectedTurns, tx *pointintime.Transa
 
 func (f *selectedTurns) countEffects(t *messages.Turn) {
 	f.sends, f.tasks, f.events = f.sends+len(t.GetSends()), f.tasks+len(t.GetWorks()), f.events+len(t.GetEvents())
+	for _, send := range t.GetSends() {
+		f.receivers[send.GetKind()+" "+send.GetMethod()] = true
+	}
 	for _, c := range t.GetTimers() {
 		if c.GetName() != protocol.ExpiryTimer {
 			f.timers++
