@@ -22,8 +22,8 @@ import (
 )
 
 // recoverCluster runs 'recover plan' and 'recover apply' as an operator in a hurry does: it applies the first plan that
-// is not blocked.
-func recoverCluster(w *World) (*operator.RecoverPlan, error) {
+// is not blocked. If the recovery is optional, a plan without losses ends it.
+func recoverCluster(w *World, optional bool) (*operator.RecoverPlan, error) {
 	ports := &clientPorts{w: w, client: w.Client()}
 	ports.client.Typical()
 	o := operator.New(operator.Operator{Transport: ports, Say: w.journal.Log})
@@ -39,7 +39,7 @@ func recoverCluster(w *World) (*operator.RecoverPlan, error) {
 			return nil, err
 		}
 		obstacles = plan.Obstacles
-		if len(plan.Partitions) == 0 && len(plan.Lost) == 0 {
+		if optional && len(plan.Partitions)+len(plan.Lost) == 0 {
 			return plan, nil
 		}
 		if len(plan.Partitions) > 0 && len(obstacles) == 0 {

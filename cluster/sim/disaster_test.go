@@ -286,7 +286,7 @@ func (d *disaster) followTable(newest *messages.Table) {
 }
 
 func (d *disaster) recoverGroups() {
-	plan, err := recoverCluster(d.w)
+	plan, err := recoverCluster(d.w, d.skewed)
 	if err != nil {
 		d.w.Fail("recover: %v", err)
 		return
