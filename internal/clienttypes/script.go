@@ -99,14 +99,12 @@ func (s *script) messageType(md message) string {
 	return block(fields)
 }
 
+// messageConversions names all fields, so that the package finds the getters of an instance.
 func (s *script) messageConversions(md message) string {
 	var fields []string
 	for _, fd := range fieldsOf(md) {
 		conversion := s.conversionOf(valueOf(fd))
-		if conversion == "" {
-			continue
-		}
-		if fd.IsMap() {
+		if fd.IsMap() && conversion != "" {
 			conversion = "map:" + conversion
 		}
 		fields = append(fields, fmt.Sprintf("%s: %q", property(fd.JSONName()), conversion))

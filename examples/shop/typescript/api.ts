@@ -71,15 +71,26 @@ export const api = {
     },
   },
   messages: {
-    AddItemRequest: {},
+    AddItemRequest: {
+      customer: "",
+      product: "",
+      quantity: "",
+    },
     Cart: {
+      items: "",
       orders: "int64",
     },
-    CheckoutRequest: {},
-    GetCartRequest: {},
+    CheckoutRequest: {
+      customer: "",
+    },
+    GetCartRequest: {
+      customer: "",
+    },
     GetSalesRequest: {},
     Order: {
+      customer: "",
       number: "int64",
+      items: "",
     },
     Sales: {
       sold: "int64",

@@ -139,26 +139,51 @@ export const api = {
     },
   },
   messages: {
-    AskRequest: {},
-    Conversation: {},
-    Draft: {},
+    AskRequest: {
+      question: "",
+    },
+    Conversation: {
+      newest: "",
+    },
+    Draft: {
+      text: "",
+      failed: "",
+    },
     Empty: {},
-    Entry: {},
-    Exchange: {},
-    ExchangeRef: {},
+    Entry: {
+      id: "",
+      title: "",
+    },
+    Exchange: {
+      number: "",
+      author: "",
+      question: "",
+      answer: "",
+      status: "",
+      attempt: "",
+      failure: "",
+    },
+    ExchangeRef: {
+      number: "",
+    },
     Inbox: {
       entries: "int64",
     },
     ListReply: {
       entries: "Entry",
     },
-    Message: {},
+    Message: {
+      role: "",
+      content: "",
+    },
     Prompt: {
       messages: "Message",
     },
     ReadReply: {
       exchanges: "Exchange",
     },
-    ReadRequest: {},
+    ReadRequest: {
+      from: "",
+    },
   },
 };
