@@ -137,7 +137,11 @@ func requestBody(ctx context.Context, request proto.Message, reportType protoref
 			return nil, err
 		}
 	}
-	return json.Marshal(body)
+	text, err = json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	return inScriptOrder(text)
 }
 
 // lastReport returns the JSON form of the task's last report, or nil.
