@@ -63,8 +63,10 @@ func TestPackages(t *testing.T) {
 	})
 	s.run(t, tool(t, "esbuild"), "client.test.ts", "browser.test.ts", "worker.ts", "conformance/driver.ts",
 		"--bundle", "--packages=external", "--format=esm", "--outdir=out", "--log-level=warning")
-	s.run(t, tool(t, "esbuild"), "page.tsx", "calls=conformance/calls.ts", "--bundle", "--format=esm", "--outdir=out",
-		"--log-level=warning")
+	s.run(t, tool(t, "esbuild"), "page.tsx", "react19=guide.tsx", "calls=conformance/calls.ts",
+		"--bundle", "--format=esm", "--outdir=out", "--log-level=warning")
+	s.run(t, tool(t, "esbuild"), "react18=guide.tsx", "--alias:react=react-18", "--alias:react-dom=react-dom-18",
+		"--bundle", "--format=esm", "--outdir=out", "--log-level=warning")
 
 	t.Run("conformance", s.testConformance)
 	t.Run("CommonJS", func(t *testing.T) { s.run(t, "node", "commonjs.cjs") })
@@ -138,7 +140,7 @@ func (s *stage) install(t *testing.T) {
 	check(t, os.CopyFS(s.dir, os.DirFS("testdata")))
 	archive := s.run(t, "npm", "pack", "--silent", filepath.Join(here, "typescript"))
 	s.run(t, "npm", "install", "--offline", "--no-audit", "--no-fund", "./"+strings.TrimSpace(archive))
-	for _, name := range []string{"@types", "playwright-core", "react", "react-dom"} {
+	for _, name := range []string{"@types", "playwright-core", "react", "react-dom", "react-18", "react-dom-18"} {
 		check(t, os.Symlink(filepath.Join(here, "node_modules", name), filepath.Join(s.dir, "node_modules", name)))
 	}
 	s.run(t, python, "-m", "pip", "--quiet", "wheel", "--no-index", "--wheel-dir", "wheels", filepath.Join(here, "python"))

@@ -62,6 +62,18 @@ test("a page with 50 hooks makes calls, and recovers", async (t) => {
   await page.waitForRequest((request) => request.url().endsWith("/v1/live") && !request.postData()?.includes('"bob/0"'));
 });
 
+for (const major of [18, 19]) {
+  test(`the guide's component works with React ${major}`, async (t) => {
+    const page = await newPage(t);
+    await page.goto(CONTROL);
+    const values = JSON.stringify([nodes, TOKEN, timeout]);
+    const version = await page.evaluate<string>(`import("/out/react${major}.js").then(({ show }) => show(...${values}))`);
+    assert.equal(Number.parseInt(version, 10), major);
+    await page.getByRole("button", { name: "0" }).click();
+    await page.getByRole("button", { name: "1" }).waitFor();
+  });
+}
+
 // Playwright would record each request, which takes most of the time.
 test(`${COMMANDS} commands under kills take effect once`, async (t) => {
   const profile = await mkdtemp(join(tmpdir(), "chromium-"));
