@@ -9,11 +9,16 @@ import (
 	"net/http"
 	"os"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/testdata/statepb"
 	"github.com/ringmaster/ringmaster/cluster/client"
+	"github.com/ringmaster/ringmaster/examples/counter"
+	"github.com/ringmaster/ringmaster/examples/counter/counterpb"
 )
 
 // goValue returns a value of cases.yaml, or nil.
@@ -25,6 +30,7 @@ func goValue(name string) kinds {
 	return map[string]kinds{
 		"extreme integers":           {PlainInt64: math.MinInt64, PlainUint64: math.MaxUint64},
 		"floats that are not finite": {PlainDouble: math.NaN(), RepeatedFloat: []float32{infinity, -infinity}},
+		"negative zero":              {OptionalDouble: new(math.Copysign(0, -1))},
 		"unusual text":               {PlainString: "\x00\n\u2028<é😀"},
 		"optional zero":              {OptionalInt32: new(int32)},
 		"buffer":                     {PlainBytes: buffer},
@@ -34,16 +40,54 @@ func goValue(name string) kinds {
 	}[name]
 }
 
-// callFromGo is the driver of the Go client. It reads errors as docs/concepts/outcomes.md says.
+// callFromGo is the driver of the Go client.
 func callFromGo(t *testing.T, call call) result {
 	c, err := client.Dial(limited(t), []string{strings.TrimPrefix(call.URL, "http://")}, client.WithToken(call.Token))
 	check(t, err)
 	defer c.Close()
 	_, err = storeSet.Call(t.Context(), c, call.Key, goValue(call.Value))
-	e, failed := errors.AsType[*actors.Error](err)
-	if !failed {
-		check(t, err)
+	return resultOf(err)
+}
+
+// loadFromGo is the Go client's driver under load. It closes the client when the channel closes.
+func loadFromGo(ctx context.Context, l load, closing <-chan struct{}) (map[string]result, error) {
+	c, err := client.Dial(ctx, l.Nodes, client.WithToken(l.Token), client.WithTimeout(time.Duration(l.Timeout)*time.Millisecond))
+	if err != nil {
+		return nil, err
+	}
+	results := map[string]result{}
+	var mu sync.Mutex
+	var closed atomic.Bool
+	var callers sync.WaitGroup
+	for caller := range l.Callers {
+		callers.Go(func() {
+			for n := 0; !closed.Load(); n++ {
+				key := fmt.Sprintf("%s%d/%d", l.Prefix, caller, n)
+				_, err := counter.Add.Call(context.WithoutCancel(ctx), c, key, &counterpb.AddRequest{Delta: 1})
+				mu.Lock()
+				results[key] = resultOf(err)
+				mu.Unlock()
+			}
+		})
+	}
+	select {
+	case <-closing:
+	case <-ctx.Done():
+	}
+	closed.Store(true)
+	c.Close()
+	callers.Wait()
+	return results, nil
+}
+
+// resultOf reads an error as docs/concepts/outcomes.md says.
+func resultOf(err error) result {
+	if err == nil {
 		return result{Outcome: "ok"}
+	}
+	e, known := errors.AsType[*actors.Error](err)
+	if !known {
+		return result{Message: err.Error()}
 	}
 	r := result{Outcome: "not_run", Code: actors.CodeName(e.Code), Message: e.Message}
 	switch {
@@ -58,7 +102,7 @@ func callFromGo(t *testing.T, call call) result {
 }
 
 // obey is the driver of Go's tasks. It runs in the nodes, and shows what workers must match.
-func obey(ctx context.Context, request leaf) (kinds, error) {
+func obey(ctx context.Context, request kinds) (kinds, error) {
 	task := actors.RunningTask(ctx)
 	response, err := http.Get(fmt.Sprintf("%s/order/%d/%d/%s", os.Getenv("CONTROL"), task.Attempt, os.Getpid(), task.Actor.Key))
 	if err != nil {
@@ -72,12 +116,16 @@ func obey(ctx context.Context, request leaf) (kinds, error) {
 		return obey(ctx, request)
 	case "error":
 		return nil, errors.New("this failure is part of the test")
+	case "error without text":
+		return nil, errors.New("")
 	case "permanent":
 		return nil, actors.Permanent(errors.New("never"))
 	case "long message":
 		return nil, actors.Permanent(errors.New(strings.Repeat("a", 5<<20)))
 	case "rejection":
 		return nil, actors.Reject("declined", "no money")
+	case "rejection among errors":
+		return nil, errors.Join(errors.New("late"), actors.Reject("declined", "no money"))
 	case "numeric code":
 		return nil, actors.Reject("402", "no money")
 	}

@@ -1,6 +1,7 @@
 package clients_test
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -23,6 +24,10 @@ type response struct {
 	Status    int
 	Code      string
 	Committed bool
+	// Body replaces the page of a proxy.
+	Body string
+	// Fate is the command's state for a client that asks after this response. Without it, the question fails.
+	Fate string
 	// Break closes the connection "before" or "within" the response.
 	Break string
 	// Wait is the pause that the response asks for. With Date, it names the end of the pause, by a wrong clock.
@@ -52,10 +57,13 @@ func (r response) write(w http.ResponseWriter) {
 	} else if r.Wait > 0 {
 		w.Header().Set("Retry-After", fmt.Sprint(r.Wait.Seconds()))
 	}
+	if r.Code != "" {
+		w.Header().Set(apitypes.HeaderPartition, "1")
+	}
 	w.WriteHeader(r.Status)
 	switch r.Code {
 	case "":
-		io.WriteString(w, "<html>")
+		io.WriteString(w, cmp.Or(r.Body, "<html>"))
 	case "ok":
 		io.WriteString(w, "{}")
 	default:
@@ -115,10 +123,20 @@ func (m *mock) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case r.URL.Path == wire.LinkPath:
 		m.serveLink(w)
 	case r.Method == http.MethodOptions || strings.HasSuffix(r.URL.Path, "/Get"):
-		io.WriteString(w, "{}")
+		response{Status: http.StatusOK, Code: "ok"}.write(w)
+	case strings.HasPrefix(r.URL.Path, "/v1/outcome/"):
+		m.serveOutcome(w)
 	default:
 		m.next(r.Header.Get(apitypes.HeaderIdempotencyKey)).write(w)
 	}
+}
+
+func (m *mock) serveOutcome(w http.ResponseWriter) {
+	if fate := m.responses[len(m.responses)-1].Fate; fate != "" {
+		fmt.Fprintf(w, `{"state": %q}`, fate)
+		return
+	}
+	response{Status: http.StatusServiceUnavailable, Code: "unavailable"}.write(w)
 }
 
 func (m *mock) serveLink(w http.ResponseWriter) {

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	_ "embed"
 	"encoding/json"
+	"math"
 	"slices"
 	"testing"
 	"time"
@@ -23,10 +24,11 @@ var casesText []byte
 
 // cases has the content of cases.yaml, which explains the fields.
 type cases struct {
-	Outcomes []outcomeCase
-	Gateways []response
-	Values   []valueCase
-	Failures []struct {
+	Outcomes  []outcomeCase
+	Shutdowns []shutdownCase
+	Gateways  []response
+	Values    []valueCase
+	Failures  []struct {
 		Order, Code string
 		Attempts    int
 	}
@@ -92,6 +94,7 @@ func (s *stage) testConformance(t *testing.T) {
 			s := &suite{s, all, d, c}
 			t.Run("outcomes", s.testOutcomes)
 			t.Run("requests", s.testRequests)
+			t.Run("shutdowns", s.testShutdowns)
 		})
 	}
 	t.Run("gateways", (&suite{stage: s, cases: all, client: c}).testGateways)
@@ -118,7 +121,7 @@ func (s *suite) makeCalls(t *testing.T, calls []call) (results []result) {
 		}
 		return results
 	}
-	text, err := json.Marshal(calls)
+	text, err := json.Marshal(map[string][]call{"calls": calls})
 	check(t, err)
 	check(t, json.Unmarshal([]byte(s.run(t, s.program[0], s.arguments(string(text))...)), &results))
 	if len(results) != len(calls) {
@@ -176,11 +179,7 @@ func (s *suite) testRequests(t *testing.T) {
 				}
 				return
 			}
-			want := "not_run"
-			if tests[i].Request && s.role == "browser" {
-				want = "unknown"
-			}
-			if got.Outcome != want || got.Code != "invalid" && got.Code != "too_large" || proto.Size(stored) > 0 {
+			if got.Outcome != "not_run" || got.Code != "invalid" && got.Code != "too_large" || proto.Size(stored) > 0 {
 				t.Errorf("got %+v, and stored %v; want a refusal", got, stored)
 			}
 		})
@@ -191,6 +190,6 @@ func (c valueCase) accepts(t *testing.T, got kinds) bool {
 	return slices.ContainsFunc(c.Stored, func(text string) bool {
 		want := &statepb.Kinds{}
 		check(t, protojson.Unmarshal([]byte(text), want))
-		return proto.Equal(got, want)
+		return proto.Equal(got, want) && math.Signbit(got.GetOptionalDouble()) == math.Signbit(want.GetOptionalDouble())
 	})
 }

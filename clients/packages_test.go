@@ -59,7 +59,8 @@ func TestPackages(t *testing.T) {
 	}
 	t.Run("types", func(t *testing.T) {
 		s.run(t, tool(t, "tsc"))
-		s.run(t, "mypy", "--strict", "--cache-dir", os.DevNull, "api.py", "client_test.py", "worker.py", "conformance/driver.py")
+		s.run(t, "mypy", "--strict", "--cache-dir", os.DevNull, "api.py", "client_test.py", "worker.py", "forking_worker.py",
+			"conformance/driver.py")
 	})
 	s.run(t, tool(t, "esbuild"), "client.test.ts", "browser.test.ts", "worker.ts", "conformance/driver.ts",
 		"--bundle", "--packages=external", "--format=esm", "--outdir=out", "--log-level=warning")

@@ -2,6 +2,7 @@ package clients_test
 
 import (
 	"errors"
+	"math"
 	"os"
 	"strings"
 	"testing"
@@ -116,14 +117,19 @@ func storeBehavior() *actors.Behavior {
 
 // probeBehavior runs the task that its input names, for the conformance suite.
 func probeBehavior() *actors.Behavior {
-	task := func(name string) actors.Task[leaf, kinds] { return actors.NewTask[leaf, kinds]("probe", name) }
+	task := func(name string) actors.Task[kinds, kinds] { return actors.NewTask[kinds, kinds]("probe", name) }
 	policy := actors.TaskPolicy{MaxAttempts: 3, Backoff: 10 * time.Millisecond}
 	worker := webhook.Worker{URL: os.Getenv("BALANCER"), Secret: os.Getenv("WORKER_SECRET")}
 	one := actors.TaskLimit{Concurrency: 1}
 	run := func(r *workflow.Run, in leaf) (kinds, error) {
 		r.Compensate("undo", workflow.UndoCall(storeSet, "undone", &statepb.Kinds{}))
-		// A worker that gets a parsed body must restore the escapes of this text.
-		return workflow.Task(r, "work", task(in.GetText()), &statepb.Leaf{Text: "<&>\u2028\x00\b\n\"é😀"}).Get()
+		// A worker that gets a parsed body must restore the escapes, the numbers and the order of keys.
+		request := &statepb.Kinds{
+			PlainString: "<&>\u2028\x00\b\n\"é😀", OptionalDouble: new(math.Copysign(0, -1)), RepeatedDouble: []float64{1e-7, 1e21},
+			ToInt32:         map[string]int32{"": 0, "-1": 0, "01": 0, "10": 0, "4294967294": 0, "4294967295": 0, "9": 0, "a": 0},
+			RepeatedMessage: []kinds{{FromInt64: map[int64]leaf{-1: {}, 2: {}, math.MaxInt64: {}}}},
+		}
+		return workflow.Task(r, "work", task(in.GetText()), request).Get()
 	}
 	return workflow.Define(probe, run,
 		actors.DoWith(task("Local"), policy, obey), actors.DoWith(task("LocalLimited"), policy, obey),

@@ -89,6 +89,9 @@ test("mistakes are errors of the type checker, and of calls that did not run", a
     [client.actor("counter", "\ud800").call("Get"), "invalid", "URI malformed"],
     [counter.call("Add", { delta: 2 ** 53 }), "invalid", "use a bigint"],
     [counter.call("Add", { delta: 1 }, { idempotencyKey: "é" }), "invalid", "ASCII"],
+    // @ts-expect-error: a key that was not awaited
+    [counter.call("Add", { delta: 1 }, { idempotencyKey: Promise.resolve("a") }), "invalid", "ASCII"],
+    [connect(api, { nodes, token: "“a”", timeout: 200 }).actor("counter", "a").call("Add"), "no_token", "token"],
     [connect(api, { nodes }).actor("counter", "a").call("Add"), "unauthenticated", "token"],
   ].map(([call, code, text]) => [errorOf(call as Promise<unknown>), code, text] as const)) {
     const error = await call;

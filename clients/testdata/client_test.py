@@ -1,11 +1,15 @@
 """Uses the installed package against three nodes, and against mocks that fail in chosen ways."""
 
+import http.client
 import itertools
 import math
 import multiprocessing
 import os
+import signal
 import socket
 import ssl
+import subprocess
+import sys
 import threading
 import time
 import unittest
@@ -17,6 +21,7 @@ from http.server import BaseHTTPRequestHandler, HTTPServer
 from typing import Any
 from unittest import mock
 from urllib.request import urlopen
+from uuid import uuid4
 
 from ringmaster_client import Client, RingmasterError, Worker
 
@@ -80,6 +85,8 @@ class ClientTest(unittest.TestCase):
             ("invalid", lambda: self.client.call(add, "\ud800")),
             ("invalid", lambda: self.client.call(add, "a", api.AddRequest(delta=2**63))),
             ("invalid", lambda: self.client.call(add, "a", idempotency_key="é")),
+            ("invalid", lambda: self.client.call(api.echo.value, "a", {"id": 2**53 + 1})),
+            ("invalid", lambda: self.client.call(api.echo.value, "a", {"text": b"a"})),
             ("unauthenticated", lambda: anonymous.call(add, "a")),
         ]
         for code, call in calls:
@@ -95,6 +102,86 @@ class ClientTest(unittest.TestCase):
         duration: Any = timedelta(seconds=-1.5)
         self.assertEqual(self.client.call(api.echo.time, "a", moment), "2027-01-02T15:04:05.250Z")
         self.assertEqual(self.client.call(api.echo.duration, "a", duration), "-1.500s")
+
+    def test_uuids_are_keys(self) -> None:
+        key: Any = uuid4()
+        for form in (key, str(key)):
+            self.assertEqual(self.client.call(api.counter.add, form, ONE, idempotency_key=form).value, 1)
+            self.assertEqual(self.client.read_together([api.counter.get.of(form)]), [api.Count(value=1)])
+
+    def test_the_json_of_another_server_is_no_reply(self) -> None:
+        client, _ = self.serve(lambda: b'HTTP/1.0 200 OK\r\n\r\n{"status": "ok"}', lambda: b'HTTP/1.0 200 OK\r\n\r\n{"value": "1"}')
+        error = self.error_of(lambda: client.call(api.counter.add, "a"))
+        self.assertEqual((error.code, error.outcome), ("bad_response", "unknown"))
+        self.assertEqual(client.call(api.counter.add, "a").value, 1)  # a gateway may drop the node's headers
+
+    def on_signal(self, handler: Callable[[], object]) -> Callable[[], None]:
+        """Returns a function that interrupts the main thread with a handler."""
+        self.addCleanup(signal.signal, signal.SIGUSR1, signal.signal(signal.SIGUSR1, lambda *_: handler()))
+        main = threading.get_ident()
+        return lambda: signal.pthread_kill(main, signal.SIGUSR1)
+
+    def test_the_timeout_of_a_signal_handler_ends_a_call(self) -> None:
+        raised = threading.Event()
+
+        def alarm() -> None:
+            raised.set()
+            raise TimeoutError("the caller's own limit")
+
+        def interrupt_the_caller() -> bytes:
+            interrupt()
+            raised.wait(TIMEOUT)
+            return b""
+
+        interrupt = self.on_signal(alarm)
+        client, _ = self.serve(interrupt_the_caller, lambda: b"HTTP/1.0 200 OK\r\n\r\n{}")
+        self.assertRaisesRegex(TimeoutError, "own limit", client.call, api.counter.add, "a")
+
+    def test_a_signal_handler_uses_the_client(self) -> None:
+        def call_and_close() -> None:
+            self.client.call(api.echo.get, "none")
+            self.client.close()
+
+        def interrupt_once(connection: socket.socket) -> bool:
+            readable.side_effect = lambda _: False
+            interrupt()
+            return False
+
+        interrupt = self.on_signal(call_and_close)
+        self.client.call(api.echo.set, "signal", 1)
+        with mock.patch("ringmaster_client._transport.is_readable", side_effect=interrupt_once) as readable:
+            self.assertEqual(self.client.call(api.echo.get, "signal"), 1)
+
+    def test_an_interrupted_live_query_loses_no_part_of_an_event(self) -> None:
+        readline = http.client.HTTPResponse.readline
+
+        def interrupt_after_the_name(response: http.client.HTTPResponse) -> bytes:
+            line = readline(response)
+            if line.startswith(b"event: rejected"):
+                raise KeyboardInterrupt
+            return line
+
+        with self.client.follow(api.echo.get, "interrupted") as numbers:
+            next(numbers)
+            self.client.call(api.echo.set, "interrupted", -1)
+            with mock.patch("http.client.HTTPResponse.readline", interrupt_after_the_name):
+                self.assertRaises(KeyboardInterrupt, next, numbers)
+            self.assertEqual(self.error_of(lambda: next(numbers)).code, "rejected")
+
+    def test_closing_covers_the_connection_of_a_call_in_flight(self) -> None:
+        with socket.create_server(("127.0.0.1", 0)) as server, ThreadPoolExecutor() as pool:
+            with Client([f"127.0.0.1:{server.getsockname()[1]}"], timeout=TIMEOUT) as client:
+                call = pool.submit(lambda: client.call(api.echo.get, "a"))
+                connection = self.enterContext(server.accept()[0])
+                connection.settimeout(TIMEOUT)
+                request = self.enterContext(connection.makefile("rb"))
+                request.readline()
+            connection.sendall(b"HTTP/1.1 200 OK\r\nContent-Length: 1\r\n\r\n7")
+            self.assertEqual(call.result(TIMEOUT), 7)
+            self.assertTrue(request.read().endswith(b"{}"))  # returns when the client has closed the connection
+
+    def test_the_child_of_a_worker_is_no_worker(self) -> None:
+        subprocess.run([sys.executable, "forking_worker.py"], check=True, timeout=TIMEOUT)
 
     def test_tls_is_never_ignored(self) -> None:
         tls = ssl.create_default_context()

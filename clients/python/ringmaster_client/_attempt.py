@@ -108,9 +108,16 @@ def _result_line(task: Task[Any, Any, Any], result: object) -> bytes:
 
 def _describe(error: BaseException) -> dict[str, Any]:
     """As in Go, the rejection of a called actor ends the task."""
+    # asyncio.TaskGroup wraps the errors of its tasks. Python 3.10 has groups only from other packages.
+    if type(error).__name__.endswith("ExceptionGroup"):
+        for described in map(_describe, getattr(error, "exceptions", ())):
+            if described.get("permanent"):
+                return described
     if isinstance(error, RingmasterError) and error.rejection and error.code == "rejected":
         return {**error.rejection._asdict(), "permanent": True}
-    message = str(error)[:_MESSAGE_LENGTH_MAX]
+    message = "the error has no text"
+    with contextlib.suppress(Exception):
+        message = str(error)[:_MESSAGE_LENGTH_MAX]
     if isinstance(error, PermanentError):
         code = error.code.value if isinstance(error.code, enum.Enum) else error.code
         return {"message": message, "code": "" if code is None else str(code), "permanent": True}

@@ -16,7 +16,7 @@ from ._error import RingmasterError, validating
 from ._live import Live
 from ._run import Run
 from ._tokens import Command, Kind, Query, Read, Workflow
-from ._transport import Transport
+from ._transport import Transport, key_text
 
 Request = TypeVar("Request")
 Reply = TypeVar("Reply")
@@ -54,12 +54,13 @@ class Client:
         Commands with the same idempotency_key take effect once, within an hour. By default, each gets a random key.
         With max_lag, any replica may answer a query, with a state that is at most that many seconds old.
         """
-        body = encode(method.types[0], request)
+        request_type, reply_type = method.types
+        body = encode(request_type, request)
         if isinstance(method, Query):
-            reply = _call.query(self._transport, method.kind, key, method.name, body, max_lag, timeout)
+            reply = _call.query(self._transport, method.kind, key, method.name, body, max_lag, timeout, reply_type)
         else:
-            reply = _call.command(self._transport, method.kind, key, method.name, body, idempotency_key, timeout)
-        return cast(Reply, decode(method.types[1], reply))
+            reply = _call.command(self._transport, method.kind, key, method.name, body, idempotency_key, timeout, reply_type)
+        return cast(Reply, decode(reply_type, reply))
 
     def follow(
         self, query: Query[Request, Reply], key: str, request: Request | None = None, *, timeout: float | None = None,
@@ -99,7 +100,7 @@ class Client:
             query["after"] = page["next"]
 
     def close(self) -> None:
-        """Closes the idle connections."""
+        """Closes the idle connections, and those of calls in flight when they end. Calls and live queries continue."""
         for node in self._transport.nodes:
             node.close()
 
@@ -112,4 +113,4 @@ class Client:
 
 def _call_of(read: Read[Reply]) -> dict[str, object]:
     query = read.query
-    return {"kind": query.kind, "key": read.key, "method": query.name, "request": message_json(query.types[0], read.request)}
+    return {"kind": query.kind, "key": key_text(read.key), "method": query.name, "request": message_json(query.types[0], read.request)}

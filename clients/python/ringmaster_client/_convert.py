@@ -12,8 +12,8 @@ import json
 import math
 import types
 import uuid
-from collections.abc import Mapping
-from typing import Any, Union, get_args, get_origin, get_type_hints
+from collections.abc import Mapping, Sequence, Set
+from typing import Any, Literal, Union, get_args, get_origin, get_type_hints
 
 from ._error import validating
 
@@ -23,6 +23,23 @@ def _fields(message: type) -> list[tuple[str, str, Any]]:
     """Returns the attribute, the JSON name and the annotation of each field."""
     hints = get_type_hints(message)
     return [(f.name, f.metadata.get("json", f.name), hints[f.name]) for f in dataclasses.fields(message)]
+
+
+def load(text: bytes) -> Any:
+    """Returns the JSON form in a text. Nodes write a float's negative zero like an integer."""
+    return json.loads(text, parse_int=_number if b"-0" in text else None)
+
+
+def _number(text: str) -> float:
+    return -0.0 if text == "-0" else int(text)
+
+
+def resembles(annotation: Any, value: Any) -> bool:
+    """Reports whether a JSON form may be that of a message. A newer program may have further fields."""
+    if not dataclasses.is_dataclass(annotation):
+        return True
+    names = {key for _, key, _ in _fields(annotation)}
+    return isinstance(value, dict) and not (names and value and names.isdisjoint(value))
 
 
 def decode(annotation: Any, value: Any) -> Any:
@@ -55,13 +72,31 @@ def to_json(annotation: Any, value: Any) -> Any:
     if dataclasses.is_dataclass(value):
         fields = ((key, hint, getattr(value, name)) for name, key, hint in _fields(value.__class__))
         return {key: to_json(hint, field) for key, hint, field in fields if field is not None}
-    if isinstance(value, (list, tuple, set, frozenset)):
+    if isinstance(value, (str, bytes, bytearray, memoryview)):
+        return _scalar(annotation, value)
+    if annotation is not bytes and hasattr(value, "tolist"):  # NumPy's arrays and numbers
+        value = value.tolist()
+    if isinstance(value, (Sequence, Set)):
         return [to_json(arguments[0] if origin is list else annotation, element) for element in value]
     if isinstance(value, Mapping):
-        if None in value:
-            raise TypeError("None cannot be the key of a map")
-        return {_scalar(str, key): to_json(_annotation_at(annotation, key), element) for key, element in value.items()}
+        return _object(annotation, value)
     return _scalar(annotation, value)
+
+
+def _object(annotation: Any, entries: Mapping[Any, Any]) -> dict[str, Any]:
+    if "@type" in entries and not dataclasses.is_dataclass(annotation) and Any in (annotation, *get_args(annotation)):
+        annotation = None  # protobuf's Any has the fields of an unknown message
+    converted = {_key(key): to_json(_annotation_at(annotation, key), element) for key, element in entries.items()}
+    if len(converted) < len(entries):
+        raise ValueError("two keys of a map have the same text")
+    return converted
+
+
+def _key(key: object) -> str:
+    key = _scalar(str, key)
+    if not isinstance(key, (str, int)):
+        raise TypeError(f"{key!r} cannot be the key of a map")
+    return key if isinstance(key, str) else json.dumps(key)
 
 
 def _annotation_at(annotation: Any, key: object) -> Any:
@@ -75,15 +110,17 @@ def _annotation_at(annotation: Any, key: object) -> Any:
 
 def _scalar(annotation: Any, value: Any) -> Any:
     if isinstance(value, enum.Enum):
-        value = value.value
+        value = _member(annotation, value)
     if isinstance(value, (bytes, bytearray, memoryview)):
-        if annotation in (str, int, float):
-            raise TypeError(f"got bytes for a field of the type {annotation.__name__}; decode them")
+        if annotation in (str, int, float, Any):
+            raise TypeError("got bytes for a field of another type; decode them")
         return base64.b64encode(bytes(value)).decode()
     if annotation is bytes and value is not None:
         raise TypeError(f"got {type(value).__name__} for a field of the type bytes; encode it")
     if isinstance(value, float):
         return _float(annotation, value)
+    if annotation is Any and isinstance(value, int) and float(value) != value:
+        raise ValueError(f"protobuf's Value and Struct would round {value}; use a string")
     if isinstance(value, datetime.datetime):
         if value.utcoffset() is None:
             raise ValueError("a datetime has no time zone; give it one, for example with astimezone()")
@@ -95,6 +132,17 @@ def _scalar(annotation: Any, value: Any) -> Any:
     if isinstance(value, (datetime.date, decimal.Decimal, uuid.UUID)):
         return str(value)
     return value  # nodes read integers of any size exactly
+
+
+def _member(annotation: Any, member: enum.Enum) -> Any:
+    """Returns what a member stands for. Python numbers the members of an enum differently from protobuf."""
+    if get_origin(annotation) is not Literal or member.value in get_args(annotation):
+        return member.value
+    if member.name in get_args(annotation):
+        return member.name
+    if isinstance(member, (int, str)):
+        return member.value
+    raise ValueError(f"{member!r} is none of {', '.join(get_args(annotation))}")
 
 
 def _float(annotation: Any, value: float) -> float | str:

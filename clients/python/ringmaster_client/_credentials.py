@@ -22,7 +22,7 @@ class Credentials:
 
     def __init__(self, source: str | Callable[[], str] | None) -> None:
         self._source = source
-        self._lock = PerProcess(threading.Lock)
+        self._lock = PerProcess(threading.RLock)  # a signal handler may use the client
         self._text = None if callable(source) else _checked(source or "")
         self._renew_at = math.inf
         self.renews = callable(source)

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import contextlib
 import http.client
-import json
 import math
 import socket
 import threading
@@ -12,6 +11,7 @@ from collections.abc import Callable
 from typing import Any, Generic, TypeVar
 from urllib.parse import urlencode
 
+from ._convert import load
 from ._error import AttemptFailed, RingmasterError
 from ._process import PerProcess
 from ._transport import Countdown, Node, Retries, Transport, actor_path
@@ -134,6 +134,9 @@ class _Stream:
         try:
             with self._in_use:
                 return self._read_event(countdown)
+        except BaseException:
+            self._closed = True  # after an interruption, the next read would start within an event
+            raise
         finally:
             if self._closed:
                 self.close()
@@ -147,7 +150,7 @@ class _Stream:
                 if not line.endswith(b"\n"):
                     raise EOFError("the stream ended")
                 if line == b"\n" and b"data" in fields:
-                    return fields.get(b"event", b"").decode(), fields.get(b"id", b"").decode(), json.loads(fields[b"data"])
+                    return fields.get(b"event", b"").decode(), fields.get(b"id", b"").decode(), load(fields[b"data"])
                 name, _, value = line.rstrip().partition(b": ")
                 fields[name] = value
         except (OSError, http.client.HTTPException, EOFError, ValueError) as error:

@@ -5,18 +5,21 @@ from __future__ import annotations
 import contextlib
 import email.utils
 import http.client
-import json
 import math
 import random
 import selectors
+import signal
 import socket
 import ssl
-import threading
 import time
-from collections.abc import Sequence
+import traceback
+import uuid
+import weakref
+from collections.abc import Iterator, Sequence
 from typing import Any, NamedTuple
 from urllib.parse import quote, urlsplit
 
+from ._convert import load, resembles
 from ._credentials import Credentials
 from ._error import AttemptFailed, RingmasterError, validating
 from ._process import PerProcess
@@ -65,28 +68,35 @@ class Node:
             raise ValueError(f"{url!r} is not encrypted, although tls is set; use https://")
         self.prefix = self._parts.path
         self._tls = tls or (ssl.create_default_context() if self._parts.scheme == "https" else None)
-        self._lock = PerProcess(threading.Lock)
+        # No lock guards these, because a signal handler may use the client.
         self._idle: PerProcess[list[tuple[http.client.HTTPConnection, Countdown]]] = PerProcess(list)
+        self._reusable: weakref.WeakSet[http.client.HTTPConnection] = weakref.WeakSet()
+        # Whether replies have had a node's headers. A gateway or a user's mock may omit them.
+        self._has_receipts = False
 
     def connect(self, timeout: float) -> http.client.HTTPConnection:
         """Returns an open connection, which the caller closes or releases."""
-        with self._lock.get():
-            while idle := self._idle.get():
-                connection, fresh = idle.pop()
-                if fresh.left() > 0 and not is_readable(connection.sock):
-                    connection.sock.settimeout(timeout)
-                    return connection
-                connection.close()
+        for connection, fresh in self._take_idle():
+            if fresh.left() > 0 and not is_readable(connection.sock):
+                connection.sock.settimeout(timeout)
+                return connection
+            connection.close()
         if self._parts.scheme == "https":
             connection = http.client.HTTPSConnection(self._parts.netloc, timeout=timeout, context=self._tls)
         else:
             connection = http.client.HTTPConnection(self._parts.netloc, timeout=timeout)
+        self._reusable.add(connection)
         try:
             connection.connect()
         except OSError as error:
             connection.close()
             raise self.unreachable(error, in_doubt=False) from error
         return connection
+
+    def _take_idle(self) -> Iterator[tuple[http.client.HTTPConnection, Countdown]]:
+        with contextlib.suppress(IndexError):
+            while True:
+                yield self._idle.get().pop()
 
     def read(self, exchange: Exchange) -> bytes:
         """Returns the body of a response, and releases or closes its connection."""
@@ -99,16 +109,28 @@ class Node:
         return text
 
     def release(self, connection: http.client.HTTPConnection) -> None:
-        with self._lock.get():
-            if connection.sock is not None:
-                self._idle.get().append((connection, Countdown(_IDLE_MAX)))
+        if connection.sock is not None and connection in self._reusable:
+            self._idle.get().append((connection, Countdown(_IDLE_MAX)))
+        else:
+            connection.close()
 
     def close(self) -> None:
-        with self._lock.get():
-            while idle := self._idle.get():
-                idle.pop()[0].close()
+        """Closes the idle connections now, and the others at their release."""
+        self._reusable = weakref.WeakSet()
+        for connection, _ in self._take_idle():
+            connection.close()
 
-    def unreachable(self, error: Exception, in_doubt: bool = True) -> AttemptFailed:
+    def is_reply(self, response: http.client.HTTPResponse, annotation: Any, value: Any) -> bool:
+        """Reports whether the successful response to a call is a node's."""
+        if "Actor-Partition" in response.headers:
+            self._has_receipts = True
+            return True
+        return not self._has_receipts and response.status == 200 and resembles(annotation, value)
+
+    def unreachable(self, error: Exception, in_doubt: bool = True) -> Exception:
+        """Describes a broken connection. The error of a signal handler, such as an alarm's TimeoutError, stays as it is."""
+        if _is_from_signal_handler(error):
+            return error
         return AttemptFailed({"code": "unreachable", "message": f"no answer from {self.url}: {error}"}, in_doubt)
 
     def bad_response(self, response: http.client.HTTPResponse) -> AttemptFailed:
@@ -117,6 +139,11 @@ class Node:
         code = "unreachable" if status >= 500 or status in (408, 429) else "bad_response"
         message = f"{self.url} answered with status {status}, but not as a node; check the URL and any proxy"
         return AttemptFailed({"code": code, "message": message, "retry_after_ms": 1000 * _retry_after(response)}, in_doubt=True)
+
+
+def _is_from_signal_handler(error: Exception) -> bool:
+    handlers = {getattr(signal.getsignal(number), "__code__", None) for number in signal.valid_signals()}
+    return any(frame.f_code in handlers for frame, _ in traceback.walk_tb(error.__traceback__))
 
 
 def _retry_after(response: http.client.HTTPResponse) -> float:
@@ -143,7 +170,12 @@ def is_readable(connection: socket.socket) -> bool:
         return bool(selector.select(0))
 
 
+def key_text(key: str | uuid.UUID) -> str:
+    return str(key) if isinstance(key, uuid.UUID) else key
+
+
 def actor_path(kind: str, key: str) -> str:
+    key = key_text(key)
     with validating():
         if not isinstance(key, str) or not key:
             raise ValueError(f"{key!r} cannot be a key")
@@ -162,8 +194,12 @@ class Transport:
 
     def request(
         self, path: str, body: bytes | None, timeout: float | None, idempotency_key: str | None = None, max_lag: float | None = None,
+        reply: Any = None,
     ) -> Any:
-        """Returns the JSON of a response. All attempts of a command have the same key, so it takes effect once."""
+        """Returns the JSON of a response. All attempts of a command have the same key, so it takes effect once.
+
+        For the call of an actor, reply is the annotation of its reply.
+        """
         countdown = Countdown(min(self._timeout if timeout is None else timeout, _TIMEOUT_MAX))
         headers = {"Idempotency-Key": idempotency_key} if idempotency_key else {}
         if max_lag:
@@ -172,7 +208,7 @@ class Transport:
         while True:
             node, began = self.node, time.monotonic()
             try:
-                return self._attempt(node, path, body, headers, patience, countdown)
+                return self._attempt(node, path, body, headers, patience, countdown, reply)
             except AttemptFailed as failure:
                 in_doubt = in_doubt or (failure.in_doubt and idempotency_key is not None)
                 delay = retries.delay_after(failure, node)
@@ -181,14 +217,17 @@ class Transport:
             patience = max(patience, 2 * (time.monotonic() - began))  # the handler may be slow
             time.sleep(delay)
 
-    def _attempt(self, node: Node, path: str, body: bytes | None, headers: dict[str, str], patience: float, countdown: Countdown) -> Any:
+    def _attempt(
+        self, node: Node, path: str, body: bytes | None, headers: dict[str, str], patience: float, countdown: Countdown, reply: Any,
+    ) -> Any:
         headers = {**headers, "Request-Timeout": f"{math.ceil(1000 * min(patience, 0.9 * countdown.left()))}ms"}
         exchange = self.open(node, path, body, headers, patience + _NETWORK_MARGIN, countdown)
         text = node.read(exchange)
-        try:
-            return json.loads(text)
-        except ValueError:
-            raise node.bad_response(exchange.response) from None
+        with contextlib.suppress(ValueError):
+            value = load(text)
+            if reply is None or node.is_reply(exchange.response, reply, value):
+                return value
+        raise node.bad_response(exchange.response)
 
     def open(
         self, node: Node, path: str, body: bytes | None, headers: dict[str, str], timeout: float, countdown: Countdown,
@@ -215,7 +254,7 @@ class Transport:
             return exchange
         text = node.read(exchange)
         try:
-            problem = json.loads(text)
+            problem = load(text)
         except ValueError:
             problem = None
         if not isinstance(problem, dict) or "explain" not in problem:

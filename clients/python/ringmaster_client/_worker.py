@@ -5,9 +5,11 @@ from __future__ import annotations
 import base64
 import binascii
 import contextlib
+import functools
 import hmac
 import inspect
 import json
+import os
 import queue
 import signal
 import socket
@@ -19,7 +21,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import Any, TypeVar
 
 from ._attempt import CHECK_INTERVAL, Attempt, log, perform
-from ._convert import decode
+from ._convert import decode, load
 from ._tokens import Task
 from ._transport import is_readable
 
@@ -63,8 +65,10 @@ class Worker:
 
     def serve(self, host: str, port: int) -> None:
         """Serves until SIGINT or SIGTERM, and then lets the running attempts finish. Call it in the main thread."""
-        signal.signal(signal.SIGTERM, signal.default_int_handler)
+        signal.signal(signal.SIGTERM, _interrupt)
         with self.server(host, port) as server:
+            if hasattr(os, "register_at_fork"):
+                os.register_at_fork(after_in_child=functools.partial(_leave, server.socket))
             # In this thread, the signal's exception could break a connection that the server is accepting.
             threading.Thread(target=server.serve_forever, args=(CHECK_INTERVAL,), daemon=True).start()
             try:
@@ -83,6 +87,17 @@ class Worker:
             if any(hmac.compare_digest(got.encode(), want) for got in signatures.split()):
                 return None
         return "the signature does not match the worker's secret"
+
+
+def _interrupt(*_: object) -> None:
+    raise KeyboardInterrupt
+
+
+def _leave(listener: socket.socket) -> None:
+    """Keeps a forked process, such as one of a pool, from holding the worker's port and from surviving SIGTERM."""
+    listener.close()
+    if signal.getsignal(signal.SIGTERM) is _interrupt:
+        signal.signal(signal.SIGTERM, signal.SIG_DFL)
 
 
 def _parse_secret(text: str) -> bytes:
@@ -151,7 +166,7 @@ class _Handler(BaseHTTPRequestHandler):
         if mistake := worker._verify(message_id, timestamp, signatures, text):
             return self._refuse(401, mistake)
         try:
-            body = json.loads(text)
+            body = load(text)
             if "cancel" in body:
                 return self._cancel(body["cancel"])
             if (body["kind"], body["task"]) not in worker._tasks:

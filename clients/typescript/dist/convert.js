@@ -4,14 +4,15 @@ const decoders = {
     bytes: (text) => Uint8Array.from(atob(text), (char) => char.charCodeAt(0)),
 };
 const encoders = {
-    int64(value) {
-        if (typeof value === "number" && !Number.isSafeInteger(value))
-            throw new RangeError(`${value} is not a safe integer; use a bigint`);
-        return String(value);
-    },
-    float: (value) => (Number.isFinite(value) ? value : String(value)),
+    int64: integerText,
+    float: (value) => (Object.is(value, -0) ? "-0" : Number.isFinite(value) ? value : String(value)),
     bytes: (value) => btoa(Array.from(bytesOf(value), (byte) => String.fromCharCode(byte)).join("")),
 };
+function integerText(value) {
+    if (typeof value === "number" && !Number.isSafeInteger(value))
+        throw new RangeError(`${value} is not a safe integer; use a bigint`);
+    return String(value);
+}
 /** Returns a name such as "Map". Unlike instanceof, it also knows the values of another frame or a test's sandbox. */
 function classOf(value) {
     return Object.prototype.toString.call(value).slice("[object ".length, -1);
@@ -53,7 +54,8 @@ function toJson(api, conversion, value) {
     if (value === null || value === undefined)
         return value;
     const name = classOf(value);
-    if (name === "Array" || name === "Set")
+    const isList = name === "Array" || name === "Set" || (conversion !== "bytes" && /\d\dArray/.test(name));
+    if (isList)
         return Array.from(value, (element) => toJson(api, conversion, element));
     const scalar = encoders[conversion];
     if (scalar)
@@ -64,18 +66,31 @@ function toJson(api, conversion, value) {
         throw new RangeError("a string has half of a surrogate pair");
     if (["Boolean", "Number", "String", "Date"].includes(name))
         return value; // the node explains a wrong type
+    const entries = name === "Map" ? [...value] : name === "Object" && propertiesOf(value, api.messages[conversion]);
     const { toJSON } = value;
-    if (!conversion && typeof toJSON === "function")
-        return toJson(api, "", toJSON.call(value));
-    if (name !== "Object" && name !== "Map")
+    const usesToJSON = typeof toJSON === "function" && !ArrayBuffer.isView(value) && (!conversion || (entries && !entries.length));
+    const replacement = usesToJSON ? toJSON.call(value) : value;
+    if (replacement !== value)
+        return toJson(api, conversion, replacement);
+    if (!entries)
         throw new TypeError(`this field cannot hold a value of the type ${name}`);
-    const entries = name === "Map" ? [...value] : Object.entries(value);
-    const fields = entries.map(([key, field]) => {
-        if (typeof key === "object" || key === undefined)
-            throw new TypeError(`a map cannot have a key of the type ${classOf(key)}`);
-        return [key, toJson(api, conversionAt(api, conversion, `${key}`), field)];
-    });
+    const fields = new Map(entries.map(([key, field]) => [keyOf(key), toJson(api, conversionAt(api, conversion, keyOf(key)), field)]));
+    if (fields.size < entries.length)
+        throw new RangeError("two keys of a map have the same text");
     return Object.fromEntries(fields);
+}
+/** Returns the data in an object. An instance of a class may also have methods, and getters for a message's fields. */
+function propertiesOf(value, fields = {}) {
+    if (!Object.getPrototypeOf(Object.getPrototypeOf(value) ?? Object.prototype))
+        return Object.entries(value);
+    return [...new Set([...Object.keys(value), ...Object.keys(fields)])]
+        .map((name) => [name, value[name]])
+        .filter(([, field]) => field !== undefined && typeof field !== "function");
+}
+function keyOf(key) {
+    if (typeof key === "object" || key === undefined)
+        throw new TypeError(`a map cannot have a key of the type ${classOf(key)}`);
+    return integerText(key);
 }
 /** Returns the JSON text of a message. */
 export function encode(api, conversion, message = {}) {

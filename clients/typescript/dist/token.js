@@ -14,8 +14,12 @@ export class Token {
     /** Returns the token, or "" if there is none. Concurrent requests share one renewal. */
     async get() {
         const source = this.#source;
-        if (typeof source !== "function")
-            return source?.trim() ?? "";
+        if (typeof source !== "function") {
+            const text = source?.trim() ?? "";
+            if (/[^ -~]/.test(text))
+                throw new Error("the token is not printable ASCII");
+            return text;
+        }
         if (this.#text !== undefined && Date.now() < this.renewAt)
             return this.#text;
         this.#renewal ??= this.#renew(source).finally(() => {

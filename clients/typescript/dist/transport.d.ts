@@ -22,6 +22,10 @@ interface Request extends RequestOptions {
     /** Every command has a key. */
     idempotencyKey?: string | undefined;
     maxLag?: number | undefined;
+    /** Set for the call of an actor. */
+    isCall?: boolean;
+    /** Where to ask for a command's outcome. */
+    outcomePath?: string | undefined;
 }
 /** The end of an attempt that did not succeed. `inDoubt` means that a command may have run. */
 export declare class Failure {

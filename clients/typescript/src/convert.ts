@@ -1,5 +1,6 @@
 // Nodes speak protobuf's JSON format, in which 64-bit integers, bytes and some floats are strings. A conversion is
 // "int64", "bytes", "float", the name of a message, or one of these after "map:". It also applies to lists.
+// Other fields have the conversion "", or are missing in a file from an older release.
 import type { Api } from "./types.js";
 
 type Scalars = Record<string, (value: never) => unknown>;
@@ -11,13 +12,15 @@ const decoders: Scalars = {
 };
 
 const encoders: Scalars = {
-  int64(value: bigint | number) {
-    if (typeof value === "number" && !Number.isSafeInteger(value)) throw new RangeError(`${value} is not a safe integer; use a bigint`);
-    return String(value);
-  },
-  float: (value: number) => (Number.isFinite(value) ? value : String(value)),
+  int64: integerText,
+  float: (value: number) => (Object.is(value, -0) ? "-0" : Number.isFinite(value) ? value : String(value)),
   bytes: (value: unknown) => btoa(Array.from(bytesOf(value), (byte) => String.fromCharCode(byte)).join("")),
 };
+
+function integerText(value: unknown): string {
+  if (typeof value === "number" && !Number.isSafeInteger(value)) throw new RangeError(`${value} is not a safe integer; use a bigint`);
+  return String(value);
+}
 
 /** Returns a name such as "Map". Unlike instanceof, it also knows the values of another frame or a test's sandbox. */
 function classOf(value: unknown): string {
@@ -56,21 +59,36 @@ export function decode<T>(api: Api, conversion: string | undefined, json: unknow
 function toJson(api: Api, conversion: string, value: unknown): unknown {
   if (value === null || value === undefined) return value;
   const name = classOf(value);
-  if (name === "Array" || name === "Set") return Array.from(value as unknown[], (element) => toJson(api, conversion, element));
+  const isList = name === "Array" || name === "Set" || (conversion !== "bytes" && /\d\dArray/.test(name));
+  if (isList) return Array.from(value as unknown[], (element) => toJson(api, conversion, element));
   const scalar = encoders[conversion];
   if (scalar) return scalar(value as never);
   if ((name === "Number" || name === "Date") && !Number.isFinite(Number(value))) throw new RangeError(`this field cannot hold ${value}`);
   if (name === "String" && /\p{Surrogate}/u.test(value as string)) throw new RangeError("a string has half of a surrogate pair");
   if (["Boolean", "Number", "String", "Date"].includes(name)) return value; // the node explains a wrong type
+  const entries =
+    name === "Map" ? [...(value as Map<unknown, unknown>)] : name === "Object" && propertiesOf(value, api.messages[conversion]);
   const { toJSON } = value as { toJSON?: unknown };
-  if (!conversion && typeof toJSON === "function") return toJson(api, "", toJSON.call(value));
-  if (name !== "Object" && name !== "Map") throw new TypeError(`this field cannot hold a value of the type ${name}`);
-  const entries = name === "Map" ? [...(value as Map<unknown, unknown>)] : Object.entries(value);
-  const fields = entries.map(([key, field]) => {
-    if (typeof key === "object" || key === undefined) throw new TypeError(`a map cannot have a key of the type ${classOf(key)}`);
-    return [key, toJson(api, conversionAt(api, conversion, `${key}`), field)];
-  });
+  const usesToJSON = typeof toJSON === "function" && !ArrayBuffer.isView(value) && (!conversion || (entries && !entries.length));
+  const replacement = usesToJSON ? toJSON.call(value) : value;
+  if (replacement !== value) return toJson(api, conversion, replacement);
+  if (!entries) throw new TypeError(`this field cannot hold a value of the type ${name}`);
+  const fields = new Map(entries.map(([key, field]) => [keyOf(key), toJson(api, conversionAt(api, conversion, keyOf(key)), field)]));
+  if (fields.size < entries.length) throw new RangeError("two keys of a map have the same text");
   return Object.fromEntries(fields);
+}
+
+/** Returns the data in an object. An instance of a class may also have methods, and getters for a message's fields. */
+function propertiesOf(value: object, fields = {}): [unknown, unknown][] {
+  if (!Object.getPrototypeOf(Object.getPrototypeOf(value) ?? Object.prototype)) return Object.entries(value);
+  return [...new Set([...Object.keys(value), ...Object.keys(fields)])]
+    .map((name): [string, unknown] => [name, value[name as keyof object]])
+    .filter(([, field]) => field !== undefined && typeof field !== "function");
+}
+
+function keyOf(key: unknown): string {
+  if (typeof key === "object" || key === undefined) throw new TypeError(`a map cannot have a key of the type ${classOf(key)}`);
+  return integerText(key);
 }
 
 /** Returns the JSON text of a message. */

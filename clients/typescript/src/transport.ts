@@ -25,6 +25,10 @@ interface Request extends RequestOptions {
   /** Every command has a key. */
   idempotencyKey?: string | undefined;
   maxLag?: number | undefined;
+  /** Set for the call of an actor. */
+  isCall?: boolean;
+  /** Where to ask for a command's outcome. */
+  outcomePath?: string | undefined;
 }
 
 /** The end of an attempt that did not succeed. `inDoubt` means that a command may have run. */
@@ -48,6 +52,8 @@ const attemptMin = 250;
  */
 const runtimes = globalThis.process?.versions;
 const sendsOnce = runtimes?.node && !(runtimes.bun || runtimes.deno || globalThis.location);
+/** After these refusals, a node still tells the outcome. */
+const refusalsOfRequest = ["invalid", "too_large", "failed"];
 
 /** Returns the delay after some failures in a row, with jitter. */
 export function backoff(failures: number, problem: Problem, most = 2000): number {
@@ -74,6 +80,8 @@ export class Transport {
   /** The node in use. */
   node: string;
   readonly #timeout: number;
+  /** The nodes whose replies have had a node's headers. A gateway or a user's mock may omit them. */
+  readonly #withReceipts = new Set<string>();
 
   constructor({ nodes, token, timeout = 30_000 }: Options) {
     if (!Array.isArray(nodes) || !nodes.length) throw new TypeError('nodes must be a list of URLs, such as ["http://localhost:7420"]');
@@ -96,7 +104,7 @@ export class Transport {
 
   /** Returns the JSON of a response. All attempts of a command have the same key, so it takes effect once. */
   async request<T>(path: string, request: Request): Promise<T> {
-    const { signal, idempotencyKey } = request;
+    const { signal, idempotencyKey, outcomePath } = request;
     const left = countdown(Math.min(request.timeout ?? this.#timeout, timeoutMax));
     let problem: Problem = { code: "unavailable", message: "the timeout ended before the first attempt" };
     let inDoubt = false;
@@ -117,6 +125,11 @@ export class Transport {
       await sleep(delay, signal);
     }
     if (signal?.aborted) problem = { code: "canceled", message: textOf(signal.reason) };
+    if (!sendsOnce && outcomePath && refusalsOfRequest.includes(problem.code)) {
+      const question = { body: "", idempotencyKey, signal };
+      const outcome = await this.#attempt<{ state?: string } | null>(this.node, outcomePath, question, firstPatience, left);
+      inDoubt = outcome instanceof Failure || outcome?.state !== "fenced";
+    }
     throw new RingmasterError(problem, idempotencyKey, inDoubt);
   }
 
@@ -134,13 +147,20 @@ export class Transport {
       const response = await this.open(node, path, body, headers, attempt.signal, () => left() > 0);
       if (response instanceof Failure) return response;
       const json = parse<T>(await response.text());
-      return json === undefined ? badResponse(node, response) : json;
+      return json === undefined || (request.isCall && !this.#isReply(node, response)) ? badResponse(node, response) : json;
     } catch (thrown) {
       return unreachable(node, thrown);
     } finally {
       clearTimeout(timer);
       signal?.removeEventListener("abort", abort);
     }
+  }
+
+  /** Reports whether the successful response to a call is a node's. */
+  #isReply(node: string, { headers, status }: Response): boolean {
+    if (!headers.has("Actor-Partition")) return status === 200 && !this.#withReceipts.has(node);
+    this.#withReceipts.add(node);
+    return true;
   }
 
   /** Sends one request, and returns a successful response. It throws if the connection fails. */

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -95,6 +96,18 @@ func (c *Cluster) Kill(node int) {
 		_ = process.Wait()         // it has been killed
 		c.processes[node] = nil
 	}
+}
+
+// Stop shuts a running node down in an orderly way, and returns the error of its process.
+func (c *Cluster) Stop(node int) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	process := c.processes[node]
+	if err := process.Process.Signal(os.Interrupt); err != nil {
+		return err
+	}
+	c.processes[node] = nil
+	return process.Wait()
 }
 
 // AwaitReady returns when all nodes are ready, or when the context ends.

@@ -39,11 +39,17 @@ class Actor {
         const { timeout, signal, maxLag } = options;
         const idempotencyKey = isCommand ? (options.idempotencyKey ?? randomKey()) : undefined;
         const body = (0, error_js_1.validated)(() => {
-            if (isCommand && !/^[!-~][ -~]*$/.test(idempotencyKey))
-                throw new Error("an idempotency key is printable ASCII");
+            // All objects without a text of their own, such as promises, would be one key.
+            if (isCommand && !/^(?!\[object )[!-~][ -~]*$/.test(idempotencyKey)) {
+                throw new Error("an idempotency key is a string of printable ASCII");
+            }
             return (0, convert_js_1.encode)(this.session.api, type, request);
         });
-        return this.session.transport.request(`/v1/actors/${this.path()}/${method}`, { timeout, signal, maxLag, body, idempotencyKey });
+        const path = this.path();
+        // Asking fences the key, so the caller could not use its own key again.
+        const outcomePath = isCommand && idempotencyKey !== options.idempotencyKey ? `/v1/outcome/${path}?method=${method}` : undefined;
+        const call = { timeout, signal, maxLag, body, idempotencyKey, outcomePath, isCall: true };
+        return this.session.transport.request(`/v1/actors/${path}/${method}`, call);
     }
     /** Returns the kind and the key, for a URL. */
     path() {

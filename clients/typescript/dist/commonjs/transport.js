@@ -30,6 +30,8 @@ const attemptMin = 250;
  */
 const runtimes = globalThis.process?.versions;
 const sendsOnce = runtimes?.node && !(runtimes.bun || runtimes.deno || globalThis.location);
+/** After these refusals, a node still tells the outcome. */
+const refusalsOfRequest = ["invalid", "too_large", "failed"];
 /** Returns the delay after some failures in a row, with jitter. */
 function backoff(failures, problem, most = 2000) {
     return Math.max(Math.min(50 * 2 ** failures, most), problem.retry_after_ms ?? 0) * (1 + Math.random() / 2);
@@ -53,6 +55,8 @@ class Transport {
     /** The node in use. */
     node;
     #timeout;
+    /** The nodes whose replies have had a node's headers. A gateway or a user's mock may omit them. */
+    #withReceipts = new Set();
     constructor({ nodes, token, timeout = 30_000 }) {
         if (!Array.isArray(nodes) || !nodes.length)
             throw new TypeError('nodes must be a list of URLs, such as ["http://localhost:7420"]');
@@ -72,7 +76,7 @@ class Transport {
     }
     /** Returns the JSON of a response. All attempts of a command have the same key, so it takes effect once. */
     async request(path, request) {
-        const { signal, idempotencyKey } = request;
+        const { signal, idempotencyKey, outcomePath } = request;
         const left = countdown(Math.min(request.timeout ?? this.#timeout, timeoutMax));
         let problem = { code: "unavailable", message: "the timeout ended before the first attempt" };
         let inDoubt = false;
@@ -97,6 +101,11 @@ class Transport {
         }
         if (signal?.aborted)
             problem = { code: "canceled", message: (0, error_js_1.textOf)(signal.reason) };
+        if (!sendsOnce && outcomePath && refusalsOfRequest.includes(problem.code)) {
+            const question = { body: "", idempotencyKey, signal };
+            const outcome = await this.#attempt(this.node, outcomePath, question, firstPatience, left);
+            inDoubt = outcome instanceof Failure || outcome?.state !== "fenced";
+        }
         throw new error_js_1.RingmasterError(problem, idempotencyKey, inDoubt);
     }
     async #attempt(node, path, request, patience, left) {
@@ -116,7 +125,7 @@ class Transport {
             if (response instanceof Failure)
                 return response;
             const json = parse(await response.text());
-            return json === undefined ? badResponse(node, response) : json;
+            return json === undefined || (request.isCall && !this.#isReply(node, response)) ? badResponse(node, response) : json;
         }
         catch (thrown) {
             return unreachable(node, thrown);
@@ -125,6 +134,13 @@ class Transport {
             clearTimeout(timer);
             signal?.removeEventListener("abort", abort);
         }
+    }
+    /** Reports whether the successful response to a call is a node's. */
+    #isReply(node, { headers, status }) {
+        if (!headers.has("Actor-Partition"))
+            return status === 200 && !this.#withReceipts.has(node);
+        this.#withReceipts.add(node);
+        return true;
     }
     /** Sends one request, and returns a successful response. It throws if the connection fails. */
     async open(node, path, body, headers, signal, inTime = () => true) {

@@ -90,8 +90,10 @@ function restoreBody(body) {
         return undefined;
     if (typeof body === "string" || body instanceof Uint8Array)
         return Buffer.from(body);
-    // Nodes write compact JSON, and escape these characters.
-    return Buffer.from(JSON.stringify(body).replace(/[<>&\u2028\u2029]/g, (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, "0")}`));
+    // JSON.stringify would drop the sign of zero. No text of a node has half of a surrogate pair.
+    const text = JSON.stringify(body, (_, value) => (Object.is(value, -0) ? "\ud800" : value)).replaceAll('"\\ud800"', "-0");
+    // Nodes write compact JSON with the keys in JavaScript's order, and escape these characters.
+    return Buffer.from(text.replace(/[<>&\u2028\u2029]/g, (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, "0")}`));
 }
 const waiting = [];
 /**
@@ -244,6 +246,9 @@ function drained(response) {
 }
 /** As in Go, the rejection of a called actor ends the task. */
 function describe(thrown) {
+    const final = thrown instanceof AggregateError && thrown.errors.map(describe).find((error) => error.permanent);
+    if (final)
+        return final;
     const { name, code, rejection } = (thrown ?? {});
     if (name === "RingmasterError" && rejection && code === "rejected")
         return { ...rejection, permanent: true };
