@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"sync"
 )
 
 // After the hellos, a connection carries records of the form
@@ -32,8 +33,8 @@ var errTooLarge = errors.New("record too large")
 type recordReader struct {
 	r   *bufio.Reader
 	max int
-	// large holds a record that does not fit into the reader's buffer.
-	large []byte
+	// large holds the last returned record if it does not fit into the reader's buffer. It is from largeBuffers.
+	large *[]byte
 	// unread is the size of the last returned record, which is still in the buffer.
 	unread int
 }
@@ -48,6 +49,10 @@ func (r *recordReader) next() (kind byte, body []byte, err error) {
 		return 0, nil, err
 	}
 	r.unread = 0
+	if r.large != nil {
+		largeBuffers.Put(r.large)
+		r.large = nil
+	}
 	length, err := binary.ReadUvarint(r.r)
 	if err != nil {
 		return 0, nil, err
@@ -75,7 +80,8 @@ func (r *recordReader) next() (kind byte, body []byte, err error) {
 
 // readLarge allocates memory as the bytes arrive, not by the announced length.
 func (r *recordReader) readLarge(length int) ([]byte, error) {
-	b := r.large[:0]
+	large, _ := largeBuffers.Get().(*[]byte)
+	b := (*large)[:0]
 	for len(b) < length {
 		if len(b) == cap(b) {
 			grown := make([]byte, len(b), min(length, max(2*cap(b), 2*readBuffer)))
@@ -88,14 +94,16 @@ func (r *recordReader) readLarge(length int) ([]byte, error) {
 			return nil, err
 		}
 	}
-	r.large = b
-	if cap(b) > largeKept {
-		r.large = nil
+	if cap(b) <= largeKept {
+		*large, r.large = b, large
 	}
 	return b, nil
 }
 
-// largeKept is the largest buffer that a connection keeps for reuse. It matches the largest raft
+// largeBuffers are shared, so that their memory does not grow with the number of peers.
+var largeBuffers = sync.Pool{New: func() any { return new([]byte) }}
+
+// largeKept is the largest buffer that is kept for reuse. It matches the largest raft
 // batch; larger records are too rare to hold memory for.
 const largeKept = 4 << 20
 
