@@ -110,12 +110,18 @@ func (s *streams) DialTimeout(address string, timeout time.Duration) (net.Conn, 
 	return s.DialAddressTimeout(memberlist.Address{Addr: address}, timeout)
 }
 
+// dialErrorsMax limits the recorded errors. Nothing takes those of memberlist's own dials, such as to a node that is gone.
+const dialErrorsMax = 1024
+
 // DialAddressTimeout implements memberlist.NodeAwareTransport.
 func (s *streams) DialAddressTimeout(a memberlist.Address, timeout time.Duration) (net.Conn, error) {
 	conn, err := s.dial(a.Addr, timeout)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if err != nil {
+		if len(s.dialErrors) >= dialErrorsMax {
+			clear(s.dialErrors)
+		}
 		s.dialErrors[a.Addr] = err
 		return nil, err
 	}
