@@ -3,6 +3,7 @@ package tracing
 import (
 	"context"
 	"fmt"
+	"strings"
 	"sync"
 
 	"go.opentelemetry.io/otel/attribute"
@@ -16,6 +17,17 @@ import (
 
 // attributePrefix starts the names of the engine's attributes.
 const attributePrefix = "ringmaster."
+
+// textBytesMax limits the texts of a span, because the exporter's queue limits only the number of spans.
+const textBytesMax = 2 << 10
+
+// clip returns a text within the limit. A shortened one does not keep the original in memory.
+func clip(text string) string {
+	if len(text) <= textBytesMax {
+		return text
+	}
+	return strings.ToValidUTF8(text[:textBytesMax-len("...")], "") + "..."
+}
 
 // span implements [actors.TraceSpan].
 type span struct {
@@ -73,7 +85,7 @@ func (s *span) Set(key string, value any) {
 	k := attribute.Key(s.prefix + key)
 	switch v := value.(type) {
 	case string:
-		s.span.SetAttributes(k.String(v))
+		s.span.SetAttributes(k.String(clip(v)))
 	case bool:
 		s.span.SetAttributes(k.Bool(v))
 	case int:
@@ -85,7 +97,7 @@ func (s *span) Set(key string, value any) {
 	case float64:
 		s.span.SetAttributes(k.Float64(v))
 	default:
-		s.span.SetAttributes(k.String(fmt.Sprint(v)))
+		s.span.SetAttributes(k.String(clip(fmt.Sprint(v))))
 	}
 }
 
@@ -100,7 +112,7 @@ func (s *span) setAll(attributes []any) {
 }
 
 // Fail implements [actors.TraceSpan].
-func (s *span) Fail(reason string) { s.span.SetStatus(codes.Error, reason) }
+func (s *span) Fail(reason string) { s.span.SetStatus(codes.Error, clip(reason)) }
 
 // End implements [actors.TraceSpan].
 func (s *span) End() {
