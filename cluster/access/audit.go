@@ -217,10 +217,10 @@ func (a *AuditLog) Record(e Entry) {
 	a.failing = err != nil
 }
 
-// short cuts a text at the limit, between two characters.
+// short cuts a text at the limit, between two characters. It returns a copy, because a short text can be part of a long URL.
 func short(text string) string {
 	if len(text) <= textMax {
-		return text
+		return strings.Clone(text)
 	}
 	at := textMax
 	for at > 0 && !utf8.RuneStart(text[at]) {
