@@ -40,13 +40,14 @@ func (lq *liveQuery) advance(vr *variant) {
 }
 
 // retire removes a variant without subscribers. A variant with a long poll in flight stays for the next
-// subscriber, but frees its value, which no limit counts.
+// subscriber, but frees its value.
 func (lq *liveQuery) retire(vr *variant) {
 	if vr.longPoll == nil {
 		lq.remove(vr)
 		return
 	}
 	vr.value, vr.stale = nil, true
+	lq.uncount(vr)
 }
 
 // read asks for the current value, for all subscribers that have joined so far. If the variant has that

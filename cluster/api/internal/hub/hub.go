@@ -43,6 +43,10 @@ const (
 	MemoryRetry = 10 * time.Second
 	// queryBytes is about what a live query costs besides its request.
 	queryBytes = 2 << 10
+	// valueCopies is the heap of a value in multiples of its size: as a reply, as JSON, and as an event.
+	valueCopies = 3
+	// smallValueBytes is the size of a value that SubscriberBytes covers.
+	smallValueBytes = 2 << 10
 	// userRequestBytesMax limits the request of an end user's live query. Long polls cannot be canceled, so at
 	// the default rate one user can leave about 850 long polls at a master.
 	userRequestBytesMax = 4 << 10
@@ -54,7 +58,7 @@ type Config struct {
 	Submit func(call *messages.Call, done func(*messages.Reply))
 	// Max limits the subscribers.
 	Max int
-	// HeapMax limits the subscribers' memory: SubscriberBytes for each, and what Reserve adds.
+	// HeapMax limits the subscribers' memory: SubscriberBytes for each, large values, and what Reserve adds.
 	HeapMax int
 	// BytesMax limits the memory of all live queries. A live query outlives its subscribers until its long poll
 	// ends, so the limit of subscribers does not bound them.
@@ -88,7 +92,7 @@ type registry struct {
 	mu                 sync.Mutex
 	byKey              map[queryKey]*liveQuery
 	subscribers, bytes int
-	// reserved is the sum of Reserve.
+	// reserved is the sum of Reserve and resize.
 	reserved int
 	closed   bool
 }
@@ -147,7 +151,7 @@ func (h *Hub) admit(q queryKey) (*liveQuery, *actors.Error) {
 		return nil, h.overloaded(fmt.Sprintf("the requests of this node's live queries have %d MiB, its limit (--memory)",
 			h.engine.BytesMax>>20))
 	case lq == nil:
-		lq = &liveQuery{engine: h.engine, key: q, left: h.leave, ended: func() { h.remove(q) }}
+		lq = &liveQuery{engine: h.engine, key: q, left: h.leave, resize: h.resize, ended: func() { h.remove(q) }}
 		reg.byKey[q] = lq
 		reg.bytes += q.bytes()
 	}
@@ -175,6 +179,18 @@ func (h *Hub) Release(bytes int) {
 	h.registry.reserved -= bytes
 }
 
+// resize counts the growth of a value, which may be negative. Values may exceed the limit by an eighth, so that a full node
+// refuses new subscribers before it ends any.
+func (h *Hub) resize(growth int) *actors.Error {
+	h.registry.mu.Lock()
+	defer h.registry.mu.Unlock()
+	if growth > 0 && !h.fits(growth-h.engine.HeapMax/8) {
+		return h.outOfMemory()
+	}
+	h.registry.reserved += growth
+	return nil
+}
+
 // fits and outOfMemory need the registry's lock.
 func (h *Hub) fits(bytes int) bool {
 	return h.registry.subscribers*SubscriberBytes+h.registry.reserved+bytes <= h.engine.HeapMax
@@ -182,7 +198,7 @@ func (h *Hub) fits(bytes int) bool {
 
 func (h *Hub) outOfMemory() *actors.Error {
 	e := h.overloaded(fmt.Sprintf("this node's %d live queries and waits, "+
-		"with their connections, fill the %d MiB that it has for them (--memory)",
+		"with their values and connections, fill the %d MiB that it has for them (--memory)",
 		h.registry.subscribers, h.engine.HeapMax>>20))
 	e.RetryAfter = MemoryRetry
 	return e

@@ -401,3 +401,30 @@ func TestVariantFollowsAMasterWithAShorterLog(t *testing.T) {
 		b.has("5", ann)
 	})
 }
+
+func TestValuesCountTowardTheHeap(t *testing.T) {
+	run(t, func(t *testing.T, b *bench) {
+		ann, longPoll := b.started("ann")
+		large := strings.Repeat("x", b.engine.HeapMax/valueCopies)
+		longPoll.answer(value(large, 2))
+		b.has(large, ann)
+		if _, err := b.Subscribe(callOf("bob")); err == nil || err.Code != actors.CodeOverloaded {
+			t.Fatalf("a subscriber beyond the limit got %v", err)
+		}
+		b.has("", ann)
+		b.one("poll ann").answer(value(large+large, 3))
+		b.has("overloaded", ann)
+		if b.registry.reserved != 0 {
+			t.Errorf("%d bytes count after the value was refused", b.registry.reserved)
+		}
+		bob := b.subscribe("bob")
+		b.one("read ann").answer(value(large, 4))
+		b.has(large, bob)
+		bob.Close()
+		pass(2 * linger)
+		b.expect()
+		if b.registry.reserved != 0 {
+			t.Errorf("%d bytes count without subscribers", b.registry.reserved)
+		}
+	})
+}

@@ -18,6 +18,8 @@ type liveQuery struct {
 	key    queryKey
 	// left reports that a subscriber has closed, and ended that the last variant is gone.
 	left, ended func()
+	// resize counts the memory of values.
+	resize func(growth int) *actors.Error
 
 	// mu also guards the variants and subscribers.
 	mu      sync.Mutex
@@ -77,6 +79,7 @@ func (lq *liveQuery) newVariant(c caller) *variant {
 // remove discards a variant. The replies to its calls are ignored.
 func (lq *liveQuery) remove(vr *variant) {
 	vr.removed = true
+	lq.uncount(vr)
 	vr.stopTimer()
 	lq.engine.Metrics.variants.Dec()
 	if lq.shared == vr {
@@ -128,7 +131,14 @@ func (lq *liveQuery) accept(vr *variant, r *messages.Reply) {
 	}
 	if !protocol.IsLiveValue(r) {
 		vr.forget()
+		lq.uncount(vr)
 		lq.failAll(vr, r, func(sub *Subscriber) bool { return sub.stage != pending })
+		return
+	}
+	if err := lq.count(vr, r); err != nil {
+		vr.forget()
+		lq.uncount(vr)
+		lq.failAll(vr, actors.ToReply(err), func(*Subscriber) bool { return true })
 		return
 	}
 	confirmed := vr.confirm()
@@ -144,6 +154,24 @@ func (lq *liveQuery) accept(vr *variant, r *messages.Reply) {
 	if !private && !r.GetUnchanged() && lq.shared != vr {
 		lq.merge(vr)
 	}
+}
+
+// count counts the value in a reply in place of the variant's own, unless there is no room for it.
+func (lq *liveQuery) count(vr *variant, r *messages.Reply) *actors.Error {
+	size := valueCopies * max(len(r.GetPayload())-smallValueBytes, 0)
+	if r.GetUnchanged() || size == vr.counted {
+		return nil
+	}
+	if err := lq.resize(size - vr.counted); err != nil {
+		return err
+	}
+	vr.counted = size
+	return nil
+}
+
+// uncount ends the count of a variant's value.
+func (lq *liveQuery) uncount(vr *variant) {
+	_ = lq.count(vr, nil) // only growth fails
 }
 
 // separate gives each caller of the shared variant a private variant. The shared variant becomes the private

@@ -21,6 +21,8 @@ type variant struct {
 	// value is the newest value, and cursor its position. value is nil until the first read.
 	value  *Value
 	cursor protocol.LiveCursor
+	// counted is what the hub counts for value.
+	counted int
 	// awaited is set if a subscriber waits for the next value, and stale if only a read can bring it.
 	awaited, stale bool
 
@@ -105,7 +107,7 @@ func (vr *variant) update(r *messages.Reply) (changed bool) {
 	return changed
 }
 
-// forget discards the value after an error of the handler.
+// forget discards the value after an error of the handler, or for lack of memory.
 func (vr *variant) forget() {
 	vr.value, vr.cursor, vr.batch, vr.awaited, vr.longPoll = nil, protocol.LiveCursor{}, nil, false, nil
 }
