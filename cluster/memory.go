@@ -23,6 +23,7 @@ func (c *Config) sizeParts(plan *memory.Plan) {
 	c.ReplicaLimits.FlushBytes = cmp.Or(c.ReplicaLimits.FlushBytes, min(plan.MemTable/4, 8<<20))
 	c.ReplicaLimits.LiveBytes = cmp.Or(c.ReplicaLimits.LiveBytes, plan.LivePolls)
 	c.APILimits.CallBytes = cmp.Or(c.APILimits.CallBytes, plan.Calls)
+	c.APILimits.RequestBytes = cmp.Or(c.APILimits.RequestBytes, plan.Requests)
 	c.APILimits.BatchBytes = cmp.Or(c.APILimits.BatchBytes, min(2*plan.Calls, 64<<20))
 	c.APILimits.IdleConnectionBytes = cmp.Or(c.APILimits.IdleConnectionBytes, plan.IdleConnections)
 	c.APILimits.Links = cmp.Or(c.APILimits.Links, plan.Links)

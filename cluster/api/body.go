@@ -1,20 +1,27 @@
 package api
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"os"
+	"sync/atomic"
 	"time"
 
 	"connectrpc.com/connect"
 
+	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 )
 
-// timedBody is a request body with a time limit. Without it, senders that stop in the
-// middle would occupy their connections forever.
+// incompleteBytes is about what a request takes while its body arrives, besides the body: its handler, and the buffers of its
+// connection or the window of its stream.
+const incompleteBytes = 32 << 10
+
+// timedBody is a request body with a time limit, whose memory counts until it is complete. Otherwise, senders that stop in the
+// middle would occupy their connections and their memory forever.
 type timedBody struct {
 	io.ReadCloser
 	control *http.ResponseController
@@ -23,6 +30,13 @@ type timedBody struct {
 	step, left int
 	// rpc means that connect reads the body, which has its own errors.
 	rpc bool
+	// count is unused for a stream, which is never complete.
+	count   dispatch.Arrival
+	arrived int
+	// complete is set at the end of the body.
+	complete atomic.Bool
+	// cancel, if set, ends the body's wait for memory.
+	cancel atomic.Pointer[context.CancelFunc]
 }
 
 // arriving is a body of package h2.
@@ -31,7 +45,9 @@ type arriving interface{ Arrived() bool }
 // withBodyTimeout limits how long the body of a request may take, even if no handler reads it: the
 // server reuses the connection only after the body's end. It returns a copy of the request,
 // because net/http depends on the type of the original body.
-func withBodyTimeout(w http.ResponseWriter, r *http.Request, limits *Limits, e httpio.Endpoint) *http.Request {
+func withBodyTimeout(
+	w http.ResponseWriter, r *http.Request, limits *Limits, incomplete *dispatch.Evictor, e httpio.Endpoint,
+) *http.Request {
 	if r.Body == nil || r.Body == http.NoBody {
 		return r
 	}
@@ -45,6 +61,9 @@ func withBodyTimeout(w http.ResponseWriter, r *http.Request, limits *Limits, e h
 		b.timeout, b.step = limits.IdleTimeout, 1
 	}
 	b.renew()
+	if !e.Streams {
+		b.count.Start(incomplete, incompleteBytes+dispatch.SmallBody, b.interrupt)
+	}
 	timed := new(http.Request)
 	*timed = *r
 	timed.Body = b
@@ -57,17 +76,53 @@ func (b *timedBody) renew() {
 	_ = b.control.SetReadDeadline(time.Now().Add(b.timeout))
 }
 
+// interrupt ends a read in progress, or the wait for one.
+func (b *timedBody) interrupt() {
+	if !b.complete.Load() {
+		_ = b.control.SetReadDeadline(time.Unix(1, 0))
+	}
+	if cancel := b.cancel.Load(); cancel != nil {
+		(*cancel)()
+	}
+}
+
+// end follows the handler of a request. An interruption just after the last read makes net/http cancel all further requests of
+// the connection, so that must close.
+func (b *timedBody) end(r *http.Request) {
+	if !b.count.End() && b.complete.Load() && r.Context().Err() != nil {
+		panic(http.ErrAbortHandler)
+	}
+}
+
+// evicted returns the error of an evicted body.
+func (b *timedBody) evicted() error {
+	_ = b.control.SetReadDeadline(time.Unix(1, 0)) // after a renewal, the server would wait for the rest
+	if b.rpc {
+		return httpio.RPCError(httpio.OverloadedReply(httpio.Overloaded(httpio.ErrBodyEvicted.Error())))
+	}
+	return httpio.ErrBodyEvicted
+}
+
 // Read implements io.Reader.
 func (b *timedBody) Read(p []byte) (int, error) {
 	if b.left <= 0 {
 		b.renew()
 	}
+	// Readers grow their buffers ahead of the bytes that arrive.
+	if size := b.arrived + len(p); size > dispatch.SmallBody && !b.count.Grow(incompleteBytes+size) {
+		return 0, b.evicted()
+	}
 	n, err := b.ReadCloser.Read(p)
 	b.left -= n
+	b.arrived += n
 	switch {
 	case errors.Is(err, io.EOF):
+		b.complete.Store(true)
+		b.count.End()
 		// The server continues to read, to notice when the client disconnects.
 		_ = b.control.SetReadDeadline(time.Time{})
+	case err != nil && !b.count.End():
+		return 0, b.evicted()
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		err = fmt.Errorf("%w after %v while waiting for the rest", httpio.ErrBodyTimeout, b.timeout)
 		if b.rpc {

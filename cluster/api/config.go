@@ -92,6 +92,10 @@ type Limits struct {
 	// calls wait, up to twice as many bytes; beyond that they get status 429. One end user may
 	// have a quarter. Large calls also wait while responses of four times as many bytes are unread. Default 96 MiB.
 	CallBytes int
+	// RequestBytes limits the requests that are still arriving, each counted as 32 KiB plus its body. Beyond it, those without
+	// progress for the longest time get status 429. It separately limits the requests over HTTP and gRPC that wait for a reply,
+	// each counted as 16 KiB. Half as much limits new connections, and a quarter the windows of HTTP/2. Default 256 MiB.
+	RequestBytes int
 	// HeaderBytes limits the headers of a request. Default 64 KiB.
 	HeaderBytes int
 	// IdempotencyKeyBytes limits the header of that name. Default 256.
@@ -122,7 +126,8 @@ type Limits struct {
 	// LinkFrameBytes limits one frame; a larger one closes the link. Default 4 MiB.
 	LinkFrameBytes int
 	// LinkUnread limits the replies that wait for a client to read them: above an eighth of
-	// it the node reads no more calls, above it the link is closed. Default 64 MiB.
+	// it the node reads no more calls, above it the link is closed. All links together may have six times CallBytes,
+	// or half of LinkUnread if that is more. Default 64 MiB.
 	LinkUnread int
 	// LinkIdle closes a link after this time without data; idle clients send keepalives.
 	// Default 30 s.
@@ -200,6 +205,7 @@ func (c Config) withDefaults() (Config, error) {
 func (l Limits) withDefaults() Limits {
 	set(&l.BodyBytes, 1<<20)
 	set(&l.CallBytes, 96<<20)
+	set(&l.RequestBytes, 256<<20)
 	set(&l.HeaderBytes, 64<<10)
 	set(&l.IdempotencyKeyBytes, 256)
 	set(&l.HeaderTimeout, 5*time.Second)

@@ -34,6 +34,30 @@ func newUserLimits(l *Limits) *auth.UserLimits {
 	})
 }
 
+// These are the inverses of the parts of Limits.RequestBytes that limit new connections, and what the streams of HTTP/2 may
+// buffer beyond their first windows.
+const newConnectionShare, windowShare = 2, 4
+
+// linkUnreadMax returns the limit for the unread replies of all links. It leaves room for the replies to the calls that are in
+// flight when large calls begin to wait.
+func linkUnreadMax(l *Limits) int { return max(l.CallBytes/2*3*dispatch.UnreadShare, l.LinkUnread/2) }
+
+// countUnstarted counts the streams of HTTP/2 that have not started as incomplete requests.
+func countUnstarted(incomplete *dispatch.Evictor) h2.Counter {
+	return func(bodyBytes int, drop func()) func() {
+		entry := incomplete.Track(drop)
+		entry.Resize(dispatch.HandlerBytes + bodyBytes)
+		return func() { entry.End() }
+	}
+}
+
+// countUnread counts the handlers of HTTP/2 whose writes have stalled as unread responses.
+func countUnread(responses *dispatch.Responses) h2.Counter {
+	return func(bodyBytes int, drop func()) func() {
+		return responses.Begin(dispatch.HandlerBytes+smallWrite+bodyBytes, drop).End
+	}
+}
+
 // reservedBody is a body that waits for memory once its first bytes have arrived, and more follow. That is
 // during a read, so it follows the check of the client's permissions.
 type reservedBody struct {
@@ -62,8 +86,10 @@ func reserveBody(r *http.Request, uploads *dispatch.Uploads, limits *Limits, e h
 	if _, own := body.ReadCloser.(arriving); r.ProtoMajor != 1 && !own {
 		return nil
 	}
+	ctx, cancel := context.WithCancel(r.Context())
+	body.cancel.Store(&cancel)
 	b := &reservedBody{
-		timedBody: body, ctx: r.Context(), uploads: uploads, client: access.Nobody(), size: r.ContentLength, limit: int64(limits.BodyBytes),
+		timedBody: body, ctx: ctx, uploads: uploads, client: access.Nobody(), size: r.ContentLength, limit: int64(limits.BodyBytes),
 		grpc: strings.HasPrefix(r.Header.Get("Content-Type"), "application/grpc"),
 	}
 	r.Body = b
@@ -74,6 +100,9 @@ func reserveBody(r *http.Request, uploads *dispatch.Uploads, limits *Limits, e h
 func (b *reservedBody) Read(p []byte) (n int, err error) {
 	if b.upload == nil && b.read >= h2.FreeBytes {
 		b.upload, err = b.uploads.Reserve(b.ctx, b.client.User, b.expected())
+		if err != nil && !b.count.End() {
+			return 0, b.evicted()
+		}
 		if err != nil {
 			return 0, err
 		}
@@ -104,6 +133,7 @@ func (b *reservedBody) expected() int64 {
 
 // finish ends the reservation.
 func (b *reservedBody) finish() {
+	(*b.cancel.Load())()
 	if b.upload != nil {
 		b.upload.Release()
 	}

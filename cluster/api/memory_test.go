@@ -48,7 +48,7 @@ func TestLargeBodiesWaitForMemory(t *testing.T) {
 				r.Body = arrivingBody{r.Body}
 			}
 			endpoint := httpio.Endpoint{Streams: test.streams}
-			r = withBodyTimeout(httptest.NewRecorder(), r, limits, endpoint)
+			r = withBodyTimeout(httptest.NewRecorder(), r, limits, dispatch.NewEvictor(limit), endpoint)
 			body := reserveBody(r, uploads, limits, endpoint)
 			n, err := io.Copy(io.Discard, r.Body)
 			if waited := errors.Is(err, context.Canceled); n != test.read || waited != (test.reserved > 0) {

@@ -47,6 +47,9 @@ func Respond(w http.ResponseWriter, value any, err error) {
 // ReadJSON reads the body of a request for a handler in Config.Routes.
 func ReadJSON(w http.ResponseWriter, r *http.Request, into any) error {
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, routeBodyMax))
+	if errors.Is(err, httpio.ErrBodyEvicted) {
+		return &actors.Error{Code: actors.CodeOverloaded, Message: err.Error()}
+	}
 	if err != nil {
 		return &RouteError{http.StatusBadRequest, "invalid", fmt.Sprintf("the body did not arrive: %v", err)}
 	}

@@ -31,11 +31,13 @@ type Server struct {
 	http *http.Server
 	h2   *h2.Server
 	// A request passes these in turn.
-	origins   *crossOrigin
-	router    *router
-	guard     *guard
-	uploads   *dispatch.Uploads
-	responses responseLimits
+	connections *connections
+	incomplete  *dispatch.Evictor
+	origins     *crossOrigin
+	router      *router
+	guard       *guard
+	uploads     *dispatch.Uploads
+	responses   responseLimits
 
 	kinds  *dispatch.Kinds
 	access *admin.Access
@@ -75,20 +77,20 @@ func New(cfg Config) (*Server, error) {
 	s := &Server{
 		cfg: cfg, origins: origins, kinds: p.kinds, endWatches: endWatches, uploads: dispatch.NewUploads(cfg.Limits.CallBytes),
 		hub: p.hub, pusher: streams.NewPusher(cfg.Limits.WriteTimeout, cfg.Limits.Heartbeat),
-		responses: responseLimits{pool: &p.admitted.Responses, users: p.callers.Limits, timeout: cfg.Limits.WriteTimeout},
-		router:    &router{endpoints: endpoints, rpcErrors: rpcErrors},
+		responses:   responseLimits{pool: &p.admitted.Responses, users: p.callers.Limits, timeout: cfg.Limits.WriteTimeout},
+		connections: newConnections(&cfg), incomplete: p.incomplete,
+		router: &router{endpoints: endpoints, rpcErrors: rpcErrors},
 		guard: &guard{
 			callers: p.callers, log: cfg.Audit, requireCertificate: cfg.RequireCertificate,
 			endpoints: endpoints, rpcErrors: rpcErrors,
 		},
 	}
 	s.wire(life, p)
-	idle := newIdleConnections(&cfg)
 	s.http = &http.Server{
 		Handler:           s,
 		TLSConfig:         cfg.TLS.Clone(), // net/http changes it, while others read the original
 		ConnContext:       streams.ConnContext,
-		ConnState:         idle.stateChanged,
+		ConnState:         s.connections.stateChanged,
 		ReadHeaderTimeout: cfg.Limits.HeaderTimeout,
 		IdleTimeout:       cfg.Limits.IdleTimeout,
 		MaxHeaderBytes:    cfg.Limits.HeaderBytes,
@@ -97,7 +99,8 @@ func New(cfg Config) (*Server, error) {
 	s.h2 = h2.Install(s.http, h2.Config{
 		Logger: cfg.Logger, HeaderBytes: cfg.Limits.HeaderBytes,
 		PrefaceTimeout: cfg.Limits.HeaderTimeout, IdleTimeout: cfg.Limits.IdleTimeout, WriteTimeout: cfg.Limits.WriteTimeout,
-		GoAwayTimeout: goAwayTimeout, Idle: idle,
+		GoAwayTimeout: goAwayTimeout, Idle: s.connections, WindowBytes: cfg.Limits.RequestBytes / windowShare,
+		Unstarted: countUnstarted(s.incomplete), Unread: countUnread(s.responses.pool),
 	})
 	return s, nil
 }
@@ -105,6 +108,7 @@ func New(cfg Config) (*Server, error) {
 // Serve accepts connections until Shutdown or Close, and then returns nil.
 func (s *Server) Serve(l net.Listener) error {
 	s.access.ServesAt(l.Addr())
+	l = pacedListener{l, s.connections}
 	var err error
 	if s.cfg.TLS != nil {
 		err = s.http.ServeTLS(l, "", "")
@@ -161,7 +165,10 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		s.access.ServesAt(local)
 	}
 	endpoint := s.router.endpoints[r.URL.Path]
-	r = withBodyTimeout(w, r, &s.cfg.Limits, endpoint)
+	r = withBodyTimeout(w, r, &s.cfg.Limits, s.incomplete, endpoint)
+	if timed, ok := r.Body.(*timedBody); ok {
+		defer timed.end(r)
+	}
 	body := reserveBody(r, s.uploads, &s.cfg.Limits, endpoint)
 	if body != nil {
 		defer body.finish()

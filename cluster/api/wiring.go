@@ -41,6 +41,7 @@ type parts struct {
 	kinds      *dispatch.Kinds
 	dispatcher *dispatch.Dispatcher
 	admitted   *dispatch.AdmissionQueue
+	incomplete *dispatch.Evictor
 	questions  *dispatch.Questions
 	reader     *directory.Reader
 	watches    *streams.Watches
@@ -53,11 +54,12 @@ type parts struct {
 // newParts creates the shared parts and registers their metrics. Watches end with life.
 func newParts(life context.Context, cfg *Config) (*parts, error) {
 	p := &parts{
-		names:    httpio.NewNames(cfg.Engine.Route),
-		callers:  auth.Callers{Policy: cfg.Access, Limits: newUserLimits(&cfg.Limits)},
-		timeouts: httpio.Timeouts{Default: cfg.Limits.CallTimeout, Max: cfg.Limits.CallTimeoutMax},
-		metrics:  dispatch.NewMetrics(),
-		batches:  batch.NewMetrics(),
+		names:      httpio.NewNames(cfg.Engine.Route),
+		callers:    auth.Callers{Policy: cfg.Access, Limits: newUserLimits(&cfg.Limits)},
+		timeouts:   httpio.Timeouts{Default: cfg.Limits.CallTimeout, Max: cfg.Limits.CallTimeoutMax},
+		metrics:    dispatch.NewMetrics(),
+		batches:    batch.NewMetrics(),
+		incomplete: dispatch.NewEvictor(cfg.Limits.RequestBytes),
 		openLinks: prometheus.NewGauge(prometheus.GaugeOpts{
 			Name: "ringmaster_client_links",
 			Help: "Go clients connected to this node.",
@@ -70,7 +72,9 @@ func newParts(life context.Context, cfg *Config) (*parts, error) {
 	})
 	p.admitted = dispatch.NewAdmissionQueue(cfg.Engine.Submit, func() int { return int(float64(cfg.Limits.CallBytes) * cfg.MemoryShare()) })
 	live := hub.NewMetrics()
-	collectors := slices.Concat(p.metrics.Collectors(), live.Collectors(), p.batches.Collectors(), p.admitted.Collectors())
+	collectors := slices.Concat(
+		p.metrics.Collectors(), live.Collectors(), p.batches.Collectors(), p.admitted.Collectors(), p.incomplete.RequestCollectors(),
+	)
 	for _, c := range append(collectors, p.callers.Limits.Collector(), p.openLinks, openWatches) {
 		if err := cfg.Registry.Register(c); err != nil {
 			return nil, fmt.Errorf("register the API's metrics: %w", err)
@@ -83,8 +87,9 @@ func newParts(life context.Context, cfg *Config) (*parts, error) {
 	p.kinds = dispatch.NewKinds(cfg.Engine.Kinds(), p.metrics, nodesWith)
 	p.dispatcher = &dispatch.Dispatcher{
 		Engine: admittingEngine{cfg.Engine, p.admitted}, Cost: p.admitted.Cost, Metrics: p.metrics, Callers: p.callers, Tracer: cfg.Tracer,
+		Handlers: dispatch.NewHandlers(cfg.Limits.RequestBytes),
 	}
-	p.questions = dispatch.NewQuestions(cfg.Engine, p.metrics)
+	p.questions = dispatch.NewQuestions(cfg.Engine, p.metrics, p.dispatcher.Handlers)
 	p.reader = p.questions.Reader(cfg.Limits.WatchBytes)
 	p.watches = streams.New(life, streams.Config{
 		Reader: p.reader, Callers: p.callers, Names: p.names, Max: cfg.Limits.Watches, Open: openWatches,
@@ -123,7 +128,8 @@ func (s *Server) wire(life context.Context, p *parts) {
 	services := append(s.wireCalls(life, p), s.wireBatches(life, p))
 	status := s.wireAdmin(p)
 	s.wireLinks(p)
-	s.add(admin.HealthEndpoints(life, status, services, p.rpcOptions), reflectionEndpoints(services, p.rpcOptions))
+	health := admin.HealthEndpoints(life, status, services, s.cfg.Limits.LiveQueryHeap, p.rpcOptions)
+	s.add(health, reflectionEndpoints(services, p.rpcOptions))
 	s.add(httpio.Endpoints{
 		"/": httpio.Get(func(w http.ResponseWriter, _ *http.Request) {
 			httpio.WriteJSON(w, http.StatusOK, index{"ringmaster", p.names.Self(), httpio.RouteCall, p.kinds.Names(), s.router.paths})
@@ -272,6 +278,8 @@ func (s *Server) wireLinks(p *parts) {
 		Engine: p.dispatcher.Engine, Crowded: p.admitted.Crowded, TrustCallers: s.cfg.TrustCallers && p.callers.Policy == nil,
 		Kinds: p.kinds, Dispatcher: p.dispatcher, Questions: p.questions, Metrics: p.metrics, Hub: p.hub,
 		Budget: p.reader.Budget, Callers: p.callers, Timeouts: p.timeouts, Open: p.openLinks, Logger: s.cfg.Logger, Audit: s.cfg.Audit,
+		Responses: &p.admitted.Responses, Unread: dispatch.NewEvictor(linkUnreadMax(limits)),
+		Uploads: dispatch.NewUploads(limits.CallBytes), Incomplete: p.incomplete,
 		Limits: links.Limits{
 			Links: limits.Links, Calls: limits.LinkCalls, Bytes: limits.LinkBytes, PayloadBytes: limits.BodyBytes,
 			FrameBytes: limits.LinkFrameBytes, Unread: limits.LinkUnread, Idle: limits.LinkIdle,

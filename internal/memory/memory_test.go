@@ -36,6 +36,27 @@ func TestPartsFitTheBudget(t *testing.T) {
 	}
 }
 
+// Slow clients can fill all these at once, and the Governor cannot shrink them. The factors are those of package api.
+func TestSlowClientsFitBesideTheShrunkenParts(t *testing.T) {
+	for budget := Min; budget <= 64*gib; budget += budget / 3 {
+		p := Request{Budget: budget}.planFor(0, 0, 0)
+		const incomplete, newConnections, handlers, windows, unreadReplies = 1, 0.5, 1, 0.25, 6
+		slow := float64(p.Requests)*(incomplete+newConnections+handlers+windows) + float64(p.Calls)*unreadReplies
+		shrunken := shareMin * float64(p.Activations+p.Unwritten+p.Calls+p.Sessions+p.Sends+p.IdleConnections)
+		if heap := p.heapWithin(budget); slow+shrunken > float64(heap) {
+			t.Errorf("%s: %s and %s exceed the heap of %s", Format(budget), Format(int(slow)), Format(int(shrunken)), Format(heap))
+		}
+	}
+}
+
+func TestDefaultLinksOfEarlierReleasesFitTheRecommendedBudget(t *testing.T) {
+	for budget, want := range map[int]int{Min: 1843, 512 * mib: 4096} {
+		if got := (Request{Budget: budget}).planFor(0, 0, 0).Links; got != want {
+			t.Errorf("%s: %d links, want %d", Format(budget), got, want)
+		}
+	}
+}
+
 // docs/operating/capacity.md has these figures.
 func TestDocumentedSizes(t *testing.T) {
 	for budget, want := range map[int][5]int{

@@ -26,7 +26,7 @@ const (
 	// liveQuery is the heap that one live query needs, including the garbage collector's headroom.
 	liveQuery = 24 << 10
 	// link is the heap that an idle link of a Go client needs.
-	link = 96 << 10
+	link = 40 << 10
 )
 
 // Sources of a budget.
@@ -63,6 +63,8 @@ type Plan struct {
 	// The others are parts of the heap. They are rarely all full at once. If they leave the garbage
 	// collector too little headroom, the Governor shrinks them.
 	Activations, Unwritten, Calls, Watches, LivePolls, PeerQueue, Tasks, Sessions, Sends, IdleConnections int
+	// Requests is for requests that are still arriving; see api.Limits.RequestBytes.
+	Requests int
 	// Links counts the connections of Go clients.
 	Links int
 	// LiveQueries is a count, and LiveHeap the heap for live queries and their connections.
@@ -139,6 +141,7 @@ func (r Request) divide(budget int, source string, goLimit int) Plan {
 	p.Sessions = wholeMiB(heap / 16)
 	p.Sends = wholeMiB(heap / 8)
 	p.IdleConnections = wholeMiB(heap / 4)
+	p.Requests = wholeMiB(heap / 6)
 	p.Links = min(heap/2/link, 4096)
 	p.Calls = wholeMiB(heap / 16)
 	p.Watches = min(wholeMiB(heap/32), 16<<20)

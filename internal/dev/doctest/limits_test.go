@@ -113,7 +113,7 @@ var limitFlags = map[string]string{
 	"WaitingTaskBytes": "memory",
 	"LiveBytes":        "memory", "CallBytes": "memory", "WatchBytes": "memory", "LiveQueryHeap": "memory",
 	"IdleConnectionBytes": "memory", "LiveQueryBytes": "memory", "FlushBytes": "memory", "BatchBytes": "memory",
-	"QueueBytes": "memory", "MemTableBytes": "memory", "CacheBytes": "memory",
+	"QueueBytes": "memory", "MemTableBytes": "memory", "CacheBytes": "memory", "RequestBytes": "memory",
 }
 
 // The limits come from the comments of fields and constants, and their defaults from the code.

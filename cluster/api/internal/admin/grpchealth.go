@@ -22,15 +22,19 @@ const (
 	// healthWatchesMax limits these watches. They need no credentials, so they do not count as
 	// watches of actors.
 	healthWatchesMax = 10_000
+	// healthWatchBytes is the heap that one needs with its connection, including the garbage collector's headroom.
+	healthWatchBytes = 96 << 10
 )
 
-// HealthEndpoints returns the methods of gRPC's health service. Its streams end with life.
+// HealthEndpoints returns the methods of gRPC's health service. Its streams take at most heapBytes, and end with life.
 func HealthEndpoints(
-	life context.Context, status *Status, services []string, options []connect.HandlerOption,
+	life context.Context, status *Status, services []string, heapBytes int, options []connect.HandlerOption,
 ) httpio.Endpoints {
 	c := checker{status, services}
 	_, check := grpchealth.NewHandler(c, options...)
-	_, watch := grpchealth.NewHandler(&healthWatcher{checker: c, life: life, watches: make(map[*func()]struct{})}, options...)
+	_, watch := grpchealth.NewHandler(&healthWatcher{
+		checker: c, life: life, limit: min(max(heapBytes/healthWatchBytes, 1), healthWatchesMax), watches: make(map[*func()]struct{}),
+	}, options...)
 	return httpio.Endpoints{
 		httpio.HealthCheckPath: httpio.RPC(check),
 		httpio.HealthWatchPath: httpio.RPC(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -66,7 +70,8 @@ func (c checker) Check(ctx context.Context, req *grpchealth.CheckRequest) (*grpc
 type healthWatcher struct {
 	checker
 	// life ends the goroutine.
-	life context.Context
+	life  context.Context
+	limit int
 
 	mu      sync.Mutex
 	watches map[*func()]struct{}
@@ -98,7 +103,7 @@ func (h *healthWatcher) Check(ctx context.Context, req *grpchealth.CheckRequest)
 func (h *healthWatcher) Watch(_ context.Context, _ *grpchealth.CheckRequest, changed func()) (stop func(), err error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if len(h.watches) >= healthWatchesMax {
+	if len(h.watches) >= h.limit {
 		return nil, connect.NewError(connect.CodeResourceExhausted, errors.New("this node has too many health watches; use another node"))
 	}
 	h.watches[&changed] = struct{}{}

@@ -299,7 +299,7 @@ func (q *AdmissionQueue) Collectors() []prometheus.Collector {
 		}, func() float64 { return float64(q.rejected.Load()) }),
 		prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 			Name: "ringmaster_memory_unread_replies_bytes",
-			Help: "Large responses over HTTP and gRPC that wait for their clients to read them.",
+			Help: "Large responses and the replies on links that wait for their clients to read them.",
 		}, func() float64 { return float64(q.Responses.bytes.Load()) }),
 		prometheus.NewCounterFunc(prometheus.CounterOpts{
 			Name: "ringmaster_memory_dropped_replies_total",

@@ -32,9 +32,9 @@ type Responses struct {
 // Response is a write in progress.
 type Response struct {
 	pool *Responses
-	size int
 	drop func()
-	// progressed is guarded by the pool's mutex.
+	// The pool's mutex guards these.
+	size       int
 	progressed time.Time
 }
 
@@ -53,6 +53,9 @@ func (p *Responses) Begin(size int, drop func()) *Response {
 }
 
 func (p *Responses) full(limit int) bool { return p.bytes.Load() >= UnreadShare*int64(limit) }
+
+// Full reports whether the unread responses exceed their limit.
+func (p *Responses) Full() bool { return p.full(p.limit()) }
 
 // check drops the stalled responses if memory is short.
 func (p *Responses) check() {
@@ -89,6 +92,20 @@ func (r *Response) Progress() bool {
 	_, open := r.pool.open[r]
 	r.progressed = time.Now()
 	return open
+}
+
+// Resize changes what the write counts for.
+func (r *Response) Resize(size int) {
+	r.pool.mu.Lock()
+	defer r.pool.mu.Unlock()
+	if _, open := r.pool.open[r]; !open {
+		return
+	}
+	r.pool.bytes.Add(int64(size - r.size))
+	if size < r.size {
+		r.pool.freed()
+	}
+	r.size = size
 }
 
 // End ends the write.

@@ -39,9 +39,10 @@ type Engine interface {
 type Dispatcher struct {
 	Engine Engine
 	// Cost returns the memory that a call will take.
-	Cost    func(*messages.Call) int
-	Metrics *Metrics
-	Callers auth.Callers
+	Cost     func(*messages.Call) int
+	Handlers *Handlers
+	Metrics  *Metrics
+	Callers  auth.Callers
 	// Tracer is nil if calls are not traced.
 	Tracer Tracer
 }
@@ -132,6 +133,11 @@ func (d *Dispatcher) Submit(caller *access.Identity, c *messages.Call, done func
 // wait submits a call and waits for its reply. repeatable means that the call changes
 // nothing, so the caller can simply repeat it.
 func (d *Dispatcher) wait(ctx context.Context, caller *access.Identity, c *messages.Call, repeatable bool) *messages.Reply {
+	lane, fits := d.Handlers.enter(c.GetKey())
+	defer d.Handlers.leave(lane)
+	if !fits && !actors.ReservedKind(c.GetKind()) { // operators must reach the engine's actors
+		return d.Handlers.overloaded()
+	}
 	replies := make(chan *messages.Reply, 1)
 	d.Submit(caller, c, func(r *messages.Reply) { replies <- r })
 	stuck := time.NewTimer(stuckAfter(c))

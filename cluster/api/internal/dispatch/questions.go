@@ -24,13 +24,14 @@ const (
 type Questions struct {
 	engine                        Engine
 	metrics                       *Metrics
+	handlers                      *Handlers
 	smallReads, largeReads, lists *sched.Gate
 }
 
 // NewQuestions returns the questions of one node.
-func NewQuestions(engine Engine, m *Metrics) *Questions {
+func NewQuestions(engine Engine, m *Metrics, handlers *Handlers) *Questions {
 	return &Questions{
-		engine: engine, metrics: m,
+		engine: engine, metrics: m, handlers: handlers,
 		smallReads: sched.NewGate(smallReadsMax), largeReads: sched.NewGate(largeReadsMax), lists: sched.NewGate(listsMax),
 	}
 }
@@ -47,6 +48,13 @@ func (qs *Questions) Reader(watchBytes int) *directory.Reader {
 func (qs *Questions) ask(ctx context.Context, c *messages.Call) *messages.Reply {
 	if qs.engine.Route().GetPartitionCount() == 0 {
 		return NoCluster()
+	}
+	if read := c.GetQuestion().GetRead(); read != nil { // other questions go to many partitions for one request
+		lane, fits := qs.handlers.enter(read.GetKey())
+		defer qs.handlers.leave(lane)
+		if !fits {
+			return qs.handlers.overloaded()
+		}
 	}
 	qs.metrics.CountStale(c)
 	replies := make(chan *messages.Reply, 1)

@@ -23,7 +23,7 @@ func TestEngineGetsFewReadsAtOnce(t *testing.T) {
 	}
 	synctest.Test(t, func(t *testing.T) {
 		e := silentEngine{calls: make(chan *messages.Call, sent)}
-		qs, replies := NewQuestions(e, NewMetrics()), make(chan *messages.Reply, 4*sent)
+		qs, replies := NewQuestions(e, NewMetrics(), NewHandlers(1<<20)), make(chan *messages.Reply, 4*sent)
 		waiting := 0
 		// Each type starts although the gates of the earlier ones are full.
 		for question, want := range map[*messages.Question]int{

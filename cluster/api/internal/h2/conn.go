@@ -9,6 +9,7 @@ import (
 	"runtime"
 	"runtime/debug"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/net/http2"
@@ -38,6 +39,8 @@ var (
 type conn struct {
 	socket net.Conn
 	cfg    Config
+	// serverWindow is the part of Config.WindowBytes that no stream of any connection has.
+	serverWindow *atomic.Int64
 
 	mu    sync.Mutex
 	queue queue
@@ -98,10 +101,11 @@ type stream struct {
 	writeTimer *time.Timer
 }
 
-func newConn(socket net.Conn, cfg Config) *conn {
+func newConn(socket net.Conn, cfg Config, serverWindow *atomic.Int64) *conn {
 	c := &conn{
 		socket: socket, cfg: cfg, queue: queue{encoder: newEncoder()}, streams: map[uint32]*stream{}, inflow: inflow{open: connWindow},
 		spareWindow: extraWindows, sendWindow: defaultWindow, initialWindow: defaultWindow, idleSince: time.Now(),
+		serverWindow: serverWindow,
 	}
 	c.queued.L = &c.mu
 	c.queue.settings(

@@ -1,7 +1,9 @@
 package h2
 
 import (
+	"runtime"
 	"sync"
+	"sync/atomic"
 
 	"github.com/ringmaster/ringmaster/internal/sched"
 )
@@ -9,17 +11,27 @@ import (
 // idleMax limits the goroutines that wait for another request. Each keeps its stack of about 16 KiB.
 const idleMax = 256
 
+// startingMax limits the requests that wait for a processor. No other limit knows of them before their handlers run.
+const startingMax = 256
+
 // goroutines runs requests on the goroutines of earlier ones. A new goroutine needs a new stack, which is not in the
 // processor's cache, and costs a twentieth of a small call.
 type goroutines struct {
+	// starting counts the functions that have not begun.
+	starting atomic.Int32
+
 	mu sync.Mutex
 	// idle has the channel of each waiting goroutine, the most recent last. None waits unless keep is set.
 	idle []chan func()
 	keep bool
 }
 
-// run calls f on another goroutine.
+// run calls f on another goroutine. While too many wait for a processor, the caller yields its own, and so reads no requests.
 func (g *goroutines) run(f func()) {
+	for g.starting.Load() >= startingMax {
+		runtime.Gosched()
+	}
+	g.starting.Add(1)
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if last := len(g.idle) - 1; last >= 0 {
@@ -29,6 +41,7 @@ func (g *goroutines) run(f func()) {
 	}
 	sched.Go(func() {
 		for next := make(chan func(), 1); f != nil; f = g.await(next) {
+			g.starting.Add(-1)
 			f()
 		}
 	})

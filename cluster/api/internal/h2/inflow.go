@@ -64,21 +64,26 @@ func (c *conn) widen(st *stream) {
 }
 
 // refill updates the window of a stream. Each time, the stream takes a quarter of the extra windows that
-// no other has, so busy streams approach equal shares.
+// no other has, on its connection and on the server. So busy streams approach equal shares.
 func (c *conn) refill(st *stream) {
-	share := min((c.spareWindow+st.extraWindow)/4, streamWindow-firstWindow)
+	spare := max(min(c.spareWindow, int(c.serverWindow.Load())), 0)
+	share := min((spare+st.extraWindow)/4, streamWindow-firstWindow)
 	growth := max(share-st.extraWindow, -st.inflow.consumed) // a window shrinks only by what is not returned
-	st.extraWindow += growth
-	c.spareWindow -= growth
+	c.growExtraWindow(st, growth)
 	if increment := st.inflow.update(growth); increment > 0 {
 		c.queue.windowUpdate(st.id, increment)
 	}
 }
 
 // narrow frees the extra window of a stream that will buffer nothing more.
-func (c *conn) narrow(st *stream) {
-	c.spareWindow += st.extraWindow
-	st.extraWindow = 0
+func (c *conn) narrow(st *stream) { c.growExtraWindow(st, -st.extraWindow) }
+
+func (c *conn) growExtraWindow(st *stream, growth int) {
+	if growth != 0 { // small requests share no memory with other connections
+		st.extraWindow += growth
+		c.spareWindow -= growth
+		c.serverWindow.Add(int64(-growth))
+	}
 }
 
 // discardBody drops the unread part of a request, and all that follows.

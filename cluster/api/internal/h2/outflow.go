@@ -13,6 +13,8 @@ const (
 	defaultWindow = 1<<16 - 1
 	// maxWindow is the largest window that the protocol allows.
 	maxWindow = 1<<31 - 1
+	// stallTime is longer than a client that reads usually keeps a response waiting.
+	stallTime = 250 * time.Millisecond
 )
 
 // need is what a stream must have to proceed. Each includes the earlier ones.
@@ -37,12 +39,13 @@ func (c *conn) awaitTurn(st *stream, needs need) error {
 		return st.err
 	}
 	c.blocked = append(c.blocked, st)
-	stop := c.limitWait(st)
+	stop, uncount := c.limitWait(st), c.countWait(st)
 	for st.err == nil && c.nextSender() != st {
 		c.wake()
 		st.changed.Wait()
 	}
 	stop()
+	uncount()
 	c.blocked = slices.DeleteFunc(c.blocked, func(other *stream) bool { return other == st })
 	return st.err
 }
@@ -58,11 +61,7 @@ func (c *conn) limitWait(st *stream) (stop func()) {
 		switch {
 		case stopped:
 		case c.sentData == sent || st.needs == needsWindows && c.streamWindow(st) <= 0:
-			code := http2.ErrCodeInternal
-			if st.needs == needsConnWindow {
-				code = http2.ErrCodeRefusedStream // its handler has not started
-			}
-			c.reset(st, code, os.ErrDeadlineExceeded)
+			c.resetBlocked(st)
 		default:
 			sent = c.sentData
 			timer.Reset(c.cfg.WriteTimeout)
@@ -72,6 +71,43 @@ func (c *conn) limitWait(st *stream) (stop func()) {
 		stopped = true
 		timer.Stop()
 	}
+}
+
+// countWait counts the memory of a blocked stream: that of a request at once, and that of a response if it stalls. The
+// Counter runs on another goroutine, because it holds its own lock while it drops a stream.
+func (c *conn) countWait(st *stream) (stop func()) {
+	count, delay := c.cfg.Unread, stallTime
+	if st.needs == needsConnWindow {
+		count, delay = c.cfg.Unstarted, 0
+	}
+	if count == nil {
+		return func() {}
+	}
+	bodyBytes, stopped := st.body.Cap(), make(chan struct{})
+	timer := time.AfterFunc(delay, func() {
+		defer count(bodyBytes, func() {
+			c.mu.Lock()
+			defer c.unlock()
+			select {
+			case <-stopped:
+			default:
+				c.resetBlocked(st)
+			}
+		})()
+		<-stopped
+	})
+	return func() {
+		timer.Stop()
+		close(stopped)
+	}
+}
+
+func (c *conn) resetBlocked(st *stream) {
+	code := http2.ErrCodeInternal
+	if st.needs == needsConnWindow {
+		code = http2.ErrCodeRefusedStream // its handler has not started
+	}
+	c.reset(st, code, os.ErrDeadlineExceeded)
 }
 
 // streamWindow returns the client's window for a stream. It can be negative.

@@ -16,20 +16,23 @@ package h2
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/tls"
 	"io"
 	"log/slog"
+	"math"
 	"net"
 	"net/http"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/net/http2"
 )
 
-// Config configures a Server. All fields but Idle are required.
+// Config configures a Server. The fields from Idle on are optional.
 type Config struct {
 	// Logger gets protocol errors at level debug, and panics.
 	Logger *slog.Logger
@@ -45,7 +48,16 @@ type Config struct {
 	GoAwayTimeout time.Duration
 	// Idle gets the connections without requests.
 	Idle IdleSet
+	// WindowBytes limits what the streams of all connections may buffer beyond their first windows.
+	WindowBytes int
+	// Unstarted counts the requests that wait because their client reads no responses. Unread counts the handlers whose
+	// writes it blocks.
+	Unstarted, Unread Counter
 }
+
+// Counter counts the memory of a stream that waits for its client, until end is called. bodyBytes is what the stream has
+// buffered of its request. The Counter may call drop to end the stream.
+type Counter func(bodyBytes int, drop func()) (end func())
 
 // IdleSet may end idle connections before their timeout.
 type IdleSet interface {
@@ -65,6 +77,8 @@ type Server struct {
 
 	// handlers keeps goroutines while there are connections.
 	handlers goroutines
+	// spareWindow is the part of Config.WindowBytes that no stream has.
+	spareWindow atomic.Int64
 
 	mu               sync.Mutex
 	conns            map[*conn]struct{}
@@ -84,6 +98,7 @@ func Install(host *http.Server, cfg Config) *Server {
 		base:    context.WithValue(context.Background(), http.ServerContextKey, host),
 		drained: drained, markDrained: sync.OnceFunc(func() { close(drained) }),
 	}
+	s.spareWindow.Store(int64(cmp.Or(cfg.WindowBytes, math.MaxInt32)))
 	host.Protocols = new(http.Protocols)
 	host.Protocols.SetHTTP1(true)
 	host.Protocols.SetHTTP2(true)
@@ -116,7 +131,7 @@ func (s *Server) serveHTTP1(w http.ResponseWriter, r *http.Request) {
 // serve serves a connection until it ends. from has the client's bytes, starting with the preface.
 func (s *Server) serve(socket net.Conn, from io.Reader) {
 	defer socket.Close()
-	c := newConn(socket, s.cfg)
+	c := newConn(socket, s.cfg, &s.spareWindow)
 	if !s.add(c) {
 		return
 	}

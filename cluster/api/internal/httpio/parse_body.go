@@ -13,6 +13,10 @@ import (
 // ErrBodyTimeout is in the error of a body that stopped arriving.
 var ErrBodyTimeout = errors.New("timed out")
 
+// ErrBodyEvicted is the error of a body whose memory the node needed for other requests.
+var ErrBodyEvicted = errors.New(
+	"the request did not run: incomplete requests fill the memory that this node has for them (--memory); retry later")
+
 // ReadBody reads and decompresses the body of a request.
 func ReadBody(w http.ResponseWriter, r *http.Request, limit int) ([]byte, *Problem) {
 	if r.ContentLength > int64(limit) {
@@ -51,6 +55,9 @@ func unreadable(w http.ResponseWriter, err error, limit int) *Problem {
 		return TooLarge(limit)
 	case errors.Is(err, gzip.ErrHeader), errors.Is(err, gzip.ErrChecksum):
 		return Invalid("the body is not gzip, but its Content-Encoding is: %v", err)
+	}
+	if errors.Is(err, ErrBodyEvicted) {
+		return Overloaded(err.Error())
 	}
 	w.Header().Set("Connection", "close")
 	return Invalid("the body did not arrive: %v", err)

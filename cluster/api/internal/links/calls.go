@@ -1,6 +1,7 @@
 package links
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"net"
@@ -16,7 +17,7 @@ import (
 )
 
 // read reads and submits calls until the link ends.
-func (l *link) read() {
+func (l *link) read(ctx context.Context) {
 	defer func() {
 		if cause := recover(); cause != nil {
 			l.cfg.Logger.Error("link reader panicked", "client", l.conn.RemoteAddr(), "cause", cause)
@@ -26,24 +27,12 @@ func (l *link) read() {
 		}
 	}()
 	for {
-		if err := l.conn.SetReadDeadline(time.Now().Add(l.cfg.Limits.Idle)); err != nil {
-			l.end(true, nil)
-			return
-		}
-		if l.isEnding() { // end may have set its own deadline before ours
-			return
-		}
-		body, err := l.frames.Next()
-		if err == nil && len(body) == 0 {
-			l.queuePong()
-			continue
+		err := l.renewDeadline()
+		if err == nil {
+			err = l.readFrame(ctx)
 		}
 		if err != nil {
 			l.readFailed(err)
-			return
-		}
-		if err := wire.DecodeCalls(body, l.submit); err != nil {
-			l.endMalformed(err)
 			return
 		}
 		if !l.awaitDrained() || !l.awaitMemory() {
@@ -52,15 +41,24 @@ func (l *link) read() {
 	}
 }
 
+// renewDeadline restarts the time limit of reads. It fails if the link ends.
+func (l *link) renewDeadline() error {
+	if err := l.conn.SetReadDeadline(time.Now().Add(l.cfg.Limits.Idle)); err != nil {
+		return err
+	}
+	if l.isEnding() { // end may have set its own deadline before ours
+		return net.ErrClosed
+	}
+	return nil
+}
+
 // readFailed ends the link after a read error.
 func (l *link) readFailed(err error) {
-	if l.isEnding() {
-		return
-	}
 	var netErr net.Error
 	switch {
-	case errors.Is(err, wire.ErrFrameTooLarge):
+	case errors.As(err, new(malformedError)):
 		l.endMalformed(err)
+	case l.isEnding():
 	case errors.As(err, &netErr) && netErr.Timeout():
 		l.end(true, &messages.Reply{
 			Code:    messages.Code_CODE_INVALID,
@@ -142,12 +140,12 @@ func (l *link) reserve(size int) *messages.Reply {
 }
 
 // awaitDrained blocks the reader while too many replies wait for the client to read them.
-// It stops at an eighth of the limit, which leaves room for the replies to calls in flight. It
-// reports false when the link has ended.
+// It stops at an eighth of the limit, which leaves room for the replies to calls in flight, and
+// much earlier while the node has too many. It reports false when the link has ended.
 func (l *link) awaitDrained() bool {
 	for {
 		l.mu.Lock()
-		full, ended := l.readyBytes > l.cfg.Limits.Unread/8, l.closed || l.ending
+		full, ended := l.backlogged(), l.closed || l.ending
 		l.mu.Unlock()
 		if ended {
 			return false
@@ -159,11 +157,15 @@ func (l *link) awaitDrained() bool {
 	}
 }
 
+// backlogged reports whether the link should get no further replies for now. The caller holds the lock.
+func (l *link) backlogged() bool {
+	return l.readyBytes > l.cfg.Limits.Unread/8 || l.readyBytes > unreadStep && l.cfg.Responses.Full()
+}
+
 const (
 	// throttledBytes of payloads in flight make a link share the blame for a crowded node.
 	throttledBytes = 256 << 10
-	// throttledPong is the interval of keepalives while a link is not read. The client's own go
-	// unanswered then, and it would take the node for dead.
+	// throttledPong is the interval of keepalives while a link is not read.
 	throttledPong = 200 * time.Millisecond
 )
 
@@ -174,13 +176,13 @@ func (l *link) awaitMemory() bool {
 	if !throttled() {
 		return true
 	}
-	pong := time.NewTicker(throttledPong)
-	defer pong.Stop()
+	recheck := time.NewTicker(throttledPong)
+	defer recheck.Stop()
+	defer l.keepAlive()()
 	for throttled() && !l.isEnding() {
 		select {
 		case <-l.drained:
-		case <-pong.C:
-			l.queuePong()
+		case <-recheck.C:
 		}
 	}
 	return !l.isEnding()

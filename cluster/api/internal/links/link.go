@@ -1,7 +1,9 @@
 package links
 
 import (
+	"bufio"
 	"bytes"
+	"context"
 	"fmt"
 	"io"
 	"net"
@@ -24,7 +26,9 @@ type link struct {
 	audit  *auditor
 	routes *routes
 	conn   net.Conn
-	frames *wire.FrameReader
+	in     *bufio.Reader
+	// cancel ends the reader's wait for memory.
+	cancel context.CancelFunc
 	// caller is the client. A change of the access rules replaces it.
 	caller atomic.Pointer[access.Identity]
 	// user is the client if it is an end user, whose share of unread replies the link counts toward.
@@ -37,6 +41,7 @@ type link struct {
 	// ready are the replies to be written, readyBytes their approximate size.
 	ready      []*messages.Reply
 	readyBytes int
+	unread     unread
 	// reserved is their part of the budget of watches.
 	reserved int
 	// pong means that a keepalive waits for its answer.
@@ -54,7 +59,7 @@ type link struct {
 }
 
 // serve runs the link until it ends.
-func (l *link) serve(conn net.Conn, buffered int, early io.Reader) {
+func (l *link) serve(ctx context.Context, conn net.Conn, buffered int, early io.Reader) {
 	l.mu.Lock()
 	l.conn = conn
 	ending := l.ending
@@ -71,14 +76,14 @@ func (l *link) serve(conn net.Conn, buffered int, early io.Reader) {
 		}
 		in = io.MultiReader(bytes.NewReader(first), conn)
 	}
-	l.frames = wire.NewFrameReader(in, l.cfg.Limits.FrameBytes)
+	l.in = bufio.NewReaderSize(in, readBytes)
 	if _, err := fmt.Fprintf(conn, "HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: %s\r\n%s: %d\r\n\r\n",
 		wire.LinkProtocol, protocol.HeaderLinkFrameBytes, l.cfg.Limits.FrameBytes); err != nil {
 		return
 	}
 	var writer sync.WaitGroup
 	writer.Go(l.write)
-	l.read()
+	l.read(ctx)
 	writer.Wait()
 }
 
@@ -107,6 +112,7 @@ func (l *link) end(immediate bool, last *messages.Reply) {
 		return
 	}
 	l.ending, l.immediate = true, immediate
+	l.cancel()
 	l.endPolls()
 	l.endLive()
 	if last != nil {
@@ -124,6 +130,7 @@ func (l *link) abort() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.ending, l.immediate, l.closed = true, true, true
+	l.cancel()
 	l.endLive()
 	if l.conn != nil {
 		l.conn.Close()

@@ -47,7 +47,7 @@ func (l *link) answerLive(p *liveRequest, caller *access.Identity, r *messages.R
 	l.mu.Lock()
 	_, open := l.live[p]
 	delete(l.live, p)
-	full := l.readyBytes > l.cfg.Limits.Unread/8
+	full := l.backlogged() || len(r.GetPayload()) > unreadStep && l.cfg.Responses.Full()
 	l.mu.Unlock()
 	if !open {
 		return
@@ -58,7 +58,7 @@ func (l *link) answerLive(p *liveRequest, caller *access.Identity, r *messages.R
 		r = &messages.Reply{Id: p.id, Code: messages.Code_CODE_UNAVAILABLE, Message: "the client's rights have changed; retry"}
 	case full && len(r.GetPayload()) > 0:
 		// One change can answer thousands of long polls, and must not close the link.
-		r = &messages.Reply{Id: p.id, Code: messages.Code_CODE_UNAVAILABLE, Message: "this link has too many unread replies; retry"}
+		r = &messages.Reply{Id: p.id, Code: messages.Code_CODE_UNAVAILABLE, Message: "this link or node has too many unread replies; retry"}
 	}
 	l.reply(auth.Redact(caller, r), 0, nil)
 }

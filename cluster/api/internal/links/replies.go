@@ -1,6 +1,7 @@
 package links
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -18,9 +19,8 @@ const (
 	replyFrameBytes = 256 << 10
 	// replyOverheadBytes is the size of a reply without its payload, for the limits.
 	replyOverheadBytes = 128
-	// bufferKeptMax limits the buffer that a link reuses, so that one burst does not cost memory
-	// for the life of the link.
-	bufferKeptMax = 1 << 20
+	// bufferKeptMax limits the buffers that links reuse. A call of the default maximum size fits.
+	bufferKeptMax = 2 << 20
 	// linkWriteTimeout ends a link whose client does not read its replies.
 	linkWriteTimeout = 20 * time.Second
 )
@@ -53,6 +53,7 @@ func (l *link) reply(r *messages.Reply, reserved int, whileLocked func()) {
 	fits := l.user == nil || l.cfg.Callers.Limits.Take(l.user, auth.UnreadBytes, size) == nil
 	if fits {
 		l.readyBytes += size
+		l.countUnread()
 	}
 	if !fits || l.readyBytes > l.cfg.Limits.Unread {
 		l.cfg.Logger.Warn("client is not reading replies; closing link", "client", l.conn.RemoteAddr(), "bytes", l.readyBytes)
@@ -76,14 +77,13 @@ func (l *link) queuePong() {
 func (l *link) write() {
 	var (
 		taken []*messages.Reply
-		buf   []byte
 		route *messages.Route
 	)
 	for {
 		l.mu.Lock()
 		taken, l.ready = l.ready, taken[:0]
 		reserved, size := l.reserved, l.readyBytes
-		l.readyBytes, l.reserved = 0, 0
+		l.readyBytes, l.reserved, l.unread.writing = 0, 0, size
 		pong, closed := l.pong, l.closed
 		l.pong = false
 		done := l.ending && len(taken) == 0 && (l.immediate || l.calls.Load() == 0)
@@ -98,17 +98,14 @@ func (l *link) write() {
 		var err error
 		if now := l.routes.current(l.cfg.Engine.Route()); now != route {
 			route = now
-			buf, err = sendFrames(l.send, buf, route, taken)
+			err = l.sendAll(route, taken)
 		} else if len(taken) > 0 || pong {
-			buf, err = sendFrames(l.send, buf, nil, taken)
+			err = l.sendAll(nil, taken)
 		}
 		l.release(reserved, size)
 		if err != nil {
 			l.abort()
 			continue
-		}
-		if cap(buf) > bufferKeptMax || reserved > 0 || pong { // an idle link gets only keepalives
-			buf = nil
 		}
 		if len(taken) > 0 {
 			continue // more may have arrived during the write
@@ -120,17 +117,31 @@ func (l *link) write() {
 // release ends the counts of replies that are written or dropped.
 func (l *link) release(reserved, size int) {
 	l.cfg.Budget.Release(reserved)
+	l.wrote(size)
 	if l.user != nil {
 		l.cfg.Callers.Limits.Return(l.user, auth.UnreadBytes, size)
 	}
+}
+
+// sendAll is sendFrames with a shared buffer.
+func (l *link) sendAll(route *messages.Route, replies []*messages.Reply) (err error) {
+	buf, _ := writeBuffers.Get().(*[]byte)
+	defer recycle(&writeBuffers, buf)
+	*buf, err = sendFrames(l.send, *buf, route, replies)
+	return err
 }
 
 func (l *link) send(buf []byte) error {
 	if err := l.conn.SetWriteDeadline(time.Now().Add(linkWriteTimeout)); err != nil {
 		return err
 	}
-	_, err := l.conn.Write(buf)
-	return err
+	for piece := range slices.Chunk(buf, 2*replyFrameBytes) {
+		if _, err := l.conn.Write(piece); err != nil {
+			return err
+		}
+		l.wrote(len(piece))
+	}
+	return nil
 }
 
 // sendFrames sends a route, unless it is nil, and replies; without either, an empty frame. It encodes

@@ -8,6 +8,7 @@
 //     its client has none left.
 //  3. A client cannot make the node hold unlimited memory. Calls beyond Limits.Calls or Limits.Bytes
 //     are rejected, and a client that does not read its replies is throttled, then disconnected.
+//     Large frames and unread replies also have limits for all links together.
 //  4. After Shutdown, a link reads no more calls, answers those in flight, and closes. Long polls
 //     are answered immediately.
 //
@@ -52,6 +53,12 @@ type Config struct {
 	Metrics    *dispatch.Metrics
 	// Crowded reports whether many calls wait for memory.
 	Crowded func() bool
+	// Responses counts the unread replies of all clients. Unread evicts links whose replies exceed even that limit.
+	Responses *dispatch.Responses
+	Unread    *dispatch.Evictor
+	// Uploads paces the large frames of all links, and Incomplete evicts those that arrive slowly.
+	Uploads    *dispatch.Uploads
+	Incomplete *dispatch.Evictor
 	// Hub answers the long polls of live queries.
 	Hub *hub.Hub
 	// Budget limits the events that all watches of the node read ahead.
@@ -119,10 +126,13 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 				wire.LinkPath, wire.LinkProtocol, httpio.ActorsPath)).Write(w)
 		return
 	}
+	ctx, cancel := context.WithCancel(context.WithoutCancel(r.Context()))
+	defer cancel()
 	l := &link{
 		cfg: &s.cfg, routes: &s.routes, audit: &s.audit, polls: make(map[*longPoll]struct{}), live: make(map[*liveRequest]struct{}),
-		wake: make(chan struct{}, 1), drained: make(chan struct{}, 1),
+		wake: make(chan struct{}, 1), drained: make(chan struct{}, 1), cancel: cancel,
 	}
+	l.unread.entry = s.cfg.Unread.Track(l.dropUnread)
 	c := s.cfg.Callers.Of(r.Context())
 	l.caller.Store(c.Identity)
 	if c.EndUser() {
@@ -147,7 +157,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		httpio.Internal("this connection cannot become a link").Write(w)
 		return
 	}
-	l.serve(conn, buffered.Reader.Buffered(), buffered)
+	l.serve(ctx, conn, buffered.Reader.Buffered(), buffered)
 }
 
 // admit registers a link unless the server is closing or has too many.
