@@ -41,6 +41,23 @@ func IsAtomicSession(client string) bool {
 	return len(client) < 16 && strings.HasPrefix(client, AtomicSessionPrefix)
 }
 
+const (
+	rejectionNotesPrefix = "rej"
+	// rejectionNotesMax limits these sessions in a partition. Actors that share one only purge more partitions.
+	rejectionNotesMax = 4096
+)
+
+// RejectionNotes names the session that notes where the rejections of actors with this tag have gone. It has a fence for
+// each partition, under the partition's number.
+func RejectionNotes(actorTag uint32) []byte {
+	return binary.BigEndian.AppendUint16([]byte(rejectionNotesPrefix), uint16(actorTag%rejectionNotesMax))
+}
+
+// IsRejectionNotes reports whether a name comes from RejectionNotes.
+func IsRejectionNotes(client string) bool {
+	return len(client) == len(rejectionNotesPrefix)+2 && strings.HasPrefix(client, rejectionNotesPrefix)
+}
+
 // IsAborted reports whether a turn only ends an attempt of a transaction that no behavior has rejected.
 func IsAborted(t *messages.Turn) bool {
 	return t.GetRejection().GetAbort() != messages.Abort_ABORT_UNSPECIFIED

@@ -180,6 +180,10 @@ func (c *conversion) session(row *messages.Row, p *rows.Parsed) error {
 		return nil
 	}
 	s, _ := p.Value.(*messages.SessionRow)
+	if protocol.IsRejectionNotes(p.Client) {
+		c.rejectionNotes(p.Client, s)
+		return nil
+	}
 	c.report.Sessions++
 	for _, t := range c.near {
 		c.report.SessionRows++
@@ -194,6 +198,20 @@ func (c *conversion) session(row *messages.Row, p *rows.Parsed) error {
 		}
 	}
 	return nil
+}
+
+// rejectionNotes notes every new partition that gets the stored replies of a noted one.
+func (c *conversion) rejectionNotes(client string, s *messages.SessionRow) {
+	for _, t := range c.near {
+		for _, a := range s.GetAnswers() {
+			heirs := overlapping(a.GetSequence(), c.from, c.to)
+			for q := heirs.first; q <= heirs.last; q++ {
+				t.rejectionNotes[client] = append(t.rejectionNotes[client], q)
+			}
+		}
+		slices.Sort(t.rejectionNotes[client])
+		t.rejectionNotes[client] = slices.Compact(t.rejectionNotes[client])
+	}
 }
 
 func answered(s *messages.SessionRow, sequence uint64) bool {

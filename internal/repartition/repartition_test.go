@@ -155,6 +155,38 @@ func TestSessionsReachTheirActors(t *testing.T) {
 	}
 }
 
+func TestRejectionNotesFollowBothActors(t *testing.T) {
+	eachCount(t, func(t *testing.T, from, to uint32) {
+		m, client := newMemory(from), string(protocol.RejectionNotes(7))
+		notes := map[uint64]*messages.SessionRow{}
+		for i := range 50 { // actor i has rejected a transaction of actor i+50
+			p, earlier := m.of(actor(i)), m.of(actor(i+50))
+			if notes[p] == nil {
+				notes[p] = &messages.SessionRow{}
+			}
+			if !answered(notes[p], earlier) {
+				notes[p].Answers = append(notes[p].Answers, &messages.Answer{Sequence: earlier, Fenced: true})
+			}
+		}
+		for p, row := range notes {
+			m.put(p, rows.SessionKey(0, client), row)
+		}
+		out, _ := m.convert(t, to)
+		clear(notes)
+		out.each("session", func(p uint64, _ *messages.Row, row *rows.Parsed) {
+			notes[p], _ = row.Value.(*messages.SessionRow)
+			if slices.ContainsFunc(notes[p].GetAnswers(), func(a *messages.Answer) bool { return a.GetSequence() > uint64(to) }) {
+				t.Errorf("partition %d notes a partition that does not exist: %v", p, notes[p])
+			}
+		})
+		for i := range 50 {
+			if !answered(notes[out.of(actor(i))], out.of(actor(i+50))) {
+				t.Errorf("the erasure of %v would not reach %v", actor(i), actor(i+50))
+			}
+		}
+	})
+}
+
 // The build is unfinished in the first partition. The last one has no actors, and so no index.
 func TestIndexesStayReady(t *testing.T) {
 	x, err := index.New((&wrapperspb.StringValue{}).ProtoReflect().Descriptor(), "value")

@@ -44,6 +44,8 @@ type target struct {
 	events   uint64
 	indexes  map[indexID]*messages.IndexRow
 	sessions map[string]bool
+	// rejectionNotes has the sorted partitions of each such session; see protocol.RejectionNotes.
+	rejectionNotes map[string][]uint64
 	// cursors are in the order of the catalog.
 	cursors []*cursor
 }
@@ -52,6 +54,7 @@ func newTarget(partition uint64, sources []*source, chunkBytes int, emit func(*m
 	t := &target{
 		partition: partition, chunkBytes: chunkBytes, emit: emit, applied: &messages.AppliedRow{},
 		versions: map[string]uint64{}, sends: map[uint64]uint64{}, actors: map[string]uint64{}, sessions: map[string]bool{},
+		rejectionNotes: map[string][]uint64{},
 	}
 	for _, s := range sources {
 		t.applied.Time = max(t.applied.GetTime(), s.applied.GetTime())
@@ -114,6 +117,15 @@ func (t *target) finish() error {
 		old, count := t.indexes[id], t.actors[id.kind]
 		row := &messages.IndexRow{Kind: id.kind, Name: old.GetName(), Fields: old.GetFields(), Ready: true, Built: count, Total: count}
 		if err := t.put(rows.Key(0, rows.IndexKey(id.kind, id.id)), row); err != nil {
+			return err
+		}
+	}
+	for _, client := range slices.Sorted(maps.Keys(t.rejectionNotes)) {
+		row := &messages.SessionRow{LowWater: 1}
+		for _, q := range t.rejectionNotes[client] {
+			row.Answers = append(row.Answers, &messages.Answer{Sequence: q, Fenced: true})
+		}
+		if err := t.put(rows.SessionKey(0, client), row); err != nil {
 			return err
 		}
 	}

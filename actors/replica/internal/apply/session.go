@@ -71,10 +71,10 @@ const sessionOverhead, answerOverhead = 256, 192
 // Bytes estimates the memory of a session.
 func (s *Session) Bytes() int { return sessionOverhead + s.Answers.Count*answerOverhead + s.replyBytes }
 
-// IsClusterSession reports whether a session belongs to sends, atomic or not. Such a session never expires, because a
-// send may wait for any length of time.
+// IsClusterSession reports whether a session belongs to sends, atomic or not, or has the notes of rejections. Such a session
+// never expires, because a send may wait, and a rejection stay, for any length of time.
 func IsClusterSession(client string) bool {
-	return rows.IsSendSession(client) || protocol.IsAtomicSession(client)
+	return rows.IsSendSession(client) || protocol.IsAtomicSession(client) || protocol.IsRejectionNotes(client)
 }
 
 // NewSession returns an empty session.

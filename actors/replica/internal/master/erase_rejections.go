@@ -1,7 +1,6 @@
 package master
 
 import (
-	"encoding/binary"
 	"maps"
 	"slices"
 	"time"
@@ -13,6 +12,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -24,30 +24,19 @@ import (
 //  3. The erasure sends apply.EraseRejectionsMethod to each noted partition, and is pending until the delivery.
 //  4. The receiving partition erases the answers of that origin, and is purged like after any erasure.
 //
-// The notes are fences in a session of the rejecting actor. So they expire with the answers that they lead to, and need no
-// row of the actor, which may not exist. A note's number consists of its period and its partition.
+// The notes are fences in a session; see protocol.RejectionNotes. So they need no row of the actor, which may not exist.
+// They never expire: an idle partition, or a session in use, keeps a rejection for any length of time.
 
-const (
-	// notePeriod is how often a note is renewed. It is short compared with the time for which a session's row is kept.
-	notePeriod = int64(15 * time.Minute)
-	// notePartitionBits are the low bits of a note's number.
-	notePartitionBits = 32
-	// clockSlack allows for the difference between the clocks of two masters.
-	clockSlack = int64(time.Second)
-)
+// clockSlack allows for the difference between the clocks of two masters.
+const clockSlack = int64(time.Second)
 
 // mayHaveData reports whether the message of a rejection may come from a handler.
 func mayHaveData(why *messages.Rejection) bool {
 	return why.GetMessage() != "" && why.GetAbort() != messages.Abort_ABORT_CONFLICT && why.GetAbort() != messages.Abort_ABORT_BUSY
 }
 
-// notesSession names the session with an actor's notes. The IDs of clients are longer.
 func notesSession(id actors.ActorID) []byte {
-	return binary.BigEndian.AppendUint32([]byte("rej"), apply.ActorTag(id.Kind, id.Key))
-}
-
-func noteNumber(now int64, partition uint64) uint64 {
-	return uint64(max(now, 0)/notePeriod)<<notePartitionBits | partition
+	return protocol.RejectionNotes(apply.ActorTag(id.Kind, id.Key))
 }
 
 // noteRejection adds the notes of a rejected atomic send to the open entry.
@@ -55,14 +44,14 @@ func (rc *recorder) noteRejection(t *turn) {
 	if !rc.env.WritesLevel5() {
 		return
 	}
-	client, now, b := notesSession(t.actor()), rc.clock.Now(), rc.pipeline.open
+	client, b := notesSession(t.actor()), rc.pipeline.open
 	s := rc.sessions.get(t.pt, client)
 	for _, earlier := range t.Atomic.GetLocked() {
-		number := noteNumber(now, rc.env.Cfg.PartitionOf(earlier.GetKind(), earlier.GetKey()))
+		number := rc.env.Cfg.PartitionOf(earlier.GetKind(), earlier.GetKey())
 		if s.Answers.Get(number) != nil || s.unreadable != nil {
 			continue
 		}
-		id := &messages.RequestID{Client: client, Sequence: number, LowWater: noteNumber(now-2*rc.env.Cfg.Limits.SessionTTL, 0)}
+		id := &messages.RequestID{Client: client, Sequence: number, LowWater: 1}
 		note := &messages.Turn{Request: id, Fenced: true, Offset: t.pt.Offset}
 		rc.sessions.addUncommitted(s, note, b)
 		rc.pipeline.addTurn(note)
@@ -84,21 +73,12 @@ func (ts *transactions) withOrigin(p *preparedTurn, why *messages.Rejection) *me
 // sendsToEraseRejections returns the sends of step 3. They use the kind of subscriptions, whose keys can name a partition.
 // Master.completeErasures adds the time of the erasure.
 func (rc *recorder) sendsToEraseRejections(a *activation) (sends []*messages.Send) {
-	client, partitions := notesSession(a.ID), map[uint64]bool{}
-	stored, err := a.pt.StoredSession(string(client)) // the row outlasts the session in memory
-	if err != nil {
+	notes := rc.sessions.get(a.pt, notesSession(a.ID))
+	if notes.unreadable != nil {
 		rc.env.Logger.Warn("damaged data hides which transactions an erased actor has rejected; their replies stay until they expire",
-			"partition", a.pt.Number, "error", err)
+			"partition", a.pt.Number, "error", notes.unreadable)
 	}
-	for _, s := range []*apply.Session{stored, &rc.sessions.get(a.pt, client).Session} {
-		if s == nil {
-			continue
-		}
-		for number := range s.Answers.All {
-			partitions[number&(1<<notePartitionBits-1)] = true
-		}
-	}
-	for _, p := range slices.Sorted(maps.Keys(partitions)) {
+	for _, p := range slices.Sorted(maps.Keys(maps.Collect(notes.Answers.All))) {
 		key := ring.CursorKey(p, "")
 		sends = append(sends, &messages.Send{Kind: actors.SubscriptionKind, Key: key, Method: apply.EraseRejectionsMethod})
 	}

@@ -58,6 +58,25 @@ func TestErasureReachesRejectionsAtEarlierActors(t *testing.T) {
 	}
 }
 
+// The answer of an atomic send stays until its sender's next one, and that of a client while the client uses its session.
+func TestErasureReachesOldRejections(t *testing.T) {
+	f, pay := newLevel5Fixture(t), moveOf("a", "b rejects", 1)
+	f.call(pay)
+	f.deliverAll()
+	for sequence := range uint64(12) {
+		f.now += f.env.Cfg.Limits.SessionTTL / 4
+		f.ticks(1)
+		next := command("c", "Add", 1, sequence+2)
+		next.Request.LowWater = 1
+		f.call(next)
+		f.flush()
+	}
+	f.failOver()
+	f.call(eraseOf("rejects"))
+	f.deliverAll()
+	f.wantErasedRejection(t, pay)
+}
+
 func TestErasureWaitsForRejectionOnItsWay(t *testing.T) {
 	f, pay := newLevel5Fixture(t), keyed(moveOf("a", "rejects", 0), 1)
 	f.call(pay)
