@@ -19,9 +19,12 @@ export function subscriptions() {
   const idle = { kind: "counter", delivered: 120_400, queued: 0, failing: 0, skipped: 0, gaps: 0 };
   const event = { key: markup, type: "counter.Changed", time: ago(400), attempts: 9, error: markup, blocked: 0 };
   const events = [{ ...event, id: "12-40-0-18864a3c5e1f2b00", skipped: false, blocked: 4, next_attempt: ago(-90) }, { ...event, id: "9-7-0-18864a3c5e1f2000", skipped: true }];
+  const feed = { ...idle, changes: true, url: "https://mirror.example/", state: "failing", queued: 5, failing: 1 };
   return [
     { ...idle, name: "archive", url: "https://archive.example/events?...", state: "paused", paused: true, gone: true, gaps: 2, oldest_pending: ago(90_000) },
     { ...idle, name: "billing", url: `https://billing.example/${"hooks/".repeat(40)}`, state: "failing", queued: 5, failing: 1, skipped: 1, oldest_pending: ago(400), error: markup, events },
+    { ...feed, name: "mirror", events: [{ ...events[0], key: "", type: "(conflict)" }] },
+    { ...feed, name: "reports", events: [events[0]] },
     { ...idle, name: "search", url: "https://search.example/", state: "unknown", unavailable: [3, 4] },
   ];
 }

@@ -238,6 +238,17 @@ test("a search that waits for an index runs when the build ends", { skip }, asyn
   await page.close();
 });
 
+test("a change feed's advice fits the cause of its failure", { skip }, async () => {
+  for (const [name, want] of Object.entries({ mirror: ["resend mirror all"], reports: ["resend reports failing"] })) {
+    const { page, errors } = await open(browser, `${mock.origins[0]}/subscriptions/${name}`);
+    const commands = page.getByText(/^ringmaster subscription (resend|skip)/);
+    await commands.first().waitFor();
+    assert.deepEqual((await commands.allInnerTexts()).map((text) => text.split(" ").slice(2, 5).join(" ")), want);
+    assert.deepEqual(errors, []);
+    await page.close();
+  }
+});
+
 test("a viewer sees paused work on every screen, and no control that needs another role", { skip }, async () => {
   const secured = await listen({ port: port + 40, token: "secret", permissions: ["view"] });
   secured.cluster.openStates = [{ kind: "paused", text: "timers and tasks are paused", since: new Date().toISOString(), ended_by: ["ringmaster resume"], work: ["timers", "tasks"] }];

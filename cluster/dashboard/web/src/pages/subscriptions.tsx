@@ -162,6 +162,9 @@ function One({ name }: { name: string }) {
   );
 }
 
+/** conflictType marks the failure of a change feed whose endpoint has another sender. */
+const conflictType = "(conflict)";
+
 /** Advice explains what needs an operator, with the command for it. */
 function Advice({ of: s }: { of: Subscription }) {
   const step = (text: string, verb?: string, events = "") => (
@@ -172,12 +175,15 @@ function Advice({ of: s }: { of: Subscription }) {
   );
   const all = pausedWork.value?.work?.includes("subscriptions");
   if (s.changes) {
+    const conflict = s.events?.some((e) => e.type === conflictType);
+    const failing = s.failing > 0 && s.state !== "paused" && !conflict;
     return (
       <div class="fixes">
+        {conflict && step("A clone of this cluster, or another feed, writes to the endpoint. Delete that feed, then copy again:", "resend", "all")}
         {all && step("All subscriptions of this cluster are paused. The endpoint falls behind.")}
         {s.state === "paused" && !all && step(s.gone ? "The endpoint answered 410 Gone. Fix it, then resume:" : "The endpoint falls behind while the change feed is paused. To resume:", "resume")}
         {s.state === "copying" && step("The change feed is copying the existing actors.")}
-        {s.failing > 0 && s.state !== "paused" && step("A failing batch blocks the later changes of its partition. After you fix the endpoint, retry without the delay:", "resend", "failing")}
+        {failing && step("A failing batch blocks the later changes of its partition. After you fix the endpoint, retry without the delay:", "resend", "failing")}
         {s.gaps > 0 && step("The change feed has replaced each gap with a new copy of its partition.")}
       </div>
     );
