@@ -3,6 +3,7 @@ package cmd_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"time"
 
@@ -39,6 +40,13 @@ func tripWith(first string) func(*workflow.Run, *wrapperspb.StringValue) (*count
 			panic(hostile)
 		case "quick":
 			return &counterpb.Count{Value: 1}, nil
+		case "family": // more children than a run remembers
+			for i := range 20 {
+				workflow.Child(r, fmt.Sprint("child ", i), trip, fmt.Sprint(r.ID(), "-", i), wrapperspb.String("parent")).Get()
+			}
+			return nil, nil
+		case "parent":
+			return workflow.Child(r, "child", trip, r.ID()+"-kid", wrapperspb.String("quick")).Get()
 		}
 		answer, _ := tripAnswer.Receive(r, "answer", 72*time.Hour)
 		if answer.GetDelta() <= 0 {

@@ -57,5 +57,6 @@ func (co *coroutine) catchUp(t *turn) (over bool) {
 }
 
 func (co *coroutine) memoryBytes() int {
-	return coroutineBytes + min(co.run.cursor.readBytes, retainedMax)
+	c := &co.run.cursor
+	return coroutineBytes + min(c.readBytes, retainedMax) + cap(c.changed.buffer) + len(c.changed.stored)*changedRequestBytes
 }

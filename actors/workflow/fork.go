@@ -29,6 +29,7 @@ import (
 //
 // If the step is a map in which only some items have succeeded, the fork keeps their results, and runs the others. A child
 // that runs again replaces the source's ended child with the same ID. The status has warnings in ForkedFrom.
+// If the copied steps got the source's [Run.ID], the fork is parked before a new step gets its own; see [Run.OriginID].
 //
 // Copied steps have no compensations. So Fork is rejected with [CodeCannotFork] if the source has reverted one of
 // them, or is open and may still do so, or if a task, call, child or map among them has not finished.
@@ -86,7 +87,7 @@ func (t *turn) beginCopy(plan *runpb.ForkPlan) {
 	s.SourceNonce, s.Seed, s.ForkTime = plan.GetNonce(), plan.GetSeed(), plan.GetStepTime()
 	s.Info.Attributes, s.AttributePairs = plan.GetAttributes(), runlist.AttributePairs(plan.GetAttributes())
 	s.Revision = plan.GetRevision() // new inputs must arrive after those of the copied steps
-	s.OriginId, s.Resumed = plan.GetOriginId(), proto.CloneOf(plan.GetResumed())
+	s.OriginId, s.Resumed, s.GuardsId = plan.GetOriginId(), proto.CloneOf(plan.GetResumed()), plan.GetGuardsId()
 	switch {
 	case origin.GetSteps() > 0:
 		t.pull(journal.FirstEntries(journal.StepsPart, uint64(origin.GetSteps())))

@@ -27,7 +27,7 @@ func planFork(tx journal.Tx, m *runpb.ForkRequest) (*runpb.ForkPlan, error) {
 	plan := &runpb.ForkPlan{
 		Nonce: state.GetNonce(), Seed: seedOf(state), Round: info.GetRound(), RoundTime: state.GetRoundTime(),
 		Input: state.GetInput().GetValue(), Revision: state.GetRevision(), Attributes: inheritedAttributes(state),
-		OriginId: originID(state),
+		OriginId: originID(state), GuardsId: !m.GetAcceptNewId(),
 	}
 	j := load(tx).journal
 	steps := j.FunctionSteps()
@@ -80,7 +80,7 @@ func resumable(tx journal.Tx, j *journal.Journal, position int) *runpb.Items {
 
 // forkWarnings describes where a fork may differ from a continuation of its source.
 func forkWarnings(tx journal.Tx, j *journal.Journal, origin *runpb.ForkOrigin) (warnings []string) {
-	copiesEffects := false
+	copiesEffects := tx.State.GetInfo().GetRound() > 1
 	var repeated, maps, children int
 	for position := range j.FunctionSteps() {
 		switch m := j.Summary(position); {
@@ -100,7 +100,7 @@ func forkWarnings(tx journal.Tx, j *journal.Journal, origin *runpb.ForkOrigin) (
 			warnings = append(warnings, fmt.Sprintf(format, args...))
 		}
 	}
-	warnIf(copiesEffects && !tx.State.GetIdUnread(), "the copied steps may have used r.ID(), which is no longer %q in the fork; "+
+	warnIf(copiesEffects && !tx.State.GetIdUnread(), "earlier steps may have used r.ID(), which is no longer %q in the fork; "+
 		"a function that names an order or an actor after its run needs r.OriginID()", origin.GetId())
 	warnIf(maps > 0, "the fork repeats the finished items of %s, with new task IDs", english.Count(maps, "map"))
 	warnIf(repeated > 0, "the fork repeats %s that the source has finished and not compensated", english.Count(repeated, "later step"))

@@ -207,6 +207,9 @@ func (m *mapStep) fill(c *cursor, s *runpb.Step, options []StepOption) {
 		o.apply(c, s)
 	}
 	s.Items.Digest = m.digest(c)
+	for i := 0; i < m.total && c.changed.renamed != ""; i++ {
+		c.requireSameID(targetOf(s), c.encode(m.name, "an item", m.item(i)).GetValue())
+	}
 	if resumed := c.t.state.GetResumed(); resumed != nil && resumed.GetBase() == c.journal.Items {
 		if !bytes.Equal(resumed.GetDigest(), m.digest(c)) {
 			c.park(parkedMismatch, m.name, "the fork keeps results of its source, but the function passes other items to the map %q. "+

@@ -53,14 +53,14 @@ func (t *turn) beginNext() {
 		return
 	}
 	t.journal = t.journal.NextRound(s)
-	noItems := s.GetNoItems()
+	noItems, relatedKnown := s.GetNoItems(), s.GetRelatedKnown()
 	*s = runpb.Run{
 		Revision: s.GetRevision(), Wake: s.GetWake(), Level4: s.GetLevel4(), StaleSteps: s.GetStaleSteps(), StaleItems: s.GetStaleItems(),
 		SignalsSeen: s.GetSignalsSeen(), SignalsQueued: heldSignals(s),
 		BusyMap: s.GetBusyMap(), Related: s.GetRelated(), MoreRelated: s.GetMoreRelated(),
 	}
 	t.begin(next.GetInput(), newNonce(t.tx))
-	s.NoItems = noItems // an erasure covers all runs of the actor
+	s.NoItems, s.RelatedKnown = noItems, relatedKnown // an erasure covers all runs of the actor
 	t.copying, t.steps.late = false, false
 }
 

@@ -82,7 +82,7 @@ func TestRunKnowsTheRunsThatHaveItsData(t *testing.T) {
 	f.must(f.fork(""))
 	for id, want := range map[string][]string{"top": {"flow/kid", "flow/copy"}, "kid": {"flow/top"}, "copy": {"flow/top"}} {
 		state := actorstest.State[*runpb.Run](f.World, actors.ActorID{Kind: "flow", Key: id})
-		if got := runlist.Related("flow", state); !slices.Equal(got, want) {
+		if got := append(runlist.Origins("flow", state), state.GetRelated()...); !slices.Equal(got, want) {
 			t.Errorf("the runs related to %s are %v, want %v", id, got, want)
 		}
 	}

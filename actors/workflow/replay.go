@@ -54,7 +54,8 @@ type cursor struct {
 	// now is the latest end of a step that the function has waited for.
 	now time.Time
 	// readID is set once the function has called [Run.ID].
-	readID bool
+	readID  bool
+	changed changedRequests
 	// left is set once the function must not continue.
 	left bool
 	// attributes are those of the run at this point of the function; nil until the function sets one.

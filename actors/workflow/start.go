@@ -68,7 +68,7 @@ func (t *turn) begin(input *anypb.Any, nonce []byte) {
 	s.Info = &runpb.Info{Id: tx.Actor().Key, Version: t.def.version, Round: 1, StartTime: t.now}
 	s.Input, s.InputDigest, s.Nonce, s.RoundTime = input, inputDigest(input), nonce, t.now
 	level5 := actors.ForLibrary(tx).Level5()
-	s.NoItems, s.IdUnread = level5, level5 // an older program would not clear them
+	s.NoItems, s.IdUnread, s.RelatedKnown = level5, level5, level5 // an older program would not maintain them
 	s.Trace = traceOfStart(tx)
 	s.ReverseStart = math.MaxInt64 - tx.Now().UnixNano()
 	if t.def.deadline > 0 {

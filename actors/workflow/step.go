@@ -21,7 +21,7 @@ type StepOption interface {
 // of the step: pass it to other systems as the idempotency key.
 func Task[Req, Rep proto.Message](r *Run, name string, task actors.Task[Req, Rep], msg Req, options ...StepOption) *Future[Rep] {
 	c := &r.cursor
-	return newFuture[Rep](r, c.step(target{name: name, typ: journal.Task, method: task.Name()}, func(s *runpb.Step) {
+	return newFuture[Rep](r, c.stepWithRequest(target{name: name, typ: journal.Task, method: task.Name()}, msg, func(s *runpb.Step) {
 		c.checkTask(name, task.Kind(), task.Name())
 		c.fill(s, msg, typeURL[Rep](), options)
 	}))
@@ -34,7 +34,7 @@ func Call[Req, Rep proto.Message](
 	r *Run, name string, command actors.Command[Req, Rep], key string, msg Req, options ...StepOption,
 ) *Future[Rep] {
 	c := &r.cursor
-	return newFuture[Rep](r, c.step(target{name, journal.Call, command.Kind(), key, command.Name()}, func(s *runpb.Step) {
+	return newFuture[Rep](r, c.stepWithRequest(target{name, journal.Call, command.Kind(), key, command.Name()}, msg, func(s *runpb.Step) {
 		c.fill(s, msg, typeURL[Rep](), options)
 	}))
 }
@@ -42,7 +42,7 @@ func Call[Req, Rep proto.Message](
 // Query is [Call] for a query. Every replay sees the first reply.
 func Query[Req, Rep proto.Message](r *Run, name string, query actors.Query[Req, Rep], key string, msg Req) *Future[Rep] {
 	c := &r.cursor
-	return newFuture[Rep](r, c.step(target{name, journal.Call, query.Kind(), key, query.Name()}, func(s *runpb.Step) {
+	return newFuture[Rep](r, c.stepWithRequest(target{name, journal.Call, query.Kind(), key, query.Name()}, msg, func(s *runpb.Step) {
 		s.Query = true
 		c.fill(s, msg, typeURL[Rep](), nil)
 	}))
@@ -54,7 +54,7 @@ func Query[Req, Rep proto.Message](r *Run, name string, query actors.Query[Req, 
 // and so is that of a fork's source.
 func Child[In, Out proto.Message](r *Run, name string, w Workflow[In, Out], id string, in In, options ...StepOption) *Future[Out] {
 	c := &r.cursor
-	return newFuture[Out](r, c.step(target{name: name, typ: journal.Child, kind: w.Kind(), key: id}, func(s *runpb.Step) {
+	return newFuture[Out](r, c.stepWithRequest(target{name: name, typ: journal.Child, kind: w.Kind(), key: id}, in, func(s *runpb.Step) {
 		c.fill(s, in, typeURL[Out](), options)
 	}))
 }

@@ -28,7 +28,9 @@ type ErasureReceipt struct {
 	Existed bool `json:"existed"`
 	// AllPartitions is set for a run that may have had a map. The erasure's sends then start one in every partition.
 	AllPartitions bool `json:"all_partitions,omitempty"`
-	// Related are runs that may have data of this run, and are not erased, as KIND/ID. MoreRelated is set if there are others.
+	// Origins are the parent or source of a run, and Related its first children and forks, as KIND/ID. They may have
+	// its data, and are not erased. MoreRelated is set if the run may have had further children or forks.
+	Origins     []string `json:"origins,omitempty"`
 	Related     []string `json:"related,omitempty"`
 	MoreRelated bool     `json:"more_related,omitempty"`
 }

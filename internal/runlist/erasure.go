@@ -12,14 +12,13 @@ func MayHaveMapped(b *actors.Behavior, key string, state *runpb.Run) bool {
 	return IsWorkflow(b) && len(b.Works()) > 0 && !state.GetNoItems() && !protocol.IsMapWorker(key)
 }
 
-// Related returns the other runs that may have data of a run, as KIND/ID: its parent, its source, and its first
-// children and forks.
-func Related(kind string, state *runpb.Run) (names []string) {
+// Origins returns the runs that have given a run its data, as KIND/ID: its parent, or the source of a fork.
+func Origins(kind string, state *runpb.Run) (names []string) {
 	if parent := state.GetInfo().GetParent(); parent != "" {
 		names = append(names, parent)
 	}
 	if source := state.GetInfo().GetForkedFrom(); source != nil {
 		names = append(names, kind+"/"+source.GetId())
 	}
-	return append(names, state.GetRelated()...)
+	return names
 }

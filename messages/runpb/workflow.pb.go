@@ -1396,6 +1396,8 @@ type Run struct {
 	IdUnread bool `protobuf:"varint,45,opt,name=id_unread,json=idUnread,proto3" json:"id_unread,omitempty"`
 	// For the child of a fork, the seed of that fork.
 	ParentSeed []byte `protobuf:"bytes,46,opt,name=parent_seed,json=parentSeed,proto3" json:"parent_seed,omitempty"`
+	// For a fork, ForkPlan.guards_id.
+	GuardsId bool `protobuf:"varint,47,opt,name=guards_id,json=guardsId,proto3" json:"guards_id,omitempty"`
 	// Set if the run is known to have started no item of a map, in any round.
 	NoItems bool `protobuf:"varint,60,opt,name=no_items,json=noItems,proto3" json:"no_items,omitempty"`
 	// The step ID of the newest map, unless all of its workers have reported their items.
@@ -1403,6 +1405,8 @@ type Run struct {
 	// The first children and forks, as KIND/ID, and whether there are more.
 	Related     []string `protobuf:"bytes,62,rep,name=related,proto3" json:"related,omitempty"`
 	MoreRelated bool     `protobuf:"varint,63,opt,name=more_related,json=moreRelated,proto3" json:"more_related,omitempty"`
+	// Set if these two fields cover the whole life of the actor, because it began at feature level 5.
+	RelatedKnown bool `protobuf:"varint,65,opt,name=related_known,json=relatedKnown,proto3" json:"related_known,omitempty"`
 	// Set once a signal has asked for the next run with this ID. It needs feature level 5.
 	Next          *NextRun `protobuf:"bytes,64,opt,name=next,proto3" json:"next,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1698,6 +1702,13 @@ func (x *Run) GetParentSeed() []byte {
 	return nil
 }
 
+func (x *Run) GetGuardsId() bool {
+	if x != nil {
+		return x.GuardsId
+	}
+	return false
+}
+
 func (x *Run) GetNoItems() bool {
 	if x != nil {
 		return x.NoItems
@@ -1722,6 +1733,13 @@ func (x *Run) GetRelated() []string {
 func (x *Run) GetMoreRelated() bool {
 	if x != nil {
 		return x.MoreRelated
+	}
+	return false
+}
+
+func (x *Run) GetRelatedKnown() bool {
+	if x != nil {
+		return x.RelatedKnown
 	}
 	return false
 }
@@ -1887,7 +1905,9 @@ type ForkRequest struct {
 	// Runs all items of the map at the step again, also those that have succeeded.
 	RepeatItems bool `protobuf:"varint,3,opt,name=repeat_items,json=repeatItems,proto3" json:"repeat_items,omitempty"`
 	// Starts nothing. The reply has only id and forked_from.
-	DryRun        bool `protobuf:"varint,4,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
+	DryRun bool `protobuf:"varint,4,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
+	// Lets new steps pass the fork's ID, although copied steps have passed that of the source. Otherwise, that parks the fork.
+	AcceptNewId   bool `protobuf:"varint,5,opt,name=accept_new_id,json=acceptNewId,proto3" json:"accept_new_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1950,6 +1970,13 @@ func (x *ForkRequest) GetDryRun() bool {
 	return false
 }
 
+func (x *ForkRequest) GetAcceptNewId() bool {
+	if x != nil {
+		return x.AcceptNewId
+	}
+	return false
+}
+
 // ForkPlan is what the source of a fork has agreed to. Callers pass it unchanged to the new run.
 type ForkPlan struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
@@ -1968,7 +1995,9 @@ type ForkPlan struct {
 	// The ID of the first run in a chain of forks.
 	OriginId string `protobuf:"bytes,10,opt,name=origin_id,json=originId,proto3" json:"origin_id,omitempty"`
 	// The map of the source, if the fork keeps some of its results. done counts those that the fork has yet to take.
-	Resumed       *Items `protobuf:"bytes,11,opt,name=resumed,proto3" json:"resumed,omitempty"`
+	Resumed *Items `protobuf:"bytes,11,opt,name=resumed,proto3" json:"resumed,omitempty"`
+	// Set unless the request has accept_new_id, or an older program has answered it.
+	GuardsId      bool `protobuf:"varint,12,opt,name=guards_id,json=guardsId,proto3" json:"guards_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2078,6 +2107,13 @@ func (x *ForkPlan) GetResumed() *Items {
 		return x.Resumed
 	}
 	return nil
+}
+
+func (x *ForkPlan) GetGuardsId() bool {
+	if x != nil {
+		return x.GuardsId
+	}
+	return false
 }
 
 // ForkStarted has the status of a fork. Only signals return a plain Info besides Start, Cancel and Retry.
@@ -3115,7 +3151,7 @@ const file_ringmaster_workflow_proto_rawDesc = "" +
 	"\x06queued\x18\x05 \x03(\v2\x1b.ringmaster.workflow.SignalR\x06queued\x12!\n" +
 	"\fqueued_count\x18\x06 \x01(\rR\vqueuedCount\x12\x18\n" +
 	"\asignals\x18\a \x03(\tR\asignals\x12\x16\n" +
-	"\x06offset\x18< \x01(\rR\x06offset\"\xe0\f\n" +
+	"\x06offset\x18< \x01(\rR\x06offset\"\xa2\r\n" +
 	"\x03Run\x12-\n" +
 	"\x04info\x18\x01 \x01(\v2\x19.ringmaster.workflow.InfoR\x04info\x12#\n" +
 	"\rreverse_start\x18\x02 \x01(\x03R\freverseStart\x12*\n" +
@@ -3159,11 +3195,13 @@ const file_ringmaster_workflow_proto_rawDesc = "" +
 	"\aresumed\x18, \x01(\v2\x1a.ringmaster.workflow.ItemsR\aresumed\x12\x1b\n" +
 	"\tid_unread\x18- \x01(\bR\bidUnread\x12\x1f\n" +
 	"\vparent_seed\x18. \x01(\fR\n" +
-	"parentSeed\x12\x19\n" +
+	"parentSeed\x12\x1b\n" +
+	"\tguards_id\x18/ \x01(\bR\bguardsId\x12\x19\n" +
 	"\bno_items\x18< \x01(\bR\anoItems\x12\x19\n" +
 	"\bbusy_map\x18= \x01(\tR\abusyMap\x12\x18\n" +
 	"\arelated\x18> \x03(\tR\arelated\x12!\n" +
-	"\fmore_related\x18? \x01(\bR\vmoreRelated\x120\n" +
+	"\fmore_related\x18? \x01(\bR\vmoreRelated\x12#\n" +
+	"\rrelated_known\x18A \x01(\bR\frelatedKnown\x120\n" +
 	"\x04next\x18@ \x01(\v2\x1c.ringmaster.workflow.NextRunR\x04next\x1aF\n" +
 	"\x18InheritedAttributesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
@@ -3179,12 +3217,13 @@ const file_ringmaster_workflow_proto_rawDesc = "" +
 	"\acopying\x18\x04 \x01(\bR\acopying\x12\x1d\n" +
 	"\n" +
 	"kept_items\x18\x05 \x01(\rR\tkeptItems\x12\x1a\n" +
-	"\bwarnings\x18\x06 \x03(\tR\bwarnings\"t\n" +
+	"\bwarnings\x18\x06 \x03(\tR\bwarnings\"\x98\x01\n" +
 	"\vForkRequest\x12\x15\n" +
 	"\x06new_id\x18\x01 \x01(\tR\x05newId\x12\x12\n" +
 	"\x04step\x18\x02 \x01(\tR\x04step\x12!\n" +
 	"\frepeat_items\x18\x03 \x01(\bR\vrepeatItems\x12\x17\n" +
-	"\adry_run\x18\x04 \x01(\bR\x06dryRun\"\x8a\x04\n" +
+	"\adry_run\x18\x04 \x01(\bR\x06dryRun\x12\"\n" +
+	"\raccept_new_id\x18\x05 \x01(\bR\vacceptNewId\"\xa7\x04\n" +
 	"\bForkPlan\x127\n" +
 	"\x06origin\x18\x01 \x01(\v2\x1f.ringmaster.workflow.ForkOriginR\x06origin\x12\x14\n" +
 	"\x05nonce\x18\x02 \x01(\fR\x05nonce\x12\x12\n" +
@@ -3200,7 +3239,8 @@ const file_ringmaster_workflow_proto_rawDesc = "" +
 	"attributes\x12\x1b\n" +
 	"\torigin_id\x18\n" +
 	" \x01(\tR\boriginId\x124\n" +
-	"\aresumed\x18\v \x01(\v2\x1a.ringmaster.workflow.ItemsR\aresumed\x1a=\n" +
+	"\aresumed\x18\v \x01(\v2\x1a.ringmaster.workflow.ItemsR\aresumed\x12\x1b\n" +
+	"\tguards_id\x18\f \x01(\bR\bguardsId\x1a=\n" +
 	"\x0fAttributesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"<\n" +

@@ -514,6 +514,7 @@ type ForkRunRequest struct {
 	Step          string `protobuf:"bytes,4,opt,name=step,proto3" json:"step,omitempty"`
 	RepeatItems   bool   `protobuf:"varint,5,opt,name=repeat_items,json=repeatItems,proto3" json:"repeat_items,omitempty"`
 	DryRun        bool   `protobuf:"varint,6,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
+	AcceptNewId   bool   `protobuf:"varint,7,opt,name=accept_new_id,json=acceptNewId,proto3" json:"accept_new_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -586,6 +587,13 @@ func (x *ForkRunRequest) GetRepeatItems() bool {
 func (x *ForkRunRequest) GetDryRun() bool {
 	if x != nil {
 		return x.DryRun
+	}
+	return false
+}
+
+func (x *ForkRunRequest) GetAcceptNewId() bool {
+	if x != nil {
+		return x.AcceptNewId
 	}
 	return false
 }
@@ -866,14 +874,15 @@ const file_ringmaster_workflow_service_proto_rawDesc = "" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x12\n" +
 	"\x04step\x18\x03 \x01(\tR\x04step\x12\x12\n" +
 	"\x04skip\x18\x04 \x01(\bR\x04skip\x12'\n" +
-	"\x0fidempotency_key\x18\x05 \x01(\tR\x0eidempotencyKey\"\x9b\x01\n" +
+	"\x0fidempotency_key\x18\x05 \x01(\tR\x0eidempotencyKey\"\xbf\x01\n" +
 	"\x0eForkRunRequest\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x15\n" +
 	"\x06new_id\x18\x03 \x01(\tR\x05newId\x12\x12\n" +
 	"\x04step\x18\x04 \x01(\tR\x04step\x12!\n" +
 	"\frepeat_items\x18\x05 \x01(\bR\vrepeatItems\x12\x17\n" +
-	"\adry_run\x18\x06 \x01(\bR\x06dryRun\"\x9d\x01\n" +
+	"\adry_run\x18\x06 \x01(\bR\x06dryRun\x12\"\n" +
+	"\raccept_new_id\x18\a \x01(\bR\vacceptNewId\"\x9d\x01\n" +
 	"\x12GetTimelineRequest\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x16\n" +

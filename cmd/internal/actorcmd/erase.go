@@ -58,11 +58,13 @@ type erased struct {
 	protocol.ErasureReceipt
 	// Complete is set if the command saw that no node's files have the data.
 	Complete bool `json:"complete"`
+	// Descendants are the other runs that the command has erased, as KIND/ID.
+	Descendants []string `json:"descendants,omitempty"`
 }
 
 func eraseCommand(env *cli.Env) *cobra.Command {
 	ec := &erasureCommand{env: env}
-	var yes, noWait bool
+	var yes, noWait, descendants bool
 	c := &cobra.Command{
 		Use:   "erase KIND/KEY",
 		Short: "Erase an actor from the files of all nodes",
@@ -70,9 +72,15 @@ func eraseCommand(env *cli.Env) *cobra.Command {
 tasks, events, stored replies and history, also if it was deleted earlier.
 Then waits until every node has removed the data from its files. Messages
 that the actor has sent are still delivered. Backups keep the data; see
-docs/operating/data.md#erase-an-actor.`,
-		Example: "  ringmaster actor erase user/alice --yes\n  ringmaster actor erase user/alice --yes --no-wait",
-		Args:    cli.Between(1, 1, "one actor, KIND/KEY"),
+docs/operating/data.md#erase-an-actor.
+
+The children and forks of a workflow run have copies of its data. With
+--descendants, the command erases them too, and theirs. It finds them among
+all runs, also after their ancestor was erased, and refuses if one is open.`,
+		Example: `  ringmaster actor erase user/alice --yes
+  ringmaster actor erase user/alice --yes --no-wait
+  ringmaster actor erase checkout/1001 --descendants --yes`,
+		Args: cli.Between(1, 1, "one actor, KIND/KEY"),
 		RunE: func(c *cobra.Command, args []string) error {
 			kind, key, err := actorOf(args[0])
 			if err != nil {
@@ -81,17 +89,59 @@ docs/operating/data.md#erase-an-actor.`,
 			if !yes {
 				return exit.Errorf(exit.Usage, "this permanently erases %s with all its data; confirm with --yes", args[0])
 			}
-			return ec.erase(c.Context(), protocol.ErasureRequest{Kind: kind, Key: key}, !noWait)
+			return ec.erase(c.Context(), protocol.ErasureRequest{Kind: kind, Key: key}, descendants, !noWait)
 		},
 		ValidArgsFunction: env.CompleteActor,
 	}
 	ec.addFlags(c)
 	c.Flags().BoolVar(&yes, "yes", false, "confirm")
 	c.Flags().BoolVar(&noWait, "no-wait", false, "return once the erasure is committed")
+	c.Flags().BoolVar(&descendants, "descendants", false, "also erase the children and forks of a workflow run")
+	cli.DisableVariables(c.Flags(), "descendants")
 	return c
 }
 
-func (ec *erasureCommand) erase(ctx context.Context, actor protocol.ErasureRequest, wait bool) error {
+// commit erases one actor, without waiting for the nodes' files.
+func (ec *erasureCommand) commit(
+	ctx context.Context, nodes *nodeapi.Client, actor protocol.ErasureRequest,
+) (protocol.ErasureReceipt, error) {
+	var receipt protocol.ErasureReceipt
+	body, _ := json.Marshal(actor) // strings always encode
+	_, response, err := nodes.Command(ctx, http.MethodPost, protocol.ErasuresPath, string(body), map[string]string{
+		"Content-Type": "application/json", apitypes.HeaderRequestTimeout: ec.remote.Timeout.String(),
+	})
+	if exit.Code(err) == exit.Deadline {
+		return receipt, exit.Errorf(exit.Deadline, "%w\n  repeat the command: it erases whatever the actor has by then", err)
+	} else if err != nil {
+		return receipt, err
+	}
+	if err := json.Unmarshal(response, &receipt); err != nil {
+		return receipt, fmt.Errorf("this version of ringmaster cannot read the response: %w", err)
+	}
+	return receipt, nil
+}
+
+// commitTree is commit for a run with its descendants. It completes the result.
+func (ec *erasureCommand) commitTree(ctx context.Context, nodes *nodeapi.Client, result *erased) error {
+	root, tree := nodeapi.RunRef{Kind: result.Kind, ID: result.Key}, runTree{runs: nodeapi.RunReader{Nodes: nodes}}
+	tree.erase = func(ctx context.Context, run nodeapi.RunRef) (protocol.ErasureReceipt, error) {
+		receipt, err := ec.commit(ctx, nodes, protocol.ErasureRequest{Kind: run.Kind, Key: run.ID})
+		if run == root {
+			result.ErasureReceipt = receipt
+		} else {
+			result.Descendants = append(result.Descendants, run.Kind+"/"+run.ID)
+		}
+		return receipt, err
+	}
+	if err := tree.read(ctx, root); err != nil {
+		return err
+	}
+	err := tree.eraseFrom(ctx, root)
+	result.Related, result.MoreRelated = nil, false
+	return err
+}
+
+func (ec *erasureCommand) erase(ctx context.Context, actor protocol.ErasureRequest, descendants, wait bool) error {
 	if !utf8.ValidString(actor.Key) { // JSON would turn it into another key
 		return exit.Errorf(exit.Usage, "the key %q is not valid UTF-8", actor.Key)
 	}
@@ -100,27 +150,23 @@ func (ec *erasureCommand) erase(ctx context.Context, actor protocol.ErasureReque
 		return err
 	}
 	defer nodes.Close()
-	body, _ := json.Marshal(actor) // strings always encode
-	_, response, err := nodes.Command(ctx, http.MethodPost, protocol.ErasuresPath, string(body), map[string]string{
-		"Content-Type": "application/json", apitypes.HeaderRequestTimeout: ec.remote.Timeout.String(),
-	})
-	if exit.Code(err) == exit.Deadline {
-		return exit.Errorf(exit.Deadline, "%w\n  repeat the command: it erases whatever the actor has by then", err)
-	} else if err != nil {
+	result, name := erased{ErasureRequest: actor}, actor.Kind+"/"+actor.Key
+	if descendants {
+		err = ec.commitTree(ctx, nodes, &result)
+	} else {
+		result.ErasureReceipt, err = ec.commit(ctx, nodes, actor)
+	}
+	if err != nil {
 		return err
 	}
-	result, name := erased{ErasureRequest: actor}, actor.Kind+"/"+actor.Key
-	if err := json.Unmarshal(response, &result.ErasureReceipt); err != nil {
-		return fmt.Errorf("this version of ringmaster cannot read the response: %w", err)
-	}
-	if !result.AllPartitions {
+	what, rest := name, ""
+	if n := len(result.Descendants); n > 0 {
+		what += " and " + english.Count(n, "descendant")
+	} else if !result.AllPartitions {
 		ec.partition = result.Partition
 	}
-	if related := term.Printable(strings.Join(result.Related, ", ")); related != "" {
-		if result.MoreRelated {
-			related += ", and further children or forks"
-		}
-		ec.env.Say("warning: other runs may have data of %s; erase them too: %s", name, related)
+	if ec.warnOfOtherRuns(name, &result) {
+		rest = "; other runs may still have its data"
 	}
 	if !result.Existed {
 		ec.env.Say("%s had no state: it was deleted earlier, or the key is wrong", name)
@@ -134,9 +180,9 @@ func (ec *erasureCommand) erase(ctx context.Context, actor protocol.ErasureReque
 	}
 	return ec.env.Print(&ec.out, result, func(p *term.Page) {
 		if result.Complete {
-			p.Linef("erased %s from the files of all nodes", name)
+			p.Linef("erased %s from the files of all nodes%s", what, rest)
 		} else {
-			p.Linef("erasing %s; to see when it has left all files: %s", name, ec.waitCommand())
+			p.Linef("erasing %s; to see when it has left all files: %s", what, ec.waitCommand())
 		}
 	}, cli.Name(name))
 }
@@ -283,7 +329,7 @@ func awaited(s *protocol.ErasureStatus) string {
 	}
 	list := slices.Sorted(maps.Keys(nodes))
 	if sends {
-		list = append(list, "undelivered sends of erased actors (see 'ringmaster failing')")
+		list = append(list, "undelivered sends of erased actors, or failing sends ahead of them (see 'ringmaster failing')")
 	}
 	if n := len(s.Unanswered); n > 0 {
 		list = append(list, fmt.Sprintf("the answer of %s (%s)", english.Count(n, "partition"), s.Problem))

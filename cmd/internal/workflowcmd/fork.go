@@ -53,8 +53,9 @@ It does not change the source: cancel one that is open, or both runs continue.`,
 	c.Flags().StringVar(&request.Step, "from", "", "the first step that runs again")
 	c.Flags().BoolVar(&all, "all-steps", false, "copy all steps, instead of those before --from")
 	c.Flags().BoolVar(&request.RepeatItems, "repeat-items", false, "run all items of the map at --from again")
+	c.Flags().BoolVar(&request.AcceptNewID, "accept-new-id", false, "let new steps get NEW_ID where copied ones got ID")
 	c.Flags().BoolVar(&request.DryRun, "dry-run", false, "show what the fork would keep and repeat, and start nothing")
-	cli.DisableVariables(c.Flags(), "from", "all-steps", "repeat-items", "dry-run")
+	cli.DisableVariables(c.Flags(), "from", "all-steps", "repeat-items", "accept-new-id", "dry-run")
 	return c
 }
 
@@ -63,6 +64,7 @@ type forkRequest struct {
 	NewID       string `json:"newId"`
 	Step        string `json:"step"`
 	RepeatItems bool   `json:"repeatItems,omitempty"`
+	AcceptNewID bool   `json:"acceptNewId,omitempty"`
 	DryRun      bool   `json:"dryRun,omitempty"`
 }
 

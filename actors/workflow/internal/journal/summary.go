@@ -1,6 +1,10 @@
 package journal
 
 import (
+	"strings"
+
+	"github.com/cespare/xxhash/v2"
+
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
 
@@ -13,6 +17,8 @@ type Summary struct {
 	Arrival uint64
 	// Undo is a hash of the step's compensation.
 	Undo uint64
+	// LoopRequest is the result of that function for the step.
+	LoopRequest uint64
 
 	// target and name are hashes; see [Journal.Matches] and [Journal.Named].
 	target, name uint64
@@ -21,7 +27,7 @@ type Summary struct {
 }
 
 // summaryBytes is about what a step takes in memory: its summary, and its entry among the names.
-const summaryBytes = 80
+const summaryBytes = 88
 
 // Flags are facts about a step.
 type Flags uint32
@@ -80,6 +86,9 @@ func summarize(s *runpb.Step) Summary {
 		Arrival: s.GetArrival(), size: int32(Size(s)), flags: flagsOf(s), name: hash(s.GetName()),
 	}
 	m.target = m.targetHash(s.GetName(), s.GetType(), s.GetKind(), s.GetKey(), s.GetMethod())
+	if request := s.GetRequest(); request != nil {
+		m.LoopRequest = LoopRequest(s.GetName(), s.GetKind(), s.GetKey(), s.GetMethod(), request.GetValue())
+	}
 	if undo := s.GetUndo(); undo != nil {
 		m.Undo = hash(undo.GetKind(), undo.GetKey(), undo.GetMethod(), string(undo.GetRequest().GetValue()))
 	}
@@ -89,6 +98,17 @@ func summarize(s *runpb.Step) Summary {
 		m.Time = at.AsTime().UnixNano()
 	}
 	return m
+}
+
+// LoopRequest is a hash of a request and its receiver. It is the same for all steps whose names differ only from their
+// first digit to their last, like those of a loop. It is 0 for a name without digits.
+func LoopRequest(name, kind, key, method string, request []byte) uint64 {
+	const digits = "0123456789"
+	first := strings.IndexAny(name, digits)
+	if first < 0 {
+		return 0
+	}
+	return hash(name[:first], name[strings.LastIndexAny(name, digits)+1:], kind, key, method) ^ xxhash.Sum64(request)
 }
 
 // targetHash leaves out the key of a copied step, which the function may derive from the ID of its run.

@@ -135,7 +135,8 @@ func describeRun(receipt *protocol.ErasureReceipt, b *actors.Behavior, key strin
 	}
 	run.NoItems = run.GetNoItems() && run.GetInfo().GetEnded() // an open run may have started a map since
 	receipt.AllPartitions = runlist.MayHaveMapped(b, key, run)
-	receipt.Related, receipt.MoreRelated = runlist.Related(b.Kind(), run), run.GetMoreRelated()
+	receipt.Origins, receipt.Related = runlist.Origins(b.Kind(), run), run.GetRelated()
+	receipt.MoreRelated = run.GetMoreRelated() || !run.GetRelatedKnown()
 }
 
 func (e *Erasures) supported() bool { return ring.Finalized(e.Table()) >= ring.Level3 }

@@ -57,6 +57,7 @@ func (h *HTTP) serveFork(w http.ResponseWriter, r *http.Request, q *request) *ht
 func (s *Service) fork(ctx context.Context, req *connect.Request[runpb.ForkRunRequest]) (*infoResponse, error) {
 	message := &runpb.ForkRequest{
 		NewId: req.Msg.GetNewId(), Step: req.Msg.GetStep(), RepeatItems: req.Msg.GetRepeatItems(), DryRun: req.Msg.GetDryRun(),
+		AcceptNewId: req.Msg.GetAcceptNewId(),
 	}
 	q, err := s.prepare(ctx, req.Header(), rpc{run: req.Msg, method: rundebug.PlanForkName, message: message})
 	if err != nil {
