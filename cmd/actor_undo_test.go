@@ -277,4 +277,8 @@ func TestUndoShowsUpgradedStates(t *testing.T) {
 	s = openShop(t, 1, cluster.Config{Dir: dir, Partitions: 2, Behaviors: []*actors.Behavior{invoices(actors.Version(2), inMills)}})
 	s.expect("actor undo invoice --method Discount --dry-run --since "+since, 0, "cents: 10 -> 70$")
 	s.expect("actor restore invoice/a --dry-run --at "+since, 0, "cents: 10 -> 70$")
+	s.discount("a")
+	s.local.Kill()
+	s = openShop(t, 1, cluster.Config{Dir: dir, Partitions: 2, Behaviors: []*actors.Behavior{invoices()}})
+	s.expect("actor undo invoice --method Discount --dry-run --since "+since, 0, "a state has version 2, but is shown with .* version 1")
 }

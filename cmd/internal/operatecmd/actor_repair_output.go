@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -200,10 +201,14 @@ func (p *repair) fieldChanges(ctx context.Context, from, to actordata.Actor) str
 	return strings.Join(lines, "\n  ")
 }
 
-// upgrade gives older states the form in which handlers see them, and returns a note for each that stays as it is.
+// upgrade gives older states the form in which handlers see them, and returns notes on the states that keep another form.
 func (p *repair) upgrade(ctx context.Context, states ...*actordata.Actor) (notes []string) {
 	for _, a := range states {
-		if a.Version == 0 || a.Version >= p.types[a.Kind].Version {
+		running := p.types[a.Kind].Version
+		if a.Version > running {
+			notes = append(notes, fmt.Sprintf("(a state has version %d, but is shown with the fields of version %d)", a.Version, running))
+		}
+		if a.Version == 0 || a.Version >= running {
 			continue
 		}
 		if state, known := actordata.Upgraded(ctx, p.cluster, *a); known {
@@ -212,5 +217,5 @@ func (p *repair) upgrade(ctx context.Context, states ...*actordata.Actor) (notes
 			notes = append(notes, fmt.Sprintf("(a state of version %d is shown without its upgrade)", a.Version))
 		}
 	}
-	return notes
+	return slices.Compact(notes)
 }
