@@ -64,6 +64,9 @@ func withBodyTimeout(
 	if !e.Streams {
 		b.count.Start(incomplete, incompleteBytes+dispatch.SmallBody, b.interrupt)
 	}
+	if r.ProtoMajor == 2 { // one connection can open hundreds of streams within the delay of the count
+		b.count.Grow(incompleteBytes + dispatch.SmallBody)
+	}
 	timed := new(http.Request)
 	*timed = *r
 	timed.Body = b
@@ -109,7 +112,7 @@ func (b *timedBody) Read(p []byte) (int, error) {
 		b.renew()
 	}
 	// Readers grow their buffers ahead of the bytes that arrive.
-	if size := b.arrived + len(p); size > dispatch.SmallBody && !b.count.Grow(incompleteBytes+size) {
+	if size := b.arrived + len(p); size >= dispatch.SmallBody && !b.count.Grow(incompleteBytes+size) {
 		return 0, b.evicted()
 	}
 	n, err := b.ReadCloser.Read(p)
