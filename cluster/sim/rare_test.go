@@ -34,7 +34,7 @@ var rare = []struct {
 	{stageGaps, []string{probeGap}},
 	{mirrored, []string{"the backlog of a feed was discarded"}},
 	{stageDamagedFeed, []string{"the change of a damaged state was left to a repair"}},
-	{stageErasures, []string{"a log was cut after an erasure"}},
+	{stageErasures, []string{"a log was cut after an erasure", "sessions were written ahead of their entry"}},
 }
 
 // rareSeeds is the maximum number of seeds for reaching the states of a run.

@@ -75,6 +75,9 @@ func stageErasures(seed uint64) (Config, func(w *World)) {
 	tr := trial{behaviors: func() []*actors.Behavior { return []*actors.Behavior{diary()} }, clients: []func(c *Client){writing}}
 	cfg := tr.config(seed)
 	cfg.Duration, cfg.OpsMax = 15*time.Second, 40
+	if seed%2 == 0 {
+		cfg.Limits.UnwrittenBytes = 1 // so that each erased session needs a write of its own
+	}
 	return cfg, func(w *World) {
 		w.Subscribe("readers", "diary")
 		w.Mirror("copies", "diary")
