@@ -22,7 +22,7 @@ func TestRepairsRejectMistypedFlags(t *testing.T) {
 	bad, undo := s.export(), "actor undo invoice --method Discount --yes --since "+since
 	restore := "actor restore invoice --yes --at " + since
 
-	s.expect(undo+" --until 2999-01-01", cmd.ExitUsage, "--until 2999-01-01 is in the future")
+	s.expect(undo+" --until 2999-01-01 --dry-run", 0, "warning: --until 2999-01-01 is in the future")
 	undo += " --until now"
 	for _, command := range []string{undo, restore} {
 		s.expect(command+" --except invoice/Ann", cmd.ExitNotFound, `--except "invoice/Ann" names no actor`)

@@ -81,15 +81,16 @@ that undoes it.`,
 // clockTolerance is how far this machine's clock may be behind the one from which the user took a time.
 const clockTolerance = time.Minute
 
-// checkUntil rejects a confirmed repair whose period has no end. A time in the future usually has the wrong zone.
+// checkUntil rejects a confirmed repair whose period has no end. It warns of a time in the future, which usually has the
+// wrong zone.
 func (u *actorUndo) checkUntil() error {
 	const advice = "so the method's turns after the fix would be undone too; pass the time of the fix, or --until now"
-	switch until := u.turns.until; {
-	case !u.yes || u.dryRun || u.turns.repair != "":
-	case !until.IsSet():
+	until := u.turns.until
+	if time.Until(until.Time) > clockTolerance {
+		fmt.Fprintf(u.env.Err, "warning: --until %s is in the future (%s), %s\n", until.Text, cli.DescribeTime(until.Time), advice)
+	}
+	if u.yes && !u.dryRun && u.turns.repair == "" && !until.IsSet() {
 		return exit.Errorf(exit.Usage, "--until is missing, %s", advice)
-	case time.Until(until.Time) > clockTolerance:
-		return exit.Errorf(exit.Usage, "--until %s is in the future (%s), %s", until.Text, cli.DescribeTime(until.Time), advice)
 	}
 	return nil
 }
