@@ -68,7 +68,7 @@ func OpenStates(table *messages.Table, partitions []PartitionStatus) []OpenState
 	if recovered > 0 {
 		states = append(states, OpenState{
 			Kind: OpenRecovery, EndedBy: []string{"ringmaster recover plan"},
-			Text: fmt.Sprintf("the recovery of %s was interrupted: each has a single replica, and rejects calls until the recovery is complete",
+			Text: fmt.Sprintf("the recovery of %s was interrupted: each has a single replica, and rejects calls until you complete it",
 				english.Count(recovered, "partition")),
 		})
 	}
