@@ -73,6 +73,7 @@ class ClientTest(unittest.TestCase):
         self.assertEqual(self.client.call(api.echo.set, "..", BIG), BIG)
         self.assertEqual(self.client.call(api.echo.get, "..", max_lag=0.001), BIG)
         self.assertEqual(self.client.call(api.echo.value, key, {"a": [1, "2", None]}), {"a": [1, "2", None]})
+        self.assertEqual(self.client.call(api.echo.value, key, {"a": b"a"}), {"a": "YQ=="})
         self.assertEqual(self.client.call(api.echo.bytes, key, b"\xfe"), b"\xfe")
         call = api.Call(payload=b"1", question=api.Question(list=api.ListActors(prefix="a")))
         self.assertEqual(self.client.call(api.echo.list, key, call), call)
@@ -86,7 +87,6 @@ class ClientTest(unittest.TestCase):
             ("invalid", lambda: self.client.call(add, "a", api.AddRequest(delta=2**63))),
             ("invalid", lambda: self.client.call(add, "a", idempotency_key="é")),
             ("invalid", lambda: self.client.call(api.echo.value, "a", {"id": 2**53 + 1})),
-            ("invalid", lambda: self.client.call(api.echo.value, "a", {"text": b"a"})),
             ("unauthenticated", lambda: anonymous.call(add, "a")),
         ]
         for code, call in calls:

@@ -112,7 +112,7 @@ def _scalar(annotation: Any, value: Any) -> Any:
     if isinstance(value, enum.Enum):
         value = _member(annotation, value)
     if isinstance(value, (bytes, bytearray, memoryview)):
-        if annotation in (str, int, float, Any):
+        if annotation in (str, int, float):
             raise TypeError("got bytes for a field of another type; decode them")
         return base64.b64encode(bytes(value)).decode()
     if annotation is bytes and value is not None:
