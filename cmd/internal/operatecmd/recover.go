@@ -68,7 +68,8 @@ func recoverApplyCommand(env *cli.Env) *cobra.Command {
 		Use:   "apply",
 		Short: "Rebuild each affected partition from its most complete replica",
 		Long: `Carries out the plan of 'recover plan'. --confirm must match the text that the
-plan shows; it changes if the plan does. After an interruption, make a new plan.`,
+plan shows; it changes if the plan does. After an interruption, make a new
+plan.`,
 		Example: "  ringmaster recover apply --confirm without-n2-n3-1f2e3d4c",
 		Args:    cli.NoArguments,
 		RunE: func(c *cobra.Command, _ []string) error {
