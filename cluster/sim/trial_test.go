@@ -84,7 +84,9 @@ func trials() []trial {
 func (tr trial) config(seed uint64) Config {
 	cfg := swarm(seed)
 	cfg.Behaviors, cfg.Duration, cfg.OpsMax = tr.behaviors(), time.Minute, 120
-	cfg.Limits, cfg.CoordinatorLimits = virtual.RandomLimits(virtual.Stream(cfg.Seed, "limits"))
+	random := virtual.Stream(cfg.Seed, "limits")
+	cfg.Limits, cfg.CoordinatorLimits = virtual.RandomLimits(random)
+	virtual.DrawMemoryLimits(random, &cfg.Limits)
 	if tr.engine != nil {
 		cfg.Engine = tr.engine
 	}

@@ -68,6 +68,11 @@ func drawMore(r *rand.Rand, l *replica.Limits, c *coordinator.Limits) {
 	l.PanicsBeforeBackoff, l.PoisonAfter = maybeSmall(r, 1, 5), maybeSmall(r, 1, 5)
 	c.MaxHeldBytes = maybeSmall(r, 200, 8000)
 	l.SnapshotBulkPieces = maybeSmall(r, 1, 16)
+}
+
+// DrawMemoryLimits adds limits that are far below those of any node. They can make correct programs too slow for the end of
+// a run, so only workloads that are written for them get them.
+func DrawMemoryLimits(r *rand.Rand, l *replica.Limits) {
 	l.SessionBytes, l.SendBytes = maybeSmall(r, 1, 16<<10), maybeSmall(r, 1, 16<<10)
 	l.WaitingTaskBytes = maybeSmall(r, 1, 1000)
 }
