@@ -90,10 +90,12 @@ func (s *connections) stateChanged(conn net.Conn, state http.ConnState) {
 // awaitRoom waits until another new connection fits, at most for the grace period.
 func (s *connections) awaitRoom() {
 	for left := s.makeRoom(); left > 0; left = s.makeRoom() {
+		timer := time.NewTimer(left)
 		select {
 		case <-s.freshLeft:
-		case <-time.After(left):
+		case <-timer.C:
 		}
+		timer.Stop()
 	}
 }
 

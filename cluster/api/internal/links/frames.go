@@ -114,12 +114,14 @@ type malformedError struct{ error }
 func (l *link) keepAlive() (stop func()) {
 	stopped := make(chan struct{})
 	timer := time.AfterFunc(throttledPong, func() {
+		ticker := time.NewTicker(throttledPong)
+		defer ticker.Stop()
 		for {
 			l.queuePong()
 			select {
 			case <-stopped:
 				return
-			case <-time.After(throttledPong):
+			case <-ticker.C:
 			}
 		}
 	})
