@@ -22,8 +22,7 @@ import (
 	"time"
 
 	"go.opentelemetry.io/otel/attribute"
-	"go.opentelemetry.io/otel/exporters/otlp/otlptrace/otlptracegrpc"
-	"go.opentelemetry.io/otel/exporters/otlp/otlptrace/otlptracehttp"
+	"go.opentelemetry.io/otel/exporters/otlp/otlptrace"
 	"go.opentelemetry.io/otel/propagation"
 	"go.opentelemetry.io/otel/sdk/resource"
 	sdktrace "go.opentelemetry.io/otel/sdk/trace"
@@ -108,30 +107,10 @@ func parseURL(endpoint string) (*url.URL, error) {
 // Start creates a Tracer. It does not wait for the collector. The standard variables OTEL_*
 // apply to what Config leaves open, such as headers and certificates.
 func Start(ctx context.Context, cfg Config) (*Tracer, error) {
-	endpoint, err := cfg.target()
+	cfg.Logger = cmp.Or(cfg.Logger, slog.Default())
+	out, err := newExporter(ctx, cfg)
 	if err != nil {
 		return nil, err
-	}
-	cfg.Logger = cmp.Or(cfg.Logger, slog.Default())
-	if u, err := url.Parse(endpoint); err == nil && (u.User != nil || u.RawQuery != "") {
-		// The exporters drop both, and logs must not show them.
-		u.User, u.RawQuery = nil, ""
-		endpoint = u.String()
-		cfg.Logger.Warn("ignoring the user, password and query in the collector's URL; put credentials into OTEL_EXPORTER_OTLP_HEADERS",
-			"endpoint", endpoint)
-	}
-	retry := otlptracehttp.RetryConfig{
-		Enabled: true, InitialInterval: time.Second, MaxInterval: 2 * time.Second, MaxElapsedTime: exportTimeout / 2,
-	}
-	var out sdktrace.SpanExporter
-	if cfg.grpc {
-		out, err = otlptracegrpc.New(ctx, otlptracegrpc.WithEndpointURL(endpoint),
-			otlptracegrpc.WithRetry(otlptracegrpc.RetryConfig(retry)))
-	} else {
-		out, err = otlptracehttp.New(ctx, otlptracehttp.WithEndpointURL(endpoint), otlptracehttp.WithRetry(retry))
-	}
-	if err != nil {
-		return nil, fmt.Errorf("exporter of traces: %w", err)
 	}
 	node, err := resource.New(ctx, resource.WithAttributes(
 		attribute.String("service.name", "ringmaster"), attribute.String("service.version", cfg.Version),
@@ -140,10 +119,7 @@ func Start(ctx context.Context, cfg Config) (*Tracer, error) {
 	if err != nil && !errors.Is(err, resource.ErrPartialResource) {
 		return nil, fmt.Errorf("description of the node for traces: %w", err)
 	}
-	t := &Tracer{
-		exporter: &exporter{SpanExporter: out, logger: cfg.Logger, endpoint: endpoint},
-		sample:   cfg.Sample, keys: cfg.Keys, ignoreCaller: cfg.ignoreCaller,
-	}
+	t := &Tracer{exporter: out, sample: cfg.Sample, keys: cfg.Keys, ignoreCaller: cfg.ignoreCaller}
 	choice := sdktrace.TraceIDRatioBased(cfg.Sample)
 	if !cfg.ignoreCaller {
 		choice = sampler{sdktrace.ParentBased(choice)}
@@ -267,6 +243,33 @@ type exporter struct {
 	logger   *slog.Logger
 	endpoint string
 	failing  atomic.Bool
+}
+
+func newExporter(ctx context.Context, cfg Config) (*exporter, error) {
+	target, err := cfg.target()
+	if err != nil {
+		return nil, err
+	}
+	endpoint, err := url.Parse(target)
+	if err != nil {
+		return nil, err
+	}
+	endpoint.Fragment = ""
+	if endpoint.User != nil || endpoint.RawQuery != "" {
+		// Logs must not show them.
+		endpoint.User, endpoint.RawQuery = nil, ""
+		cfg.Logger.Warn("ignoring the user, password and query in the collector's URL; put credentials into OTEL_EXPORTER_OTLP_HEADERS",
+			"endpoint", endpoint.String())
+	}
+	collector, err := newCollectorClient(endpoint, cfg.grpc, environment{os.Getenv, cfg}.connection())
+	if err != nil {
+		return nil, fmt.Errorf("exporter of traces: %w", err)
+	}
+	out, err := otlptrace.New(ctx, collector)
+	if err != nil {
+		return nil, fmt.Errorf("exporter of traces: %w", err)
+	}
+	return &exporter{SpanExporter: out, logger: cfg.Logger, endpoint: collector.url}, nil
 }
 
 // ExportSpans implements [sdktrace.SpanExporter].

@@ -21,8 +21,8 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/scaffold"
 )
 
-// fastTags leave out the other commands, and gRPC's debug pages. Both execute templates, so the linker would have to
-// keep every exported method. The last tag replaces Pebble's C zstd, which the store never uses.
+// fastTags leave out the other commands, and the debug pages of grpc-go if the user imports it. Both execute templates, so
+// the linker would have to keep every exported method. The last tag replaces Pebble's C zstd, which the store never uses.
 var fastTags = []string{"ringmaster_watch", "grpcnotrace", "pebblegozstd"}
 
 // notOwn are the paths of watchers that don't name the program to build: the stock one, and that of 'go run main.go'.

@@ -73,7 +73,7 @@ var dependencies = []dependency{
 	},
 	{
 		"connectrpc.com/connect",
-		[]string{"cluster/api/...", "cmd", "cluster"},
+		[]string{"cluster/api/...", "cluster/tracing", "cmd", "cluster"},
 		nil,
 		"gRPC, gRPC-Web and plain HTTP with JSON from one handler on one port",
 	},
@@ -190,16 +190,10 @@ var dependencies = []dependency{
 		"queues spans and sends them in batches",
 	},
 	{
-		"go.opentelemetry.io/otel/exporters/otlp/otlptrace/otlptracehttp",
+		"go.opentelemetry.io/otel/exporters/otlp/otlptrace",
 		[]string{"cluster/tracing"},
 		nil,
-		"sends traces over HTTP, with the standard settings for headers and certificates",
-	},
-	{
-		"go.opentelemetry.io/otel/exporters/otlp/otlptrace/otlptracegrpc",
-		[]string{"cluster/tracing"},
-		nil,
-		"sends traces over gRPC, which the exporter for HTTP links anyway",
+		"converts spans to the messages of OTLP",
 	},
 	{
 		"go.opentelemetry.io/otel",
@@ -209,9 +203,9 @@ var dependencies = []dependency{
 	},
 	{
 		"go.opentelemetry.io/proto/otlp",
-		[]string{},
-		[]string{"cluster"},
-		"a collector for tests",
+		[]string{"cluster/tracing"},
+		[]string{"cluster", "cluster/tracing"},
+		"the messages of OTLP; in tests, also the collector's service",
 	},
 	{
 		"github.com/spf13/cobra",
@@ -276,14 +270,20 @@ var dependencies = []dependency{
 	{
 		"google.golang.org/grpc",
 		[]string{},
-		[]string{"cluster", "cluster/api"},
-		"a stock client, in tests; the exporter of traces links it anyway",
+		[]string{"cluster", "cluster/api", "cluster/tracing"},
+		"a stock client and a stock server, in tests",
+	},
+	{
+		"google.golang.org/genproto/googleapis/rpc",
+		[]string{},
+		[]string{"cluster/tracing"},
+		"the details of grpc-go's errors, in tests",
 	},
 	{
 		"golang.org/x/net",
-		[]string{"cluster/api/internal/h2"},
+		[]string{"cluster/api/internal/h2", "cluster/tracing"},
 		nil,
-		"parses the frames and headers of HTTP/2; the exporter of traces links it anyway",
+		"parses the frames of HTTP/2, and checks headers",
 	},
 	{
 		"go.uber.org/goleak",

@@ -82,6 +82,7 @@ var forbiddenChains = []struct {
 	{"cluster/api", "github.com/cockroachdb/pebble/v2", "the API reaches data only through the masters"},
 	{"examples/counter", "github.com/asynkron/protoactor-go", "user code never sees protoactor"},
 	{"cmd/internal/nodeapi", module + "/cluster/api", "callers of the API need only package apitypes"},
+	{"cmd/ringmaster", "google.golang.org/grpc", "it has 66 packages, and Connect speaks gRPC too"},
 	{"cluster/client", "go.etcd.io/raft/v3", "a program that only calls actors does not build consensus"},
 	{"cluster/client", "github.com/cockroachdb/pebble/v2", "a program that only calls actors stores nothing"},
 	{"cluster/client", "github.com/asynkron/protoactor-go", "a program that only calls actors runs none"},
