@@ -8,23 +8,23 @@ import (
 	"testing"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/examples/workflow"
+	saga "github.com/ringmaster/ringmaster/examples/workflow"
 	pb "github.com/ringmaster/ringmaster/examples/workflow/workflowpb"
 )
 
 // buy places an order and waits for its end.
 func buy(ctx context.Context, c actors.Client, order string, req *pb.PlaceRequest) (*pb.OrderStatus, error) {
-	if _, err := workflow.Place.Call(ctx, c, order, req); err != nil {
+	if _, err := saga.Place.Call(ctx, c, order, req); err != nil {
 		return nil, err
 	}
-	return workflow.Status.WaitUntil(ctx, c, order, &pb.StatusRequest{}, func(s *pb.OrderStatus) bool {
+	return saga.Status.WaitUntil(ctx, c, order, &pb.StatusRequest{}, func(s *pb.OrderStatus) bool {
 		return s.GetStage() == pb.Stage_STAGE_SHIPPED || s.GetStage() == pb.Stage_STAGE_CANCELED
 	})
 }
 
 // showStock prints the stock of tea whenever it changes.
 func showStock(ctx context.Context, c actors.Client, out io.Writer) error {
-	for level, err := range workflow.Level.Live(ctx, c, "tea", &pb.LevelRequest{}) {
+	for level, err := range saga.Level.Live(ctx, c, "tea", &pb.LevelRequest{}) {
 		if err != nil {
 			return err
 		}
