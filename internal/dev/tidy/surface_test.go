@@ -49,7 +49,7 @@ func TestPublicPackagesAreListedOrMarked(t *testing.T) {
 const engineMark = " is part of the engine: "
 
 // publicPackages maps the folder of each public package to whether its comment has the engineMark.
-// Programs and examples don't count.
+// Programs, examples and the root, which has only a comment, don't count.
 func publicPackages(files []*testkit.File) map[string]bool {
 	marked := map[string]bool{}
 	for _, f := range files {
@@ -57,7 +57,7 @@ func publicPackages(files []*testkit.File) map[string]bool {
 		hidden := slices.ContainsFunc(strings.Split(folder, "/"), func(name string) bool {
 			return name == "internal" || name == "testdata" || name == "examples"
 		})
-		if hidden || f.Syntax == nil || f.Test() || f.Syntax.Name.Name == "main" {
+		if hidden || folder == "." || f.Syntax == nil || f.Test() || f.Syntax.Name.Name == "main" {
 			continue
 		}
 		first := new(doc.Package).Synopsis(f.Syntax.Doc.Text())
