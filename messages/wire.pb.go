@@ -3299,7 +3299,9 @@ type ReplicaReport struct {
 	// On the master only: why it has not served calls for some seconds; empty: it serves.
 	Blocked string `protobuf:"bytes,44,opt,name=blocked,proto3" json:"blocked,omitempty"`
 	// On the master only: absent if nothing in the group needs an operator.
-	Backlog       *Backlog `protobuf:"bytes,45,opt,name=backlog,proto3" json:"backlog,omitempty"`
+	Backlog *Backlog `protobuf:"bytes,45,opt,name=backlog,proto3" json:"backlog,omitempty"`
+	// With failure: the replica has entries of a history that its group has left. Its node is not at fault.
+	Diverged      bool `protobuf:"varint,46,opt,name=diverged,proto3" json:"diverged,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3542,6 +3544,13 @@ func (x *ReplicaReport) GetBacklog() *Backlog {
 		return x.Backlog
 	}
 	return nil
+}
+
+func (x *ReplicaReport) GetDiverged() bool {
+	if x != nil {
+		return x.Diverged
+	}
+	return false
 }
 
 // PartitionFigures is one partition's share of a ReplicaReport.
@@ -5945,7 +5954,7 @@ const file_wire_proto_rawDesc = "" +
 	"\vunreachable\x18\n" +
 	" \x03(\tR\vunreachable\x12#\n" +
 	"\rtakes_changes\x18\v \x01(\bR\ftakesChanges\x121\n" +
-	"\x06damage\x18\x8c\x01 \x01(\v2\x18.ringmaster.DamageReportR\x06damage\"\xac\a\n" +
+	"\x06damage\x18\x8c\x01 \x01(\v2\x18.ringmaster.DamageReportR\x06damage\"\xc8\a\n" +
 	"\rReplicaReport\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\x04R\tpartition\x12\x1d\n" +
 	"\n" +
@@ -5981,7 +5990,8 @@ const file_wire_proto_rawDesc = "" +
 	"\vestablished\x18+ \x01(\bR\vestablished\x12%\n" +
 	"\x0eunserved_kinds\x18P \x03(\tR\runservedKinds\x12\x18\n" +
 	"\ablocked\x18, \x01(\tR\ablocked\x12-\n" +
-	"\abacklog\x18- \x01(\v2\x13.ringmaster.BacklogR\abacklog\"\xb9\x01\n" +
+	"\abacklog\x18- \x01(\v2\x13.ringmaster.BacklogR\abacklog\x12\x1a\n" +
+	"\bdiverged\x18. \x01(\bR\bdiverged\"\xb9\x01\n" +
 	"\x10PartitionFigures\x12\x1f\n" +
 	"\vlive_actors\x18\x01 \x01(\x04R\n" +
 	"liveActors\x12#\n" +

@@ -29,16 +29,22 @@ type localReplicas struct {
 	// removedIDs maps a group to the highest ID of its removed replicas. It caches the store's tombstones.
 	removedIDs map[protocol.GroupID]uint64
 	// failures maps the group of each replica that is no longer restarted to the reason.
-	failures map[protocol.GroupID]string
+	failures map[protocol.GroupID]replicaFailure
 	// recoveries are the recoveries in progress, by group.
 	recoveries map[protocol.GroupID]*recovery
+}
+
+// replicaFailure is why a replica is no longer restarted.
+type replicaFailure struct {
+	reason   string
+	diverged bool
 }
 
 func newLocalReplicas() *localReplicas {
 	return &localReplicas{
 		rows: map[protocol.GroupID]*messages.ReplicaRow{}, creating: map[protocol.GroupID]*messages.ReplicaRow{},
 		removing: map[protocol.GroupID]uint64{}, removedIDs: map[protocol.GroupID]uint64{},
-		failures: map[protocol.GroupID]string{}, recoveries: map[protocol.GroupID]*recovery{},
+		failures: map[protocol.GroupID]replicaFailure{}, recoveries: map[protocol.GroupID]*recovery{},
 	}
 }
 

@@ -112,7 +112,7 @@ func (r *root) storedReport(g protocol.GroupID) (*messages.CopyReport, error) {
 		return nil, nil
 	}
 	why, failed := r.local.failures[g]
-	c, err := replica.CopyInStore(r.cfg.Store, row, r.nodeID, why)
+	c, err := replica.CopyInStore(r.cfg.Store, row, r.nodeID, why.reason)
 	if err != nil {
 		return nil, err
 	}

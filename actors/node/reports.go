@@ -41,8 +41,9 @@ func (c *reportCollector) gather(ctx actor.Context, totals bool, then func([]*me
 	for _, g := range c.local.groups {
 		id, others := c.local.rows[g].GetReplicaId(), c.local.rows[g].GetOthers()
 		if why, failed := c.local.failures[g]; failed {
-			c.reports = append(c.reports,
-				&messages.ReplicaReport{Partition: g.First(), Others: others, ReplicaId: id, Role: RoleStopped, Failure: why})
+			c.reports = append(c.reports, &messages.ReplicaReport{
+				Partition: g.First(), Others: others, ReplicaId: id, Role: RoleStopped, Failure: why.reason, Diverged: why.diverged,
+			})
 			continue
 		}
 		pid, ok := c.children.PID(replicaName(g))

@@ -25,9 +25,10 @@ func decideRestart(_ string, reason any) supervisor.Directive {
 func (r *root) onGivenUp(ctx actor.Context, report *supervisor.Report) {
 	r.cfg.Logger.Error("actor failed; not restarting it",
 		"actor", report.Name, "failures", report.Failures, "reason", fmt.Sprint(report.Reason))
+	err, _ := report.Reason.(error)
 	for _, g := range r.local.groups {
 		if replicaName(g) == report.Name {
-			r.local.failures[g] = fmt.Sprint(report.Reason)
+			r.local.failures[g] = replicaFailure{reason: fmt.Sprint(report.Reason), diverged: errors.Is(err, call.ErrDiverged)}
 			r.forgetMasters(ctx, r.local.rows[g])
 		}
 	}

@@ -160,6 +160,7 @@ func (c *cluster) reportOf(id string) *messages.NodeReport {
 			}
 			rep := &messages.ReplicaReport{
 				Partition: g.partition, ReplicaId: replica, Term: g.term, Master: g.master, Failure: g.failed[replica], Bytes: c.bytes,
+				Diverged: g.failed[replica] == diverged,
 			}
 			if replica == g.master {
 				rep.Voters, rep.Outgoing, rep.Learners, rep.TableEpoch = g.voters, g.outgoing, g.learners, g.epoch
@@ -379,22 +380,36 @@ func TestFailedReplicaOnLeavingNode(t *testing.T) {
 	c.settled(300)
 }
 
+// diverged is the failure that a fake replica reports with ReplicaReport.diverged.
+const diverged = "diverged"
+
 func TestNodeWhoseReplicasFailIsQuarantined(t *testing.T) {
+	if got := stateAfterThreeFailures(t, "again"); got != messages.StandingState_STANDING_STATE_QUARANTINED {
+		t.Errorf("three replicas failed on a node; it is in state %v", got)
+	}
+}
+
+func TestNodeWhoseReplicasDivergedStaysInService(t *testing.T) {
+	if got := stateAfterThreeFailures(t, diverged); got != messages.StandingState_STANDING_STATE_UNSPECIFIED {
+		t.Errorf("three replicas diverged on a node; it is in state %v", got)
+	}
+}
+
+// stateAfterThreeFailures returns a member's state a minute after three of its replicas have failed.
+func stateAfterThreeFailures(t *testing.T, failure string) messages.StandingState {
 	c := newCluster(t, 7, ring.NewTable("cluster", nodes("a", "b", "c", "d", "e"), 32, 3), quick)
 	c.seconds(5)
 	n := 0
 	for _, g := range c.groups {
 		for _, id := range g.voters {
 			if g.on[id] == "e" && n < 3 {
-				g.failed[id] = "again"
+				g.failed[id] = failure
 				n++
 			}
 		}
 	}
 	c.seconds(60)
-	if got := ring.MemberState(c.ring.table(), "e").GetState(); got != messages.StandingState_STANDING_STATE_QUARANTINED {
-		t.Errorf("three replicas failed on e; it is in state %v", got)
-	}
+	return ring.MemberState(c.ring.table(), "e").GetState()
 }
 
 func TestManualMovesWait(t *testing.T) {

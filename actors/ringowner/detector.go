@@ -37,7 +37,8 @@ type contact struct {
 	// without another interruption.
 	interruptions int
 	forgiveAt     int64
-	// failed maps each replica that failed permanently to the time of its first report.
+	// failed maps each replica that failed permanently to the time of its first report. It omits replicas that
+	// diverged: restored disks cause several at once, on a healthy node.
 	failed map[failure]int64
 }
 
@@ -66,7 +67,7 @@ func (d *detector) recordReport(id string, m *messages.NodeReport) {
 	d.justReported = append(d.justReported, c)
 	for _, r := range m.GetReplicas() {
 		f := failure{protocol.GroupOf(r), r.GetReplicaId()}
-		if _, known := c.failed[f]; r.GetFailure() != "" && !known {
+		if _, known := c.failed[f]; r.GetFailure() != "" && !r.GetDiverged() && !known {
 			c.failed[f] = d.now
 		}
 	}

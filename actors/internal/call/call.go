@@ -4,6 +4,7 @@ package call
 
 import (
 	"errors"
+	"fmt"
 	"sync/atomic"
 
 	"github.com/ringmaster/ringmaster/actors"
@@ -138,3 +139,7 @@ type TableChanged struct {
 
 // ErrReplaceReplica is in the panic of a replica that no restart can help. The node reports the replica as failed at once.
 var ErrReplaceReplica = errors.New("the cluster replaces this replica")
+
+// ErrDiverged is the [ErrReplaceReplica] of a replica with entries of a history that its group has left.
+var ErrDiverged = fmt.Errorf("disks went back to snapshots of different moments, or lost nodes returned during a recovery; %w",
+	ErrReplaceReplica)

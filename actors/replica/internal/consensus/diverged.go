@@ -22,9 +22,7 @@ func (ma *machine) checkHistory(m *pb.Message) {
 	}
 	theirs := newestUpTo(m, committed)
 	if theirs.index > 0 && ma.log.contradicts(theirs) {
-		panic(fmt.Errorf("the master has replaced entry %d, which this replica had committed: "+
-			"disks went back to snapshots of different moments, or lost nodes returned during a recovery; %w",
-			theirs.index, call.ErrReplaceReplica))
+		panic(fmt.Errorf("the master has replaced entry %d, which this replica had committed: %w", theirs.index, call.ErrDiverged))
 	}
 }
 
