@@ -11,6 +11,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/internal/attempt"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
 
@@ -118,7 +119,7 @@ func effectFaults(step *trialStep, name, label string) (faults []fault) {
 // hasTask reports whether a task belongs to the step. The key of a map's worker has the ID of its step.
 func (s *trialStep) hasTask(k *Task) bool {
 	if s.row.GetItems() != nil {
-		return k.Actor.Kind == s.id.run.Kind && strings.HasPrefix(k.Actor.Key, "map:"+s.row.GetId())
+		return k.Actor.Kind == s.id.run.Kind && strings.HasPrefix(k.Actor.Key, protocol.MapWorkerPrefix+s.row.GetId())
 	}
 	return k.Actor == s.id.run && k.row.GetUid() == s.row.GetId()
 }

@@ -98,7 +98,7 @@ func itemsText(items *runpb.Items) string {
 	}
 	add(items.GetFailed(), "failed")
 	add(items.GetCanceled(), "canceled")
-	add(items.GetStarted()-items.GetDone()-items.GetFailed()-items.GetCanceled(), "running")
+	add(runlist.RunningItems(items), "running")
 	return text
 }
 

@@ -65,11 +65,6 @@ type ending struct {
 	canceled bool
 }
 
-// isExternal reports whether a step does something outside the run, and so ends by itself.
-func isExternal(s *runpb.Step) bool {
-	return s.GetType() == journal.Task || s.GetType() == journal.Call || s.GetType() == journal.Child || s.GetType() == journal.Map
-}
-
 // start adds a step to the journal, and requests its effect.
 func (st *steps) start(s *runpb.Step) {
 	s.Status, s.StartTime = journal.Open, st.now
@@ -167,7 +162,7 @@ func (st *steps) end(position int, status string, at int64, result *anypb.Any) {
 	if at != nanos(st.now) || at < nanos(s.GetStartTime()) {
 		s.EndTime = timestamppb.New(time.Unix(0, max(at, nanos(s.GetStartTime()))))
 	}
-	if isExternal(s) && s.GetCancelSent() {
+	if journal.External(s) && s.GetCancelSent() {
 		s.DueTime = nil
 	}
 	if isWait(s) && st.tx.State.GetLevel4() {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/workflow/internal/journal"
+	"github.com/ringmaster/ringmaster/internal/runlist"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
 
@@ -253,7 +254,7 @@ func (m *mapStep) feed() {
 		s := c.row(m.position)
 		m.requireItems(s)
 		items := s.GetItems()
-		full := runningItems(items) >= items.GetConcurrency() && !c.t.faults().Planted("workflow-map-unlimited")
+		full := runlist.RunningItems(items) >= items.GetConcurrency() && !c.t.faults().Planted("workflow-map-unlimited")
 		if s.GetCancelSent() || items.GetStarted() == items.GetTotal() || full || !c.t.steps.hasRoom() {
 			c.suspend()
 			continue

@@ -8,6 +8,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/workflow/internal/journal"
 	"github.com/ringmaster/ringmaster/internal/protocol"
+	"github.com/ringmaster/ringmaster/internal/runlist"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
 
@@ -16,10 +17,6 @@ import (
 
 func workerKey(stepID string, index uint32) string {
 	return protocol.MapWorkerKey(stepID, index%protocol.MapWorkers)
-}
-
-func runningItems(items *runpb.Items) uint32 {
-	return items.GetStarted() - items.GetDone() - items.GetFailed() - items.GetCanceled()
 }
 
 // startItem sends the next item of a map to its worker.
@@ -75,7 +72,7 @@ func (st *steps) finishItem(position int, index uint32, item *runpb.Item) {
 			items.FirstFailure = itemFailure(index, failure)
 		}
 	}
-	if runningItems(items) == 0 {
+	if runlist.RunningItems(items) == 0 {
 		st.tx.State.BusyMap = ""
 	}
 	st.journal.PutItem(st.tx, items, index, item)
@@ -83,7 +80,7 @@ func (st *steps) finishItem(position int, index uint32, item *runpb.Item) {
 	st.journal.Changed(position)
 	switch {
 	case s.GetCancelSent():
-		if runningItems(items) == 0 {
+		if runlist.RunningItems(items) == 0 {
 			st.endMap(position)
 		}
 	case failure != nil && !items.GetCollectErrors():
@@ -101,7 +98,7 @@ func itemFailure(index uint32, f *runpb.Failure) *runpb.Failure {
 // stopMap starts no further item, and cancels those that run. With await, the map stays open until they have stopped.
 func (st *steps) stopMap(position int, await bool) {
 	s := st.row(position)
-	if runningItems(s.GetItems()) == 0 {
+	if runlist.RunningItems(s.GetItems()) == 0 {
 		st.endMap(position)
 		return
 	}
@@ -123,7 +120,7 @@ func (st *steps) stopMap(position int, await bool) {
 // endMap ends a map that has failed or was stopped.
 func (st *steps) endMap(position int) {
 	s, status := st.row(position), journal.Failed
-	s.Items.Canceled += runningItems(s.GetItems())
+	s.Items.Canceled += runlist.RunningItems(s.GetItems())
 	if s.GetFailure() == nil {
 		status = st.stoppedStatus()
 	}

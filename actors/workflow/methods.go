@@ -4,6 +4,7 @@ import (
 	"google.golang.org/protobuf/types/known/emptypb"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
 
@@ -55,7 +56,7 @@ func (k methods) wake() actors.Command[*emptypb.Empty, *emptypb.Empty] {
 // Signals are commands too, so the following methods have names that no signal is likely to have.
 
 func (k methods) erase() actors.Command[*runpb.EraseRequest, *emptypb.Empty] {
-	return actors.NewCommand[*runpb.EraseRequest, *emptypb.Empty](string(k), "EraseRun")
+	return actors.NewCommand[*runpb.EraseRequest, *emptypb.Empty](string(k), protocol.EraseRunMethod)
 }
 
 func (k methods) lastRunChecked() actors.Command[*runpb.Info, *emptypb.Empty] {
@@ -63,7 +64,7 @@ func (k methods) lastRunChecked() actors.Command[*runpb.Info, *emptypb.Empty] {
 }
 
 func (k methods) startItem() actors.Command[*runpb.StartItem, *emptypb.Empty] {
-	return actors.NewInternalCommand[*runpb.StartItem, *emptypb.Empty](string(k), "StartMapItem")
+	return actors.NewInternalCommand[*runpb.StartItem, *emptypb.Empty](string(k), protocol.StartMapItemMethod)
 }
 
 func (k methods) stopItems() actors.Command[*runpb.StopItems, *emptypb.Empty] {

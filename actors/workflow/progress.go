@@ -9,6 +9,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/workflow/internal/journal"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
 
@@ -50,7 +51,7 @@ func Progress[M, Req, Rep proto.Message](task actors.Task[Req, Rep]) actors.Opti
 func reportMethod(task string) string { return "ReportOf" + task }
 
 func (k methods) readProgress() actors.Query[*runpb.ProgressRequest, *runpb.ProgressPage] {
-	return actors.NewQuery[*runpb.ProgressRequest, *runpb.ProgressPage](string(k), "ReadProgress")
+	return actors.NewQuery[*runpb.ProgressRequest, *runpb.ProgressPage](string(k), protocol.ReadProgressMethod)
 }
 
 // hasProgress reports whether a step runs a task that was given to Progress.

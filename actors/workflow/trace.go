@@ -97,7 +97,7 @@ func traceEnd(tx journal.Tx, s *runpb.Step) {
 	if s.GetAttempts() > 0 {
 		span.Attributes = append(span.Attributes, "step.attempts", int(s.GetAttempts()))
 	}
-	if isExternal(s) { // the timeout of a signal is an ordinary result
+	if journal.External(s) { // the timeout of a signal is an ordinary result
 		span.Failure = s.GetFailure().GetCode()
 	}
 	actors.ForLibrary(tx).Tracing().RecordSpan(span)

@@ -47,6 +47,9 @@ func LiveDigest(r *messages.Reply) []byte {
 	return digest
 }
 
+// EmptyDigest is the [LiveDigest] of an empty reply. Do not change its bytes.
+var EmptyDigest = LiveDigest(&messages.Reply{Code: messages.Code_CODE_OK})
+
 // LiveContent returns the part of a digest that identifies what a caller sees of the value.
 func LiveContent(digest []byte) []byte { return digest[:min(len(digest), digestBytes)] }
 

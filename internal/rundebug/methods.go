@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/internal/runlist"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
@@ -40,7 +41,8 @@ func StartFork(kind string) actors.Command[*runpb.ForkPlan, *runpb.ForkStarted] 
 // IsOptional reports whether a method saves, forks or erases runs, or reads their reports. Generated workloads leave
 // such methods out.
 func IsOptional(b *actors.Behavior, m *actors.Method) bool {
-	return runlist.IsWorkflow(b) && slices.Contains([]string{ExportName, PlanForkName, StartForkName, "EraseRun", "ReadProgress"}, m.Name)
+	optional := []string{ExportName, PlanForkName, StartForkName, protocol.EraseRunMethod, protocol.ReadProgressMethod}
+	return runlist.IsWorkflow(b) && slices.Contains(optional, m.Name)
 }
 
 // Fork forks a run, and returns the status of the new run. The source only checks the request, so nothing is left over if

@@ -49,6 +49,11 @@ func Signals(b *actors.Behavior) []*actors.Method {
 	})
 }
 
+// RunningItems counts the items of a map that have started and not ended.
+func RunningItems(items *runpb.Items) uint32 {
+	return items.GetStarted() - items.GetDone() - items.GetFailed() - items.GetCanceled()
+}
+
 // functionFailure matches the end of the failure of a run that went on without its function.
 var functionFailure = regexp.MustCompile(`; the function could not finish \((\w+)\)$`)
 

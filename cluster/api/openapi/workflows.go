@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/internal/rundebug"
 	"github.com/ringmaster/ringmaster/internal/runlist"
 )
@@ -72,7 +73,7 @@ func addWorkflow(paths object, b *actors.Behavior, types schemas) (others []*act
 				id, optional("query", "offset", "The `nextOffset` of the previous page."),
 				optional("query", "before", "Selects the newest of the first so many steps instead: the `offset` of the previous page."),
 				optional("query", "limit", "The most steps on the page."), optional("query", "input", "`false` leaves out the input."))}
-		case "ReadProgress":
+		case protocol.ReadProgressMethod:
 			paths[run+"/progress"] = object{"get": progressOperation(m, id)}
 		case "Status":
 			live := liveOperation(m, types)

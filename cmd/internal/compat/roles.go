@@ -5,12 +5,13 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/internal/schema"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
 // A workflow's input is the request of its method Start. Other actors pass it through Launch.
-const startMethod, launchMethod, startItemMethod = "Start", "Launch", "StartMapItem"
+const startMethod, launchMethod, startItemMethod = "Start", "Launch", protocol.StartMapItemMethod
 
 // kindRoles holds a scanner for each role that a message can have in a kind. A scanner is nil if the
 // new program lacks the role.

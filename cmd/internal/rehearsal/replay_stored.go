@@ -9,11 +9,12 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
 
 // The buckets of a run.
-const stepsBucket, itemsBucket, signalsBucket = "journal", "items", "signals"
+const stepsBucket, itemsBucket, signalsBucket = protocol.JournalBucket, protocol.ItemsBucket, protocol.SignalsBucket
 
 // storedRun is a stored run. Its journal can be larger than the memory, so each check reads it anew.
 type storedRun struct {

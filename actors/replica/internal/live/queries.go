@@ -125,14 +125,11 @@ func (qs *Queries) Add(req *call.Request) {
 	qs.schedule(q)
 }
 
-// emptyDigest identifies an empty reply.
-var emptyDigest = protocol.LiveDigest(&messages.Reply{Code: messages.Code_CODE_OK})
-
 // staysEmpty reports whether the first evaluation of a query can wait until the actor's timers change, because the
 // long poll's caller has the empty value. The query does not take that value over, so a wrong claim delays
 // no other caller.
 func (qs *Queries) staysEmpty(q *query, p *longPoll) bool {
-	return q.rounds == 0 && !q.due && p.needsRound == 0 && bytes.Equal(p.digest(), emptyDigest) &&
+	return q.rounds == 0 && !q.due && p.needsRound == 0 && bytes.Equal(p.digest(), protocol.EmptyDigest) &&
 		qs.emptyUntilTimers(q) && qs.master.TimersUnchanged(q.key.actor, p.after)
 }
 

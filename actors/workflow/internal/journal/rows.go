@@ -5,14 +5,15 @@ import (
 	"maps"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
 
 var (
 	// rows has the steps of the current round, by their positions.
-	rows = actors.NewBucket[*runpb.Step]("journal")
+	rows = actors.NewBucket[*runpb.Step](protocol.JournalBucket)
 	// items has the outcomes of the items of the round's maps, numbered across the maps.
-	items = actors.NewBucket[*runpb.Item]("items")
+	items = actors.NewBucket[*runpb.Item](protocol.ItemsBucket)
 )
 
 const (

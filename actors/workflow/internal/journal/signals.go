@@ -5,11 +5,12 @@ import (
 	"strings"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
 
 // signals has the signals that no step has received, by name and then in the order of their arrival.
-var signals = actors.NewBucket[*runpb.Signal]("signals")
+var signals = actors.NewBucket[*runpb.Signal](protocol.SignalsBucket)
 
 // Queued is a signal that no step has received.
 type Queued struct {

@@ -81,6 +81,9 @@ func (s Summary) Ended() bool { return !s.Any(IsOpen | IsInterrupted) }
 // Running reports whether the step is external and open.
 func (s Summary) Running() bool { return s.Any(IsOpen) && s.Any(IsExternal) }
 
+// External reports whether a step has one of the types of [IsExternal].
+func External(s *runpb.Step) bool { return flagsOf(s)&IsExternal != 0 }
+
 func summarize(s *runpb.Step) Summary {
 	m := Summary{
 		Arrival: s.GetArrival(), size: int32(Size(s)), flags: flagsOf(s), name: hash(s.GetName()),

@@ -17,6 +17,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/internal/runlist"
 )
 
@@ -25,7 +26,7 @@ const (
 	startName    = "Start"
 	statusName   = "Status"
 	timelineName = "Timeline"
-	progressName = "ReadProgress"
+	progressName = protocol.ReadProgressMethod
 	cancelName   = "Cancel"
 	retryName    = "Retry"
 )

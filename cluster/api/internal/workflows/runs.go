@@ -29,12 +29,9 @@ const (
 	lastReadTimeout = time.Second
 )
 
-// endedOnly is the request of the query whose reply is empty until a run ends or is parked, and
-// stillOpen the digest of that reply. A wait thus needs no first read, and the run's steps do not wake it.
-var (
-	endedOnly, _ = proto.Marshal(&runpb.StatusRequest{EndedOnly: true}) // a bool always encodes
-	stillOpen    = protocol.LiveDigest(&messages.Reply{Code: messages.Code_CODE_OK})
-)
+// endedOnly is the request of the query whose reply is empty until a run ends or is parked. A wait thus needs no first
+// read, and the run's steps do not wake it.
+var endedOnly, _ = proto.Marshal(&runpb.StatusRequest{EndedOnly: true}) // a bool always encodes
 
 // Runs calls runs and waits for their end, whichever protocol carried the request.
 type Runs struct {
@@ -142,7 +139,8 @@ func (rs *Runs) await(ctx context.Context, q *request, index uint64) (*messages.
 
 // longPoll sends one long poll to the run's master. It returns nil if the wait ends first.
 func (rs *Runs) longPoll(ctx context.Context, q *request, index uint64, wait time.Duration) *messages.Reply {
-	call, cursor := q.statusCall(endedOnly), protocol.ResumeLive(stillOpen, index)
+	call := q.statusCall(endedOnly)
+	cursor := protocol.ResumeLive(protocol.EmptyDigest, index)
 	cursor.Prepare(call, wait)
 	call.TimeoutMs = uint32((wait + lastReadTimeout).Milliseconds())
 	if rs.Callers.Policy != nil {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/internal/verify/record"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/internal/runlist"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
@@ -25,14 +26,15 @@ func (l *Log) CheckOverflows(paths map[actors.ActorID][]TurnState) {
 				if to := l.method(s.GetKind(), s.GetMethod()); to != nil {
 					outputs = append(outputs, record.CheckedMessage{Type: to.Request, Encoded: s.GetPayload()})
 				}
-				if item := new(runpb.StartItem); s.GetMethod() == "StartMapItem" && proto.Unmarshal(s.GetPayload(), item) == nil {
+				item := new(runpb.StartItem)
+				if s.GetMethod() == protocol.StartMapItemMethod && proto.Unmarshal(s.GetPayload(), item) == nil {
 					if request, _ := TaskTypes(b, item.GetTask()); request != nil {
 						outputs = append(outputs, record.CheckedMessage{Type: request, Encoded: item.GetRequest()})
 					}
 				}
 			}
 			for _, w := range r.Message.GetBuckets() {
-				if w.GetBucket() == "journal" && runlist.IsWorkflow(b) { // what a function computes is in its steps
+				if w.GetBucket() == protocol.JournalBucket && runlist.IsWorkflow(b) { // what a function computes is in its steps
 					outputs = append(outputs, record.CheckedMessage{Type: (*runpb.Step)(nil).ProtoReflect().Type(), Encoded: w.GetValue()})
 				}
 			}

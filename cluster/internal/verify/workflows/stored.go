@@ -7,6 +7,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
@@ -20,7 +21,7 @@ const (
 	// Retry starts a task or compensation again.
 	Retry = "Retry"
 	// Erase erases a run that has ended.
-	Erase = "EraseRun"
+	Erase = protocol.EraseRunMethod
 	// Status is the query for a run's Info.
 	Status = "Status"
 	// StepEnded takes the end of a task or call.
@@ -30,7 +31,7 @@ const (
 	// ItemEnded takes the end of an item of a map.
 	ItemEnded = "MapItemEnded"
 	// StartItem starts an item at a worker of a map.
-	StartItem = "StartMapItem"
+	StartItem = protocol.StartMapItemMethod
 	// Wake takes the run's timer.
 	Wake = "Wake"
 	// Launch starts a run for another actor.
@@ -74,7 +75,7 @@ const (
 const open, done, failed, canceled, interrupted, skipped = "open", "done", "failed", "canceled", "interrupted", "skipped"
 
 // The buckets of a run.
-const journalBucket, itemsBucket, signalsBucket = "journal", "items", "signals"
+const journalBucket, itemsBucket, signalsBucket = protocol.JournalBucket, protocol.ItemsBucket, protocol.SignalsBucket
 
 // decode returns as much of a message as it can decode. What is missing fails the checks.
 func decode[M proto.Message](m M, encoded []byte) M {
