@@ -1,7 +1,7 @@
 # Requires Go, a C compiler for the race detector, and npm for buf. Other tools run at
 # pinned versions, from the user's cache.
 .DEFAULT_GOAL := all
-.PHONY: all help build builds release image deploy package profile test newestgo modules typescript checktypescript clients web chat nats postgres nginx s3 protoactor upgrade race slow slowtests long lint ringvet checkpython fix generate reference checkgenerate breaking released cover bench scalebench writebench fuzz sim seeds plants mistakes reach model dashboard checkdashboard dashboardtest screenshots clean
+.PHONY: all check nightly help build builds release publish image deploy checkdeploy package profile test newestgo modules typescript checktypescript clients web chat nats postgres nginx s3 protoactor upgrade life race quickrace slow long lint ringvet vulnerabilities checkworkflows checkpython fix generate reference checkgenerate breaking released cover bench scalebench writebench fuzz sim seeds plants mistakes reach model dashboard checkdashboard dashboardtest screenshots clean
 
 GO            ?= go
 # .ci/golangci-lint has the version.
@@ -12,23 +12,33 @@ PROTOBUF      := $(shell $(GO) list -m -f '{{.Version}}' google.golang.org/proto
 TMP           := $(CURDIR)/bin
 MODULE        := github.com/ringmaster/ringmaster
 COMMIT         = $(shell git describe --always --abbrev=12 --exclude='*' --dirty=+changes 2>/dev/null)
+GORELEASER    := $(GO) run github.com/goreleaser/goreleaser/v2@v2.17.0
+GOVULNCHECK   := $(GO) run golang.org/x/vuln/cmd/govulncheck@v1.11.0
 NFPM          := $(GO) run github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.49.1
+# check: the branch that the change started from.
+BASE          ?= $(shell git rev-parse -q --verify --abbrev-ref origin/main 2>/dev/null || echo main)
 # image: the main package, such as that of your own program, and the tool.
 PROGRAM       ?= ./cmd/ringmaster
 CONTAINERS    ?= $(shell command -v podman || command -v docker)
 # package: the version.
 VERSION       ?= 0.0.0
-# sim: the number of seeds, the first one, or a single seed to repeat, and the tests to run.
+# sim: the number of seeds, the first one, or a single seed to repeat, and the tests to run. life: SEED, or a random one.
 SEEDS         ?= 200
 FIRST         ?= 1
 SEED          ?=
 SIM           ?= ^(TestSwarm|TestTrials|TestTransactions|TestBacklogOnStarvedNodes|TestCrashingWorkIsHeld|TestHiddenDamageAndALostDisk|TestChangeFeeds|TestDisasters)$$
+# life: the duration.
+LIFE          ?= 5m
 # race: the packages to test. Simulations run on one goroutine and have no races.
-RACE          ?= $$($(GO) list ./actors/... ./cluster/... ./cmd/... ./internal/pointintime | grep -v -e /cluster/sim$$ -e /cmd$$)
+RACE          ?= $$($(GO) list ./actors/... ./cluster/... ./cmd/... ./internal/... | grep -v -e /cluster/sim$$ -e /cmd$$ -e /internal/dev/)
 # race, slow: a pattern of tests to leave out.
 SKIP          ?=
-# newestgo: the toolchain, which the go command downloads, and the packages to test.
+# slow: the packages to test and to leave out, such as ./cluster or ./actors/%.
+SLOW_ONLY     ?= %
+SLOW_EXCEPT   ?=
+# newestgo: the toolchain, which the go command downloads.
 NEWEST_GO     ?= go1.27.3
+# test, lint, newestgo: the packages.
 PACKAGES      ?= ./...
 # clients: the commands that each package sends while nodes are killed.
 COMMANDS      ?= 10000
@@ -55,16 +65,25 @@ resumable = $(GO) test -exec "'$(CURDIR)/.ci/resume' '$(PROGRESS)/$(SOURCE)' $(1
 # .goreleaser.yaml has the same flags.
 PGO = -pgo=cmd/ringmaster/work.pgo -gcflags=github.com/cockroachdb/pebble/v2/internal/cache=-d=pgoinline=0
 
-all: checkgenerate lint test slow ## run all checks that a change must pass
+all: checkgenerate lint test slow ## check the generated code, lint, and run all tests that need only Go
+
+check: ## run the checks that the changes since BASE=main affect
+	@.ci/check $(BASE)
+
+nightly: ## run all checks that CI leaves out; it resumes after an interruption or a failure
+	.ci/run -r '$(PROGRESS)/$(SOURCE)' nightly && rm -rf '$(PROGRESS)'
 
 help: ## list the targets
-	@awk 'BEGIN {FS = ":.*## "} /^[a-z]+:.*## / {printf "  %-14s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
+	@awk 'BEGIN {FS = ":.*## "} /^[a-z0-9]+:.*## / {printf "  %-16s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
 build: ## build bin/ringmaster with profile-guided optimization
 	$(GO) build -trimpath -tags pebblegozstd $(PGO) -ldflags '-X $(MODULE)/cmd.commit=$(COMMIT)' -o $(TMP)/ringmaster ./cmd/ringmaster
 
 release: ## build archives, checksums and SBOMs for all platforms in dist/, without publishing them
-	$(GO) run github.com/goreleaser/goreleaser/v2@v2.17.0 release --snapshot --clean
+	$(GORELEASER) release --snapshot --clean
+
+publish: ## build the same files for the current tag, and upload them as a draft release; needs GITHUB_TOKEN
+	$(GORELEASER) release --clean
 
 image: ## build the image ringmaster:latest with podman or docker
 	@dir=$$(mktemp -d) && trap 'rm -rf "$$dir"' EXIT && mkdir -m 755 "$$dir/data" "$$dir/root" && mkdir -m 1777 "$$dir/root/tmp" && \
@@ -74,6 +93,9 @@ image: ## build the image ringmaster:latest with podman or docker
 
 deploy: ## check the Helm chart, and update the manifests in deploy/kubernetes from it
 	cd deploy/check && $(GO) vet . && $(GO) test -count=1 . -update
+
+checkdeploy: ## check the Helm chart, and that the manifests match it
+	cd deploy/check && $(GO) vet . && $(GO) test -count=1 .
 
 nats: ## test the adapter in examples/nats; needs nats-server
 	cd examples/nats && $(GO) vet . && $(GO) test -count=1 .
@@ -101,7 +123,7 @@ profile: ## update the profile of 'make build', and check that the program still
 
 # The documentation's tests start first, because they take long and mostly wait.
 test: ## run the tests
-	$(GO) test ./internal/dev/doctest ./...
+	$(GO) test ./internal/dev/doctest $(PACKAGES)
 
 newestgo: ## run the tests of PACKAGES with the newest Go
 	GOTOOLCHAIN=$(NEWEST_GO) $(GO) test $(PACKAGES)
@@ -144,20 +166,29 @@ chat: $(CHAT_MODULES) ## check the page of examples/chat, and use it in Chromium
 	$(GO) test ./examples/chat -count=1 -v -run '^TestBrowser$$' -args -chat.browser -chat.screenshots='$(abspath $(SCREENSHOTS))'
 
 race: ## run the tests of RACE with the race detector, in short mode
-	$(GO) test -race -short -run . -skip '$(value SKIP)' -timeout 30m $(RACE)
+	$(GO) test -race -short -run . -skip '$(value SKIP)' -timeout 2h $(RACE)
 
-# The names of the tests that call testkit.Slow, and their packages. The simulations and the
-# documentation start first, because they take longest.
-SLOW_DIRS     = .
-SLOW_FILES    = $(shell grep -rl --include='*_test.go' --exclude-dir=node_modules 'testkit\.Slow[()]' $(SLOW_DIRS))
+# The packages that start goroutines, and the loop, which several of them share.
+STARTS     = ^[[:space:]]+go [[:alpha:]]|\.Go\(|time\.AfterFunc\(
+GOROUTINES = ./actors/loop/ $(sort $(dir $(shell grep -rlE '$(STARTS)' --include='*.go' --exclude='*_test.go' \
+               --exclude-dir=testdata --exclude-dir=node_modules ./actors ./cluster ./cmd ./internal)))
+# The slow tests of these packages are short enough for the race detector, except those that reopen a store after each of many faults.
+RACE_SLOW  = ./cluster/api/... ./cluster/gossip/ ./cluster/storage/ ./cluster/transport/
+RACE_SKIP  = PowerLoss|FullDiskKeeps|DamageNeverLoses|LaterRecords|LostBlocks|TornTail|InterruptedFirstStart|LogsAreReused|LightLoad
+
+quickrace: ## run the race detector on the packages that start goroutines, without most slow tests
+	$(GO) test -race -short -timeout 20m $(filter-out $(RACE_SLOW) ./cluster/api/% ./cluster/sim/ ./cmd/ ./internal/dev/%,$(GOROUTINES))
+	$(GO) test -race -short -timeout 20m -run . -skip '$(RACE_SKIP)' $(RACE_SLOW)
+
+# The names of the tests that call testkit.Slow, and their packages. Those that take longest start first.
+SLOW_FILES    = $(shell grep -rl --include='*_test.go' --exclude-dir=node_modules 'testkit\.Slow[()]' .)
 SLOW_TESTS    = $(shell awk -F '[ ()]' '/^func / {name = $$2} /testkit\.Slow[()]/ {printf "%s%s", bar, name; bar = "|"}' $(SLOW_FILES))
-SLOW_PACKAGES = ./cluster/sim ./internal/dev/doctest $(sort $(dir $(SLOW_FILES)))
+SLOW_ALL      = ./cluster/sim ./internal/dev/doctest ./cluster ./cmd $(sort $(patsubst %/,%,$(dir $(SLOW_FILES))))
+SLOW_PACKAGES = $(filter-out $(SLOW_EXCEPT),$(filter $(SLOW_ONLY),$(SLOW_ALL)))
 
 slow: ## run the tests that 'go test ./...' leaves out for time
-	SLOW=1 $(GO) test -count=1 -timeout 30m -vet=off -run '^($(SLOW_TESTS))$$' -skip '$(value SKIP)' $(SLOW_PACKAGES)
-
-slowtests:
-	@echo '$(SLOW_TESTS)'
+	@echo 'slow tests of: $(or $(sort $(SLOW_PACKAGES)),no package)'
+	@[ -z '$(SLOW_PACKAGES)' ] || SLOW=1 $(GO) test -count=1 -timeout 1h -vet=off -run '^($(SLOW_TESTS))$$' -skip '$(value SKIP)' $(SLOW_PACKAGES)
 
 long: ## run all tests in full, with real network splits and gigabytes of state
 	LONG=1 $(call resumable,tests,./...)
@@ -169,14 +200,23 @@ builds: ## build the program for macOS and Windows
 upgrade: ## upgrade real processes from each RELEASE and back, under load
 	$(GO) test ./cluster/chaos -count=1 -timeout 30m -v -run '^TestUpgrade$$' -args -upgrade.from='$(RELEASE)'
 
+life: ## put real processes through faults and all that an operator does, for LIFE=5m; SEED=n repeats a story
+	$(GO) test ./internal/dev/life -count=1 -timeout 0 -v -run '^TestLife$$' -args -life.duration=$(LIFE) -life.seed=$(SEED)
+
+vulnerabilities: ## look for known vulnerabilities in the code that the programs reach; needs the network
+	$(GOVULNCHECK) ./...
+
+checkworkflows: ## lint the GitHub workflows
+	GO=$(GO) .ci/actionlint
+
 lint: ringvet ## run vet, ringvet and golangci-lint, and check the proto files
-	$(GO) vet ./...
-	$(GOLANGCI_LINT) run ./...
+	$(GO) vet $(PACKAGES)
+	$(GOLANGCI_LINT) run $(PACKAGES)
 	$(BUF) lint
 	$(BUF) format --diff --exit-code
 
 ringvet: ## check behaviors and workflows for violations of their rules
-	$(GO) run ./cmd/ringvet -test=false ./...
+	$(GO) run ./cmd/ringvet -test=false $(PACKAGES)
 
 # The examples with gRPC generate their protobuf modules when they run. 'make clients' checks the types of its own scripts.
 TYPED_PYTHON := clients/python/ringmaster_client clients/python/build_backend.py examples/shop/python
@@ -253,7 +293,7 @@ sim: ## simulate SEEDS=200 clusters from FIRST=1 on, or repeat SEED=n
 
 seeds: ## run the simulations of 'make sim' with SLICE=1 seeds that change with each commit
 	@first=$$((0x$$(git rev-parse HEAD | cut -c 1-6) + 1000)) && echo "the seeds of this commit: make sim FIRST=$$first SEEDS=$(SLICE)" && \
-	  $(GO) test ./cluster/sim -count=1 -timeout 30m -run '$(SIM)' -args -sim.first=$$first -sim.seeds=$(SLICE)
+	  $(GO) test ./cluster/sim -count=1 -timeout 1h -run '$(SIM)' -args -sim.first=$$first -sim.seeds=$(SLICE)
 
 plants: ## check that simulations find planted defects; PLANTS=a,b selects some
 	$(call resumable,subtests,./cluster/sim -v -run '^TestPlantedDefects$$' -args -sim.plants=$(PLANTS))

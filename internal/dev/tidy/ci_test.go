@@ -1,0 +1,155 @@
+package tidy
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
+)
+
+// This file tests .ci/run and .ci/check.
+
+// notChecks are the targets of the Makefile that neither CI nor 'make nightly' runs, by reason.
+var notChecks = map[string][]string{
+	"runs other targets":    {"all", "check", "nightly"},
+	"CI runs its command":   {"test"},
+	"builds or publishes":   {"build", "release", "publish", "image", "package"},
+	"measures":              {"cover", "bench", "scalebench", "writebench"},
+	"helps with the source": {"help", "clean"},
+	"writes source files":   {"deploy", "profile", "typescript", "fix", "generate", "reference", "released", "dashboard", "screenshots"},
+}
+
+// shell runs a script in the project's root, and returns its output and whether it succeeded.
+func shell(t *testing.T, script string, args ...string) (string, bool) {
+	t.Helper()
+	testkit.SourceFiles(t) // lets the go command see that the result depends on the scripts
+	if err := exec.CommandContext(t.Context(), "bash", "-c", "env --default-signal=INT timeout 10 true").Run(); err != nil {
+		t.Skipf("the scripts need bash and GNU coreutils: %v", err)
+	}
+	c := exec.CommandContext(t.Context(), "bash", append([]string{"-c", script, "test"}, args...)...)
+	c.Dir = testkit.Root
+	out, err := c.CombinedOutput()
+	return string(out), err == nil
+}
+
+// withSteps loads the functions of .ci/run, and runs a script that must succeed.
+func withSteps(t *testing.T, script string) string {
+	t.Helper()
+	out, ok := shell(t, "source .ci/run; "+script)
+	if !ok {
+		t.Fatalf("%s:\n%s", script, out)
+	}
+	return out
+}
+
+func TestEveryCheckRuns(t *testing.T) {
+	makefile, err := os.ReadFile(testkit.Root + "/Makefile")
+	if err != nil {
+		t.Fatal(err)
+	}
+	prerequisites := map[string][]string{}
+	for _, m := range regexp.MustCompile(`(?m)^([a-z][a-z0-9-]*):([^#\n]*)`).FindAllStringSubmatch(string(makefile), -1) {
+		prerequisites[m[1]] = strings.Fields(m[2])
+	}
+	commands := withSteps(t, `step() { echo "${*:5}"; }; steps`)
+	runs := map[string]bool{}
+	for _, m := range regexp.MustCompile(`\bmake (?:-j\d+ )?(\S+)`).FindAllStringSubmatch(commands, -1) {
+		if _, exists := prerequisites[m[1]]; !exists {
+			t.Errorf(".ci/run makes %s, which is not a target", m[1])
+		}
+		runs[m[1]] = true
+		for _, name := range prerequisites[m[1]] {
+			runs[name] = true
+		}
+	}
+	for _, names := range notChecks {
+		for _, name := range names {
+			if _, exists := prerequisites[name]; !exists || runs[name] {
+				t.Errorf("the target %s needs no exception: remove it from notChecks", name)
+			}
+			delete(prerequisites, name)
+		}
+	}
+	for name := range prerequisites {
+		if !runs[name] {
+			t.Errorf("nothing runs 'make %s': add a step to .ci/run, or a reason to notChecks", name)
+		}
+	}
+}
+
+// The schedule for one machine and the jobs for GitHub both run each step once.
+func TestEveryStepRuns(t *testing.T) {
+	names := func(script string) []string {
+		return slices.Sorted(strings.FieldsSeq(withSteps(t, `report() { echo "$1"; }; `+script)))
+	}
+	ci := names(`step() { [ "$1" != ci ] || echo "$3"; }; steps`)
+	nightly := names(`step() { [ "$1" = ci ] || echo "$3"; }; steps`)
+	if len(ci) == 0 || len(nightly) == 0 {
+		t.Fatalf("CI has the steps %v, and the nightly run %v", ci, nightly)
+	}
+	for script, want := range map[string][]string{
+		`schedule`:                  ci,
+		`run setup $(list_jobs ci)`: ci,
+		`run nightly`:               nightly,
+		`run $(list_jobs nightly)`:  nightly,
+	} {
+		if got := names(script); !slices.Equal(got, want) {
+			t.Errorf("%s runs\n%v, want\n%v", script, got, want)
+		}
+	}
+}
+
+func TestRunReportsAndResumes(t *testing.T) {
+	dir := t.TempDir()
+	record, fixed := filepath.Join(dir, "record"), filepath.Join(dir, "fixed")
+	script := fmt.Sprintf(`source .ci/run; set -u; check_machine() { :; }
+		steps() {
+			step ci pair fixable 1 test -e %q
+			step ci pair good 1 echo it ran
+			step ci stuck stuck 0.001 sleep 60
+		}
+		main "$@"`, fixed)
+	expect := func(args string, passes bool, pattern string) {
+		t.Helper()
+		out, ok := shell(t, script, append([]string{"-r", record}, strings.Fields(args)...)...)
+		if ok != passes || !regexp.MustCompile(`(?s)`+pattern).MatchString(out) {
+			t.Errorf(".ci/run %s succeeded: %t; want %t and %q in:\n%s", args, ok, passes, pattern, out)
+		}
+	}
+	expect("good typo", false, `^[^=]*typo is not a set, job or step[^=]*$`)
+	expect("ci", false, `FAILED: fixable .*\nit ran\n.*passed: good \(\d+ s; CPU .*at its limit .*: stuck .*\n1 passed, 2 failed\n$`)
+	if err := os.WriteFile(fixed, nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	expect("pair", true, `passed: fixable .*\npassed earlier: good\n.*\n2 passed, 0 failed\n$`)
+}
+
+func TestCheckSelectsWhatAChangeAffects(t *testing.T) {
+	testkit.Slow(t)
+	for _, test := range []struct{ files, want, not string }{
+		{
+			"cluster/gossip/any.go",
+			`make lint PACKAGES=./cluster/gossip\nmake test PACKAGES=.*\./cluster .*\./cmd .*\nmake slow SLOW_ONLY=./cluster/gossip\n$`,
+			`\./actors/ring |checkgenerate`,
+		},
+		{"cluster/gossip/any_test.go cmd/testdata/script/any.txtar", `make test PACKAGES=./cluster/gossip ./cmd\n`, `make clients`},
+		{"internal/dev/testkit/any.go", `make test PACKAGES=.*\./cluster/gossip `, `\./messages `},
+		{"go.mod", `make test PACKAGES=\./actors .*\./messages`, `make slow`},
+		{"docs/operating/backup.md", `make test PACKAGES=\n.* -run TestConsoleBlocks/\^docs\$/\^operating\$/\^backup.md\n$`, `make lint`},
+		{
+			"messages/log.proto clients/typescript/src/any.ts clients/python/any.py",
+			`(?s)make checkgenerate breaking\nmake checktypescript\nmake checkpython\n.*make clients`, `dashboardtest`,
+		},
+	} {
+		out, ok := shell(t, `.ci/check -n "$@"`, strings.Fields(test.files)...)
+		if !ok || !regexp.MustCompile(test.want).MatchString(out) || regexp.MustCompile(test.not).MatchString(out) {
+			t.Errorf("a change of %s runs the following; want %q, and not %q\n%s", test.files, test.want, test.not, out)
+		}
+	}
+}
