@@ -1,5 +1,5 @@
-# Builds releases: 'make release' builds the current commit without publishing it. To publish, push a
-# tag such as v0.2.0 and run 'goreleaser release' with a GITHUB_TOKEN.
+# Builds releases: 'make release' builds the current commit without publishing it.
+# CONTRIBUTING.md describes how a release is published.
 version: 2
 project_name: ringmaster
 
