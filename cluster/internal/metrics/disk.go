@@ -4,12 +4,10 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
-
-	"github.com/ringmaster/ringmaster/cluster/storage"
 )
 
 // spaceCollector exports the free space of a store. A store in memory reports zeros.
-type spaceCollector struct{ store *storage.Store }
+type spaceCollector struct{ store Store }
 
 var (
 	diskFreeDesc    = desc("disk_free_bytes", "Available space on the file system of the data directory.")

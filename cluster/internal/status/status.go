@@ -25,6 +25,12 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
+// Store is what a status needs of a [storage.Store].
+type Store interface {
+	Identity() *messages.Identity
+	Space() storage.Space
+}
+
 // Config holds the parts of a node that a status describes.
 type Config struct {
 	Self    *messages.Member
@@ -35,7 +41,7 @@ type Config struct {
 
 	Engine       *node.Node
 	Stats        *Stats
-	Store        *storage.Store
+	Store        Store
 	Gossip       *gossip.Gossip
 	Certificates Certificates
 	Workers      func() apitypes.WorkersStatus
