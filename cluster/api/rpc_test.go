@@ -103,6 +103,31 @@ func TestReflection(t *testing.T) {
 	}
 }
 
+func TestReflectionStreamsAreLimited(t *testing.T) {
+	const limit = 128
+	n := start(t)
+	client := grpcreflect.NewClient(n.h2c(), "http://"+n.addr, connect.WithGRPC())
+	open := func() (*grpcreflect.ClientStream, error) {
+		stream := client.NewStream(t.Context())
+		_, err := stream.ListServices()
+		return stream, err
+	}
+	first, _ := open()
+	for i := 1; i <= limit; i++ {
+		stream, err := open()
+		defer stream.Close()
+		if refused := connect.CodeOf(err) == connect.CodeResourceExhausted; refused != (i == limit) {
+			t.Fatalf("with %d open streams: %v", i, err)
+		}
+	}
+	_, _ = first.Close()
+	n.await("room for another stream", func() bool {
+		stream, err := open()
+		_, _ = stream.Close()
+		return err == nil
+	})
+}
+
 func TestGRPCHealth(t *testing.T) {
 	n := start(t)
 	check := func() string {

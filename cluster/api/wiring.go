@@ -11,7 +11,6 @@ import (
 	"slices"
 
 	"connectrpc.com/connect"
-	"connectrpc.com/grpcreflect"
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
@@ -129,7 +128,7 @@ func (s *Server) wire(life context.Context, p *parts) {
 	status := s.wireAdmin(p)
 	s.wireLinks(p)
 	health := admin.HealthEndpoints(life, status, services, s.cfg.Limits.LiveQueryHeap, p.rpcOptions)
-	s.add(health, reflectionEndpoints(services, p.rpcOptions))
+	s.add(health, admin.ReflectionEndpoints(services, p.rpcOptions))
 	s.add(httpio.Endpoints{
 		"/": httpio.Get(func(w http.ResponseWriter, _ *http.Request) {
 			httpio.WriteJSON(w, http.StatusOK, index{"ringmaster", p.names.Self(), httpio.RouteCall, p.kinds.Names(), s.router.paths})
@@ -170,7 +169,7 @@ func (s *Server) wireCalls(life context.Context, p *parts) []string {
 		Kinds: p.kinds, Dispatcher: p.dispatcher, Reader: p.reader, Watches: p.watches, Names: p.names,
 		Parser: parser, Forwarder: forwarder, BodyBytes: cfg.Limits.BodyBytes,
 		Subscribers: subscribers, Pusher: s.pusher, WaitTimeoutMax: cfg.Limits.WaitTimeoutMax,
-		Lists: &calls.Lists{Engine: cfg.Engine, Reader: p.reader, Names: p.names, Parser: parser, Callers: p.callers},
+		Lists: &calls.Lists{Engine: cfg.Engine, Reader: p.reader, Questions: p.questions, Names: p.names, Parser: parser, Callers: p.callers},
 	}
 	if cfg.Turns != nil {
 		s.router.actors.History = &calls.History{Engine: cfg.Engine, Turns: cfg.Turns, Forwarder: forwarder, Names: p.names}
@@ -180,7 +179,7 @@ func (s *Server) wireCalls(life context.Context, p *parts) []string {
 	}
 	recovered := func(path string, cause any) error { return rpcPanicked(cfg.Logger, path, cause) }
 	actorService := &calls.ActorService{
-		Kinds: p.kinds, Dispatcher: p.dispatcher, Reader: p.reader, Watches: p.watches, Callers: p.callers,
+		Kinds: p.kinds, Dispatcher: p.dispatcher, Reader: p.reader, Questions: p.questions, Watches: p.watches, Callers: p.callers,
 		Names: p.names, Parser: parser, Outcomes: outcomes, Subscribers: subscribers, Heartbeat: cfg.Limits.Heartbeat,
 		Unary: httpio.UnaryOptions{MaxBytes: cfg.Limits.BodyBytes + rpcOverheadBytes, Recovered: recovered},
 	}
@@ -211,7 +210,7 @@ func (s *Server) wireWorkflows(p *parts, actors *calls.Actors) []string {
 	runs := &workflows.Runs{
 		Dispatcher: p.dispatcher, Subscribers: actors.Subscribers, Callers: p.callers, Names: p.names, WaitMax: s.cfg.Limits.WaitTimeoutMax,
 	}
-	lists := &workflows.Lists{Reader: p.reader, Callers: p.callers}
+	lists := &workflows.Lists{Reader: p.reader, Questions: p.questions, Callers: p.callers}
 	s.router.workflows = &workflows.HTTP{
 		Registry: known, Runs: runs, Lists: lists, Parser: actors.Parser, Forwarder: actors.Forwarder, Live: actors.ServeLive,
 		Names: p.names, BodyBytes: s.cfg.Limits.BodyBytes, Events: actors.ServeEvents,
@@ -286,19 +285,4 @@ func (s *Server) wireLinks(p *parts) {
 		},
 	})
 	s.add(httpio.Endpoints{wire.LinkPath: httpio.GetOnly(s.links.ServeHTTP)})
-}
-
-// reflectionEndpoints returns both versions of gRPC's reflection service. Its clients send many
-// requests in one stream.
-func reflectionEndpoints(services []string, options []connect.HandlerOption) httpio.Endpoints {
-	endpoints := httpio.Endpoints{}
-	add := func(path string, h http.Handler) {
-		e := httpio.RPC(h)
-		e.Streams = true
-		endpoints[path+"ServerReflectionInfo"] = e
-	}
-	reflector := grpcreflect.NewStaticReflector(services...)
-	add(grpcreflect.NewHandlerV1(reflector, options...))
-	add(grpcreflect.NewHandlerV1Alpha(reflector, options...))
-	return endpoints
 }

@@ -30,6 +30,7 @@ type ActorService struct {
 	Kinds       *dispatch.Kinds
 	Dispatcher  *dispatch.Dispatcher
 	Reader      *directory.Reader
+	Questions   *dispatch.Questions
 	Watches     *streams.Watches
 	Callers     auth.Callers
 	Names       *httpio.Names
@@ -175,7 +176,9 @@ func (s *ActorService) list(
 		return nil, err
 	}
 	ask := &messages.ListActors{Kind: in.GetKind(), Prefix: in.GetPrefix(), After: in.GetAfter(), Limit: limit, Count: in.GetCount()}
-	list, err := s.Reader.List(ctx, ask, directory.Freshness{MaxLagMillis: in.GetMaxLagMs()}, s.timeout(ctx))
+	list, err := s.Questions.List(ctx, in.GetKind(), s.timeout(ctx), func(left time.Duration) (*directory.Listing, error) {
+		return s.Reader.List(ctx, ask, directory.Freshness{MaxLagMillis: in.GetMaxLagMs()}, left)
+	})
 	if err != nil {
 		return nil, httpio.RPCError(actors.ToReply(err))
 	}
@@ -198,7 +201,9 @@ func (s *ActorService) find(
 		Kind: in.GetKind(), Where: in.GetWhere(), After: in.GetAfter(),
 		Limit: int(limit), MaxLag: time.Duration(in.GetMaxLagMs()) * time.Millisecond,
 	}
-	list, err := s.Reader.Find(ctx, q, in.GetCount(), s.timeout(ctx))
+	list, err := s.Questions.List(ctx, in.GetKind(), s.timeout(ctx), func(left time.Duration) (*directory.Listing, error) {
+		return s.Reader.Find(ctx, q, in.GetCount(), left)
+	})
 	if err != nil {
 		return nil, httpio.RPCError(actors.ToReply(err))
 	}
@@ -224,7 +229,9 @@ func (s *ActorService) search(
 		Kind: in.GetKind(), Prefix: in.GetPrefix(), Where: in.GetWhere(), After: in.GetAfter(), Limit: int(limit),
 		Descending: in.GetDescending(), States: in.GetStates(), CountOnly: in.GetCount(),
 	}
-	list, err := s.Reader.Page(ctx, q, directory.Freshness{MaxLagMillis: in.GetMaxLagMs()}, s.timeout(ctx))
+	list, err := s.Questions.List(ctx, in.GetKind(), s.timeout(ctx), func(left time.Duration) (*directory.Listing, error) {
+		return s.Reader.Page(ctx, q, directory.Freshness{MaxLagMillis: in.GetMaxLagMs()}, left)
+	})
 	if err != nil {
 		return nil, httpio.RPCError(actors.ToReply(err))
 	}

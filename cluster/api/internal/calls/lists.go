@@ -14,6 +14,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/cluster/client/directory"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
@@ -22,10 +23,11 @@ import (
 
 // Lists lists, counts and filters the actors of a kind.
 type Lists struct {
-	Engine Placement
-	Reader *directory.Reader
-	Names  *httpio.Names
-	Parser Parser
+	Engine    Placement
+	Reader    *directory.Reader
+	Questions *dispatch.Questions
+	Names     *httpio.Names
+	Parser    Parser
 	// Callers finds the end users, who list only their own actors.
 	Callers auth.Callers
 }
@@ -96,16 +98,15 @@ func (ls *Lists) serve(w http.ResponseWriter, r *http.Request, path *actorPath) 
 		p.Write(w)
 		return
 	}
-	var list *directory.Listing
-	var err error
-	switch client := ls.Callers.Of(r.Context()).Identity; {
-	case client.EndUser():
-		list, err = (&ownList{reader: reader, user: client, limits: ls.Callers.Limits, fresh: read, timeout: timeout}).page(r.Context(), q)
-	case len(values["where"]) > 0:
-		list, err = reader.Find(r.Context(), q, q.CountOnly, timeout)
-	default:
-		list, err = reader.Page(r.Context(), q, read, timeout)
-	}
+	list, err := ls.Questions.List(r.Context(), q.Kind, timeout, func(left time.Duration) (*directory.Listing, error) {
+		switch client := ls.Callers.Of(r.Context()).Identity; {
+		case client.EndUser():
+			return (&ownList{reader: reader, user: client, limits: ls.Callers.Limits, fresh: read, timeout: left}).page(r.Context(), q)
+		case len(values["where"]) > 0:
+			return reader.Find(r.Context(), q, q.CountOnly, left)
+		}
+		return reader.Page(r.Context(), q, read, left)
+	})
 	if err != nil {
 		httpio.Error(w, err, ls.Names)
 		return

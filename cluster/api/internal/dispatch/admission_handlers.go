@@ -11,8 +11,8 @@ import (
 // HandlerBytes is about what the handler of a request takes: its stack, its request and its response.
 const HandlerBytes = 16 << 10
 
-// Handlers limits the requests over HTTP and gRPC that wait for the reply to their call. Each takes many times the
-// memory of a small call. As in the AdmissionQueue, each lane may always use its part of the limit, so a slow actor
+// Handlers limits the requests over HTTP and gRPC that wait for a call, a read, an outcome or a list. Each takes many times
+// the memory of a small call. As in the AdmissionQueue, each lane may always use its part of the limit, so a slow actor
 // does not keep out the calls of most others. Handlers is safe for concurrent use.
 type Handlers struct {
 	limit int64
@@ -38,10 +38,19 @@ func (h *Handlers) leave(lane *atomic.Int64) {
 	h.total.Add(-1)
 }
 
-func (h *Handlers) overloaded() *messages.Reply {
+// refuseCall is the reply to a call that does not fit.
+func (h *Handlers) refuseCall() *messages.Reply {
+	return h.overloaded("the call did not run", "retry later, or send batches")
+}
+
+// refuseQuestion does not say that a call did not run, which a request for an outcome would take for its answer.
+func (h *Handlers) refuseQuestion() *messages.Reply {
+	return h.overloaded("the request was refused", "retry later, or use another node")
+}
+
+func (h *Handlers) overloaded(what, advice string) *messages.Reply {
 	return &messages.Reply{
 		Code: messages.Code_CODE_OVERLOADED, RetryAfterMs: retryMs,
-		Message: fmt.Sprintf(
-			"the call did not run: %d requests wait for replies, the limit of this node (--memory); retry later, or send batches", h.limit),
+		Message: fmt.Sprintf("%s: %d requests wait for replies, the limit of this node (--memory); %s", what, h.limit, advice),
 	}
 }

@@ -136,7 +136,7 @@ func (d *Dispatcher) wait(ctx context.Context, caller *access.Identity, c *messa
 	lane, fits := d.Handlers.enter(c.GetKey())
 	defer d.Handlers.leave(lane)
 	if !fits && !actors.ReservedKind(c.GetKind()) { // operators must reach the engine's actors
-		return d.Handlers.overloaded()
+		return d.Handlers.refuseCall()
 	}
 	replies := make(chan *messages.Reply, 1)
 	d.Submit(caller, c, func(r *messages.Reply) { replies <- r })

@@ -3,9 +3,11 @@ package dispatch
 import (
 	"cmp"
 	"context"
+	"strconv"
 	"sync/atomic"
 	"time"
 
+	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/client/directory"
 	"github.com/ringmaster/ringmaster/internal/sched"
 	"github.com/ringmaster/ringmaster/messages"
@@ -16,7 +18,8 @@ const (
 	// Small reads have their own gate: watches that have caught up must not wait behind those that
 	// have not. A large read costs more, so fewer may run.
 	smallReadsMax, largeReadsMax = 32, 8
-	listsMax                     = 64
+	// listsMax also limits the requests whose lists are in progress. Each has up to 64 goroutines that ask partitions.
+	listsMax = 64
 )
 
 // Questions submits questions to partitions, such as lists and reads of events. It paces them, so
@@ -26,12 +29,14 @@ type Questions struct {
 	metrics                       *Metrics
 	handlers                      *Handlers
 	smallReads, largeReads, lists *sched.Gate
+	// listing is a semaphore for the requests that List runs.
+	listing chan struct{}
 }
 
 // NewQuestions returns the questions of one node.
 func NewQuestions(engine Engine, m *Metrics, handlers *Handlers) *Questions {
 	return &Questions{
-		engine: engine, metrics: m, handlers: handlers,
+		engine: engine, metrics: m, handlers: handlers, listing: make(chan struct{}, listsMax),
 		smallReads: sched.NewGate(smallReadsMax), largeReads: sched.NewGate(largeReadsMax), lists: sched.NewGate(listsMax),
 	}
 }
@@ -49,11 +54,11 @@ func (qs *Questions) ask(ctx context.Context, c *messages.Call) *messages.Reply 
 	if qs.engine.Route().GetPartitionCount() == 0 {
 		return NoCluster()
 	}
-	if read := c.GetQuestion().GetRead(); read != nil { // other questions go to many partitions for one request
-		lane, fits := qs.handlers.enter(read.GetKey())
+	if key, ok := laneOf(c); ok {
+		lane, fits := qs.handlers.enter(key)
 		defer qs.handlers.leave(lane)
 		if !fits {
-			return qs.handlers.overloaded()
+			return qs.handlers.refuseQuestion()
 		}
 	}
 	qs.metrics.CountStale(c)
@@ -64,6 +69,59 @@ func (qs *Questions) ask(ctx context.Context, c *messages.Call) *messages.Reply 
 		return reply
 	case <-ctx.Done():
 		return unanswered(true, "the caller disconnected")
+	}
+}
+
+// laneOf returns the key under which a question counts as a waiting request. ok is false for the questions that one
+// request sends to many partitions.
+func laneOf(c *messages.Call) (key string, ok bool) {
+	switch q := c.GetQuestion(); {
+	case q.GetRead() != nil:
+		return q.GetRead().GetKey(), true
+	case q.GetOutcome() != nil:
+		return strconv.FormatUint(c.GetPartition(), 10), true
+	}
+	return "", false
+}
+
+// List runs a request that lists or counts the actors of a kind, once few others run. list gets the rest of the timeout.
+func (qs *Questions) List(
+	ctx context.Context, kind string, timeout time.Duration, list func(left time.Duration) (*directory.Listing, error),
+) (*directory.Listing, error) {
+	select {
+	case qs.listing <- struct{}{}:
+	default:
+		deadline := time.Now().Add(timeout)
+		if refusal := qs.awaitListing(ctx, kind, deadline); refusal != nil {
+			return nil, actors.FromReply(refusal)
+		}
+		timeout = max(time.Until(deadline), time.Millisecond)
+	}
+	defer func() { <-qs.listing }()
+	return list(timeout)
+}
+
+// awaitListing takes a place in qs.listing, or returns a refusal. Meanwhile the list counts as a waiting request.
+func (qs *Questions) awaitListing(ctx context.Context, kind string, deadline time.Time) *messages.Reply {
+	lane, fits := qs.handlers.enter(kind)
+	defer qs.handlers.leave(lane)
+	if !fits {
+		return qs.handlers.refuseQuestion()
+	}
+	ctx, cancel := context.WithDeadline(ctx, deadline)
+	defer cancel()
+	select {
+	case qs.listing <- struct{}{}:
+		return nil
+	case <-ctx.Done():
+		return timedOutInQueue()
+	}
+}
+
+func timedOutInQueue() *messages.Reply {
+	return &messages.Reply{
+		Code: messages.Code_CODE_OVERLOADED, RetryAfterMs: 1000,
+		Message: "the request timed out behind other lists and watches on this node; retry later, or use another node",
 	}
 }
 
@@ -107,10 +165,7 @@ func (qs *Questions) SubmitPaced(c *messages.Call, abandoned func() bool, done f
 		}
 		left := int64(c.GetTimeoutMs()) - time.Since(arrived).Milliseconds()
 		if left <= 0 || abandoned() {
-			answer(&messages.Reply{
-				Code: messages.Code_CODE_OVERLOADED, RetryAfterMs: 1000,
-				Message: "the request timed out behind other lists and watches on this node; retry later, or use another node",
-			})
+			answer(timedOutInQueue())
 			return
 		}
 		c.TimeoutMs = uint32(left)

@@ -1,10 +1,13 @@
 package dispatch
 
 import (
+	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cluster/client/directory"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -15,6 +18,8 @@ type silentEngine struct {
 }
 
 func (e silentEngine) Submit(c *messages.Call, _ func(*messages.Reply)) { e.calls <- c }
+
+func (silentEngine) Route() *messages.Route { return &messages.Route{PartitionCount: 8} }
 
 func TestEngineGetsFewReadsAtOnce(t *testing.T) {
 	const sent = 100
@@ -50,5 +55,70 @@ func TestEngineGetsFewReadsAtOnce(t *testing.T) {
 				t.Errorf("a request that timed out at its gate got %v", r)
 			}
 		}
+	})
+}
+
+func TestWaitingOutcomeRequestsAreLimited(t *testing.T) {
+	const limit, sent = 4, 10
+	synctest.Test(t, func(t *testing.T) {
+		e := silentEngine{calls: make(chan *messages.Call, sent)}
+		reader := NewQuestions(e, NewMetrics(), NewHandlers(limit*HandlerBytes)).Reader(1 << 20)
+		errs := make(chan error, sent)
+		for range sent {
+			go func() {
+				_, _, err := reader.Resolve(t.Context(), &actors.Request{Kind: "counter", Key: "a"}, time.Second)
+				errs <- err
+			}()
+		}
+		synctest.Wait()
+		if len(e.calls) != limit || len(errs) != sent-limit {
+			t.Fatalf("%d requests wait and %d were refused, want %d and %d", len(e.calls), len(errs), limit, sent-limit)
+		}
+		if err := <-errs; actors.CodeOf(err) != actors.CodeOverloaded || strings.Contains(err.Error(), "did not run") {
+			t.Errorf("the refusal is %v", err)
+		}
+	})
+}
+
+func TestWaitingListsAreLimited(t *testing.T) {
+	const waiting, refused = 4, 3
+	synctest.Test(t, func(t *testing.T) {
+		qs := NewQuestions(silentEngine{}, NewMetrics(), NewHandlers(waiting*HandlerBytes))
+		started, errs := make(chan time.Duration, 2*listsMax), make(chan error, 2*listsMax)
+		finish := make(chan struct{})
+		defer close(finish)
+		for range listsMax + waiting + refused {
+			go func() {
+				_, err := qs.List(t.Context(), "counter", 3*time.Second, func(left time.Duration) (*directory.Listing, error) {
+					started <- left
+					<-finish
+					return &directory.Listing{}, nil
+				})
+				errs <- err
+			}()
+		}
+		expect := func(lists int, left time.Duration, results int, code messages.Code) {
+			t.Helper()
+			synctest.Wait()
+			if len(started) != lists || len(errs) != results {
+				t.Fatalf("%d lists started and %d ended, want %d and %d", len(started), len(errs), lists, results)
+			}
+			for range lists {
+				if got := <-started; got != left {
+					t.Errorf("a list has %v left, want %v", got, left)
+				}
+			}
+			for range results {
+				if err := <-errs; actors.CodeOf(err) != code {
+					t.Errorf("a list ended with %v, want %v", err, code)
+				}
+			}
+		}
+		expect(listsMax, 3*time.Second, refused, actors.CodeOverloaded)
+		time.Sleep(time.Second)
+		finish <- struct{}{}
+		expect(1, 2*time.Second, 1, messages.Code_CODE_OK)
+		time.Sleep(2 * time.Second)
+		expect(0, 0, waiting-1, actors.CodeOverloaded)
 	})
 }

@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/types/known/anypb"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
+	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
 	"github.com/ringmaster/ringmaster/cluster/client/directory"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/messages"
@@ -32,7 +33,7 @@ func TestMessagesOfUnknownTypesBecomeBytes(t *testing.T) {
 // partitions answers counts like a group of partitions, 1,000 entries at a time.
 func partitions(t *testing.T, ready bool, questions *int, runs ...uint64) *Lists {
 	var position uint64
-	return &Lists{Reader: &directory.Reader{
+	return &Lists{Questions: dispatch.NewQuestions(nil, nil, nil), Reader: &directory.Reader{
 		Partitions: func() uint32 { return uint32(len(runs)) },
 		Ask: func(_ context.Context, c *messages.Call) *messages.Reply {
 			*questions++

@@ -13,6 +13,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
 	"github.com/ringmaster/ringmaster/cluster/client/directory"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/runlist"
@@ -29,8 +30,9 @@ const (
 
 // Lists lists and counts runs, whichever protocol carried the request.
 type Lists struct {
-	Reader  *directory.Reader
-	Callers auth.Callers
+	Reader    *directory.Reader
+	Questions *dispatch.Questions
+	Callers   auth.Callers
 }
 
 // page returns up to limit runs. The client may view the workflow.
@@ -48,7 +50,9 @@ func (ls *Lists) page(ctx context.Context, q runlist.Query, limit int, timeout t
 	ctx, cancel := context.WithTimeout(ctx, timeout+time.Second)
 	defer cancel()
 	lookup := func(ctx context.Context, ask actors.ListQuery) (*actors.ListPage, error) {
-		list, err := ls.Reader.Find(ctx, ask, false, timeout)
+		list, err := ls.Questions.List(ctx, ask.Kind, timeout, func(left time.Duration) (*directory.Listing, error) {
+			return ls.Reader.Find(ctx, ask, false, left)
+		})
 		if err != nil {
 			return nil, err
 		}
@@ -87,7 +91,10 @@ func (ls *Lists) page(ctx context.Context, q runlist.Query, limit int, timeout t
 func (ls *Lists) addCounts(ctx context.Context, v *apitypes.WorkflowView, statuses []string, timeout time.Duration) {
 	counts := make([]uint64, len(statuses))
 	if err := each(len(statuses), func(i int) (err error) {
-		counts[i], err = ls.count(ctx, v.Kind, statuses[i], timeout)
+		_, err = ls.Questions.List(ctx, v.Kind, timeout, func(left time.Duration) (_ *directory.Listing, err error) {
+			counts[i], err = ls.count(ctx, v.Kind, statuses[i], left)
+			return nil, err
+		})
 		return err
 	}); err != nil {
 		v.CountError = err.Error()
