@@ -57,11 +57,15 @@ func (c *ClusterStatus) findMissing(want int) []Missing {
 			}
 		}
 		slices.Sort(nodes)
-		key := strings.Join(nodes, " ") + failure
+		obstacle := c.rebuildObstacle(p)
+		key := strings.Join(nodes, " ") + failure + obstacle
 		g := groups[key]
 		if g == nil {
 			g = &Missing{Has: live, Wants: want, Nodes: nodes, System: p.ID == 0}
 			g.Why, g.Then = c.whyMissing(nodes, failure)
+			if g.Then != "" {
+				g.Then = cmp.Or(obstacle, g.Then)
+			}
 			groups[key] = g
 		}
 		g.Has = min(g.Has, live)
@@ -75,6 +79,19 @@ func (c *ClusterStatus) findMissing(want int) []Missing {
 		return cmp.Or(cmp.Compare(b.Partitions, a.Partitions), slices.Compare(a.Nodes, b.Nodes), cmp.Compare(a.Why, b.Why))
 	})
 	return out
+}
+
+// rebuildObstacle returns why the cluster can replace none of a partition's replicas, or "".
+func (c *ClusterStatus) rebuildObstacle(p *Partition) string {
+	switch {
+	case p.State == StateNoMajority:
+		return "no rebuild without a majority of the replicas"
+	case c.Partitions[0].State == StateNoMajority:
+		return "no rebuild while the system partition has no majority"
+	case 2*c.NodesUp <= c.Nodes:
+		return "no rebuild until most nodes are up"
+	}
+	return ""
 }
 
 // whyMissing returns why replicas on nodes are missing, and what happens next.
@@ -105,13 +122,17 @@ func (c *ClusterStatus) whyMissing(nodes []string, failure string) (why, then st
 func (c *ClusterStatus) whyDown(m *apitypes.MemberStatus) (why, then string) {
 	ago := func(t time.Time) string { return apitypes.FormatDuration(time.Since(t)) }
 	h := c.healthOf(m.NodeID)
+	rebuilding := "its replicas are being rebuilt on other nodes"
+	if c.NodesUp < c.ReplicationFactor {
+		rebuilding = "no spare node: add a node"
+	}
 	switch {
 	case h != nil && h.Replaced:
-		return m.Name + " lost its disk", "its replicas are being rebuilt on other nodes"
+		return m.Name + " lost its disk", rebuilding
 	case c.replaced(m):
 		return m.Name + " runs as a new node, without its data", ""
 	case m.Standing == apitypes.StandingDead:
-		return m.Name + " was declared dead " + ago(m.StandingSince) + " ago", "its replicas are being rebuilt on other nodes"
+		return m.Name + " was declared dead " + ago(m.StandingSince) + " ago", rebuilding
 	case m.State == "alive":
 		return m.Name + " is catching up", ""
 	case m.State == "unreachable":

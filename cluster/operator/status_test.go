@@ -1,8 +1,11 @@
 package operator
 
 import (
+	"fmt"
+	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/ringmaster/ringmaster/internal/apitypes"
 )
@@ -108,5 +111,50 @@ func TestHotPartitions(t *testing.T) {
 	o.Partitions[7].CallsPerSec = 4000
 	if hot := o.findHot(); len(hot) != 1 || hot[0].ID != 7 || hot[0].Times < 20 {
 		t.Errorf("%+v", hot)
+	}
+}
+
+// The status promises a rebuild only if one can happen.
+func TestRebuildIsAnnouncedOnlyIfPossible(t *testing.T) {
+	for name, test := range map[string]struct {
+		// Partition 1 is on n1, n2 and n3.
+		nodes        int
+		system, down []string
+		standing     string
+		then         string
+	}{
+		"with a spare node": {nodes: 4, system: []string{"n1", "n2", "n3"}, down: []string{"n3"}, then: "rebuild on other nodes starts soon"},
+		"without a majority of replicas": {
+			nodes: 5, system: []string{"n1", "n4", "n5"}, down: []string{"n2", "n3"}, then: "no rebuild without a majority of the replicas",
+		},
+		"without a ring owner": {
+			nodes: 5, system: []string{"n1", "n3", "n4"}, down: []string{"n3", "n4"},
+			then: "no rebuild while the system partition has no majority",
+		},
+		"without a majority of nodes": {
+			nodes: 6, system: []string{"n1", "n2", "n3"}, down: []string{"n3", "n5", "n6"}, then: "no rebuild until most nodes are up",
+		},
+		"dead, without a spare node": {
+			nodes: 3, system: []string{"n1", "n2", "n3"}, down: []string{"n3"}, standing: apitypes.StandingDead,
+			then: "no spare node: add a node",
+		},
+	} {
+		s := nodeStatus(func(s *apitypes.Status) {
+			s.Health, s.Members, s.ReplaceAfterMillis = nil, nil, 1000
+			for i := range test.nodes {
+				name := fmt.Sprint("n", i+1)
+				m := apitypes.MemberStatus{Name: name, NodeID: "id-" + name, State: "alive", Linked: true, Copies: 1}
+				if slices.Contains(test.down, name) {
+					m.State, m.Linked, m.Standing = "failed", false, test.standing
+					m.Since = time.Now().Add(-time.Hour)
+				}
+				s.Members = append(s.Members, m)
+			}
+			s.Partitions[0].Replicas = test.system
+		})
+		c := Merge(s, map[string]*apitypes.Status{s.NodeID: s})
+		if len(c.Missing) != 1 || c.Missing[0].Then != test.then {
+			t.Errorf("%s: got %+v, want %q", name, c.Missing, test.then)
+		}
 	}
 }
