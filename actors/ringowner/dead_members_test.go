@@ -60,6 +60,20 @@ func TestAdviceRestartsOnlyNodesThatCanReturn(t *testing.T) {
 	}
 }
 
+func TestAdviceRestartsNoReplacedNode(t *testing.T) {
+	c := newCluster(t, 3, ring.NewTable("cluster", nodes("a", "b", "c"), 16, 3), quick)
+	c.seconds(5)
+	c.nodes["c"].down = true
+	successor := &messages.Member{NodeId: "d", Name: "name-c", PeerAddress: "d:1", Boot: 1, Level: 1}
+	c.nodes["d"] = &peer{member: successor, down: true} // so the replicas of c have no node to go to
+	c.ring.change("Register", &messages.RegisterMemberRequest{Member: successor, Replaces: "c"})
+	c.seconds(40)
+	got := strings.Join(c.ask().Wishes, "\n")
+	if !strings.Contains(got, "cannot be rebuilt") || strings.Contains(got, "restart") {
+		t.Errorf("another node has replaced c: the advice is %q", got)
+	}
+}
+
 // The dead node returns while the last of its replicas are rebuilt elsewhere. It stays a
 // member and receives others.
 func TestDeadNodeThatReturnsLate(t *testing.T) {
