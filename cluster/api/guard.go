@@ -92,9 +92,8 @@ func (g *guard) serve(w http.ResponseWriter, r *http.Request, m httpio.Match, ad
 // admits reports whether a request may reach its handler. RPCs and batches name their actor, or
 // its key, in their message, so their handlers check the remaining permissions; see [auth.Callers.Permit].
 func (g *guard) admits(r *http.Request, i *access.Identity, rule access.Rule, on httpio.Target) bool {
-	const post = http.MethodPost + " "
-	rpc := g.endpoints[r.URL.Path].RPC || rule.Route == post+httpio.BatchPath || rule.Route == post+httpio.TogetherPath ||
-		rule.Route == post+httpio.LivePath
+	e := g.endpoints[r.URL.Path]
+	rpc := e.RPC || e.Batch
 	if !i.EndUser() {
 		return i.Allows(rule.Needs, on.Kind, on.Method) || rpc && on.Kind == "" && i.Has(rule.Needs)
 	}

@@ -99,12 +99,12 @@ func (s *Server) Endpoints(shared []connect.HandlerOption) httpio.Endpoints {
 	stream := httpio.RPC(s.withExchange(connect.NewBidiStreamHandler(streamPath, s.stream, options)))
 	stream.Streams = true
 	return httpio.Endpoints{
-		httpio.BatchPath: httpio.Post(s.withExchange(http.HandlerFunc(s.serveJSON)).ServeHTTP),
+		httpio.BatchPath: httpio.Batch(s.withExchange(http.HandlerFunc(s.serveJSON)).ServeHTTP),
 		invokePath:       httpio.RPC(s.withExchange(connect.NewUnaryHandler(invokePath, s.invoke, options))),
 		streamPath:       stream,
-		httpio.LivePath:  httpio.Post(s.serveLive),
+		httpio.LivePath:  httpio.Batch(s.serveLive),
 
-		httpio.TogetherPath: httpio.Post(s.withExchange(http.HandlerFunc(s.serveTogether)).ServeHTTP),
+		httpio.TogetherPath: httpio.Batch(s.withExchange(http.HandlerFunc(s.serveTogether)).ServeHTTP),
 		togetherPath:        httpio.RPC(s.withExchange(connect.NewUnaryHandler(togetherPath, s.readTogether, options))),
 	}
 }

@@ -35,6 +35,22 @@ type keyRange struct {
 	isPrefix bool
 }
 
+// compare orders ranges by their first keys: a key precedes the keys that continue it.
+func (r keyRange) compare(other keyRange) int {
+	switch {
+	case r.text != other.text || r.isPrefix == other.isPrefix:
+		return cmp.Compare(r.text, other.text)
+	case r.isPrefix:
+		return 1
+	}
+	return -1
+}
+
+// covers reports whether a range has all keys of one that does not precede it.
+func (r keyRange) covers(later keyRange) bool {
+	return r == later || (r.isPrefix && strings.HasPrefix(later.text, r.text))
+}
+
 // ownRanges returns the user's keys that start with a prefix, in order and without overlaps.
 func ownRanges(user *access.Identity, prefix string) (ranges []keyRange) {
 	var all []keyRange
@@ -43,19 +59,17 @@ func ownRanges(user *access.Identity, prefix string) (ranges []keyRange) {
 			all = append(all, keyRange{key, false})
 		}
 	}
-	keys := len(all)
 	for _, own := range user.KeyPrefixes {
 		switch {
 		case strings.HasPrefix(own, prefix):
 			all = append(all, keyRange{own, true})
 		case strings.HasPrefix(prefix, own):
-			all = append(slices.Insert(all, keys, keyRange{prefix, false}), keyRange{prefix, true})
+			all = append(all, keyRange{prefix, false}, keyRange{prefix, true})
 		}
 	}
-	// The sort is stable, so a key precedes the prefix with the same text.
-	slices.SortStableFunc(all, func(a, b keyRange) int { return cmp.Compare(a.text, b.text) })
+	slices.SortFunc(all, keyRange.compare)
 	for _, r := range all {
-		if n := len(ranges) - 1; n < 0 || r != ranges[n] && !(ranges[n].isPrefix && strings.HasPrefix(r.text, ranges[n].text)) {
+		if len(ranges) == 0 || !ranges[len(ranges)-1].covers(r) {
 			ranges = append(ranges, r)
 		}
 	}

@@ -127,6 +127,8 @@ type Endpoint struct {
 	Handler http.Handler
 	// RPC means that connect serves it, which accepts only some content types.
 	RPC bool
+	// Batch means that a plain request has several calls, whose permissions the handler checks.
+	Batch bool
 	// Streams means that a request has no end: its client keeps sending.
 	Streams bool
 	// Service is set for the method of a behavior's service, whose route is [RouteService].
@@ -146,6 +148,11 @@ func GetOnly(serve http.HandlerFunc) Endpoint {
 // Post returns an endpoint for POST.
 func Post(serve http.HandlerFunc) Endpoint {
 	return Endpoint{Methods: []string{http.MethodPost}, Handler: serve}
+}
+
+// Batch returns an endpoint for a POST with several calls.
+func Batch(serve http.HandlerFunc) Endpoint {
+	return Endpoint{Methods: []string{http.MethodPost}, Handler: serve, Batch: true}
 }
 
 // RPC returns the endpoint of a handler of connect.
