@@ -13,6 +13,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/admin"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
+	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/cluster/client/wire"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
@@ -133,7 +134,7 @@ func (g *guard) audit(r *http.Request, identity, action, target, result, cause s
 
 // authenticate returns the client of a request. The error is for the operator.
 func (g *guard) authenticate(r *http.Request) (*auth.Caller, error) {
-	c := &auth.Caller{Identity: access.Nobody(), Credentials: access.CredentialsOf(r)}
+	c := &auth.Caller{Identity: access.Nobody(), Credentials: access.CredentialsOf(r), Address: r.RemoteAddr}
 	c.Credentials.Forwarded = r.Header.Get(apitypes.HeaderForwarded) != ""
 	identity, err := g.callers.Policy.Authenticate(r.Context(), c.Credentials)
 	if err == nil {
@@ -280,7 +281,7 @@ func actionOf(r *http.Request, rule access.Rule, on httpio.Target, client *acces
 		return "export", httpio.Target{Name: admin.ExportedKind(r)}
 	case rule.Action != "" || client == nil:
 	case rule.Route == httpio.RouteDelete && client.Has(access.Operate):
-		return "delete actor", httpio.Target{Name: on.Kind + "/" + on.Key}
+		return dispatch.DeletionAction, httpio.Target{Name: on.Kind + "/" + on.Key}
 	case rule.Needs == access.Admin && !client.Node:
 		return nodeActions[rule.Route], on
 	}

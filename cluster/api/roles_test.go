@@ -324,3 +324,41 @@ func TestPauseForBackupNeedsReadState(t *testing.T) {
 		t.Errorf("got %+v", got)
 	}
 }
+
+// The audit log has an operator's deletions, whichever protocol carried them, and not those of applications.
+func TestDeletionsAreAudited(t *testing.T) {
+	g := startGuarded(t)
+	for _, client := range []string{"caller", "admin"} {
+		for _, request := range [][3]string{
+			{http.MethodDelete, "/v1/actors/counter/http", ""},
+			{http.MethodPost, "/ringmaster.ActorService/Delete", `{"kind":"counter","key":"rpc"}`},
+			{http.MethodPost, "/v1/batch", `{"calls":[{"kind":"counter","key":"batch","delete":true}]}`},
+		} {
+			got := g.do(request[0], request[1], request[2], "Authorization", "Bearer "+client, "Content-Type", "application/json")
+			if got.status >= http.StatusBadRequest {
+				t.Fatalf("%s by %s: %+v", request[1], client, got)
+			}
+		}
+		l := g.linkWith("Authorization: Bearer " + client + "\r\n")
+		if reply := l.ask(&messages.Call{Kind: "counter", Key: "link", Delete: true}); reply.GetCode() != messages.Code_CODE_OK {
+			t.Fatalf("a link of %s: %v", client, reply)
+		}
+	}
+	if err := g.server.Close(); err != nil { // writes the pending lines
+		t.Fatal(err)
+	}
+	log, err := os.ReadFile(g.audit)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, key := range []string{"http", "rpc", "batch", "link"} {
+		if n := strings.Count(string(log), "counter/"+key); n != 1 {
+			t.Errorf("the log names counter/%s %d times, want once:\n%s", key, n, log)
+		}
+	}
+	for line := range strings.Lines(string(log)) {
+		if !strings.Contains(line, `"identity":"admin","address":"127.0.0.1:`) || !strings.Contains(line, `"action":"delete actor"`) {
+			t.Errorf("not a deletion by the admin: %s", line)
+		}
+	}
+}

@@ -44,6 +44,7 @@ type Server struct {
 	events *admin.Events
 	// These outlive requests, so the server ends them.
 	links       *links.Server
+	audit       *dispatch.Auditor
 	backupViews *admin.BackupViews
 	hub         *hub.Hub
 	pusher      *streams.Pusher
@@ -145,6 +146,7 @@ func (s *Server) Close() error {
 	err := s.http.Close()
 	s.pusher.Close()
 	s.links.Close()
+	s.audit.Flush()
 	if t, ok := s.cfg.Forward.(*http.Transport); ok {
 		t.CloseIdleConnections()
 	}

@@ -86,7 +86,7 @@ func newParts(life context.Context, cfg *Config) (*parts, error) {
 	p.kinds = dispatch.NewKinds(cfg.Engine.Kinds(), p.metrics, nodesWith)
 	p.dispatcher = &dispatch.Dispatcher{
 		Engine: admittingEngine{cfg.Engine, p.admitted}, Cost: p.admitted.Cost, Metrics: p.metrics, Callers: p.callers, Tracer: cfg.Tracer,
-		Handlers: dispatch.NewHandlers(cfg.Limits.RequestBytes),
+		Handlers: dispatch.NewHandlers(cfg.Limits.RequestBytes), Audit: &dispatch.Auditor{Log: cfg.Audit, Roles: cfg.Access != nil},
 	}
 	p.questions = dispatch.NewQuestions(cfg.Engine, p.metrics, p.dispatcher.Handlers)
 	p.reader = p.questions.Reader(cfg.Limits.WatchBytes)
@@ -127,6 +127,7 @@ func (s *Server) wire(life context.Context, p *parts) {
 	services := append(s.wireCalls(life, p), s.wireBatches(life, p))
 	status := s.wireAdmin(p)
 	s.wireLinks(p)
+	s.audit = p.dispatcher.Audit
 	health := admin.HealthEndpoints(life, status, services, s.cfg.Limits.LiveQueryHeap, p.rpcOptions)
 	s.add(health, admin.ReflectionEndpoints(services, p.rpcOptions))
 	s.add(httpio.Endpoints{
@@ -276,7 +277,7 @@ func (s *Server) wireLinks(p *parts) {
 	s.links = links.NewServer(links.Config{
 		Engine: p.dispatcher.Engine, Crowded: p.admitted.Crowded, TrustCallers: s.cfg.TrustCallers && p.callers.Policy == nil,
 		Kinds: p.kinds, Dispatcher: p.dispatcher, Questions: p.questions, Metrics: p.metrics, Hub: p.hub,
-		Budget: p.reader.Budget, Callers: p.callers, Timeouts: p.timeouts, Open: p.openLinks, Logger: s.cfg.Logger, Audit: s.cfg.Audit,
+		Budget: p.reader.Budget, Callers: p.callers, Timeouts: p.timeouts, Open: p.openLinks, Logger: s.cfg.Logger,
 		Responses: &p.admitted.Responses, Unread: dispatch.NewEvictor(linkUnreadMax(limits)),
 		Uploads: dispatch.NewUploads(limits.CallBytes), Incomplete: p.incomplete,
 		Limits: links.Limits{

@@ -19,6 +19,8 @@ import (
 type Caller struct {
 	*access.Identity
 	Credentials access.Credentials
+	// Address is for the audit log. It is empty without roles.
+	Address string
 	// Needs are the permissions of the request that is being served.
 	Needs access.Permission
 	// Kind, Key and Method are what it concerns, as far as it names them.

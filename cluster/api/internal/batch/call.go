@@ -27,6 +27,8 @@ type defaults struct {
 	// deadline is zero if the request has none.
 	deadline time.Time
 	span     *messages.TraceContext
+	// address is the client's, for the audit log.
+	address string
 }
 
 // singleHeaders apply to one call, so a request with many has a field in each. Ignoring one could run
@@ -45,7 +47,7 @@ func (s *Server) defaultsOf(ctx context.Context, h http.Header) (defaults, *http
 		}
 	}
 	timeout, p := s.cfg.Parser.Timeouts.OfHeader(h)
-	d := defaults{timeout: timeout, span: s.cfg.Dispatcher.TraceOf(h)}
+	d := defaults{timeout: timeout, span: s.cfg.Dispatcher.TraceOf(h), address: s.cfg.Callers.Of(ctx).Address}
 	if left, ok := calls.TimeLeft(ctx); ok {
 		d.deadline = time.Now().Add(left)
 	}
@@ -138,7 +140,11 @@ func (s *Server) start(c checked, d *defaults, q *queue, id uint64, weight int) 
 		c.call.Trace = proto.CloneOf(d.span) // the engine owns each call
 	}
 	m := c.method
+	record := s.cfg.Dispatcher.Audit.Begin(d.address, c.caller, c.call)
 	s.cfg.Dispatcher.Start(c.caller, m, c.call, func(reply *messages.Reply, span *messages.TraceContext) {
+		if record != nil {
+			record(reply)
+		}
 		s.inFlight.Release(int64(weight))
 		q.add(result{id: id, weight: weight, method: m, reply: reply, span: span})
 	})

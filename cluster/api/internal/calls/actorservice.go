@@ -132,7 +132,12 @@ func (s *ActorService) delete(
 		return nil, err
 	}
 	call.Trace = s.Dispatcher.TraceOf(req.Header())
+	caller := s.Callers.Of(ctx)
+	record := s.Dispatcher.Audit.Begin(caller.Address, caller.Identity, call)
 	reply := s.Dispatcher.Call(ctx, k.Deletion, call)
+	if record != nil {
+		record(reply)
+	}
 	if reply.GetCode() != messages.Code_CODE_OK {
 		return nil, s.tracedError(call, reply)
 	}

@@ -43,6 +43,8 @@ type Dispatcher struct {
 	Handlers *Handlers
 	Metrics  *Metrics
 	Callers  auth.Callers
+	// Audit is used by the handlers of each protocol, because only they know the client's address.
+	Audit *Auditor
 	// Tracer is nil if calls are not traced.
 	Tracer Tracer
 }

@@ -10,6 +10,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
 	"github.com/ringmaster/ringmaster/cluster/client/wire"
@@ -85,7 +87,7 @@ func (l *link) submit(c *messages.Call) {
 	}
 	if problem != nil {
 		if problem.GetCode() == messages.Code_CODE_FORBIDDEN {
-			l.audit.rejected(l, caller, c, problem.GetMessage())
+			l.auditRejection(caller, c, problem.GetMessage())
 		}
 		problem.Id = id
 		l.reply(problem, 0, nil)
@@ -104,7 +106,8 @@ func (l *link) submit(c *messages.Call) {
 		return
 	}
 	c.Trace = checkTrace(c.GetTrace())
-	running, record := l.cfg.Dispatcher.Begin(m, c), l.audit.begin(l, caller, c)
+	running := l.cfg.Dispatcher.Begin(m, c)
+	record := l.cfg.Dispatcher.Audit.Begin(l.address, caller, c)
 	l.cfg.Dispatcher.Submit(caller, c, func(r *messages.Reply) {
 		r = wire.CheckReplay(r)
 		running.End(r)
@@ -113,6 +116,18 @@ func (l *link) submit(c *messages.Call) {
 		}
 		l.answer(withID(auth.Redact(caller, r), id), size)
 	})
+}
+
+// auditRejection records a call that its client may not send.
+func (l *link) auditRejection(caller *access.Identity, c *messages.Call, cause string) {
+	e := access.Entry{Identity: caller.Name, Address: l.address, Result: access.ResultRejected, Cause: cause}
+	e.Action = "link question"
+	if c.GetQuestion() == nil {
+		e.Action, e.Target = access.RouteLinkCall, c.GetKind()+"."+dispatch.MethodOf(c)
+	} else if c.GetQuestion().GetTogether() != nil {
+		e.Action, e.Target = access.RouteLinkCall, actors.TogetherMethod
+	}
+	l.cfg.Dispatcher.Audit.Log.Record(e)
 }
 
 // withID returns a reply with the ID of its call.

@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"strings"
 
-	"google.golang.org/protobuf/proto"
-
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
@@ -40,7 +38,7 @@ func (l *link) check(c *messages.Call, caller *access.Identity) (*dispatch.Metho
 		}
 	default:
 		problem = permit(caller, access.RouteLinkCall, c.GetKind(), c.GetKey(), dispatch.MethodOf(c))
-		for _, other := range putTogether(c) {
+		for _, other := range dispatch.PutTogether(c) {
 			problem = cmp.Or(problem, permit(caller, access.RouteLinkCall, other.GetKind(), other.GetKey(), messages.MethodPut))
 		}
 		if problem != nil {
@@ -60,16 +58,6 @@ func (l *link) check(c *messages.Call, caller *access.Identity) (*dispatch.Metho
 		return nil, dispatch.NoCluster()
 	}
 	return m, nil
-}
-
-// putTogether returns the other actors that a put changes in its transaction.
-func putTogether(c *messages.Call) []*messages.Send {
-	if c.GetMethod() != messages.MethodPut {
-		return nil
-	}
-	step := &messages.PutStep{}
-	_ = proto.Unmarshal(c.GetPayload(), step) // the master rejects an invalid step
-	return step.GetTogether()
 }
 
 // permitQuestion returns the reply to a question that the client may not ask, else nil.

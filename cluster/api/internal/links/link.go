@@ -23,10 +23,11 @@ import (
 // engine queues their replies, and another goroutine writes the whole queue at once.
 type link struct {
 	cfg    *Config
-	audit  *auditor
 	routes *routes
 	conn   net.Conn
 	in     *bufio.Reader
+	// address is the client's, for the audit log.
+	address string
 	// cancel ends the reader's wait for memory.
 	cancel context.CancelFunc
 	// caller is the client. A change of the access rules replaces it.

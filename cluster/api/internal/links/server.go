@@ -30,7 +30,6 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
@@ -71,8 +70,6 @@ type Config struct {
 	// Open counts the links.
 	Open   prometheus.Gauge
 	Logger *slog.Logger
-	// Audit is nil without an audit log.
-	Audit *access.AuditLog
 }
 
 // Limits holds the fields of api.Limits that apply to links.
@@ -89,7 +86,6 @@ type Limits struct {
 // Server serves the links of one node. Its methods are safe for concurrent use.
 type Server struct {
 	cfg    Config
-	audit  auditor
 	routes routes
 	// watching is the goroutine that sends new routes to links. stopWatch ends it, and linked wakes
 	// it for a new link.
@@ -108,7 +104,6 @@ type Server struct {
 // NewServer starts a server, which the caller closes.
 func NewServer(cfg Config) *Server {
 	s := &Server{cfg: cfg, links: make(map[*link]struct{}), ended: make(chan struct{}), linked: make(chan struct{}, 1)}
-	s.audit.log = cfg.Audit
 	ctx, stop := context.WithCancel(context.Background())
 	s.stopWatch = stop
 	s.watching.Go(func() { s.watchRoute(ctx) })
@@ -129,7 +124,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(r.Context()))
 	defer cancel()
 	l := &link{
-		cfg: &s.cfg, routes: &s.routes, audit: &s.audit, polls: make(map[*longPoll]struct{}), live: make(map[*liveRequest]struct{}),
+		cfg: &s.cfg, routes: &s.routes, address: r.RemoteAddr, polls: make(map[*longPoll]struct{}), live: make(map[*liveRequest]struct{}),
 		wake: make(chan struct{}, 1), drained: make(chan struct{}, 1), cancel: cancel,
 	}
 	l.unread.entry = s.cfg.Unread.Track(l.dropUnread)
@@ -216,7 +211,6 @@ func (s *Server) Close() {
 	s.stopWatch()
 	s.watching.Wait()
 	<-ended
-	s.audit.flush()
 }
 
 // watchRoute wakes all links when masters have moved. It is idle while there are no links.

@@ -1,4 +1,4 @@
-package links
+package dispatch
 
 import (
 	"fmt"
@@ -11,11 +11,12 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/access"
-	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
 const (
+	// DeletionAction is the name of an operator's deletion in the audit log.
+	DeletionAction = "delete actor"
 	// auditDelay is how long changes are collected for one line of the audit log, so that an import
 	// of a million actors does not fill the disk with lines.
 	auditDelay = 250 * time.Millisecond
@@ -25,10 +26,13 @@ const (
 	repairRunesMax = 64
 )
 
-// auditor records the calls that store an actor's data without a handler. Its methods are safe for
-// concurrent use.
-type auditor struct {
-	log *access.AuditLog
+// Auditor records the calls that store an actor's data without a handler, and the deletions by operators. Its methods
+// are safe for concurrent use.
+type Auditor struct {
+	// Log is nil without an audit log.
+	Log *access.AuditLog
+	// Roles means that the node has access rules. Without them, it cannot tell operators from applications.
+	Roles bool
 	// writing keeps the lines in order.
 	writing sync.Mutex
 
@@ -49,7 +53,10 @@ type auditLine struct {
 
 // actionOf returns the name of a call in the audit log; empty: it is not recorded. repair is the ID of
 // the call's repair, if any.
-func actionOf(c *messages.Call) (action, repair string) {
+func (a *Auditor) actionOf(caller *access.Identity, c *messages.Call) (action, repair string) {
+	if c.GetDelete() && a.Roles && caller.Has(access.Operate) {
+		return DeletionAction, ""
+	}
 	switch c.GetMethod() {
 	case messages.MethodUpgrade:
 		return "upgrade actors", ""
@@ -66,18 +73,28 @@ func actionOf(c *messages.Call) (action, repair string) {
 	return "", ""
 }
 
-// begin returns the function that records the reply to a call; nil if the call is not recorded. That
+// PutTogether returns the other actors that a put changes in its transaction.
+func PutTogether(c *messages.Call) []*messages.Send {
+	if c.GetMethod() != messages.MethodPut {
+		return nil
+	}
+	step := &messages.PutStep{}
+	_ = proto.Unmarshal(c.GetPayload(), step) // the master rejects an invalid step
+	return step.GetTogether()
+}
+
+// Begin returns the function that records the reply to a call; nil if the call is not recorded. That
 // function runs on the engine's loop, so it writes nothing itself.
-func (a *auditor) begin(l *link, caller *access.Identity, c *messages.Call) func(*messages.Reply) {
-	action, repair := actionOf(c)
-	if action == "" || a.log == nil {
+func (a *Auditor) Begin(address string, caller *access.Identity, c *messages.Call) func(*messages.Reply) {
+	action, repair := a.actionOf(caller, c)
+	if action == "" || a.Log == nil {
 		return nil
 	}
 	id := actors.ActorID{Kind: c.GetKind(), Key: c.GetKey()}
 	e := access.Entry{
-		Identity: caller.Name, Address: l.conn.RemoteAddr().String(), Action: action, Target: id.Kind, Result: access.ResultOK,
+		Identity: caller.Name, Address: address, Action: action, Target: id.Kind, Result: access.ResultOK,
 	}
-	others := putTogether(c)
+	others := PutTogether(c)
 	return func(r *messages.Reply) {
 		if r.GetCode() != messages.Code_CODE_OK {
 			e.Result, e.Cause = access.ResultFailed, actors.CodeName(r.GetCode())
@@ -93,23 +110,11 @@ func (a *auditor) begin(l *link, caller *access.Identity, c *messages.Call) func
 	}
 }
 
-// rejected records a call that its client may not send.
-func (a *auditor) rejected(l *link, caller *access.Identity, c *messages.Call, cause string) {
-	e := access.Entry{Identity: caller.Name, Address: l.conn.RemoteAddr().String(), Result: access.ResultRejected, Cause: cause}
-	e.Action = "link question"
-	if c.GetQuestion() == nil {
-		e.Action, e.Target = access.RouteLinkCall, c.GetKind()+"."+dispatch.MethodOf(c)
-	} else if c.GetQuestion().GetTogether() != nil {
-		e.Action, e.Target = access.RouteLinkCall, actors.TogetherMethod
-	}
-	a.log.Record(e)
-}
-
-func (a *auditor) add(e access.Entry, repair, actor string) {
+func (a *Auditor) add(e access.Entry, repair, actor string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if len(a.pending) == 0 {
-		time.AfterFunc(auditDelay, a.flush)
+		time.AfterFunc(auditDelay, a.Flush)
 	}
 	i := slices.IndexFunc(a.pending, func(line *auditLine) bool { return line.entry == e && line.repair == repair })
 	if i < 0 {
@@ -125,8 +130,8 @@ func (a *auditor) add(e access.Entry, repair, actor string) {
 	}
 }
 
-// flush writes the pending lines.
-func (a *auditor) flush() {
+// Flush writes the pending lines.
+func (a *Auditor) Flush() {
 	a.writing.Lock()
 	defer a.writing.Unlock()
 	a.mu.Lock()
@@ -145,6 +150,6 @@ func (a *auditor) flush() {
 		if line.repair != "" {
 			e.Target += " (repair " + line.repair + ")"
 		}
-		a.log.Record(e)
+		a.Log.Record(e)
 	}
 }
