@@ -298,3 +298,26 @@ var dependencies = []dependency{
 		"protocol scenarios as text",
 	},
 }
+
+// Limits for the stock program. Every user compiles its packages, and links them after each edit.
+const (
+	programModulesMax  = 96
+	programPackagesMax = 410
+	programBytesMax    = 64 << 20
+)
+
+// costlyTypes lead to many methods of generic types. The compiler compiles all of them in each package that reaches such
+// a type, even through an unexported field or method, or through an inlined call. An interface ends that path.
+var costlyTypes = []struct {
+	name string
+	// symbol is part of the name of one such method.
+	symbol string
+	// folders may reach the type.
+	folders []string
+}{
+	{
+		"pebble.DB", "pebble/v2/internal/manifest.(*node[",
+		[]string{"cluster", "cluster/storage/...", "internal/pebblebatch", "internal/pointintime", "internal/dev/..."},
+	},
+	{"minio.Core", "minio-go/v7/pkg/kvcache.(*Cache[", []string{"internal/s3", "internal/dev/..."}},
+}

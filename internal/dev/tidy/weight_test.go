@@ -1,0 +1,82 @@
+package tidy
+
+import (
+	"bytes"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
+)
+
+const stockProgram = "./cmd/ringmaster"
+
+// goLines returns the non-empty lines that a go command prints.
+func goLines(t *testing.T, args ...string) []string {
+	t.Helper()
+	var messages bytes.Buffer
+	cmd := exec.CommandContext(t.Context(), "go", args...)
+	cmd.Dir = testkit.Root
+	cmd.Stderr = &messages
+	out, err := cmd.Output()
+	if err != nil {
+		t.Fatalf("go %s: %v\n%s", args[0], err, &messages)
+	}
+	return strings.FieldsFunc(string(out), func(r rune) bool { return r == '\n' })
+}
+
+func TestProgramImportsLittle(t *testing.T) {
+	// One line for each package.
+	modules := goLines(t, "list", "-deps", "-f", "{{with .Module}}{{if not .Main}}{{.Path}}{{end}}{{end}}", stockProgram)
+	if n := len(modules); n == 0 || n > programPackagesMax {
+		t.Errorf("the program has %d packages of other modules, the limit is %d", n, programPackagesMax)
+	}
+	slices.Sort(modules)
+	if n := len(slices.Compact(modules)); n > programModulesMax {
+		t.Errorf("the program has %d other modules, the limit is %d", n, programModulesMax)
+	}
+}
+
+func TestProgramIsSmall(t *testing.T) {
+	testkit.Slow(t)
+	program := filepath.Join(t.TempDir(), "program")
+	goLines(t, "build", "-ldflags=-s -w", "-o", program, stockProgram)
+	info, err := os.Stat(program)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if info.Size() > programBytesMax {
+		t.Errorf("the stripped program has %d bytes, the limit is %d", info.Size(), programBytesMax)
+	}
+}
+
+func TestCostlyTypesStayHidden(t *testing.T) {
+	testkit.Slow(t)
+	found := map[string]bool{}
+	for _, line := range goLines(t, "list", "-export", "-f", "{{if .Export}}{{.ImportPath}} {{.Export}}{{end}}", "./...") {
+		importPath, file, _ := strings.Cut(line, " ")
+		folder, _ := folderOf(importPath)
+		archive, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, c := range costlyTypes {
+			if !bytes.Contains(archive, []byte(c.symbol)) {
+				continue
+			}
+			found[c.name] = true
+			if !coveredBy(c.folders, folder) {
+				t.Errorf("%s compiles the methods of %s again; hide the field, parameter or inlined call that leads there",
+					folder, c.name)
+			}
+		}
+	}
+	for _, c := range costlyTypes {
+		if !found[c.name] {
+			t.Errorf("costlyTypes: no package has the symbol %s; choose another one with 'go tool nm'", c.symbol)
+		}
+	}
+}
