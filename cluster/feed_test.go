@@ -6,12 +6,14 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
 
+	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/wrapperspb"
 
 	"github.com/ringmaster/ringmaster/actors"
@@ -20,8 +22,10 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/webhook"
 	"github.com/ringmaster/ringmaster/examples/room"
 	"github.com/ringmaster/ringmaster/examples/room/roompb"
+	"github.com/ringmaster/ringmaster/examples/users/userspb"
 	"github.com/ringmaster/ringmaster/internal/dev/remains"
 	"github.com/ringmaster/ringmaster/internal/dev/testkit"
+	"github.com/ringmaster/ringmaster/messages"
 )
 
 // feedInbox is the endpoint of a change feed.
@@ -144,6 +148,57 @@ func TestFeedCopiesAndFollows(t *testing.T) {
 	restored := s.restored()
 	restored.do("resume", "")
 	in.await(wholeCopy...)
+}
+
+// A feed copies an older state as it is stored, and delivers its upgrade once that is stored.
+func TestFeedDeliversUpgrades(t *testing.T) {
+	t.Parallel()
+	s := startSubscriber(t, func(c *Config) { c.Behaviors = []*actors.Behavior{profile("profile")} })
+	if _, err := setProfile("profile").Call(t.Context(), s.Nodes()[0].Client(), "ann", &userspb.User{Age: 1}); err != nil {
+		t.Fatal(err)
+	}
+	if err := s.Stop(within(t, patience), "n1"); err != nil {
+		t.Fatal(err)
+	}
+	inMonths := actors.Upgrade(2, func(u *userspb.User) error {
+		u.Age *= 12
+		return nil
+	})
+	s.setBehaviors("n1", profile("profile", actors.Version(2), inMonths))
+	if err := s.Restart(t.Context(), "n1"); err != nil {
+		t.Fatal(err)
+	}
+	ready(t, s.Local)
+
+	in := newFeedInbox(t)
+	var newest atomic.Value
+	in.refuse = func(events []*webhook.Event) int {
+		for _, e := range events {
+			if e.Subject == "ann" {
+				newest.Store(string(e.Data))
+			}
+		}
+		return 0
+	}
+	expectAge := func(age string) {
+		t.Helper()
+		if data, _ := newest.Load().(string); !regexp.MustCompile(`"age":"?` + age + `\b`).MatchString(data) {
+			t.Errorf("the newest change is %s, want the age %s", data, age)
+		}
+	}
+	s.request(http.MethodPost, createChat, in.creation("profile"), http.StatusOK)
+	in.await("copy.started", "state.put ann", "copy.ended")
+	expectAge("1")
+	step, err := proto.Marshal(&messages.PutStep{BehaviorVersion: 2})
+	if err != nil {
+		t.Fatal(err)
+	}
+	upgrade := actors.Invocation{Actor: actors.ActorID{Kind: "profile", Key: "ann"}, Method: messages.MethodUpgrade, Payload: step}
+	if _, err := s.Nodes()[0].Client().Invoke(t.Context(), upgrade); err != nil {
+		t.Fatal(err)
+	}
+	in.await("state.put ann")
+	expectAge("12")
 }
 
 func TestFeedDeliversExpiry(t *testing.T) {
