@@ -24,6 +24,9 @@ const commitRound = "CommitRound"
 func recordSubscription(env *shared.Env, t *messages.Turn, before, after []byte) {
 	cursor := cursorIn(after)
 	s, feed := cursor.GetSubscription(), cursor.GetFeed()
+	if t.GetMethod() == commitRound && s != nil && !s.GetChanges() {
+		return // the usual turn: it concerns neither a feed nor the deliverer
+	}
 	// Replicas need not decode the state, which may be damaged on some of them.
 	if was := cursorIn(before).GetFeed(); was.GetEpoch() != feed.GetEpoch() {
 		t.Feed = &messages.FeedUpdate{Restart: true, Epoch: feed.GetEpoch(), Kind: s.GetKind(), BacklogBytes: s.GetBacklogBytes()}

@@ -353,13 +353,13 @@ func (ts *transactions) report(b *messages.Backlog) {
 	}
 }
 
-// lockedForLong reports whether the turn has locked its actor for blockedAfter. A turn of an earlier master counts
-// from the start of its transaction.
+// lockedForLong reports whether the turn has locked its actor for over blockedAfter. A turn of an earlier master
+// counts from the start of its transaction.
 func (p *preparedTurn) lockedForLong(env *shared.Env) bool {
 	if p.loaded && env.ClusterTime()-p.row.GetBegan() >= int64(blockedAfter) {
 		return true
 	}
-	return env.Tick-p.since >= uint64(blockedAfter/env.Cfg.Limits.Tick)
+	return p.lastedOver(blockedAfter, env)
 }
 
 func (p *preparedTurn) describe(env *shared.Env) *messages.LockedActor {
