@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sync"
 
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
@@ -76,10 +77,17 @@ func (c *ClusterStatus) lockedAlerts(lost []uint64) []apitypes.Alert {
 // askLocked returns the locked actors of the nodes that answer. A plan is valid without them.
 func (o *Operator) askLocked(ctx context.Context, addresses map[string]string) *apitypes.LockedActors {
 	views := map[string]*apitypes.Status{}
+	var mu sync.Mutex
+	var wait sync.WaitGroup
 	for id, address := range addresses {
-		if status, err := get[apitypes.Status](ctx, o, address, "/v1/status"); err == nil {
-			views[id] = status
-		}
+		wait.Go(func() {
+			if status, err := get[apitypes.Status](ctx, o, address, "/v1/status"); err == nil {
+				mu.Lock()
+				defer mu.Unlock()
+				views[id] = status
+			}
+		})
 	}
+	wait.Wait()
 	return mergeLocked(views)
 }
