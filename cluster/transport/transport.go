@@ -157,8 +157,8 @@ func (t *Transport) Connect(nodeID string) {
 // Check pings a node now. Call it when something else suggests that the node has failed: a resting link would
 // notice that much later.
 func (t *Transport) Check(nodeID string) {
-	if p, ok := t.known.Load(nodeID); ok {
-		if l := p.(*peer).lanes[Fast].Load(); l != nil {
+	if p := t.knownPeer(nodeID); p != nil {
+		if l := p.lanes[Fast].Load(); l != nil {
 			sched.Notify(l.check)
 		}
 	}
@@ -166,8 +166,8 @@ func (t *Transport) Check(nodeID string) {
 
 // RoundTrip returns the shortest round trip to a node during the last minute or two; 0: unknown.
 func (t *Transport) RoundTrip(nodeID string) time.Duration {
-	if p, ok := t.known.Load(nodeID); ok {
-		return time.Duration(p.(*peer).roundTrip.value.Load())
+	if p := t.knownPeer(nodeID); p != nil {
+		return time.Duration(p.roundTrip.value.Load())
 	}
 	return 0
 }
@@ -175,9 +175,16 @@ func (t *Transport) RoundTrip(nodeID string) time.Duration {
 // Forget closes the links to a former member. A message to it opens them again. Notify
 // reports that the node is down, if it was up.
 func (t *Transport) Forget(nodeID string) {
-	if p, ok := t.known.Load(nodeID); ok {
-		p.(*peer).forget()
+	if p := t.knownPeer(nodeID); p != nil {
+		p.forget()
 	}
+}
+
+// knownPeer returns a node's peer, or nil. Unlike Transport.peer, it creates none.
+func (t *Transport) knownPeer(nodeID string) *peer {
+	value, _ := t.known.Load(nodeID)
+	p, _ := value.(*peer)
+	return p
 }
 
 // resolve is protoactor's address resolver.
@@ -190,8 +197,8 @@ func (t *Transport) resolve(pid *actor.PID) (actor.Process, bool) {
 
 // peer returns the peer for a node ID; nil: there cannot be one.
 func (t *Transport) peer(nodeID string) *peer {
-	if p, ok := t.known.Load(nodeID); ok {
-		return p.(*peer)
+	if p := t.knownPeer(nodeID); p != nil {
+		return p
 	}
 	if nodeID == "" || len(nodeID) > nodeIDMax || nodeID == t.config.NodeID {
 		return nil

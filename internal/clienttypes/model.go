@@ -69,6 +69,7 @@ func kindOf(b *actors.Behavior) kind {
 	if workflow == nil {
 		k.state = b.State().Descriptor()
 	}
+	signals := runlist.Signals(b)
 	for _, m := range b.Methods() {
 		described := method{name: m.Name, request: m.Request.Descriptor(), reply: m.Reply.Descriptor()}
 		switch {
@@ -76,7 +77,7 @@ func kindOf(b *actors.Behavior) kind {
 		case workflow != nil && m.Name == "Start":
 			k.input, k.result = described.request, workflow.Result.Descriptor()
 		case workflow != nil && described.request.FullName().Parent() == "ringmaster.workflow": // the packages know these
-		case workflow != nil && slices.Contains(runlist.Signals(b), m):
+		case workflow != nil && slices.Contains(signals, m):
 			k.signals = append(k.signals, method{name: m.Name, request: described.request})
 		case m.Query:
 			k.queries = append(k.queries, described)

@@ -140,19 +140,24 @@ func (j *job) open(ctx context.Context, legacy bool) (*source, error) {
 
 // begin opens the journal.
 func (j *job) begin(ctx context.Context, target string) (err error) {
+	j.journal, err = j.journalFor(ctx, target)
+	if err != nil {
+		return err
+	}
+	j.report.begin(j.journal)
+	return nil
+}
+
+// journalFor returns the journal of the import. Unless this is a dry run, it connects to the cluster.
+func (j *job) journalFor(ctx context.Context, target string) (*importer.Journal, error) {
 	if j.o.dryRun {
-		j.journal = importer.DiscardJournal()
-	} else {
-		if err := j.dial(ctx); err != nil {
-			return err
-		}
-		id, _ := j.cluster.Cluster()
-		j.journal, err = openJournal(j.in.journalDir(), target, id, j.o.again)
+		return importer.DiscardJournal(), nil
 	}
-	if err == nil {
-		j.report.begin(j.journal)
+	if err := j.dial(ctx); err != nil {
+		return nil, err
 	}
-	return err
+	id, _ := j.cluster.Cluster()
+	return openJournal(j.in.journalDir(), target, id, j.o.again)
 }
 
 func (j *job) send(ctx context.Context, src *source) (unknown []importer.Finding, err error) {

@@ -186,16 +186,15 @@ func declaredMetrics(files []*testkit.File) []metric {
 	return all
 }
 
-// lastString returns the string literal at the end of an expression, or "".
+// lastString joins the string literals at the end of an expression.
 func lastString(e ast.Expr) string {
 	switch e := e.(type) {
 	case *ast.KeyValueExpr:
 		return lastString(e.Value)
 	case *ast.BinaryExpr:
-		if first, ok := e.X.(*ast.BasicLit); ok && strings.HasSuffix(lastString(first), " ") { // a wrapped text
-			return lastString(first) + lastString(e.Y)
+		if last := lastString(e.Y); last != "" {
+			return lastString(e.X) + last
 		}
-		return lastString(e.Y)
 	case *ast.BasicLit:
 		text, _ := strconv.Unquote(e.Value) // a number gives ""
 		return text

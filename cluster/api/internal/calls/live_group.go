@@ -41,9 +41,8 @@ type LiveGroup struct {
 	// queries has an element for each call of the request; nil once the query has ended. open counts the others.
 	queries []*groupQuery
 	open    int
-	// unsent are the next writes. shared means that the last one must not be changed.
+	// unsent are the next writes. One above groupWriteBytes may be shared, and must not be changed.
 	unsent [][]byte
-	shared bool
 
 	mu sync.Mutex
 	// due are the queries that may have a new value, in turn.
@@ -208,9 +207,9 @@ func (g *LiveGroup) addError(position int, digest string, p *httpio.Problem) {
 func (g *LiveGroup) add(text []byte) {
 	switch last := len(g.unsent) - 1; {
 	case len(text) > groupWriteBytes:
-		g.unsent, g.shared = append(g.unsent, text), true
-	case last < 0 || g.shared:
-		g.unsent, g.shared = append(g.unsent, slices.Clone(text)), false
+		g.unsent = append(g.unsent, text)
+	case last < 0 || len(g.unsent[last]) > groupWriteBytes:
+		g.unsent = append(g.unsent, slices.Clone(text))
 	default:
 		g.unsent[last] = append(g.unsent[last], text...)
 	}
