@@ -170,7 +170,9 @@ func (s *Server) wireCalls(life context.Context, p *parts) []string {
 		Kinds: p.kinds, Dispatcher: p.dispatcher, Reader: p.reader, Watches: p.watches, Names: p.names,
 		Parser: parser, Forwarder: forwarder, BodyBytes: cfg.Limits.BodyBytes,
 		Subscribers: subscribers, Pusher: s.pusher, WaitTimeoutMax: cfg.Limits.WaitTimeoutMax,
-		Lists: &calls.Lists{Engine: cfg.Engine, Reader: p.reader, Questions: p.questions, Names: p.names, Parser: parser, Callers: p.callers},
+		Lists: &calls.Lists{
+			Engine: cfg.Engine, Reader: p.reader, Questions: p.questions, Names: p.names, Parser: parser, Callers: p.callers,
+		},
 	}
 	if cfg.Turns != nil {
 		s.router.actors.History = &calls.History{Engine: cfg.Engine, Turns: cfg.Turns, Forwarder: forwarder, Names: p.names}

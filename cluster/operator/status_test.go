@@ -123,7 +123,9 @@ func TestRebuildIsAnnouncedOnlyIfPossible(t *testing.T) {
 		standing     string
 		then         string
 	}{
-		"with a spare node": {nodes: 4, system: []string{"n1", "n2", "n3"}, down: []string{"n3"}, then: "rebuild on other nodes starts soon"},
+		"with a spare node": {
+			nodes: 4, system: []string{"n1", "n2", "n3"}, down: []string{"n3"}, then: "rebuild on other nodes starts soon",
+		},
 		"without a majority of replicas": {
 			nodes: 5, system: []string{"n1", "n4", "n5"}, down: []string{"n2", "n3"}, then: "no rebuild without a majority of the replicas",
 		},

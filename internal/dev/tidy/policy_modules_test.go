@@ -85,7 +85,7 @@ var dependencies = []dependency{
 	},
 	{
 		"connectrpc.com/grpcreflect",
-		[]string{"cluster/api"},
+		[]string{"cluster/api/internal/admin"},
 		nil,
 		"reflection, so that gRPC tools need no proto files",
 	},

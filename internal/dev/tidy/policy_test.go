@@ -181,6 +181,7 @@ var exceptions = []exception{
 	{"sleep", "cluster/transport/serve_test.go", "virtual time: the sleep is the pace of the messages"},
 	{"sleep", "cluster/overview/feed_test.go", "virtual time: the feed runs while the test waits"},
 	{"sleep", "cluster/api/internal/dispatch/admission_test.go", "virtual time: the sleep is the wait of queued calls"},
+	{"sleep", "cluster/api/internal/dispatch/questions_test.go", "virtual time: the sleep is the wait of queued lists"},
 	{"sleep", "cluster/internal/runner/pacer.go", "pauses a loaded loop for fractions of a millisecond, so that passes carry more work"},
 	{"sleep", "cluster/storage/faulty_disk.go", "injects a slow disk"},
 	{"sleep", "internal/dev/writebench/proxy.go", "injects the delay between regions"},
