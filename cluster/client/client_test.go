@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -381,6 +382,20 @@ func TestClientClose(t *testing.T) {
 		if r := <-replies; r.GetCode() != messages.Code_CODE_UNAVAILABLE {
 			t.Errorf("after the end: %v", r)
 		}
+	}
+}
+
+// The client can't know of earlier calls with a key, and must not claim that one of its own attempts was lost.
+func TestFailureWithAnIdempotencyKey(t *testing.T) {
+	w := newFakeCluster(t, 1)
+	c := w.dial()
+	w.nodes[0].on(func(*messages.Call) *messages.Reply {
+		return &messages.Reply{Code: messages.Code_CODE_FAILED, Message: "the handler is broken"}
+	})
+	_, err := counter.Add.Call(within(t, 20*time.Second), c, "a", &pb.AddRequest{}, actors.IdempotencyKey("order-7"))
+	const want = "an earlier call with the same idempotency key may still take effect; last answer: the handler is broken"
+	if actors.CodeOf(err) != actors.CodeOutcomeUnknown || !strings.Contains(err.Error(), want) {
+		t.Errorf("got %v, want an unknown outcome with %q", err, want)
 	}
 }
 

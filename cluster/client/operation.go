@@ -184,7 +184,11 @@ func (c *Client) settle(op *operation, from *peer, r *messages.Reply) {
 func (c *Client) settleAttempt(op *operation, r *messages.Reply, unsure bool) {
 	if unsure && !op.call.GetQuery() {
 		op.refusal.Store(r)
-		c.expire(op, "an attempt failed, and an earlier one got no answer")
+		reason := "this attempt failed, but an earlier call with the same idempotency key may still take effect"
+		if op.lost {
+			reason = "an attempt failed, and an earlier one got no answer"
+		}
+		c.expire(op, reason)
 		return
 	}
 	c.finish(op, r)
