@@ -4,6 +4,7 @@ modules:
   - path: examples
   - path: actors/testdata
   - path: cluster/sim/testdata
+  - path: internal/dev/life/app
   - path: internal/dev/mistakes/testdata
   - path: cmd/internal/rehearsal/testdata
 lint:

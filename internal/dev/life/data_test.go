@@ -1,0 +1,197 @@
+package life
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/cmd"
+	"github.com/ringmaster/ringmaster/internal/dev/life/app"
+)
+
+// This file has the actions that repair, import and erase data.
+
+// undo takes back the payments of a period, while new ones arrive. The first attempt is interrupted.
+func (l *life) undo() {
+	since := time.Now()
+	l.letWork(3)
+	until := time.Now()
+	l.letWork(1)
+	command := l.archive.withKeys("actor", "undo", app.Accounts, "--method", app.Pay.Name(), "--yes", "-o", "json",
+		"--since", since.Format(time.RFC3339Nano), "--until", until.Format(time.RFC3339Nano))
+	l.interrupt(command...)
+	var summary repairSummary
+	l.await("the end of the repair", func() (err error) {
+		summary, err = summaryOf(l.attempt(l.ctx, command...))
+		return err
+	})
+
+	var selected []*operation
+	l.ledger.each(func(o *operation) {
+		if o.feature == "transaction" && o.began.Before(until.Add(clockMargin)) && !o.endedBefore(since.Add(-clockMargin)) {
+			selected = append(selected, o)
+			for _, e := range o.effects {
+				e.least = 0
+			}
+		}
+	})
+	l.finishWork()
+	found := l.findAll()
+	l.must(law("whole", l.ledger.whole(found)))
+	undone := len(slices.DeleteFunc(selected, func(o *operation) bool { return found[o.effects[0].place].times > 0 }))
+	if reported := summary.Transactions["undid"] + summary.Transactions["unchanged"]; undone != reported || undone == 0 {
+		l.t.Fatalf("true: %d transactions are gone, and the repair reports %+v", undone, summary)
+	}
+}
+
+// A repairSummary is the last line of a repair.
+type repairSummary struct {
+	Type                 string
+	Actors, Transactions map[string]int
+}
+
+// summaryOf fails unless a repair has run to its end.
+func summaryOf(o outcome) (summary repairSummary, err error) {
+	lines := strings.Split(strings.TrimSpace(o.stdout), "\n")
+	err = json.Unmarshal([]byte(lines[len(lines)-1]), &summary)
+	if err != nil || summary.Type != "summary" || o.code > cmd.ExitFailed || summary.Actors["failed"]+summary.Transactions["failed"] > 0 {
+		return summary, fmt.Errorf("%s", o)
+	}
+	return summary, nil
+}
+
+// findAll returns all effects in the cluster.
+func (l *life) findAll() map[place]finding {
+	exports := map[string]table{}
+	for _, kind := range []string{app.Accounts, app.Profiles} {
+		l.await("an export", func() (err error) {
+			exports[kind], err = l.export(kind)
+			return err
+		})
+	}
+	found, err := findings(exports)
+	l.must(law("whole", err))
+	return found
+}
+
+// people returns the operations that have enrolled somebody who still exists, the oldest first.
+func (l *life) people() (people []*operation) {
+	l.alongside("personal data", enroll)
+	l.alongside("personal data", enroll)
+	l.ledger.each(func(o *operation) {
+		if o.feature == "personal data" && !o.exposed && !o.ended.IsZero() && len(o.effects) > 0 && o.effects[0].least > 0 {
+			people = append(people, o)
+		}
+	})
+	return people
+}
+
+func (l *life) deleteActor(id actors.ActorID) {
+	if o := l.try("actor", "delete", id.String(), "--yes"); o.code != cmd.ExitNotFound {
+		l.must(o.err())
+	}
+}
+
+// restoreActors brings one deleted profile back from a backup, and one from the archive.
+func (l *life) restoreActors() {
+	people := l.people()
+	first, second := people[0].effects[0].actor, people[1].effects[0].actor
+	backup := l.newBackup()
+	moment := time.Now().Add(clockMargin)
+	l.awaitRecoveryPoint(moment.Add(clockMargin))
+	l.deleteActor(first)
+	l.deleteActor(second)
+	l.insist(l.archive.withKeys("actor", "restore", first.String(), "--from", backup, "--yes")...)
+	l.insist(l.archive.withKeys("actor", "restore", second.String(), "--at", moment.Format(time.RFC3339Nano), "--yes")...)
+}
+
+// restoreKind sets all accounts back to a moment of the workload, which stops first, as the manual says.
+func (l *life) restoreKind() {
+	moment := time.Now()
+	l.letWork(2)
+	l.finishWork()
+	l.run(l.archive.withKeys("actor", "restore", app.Accounts, "--at", moment.Format(time.RFC3339Nano), "--delete-new", "--yes")...)
+	l.ledger.each(func(o *operation) {
+		if o.endedBefore(moment.Add(-clockMargin)) {
+			return
+		}
+		o.torn = true // sends, timers and tasks are not restored
+		for _, e := range o.effects {
+			if e.actor.Kind != app.Accounts {
+				continue
+			}
+			e.least = 0
+			if o.began.After(moment.Add(clockMargin)) {
+				e.most = 0
+			}
+		}
+	})
+}
+
+// importRows kills an import, and resumes it.
+func (l *life) importRows() {
+	const rows = 1000
+	l.alongside("import", func(u *use) error {
+		file := l.site.path("rows-" + u.id + ".csv")
+		text := "account,id,amount\n"
+		for n := range rows {
+			account, step := u.account(), ".row"+strconv.Itoa(n)
+			u.expect(account, step+"/deposit", u.amount)
+			text += fmt.Sprintf("%s,%s,%d\n", account, u.id+step, u.amount)
+		}
+		l.must(os.WriteFile(file, []byte(text), 0o600))
+		command := []string{"import", file, app.Accounts, app.Deposit.Name(), "--key", "account", "--concurrency", "8"}
+		l.interrupt(command...)
+		l.run(command...)
+		u.acknowledge()
+		return errors.Join(os.Remove(file), os.RemoveAll(file+".import"))
+	})
+}
+
+// importExport deletes two profiles, and loads them from an export.
+func (l *life) importExport() {
+	people := l.people()[:2]
+	file := l.site.path("profiles.jsonl")
+	exported := l.insist("export", app.Profiles, "--quiet").stdout
+	var text string
+	for _, o := range people {
+		id := o.effects[0].actor
+		for line := range strings.Lines(exported) {
+			if strings.Contains(line, `"key":"`+id.Key+`"`) {
+				text += line
+			}
+		}
+		l.deleteActor(id)
+	}
+	l.must(os.WriteFile(file, []byte(text), 0o600))
+	l.insist("import", file)
+	l.must(errors.Join(os.Remove(file), os.RemoveAll(file+".import")))
+}
+
+// erase erases the person who has been through the most actions, and the newest one.
+func (l *life) erase() {
+	people := l.people()
+	l.secrets = nil
+	for _, o := range []*operation{people[0], people[len(people)-1]} {
+		secret, profile := secretOf(o.id), o.effects[0]
+		if files, _ := l.filesWith(secret); len(files) == 0 {
+			l.t.Fatalf("the search does not find %s before its erasure", secret)
+		}
+		l.run("actor", "erase", profile.actor.String(), "--yes", "--no-wait")
+		l.run("actor", "erase", app.Onboarding.Kind()+"/"+profile.actor.Key, "--descendants", "--yes", "--no-wait")
+		l.ledger.change(func() { profile.least, profile.most = 0, 0 })
+		l.secrets = append(l.secrets, secret)
+	}
+	l.run("erasures", "--wait")
+	for _, secret := range l.secrets {
+		if files, _ := l.filesWith(secret); len(files) > 0 {
+			l.t.Fatalf("erased: the erasure is reported as complete, but %s is in %q", secret, files)
+		}
+	}
+}

@@ -1,0 +1,21 @@
+// Package life tests the whole life of a cluster on real processes. 'make life' runs it.
+//
+// A workload uses each feature of package app without a pause. Meanwhile a seeded story takes
+// one action after another: a fault of a machine, or something that an operator does with the
+// command line. It starts on the newest release of Ringmaster, and upgrades. A ledger
+// outside the cluster knows only what callers were told. After each action, the same laws must hold:
+//
+//	once          Every acknowledged effect is there once. Only a loss that was announced is allowed.
+//	whole         An operation has all its effects or none, and each balance is the sum of its entries.
+//	alive         New work of every feature ends, and so does a send between each pair of partitions.
+//	copies agree  Queries, lists, indexes, an export, a mirror, a new backup and the archive show the same.
+//	erased        Erased text is in no file of a node, and in no new copy.
+//	true          Commands report what they did. The advice of status, followed literally, ends in HEALTHY.
+//	flat          With old data deleted, memory, disk, goroutines and descriptors stay near their first level.
+//
+// An action may excuse a loss only if the manual does. A seed repeats the story but not its timing, so a
+// failure keeps the story, the logs and the data, and prints their directory.
+//
+// To add a feature, use it in package app, and list an operation in features. To add a command, run it in
+// one of the actions. Tests fail until each command, effect of a turn and type of row has its place.
+package life

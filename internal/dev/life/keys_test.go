@@ -1,0 +1,77 @@
+package life
+
+import (
+	"fmt"
+	"os"
+	"strconv"
+
+	"github.com/ringmaster/ringmaster/cluster/webhook"
+	"github.com/ringmaster/ringmaster/cmd"
+)
+
+// This file has the actions that replace keys, certificates and tokens.
+
+func (l *life) rotateGossipKey() {
+	var before, added struct {
+		Key     string
+		Members []struct{ Keys []string }
+	}
+	l.read(&before, "keyring", "list")
+	l.read(&added, "keyring", "add")
+	l.insist("keyring", "use", added.Key)
+	l.restart(l.anyMember())
+	l.insist("keyring", "remove", before.Members[0].Keys[0])
+}
+
+// rotateSecret changes the secret of a subscription while it is paused.
+func (l *life) rotateSecret() {
+	secret := webhook.NewSecret()
+	l.run("subscription", "pause", eventsName)
+	l.events.change(func() { l.events.secret = secret })
+	l.run("subscription", "update", eventsName, "--secret-file", l.secretFile(secret))
+	l.letWork(1)
+	l.run("subscription", "resume", eventsName)
+}
+
+// rotateCertificates replaces all certificates, and their authority.
+func (l *life) rotateCertificates() {
+	l.run("certs", "renew", "--ca")
+	l.insist("certs", "renew", "--finish-ca")
+}
+
+// grant lets a token, its ticket and a certificate call at every node, and then at none.
+func (l *life) grant() {
+	name := "caller" + strconv.Itoa(l.step)
+	token, ticket := l.site.path("token"), l.site.path("ticket")
+	l.must(os.WriteFile(token, []byte(l.run("access", "token", name, "--role", "caller", "--tickets").stdout), 0o600))
+	l.run("certs", "client", name+"-client", "--role", "caller")
+	certificate := l.site.path("certs", "clients", name+"-client")
+	anonymous := l.t.TempDir()
+	authority, err := os.ReadFile(l.site.path("certs", "ca.crt"))
+	l.must(err)
+	l.must(os.WriteFile(anonymous+"/ca.crt", authority, 0o600))
+
+	withToken := []string{"--certs-dir", anonymous, "--token-file", token}
+	issued := l.insist(append([]string{"access", "ticket", "account/any", "--subject", "ann", "--method", "State"}, withToken...)...)
+	l.must(os.WriteFile(ticket, []byte(issued.stdout), 0o600))
+	credentials := [][]string{withToken, {"--certs-dir", anonymous, "--token-file", ticket}, {"--certs-dir", certificate}}
+	l.awaitExit(cmd.ExitOK, credentials)
+	l.run("access", "revoke", name)
+	l.run("access", "revoke", name+"-client")
+	l.awaitExit(cmd.ExitForbidden, credentials)
+	l.must(os.RemoveAll(certificate))
+}
+
+// awaitExit waits until a query with each of some credentials has an exit code at every node.
+func (l *life) awaitExit(code int, credentials [][]string) {
+	for _, address := range l.site.addressesOf(l.site.members) {
+		for _, flags := range credentials {
+			l.await("true: the exit code "+strconv.Itoa(code), func() error {
+				if o := l.attempt(l.ctx, append([]string{"call", "account/any", "State", "--addr", address}, flags...)...); o.code != code {
+					return fmt.Errorf("%s", o)
+				}
+				return nil
+			})
+		}
+	}
+}

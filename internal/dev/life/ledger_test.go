@@ -1,0 +1,206 @@
+package life
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/ringmaster/ringmaster/actors"
+)
+
+// A place is where an effect shows: an entry of an account, or the text of a profile.
+type place struct {
+	actor actors.ActorID
+	name  string
+}
+
+func (p place) String() string { return fmt.Sprintf("%s at %s", p.name, p.actor) }
+
+// A finding is what the cluster has at a place.
+type finding struct{ times, amount int64 }
+
+// An effect is what the ledger expects at a place.
+type effect struct {
+	place
+	amount int64
+	// least and most bound how often it happens.
+	least, most int64
+	// transaction is the same for the effects of one transaction, and else empty.
+	transaction string
+	// receipt is set if a caller was told the effect's log entry.
+	receipt *actors.Receipt
+}
+
+const unlimited = math.MaxInt64
+
+// An operation is one use of a feature.
+type operation struct {
+	id, feature string
+	effects     []*effect
+	// The operation was promised at acknowledged, and its caller had seen all effects at ended. Both may stay zero.
+	began, acknowledged, ended time.Time
+	// torn excuses the operation from having all its effects or none, and split excuses its transactions too.
+	torn, split bool
+	// exposed is set if the operation was under way or gone when a history went back. Its events may be missing.
+	exposed bool
+}
+
+// endedBefore reports whether all effects were committed before a time.
+func (o *operation) endedBefore(t time.Time) bool { return !o.ended.IsZero() && o.ended.Before(t) }
+
+// A ledger knows what callers were told. Its methods may be called from any goroutine.
+type ledger struct {
+	mu         sync.Mutex
+	operations []*operation
+	count      int
+}
+
+func (l *ledger) begin(feature string) *operation {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.count++
+	o := &operation{id: fmt.Sprintf("j%d", l.count), feature: feature, began: time.Now()}
+	l.operations = append(l.operations, o)
+	return o
+}
+
+// change runs f with the lock that guards all operations.
+func (l *ledger) change(f func()) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	f()
+}
+
+// each calls visit for all operations, with the lock.
+func (l *ledger) each(visit func(*operation)) {
+	l.change(func() {
+		for _, o := range l.operations {
+			visit(o)
+		}
+	})
+}
+
+// expect adds an effect that may happen once.
+func (l *ledger) expect(o *operation, e *effect) *effect {
+	e.most = 1
+	l.change(func() { o.effects = append(o.effects, e) })
+	return e
+}
+
+// acknowledge records that the cluster has promised all effects that an operation has so far.
+func (l *ledger) acknowledge(o *operation) {
+	l.change(func() {
+		o.acknowledged = time.Now()
+		for _, e := range o.effects {
+			e.least = e.most
+		}
+	})
+}
+
+// forget records that the test has deleted some actors.
+func (l *ledger) forget(deleted func(actors.ActorID) bool) {
+	l.change(func() {
+		for _, o := range l.operations {
+			o.effects = slices.DeleteFunc(o.effects, func(e *effect) bool { return deleted(e.actor) })
+		}
+		l.operations = slices.DeleteFunc(l.operations, func(o *operation) bool { return len(o.effects) == 0 })
+	})
+}
+
+// goBack records a return to a consistent state of some moment between two times. Operations
+// that began before gone are lost or kept as a whole, and later ones are lost.
+func (l *ledger) goBack(kept, gone time.Time) {
+	l.each(func(o *operation) {
+		if o.endedBefore(kept) {
+			return
+		}
+		o.exposed = true
+		for _, e := range o.effects {
+			if o.acknowledged.IsZero() || o.acknowledged.After(kept) {
+				e.least = 0
+			}
+			if o.began.After(gone) {
+				e.most = 0
+			}
+		}
+	})
+}
+
+// once checks that each effect has happened as often as the ledger allows, and nothing else has.
+func (l *ledger) once(found map[place]finding) error {
+	var problems []error
+	others := maps.Clone(found)
+	l.each(func(o *operation) {
+		for _, e := range o.effects {
+			got := found[e.place]
+			delete(others, e.place)
+			if got.times < e.least || got.times > e.most || got.amount != got.times*e.amount {
+				problems = append(problems, fmt.Errorf("%s (%s, begun at %s) happened %d times with the sum %d, want %d to %d times %d",
+					e.place, o.feature, o.began.Format(clockFormat), got.times, got.amount, e.least, e.most, e.amount))
+			}
+		}
+	})
+	for p := range others {
+		problems = append(problems, fmt.Errorf("%s exists, but was rejected, deleted or never requested", p))
+	}
+	return summarize(problems)
+}
+
+// whole checks that operations and transactions have all their effects or none.
+func (l *ledger) whole(found map[place]finding) error {
+	var problems []error
+	l.each(func(o *operation) {
+		firstOf := map[string]*effect{}
+		for _, e := range o.effects {
+			for _, unit := range o.unitsOf(e) {
+				first, seen := firstOf[unit]
+				if !seen {
+					firstOf[unit] = e
+				} else if found[first.place].times != found[e.place].times {
+					problems = append(problems, fmt.Errorf("the %s is split: %s happened %d times, and %s %d times",
+						unit, first.place, found[first.place].times, e.place, found[e.place].times))
+				}
+			}
+		}
+	})
+	return summarize(problems)
+}
+
+// unitsOf names the sets of effects that happen together with e.
+func (o *operation) unitsOf(e *effect) (units []string) {
+	if !o.torn {
+		units = append(units, fmt.Sprintf("operation %s (%s)", o.id, o.feature))
+	}
+	if e.transaction != "" && !o.split {
+		units = append(units, "transaction "+e.transaction)
+	}
+	return units
+}
+
+// settle makes what was found the expectation of all later checks, so that an excuse covers only one action.
+func (l *ledger) settle(found map[place]finding) {
+	l.each(func(o *operation) {
+		for _, e := range o.effects {
+			e.least = found[e.place].times
+			e.most = e.least
+		}
+		if o.ended.IsZero() {
+			o.ended = time.Now()
+		}
+	})
+}
+
+const clockFormat = "15:04:05.000"
+
+// summarize joins the first few of many problems.
+func summarize(problems []error) error {
+	const shown = 8
+	if len(problems) > shown {
+		problems = append(problems[:shown:shown], fmt.Errorf("and %d more", len(problems)-shown))
+	}
+	return errors.Join(problems...)
+}

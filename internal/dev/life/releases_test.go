@@ -1,0 +1,99 @@
+package life
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"google.golang.org/protobuf/encoding/protojson"
+
+	"github.com/ringmaster/ringmaster/internal/dev/life/app"
+	pb "github.com/ringmaster/ringmaster/internal/dev/life/app/lifepb"
+)
+
+// This file has the actions that change the program.
+
+// redeploy changes what nodes get at their next start.
+func (l *life) redeploy(change func(*deployment)) {
+	d := l.site.deployed
+	change(&d)
+	l.note("deploy %+v", d)
+	l.must(l.site.deploy(d))
+}
+
+// rollOut restarts all nodes with a change.
+func (l *life) rollOut(change func(*deployment)) {
+	l.redeploy(change)
+	l.restart(l.site.members...)
+}
+
+func (l *life) tryUpgrade() {
+	node := l.anyMember()
+	l.redeploy(func(d *deployment) { d.program = l.current })
+	l.restart(node)
+	l.letWork(2)
+	l.redeploy(func(d *deployment) { d.program = l.released })
+	l.restart(node)
+}
+
+func (l *life) upgrade() {
+	l.rollOut(func(d *deployment) { d.program = l.current })
+	l.insist("upgrade", "finalize", "--yes")
+	l.await("the newest feature level", func() error {
+		var upgrade struct{ State string }
+		l.read(&upgrade, "upgrade", "status")
+		if upgrade.State != "none" {
+			return errors.New("the upgrade is " + upgrade.State)
+		}
+		return nil
+	})
+}
+
+// deployNext adds or drops an index, and starts new runs with the other version.
+func (l *life) deployNext() {
+	l.rollOut(func(d *deployment) {
+		d.release.Number++
+		d.manualMoves = false
+	})
+}
+
+// rollBack deploys a broken release, finds its symptoms, and returns to the previous one.
+func (l *life) rollBack() {
+	good := l.site.deployed.release
+	l.rollOut(func(d *deployment) {
+		d.release.Number++
+		d.release.Broken = true
+	})
+	l.awaitOutput("account/", "failing")
+	l.awaitOutput("order/", "workflow", "list", "order", "--status", "parked", "-o", "name")
+	l.rollOut(func(d *deployment) { d.release = good })
+	l.insist("failing", "retry", "--all")
+	l.insist("workflow", "retry", "order", "--parked")
+}
+
+// awaitOutput repeats a command until it prints a text.
+func (l *life) awaitOutput(text string, args ...string) {
+	l.await(fmt.Sprintf("true: the output %q", text), func() error {
+		if o := l.attempt(l.ctx, args...); !strings.Contains(o.stdout, text) {
+			return fmt.Errorf("%s", o)
+		}
+		return nil
+	})
+}
+
+// migrate raises the version of profiles, and stores their upgrade.
+func (l *life) migrate() {
+	l.rollOut(func(d *deployment) { d.release.Schema++ })
+	l.insist("actor", "upgrade", app.Profiles, "--yes")
+	profiles, err := l.export(app.Profiles)
+	problems := []error{err}
+	for key, value := range profiles.states() {
+		note := &pb.Note{}
+		problems = append(problems, protojson.Unmarshal([]byte(value), note))
+		if want := l.site.deployed.release.Schema; note.Schema != want {
+			problems = append(problems, fmt.Errorf("once: the profile %s was upgraded to %d, want %d", key.actor, note.Schema, want))
+		}
+	}
+	l.must(summarize(slices.DeleteFunc(problems, func(err error) bool { return err == nil })))
+}
