@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -176,17 +177,12 @@ func (v *vault) notes(c *Client) string {
 // until polls until wrong returns nothing.
 func (v *vault) until(what string, wrong func() string) {
 	v.t.Helper()
-	tick := time.NewTicker(5 * time.Millisecond)
-	defer tick.Stop()
-	for deadline := time.Now().Add(3 * patience); ; <-tick.C {
-		why := wrong()
-		if why == "" {
-			return
+	testkit.Poll{Every: 5 * time.Millisecond, Within: 3 * patience}.UntilNil(v.t, what, func() error {
+		if why := wrong(); why != "" {
+			return errors.New(why)
 		}
-		if time.Now().After(deadline) {
-			v.t.Fatalf("timed out waiting until %s: %s", what, why)
-		}
-	}
+		return nil
+	})
 }
 
 func operatorOf(t *testing.T, l *Local) *Operator {

@@ -4,6 +4,8 @@ import (
 	"context"
 	"testing"
 	"time"
+
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
 // within returns a context that ends when the test should have ended long ago.
@@ -15,19 +17,7 @@ func within(t testing.TB, d time.Duration) context.Context {
 }
 
 // waitFor waits until a condition is true.
-func waitFor(t *testing.T, what string, condition func() bool) {
-	t.Helper()
-	ticker := time.NewTicker(20 * time.Millisecond)
-	defer ticker.Stop()
-	deadline := time.After(3 * patience)
-	for !condition() {
-		select {
-		case <-ticker.C:
-		case <-deadline:
-			t.Fatalf("timed out waiting for %s", what)
-		}
-	}
-}
+var waitFor = testkit.Poll{Every: 20 * time.Millisecond, Within: 3 * patience}.Until
 
 // patience limits how long a test waits for an event.
 const patience = 20 * time.Second

@@ -2,7 +2,6 @@ package cmd_test
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"io"
 	"log/slog"
@@ -20,7 +19,6 @@ import (
 	"github.com/ringmaster/ringmaster/examples/orders/orderspb"
 	"github.com/ringmaster/ringmaster/internal/backups"
 	"github.com/ringmaster/ringmaster/internal/dev/testkit"
-	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
 var (
@@ -86,13 +84,8 @@ func (s *invoiceShop) archive() string {
 }
 
 func (s *invoiceShop) await(what string, done func() bool) {
-	ctx, cancel := context.WithTimeout(s.t.Context(), time.Minute)
-	defer cancel()
-	for !done() {
-		if err := sched.Sleep(ctx, 20*time.Millisecond); err != nil {
-			s.t.Fatalf("waiting for %s: %v", what, err)
-		}
-	}
+	s.t.Helper()
+	testkit.Poll{Every: 20 * time.Millisecond, Within: time.Minute}.Until(s.t, what, done)
 }
 
 // expect runs a command, checks its exit code and that it prints some patterns, and returns all its output.

@@ -17,7 +17,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/examples/register/registerpb"
-	"github.com/ringmaster/ringmaster/internal/sched"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -62,11 +62,7 @@ func (n *node) begin(token, path, body string, length int) net.Conn {
 
 func (n *node) await(what string, done func() bool) {
 	n.t.Helper()
-	for began := time.Now(); !done(); sched.Sleep(n.t.Context(), 5*time.Millisecond) {
-		if time.Since(began) > time.Minute {
-			n.t.Fatalf("timed out waiting for %s", what)
-		}
-	}
+	testkit.Poll{Every: 5 * time.Millisecond, Within: time.Minute}.Until(n.t, what, done)
 }
 
 func (n *node) awaitGuardedMetric(line string) {

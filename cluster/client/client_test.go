@@ -78,15 +78,7 @@ func TestClientFindsMasters(t *testing.T) {
 }
 
 // awaitThat polls until a condition holds.
-func awaitThat(t *testing.T, what string, holds func() bool) {
-	t.Helper()
-	deadline := time.Now().Add(20 * time.Second)
-	for tick := time.NewTicker(2 * time.Millisecond); !holds(); <-tick.C {
-		if time.Now().After(deadline) {
-			t.Fatalf("timed out waiting for %s", what)
-		}
-	}
-}
+var awaitThat = testkit.Poll{Every: 2 * time.Millisecond, Within: 20 * time.Second}.Until
 
 // The client learns the other members from the one node that Dial was given.
 func TestClientLearnsMembers(t *testing.T) {

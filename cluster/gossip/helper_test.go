@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"go.uber.org/goleak"
+
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
 // deadline limits every wait in these tests, with a large margin.
@@ -84,19 +86,7 @@ func (n *testNode) awaitKind(t testing.TB, kind EventKind, name string) Event {
 }
 
 // until polls a condition.
-func until(t testing.TB, what string, condition func() bool) {
-	t.Helper()
-	end := time.After(deadline)
-	tick := time.NewTicker(5 * time.Millisecond)
-	defer tick.Stop()
-	for !condition() {
-		select {
-		case <-tick.C:
-		case <-end:
-			t.Fatalf("not within %s: %s", deadline, what)
-		}
-	}
-}
+var until = testkit.Poll{Every: 5 * time.Millisecond, Within: deadline}.Until
 
 // alive returns the alive members by name, including this node.
 func (n *testNode) alive() map[string]Member {

@@ -1,7 +1,6 @@
 package transport
 
 import (
-	"context"
 	"fmt"
 	"log/slog"
 	"net"
@@ -13,6 +12,7 @@ import (
 	"go.uber.org/goleak"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -167,20 +167,7 @@ func await[T any](t testing.TB, from <-chan T, what string, wanted func(T) bool)
 }
 
 // until polls a condition.
-func until(t testing.TB, what string, condition func() bool) {
-	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), deadline)
-	defer cancel()
-	tick := time.NewTicker(2 * time.Millisecond)
-	defer tick.Stop()
-	for !condition() {
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			t.Fatalf("not within %s: %s", deadline, what)
-		}
-	}
-}
+var until = testkit.Poll{Every: 2 * time.Millisecond, Within: deadline}.Until
 
 func (n *testNode) wantNotice(t testing.TB, peer string, up bool) {
 	t.Helper()

@@ -6,22 +6,14 @@ import (
 	"os/exec"
 	"testing"
 	"time"
+
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
 // patience limits each wait, and is long enough for an overloaded machine.
 const patience = 4 * time.Minute
 
-func await(t *testing.T, what string, done func() bool) {
-	t.Helper()
-	ctx, tick := limited(t), time.NewTicker(50*time.Millisecond)
-	for !done() {
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			t.Fatalf("timed out waiting until %s", what)
-		}
-	}
-}
+var await = testkit.Poll{Every: 50 * time.Millisecond, Within: patience}.Until
 
 func limited(t *testing.T) context.Context {
 	ctx, cancel := context.WithTimeout(t.Context(), patience)

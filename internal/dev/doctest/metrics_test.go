@@ -2,6 +2,7 @@ package doctest
 
 import (
 	"context"
+	"fmt"
 	"go/ast"
 	"io"
 	"log/slog"
@@ -42,17 +43,14 @@ func TestReferenceMetrics(t *testing.T) {
 	declared := declaredMetrics(testkit.SourceFiles(t))
 	scrape := startObservedNode(t)
 	var served map[string]*metric
-	deadline := time.Now().Add(readyWithin)
-	for tick := time.NewTicker(20 * time.Millisecond); ; <-tick.C {
+	testkit.Poll{Every: 20 * time.Millisecond, Within: readyWithin}.UntilNil(t, "all metrics", func() error {
 		served = parseMetrics(scrape())
 		missing := slices.DeleteFunc(slices.Clone(declared), func(d metric) bool { return d.among(served) })
-		if len(missing) == 0 {
-			break
+		if len(missing) > 0 {
+			return fmt.Errorf("the node does not serve %q; make startObservedNode cause their first series", missing)
 		}
-		if time.Now().After(deadline) {
-			t.Fatalf("the node does not serve %q; make startObservedNode cause their first series", missing)
-		}
-	}
+		return nil
+	})
 	if len(served) != len(declared) {
 		t.Errorf("the node serves %d metrics, but declaredMetrics finds %d in the source", len(served), len(declared))
 	}
