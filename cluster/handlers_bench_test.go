@@ -38,7 +38,7 @@ func newSlowKind(name string) (slowKind, *actors.Behavior) {
 			return &emptypb.Empty{}, nil
 		}),
 		actors.On(k.wait, func(tx *actors.Tx[*durationpb.Duration], m *durationpb.Duration) (*emptypb.Empty, error) {
-			<-time.NewTimer(m.AsDuration()).C
+			time.Sleep(m.AsDuration())
 			tx.State.Seconds++
 			return &emptypb.Empty{}, nil
 		}),

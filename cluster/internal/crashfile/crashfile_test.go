@@ -61,7 +61,7 @@ func TestMain(m *testing.M) {
 	guard.Heard(&messages.CrashRecords{WatchMs: 60_000})
 	guard.Begin(work)
 	end()
-	<-time.After(time.Minute) // the deadline for the end of the process
+	time.Sleep(time.Minute) // the deadline for the end of the process
 }
 
 func endProcess(t *testing.T, dir, ending string) {

@@ -78,7 +78,7 @@ func (n *nodes) until(what string, limit time.Duration, done func() bool) {
 }
 
 // pause lets the time of a measurement pass.
-func pause(d time.Duration) { <-time.NewTimer(d).C }
+func pause(d time.Duration) { time.Sleep(d) }
 
 func (n *nodes) whole() bool { return n.Whole(n.b.Context()) }
 

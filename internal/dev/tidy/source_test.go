@@ -86,6 +86,16 @@ var checks = []check{
 		snippet{path: "x.go", text: "package x\nimport \"time\"\nfunc f() { time.NewTimer(1).Stop() }"},
 	},
 	{
+		"sleep", sleepProblems,
+		snippet{path: "x_test.go", text: "package x\nimport \"time\"\nfunc f() { <-time.NewTimer(1).C }"},
+		snippet{path: "x_test.go", text: "package x\nimport \"time\"\nfunc f() { select { case <-time.NewTimer(1).C: } }"},
+	},
+	{
+		"sleep", sleepProblems,
+		snippet{path: "x_test.go", text: "package x\nimport \"time\"\nfunc f() { select { default: <-time.After(1) } }"},
+		snippet{path: "x_test.go", text: "package x\nimport \"time\"\nfunc f(t *time.Timer) { <-t.C }"},
+	},
+	{
 		"long file", fileLength,
 		snippet{path: "x.go", text: "package x\n" + strings.Repeat("//\n", fileLinesMax)},
 		snippet{path: "x.md", text: strings.Repeat("\n", fileLinesMax*2)},
@@ -208,13 +218,41 @@ func sleepProblems(s *testkit.File) []string {
 		return nil
 	}
 	var problems []string
+	cases := map[ast.Node]bool{}
 	ast.Inspect(s.Syntax, func(n ast.Node) bool {
-		if sel, ok := n.(*ast.SelectorExpr); ok && qualified(s, sel) == "time.Sleep" {
+		sleeps := false
+		switch n := n.(type) {
+		case *ast.CommClause:
+			cases[n.Comm] = true
+		case *ast.SelectorExpr:
+			sleeps = qualified(s, n) == "time.Sleep"
+		case *ast.ExprStmt:
+			sleeps = !cases[n] && awaitsNewTimer(s, n.X)
+		}
+		if sleeps {
 			problems = append(problems, fmt.Sprintf("%s:%d sleeps: wait for an event with a deadline", s.Path, s.Line(n.Pos())))
 		}
 		return true
 	})
 	return problems
+}
+
+// awaitsNewTimer reports whether e is <-time.After(d) or <-time.NewTimer(d).C.
+func awaitsNewTimer(s *testkit.File, e ast.Expr) bool {
+	receive, ok := e.(*ast.UnaryExpr)
+	if !ok {
+		return false
+	}
+	source := receive.X
+	if field, ok := source.(*ast.SelectorExpr); ok {
+		source = field.X
+	}
+	call, ok := source.(*ast.CallExpr)
+	if !ok {
+		return false
+	}
+	function, ok := call.Fun.(*ast.SelectorExpr)
+	return ok && slices.Contains([]string{"time.After", "time.NewTimer"}, qualified(s, function))
 }
 
 func fileLength(s *testkit.File) []string {

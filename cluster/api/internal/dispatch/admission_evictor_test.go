@@ -35,7 +35,7 @@ func TestOnlySlowArrivalsCount(t *testing.T) {
 		fast.Start(p, 10, nil)
 		slow.Start(p, 1000, nil)
 		fast.End()
-		<-time.After(2 * countDelay)
+		time.Sleep(2 * countDelay)
 		if bytes, _ := p.stats(); fast.Counted() || !slow.Counted() || bytes != 25 {
 			t.Errorf("%v bytes count, want a quarter of the limit for the slow request", bytes)
 		}

@@ -135,8 +135,6 @@ func (b *bench) started(who string) (*Subscriber, submitted) {
 	return sub, b.one("poll " + who)
 }
 
-func pass(d time.Duration) { <-time.NewTimer(d).C }
-
 func TestJoinersShareAReadThatBeganAfterThem(t *testing.T) {
 	run(t, func(_ *testing.T, b *bench) {
 		ann := b.subscribe("ann")
@@ -182,7 +180,7 @@ func TestPollDoesNotReplaceAFailedRead(t *testing.T) {
 		b.one("read ann").answer(&messages.Reply{Code: messages.Code_CODE_UNAVAILABLE})
 		longPoll.answer(value("from a former master", 2))
 		b.has("", bob)
-		pass(retryMax)
+		time.Sleep(retryMax)
 		b.one("read ann").answer(value("3", 3))
 		b.has("3", bob)
 	})
@@ -239,7 +237,7 @@ func TestVariantRetriesThenGivesUp(t *testing.T) {
 			b.has("", ann)
 			call.answer(&messages.Reply{Code: messages.Code_CODE_OUTCOME_UNKNOWN})
 			b.expect()
-			pass(retryMax)
+			time.Sleep(retryMax)
 			if ann.variant != nil {
 				call = b.one("read ann")
 			}
@@ -255,7 +253,7 @@ func TestMasterOfEarlierReleaseIsReadWithPauses(t *testing.T) {
 		for _, step := range [][2]string{{"1", ""}, {"2", "2"}, {"2", ""}} {
 			b.has("", ann)
 			b.expect()
-			pass(protocol.LivePause)
+			time.Sleep(protocol.LivePause)
 			b.one("read ann").answer(&messages.Reply{Code: messages.Code_CODE_OK, Payload: []byte(step[0])})
 			b.has(step[1], ann)
 		}
@@ -287,7 +285,7 @@ func TestPollsOfClients(t *testing.T) {
 		longPoll(value("3", 3)) // a client that comes from a node that is ahead
 		b.one("read ann").answer(value("3", 3))
 		shared = b.one("poll ann")
-		pass(5 * time.Second)
+		time.Sleep(5 * time.Second)
 		b.one("read ann").answer(value("3", 4))
 		got(`ok "" 4 true`)
 
@@ -310,7 +308,7 @@ func TestLimitAndCleanup(t *testing.T) {
 		}
 		b.one("read ann").answer(value("1", 1))
 		longPoll.answer(value("2", 2))
-		pass(linger)
+		time.Sleep(linger)
 		b.expect()
 		if ts := b.registry; len(ts.byKey) != 0 || ts.subscribers != 0 || ts.bytes != 0 {
 			t.Fatalf("left: %+v", ts)
@@ -349,7 +347,7 @@ func TestAbandonedVariantFreesItsValue(t *testing.T) {
 		ann, longPoll := b.started("ann")
 		vr := ann.variant
 		ann.Close()
-		pass(linger)
+		time.Sleep(linger)
 		b.expect()
 		if vr.value != nil {
 			t.Error("the value stays until the poll ends")
@@ -396,7 +394,7 @@ func TestVariantFollowsAMasterWithAShorterLog(t *testing.T) {
 		b.has("", ann)
 		b.one("poll ann").answer(value("5", 5))
 		b.has("", ann)
-		pass(protocol.LivePause)
+		time.Sleep(protocol.LivePause)
 		b.one("read ann").answer(value("5", 5))
 		b.has("5", ann)
 	})
@@ -421,7 +419,7 @@ func TestValuesCountTowardTheHeap(t *testing.T) {
 		b.one("read ann").answer(value(large, 4))
 		b.has(large, bob)
 		bob.Close()
-		pass(2 * linger)
+		time.Sleep(2 * linger)
 		b.expect()
 		if b.registry.reserved != 0 {
 			t.Errorf("%d bytes count without subscribers", b.registry.reserved)
