@@ -86,7 +86,7 @@ var dependencies = []dependency{
 	{
 		"connectrpc.com/grpcreflect",
 		[]string{"cluster/api/internal/admin"},
-		nil,
+		[]string{"cluster/api"},
 		"reflection, so that gRPC tools need no proto files",
 	},
 	{
