@@ -1,4 +1,4 @@
-// Package files reads text files in UTF-8 or UTF-16, and replaces files atomically.
+// Package files reads text files in UTF-8 or UTF-16, replaces files atomically, and encrypts temporary files.
 package files
 
 import (

@@ -13,6 +13,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/cluster/backup"
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -294,8 +295,7 @@ func fill(s *scratch, value []byte) error {
 }
 
 func TestScratchLeavesNothingReadable(t *testing.T) {
-	dir := t.TempDir()
-	t.Setenv("TMPDIR", dir)
+	watch := testkit.WatchTemp(t)
 	s, err := newScratch()
 	if err != nil {
 		t.Fatal(err)
@@ -308,21 +308,12 @@ func TestScratchLeavesNothingReadable(t *testing.T) {
 	if got, _, err := s.Get(rows.LogKey(1, 5)); err != nil || !bytes.Equal(got, value) {
 		t.Errorf("got %d bytes, %v; want the value", len(got), err)
 	}
-	tables := 0
-	for _, content := range s.fs.tables.Range {
-		start := make([]byte, 4096)
-		if n, _ := content.(*sealedFile).file.ReadAt(start, 0); n > 0 {
-			tables++
-		}
-		if bytes.Contains(start, []byte("secret")) {
-			t.Error("a table is readable")
-		}
-	}
 	if err := s.db.Flush(); err != nil {
 		t.Fatal(err)
 	}
-	if names, err := os.ReadDir(dir); err != nil || len(names) > 0 || tables == 0 {
-		t.Errorf("got %d tables and the files %v, %v; want only files without names", tables, names, err)
+	size := watch.Refuse("a secret")
+	if names, err := os.ReadDir(watch.Dir); err != nil || len(names) > 0 || size == 0 {
+		t.Errorf("got %d bytes of tables and the files %v, %v; want only files without names", size, names, err)
 	}
 }
 

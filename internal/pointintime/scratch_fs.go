@@ -1,23 +1,19 @@
 package pointintime
 
 import (
-	"crypto/aes"
-	"crypto/cipher"
-	"crypto/rand"
-	"encoding/binary"
-	"os"
 	"strings"
 	"sync"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/ringmaster/ringmaster/internal/files"
 )
 
-// scratchFS holds the files of a [scratch]. The rows may come from an encrypted backup, or be erased later, so they
-// must not outlive the process. Each table is a temporary file without a name, encrypted with a key that exists only
-// in memory. The directory and all other files are in memory.
+// scratchFS holds the files of a [scratch]. Each table is a [files.Temporary]. The directory and all other files are in
+// memory.
 type scratchFS struct {
 	vfs.FS
-	// tables maps names to their *sealedFile.
+	// tables maps names to their *files.Temporary.
 	tables sync.Map
 }
 
@@ -27,7 +23,7 @@ func (fs *scratchFS) Create(name string, category vfs.DiskWriteCategory) (vfs.Fi
 	if err != nil || !strings.HasSuffix(name, ".sst") {
 		return entry, err
 	}
-	content, err := newSealedFile()
+	content, err := files.NewTemporary("")
 	if err != nil {
 		entry.Close()
 		return nil, err
@@ -40,7 +36,7 @@ func (fs *scratchFS) Create(name string, category vfs.DiskWriteCategory) (vfs.Fi
 func (fs *scratchFS) Open(name string, options ...vfs.OpenOption) (vfs.File, error) {
 	entry, err := fs.FS.Open(name, options...)
 	if content, isTable := fs.tables.Load(name); isTable && err == nil {
-		return tableFile{entry, content.(*sealedFile)}, nil
+		return tableFile{entry, content.(*files.Temporary)}, nil
 	}
 	return entry, err
 }
@@ -48,41 +44,30 @@ func (fs *scratchFS) Open(name string, options ...vfs.OpenOption) (vfs.File, err
 // Remove implements vfs.FS.
 func (fs *scratchFS) Remove(name string) error {
 	if content, isTable := fs.tables.LoadAndDelete(name); isTable {
-		content.(*sealedFile).remove()
+		content.(*files.Temporary).Close()
 	}
 	return fs.FS.Remove(name)
 }
 
 func (fs *scratchFS) removeTables() {
 	for _, content := range fs.tables.Range {
-		content.(*sealedFile).remove()
+		content.(*files.Temporary).Close()
 	}
 }
 
 // tableFile is an empty file in memory, except for the methods through which Pebble reaches a table's content.
 type tableFile struct {
 	vfs.File
-	content *sealedFile
+	content *files.Temporary
 }
 
-// Write encrypts p in place, which vfs.File allows.
-func (f tableFile) Write(p []byte) (int, error) {
-	c := f.content
-	c.crypt(p, c.size)
-	n, err := c.file.Write(p)
-	c.size += int64(n)
-	return n, err
-}
+func (f tableFile) Write(p []byte) (int, error) { return f.content.Write(p) }
 
-func (f tableFile) ReadAt(p []byte, offset int64) (int, error) {
-	n, err := f.content.file.ReadAt(p, offset)
-	f.content.crypt(p[:n], offset)
-	return n, err
-}
+func (f tableFile) ReadAt(p []byte, offset int64) (int, error) { return f.content.ReadAt(p, offset) }
 
 func (f tableFile) Stat() (vfs.FileInfo, error) {
 	info, err := f.File.Stat()
-	return sizedInfo{info, f.content.size}, err
+	return sizedInfo{info, f.content.Size()}, err
 }
 
 type sizedInfo struct {
@@ -91,39 +76,3 @@ type sizedInfo struct {
 }
 
 func (i sizedInfo) Size() int64 { return i.size }
-
-// sealedFile is written once, from start to end, under a key of its own.
-type sealedFile struct {
-	file   *os.File
-	cipher cipher.Block
-	size   int64
-}
-
-func newSealedFile() (*sealedFile, error) {
-	key := make([]byte, 32)
-	rand.Read(key) // never fails
-	block, err := aes.NewCipher(key)
-	if err != nil {
-		return nil, err
-	}
-	file, err := os.CreateTemp("", ".ringmaster-rows-*")
-	if err != nil {
-		return nil, err
-	}
-	_ = os.Remove(file.Name()) // Windows refuses, so remove tries again
-	return &sealedFile{file: file, cipher: block}, nil
-}
-
-// crypt encrypts or decrypts the data at an offset.
-func (f *sealedFile) crypt(data []byte, offset int64) {
-	var counter, skipped [aes.BlockSize]byte
-	binary.BigEndian.PutUint64(counter[8:], uint64(offset/aes.BlockSize))
-	stream := cipher.NewCTR(f.cipher, counter[:])
-	stream.XORKeyStream(skipped[:], skipped[:offset%aes.BlockSize])
-	stream.XORKeyStream(data, data)
-}
-
-func (f *sealedFile) remove() {
-	f.file.Close()
-	_ = os.Remove(f.file.Name())
-}

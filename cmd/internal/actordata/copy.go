@@ -5,12 +5,12 @@ import (
 	"context"
 	"encoding/binary"
 	"fmt"
-	"os"
 	"sync"
 
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/cluster/backup"
 	"github.com/ringmaster/ringmaster/internal/decisions"
+	"github.com/ringmaster/ringmaster/internal/files"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -26,19 +26,20 @@ type CopyTotals struct {
 // KindCopy collects the actors of one kind from the partitions of a cluster or a backup, and returns them in the
 // order of their keys. Add may be called concurrently.
 //
-// The rows go to a temporary file, so memory does not grow with the data, and nodes keep their
+// The rows go to an encrypted temporary file, so memory does not grow with the data, and nodes keep their
 // snapshots no longer than the transfer takes. Each partition's rows are sorted already, and are
 // merged when they are read.
 type KindCopy struct {
 	kind string
 	// key selects one actor, unless it is empty.
 	key string
+	// dir has the file.
+	dir string
 	// Progress, if set, is called after each chunk, by one goroutine at a time.
 	Progress func(CopyTotals)
 
 	mu         sync.Mutex
-	file       *os.File
-	size       int64
+	file       *files.Temporary
 	partitions map[uint64]*partition
 	totals     CopyTotals
 	// committed are the prepared turns that FinishTransactions has added, in the order of their keys.
@@ -74,25 +75,28 @@ func (r *run) addBytes(fields ...[]byte) {
 // NewKindCopy returns an empty copy of a kind or, with a key, of one actor. Its file is in dir, or in the
 // default directory for temporary files.
 func NewKindCopy(kind, key, dir string) (*KindCopy, error) {
-	file, err := os.CreateTemp(dir, ".ringmaster-rows-*")
-	if err != nil {
-		return nil, fmt.Errorf("create a temporary file: %w", err)
+	c := &KindCopy{kind: kind, key: key, dir: dir}
+	if err := c.Reset(); err != nil {
+		return nil, err
 	}
-	_ = os.Remove(file.Name()) // a killed process then leaves no data behind; Windows refuses, so Close tries again
-	return &KindCopy{kind: kind, key: key, file: file, partitions: map[uint64]*partition{}}, nil
+	return c, nil
 }
 
 // Close deletes the file.
-func (c *KindCopy) Close() {
-	c.file.Close()
-	_ = os.Remove(c.file.Name())
-}
+func (c *KindCopy) Close() { c.file.Close() }
 
 // Reset discards all rows.
 func (c *KindCopy) Reset() error {
-	clear(c.partitions)
-	c.size, c.totals, c.decisions, c.committed = 0, CopyTotals{}, decisions.Set{}, nil
-	return c.file.Truncate(0)
+	file, err := files.NewTemporary(c.dir)
+	if err != nil {
+		return fmt.Errorf("create a temporary file: %w", err)
+	}
+	if c.file != nil {
+		c.file.Close()
+	}
+	c.file, c.partitions = file, map[uint64]*partition{}
+	c.totals, c.decisions, c.committed = CopyTotals{}, decisions.Set{}, nil
+	return nil
 }
 
 // Totals counts the rows so far.
@@ -146,11 +150,11 @@ func (c *KindCopy) write(runs ...*run) error {
 		if len(r.pending) == 0 {
 			continue
 		}
-		if _, err := c.file.WriteAt(r.pending, c.size); err != nil {
+		r.parts = append(r.parts, part{c.file.Size(), int64(len(r.pending))})
+		if _, err := c.file.Write(r.pending); err != nil {
 			return fmt.Errorf("keep the rows in a temporary file: %w", err)
 		}
-		size := int64(len(r.pending))
-		r.parts, r.pending, c.size = append(r.parts, part{c.size, size}), nil, c.size+size
+		r.pending = nil
 	}
 	return nil
 }

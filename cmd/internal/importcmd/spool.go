@@ -4,10 +4,9 @@ import (
 	"bufio"
 	"bytes"
 	"io"
-	"os"
-	"runtime"
 
 	"github.com/ringmaster/ringmaster/cmd/internal/rowfile"
+	"github.com/ringmaster/ringmaster/internal/files"
 )
 
 // spoolMemory is how many bytes of a spool stay in memory.
@@ -15,9 +14,8 @@ const spoolMemory = 4 << 20
 
 // A spool keeps any number of lines, to be read several times.
 type spool struct {
-	// file holds the first size bytes, and tail the remaining bytes.
-	file *os.File
-	size int64
+	// file holds the first bytes, and tail the remaining bytes.
+	file *files.Temporary
 	tail []byte
 }
 
@@ -27,14 +25,13 @@ func (s *spool) add(line []byte) (err error) {
 		return nil
 	}
 	if s.file == nil {
-		s.file, err = os.CreateTemp("", "ringmaster-import-")
+		s.file, err = files.NewTemporary("")
 		if err != nil {
 			return err
 		}
-		_ = os.Remove(s.file.Name()) // so a crash leaves no data behind; on Windows, close removes it
 	}
 	_, err = s.file.Write(s.tail)
-	s.size, s.tail = s.size+int64(len(s.tail)), s.tail[:0]
+	s.tail = s.tail[:0]
 	return err
 }
 
@@ -42,7 +39,7 @@ func (s *spool) reader() io.Reader {
 	if s.file == nil {
 		return bytes.NewReader(s.tail)
 	}
-	return io.MultiReader(io.NewSectionReader(s.file, 0, s.size), bytes.NewReader(s.tail))
+	return io.MultiReader(io.NewSectionReader(s.file, 0, s.file.Size()), bytes.NewReader(s.tail))
 }
 
 func (s *spool) copyTo(w io.Writer) error {
@@ -68,7 +65,7 @@ func (s *spool) all(yield func([]byte, error) bool) {
 }
 
 func (s *spool) close() {
-	if s.file != nil && s.file.Close() == nil && runtime.GOOS == "windows" {
-		_ = os.Remove(s.file.Name()) // nothing depends on it
+	if s.file != nil {
+		s.file.Close()
 	}
 }

@@ -2,14 +2,12 @@ package rehearsal
 
 import (
 	"bytes"
-	"crypto/aes"
-	"crypto/cipher"
-	"crypto/rand"
 	"encoding/binary"
 	"fmt"
-	"os"
 	"slices"
 	"sort"
+
+	"github.com/ringmaster/ringmaster/internal/files"
 )
 
 // blockBytes is the size at which a block is full. A lookup reads a whole block.
@@ -18,19 +16,14 @@ const blockBytes = 16 << 10
 // spillTable keeps rows in the order of their keys for a later lookup: the first rows in memory, the others in a
 // temporary file. One goroutine adds the rows and calls Seal. After that, any number of [spillReader]s may read
 // them.
-//
-// The rows may come from an encrypted backup, so the file is encrypted with a key that exists only
-// in memory. Where the system allows it, the file has no name, and disappears with the process.
 type spillTable struct {
 	blocks []block
 	// open holds the rows that are not in a block yet.
 	open []byte
 	// memory is how many more bytes may stay in memory.
 	memory int
-
-	file   *os.File
-	size   int64
-	cipher cipher.Block
+	// file is nil until a block needs it.
+	file *files.Temporary
 }
 
 // block is a sequence of keys and values, each after its length.
@@ -61,49 +54,33 @@ func (t *spillTable) Seal() error {
 		return nil
 	}
 	first, _ := cutField(t.open)
-	b := block{first: bytes.Clone(first), offset: t.size, size: len(t.open)}
+	b := block{first: bytes.Clone(first), size: len(t.open)}
 	if b.size <= t.memory {
 		b.data, t.memory = bytes.Clone(t.open), t.memory-b.size
-	} else if err := t.write(t.open); err != nil {
+	} else if err := t.write(&b); err != nil {
 		return fmt.Errorf("keep rows in a temporary file: %w; TMPDIR selects another directory", err)
 	}
 	t.blocks, t.open = append(t.blocks, b), t.open[:0]
 	return nil
 }
 
-// write encrypts data in place and appends it to the file.
-func (t *spillTable) write(data []byte) (err error) {
+// write appends the open rows to the file, as a block.
+func (t *spillTable) write(b *block) (err error) {
 	if t.file == nil {
-		key := make([]byte, 32)
-		rand.Read(key)
-		t.cipher, err = aes.NewCipher(key)
+		t.file, err = files.NewTemporary("")
 		if err != nil {
 			return err
 		}
-		t.file, err = os.CreateTemp("", ".ringmaster-rows-*")
-		if err != nil {
-			return err
-		}
-		_ = os.Remove(t.file.Name()) // Windows refuses, so Close tries again
 	}
-	t.crypt(data, t.size)
-	_, err = t.file.WriteAt(data, t.size)
-	t.size += int64(len(data))
+	b.offset = t.file.Size()
+	_, err = t.file.Write(t.open)
 	return err
-}
-
-// crypt encrypts or decrypts the block at an offset. The offset makes its key stream unique.
-func (t *spillTable) crypt(data []byte, offset int64) {
-	var iv [aes.BlockSize]byte
-	binary.BigEndian.PutUint64(iv[:], uint64(offset))
-	cipher.NewCTR(t.cipher, iv[:]).XORKeyStream(data, data)
 }
 
 // Close deletes the file. Later reads may fail.
 func (t *spillTable) Close() {
 	if t.file != nil {
 		t.file.Close()
-		_ = os.Remove(t.file.Name())
 	}
 }
 
@@ -142,7 +119,6 @@ func (r *spillReader) rows(number int) ([]row, error) {
 		if _, err := r.table.file.ReadAt(data, b.offset); err != nil {
 			return nil, fmt.Errorf("read rows from a temporary file: %w", err)
 		}
-		r.table.crypt(data, b.offset)
 	}
 	d := &decoded{number: number, rows: make([]row, 0, 128)}
 	for len(data) > 0 {

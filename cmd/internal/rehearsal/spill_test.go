@@ -1,14 +1,14 @@
 package rehearsal
 
 import (
-	"bytes"
 	"fmt"
 	"math/rand/v2"
 	"os"
-	"runtime"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/ringmaster/ringmaster/internal/dev/testkit"
 )
 
 const secret = "card number 4242"
@@ -60,14 +60,12 @@ func TestScanAndGet(t *testing.T) {
 }
 
 func TestFileHasNoPlaintextAndNoName(t *testing.T) {
-	dir := t.TempDir()
-	t.Setenv("TMPDIR", dir)
-	table, _ := filled(t)
-	data := make([]byte, table.size)
-	if _, err := table.file.ReadAt(data, 0); err != nil || bytes.Contains(data, []byte(secret)) {
-		t.Errorf("the file has plaintext, or cannot be read: %v", err)
+	watch := testkit.WatchTemp(t)
+	filled(t)
+	if watch.Refuse(secret) == 0 {
+		t.Error("the table has no file")
 	}
-	if names, _ := os.ReadDir(dir); len(names) > 0 && runtime.GOOS != "windows" {
+	if names, _ := os.ReadDir(watch.Dir); len(names) > 0 {
 		t.Errorf("the directory has %v", names)
 	}
 }
