@@ -13,6 +13,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/internal/archive"
+	"github.com/ringmaster/ringmaster/internal/turnview"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -61,7 +62,7 @@ func (a *Archive) History(
 				continue
 			}
 			before := row
-			row, err = rowAfter(before, t)
+			row, err = turnview.RowAfter(before, t)
 			if err == nil && e.time >= from.UnixNano() {
 				err = visit(e.turn(t), before, row)
 			}
@@ -71,21 +72,6 @@ func (a *Archive) History(
 		}
 		return nil
 	})
-}
-
-func rowAfter(before *messages.ActorRow, t *messages.Turn) (after *messages.ActorRow, err error) {
-	change := t.GetState()
-	switch {
-	case change == nil:
-		return before, nil
-	case change.GetDeleted():
-		return nil, nil
-	}
-	after = &messages.ActorRow{State: change.GetWhole(), BehaviorVersion: t.GetBehaviorVersion(), Version: t.GetVersion()}
-	if delta := change.GetDelta(); delta != nil {
-		after.State, err = rows.ApplyDelta(before.GetState(), delta)
-	}
-	return after, err
 }
 
 // Erasures visits the turns that erased actors after a time, also beyond gaps. It may repeat a turn. It continues after

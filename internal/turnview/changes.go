@@ -25,17 +25,31 @@ type State struct {
 
 // After returns the state after a turn.
 func (s State) After(t *messages.Turn) State {
-	switch change := t.GetState(); {
-	case change == nil:
-	case change.GetDeleted():
-		return State{Known: true}
-	case change.GetDelta() == nil:
-		return State{Data: change.GetWhole(), Exists: true, Known: true}
-	case s.Known:
-		data, err := rows.ApplyDelta(s.Data, change.GetDelta())
-		return State{Data: data, Exists: true, Known: err == nil}
+	if t.GetState() == nil || (t.GetState().GetDelta() != nil && !s.Known) {
+		return s
 	}
-	return s
+	row, err := RowAfter(&messages.ActorRow{State: s.Data}, t)
+	if err != nil {
+		return State{Exists: true}
+	}
+	return State{Data: row.GetState(), Exists: row != nil, Known: true}
+}
+
+// RowAfter returns an actor's row after a turn. A row is nil while the actor does not exist. Every reader of turns
+// outside the engine uses this function, except the checkers, which must not share its mistakes.
+func RowAfter(before *messages.ActorRow, t *messages.Turn) (after *messages.ActorRow, err error) {
+	change := t.GetState()
+	switch {
+	case change == nil:
+		return before, nil
+	case change.GetDeleted():
+		return nil, nil
+	}
+	after = &messages.ActorRow{State: change.GetWhole(), BehaviorVersion: t.GetBehaviorVersion(), Version: t.GetVersion()}
+	if delta := change.GetDelta(); delta != nil {
+		after.State, err = rows.ApplyDelta(before.GetState(), delta)
+	}
+	return after, err
 }
 
 // AddChanges adds what a turn changed to its view, and with withState also the state that it wrote.

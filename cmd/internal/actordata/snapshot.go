@@ -8,7 +8,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/internal/turnview"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -33,20 +33,17 @@ func (a CopiedActor) Snapshot() *Snapshot {
 }
 
 // apply adds the effects of a turn.
-func (s *Snapshot) apply(t *messages.Turn) (err error) {
-	switch change := t.GetState(); {
-	case change == nil:
-	case change.GetDeleted():
-		*s = Snapshot{Actor: Actor{Kind: s.Kind, Key: s.Key}}
-		return nil
-	case change.GetDelta() != nil:
-		s.Version = t.GetBehaviorVersion()
-		s.State, err = rows.ApplyDelta(s.State, change.GetDelta())
+func (s *Snapshot) apply(t *messages.Turn) error {
+	if t.GetState() != nil {
+		row, err := turnview.RowAfter(&messages.ActorRow{State: s.State}, t)
 		if err != nil {
 			return fmt.Errorf("the archived turns of %s do not fit its base backup: %w", s.ID(), err)
 		}
-	default:
-		s.Exists, s.Version, s.State = true, t.GetBehaviorVersion(), change.GetWhole()
+		if row == nil {
+			*s = Snapshot{Actor: Actor{Kind: s.Kind, Key: s.Key}}
+			return nil
+		}
+		s.Exists, s.Version, s.State = true, row.BehaviorVersion, row.State
 	}
 	for _, w := range t.GetBuckets() {
 		if s.writes == nil {
