@@ -98,24 +98,46 @@ type Period struct {
 	To   time.Time `json:"to"`
 }
 
+// Reach returns the time up to which the chain continues a backup: its next gap, or the recovery point. It is the
+// backup's own time if the chain does not continue it.
+func (s *Summary) Reach(b backups.Entry) time.Time {
+	if b.State != backups.Complete || (Chain{b.Cluster, b.Chain}) != s.Chain || b.Time.Before(s.From) {
+		return b.Time
+	}
+	end := s.RecoveryPoint
+	for _, g := range s.Gaps {
+		if (g.To.IsZero() || g.To.After(b.Time)) && g.From.Before(end) {
+			end = g.From
+		}
+	}
+	if end.Before(b.Time) {
+		return b.Time
+	}
+	return end
+}
+
 // Periods returns what the chain and the backups of its location can restore, oldest first. A period begins with a
 // backup, and ends with a gap or the recovery point.
-func (s *Summary) Periods(all []backups.Entry) (periods []Period) {
-	for _, b := range slices.SortedFunc(slices.Values(all), func(a, b backups.Entry) int { return a.Time.Compare(b.Time) }) {
-		if b.State != backups.Complete || (Chain{b.Cluster, b.Chain}) != s.Chain || b.Time.Before(s.From) {
-			continue
-		}
-		end := s.RecoveryPoint
-		for _, g := range s.Gaps {
-			if (g.To.IsZero() || g.To.After(b.Time)) && g.From.Before(end) {
-				end = g.From
-			}
-		}
-		if n := len(periods); end.After(b.Time) && (n == 0 || periods[n-1].To.Before(b.Time)) {
+func (s *Summary) Periods(all []backups.Entry) []Period {
+	var periods []Period
+	for _, b := range all {
+		if end := s.Reach(b); end.After(b.Time) {
 			periods = append(periods, Period{b.Time, end})
 		}
 	}
-	return periods
+	return Join(periods)
+}
+
+// Join sorts periods, the oldest first, and joins those that overlap or touch.
+func Join(periods []Period) (joined []Period) {
+	for _, p := range slices.SortedFunc(slices.Values(periods), func(a, b Period) int { return a.From.Compare(b.From) }) {
+		if last := len(joined) - 1; last < 0 || p.From.After(joined[last].To) {
+			joined = append(joined, p)
+		} else if p.To.After(joined[last].To) {
+			joined[last].To = p.To
+		}
+	}
+	return joined
 }
 
 // Gaps returns the newest gaps of a chain, oldest first.

@@ -147,7 +147,8 @@ func (s *ScheduleState) ArchiveView(chain ChainState, now time.Time) *ArchiveVie
 	return v
 }
 
-// continuedUntil returns the time up to which a chain continues a backup; zero if it does not.
+// continuedUntil returns the time up to which a chain continues a backup; zero if it does not. The schedule knows the
+// number of the gaps before each backup. Readers of a store don't, so archive.Summary.Reach compares times instead.
 func (b Base) continuedUntil(chain ChainState) time.Time {
 	if b.continuedBy(chain.Base) {
 		return chain.Complete

@@ -97,8 +97,8 @@ func parent(location string) string {
 // reach returns the time up to which the archive continues a backup.
 func (a *Archive) reach(e backups.Entry) time.Time {
 	for _, chain := range a.chains {
-		if periods := chain.Periods([]backups.Entry{e}); len(periods) > 0 {
-			return periods[0].To
+		if until := chain.Reach(e); until.After(e.Time) {
+			return until
 		}
 	}
 	return e.Time
@@ -134,13 +134,11 @@ func (a *Archive) Earliest() time.Time { return a.periods()[0].From }
 
 // periods returns the times that can be recovered, the newest first. Each backup without a chain is a period of its own.
 func (a *Archive) periods() (all []archive.Period) {
-	for _, b := range slices.Backward(a.bases) {
-		if len(all) == 0 || b.Time.After(all[0].To) {
-			all = slices.Insert(all, 0, archive.Period{From: b.Time, To: b.until})
-		} else if b.until.After(all[0].To) {
-			all[0].To = b.until
-		}
+	for _, b := range a.bases {
+		all = append(all, archive.Period{From: b.Time, To: b.until})
 	}
+	all = archive.Join(all)
+	slices.Reverse(all)
 	return all
 }
 
