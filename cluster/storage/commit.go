@@ -1,13 +1,12 @@
 package storage
 
 import (
-	"bytes"
-	"fmt"
 	"time"
 
 	"github.com/cockroachdb/pebble/v2"
 
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/internal/pebblebatch"
 )
 
 // Commit applies writes in order. With sync, it waits until they and all earlier ones are
@@ -46,7 +45,7 @@ func (e *Engine) apply(batch *pebble.Batch, writes []*rows.Write, sync bool) (nu
 		return 0, err
 	}
 	for _, w := range separated {
-		if err := appendOps(batch, w.Ops); err != nil {
+		if err := pebblebatch.Append(batch, w.Ops); err != nil {
 			return 0, e.failure.fail("add a write", err)
 		}
 		if batch.Len() >= e.cfg.BatchBytesMax {
@@ -122,31 +121,4 @@ func (e *Engine) awaitSync(batch *pebble.Batch, number uint64, start time.Time) 
 // newBatch returns a batch that keeps its memory when it is reset.
 func (e *Engine) newBatch() *pebble.Batch {
 	return e.db.NewBatch(pebble.WithMaxRetainedSizeBytes(2 * e.cfg.BatchBytesMax))
-}
-
-func appendOps(batch *pebble.Batch, ops []rows.Op) error {
-	for i := range ops {
-		op := &ops[i]
-		var err error
-		switch op.Kind {
-		case rows.Put:
-			head, data, tail := op.Parts()
-			set := batch.SetDeferred(len(op.Key), len(head)+len(data)+len(tail))
-			copy(set.Key, op.Key)
-			_ = append(append(append(set.Value[:0], head...), data...), tail...)
-			err = set.Finish()
-		case rows.Delete:
-			err = batch.Delete(op.Key, nil)
-		case rows.DeleteRange:
-			if bytes.Compare(op.Key, op.Value) < 0 { // Pebble does not allow an empty range
-				err = batch.DeleteRange(op.Key, op.Value, nil)
-			}
-		default:
-			err = fmt.Errorf("operation %d of %d has the unknown kind %d", i+1, len(ops), op.Kind)
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return nil
 }

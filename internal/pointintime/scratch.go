@@ -13,6 +13,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/internal/pebblebatch"
 )
 
 const (
@@ -76,18 +77,8 @@ func (quietLogger) Errorf(string, ...any) {}
 func (s *scratch) write(ops ...rows.Op) (err error) {
 	batch := s.db.NewBatch()
 	defer func() { _ = batch.Close() }() // fails only if it is called twice
-	for _, op := range ops {
-		switch op.Kind {
-		case rows.Put:
-			err = batch.Set(op.Key, op.Value, nil)
-		case rows.DeleteRange:
-			err = batch.DeleteRange(op.Key, op.Value, nil)
-		default:
-			err = batch.Delete(op.Key, nil)
-		}
-		if err != nil {
-			return err
-		}
+	if err := pebblebatch.Append(batch, ops); err != nil {
+		return err
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -60,7 +60,7 @@ var dependencies = []dependency{
 		"github.com/cockroachdb/pebble/v2",
 		[]string{
 			"cluster/storage", "cluster/storage/internal/parity", "cluster/storage/internal/valuelog", "internal/dev/remains",
-			"internal/pointintime",
+			"internal/pebblebatch", "internal/pointintime",
 		},
 		[]string{"cluster/storage", "cluster/sim", "cluster"},
 		"logs and rows on disk, with a test disk that loses unsynced data",
