@@ -12,7 +12,6 @@ import (
 
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
-	"google.golang.org/protobuf/reflect/protoregistry"
 
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/webhook"
@@ -63,10 +62,7 @@ var changeTypes = map[messages.ChangeType]string{
 // postBatch makes one attempt to deliver a batch of changes. The request has the ID of its last event, because the
 // next attempt may have further events.
 func (s *Service) postBatch(to *messages.Subscription, batch *messages.ChangeBatch) error {
-	types, err := s.typesOf(to.GetKind())
-	if err != nil {
-		return err
-	}
+	types := s.typesOf(to.GetKind())
 	events := make([]*webhook.Event, len(batch.GetChanges()))
 	for i, c := range batch.GetChanges() {
 		data := types.change(batch, c)
@@ -83,10 +79,11 @@ func (s *Service) postBatch(to *messages.Subscription, batch *messages.ChangeBat
 			id = fmt.Sprintf("%s-%x", id, at) // a gateway may drop repeated IDs
 		}
 		events[i] = envelope(id, to.GetKind(), c.GetKey(), changeTypes[c.GetType()], at)
-		events[i].Data, err = apitypes.JSONText(data)
+		text, err := apitypes.JSONText(data)
 		if err != nil {
 			return err
 		}
+		events[i].Data = text
 	}
 	return send(s.life, s.transport, to, events[len(events)-1].ID, webhook.BatchContentType, events)
 }
@@ -95,26 +92,19 @@ func (s *Service) postBatch(to *messages.Subscription, batch *messages.ChangeBat
 type valueTypes map[string]protoreflect.MessageType
 
 // typesOf returns the types that an export of a kind uses; none if this node lacks the kind.
-func (s *Service) typesOf(kind string) (valueTypes, error) {
+func (s *Service) typesOf(kind string) valueTypes {
 	if known, ok := s.types.Load(kind); ok {
-		return known.(valueTypes), nil
+		return known.(valueTypes)
 	}
 	types := valueTypes{}
 	for _, b := range s.engine.Kinds() {
-		if b.Kind() != kind {
-			continue
-		}
-		described, err := schema.OfKind(b)
-		if err != nil {
-			return nil, err
-		}
-		types[""] = b.State()
-		for bucket, name := range described.Buckets {
-			types[bucket], _ = protoregistry.GlobalTypes.FindMessageByName(protoreflect.FullName(name)) // without it, values are binary
+		if b.Kind() == kind {
+			types = schema.BucketTypes(b)
+			types[""] = b.State()
 		}
 	}
 	s.types.Store(kind, types)
-	return types, nil
+	return types
 }
 
 func (t valueTypes) change(batch *messages.ChangeBatch, c *messages.Change) *webhook.Change {

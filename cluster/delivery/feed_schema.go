@@ -15,9 +15,9 @@ func (e environment) Schema(kind string) uint64 {
 	if known, ok := e.schemas[kind]; ok {
 		return known
 	}
-	types, err := e.typesOf(kind)
-	if err != nil || len(types) == 0 {
-		return 0 // a post reports the error
+	types := e.typesOf(kind)
+	if len(types) == 0 {
+		return 0
 	}
 	e.schemas[kind] = types.schema()
 	return e.schemas[kind]

@@ -60,7 +60,7 @@ func (a *Archive) Replay(ctx context.Context, cfg Config) (*State, error) {
 	if err != nil || cfg.Only.Key == "" {
 		return state, err
 	}
-	locked, err := state.hasRow(cfg.Only, preparedKey)
+	locked, err := state.locked(cfg.Only)
 	if !locked && err == nil {
 		return state, nil
 	}

@@ -131,19 +131,21 @@ func (s *State) selects(kind, key string) bool {
 
 // Has reports whether the state has an actor, or a prepared turn that may create it.
 func (s *State) Has(id actors.ActorID) (bool, error) {
-	if found, err := s.hasRow(id, rows.ActorKey); found || err != nil || !s.selects(id.Kind, id.Key) {
+	if found, err := s.hasRow(id, rows.RelativeKey(rows.ActorKey(0, id))); found || err != nil || !s.selects(id.Kind, id.Key) {
 		return found, err
 	}
-	return s.hasRow(id, preparedKey)
+	return s.locked(id)
 }
 
-func preparedKey(space uint64, id actors.ActorID) []byte {
-	return rows.Key(space, protocol.PreparedKey(id.Kind, id.Key))
+// locked reports whether an actor has a prepared turn.
+func (s *State) locked(id actors.ActorID) (bool, error) {
+	return s.hasRow(id, protocol.PreparedKey(id.Kind, id.Key))
 }
 
-func (s *State) hasRow(id actors.ActorID, key func(space uint64, id actors.ActorID) []byte) (bool, error) {
+// hasRow looks for a relative key in the partition of an actor.
+func (s *State) hasRow(id actors.ActorID, key []byte) (bool, error) {
 	partition := ring.Partition(id.Kind, id.Key, s.manifest.GetTable().GetPartitionCount())
-	_, found, err := s.store.Get(key(rows.Space(0, partition), id))
+	_, found, err := s.store.Get(rows.Key(rows.Space(0, partition), key))
 	return found, err
 }
 

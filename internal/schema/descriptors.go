@@ -6,6 +6,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protodesc"
 	"google.golang.org/protobuf/reflect/protoreflect"
+	"google.golang.org/protobuf/reflect/protoregistry"
 	"google.golang.org/protobuf/types/descriptorpb"
 
 	"github.com/ringmaster/ringmaster/actors"
@@ -59,8 +60,14 @@ func OfKind(b *actors.Behavior) (*Kind, error) {
 }
 
 // BucketTypes returns the value types of the buckets in [Kind.Buckets].
-func BucketTypes(b *actors.Behavior) map[string]protoreflect.MessageDescriptor {
-	return protocol.BucketTypes(filesOf(b).has)
+func BucketTypes(b *actors.Behavior) map[string]protoreflect.MessageType {
+	types := map[string]protoreflect.MessageType{}
+	for bucket, md := range protocol.BucketTypes(filesOf(b).has) {
+		if t, err := protoregistry.GlobalTypes.FindMessageByName(md.FullName()); err == nil { // without it, values are binary
+			types[bucket] = t
+		}
+	}
+	return types
 }
 
 // filesOf returns the files with a behavior's state, requests and replies.

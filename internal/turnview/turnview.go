@@ -8,7 +8,6 @@ import (
 	"fmt"
 
 	"google.golang.org/protobuf/reflect/protoreflect"
-	"google.golang.org/protobuf/types/dynamicpb"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
@@ -34,9 +33,7 @@ func TypesOf(b *actors.Behavior) *Types {
 	for _, m := range b.Methods() {
 		k.Replies[m.Name] = m.Reply
 	}
-	for bucket, md := range schema.BucketTypes(b) {
-		k.Buckets[bucket] = dynamicpb.NewMessageType(md)
-	}
+	k.Buckets = schema.BucketTypes(b)
 	return k
 }
 
