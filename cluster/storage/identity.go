@@ -4,13 +4,13 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"io"
 	"sync"
 
 	"github.com/cockroachdb/pebble/v2"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/internal/ulid"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -235,32 +235,13 @@ func (e *Engine) unknown() (*messages.Identity, error) {
 	if err != nil {
 		return nil, err
 	}
-	node, err := newID(e.cfg.Now().UnixMilli(), e.cfg.Random)
+	node, err := ulid.New(e.cfg.Now().UnixMilli(), e.cfg.Random)
 	if err != nil {
 		return nil, err
 	}
-	store, err := newID(e.cfg.Now().UnixMilli(), e.cfg.Random)
+	store, err := ulid.New(e.cfg.Now().UnixMilli(), e.cfg.Random)
 	if err != nil {
 		return nil, err
 	}
 	return &messages.Identity{NodeId: node, StoreId: store}, nil
-}
-
-// newID returns an ID in the form of a ULID: 48 bits of time in milliseconds and 80
-// random bits, as 26 digits of Crockford's base 32. IDs sort by age.
-func newID(millis int64, random io.Reader) (string, error) {
-	var b [16]byte
-	binary.BigEndian.PutUint64(b[:8], uint64(millis)<<16)
-	if _, err := io.ReadFull(random, b[6:]); err != nil {
-		return "", fmt.Errorf("generate a node ID: %w", err)
-	}
-	const digits = "0123456789ABCDEFGHJKMNPQRSTVWXYZ"
-	hi, lo := binary.BigEndian.Uint64(b[:8]), binary.BigEndian.Uint64(b[8:])
-	var text [26]byte
-	for i := len(text) - 1; i >= 0; i-- {
-		text[i] = digits[lo&31]
-		lo = lo>>5 | hi<<59
-		hi >>= 5
-	}
-	return string(text[:]), nil
 }

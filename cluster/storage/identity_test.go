@@ -2,7 +2,6 @@ package storage
 
 import (
 	"bytes"
-	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -10,29 +9,6 @@ import (
 
 	"github.com/ringmaster/ringmaster/messages"
 )
-
-func TestNewIDSortsByAge(t *testing.T) {
-	random := bytes.NewReader(bytes.Repeat([]byte{0xff}, 30))
-	var ids []string
-	for _, millis := range []int64{0, 1, 1_700_000_000_000} {
-		id, err := newID(millis, random)
-		if err != nil {
-			t.Fatal(err)
-		}
-		ids = append(ids, id)
-	}
-	want := []string{
-		"0000000000" + strings.Repeat("Z", 16),
-		"0000000001" + strings.Repeat("Z", 16),
-		"01HF7YAT00" + strings.Repeat("Z", 16),
-	}
-	if diff := cmp.Diff(want, ids); diff != "" {
-		t.Errorf("IDs (-want +got):\n%s", diff)
-	}
-	if _, err := newID(0, random); err == nil {
-		t.Errorf("an ID was created without randomness")
-	}
-}
 
 func FuzzDecodeVersion(f *testing.F) {
 	f.Add(encodeVersion(1))
