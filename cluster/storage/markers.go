@@ -80,16 +80,19 @@ func (e *Engine) isMissing(name string) bool {
 	return errors.Is(err, fs.ErrNotExist)
 }
 
-// deriveMarkers recreates missing markers before the store opens. It does so only if the sync marks name the newest
+// markerValue is what Pebble records in one marker.
+type markerValue struct{ name, value string }
+
+// derivedMarkers returns the values that missing markers must have. It has none unless the sync marks name the newest
 // manifest: a later one may be incomplete, and an earlier one may lack tables.
-func (e *Engine) deriveMarkers() error {
-	marked, _, err := readMarks(e.failure.fs, e.cfg.Dir)
+func derivedMarkers(fsys FS, dir string) ([]markerValue, error) {
+	marked, _, err := readMarks(fsys, dir)
 	if err != nil || marked.number == 0 {
-		return err
+		return nil, err
 	}
-	names, err := e.failure.fs.List(e.cfg.Dir)
+	names, err := fsys.List(dir)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	var newest uint64
 	for _, name := range names {
@@ -98,12 +101,23 @@ func (e *Engine) deriveMarkers() error {
 		}
 	}
 	if newest != marked.number {
-		return nil
+		return nil, nil
 	}
-	if err := e.ensureMarker("format-version", engineFormats[0].String()); err != nil {
+	return []markerValue{{"format-version", engineFormats[0].String()}, {"manifest", fmt.Sprintf("MANIFEST-%06d", newest)}}, nil
+}
+
+// deriveMarkers recreates missing markers before the store opens.
+func (e *Engine) deriveMarkers() error {
+	derived, err := derivedMarkers(e.failure.fs, e.cfg.Dir)
+	if err != nil {
 		return err
 	}
-	return e.ensureMarker("manifest", fmt.Sprintf("MANIFEST-%06d", newest))
+	for _, m := range derived {
+		if err := e.ensureMarker(m.name, m.value); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // ensureMarker gives a marker a value unless it has one.
@@ -121,3 +135,29 @@ func (e *Engine) ensureMarker(name, value string) error {
 	e.repaired("marker."+name, marksFile)
 	return nil
 }
+
+// listedMarkersFS adds the missing markers to the listing of a store, for a reader, which must not create them. Pebble
+// reads only their names.
+type listedMarkersFS struct {
+	FS
+	dir     string
+	derived []markerValue
+}
+
+// List implements vfs.FS.
+func (m listedMarkersFS) List(dir string) ([]string, error) {
+	names, err := m.FS.List(dir)
+	if err != nil || dir != m.dir {
+		return names, err
+	}
+	for _, marker := range m.derived {
+		prefix := "marker." + marker.name + "."
+		if !slices.ContainsFunc(names, func(name string) bool { return strings.HasPrefix(name, prefix) }) {
+			names = append(names, prefix+"000001."+marker.value)
+		}
+	}
+	return names, nil
+}
+
+// Unwrap implements vfs.FS.
+func (m listedMarkersFS) Unwrap() vfs.FS { return m.FS }

@@ -68,6 +68,31 @@ func TestStartDerivesMarkersOnlyFromCurrentMarks(t *testing.T) {
 	}
 }
 
+func TestReaderNeedsNoMarkers(t *testing.T) {
+	fsys := Memory()
+	s := open(t, Config{FS: fsys})
+	writeLargeThenSmall(t, s, "a")
+	must(t, s.engine.db.Flush())
+	writeLargeThenSmall(t, s, "b")
+	want := readRows(t, s)
+	must(t, s.Close())
+	for _, name := range markersIn(t, fsys) {
+		removeFiles(t, fsys, name)
+		left := markersIn(t, fsys)
+		r, err := OpenReader(quiet(Config{FS: fsys}))
+		if err != nil {
+			t.Fatalf("without %s: %v", name, err)
+		}
+		if got := readRows(t, r); !slices.Equal(got, want) {
+			t.Errorf("without %s: got %d rows, want %d", name, len(got), len(want))
+		}
+		must(t, r.Close())
+		if got := markersIn(t, fsys); !slices.Equal(got, left) {
+			t.Errorf("the reader left the markers %v, want %v", got, left)
+		}
+	}
+}
+
 func TestCheckRestoresTheLock(t *testing.T) {
 	if runtime.GOOS == "windows" {
 		t.Skip("an open file can't be deleted")

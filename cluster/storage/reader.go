@@ -7,6 +7,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/cluster/storage/internal/parity"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -23,7 +24,7 @@ func OpenReader(cfg Config) (*Reader, error) {
 	e := newEngine(cfg.withDefaults())
 	e.readOnly = true
 	r := &Reader{engine: e}
-	if err := r.open(e.failure.fs); err != nil {
+	if err := r.open(); err != nil {
 		if e.lock == nil {
 			return nil, errors.Join(err, e.unwatch())
 		}
@@ -32,10 +33,14 @@ func OpenReader(cfg Config) (*Reader, error) {
 	return r, nil
 }
 
-func (r *Reader) open(fsys FS) (err error) {
+func (r *Reader) open() (err error) {
 	e := r.engine
 	defer e.failure.guard(&err)
 	dir := e.cfg.Dir
+	derived, _ := derivedMarkers(e.failure.fs, dir) // the checks below report a directory or marks that cannot be read
+	fsys := listedMarkersFS{e.failure.fs, dir, derived}
+	e.failure.fs = fsys
+	e.parity = parity.New(fsys, parityHost{e})
 	found, err := pebble.Peek(dir, fsys)
 	if errors.Is(err, fs.ErrNotExist) || err == nil && !found.Exists {
 		return &Error{Kind: NotOurs, Dir: dir, What: "there is no store", Next: "use the data directory of a node"}
