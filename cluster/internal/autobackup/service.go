@@ -71,6 +71,8 @@ type Service struct {
 	cfg   *Config
 	nodes nodes
 	files *files
+	// archiverFiles is separate: on a mount that hangs, the archiver's retries would take all slots of files.
+	archiverFiles *files
 	// archived is the newest state of the archive that the node has read; nil: none.
 	archived atomic.Pointer[messages.ArchiveState]
 
@@ -86,7 +88,8 @@ type Service struct {
 
 // New returns a Service. It does nothing before the first Tick or request.
 func New(cfg *Config) *Service {
-	return &Service{cfg: cfg, nodes: nodes{cfg}, files: newFiles(cfg.Self.GetName(), cfg.Space)}
+	name := cfg.Self.GetName()
+	return &Service{cfg: cfg, nodes: nodes{cfg}, files: newFiles(name, cfg.Space), archiverFiles: newFiles(name, cfg.Space)}
 }
 
 // Tick starts or stops the writer if the node has become the ring owner, or no longer is, and the
@@ -109,7 +112,9 @@ func (s *Service) Tick(route *messages.Route, table *messages.Table) {
 	switch archives := table.GetArchive() != 0 || s.writer.archives(); {
 	case archives && s.stopArchiver == nil && !s.closed:
 		ctx, cancel := context.WithCancel(context.Background())
-		a := &archiver{cfg: s.cfg, catalog: catalog{s.cfg.Engine}, files: s.files, owner: s.ownWriter, view: s.show, known: &s.archived}
+		a := &archiver{
+			cfg: s.cfg, catalog: catalog{s.cfg.Engine}, files: s.archiverFiles, owner: s.ownWriter, view: s.show, known: &s.archived,
+		}
 		s.stopArchiver = cancel
 		s.writers.Go(func() { a.run(ctx) })
 	case !archives && s.stopArchiver != nil:
