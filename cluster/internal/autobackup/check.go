@@ -27,6 +27,8 @@ type checkRequest struct {
 type checkResponse struct {
 	Problem    string `json:"problem"`
 	SeesMarker bool   `json:"sees_marker"`
+	// Clusters have backups in the location. Older programs omit them.
+	Clusters []string `json:"clusters,omitempty"`
 }
 
 // findings are the results of checking a location on all members.
@@ -34,6 +36,8 @@ type findings struct {
 	// problems holds one line for each cause, with the nodes that cannot use the location.
 	problems []string
 	down     []string
+	// others are the IDs of the other clusters with backups in the location.
+	others []string
 	// local means that the nodes do not all see the same directory.
 	local bool
 }
@@ -65,6 +69,7 @@ func (s *Service) checkAll(ctx context.Context, location string) findings {
 			}
 			mu.Lock()
 			defer mu.Unlock()
+			f.others = append(f.others, r.Clusters...)
 			if r.Problem != "" {
 				byProblem[r.Problem] = append(byProblem[r.Problem], m.GetName())
 			} else if request.Marker != "" && !r.SeesMarker {
@@ -79,6 +84,8 @@ func (s *Service) checkAll(ctx context.Context, location string) findings {
 	}
 	slices.Sort(f.problems)
 	slices.Sort(f.down)
+	slices.Sort(f.others)
+	f.others = slices.DeleteFunc(slices.Compact(f.others), func(id string) bool { return id == s.cfg.Engine.Table().GetClusterId() })
 	return f
 }
 
@@ -107,14 +114,15 @@ func (f *files) mark(ctx context.Context, dir string) (marker string, remove fun
 
 // check answers a checkRequest.
 func (f *files) check(ctx context.Context, m checkRequest) checkResponse {
-	if err := f.probe(ctx, m.Location); err != nil {
+	clusters, err := f.probe(ctx, m.Location)
+	if err != nil {
 		return checkResponse{Problem: err.Error()}
 	}
 	if m.Marker == "" {
-		return checkResponse{}
+		return checkResponse{Clusters: clusters}
 	}
-	_, err := detach(ctx, f, func() (os.FileInfo, error) {
+	_, err = detach(ctx, f, func() (os.FileInfo, error) {
 		return os.Lstat(filepath.Join(m.Location, markerPrefix+filepath.Base(m.Marker)))
 	})
-	return checkResponse{SeesMarker: err == nil}
+	return checkResponse{SeesMarker: err == nil, Clusters: clusters}
 }

@@ -69,14 +69,20 @@ func withDeadline(ctx context.Context, location string, limit time.Duration) (co
 	return context.WithTimeoutCause(ctx, limit, fmt.Errorf("%s did not answer within %v", location, limit))
 }
 
-// probe returns an error unless the node can write backups to a location.
-func (f *files) probe(ctx context.Context, location string) error {
+// probe returns an error unless the node can write backups to a location. It returns the clusters with backups there.
+func (f *files) probe(ctx context.Context, location string) (clusters []string, err error) {
 	ctx, cancel := withDeadline(ctx, location, probeTimeout)
 	defer cancel()
-	if _, err := detach(ctx, f, func() (any, error) { return nil, tryLocation(ctx, location) }); err != nil {
-		return err
+	entries, err := detach(ctx, f, func() ([]backups.Entry, error) { return tryLocation(ctx, location) })
+	if err != nil {
+		return nil, err
 	}
-	return f.checkSpace(ctx, location)
+	for _, e := range entries {
+		if e.Cluster != "" && !slices.Contains(clusters, e.Cluster) {
+			clusters = append(clusters, e.Cluster)
+		}
+	}
+	return clusters, f.checkSpace(ctx, location)
 }
 
 // probeName matches the random name that backups.Probe uses. A quote follows it in the command
@@ -84,23 +90,23 @@ func (f *files) probe(ctx context.Context, location string) error {
 var probeName = regexp.MustCompile(`probe-[0-9]+(\.partial-[0-9]+)?'?`)
 
 // tryLocation lists a location, and writes, reads and deletes a file there.
-func tryLocation(ctx context.Context, location string) error {
+func tryLocation(ctx context.Context, location string) ([]backups.Entry, error) {
 	entries, itself, err := backups.Survey(ctx, location)
 	if err == nil && itself && entries[0].State != backups.Incomplete {
-		return errors.New("it is a backup itself; name the directory or prefix above it")
+		return nil, errors.New("it is a backup itself; name the directory or prefix above it")
 	}
 	if err == nil {
 		err = backups.Probe(ctx, location)
 	}
 	if err != nil { // without the random name, nodes with the same problem are reported together
-		return errors.New(probeName.ReplaceAllStringFunc(err.Error(), func(name string) string {
+		return nil, errors.New(probeName.ReplaceAllStringFunc(err.Error(), func(name string) string {
 			if strings.HasSuffix(name, "'") {
 				return name
 			}
 			return "probe"
 		}))
 	}
-	return nil
+	return entries, nil
 }
 
 // checkSpace returns an error if backups would take the last room on the disk with the node's data.

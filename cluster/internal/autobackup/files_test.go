@@ -28,7 +28,7 @@ func TestBackupsLeaveTheLastSpaceToTheData(t *testing.T) {
 		{storage.Space{Total: disk.Size / 2, Low: true}, false}, // another disk
 	} {
 		f := newFiles("n1", func() storage.Space { return test.data })
-		if err := f.probe(t.Context(), dir); (err != nil) != test.refused {
+		if _, err := f.probe(t.Context(), dir); (err != nil) != test.refused {
 			t.Errorf("with the data on %+v: %v", test.data, err)
 		}
 	}
@@ -55,7 +55,7 @@ func TestProbeWithCredentialsForOnePrefix(t *testing.T) {
 		q := r.URL.Query()
 		return q.Has("prefix") && !strings.HasPrefix(q.Get("prefix"), "shop/") && s3test.Reject(403, "AccessDenied")(w, r)
 	})
-	if err := tryLocation(t.Context(), s.Location("shop")); err != nil {
+	if _, err := tryLocation(t.Context(), s.Location("shop")); err != nil {
 		t.Error(err)
 	}
 }
@@ -65,7 +65,7 @@ func TestAdviceNamesTheLeftoverOfAProbe(t *testing.T) {
 	s.SetFault(func(w http.ResponseWriter, r *http.Request) bool {
 		return r.Method == http.MethodDelete && s3test.Reject(403, "AccessDenied")(w, r)
 	})
-	problem := tryLocation(t.Context(), s.Location("shop"))
+	_, problem := tryLocation(t.Context(), s.Location("shop"))
 	left, err := backups.List(t.Context(), s.Location("shop"))
 	if err != nil || len(left) != 1 || problem == nil || !strings.Contains(problem.Error(), "backup delete "+left[0].Location+"'") {
 		t.Errorf("the probe says %v, and the store has %v, %v", problem, left, err)

@@ -162,6 +162,10 @@ func (s *Service) set(ctx context.Context, r request) (*backups.View, error) {
 	if len(found.down) > 0 {
 		v.Warnings = append(v.Warnings, "the location was not checked on the nodes that are down: "+strings.Join(found.down, ", "))
 	}
+	if len(found.others) > 0 {
+		v.Warnings = append(v.Warnings, fmt.Sprintf("%s has backups of another cluster (%s). They stay, but restores must now name "+
+			"a backup instead of the location; give each cluster its own location", m.Location, strings.Join(found.others, ", ")))
+	}
 	return v, nil
 }
 
