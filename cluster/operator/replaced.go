@@ -1,11 +1,6 @@
 package operator
 
-import (
-	"maps"
-	"slices"
-
-	"github.com/ringmaster/ringmaster/internal/apitypes"
-)
+import "github.com/ringmaster/ringmaster/internal/apitypes"
 
 // A node that starts without its data, or sets it aside, is a new node with the old name. The ring owner reports that
 // once it has registered the new node. Without a majority there is no ring owner, and only the two IDs show it.
@@ -37,7 +32,11 @@ func (c *ClusterStatus) replaced(m *apitypes.MemberStatus) bool {
 	return h != nil && h.Replaced || c.successors[m.NodeID] != ""
 }
 
-// waitsForName reports whether a node is a successor that the ring owner has not registered yet.
-func (c *ClusterStatus) waitsForName(m *apitypes.MemberStatus) bool {
-	return c.healthOf(m.NodeID) == nil && slices.Contains(slices.Collect(maps.Values(c.successors)), m.NodeID)
+// waitingForName returns the IDs of the successors that the ring owner has not registered yet.
+func (c *ClusterStatus) waitingForName() map[string]bool {
+	waiting := map[string]bool{}
+	for _, id := range c.successors {
+		waiting[id] = c.healthOf(id) == nil
+	}
+	return waiting
 }

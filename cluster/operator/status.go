@@ -166,13 +166,14 @@ func Merge(first *apitypes.Status, views map[string]*apitypes.Status) *ClusterSt
 func (c *ClusterStatus) mergeMembers(first, newest *apitypes.Status, views map[string]*apitypes.Status) map[string]bool {
 	up := map[string]bool{}
 	c.successors = successors(first.Members, views)
+	waiting := c.waitingForName()
 	for _, m := range first.Members {
 		gone := slices.ContainsFunc(newest.Former, func(f apitypes.FormerStatus) bool { return f.NodeID == m.NodeID })
 		if gone && m.State == "alive" {
 			c.StillRun = append(c.StillRun, m.Name)
 		}
 		// A node that stops leaves the gossip, but the cluster still counts on its replicas.
-		if m.State == "left" && m.Copies == 0 || gone || c.waitsForName(&m) {
+		if (m.State == "left" && m.Copies == 0) || gone || waiting[m.NodeID] {
 			continue
 		}
 		c.Nodes++
