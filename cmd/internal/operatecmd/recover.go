@@ -3,6 +3,7 @@ package operatecmd
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -341,6 +342,9 @@ func recoverApply(ctx context.Context, env *cli.Env, r *nodeapi.Remote, confirm 
 		return err
 	}
 	env.Say("removed: %s; a removed node that reaches this cluster joins as a new node", orNone(v.Lost))
+	if names := stillListed(p); len(names) > 0 {
+		env.Say("still listed as dead, until their remaining replicas are replaced: %s", strings.Join(names, ", "))
+	}
 	if len(v.Lost) > 1 {
 		env.Say("keep them stopped while this cluster is down: together, they would serve the abandoned data")
 	}
@@ -349,4 +353,26 @@ func recoverApply(ctx context.Context, env *cli.Env, r *nodeapi.Remote, confirm 
 			"or see 'ringmaster recover plan' for how to continue without that data", ring.Ranges(gone))
 	}
 	return nil
+}
+
+// stillListed names the lost nodes that stay in the ring's table after a recovery, because they have replicas of other
+// partitions than the recovered ones.
+func stillListed(p *operator.RecoverPlan) (names []string) {
+	recovered, listed := map[uint64]bool{}, map[string]bool{}
+	for _, r := range p.Partitions {
+		recovered[r.Partition] = len(r.Copies) > 0
+	}
+	for _, a := range p.Table.GetAssignments() {
+		if !recovered[a.GetPartition()] {
+			for _, r := range slices.Concat(a.GetReplicas(), a.GetTarget()) {
+				listed[r.GetNodeId()] = true
+			}
+		}
+	}
+	for _, node := range p.Lost {
+		if listed[node.ID] {
+			names = append(names, node.Name)
+		}
+	}
+	return names
 }
