@@ -109,7 +109,9 @@ func TestCommittedTransactionsAreAdded(t *testing.T) {
 		}}},
 		{"c", true, false, &messages.Turn{State: wholeState("not committed")}},
 		{"d", true, true, &messages.Turn{State: &messages.StateChange{Change: &messages.StateChange_Deleted{Deleted: true}}}},
-		{"e", true, true, &messages.Turn{}},
+		{"e", true, true, &messages.Turn{Timers: []*messages.TimerChange{
+			{Name: "new", Timer: &messages.Timer{}}, {Name: "moved", Timer: &messages.Timer{}, WasDue: 1},
+		}}},
 		{"f", false, true, &messages.Turn{}},
 		{"g", false, true, &messages.Turn{Buckets: []*Entry{{Bucket: "lines", Key: []byte("4")}}}},
 	} {
@@ -147,8 +149,8 @@ func TestCommittedTransactionsAreAdded(t *testing.T) {
 		got = append(got, text)
 	}
 	want := []string{"cart/a v2 created 0:", "cart/b v2 changed 2:23", "cart/c v1 stored 2:12", "cart/e v1 stored 2:12", "cart/g v2  1:4"}
-	if !slices.Equal(got, want) || c.Totals().Sends != 1 {
-		t.Errorf("got  %q with %+v\nwant %q with one send", got, c.Totals(), want)
+	if !slices.Equal(got, want) || c.Totals().Sends != 1 || c.Totals().Timers != 1 {
+		t.Errorf("got  %q with %+v\nwant %q with one send and one timer", got, c.Totals(), want)
 	}
 }
 

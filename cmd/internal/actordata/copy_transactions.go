@@ -4,6 +4,7 @@ import (
 	"iter"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -17,7 +18,9 @@ func (c *KindCopy) FinishTransactions() {
 	for _, t := range c.decisions.CommittedTurns() {
 		own := c.selects(t.GetKind(), t.GetKey())
 		if own {
-			c.committed, c.totals.Tasks = append(c.committed, t), c.totals.Tasks+len(t.GetWorks())
+			c.committed = append(c.committed, t)
+			c.totals.Tasks += len(t.GetWorks())
+			c.totals.Timers += timersAdded(t)
 		}
 		for _, s := range t.GetSends() {
 			if own || c.selects(s.GetKind(), s.GetKey()) {
@@ -25,6 +28,20 @@ func (c *KindCopy) FinishTransactions() {
 			}
 		}
 	}
+}
+
+// timersAdded returns how many more timers a turn sets than it removes, without those of schedules.
+func timersAdded(t *messages.Turn) (added int) {
+	for _, c := range t.GetTimers() {
+		switch {
+		case protocol.IsScheduleTimer(c.GetName()):
+		case c.GetTimer() != nil && c.GetWasDue() == 0:
+			added++
+		case c.GetTimer() == nil && c.GetWasDue() != 0:
+			added--
+		}
+	}
+	return added
 }
 
 // Empty reports whether the copy has no actor.

@@ -132,7 +132,7 @@ type selectedTurns struct {
 	// changed has the methods whose turns changed an actor, with true if one of these turns is selected.
 	changed map[string]bool
 	// These count the other effects of the selected turns.
-	sends, tasks, events, timers int
+	sends, tasks, cancellations, events, timers int
 	// receivers has the kinds and methods of the sends.
 	receivers map[string]bool
 	// transacts is set if any actor of the kind has taken part in a transaction since the base backup.
@@ -150,9 +150,9 @@ func (f *selectedTurns) close() {
 
 func (f *selectedTurns) effectsText() string {
 	var list []string
-	for i, n := range []int{f.sends, f.tasks, f.events, f.timers} {
+	for i, n := range []int{f.sends, f.tasks, f.cancellations, f.events, f.timers} {
 		if n > 0 {
-			list = append(list, english.Count(n, []string{"send", "task", "event", "timer change"}[i]))
+			list = append(list, english.Count(n, []string{"send", "task", "task cancellation", "event", "timer change"}[i]))
 		}
 	}
 	return strings.Join(list, ", ")
@@ -325,7 +325,10 @@ func (s *turnSelection) takeTransaction(f *selectedTurns, tx *pointintime.Transa
 }
 
 func (f *selectedTurns) countEffects(t *messages.Turn) {
-	f.sends, f.tasks, f.events = f.sends+len(t.GetSends()), f.tasks+len(t.GetWorks()), f.events+len(t.GetEvents())
+	f.sends += len(t.GetSends())
+	f.tasks += len(t.GetWorks())
+	f.cancellations += len(t.GetCanceledTasks()) + len(t.GetStoppedTasks())
+	f.events += len(t.GetEvents())
 	for _, send := range t.GetSends() {
 		f.receivers[send.GetKind()+" "+send.GetMethod()] = true
 	}

@@ -1,0 +1,15 @@
+package operatecmd
+
+import (
+	"testing"
+
+	"github.com/ringmaster/ringmaster/messages"
+)
+
+func TestUndoNamesTheTasksThatStayCanceled(t *testing.T) {
+	var f selectedTurns
+	f.countEffects(&messages.Turn{Works: []*messages.Work{{}}, CanceledTasks: []uint64{1, 2}, StoppedTasks: []uint64{3}})
+	if got, want := f.effectsText(), "1 task, 3 task cancellations"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
