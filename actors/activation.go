@@ -73,8 +73,8 @@ type Activation struct {
 	cache any
 	// host is nil where turns are only repeated, as in checks.
 	host *library.Host
-	// belowLevel4 and belowLevel5 come from the input of the turn in progress.
-	belowLevel4, belowLevel5 bool
+	// levelMax comes from the input of the turn in progress.
+	levelMax uint32
 	// method is the method that runs. logger is nil until its handler asks for it.
 	method *Method
 	logger *slog.Logger
@@ -168,7 +168,7 @@ func (a *Activation) Query(in Input) (Effects, error) {
 
 func (a *Activation) run(in Input) (Effects, error) {
 	a.running, a.span, a.method = true, in.Span, in.Method
-	a.belowLevel4, a.belowLevel5 = in.belowLevel4, in.belowLevel5
+	a.levelMax = in.levelMax
 	a.caller, a.claims, a.callerRead = in.Caller, in.Claims, false
 	effects, err := in.Method.run(a, in)
 	a.running, a.span, a.logger = a.broken, nil, nil

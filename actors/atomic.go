@@ -3,6 +3,7 @@ package actors
 import (
 	"slices"
 
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -43,7 +44,7 @@ func (t *turn) addAtomic(to method, s *messages.Send) {
 	case t.fired != nil || t.task != nil:
 		t.fail("send of %s.%s: the turn of a timer or task can't start a transaction; "+
 			"send a command to %s itself, and use Atomic in its handler", to.kind, to.name, t.actor)
-	case t.atomic == nil && !t.activation.level4():
+	case t.atomic == nil && !t.activation.allows(feature.Transactions):
 		t.refuse(failed(nil, "transactions (actors.Atomic) %s", protocol.NeedFinalizedUpgrade))
 	}
 	s.FromKind, s.FromKey = t.actor.Kind, t.actor.Key

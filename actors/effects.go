@@ -60,11 +60,9 @@ type Input struct {
 	// Span is the span of the handler, or nil if the request is not traced.
 	Span TraceSpan
 
-	// belowLevel4 is set in the input of an [Execution] whose cluster was below feature level 4, so that the
-	// turn has the same effects when it runs again.
-	belowLevel4 bool
-	// belowLevel5 is the same for feature level 5.
-	belowLevel5 bool
+	// levelMax is the cluster's feature level in the input of an [Execution], so that the turn has the same
+	// effects when it runs again. Otherwise it is 0.
+	levelMax uint32
 }
 
 // Effects are the results of one turn. The engine may keep its slices and messages, but not

@@ -1,6 +1,7 @@
 package actors
 
 import (
+	"fmt"
 	"math"
 	"slices"
 	"time"
@@ -8,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors/internal/library"
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -28,13 +30,19 @@ func (a *Activation) CacheBytes() int {
 // SetHost connects an activation to its node or test. It is for the engine.
 func (a *Activation) SetHost(h *library.Host) { a.host = h }
 
-func (a *Activation) level4() bool {
-	return !a.belowLevel4 && (a.host == nil || a.host.Level4 == nil || a.host.Level4())
+// level returns the feature level that the turn may use, which is never 0.
+func (a *Activation) level() uint32 {
+	level := uint32(math.MaxUint32)
+	if a.host != nil && a.host.Level != nil {
+		level = max(a.host.Level(), 1)
+	}
+	if a.levelMax != 0 {
+		level = min(level, a.levelMax)
+	}
+	return level
 }
 
-func (a *Activation) level5() bool {
-	return a.level4() && !a.belowLevel5 && (a.host == nil || a.host.Level5 == nil || a.host.Level5())
-}
+func (a *Activation) allows(f feature.Feature) bool { return f.At(a.level()) }
 
 // libraryTurn implements [library.Turn].
 type libraryTurn struct{ t *turn }
@@ -66,9 +74,7 @@ func (l libraryTurn) Yield() {
 	}
 }
 
-func (l libraryTurn) Level4() bool { return l.t.activation.level4() }
-
-func (l libraryTurn) Level5() bool { return l.t.activation.level5() }
+func (l libraryTurn) Allows(f feature.Feature) bool { return l.t.activation.allows(f) }
 
 func (l libraryTurn) ActivationBytes() int {
 	if h := l.t.activation.host; h != nil && h.ActivationBytes > 0 {
@@ -77,11 +83,12 @@ func (l libraryTurn) ActivationBytes() int {
 	return math.MaxInt
 }
 
-// requireLevel4 refuses the turn for now: a library has learned of the level from another node, so this one soon will.
-func (l libraryTurn) requireLevel4(method string) {
-	if !l.Level4() {
+// requireStoppedTasks refuses the turn for now: a library has learned of the level from another node, so this one soon will.
+func (l libraryTurn) requireStoppedTasks(method string) {
+	if !l.Allows(feature.StoppedTasks) {
 		l.t.refuse(&Error{
-			Code: CodeOverloaded, RetryAfter: 100 * time.Millisecond, Message: method + " needs feature level 4; retry in a moment",
+			Code: CodeOverloaded, RetryAfter: 100 * time.Millisecond,
+			Message: fmt.Sprintf("%s needs feature level %d; retry in a moment", method, feature.StoppedTasks.Level()),
 		})
 	}
 }
@@ -114,13 +121,13 @@ func (l libraryTurn) SetTaskID(id string) {
 }
 
 func (l libraryTurn) AwaitReturn() {
-	l.requireLevel4("AwaitReturn")
+	l.requireStoppedTasks("AwaitReturn")
 	tasks := l.t.effects.tasks
 	tasks[len(tasks)-1].AwaitReturn = true
 }
 
 func (l libraryTurn) StopTask(name, label string) {
-	l.requireLevel4("StopTask")
+	l.requireStoppedTasks("StopTask")
 	if label == "" {
 		l.t.fail("StopTask of %s needs a label", name)
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/library"
+	"github.com/ringmaster/ringmaster/internal/feature"
 )
 
 // Simulations run a turn again from its observed input, on an activation without a host.
@@ -14,7 +15,7 @@ func TestObservedInputKeepsTheFeatureLevel(t *testing.T) {
 	type flag = *wrapperspb.BoolValue
 	ask := actors.NewCommand[flag, flag]("level", "Ask")
 	b := actors.Define("level", actors.On(ask, func(tx *actors.Tx[flag], _ flag) (flag, error) {
-		return wrapperspb.Bool(actors.ForLibrary(tx).Level4()), nil
+		return wrapperspb.Bool(actors.ForLibrary(tx).Allows(feature.Transactions)), nil
 	}))
 	sawLevel4 := func(b *actors.Behavior, host *library.Host, in actors.Input) bool {
 		a, err := b.Activate(actors.ActorID{Kind: "level", Key: "a"}, actors.Stored{}, nil)
@@ -29,12 +30,12 @@ func TestObservedInputKeepsTheFeatureLevel(t *testing.T) {
 		}
 		return len(e.Reply) > 0
 	}
-	for _, level4 := range []bool{false, true} {
+	for level, want := range map[uint32]bool{0: false, 3: false, 4: true, 5: true} {
 		var in actors.Input
 		observed := b.Observed(func(x *actors.Execution) { in = x.Input })
-		first := sawLevel4(observed, &library.Host{Level4: func() bool { return level4 }}, actors.Input{})
-		if again := sawLevel4(b, nil, in); first != level4 || again != level4 {
-			t.Errorf("Level4 of the host is %v; the turn saw %v, and then %v", level4, first, again)
+		first := sawLevel4(observed, &library.Host{Level: func() uint32 { return level }}, actors.Input{})
+		if again := sawLevel4(b, nil, in); first != want || again != want {
+			t.Errorf("the host has level %d; the turn saw %v, and then %v", level, first, again)
 		}
 	}
 }

@@ -23,7 +23,8 @@ func (b *Behavior) Observed(observe func(*Execution)) *Behavior {
 		observed.behavior = &c
 		observed.run = func(a *Activation, in Input) (Effects, error) {
 			x := &Execution{Actor: a.id, Input: in, Before: a.last}
-			x.Input.Method, x.Input.belowLevel4, x.Input.belowLevel5 = m, !a.level4(), !a.level5()
+			x.Input.Method = m
+			x.Input.levelMax = a.level()
 			defer func() {
 				x.Panic = recover()
 				observe(x)

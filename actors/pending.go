@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors/internal/library"
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -204,7 +205,7 @@ func (a *Activation) Delete() Effects { return a.remove(false) }
 func (a *Activation) remove(erase bool) Effects {
 	e := Effects{Deleted: true, Erased: erase}
 	a.erased = a.erased || erase
-	if removal := a.behavior.hints.Removal; removal != nil && a.level4() {
+	if removal := a.behavior.hints.Removal; removal != nil && a.allows(feature.Removals) {
 		further := removal(a.id.Key, a.state, erase)
 		e.Sends = further.Sends
 		for _, task := range further.Canceled {

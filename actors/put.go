@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -153,11 +154,11 @@ func (a *Activation) checkPut(step *messages.PutStep) error {
 			a.id, version, b.version)
 	case step.GetRepair() != "" && ValidateKind(step.GetRepair()) != nil:
 		return invalidf("%.80q is not the ID of a repair: use a-z, 0-9, _ and -, and start with a letter", step.GetRepair())
-	case (step.GetRepair() != "" || step.GetDelete() || step.Patch != nil) && !a.level4():
+	case (step.GetRepair() != "" || step.GetDelete() || step.Patch != nil) && !a.allows(feature.Repairs):
 		return failed(nil, "repairs need a finalized upgrade: once every node runs the new version, run 'ringmaster upgrade finalize'")
 	case len(step.GetUndoes()) > undoesBytesMax, undoes && step.Patch == nil:
 		return invalidf("%s: a step that undoes a change needs a patch, and an ID of at most %d bytes", a.id, undoesBytesMax)
-	case undoes && !a.level5():
+	case undoes && !a.allows(feature.TransactionRepairs):
 		return failed(nil, "repairs of transactions %s", protocol.NeedFinalizedUpgrade)
 	}
 	last := string(step.GetAfter())

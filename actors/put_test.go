@@ -67,7 +67,7 @@ func TestRepairsNeedLevel4(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		live.SetHost(&library.Host{Level4: func() bool { return false }})
+		live.SetHost(&library.Host{Level: func() uint32 { return 3 }})
 		payload, _ := proto.Marshal(step)
 		if _, err := live.Command(actors.Input{Method: put, Payload: payload}); err == nil || !strings.Contains(err.Error(), "finalize") {
 			t.Errorf("%v: got %v, want the advice to finalize the upgrade", step, err)

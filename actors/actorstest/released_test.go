@@ -62,7 +62,7 @@ func TestMapsOfC212614dFinish(t *testing.T) {
 	eachReleased(t, "c212614d/maps.txt", len(want), func(t *testing.T, id string, entry *messages.Entry, finalized bool) {
 		p := &payrolls{people: "edcba"}
 		w := actorstest.New(t, p.behavior())
-		w.Load(entry, nil, func() bool { return finalized })
+		w.Load(entry, func() uint32 { return levelOf(true, finalized) })
 		w.Settle()
 		if id == "running" { // the map has got its digest with its next item
 			p.people = "abcde"
@@ -102,11 +102,21 @@ func eachReleased(t *testing.T, file string, runs int, test func(t *testing.T, i
 	}
 }
 
+func levelOf(level4, level5 bool) uint32 {
+	switch {
+	case !level4:
+		return 3
+	case !level5:
+		return 4
+	}
+	return 5
+}
+
 func finishReleasedRun(t *testing.T, id string, entry *messages.Entry, level4, level5 bool) {
 	t.Helper()
 	p, want := &errands{}, releasedRuns[id]
 	w := actorstest.New(t, p.behaviors()...)
-	w.Load(entry, func() bool { return level4 }, func() bool { return level5 })
+	w.Load(entry, func() uint32 { return levelOf(level4, level5) })
 	status := func() *runpb.Info {
 		info, err := errand.Status(t.Context(), w, id)
 		if err != nil {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -203,7 +204,7 @@ func (b *bootstrap) propose() {
 	}
 	id := b.cfg.Ports.NewClusterID()
 	newTable := ring.NewTable
-	if b.cfg.SharedLogs && ring.CommonLevel(members) >= ring.Level2 {
+	if b.cfg.SharedLogs && feature.SharedLogs.At(ring.CommonLevel(members)) {
 		newTable = ring.NewSharedTable
 	}
 	plan := &messages.BootstrapPlan{

@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -44,7 +45,7 @@ func (p ports) Form(plan *messages.BootstrapPlan, done func(error)) {
 	p.identities.SubmitIdentity(func(id *messages.Identity) {
 		id.ClusterId, id.Plan = plan.GetClusterId(), proto.CloneOf(plan)
 		if ring.SharesLogs(plan.GetTable()) {
-			id.Level = max(id.GetLevel(), ring.Level2) // older programs would misread the rows
+			id.Level = max(id.GetLevel(), feature.SharedLogs.Level()) // older programs would misread the rows
 		}
 	}, p.then(plan.GetClusterId(), done), ops...)
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -53,7 +54,7 @@ func (g *gateway) readTogether(req *call.Request) {
 	case len(queries) == 0 || len(queries) > protocol.TogetherQueriesMax:
 		req.Finish(&messages.Reply{Code: messages.Code_CODE_INVALID, Message: fmt.Sprintf(
 			"a read of one moment has 1 to %d queries, not %d", protocol.TogetherQueriesMax, len(queries))})
-	case ring.Finalized(table) < ring.Level4:
+	case !feature.ReadTogether.Finalized(table):
 		req.Finish(&messages.Reply{Code: messages.Code_CODE_FAILED, Message: "reads of one moment " + protocol.NeedFinalizedUpgrade})
 	default:
 		timeout := togetherTimeout

@@ -10,6 +10,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -117,9 +118,9 @@ func (h *loopHost) recovery(row *messages.ReplicaRow, m *messages.RecoverCopy) (
 	alone := &messages.ReplicaRow{Partition: p, ReplicaId: id, Peers: self}
 	consensus.WithConfState(applied, &pb.ConfState{Voters: []uint64{id}})
 	applied.Peers, applied.TableEpoch = self, max(applied.GetTableEpoch(), m.GetEpoch())
-	if h.node.WritesLevel4() {
+	if h.node.Writes(feature.RecoveryMarks) {
 		applied.RecoveredIndex = lastIndex
-		if !h.node.WritesLevel5() {
+		if !h.node.Writes(feature.Histories) {
 			applied.LastAtomic += lostAtomicMax
 		}
 	}

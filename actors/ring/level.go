@@ -4,20 +4,18 @@ import "github.com/ringmaster/ringmaster/messages"
 
 // The feature levels of a cluster. They determine what its programs may write and send. A
 // cluster uses a level when every member's store is prepared for it. Until then it writes
-// nothing that a program of the previous level cannot read.
+// nothing that a program of the previous level cannot read. Package internal/feature lists
+// what each level adds.
 const (
 	// FirstLevel is the level before any upgrade was finalized.
 	FirstLevel = 1
 	// Level2 adds data that programs of FirstLevel would misread or lose.
 	Level2 = 2
-	// Level3 adds data that programs of Level2 would misread or lose, such as the attempts,
-	// names and checkpoints of tasks.
+	// Level3 adds data that programs of Level2 would misread or lose.
 	Level3 = 3
-	// Level4 adds data that programs of Level3 would misread or lose, such as the record of
-	// a damaged range of rows.
+	// Level4 adds data that programs of Level3 would misread or lose.
 	Level4 = 4
-	// Level5 adds data that programs of Level4 would misread or lose, such as the history that
-	// numbered a send.
+	// Level5 adds data that programs of Level4 would misread or lose.
 	Level5 = 5
 )
 

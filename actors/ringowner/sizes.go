@@ -5,6 +5,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/internal/english"
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 )
 
@@ -44,7 +45,7 @@ func (s *sizes) update(nodes int) {
 	limit, groups := uint64(s.cfg.Limits.SplitBytes), uint64(len(partitions))
 	pieces := 1 + int(min((s.bytes-1)/limit, skewMax*total/groups/limit, ring.GroupSizeMax))
 	switch {
-	case !ring.Allows(s.cluster.table, ring.Level3):
+	case !feature.SplitsBySize.InUse(s.cluster.table):
 		// Ring owners of earlier releases ignore sizes, and a rollback could not undo the split.
 		s.obstacle = "it splits after the upgrade is finalized"
 		return

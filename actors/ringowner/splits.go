@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -12,7 +13,7 @@ import (
 // copies no data, so it needs no approval.
 func (mv *mover) startSplits() *command {
 	starts, reason := mv.planner.dueSplits()
-	if len(starts) == 0 || mv.cluster.table.GetRestoring() != 0 || !ring.Allows(mv.cluster.table, ring.Level2) ||
+	if len(starts) == 0 || mv.cluster.table.GetRestoring() != 0 || !feature.SharedLogs.InUse(mv.cluster.table) ||
 		slices.ContainsFunc(mv.cluster.groups, changing) || mv.cluster.splitObstacle() != "" {
 		return nil
 	}

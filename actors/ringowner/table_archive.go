@@ -3,6 +3,7 @@ package ringowner
 import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -18,8 +19,8 @@ func setArchive(tx *actors.Tx[*messages.Table], m *messages.ArchiveRequest) (*me
 	case !m.GetOn():
 		table.Archive = 0
 		return advance(table), nil
-	case !ring.Allows(table, ring.Level4):
-		return nil, actors.Reject(RejectLevel, "the archive needs feature level %d", ring.Level4)
+	case !feature.Archive.InUse(table):
+		return nil, actors.Reject(RejectLevel, "the archive needs feature level %d", feature.Archive.Level())
 	case table.GetRestoring() != 0:
 		return nil, actors.Reject(RejectRestored, "the archive starts when the restore has ended")
 	}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -36,7 +37,7 @@ func pauseWork(tx *actors.Tx[*messages.Table], m *messages.PauseWorkRequest) (*m
 // checkCanPause rejects a pause while a member could run a program that ignores it. The members of a
 // cluster that was created with level 3 never had such a program.
 func checkCanPause(table *messages.Table) error {
-	if ring.Allows(table, ring.Level3) || table.GetUpgrade().GetFromStart() && ring.Finalized(table) >= ring.Level3 {
+	if feature.Pauses.Writable(table) {
 		return nil
 	}
 	return actors.Reject(RejectLevel, "%s", protocol.PauseNeedsUpgrade(max(table.GetLevel(), ring.FirstLevel)))

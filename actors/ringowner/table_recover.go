@@ -8,6 +8,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -62,7 +63,7 @@ func recordRecovery(tx *actors.Tx[*messages.Table], m *messages.RecoverRequest) 
 	table.Archive = 0 // the recovered groups reuse indexes
 	table.Epoch = max(table.GetEpoch(), m.GetEpoch())
 	change := advance(table)
-	if ring.Allows(table, ring.Level5) {
+	if feature.Histories.InUse(table) {
 		table.Recovered = table.GetEpoch()
 	}
 	return change, nil

@@ -3,6 +3,7 @@ package ringowner
 import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -76,7 +77,7 @@ func abortRestore(tx *actors.Tx[*messages.Table], m *messages.RestoreRequest) (*
 		return advance(table), nil
 	case table.GetRestoreAborted():
 		return &messages.RingChange{Epoch: table.GetEpoch()}, nil
-	case !ring.Allows(table, ring.Level2): // older programs cannot delete the data
+	case !feature.AbortedRestores.InUse(table): // older programs cannot delete the data
 		return nil, actors.Reject(RejectLevel,
 			"partitions contain a part of backup %s and cannot delete it before the upgrade of the cluster is finalized: "+
 				"run 'ringmaster upgrade finalize' and abort again, or run the restore again to complete it", m.GetBackup())

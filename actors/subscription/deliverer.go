@@ -12,6 +12,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/fault"
 	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -96,9 +97,9 @@ func (d *Deliverer) allPaused() bool {
 	return ok && protocol.IsPaused(env.Table(), protocol.PauseSubscriptions)
 }
 
-func (d *Deliverer) usesLevel5() bool {
+func (d *Deliverer) allows(f feature.Feature) bool {
 	env, ok := d.env.(tableSource)
-	return ok && ring.Allows(env.Table(), ring.Level5)
+	return ok && f.InUse(env.Table())
 }
 
 // worker runs the rounds of one cursor, until it is deleted or has another master.

@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -64,7 +65,7 @@ type schemaSource interface {
 
 // schema returns the value for FeedProgress.schema.
 func (w *worker) schema() uint64 {
-	if env, ok := w.env.(schemaSource); ok && w.usesLevel5() {
+	if env, ok := w.env.(schemaSource); ok && w.allows(feature.FeedSchemas) {
 		return env.Schema(w.cursor.GetSubscription().GetKind())
 	}
 	return 0
@@ -76,7 +77,7 @@ func (w *worker) schemaOutdated() bool { return w.cursor.GetFeed().GetSchema() =
 // removalDue reports whether it is time to remove the delivered changes of a feed.
 func (w *worker) removalDue() bool {
 	at := w.cursor.GetFeed()
-	return at.GetRemoved() < at.GetAfter() && w.env.Steady() >= w.feed.removeAt && w.usesLevel5()
+	return at.GetRemoved() < at.GetAfter() && w.env.Steady() >= w.feed.removeAt && w.allows(feature.FeedRemovals)
 }
 
 func (w *worker) removeDelivered() {
@@ -90,7 +91,7 @@ func (w *worker) readChanges(retryIn time.Duration) {
 		w.after(min(retryIn, idleWait)+time.Millisecond, w.load)
 		return
 	}
-	if at := w.cursor.GetFeed(); at.GetSchema() != 0 && at.GetSchema() != w.schema() && w.usesLevel5() {
+	if at := w.cursor.GetFeed(); at.GetSchema() != 0 && at.GetSchema() != w.schema() && w.allows(feature.FeedSchemas) {
 		// The endpoint is about to have rows of two schemas, even if the release is rolled back.
 		mixed := proto.CloneOf(at)
 		mixed.Schema = 0
@@ -205,7 +206,7 @@ func (w *worker) copyRound(cause string) *messages.DeliveryRound {
 			"subscription", w.cursor.GetSubscription().GetName(), "partition", w.partition, "cause", cause)
 	}
 	round := &messages.DeliveryRound{Gap: true}
-	if w.usesLevel5() {
+	if w.allows(feature.FeedCheckpoints) {
 		round.Copy = &messages.NewCopy{Cause: cause, Schema: w.schema(), EndpointEpoch: w.reportedCheckpoint().GetEpoch()}
 	}
 	return round
@@ -241,7 +242,7 @@ func (w *worker) failBatch(batch *messages.ChangeBatch, err error) {
 		round = w.copyRound("the endpoint asked for it")
 	} else if w.cursor.GetFailure() != nil && len(batch.GetChanges()) > 0 {
 		w.feed.limit.isolate()
-		if w.usesLevel5() { // older programs would keep the key after an erasure
+		if w.allows(feature.FeedFailureKeys) { // older programs would keep the key after an erasure
 			e.Event.Key = onlyKey(batch.GetChanges())
 		}
 	}

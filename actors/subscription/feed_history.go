@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -57,7 +58,7 @@ func (w *worker) noteCheckpoint(err error) bool {
 }
 
 func (w *worker) setCheckpoints(batch *messages.ChangeBatch) {
-	if w.usesLevel5() {
+	if w.allows(feature.FeedCheckpoints) {
 		batch.PreviousCheckpoint = protocol.Checkpoint(cmp.Or(w.reportedCheckpoint(), batch.GetFrom()))
 		batch.Checkpoint = protocol.Checkpoint(batch.GetTo())
 	}
@@ -72,11 +73,11 @@ func (w *worker) endpointConfirmed() {
 // mustCheckEndpoint reports whether the next post must not wait for a change.
 func (w *worker) mustCheckEndpoint() bool {
 	unconfirmed := w.feed.endpoint.term != w.term || w.cursor.GetFailure() != nil || w.reportedCheckpoint() != nil
-	return w.usesLevel5() && (unconfirmed || w.schemaOutdated())
+	return w.allows(feature.FeedCheckpoints) && (unconfirmed || w.schemaOutdated())
 }
 
 func (w *worker) heartbeatDue() bool {
-	return w.mustCheckEndpoint() || w.usesLevel5() && w.env.Steady() >= w.feed.endpoint.heartbeatAt
+	return w.mustCheckEndpoint() || w.allows(feature.FeedCheckpoints) && w.env.Steady() >= w.feed.endpoint.heartbeatAt
 }
 
 func isHeartbeat(batch *messages.ChangeBatch) bool {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/workflow/internal/journal"
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
 
@@ -82,7 +83,7 @@ func (st *steps) compensate(wanted func(position int) bool) (over bool) {
 // that the function has dropped without a look at their results.
 func (st *steps) compensateLosers(uses []use) (over bool) {
 	j := st.journal
-	if j.Undos == 0 || !st.tx.State.GetLevel4() {
+	if j.Undos == 0 || !feature.Losers.InRun(st.tx.State) {
 		return true
 	}
 	lost := func(position int) bool {

@@ -14,6 +14,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/library"
 	"github.com/ringmaster/ringmaster/actors/workflow/internal/journal"
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/internal/rundebug"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
@@ -60,7 +61,11 @@ func (d *definition) replaySaved(file *rundebug.File, among map[string]*actors.B
 	}
 	a.Among(among, false)
 	// A run that the limits of an earlier feature level have parked must meet them again.
-	a.SetHost(&library.Host{Logger: log, Level4: func() bool { return file.Info.GetParked() == nil }})
+	host := &library.Host{Logger: log}
+	if file.Info.GetParked() != nil {
+		host.Level = func() uint32 { return feature.LongRuns.Level() - 1 }
+	}
+	a.SetHost(host)
 	method, _ := b.Method(replay.Name())
 	_, err = a.Command(actors.Input{Method: method, Now: file.Time})
 	return report, err

@@ -10,6 +10,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/workflow/internal/journal"
 	"github.com/ringmaster/ringmaster/internal/backoff"
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
 
@@ -69,7 +70,7 @@ type ending struct {
 func (st *steps) start(s *runpb.Step) {
 	s.Status, s.StartTime = journal.Open, st.now
 	position := st.journal.Add(st.tx.State, s)
-	if items := s.GetItems(); items != nil && items.GetMark() == 0 && actors.ForLibrary(st.tx).Level5() {
+	if items := s.GetItems(); items != nil && items.GetMark() == 0 && actors.ForLibrary(st.tx).Allows(feature.ForkedItems) {
 		items.Mark = journal.Mark(s.GetId())
 	}
 	if s.GetType() == journal.Compensate || s.GetType() == journal.Commit || s.GetType() == journal.Map && s.GetItems().GetTotal() == 0 {
@@ -165,7 +166,7 @@ func (st *steps) end(position int, status string, at int64, result *anypb.Any) {
 	if journal.External(s) && s.GetCancelSent() {
 		s.DueTime = nil
 	}
-	if isWait(s) && st.tx.State.GetLevel4() {
+	if isWait(s) && feature.Forks.InRun(st.tx.State) {
 		s.StepsAtEnd = uint32(st.journal.Len()) // for forks
 	}
 	st.changed(position)
@@ -181,7 +182,7 @@ func (st *steps) finish(position int, e ending) {
 		s.Attempts += e.attempts
 	}
 	s.Failure, s.Arrival = e.failure, st.arrival()
-	switch limit := limitsOf(st.tx.State.GetLevel4()); {
+	switch limit := limitsOf(feature.LongRuns.InRun(st.tx.State)); {
 	case e.failure != nil && compensation:
 		s.DueTime = stamp(st.tx.Now().Add(backoff.Delay(retryMin, undoRetryMax, s.GetAttempts()-1)))
 		st.changed(position)

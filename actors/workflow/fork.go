@@ -14,6 +14,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/workflow/internal/journal"
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/internal/rundebug"
 	"github.com/ringmaster/ringmaster/internal/runlist"
 	"github.com/ringmaster/ringmaster/messages/runpb"
@@ -55,7 +56,7 @@ func checkMayFork(tx journal.Tx) error {
 	switch {
 	case tx.Caller().EndUser:
 		return actors.Reject(CodeOperatorsOnly, "end users cannot fork runs of %s", tx.Actor().Kind)
-	case !atLevel4(tx):
+	case !allows(tx, feature.Forks):
 		return actors.Reject(CodeCannotFork, "forks work %s", afterUpgrade)
 	}
 	return nil

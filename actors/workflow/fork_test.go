@@ -206,7 +206,7 @@ func TestForkNeedsFeatureLevel4(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	a.SetHost(&library.Host{Level4: func() bool { return false }})
+	a.SetHost(&library.Host{Level: func() uint32 { return 3 }})
 	for _, name := range []string{rundebug.PlanForkName, rundebug.StartForkName} {
 		m, _ := b.Method(name)
 		effects, err := a.Command(actors.Input{Method: m})

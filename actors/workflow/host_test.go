@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
+	"math"
 	"slices"
 	"strings"
 	"testing"
@@ -56,7 +57,13 @@ type host struct {
 
 func newHost(t *testing.T, level4 bool, run function) *host {
 	h := &host{t: t, behavior: (&fixture{}).define(run), entries: entries{}, level4: level4, tasks: map[string]string{}}
-	h.Level4, h.Logger = func() bool { return h.level4 }, slog.New(slog.NewTextHandler(&h.log, nil))
+	h.Level = func() uint32 {
+		if h.level4 {
+			return math.MaxUint32
+		}
+		return 3
+	}
+	h.Logger = slog.New(slog.NewTextHandler(&h.log, nil))
 	return h
 }
 

@@ -37,9 +37,9 @@ type limits struct {
 	advice string
 }
 
-// limitsOf returns the limits at feature level 4, or else those that older programs can handle.
-func limitsOf(level4 bool) limits {
-	if level4 {
+// limitsOf returns the limits of long runs, or else those that older programs can handle.
+func limitsOf(long bool) limits {
+	if long {
 		return limits{steps: StepsMax, journalBytes: JournalBytesMax, messageBytes: MessageBytesMax, resultsBytes: math.MaxInt}
 	}
 	return limits{

@@ -12,6 +12,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/workflow/internal/journal"
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/internal/runlist"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
@@ -197,7 +198,7 @@ type mapStep struct {
 // fill completes the row of a new map. It checks all items, so that a bad one shows before any has had an effect.
 func (m *mapStep) fill(c *cursor, s *runpb.Step, options []StepOption) {
 	switch {
-	case !c.t.state.GetLevel4():
+	case !feature.Maps.InRun(c.t.state):
 		c.park(parkedInvalid, m.name, "workflow.Map works %s", afterUpgrade)
 	case m.total > ItemsMax:
 		c.park(CodeTooLarge, m.name, "the map has %d items, more than the %d that workflow.ItemsMax allows. "+

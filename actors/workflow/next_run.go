@@ -6,6 +6,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/workflow/internal/journal"
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
 
@@ -18,7 +19,7 @@ const nextRunDelay = time.Second
 
 // needsNewRun reports whether a signal of AcceptAndStart is for another run than the current one.
 func needsNewRun(tx journal.Tx) bool {
-	return tx.State.GetInfo() == nil || whyClosed(tx) != "" && actors.ForLibrary(tx).Level5()
+	return tx.State.GetInfo() == nil || whyClosed(tx) != "" && actors.ForLibrary(tx).Allows(feature.NextRuns)
 }
 
 // heldSignals counts the signals for the next run.

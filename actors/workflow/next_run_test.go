@@ -75,7 +75,8 @@ func TestFunctionThatWaitsAgainGetsTheHeldSignals(t *testing.T) {
 
 func TestNextRunNeedsFeatureLevel5(t *testing.T) {
 	h := newHost(t, true, tasks())
-	h.behavior, h.Level5 = (&fixture{}).define(tasks(), startsOnEvent), func() bool { return false }
+	h.behavior = (&fixture{}).define(tasks(), startsOnEvent)
+	h.Level = func() uint32 { return 4 }
 	h.call("Start", nil)
 	if r := h.call("Event", nil).Rejection; r.GetCode() != workflow.CodeEnded {
 		t.Errorf("the rejection is %v", r)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/workflow/internal/journal"
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
@@ -61,14 +62,16 @@ func (st *steps) hasProgress(s *runpb.Step) bool {
 }
 
 // publishes reports whether a step that starts now publishes its reports. An older program could not take them.
-func (st *steps) publishes(s *runpb.Step) bool { return st.tx.State.GetLevel4() && st.hasProgress(s) }
+func (st *steps) publishes(s *runpb.Step) bool {
+	return feature.StepProgress.InRun(st.tx.State) && st.hasProgress(s)
+}
 
 // withProgress adds the command for the reports of a step's task to its options, if the step publishes them.
 func (st *steps) withProgress(s *runpb.Step, options ...actors.TaskOption) []actors.TaskOption {
 	if st.publishes(s) {
 		return append(options, actors.OnProgress(actors.NewInternalCommand[raw, raw](string(st.methods), reportMethod(s.GetMethod()))))
 	}
-	if !st.tx.State.GetLevel4() && st.hasProgress(s) {
+	if !feature.StepProgress.InRun(st.tx.State) && st.hasProgress(s) {
 		actors.ForLibrary(st.tx).Warn("a step publishes its progress only "+afterUpgrade, "step", s.GetName())
 	}
 	return options

@@ -10,6 +10,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/library"
 	"github.com/ringmaster/ringmaster/actors/workflow/internal/journal"
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/internal/runlist"
 	"github.com/ringmaster/ringmaster/messages"
@@ -26,7 +27,7 @@ func (h handlers) erase(tx journal.Tx, _ *runpb.EraseRequest) (*emptypb.Empty, e
 		return nil, actors.Reject(CodeNotEnded, "%s is %s; cancel it, and erase it after its end", tx.Actor(), s.GetInfo().GetStatus())
 	}
 	tx.Erase()
-	if atLevel4(tx) {
+	if allows(tx, feature.Removals) {
 		for _, s := range h.removal(tx.Actor().Key, tx.State, true).Sends {
 			actors.NewCommand[raw, raw](s.GetKind(), s.GetMethod()).Send(tx, s.GetKey(), rawOf(&anypb.Any{Value: s.GetPayload()}))
 		}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/workflow/internal/journal"
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
 
@@ -171,7 +172,7 @@ func (c *cursor) lastName() string {
 	return c.row(c.position() - 1).GetName()
 }
 
-func (c *cursor) limits() limits { return limitsOf(c.t.state.GetLevel4()) }
+func (c *cursor) limits() limits { return limitsOf(feature.LongRuns.InRun(c.t.state)) }
 
 func (c *cursor) park(code, step, format string, args ...any) {
 	c.parked, c.left = parkedf(code, step, format, args...), true

@@ -9,6 +9,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/workflow/internal/journal"
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
 
@@ -106,7 +107,7 @@ func accept[M proto.Message](d *definition, s Signal[M], input func(id string, s
 // newSignal returns the row of the signal that the turn handles.
 func newSignal(tx journal.Tx, name string, m proto.Message) (*runpb.Signal, error) {
 	message, err := pack(m)
-	if size, limit := len(message.GetValue()), limitsOf(atLevel4(tx)); size > limit.messageBytes {
+	if size, limit := len(message.GetValue()), limitsOf(allows(tx, feature.LongRuns)); size > limit.messageBytes {
 		err = actors.Reject(CodeTooLarge, "%s", limit.tooLarge("the signal", size))
 	}
 	return &runpb.Signal{Name: name, Message: message, Time: stamp(tx.Now())}, err

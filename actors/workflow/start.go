@@ -13,6 +13,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/workflow/internal/journal"
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
 
@@ -51,7 +52,7 @@ func (h handlers) begin(tx journal.Tx, input *anypb.Any, watcher *runpb.Watcher,
 }
 
 func checkInput(tx journal.Tx, input *anypb.Any) error {
-	if size, limit := len(input.GetValue()), limitsOf(atLevel4(tx)); size > limit.messageBytes {
+	if size, limit := len(input.GetValue()), limitsOf(allows(tx, feature.LongRuns)); size > limit.messageBytes {
 		return actors.Reject(CodeTooLarge, "%s", limit.tooLarge("the input", size))
 	}
 	return nil
@@ -67,8 +68,8 @@ func (t *turn) begin(input *anypb.Any, nonce []byte) {
 	s, tx := t.state, t.tx
 	s.Info = &runpb.Info{Id: tx.Actor().Key, Version: t.def.version, Round: 1, StartTime: t.now}
 	s.Input, s.InputDigest, s.Nonce, s.RoundTime = input, inputDigest(input), nonce, t.now
-	level5 := actors.ForLibrary(tx).Level5()
-	s.NoItems, s.IdUnread, s.RelatedKnown = level5, level5, level5 // an older program would not maintain them
+	maintained := actors.ForLibrary(tx).Allows(feature.RunRecords)
+	s.NoItems, s.IdUnread, s.RelatedKnown = maintained, maintained, maintained // an older program would not maintain them
 	s.Trace = traceOfStart(tx)
 	s.ReverseStart = math.MaxInt64 - tx.Now().UnixNano()
 	if t.def.deadline > 0 {

@@ -3,6 +3,7 @@ package workflow
 import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/workflow/internal/journal"
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
 
@@ -13,7 +14,7 @@ func (st *steps) awaitsTasks() bool {
 	if actors.ForLibrary(st.tx).Planted("workflow-stop-not-awaited") {
 		return false
 	}
-	return state.GetLevel4() && !state.GetForced() && (st.journal.Undos > 0 || state.GetInfo().GetParent() != "")
+	return feature.StoppedTasks.InRun(state) && !state.GetForced() && (st.journal.Undos > 0 || state.GetInfo().GetParent() != "")
 }
 
 // stoppedStatus is the status of a step that was told to stop, and has stopped.

@@ -10,6 +10,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/library"
 	"github.com/ringmaster/ringmaster/actors/workflow/internal/journal"
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
 
@@ -83,14 +84,16 @@ func takeInput(d *definition, tx journal.Tx, store func(t *turn)) {
 
 func newTurn(d *definition, tx journal.Tx, c *cache) *turn {
 	t := &turn{cache: c, def: d, tx: tx, state: tx.State, now: stamp(tx.Now())}
-	t.state.Level4, t.copying = atLevel4(tx), t.state.GetInfo().GetForkedFrom().GetCopying()
+	t.state.Level4 = allows(tx, feature.LongRuns)
+	t.copying = t.state.GetInfo().GetForkedFrom().GetCopying()
 	t.steps = steps{tx: tx, methods: d.methods, behavior: d.behavior, cache: c, now: t.now, late: t.state.GetInfo().GetEnded()}
 	return t
 }
 
-// atLevel4 reports whether the run may use feature level 4. A new master may learn of the level later than
-// its predecessor did, so the run remembers it.
-func atLevel4(tx journal.Tx) bool { return tx.State.GetLevel4() || actors.ForLibrary(tx).Level4() }
+// allows reports whether the run may use a feature: it has seen the feature's level, or the cluster has it.
+func allows(tx journal.Tx, f feature.Feature) bool {
+	return f.InRun(tx.State) || actors.ForLibrary(tx).Allows(f)
+}
 
 func (t *turn) faults() library.Faults { return actors.ForLibrary(t.tx) }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/internal/history"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -135,7 +136,7 @@ func (v *verification) partition(s Source, p uint64) error {
 	}
 	v.emptied[p] = rows.WasEmptied(applied)
 	v.recovered[p] = applied.GetRecoveredIndex() > 0
-	if ring.Finalized(s.Manifest().GetTable()) >= ring.Level5 {
+	if feature.Histories.Finalized(s.Manifest().GetTable()) {
 		v.eraStart[p] = history.FirstNumber(applied.GetTerm(), applied.GetEras())
 	}
 	for _, d := range applied.GetLastSends() {

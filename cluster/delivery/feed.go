@@ -16,6 +16,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/webhook"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/internal/schema"
 	"github.com/ringmaster/ringmaster/messages"
@@ -40,7 +41,7 @@ func (s *Service) feedBacklog(m *CreateRequest) (uint64, error) {
 		return 0, invalid("a change feed always starts with a copy of the existing actors, not from now")
 	case m.BacklogBytesMax != 0 && (m.BacklogBytesMax < backlogMin || m.BacklogBytesMax > backlogMax):
 		return 0, invalid("the backlog of a partition must be from %d to %d MiB", backlogMin>>20, backlogMax>>20)
-	case !ring.Allows(s.engine.Table(), ring.Level4):
+	case !feature.ChangeFeeds.InUse(s.engine.Table()):
 		return 0, rejected("change feeds need feature level 4: once every node runs the new version, run 'ringmaster upgrade finalize'")
 	case m.BacklogBytesMax == 0:
 		return backlogDefault, nil

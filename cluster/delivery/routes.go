@@ -20,6 +20,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/client/directory"
 	"github.com/ringmaster/ringmaster/cluster/webhook"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -94,7 +95,7 @@ func checkName(name string) error {
 }
 
 func finalizing(table *messages.Table) bool {
-	return ring.Finalized(table) >= ring.Level2 && !ring.Allows(table, ring.Level2)
+	return feature.Subscriptions.Finalized(table) && !feature.Subscriptions.InUse(table)
 }
 
 // checkLevel rejects subscriptions while a node may still run a program that would not deliver
@@ -103,7 +104,7 @@ func checkLevel(table *messages.Table) error {
 	switch {
 	case table == nil:
 		return directory.NoCluster()
-	case ring.Allows(table, ring.Level2):
+	case feature.Subscriptions.InUse(table):
 		return nil
 	case finalizing(table):
 		return &api.RouteError{

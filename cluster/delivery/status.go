@@ -13,6 +13,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/actors/subscription"
 	"github.com/ringmaster/ringmaster/cluster/api"
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -33,7 +34,7 @@ func (s *Service) definition(m *messages.Subscription) Definition {
 }
 
 func (s *Service) catalog(ctx context.Context) (*messages.SubscriptionCatalog, error) {
-	if table := s.engine.Table(); table != nil && ring.Finalized(table) < ring.Level2 {
+	if table := s.engine.Table(); table != nil && !feature.Subscriptions.Finalized(table) {
 		return &messages.SubscriptionCatalog{}, nil // its master may run a program without subscriptions
 	}
 	return subscription.List.Call(ctx, caller{s.engine}, subscription.CatalogKey, &emptypb.Empty{})

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/internal/turnview"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -26,7 +27,7 @@ func (o *Operator) findSplitTransactions(ctx context.Context, p *RecoverPlan) *t
 			lostSince = min(lostSince, r.Best().GetLastTime())
 		}
 	}
-	if len(recovered) == 0 || ring.Finalized(p.Table) < ring.Level4 {
+	if len(recovered) == 0 || !feature.Transactions.Finalized(p.Table) {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, searchTimeout)

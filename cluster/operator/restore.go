@@ -12,6 +12,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/backup"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/internal/repartition"
 	"github.com/ringmaster/ringmaster/messages"
@@ -141,13 +142,13 @@ func (r *restore) check(ctx context.Context) error {
 	if err := r.checkKinds(ctx, m); err != nil {
 		return err
 	}
-	if level := ring.Finalized(m.GetTable()); level >= ring.Level3 {
+	if level := ring.Finalized(m.GetTable()); feature.BackupLevels.At(level) {
 		if err := r.checkLevel(ctx, level, "the backup's data needs"); err != nil {
 			return err
 		}
 	}
 	if r.cfg.Paused {
-		if err := r.checkLevel(ctx, ring.Level3, "--paused needs"); err != nil {
+		if err := r.checkLevel(ctx, feature.Pauses.Level(), "--paused needs"); err != nil {
 			return err
 		}
 	}
@@ -214,7 +215,7 @@ func (r *restore) checkKinds(ctx context.Context, m *messages.BackupManifest) er
 			switch version, known := versions[k.GetKind()]; {
 			case k.GetKind() == ring.SystemKind:
 			case k.GetKind() == actors.SubscriptionKind:
-				if err := r.checkLevel(ctx, ring.Level2, "the backup has subscriptions, which need"); err != nil {
+				if err := r.checkLevel(ctx, feature.Subscriptions.Level(), "the backup has subscriptions, which need"); err != nil {
 					return err
 				}
 			case version >= neededVersion(m, k), slices.Contains(r.cfg.WithoutKinds, k.GetKind()):

@@ -7,7 +7,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/internal/repartition"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -18,7 +18,7 @@ func (r *restore) planPartitions(ctx context.Context, survey *repartition.Survey
 	if own == r.count {
 		return nil
 	}
-	err := r.checkLevel(ctx, ring.Level3, fmt.Sprintf("a restore into %d partitions needs", r.count))
+	err := r.checkLevel(ctx, feature.Repartitioning.Level(), fmt.Sprintf("a restore into %d partitions needs", r.count))
 	if err != nil {
 		return fmt.Errorf("%w; or create a cluster with --partitions %d, like the backup", err, own)
 	}

@@ -11,11 +11,12 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
 // repairFormat is the first format with parity files and lost ranges.
-const repairFormat = 4
+var repairFormat = feature.TableRepair.Level()
 
 var (
 	_ rows.DamageRecorder = (*Store)(nil)

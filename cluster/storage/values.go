@@ -7,10 +7,11 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/cluster/storage/internal/valuelog"
+	"github.com/ringmaster/ringmaster/internal/feature"
 )
 
 // valuesFormat is the first format with value files.
-const valuesFormat = 3
+var valuesFormat = feature.ValueFiles.Level()
 
 // values is the part of a store that keeps large values outside Pebble.
 type values struct {

@@ -89,7 +89,7 @@ func TestValueFilesWaitForTheirFormat(t *testing.T) {
 	must(t, s.Close())
 	r, err := OpenReader(quiet(Config{FS: fs}))
 	must(t, err)
-	for level := 1; level <= valuesFormat; level++ {
+	for level := 1; level <= int(valuesFormat); level++ {
 		wantValue(t, r, fmt.Sprint("k", level), noise(level, 100<<10))
 	}
 	must(t, r.Close())

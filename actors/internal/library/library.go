@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -37,10 +38,8 @@ type Turn interface {
 
 // Node is the part of a [Turn] that describes where it runs.
 type Node interface {
-	// Level4 reports whether the cluster uses feature level 4.
-	Level4() bool
-	// Level5 reports whether the cluster uses feature level 5.
-	Level5() bool
+	// Allows reports whether the cluster's feature level has a feature.
+	Allows(feature.Feature) bool
 	// ActivationBytes is the memory for all active actors of the node.
 	ActivationBytes() int
 }
@@ -57,12 +56,12 @@ type Effects interface {
 	SetTaskID(id string)
 	// AwaitReturn marks the task that the turn has just started. Its last failure, or its end after
 	// StopTask, waits up to a minute for the functions of the task that still run on the node, such as an
-	// attempt past its timeout. Retries don't wait. AwaitReturn refuses the turn unless Level4 is true.
+	// attempt past its timeout. Retries don't wait. AwaitReturn refuses the turn without [feature.StoppedTasks].
 	AwaitReturn()
 	// StopTask stops the actor's task with this label, if there is one. After the commit, the context of its
 	// attempt ends, and no attempt follows. The task ends through its commands once its function has returned or
 	// its attempt is lost: with its result, its own failure, or the failure code "canceled". A cancellation
-	// still ends the task at once. StopTask refuses the turn unless Level4 is true.
+	// still ends the task at once. StopTask refuses the turn without [feature.StoppedTasks].
 	StopTask(name, label string)
 }
 
@@ -82,8 +81,8 @@ type StoppedTask struct{ Name, Label string }
 // Host is what a node or a test offers to an activation and its libraries. Without a host, or with the zero
 // value, all features are allowed, turns never yield, and their loggers are silent.
 type Host struct {
-	// Level4 and Level5 implement those methods of [Node]. Any goroutine may call them.
-	Level4, Level5 func() bool
+	// Level returns the feature level that turns may use. Any goroutine may call it.
+	Level func() uint32
 	// ActivationBytes implements that method of [Node]; 0: there is no limit.
 	ActivationBytes int
 	// Yields is set if the host runs a turn again after [ErrYielded].

@@ -9,10 +9,10 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/internal/archive"
 	"github.com/ringmaster/ringmaster/internal/backoff"
 	"github.com/ringmaster/ringmaster/internal/backups"
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/internal/ringstore"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -128,7 +128,7 @@ func (a *archiver) step(ctx context.Context) error {
 		return nil
 	}
 	logs := a.committedLogs(ctx)
-	if ring.Allows(a.cfg.Engine.Table(), ring.Level5) && a.continuity.diverged(w, s.GetProgress(), logs) {
+	if feature.Histories.InUse(a.cfg.Engine.Table()) && a.continuity.diverged(w, s.GetProgress(), logs) {
 		return a.reportDiverged(ctx)
 	}
 	_, err = a.update(ctx, func(newest *messages.ArchiveState) {

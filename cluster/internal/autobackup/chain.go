@@ -10,6 +10,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/ringowner"
 	"github.com/ringmaster/ringmaster/internal/archive"
 	"github.com/ringmaster/ringmaster/internal/backups"
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -36,7 +37,7 @@ func (a *archiver) followSchedule(ctx context.Context, w *writer, s *messages.Ar
 		return setArchive(ctx, a.catalog, true)
 	case epoch == 0, stored > epoch:
 		return nil
-	case stored == epoch && changesOnlyKeys(s, schedule) && ring.Allows(table, ring.Level5):
+	case stored == epoch && changesOnlyKeys(s, schedule) && feature.ArchiveRekeying.InUse(table):
 		return a.rekey(ctx, schedule.Recipients)
 	case schedule.LogEvery() == 0, stored == epoch && !writesFor(s, schedule):
 		return setArchive(ctx, a.catalog, false)

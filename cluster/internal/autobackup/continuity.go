@@ -4,9 +4,9 @@ import (
 	"context"
 	"time"
 
-	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/internal/archive"
 	"github.com/ringmaster/ringmaster/internal/backups"
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -68,7 +68,7 @@ func (c *continuity) diverged(w *archive.Writer, p *messages.ArchiveProgress, lo
 
 // mayUpload reports whether the chain was compared with the location, and no copy of the cluster writes there.
 func (a *archiver) mayUpload(ctx context.Context, s *messages.ArchiveState) bool {
-	if !ring.Allows(a.cfg.Engine.Table(), ring.Level5) {
+	if !feature.Histories.InUse(a.cfg.Engine.Table()) {
 		return true
 	}
 	c := &a.continuity

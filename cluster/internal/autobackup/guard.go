@@ -8,9 +8,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/internal/archive"
 	"github.com/ringmaster/ringmaster/internal/backups"
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
@@ -45,7 +45,7 @@ type guard struct {
 func (g *guard) role(s *backups.ScheduleState) backups.Role {
 	table := g.w.cfg.Engine.Table()
 	switch {
-	case !ring.Allows(table, ring.Level5):
+	case !feature.BackupOwners.InUse(table):
 		return backups.Owner
 	case s.Role() == backups.Owner && (!g.started.Load() || table.GetRecovered() > s.Ownership.Recovered):
 		return backups.Candidate
@@ -82,7 +82,7 @@ func (g *guard) run(ctx context.Context) {
 		if s == nil || s.Schedule == nil || s.Role() == backups.Displaced {
 			continue
 		}
-		if ring.Allows(g.w.cfg.Engine.Table(), ring.Level5) {
+		if feature.BackupOwners.InUse(g.w.cfg.Engine.Table()) {
 			if err := g.step(ctx, s); err != nil {
 				g.w.cfg.Logger.Debug("cannot check who uses the backup location; retrying", "error", err)
 			}

@@ -14,6 +14,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/client/directory"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
 	"github.com/ringmaster/ringmaster/internal/backups"
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/internal/sched"
 )
 
@@ -68,7 +69,7 @@ func (s *Service) load(ctx context.Context) (version, error) {
 	switch table := s.cfg.Engine.Table(); {
 	case table == nil:
 		return version{}, directory.NoCluster()
-	case !ring.Allows(table, ring.Level3):
+	case !feature.ScheduledBackups.InUse(table):
 		return version{ScheduleState: &backups.ScheduleState{}}, nil
 	}
 	return catalog{s.cfg.Engine}.load(ctx)
@@ -78,7 +79,7 @@ func (s *Service) load(ctx context.Context) (version, error) {
 func (s *Service) show(ctx context.Context, r request) (*backups.View, error) {
 	table := s.cfg.Engine.Table()
 	owner := ring.MemberByID(table, ownerOf(s.cfg.Engine.Route()))
-	if owner != nil && owner.GetNodeId() != s.cfg.Self.GetNodeId() && ring.Allows(table, ring.Level3) {
+	if owner != nil && owner.GetNodeId() != s.cfg.Self.GetNodeId() && feature.ScheduledBackups.InUse(table) {
 		asking, cancel := context.WithTimeout(ctx, ownerTimeout)
 		defer cancel()
 		if v := (&backups.View{}); s.nodes.ask(asking, owner, http.MethodGet, ownViewPath, nil, v) == nil {
@@ -135,11 +136,11 @@ func (s *Service) set(ctx context.Context, r request) (*backups.View, error) {
 	if err := errors.Join(m.Complete(time.Now()), backups.CheckRecipients(m.Recipients)); err != nil {
 		return nil, invalid(err)
 	}
-	feature, level := "scheduled backups need", uint32(ring.Level3)
+	needs, f := "scheduled backups need", feature.ScheduledBackups
 	if m.LogEvery() > 0 {
-		feature, level = "the archive (--log-every) needs", ring.Level4
+		needs, f = "the archive (--log-every) needs", feature.Archive
 	}
-	if err := s.awaitLevel(ctx, feature, level); err != nil {
+	if err := s.awaitLevel(ctx, needs, f); err != nil {
 		return nil, err
 	}
 	found := s.checkAll(ctx, m.Location)
@@ -188,24 +189,24 @@ func cleanLocation(location string) (string, error) {
 
 // awaitLevel rejects a schedule while a node may still run a program that would not follow it. A
 // new cluster reaches its feature level a moment after it is ready.
-func (s *Service) awaitLevel(ctx context.Context, featureNeeds string, level uint32) error {
+func (s *Service) awaitLevel(ctx context.Context, featureNeeds string, f feature.Feature) error {
 	ctx, cancel := context.WithTimeout(ctx, levelTimeout)
 	defer cancel()
 	for {
 		switch table := s.cfg.Engine.Table(); {
 		case table == nil:
 			return directory.NoCluster()
-		case ring.Allows(table, level):
+		case f.InUse(table):
 			return nil
-		case ring.Finalized(table) < level:
+		case !f.Finalized(table):
 			return rejected(fmt.Sprintf(
-				"%s feature level %d: once every node runs the new version, run 'ringmaster upgrade finalize'", featureNeeds, level))
+				"%s feature level %d: once every node runs the new version, run 'ringmaster upgrade finalize'", featureNeeds, f.Level()))
 		}
 		if sched.Sleep(ctx, 20*time.Millisecond) != nil {
 			return &api.RouteError{
 				Status: http.StatusServiceUnavailable, Code: apitypes.CodeNotReady,
 				Message: fmt.Sprintf("the nodes are preparing their stores for feature level %d; "+
-					"retry when all are up, or see 'ringmaster upgrade status'", level),
+					"retry when all are up, or see 'ringmaster upgrade status'", f.Level()),
 			}
 		}
 	}
@@ -227,7 +228,7 @@ func (s *Service) runNow(ctx context.Context, _ request) (*backups.View, error) 
 
 // changeSchedule is change for a schedule that must exist.
 func (s *Service) changeSchedule(ctx context.Context, change func(*backups.ScheduleState) error) (*backups.View, error) {
-	if table := s.cfg.Engine.Table(); table != nil && !ring.Allows(table, ring.Level3) {
+	if table := s.cfg.Engine.Table(); table != nil && !feature.ScheduledBackups.InUse(table) {
 		return nil, backups.ErrNoSchedule
 	}
 	return s.change(ctx, change)

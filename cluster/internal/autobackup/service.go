@@ -35,6 +35,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/api"
 	"github.com/ringmaster/ringmaster/cluster/storage"
 	"github.com/ringmaster/ringmaster/internal/archive"
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -95,7 +96,7 @@ func New(cfg *Config) *Service {
 // Tick starts or stops the writer if the node has become the ring owner, or no longer is, and the
 // archiver if the archive has been switched on or off. It does not block.
 func (s *Service) Tick(route *messages.Route, table *messages.Table) {
-	owner := ownerOf(route) == s.cfg.Self.GetNodeId() && ring.Allows(table, ring.Level3)
+	owner := ownerOf(route) == s.cfg.Self.GetNodeId() && feature.ScheduledBackups.InUse(table)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch {

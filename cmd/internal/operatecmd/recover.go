@@ -17,6 +17,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/internal/turnview"
 )
 
@@ -167,7 +168,7 @@ func recoverViewOf(p *operator.RecoverPlan) *recoverView {
 	v := &recoverView{
 		Cluster: p.ClusterID, Epoch: p.Table.GetEpoch(), Asked: p.Asked, Lost: []string{}, Obstacles: append([]string{}, p.Obstacles...),
 		Confirm: p.Confirm, ConfirmReset: p.ConfirmReset, Partitions: []recoverPartition{},
-		Locked: p.Locked, Split: p.Split, transactions: ring.Finalized(p.Table) >= ring.Level4,
+		Locked: p.Locked, Split: p.Split, transactions: feature.Transactions.Finalized(p.Table),
 	}
 	for _, l := range p.Lost {
 		v.Lost = append(v.Lost, l.Name)

@@ -24,6 +24,7 @@ var layers = []layer{
 	{name: "protocol", deterministic: true, packages: []string{
 		"messages/...", "actors/cron", "actors/index", "actors/internal/library",
 		"internal/protocol", "internal/attempt", "internal/backoff", "internal/crashes", "internal/english", "internal/history",
+		"internal/feature",
 	}},
 	{name: "behaviors", deterministic: true, packages: []string{"actors"}},
 	{name: "libraries", deterministic: true, packages: []string{
@@ -97,7 +98,7 @@ var linkLimits = []struct {
 	most int
 	why  string
 }{
-	{"cluster/client", 50, "programs that call actors stay small, and seldom need an update for a dependency"},
+	{"cluster/client", 52, "programs that call actors stay small, and seldom need an update for a dependency"},
 }
 
 // The deterministic layers run in mailboxes and get network, disk, time and randomness
@@ -198,6 +199,13 @@ var exceptions = []exception{
 	{"world", "actors/task.go", "runtime/debug names the line of a task that panicked"},
 	{"sleep", "cmd/ringvet/analyzer/testdata/bad/waiting.go", "a sample that ringvet must report"},
 	{"sleep", "cmd/ringvet/analyzer/testdata/good/good.go", "a sample that ringvet must accept"},
+	{"level", "internal/feature/feature.go", "the table of features"},
+	{"level", "actors/node/config.go", "it declares the level of this program"},
+	{"level", "actors/workflow/turn.go", "a run stores the level that it has seen"},
+	{"level", "actors/workflow/next_run.go", "the next run keeps that level"},
+	{"level", "cluster/backup/doc.go", "the format of a backup is the number of its level"},
+	{"level", "cluster/api/internal/admin/backup.go", "it knows the level of the last release that does not name its own"},
+	{"level", "cluster/transport/handshake.go", "it lists the levels that may join a cluster of level 1"},
 	{"word", "internal/dev/tidy/policy_test.go", "this file names the words"},
 	{"word", "internal/dev/tidy/source_test.go", "this file tests the check with the words"},
 }

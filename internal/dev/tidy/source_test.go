@@ -116,6 +116,26 @@ var checks = []check{
 		snippet{path: "x.go", text: "package x\nfunc f(n int) { switch n {} }"},
 	},
 	{
+		"level", levelProblems,
+		snippet{path: "x.go", text: "package x\nvar _ = ring.Allows(table, ring.Level4)"},
+		snippet{path: "x_test.go", text: "package x\nvar _ = ring.Allows(table, ring.Level4)"},
+	},
+	{
+		"level", levelProblems,
+		snippet{path: "x.go", text: "package x\nvar _ = table.GetLevel() >= 4"},
+		snippet{path: "x.go", text: "package x\nvar _ = table.GetLevel() >= other.GetLevel() && level > 0"},
+	},
+	{
+		"level", levelProblems,
+		snippet{path: "x.go", text: "package x\nvar _ = ring.Allows(table, 4)"},
+		snippet{path: "x.go", text: "package x\nvar _ = feature.Archive.InUse(table)"},
+	},
+	{
+		"level", levelProblems,
+		snippet{path: "x.go", text: "package x\nvar _ = 3 < ring.Finalized(table)"},
+		snippet{path: "x.go", text: "package x\nvar _ = len(levels) > 3"},
+	},
+	{
 		"format", formatProblems,
 		snippet{path: "x.go", text: "package x\n\nvar x  = 1\n"},
 		snippet{path: "x.go", text: "package x\n\nvar x = 1\n"},

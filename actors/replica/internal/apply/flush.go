@@ -7,6 +7,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -256,7 +257,7 @@ func (s *State) Build(term uint64) []rows.Op {
 	}
 	s.Base = c.next
 	s.Base.Index, s.Base.Term = index, term
-	if s.env.WritesLevel5() {
+	if s.env.Writes(feature.Histories) {
 		s.Base.Eras = slices.DeleteFunc(slices.Clone(s.Eras), func(m *messages.LogMark) bool { return m.GetIndex() > index })
 	}
 	return ops

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -70,7 +71,7 @@ func (mb *Member) CommittedLog(confirmed int64) *messages.CommittedLog {
 	return &messages.CommittedLog{
 		Group: mb.env.Group.First(), Count: uint32(mb.state.Count()), Applied: mb.state.Applied, Confirmed: confirmed,
 		Splits: splits, Epoch: table.GetArchive(),
-		LogTime: mb.state.End().GetTime(), Eras: mb.state.Eras, StoresLogTime: mb.env.WritesLevel5(),
+		LogTime: mb.state.End().GetTime(), Eras: mb.state.Eras, StoresLogTime: mb.env.Writes(feature.Histories),
 		Limits: &messages.ArchiveLimits{
 			EventsKept: uint64(limits.EventsKept), EventTtl: limits.EventTTL, SessionTtl: limits.SessionTTL,
 			StoredReplyBytes: uint64(limits.StoredReplyBytes),

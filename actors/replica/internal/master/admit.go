@@ -10,7 +10,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/internal/live"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/query"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
-	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -117,8 +117,8 @@ func (m *Master) admitCall(req *call.Request) {
 			return
 		}
 	}
-	if problem == nil && t.Erase && !m.env.WritesLevel3() {
-		problem = actors.ToReply(m.host.programs.require(ring.Level3, "erasures"))
+	if problem == nil && t.Erase && !m.env.Writes(feature.Erasures) {
+		problem = actors.ToReply(m.host.programs.require(feature.Erasures, "erasures"))
 	}
 	if problem != nil {
 		if version := m.kinds.newer.versionOf(t.pt, id); version > 0 {

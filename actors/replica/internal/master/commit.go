@@ -3,6 +3,7 @@ package master
 import (
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -65,7 +66,7 @@ func (m *Master) advance() bool {
 func (m *Master) proposeBatch(b *batch) bool {
 	m.outbox.ReportDelivered(b.entry)
 	m.clock.Stamp(b.entry)
-	b.entry.TagsAnswers = len(b.answers) > 0 && m.env.WritesLevel3()
+	b.entry.TagsAnswers = len(b.answers) > 0 && m.env.Writes(feature.Erasures)
 	if b.erases {
 		m.completeErasures(b)
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -41,7 +42,7 @@ func notesSession(id actors.ActorID) []byte {
 
 // noteRejection adds the notes of a rejected atomic send to the open entry.
 func (rc *recorder) noteRejection(t *turn) {
-	if !rc.env.WritesLevel5() {
+	if !rc.env.Writes(feature.ErasedRejections) {
 		return
 	}
 	client, b := notesSession(t.actor()), rc.pipeline.open
@@ -61,7 +62,7 @@ func (rc *recorder) noteRejection(t *turn) {
 
 // withOrigin returns the answer of a prepared turn's next actor as the turn stores it.
 func (ts *transactions) withOrigin(p *preparedTurn, why *messages.Rejection) *messages.Rejection {
-	if !mayHaveData(why) || why.GetOrigin() != 0 || !ts.env.WritesLevel5() {
+	if !mayHaveData(why) || why.GetOrigin() != 0 || !ts.env.Writes(feature.ErasedRejections) {
 		return why
 	}
 	next := p.row.GetSends()[0]

@@ -49,7 +49,7 @@ func newHost(node *shared.Node, pool *tasks.Pool, costs *turns.Costs) *Host {
 			Elsewhere: func(kind string) bool { return len(p.nodesWith(kind)) > 0 }, Replies: p.replies, TaskOptions: p.taskOptions,
 			Costs: costs, Workers: cfg.Workers, Crashes: cfg.Crashes,
 			Host: library.Host{
-				Level4: node.WritesLevel4, Level5: node.WritesLevel5, ActivationBytes: cfg.Limits.ActivationBytes,
+				Level: node.WritableLevel, ActivationBytes: cfg.Limits.ActivationBytes,
 				Yields: true, Logger: logger, Warnings: library.NewWarningLimiter(logger, cfg.Steady),
 			},
 		},

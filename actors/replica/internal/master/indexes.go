@@ -10,6 +10,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/internal/query"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -35,8 +36,8 @@ type indexes struct {
 	checked *actors.Behavior
 	// searched is set once the store was searched for actors of the kinds in missing.
 	searched bool
-	// level4 is set once a tick has seen feature level 4. Until then, indexes on lists may have stayed in missing.
-	level4   bool
+	// onLists is set once a tick has seen that indexes on lists are allowed. Until then, they may have stayed in missing.
+	onLists  bool
 	loadedAt uint64 // tick
 }
 
@@ -79,7 +80,7 @@ func (ix *indexes) record(a *activation, done *actors.Effects) {
 	if len(ix.all)+len(ix.missing) == 0 || !done.Deleted && !writesState(a, done) {
 		return
 	}
-	if !done.Deleted && ix.checked != a.Behavior && ix.env.WritesLevel2() {
+	if !done.Deleted && ix.checked != a.Behavior && feature.Indexes.InUse(ix.env.Table()) {
 		ix.create(a.ID.Kind)
 		ix.checked = a.Behavior
 	}
@@ -120,10 +121,10 @@ func (ix *indexes) ticked() {
 	if len(ix.all)+len(ix.missing) == 0 || (ix.env.Tick+ix.pt.Number)%buildTicks != 0 {
 		return
 	}
-	if !ix.level4 && ix.env.WritesLevel4() {
-		ix.level4, ix.searched, ix.checked = true, false, nil
+	if !ix.onLists && ix.env.Writes(feature.ListIndexes) {
+		ix.onLists, ix.searched, ix.checked = true, false, nil
 	}
-	if !ix.searched && ix.env.WritesLevel2() {
+	if !ix.searched && feature.Indexes.InUse(ix.env.Table()) {
 		ix.searched = true
 		for _, kind := range slices.Sorted(maps.Keys(ix.missing)) {
 			if states, complete := ix.statesAfter(kind, "", &shared.Budget{Rows: 1, Bytes: 1}); len(states) > 0 || !complete {

@@ -6,7 +6,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
-	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 )
 
@@ -24,35 +24,35 @@ func (p programs) kindsOf(node string) []string {
 // replies returns why a turn cannot ask for replies to its sends, or nil if it can. Nodes that
 // support only the first feature level would lose them.
 func (p programs) replies() *actors.Error {
-	return p.require(ring.Level2, "schedules (actors.Cron, actors.AtMost) and replies to sends (actors.ReplyTo)")
+	return p.require(feature.Replies, "schedules (actors.Cron, actors.AtMost) and replies to sends (actors.ReplyTo)")
 }
 
 // taskOptions returns why a turn cannot start a workflow, erase its actor, label or cancel tasks or take
 // their reports, or nil if it can.
 func (p programs) taskOptions() *actors.Error {
-	if p.node.WritesLevel3() {
+	if p.node.Writes(feature.TaskOptions) {
 		return nil
 	}
-	return p.require(ring.Level3,
+	return p.require(feature.TaskOptions,
 		"workflows, Tx.Erase, and the labels, cancellation and progress of tasks (actors.Labeled, Task.Cancel, actors.OnProgress)")
 }
 
 // builtins returns why admins cannot store the data of actors, or nil if they can. A node of an older
 // release might pass such a call on from any caller.
 func (p programs) builtins() *actors.Error {
-	if p.node.WritesLevel3() {
+	if p.node.Writes(feature.StoredStates) {
 		return nil
 	}
-	return p.require(ring.Level3, "imports of states, restores of single actors and upgrades of stored actors")
+	return p.require(feature.StoredStates, "imports of states, restores of single actors and upgrades of stored actors")
 }
 
-// require returns the error of a turn that uses features of a level, or nil if the cluster uses it.
-func (p programs) require(level uint32, features string) *actors.Error {
+// require returns the error of a turn that uses a feature, or nil if the cluster allows it.
+func (p programs) require(f feature.Feature, features string) *actors.Error {
 	table := p.node.Table()
 	switch {
-	case ring.Allows(table, level):
+	case f.InUse(table):
 		return nil
-	case ring.Finalized(table) >= level:
+	case f.Finalized(table):
 		return &actors.Error{
 			Code: actors.CodeOverloaded, RetryAfter: 100 * time.Millisecond,
 			Message: "the nodes are preparing their stores for " + features + "; retry in a moment",

@@ -18,6 +18,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/internal/tasks"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/timers"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -87,7 +88,7 @@ func (rc *recorder) record(a *activation, t *turn, done *actors.Effects, reply *
 	if a.ID.Kind == actors.SubscriptionKind {
 		recordSubscription(rc.env, e, before, a.state)
 	}
-	if rc.env.WritesLevel2() {
+	if feature.TurnDetails.InUse(rc.env.Table()) {
 		e.DurationUs, e.Caller = t.tookMicroseconds(), t.req.Call.GetCaller()
 	}
 	if s := done.Spans; s != nil {
@@ -241,7 +242,7 @@ func (rc *recorder) recordCause(e *messages.Turn, cause *messages.Cause) int {
 	}
 	if c := d.GetIfRejected(); c != nil && e.GetRejection() != nil && !rc.env.Planted("compensation-lost") {
 		back := answerTo(d, c.GetMethod(), c.GetPayload())
-		if rc.env.WritesLevel3() && !rc.env.Planted("rejection-lost") {
+		if rc.env.Writes(feature.RejectionsInSends) && !rc.env.Planted("rejection-lost") {
 			back.Rejection = e.GetRejection()
 		}
 		e.Sends = append(e.Sends, back)
@@ -317,7 +318,7 @@ func taskBytes(task *messages.Work) int {
 // traceEffects puts a turn's trace context into its timers, and into its sends and tasks that have no context
 // yet. It returns how many bytes the timers add; otherEffectsBytes counts the rest.
 func (rc *recorder) traceEffects(t *turn, e *messages.Turn) int {
-	if len(e.GetSends())+len(e.GetTimers())+len(e.GetWorks()) == 0 || !rc.env.WritesLevel2() {
+	if len(e.GetSends())+len(e.GetTimers())+len(e.GetWorks()) == 0 || !feature.TurnDetails.InUse(rc.env.Table()) {
 		return 0
 	}
 	trace := t.req.Span.Context()

@@ -6,7 +6,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
-	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -120,7 +120,7 @@ func (m *Master) discard(
 	case p == nil:
 		reply(state) // nothing to delete
 		return
-	case !ring.Allows(m.env.Table(), ring.Level2):
+	case !feature.AbortedRestores.InUse(m.env.Table()):
 		state.Problem = "this node does not know yet whether every member supports the deletion"
 	case !apply.Discards(p, step):
 		state.Refused = fmt.Sprintf("partition %d has all of the backup %s and may have served clients since; it is kept",

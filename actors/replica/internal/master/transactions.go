@@ -8,6 +8,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/internal/history"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
@@ -230,7 +231,7 @@ func (ts *transactions) load() error {
 	if err != nil {
 		return err
 	}
-	if now, _ := ts.env.Cfg.ClusterTime(); ts.env.WritesLevel5() {
+	if now, _ := ts.env.Cfg.ClusterTime(); ts.env.Writes(feature.Histories) {
 		reserved = history.Skip(reserved, now)
 	}
 	ts.numbers = atomicNumbers{first: ts.env.Group.First(), partitions: ts.state.Count(), reserved: reserved}

@@ -11,6 +11,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -87,7 +88,7 @@ func (l *eventLog) read(pt *apply.Partition, ask *messages.WatchEvents, onMaster
 // withLogTimes makes the positions of an answer marks; see package history. pt is nil if no event can be from a backup.
 // Programs below level 5 would reject the text of such a position.
 func (l *eventLog) withLogTimes(pt *apply.Partition, list *messages.EventList) *messages.EventList {
-	if !l.env.WritesLevel5() {
+	if !l.env.Writes(feature.Histories) {
 		return list
 	}
 	list.LogTime = l.state.End().GetTime()

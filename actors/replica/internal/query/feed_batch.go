@@ -12,6 +12,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -57,7 +58,7 @@ func readBatch(
 			return rows.ErrStop
 		}
 		b.To.After = offset
-		if env.WritesLevel5() {
+		if env.Writes(feature.Histories) {
 			b.To.Time = c.GetTime()
 		}
 		b.add(c, 0)

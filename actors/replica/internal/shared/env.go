@@ -15,7 +15,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/loop"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
-	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -78,34 +78,19 @@ func (n *Node) Table() *messages.Table {
 	return n.Cfg.Table()
 }
 
-// WritesLevel2 reports whether entries may have fields that the first release does not know.
-func (n *Node) WritesLevel2() bool { return ring.Allows(n.Table(), ring.Level2) }
+// Writes reports whether entries may use a feature.
+func (n *Node) Writes(f feature.Feature) bool { return f.Writable(n.Table()) }
 
-// WritesLevel3 reports whether entries may have fields that programs of level 2 do not know.
-func (n *Node) WritesLevel3() bool { return n.writesLevel(ring.Level3) }
-
-// WritesLevel4 is WritesLevel3 for the next level.
-func (n *Node) WritesLevel4() bool { return n.writesLevel(ring.Level4) }
-
-// WritesLevel5 is WritesLevel4 for the next level.
-func (n *Node) WritesLevel5() bool { return n.writesLevel(ring.Level5) }
-
-// writesLevel reports whether entries may use a feature level.
-//
-// A cluster that was created with the level need not wait until all members report their marks: a node
-// marks its store when it gets its first table, before it has any entry.
-func (n *Node) writesLevel(level uint32) bool {
-	table := n.Table()
-	return ring.Allows(table, level) || table.GetUpgrade().GetFromStart() && ring.Finalized(table) >= level
-}
+// WritableLevel returns the highest feature level that entries may use.
+func (n *Node) WritableLevel() uint32 { return feature.WritableLevel(n.Table()) }
 
 // WritesIndex reports whether the feature level allows an index. Every master maintains the stored indexes, so all
 // programs must know how.
 func (n *Node) WritesIndex(x *index.Index) bool {
 	if x.Fields[0].GetRepeated() {
-		return n.WritesLevel4()
+		return n.Writes(feature.ListIndexes)
 	}
-	return n.WritesLevel2()
+	return feature.Indexes.InUse(n.Table())
 }
 
 // DiskFull reports whether the node's store should get no more data.

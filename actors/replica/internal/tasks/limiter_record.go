@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/internal/ringstore"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -33,7 +34,7 @@ func isSlow(limit *messages.PermitLimit) bool {
 func (lm *Limiter) knowsRate(limit *messages.PermitLimit, now int64) bool {
 	r, quiet := &lm.record, quietTime(limit)
 	waited := now-lm.startedAt >= quiet
-	if !isSlow(limit) || !lm.node.WritesLevel5() {
+	if !isSlow(limit) || !lm.node.Writes(feature.RecordedPermits) {
 		return waited
 	}
 	r.wanted = true

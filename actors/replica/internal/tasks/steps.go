@@ -9,6 +9,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/internal/attempt"
 	"github.com/ringmaster/ringmaster/internal/crashes"
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -124,7 +125,7 @@ func (t *task) endCommand() (method string, payload []byte) {
 // endStep returns the step that ends a task. Without a command, the turn records the reason as its rejection.
 func (tb *Table) endStep(t *task, command string, payload []byte, reason string) *Step {
 	done := &messages.WorkDone{Id: t.row.GetId()}
-	if attempt.Logged(t.row) || tb.Env.WritesLevel3() {
+	if attempt.Logged(t.row) || tb.Env.Writes(feature.TaskAttempts) {
 		done.Attempt, done.Error = t.state().GetAttempt(), t.event.GetFailure()
 	}
 	s := t.step(&messages.Cause{Cause: &messages.Cause_Work{Work: done}}, command, payload)

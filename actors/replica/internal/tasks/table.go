@@ -10,6 +10,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/internal/failing"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/internal/attempt"
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -287,7 +288,7 @@ func (tb *Table) CancelAll(pt *apply.Partition, turn *messages.Turn) {
 func (tb *Table) create(pt *apply.Partition, id actors.ActorID, row *taskRow) {
 	tb.lastID[pt.Number]++
 	row.Id = tb.lastID[pt.Number]
-	if tb.Env.WritesLevel3() && row.GetUid() == "" { // a workflow's task has the ID of its step
+	if tb.Env.Writes(feature.TaskAttempts) && row.GetUid() == "" { // a workflow's task has the ID of its step
 		row.Uid = protocol.NewTaskID(tb.Env.Table().GetClusterId(), pt.Number, row.GetId(), tb.Clock.Now())
 	}
 	t := tb.add(pt, apply.TaskOf(id, row))

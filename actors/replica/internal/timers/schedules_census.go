@@ -8,7 +8,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
-	"github.com/ringmaster/ringmaster/actors/ring"
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -73,7 +73,7 @@ func isDead(table *messages.Table, node string) bool {
 // whyClosed returns why no schedule may start, or an empty string.
 func (w *ScheduleWatcher) whyClosed() string {
 	switch table := w.node.Table(); {
-	case !ring.Allows(table, ring.Level3):
+	case !feature.DeclaredSchedules.InUse(table):
 		// After a downgrade, nothing would ever end its timer.
 		return "the upgrade of the cluster is not finalized; once every node runs the new version, run 'ringmaster upgrade finalize'"
 	case table.GetRestoring() != 0:

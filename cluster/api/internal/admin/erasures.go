@@ -13,11 +13,11 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
-	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/dispatch"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/cluster/client/directory"
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/internal/runlist"
 	"github.com/ringmaster/ringmaster/messages"
@@ -139,7 +139,7 @@ func describeRun(receipt *protocol.ErasureReceipt, b *actors.Behavior, key strin
 	receipt.MoreRelated = run.GetMoreRelated() || !run.GetRelatedKnown()
 }
 
-func (e *Erasures) supported() bool { return ring.Finalized(e.Table()) >= ring.Level3 }
+func (e *Erasures) supported() bool { return feature.Erasures.Finalized(e.Table()) }
 
 func (e *Erasures) status(r *http.Request, timeoutMs uint32) (*protocol.ErasureStatus, *httpio.Problem) {
 	values, p := httpio.ParseQuery(r, "partition")

@@ -9,6 +9,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
@@ -61,7 +62,7 @@ func (ps *Pause) change(r *http.Request, resume bool) (*messages.Table, *httpio.
 	if p != nil || resume && table.GetPausedWork() == nil {
 		return table, p
 	}
-	if level := ring.Finalized(table); level < ring.Level3 {
+	if level := ring.Finalized(table); !feature.Pauses.At(level) {
 		return nil, httpio.NewProblem(http.StatusUnprocessableEntity, "rejected", protocol.PauseNeedsUpgrade(level))
 	}
 	if _, err := ps.Change(ctx, m); err != nil {

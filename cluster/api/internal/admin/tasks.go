@@ -18,6 +18,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/cluster/client/directory"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -97,7 +98,7 @@ func (t *Tasks) serveCluster(r *http.Request) (any, *httpio.Problem) {
 			addTasks(view, lists[i])
 			continue
 		}
-		if ring.NewestLevel(m) < ring.Level3 {
+		if !feature.TaskLists.At(ring.NewestLevel(m)) {
 			problems[i] = errors.New("it runs an earlier release, which cannot list tasks")
 		}
 		view.Unanswered = append(view.Unanswered, m.GetName())

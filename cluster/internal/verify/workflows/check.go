@@ -18,6 +18,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
 	"github.com/ringmaster/ringmaster/cluster/internal/verify/committed"
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/internal/runlist"
 	"github.com/ringmaster/ringmaster/internal/schema"
 	"github.com/ringmaster/ringmaster/messages"
@@ -252,7 +253,7 @@ func (r *run) checkLife(c *change) *violation {
 		return violated(guaranteeOnce, "changes after its end: %v", schema.Diff(before, after))
 	case c.accepted && c.Method == Cancel && !after.GetEnded() && r.state.GetOutcome() == "":
 		return violated(guaranteeInput, "accepts its cancellation, and does not store it")
-	case c.continued && r.state.GetLevel4() &&
+	case c.continued && feature.LongRuns.InRun(r.state) &&
 		(c.before.GetOutcome() != "" || !slices.Contains([]string{"", failed}, r.state.GetOutcome())):
 		return violated(guaranteeRound, "begins round %d, although it is to end as %s", after.GetRound(), r.state.GetOutcome())
 	}
@@ -262,7 +263,7 @@ func (r *run) checkLife(c *change) *violation {
 // checkDeadline checks that the deadline takes effect whatever the run does, even if it is parked.
 func (r *run) checkDeadline(c *change) *violation {
 	switch info := r.state.GetInfo(); {
-	case info.GetEnded() || !r.state.GetLevel4():
+	case info.GetEnded() || !feature.RunDeadlines.InRun(r.state):
 	case r.state.GetOverdue():
 		if p := info.GetParked(); r.state.GetOutcome() == "" || p != nil && p.GetCode() != "invalid" {
 			return violated(guaranteeDeadline, "is overdue, and stays %s", info.GetStatus())

@@ -5,6 +5,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
 
@@ -50,7 +51,7 @@ func (r *run) checkCompensations(c *change) *violation {
 // after its end, or has read the result of a step that has lost a race.
 func (r *run) mayHaveLost(s *runpb.Step) bool {
 	won := slices.ContainsFunc(r.steps, func(race *runpb.Step) bool { return race.GetWinner() == s.GetName() })
-	return r.state.GetLevel4() && isExternal(s) && (!won || s.GetStatus() == canceled)
+	return feature.Losers.InRun(r.state) && isExternal(s) && (!won || s.GetStatus() == canceled)
 }
 
 // mustBeReverted reports whether a step is certainly a loser whose compensation is not also that of a winner.
@@ -59,7 +60,7 @@ func (r *run) mustBeReverted(s *runpb.Step) bool {
 		u := s.GetUndo()
 		return &runpb.Action{Kind: u.GetKind(), Key: u.GetKey(), Method: u.GetMethod(), Request: u.GetRequest()}
 	}
-	return r.state.GetLevel4() && s.GetStatus() == canceled &&
+	return feature.Losers.InRun(r.state) && s.GetStatus() == canceled &&
 		!slices.ContainsFunc(r.steps, func(other *runpb.Step) bool {
 			return other.GetStatus() == done && proto.Equal(undo(other), undo(s))
 		})
@@ -69,7 +70,7 @@ func (r *run) mustBeReverted(s *runpb.Step) bool {
 // the run or its parent can follow, the run must first have told the step to stop, and have waited until its due time.
 // s is nil if its round has ended.
 func (r *run) checkAbandoned(c *change, s *runpb.Step) *violation {
-	if s == nil || s.GetStatus() == open || s.GetCompensates() != "" || !r.state.GetLevel4() || r.state.GetForced() {
+	if s == nil || s.GetStatus() == open || s.GetCompensates() != "" || !feature.StoppedTasks.InRun(r.state) || r.state.GetForced() {
 		return nil
 	}
 	hasUndo := func(s *runpb.Step) bool { return s.GetUndo() != nil }
