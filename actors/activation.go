@@ -2,12 +2,14 @@ package actors
 
 import (
 	"bytes"
+	"errors"
 	"log/slog"
 	"slices"
 
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors/internal/library"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -284,8 +286,8 @@ func (a *Activation) encodeState(m *Method, state proto.Message) ([]byte, error)
 // finishQuery ends a query, and fails it if it changed the state.
 func (a *Activation) finishQuery(m *Method, rep proto.Message, err error) (Effects, error) {
 	if !a.unchanged() {
-		return Effects{}, a.rollBack(failed(err, "%s of %s: the query's handler changed the state; make it a command, or change a copy",
-			m.Name, a.id))
+		return Effects{}, a.rollBack(failed(errors.Join(err, protocol.ErrQueryChangedState),
+			"%s of %s: %v; make it a command, or change a copy", m.Name, a.id, protocol.ErrQueryChangedState))
 	}
 	if err == nil {
 		reply, err := a.encodeReply(m, rep)

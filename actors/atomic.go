@@ -3,6 +3,7 @@ package actors
 import (
 	"slices"
 
+	"github.com/ringmaster/ringmaster/internal/errtext"
 	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/internal/protocol"
 	"github.com/ringmaster/ringmaster/messages"
@@ -67,11 +68,13 @@ func (t *turn) checkAtomic(s *messages.Send) *Error {
 	}
 	switch {
 	case twice:
-		return invalidf("the transaction names %s twice; each actor runs one command in it; nothing was changed", receiver)
+		return invalidf("%s names %s twice; each actor runs one command in it; nothing was changed", errtext.Transaction, receiver)
 	case len(locked)+1+len(others) >= TransactionActorsMax:
-		return invalidf("the transaction has more than %d actors; use a workflow for more; nothing was changed", TransactionActorsMax)
+		return invalidf("%s has more than %d actors; use a workflow for more; nothing was changed",
+			errtext.Transaction, TransactionActorsMax)
 	case bytes > TransactionBytesMax:
-		return invalidf("the transaction's atomic sends have %d bytes, the limit is %d; nothing was changed", bytes, TransactionBytesMax)
+		return invalidf("%s's atomic sends have %d bytes, the limit is %d; nothing was changed",
+			errtext.Transaction, bytes, TransactionBytesMax)
 	}
 	return nil
 }

@@ -8,6 +8,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"github.com/ringmaster/ringmaster/internal/errtext"
 )
 
 // StateBytesWarn is the size of a state, in bytes, at which the engine logs a warning. Each turn
@@ -197,7 +199,7 @@ func (a *Activation) upgrade(from uint64) (err error) {
 	}
 	defer func() {
 		if p := recover(); p != nil {
-			err = failed(nil, "%s: the upgrade of its state panicked: %v", a.id, p)
+			err = failed(nil, "%s: the upgrade of its state %s: %v", a.id, errtext.Panicked, p)
 		}
 	}()
 	for v := max(from, 1) + 1; v <= b.version; v++ {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/internal/errtext"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
 
@@ -82,7 +83,7 @@ func (e *Error) Error() string {
 		text = e.Code + ": " + text
 	}
 	if e.Step != "" {
-		text = fmt.Sprintf("step %q: %s", e.Step, text)
+		text = fmt.Sprintf("%s %q: %s", errtext.Step, e.Step, text)
 	}
 	if e.Status == StatusFailed {
 		text = "the run failed: " + text

@@ -12,6 +12,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/workflow/internal/journal"
+	"github.com/ringmaster/ringmaster/internal/errtext"
 	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
@@ -96,7 +97,7 @@ func (leaveError) Error() string {
 	return "workflow: the function was left to wait; it must not use recover, or keep its Run"
 }
 
-const restoreAdvice = "Restore the code that started the run, and make the change in a new workflow.Version"
+var restoreAdvice = errtext.RestoreCode.String() + " that started the run, and make the change in a new workflow.Version"
 
 func newRun(t *turn) *Run {
 	return &Run{cursor: cursor{
@@ -124,8 +125,8 @@ func execute(r *Run) {
 	f := c.t.def.functions[version]
 	if f == nil {
 		c.park(parkedVersion, c.firstOpen(),
-			"the run has version %d, and this program has %v. Deploy one with workflow.KeepVersion(%d, ...)",
-			version, slices.Sorted(maps.Keys(c.t.def.functions)), version)
+			"the run has version %d, and this program has %v. %s with workflow.KeepVersion(%d, ...)",
+			version, slices.Sorted(maps.Keys(c.t.def.functions)), errtext.DeployVersion, version)
 	}
 	c.returned(f(r, c.t.state.GetInput()))
 }
@@ -313,8 +314,8 @@ func (c *cursor) encode(step, what string, m proto.Message) *anypb.Any {
 func decode[M proto.Message](r *Run, step string, a *anypb.Any) M {
 	m, err := unpack[M](a.GetValue())
 	if err != nil {
-		r.cursor.park(parkedMismatch, step, "the stored %s does not decode as %s. %s",
-			a.MessageName(), m.ProtoReflect().Descriptor().FullName(), restoreAdvice)
+		r.cursor.park(parkedMismatch, step, "the stored %s %s %s. %s",
+			a.MessageName(), errtext.Undecodable, m.ProtoReflect().Descriptor().FullName(), restoreAdvice)
 	}
 	return m
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/internal/library"
 	"github.com/ringmaster/ringmaster/actors/workflow/internal/journal"
+	"github.com/ringmaster/ringmaster/internal/errtext"
 	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
@@ -265,7 +266,7 @@ func (t *turn) giveUpFunction(code, reason string) {
 	t.faults().Reached("a run ended after its deadline without its function")
 	actors.ForLibrary(t.tx).Warn("a run is past its deadline, and ends without its function", "code", code, "reason", reason)
 	failure := t.state.GetInfo().GetFailure()
-	failure.Message = storedText(fmt.Sprintf("%s; the function could not finish (%s)", failure.GetMessage(), code))
+	failure.Message = storedText(fmt.Sprintf("%s; %s (%s)", failure.GetMessage(), errtext.FunctionFailed, code))
 	t.state.FunctionEnded = true
 }
 

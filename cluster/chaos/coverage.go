@@ -9,6 +9,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/cluster/consistency"
 	"github.com/ringmaster/ringmaster/cluster/coverage"
+	"github.com/ringmaster/ringmaster/internal/errtext"
 )
 
 // expectedCoverage returns the report with which a run starts. With a record it is empty. Otherwise it expects
@@ -88,7 +89,7 @@ func (r *recorder) cover(op *consistency.Op, err error) {
 	switch m := r.coverage.Method(op.Method.String()); {
 	case !op.Failed:
 		m.Answer(op.Rejection)
-	case strings.Contains(err.Error(), "panicked"):
+	case errtext.Panicked.In(err.Error()):
 		m.Panic(err.Error())
 	default:
 		m.Fail(err.Error())

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/cespare/xxhash/v2"
@@ -17,6 +16,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/ring"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
 	"github.com/ringmaster/ringmaster/cluster/sim/internal/virtual"
+	"github.com/ringmaster/ringmaster/internal/errtext"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -321,7 +321,7 @@ func (c *Client) settle(wait time.Duration, query bool, doubt *bool) *messages.R
 // isInvalidTransaction reports whether a valid call led to a transaction that the engine refuses, such as one that
 // names an actor twice.
 func isInvalidTransaction(reply *messages.Reply) bool {
-	return reply.GetCode() == messages.Code_CODE_INVALID && strings.Contains(reply.GetMessage(), "the transaction")
+	return reply.GetCode() == messages.Code_CODE_INVALID && errtext.Transaction.In(reply.GetMessage())
 }
 
 // hint stores the master that a reply named.

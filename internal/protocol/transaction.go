@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"strings"
 
+	"github.com/ringmaster/ringmaster/internal/errtext"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -16,9 +17,11 @@ const (
 	TogetherQueriesMax = 100
 	// PreparedRow starts the relative key of a prepared turn.
 	PreparedRow = 'p'
-	// NeedFinalizedUpgrade follows the name of a feature that the cluster's level does not allow.
-	NeedFinalizedUpgrade = "need a finalized upgrade: once every node runs the new version, run 'ringmaster upgrade finalize'"
 )
+
+// NeedFinalizedUpgrade follows the name of a feature that the cluster's level does not allow.
+var NeedFinalizedUpgrade = errtext.NeedFinalizedUpgrade.String() +
+	": once every node runs the new version, run 'ringmaster upgrade finalize'"
 
 // PreparedKey is the relative key of an actor's prepared turn.
 func PreparedKey(kind, key string) []byte {

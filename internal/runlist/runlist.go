@@ -11,7 +11,6 @@ import (
 	"fmt"
 	"iter"
 	"math"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -21,6 +20,7 @@ import (
 	"google.golang.org/protobuf/types/known/timestamppb"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/internal/errtext"
 	"github.com/ringmaster/ringmaster/messages"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
@@ -54,13 +54,10 @@ func RunningItems(items *runpb.Items) uint32 {
 	return items.GetStarted() - items.GetDone() - items.GetFailed() - items.GetCanceled()
 }
 
-// functionFailure matches the end of the failure of a run that went on without its function.
-var functionFailure = regexp.MustCompile(`; the function could not finish \((\w+)\)$`)
-
 // FunctionFailure returns the code with which a run would have been parked, had it not been past its deadline; or "".
 func FunctionFailure(info *runpb.Info) string {
-	if m := functionFailure.FindStringSubmatch(info.GetFailure().GetMessage()); m != nil && m[1] != actors.FailureTimeout {
-		return m[1]
+	if code := errtext.FunctionFailure(info.GetFailure().GetMessage()); code != actors.FailureTimeout {
+		return code
 	}
 	return ""
 }

@@ -3,10 +3,9 @@ package scenarios
 import (
 	"cmp"
 	"fmt"
-	"strings"
 
 	"github.com/ringmaster/ringmaster/actors/scenario"
-	"github.com/ringmaster/ringmaster/internal/protocol"
+	"github.com/ringmaster/ringmaster/internal/errtext"
 )
 
 // payments is the part of the bank's scenario that uses transactions. Its accounts get no transfers, so their total
@@ -42,7 +41,7 @@ func (p *payments) step(c scenario.Client) error {
 
 // isTooOld reports whether a read failed because of the cluster's level, or at a node of an earlier release.
 func isTooOld(err error) bool {
-	return strings.Contains(err.Error(), protocol.NeedFinalizedUpgrade) || strings.Contains(err.Error(), "the question is empty")
+	return errtext.NeedFinalizedUpgrade.In(err.Error()) || errtext.UnknownQuestion.In(err.Error())
 }
 
 func (p *payments) checkTotal(c scenario.Client) error {

@@ -4,12 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/internal/errtext"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -83,9 +83,9 @@ func explainOlderNode(err error, partition uint64, question *messages.Question) 
 	switch {
 	case !ok || e.Code != actors.CodeInvalid:
 		return err
-	case question.GetPage() != nil && strings.HasPrefix(e.Message, "the question is empty"):
+	case question.GetPage() != nil && errtext.UnknownQuestion.Starts(e.Message):
 		lacks = "descending order and states in lists"
-	case strings.HasSuffix(e.Message, `expected =, <, <=, >, >= or "starts with"`):
+	case errtext.UnknownOperator.In(e.Message):
 		lacks = `"in" and != in filters`
 	default:
 		return err

@@ -16,10 +16,10 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"io"
-	"strings"
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/ringmaster/ringmaster/internal/errtext"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -57,22 +57,15 @@ func CheckReplay(r *messages.Reply) *messages.Reply {
 	r.ReplyDropped = true
 	if r.GetCode() == messages.Code_CODE_OK {
 		r.Code = messages.Code_CODE_OUTCOME_UNKNOWN
-		if !strings.Contains(r.GetMessage(), erasedText) {
+		if !errtext.ReplyErased.In(r.GetMessage()) {
 			r.Message += "; read the actor for the result"
 		}
 	}
 	return r
 }
 
-// droppedText is in the message of a dropped reply from the releases that lack
-// Reply.reply_dropped.
-const droppedText = "reply was too large"
-
-// erasedText is in the message of a reply whose actor has nothing left to read.
-const erasedText = "reply was erased"
-
 func replyDropped(r *messages.Reply) bool {
 	code := r.GetCode()
 	return r.GetReplayed() && (code == messages.Code_CODE_OK || code == messages.Code_CODE_OUTCOME_UNKNOWN) &&
-		(r.GetReplyDropped() || strings.Contains(r.GetMessage(), droppedText))
+		(r.GetReplyDropped() || errtext.ReplyTooLarge.In(r.GetMessage()))
 }

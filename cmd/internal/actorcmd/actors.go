@@ -21,6 +21,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/errtext"
 )
 
 // Actors returns the command 'actors'.
@@ -114,7 +115,7 @@ func warnPartial(env *cli.Env, lacks string) {
 
 // withListHint adds a hint to the error of a list. Errors of filters have their own advice.
 func withListHint(err error, kind string, query url.Values) error {
-	if p, ok := errors.AsType[*nodeapi.ProblemError](err); ok && strings.HasPrefix(p.Message, "there is no parameter") {
+	if p, ok := errors.AsType[*nodeapi.ProblemError](err); ok && errtext.UnknownParameter.Starts(p.Message) {
 		return exit.With(p.CommandExitCode(), fmt.Errorf("%w\n  the node runs an older release; upgrade all nodes first", err))
 	}
 	if query.Has("where") {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/errtext"
 	"github.com/ringmaster/ringmaster/internal/files"
 )
 
@@ -125,10 +126,11 @@ func isPrivate(name string, names []string) bool {
 // scrubActors removes the keys of actors, which may name persons, and the texts of panics,
 // which may contain state.
 func scrubActors(actors []apitypes.FailingActor) {
+	panicked := errtext.Panicked.Between(" ", "")
 	for i := range actors {
 		actors[i].Actor = withoutKey(actors[i].Actor)
-		if before, _, found := strings.Cut(actors[i].Reason, " panicked"); found {
-			actors[i].Reason = before + " panicked"
+		if before, _, found := panicked.Cut(actors[i].Reason); found {
+			actors[i].Reason = before + panicked.String()
 		}
 	}
 }

@@ -16,6 +16,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/cmd/internal/exit"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/errtext"
 	"github.com/ringmaster/ringmaster/internal/nodehttp"
 	"github.com/ringmaster/ringmaster/internal/sched"
 )
@@ -158,7 +159,7 @@ func (s *Stream) open(ctx context.Context, addr string) (io.ReadCloser, error) {
 		return nil, err
 	}
 	p := problemOf(e)
-	if s.Live && p.Status == http.StatusNotFound && strings.HasPrefix(p.Message, "the path of a call is ") {
+	if s.Live && p.Status == http.StatusNotFound && errtext.UnknownPath.Starts(p.Message) {
 		// The error is not final, because another node may be upgraded already.
 		return nil, fmt.Errorf("%s %w", addr, errNoLiveQueries)
 	}

@@ -3,11 +3,11 @@ package rehearsal
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"google.golang.org/protobuf/proto"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/internal/errtext"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
 
@@ -64,8 +64,7 @@ func (r *Rehearsal) wake(run *storedRun, stored actors.Stored) (*runpb.Parked, e
 
 func (r *storedRun) parkedAt(parked *runpb.Parked) *replayProblem {
 	// The advice is the same for all runs.
-	reason, _, _ := strings.Cut(parked.GetReason(), ". Restore the code")
-	reason, _, _ = strings.Cut(reason, ". Deploy one with")
+	reason := errtext.WithoutAdvice(parked.GetReason())
 	problem := &replayProblem{Step: parked.GetStep(), Detail: reason, replayCause: replayCause{Parks: true, Existing: r.Parked()}}
 	for s := range r.Steps {
 		if s.GetName() == parked.GetStep() {
@@ -77,7 +76,7 @@ func (r *storedRun) parkedAt(parked *runpb.Parked) *replayProblem {
 	switch version := r.State.GetInfo().GetVersion(); parked.GetCode() {
 	case "mismatch":
 		problem.reason, problem.Advice = "the function does not fit their journals", newVersion
-		problem.Mismatch = !strings.Contains(reason, " does not decode as ")
+		problem.Mismatch = !errtext.Undecodable.In(reason)
 		if !problem.Mismatch {
 			problem.reason, problem.Advice = "a stored message does not decode", keepRunFields
 		}

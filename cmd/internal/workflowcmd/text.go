@@ -9,6 +9,7 @@ import (
 	"github.com/ringmaster/ringmaster/cmd/internal/nodeapi"
 	"github.com/ringmaster/ringmaster/cmd/internal/term"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/errtext"
 )
 
 const (
@@ -99,7 +100,7 @@ func failureText(f *nodeapi.RunFailure) string {
 	switch {
 	case f.Step == "":
 		return f.String()
-	case strings.Contains(f.Message, fmt.Sprintf("step %q: ", f.Step)): // a wrapped error names its step and code itself
+	case errtext.Step.Between("", fmt.Sprintf(" %q: ", f.Step)).In(f.Message): // a wrapped error names its step and code itself
 		return term.Printable(f.Message)
 	}
 	return fmt.Sprintf("step %q: %s", f.Step, f)

@@ -136,6 +136,31 @@ var checks = []check{
 		snippet{path: "x.go", text: "package x\nvar _ = len(levels) > 3"},
 	},
 	{
+		"error text", errorTextProblems,
+		snippet{path: "x.go", text: "package x\nimport \"strings\"\nvar _ = strings.Contains(err.Error(), full)"},
+		snippet{path: "x_test.go", text: "package x\nimport \"strings\"\nvar _ = strings.Contains(err.Error(), full)"},
+	},
+	{
+		"error text", errorTextProblems,
+		snippet{path: "x.go", text: "package x\nimport \"strings\"\nfunc f() { s := r.GetMessage(); strings.Cut(s, `is full`) }"},
+		snippet{path: "x.go", text: "package x\nimport \"strings\"\nfunc f() { s := r.GetMessage(); strings.Cut(s, \"\\n\") }"},
+	},
+	{
+		"error text", errorTextProblems,
+		snippet{path: "x.go", text: "package x\nvar _ = e.Message == `full`"},
+		snippet{path: "x.go", text: "package x\nvar _ = e.Message == `` || e.Message == last.Message"},
+	},
+	{
+		"error text", errorTextProblems,
+		snippet{path: "x.go", text: "package x\nfunc f() { switch err.Error() { case `full`: } }"},
+		snippet{path: "x.go", text: "package x\nfunc f() { switch e.Code { case `full`: } }"},
+	},
+	{
+		"error text", errorTextProblems,
+		snippet{path: "x.go", text: "package x\nvar _ = full.MatchString(p.GetReason())"},
+		snippet{path: "x.go", text: "package x\nvar _ = errtext.Panicked.In(p.GetReason())"},
+	},
+	{
 		"format", formatProblems,
 		snippet{path: "x.go", text: "package x\n\nvar x  = 1\n"},
 		snippet{path: "x.go", text: "package x\n\nvar x = 1\n"},

@@ -7,6 +7,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
+	"github.com/ringmaster/ringmaster/internal/errtext"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -117,7 +118,8 @@ func abortOf(why messages.Abort, reason string) *messages.Rejection {
 
 // abortReply returns the error that the caller of an aborted transaction gets.
 func abortReply(t *turn, why *messages.Rejection) *messages.Reply {
-	reply := &messages.Reply{Message: fmt.Sprintf("the transaction of %s at %s had no effect: %s", t.Name(), t.actor(), why.GetMessage())}
+	reply := &messages.Reply{Message: fmt.Sprintf("%s of %s at %s had no effect: %s",
+		errtext.Transaction, t.Name(), t.actor(), why.GetMessage())}
 	switch why.GetAbort() {
 	case messages.Abort_ABORT_FAILED:
 		reply.Code = messages.Code_CODE_FAILED

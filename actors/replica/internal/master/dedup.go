@@ -1,10 +1,13 @@
 package master
 
 import (
+	"fmt"
+
 	"github.com/ringmaster/ringmaster/actors/internal/call"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
+	"github.com/ringmaster/ringmaster/internal/errtext"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -150,7 +153,7 @@ func (d *dedup) replyOf(a *apply.Answer) *messages.Reply {
 	}
 	if a.Erased {
 		reply.ReplyDropped = a.Rejection == nil
-		reply.Message = "the request had already run; its reply was erased with the actor"
+		reply.Message = fmt.Sprintf("the request had already run; its %s with the actor", errtext.ReplyErased)
 	} else if a.Dropped {
 		d.env.Reached("the answer to a retry was too large to be kept")
 		reply.ReplyDropped = a.Rejection == nil

@@ -8,6 +8,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
+	"github.com/ringmaster/ringmaster/internal/errtext"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -31,12 +32,12 @@ func (rn *runner) handlePanic(a *activation, t *turn, p *turns.Panic) {
 	if f := rn.env.Cfg.Panicked; f != nil {
 		f(a.ID, p.Stack)
 	}
-	rn.countFailure(a, t, false, fmt.Sprintf("%s panicked: %s", t.Name(), text))
+	rn.countFailure(a, t, false, fmt.Sprintf("%s %s: %s", t.Name(), errtext.Panicked, text))
 	rn.active.release(a)
 	rn.reads.answerError(t, &messages.Reply{
 		Code: messages.Code_CODE_FAILED,
-		Message: fmt.Sprintf("%s of %s panicked: %s; nothing was changed",
-			t.Name(), a.ID, actors.ErrorText(text, actors.ErrorTextBytesMax)),
+		Message: fmt.Sprintf("%s of %s %s: %s; nothing was changed",
+			t.Name(), a.ID, errtext.Panicked, actors.ErrorText(text, actors.ErrorTextBytesMax)),
 	})
 }
 
@@ -102,6 +103,6 @@ func (rn *runner) quarantined(id actors.ActorID, t *turn) *messages.Reply {
 		return nil
 	}
 	return &messages.Reply{Code: messages.Code_CODE_FAILED, Message: fmt.Sprintf(
-		"request quarantined for %v: %s of %s panicked or timed out on it %d times; nothing was changed, fix the handler",
-		turns.QuarantineTime, t.Name(), id, n)}
+		"request quarantined for %v: %s of %s %s or timed out on it %d times; nothing was changed, fix the handler",
+		turns.QuarantineTime, t.Name(), id, errtext.Panicked, n)}
 }

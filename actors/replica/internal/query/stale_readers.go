@@ -10,6 +10,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/replica/internal/shared"
 	"github.com/ringmaster/ringmaster/actors/replica/rows"
 	"github.com/ringmaster/ringmaster/actors/replica/turns"
+	"github.com/ringmaster/ringmaster/internal/errtext"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
@@ -217,7 +218,7 @@ func (rs *staleReaders) reply(a *staleReader, t *turns.Turn) *messages.Reply {
 		rs.env.Observe(shared.EventPanic, 0, a.ID.String(), text)
 		return &messages.Reply{
 			Code:    messages.Code_CODE_FAILED,
-			Message: fmt.Sprintf("%s of %s panicked: %s", t.Name(), a.ID, actors.ErrorText(text, actors.ErrorTextBytesMax)),
+			Message: fmt.Sprintf("%s of %s %s: %s", t.Name(), a.ID, errtext.Panicked, actors.ErrorText(text, actors.ErrorTextBytesMax)),
 		}
 	}
 	if refusal := t.Refusal(); refusal != nil {

@@ -9,6 +9,7 @@ import (
 	"github.com/ringmaster/ringmaster/cluster/access"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/auth"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/errtext"
 )
 
 // hiddenText replaces a text that the client may not read.
@@ -26,13 +27,13 @@ func handlerText(c *auth.Caller, kind, text string) string {
 
 // failureReason returns FailingActor.Reason for a client.
 func failureReason(c *auth.Caller, actor, reason string) string {
-	const separator = " panicked: "
-	method, text, found := strings.Cut(reason, separator)
+	separator := errtext.Panicked.Between(" ", ": ")
+	method, text, found := separator.Cut(reason)
 	if !found {
 		return reason
 	}
 	kind, _, _ := strings.Cut(actor, "/")
-	return method + separator + handlerText(c, kind, text)
+	return method + separator.String() + handlerText(c, kind, text)
 }
 
 // redactStatus removes from a status what a client may not read.

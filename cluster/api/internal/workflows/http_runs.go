@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"net/http"
 	"strconv"
-	"strings"
 
 	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
@@ -19,6 +18,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors/index"
 	"github.com/ringmaster/ringmaster/cluster/api/internal/httpio"
 	"github.com/ringmaster/ringmaster/internal/apitypes"
+	"github.com/ringmaster/ringmaster/internal/errtext"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
 
@@ -164,8 +164,9 @@ func failureText(kind string, info *runpb.Info) string {
 	verb := cmp.Or(endVerbs[info.GetStatus()], info.GetStatus())
 	text, failure := fmt.Sprintf("the run %s/%s %s", kind, info.GetId(), verb), info.GetFailure()
 	// A wrapped error names its step itself.
-	if step := fmt.Sprintf("step %q", failure.GetStep()); failure.GetStep() != "" && !strings.Contains(failure.GetMessage(), step) {
-		text += " at " + step
+	step := errtext.Step.Between("", " "+strconv.Quote(failure.GetStep()))
+	if failure.GetStep() != "" && !step.In(failure.GetMessage()) {
+		text += " at " + step.String()
 	}
 	if failure.GetMessage() != "" {
 		text += ": " + failure.GetMessage()

@@ -6,7 +6,6 @@ import (
 	"iter"
 	"slices"
 	"sort"
-	"strings"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
@@ -43,7 +42,7 @@ func (l *Log) Executed(b *actors.Behavior, x *actors.Execution) {
 	case x.Err != nil && actors.CodeOf(x.Err) != actors.CodeFailed: // the engine refused the turn
 		return
 	case x.Err != nil:
-		l.Coverage.Method(m.String()).Fail(strings.TrimPrefix(x.Err.Error(), "failed: "))
+		l.Coverage.Method(m.String()).Fail(actors.ToReply(x.Err).GetMessage())
 		l.noteFailed(x)
 		return
 	case m.Query && x.Input.From.Kind == "": // the others count when they commit

@@ -41,7 +41,7 @@ func (w *Writer) executed(x *actors.Execution) {
 	case x.Err != nil && actors.CodeOf(x.Err) != actors.CodeFailed: // the engine refused the turn
 		return
 	case x.Err != nil:
-		e.Failure = cmp.Or(strings.TrimPrefix(x.Err.Error(), "failed: "), "an error")
+		e.Failure = cmp.Or(actors.ToReply(x.Err).GetMessage(), "an error")
 	case !x.Input.Method.Query || x.Input.From.Kind != "":
 		e.Before, e.After, e.Reply, e.Rejection = x.Before, x.Effects.State, x.Effects.Reply, x.Effects.Rejection
 	}

@@ -1,16 +1,18 @@
 package record
 
 import (
+	"errors"
 	"fmt"
 	"runtime"
 	"strings"
 
 	"github.com/ringmaster/ringmaster/actors"
+	"github.com/ringmaster/ringmaster/internal/protocol"
 )
 
 // ChangedByQuery reports whether an execution is that of a query that changed its state.
 func ChangedByQuery(x *actors.Execution) bool {
-	return x.Err != nil && x.Input.Method.Query && strings.Contains(x.Err.Error(), "the query's handler changed the state")
+	return errors.Is(x.Err, protocol.ErrQueryChangedState)
 }
 
 // PanicSite returns the file and line of the panic that the calling goroutine is handling.

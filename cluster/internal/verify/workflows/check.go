@@ -18,6 +18,7 @@ import (
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
 	"github.com/ringmaster/ringmaster/cluster/internal/verify/committed"
+	"github.com/ringmaster/ringmaster/internal/errtext"
 	"github.com/ringmaster/ringmaster/internal/feature"
 	"github.com/ringmaster/ringmaster/internal/runlist"
 	"github.com/ringmaster/ringmaster/internal/schema"
@@ -323,7 +324,7 @@ func (r *run) checkParked(c *change) *violation {
 		where = fmt.Sprintf("at step %q", p.GetStep())
 	}
 	if p.GetCode() == "mismatch" && !r.restored { // the advice is about a deployment
-		reason, _, _ = strings.Cut(reason, ". Restore the code")
+		reason = errtext.WithoutAdvice(reason)
 		reason += ". The code has not changed, so the function is not deterministic (docs/concepts/workflows.md)"
 	}
 	if stack := r.state.GetStack(); stack != "" {

@@ -4,13 +4,13 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/cluster/consistency"
 	"github.com/ringmaster/ringmaster/cluster/internal/verify/committed"
 	"github.com/ringmaster/ringmaster/cluster/internal/verify/workflows"
+	"github.com/ringmaster/ringmaster/internal/errtext"
 	"github.com/ringmaster/ringmaster/internal/runlist"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
@@ -94,7 +94,7 @@ func (c *stateCheck) take(t *committed.Turn) *finding {
 		return &finding{
 			Turn: t, guarantee: guaranteeState,
 			text: fmt.Sprintf("the %s can't load the state that %s of the %s has stored: %s",
-				to, cmp.Or(t.Method, "a turn"), t.Release(), strings.TrimPrefix(err.Error(), "failed: ")),
+				to, cmp.Or(t.Method, "a turn"), t.Release(), actors.ToReply(err).GetMessage()),
 		}
 	}
 }
@@ -121,8 +121,7 @@ func (c *stateCheck) takeRun(t *committed.Turn, s *actorState, next *actors.Beha
 		where = fmt.Sprintf("at step %q", parked.GetStep())
 	}
 	if by == committed.PreviousRelease { // the advice of the library is about an upgrade
-		reason, _, _ = strings.Cut(reason, ". Restore the code")
-		reason, _, _ = strings.Cut(reason, ". Deploy one")
+		reason = errtext.WithoutAdvice(reason)
 		reason += ". To allow a rollback, deploy the new function with workflow.KeepVersion one release earlier. " + forwardAdvice
 	}
 	return &finding{Turn: t, guarantee: guaranteeRun, happened: info.GetParked() != nil, text: fmt.Sprintf(
