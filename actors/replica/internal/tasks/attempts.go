@@ -43,7 +43,7 @@ func (tb *Table) launch(t *task) {
 // track counts the attempt in a task's row as alive, for as long as its node answers.
 func (tb *Table) track(t *task) {
 	t.running, t.heardAt = true, tb.Env.Cfg.Steady()
-	tb.recount(t)
+	tb.open.recount(t)
 	if len(tb.polled) == 0 {
 		tb.polledAt = t.heardAt
 	}
@@ -55,7 +55,7 @@ func (tb *Table) track(t *task) {
 // untrack marks a task as having no attempt.
 func (tb *Table) untrack(t *task) {
 	t.running, t.since = false, tb.Env.Cfg.Clock()
-	tb.recount(t)
+	tb.open.recount(t)
 }
 
 // pollOf returns a poll for the attempt in a task's row.
@@ -103,7 +103,7 @@ func (tb *Table) linked(node string) bool {
 // already received.
 func (tb *Table) Status(m *messages.AttemptStatus) {
 	id, e := m.GetAttempt(), m.GetEvent()
-	t := tb.open[taskID{id.GetPartition(), id.GetTask()}]
+	t := tb.open.inMemory[taskID{id.GetPartition(), id.GetTask()}]
 	if t == nil || !t.running || t.state().GetAttempt() != id.GetNumber() || t.state().GetNode() != m.GetNodeId() {
 		return
 	}
@@ -130,8 +130,12 @@ func (tb *Table) interrupted(t *task) {
 
 // Tick continues to load tasks, polls the attempts, and gives up the attempts whose nodes are silent.
 func (tb *Table) Tick() {
+	if tb.Env.Cfg.Faults != nil {
+		err := tb.check()
+		shared.Invariant(err == nil, "tasks: %v", err)
+	}
 	tb.continueLoad()
-	tb.weighLines()
+	tb.waiting.weighLines()
 	tb.wakeLingering()
 	if len(tb.polled) == 0 {
 		return

@@ -2,39 +2,19 @@ package tasks
 
 import (
 	"github.com/ringmaster/ringmaster/actors/internal/call"
-	"github.com/ringmaster/ringmaster/actors/replica/internal/apply"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// recount updates the counts after a change of running, ended or queued.
-func (tb *Table) recount(t *task) {
-	waiting := !t.running && !t.ended && !t.queued
-	if waiting == t.counted {
-		return
-	}
-	t.counted = waiting
-	if waiting {
-		tb.waiting[nameOf(t.row)]++
-	} else {
-		tb.waiting[nameOf(t.row)]--
-	}
-}
-
-func (tb *Table) countOpen(pt *apply.Partition, change int) {
-	tb.count += change
-	tb.openIn[pt.Offset] += change
-}
-
 // Len is the number of open tasks.
-func (tb *Table) Len() int { return tb.count }
+func (tb *Table) Len() int { return tb.open.count }
 
 // Idle reports whether the table has no task, and none to load.
-func (tb *Table) Idle() bool { return tb.count+len(tb.loads) == 0 }
+func (tb *Table) Idle() bool { return tb.open.count+len(tb.loads) == 0 }
 
 // CountByPartition adds the open tasks to the figures of the partitions, which are by offset.
 func (tb *Table) CountByPartition(figures []*messages.PartitionFigures) {
 	for offset, f := range figures {
-		f.WorksOpen += uint64(tb.openIn[uint32(offset)])
+		f.WorksOpen += uint64(tb.open.countIn[uint32(offset)])
 	}
 }
 
@@ -45,11 +25,11 @@ func (tb *Table) CountWaiting(counts call.TaskCounts) {
 			counts[class] += n
 		}
 	}
-	for name, n := range tb.waiting {
+	for name, n := range tb.open.unqueued {
 		add(name.class(call.TaskWaiting), n)
 	}
-	for _, l := range tb.lines {
-		tb.hasReady(l)
+	for _, l := range tb.waiting.lines {
+		tb.waiting.hasReady(l)
 		add(l.waitingClass(), l.waitingLen())
 		add(l.class(call.TaskRetrying), l.len-l.waitingLen())
 	}

@@ -30,6 +30,7 @@
 // in the line of its name. Once the store has its row, nothing else of the task stays in memory, and the
 // master reads the row again to start, cancel or list the task. A new master builds the lines from the rows, a
 // page at a time. Limits.WaitingTaskBytes bounds the lines: the master refuses turns that would add to them.
+// The type waitingTasks has the lines, and states their invariants.
 //
 // # Limits
 //

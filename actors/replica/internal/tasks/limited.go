@@ -13,7 +13,7 @@ const keysMax = 64
 
 // limitedLine is the part of a line that only tasks with limits use.
 type limitedLine struct {
-	table *Table
+	waiting *waitingTasks
 	// limited is nil if the task has no limit.
 	limited *limitedTask
 	// granted are the slots with permits that the next call of Advance gives to tasks.
@@ -27,20 +27,20 @@ type limitedLine struct {
 }
 
 // joinLimits lets a new line ask for permits, if its task has limits.
-func (tb *Table) joinLimits(l *line) {
-	l.table, l.limited = tb, tb.Permits.of(tb.function(l.taskName))
+func (wt *waitingTasks) joinLimits(l *line) {
+	l.waiting, l.limited = wt, wt.Permits.of(wt.function(l.taskName))
 	if lt := l.limited; lt != nil {
 		lt.lines = append(lt.lines, l)
 	}
 }
 
 // leaveLimits returns the permits of a closed table's line.
-func (tb *Table) leaveLimits(l *line) {
+func (wt *waitingTasks) leaveLimits(l *line) {
 	if lt := l.limited; lt != nil {
 		lt.lines = slices.DeleteFunc(lt.lines, func(other *line) bool { return other == l })
 	}
 	for _, slot := range l.granted {
-		tb.Pool.Release(slot)
+		wt.Pool.Release(slot)
 	}
 }
 
@@ -48,14 +48,14 @@ func (l *line) hasKeys() bool { return l.limited.method.Limits.Key != nil }
 
 // wants returns the keys for which the line needs permits now.
 func (l *line) wants() (list []want) {
-	tb := l.table
+	wt := l.waiting
 	switch {
-	case len(l.granted) > 0 || tb.Env.Paused(protocol.PauseTasks):
+	case len(l.granted) > 0 || wt.Env.Paused(protocol.PauseTasks):
 		return nil
-	case !l.hasKeys() && tb.hasReady(l):
+	case !l.hasKeys() && wt.hasReady(l):
 		return []want{{line: l, count: min(l.ready, roomMax)}}
 	}
-	l.byKey.advance(tb.Clock.Now())
+	l.byKey.advance(wt.Clock.Now())
 	for _, keys := range [][2]uint64{{l.cursor + 1, math.MaxUint64}, {0, l.cursor}} {
 		for w := l.firstWant(keys[0], keys[1]); w.count > 0 && len(list) < keysMax; w = l.firstWant(w.key+1, keys[1]) {
 			list, l.cursor = append(list, w), w.key
@@ -83,34 +83,34 @@ func (l *line) grant(slot *Slot) {
 	lt := l.limited
 	lt.lines = append(slices.DeleteFunc(lt.lines, func(other *line) bool { return other == l }), l)
 	l.granted, l.cursor = append(l.granted, slot), slot.permit.key
-	l.table.Env.Wake()
+	l.waiting.Env.Wake()
 }
 
 // startLimited starts the tasks that have got permits, and finds the keys of new tasks.
-func (tb *Table) startLimited(take func(*Step)) {
-	for _, l := range tb.lines {
+func (wt *waitingTasks) startLimited(step func(*task)) {
+	for _, l := range wt.lines {
 		if l.limited == nil {
 			continue
 		}
 		granted := l.granted
 		l.granted = nil
 		for _, slot := range granted {
-			t := tb.taskFor(l, slot.permit)
+			t := wt.taskFor(l, slot.permit)
 			if t == nil {
-				tb.Pool.Release(slot)
+				wt.Pool.Release(slot)
 				continue
 			}
-			tb.dequeue(t)
+			wt.dequeue(t)
 			t.slot, l.limited.rowBytes = slot, RowBytes(t.row)
-			tb.takeStep(t, take)
+			step(t)
 		}
-		tb.findKeys(l)
+		wt.findKeys(l)
 	}
 }
 
 // taskFor returns the oldest task of a line that can use a permit, or nil.
-func (tb *Table) taskFor(l *line, pm *permit) *task {
-	if tb.Env.Cfg.Steady() >= pm.expiresAt {
+func (wt *waitingTasks) taskFor(l *line, pm *permit) *task {
+	if wt.Env.Cfg.Steady() >= pm.expiresAt {
 		return nil
 	}
 	var e entry
@@ -124,9 +124,9 @@ func (tb *Table) taskFor(l *line, pm *permit) *task {
 	if !found {
 		return nil
 	}
-	t := tb.queuedTask(e)
+	t := wt.queuedTask(e)
 	if t == nil {
-		tb.awaitRepair(q, e)
+		wt.awaitRepair(q, e)
 	}
 	return t
 }
@@ -135,7 +135,7 @@ func (tb *Table) taskFor(l *line, pm *permit) *task {
 func (l *line) waitingClass() call.TaskClass {
 	class := l.class(call.TaskWaiting)
 	if lt := l.limited; lt != nil {
-		class.Limited = (lt.slot == nil || lt.slot.Held()) && !l.table.Env.Paused(protocol.PauseTasks)
+		class.Limited = (lt.slot == nil || lt.slot.Held()) && !l.waiting.Env.Paused(protocol.PauseTasks)
 	}
 	return class
 }

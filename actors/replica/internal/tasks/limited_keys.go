@@ -51,11 +51,11 @@ type keyBatch struct {
 }
 
 // findKeys starts the key function for some ready tasks of a line.
-func (tb *Table) findKeys(l *line) {
-	if !l.hasKeys() || l.keying || !tb.hasReady(l) || tb.Env.Paused(protocol.PauseTasks) {
+func (wt *waitingTasks) findKeys(l *line) {
+	if !l.hasKeys() || l.keying || !wt.hasReady(l) || wt.Env.Paused(protocol.PauseTasks) {
 		return
 	}
-	quota, ok := tb.keyQuota.TakeMany(min(l.ready, keyBatchMax))
+	quota, ok := wt.keyQuota.TakeMany(min(l.ready, keyBatchMax))
 	if !ok {
 		return
 	}
@@ -65,19 +65,19 @@ func (tb *Table) findKeys(l *line) {
 			break
 		}
 		bytes += int(e.kib) << 10
-		t := tb.queuedTask(e)
+		t := wt.queuedTask(e)
 		if t == nil {
-			tb.awaitRepair(&l.queue, e)
-		} else if _, refusal := tb.admit(t); refusal != nil {
-			tb.dequeue(t)
-			tb.wake(t)
+			wt.awaitRepair(&l.queue, e)
+		} else if _, refusal := wt.admit(t); refusal != nil {
+			wt.dequeue(t)
+			wt.wake(t)
 		} else {
 			b.entries, b.tasks = append(b.entries, e), append(b.tasks, &task{row: t.row, uid: t.uid})
-			tb.evict(t)
+			wt.evict(t)
 		}
 	}
 	l.keying = true
-	if work := tb.Env.Cfg.Work; work != nil {
+	if work := wt.Env.Cfg.Work; work != nil {
 		work(b.run)
 	} else {
 		b.run()
@@ -86,7 +86,7 @@ func (tb *Table) findKeys(l *line) {
 
 // run calls the key function, outside the loop.
 func (b *keyBatch) run() {
-	env := b.line.table.Env
+	env := b.line.waiting.Env
 	defer env.Post(b)
 	for _, t := range b.tasks {
 		b.addKey(env.Cfg.Crashes, t)
@@ -107,12 +107,12 @@ func (b *keyBatch) addKey(guard *crashes.Guard, t *task) {
 
 // Deliver implements master.Result.
 func (b *keyBatch) Deliver() {
-	l, tb := b.line, b.line.table
-	if tb.closed {
+	l, wt := b.line, b.line.waiting
+	if wt.closed {
 		return
 	}
 	l.keying = false
-	tb.keyQuota.Release(b.quota)
+	wt.keyQuota.Release(b.quota)
 	for i, key := range b.keys {
 		if e := b.entries[i]; l.isReady(e) { // otherwise it was canceled
 			l.remove(e)
@@ -122,10 +122,10 @@ func (b *keyBatch) Deliver() {
 			l.byKey.add(keyed)
 		}
 	}
-	if now := tb.Env.Cfg.Steady(); b.err != nil && now >= l.limited.nextKeyErrorAt {
+	if now := wt.Env.Cfg.Steady(); b.err != nil && now >= l.limited.nextKeyErrorAt {
 		l.limited.nextKeyErrorAt = now + int64(logInterval)
-		tb.Env.Logger.Error("a task has no key for its limit, and uses the empty key", "kind", l.kind, "task", l.name, "error", b.err)
+		wt.Env.Logger.Error("a task has no key for its limit, and uses the empty key", "kind", l.kind, "task", l.name, "error", b.err)
 	}
-	tb.Permits.askSoon()
-	tb.Env.Wake()
+	wt.Permits.askSoon()
+	wt.Env.Wake()
 }

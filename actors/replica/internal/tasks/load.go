@@ -55,7 +55,7 @@ type page struct {
 // Load prepares to read the tasks of a partition from the store.
 func (tb *Table) Load(pt *apply.Partition) {
 	last := pt.Base.GetLastWork()
-	tb.lastID[pt.Number], tb.partitions = last, append(tb.partitions, pt)
+	tb.lastID[pt.Number], tb.open.partitions = last, append(tb.open.partitions, pt)
 	if last > 0 {
 		tb.loads = append(tb.loads, &load{
 			pt: pt, from: rows.WorkKey(pt.Space, 0), to: keyAfter(pt, last), last: last, recalled: map[uint64]bool{},
@@ -90,7 +90,7 @@ func (tb *Table) Recall(pt *apply.Partition, turn *messages.Turn, index uint64) 
 	if err := tb.recallRow(pt, attempt.TaskOf(turn.GetCause()), turn.GetCause().GetWork() != nil); err != nil {
 		return err
 	}
-	if t := tb.open[taskID{pt.Number, attempt.TaskOf(turn.GetCause())}]; t != nil {
+	if t := tb.open.inMemory[taskID{pt.Number, attempt.TaskOf(turn.GetCause())}]; t != nil {
 		if row := attempt.After(t.row, turn.GetCause(), turn.GetRejection()); row != nil {
 			t.row, t.index = row, index
 		} else if !tb.Env.Planted("task-result-twice") {
@@ -107,13 +107,13 @@ func (tb *Table) Recall(pt *apply.Partition, turn *messages.Turn, index uint64) 
 		if err := tb.recallRow(pt, id, true); err != nil {
 			return err
 		}
-		if t := tb.open[taskID{pt.Number, id}]; t != nil {
+		if t := tb.open.inMemory[taskID{pt.Number, id}]; t != nil {
 			tb.remove(t)
 		}
 	}
 	for _, row := range turn.GetWorks() {
 		tb.lastID[pt.Number] = max(tb.lastID[pt.Number], row.GetId())
-		t := tb.add(pt, apply.TaskOf(actors.ActorID{Kind: turn.GetKind(), Key: turn.GetKey()}, row))
+		t := tb.open.add(pt, apply.TaskOf(actors.ActorID{Kind: turn.GetKind(), Key: turn.GetKey()}, row))
 		t.index = index
 		tb.wake(t)
 	}
@@ -133,7 +133,7 @@ func (tb *Table) recallRow(pt *apply.Partition, id uint64, ends bool) error {
 	l.recalled[id] = true
 	row, err := tb.read(pt, id)
 	if row != nil {
-		tb.wake(tb.add(pt, row))
+		tb.wake(tb.open.add(pt, row))
 	}
 	if ends {
 		return nil // a damaged row is about to be deleted
@@ -275,12 +275,12 @@ func (tb *Table) takePage(p *page) {
 		switch {
 		case l.recalled[row.GetId()]:
 		case row.GetState().GetNode() != "" || row.GetStopped() || tb.forgetsFailures(row):
-			t := tb.add(l.pt, row)
+			t := tb.open.add(l.pt, row)
 			tb.wake(t)
 			tb.adopt(t)
 		default:
-			tb.countOpen(l.pt, 1)
-			tb.lineOf(row).add(entryOf(l.pt, row, now))
+			tb.open.countOpen(l.pt, 1)
+			tb.waiting.lineOf(row).add(entryOf(l.pt, row, now))
 		}
 	}
 	l.begun = true
@@ -306,8 +306,8 @@ func (tb *Table) meetDamage(l *load, d rows.Damage) {
 }
 
 // read returns the row of a task as the store has it, or nil. It fails only if the row is damaged.
-func (tb *Table) read(pt *apply.Partition, id uint64) (*taskRow, error) {
-	value, found, err := tb.Env.Cfg.Store.Get(rows.WorkKey(pt.Space, id))
+func (cfg *Config) read(pt *apply.Partition, id uint64) (*taskRow, error) {
+	value, found, err := cfg.Env.Cfg.Store.Get(rows.WorkKey(pt.Space, id))
 	if _, damaged := rows.AsDamage(err); damaged || err == nil && !found {
 		return nil, err
 	}
@@ -319,12 +319,4 @@ func (tb *Table) read(pt *apply.Partition, id uint64) (*taskRow, error) {
 		panic(fmt.Errorf("partition %d: read task %d: %w", pt.Number, id, err))
 	}
 	return row, nil
-}
-
-// readQueued returns the row of a queued task that is not in memory, or nil while the row is damaged.
-func (tb *Table) readQueued(e entry) *taskRow {
-	pt := tb.partitions[e.offset]
-	row, err := tb.read(pt, e.id)
-	shared.Invariant(row != nil || err != nil, "partition %d: waiting task %d has no row", pt.Number, e.id)
-	return row
 }

@@ -326,7 +326,7 @@ func (ps *Permits) distribute(req *permitRequest, counts []uint32) {
 		lt := w.line.limited
 		for range counts[i] {
 			ps.changed = true
-			if w.line.table.closed {
+			if w.line.waiting.closed {
 				break
 			}
 			slot := lt.slot

@@ -132,14 +132,22 @@ func (q *queue) remove(e entry) entry {
 	return removed
 }
 
-// isReady reports whether the queue has a ready entry with the hash, ID and offset of e.
-func (q *queue) isReady(e entry) bool {
+// lookUp returns the entry with the hash, ID and offset of e, or nil.
+func (q *queue) lookUp(e entry) *entry {
 	if q.len == 0 {
-		return false
+		return nil
 	}
 	blockAt, at := q.find(e)
-	entries := q.blocks[blockAt].entries
-	return at < len(entries) && compareEntries(entries[at], e) == 0 && entries[at].due == 0
+	if entries := q.blocks[blockAt].entries; at < len(entries) && compareEntries(entries[at], e) == 0 {
+		return &entries[at]
+	}
+	return nil
+}
+
+// isReady reports whether the queue has a ready entry with the hash, ID and offset of e.
+func (q *queue) isReady(e entry) bool {
+	found := q.lookUp(e)
+	return found != nil && found.due == 0
 }
 
 // someReady returns up to count ready entries.

@@ -26,10 +26,10 @@ type Selection struct {
 
 // candidate is a task that may be listed. If task is nil, the candidate is a queued entry of a table.
 type candidate struct {
-	since int64
-	task  *call.Task
-	table *Table
-	entry entry
+	since   int64
+	task    *call.Task
+	waiting *waitingTasks
+	entry   entry
 }
 
 // Add offers a task that is in memory.
@@ -80,7 +80,7 @@ func (s *Selection) List(bytes int) []call.Task {
 			break
 		}
 		bytes -= int(c.entry.kib) << 10
-		switch t, readable := c.table.describe(c.entry); {
+		switch t, readable := c.waiting.describe(c.entry); {
 		case !readable:
 		case s.selectsKey(t.Actor.Key):
 			list = append(list, t)
@@ -94,31 +94,31 @@ func (s *Selection) List(bytes int) []call.Task {
 
 // Select offers the tasks without an attempt. The pools offer the tasks with an attempt.
 func (tb *Table) Select(s *Selection) {
-	for _, t := range tb.open {
+	for _, t := range tb.open.inMemory {
 		if t.counted {
 			s.Add(Describe(t.pt.Number, t.row, t.uid, call.TaskWaiting, t.since))
 		}
 	}
 	if s.Query.Key == "" {
-		s.addQueued(tb, 0, math.MaxUint64)
+		s.addQueued(tb.waiting, 0, math.MaxUint64)
 		return
 	}
 	for _, key := range s.selectedKeys() {
 		first := hashOf(key, "") &^ labelBits
-		s.addQueued(tb, first, first|labelBits)
+		s.addQueued(tb.waiting, first, first|labelBits)
 	}
 }
 
 // addQueued offers the queued tasks in a range of hashes.
-func (s *Selection) addQueued(tb *Table, first, last uint64) {
-	for _, l := range tb.lines {
-		tb.hasReady(l)
-		s.addEntries(tb, l, l.waitingClass(), first, last)
-		s.addEntries(tb, l, l.class(call.TaskRetrying), first, last)
+func (s *Selection) addQueued(wt *waitingTasks, first, last uint64) {
+	for _, l := range wt.lines {
+		wt.hasReady(l)
+		s.addEntries(wt, l, l.waitingClass(), first, last)
+		s.addEntries(wt, l, l.class(call.TaskRetrying), first, last)
 	}
 }
 
-func (s *Selection) addEntries(tb *Table, l *line, class call.TaskClass, first, last uint64) {
+func (s *Selection) addEntries(wt *waitingTasks, l *line, class call.TaskClass, first, last uint64) {
 	ready, count := class.State == call.TaskWaiting, 0
 	if !s.Query.Selects(class) || ready && l.waitingLen() == 0 || !ready && l.waitingLen() == l.len {
 		return
@@ -126,7 +126,7 @@ func (s *Selection) addEntries(tb *Table, l *line, class call.TaskClass, first, 
 	for e := range l.between(first, last) {
 		if ready == e.waits() {
 			count++
-			s.offer(candidate{since: int64(e.since) * int64(time.Second), table: tb, entry: e})
+			s.offer(candidate{since: int64(e.since) * int64(time.Second), waiting: wt, entry: e})
 		}
 	}
 	if count > 0 {
@@ -135,21 +135,21 @@ func (s *Selection) addEntries(tb *Table, l *line, class call.TaskClass, first, 
 }
 
 // describe returns a queued task for a list, unless its row is damaged.
-func (tb *Table) describe(e entry) (info call.Task, readable bool) {
-	pt := tb.partitions[e.offset]
+func (wt *waitingTasks) describe(e entry) (info call.Task, readable bool) {
+	pt := wt.open.partitions[e.offset]
 	var row *taskRow
-	if t := tb.open[taskID{pt.Number, e.id}]; t != nil {
+	if t := wt.open.inMemory[taskID{pt.Number, e.id}]; t != nil {
 		row = t.row
 	} else {
-		row = tb.readQueued(e)
+		row = wt.open.readQueued(e)
 	}
 	if row == nil {
 		return info, false
 	}
-	id := protocol.TaskIDOf(tb.Env.Table().GetClusterId(), pt.Number, row)
+	id := protocol.TaskIDOf(wt.Env.Table().GetClusterId(), pt.Number, row)
 	info = Describe(pt.Number, row, id, call.TaskWaiting, int64(e.since)*int64(time.Second))
 	if e.waits() {
-		info.Limited = tb.byName[nameOf(row)].waitingClass().Limited
+		info.Limited = wt.byName[nameOf(row)].waitingClass().Limited
 	} else {
 		info.State, info.RetryAt = call.TaskRetrying, time.Unix(0, e.due)
 	}

@@ -43,9 +43,10 @@ func (tb *Table) Advance(take func(*Step)) {
 			}
 		}
 	}
-	tb.startLimited(take)
-	tb.startQueued(take)
-	tb.weighLines()
+	step := func(t *task) { tb.takeStep(t, take) }
+	tb.waiting.startLimited(step)
+	tb.waiting.startQueued(step)
+	tb.waiting.weighLines()
 }
 
 // takeStep takes the next step of a task, if there is one.
@@ -69,7 +70,7 @@ func (tb *Table) next(t *task) *Step {
 		return nil
 	}
 	if retryAt := t.state().GetRetryAt(); retryAt > tb.Clock.Now() || tb.Env.Paused(protocol.PauseTasks) {
-		tb.enqueue(t, retryAt)
+		tb.waiting.enqueue(t, retryAt)
 		return nil
 	}
 	method, refusal := tb.admit(t)
@@ -78,8 +79,8 @@ func (tb *Table) next(t *task) *Step {
 		return nil
 	}
 	tb.setBlocked(t, 0)
-	if !tb.reserve(t, method) {
-		tb.enqueue(t, 0)
+	if !tb.waiting.reserve(t, method) {
+		tb.waiting.enqueue(t, 0)
 		return nil
 	}
 	return t.updateStep(&messages.TaskUpdate{
@@ -186,7 +187,7 @@ func (tb *Table) submit(t *task, s *Step, take func(*Step)) {
 func (tb *Table) stepCommitted(t *task, step *messages.Cause, rejection *messages.Rejection) {
 	tb.Failing.Ended(t.failure, t.discarded)
 	tb.logFailure(t, step)
-	tb.quota.Release(t.start)
+	tb.waiting.quota.Release(t.start)
 	t.start = shared.Slot{}
 	t.busy, t.event, t.rejection, t.failure = false, nil, nil, nil
 	row := attempt.After(t.row, step, rejection)
@@ -276,8 +277,8 @@ func (tb *Table) resume(t *task) {
 }
 
 // method returns the function of a task, or the reply that makes it wait for another program.
-func (tb *Table) method(t *task) (*taskMethod, *messages.Reply) {
-	b, refusal := tb.Behavior(t.pt, t.actor())
+func (cfg *Config) method(t *task) (*taskMethod, *messages.Reply) {
+	b, refusal := cfg.Behavior(t.pt, t.actor())
 	if refusal != nil {
 		return nil, refusal
 	}
@@ -287,11 +288,11 @@ func (tb *Table) method(t *task) (*taskMethod, *messages.Reply) {
 	return nil, shared.WaitForProgram(&messages.Reply{Message: fmt.Sprintf("%s has no task %q", t.row.GetKind(), t.row.GetName())})
 }
 
-// admit returns the function of an attempt that is about to start, like Table.method. It also refuses tasks
+// admit returns the function of an attempt that is about to start, like Config.method. It also refuses tasks
 // that crash nodes.
-func (tb *Table) admit(t *task) (*taskMethod, *messages.Reply) {
-	method, refusal := tb.method(t)
-	guard := tb.Env.Cfg.Crashes
+func (cfg *Config) admit(t *task) (*taskMethod, *messages.Reply) {
+	method, refusal := cfg.method(t)
+	guard := cfg.Env.Cfg.Crashes
 	if refusal != nil || !guard.Concerns(t.row.GetKind()) {
 		return method, refusal
 	}

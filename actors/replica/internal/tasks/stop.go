@@ -11,25 +11,25 @@ import (
 // recordStop makes a turn stop the task with a label, if there is one. The task starts no attempt from now on.
 func (tb *Table) recordStop(pt *apply.Partition, turn *messages.Turn, label taskLabel) {
 	tb.finishLoad(pt)
-	t := tb.labeled[label]
+	t := tb.open.labeled[label]
 	if t == nil {
 		var unread uint64
-		t, unread = tb.findQueued(pt, label)
+		t, unread = tb.waiting.findQueued(pt, label)
 		if t == nil && unread != 0 { // the row is damaged, so the hash decides
-			tb.stoppedUnread[taskID{pt.Number, unread}] = true
+			tb.open.stoppedUnread[taskID{pt.Number, unread}] = true
 			turn.StoppedTasks = append(turn.StoppedTasks, unread)
 		}
 	}
 	if t != nil {
 		t.stopped, turn.StoppedTasks = true, append(turn.StoppedTasks, t.row.GetId())
-		tb.dequeue(t)
+		tb.waiting.dequeue(t)
 	}
 }
 
 // findQueued returns the queued task with a label. Otherwise it returns the ID of a task that may have the label,
 // but whose row is damaged, or 0.
-func (tb *Table) findQueued(pt *apply.Partition, label taskLabel) (found *task, unread uint64) {
-	l, hash := tb.byName[taskName{label.actor.Kind, label.task}], hashOf(label.actor.Key, label.label)
+func (wt *waitingTasks) findQueued(pt *apply.Partition, label taskLabel) (found *task, unread uint64) {
+	l, hash := wt.byName[taskName{label.actor.Kind, label.task}], hashOf(label.actor.Key, label.label)
 	if l == nil {
 		return nil, 0
 	}
@@ -37,13 +37,13 @@ func (tb *Table) findQueued(pt *apply.Partition, label taskLabel) (found *task, 
 		if uint32(e.offset) != pt.Offset {
 			continue
 		}
-		switch t := tb.queuedTask(e); {
+		switch t := wt.queuedTask(e); {
 		case t == nil:
 			unread = e.id
 		case t.label() == label:
 			return t, 0
 		default:
-			tb.evict(t)
+			wt.evict(t)
 		}
 	}
 	return nil, unread
@@ -51,7 +51,7 @@ func (tb *Table) findQueued(pt *apply.Partition, label taskLabel) (found *task, 
 
 // stopCommitted continues after the commit of a turn that stops a task. index is the index of the turn's entry.
 func (tb *Table) stopCommitted(id taskID, index uint64) {
-	t := tb.open[id]
+	t := tb.open.inMemory[id]
 	if t == nil {
 		return
 	}

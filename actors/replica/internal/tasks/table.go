@@ -34,40 +34,28 @@ type Config struct {
 }
 
 // Table tracks the open tasks of a group. It is part of its master's speculation.
+//
+// Between calls, these invariants hold, beside those of its two parts. Tests and simulations check them on each tick.
+//
+//   - The number of open tasks is that of the queued tasks, plus that of the other tasks in memory.
+//   - A running task is in polled, and its row names a node.
+//   - A task in lingering is stopped.
 type Table struct {
 	Config
 	term uint64
 	// lastID maps a partition to the ID of its newest task.
 	lastID map[uint64]uint64
-	// partitions is indexed by offset. loads are the partitions whose stored tasks are not all read. scanning
-	// is set while a page is read in the background.
-	partitions []*apply.Partition
-	loads      []*load
-	scanning   bool
-	// open holds the tasks that are in memory. Most queued tasks have only an entry in their line.
-	open   map[taskID]*task
-	lines  []*line
-	byName map[taskName]*line
-	// nextLine makes the lines take turns when not all can start a task.
-	nextLine int
-	// unwritten lists the queued tasks that stay in memory until their rows are written.
-	unwritten []*task
-	// quota limits the queued tasks that start at a time, and keyQuota those whose keys are computed.
-	quota, keyQuota *shared.Quota
-	// waiting counts the tasks without an attempt that are not queued. count is the number of all open tasks,
-	// and openIn their number by the partition's offset. Metrics and reports read them, so they must not cost
-	// a pass over the tasks.
-	waiting map[taskName]int
-	count   int
-	openIn  map[uint32]int
-	// labeled maps labels to the tasks in memory that a turn can still cancel.
-	labeled map[taskLabel]*task
-	// ready are the tasks that may be able to take a step.
+	// loads are the partitions whose stored tasks are not all read. scanning is set while a page is read in the background.
+	loads    []*load
+	scanning bool
+
+	open    *openTasks
+	waiting *waitingTasks
+
+	// ready are the tasks that may be able to take a step. It may repeat a task, or have one that has ended.
 	ready []*task
-	// lingering are the stopped tasks that wait for a function on this node. stoppedUnread holds the queued
-	// tasks that were stopped while their rows were damaged.
-	lingering     []*task
-	stoppedUnread map[taskID]bool
+	// lingering are the stopped tasks that wait for a function on this node.
+	lingering []*task
 	// polled lists the tasks that are running, or were running at the last round of polls.
 	polled []*task
 	// polledAt is the time of the newest round of polls, by the steady clock.
@@ -102,12 +90,12 @@ type task struct {
 	// the task's end began to wait for a function, by the steady clock.
 	stopped      bool
 	lingersSince int64
-	// queued is set while the task is in its line, unwritten while it is in Table.unwritten, and counted while
-	// Table.waiting counts it.
+	// queued is set while the task is in its line, unwritten while it is in waitingTasks.unwritten, and counted
+	// while openTasks.unqueued counts it.
 	queued, unwritten, counted bool
 	// blockedBytes is the task's share of Pool.BlockedBytes.
 	blockedBytes int
-	// start is the task's share of Table.quota, until its start is committed.
+	// start is the task's share of waitingTasks.quota, until its start is committed.
 	start shared.Slot
 	// slot is for the next attempt.
 	slot *Slot
@@ -137,17 +125,19 @@ func (t *task) state() *messages.TaskState { return t.row.GetState() }
 
 func (t *task) label() taskLabel { return taskLabel{t.actor(), t.row.GetName(), t.row.GetLabel()} }
 
+// waitsUnqueued reports whether a task waits for an attempt outside of its line.
+func (t *task) waitsUnqueued() bool { return !t.running && !t.ended && !t.queued }
+
 func compareTasks(a, b *task) int {
 	return cmp.Or(cmp.Compare(a.pt.Number, b.pt.Number), cmp.Compare(a.row.GetId(), b.row.GetId()))
 }
 
 // New returns an empty table. A master calls Load, Recall and Start before it runs turns.
 func New(cfg Config) *Table {
-	return &Table{
-		Config: cfg, term: cfg.Env.Term, lastID: map[uint64]uint64{}, open: map[taskID]*task{}, labeled: map[taskLabel]*task{},
-		waiting: map[taskName]int{}, openIn: map[uint32]int{}, byName: map[taskName]*line{}, quota: cfg.Env.NewQuota(),
-		stoppedUnread: map[taskID]bool{}, keyQuota: cfg.Env.NewQuota(),
-	}
+	tb := &Table{Config: cfg, term: cfg.Env.Term, lastID: map[uint64]uint64{}}
+	tb.open = newOpenTasks(&tb.Config)
+	tb.waiting = newWaitingTasks(tb.open, tb.wake)
+	return tb
 }
 
 // Close drops the table. Attempts continue, for the next master.
@@ -156,19 +146,9 @@ func (tb *Table) Close() {
 		return
 	}
 	tb.closed = true
-	// Waiting slots are released first. Otherwise they would be granted as the held slots are released.
-	for _, l := range tb.lines {
-		if !l.slot.Held() {
-			tb.Pool.Release(l.slot)
-		}
-	}
-	for _, l := range tb.lines {
-		tb.Pool.Release(l.slot)
-		tb.leaveLimits(l)
-		tb.setLineBytes(l, 0)
-	}
+	tb.waiting.close()
 	var holders []*task
-	for _, t := range tb.open {
+	for _, t := range tb.open.inMemory {
 		tb.setBlocked(t, 0)
 		if t.slot != nil {
 			holders = append(holders, t)
@@ -185,54 +165,19 @@ func (tb *Table) Close() {
 	}
 }
 
-func (tb *Table) newTask(pt *apply.Partition, row *taskRow) *task {
-	t := &task{pt: pt, row: row, uid: protocol.TaskIDOf(tb.Env.Table().GetClusterId(), pt.Number, row), since: tb.Env.Cfg.Clock()}
-	t.stopped = row.GetStopped() || tb.stoppedUnread[t.id()]
-	return t
-}
-
-// add adds a task that the table did not know.
-func (tb *Table) add(pt *apply.Partition, row *taskRow) *task {
-	t := tb.newTask(pt, row)
-	tb.remember(t)
-	tb.countOpen(pt, 1)
-	tb.recount(t)
-	return t
-}
-
-// remember keeps a task in memory, until forget.
-func (tb *Table) remember(t *task) {
-	tb.open[t.id()] = t
-	if t.row.GetLabel() != "" {
-		tb.labeled[t.label()] = t
-	}
-}
-
-func (tb *Table) forget(t *task) {
-	tb.freeLabel(t)
-	tb.setBlocked(t, 0)
-	delete(tb.open, t.id())
-}
-
-func (tb *Table) freeLabel(t *task) {
-	if tb.labeled[t.label()] == t {
-		delete(tb.labeled, t.label())
-	}
-}
-
 // end marks a task that takes no further step. Its label is free again.
 func (tb *Table) end(t *task) {
 	t.ended = true
-	tb.freeLabel(t)
-	tb.dequeue(t)
-	tb.recount(t)
+	tb.open.freeLabel(t)
+	tb.waiting.dequeue(t)
+	tb.open.recount(t)
 }
 
 func (tb *Table) remove(t *task) {
 	tb.end(t)
-	tb.forget(t)
-	tb.countOpen(t.pt, -1)
-	delete(tb.stoppedUnread, t.id())
+	tb.open.forget(t)
+	tb.open.countOpen(t.pt, -1)
+	delete(tb.open.stoppedUnread, t.id())
 }
 
 // cancel makes a turn end a task.
@@ -245,15 +190,15 @@ func (tb *Table) cancel(turn *messages.Turn, t *task) {
 // stops those with the stopped labels, and numbers the new tasks.
 func (tb *Table) Record(pt *apply.Partition, turn *messages.Turn, canceled []actors.CanceledTask, stopped []library.StoppedTask) {
 	id := actors.ActorID{Kind: turn.GetKind(), Key: turn.GetKey()}
-	if t := tb.open[taskID{pt.Number, turn.GetCause().GetWork().GetId()}]; t != nil {
+	if t := tb.open.inMemory[taskID{pt.Number, turn.GetCause().GetWork().GetId()}]; t != nil {
 		tb.end(t)
 	}
 	for _, c := range canceled {
 		tb.finishLoad(pt)
 		label := taskLabel{id, c.Name, c.Label}
-		if t := tb.labeled[label]; t != nil {
+		if t := tb.open.labeled[label]; t != nil {
 			tb.cancel(turn, t)
-		} else if l := tb.byName[taskName{id.Kind, c.Name}]; l != nil && l.len > 0 {
+		} else if l := tb.waiting.byName[taskName{id.Kind, c.Name}]; l != nil && l.len > 0 {
 			hash := hashOf(id.Key, c.Label)
 			tb.cancelQueued(pt, turn, l, hash, hash, func(t *task) bool { return t.label() == label })
 		}
@@ -270,13 +215,13 @@ func (tb *Table) Record(pt *apply.Partition, turn *messages.Turn, canceled []act
 func (tb *Table) CancelAll(pt *apply.Partition, turn *messages.Turn) {
 	tb.finishLoad(pt)
 	id := actors.ActorID{Kind: turn.GetKind(), Key: turn.GetKey()}
-	for _, t := range tb.open {
+	for _, t := range tb.open.inMemory {
 		if !t.ended && !t.queued && t.actor() == id {
 			tb.cancel(turn, t)
 		}
 	}
 	hash := hashOf(id.Key, "")
-	for _, l := range tb.lines {
+	for _, l := range tb.waiting.lines {
 		if l.kind == id.Kind {
 			tb.cancelQueued(pt, turn, l, hash&^labelBits, hash|labelBits, func(t *task) bool { return t.actor() == id })
 		}
@@ -291,12 +236,12 @@ func (tb *Table) create(pt *apply.Partition, id actors.ActorID, row *taskRow) {
 	if tb.Env.Writes(feature.TaskAttempts) && row.GetUid() == "" { // a workflow's task has the ID of its step
 		row.Uid = protocol.NewTaskID(tb.Env.Table().GetClusterId(), pt.Number, row.GetId(), tb.Clock.Now())
 	}
-	t := tb.add(pt, apply.TaskOf(id, row))
+	t := tb.open.add(pt, apply.TaskOf(id, row))
 	t.busy = true
 	if t.stopped {
 		return
 	}
-	if method, _ := tb.admit(t); method == nil || tb.Env.Paused(protocol.PauseTasks) || !tb.reserve(t, method) {
+	if method, _ := tb.admit(t); method == nil || tb.Env.Paused(protocol.PauseTasks) || !tb.waiting.reserve(t, method) {
 		return
 	}
 	t.row.State = &messages.TaskState{Attempt: 1, Node: tb.Env.Cfg.NodeID}
@@ -307,7 +252,7 @@ func (tb *Table) create(pt *apply.Partition, id actors.ActorID, row *taskRow) {
 
 // Committed applies the task effects of a committed turn. index is the index of the turn's entry.
 func (tb *Table) Committed(pt *apply.Partition, turn *messages.Turn, index uint64) {
-	if t := tb.open[taskID{pt.Number, attempt.TaskOf(turn.GetCause())}]; t != nil {
+	if t := tb.open.inMemory[taskID{pt.Number, attempt.TaskOf(turn.GetCause())}]; t != nil {
 		t.index = index
 		tb.stepCommitted(t, turn.GetCause(), turn.GetRejection())
 	}
@@ -315,13 +260,13 @@ func (tb *Table) Committed(pt *apply.Partition, turn *messages.Turn, index uint6
 		tb.stopCommitted(taskID{pt.Number, id}, index)
 	}
 	for _, id := range turn.GetCanceledTasks() {
-		t := tb.open[taskID{pt.Number, id}]
+		t := tb.open.inMemory[taskID{pt.Number, id}]
 		tb.Env.ReachedIf(t.running && t.state().GetNode() != tb.Env.Cfg.NodeID, "a task was canceled while it ran on another node")
 		tb.Failing.Ended(t.failure, false)
 		tb.release(t)
 	}
 	for _, row := range turn.GetWorks() {
-		t := tb.open[taskID{pt.Number, row.GetId()}]
+		t := tb.open.inMemory[taskID{pt.Number, row.GetId()}]
 		t.busy, t.index = false, index
 		if t.state().GetNode() != "" {
 			tb.launch(t)
@@ -340,6 +285,6 @@ func (tb *Table) release(t *task) {
 
 // Ended reports whether a recorded turn has ended or canceled a task. No turn about it may run then.
 func (tb *Table) Ended(pt *apply.Partition, id uint64) bool {
-	t := tb.open[taskID{pt.Number, id}]
+	t := tb.open.inMemory[taskID{pt.Number, id}]
 	return t == nil || t.ended
 }

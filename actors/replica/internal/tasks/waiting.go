@@ -29,6 +29,54 @@ const (
 	damagedPause = 2 * time.Second
 )
 
+// waitingTasks holds the queued tasks of a table: those that wait for a slot, a permit, their retry or the end of
+// a pause. Its invariants:
+//
+//   - Each queued task has one entry, in the line of its name. A task in memory has an entry only while it is queued.
+//   - A queued task is not running, has not ended, and holds no slot.
+//   - Only a queued task whose row the store has may be missing from memory.
+//   - unwritten lists exactly the tasks with that flag, each once.
+//   - lines and byName have the same lines. Only a line with limits has permits, or entries in byKey.
+type waitingTasks struct {
+	*Config
+	open *openTasks
+	// wake makes the table look at a task that has left its line.
+	wake   func(*task)
+	lines  []*line
+	byName map[taskName]*line
+	// nextLine makes the lines take turns when not all can start a task.
+	nextLine int
+	// unwritten lists the queued tasks that stay in memory until their rows are written. A task that has left its line
+	// stays in the list until the next write.
+	unwritten []*task
+	// quota limits the queued tasks that start at a time, and keyQuota those whose keys are computed.
+	quota, keyQuota *shared.Quota
+	closed          bool
+}
+
+func newWaitingTasks(open *openTasks, wake func(*task)) *waitingTasks {
+	return &waitingTasks{
+		Config: open.Config, open: open, wake: wake, byName: map[taskName]*line{},
+		quota: open.Env.NewQuota(), keyQuota: open.Env.NewQuota(),
+	}
+}
+
+// close returns the slots, permits and memory of the lines.
+func (wt *waitingTasks) close() {
+	wt.closed = true
+	// Waiting slots are released first. Otherwise they would be granted as the held slots are released.
+	for _, l := range wt.lines {
+		if !l.slot.Held() {
+			wt.Pool.Release(l.slot)
+		}
+	}
+	for _, l := range wt.lines {
+		wt.Pool.Release(l.slot)
+		wt.leaveLimits(l)
+		wt.setLineBytes(l, 0)
+	}
+}
+
 // taskName is a task of a behavior.
 type taskName struct{ kind, name string }
 
@@ -46,12 +94,12 @@ type line struct {
 
 func nameOf(row *taskRow) taskName { return taskName{row.GetKind(), row.GetName()} }
 
-func (tb *Table) lineOf(row *taskRow) *line {
-	l := tb.byName[nameOf(row)]
+func (wt *waitingTasks) lineOf(row *taskRow) *line {
+	l := wt.byName[nameOf(row)]
 	if l == nil {
-		l = &line{taskName: nameOf(row), nameBytes: tb.Pool.waitingBytesOf(nameOf(row))}
-		tb.byName[l.taskName], tb.lines = l, append(tb.lines, l)
-		tb.joinLimits(l)
+		l = &line{taskName: nameOf(row), nameBytes: wt.Pool.waitingBytesOf(nameOf(row))}
+		wt.byName[l.taskName], wt.lines = l, append(wt.lines, l)
+		wt.joinLimits(l)
 	}
 	return l
 }
@@ -72,145 +120,147 @@ func entryOf(pt *apply.Partition, row *taskRow, since int64) entry {
 }
 
 // enqueue makes a task wait in its line, at least until a time of the group's clock. It holds no slot meanwhile.
-func (tb *Table) enqueue(t *task, due int64) {
-	tb.Pool.Release(t.slot)
+func (wt *waitingTasks) enqueue(t *task, due int64) {
+	wt.Pool.Release(t.slot)
 	t.slot, t.queued = nil, true
-	tb.recount(t)
+	wt.open.recount(t)
 	e := entryOf(t.pt, t.row, t.since)
 	e.due = due
-	l := tb.lineOf(t.row)
+	l := wt.lineOf(t.row)
 	l.add(e)
 	if l.limited != nil {
-		tb.Permits.askSoon()
+		wt.Permits.askSoon()
 	}
-	if tb.evict(t) || t.unwritten {
+	if wt.evict(t) || t.unwritten {
 		return
 	}
-	t.unwritten, tb.unwritten = true, append(tb.unwritten, t)
-	if len(tb.unwritten) > unwrittenMax/max(tb.Env.Groups.Load(), 1) {
-		tb.State.WriteSoon()
+	t.unwritten, wt.unwritten = true, append(wt.unwritten, t)
+	if len(wt.unwritten) > unwrittenMax/max(wt.Env.Groups.Load(), 1) {
+		wt.State.WriteSoon()
 	}
 }
 
 // dequeue takes a task out of its line, if the task is queued.
-func (tb *Table) dequeue(t *task) {
+func (wt *waitingTasks) dequeue(t *task) {
 	if t.queued {
-		tb.lineOf(t.row).remove(entryOf(t.pt, t.row, t.since))
+		wt.lineOf(t.row).remove(entryOf(t.pt, t.row, t.since))
 		t.queued = false
-		tb.recount(t)
+		wt.open.recount(t)
 	}
 }
 
 // evict drops a queued task from memory, if the store has everything about it.
-func (tb *Table) evict(t *task) bool {
-	if t.index > tb.State.Stored || t.failure != nil || !attempt.Logged(t.row) && t.state() != nil {
+func (wt *waitingTasks) evict(t *task) bool {
+	if t.index > wt.State.Stored || t.failure != nil || !attempt.Logged(t.row) && t.state() != nil {
 		return false
 	}
-	tb.forget(t)
+	wt.open.forget(t)
 	return true
 }
 
 // Written drops the queued tasks from memory whose rows the store has now.
-func (tb *Table) Written() {
-	tb.unwritten = slices.DeleteFunc(tb.unwritten, func(t *task) bool {
-		t.unwritten = t.queued && tb.open[t.id()] == t && !tb.evict(t) && t.index > tb.State.Stored
+func (tb *Table) Written() { tb.waiting.evictWritten() }
+
+func (wt *waitingTasks) evictWritten() {
+	wt.unwritten = slices.DeleteFunc(wt.unwritten, func(t *task) bool {
+		t.unwritten = t.queued && wt.open.inMemory[t.id()] == t && !wt.evict(t) && t.index > wt.State.Stored
 		return !t.unwritten
 	})
 }
 
 // queuedTask returns the task of an entry, and reads it into memory if necessary. It returns nil while
 // the row is damaged.
-func (tb *Table) queuedTask(e entry) *task {
-	pt := tb.partitions[e.offset]
-	if t := tb.open[taskID{pt.Number, e.id}]; t != nil {
+func (wt *waitingTasks) queuedTask(e entry) *task {
+	pt := wt.open.partitions[e.offset]
+	if t := wt.open.inMemory[taskID{pt.Number, e.id}]; t != nil {
 		return t
 	}
-	tb.Env.Reached("a waiting task was read from the store")
-	row := tb.readQueued(e)
+	wt.Env.Reached("a waiting task was read from the store")
+	row := wt.open.readQueued(e)
 	if row == nil {
 		return nil
 	}
-	t := tb.newTask(pt, row)
+	t := wt.open.newTask(pt, row)
 	t.queued, t.since = true, int64(e.since)*int64(time.Second)
-	tb.remember(t)
+	wt.open.remember(t)
 	return t
 }
 
 // startQueued lets the oldest ready tasks of the lines take their next steps, as far as they get slots and
 // the node has time for background work. Quota that a task takes without a step expires after some ticks.
-func (tb *Table) startQueued(take func(*Step)) {
+func (wt *waitingTasks) startQueued(step func(*task)) {
 	for bytes, more := 0, true; more; {
 		more = false
-		for range tb.lines {
-			l := tb.lines[tb.nextLine%len(tb.lines)]
+		for range wt.lines {
+			l := wt.lines[wt.nextLine%len(wt.lines)]
 			if bytes >= startBytes {
 				return
 			}
-			if !tb.mayStart(l) {
-				tb.nextLine++
+			if !wt.mayStart(l) {
+				wt.nextLine++
 				continue
 			}
-			start, ok := tb.quota.Take()
+			start, ok := wt.quota.Take()
 			if !ok {
 				return
 			}
-			tb.nextLine++
-			bytes, more = bytes+tb.startOldest(l, start, take), true
+			wt.nextLine++
+			bytes, more = bytes+wt.startOldest(l, start, step), true
 		}
 	}
 }
 
 // startOldest lets the oldest ready task of a line take its next step. It returns the memory that this took.
-func (tb *Table) startOldest(l *line, start shared.Slot, take func(*Step)) (bytes int) {
+func (wt *waitingTasks) startOldest(l *line, start shared.Slot, step func(*task)) (bytes int) {
 	e := l.oldest()
-	if t := tb.queuedTask(e); t != nil {
-		tb.dequeue(t)
+	if t := wt.queuedTask(e); t != nil {
+		wt.dequeue(t)
 		t.start, t.slot, l.slot = start, l.slot, nil
-		tb.takeStep(t, take)
+		step(t)
 	} else {
-		tb.awaitRepair(&l.queue, e)
+		wt.awaitRepair(&l.queue, e)
 	}
 	return taskBytes + int(e.kib)<<10
 }
 
 // awaitRepair postpones a ready entry whose row is damaged.
-func (tb *Table) awaitRepair(q *queue, e entry) {
+func (wt *waitingTasks) awaitRepair(q *queue, e entry) {
 	q.remove(e)
-	e.due = tb.Clock.Now() + int64(damagedPause)
+	e.due = wt.Clock.Now() + int64(damagedPause)
 	q.add(e)
 }
 
 // mayStart reports whether the oldest ready task of a line can take a step: it has a slot, or needs none to
 // become failing work. Tasks with limits start in startLimited.
-func (tb *Table) mayStart(l *line) bool {
-	if l.limited != nil || !tb.hasReady(l) || tb.Env.Paused(protocol.PauseTasks) {
-		tb.Pool.Release(l.slot)
+func (wt *waitingTasks) mayStart(l *line) bool {
+	if l.limited != nil || !wt.hasReady(l) || wt.Env.Paused(protocol.PauseTasks) {
+		wt.Pool.Release(l.slot)
 		l.slot = nil
 		return false
 	}
-	method := tb.function(l.taskName)
+	method := wt.function(l.taskName)
 	if method == nil {
-		return tb.mayBlock()
+		return wt.mayBlock()
 	}
 	if l.slot == nil {
-		l.slot = tb.Pool.Reserve(method, int(l.oldest().kib)<<10, tb.Env.WakeFromAnyLoop)
-		tb.Env.ReachedIf(!l.slot.Held(), "a task waited for a slot")
+		l.slot = wt.Pool.Reserve(method, int(l.oldest().kib)<<10, wt.Env.WakeFromAnyLoop)
+		wt.Env.ReachedIf(!l.slot.Held(), "a task waited for a slot")
 	}
 	return l.slot.Held()
 }
 
 // hasReady reports whether a task of a line waits for nothing but a slot. l may be nil.
-func (tb *Table) hasReady(l *line) bool {
+func (wt *waitingTasks) hasReady(l *line) bool {
 	if l == nil || l.len == 0 {
 		return false
 	}
-	l.advance(tb.Clock.Now())
+	l.advance(wt.Clock.Now())
 	return l.ready > 0
 }
 
 // function returns the function of a task in this node's program, or nil.
-func (tb *Table) function(n taskName) *taskMethod {
-	if b := tb.Env.Cfg.Behaviors[n.kind]; b != nil {
+func (cfg *Config) function(n taskName) *taskMethod {
+	if b := cfg.Env.Cfg.Behaviors[n.kind]; b != nil {
 		method, _ := b.Work(n.name)
 		return method
 	}
@@ -219,37 +269,38 @@ func (tb *Table) function(n taskName) *taskMethod {
 
 // reserve reports whether a task holds a slot. It gets none before the tasks in its line. A task with limits
 // gets one only in its line, with a permit.
-func (tb *Table) reserve(t *task, method *taskMethod) bool {
-	if t.slot == nil && method.Limits == nil && !tb.hasReady(tb.byName[nameOf(t.row)]) {
-		t.slot = tb.Pool.Reserve(method, RowBytes(t.row), nil)
+func (wt *waitingTasks) reserve(t *task, method *taskMethod) bool {
+	if t.slot == nil && method.Limits == nil && !wt.hasReady(wt.byName[nameOf(t.row)]) {
+		t.slot = wt.Pool.Reserve(method, RowBytes(t.row), nil)
 	}
 	return t.slot.Held()
 }
 
-func (tb *Table) mayBlock() bool {
-	return tb.Pool.BlockedBytes.Load() < tb.Env.Cfg.Limits.TaskBytes/blockedShare
+func (cfg *Config) mayBlock() bool {
+	return cfg.Pool.BlockedBytes.Load() < cfg.Env.Cfg.Limits.TaskBytes/blockedShare
 }
 
 // block makes a task wait for another program: as failing work, or in its line if the node has no memory for
 // more blocked tasks.
 func (tb *Table) block(t *task, refusal *messages.Reply) {
 	if t.failure == nil && !tb.mayBlock() {
-		tb.enqueue(t, tb.Clock.Now()+int64(blockedPause))
+		tb.waiting.enqueue(t, tb.Clock.Now()+int64(blockedPause))
 		return
 	}
 	tb.setBlocked(t, taskBytes+RowBytes(t.row))
 	tb.repeat(t, refusal)
 }
 
-func (tb *Table) setBlocked(t *task, bytes int) {
-	tb.Pool.BlockedBytes.Add(bytes - t.blockedBytes)
+func (cfg *Config) setBlocked(t *task, bytes int) {
+	cfg.Pool.BlockedBytes.Add(bytes - t.blockedBytes)
 	t.blockedBytes = bytes
 }
 
 // Unlisted counts the queued tasks of each kind that this node's program lacks. They are not failing work yet.
 func (tb *Table) Unlisted(visit func(kind string, count int)) {
-	for _, l := range tb.lines {
-		if tb.function(l.taskName) == nil && tb.hasReady(l) && !tb.Env.Paused(protocol.PauseTasks) {
+	wt := tb.waiting
+	for _, l := range wt.lines {
+		if wt.function(l.taskName) == nil && wt.hasReady(l) && !wt.Env.Paused(protocol.PauseTasks) {
 			visit(l.kind, l.ready)
 		}
 	}
@@ -261,13 +312,13 @@ func (tb *Table) cancelQueued(pt *apply.Partition, turn *messages.Turn, l *line,
 		if uint32(e.offset) != pt.Offset {
 			continue
 		}
-		t := tb.queuedTask(e)
+		t := tb.waiting.queuedTask(e)
 		if t == nil { // the row is damaged, so the hash decides
 			l.remove(e)
-			t = tb.newTask(pt, &taskRow{Id: e.id, Kind: l.kind, Key: turn.GetKey(), Name: l.name})
-			tb.remember(t)
+			t = tb.open.newTask(pt, &taskRow{Id: e.id, Kind: l.kind, Key: turn.GetKey(), Name: l.name})
+			tb.open.remember(t)
 		} else if !match(t) {
-			tb.evict(t)
+			tb.waiting.evict(t)
 			continue
 		}
 		tb.Env.Reached("a waiting task was canceled")

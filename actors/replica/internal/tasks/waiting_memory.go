@@ -25,17 +25,17 @@ func (p *Pool) waitingBytesOf(name taskName) *shared.Total {
 }
 
 // weighLines updates the table's part of the node's memory for waiting tasks.
-func (tb *Table) weighLines() {
-	if tb.closed {
+func (wt *waitingTasks) weighLines() {
+	if wt.closed {
 		return
 	}
-	for _, l := range tb.lines {
-		tb.setLineBytes(l, entryBytes*(l.len+l.byKey.len))
+	for _, l := range wt.lines {
+		wt.setLineBytes(l, entryBytes*(l.len+l.byKey.len))
 	}
 }
 
-func (tb *Table) setLineBytes(l *line, bytes int) {
-	tb.Env.WaitingTasks.Add(bytes - l.bytes)
+func (wt *waitingTasks) setLineBytes(l *line, bytes int) {
+	wt.Env.WaitingTasks.Add(bytes - l.bytes)
 	l.nameBytes.Add(bytes - l.bytes)
 	l.bytes = bytes
 }
