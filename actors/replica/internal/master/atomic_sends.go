@@ -94,7 +94,11 @@ func (ts *transactions) undelivered(p *preparedTurn, reply *messages.Reply) {
 	case messages.Code_CODE_INVALID:
 		why = messages.Abort_ABORT_INVALID
 	}
-	if didNotRun && (!p.loaded && !p.unsure || ts.env.Planted("abort-though-sent")) {
+	neverSent := !p.loaded && !p.unsure
+	if ts.env.Planted("abort-though-sent") {
+		neverSent = true
+	}
+	if didNotRun && neverSent {
 		ts.env.Reached("a transaction ended without reaching its next actor")
 		ts.decide(p, &decision{rejection: abortOf(why, reply.GetMessage())})
 		return

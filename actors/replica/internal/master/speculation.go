@@ -89,7 +89,11 @@ func (m *Master) reset() {
 	m.transactions.drop()
 	for _, b := range m.pipeline.all() {
 		code := messages.Code_CODE_NOT_MASTER
-		if b.index != 0 || len(b.decided) > 0 && !m.env.Planted("prepared-refused") { // the next master decides again
+		decides := len(b.decided) > 0 // the next master decides again
+		if decides && m.env.Planted("prepared-refused") {
+			decides = false
+		}
+		if b.index != 0 || decides {
 			code = messages.Code_CODE_OUTCOME_UNKNOWN
 		}
 		if b.index != 0 {

@@ -137,7 +137,11 @@ func (ts *transactions) advance() {
 	if len(ts.ready) == 0 {
 		return
 	}
-	if ts.mode.Allows(shared.ActivityBackground) || ts.mode.Is(shared.BlockPaused) && ts.env.Planted("decision-in-pause") {
+	allowed := ts.mode.Allows(shared.ActivityBackground)
+	if ts.env.Planted("decision-in-pause") {
+		allowed = allowed || ts.mode.Is(shared.BlockPaused)
+	}
+	if allowed {
 		ts.ready = slices.DeleteFunc(ts.ready, ts.record)
 	}
 }

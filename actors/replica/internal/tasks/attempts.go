@@ -109,7 +109,10 @@ func (tb *Table) Status(m *messages.AttemptStatus) {
 	}
 	t.heardAt = tb.Env.Cfg.Steady()
 	remote := m.GetNodeId() != tb.Env.Cfg.NodeID
-	next := e.GetSequence() == t.state().GetReports()+1 || e != nil && remote && tb.Env.Planted("task-report-twice")
+	next := e.GetSequence() == t.state().GetReports()+1
+	if e != nil && remote && tb.Env.Planted("task-report-twice") {
+		next = true
+	}
 	switch {
 	case m.GetGone():
 		tb.interrupted(t)
