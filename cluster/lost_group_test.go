@@ -171,7 +171,15 @@ func TestLostGroup(t *testing.T) {
 		t.Errorf("a backup after the reset lacks %v", report.Lost)
 	}
 
-	fresh := startLocal(t, 1, func() Config { c := vaultConfig(t); c.Partitions = cfg.Partitions; return c }())
+	exchange(restorePartial(t, partial, cfg), 109)
+}
+
+// restorePartial restores a partial backup into a new node with the partitions of a cluster, which needs --partial.
+func restorePartial(t *testing.T, partial string, like Config) *Node {
+	t.Helper()
+	cfg := vaultConfig(t)
+	cfg.Partitions = like.Partitions
+	fresh := startLocal(t, 1, cfg)
 	if _, err := operatorOf(t, fresh).Restore(t.Context(), RestoreConfig{Path: partial}); err == nil ||
 		!strings.Contains(err.Error(), "--partial") {
 		t.Fatalf("the restore of a partial backup: %v", err)
@@ -179,5 +187,5 @@ func TestLostGroup(t *testing.T) {
 	if _, err := operatorOf(t, fresh).Restore(t.Context(), RestoreConfig{Path: partial, Partial: true}); err != nil {
 		t.Fatal(err)
 	}
-	exchange(fresh.Node("n1"), 109)
+	return fresh.Node("n1")
 }

@@ -31,8 +31,9 @@ func TestCheckout(t *testing.T) {
 
 		_, err := Checkout.Execute(t.Context(), w, "order-7", wrapperspb.Int64(900))
 
-		paid, sold := bank.Total(), -actorstest.State[Cents](w, tea).GetValue()
-		if err == nil && (paid != 900 || sold != 1) || err != nil && (paid != 0 || sold != 0) {
+		paid := bank.Total()
+		sold := -actorstest.State[Cents](w, tea).GetValue()
+		if (err == nil && (paid != 900 || sold != 1)) || (err != nil && (paid != 0 || sold != 0)) {
 			t.Errorf("the customer paid %d for %d items, and the run ended with %v", paid, sold, err)
 		}
 	}, define(checkout), stock())
@@ -75,7 +76,7 @@ func TestPlantedMistake(t *testing.T) {
 		}
 		_, err := Checkout.Execute(t.Context(), w, id, wrapperspb.Int64(900))
 		sold := -actorstest.State[Cents](w, tea).GetValue()
-		if err == nil && (paid != 900 || sold != 1) || err != nil && (paid != 0 || sold != 0) {
+		if (err == nil && (paid != 900 || sold != 1)) || (err != nil && (paid != 0 || sold != 0)) {
 			t.Fatalf("paid %d for %d", paid, sold)
 		}
 	}, define(checkoutWith(mistake), options...), stock())

@@ -8,6 +8,9 @@ import (
 )
 
 // Sending one of them is an error here: processes cannot be paused.
-const signalPause, signalResume = syscall.Signal(0x13), syscall.Signal(0x12)
+const (
+	signalPause  = syscall.Signal(0x13)
+	signalResume = syscall.Signal(0x12)
+)
 
 func ownGroup(*exec.Cmd) {}

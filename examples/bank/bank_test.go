@@ -59,7 +59,8 @@ func TestPay(t *testing.T) {
 	b.pay("alice", "nobody", 30, 0, "no_room")
 
 	ctx, client := t.Context(), b.world
-	alice, bob := bank.Balance.Of("alice", &pb.BalanceRequest{}), bank.Balance.Of("bob", &pb.BalanceRequest{})
+	alice := bank.Balance.Of("alice", &pb.BalanceRequest{})
+	bob := bank.Balance.Of("bob", &pb.BalanceRequest{})
 	err := actors.ReadTogether(ctx, client, alice, bob)
 	total := alice.Reply.GetBalance() + bob.Reply.GetBalance()
 	if err != nil || total != 100 || bob.Reply.GetBalance() != 30 {

@@ -68,7 +68,8 @@ func bill(r *workflow.Run, s *pb.Subscription) (*pb.Subscription, error) {
 		s.MonthsPaid++
 	}
 
-	unsubscribe, change := Unsubscribe.Next(r, "unsubscribe"), ChangePlan.Next(r, "change")
+	unsubscribe := Unsubscribe.Next(r, "unsubscribe")
+	change := ChangePlan.Next(r, "change")
 	month := r.Timer("month", paidUntil(s).Sub(r.Now()))
 	switch workflow.First(r, "next", unsubscribe, change, month) {
 	case 0:

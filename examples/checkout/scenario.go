@@ -49,7 +49,8 @@ func (s *shop) restock(c scenario.Client) error {
 }
 
 func (s *shop) buy(c scenario.Client) error {
-	id, cents := s.order(len(s.prices)).Key, 1+c.Rand().Int64N(1200)
+	id := s.order(len(s.prices)).Key
+	cents := 1 + c.Rand().Int64N(1200)
 	s.prices = append(s.prices, cents) // before the call, which may take effect although it fails
 	_, err := Checkout.Start(c.Context(), c, id, &pb.Order{Item: s.item, Quantity: 1, Cents: cents})
 	if err == nil && c.Rand().IntN(5) == 0 {

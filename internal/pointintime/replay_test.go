@@ -84,9 +84,10 @@ func TestRepeatedRangeBeforeSplit(t *testing.T) {
 	c.turns(1, 3, c.set(1, 1, "parent"))
 	c.turns(2, 3, c.set(2, 2, "child"))
 	c.segment(4, 1)
-	c.logs[1], again = new(again), *c.logs[1]
-	c.segment(5, 1)
+	parent := *c.logs[1]
 	c.logs[1] = &again
+	c.segment(5, 1)
+	c.logs[1] = &parent
 	c.segment(6, 1, 2)
 	c.expect(c.open(), map[float64]string{6: "1:parent 2:child "})
 }

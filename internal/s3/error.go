@@ -76,8 +76,9 @@ func (b *Bucket) explain(what string, err error) *Error {
 			e.text += "; allow s3:PutObject or, if the bucket's policy requires encryption, set AWS_SERVER_SIDE_ENCRYPTION"
 		}
 	case untrusted:
-		e.Cause, e.text = Misconfigured,
-			fmt.Sprintf("the certificate of the store at %s is not trusted: %v; check the endpoint, or set AWS_CA_BUNDLE", s.endpoint, err)
+		e.Cause = Misconfigured
+		e.text = fmt.Sprintf("the certificate of the store at %s is not trusted: %v; check the endpoint, or set AWS_CA_BUNDLE",
+			s.endpoint, err)
 	case errors.Is(err, http.ErrSchemeMismatch):
 		e.Cause, e.text = Misconfigured, fmt.Sprintf("the store at %s does not use TLS; write http:// in AWS_ENDPOINT_URL", s.endpoint)
 	default:

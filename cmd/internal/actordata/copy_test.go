@@ -81,8 +81,9 @@ func TestPartitionsAreMergedByKey(t *testing.T) {
 	if !slices.Equal(got, want) {
 		t.Errorf("got  %q\nwant %q", got, want)
 	}
-	if got, want := c.Totals(), (CopyTotals{Actors: 4, Entries: 5, Timers: 1, Sends: 1}); got != want {
-		t.Errorf("got %+v, want %+v", got, want)
+	wantTotals := CopyTotals{Actors: 4, Entries: 5, Timers: 1, Sends: 1}
+	if got := c.Totals(); got != wantTotals {
+		t.Errorf("got %+v, want %+v", got, wantTotals)
 	}
 	c.Close()
 	if left, _ := os.ReadDir(dir); len(left) > 0 {

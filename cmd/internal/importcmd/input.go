@@ -101,10 +101,11 @@ func (in *input) badFile(extension string) string {
 	if in.journal == "" {
 		base = filepath.Join("..", base)
 	}
-	for name, n := base+extension, 2; ; name, n = fmt.Sprintf("%s-%d%s", base, n, extension), n+1 {
+	for name, n := base+extension, 2; ; n++ {
 		if path := filepath.Join(in.journalDir(), name); !exists(path) && !exists(path+journalExtension) {
 			return name
 		}
+		name = fmt.Sprintf("%s-%d%s", base, n, extension)
 	}
 }
 

@@ -56,7 +56,9 @@ ticket never allows more than that token, and ends when it is revoked.`,
 				return exit.Errorf(exit.Usage, "%.80q is not an actor; write KIND/KEY, such as counter/alice", args[0])
 			}
 			if strings.Contains(t.Kind, ",") || len(t.KeyPrefixes) > 0 {
-				t.Kind, t.Key, t.Kinds, t.Keys = "", "", strings.Split(t.Kind, ","), []string{t.Key}
+				t.Kinds = strings.Split(t.Kind, ",")
+				t.Keys = []string{t.Key}
+				t.Kind, t.Key = "", ""
 			}
 			for _, claim := range claims {
 				name, value, found := strings.Cut(claim, "=")

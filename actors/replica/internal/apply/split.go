@@ -65,7 +65,8 @@ func (s *State) Divide() (created []NewGroup) {
 	for _, start := range slices.Backward(split.Starts) {
 		offset := s.env.Group.Offset(start)
 		applied := rows.Standalone(whole, s.partitions[offset].Base)
-		applied.Others, whole.Others, s.partitions = whole.GetOthers()[offset:], whole.GetOthers()[:offset-1], s.partitions[:offset]
+		others := whole.GetOthers()
+		applied.Others, whole.Others, s.partitions = others[offset:], others[:offset-1], s.partitions[:offset]
 		created = append(created, NewGroup{protocol.GroupID(start), applied})
 	}
 	return created

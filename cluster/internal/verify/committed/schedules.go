@@ -52,10 +52,11 @@ func wrongRenewal(old, next *messages.Timer, now int64) string {
 	}
 	step := stepOf(old)
 	due, omitted := step(old.GetDue()), 0
-	for ; due < next.GetDue(); due, omitted = step(due), omitted+1 {
+	for ; due < next.GetDue(); due = step(due) {
 		if due > now {
 			return "it omits a future run"
 		}
+		omitted++
 	}
 	if due != next.GetDue() {
 		return "its next run is not one of its later times"
