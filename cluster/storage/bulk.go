@@ -120,7 +120,7 @@ func (e *Engine) ingest(b *bulk) (err error) {
 		return e.failure.fail("write a table file", err)
 	}
 	var stats pebble.IngestOperationStats
-	err = e.aroundDamage(func() (err error) {
+	err = e.tables.around(func() (err error) {
 		e.values.writer.Lock()
 		defer e.values.writer.Unlock()
 		stats, err = e.db.IngestWithStats(context.Background(), []string{b.path})

@@ -37,8 +37,14 @@ const rowProgress = 'C'
 
 func progressKey() []byte { return []byte{prefixNode, rowProgress} }
 
-// check is the state of the search for damage. A pass reads the files that exist at its start, in the order of their names.
+// check is the search for damage. A pass reads the files that exist at its start, in the order of their names.
+//
+//  1. After a successful step, a pass is running exactly if files are pending.
+//  2. A file leaves pending only when its check has ended. So a pass that continues from rowProgress skips none of its files.
+//  3. Each step stores what it has found before it returns.
 type check struct {
+	engine *Engine
+
 	bytes, passes atomic.Uint64
 
 	// mu is held during a step.
@@ -61,23 +67,23 @@ func (e *Engine) CheckStep() (passEnded bool, err error) {
 	if e.closed {
 		return false, ErrClosed
 	}
-	return e.checkStep(context.Background(), unpaced)
+	return e.check.step(context.Background(), unpaced)
 }
 
-// checkStep calls pace with the size of each read. Any error but the context's ends the store.
-func (e *Engine) checkStep(ctx context.Context, pace func(bytes int) error) (passEnded bool, err error) {
-	c := &e.check
+// step calls pace with the size of each read. Any error but the context's ends the store.
+func (c *check) step(ctx context.Context, pace func(bytes int) error) (passEnded bool, err error) {
+	e := c.engine
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	err = e.checking(ctx, func() error {
-		if err := e.checkSuspects(); err != nil {
+	err = c.guarded(ctx, func() error {
+		if err := c.checkSuspects(); err != nil {
 			return err
 		}
 		if !c.running {
-			return e.beginPass(ctx)
+			return c.beginPass(ctx)
 		}
 		name := c.pending[0]
-		if err := e.checkFile(name, false, pace); err != nil {
+		if err := c.checkFile(name, false, pace); err != nil {
 			return err
 		}
 		c.pending = c.pending[1:]
@@ -96,18 +102,19 @@ func (e *Engine) checkStep(ctx context.Context, pace func(bytes int) error) (pas
 		return true, nil
 	}
 	c.saved = false
-	return true, e.checking(ctx, func() error { return e.db.Delete(progressKey(), pebble.Sync) })
+	return true, c.guarded(ctx, func() error { return e.db.Delete(progressKey(), pebble.Sync) })
 }
 
-// checking runs a part of the check, and saves what it has found.
-func (e *Engine) checking(ctx context.Context, part func() error) (err error) {
+// guarded runs a part of the check, and saves what it has found.
+func (c *check) guarded(ctx context.Context, part func() error) (err error) {
+	e := c.engine
 	defer e.failure.guard(&err)
 	if err := e.Err(); err != nil {
 		return err
 	}
 	err = part()
 	if err == nil {
-		err = e.saveDamagedValues()
+		err = e.damage.saveValues()
 	}
 	if err != nil && ctx.Err() == nil {
 		return e.failure.fail("check the files", err)
@@ -116,8 +123,9 @@ func (e *Engine) checking(ctx context.Context, part func() error) (err error) {
 }
 
 // beginPass also continues the pass that was running before the store opened.
-func (e *Engine) beginPass(ctx context.Context) error {
-	if err := cmp.Or(e.checkLogs(ctx, ctx.Err), e.recheckValues()); err != nil {
+func (c *check) beginPass(ctx context.Context) error {
+	e := c.engine
+	if err := cmp.Or(c.checkLogs(ctx, ctx.Err), e.damage.recheckValues()); err != nil {
 		return err
 	}
 	levels, err := e.db.SSTables()
@@ -134,34 +142,35 @@ func (e *Engine) beginPass(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	c := &e.check
 	c.pending = slices.DeleteFunc(slices.Compact(names), func(name string) bool { return name <= string(last) })
 	c.running, c.saved, c.savedAt = true, saved, c.bytes.Load()
 	return nil
 }
 
 // checkSuspects reads the files in which an operation has met damage, at full speed: there may be more.
-func (e *Engine) checkSuspects() error {
+func (c *check) checkSuspects() error {
+	e := c.engine
 	for _, name := range e.damage.takeSuspects() {
-		if err := e.checkFile(name, true, unpaced); err != nil {
+		if err := c.checkFile(name, true, unpaced); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (e *Engine) checkFile(name string, needed bool, pace func(bytes int) error) error {
+func (c *check) checkFile(name string, needed bool, pace func(bytes int) error) error {
+	e := c.engine
 	counted := func(bytes int) error {
-		e.check.bytes.Add(uint64(bytes))
+		c.bytes.Add(uint64(bytes))
 		return pace(bytes)
 	}
 	if strings.HasSuffix(name, valuelog.Suffix) {
-		return e.aroundDamage(func() error { return e.values.collector.Check(name, counted) })
+		return e.tables.around(func() error { return e.values.collector.Check(name, counted) })
 	}
-	return e.checkTable(name, needed, counted)
+	return e.tables.check(name, needed, counted)
 }
 
-// checker runs the check of a store in the background.
+// checker runs the check in the background.
 type checker struct {
 	engine  *Engine
 	limiter *rate.Limiter
@@ -169,8 +178,9 @@ type checker struct {
 	logsAt time.Time
 }
 
-// checkAlways starts the check. stop ends it, after a last look at the files that the next start depends on.
-func (e *Engine) checkAlways() (stop func()) {
+// start starts the check. stop ends it, after a last look at the files that the next start depends on.
+func (c *check) start() (stop func()) {
+	e := c.engine
 	if e.cfg.DisableCompactions {
 		return func() {}
 	}
@@ -182,7 +192,7 @@ func (e *Engine) checkAlways() (stop func()) {
 		running.Wait()
 		last, cancel := context.WithTimeout(context.Background(), lastCheckMax)
 		defer cancel()
-		_ = e.checking(last, func() error { return e.checkLogs(last, last.Err) }) // Close returns the store's failure
+		_ = c.guarded(last, func() error { return c.checkLogs(last, last.Err) }) // Close returns the store's failure
 	})
 }
 
@@ -192,10 +202,10 @@ func (c *checker) run(ctx context.Context) {
 		c.logsAt = time.Now()
 		next = c.logsAt.Add(min(passPause, e.cfg.CheckInterval))
 		// A value counts once for each row that has it, and that may be a log entry and a state.
-		c.limiter.SetLimit(rate.Limit(max(checkRateMin, 2*float64(e.fileBytes())/e.cfg.CheckInterval.Seconds())))
+		c.limiter.SetLimit(rate.Limit(max(checkRateMin, 2*float64(e.check.fileBytes())/e.cfg.CheckInterval.Seconds())))
 		for ended := false; !ended; {
 			var err error
-			ended, err = e.checkStep(ctx, func(bytes int) error { return c.pace(ctx, bytes) })
+			ended, err = e.check.step(ctx, func(bytes int) error { return c.pace(ctx, bytes) })
 			if err != nil {
 				return
 			}
@@ -207,7 +217,7 @@ func (c *checker) run(ctx context.Context) {
 func (c *checker) pace(ctx context.Context, bytes int) error {
 	if e := c.engine; time.Since(c.logsAt) >= logsPause {
 		c.logsAt = time.Now()
-		if err := e.checking(ctx, func() error { return e.checkLogs(ctx, ctx.Err) }); err != nil {
+		if err := e.check.guarded(ctx, func() error { return e.check.checkLogs(ctx, ctx.Err) }); err != nil {
 			return err
 		}
 	}
@@ -232,7 +242,7 @@ func (c *checker) wait(ctx context.Context, d time.Duration) error {
 			return ctx.Err()
 		case <-e.damage.wake:
 			// The pause gathers the findings of a scan into one write.
-			if err := cmp.Or(e.checking(ctx, e.checkSuspects), sched.Sleep(ctx, purgePoll)); err != nil {
+			if err := cmp.Or(e.check.guarded(ctx, e.check.checkSuspects), sched.Sleep(ctx, purgePoll)); err != nil {
 				return err
 			}
 		}
@@ -240,7 +250,8 @@ func (c *checker) wait(ctx context.Context, d time.Duration) error {
 }
 
 // fileBytes returns the size of the tables and value files.
-func (e *Engine) fileBytes() (bytes uint64) {
+func (c *check) fileBytes() (bytes uint64) {
+	e := c.engine
 	var err error
 	defer e.failure.guard(&err)
 	if e.Err() != nil {

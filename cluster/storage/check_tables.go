@@ -13,6 +13,8 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/sstable"
 	"github.com/cockroachdb/pebble/v2/sstable/block"
+
+	"github.com/ringmaster/ringmaster/cluster/storage/internal/parity"
 )
 
 // parityHost implements parity.Host.
@@ -26,15 +28,32 @@ func (h parityHost) Writable() bool { return !h.engine.readOnly && h.engine.Err(
 
 // Repaired implements parity.Host.
 func (h parityHost) Repaired(path string) {
-	h.engine.repaired(h.engine.failure.fs.PathBase(path), "its parity file")
+	h.engine.damage.noteRepair(h.engine.failure.fs.PathBase(path), "its parity file")
+}
+
+// tableRepair handles damaged tables: it repairs them from their parity files, or else cuts the damage out of the store.
+//
+//  1. It cuts out only rows that other nodes can replace, and only in a format whose programs know lost ranges.
+//  2. It holds the lock of the values' writer from the record of a range to its removal, so no write comes in between.
+//  3. Damage that it can neither repair nor cut out ends the store if an operation needs those rows. Otherwise it is recorded.
+//  4. For a Reader, it changes no file.
+type tableRepair struct {
+	failure  *failure
+	db       *pebble.DB
+	opts     *pebble.Options
+	parity   *parity.FS
+	values   *values
+	identity *identity
+	damage   *damageRecords
+	readOnly bool
 }
 
 // tablesPerRead is how many damaged tables one read may meet.
 const tablesPerRead = 16
 
-// aroundDamage repeats an operation after each damaged table that it meets has been repaired or cut out. The caller
+// around repeats an operation after each damaged table that it meets has been repaired or cut out. The caller
 // must not hold the lock of the values' writer.
-func (e *Engine) aroundDamage(operation func() error) error {
+func (t *tableRepair) around(operation func() error) error {
 	for attempt := 0; ; attempt++ {
 		err := operation()
 		if err == nil {
@@ -44,60 +63,44 @@ func (e *Engine) aroundDamage(operation func() error) error {
 		if info == nil || attempt == tablesPerRead {
 			return err
 		}
-		if err := e.checkTable(e.failure.fs.PathBase(info.Path), true, unpaced); err != nil {
+		if err := t.check(t.failure.fs.PathBase(info.Path), true, unpaced); err != nil {
 			return err
 		}
 	}
 }
 
-// checkTable reads a table, repairs it if it can, and otherwise cuts the damage out of the store. Where that is impossible
+// check reads a table, repairs it if it can, and otherwise cuts the damage out of the store. Where that is impossible
 // too, the store fails if an operation has needed the damaged rows, and else only records the table.
-func (e *Engine) checkTable(name string, needed bool, pace func(bytes int) error) error {
-	path := e.failure.fs.PathJoin(e.cfg.Dir, name)
+func (t *tableRepair) check(name string, needed bool, pace func(bytes int) error) error {
+	path := t.failure.fs.PathJoin(t.failure.dir, name)
 	var damage error
-	err := e.parity.Check(path, func() error {
-		damage = e.readTable(path, (*sstable.Reader).ValidateBlockChecksums)
+	err := t.parity.Check(path, func() error {
+		damage = t.read(path, (*sstable.Reader).ValidateBlockChecksums)
 		return damage
 	}, pace)
 	switch {
 	case err == nil:
-		return e.recordTable(name, false)
+		return t.damage.recordTable(name, false)
 	case !errors.Is(err, damage):
 		return err
 	case !pebble.IsCorruptionError(err) && !torn(err) && !errors.Is(err, syscall.EIO) && !errors.Is(err, fs.ErrNotExist):
 		// Such as too many open files, which says nothing about the table.
-		e.cfg.Logger.Warn("cannot check a file", "file", path, "error", err)
+		t.failure.log.Warn("cannot check a file", "file", path, "error", err)
 		return nil
 	}
-	remains, err := e.cutOut(name)
+	remains, err := t.cutOut(name)
 	if err == nil && remains && needed {
 		err = fmt.Errorf("%w: %w", damage, pebble.ErrCorruption)
 	}
 	if err != nil {
-		return e.failure.fail("read "+path, err)
+		return t.failure.fail("read "+path, err)
 	}
-	return e.recordTable(name, remains)
+	return t.damage.recordTable(name, remains)
 }
 
-// recordTable records whether a table has damage that cannot be cut out.
-func (e *Engine) recordTable(name string, damaged bool) error {
-	if e.readOnly || slices.Contains(e.damage.tables.get().Tables, name) == damaged {
-		return nil
-	}
-	e.values.writer.Lock()
-	defer e.values.writer.Unlock()
-	next := e.damage.tables.get()
-	next.Tables = slices.DeleteFunc(slices.Clone(next.Tables), func(n string) bool { return n == name })
-	if damaged {
-		next.Tables = append(next.Tables, name)
-		e.damage.found(name, name+" is damaged beyond repair", e)
-	}
-	return e.saveDamage(&next)
-}
-
-// readTable opens a table without the block cache, and without repairs.
-func (e *Engine) readTable(path string, read func(*sstable.Reader) error) error {
-	f, err := e.parity.OpenVerified(path)
+// read opens a table without the block cache, and without repairs.
+func (t *tableRepair) read(path string, read func(*sstable.Reader) error) error {
+	f, err := t.parity.OpenVerified(path)
 	if err != nil {
 		return err
 	}
@@ -105,20 +108,20 @@ func (e *Engine) readTable(path string, read func(*sstable.Reader) error) error 
 	if err != nil {
 		return errors.Join(err, f.Close())
 	}
-	r, err := sstable.NewReader(context.Background(), readable, e.opts.MakeReaderOptions())
+	reader, err := sstable.NewReader(context.Background(), readable, t.opts.MakeReaderOptions())
 	if err != nil {
 		return errors.Join(err, f.Close())
 	}
-	return errors.Join(read(r), r.Close())
+	return errors.Join(read(reader), reader.Close())
 }
 
 // cutOut removes the keys of a file's damaged blocks from all tables, and records them as lost. Otherwise every compaction
 // of these keys would fail, and writes would stall in the end. It reports whether damage remains in use.
-func (e *Engine) cutOut(name string) (remains bool, err error) {
+func (t *tableRepair) cutOut(name string) (remains bool, err error) {
 	// No write may end a range between its record and its removal.
-	e.values.writer.Lock()
-	defer e.values.writer.Unlock()
-	levels, err := e.db.SSTables()
+	t.values.writer.Lock()
+	defer t.values.writer.Unlock()
+	levels, err := t.db.SSTables()
 	if err != nil {
 		return false, err
 	}
@@ -128,18 +131,18 @@ func (e *Engine) cutOut(name string) (remains bool, err error) {
 			continue
 		}
 		r := lostRange{Cause: name + " is damaged"}
-		r.From, r.To = e.damagedKeys(table)
+		r.From, r.To = t.damagedKeys(table)
 		if r.From == nil {
 			continue
 		}
-		if e.readOnly || e.identity.format() < repairFormat || !replicated(r.From) {
+		if t.readOnly || t.identity.format() < repairFormat || !replicated(r.From) {
 			remains = true
 			continue
 		}
-		if err := e.excise(r); err != nil {
+		if err := t.excise(r); err != nil {
 			return false, err
 		}
-		e.damage.found(name, r.Cause, e)
+		t.damage.found(name, r.Cause)
 	}
 	return remains, nil
 }
@@ -150,17 +153,17 @@ func replicated(from []byte) bool { return bytes.Compare(from, []byte{prefixLogs
 
 // excise records a range as lost, and then removes it. Pebble reads the rows next to the range in each table. If that
 // fails, the range grows to cover the failing table.
-func (e *Engine) excise(r lostRange) error {
+func (t *tableRepair) excise(r lostRange) error {
 	for {
-		next := e.damage.tables.get()
+		next := t.damage.tables.get()
 		next.add(r)
-		if err := e.saveDamage(&next); err != nil {
+		if err := t.damage.save(&next); err != nil {
 			return err
 		}
-		err := e.db.Excise(context.Background(), pebble.KeyRange{Start: r.From, End: r.To})
+		err := t.db.Excise(context.Background(), pebble.KeyRange{Start: r.From, End: r.To})
 		info := pebble.ExtractDataCorruptionInfo(err)
 		if info == nil {
-			return cmp.Or(err, e.Err())
+			return cmp.Or(err, t.failure.err())
 		}
 		from, to := minKey(r.From, info.Bounds.Start), maxKey(r.To, successor(info.Bounds.End.Key))
 		if bytes.Equal(from, r.From) && bytes.Equal(to, r.To) || !replicated(from) {
@@ -175,16 +178,16 @@ func successor(key []byte) []byte { return slices.Concat(key, []byte{0}) }
 
 // damagedKeys returns a range that covers a table's damage; nil if the file's damage is outside the table. The range includes
 // the intact rows next to damaged blocks, so that no seek from outside ends in such a block.
-func (e *Engine) damagedKeys(table pebble.SSTableInfo) (from, to []byte) {
+func (t *tableRepair) damagedKeys(table pebble.SSTableInfo) (from, to []byte) {
 	lower, upper := bytes.Clone(table.Smallest.UserKey), bytes.Clone(table.Largest.UserKey)
 	if !table.Largest.IsExclusiveSentinel() {
 		upper = successor(upper)
 	}
 	from, to = lower, upper
-	path := e.failure.fs.PathJoin(e.cfg.Dir, tableName(table))
+	path := t.failure.fs.PathJoin(t.failure.dir, tableName(table))
 	// An error leaves the whole table.
-	_ = e.readTable(path, func(r *sstable.Reader) error {
-		if err := e.verifyMetadata(path, r); err != nil {
+	_ = t.read(path, func(r *sstable.Reader) error {
+		if err := t.verifyMetadata(path, r); err != nil {
 			return err
 		}
 		before, failed := lastReadable(r, lower, upper, false)
@@ -224,12 +227,12 @@ func lastReadable(r *sstable.Reader, lower, upper []byte, back bool) (key []byte
 }
 
 // verifyMetadata returns an error if a block is damaged that concerns all rows of a table.
-func (e *Engine) verifyMetadata(path string, r *sstable.Reader) error {
+func (t *tableRepair) verifyMetadata(path string, r *sstable.Reader) error {
 	layout, err := r.Layout() // it reads the indexes
 	if err != nil {
 		return err
 	}
-	f, err := e.parity.OpenVerified(path)
+	f, err := t.parity.OpenVerified(path)
 	if err != nil {
 		return err
 	}

@@ -55,7 +55,7 @@ func (e *Engine) apply(batch *pebble.Batch, writes []*rows.Write, sync bool) (nu
 			batch.Reset()
 		}
 	}
-	next, err := e.addDamage(batch, writes)
+	next, err := e.damage.addTo(batch, writes)
 	if err != nil {
 		return 0, e.failure.fail("add a write", err)
 	}
@@ -64,7 +64,7 @@ func (e *Engine) apply(batch *pebble.Batch, writes []*rows.Write, sync bool) (nu
 	if err != nil {
 		return 0, err
 	}
-	return number, e.endDamage(writes, next)
+	return number, e.damage.end(writes, next)
 }
 
 // applyLast applies the last batch of a group; see apply.

@@ -126,20 +126,20 @@ func (v *damagedValues) list() []rows.Damage {
 }
 
 // recordValue records a damaged value unless its row has changed since, and reports whether the record is new.
-func (e *Engine) recordValue(key []byte, damage *valuelog.DamageError) (added bool, err error) {
-	added, err = e.damage.values.add(damage.Damage(key), func() (bool, error) { return e.values.log.IsCurrent(key, damage.Pointer) })
+func (r *damageRecords) recordValue(key []byte, damage *valuelog.DamageError) (added bool, err error) {
+	added, err = r.values.add(damage.Damage(key), func() (bool, error) { return r.valueFiles.log.IsCurrent(key, damage.Pointer) })
 	if added {
-		e.damage.found(damage.File, damage.Error(), e)
+		r.found(damage.File, damage.Error())
 	}
 	return added, err
 }
 
 // verifyValue reads the current value of a row, and records it if it is damaged.
-func (e *Engine) verifyValue(key []byte) (damaged bool, err error) {
-	err = e.values.log.Verify(key)
+func (r *damageRecords) verifyValue(key []byte) (damaged bool, err error) {
+	err = r.valueFiles.log.Verify(key)
 	damage, damaged := errors.AsType[*valuelog.DamageError](err)
 	if damaged {
-		_, err = e.recordValue(key, damage)
+		_, err = r.recordValue(key, damage)
 	}
 	if pebble.IsCorruptionError(err) && pebble.ExtractDataCorruptionInfo(err) != nil {
 		return true, nil // the check of that table follows
@@ -148,10 +148,10 @@ func (e *Engine) verifyValue(key []byte) (damaged bool, err error) {
 }
 
 // recheckValues removes the records of values that can be read again, such as after a temporary error of the disk.
-func (e *Engine) recheckValues() error {
-	v := &e.damage.values
+func (r *damageRecords) recheckValues() error {
+	v := &r.values
 	for _, d := range v.list() {
-		damaged, err := e.verifyValue(d.From)
+		damaged, err := r.verifyValue(d.From)
 		if err != nil {
 			return err
 		}
@@ -164,19 +164,23 @@ func (e *Engine) recheckValues() error {
 	return nil
 }
 
+// loadValue keeps a stored record if its value is still damaged.
+func (r *damageRecords) loadValue(key []byte) error {
+	r.values.use()
+	r.values.unsaved[string(key)] = false
+	_, err := r.verifyValue(key)
+	return err
+}
+
 // loadDamagedValues finds the recorded values that are still damaged, and the values in missing or short files.
 func (e *Engine) loadDamagedValues() error {
-	v, prefix := &e.damage.values, damagedValueKey(nil)
+	prefix := damagedValueKey(nil)
 	err := e.Scan(prefix, []byte{prefixNode, rowDamagedValue + 1}, func(record, _ []byte) error {
-		key := record[len(prefix):]
-		v.use()
-		v.unsaved[string(key)] = false
-		_, err := e.verifyValue(key)
-		return err
+		return e.damage.loadValue(record[len(prefix):])
 	})
 	for _, name := range e.values.log.Incomplete() {
 		if err == nil {
-			err = e.aroundDamage(func() error { return e.values.collector.Check(name, unpaced) })
+			err = e.tables.around(func() error { return e.values.collector.Check(name, unpaced) })
 		}
 	}
 	return err

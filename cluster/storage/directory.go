@@ -31,29 +31,6 @@ func claim(fsys FS, dir string) (*pebble.Lock, error) {
 	return lock, nil
 }
 
-// restoreLock locks the directory again if its lock file was deleted. Otherwise a second process could open the store.
-func (e *Engine) restoreLock() {
-	if !e.isMissing(lockFile) {
-		return
-	}
-	e.releaseRestoredLock()
-	// Pebble refuses a path that this process has locked already, so this one is spelled differently.
-	lock, err := e.failure.fs.Lock(e.cfg.Dir + "/./" + lockFile)
-	if err != nil {
-		e.cfg.Logger.Warn("cannot replace the deleted lock file; start no other process on this directory", "dir", e.cfg.Dir, "error", err)
-		return
-	}
-	e.restoredLock = lock
-	e.repaired(lockFile, "memory")
-}
-
-func (e *Engine) releaseRestoredLock() {
-	if e.restoredLock != nil {
-		e.restoredLock.Close()
-		e.restoredLock = nil
-	}
-}
-
 // prepare creates the directory if necessary.
 func prepare(fsys FS, dir string) error {
 	info, err := fsys.Stat(dir)

@@ -36,7 +36,8 @@
 // internal/valuelog.
 //
 // A check reads all files in the background. It replaces a damaged log or manifest from memory. From
-// format 4 on, tables have parity files that repair most damage; see internal/parity.
+// format 4 on, tables have parity files that repair most damage; see internal/parity. The types check, damageRecords,
+// tableRepair and fileRepair share the work on damage, and each states its invariants.
 //
 // Deleted rows stay in the files until their space is needed. Purge removes them at once; see purge.go.
 //

@@ -29,9 +29,6 @@ type Engine struct {
 	lock    *pebble.Lock
 	failure failure
 	marks   syncMarks
-	markers markers
-	// restoredLock replaces lock after its file was deleted. Only the check and Close use it.
-	restoredLock io.Closer
 	// compactions schedules the compactions of db.
 	compactions *compactions
 	logs        *logRecycler
@@ -40,7 +37,9 @@ type Engine struct {
 	counts counters
 	values values
 	parity *parity.FS
-	damage findings
+	damage damageRecords
+	tables tableRepair
+	files  fileRepair
 	check  check
 	// readOnly is set for the engine of a Reader.
 	readOnly bool
@@ -73,7 +72,7 @@ func OpenEngine(cfg Config) (*Engine, error) {
 	if cfg.Dir == "" {
 		return nil, &Error{Kind: Unreadable, Dir: `""`, What: "no directory was given", Next: "name one in Config.Dir"}
 	}
-	e := newEngine(cfg)
+	e := newEngine(cfg, false)
 	fs := e.failure.fs
 	lock, err := claim(fs, cfg.Dir)
 	if err != nil {
@@ -86,9 +85,13 @@ func OpenEngine(cfg Config) (*Engine, error) {
 	return e, nil
 }
 
-func newEngine(cfg Config) *Engine {
-	e := &Engine{cfg: cfg, counts: newCounters(), views: newViews()}
-	e.damage.wake, e.damage.logged = make(chan struct{}, 1), map[string]bool{}
+func newEngine(cfg Config, readOnly bool) *Engine {
+	e := &Engine{cfg: cfg, counts: newCounters(), views: newViews(), readOnly: readOnly}
+	e.damage = damageRecords{
+		failure: &e.failure, valueFiles: &e.values, readOnly: readOnly, wake: make(chan struct{}, 1), logged: map[string]bool{},
+	}
+	e.files = fileRepair{failure: &e.failure, damage: &e.damage, readOnly: readOnly}
+	e.check.engine = e
 	fs := cfg.FS
 	if fs == nil {
 		fs, e.watch = watchedFS(vfs.Default, e.failure.slow)
@@ -100,7 +103,7 @@ func newEngine(cfg Config) *Engine {
 
 func (e *Engine) start() (err error) {
 	defer e.failure.guard(&err)
-	if err := e.deriveMarkers(); err != nil {
+	if err := e.files.deriveMarkers(); err != nil {
 		return explain(e.failure.fs, e.cfg.Dir, "check the marker files", err)
 	}
 	if err := recognize(e.failure.fs, e.cfg.Dir); err != nil {
@@ -111,8 +114,8 @@ func (e *Engine) start() (err error) {
 		return explain(e.failure.fs, e.cfg.Dir, "list the directory", err)
 	}
 	e.hadTables = slices.ContainsFunc(names, func(name string) bool { return strings.HasSuffix(name, ".sst") })
-	e.markers.names = slices.DeleteFunc(names, func(name string) bool { return !isMarker(name) })
-	e.marks.manifest, err = e.verify()
+	e.files.markers.names = slices.DeleteFunc(names, func(name string) bool { return !isMarker(name) })
+	e.marks.manifest, err = e.files.verify()
 	if err != nil {
 		return explain(e.failure.fs, e.cfg.Dir, "verify the store", err)
 	}
@@ -121,7 +124,7 @@ func (e *Engine) start() (err error) {
 		return explain(e.failure.fs, e.cfg.Dir, "read the parity files", err)
 	}
 	e.opts = e.options()
-	e.removeDamagedOptions()
+	e.files.removeDamagedOptions(e.opts)
 	e.db, err = pebble.Open(e.cfg.Dir, e.opts)
 	if err != nil {
 		return e.failure.fail("open the store", err)
@@ -152,7 +155,7 @@ func (e *Engine) options() *pebble.Options {
 	reserved := 2 * e.cfg.MemTableBytes
 	e.compactions = newCompactions()
 	e.logs = newLogRecycler(tunedFS{sparingFS{e.parity, e.cfg.Dir, e.compactions}})
-	fs := markedFS{markerFS{e.logs, &e.markers}, &e.marks}
+	fs := markedFS{markerFS{e.logs, &e.files.markers}, &e.marks}
 	opts := &pebble.Options{
 		FS:                          newBreaker(fs, &e.failure),
 		Lock:                        e.lock,
@@ -218,7 +221,7 @@ func (e *Engine) Close() (err error) {
 	if e.failure.stuck.Load() {
 		return err
 	}
-	defer e.releaseRestoredLock()
+	defer e.files.releaseRestoredLock()
 	return errors.Join(err, e.marks.close(e.failure.err() == nil), e.lock.Close(), e.unwatch())
 }
 

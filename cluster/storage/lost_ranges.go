@@ -150,15 +150,32 @@ func (d *tableDamage) save(batch *pebble.Batch) error {
 	return batch.Set(tableDamageKey(), row, nil)
 }
 
-func (e *Engine) loadTableDamage() error {
-	row, found, err := e.Get(tableDamageKey())
+// loadTables reads the stored record with get.
+func (r *damageRecords) loadTables(get func(key []byte) ([]byte, bool, error)) error {
+	row, found, err := get(tableDamageKey())
 	if err != nil || !found {
 		return err
 	}
 	d := &tableDamage{}
 	if err := json.Unmarshal(row, d); err != nil {
-		return &Error{Kind: Corrupt, Dir: e.cfg.Dir, What: "the record of damage is corrupt", Next: nextReplace, Err: err}
+		return &Error{Kind: Corrupt, Dir: r.failure.dir, What: "the record of damage is corrupt", Next: nextReplace, Err: err}
 	}
-	e.damage.tables.current.Store(d)
+	r.tables.current.Store(d)
 	return nil
+}
+
+// recordTable records whether a table has damage that cannot be cut out.
+func (r *damageRecords) recordTable(name string, damaged bool) error {
+	if r.readOnly || slices.Contains(r.tables.get().Tables, name) == damaged {
+		return nil
+	}
+	r.valueFiles.writer.Lock()
+	defer r.valueFiles.writer.Unlock()
+	next := r.tables.get()
+	next.Tables = slices.DeleteFunc(slices.Clone(next.Tables), func(n string) bool { return n == name })
+	if damaged {
+		next.Tables = append(next.Tables, name)
+		r.found(name, name+" is damaged beyond repair")
+	}
+	return r.save(&next)
 }

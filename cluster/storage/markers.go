@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"io/fs"
 	"slices"
 	"strings"
 	"sync"
@@ -55,29 +54,24 @@ func (m markerFS) Remove(path string) error {
 func (m markerFS) Unwrap() vfs.FS { return m.FS }
 
 // restoreMarkers recreates the markers that were deleted while the store was open.
-func (e *Engine) restoreMarkers() error {
-	e.markers.mu.Lock()
-	defer e.markers.mu.Unlock()
-	fsys := e.failure.fs
-	for _, name := range e.markers.names {
-		if !e.isMissing(name) || e.Err() != nil {
+func (r *fileRepair) restoreMarkers() error {
+	r.markers.mu.Lock()
+	defer r.markers.mu.Unlock()
+	fsys := r.failure.fs
+	for _, name := range r.markers.names {
+		if !r.isMissing(name) || r.failure.err() != nil {
 			continue
 		}
-		f, err := fsys.Create(fsys.PathJoin(e.cfg.Dir, name), vfs.WriteCategoryUnspecified)
+		f, err := fsys.Create(fsys.PathJoin(r.failure.dir, name), vfs.WriteCategoryUnspecified)
 		if err != nil {
 			return err
 		}
-		if err := cmp.Or(f.Close(), syncDir(fsys, e.cfg.Dir)); err != nil {
+		if err := cmp.Or(f.Close(), syncDir(fsys, r.failure.dir)); err != nil {
 			return err
 		}
-		e.repaired(name, "memory")
+		r.damage.noteRepair(name, "memory")
 	}
 	return nil
-}
-
-func (e *Engine) isMissing(name string) bool {
-	_, err := e.failure.fs.Stat(e.failure.fs.PathJoin(e.cfg.Dir, name))
-	return errors.Is(err, fs.ErrNotExist)
 }
 
 // markerValue is what Pebble records in one marker.
@@ -107,13 +101,13 @@ func derivedMarkers(fsys FS, dir string) ([]markerValue, error) {
 }
 
 // deriveMarkers recreates missing markers before the store opens.
-func (e *Engine) deriveMarkers() error {
-	derived, err := derivedMarkers(e.failure.fs, e.cfg.Dir)
+func (r *fileRepair) deriveMarkers() error {
+	derived, err := derivedMarkers(r.failure.fs, r.failure.dir)
 	if err != nil {
 		return err
 	}
 	for _, m := range derived {
-		if err := e.ensureMarker(m.name, m.value); err != nil {
+		if err := r.ensureMarker(m.name, m.value); err != nil {
 			return err
 		}
 	}
@@ -121,8 +115,8 @@ func (e *Engine) deriveMarkers() error {
 }
 
 // ensureMarker gives a marker a value unless it has one.
-func (e *Engine) ensureMarker(name, value string) error {
-	marker, current, err := atomicfs.LocateMarker(e.failure.fs, e.cfg.Dir, name)
+func (r *fileRepair) ensureMarker(name, value string) error {
+	marker, current, err := atomicfs.LocateMarker(r.failure.fs, r.failure.dir, name)
 	if err != nil {
 		return err
 	}
@@ -132,7 +126,7 @@ func (e *Engine) ensureMarker(name, value string) error {
 	if err := errors.Join(marker.Move(value), marker.Close()); err != nil {
 		return err
 	}
-	e.repaired("marker."+name, marksFile)
+	r.damage.noteRepair("marker."+name, marksFile)
 	return nil
 }
 

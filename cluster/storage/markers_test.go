@@ -103,7 +103,7 @@ func TestCheckRestoresTheLock(t *testing.T) {
 		for range 2 {
 			must(t, os.Remove(filepath.Join(dir, lockFile)))
 			checkAll(t, s)
-			if s.engine.isMissing(lockFile) || s.engine.restoredLock == nil {
+			if s.engine.files.isMissing(lockFile) || s.engine.files.restoredLock == nil {
 				t.Fatal("the directory is not locked")
 			}
 		}

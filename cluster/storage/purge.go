@@ -102,12 +102,12 @@ func (p *purge) run(ctx context.Context) (err error) {
 	p.resumed = time.Now()
 	pause := func() error { return p.pause(ctx) }
 	var doomed []string
-	err = e.aroundDamage(func() (err error) {
+	err = e.tables.around(func() (err error) {
 		doomed, err = e.values.collector.Purge(ctx, func(key []byte) bool { return p.scope.Overlaps(key, key) }, pause)
 		return err
 	})
 	if err == nil {
-		err = e.saveDamagedValues() // obsolete records of damage contain keys, too
+		err = e.damage.saveValues() // obsolete records of damage contain keys, too
 	}
 	if err != nil {
 		if ctx.Err() == nil {

@@ -50,7 +50,7 @@ func (e *Engine) replaceManifest(ctx context.Context, pause func() error) error 
 
 // manifest returns the number and the size of the current manifest.
 func (e *Engine) manifest() (number uint64, size int, err error) {
-	if err := e.restoreMarkers(); err != nil {
+	if err := e.files.restoreMarkers(); err != nil {
 		return 0, 0, err
 	}
 	fsys := e.failure.fs

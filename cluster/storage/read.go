@@ -60,7 +60,7 @@ func (e *Engine) getRow(from pebble.Reader, version uint64, key []byte) (value [
 	defer e.values.log.Unpin(e.values.log.Pin())
 	var v []byte
 	var closer io.Closer
-	err = e.aroundDamage(func() (err error) {
+	err = e.tables.around(func() (err error) {
 		v, closer, err = from.Get(key)
 		if errors.Is(err, pebble.ErrNotFound) {
 			return nil
@@ -77,7 +77,7 @@ func (e *Engine) getRow(from pebble.Reader, version uint64, key []byte) (value [
 		return nil, false, e.failure.fail("read a row", err)
 	}
 	if lost := e.damage.tables.at(version, key); lost != nil {
-		return nil, false, e.damageError(lost.damage())
+		return nil, false, e.damage.readError(lost.damage())
 	}
 	switch {
 	case closer == nil:
@@ -178,7 +178,7 @@ func (s *Store) EstimateBytes(from, to []byte) (bytes uint64, err error) {
 		return 0, ErrClosed
 	}
 	defer e.failure.guard(&err)
-	err = e.aroundDamage(func() (err error) {
+	err = e.tables.around(func() (err error) {
 		bytes, err = e.db.EstimateDiskUsage(from, to)
 		return err
 	})

@@ -21,8 +21,7 @@ type Reader struct {
 // OpenReader opens the store in cfg.Dir for reading, and prevents a node from starting
 // there in the meantime. Every error is an *Error.
 func OpenReader(cfg Config) (*Reader, error) {
-	e := newEngine(cfg.withDefaults())
-	e.readOnly = true
+	e := newEngine(cfg.withDefaults(), true)
 	r := &Reader{engine: e}
 	if err := r.open(); err != nil {
 		if e.lock == nil {
@@ -52,7 +51,7 @@ func (r *Reader) open() (err error) {
 	if err != nil {
 		return explainLock(fsys, dir, err)
 	}
-	if _, err := e.verify(); err != nil {
+	if _, err := e.files.verify(); err != nil {
 		return explain(fsys, dir, "verify the store", err)
 	}
 	e.opts = e.options()

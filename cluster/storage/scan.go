@@ -41,7 +41,7 @@ func (e *Engine) scan(s *rowScan) (err error) {
 	defer e.values.log.Unpin(e.values.log.Pin())
 	// interrupted is the error after which a scan of the newest rows has continued at a later moment.
 	var interrupted error
-	err = e.aroundDamage(func() error {
+	err = e.tables.around(func() error {
 		err := e.scanRest(s)
 		if err != nil && s.visited && s.reader == pebble.Reader(e.db) {
 			interrupted = err
@@ -83,14 +83,14 @@ func (e *Engine) scanRest(s *rowScan) (err error) {
 	case !s.back && bytes.Compare(from, lost.From) < 0:
 		it.SetBounds(from, lost.From)
 	default:
-		s.result = e.damageError(lost.damage())
+		s.result = e.damage.readError(lost.damage())
 		return nil
 	}
 	if err := e.visitAll(s, it); err != nil {
 		return err
 	}
 	if s.result == nil && lost != nil {
-		s.result = e.damageError(lost.damage())
+		s.result = e.damage.readError(lost.damage())
 	}
 	return nil
 }

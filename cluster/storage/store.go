@@ -81,7 +81,7 @@ func Open(cfg Config) (*Store, error) {
 	s.space.start(engine)
 	s.purges.ctx, s.purges.cancel = context.WithCancel(context.Background()) //nolint:fatcontext // it lasts as long as the store
 	s.stopCollecting = engine.collectValues()
-	s.stopChecking = engine.checkAlways()
+	s.stopChecking = engine.check.start()
 	s.workers.Add(2)
 	go s.write()
 	go s.wait()

@@ -23,6 +23,11 @@ type values struct {
 // openValues follows the opening of Pebble, and precedes the first read of a row.
 func (e *Engine) openValues() (err error) {
 	v := &e.values
+	e.damage.db = e.db
+	e.tables = tableRepair{
+		failure: &e.failure, db: e.db, opts: e.opts, parity: e.parity, values: v, identity: &e.identity, damage: &e.damage,
+		readOnly: e.readOnly,
+	}
 	v.log, err = valuelog.Open(e.db, e.failure.fs, e.cfg.Dir)
 	if err == nil {
 		v.writer = valuelog.NewWriter(v.log)
@@ -33,7 +38,7 @@ func (e *Engine) openValues() (err error) {
 	if err != nil {
 		return e.failure.fail("open the value files", err)
 	}
-	return e.loadTableDamage()
+	return e.damage.loadTables(e.Get)
 }
 
 // close ignores errors, because every value that a row refers to was synced.
@@ -66,10 +71,10 @@ func (e *Engine) readValue(key, pointer, buffer []byte) ([]byte, error) {
 		return nil, e.failure.fail("read a value", err)
 	}
 	// If the row's newest version cannot be read either, the check records that.
-	if added, _ := e.recordValue(key, damage); added {
+	if added, _ := e.damage.recordValue(key, damage); added {
 		e.damage.suspect(damage.File)
 	}
-	return nil, e.damageError(damage.Damage(key))
+	return nil, e.damage.readError(damage.Damage(key))
 }
 
 // CollectValues returns the space of dead values, which a Store does in the background.
@@ -80,7 +85,7 @@ func (e *Engine) CollectValues() (err error) {
 		return ErrClosed
 	}
 	defer e.failure.guard(&err)
-	err = e.aroundDamage(func() error {
+	err = e.tables.around(func() error {
 		_, err := e.values.collector.Sweep(context.Background())
 		return err
 	})
@@ -101,7 +106,7 @@ func (e *Engine) collectValues() (stop func()) {
 		defer close(done)
 		var err error
 		defer e.failure.guard(&err)
-		err = e.aroundDamage(func() error { return e.values.collector.Run(ctx) })
+		err = e.tables.around(func() error { return e.values.collector.Run(ctx) })
 		if err != nil {
 			_ = e.failure.fail("collect value files", err)
 		}
@@ -120,7 +125,7 @@ func (h valuesHost) Err() error { return h.engine.failure.err() }
 
 // Damaged implements valuelog.Host.
 func (h valuesHost) Damaged(key []byte, damage *valuelog.DamageError) error {
-	_, err := h.engine.recordValue(key, damage)
+	_, err := h.engine.damage.recordValue(key, damage)
 	return err
 }
 

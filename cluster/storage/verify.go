@@ -12,8 +12,8 @@ import (
 // verify refuses a store whose manifest or write-ahead logs have lost synced data. It runs
 // before Pebble opens the store, which would drop everything after the damage and delete
 // the files. It returns the mark of the current manifest. See syncMarks for the method.
-func (e *Engine) verify() (mark, error) {
-	fsys, dir := e.failure.fs, e.cfg.Dir
+func (r *fileRepair) verify() (mark, error) {
+	fsys, dir := r.failure.fs, r.failure.dir
 	found, err := pebble.Peek(dir, fsys)
 	if err != nil || !found.Exists {
 		return mark{}, err
@@ -28,7 +28,7 @@ func (e *Engine) verify() (mark, error) {
 	if manifest.number == marked.number {
 		manifest = marked
 	}
-	intact, err := e.verifyOrCorrect(name, 0, manifest.length)
+	intact, err := r.verifyOrCorrect(name, 0, manifest.length)
 	if err != nil {
 		return mark{}, err
 	}
@@ -49,7 +49,7 @@ func (e *Engine) verify() (mark, error) {
 		logs = append(logs, mark{number: newest})
 	}
 	for _, log := range logs {
-		if _, err := e.verifyOrCorrect(fmt.Sprintf("%06d.log", log.number), uint32(log.number), log.length); err != nil {
+		if _, err := r.verifyOrCorrect(fmt.Sprintf("%06d.log", log.number), uint32(log.number), log.length); err != nil {
 			return mark{}, err
 		}
 	}
@@ -57,13 +57,13 @@ func (e *Engine) verify() (mark, error) {
 }
 
 // verifyOrCorrect is verifyFile, after the correction of flipped bits if it has found damage.
-func (e *Engine) verifyOrCorrect(name string, log uint32, synced uint64) (intact uint64, err error) {
-	fsys, dir := e.failure.fs, e.cfg.Dir
+func (r *fileRepair) verifyOrCorrect(name string, log uint32, synced uint64) (intact uint64, err error) {
+	fsys, dir := r.failure.fs, r.failure.dir
 	intact, err = verifyFile(fsys, dir, name, log, synced)
-	if err == nil || e.readOnly || !correctRecords(fsys, fsys.PathJoin(dir, name), log, synced) {
+	if err == nil || r.readOnly || !correctRecords(fsys, fsys.PathJoin(dir, name), log, synced) {
 		return intact, err
 	}
-	e.repaired(name, "its checksums")
+	r.damage.noteRepair(name, "its checksums")
 	return verifyFile(fsys, dir, name, log, synced)
 }
 
