@@ -2,6 +2,7 @@ package replica
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/ringmaster/ringmaster/actors/replica/internal/consensus"
@@ -86,6 +87,25 @@ func TestMovesWithDeaths(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// At this rate, the row of one actor takes twice as long as a snapshot may stall.
+func TestSnapshotOfLargeRowsEndsAtALowRate(t *testing.T) {
+	const keyBytes, stallTicks, bytesPerTick = 200, 100, 1
+	g := newGroup(t, 4, 3, Limits{
+		FlushTicks: 1, LogBytes: 400, LogBytesMax: 400,
+		SnapshotChunkBytes: 30, SnapshotRate: 20 * bytesPerTick, SnapshotStallTicks: stallTicks,
+	})
+	for i := range 12 {
+		g.add(strings.Repeat(fmt.Sprint(i%3), keyBytes))
+	}
+	g.ticks(10)
+	g.move("A", "B", "D")
+	g.arrived()
+	g.verify()
+	if installed := g.steps["replica.snapshotInstall"]; installed != 1 {
+		t.Errorf("the new replica installed %d snapshots, want 1", installed)
 	}
 }
 
