@@ -116,6 +116,13 @@ func (w *world) RoundTrip(r *http.Request) (*http.Response, error) {
 	return &http.Response{StatusCode: http.StatusOK, Body: io.NopCloser(bytes.NewReader(body))}, err
 }
 
+// requests counts the calls of RoundTrip.
+func (w *world) requests() int {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.asked
+}
+
 // kill makes a node fail; its masterships go to the next replicas at once.
 func (w *world) kill(node string) {
 	w.mu.Lock()
@@ -264,10 +271,10 @@ func TestFeedRestsWithoutViewers(t *testing.T) {
 		next(t, messages, &p)
 		stop()
 		time.Sleep(2 * lingerTime)
-		asked := w.asked
+		asked := w.requests()
 		time.Sleep(time.Minute)
-		if w.asked != asked {
-			t.Errorf("%d requests to other nodes while nobody watched", w.asked-asked)
+		if more := w.requests() - asked; more != 0 {
+			t.Errorf("%d requests to other nodes while nobody watched", more)
 		}
 		messages, stop = f.Watch("")
 		defer stop()
