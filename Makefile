@@ -168,10 +168,10 @@ chat: $(CHAT_MODULES) ## check the page of examples/chat, and use it in Chromium
 race: ## run the tests of RACE with the race detector, in short mode
 	$(GO) test -race -short -run . -skip '$(value SKIP)' -timeout 2h $(RACE)
 
-# The packages that start goroutines, and the loop, which several of them share.
+# The packages that start goroutines. The engine starts none, but several share its loop.
 STARTS     = ^[[:space:]]+go [[:alpha:]]|\.Go\(|time\.AfterFunc\(
 GOROUTINES = ./actors/loop/ $(sort $(dir $(shell grep -rlE '$(STARTS)' --include='*.go' --exclude='*_test.go' \
-               --exclude-dir=testdata --exclude-dir=node_modules ./actors ./cluster ./cmd ./internal)))
+               --exclude-dir=testdata --exclude-dir=node_modules ./cluster ./cmd ./internal)))
 # The slow tests of these packages are short enough for the race detector, except those that reopen a store after each of many faults.
 RACE_SLOW  = ./cluster/api/... ./cluster/gossip/ ./cluster/storage/ ./cluster/transport/
 RACE_SKIP  = PowerLoss|FullDiskKeeps|DamageNeverLoses|LaterRecords|LostBlocks|TornTail|InterruptedFirstStart|LogsAreReused|LightLoad
