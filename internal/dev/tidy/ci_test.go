@@ -112,7 +112,7 @@ func TestRunReportsAndResumes(t *testing.T) {
 		steps() {
 			step ci pair fixable 1 test -e %q
 			step ci pair good 1 echo it ran
-			step ci stuck stuck 0.001 sleep 60
+			step ci alone stuck 0.001 sleep 60
 		}
 		main "$@"`, fixed)
 	expect := func(args string, passes bool, pattern string) {
