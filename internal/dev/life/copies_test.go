@@ -2,7 +2,6 @@ package life
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
 	"maps"
 	"os"
@@ -126,17 +125,19 @@ func findings(tables map[string]table) (map[place]finding, error) {
 
 // checkCopies compares every other view of the data with the exports.
 func (l *life) checkCopies(c actors.Directory, exports map[string]table) {
+	exported := time.Now()
 	backup := l.site.path(checkBackup)
 	l.must(os.RemoveAll(backup))
 	l.run("backup", "create", backup, "--verify")
+	l.awaitRecoveryPoint(exported)
 	for kind, want := range exports {
 		l.await("copies agree: the mirror of "+kind, func() error { return want.compare("the mirror", l.mirrors[kind].copy()) })
 		copied, err := l.export(kind, "--backup", backup)
-		l.must(errors.Join(err, want.compare("copies agree: a new backup", copied)))
-		l.await("copies agree: the archive of "+kind, func() error {
-			copied, err := l.export(kind, l.archive.withKeys("--backup", l.archive.location, "--at", "latest")...)
-			return errors.Join(err, want.compare("the archive", copied))
-		})
+		l.must(err)
+		l.must(want.compare("copies agree: a new backup", copied))
+		copied, err = l.export(kind, l.archive.withKeys("--backup", l.archive.location, "--at", "latest")...)
+		l.must(err)
+		l.must(want.compare("copies agree: the archive", copied))
 	}
 	accounts := exports[app.Accounts].states()
 	for _, filter := range []string{"", "branch >= 0"} {

@@ -25,15 +25,15 @@ type feature struct {
 }
 
 const (
-	often     = 60 * time.Millisecond
-	regularly = 250 * time.Millisecond
-	seldom    = time.Second
+	often     = 100 * time.Millisecond
+	regularly = 500 * time.Millisecond
+	seldom    = 1500 * time.Millisecond
 )
 
 var features = []feature{
 	{"command", often, deposit},
 	{"command over HTTP", regularly, depositOverHTTP},
-	{"large reply", regularly, echo},
+	{"large reply", seldom, echo},
 	{"failing command", regularly, fail},
 	{"transaction", often, pay},
 	{"rejected transaction", regularly, payAndRefuse},
@@ -54,7 +54,7 @@ var features = []feature{
 	{"workflow", regularly, completeOrder},
 	{"compensation", seldom, failOrder},
 	{"personal data", seldom, enroll},
-	{"erasure by a handler", 15 * seldom, forget},
+	{"erasure by a handler", 10 * seldom, forget},
 }
 
 func deposit(u *use) error {

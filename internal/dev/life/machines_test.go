@@ -225,10 +225,10 @@ func (l *life) setAllDisksBack() {
 	l.awaitReady(l.site.members...)
 }
 
-// overload multiplies the callers of the features that end in one call, and removes their pauses.
+// overload sends a crowd to one account, with the features that end in one call.
 func (l *life) overload() {
-	const callers = 64
-	// A feature's operations are fewer if they store more.
+	const callers = 256
+	// A feature has fewer operations if it stores more.
 	floods := []struct {
 		feature    feature
 		operations int
@@ -236,17 +236,23 @@ func (l *life) overload() {
 		{feature{name: "command", run: deposit}, 4000},
 		{feature{name: "transaction", run: pay}, 1000},
 		{feature{name: "large reply", run: echo}, 1000},
-		{feature{name: "failing command", run: fail}, 400_000},
+		{feature{name: "failing command", run: fail}, 120_000},
 	}
-	ctx, cancel := context.WithTimeout(l.ctx, *patience*2)
+	ctx, cancel := context.WithTimeout(l.ctx, *patience)
 	defer cancel()
 	var crowd sync.WaitGroup
 	for _, flood := range floods {
+		f := feature{name: flood.feature.name, run: func(u *use) error {
+			u.preferred = cohort(l.step) + "hot"
+			return flood.feature.run(u)
+		}}
 		for range callers {
 			random := rand.New(rand.NewPCG(l.random.Uint64(), 0))
 			crowd.Go(func() {
-				for n := 0; n < flood.operations/callers && l.work.use(ctx, flood.feature, random) == nil; n++ {
-					continue
+				for range flood.operations / callers {
+					if l.work.use(ctx, f, random) != nil {
+						return
+					}
 				}
 			})
 		}

@@ -127,7 +127,7 @@ func (l *life) alongside(name string, run func(*use) error) {
 
 // letWork waits until the workload has ended about a second's worth of operations, n times.
 func (l *life) letWork(n int64) {
-	const operationsPerSecond = 60
+	const operationsPerSecond = 50
 	goal := l.work.ended.Load() + n*operationsPerSecond
 	l.await("alive: progress of the workload", func() error {
 		if missing := goal - l.work.ended.Load(); missing > 0 {
@@ -175,6 +175,8 @@ type use struct {
 	ctx      context.Context
 	random   *rand.Rand
 	amount   int64
+	// preferred is the next account that the operation chooses, if set.
+	preferred string
 }
 
 // cohort is the start of the keys that a step creates. The test deletes them two steps later, except those of step 0.
@@ -197,6 +199,10 @@ func (u *use) accounts(n int) []string {
 }
 
 func (u *use) account() string {
+	if key := u.preferred; key != "" {
+		u.preferred = ""
+		return key
+	}
 	step := u.workload.step
 	switch draw := u.random.IntN(200); {
 	case draw == 0:
