@@ -239,7 +239,7 @@ func (c *Client) run(ctx context.Context, call *messages.Call) (*messages.Reply,
 	select {
 	case reply = <-replies:
 	case <-ctx.Done():
-		c.expire(op, reasonTimeout)
+		c.expire(op, reasonOf(ctx))
 		reply = <-replies
 	}
 	if reply.GetCode() == messages.Code_CODE_OK {

@@ -377,6 +377,19 @@ func TestClientClose(t *testing.T) {
 	}
 }
 
+func TestCanceledCallHasNotTimedOut(t *testing.T) {
+	w := newFakeCluster(t, 1)
+	c := w.dial()
+	ctx, cancel := context.WithCancel(t.Context())
+	w.nodes[0].on(func(*messages.Call) *messages.Reply {
+		cancel()
+		return noReply
+	})
+	if _, err := addOne(ctx, c, "a"); actors.CodeOf(err) != actors.CodeOutcomeUnknown || !strings.Contains(err.Error(), "was canceled") {
+		t.Errorf("got %v, want an unknown outcome of a canceled call", err)
+	}
+}
+
 // The client can't know of earlier calls with a key, and must not claim that one of its own attempts was lost.
 func TestFailureWithAnIdempotencyKey(t *testing.T) {
 	w := newFakeCluster(t, 1)

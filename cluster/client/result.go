@@ -1,11 +1,22 @@
 package client
 
 import (
+	"context"
+	"errors"
+
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/messages"
 )
 
 const reasonTimeout = "the call timed out"
+
+// reasonOf says why a context has ended a call.
+func reasonOf(ctx context.Context) string {
+	if errors.Is(ctx.Err(), context.Canceled) {
+		return "the call was canceled"
+	}
+	return reasonTimeout
+}
 
 // finish ends a call with its final reply.
 func (c *Client) finish(op *operation, r *messages.Reply) {
