@@ -33,6 +33,7 @@ var actions = []action{
 	{name: "set a clock wrong", run: (*life).skewClock},
 	{name: "fail a disk", run: (*life).failDisk},
 	{name: "lose a disk", run: (*life).loseDisk},
+	{name: "lose a node", run: (*life).loseNode},
 	{name: "damage a file", run: (*life).damageFile},
 	{name: "set one disk back", run: (*life).setDiskBack},
 	{name: "set all disks back", run: (*life).setAllDisksBack},

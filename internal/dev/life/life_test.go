@@ -229,11 +229,15 @@ func (l *life) poll(limit time.Duration, check func() error) error {
 	delay := 50 * time.Millisecond
 	ticker := time.NewTicker(delay)
 	defer ticker.Stop()
-	for {
+	for previous := ""; ; {
 		err := check()
 		l.must(nil)
 		if err == nil || time.Now().After(deadline) {
 			return err
+		}
+		if text := err.Error(); text != previous {
+			l.note("waiting: %.500s", text)
+			previous = text
 		}
 		ticker.Reset(delay)
 		<-ticker.C

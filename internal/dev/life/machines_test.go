@@ -167,6 +167,17 @@ func (l *life) loseDisk() {
 	l.awaitReady(node)
 }
 
+// loseNode keeps a node away until the cluster has replaced it. It returns with its old data, which it must set aside.
+func (l *life) loseNode() {
+	l.resize(max(len(l.site.members), firstNodes))
+	node := l.anyMember()
+	l.kill(node)
+	l.awaitStatus("a cluster without "+node, func(r *report) bool {
+		return r.Word == apitypes.Healthy && r.Nodes == len(l.site.members)-1
+	})
+	l.start(node)
+}
+
 // damageFile overwrites some bytes of a table.
 func (l *life) damageFile() {
 	node := l.anyMember()

@@ -81,7 +81,7 @@ func (l *life) requireNoSends(account string) error {
 	return nil
 }
 
-// fork runs an order from the command line, and repeats its last step in a fork.
+// fork runs an order from the command line, and a fork that repeats all its effects but the first.
 func (l *life) fork() {
 	l.alongside("workflow", func(u *use) error {
 		job := expectOrder(u, false)
@@ -92,10 +92,11 @@ func (l *life) fork() {
 		if err := awaitOrder(u, u.id); err != nil {
 			return err
 		}
-		l.run("workflow", "fork", run, u.id+"-fork", "--from", "close")
+		l.run("workflow", "fork", run, u.id+"-fork", "--from", "stall")
 		l.ledger.change(func() {
-			last := u.effects[len(u.effects)-1]
-			last.least, last.most = 2, 2
+			for _, repeated := range u.effects[1:] {
+				repeated.least, repeated.most = 2, 2
+			}
 			u.torn = true
 		})
 		return awaitOrder(u, u.id+"-fork")

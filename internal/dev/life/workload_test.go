@@ -130,8 +130,8 @@ func (l *life) letWork(n int64) {
 	const operationsPerSecond = 50
 	goal := l.work.ended.Load() + n*operationsPerSecond
 	l.await("alive: progress of the workload", func() error {
-		if missing := goal - l.work.ended.Load(); missing > 0 {
-			return fmt.Errorf("%d operations are missing", missing)
+		if l.work.ended.Load() < goal {
+			return errors.New("too few operations have ended")
 		}
 		return nil
 	})
@@ -255,7 +255,7 @@ func (u *use) retry(attempt func(ctx context.Context) error) error {
 		if err == nil || (!timedOut && !errors.Is(err, errNotYet) && !transient(err)) {
 			return err
 		}
-		if attempts%100 == 0 || timedOut {
+		if u.ctx.Err() == nil && (attempts%100 == 0 || timedOut) {
 			u.workload.life.note("%s %s, attempt %d: %v", u.feature, u.id, attempts, err)
 		}
 		select {
