@@ -72,8 +72,9 @@ func (qs *Queries) start(q *query, r round) {
 			Kind: c.GetKind(), Key: c.GetKey(), Method: c.GetMethod(), Payload: c.GetPayload(), Query: true,
 			Caller: c.GetCaller(), Claims: c.GetClaims(), Trace: r.trace, Follow: &messages.Follow{},
 		},
-		Partition: first.Partition,
-		Done:      func(reply *messages.Reply) { qs.finish(q, r, reply) },
+		Partition:  first.Partition,
+		Evaluation: true,
+		Done:       func(reply *messages.Reply) { qs.finish(q, r, reply) },
 	}
 	q.rounds++
 	q.running = true

@@ -24,7 +24,7 @@ func (m *Master) Request(req *call.Request) {
 		m.admitEventReads()
 	case req.Call.GetQuestion() != nil:
 		m.admitQuestion(req, func() {})
-	case live.IsLongPoll(req.Call):
+	case live.IsLongPoll(req.Call) && !req.Evaluation:
 		m.liveQueries.Add(req)
 	default:
 		m.admitCall(req)

@@ -126,6 +126,7 @@ func (f *fixture) receive(ctx actor.Context) {
 	switch m := ctx.Message().(type) {
 	case *shared.Wakeup:
 		f.env.Woken = false
+		f.reader.Work()
 		f.Work()
 	case *query.Batch:
 		f.reader.Finished(m)
@@ -149,7 +150,9 @@ func (f *fixture) passes() {
 		}
 		f.log.checks = f.log.checks[len(checks):]
 		for _, context := range checks {
-			f.Confirmed(context, f.state.Applied)
+			if !f.reader.Confirmed(context, f.state.Applied) {
+				f.Confirmed(context, f.state.Applied)
+			}
 		}
 		for _, data := range entries {
 			f.state.Applied++

@@ -331,6 +331,32 @@ func TestReadLockDelaysCommands(t *testing.T) {
 	}
 }
 
+// The evaluation overtakes a slow turn, finds a prepared turn in the committed state, and returns to the master.
+func TestLiveQueryOfASlowActorOutlastsATransaction(t *testing.T) {
+	f := newTransactionFixture(t)
+	f.call(moveOf("a", "b", 1))
+	credit := f.inNetwork[0]
+	done := credit.Done
+	credit.Done = func(reply *messages.Reply) {
+		f.log.holdEntries = true // the decision of a stays uncommitted
+		done(reply)
+	}
+	f.deliverNext()
+
+	f.send(command("a", "Add", 1, 2))
+	f.env.Tick += 2
+	follow := getOf("a")
+	follow.Follow = &messages.Follow{}
+	first := f.send(follow)
+	f.liveQueries.Work()
+	f.passes()
+	f.log.holdEntries = false
+	f.ticks(1)
+	if next := f.call(follow); first.value() != 2 || next.value() != 2 {
+		t.Errorf("the long polls got %v and %v, want the value 2", first.Reply, next.Reply)
+	}
+}
+
 func TestReaderWaitsForASlowTransaction(t *testing.T) {
 	f := newTransactionFixture(t)
 	f.call(moveOf("a", "b", 1))
