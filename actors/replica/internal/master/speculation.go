@@ -11,7 +11,7 @@ import (
 )
 
 // speculation holds the parts of a master that may depend on uncommitted turns. Each part uses only the parts
-// declared before it.
+// declared before it, except that the runner also calls the transactions.
 type speculation struct {
 	pipeline *pipeline
 	sessions *sessions
