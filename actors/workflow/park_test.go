@@ -13,6 +13,7 @@ import (
 
 	"github.com/ringmaster/ringmaster/actors"
 	"github.com/ringmaster/ringmaster/actors/workflow"
+	"github.com/ringmaster/ringmaster/internal/runlist"
 	"github.com/ringmaster/ringmaster/messages/runpb"
 )
 
@@ -289,6 +290,18 @@ func TestCanceledParkedRunNeedsCodeOrForceOrItsDeadline(t *testing.T) {
 		f.wantParked("panic", "", "a bug")
 		end(f)
 		f.wantEnd(endCanceled, "a", "undo a")
+	}
+}
+
+// Explore learns only from the end of the failure's message that a function has failed.
+func TestLongFailureStillSaysThatTheFunctionFailed(t *testing.T) {
+	f := started(t, broken, workflow.Deadline(time.Hour))
+	f.must(flow.Cancel(t.Context(), f, top.Key, &runpb.CancelRequest{Reason: strings.Repeat("é", 1000)}))
+	f.Advance(time.Hour)
+	info := f.info()
+	message := info.GetFailure().GetMessage()
+	if code := runlist.FunctionFailure(info); code != "panic" || len(message) > 1<<10 || !strings.HasPrefix(message, "éé") {
+		t.Errorf("got the code %q from %d bytes, want panic from at most 1 KiB: %s", code, len(message), message)
 	}
 }
 

@@ -266,7 +266,8 @@ func (t *turn) giveUpFunction(code, reason string) {
 	t.faults().Reached("a run ended after its deadline without its function")
 	actors.ForLibrary(t.tx).Warn("a run is past its deadline, and ends without its function", "code", code, "reason", reason)
 	failure := t.state.GetInfo().GetFailure()
-	failure.Message = storedText(fmt.Sprintf("%s; %s (%s)", failure.GetMessage(), errtext.FunctionFailed, code))
+	end := fmt.Sprintf("; %s (%s)", errtext.FunctionFailed, code) // errtext.FunctionFailure needs all of it
+	failure.Message = actors.ErrorText(failure.GetMessage(), textBytesMax-len(end)) + end
 	t.state.FunctionEnded = true
 }
 
