@@ -254,7 +254,7 @@ func (l *life) awaitStatus(what string, holds func(*report) bool) (last *report)
 	l.await("true: status shows "+what, func() (err error) {
 		last, err = l.status()
 		if err == nil && !holds(last) {
-			err = fmt.Errorf("it says %s: %q, %q, %+v", last.Verdict, last.Reasons, last.Problems, last.Alerts)
+			err = fmt.Errorf("it says %s: %q, %q, %+v", last.Word, last.Reasons, last.Problems, last.Alerts)
 		}
 		return err
 	})

@@ -12,7 +12,6 @@ import (
 	"strings"
 	"testing"
 
-	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protodesc"
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/reflect/protoregistry"
@@ -108,7 +107,7 @@ func entryWithTrialField(t *testing.T, message string) protoreflect.MessageDescr
 	for _, m := range file.GetMessageType() {
 		if m.GetName() == message {
 			m.Field = append(m.Field, &descriptorpb.FieldDescriptorProto{
-				Name: proto.String("trial"), Number: proto.Int32(9999), Type: descriptorpb.FieldDescriptorProto_TYPE_BYTES.Enum(),
+				Name: new("trial"), Number: new(int32(9999)), Type: descriptorpb.FieldDescriptorProto_TYPE_BYTES.Enum(),
 			})
 		}
 	}
