@@ -13,8 +13,8 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// Activation is an actor in memory: its state, and the handlers that run on it. Only one goroutine at a
-// time may use it.
+// Activation is for the engine: it is an actor in memory, with its state and the handlers that run on it. Only one
+// goroutine at a time may use it.
 //
 // A turn does not copy the state. Between turns:
 //
@@ -84,13 +84,13 @@ type Activation struct {
 	hookPanic any
 }
 
-// Activate loads an actor into memory. It does not keep the bytes of stored. Handlers read their
+// Activate is for the engine: it loads an actor into memory. It does not keep the bytes of stored. Handlers read their
 // bucket entries from buckets, which may be nil if there are none.
 func (b *Behavior) Activate(id ActorID, stored Stored, buckets Buckets) (*Activation, error) {
 	return b.ActivateWith(encodePartial, id, stored, buckets)
 }
 
-// ActivateWith is [Behavior.Activate] with a faster encoder of states. It is for the engine.
+// ActivateWith is for the engine: it is [Behavior.Activate] with a faster encoder of states.
 func (b *Behavior) ActivateWith(encoder library.Encoder, id ActorID, stored Stored, buckets Buckets) (*Activation, error) {
 	if id.Kind != b.kind {
 		return nil, invalidf("%s is not a %s", id, b.kind)
@@ -136,10 +136,10 @@ func (a *Activation) restore(stored Stored) error {
 	return a.upgrade(stored.Version)
 }
 
-// ID is the actor's ID.
+// ID is for the engine: it is the actor's ID.
 func (a *Activation) ID() ActorID { return a.id }
 
-// Command runs a command as one turn. An error or a rejection leaves the state unchanged. Errors
+// Command is for the engine: it runs a command as one turn. An error or a rejection leaves the state unchanged. Errors
 // are [*Error]s. If the handler panics, so does Command, and the activation can no longer be used.
 func (a *Activation) Command(in Input) (Effects, error) {
 	if in.Fired != nil && !a.running {
@@ -160,7 +160,7 @@ func (a *Activation) Command(in Input) (Effects, error) {
 	return effects, err
 }
 
-// Query runs a query, which changes nothing. Errors and panics are as with Command.
+// Query is for the engine: it runs a query, which changes nothing. Errors and panics are as with Command.
 func (a *Activation) Query(in Input) (Effects, error) {
 	if err := a.check(in.Method, true); err != nil {
 		return Effects{}, err

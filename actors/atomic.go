@@ -32,7 +32,8 @@ const (
 //
 // The turn fails if its transaction names an actor twice, exceeds [TransactionActorsMax] or
 // [TransactionBytesMax], or if the cluster is below feature level 4. The turns of timers and tasks
-// can't start a transaction; they can send a command that does.
+// can't start a transaction; they can send a command that does, but other
+// turns may run before that command.
 func Atomic() SendOption { return sendOption(func(s *sendSpec) { s.atomic = true }) }
 
 // addAtomic adds a send to the turn's transaction.

@@ -66,8 +66,8 @@ type Behavior struct {
 	faults library.Faults
 }
 
-// Method is one method of a behavior: its contract, as the API and the command line use it, and
-// its handler.
+// Method is for the engine: it is one method of a behavior, with its handler, and the contract that the API and the
+// command line use.
 type Method struct {
 	Kind, Name string
 	// Query is set if the method only reads, and Internal if clients cannot call it; see
@@ -81,7 +81,7 @@ type Method struct {
 	run      func(a *Activation, in Input) (Effects, error)
 }
 
-// String returns kind.Name.
+// String is for the engine: it returns kind.Name.
 func (m *Method) String() string { return m.Kind + "." + m.Name }
 
 // Option is an option of [Define]: a handler, given by [On] or [Read], or a setting.
@@ -175,10 +175,10 @@ func (b *Behavior) Version() uint64 { return b.version }
 // State is the message type of an actor's state.
 func (b *Behavior) State() protoreflect.MessageType { return b.state }
 
-// Methods returns the methods in the order of their definition.
+// Methods is for the engine: it returns the methods in the order of their definition.
 func (b *Behavior) Methods() []*Method { return slices.Clone(b.methods) }
 
-// Method finds a method by its exact name.
+// Method is for the engine: it finds a method by its exact name.
 func (b *Behavior) Method(name string) (*Method, bool) {
 	m, ok := b.byName[name]
 	return m, ok

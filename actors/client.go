@@ -106,7 +106,7 @@ type Receipt struct {
 	Sequence uint64 `json:"sequence,omitempty"`
 }
 
-// ReceiptOf returns the receipt of a command that took effect or was rejected, from its reply.
+// ReceiptOf is for the engine: it returns the receipt of a command that took effect or was rejected, from its reply.
 func ReceiptOf(call *messages.Call, reply *messages.Reply) Receipt {
 	r := Receipt{
 		Kind: call.GetKind(), Key: call.GetKey(), Method: call.GetMethod(),
@@ -325,7 +325,7 @@ type Request struct {
 	Made time.Time `json:"made"`
 }
 
-// Number is the request ID, with which the request can be sent again.
+// Number is for the engine: it is the request ID, with which the request can be sent again.
 func (r *Request) Number() *messages.RequestID {
 	return &messages.RequestID{Client: r.Client, Sequence: r.Sequence, LowWater: r.LowWater}
 }
@@ -356,8 +356,8 @@ func (c Command[Req, Rep]) Outcome(ctx context.Context, d Directory, r *Request)
 	return decodeReply[Rep](o.GetReply(), c.kind, c.name, false)
 }
 
-// OutcomeError returns an outcome as the [*Error] of the call, or nil if the command took
-// effect and its reply was kept.
+// OutcomeError is for the engine: it returns an outcome as the [*Error] of the call, or nil if the command took effect
+// and its reply was kept.
 func OutcomeError(o *messages.OutcomeOf) error {
 	switch o.GetState() {
 	case messages.OutcomeState_OUTCOME_STATE_COMMITTED:

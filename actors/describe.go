@@ -10,10 +10,10 @@ import (
 // namesShownMax limits the names that a message lists; the rest are only counted.
 const namesShownMax = 20
 
-// Describe returns a method's request message on one line: AddRequest { int64 delta }.
+// Describe is for the engine: it returns a method's request message on one line, such as AddRequest { int64 delta }.
 func Describe(m *Method) string { return DescribeMessage(m.Request.Descriptor()) }
 
-// DescribeMessage returns a message's fields on one line, by their JSON names.
+// DescribeMessage is for the engine: it returns a message's fields on one line, by their JSON names.
 func DescribeMessage(md protoreflect.MessageDescriptor) string {
 	fields := make([]string, md.Fields().Len())
 	for i := range fields {
@@ -50,7 +50,7 @@ func scalarType(fd protoreflect.FieldDescriptor) string {
 	return fd.Kind().String()
 }
 
-// Nearest returns the candidate that is most similar to a misspelled name, or "" if none is
+// Nearest is for the engine: it returns the candidate that is most similar to a misspelled name, or "" if none is
 // close. Of equally close candidates, it returns the first.
 func Nearest(name string, candidates []string) string {
 	best, bestDistance := "", len(name)/3+2

@@ -4,6 +4,8 @@
 // nodes replicates its state and runs the actor on one node. Actors need not be created: each key
 // starts with the empty state.
 //
+// This overview ends with a list of the names that programs need. The others are for the engine.
+//
 // # From Define to a running node
 //
 // First, declare a token for each method. A token has the method's name and message types but no
@@ -157,11 +159,36 @@
 // old states with [Upgrade], which runs when an actor is next activated. Fields that this version
 // does not know are kept.
 //
+// # What programs need
+//
+//   - Declare methods: [NewCommand], [NewInternalCommand], [NewQuery], [NewTask] and [NewBucket] return the tokens
+//     [Command], [Query], [Task] and [Bucket].
+//   - Define a [Behavior]: [Define] takes each [Option]. [On] and [Read] add handlers, [Index] an index, and [Schedule]
+//     a timer. See also [Internal], [Serve], [Version], [Upgrade], [ExpireAfter], [IdleAfter], [OnActivate],
+//     [OnPassivate], and the limits above.
+//   - Write handlers: [Tx], [View], [Reject], [ActorID] and [Caller]. Helpers can take a [Turn] or a [Reader]. Keys
+//     have [ValidateKey], [ValidateKind], [OrderedKey] and [KeyNumber]. [StartSpan] adds a [Span] to a trace.
+//   - Send, with a [SendOption]: [Atomic], [ReplyTo], [IfRejected] and [CorrelationID].
+//   - Set timers, with options of the same type: [In], [At], [Every], [Cron], [Named], and [OnDowntime] with a
+//     [DowntimePolicy] such as [AtMost].
+//   - Define tasks: [Do], [DoWith] with a [TaskPolicy], [Limit] and [LimitBy] with a [TaskLimit], and [Reports]. Their
+//     functions use [RunningTask] with its [TaskInfo], [Permanent], [Report] and [LastReport].
+//   - Start tasks, with a [Taker] for the result, and a [TaskOption]: [IfFailed], [OnProgress] and [Labeled].
+//   - Call, through a [Client]. A [CommandOption] is [Idempotent], or [WithReceipt] for a [Receipt]. A [QueryOption] is
+//     [MaxLag], or [WithReadInfo] for a [ReadInfo]. [ReadTogether] takes each [BoundQuery] as an [AnyQuery].
+//   - Handle errors: [Error], [Code], [CodeOf], [CodeName], [RejectionOf], and the [Request] whose outcome is unknown.
+//   - Find actors, through a [Directory]: [List], [Count], [Find], [CountWhere], [Inspect] and [Delete]. [ListStates]
+//     takes a [ListQuery] with a filter from [Where], and returns a [StatePage] of [Listed] actors. A [ListPage] is
+//     the untyped form.
+//   - Follow events: [Watch] yields each [Event] after a [Position].
+//   - Wrap a client: an interceptor sees each [Invocation], some with a [LiveCursor] or [Together].
+//
+// Constants whose names end in Max are the limits and their defaults.
+//
 // # For the engine
 //
-// Programs don't need the rest of this package, which connects behaviors to the engine.
-// [Behavior.Activate] loads an actor into memory, [Activation.Command] and [Activation.Query] run
-// its handlers and return their [Effects], and [Activation.Taken] confirms that the effects are stored. A
-// Behavior with its methods and tasks is immutable and safe for concurrent use; an Activation is
-// used by one goroutine at a time.
+// Programs don't need the rest of this package, whose comments start with "is for the engine". It connects behaviors
+// to the engine: [Behavior.Activate] loads an actor into memory, [Activation.Command] and [Activation.Query] run its
+// handlers and return their [Effects], and [Activation.Taken] confirms that the effects are stored. A Behavior with its
+// methods and tasks is immutable and safe for concurrent use; an Activation is used by one goroutine at a time.
 package actors

@@ -7,7 +7,7 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// Stored is an actor as it is stored. The zero value is a new actor.
+// Stored is for the engine: it is an actor as it is stored. The zero value is a new actor.
 type Stored struct {
 	// State is the state in protobuf's binary form.
 	State []byte
@@ -20,8 +20,8 @@ type Stored struct {
 	Withheld bool
 }
 
-// Buckets is the store from which an activation reads its actor's buckets. It includes the effects
-// of all turns before the last call of [Activation.Taken].
+// Buckets is for the engine: it is the store from which an activation reads its actor's buckets. It includes the
+// effects of all turns before the last call of [Activation.Taken].
 type Buckets interface {
 	// Get returns the value of a key. The caller may keep it.
 	Get(bucket string, key []byte) (value []byte, found bool, err error)
@@ -31,7 +31,7 @@ type Buckets interface {
 	Scan(bucket string, from, to []byte, reverse bool, visit func(key, value []byte) bool) error
 }
 
-// Input is one request to an activation.
+// Input is for the engine: it is one request to an activation.
 type Input struct {
 	// Method must belong to the activation's behavior.
 	Method *Method
@@ -65,7 +65,7 @@ type Input struct {
 	levelMax uint32
 }
 
-// Effects are the results of one turn. The engine may keep its slices and messages, but not
+// Effects is for the engine: it holds the results of one turn. The engine may keep its slices and messages, but not
 // modify them.
 type Effects struct {
 	// Reply is the encoded reply message; nil for the empty message and with a rejection.
@@ -117,5 +117,5 @@ type Effects struct {
 	Spans *library.Spans
 }
 
-// CanceledTask identifies a task within its actor: see [TaskInfo].
+// CanceledTask is for the engine: it identifies a task within its actor; see [TaskInfo].
 type CanceledTask struct{ Name, Label string }

@@ -14,5 +14,5 @@ func (t *turn) Erase() {
 	p.deleted, p.erased = true, true
 }
 
-// Erase is [Activation.Delete] with the further effects of [Tx.Erase].
+// Erase is for the engine: it is [Activation.Delete] with the further effects of [Tx.Erase].
 func (a *Activation) Erase() Effects { return a.remove(true) }

@@ -115,7 +115,7 @@ func CodeOf(err error) Code {
 	return e.Code
 }
 
-// FromReply converts a reply to an [*Error], or to nil if its code is CodeOK.
+// FromReply is for the engine: it converts a reply to an [*Error], or to nil if its code is CodeOK.
 func FromReply(r *messages.Reply) error {
 	if r.GetCode() == messages.Code_CODE_OK {
 		return nil
@@ -142,7 +142,7 @@ func FromReply(r *messages.Reply) error {
 	return e
 }
 
-// ToReply converts err to a reply without an ID. An error that is not an [*Error] gets
+// ToReply is for the engine: it converts err to a reply without an ID. An error that is not an [*Error] gets
 // [CodeFailed], and nil [CodeOK].
 func ToReply(err error) *messages.Reply {
 	if err == nil {
@@ -202,8 +202,8 @@ func storedRejection(r *messages.Rejection) *messages.Rejection {
 // KiB.
 const ErrorTextBytesMax = 16 << 10
 
-// ErrorText returns text in the form that messages between nodes need: valid UTF-8 of at most size
-// bytes.
+// ErrorText is for the engine: it returns text in the form that messages between nodes need: valid UTF-8 of at most
+// size bytes.
 func ErrorText(text string, size int) string { return cut(validText(text), size) }
 
 func validText(s string) string { return strings.ToValidUTF8(s, "\uFFFD") }

@@ -33,7 +33,7 @@ func ExpireAfter(d time.Duration) Option {
 	})
 }
 
-// ExpireAfter is the value of [ExpireAfter], or 0.
+// ExpireAfter is for the engine: it is the value of [ExpireAfter], or 0.
 func (b *Behavior) ExpireAfter() time.Duration { return b.expireAfter }
 
 // expiryDue returns the time of the timer for a command that runs now.

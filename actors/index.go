@@ -51,16 +51,16 @@ func (b *Behavior) defineIndexes() {
 	}
 }
 
-// Indexes returns the indexes in the order of their declaration.
+// Indexes is for the engine: it returns the indexes in the order of their declaration.
 func (b *Behavior) Indexes() []*index.Index { return slices.Clone(b.indexes) }
 
-// Plan is [Behavior.Select] for an ascending lookup whose entries are adjacent.
+// Plan is for the engine: it is [Behavior.Select] for an ascending lookup whose entries are adjacent.
 func (b *Behavior) Plan(ask *messages.FindActors) (*index.Range, error) {
 	r, err := index.Plan(b.state.Descriptor(), b.indexes, ask.GetWhere(), ask.GetAfter())
 	return r, b.lookupError(err)
 }
 
-// Select returns the index entries that answer a lookup. Its errors are [*Error]s.
+// Select is for the engine: it returns the index entries that answer a lookup. Its errors are [*Error]s.
 func (b *Behavior) Select(ask *messages.FindActors, descending bool) (*index.Selection, error) {
 	s, err := index.Select(b.state.Descriptor(), b.indexes, ask, descending)
 	return s, b.lookupError(err)
@@ -79,8 +79,8 @@ func (b *Behavior) lookupError(err error) error {
 	return nil
 }
 
-// Lookup checks a query with a filter and converts it to the request that partitions receive. It is for
-// implementations of [Directory]. Its errors are [*Error]s.
+// Lookup is for the engine: it checks a query with a filter and converts it to the request that partitions receive.
+// Implementations of [Directory] call it. Its errors are [*Error]s.
 func (q ListQuery) Lookup() (*messages.FindActors, error) {
 	if q.Prefix != "" {
 		return nil, invalidf(`a filter cannot be combined with a key prefix; for the prefix of a field, write FIELD starts with "text"`)
@@ -95,7 +95,7 @@ func (q ListQuery) Lookup() (*messages.FindActors, error) {
 	return &messages.FindActors{Kind: q.Kind, Where: q.Where, After: after, Limit: q.pageSize(), Count: q.CountOnly}, nil
 }
 
-// Question is like [ListQuery.Lookup], but takes any query.
+// Question is for the engine: it is like [ListQuery.Lookup], but takes any query.
 func (q ListQuery) Question() (*messages.ReadPage, error) {
 	if q.CountOnly && q.States {
 		return nil, invalidf("a count has no states; request either the count or the states")

@@ -10,10 +10,10 @@ import (
 	"github.com/ringmaster/ringmaster/internal/protocol"
 )
 
-// DecodeJSON converts a request from protobuf's JSON form to a payload. Field names may be in
-// lowerCamelCase or as in the proto file. An unknown field, a wrong type or trailing data
-// causes an [*Error] with [CodeInvalid], the position as line:column, and a suggestion. An
-// empty body is the empty message. Equal requests have equal payloads.
+// DecodeJSON is for the engine: it converts a request from protobuf's JSON form to a payload. Field names may be in
+// lowerCamelCase or as in the proto file. An unknown field, a wrong type or trailing data causes an [*Error] with
+// [CodeInvalid], the position as line:column, and a suggestion. An empty body is the empty message. Equal requests have
+// equal payloads.
 func (m *Method) DecodeJSON(data []byte) ([]byte, error) {
 	req := m.Request.New().Interface()
 	if len(bytes.TrimLeft(data, jsonSpace)) > 0 {
@@ -29,9 +29,9 @@ func (m *Method) DecodeJSON(data []byte) ([]byte, error) {
 	return payload, nil
 }
 
-// EncodeJSON converts an encoded reply to protobuf's JSON form on one line. The output is
-// stable: zero values are included, 64-bit integers are strings, and there are no spaces.
-// Unknown fields have no JSON form and are left out.
+// EncodeJSON is for the engine: it converts an encoded reply to protobuf's JSON form on one line. The output is stable:
+// zero values are included, 64-bit integers are strings, and there are no spaces. Unknown fields have no JSON form and
+// are left out.
 func (m *Method) EncodeJSON(reply []byte) ([]byte, error) {
 	rep := m.Reply.New().Interface()
 	name := m.Reply.Descriptor().FullName()

@@ -13,13 +13,13 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// ForLibrary gives package workflow access to a turn. It is for the engine.
+// ForLibrary is for the engine: it gives package workflow access to a turn.
 func ForLibrary(tx Turn) library.Turn { return libraryTurn{inTurn(tx, "ForLibrary")} }
 
-// Hints returns what package workflow has promised about the behavior. It is for the engine.
+// Hints is for the engine: it returns what package workflow has promised about the behavior.
 func (b *Behavior) Hints() *library.Hints { return &b.hints }
 
-// CacheBytes estimates the memory that a library keeps with the activation. It is for the engine.
+// CacheBytes is for the engine: it estimates the memory that a library keeps with the activation.
 func (a *Activation) CacheBytes() int {
 	if cache, ok := a.cache.(library.Sized); ok {
 		return cache.MemoryBytes()
@@ -27,7 +27,7 @@ func (a *Activation) CacheBytes() int {
 	return 0
 }
 
-// SetHost connects an activation to its node or test. It is for the engine.
+// SetHost is for the engine: it connects an activation to its node or test.
 func (a *Activation) SetHost(h *library.Host) { a.host = h }
 
 // level returns the feature level that the turn may use, which is never 0.
@@ -207,6 +207,6 @@ func (l libraryTurn) Planted(defect string) bool {
 	return f != nil && f.Planted(defect)
 }
 
-// SetFaults connects a copy from [Behavior.Observed] to the planted defects and the probes of a
-// simulation. It is for the engine.
+// SetFaults is for the engine: it connects a copy from [Behavior.Observed] to the planted defects and the probes of a
+// simulation.
 func (b *Behavior) SetFaults(f library.Faults) { b.faults = f }

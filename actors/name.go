@@ -11,14 +11,14 @@ const (
 	// KeyBytesMax limits the key of an actor. It is part of every row's key on disk; use a digest
 	// for longer names.
 	KeyBytesMax = 512
-	// SystemKind is the kind of the ring's own actor. A node with a user's behavior of this
+	// SystemKind is for the engine: it is the kind of the ring's own actor. A node with a user's behavior of this
 	// kind does not start.
 	SystemKind = "ring"
-	// SubscriptionKind is the kind of the actors that store subscriptions. It is reserved, too.
+	// SubscriptionKind is for the engine: it is the kind of the actors that store subscriptions. It is reserved, too.
 	SubscriptionKind = "ringmaster-subscription"
 )
 
-// ReservedKind reports whether a kind belongs to the cluster itself.
+// ReservedKind is for the engine: it reports whether a kind belongs to the cluster itself.
 func ReservedKind(kind string) bool { return kind == SystemKind || kind == SubscriptionKind }
 
 // ActorID identifies one actor in the cluster.

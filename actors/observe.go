@@ -1,6 +1,6 @@
 package actors
 
-// Execution is one run of a handler, whether or not its turn commits.
+// Execution is for the engine: it is one run of a handler, whether or not its turn commits.
 type Execution struct {
 	Actor ActorID
 	Input Input
@@ -12,9 +12,9 @@ type Execution struct {
 	Panic any
 }
 
-// Observed returns a copy of the behavior that calls observe after each run of a handler, on the
-// handler's goroutine. It is for simulations. observe must not modify the execution. The copy has
-// its own tasks, for [WorkMethod.Replace].
+// Observed is for the engine: it returns a copy of the behavior that calls observe after each run of a handler, on the
+// handler's goroutine. It is for simulations. observe must not modify the execution. The copy has its own tasks, for
+// [WorkMethod.Replace].
 func (b *Behavior) Observed(observe func(*Execution)) *Behavior {
 	c := *b
 	c.methods, c.byName = nil, make(map[string]*Method, len(b.byName))

@@ -71,25 +71,25 @@ func IdleAfter(d time.Duration) Option {
 	})
 }
 
-// TurnLimit is the value of [TurnLimit], or 0.
+// TurnLimit is for the engine: it is the value of [TurnLimit], or 0.
 func (b *Behavior) TurnLimit() time.Duration { return b.turnLimit }
 
-// IdleAfter is the value of [IdleAfter], or 0.
+// IdleAfter is for the engine: it is the value of [IdleAfter], or 0.
 func (b *Behavior) IdleAfter() time.Duration { return b.idleAfter }
 
-// MaxState is the value of [MaxState], or its default.
+// MaxState is for the engine: it is the value of [MaxState], or its default.
 func (b *Behavior) MaxState() int { return b.stateBytesMax }
 
-// MaxTimers is the value of [MaxTimers], or its default.
+// MaxTimers is for the engine: it is the value of [MaxTimers], or its default.
 func (b *Behavior) MaxTimers() int { return b.timersMax }
 
-// HasOnPassivate reports whether the behavior has an [OnPassivate] function.
+// HasOnPassivate is for the engine: it reports whether the behavior has an [OnPassivate] function.
 func (b *Behavior) HasOnPassivate() bool { return b.passivated != nil }
 
-// OnActivate sets a function that runs when an actor is activated on a node, for example to
-// warm a cache. It can read state and buckets, but not change them. It may run any number of
-// times for an actor, also on several nodes at the same time. A panic in it is ignored. The
-// View's Now is the zero time.
+// OnActivate sets a function that runs when an actor is activated on a node, for example to count activations in a
+// metric. It can read state and buckets, but not change them, and it has no place to keep data for later turns. It may
+// run any number of times for an actor, also on several nodes at the same time. A panic in it is ignored. The View's
+// Now is the zero time.
 func OnActivate[S proto.Message](f func(v View[S])) Option {
 	return option(func(b *Behavior) { addHook(b, &b.activated, "OnActivate", f) })
 }
@@ -120,11 +120,11 @@ func addHook[S proto.Message](b *Behavior, hook *func(a *Activation), name strin
 	}
 }
 
-// Passivate runs the function of OnPassivate.
+// Passivate is for the engine: it runs the function of OnPassivate.
 func (a *Activation) Passivate() { a.hook(a.behavior.passivated) }
 
-// HookPanic returns the value with which the function of [OnActivate] or [OnPassivate] last panicked,
-// or nil. It is for the engine.
+// HookPanic is for the engine: it returns the value with which the function of [OnActivate] or [OnPassivate] last
+// panicked, or nil.
 func (a *Activation) HookPanic() any { return a.hookPanic }
 
 func (a *Activation) hook(f func(a *Activation)) {

@@ -198,8 +198,8 @@ func (t *turn) CorrelationID() string {
 	return t.correlation
 }
 
-// Delete deletes the actor without a handler, with its state, buckets and timers. Call it only
-// if [Activation.Deletable] returns nil.
+// Delete is for the engine: it deletes the actor without a handler, with its state, buckets and timers. Call it only if
+// [Activation.Deletable] returns nil.
 func (a *Activation) Delete() Effects { return a.remove(false) }
 
 func (a *Activation) remove(erase bool) Effects {
@@ -240,9 +240,8 @@ func (a *Activation) reset(e *Effects, changed map[string]*messages.Timer) {
 	a.cleared, a.cache, a.exists, a.withheld = true, nil, false, false
 }
 
-// Taken confirms that the [Buckets] store includes the effects of all turns so far, and that no
-// later request is about a task that they canceled. The activation then drops its recent writes and
-// cancellations.
+// Taken is for the engine: it confirms that the [Buckets] store includes the effects of all turns so far, and that no
+// later request is about a task that they canceled. The activation then drops its recent writes and cancellations.
 func (a *Activation) Taken() {
 	a.dropRecent()
 	a.cleared, a.canceled, a.erased = false, nil, false

@@ -9,7 +9,7 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// Builtin finds a method with which admins store, compare or upgrade an actor's data. It is for the engine.
+// Builtin is for the engine: it finds a method with which admins store, compare or upgrade an actor's data.
 func (b *Behavior) Builtin(name string) (*Method, bool) {
 	for _, m := range b.builtins {
 		if m.Name == name {

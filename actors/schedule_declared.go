@@ -99,8 +99,8 @@ func (s *declaredSchedule) check(b *Behavior) error {
 	return ValidateKey(s.key)
 }
 
-// Schedules returns the timers of the declared schedules if they begin at start, by the keys of their
-// actors and sorted by name. It is for the engine; see [Schedule].
+// Schedules is for the engine: it returns the timers of the declared schedules if they begin at start, by the keys of
+// their actors and sorted by name. See [Schedule].
 func (b *Behavior) Schedules(start time.Time) map[string][]*messages.TimerChange {
 	byKey := map[string][]*messages.TimerChange{}
 	for _, s := range b.schedules {

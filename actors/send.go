@@ -15,8 +15,11 @@ import (
 	"github.com/ringmaster/ringmaster/messages"
 )
 
-// SendOption is an option of a send: [Atomic], [ReplyTo], [IfRejected] or [CorrelationID]; or of a timer:
-// [In], [At], [Every], [Cron], [Named] or [OnDowntime].
+// SendOption is an option of a send: [Atomic], [ReplyTo], [IfRejected] or [CorrelationID]; or of a timer: [In], [At],
+// [Every], [Cron], [Named] or [OnDowntime].
+//
+// The compiler can't tell the two sets apart. A timer with an option of sends fails the turn, and so does a send
+// with Named or OnDowntime.
 type SendOption interface{ send(s *sendSpec) }
 
 type sendOption func(s *sendSpec)
@@ -248,20 +251,20 @@ func methodType(query bool) string {
 	return "command"
 }
 
-// Among sets the behaviors of the activation's node, by kind. From then on, a send to a method that
-// its kind does not have fails the turn. If all is set, no other kinds exist, and a send to an unknown
-// kind fails the turn too.
+// Among is for the engine: it sets the behaviors of the activation's node, by kind. From then on, a send to a method
+// that its kind does not have fails the turn. If all is set, no other kinds exist, and a send to an unknown kind fails
+// the turn too.
 func (a *Activation) Among(behaviors map[string]*Behavior, all bool) {
 	a.receivers, a.receiversComplete = behaviors, all
 }
 
-// Elsewhere sets the function that reports whether other nodes serve a kind. Sends to these kinds
+// Elsewhere is for the engine: it sets the function that reports whether other nodes serve a kind. Sends to these kinds
 // are allowed too.
 func (a *Activation) Elsewhere(serves func(kind string) bool) { a.servedElsewhere = serves }
 
-// Replies sets the function that decides whether a turn may use [ReplyTo], [CorrelationID],
-// [Cron] and [AtMost] now. The function returns nil, or the error that the turn fails with. By default,
-// these options are allowed.
+// Replies is for the engine: it sets the function that decides whether a turn may use [ReplyTo], [CorrelationID],
+// [Cron] and [AtMost] now. The function returns nil, or the error that the turn fails with. By default, these options
+// are allowed.
 func (a *Activation) Replies(allowed func() *Error) { a.checkUpgrade = allowed }
 
 // checkReceiver returns an error if the method of another kind is known not to exist.

@@ -17,7 +17,7 @@ import (
 // DefaultKeyHeader is the request header with the actor's key, unless a service names another header.
 const DefaultKeyHeader = "Actor-Key"
 
-// Service is a protobuf service with the options of ringmaster/options.proto.
+// Service is for the engine: it is a protobuf service with the options of ringmaster/options.proto.
 type Service struct {
 	// Name is the full name, such as "shop.CartService".
 	Name string
@@ -31,7 +31,7 @@ type Service struct {
 	Live []ServiceMethod
 }
 
-// ServiceMethod is a method of a [Service].
+// ServiceMethod is for the engine: it is a method of a [Service].
 type ServiceMethod struct {
 	Name string
 	// Path is the HTTP path, such as "/shop.CartService/AddItem".
@@ -63,7 +63,7 @@ func Serve(file protoreflect.FileDescriptor, service string) Option {
 	})
 }
 
-// Service returns the service of the behavior, or nil; see [Serve]. Callers must not change it.
+// Service is for the engine: it returns the service of the behavior, or nil; see [Serve]. Callers must not change it.
 func (b *Behavior) Service() *Service { return b.service }
 
 // bindService checks the handlers against the service and applies its options to them.
@@ -103,8 +103,8 @@ func (m *Method) setKey(req proto.Message, key string) {
 	}
 }
 
-// DecodeBinary decodes a request and encodes it again, because other protobuf libraries may
-// order fields and map entries differently each time. Equal requests have equal payloads.
+// DecodeBinary is for the engine: it decodes a request and encodes it again, because other protobuf libraries may order
+// fields and map entries differently each time. Equal requests have equal payloads.
 func (m *Method) DecodeBinary(data []byte) (req proto.Message, payload []byte, err error) {
 	req = m.Request.New().Interface()
 	if err := decodePayload(m, data, req); err != nil {
@@ -114,7 +114,7 @@ func (m *Method) DecodeBinary(data []byte) (req proto.Message, payload []byte, e
 	return req, payload, err
 }
 
-// ParseService reads and checks the options of a service.
+// ParseService is for the engine: it reads and checks the options of a service.
 func ParseService(sd protoreflect.ServiceDescriptor) (*Service, error) {
 	s := &Service{
 		Name:      string(sd.FullName()),

@@ -159,7 +159,7 @@ func (t *turn) cancelTask(c CanceledTask) {
 	}
 }
 
-// TaskOptions sets the function that decides whether a turn may use [Labeled], [OnProgress] and
+// TaskOptions is for the engine: it sets the function that decides whether a turn may use [Labeled], [OnProgress] and
 // [Task.Cancel] now; see [Activation.Replies].
 func (a *Activation) TaskOptions(allowed func() *Error) { a.checkTaskUpgrade = allowed }
 
@@ -195,8 +195,9 @@ func (t *turn) checkTask(kind, name, doneKind, doneName string, s *taskSpec) err
 
 // Do sets the function of a task. The function may block, use the network and start goroutines. It
 // runs concurrently with the node's turns and has no access to the actor. It should return when its
-// context ends: then the task was canceled, or another node runs it. An error ends the task; for
-// retries, use [DoWith].
+// context ends: then the task was canceled, or another node runs it. An error ends the task; for retries, use [DoWith].
+//
+// For a function in another process or language, use Do of package cluster/webhook.
 func Do[Req, Rep proto.Message](task Task[Req, Rep], do func(ctx context.Context, msg Req) (Rep, error)) Option {
 	return DoWith(task, TaskPolicy{}, do)
 }
@@ -243,7 +244,7 @@ func DoWith[Req, Rep proto.Message](task Task[Req, Rep], policy TaskPolicy, do f
 	})
 }
 
-// WorkMethod is a task of a behavior, for the engine.
+// WorkMethod is for the engine: it is a task of a behavior.
 type WorkMethod struct {
 	Kind, Name string
 	// Request and Result are the types of its messages.
@@ -260,15 +261,14 @@ type WorkMethod struct {
 	method func(name string) (*Method, bool)
 }
 
-// Replace replaces the task's function with do, which takes the encoded request and returns the encoded
-// result. Replace is for simulations, which must not have side effects. Call it before the behavior is
-// used.
+// Replace is for the engine: it replaces the task's function with do, which takes the encoded request and returns the
+// encoded result. Replace is for simulations, which must not have side effects. Call it before the behavior is used.
 func (w *WorkMethod) Replace(do func(ctx context.Context, payload []byte) ([]byte, error)) {
 	w.run = do
 }
 
-// Run runs the task on an encoded request and returns the encoded result. A panic becomes an error.
-// Run may be called concurrently.
+// Run is for the engine: it runs the task on an encoded request and returns the encoded result. A panic becomes an
+// error. Run may be called concurrently.
 func (w *WorkMethod) Run(ctx context.Context, payload []byte) (reply []byte, err error) {
 	defer func() {
 		if p := recover(); p != nil {
@@ -289,14 +289,14 @@ func (w *WorkMethod) Run(ctx context.Context, payload []byte) (reply []byte, err
 	return reply, attemptError(ctx, err)
 }
 
-// Works returns all tasks of the behavior, sorted by name.
+// Works is for the engine: it returns all tasks of the behavior, sorted by name.
 func (b *Behavior) Works() []*WorkMethod {
 	list := slices.Collect(maps.Values(b.tasks))
 	slices.SortFunc(list, func(a, b *WorkMethod) int { return strings.Compare(a.Name, b.Name) })
 	return list
 }
 
-// Work finds a task by its exact name.
+// Work is for the engine: it finds a task by its exact name.
 func (b *Behavior) Work(name string) (*WorkMethod, bool) {
 	w, ok := b.tasks[name]
 	return w, ok

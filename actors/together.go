@@ -135,9 +135,9 @@ type Together struct {
 	accepted bool
 }
 
-// AcceptTogether must be called by the client that runs [Invocation.Together], before it starts. It fails if a
-// wrapper has changed the invocation's actor: that wrapper would have changed the queries' actors too, had it
-// known of them.
+// AcceptTogether is for the engine: it must be called by the client that runs [Invocation.Together], before it starts.
+// It fails if a wrapper has changed the invocation's actor: that wrapper would have changed the queries' actors too,
+// had it known of them.
 func (inv *Invocation) AcceptTogether() error {
 	if inv.Actor != (ActorID{}) {
 		return invalidf("it changed Invocation.Actor to %s", inv.Actor)

@@ -48,14 +48,14 @@ func (s *Span) End() {
 	}
 }
 
-// Tracer records the traces of requests, for the engine. Its methods may be called from any
-// goroutine and do not block.
+// Tracer is for the engine: it records the traces of requests. Its methods may be called from any goroutine and do not
+// block.
 type Tracer interface {
 	// StartSpan starts a child of the caller's span. It returns nil if the trace is not recorded.
 	StartSpan(caller *messages.TraceContext, kind SpanKind, name string, attributes ...any) TraceSpan
 }
 
-// TraceSpan is a span in progress. Its methods may be called from any goroutine, and do nothing
+// TraceSpan is for the engine: it is a span in progress. Its methods may be called from any goroutine, and do nothing
 // after End.
 type TraceSpan interface {
 	// Context returns a new message that identifies the span to other actors and nodes.
@@ -73,10 +73,10 @@ type TraceSpan interface {
 	End()
 }
 
-// SpanKind is the role of a span in its trace, as OpenTelemetry defines it.
+// SpanKind is for the engine: it is the role of a span in its trace, as OpenTelemetry defines it.
 type SpanKind uint8
 
-// The kinds of spans.
+// These are for the engine: they are the kinds of spans.
 const (
 	// SpanInternal is a step within a node.
 	SpanInternal SpanKind = iota
@@ -87,7 +87,7 @@ const (
 	SpanConsumer
 )
 
-// EndSpan ends the span of a request with its reply. The span may be nil.
+// EndSpan is for the engine: it ends the span of a request with its reply. The span may be nil.
 func EndSpan(s TraceSpan, r *messages.Reply) {
 	if s == nil {
 		return

@@ -17,8 +17,8 @@ const TurnBytesMax = 15 << 20
 // error of the estimate does not matter.
 const measureFrom = TurnBytesMax / 16
 
-// Warnings returns human-readable problems with the behavior's options. A node logs them when
-// it starts.
+// Warnings is for the engine: it returns human-readable problems with the behavior's options. A node logs them when it
+// starts.
 func (b *Behavior) Warnings() []string {
 	var list []string
 	for _, o := range []struct {
@@ -48,7 +48,8 @@ func (a *Activation) checkSize(m *Method, state, reply int, p *pendingEffects) e
 		m.Name, a.id, state+reply+effects, state, reply, effects, TurnBytesMax)
 }
 
-// Deletable returns an error if the effects of [Activation.Delete] would not fit into a log entry.
+// Deletable is for the engine: it returns an error if the effects of [Activation.Delete] would not fit into a log
+// entry.
 func (a *Activation) Deletable() error { return a.checkDeletionSize("the deletion", 0) }
 
 // checkDeletionSize returns an error if a deletion does not fit into a log entry. The entry names

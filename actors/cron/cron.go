@@ -1,5 +1,5 @@
-// Package cron is part of the engine: it computes the times of cron expressions in named time
-// zones. Timers use it through actors.Cron. Call it directly to check user input, or to show the
+// Package cron computes the times of cron expressions in named time zones. Timers use it
+// through actors.Cron. Call [Parse] to check user input, and [Schedule.Next] to show the
 // next runs.
 package cron
 
@@ -42,7 +42,7 @@ func Parse(expression, zone string) (*Schedule, error) {
 	return ParseStored(checked, zone)
 }
 
-// ParseStored reads the expression of an existing timer. It also accepts the ambiguous
+// ParseStored is for the engine: it reads the expression of an existing timer. It also accepts the ambiguous
 // expressions that earlier releases stored, with the meaning that they had. Use [Parse] for input.
 func ParseStored(expression, zone string) (*Schedule, error) {
 	s := &Schedule{expression: expression}
