@@ -51,7 +51,9 @@ func (g *Guard) blame(d *Death) {
 	} else {
 		g.cfg.Logger.Warn("the previous process ended without stopping its node", "cause", cause)
 	}
-	// A goroutine that outlives its work may serve other work, so its label clears nobody.
+	// If the work that the label names was still running, it is the only suspect. If it had ended, the label may mislead:
+	// a goroutine that it started, such as that of a connection pool, may have crashed while it served other work.
+	// In that case, the running work is charged too.
 	if d.AliveAt == 0 || slices.ContainsFunc(d.Running, func(w Running) bool { return w.ID == named }) {
 		return
 	}

@@ -12,7 +12,8 @@ import (
 //
 // A receiver keeps a decision until the low-water mark passes its number, and the mark passes only transactions
 // whose last entry is committed. One stalled transaction would then make receivers keep the decisions of all later
-// ones. So each session is only a lane: once it is full, later transactions take another.
+// ones. So a group spreads its numbers over several sessions, its lanes. Once a stalled
+// transaction has laneNumbersMax numbers behind it, later transactions take another lane.
 type atomicNumbers struct {
 	// first and partitions are the group's partitions; see protocol.AtomicSession.
 	first      uint64

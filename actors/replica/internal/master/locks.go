@@ -112,9 +112,10 @@ func (a *activation) refusalOfStalled(env *shared.Env) *messages.Reply {
 	}
 }
 
-// promoteWaiting moves queries to the head of the queue when a prepared turn ends. After the end of a transaction's
-// first turn, it also moves atomic sends: that turn may start again, and lose against them again. The sends must not
-// always go first, or they could starve the actor's other commands.
+// promoteWaiting moves queries to the head of the queue when a prepared turn ends. If that turn began its transaction,
+// the waiting atomic sends move too. They belong to older transactions. If the turn started again ahead of them, it would
+// lock the actor, and lose the same conflict again. The sends must not always go first, or they could starve the actor's
+// other commands.
 func (a *activation) promoteWaiting(sendsToo bool) {
 	a.toFront(func(t *turn) bool { return t.Query() || sendsToo && t.Atomic != nil })
 }

@@ -207,8 +207,8 @@ func (ts *transactions) abort(p *preparedTurn) {
 	}
 }
 
-// restartTicks is how long a transaction starts again at once after a conflict. One that is older waits for a slow
-// transaction or reader, and each attempt would write to several logs.
+// restartTicks is the age up to which a transaction starts again immediately after a conflict. An older one starts again
+// only at the next tick: it probably keeps losing to a slow transaction or reader, and each attempt writes to several logs.
 const restartTicks = 2
 
 // restart runs a turn again. A send is never delayed, because later sends would overtake it.

@@ -89,7 +89,8 @@ func (t *Throttle) nextWindow() int {
 // Quota is the share of the node's window for one class of a master's work. The quotas that run out divide
 // the window equally, so no group or class starves another one.
 //
-// A Quota wakes nobody. Slots become free when work ends and at ticks, and the master works after both.
+// A Quota need not wake its master. Slots become free only when work ends and at ticks, and the master looks for work
+// after both.
 type Quota struct {
 	env *Env
 	// taken counts the slots in use by the tick of their Take, up to tick. used is their sum.

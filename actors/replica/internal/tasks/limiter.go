@@ -13,7 +13,8 @@ import (
 const (
 	// holderTime is how long the permits of a silent node count. Its attempts had time to return after leaseTime.
 	holderTime = leaseTime + 2*time.Second
-	// burstTime is for how long a rate saves up permits that nobody asked for. It covers the pauses between requests.
+	// burstTime limits the unused permits that a rate saves up: at 200 a second, a node can get 20 at once. It covers the
+	// pauses between a node's requests.
 	burstTime = 100 * time.Millisecond
 	// waiterTime is how long a node keeps its place in a counter's queue without asking again.
 	waiterTime = 500 * time.Millisecond
@@ -246,8 +247,9 @@ func (lm *Limiter) sweep(now int64) {
 // intervalOf returns the time between two permits of a rate.
 func intervalOf(limit *messages.PermitLimit) int64 { return max(limit.GetPer()/limit.GetRate(), 1) }
 
-// quietTime is the pause in the grants of a rate after which the earlier grants may be forgotten. A period that
-// includes the pause lacks as many paced grants as late starts and one burst on each side can add.
+// quietTime is the pause in the grants of a rate after which the earlier grants may be forgotten. Paced grants
+// can exceed the rate only through attempts that start late, and through a burst before and after the pause. The pause
+// lasts as long as these together, so it takes at least as many grants out of a period as they can add.
 func quietTime(limit *messages.PermitLimit) int64 {
 	return int64(permitTime+requestTime+2*burstTime) + intervalOf(limit)
 }

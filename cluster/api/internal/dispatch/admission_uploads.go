@@ -54,8 +54,8 @@ func NewUploads(limit int) *Uploads {
 }
 
 // Reserve waits until there is room for a body, in the order of arrival. user is empty unless an end user
-// sends it; others pass one who has a full share. The caller releases the result when it has answered the
-// request.
+// sends it. If that user's share is full, the bodies of other clients overtake this one. The caller releases the result
+// when it has answered the request.
 func (p *Uploads) Reserve(ctx context.Context, user string, size int64) (*Upload, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err

@@ -121,7 +121,7 @@ func newConn(socket net.Conn, cfg Config, serverWindow *atomic.Int64) *conn {
 // headerListBytes adds the 32 bytes that HTTP/2 counts for each field, for a typical ten fields.
 func headerListBytes(cfg Config) uint32 { return uint32(min(cfg.HeaderBytes, 1<<30)) + 10*32 }
 
-// unlock releases the mutex, and wakes those who can proceed.
+// unlock releases the mutex, and wakes the goroutines that can proceed.
 func (c *conn) unlock() {
 	c.wake()
 	c.mu.Unlock()
